@@ -108,10 +108,11 @@ func changeInstance(tx *fsm.Tx, i autoscaling.Instance) *autoscaling.Instance {
 // checkedInstance returns an instance that waits for its health checks.
 func checkedInstance(tx *fsm.Tx, group autoscaling.UID) *autoscaling.Instance {
 	i := &autoscaling.Instance{
-		ID: tx.NewInstanceID(), Group: group, State: autoscaling.PendingProceed, Step: autoscaling.StepCheck,
-		Zone: "a", Provider: "sim", MachineID: "m-" + string(tx.NewInstanceID()), Addresses: []string{"10.0.0.1"},
-		CreateTime: tx.Now(), Deadline: tx.Now() + 1, Version: 1,
-		Configuration: group, Activity: 1,
+		InstanceSpec: &autoscaling.InstanceSpec{Group: group, Zone: "a", Provider: "sim", Version: 1, Configuration: group},
+		ID:           tx.NewInstanceID(), State: autoscaling.PendingProceed, Step: autoscaling.StepCheck,
+		MachineID: "m-" + string(tx.NewInstanceID()), Addresses: []string{"10.0.0.1"},
+		CreateTime: tx.Now(), Deadline: tx.Now() + 1,
+		Activity: 1,
 	}
 	states := []autoscaling.InstanceState{autoscaling.Initial, autoscaling.Pending, autoscaling.PendingProceed}
 	for _, s := range states {

@@ -9,7 +9,7 @@ import (
 
 // instanceIn reads "id zone state age [wWEIGHT]".
 func instanceIn(text string) *Instance {
-	var i Instance
+	i := Instance{InstanceSpec: new(InstanceSpec)}
 	var state, weight string
 	fmt.Sscan(text, &i.ID, &i.Zone, &state, (*int64)(&i.CreateTime), &weight)
 	for _, r := range Lifecycle {
@@ -71,7 +71,7 @@ func TestRoomKeepsTheBound(t *testing.T) {
 			}
 			room, _ := u.Room(g)
 			for range min(room, rapid.Int32Range(0, 30).Draw(t, "wanted")) {
-				live = append(live, &Instance{State: Initial})
+				live = append(live, &Instance{InstanceSpec: &InstanceSpec{}, State: Initial})
 			}
 			unproven := int32(0)
 			for _, i := range live {

@@ -10,12 +10,12 @@ import (
 // record expires. The scheduler derives its effects from State and Step; a new
 // leader needs nothing but the record to continue.
 type Instance struct {
-	ID            InstanceID `cbor:"1,keyasint,omitempty"`
-	Group         UID        `cbor:"2,keyasint,omitempty"`
-	Zone          string     `cbor:"6,keyasint,omitempty"`
-	Configuration UID        `cbor:"7,keyasint,omitempty"`
-	Provider      string     `cbor:"9,keyasint,omitempty"`
-	InstanceType  string     `cbor:"10,keyasint,omitempty"`
+	// InstanceSpec is never nil, and other instances share it. Its fields are changed only by ChangeSpec.
+	*InstanceSpec `cbor:",inline"`
+	// Trouble is nil while nothing is wrong. The instance has a method for each of its fields.
+	Trouble *Trouble `cbor:",inline"`
+
+	ID InstanceID `cbor:"1,keyasint,omitempty"`
 	// Host is where the machine runs. It is empty if the provider has no hosts.
 	Host string `cbor:"56,keyasint,omitempty"`
 	// Activity brought the instance in; Leaving takes it out.
@@ -25,8 +25,6 @@ type Instance struct {
 	MachineID         string   `cbor:"14,keyasint,omitempty" text:"unique"`
 	MachineCreateTime Time     `cbor:"15,keyasint,omitempty" time:"since"`
 	Addresses         []string `cbor:"16,keyasint,omitempty" text:"unique"`
-
-	Origin Origin `cbor:"18,keyasint,omitempty"`
 
 	Balancers   []BalancerAttachment   `cbor:"20,keyasint,omitempty"`
 	AccessLists []AccessListAttachment `cbor:"21,keyasint,omitempty"`
@@ -46,25 +44,9 @@ type Instance struct {
 	WarmUntil  Time `cbor:"31,keyasint,omitempty" time:"deadline"`
 	// StatusReason explains the current state in a sentence.
 	StatusReason note.Note `cbor:"32,keyasint,omitempty"`
-	// Failure is why the launch failed.
-	Failure note.Note `cbor:"33,keyasint,omitempty"`
-	// UnhealthyReason is why Health is UNHEALTHY, and UnhealthySince the
-	// beginning.
-	UnhealthyReason note.Note `cbor:"34,keyasint,omitempty"`
-	UnhealthySince  Time      `cbor:"35,keyasint,omitempty" time:"since"`
-	// UnhealthySource is the check that failed.
-	UnhealthySource HealthSource `cbor:"36,keyasint,omitempty"`
-	// MissingSince is when the provider first omitted the machine from its
-	// listing.
-	MissingSince Time          `cbor:"37,keyasint,omitempty" time:"since"`
-	Timeline     Timeline      `cbor:"39,keyasint,omitempty"`
-	EndTime      Time          `cbor:"40,keyasint,omitempty" time:"since"` // when it became final
-	StopTimeout  time.Duration `cbor:"41,keyasint,omitempty"`
-	Revision     uint64        `cbor:"42,keyasint,omitempty"`
-	// HealthMessage is the latest failure of a balancer's check or the probe.
-	HealthMessage note.Note `cbor:"47,keyasint,omitempty"`
-	// Tried lists the zones and types that had no room for the instance, in order.
-	Tried []Placement `cbor:"45,keyasint,omitempty"`
+	Timeline     Timeline  `cbor:"39,keyasint,omitempty"`
+	EndTime      Time      `cbor:"40,keyasint,omitempty" time:"since"` // when it became final
+	Revision     uint64    `cbor:"42,keyasint,omitempty"`
 	// Waits are the hooks that hold the instance in this *_WAIT state, or held it
 	// in the latest one. All were opened together.
 	Waits []HookWait `cbor:"48,keyasint,omitempty"`
@@ -81,20 +63,13 @@ type Instance struct {
 
 	// The fields of less than eight bytes are together: between larger ones, each would take eight.
 
-	State   InstanceState `cbor:"3,keyasint"`
-	Step    Step          `cbor:"4,keyasint,omitempty"` // the current sub-step of State
-	Health  Health        `cbor:"5,keyasint,omitempty"`
-	Version int32         `cbor:"8,keyasint,omitempty"`
-	Weight  int32         `cbor:"11,keyasint,omitempty"` // 0 is 1
-	// CPUMillis and MemoryMiB are what the instance takes of its host.
-	CPUMillis int32 `cbor:"57,keyasint,omitempty"`
-	MemoryMiB int32 `cbor:"58,keyasint,omitempty"`
+	State  InstanceState `cbor:"3,keyasint"`
+	Step   Step          `cbor:"4,keyasint,omitempty"` // the current sub-step of State
+	Health Health        `cbor:"5,keyasint,omitempty"`
 	// Attempts counts the attempts of the current step.
-	Attempts int32 `cbor:"27,keyasint,omitempty"`
-	// TokenKey is the number of the key that signs the instance's token. 0: it has no token.
-	TokenKey  uint32 `cbor:"60,keyasint,omitempty"`
-	Protected bool   `cbor:"17,keyasint,omitempty"`
-	Entrusted bool   `cbor:"19,keyasint,omitempty"`
+	Attempts  int32 `cbor:"27,keyasint,omitempty"`
+	Protected bool  `cbor:"17,keyasint,omitempty"`
+	Entrusted bool  `cbor:"19,keyasint,omitempty"`
 	// Served is set once the instance has reached IN_SERVICE.
 	Served bool `cbor:"28,keyasint,omitempty"`
 	// MachineRunning is the latest report of the provider.

@@ -9,7 +9,7 @@ import (
 // records are the kinds of records that the state holds.
 var records = []any{
 	Cluster{}, Node{}, ProviderStore{}, Orphan{}, Request{}, Configuration{}, ConfigurationVersion{}, Group{}, Rule{}, AlarmTask{},
-	ScheduledTask{}, LifecycleHook{}, Notification{}, NotificationTarget{}, Delivery{}, Instance{}, Activity{}, Event{}, Released{},
+	ScheduledTask{}, LifecycleHook{}, Notification{}, NotificationTarget{}, Delivery{}, Instance{InstanceSpec: &InstanceSpec{}}, Activity{}, Event{}, Released{},
 	TimelineEntry{}, // packed in an Instance
 }
 
@@ -49,7 +49,8 @@ func TestEveryTimeInARecordHasAClass(t *testing.T) {
 
 func TestBeginningsAreClampedInACopy(t *testing.T) {
 	was := &Instance{
-		StateTime: 200, Deadline: 300, CreateTime: 50,
+		InstanceSpec: &InstanceSpec{},
+		StateTime:    200, Deadline: 300, CreateTime: 50,
 		Timeline: NewTimeline(TimelineEntry{Time: 50}, TimelineEntry{Time: 200}), Waits: []HookWait{{StartTime: 90, Deadline: 300}},
 	}
 	is := ClampSince(was, 100)
@@ -66,7 +67,7 @@ func TestBeginningsAreClampedInACopy(t *testing.T) {
 }
 
 func TestDeadlinesArePostponedInACopy(t *testing.T) {
-	was := &Instance{StateTime: 200, Deadline: 300, RetryTime: Never, Waits: []HookWait{{StartTime: 90, Deadline: 300, LastDeadline: 400}}}
+	was := &Instance{InstanceSpec: &InstanceSpec{}, StateTime: 200, Deadline: 300, RetryTime: Never, Waits: []HookWait{{StartTime: 90, Deadline: 300, LastDeadline: 400}}}
 	is := Postpone(was, 5*time.Microsecond)
 	if is.StateTime != 200 || is.Deadline != 305 || is.RetryTime != Never || is.GraceUntil != 0 || is.Waits[0].Deadline != 305 {
 		t.Errorf("%+v", is)

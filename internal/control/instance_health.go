@@ -35,7 +35,7 @@ func (o Operations) SetInstanceHealth(tx *fsm.Tx, req SetInstanceHealthRequest) 
 		return nil, wrongState(g, i)
 	}
 	unhealthy := req.Health == autoscaling.HealthUnhealthy
-	if i.Health == req.Health && (!unhealthy || i.UnhealthySource == autoscaling.SourceReport) ||
+	if i.Health == req.Health && (!unhealthy || i.UnhealthySource() == autoscaling.SourceReport) ||
 		unhealthy && req.RespectGracePeriod && tx.Now() < i.GraceUntil {
 		return i, nil
 	}
@@ -45,9 +45,9 @@ func (o Operations) SetInstanceHealth(tx *fsm.Tx, req SetInstanceHealthRequest) 
 	}
 	i = tx.ChangeInstance(g.UID, i.ID, func(i *autoscaling.Instance) bool {
 		i.Health = req.Health
-		i.UnhealthyReason, i.UnhealthySince, i.UnhealthySource = "", 0, ""
+		i.ClearUnhealthy()
 		if unhealthy {
-			i.UnhealthyReason, i.UnhealthySince, i.UnhealthySource = message, tx.Now(), autoscaling.SourceReport
+			i.SetUnhealthy(autoscaling.SourceReport, message, tx.Now())
 		}
 		return true
 	})

@@ -287,7 +287,7 @@ func TestReturningInstancesAreCheckedAgain(t *testing.T) {
 		t.Errorf("it is %s at %s although it was not checked yet", i.State, i.Step)
 	}
 	w.Drive()
-	if i := first(); i.State != autoscaling.InService || i.UnhealthyReason != "" || i.UnhealthySource != "" {
-		t.Errorf("it is %s: %q, says %s", i.State, i.UnhealthyReason, i.UnhealthySource)
+	if i := first(); i.State != autoscaling.InService || i.UnhealthyReason() != "" || i.UnhealthySource() != "" {
+		t.Errorf("it is %s: %q, says %s", i.State, i.UnhealthyReason(), i.UnhealthySource())
 	}
 }

@@ -169,8 +169,11 @@ func has(e Explanation, topic Topic) bool {
 // anInstance is one that has been through something, in the state and at the step.
 func anInstance(s autoscaling.InstanceState, step autoscaling.Step) *autoscaling.Instance {
 	i := &autoscaling.Instance{
-		ID: "i-00000000000000001", Group: web, State: s, Step: step, Zone: "a", Configuration: "c-1", Version: 3, Provider: "sim", InstanceType: "small",
-		Activity: 1, MachineID: "m-1", CreateTime: start, StateTime: start.Add(time.Minute), Origin: autoscaling.OriginCreated,
+		InstanceSpec: &autoscaling.InstanceSpec{
+			Group: web, Zone: "a", Configuration: "c-1", Version: 3, Provider: "sim", InstanceType: "small", Origin: autoscaling.OriginCreated,
+		},
+		ID: "i-00000000000000001", State: s, Step: step,
+		Activity: 1, MachineID: "m-1", CreateTime: start, StateTime: start.Add(time.Minute),
 		Timeline: autoscaling.NewTimeline(autoscaling.TimelineEntry{State: autoscaling.Initial, Time: start}, autoscaling.TimelineEntry{State: s, Time: start.Add(time.Minute)}),
 	}
 	if row := s.Row(); row.Deadline != "" {

@@ -61,19 +61,19 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, add func(Findin
 			Cause:   i.StatusReason.String(), Next: f.afterLate(g, i), Command: f.helpfulCommand(g, i), Since: i.StateTime, Deadline: since,
 		})
 	}
-	if i.MissingSince != 0 {
+	if i.MissingSince() != 0 {
 		add(Finding{
 			Kind: KindMachineMissing, Severity: Warning, Resource: name,
 			Problem: fmt.Sprintf("the provider does not list the machine of instance %s", i.ID),
 			Cause:   "the machine no longer exists, or the provider's listing is outdated",
-			Next:    "the instance is replaced if the next listing lacks its machine too", Since: i.MissingSince,
+			Next:    "the instance is replaced if the next listing lacks its machine too", Since: i.MissingSince(),
 		})
 	}
 	if why := t.keptUnhealthy(i); why != "" && i.Health == autoscaling.HealthUnhealthy {
 		add(Finding{
 			Kind: KindUnhealthyKept, Severity: Warning, Resource: name,
-			Problem: withReason(fmt.Sprintf("instance %s is unhealthy", i.ID), i.UnhealthyReason.String()),
-			Cause:   why, Next: "the instance stays until that changes or its checks pass", Since: i.UnhealthySince,
+			Problem: withReason(fmt.Sprintf("instance %s is unhealthy", i.ID), i.UnhealthyReason().String()),
+			Cause:   why, Next: "the instance stays until that changes or its checks pass", Since: i.UnhealthySince(),
 			Command: asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(i.ID)),
 		})
 	}

@@ -49,9 +49,10 @@ func TestFindings(t *testing.T) {
 			tx.PutInstance(i)
 		}
 		put(1, autoscaling.InService, autoscaling.StepNone, func(i *autoscaling.Instance) {
-			i.Health, i.UnhealthySource, i.UnhealthyReason, i.UnhealthySince = autoscaling.HealthUnhealthy, autoscaling.SourceProbe, "GET / answers 500", start
+			i.Health = autoscaling.HealthUnhealthy
+			i.SetUnhealthy(autoscaling.SourceProbe, "GET / answers 500", start)
 		})
-		put(2, autoscaling.InService, autoscaling.StepNone, func(i *autoscaling.Instance) { i.MissingSince = start })
+		put(2, autoscaling.InService, autoscaling.StepNone, func(i *autoscaling.Instance) { i.Trouble = &autoscaling.Trouble{MissingSince: start} })
 		put(3, autoscaling.TerminatingProceed, autoscaling.StepStop, func(i *autoscaling.Instance) { // tried on: the deadline is not over, the first one is
 			i.Deadline, i.RetryTime, i.Attempts, i.StatusReason = start.Add(time.Hour+time.Minute), start.Add(time.Hour+time.Second), 9, "the provider is thinking"
 		})
@@ -93,7 +94,8 @@ func TestFindings(t *testing.T) {
 		tx.PutGroup(other)
 		tx.PutActivity(&autoscaling.Activity{ID: 9, Group: "g-2", Kind: autoscaling.DeleteGroup, Status: autoscaling.ActivityInProgress, StartTime: start, Cause: "ann deleted group api"})
 		held := anInstance(autoscaling.TerminatingWait, autoscaling.StepHooks)
-		held.ID, held.Group, held.Deadline = "i-0000000000000beef", "g-2", start.Add(2*time.Hour)
+		held.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Group = "g-2" })
+		held.ID, held.Deadline = "i-0000000000000beef", start.Add(2*time.Hour)
 		held.Waits[0].Deadline, held.Waits[0].LastDeadline = held.Deadline, held.Deadline.Add(time.Hour)
 		tx.PutInstance(held)
 	})

@@ -35,8 +35,8 @@ func (t *explainer) summary(i *autoscaling.Instance) string {
 		s += ": " + withReason(t.activityName(i.Leaving)+" removes it", t.choiceReason(i.Leaving, i.ID))
 	case i.Leaving != 0:
 		s += ": " + withReason(t.activityName(i.Leaving)+" removed it", t.choiceReason(i.Leaving, i.ID))
-	case i.Failure.String() != "":
-		s += ": its launch failed: " + i.Failure.String()
+	case i.Failure().String() != "":
+		s += ": its launch failed: " + i.Failure().String()
 	case i.Moving != 0:
 		s += ": " + t.activityName(i.Moving) + " moves it"
 	case i.Activity != 0:
@@ -80,7 +80,7 @@ func (t *explainer) madeFrom(i *autoscaling.Instance) {
 	} else if i.InstanceType != "" {
 		s += ", with type " + i.InstanceType
 	}
-	if n := len(i.Tried); n > 0 {
+	if n := len(i.Tried()); n > 0 {
 		s += fmt.Sprintf("; %s had no room", countOf(n, "earlier placement"))
 	}
 	t.add(Origin, s, 0, links...)
@@ -133,8 +133,8 @@ func describeResult(w *autoscaling.HookWait) string {
 
 // leaving explains why the instance left or is about to.
 func (t *explainer) leaving(i *autoscaling.Instance) {
-	if i.Failure.String() != "" {
-		t.add(End, "its launch failed: "+i.Failure.String(), 0)
+	if i.Failure().String() != "" {
+		t.add(End, "its launch failed: "+i.Failure().String(), 0)
 	}
 	if i.Leaving == 0 {
 		return
@@ -148,9 +148,9 @@ func (t *explainer) leaving(i *autoscaling.Instance) {
 	if why := t.choiceReason(i.Leaving, i.ID); why != "" {
 		t.add(End, "reason for choosing this instance: "+why, 0)
 	}
-	if i.UnhealthyReason != "" {
+	if i.UnhealthyReason() != "" {
 		t.add(End, fmt.Sprintf("it became unhealthy at %s (source: %s): %s",
-			formatTime(i.UnhealthySince), i.UnhealthySource, i.UnhealthyReason), i.UnhealthySince)
+			formatTime(i.UnhealthySince()), i.UnhealthySource(), i.UnhealthyReason()), i.UnhealthySince())
 	}
 	if i.LoweredDesired {
 		t.add(End, "its removal lowered the desired capacity, so it is not replaced", 0)

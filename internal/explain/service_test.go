@@ -14,12 +14,12 @@ import (
 func TestAnInstanceThatWaitsForItsChecksShowsWhyTheyFail(t *testing.T) {
 	st := newState(t)
 	i := anInstance(autoscaling.PendingProceed, autoscaling.StepCheck)
-	i.HealthMessage = "3 probes in a row failed: GET / answered 503"
+	i.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = "3 probes in a row failed: GET / answered 503" })
 	st.do(t, func(tx *fsm.Tx) {
 		tx.PutGroup(webGroup())
 		tx.PutInstance(i)
 	})
-	if is := text(Instance(st.reader(), i, start)); !strings.Contains(is, i.HealthMessage.String()) {
+	if is := text(Instance(st.reader(), i, start)); !strings.Contains(is, i.HealthMessage().String()) {
 		t.Errorf("the reason is missing:\n%s", is)
 	}
 }
@@ -29,8 +29,9 @@ func TestTheDoctorFindsGroupsThatDoNotServeAsConfigured(t *testing.T) {
 	const app = autoscaling.UID("00000000-0000-7000-8000-0000000000bb")
 	st := newState(t)
 	unhealthy := anInstance(autoscaling.InService, autoscaling.StepNone)
-	unhealthy.Health, unhealthy.UnhealthySource, unhealthy.UnhealthyReason = autoscaling.HealthUnhealthy, autoscaling.SourceProbe, "GET / answered 500"
-	unhealthy.Configuration, unhealthy.Version = app, 1
+	unhealthy.Health = autoscaling.HealthUnhealthy
+	unhealthy.SetUnhealthy(autoscaling.SourceProbe, "GET / answered 500", 0)
+	unhealthy.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Configuration, s.Version = app, 1 })
 	st.do(t, func(tx *fsm.Tx) {
 		tx.PutConfiguration(&autoscaling.Configuration{Meta: autoscaling.Meta{UID: app, Namespace: "default", ID: "app"}, Latest: 2, Default: 1})
 		for version := range int32(2) {

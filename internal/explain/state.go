@@ -29,8 +29,8 @@ func (t *explainer) currentState(i *autoscaling.Instance) {
 		if i.StatusReason != "" {
 			s += "; latest status: " + i.StatusReason.String()
 		}
-		if i.Step == autoscaling.StepCheck && i.HealthMessage != "" {
-			s += "; latest failure: " + i.HealthMessage.String()
+		if i.Step == autoscaling.StepCheck && i.HealthMessage() != "" {
+			s += "; latest failure: " + i.HealthMessage().String()
 		}
 		t.add(Present, s, 0)
 	} else if i.StatusReason != "" {
@@ -109,13 +109,13 @@ func (t *explainer) problems(i *autoscaling.Instance) {
 		t.add(Problem, "its deadline passed at "+formatTime(since), since)
 	}
 	if i.Health == autoscaling.HealthUnhealthy && i.Leaving == 0 {
-		s := fmt.Sprintf("it has been unhealthy since %s (source: %s)", formatTime(i.UnhealthySince), i.UnhealthySource)
-		t.add(Problem, withReason(s, i.UnhealthyReason.String()), i.UnhealthySince)
+		s := fmt.Sprintf("it has been unhealthy since %s (source: %s)", formatTime(i.UnhealthySince()), i.UnhealthySource())
+		t.add(Problem, withReason(s, i.UnhealthyReason().String()), i.UnhealthySince())
 		t.add(Problem, t.keptUnhealthy(i), 0)
 	}
 	t.hostProblem(i)
-	if i.MissingSince != 0 {
-		t.add(Problem, "the provider has not listed its machine since "+formatTime(i.MissingSince), i.MissingSince)
+	if i.MissingSince() != 0 {
+		t.add(Problem, "the provider has not listed its machine since "+formatTime(i.MissingSince()), i.MissingSince())
 	}
 	if i.Attempts > 0 {
 		t.add(Problem, fmt.Sprintf("%s has failed %s", i.Step, countOf(i.Attempts, "time")), 0)
@@ -162,8 +162,8 @@ func (t *explainer) keptUnhealthy(i *autoscaling.Instance) string {
 	case i.HostLost && t.Counts(g.UID).Usage.LeavingServed > g.Max:
 		return "it is not replaced: more than max_size instances wait for lost hosts to respond; if none of their machines runs, " +
 			"say so with 'asctl host lost HOST --fenced'"
-	case g.StormHeld && i.UnhealthySource != autoscaling.SourceProvider && i.UnhealthySource != autoscaling.SourceReport &&
-		i.UnhealthySource != autoscaling.SourceHost:
+	case g.StormHeld && i.UnhealthySource() != autoscaling.SourceProvider && i.UnhealthySource() != autoscaling.SourceReport &&
+		i.UnhealthySource() != autoscaling.SourceHost:
 		return "it is not replaced: so many instances are unhealthy at once that the health check itself may be at fault"
 	}
 	return ""

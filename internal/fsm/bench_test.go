@@ -20,10 +20,12 @@ func typical(group autoscaling.UID, n int) *autoscaling.Instance {
 		return autoscaling.TimelineEntry{State: s, Step: step, Time: now + autoscaling.Time(at)}
 	}
 	return &autoscaling.Instance{
-		ID: id, Group: group, State: autoscaling.InService, Health: autoscaling.HealthHealthy, Zone: "default",
-		Configuration: "0197c3a4-0000-7000-8000-00000000c0f1", Version: 3, Provider: "sim", InstanceType: "small", Weight: 1,
+		InstanceSpec: &autoscaling.InstanceSpec{
+			Group: group, Zone: "default", Configuration: "0197c3a4-0000-7000-8000-00000000c0f1", Version: 3, Provider: "sim", InstanceType: "small", Weight: 1, Origin: autoscaling.OriginCreated,
+		},
+		ID: id, State: autoscaling.InService, Health: autoscaling.HealthHealthy,
 		Activity: autoscaling.ActivityID(n/100 + 1), MachineID: "as-" + string(id), MachineCreateTime: now,
-		Addresses: []string{fmt.Sprintf("10.%d.%d.%d", n>>16&255, n>>8&255, n&255)}, Origin: autoscaling.OriginCreated,
+		Addresses: []string{fmt.Sprintf("10.%d.%d.%d", n>>16&255, n>>8&255, n&255)},
 		Balancers: []autoscaling.BalancerAttachment{{Provider: "builtin", Pool: "web", Port: 8080, Weight: 100,
 			DrainTimeout: 30e9, State: autoscaling.AttachmentActive, Healthy: true}},
 		AccessLists: []autoscaling.AccessListAttachment{{Provider: "file", List: "web", State: autoscaling.AttachmentActive}},

@@ -46,8 +46,8 @@ func (c *Counts) add(i *autoscaling.Instance, by int32) {
 	}
 	if i.Health == autoscaling.HealthUnhealthy {
 		c.Unhealthy += by
-		if i.State == autoscaling.InService && i.UnhealthySource != autoscaling.SourceProvider &&
-			i.UnhealthySource != autoscaling.SourceHost {
+		if i.State == autoscaling.InService && i.UnhealthySource() != autoscaling.SourceProvider &&
+			i.UnhealthySource() != autoscaling.SourceHost {
 			c.Doubted += by
 		}
 	}

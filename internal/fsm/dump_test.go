@@ -107,10 +107,10 @@ func dumpGroup(line func(string, ...any), r Reader, g *autoscaling.Group) {
 		line(" notification %+v found %v", *n, r.Notification(g.UID, n.ID) == n)
 	}
 	for i := range r.Instances(g.UID) {
-		line(" instance %+v found %v %v", *i, r.Instance(g.UID, i.ID) == i, r.FindInstance(i.ID) == i)
+		line(" instance %+v found %v %v", unpacked(i), r.Instance(g.UID, i.ID) == i, r.FindInstance(i.ID) == i)
 	}
 	for i := range r.FinalInstances(g.UID) {
-		line(" final %+v found %v %v", *i, reflect.DeepEqual(r.Instance(g.UID, i.ID), i), reflect.DeepEqual(r.FindInstance(i.ID), i))
+		line(" final %+v found %v %v", unpacked(i), reflect.DeepEqual(r.Instance(g.UID, i.ID), i), reflect.DeepEqual(r.FindInstance(i.ID), i))
 	}
 	for a := range r.Activities(g.UID) {
 		line(" activity %+v found %v", *a, reflect.DeepEqual(r.Activity(a.ID), a))

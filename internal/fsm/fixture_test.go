@@ -143,9 +143,12 @@ func (l *leader) putGroup(id string) autoscaling.UID {
 // serving makes an instance in service.
 func serving(group autoscaling.UID, id autoscaling.InstanceID) *autoscaling.Instance {
 	return &autoscaling.Instance{
-		ID: id, Group: group, State: autoscaling.InService, Health: autoscaling.HealthHealthy, Zone: "default",
-		Provider: "sim", InstanceType: "small", MachineID: "machine-" + string(id), Addresses: []string{"10.0.0.7"},
-		Served: true, MachineRunning: true, Origin: autoscaling.OriginCreated,
+		InstanceSpec: &autoscaling.InstanceSpec{
+			Group: group, Zone: "default", Provider: "sim", InstanceType: "small", Origin: autoscaling.OriginCreated,
+		},
+		ID: id, State: autoscaling.InService, Health: autoscaling.HealthHealthy,
+		MachineID: "machine-" + string(id), Addresses: []string{"10.0.0.7"},
+		Served: true, MachineRunning: true,
 	}
 }
 

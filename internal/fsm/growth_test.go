@@ -40,7 +40,8 @@ func TestAGrowingGroupKeepsFewOldVersionsInMemory(t *testing.T) {
 		do(n+2, func(tx *fsm.Tx) {
 			for i := range portion {
 				tx.PutInstance(&autoscaling.Instance{
-					ID: autoscaling.InstanceID(fmt.Sprintf("i-%017x", n/3*portion+i)), Group: "g", State: autoscaling.Pending, Attempts: int32(n % 3),
+					InstanceSpec: &autoscaling.InstanceSpec{Group: "g"},
+					ID:           autoscaling.InstanceID(fmt.Sprintf("i-%017x", n/3*portion+i)), State: autoscaling.Pending, Attempts: int32(n % 3),
 				})
 			}
 		})

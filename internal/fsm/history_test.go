@@ -16,7 +16,9 @@ func putPast(tx *Tx, group autoscaling.UID) {
 		ID: tx.NewActivityID(), Group: group, Status: autoscaling.ActivitySuccessful, StartTime: tx.Now(), EndTime: tx.Now(), Message: long,
 	})
 	tx.PutInstance(&autoscaling.Instance{
-		ID: tx.NewInstanceID(), Group: group, State: autoscaling.Terminated, EndTime: tx.Now(), Failure: long,
+		InstanceSpec: &autoscaling.InstanceSpec{Group: group},
+		Trouble:      &autoscaling.Trouble{Failure: long},
+		ID:           tx.NewInstanceID(), State: autoscaling.Terminated, EndTime: tx.Now(),
 	})
 }
 

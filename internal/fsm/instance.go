@@ -73,18 +73,34 @@ func (st *state) checkInstance(i *autoscaling.Instance) error {
 
 // shareParts makes the id a part of the machine's, which most providers derive from it. It gives the
 // instance the attachments of the group's instance that was put last, if they are equal. Most
-// instances of a group are attached alike.
+// instances of a group are attached alike, and have one of a few specs.
 func (st *state) shareParts(i *autoscaling.Instance) {
 	if derived, ok := strings.CutSuffix(i.MachineID, string(i.ID)); ok {
 		i.ID = autoscaling.InstanceID(i.MachineID[len(derived):])
 	}
 	s := st.shard(i.Group)
-	if s == nil || i.State.Final() || len(i.Balancers)+len(i.AccessLists) == 0 {
+	if s == nil || i.State.Final() {
 		return
 	}
 	s = st.own(s)
+	i.InstanceSpec = s.equalSpec(i.InstanceSpec)
 	i.Balancers = equalSlice(&s.balancers, i.Balancers)
 	i.AccessLists = equalSlice(&s.accessLists, i.AccessLists)
+}
+
+// mostSpecs bounds the specs that a group keeps for sharing.
+const mostSpecs = 16
+
+// equalSpec returns a recent spec of the group that equals the given one, which otherwise becomes a
+// recent one.
+func (s *shard) equalSpec(spec *autoscaling.InstanceSpec) *autoscaling.InstanceSpec {
+	for _, recent := range s.specs {
+		if recent == spec || *recent == *spec {
+			return recent
+		}
+	}
+	s.specs = append([]*autoscaling.InstanceSpec{spec}, s.specs[:min(len(s.specs), mostSpecs-1)]...)
+	return spec
 }
 
 // equalSlice returns *last if it equals the list, which otherwise becomes *last. An append to

@@ -11,7 +11,7 @@ import (
 
 // TestLiveInstancesAreSmall fails if a new field, or one in another place, makes every instance larger.
 func TestLiveInstancesAreSmall(t *testing.T) {
-	const groups, perGroup, most = 100, 100, 870
+	const groups, perGroup, most = 100, 100, 660
 	l, _ := fleet(t, groups, perGroup)
 	snapshot := snapshotOf(t, l.m)
 	before := heapInUse()
@@ -51,5 +51,32 @@ func TestInstancesShareEqualAttachmentsUntilOneChanges(t *testing.T) {
 	v := l.m.View()
 	if a, b, c := v.Instance(web, "i-a"), v.Instance(web, "i-b"), v.Instance(web, "i-c"); a.Balancers[1].Port != 0 || b.Balancers[1].Port != 1 || len(c.Balancers) != 1 {
 		t.Errorf("%+v\n%+v\n%+v", a.Balancers, b.Balancers, c.Balancers)
+	}
+}
+
+func TestInstancesShareEqualSpecsUntilOneChanges(t *testing.T) {
+	l := newLeader(t)
+	web := l.putGroup("web")
+	for n, id := range []autoscaling.InstanceID{"i-a", "i-b", "i-c"} {
+		i := typical(web, n)
+		i.ID = id
+		l.do(func(tx *Tx) { tx.PutInstance(i) })
+	}
+	l.do(func(tx *Tx) {
+		tx.ChangeInstance(web, "i-b", func(i *autoscaling.Instance) bool {
+			i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Zone = "other" })
+			i.SetUnhealthy(autoscaling.SourceProbe, "refused", tx.Now())
+			return true
+		})
+	})
+	for name, m := range map[string]*Machine{"leader": l.m, "follower": replay(t, l.log), "restored": restored(t, snapshotOf(t, l.m))} {
+		v := m.View()
+		a, b, c := v.Instance(web, "i-a"), v.Instance(web, "i-b"), v.Instance(web, "i-c")
+		if a.InstanceSpec != c.InstanceSpec || c.Trouble != nil {
+			t.Errorf("%s: equal specs take memory twice, or no trouble takes some", name)
+		}
+		if a.Zone != "default" || b.Zone != "other" || b.UnhealthyReason() != "refused" {
+			t.Errorf("%s: zones %q and %q, trouble %+v", name, a.Zone, b.Zone, b.Trouble)
+		}
 	}
 }

@@ -28,9 +28,10 @@ func sound(t *testing.T) (*leader, autoscaling.UID) {
 		served.Activity = 1
 		tx.PutInstance(served)
 		tx.PutInstance(&autoscaling.Instance{
-			ID: "i-2", Group: uid, Activity: 1, State: autoscaling.Pending, Step: autoscaling.StepCreate, Deadline: tx.Now(), CreateTime: tx.Now(),
+			InstanceSpec: &autoscaling.InstanceSpec{Group: uid},
+			ID:           "i-2", Activity: 1, State: autoscaling.Pending, Step: autoscaling.StepCreate, Deadline: tx.Now(), CreateTime: tx.Now(),
 		})
-		tx.PutInstance(&autoscaling.Instance{ID: "i-3", Group: uid, State: autoscaling.Terminated, EndTime: tx.Now()})
+		tx.PutInstance(&autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{Group: uid}, ID: "i-3", State: autoscaling.Terminated, EndTime: tx.Now()})
 		tx.PutRule(&autoscaling.Rule{Meta: autoscaling.Meta{ID: "add"}, Group: uid})
 		tx.PutLifecycleHook(&autoscaling.LifecycleHook{Meta: autoscaling.Meta{ID: "warm-up"}, Group: uid})
 		tx.PutNotification(&autoscaling.Notification{Meta: autoscaling.Meta{ID: "all"}, Group: uid, Target: "ops"})
@@ -44,15 +45,18 @@ func sound(t *testing.T) (*leader, autoscaling.UID) {
 			ID: tx.NewActivityID(), Group: uid, Kind: autoscaling.EnterStandby, Status: autoscaling.ActivityInProgress, Launches: 1, Removals: 3, RemovalsCancelled: 1,
 		})
 		tx.PutInstance(&autoscaling.Instance{
-			ID: entering, Group: uid, Activity: 1, Moving: 2, Served: true, State: autoscaling.EnteringStandby, Step: autoscaling.StepDrain, Deadline: tx.Now(),
+			InstanceSpec: &autoscaling.InstanceSpec{Group: uid},
+			ID:           entering, Activity: 1, Moving: 2, Served: true, State: autoscaling.EnteringStandby, Step: autoscaling.StepDrain, Deadline: tx.Now(),
 		})
 		tx.PutInstance(&autoscaling.Instance{
-			ID: "i-5", Group: uid, Activity: 1, Moving: 2, Served: true, State: autoscaling.PendingProceed, Step: autoscaling.StepRegister, Deadline: tx.Now(),
+			InstanceSpec: &autoscaling.InstanceSpec{Group: uid},
+			ID:           "i-5", Activity: 1, Moving: 2, Served: true, State: autoscaling.PendingProceed, Step: autoscaling.StepRegister, Deadline: tx.Now(),
 		})
 		ended := hookWait("first", tx.Now(), tx.Now())
 		ended.Result, ended.EndTime = autoscaling.ResultContinue, tx.Now()
 		tx.PutInstance(&autoscaling.Instance{
-			ID: waiting, Group: uid, Activity: 1, Leaving: 2, Served: true, State: autoscaling.TerminatingWait, Step: autoscaling.StepHooks, Deadline: tx.Now(),
+			InstanceSpec: &autoscaling.InstanceSpec{Group: uid},
+			ID:           waiting, Activity: 1, Leaving: 2, Served: true, State: autoscaling.TerminatingWait, Step: autoscaling.StepHooks, Deadline: tx.Now(),
 			Waits: []autoscaling.HookWait{ended, hookWait("second", tx.Now().Add(1e9), tx.Now()), hookWait("third", tx.Now(), tx.Now())},
 		})
 		tx.PutRequest(&autoscaling.Request{Namespace: "default", ID: "r1", Time: tx.Now()})

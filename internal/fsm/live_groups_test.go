@@ -20,7 +20,7 @@ func TestLiveGroupsAreThoseWithInstancesThatAreNotFinal(t *testing.T) {
 			tx.PutGroup(g)
 			instance := tx.NewInstanceID()
 			for _, s := range states {
-				tx.PutInstance(&autoscaling.Instance{ID: instance, Group: g.UID, State: s})
+				tx.PutInstance(&autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{Group: g.UID}, ID: instance, State: s})
 			}
 		}
 	})

@@ -185,7 +185,7 @@ func putAnyInstance(t *rapid.T, tx *Tx) {
 		if g == nil {
 			return
 		}
-		next = autoscaling.Instance{ID: tx.NewInstanceID(), Group: g.UID, CreateTime: tx.Now(), Weight: rapid.Int32Range(0, 3).Draw(t, "weight")}
+		next = autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{Group: g.UID, Weight: rapid.Int32Range(0, 3).Draw(t, "weight")}, ID: tx.NewInstanceID(), CreateTime: tx.Now()}
 		if rapid.Bool().Draw(t, "same number") { // as another one's in the index
 			next.ID = autoscaling.InstanceID(fmt.Sprintf("i-%x%016x", rapid.IntRange(0, 3).Draw(t, "high"), 0xabcdef))
 			if tx.FindInstance(next.ID) != nil {
@@ -200,8 +200,10 @@ func putAnyInstance(t *rapid.T, tx *Tx) {
 	next.Served = next.Served || next.State == autoscaling.InService
 	next.Replaces = rapid.SampledFrom([]autoscaling.InstanceID{"", "i-old"}).Draw(t, "replaces")
 	next.StatusReason = note.Text(word(t))
-	next.Provider, next.Host = "a", rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "host")
-	next.CPUMillis = rapid.Int32Range(0, 2).Draw(t, "cpu")
+	next.Host = rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "host")
+	next.ChangeSpec(func(s *autoscaling.InstanceSpec) {
+		s.Provider, s.CPUMillis = "a", rapid.Int32Range(0, 2).Draw(t, "cpu")
+	})
 	if next.State.Final() {
 		next.EndTime = tx.Now() + autoscaling.Time(rapid.IntRange(0, 2).Draw(t, "end"))
 	}

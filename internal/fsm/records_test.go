@@ -29,11 +29,8 @@ func unpacked(record any) any {
 	default:
 		return record
 	}
-	from := reflect.ValueOf(record).Elem()
-	fields := reflect.VisibleFields(from.Type())
-	values := make([]reflect.Value, len(fields))
+	fields, values := flattened(reflect.ValueOf(record).Elem())
 	for n := range fields {
-		values[n] = from.Field(n)
 		switch packed := values[n].Interface().(type) {
 		case autoscaling.Timeline:
 			var entries []autoscaling.TimelineEntry
@@ -48,6 +45,22 @@ func unpacked(record any) any {
 		to.Elem().Field(n).Set(v)
 	}
 	return to.Interface()
+}
+
+// flattened returns the fields of a struct and of its parts.
+func flattened(from reflect.Value) (fields []reflect.StructField, values []reflect.Value) {
+	for f, v := range from.Fields() {
+		if f.Tag.Get("cbor") != ",inline" {
+			fields, values = append(fields, f), append(values, v)
+			continue
+		}
+		if v.IsNil() {
+			v = reflect.New(f.Type.Elem())
+		}
+		partFields, partValues := flattened(v.Elem())
+		fields, values = append(fields, partFields...), append(values, partValues...)
+	}
+	return fields, values
 }
 
 // throughLibrary encodes and decodes the record with the library.

@@ -33,6 +33,7 @@ type shard struct {
 	// Those of the live instance that was put last, for others to share.
 	balancers   []autoscaling.BalancerAttachment
 	accessLists []autoscaling.AccessListAttachment
+	specs       []*autoscaling.InstanceSpec // the newest first; states share the slice
 
 	grown *epoch // the last state in which there were new live instances
 }

@@ -168,8 +168,8 @@ func launchOutcome(i *autoscaling.Instance) autoscaling.Outcome {
 	switch {
 	case i.Served:
 		o.Status = autoscaling.OutcomeSuccessful
-	case i.Failure != "":
-		o.Status, o.Error = autoscaling.OutcomeFailed, i.Failure
+	case i.Failure() != "":
+		o.Status, o.Error = autoscaling.OutcomeFailed, i.Failure()
 	default:
 		o.Status, o.Cause = autoscaling.OutcomeCancelled, i.StatusReason
 	}
@@ -179,7 +179,7 @@ func launchOutcome(i *autoscaling.Instance) autoscaling.Outcome {
 func removalOutcome(i *autoscaling.Instance) autoscaling.Outcome {
 	o := autoscaling.Outcome{
 		Instance: i.ID, Direction: autoscaling.DirectionTerminate, Status: autoscaling.OutcomeSuccessful,
-		StartTime: LeftAt(i), EndTime: i.EndTime, State: i.State, Cause: i.UnhealthyReason,
+		StartTime: LeftAt(i), EndTime: i.EndTime, State: i.State, Cause: i.UnhealthyReason(),
 	}
 	if i.State == autoscaling.Detached {
 		o.Direction = autoscaling.DirectionDetach

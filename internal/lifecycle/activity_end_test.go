@@ -12,7 +12,7 @@ func TestTheEndOfAnActivityReadsFewInstances(t *testing.T) {
 	instances := func(yield func(*autoscaling.Instance) bool) {
 		for read < 100*maxReads {
 			read++
-			if !yield(&autoscaling.Instance{State: autoscaling.InService, Activity: autoscaling.ActivityID(read)}) {
+			if !yield(&autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, State: autoscaling.InService, Activity: autoscaling.ActivityID(read)}) {
 				return
 			}
 		}

@@ -16,12 +16,15 @@ func AttachMachines(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, m
 	balancers, lists := newAttachments(g, v)
 	for _, m := range machines {
 		i := autoscaling.Instance{
-			ID: tx.NewInstanceID(), Group: g.UID, Zone: zoneOfMachine(g, m, crowd), Host: m.Host, Provider: v.Template.Provider, Weight: 1,
-			Activity: a.ID, Protected: g.NewInstancesProtected, Origin: autoscaling.OriginAttached,
+			InstanceSpec: &autoscaling.InstanceSpec{
+				Group: g.UID, Zone: zoneOfMachine(g, m, crowd), Provider: v.Template.Provider, Weight: 1, Origin: autoscaling.OriginAttached, StopTimeout: v.Template.StopTimeout,
+			},
+			ID: tx.NewInstanceID(), Host: m.Host,
+			Activity: a.ID, Protected: g.NewInstancesProtected,
 			Entrusted: entrusted, RunHooks: runHooks,
 			MachineID: m.ID, MachineCreateTime: m.CreateTime,
 			Balancers: balancers, AccessLists: lists,
-			CreateTime: tx.Now(), StopTimeout: v.Template.StopTimeout,
+			CreateTime: tx.Now(),
 		}
 		crowd[i.Zone] += i.Capacity()
 		a.Launches++

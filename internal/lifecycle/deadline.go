@@ -61,8 +61,8 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 func describeTimeout(g *autoscaling.Group, i *autoscaling.Instance) note.Note {
 	last := note.Note("")
 	switch {
-	case i.Step == autoscaling.StepCheck && i.HealthMessage != "":
-		last = i.HealthMessage
+	case i.Step == autoscaling.StepCheck && i.HealthMessage() != "":
+		last = i.HealthMessage()
 	case i.Attempts > 0 && i.StatusReason != "":
 		last = i.StatusReason
 	}

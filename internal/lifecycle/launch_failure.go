@@ -16,7 +16,7 @@ func FailLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	activity := launchedBy(&c)
 	c.Moving = 0
 	if !c.Served {
-		c.Failure = reason
+		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Failure = reason })
 		if c.Origin != autoscaling.OriginAttached {
 			countLaunchFailure(tx, &c, reason)
 		}

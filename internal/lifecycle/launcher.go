@@ -18,6 +18,7 @@ type launcher struct {
 	version     *autoscaling.ConfigurationVersion
 	balancers   []autoscaling.BalancerAttachment
 	accessLists []autoscaling.AccessListAttachment
+	specs       []*autoscaling.InstanceSpec // of the instances so far
 
 	admit      func(*autoscaling.Instance) bool // whether an instance begins at once; nil: none does
 	room       int32                            // capacity that the runaway bound leaves
@@ -163,14 +164,9 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 	l.quota--
 	tryHost(l.tx, l.version.Template.Provider, host)
 	i := autoscaling.Instance{
-		ID: l.tx.NewInstanceID(), Group: l.group.UID, Zone: zone,
-		Host: host, CPUMillis: l.version.Template.CPUMillis, MemoryMiB: l.version.Template.MemoryMiB,
-		Configuration: l.version.Configuration, Version: l.version.Version, Provider: l.version.Template.Provider,
-		InstanceType: t.Type, Weight: t.Weight,
-		Activity: l.activity.ID, Protected: l.group.NewInstancesProtected, Origin: autoscaling.OriginCreated,
-		Balancers: l.balancers, AccessLists: l.accessLists,
-		CreateTime: l.tx.Now(), StopTimeout: l.version.Template.StopTimeout, Replaces: replaces,
-		TokenKey: l.tx.NewestInstanceKey(),
+		InstanceSpec: l.spec(zone, t), ID: l.tx.NewInstanceID(), Host: host,
+		Activity: l.activity.ID, Protected: l.group.NewInstancesProtected,
+		Balancers: l.balancers, AccessLists: l.accessLists, CreateTime: l.tx.Now(), Replaces: replaces,
 	}
 	l.room -= i.Capacity()
 	l.placements.crowd[zone] += i.Capacity()
@@ -185,6 +181,24 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 	}
 	l.tx.PutInstance(&i)
 	return i.Capacity()
+}
+
+// spec returns the spec that the new instances of the zone and type share.
+func (l *launcher) spec(zone string, t autoscaling.InstanceType) *autoscaling.InstanceSpec {
+	for _, s := range l.specs {
+		if s.Zone == zone && s.InstanceType == t.Type && s.Weight == t.Weight {
+			return s
+		}
+	}
+	template := &l.version.Template
+	s := &autoscaling.InstanceSpec{
+		Group: l.group.UID, Zone: zone, InstanceType: t.Type, Weight: t.Weight, Origin: autoscaling.OriginCreated,
+		Configuration: l.version.Configuration, Version: l.version.Version, Provider: template.Provider,
+		CPUMillis: template.CPUMillis, MemoryMiB: template.MemoryMiB, StopTimeout: template.StopTimeout,
+		TokenKey: l.tx.NewestInstanceKey(),
+	}
+	l.specs = append(l.specs, s)
+	return s
 }
 
 // maxFirstUse bounds how many versions a group remembers the first use of.

@@ -40,7 +40,8 @@ func EndMachine(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, lo
 		}
 		PutInstance(tx, &c)
 	default:
-		c.StatusReason, c.HealthMessage = reason, reason
+		c.StatusReason = reason
+		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = reason })
 		if c.Step == autoscaling.StepDrain {
 			c.Deadline = tx.Now().Add(beginDrain(&c))
 		}

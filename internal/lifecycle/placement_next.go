@@ -20,7 +20,7 @@ func TryNextPlacement(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) boo
 		return false
 	}
 	here := autoscaling.Placement{Zone: i.Zone, InstanceType: i.InstanceType, Host: i.Host}
-	tried := append(slices.Clone(i.Tried), here)
+	tried := append(slices.Clone(i.Tried()), here)
 	hosts := hostsFor(tx.Reader, g, v, tx.Now(), tried)
 	next, ok := nextPlacement(g, typesOf(v), here.Zone, tried, hosts, heaviestAllowed(tx, g, v, i), isTiedToZone(tx, i))
 	if !ok {
@@ -35,9 +35,12 @@ func TryNextPlacement(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) boo
 	tryHost(tx, i.Provider, next.Host)
 	NoteOnActivity(tx, i.Activity, note.PlacementFull(describePlacement(here), reason))
 	c := *i
-	c.Tried = tried
-	c.Zone, c.InstanceType, c.Weight = next.Zone, next.InstanceType, weightOfType(v, next.InstanceType)
-	c.Host, c.CPUMillis, c.MemoryMiB = next.Host, v.Template.CPUMillis, v.Template.MemoryMiB
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Tried = tried })
+	c.Host = next.Host
+	c.ChangeSpec(func(s *autoscaling.InstanceSpec) {
+		s.Zone, s.InstanceType, s.Weight = next.Zone, next.InstanceType, weightOfType(v, next.InstanceType)
+		s.CPUMillis, s.MemoryMiB = v.Template.CPUMillis, v.Template.MemoryMiB
+	})
 	c.RetryTime = 0
 	c.StatusReason = note.NextPlacement(describePlacement(here), describePlacement(next))
 	AddTimelineEntry(tx, &c, autoscaling.StepCreate, c.StatusReason)

@@ -34,7 +34,7 @@ func ExitStandby(tx *fsm.Tx, i *autoscaling.Instance, activity autoscaling.Activ
 		EnterState(tx, &c, autoscaling.PendingProceed, reason)
 		return
 	}
-	reason = note.CannotComeBack(c.HealthMessage)
+	reason = note.CannotComeBack(c.HealthMessage())
 	c.Moving = 0
 	EnterState(tx, &c, autoscaling.Terminating, reason)
 	changeRunningActivity(tx, activity, func(a *autoscaling.Activity) {

@@ -136,7 +136,7 @@ func applyState(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	switch i.State {
 	case autoscaling.InService:
 		i.Health = autoscaling.HealthHealthy
-		i.UnhealthyReason, i.UnhealthySince, i.UnhealthySource = "", 0, ""
+		i.ClearUnhealthy()
 		if g != nil {
 			i.GraceUntil = now.Add(g.HealthCheck.GracePeriod)
 			i.WarmUntil = now.Add(Warmup(g))

@@ -28,7 +28,7 @@ func (r Health) IsNews(i *autoscaling.Instance, checked, healthy bool) bool {
 	}
 	provider, pool := firstFailingPool(i)
 	return !r.Healthy && i.Step == autoscaling.StepCheck && r.Provider == provider && r.Pool == pool &&
-		i.HealthMessage != r.Message
+		i.HealthMessage() != r.Message
 }
 
 // firstFailingPool returns the first pool that finds the instance unhealthy, or "".
@@ -74,7 +74,7 @@ func RecordProbe(tx *fsm.Tx, r Health) {
 
 func recordHealth(tx *fsm.Tx, c *autoscaling.Instance, r Health) {
 	if !r.Healthy && !c.Stopped { // the end of a machine has a message already
-		c.HealthMessage = r.Message
+		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = r.Message })
 	}
 	if isAt(c, autoscaling.PendingProceed, autoscaling.StepCheck) && lifecycle.PassedHealthChecks(tx.Group(c.Group), c) {
 		lifecycle.FinishStep(tx, c, "")

@@ -32,7 +32,7 @@ func TestTheLatestReasonOfAFailingCheckIsKept(t *testing.T) {
 	}
 	want := func(message string) {
 		t.Helper()
-		if is := waiting().HealthMessage; is.String() != message {
+		if is := waiting().HealthMessage(); is.String() != message {
 			t.Errorf("%q, want %q", is, message)
 		}
 	}
@@ -44,7 +44,7 @@ func TestTheLatestReasonOfAFailingCheckIsKept(t *testing.T) {
 	probe("503 Service Unavailable") // the pool's reason stays: they do not take turns
 	want("no route")
 	pool(strings.Repeat("x", 5000))
-	if n := len(waiting().HealthMessage); n > 1000 {
+	if n := len(waiting().HealthMessage()); n > 1000 {
 		t.Errorf("%d bytes are kept", n)
 	}
 }

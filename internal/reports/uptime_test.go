@@ -47,8 +47,8 @@ func TestAMachineHasToStayUpBeforeItsInstanceServes(t *testing.T) {
 					t.Errorf("after %s it is %s, and looked at again at %s", c.want, i.State, i.RetryTime)
 				}
 				s.Exec("gone i2")
-				if i := s.InstanceNamed("i2"); i.Served || i.Failure == "" {
-					t.Errorf("a machine that ended is %s: %q", i.State, i.Failure)
+				if i := s.InstanceNamed("i2"); i.Served || i.Failure() == "" {
+					t.Errorf("a machine that ended is %s: %q", i.State, i.Failure())
 				}
 				s.Advance(time.Microsecond)
 				running("i1")

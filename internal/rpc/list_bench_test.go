@@ -34,8 +34,9 @@ func BenchmarkPage(b *testing.B) {
 		group := c.Nodes[0].View().GroupByID("default", "web").UID
 		putMany(c, n-2, func(tx *fsm.Tx, i int) {
 			tx.PutInstance(&autoscaling.Instance{
-				ID: autoscaling.InstanceID(fmt.Sprintf("i-%017x", uint64(i+1)*0x9e3779b97f4a7c15>>4)), Group: group,
-				State: autoscaling.InService, Health: autoscaling.HealthHealthy, Zone: []string{"a", "b"}[i%2], Provider: "sim",
+				InstanceSpec: &autoscaling.InstanceSpec{Group: group, Zone: []string{"a", "b"}[i%2], Provider: "sim"},
+				ID:           autoscaling.InstanceID(fmt.Sprintf("i-%017x", uint64(i+1)*0x9e3779b97f4a7c15>>4)),
+				State:        autoscaling.InService, Health: autoscaling.HealthHealthy,
 				Served: true, CreateTime: tx.Now(), StateTime: tx.Now(), Addresses: []string{"10.0.0.7"},
 			})
 		})

@@ -70,8 +70,11 @@ func putSome(tx *fsm.Tx, i int) {
 func putInstance(tx *fsm.Tx, group autoscaling.UID, i int) {
 	state := []autoscaling.InstanceState{autoscaling.InService, autoscaling.PendingWait, autoscaling.Terminated}[i%3]
 	instance := autoscaling.Instance{
-		ID: tx.NewInstanceID(), Group: group, State: state, Health: autoscaling.Health(i % 2), Zone: string(rune('a' + i%4)), Provider: "sim",
-		CreateTime: tx.Now() - autoscaling.Time(i%5), StateTime: tx.Now(), Weight: int32(i % 3), Protected: i%4 == 0, GraceUntil: tx.Now() + 1e9,
+		InstanceSpec: &autoscaling.InstanceSpec{
+			Group: group, Zone: string(rune('a' + i%4)), Provider: "sim", Weight: int32(i % 3),
+		},
+		ID: tx.NewInstanceID(), State: state, Health: autoscaling.Health(i % 2),
+		CreateTime: tx.Now() - autoscaling.Time(i%5), StateTime: tx.Now(), Protected: i%4 == 0, GraceUntil: tx.Now() + 1e9,
 	}
 	if state == autoscaling.PendingWait {
 		instance.Step = autoscaling.StepHooks

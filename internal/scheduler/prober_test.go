@@ -72,7 +72,7 @@ func TestProbeDecidesWhenAnInstanceServesAndWhenItIsReplaced(t *testing.T) {
 	}
 	wait("it waits for health", func() bool {
 		all := f.instances(g)
-		return len(all) == 1 && all[0].Step == autoscaling.StepCheck && strings.Contains(all[0].HealthMessage.String(), "503")
+		return len(all) == 1 && all[0].Step == autoscaling.StepCheck && strings.Contains(all[0].HealthMessage().String(), "503")
 	})
 	sick.Store(false)
 	wait("it serves", func() bool { return f.inState(g, autoscaling.InService) == 1 })

@@ -66,7 +66,8 @@ func commitMember(t *testing.T, m *fsm.Machine, member netip.AddrPort, hold *aut
 		func(tx *fsm.Tx) {
 			tx.PutGroup(&autoscaling.Group{Meta: autoscaling.Meta{UID: "g", Namespace: "default", ID: "web"}})
 			tx.PutInstance(&autoscaling.Instance{
-				ID: "i-1", Group: "g", State: autoscaling.InService, Addresses: []string{member.Addr().String()},
+				InstanceSpec: &autoscaling.InstanceSpec{Group: "g"},
+				ID:           "i-1", State: autoscaling.InService, Addresses: []string{member.Addr().String()},
 				Balancers: []autoscaling.BalancerAttachment{{
 					Provider: "edge", Pool: "web", Port: int32(member.Port()), Weight: 1, State: autoscaling.AttachmentActive,
 				}},

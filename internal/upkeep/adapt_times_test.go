@@ -248,7 +248,7 @@ func TestAnActivityStartsBeforeItsInstancesAfterTimeWasSet(t *testing.T) {
 	w.Now = right.Add(time.Hour)
 	w.do(func(tx *fsm.Tx) {
 		tx.PutActivity(&autoscaling.Activity{ID: 1, Group: "g", Kind: autoscaling.Attach, StartTime: tx.Now()})
-		tx.PutInstance(&autoscaling.Instance{ID: "i", Group: "g", State: autoscaling.Initial, Activity: 1, CreateTime: tx.Now()})
+		tx.PutInstance(&autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{Group: "g"}, ID: "i", State: autoscaling.Initial, Activity: 1, CreateTime: tx.Now()})
 	})
 	w.do(func(tx *fsm.Tx) { SetTime(tx, right) })
 	w.Now = right

@@ -137,11 +137,11 @@ func (w *gap) explainEarlyFailures(s Survey) {
 		return
 	}
 	w.wake = until
-	if last.UnhealthySource == autoscaling.SourceProvider {
-		w.add(autoscaling.ConditionBelowDesired, "CRASH_LOOP", note.CrashLoop(until, last.UnhealthyReason))
+	if last.UnhealthySource() == autoscaling.SourceProvider {
+		w.add(autoscaling.ConditionBelowDesired, "CRASH_LOOP", note.CrashLoop(until, last.UnhealthyReason()))
 		return
 	}
-	w.add(autoscaling.ConditionBelowDesired, "UNHEALTHY_LOOP", note.UnhealthyLoop(until, last.UnhealthySource, last.UnhealthyReason))
+	w.add(autoscaling.ConditionBelowDesired, "UNHEALTHY_LOOP", note.UnhealthyLoop(until, last.UnhealthySource(), last.UnhealthyReason()))
 }
 
 // findSurplus decides how much to remove, and sets a condition for what has to stay.

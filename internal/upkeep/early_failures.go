@@ -55,10 +55,10 @@ func earlyFailureHold(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 	if int32(len(failures)) <= allowed {
 		return 0, nil
 	}
-	slices.SortStableFunc(failures, func(a, b *autoscaling.Instance) int { return int(b.UnhealthySince - a.UnhealthySince) })
+	slices.SortStableFunc(failures, func(a, b *autoscaling.Instance) int { return int(b.UnhealthySince() - a.UnhealthySince()) })
 	row, waves := 1, int32(1)
 	for ; row < len(failures); row++ {
-		apart := failures[row-1].UnhealthySince.Sub(failures[row].UnhealthySince)
+		apart := failures[row-1].UnhealthySince().Sub(failures[row].UnhealthySince())
 		if apart > failureMemory {
 			break
 		}
@@ -70,7 +70,7 @@ func earlyFailureHold(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 	if int32(row) <= allowed || hasProvenSince(r, g, newest, now) {
 		return 0, nil
 	}
-	until = newest.UnhealthySince.Add(placement.BackoffDelay(string(g.UID), waves))
+	until = newest.UnhealthySince().Add(placement.BackoffDelay(string(g.UID), waves))
 	if until <= now {
 		return 0, nil
 	}
@@ -99,10 +99,10 @@ func allowedEarlyFailures(g *autoscaling.Group) int32 {
 // hasProvenSince reports whether an instance that entered service after the failure has
 // served long enough to show that it does not fail in the same way.
 func hasProvenSince(r fsm.Reader, g *autoscaling.Group, failure *autoscaling.Instance, now autoscaling.Time) bool {
-	proof := provingTime(g, failure.UnhealthySource)
+	proof := provingTime(g, failure.UnhealthySource())
 	for i := range r.Instances(g.UID) {
 		if i.State == autoscaling.InService && i.MachineRunning && i.Health != autoscaling.HealthUnhealthy &&
-			i.StateTime > failure.UnhealthySince && now >= i.StateTime.Add(proof) {
+			i.StateTime > failure.UnhealthySince() && now >= i.StateTime.Add(proof) {
 			return true
 		}
 	}
@@ -128,11 +128,11 @@ func latestEarlyFailures(r fsm.Reader, g *autoscaling.Group, version *autoscalin
 // failedEarly reports whether an instance of the version became unhealthy soon after it
 // entered service.
 func failedEarly(g *autoscaling.Group, version *autoscaling.ConfigurationVersion, i *autoscaling.Instance) bool {
-	if i.UnhealthySince == 0 || i.Configuration != version.Configuration || i.Version != version.Version {
+	if i.UnhealthySince() == 0 || i.Configuration != version.Configuration || i.Version != version.Version {
 		return false
 	}
 	served, ok := lifecycle.FirstServed(i.Timeline)
-	return ok && i.UnhealthySince < served.Add(provingTime(g, i.UnhealthySource))
+	return ok && i.UnhealthySince() < served.Add(provingTime(g, i.UnhealthySource()))
 }
 
 // provingTime returns how long an instance has to serve before its failure says nothing

@@ -19,14 +19,14 @@ type verdict struct {
 // sources count after the grace period. A report by a caller stands until a caller
 // reports the instance as healthy.
 func judgeHealth(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) verdict {
-	is := verdict{i.Health, i.UnhealthySource, i.UnhealthyReason}
+	is := verdict{i.Health, i.UnhealthySource(), i.UnhealthyReason()}
 	switch {
 	case i.State != autoscaling.InService && i.State != autoscaling.Standby:
 		return is
 	case lifecycle.Suspends(g, autoscaling.ProcessHealthCheck):
 		return is
 	case !i.MachineRunning:
-		return verdict{autoscaling.HealthUnhealthy, autoscaling.SourceProvider, i.HealthMessage}
+		return verdict{autoscaling.HealthUnhealthy, autoscaling.SourceProvider, i.HealthMessage()}
 	case i.HostLost:
 		return verdict{autoscaling.HealthUnhealthy, autoscaling.SourceHost, note.HostIsLost(i.Host)}
 	case is.Health == autoscaling.HealthUnhealthy && is.Source == autoscaling.SourceReport:
@@ -37,7 +37,7 @@ func judgeHealth(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.
 		return is
 	}
 	if says, ok := unhealthySource(g, i); ok {
-		return verdict{autoscaling.HealthUnhealthy, says, i.HealthMessage}
+		return verdict{autoscaling.HealthUnhealthy, says, i.HealthMessage()}
 	}
 	return verdict{Health: autoscaling.HealthHealthy}
 }
@@ -62,7 +62,7 @@ func unhealthySource(g *autoscaling.Group, i *autoscaling.Instance) (autoscaling
 // when to look again; 0: when something changes.
 func HealthDue(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) (bool, autoscaling.Time) {
 	v := judgeHealth(g, i, now)
-	if v.Health != i.Health || (v.Health == autoscaling.HealthUnhealthy && v.Source != i.UnhealthySource) {
+	if v.Health != i.Health || (v.Health == autoscaling.HealthUnhealthy && v.Source != i.UnhealthySource()) {
 		return true, 0
 	}
 	if i.State == autoscaling.InService && now < i.GraceUntil {
@@ -87,13 +87,15 @@ func MarkHealth(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 		message = note.Unhealthy(v.Source, v.Reason)
 	}
 	i = tx.ChangeInstance(group, id, func(i *autoscaling.Instance) bool {
+		since := i.UnhealthySince()
 		switch {
 		case v.Health != autoscaling.HealthUnhealthy:
-			i.UnhealthySince = 0
+			since = 0
 		case i.Health != autoscaling.HealthUnhealthy:
-			i.UnhealthySince = tx.Now()
+			since = tx.Now()
 		}
-		i.Health, i.UnhealthySource, i.UnhealthyReason = v.Health, v.Source, v.Reason
+		i.Health = v.Health
+		i.SetUnhealthy(v.Source, v.Reason, since)
 		return true
 	})
 	tx.Emit(lifecycle.InstanceEvent(tx, i, autoscaling.EventInstanceHealth, message))

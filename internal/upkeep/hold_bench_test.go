@@ -36,9 +36,12 @@ func newFleet(t testing.TB, size int, spec string, change func(n int, i *autosca
 		c := tx.ConfigurationByID("default", version.ID)
 		for n := range size {
 			i := &autoscaling.Instance{
-				ID: tx.NewInstanceID(), Group: f.group, State: autoscaling.InService, Health: autoscaling.HealthHealthy, Zone: []string{"a", "b", "c"}[n%3],
-				Configuration: c.UID, Version: c.Latest, Provider: "sim", MachineID: "m", MachineRunning: true, Served: true,
-				Origin: autoscaling.OriginCreated, CreateTime: tx.Now(), StateTime: tx.Now(), Weight: 1,
+				InstanceSpec: &autoscaling.InstanceSpec{
+					Group: f.group, Zone: []string{"a", "b", "c"}[n%3], Configuration: c.UID, Version: c.Latest, Provider: "sim", Origin: autoscaling.OriginCreated, Weight: 1,
+				},
+				ID: tx.NewInstanceID(), State: autoscaling.InService, Health: autoscaling.HealthHealthy,
+				MachineID: "m", MachineRunning: true, Served: true,
+				CreateTime: tx.Now(), StateTime: tx.Now(),
 				Timeline: autoscaling.NewTimeline(autoscaling.TimelineEntry{State: autoscaling.InService, Time: tx.Now()}),
 			}
 			if change != nil {
@@ -95,14 +98,17 @@ func BenchmarkHold(b *testing.B) {
 		}},
 		{name: "unhealthy", change: func(n int, i *autoscaling.Instance) {
 			if n%1000 == 0 {
-				i.Health, i.UnhealthySource, i.UnhealthySince = autoscaling.HealthUnhealthy, autoscaling.SourceProvider, story.Run().Now
+				i.Health = autoscaling.HealthUnhealthy
+				i.SetUnhealthy(autoscaling.SourceProvider, "", story.Run().Now)
 			}
 		}},
 		{name: "surplus", prepare: func(g *autoscaling.Group) { g.Desired -= 10 }},
-		{name: "weighted surplus", change: func(n int, i *autoscaling.Instance) { i.Weight = int32(1 + n%2) }, prepare: func(g *autoscaling.Group) { g.Desired -= 10 }},
+		{name: "weighted surplus", change: func(n int, i *autoscaling.Instance) {
+			i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Weight = int32(1 + n%2) })
+		}, prepare: func(g *autoscaling.Group) { g.Desired -= 10 }},
 		{name: "uneven zones", change: func(n int, i *autoscaling.Instance) {
 			if n < 1000 {
-				i.Zone = "a"
+				i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Zone = "a" })
 			}
 		}, prepare: func(g *autoscaling.Group) { g.ZoneRebalance = true }},
 		{name: "deletion", prepare: func(g *autoscaling.Group) { g.State = autoscaling.GroupDeleting }},

@@ -75,7 +75,7 @@ func ReplaceUnhealthy(tx *fsm.Tx, group autoscaling.UID, victims []autoscaling.I
 }
 
 func unhealthyReason(i *autoscaling.Instance) note.Note {
-	return note.Unhealthy(i.UnhealthySource, i.UnhealthyReason)
+	return note.Unhealthy(i.UnhealthySource(), i.UnhealthyReason())
 }
 
 func victimsOf(all []lifecycle.Replacement) []*autoscaling.Instance {
@@ -112,9 +112,9 @@ func removeAndLaunch(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Instan
 func replaceCause(unhealthy []*autoscaling.Instance) note.Note {
 	first := unhealthy[0]
 	if len(unhealthy) == 1 {
-		return note.InstanceUnhealthy(first.ID, first.UnhealthySource, first.UnhealthyReason)
+		return note.InstanceUnhealthy(first.ID, first.UnhealthySource(), first.UnhealthyReason())
 	}
-	return note.InstancesUnhealthy(len(unhealthy), first.ID, first.UnhealthySource, first.UnhealthyReason)
+	return note.InstancesUnhealthy(len(unhealthy), first.ID, first.UnhealthySource(), first.UnhealthyReason())
 }
 
 // dueReplacements are the unhealthy instances whose replacement may begin now.
@@ -170,14 +170,14 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 			(i.Protected && g.KeepProtectedUnhealthy) {
 			continue
 		}
-		if i.UnhealthySource == autoscaling.SourceHost && !i.HostLost {
+		if i.UnhealthySource() == autoscaling.SourceHost && !i.HostLost {
 			continue // its host is back, and MarkHealth has not checked it since
 		}
 		first := (launchFirst || launches && i.HostLost) && i.MachineRunning && !lifecycle.TooLightToReplace(r, g, i)
 		if first && (planner == nil || replaced[i.ID] || i.HostLost && yields) {
 			continue
 		}
-		if isFallible(i.UnhealthySource) {
+		if isFallible(i.UnhealthySource()) {
 			if g.StormHeld || allowed <= 0 {
 				continue
 			}

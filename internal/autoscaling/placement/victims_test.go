@@ -15,7 +15,7 @@ import (
 // member describes an instance in words: "id zone state age [word…]".
 func member(text string) *autoscaling.Instance {
 	f := strings.Fields(text)
-	i := &autoscaling.Instance{ID: autoscaling.InstanceID(f[0]), Zone: f[1], Version: 1, Configuration: "c"}
+	i := &autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{Zone: f[1], Version: 1, Configuration: "c"}, ID: autoscaling.InstanceID(f[0])}
 	for s := autoscaling.Initial; int(s) < autoscaling.StateCount; s++ {
 		if s.String() == f[2] {
 			i.State = s
@@ -114,13 +114,14 @@ func drawMembers(t *rapid.T) []*autoscaling.Instance {
 	states := []autoscaling.InstanceState{autoscaling.Initial, autoscaling.Pending, autoscaling.PendingProceed, autoscaling.InService, autoscaling.InService, autoscaling.InService, autoscaling.Standby, autoscaling.Terminating}
 	return rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) *autoscaling.Instance {
 		return &autoscaling.Instance{
+			InstanceSpec: &autoscaling.InstanceSpec{
+				Zone: rapid.SampledFrom([]string{"x", "y", "z", "old"}).Draw(t, "zone"), Weight: rapid.Int32Range(0, 3).Draw(t, "weight"),
+			},
 			ID:         autoscaling.InstanceID(fmt.Sprintf("i-%017x", rapid.Uint64().Draw(t, "id"))),
-			Zone:       rapid.SampledFrom([]string{"x", "y", "z", "old"}).Draw(t, "zone"),
 			State:      rapid.SampledFrom(states).Draw(t, "state"),
 			Protected:  rapid.Bool().Draw(t, "protected"),
 			Health:     rapid.SampledFrom([]autoscaling.Health{autoscaling.HealthHealthy, autoscaling.HealthUnhealthy}).Draw(t, "health"),
 			CreateTime: autoscaling.Time(rapid.IntRange(1, 5).Draw(t, "created")),
-			Weight:     rapid.Int32Range(0, 3).Draw(t, "weight"),
 		}
 	}), 0, 30, func(i *autoscaling.Instance) autoscaling.InstanceID { return i.ID }).Draw(t, "members")
 }
@@ -170,7 +171,8 @@ func BenchmarkPickVictims(b *testing.B) {
 	var live []*autoscaling.Instance
 	for n := range 10_000 {
 		live = append(live, &autoscaling.Instance{
-			ID: autoscaling.InstanceID(fmt.Sprintf("i-%017x", n)), Zone: fmt.Sprint("z", n%3), State: autoscaling.InService, CreateTime: autoscaling.Time(n) * autoscaling.Time(time.Second),
+			InstanceSpec: &autoscaling.InstanceSpec{Zone: fmt.Sprint("z", n%3)},
+			ID:           autoscaling.InstanceID(fmt.Sprintf("i-%017x", n)), State: autoscaling.InService, CreateTime: autoscaling.Time(n) * autoscaling.Time(time.Second),
 		})
 	}
 	g := &autoscaling.Group{GroupSpec: autoscaling.GroupSpec{Zones: []autoscaling.Zone{{Name: "z0"}, {Name: "z1"}, {Name: "z2"}}}}

@@ -97,7 +97,7 @@ func TestMovesEndEven(t *testing.T) {
 					t.Fatalf("%+v moves to %s: %q", m.Instance, m.To, m.Why)
 				}
 				capacity += m.Capacity()
-				m.Instance.Zone = m.To
+				m.Instance.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Zone = m.To })
 			}
 			if len(moves) > most || capacity > room {
 				t.Fatalf("%d moves of %d, allowed are %d of %d", len(moves), capacity, most, room)
@@ -177,7 +177,8 @@ func TestScaleInKeepsZonesEven(t *testing.T) {
 		var all []*autoscaling.Instance
 		for n := range rapid.IntRange(0, 30).Draw(t, "members") {
 			all = append(all, &autoscaling.Instance{
-				ID: autoscaling.InstanceID(fmt.Sprintf("i-%02d", n)), State: autoscaling.InService, Zone: g.Zones[n%3].Name,
+				InstanceSpec: &autoscaling.InstanceSpec{Zone: g.Zones[n%3].Name},
+				ID:           autoscaling.InstanceID(fmt.Sprintf("i-%02d", n)), State: autoscaling.InService,
 				CreateTime: autoscaling.Time(rapid.IntRange(1, 9).Draw(t, "created")),
 			})
 		}

@@ -13,7 +13,8 @@ import (
 func TestRecordsWithEqualAttachmentsShareThem(t *testing.T) {
 	attached := func(pool string) *autoscaling.Instance {
 		return &autoscaling.Instance{
-			ID: "i-1", Balancers: []autoscaling.BalancerAttachment{{Provider: "edge", Pool: pool, Port: 80}},
+			InstanceSpec: &autoscaling.InstanceSpec{},
+			ID:           "i-1", Balancers: []autoscaling.BalancerAttachment{{Provider: "edge", Pool: pool, Port: 80}},
 			AccessLists: []autoscaling.AccessListAttachment{{Provider: "files", List: pool}},
 		}
 	}

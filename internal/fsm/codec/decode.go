@@ -39,6 +39,7 @@ type Decoder struct {
 	// refer to a string of the table, so with numbers it stays set until Reset.
 	odd bool
 
+	specs   specCache
 	entry   autoscaling.TimelineEntry
 	repeats [2]struct { // the last lists of attachments
 		encoded []byte
@@ -221,10 +222,15 @@ func (d *Decoder) fields(t *Type, base unsafe.Pointer) {
 	for n := d.items(majorMap); n > 0; n-- {
 		f := d.nextField(t, &last)
 		if f == nil {
-			return
+			break
 		}
-		d.field(f, unsafe.Add(base, f.offset))
+		in := base
+		if f.base > 0 {
+			in = d.partOf(base, &t.parts[f.base-1])
+		}
+		d.field(f, unsafe.Add(in, f.offset))
 	}
+	d.finishParts(t, base)
 }
 
 // nextField reads the key of a struct's next field. It returns nil after an error. last is

@@ -20,12 +20,13 @@ func (t *Type) Append(b []byte, record any, table *Strings) ([]byte, error) {
 	return b, err
 }
 
-// append appends the struct at base and returns the number of fields written.
-func (t *Type) append(b []byte, base unsafe.Pointer, table *Strings) (_ []byte, written int, err error) {
-	head := len(b)
+// append appends the struct at the address and returns the number of fields written.
+func (t *Type) append(b []byte, record unsafe.Pointer, table *Strings) (_ []byte, written int, err error) {
+	head, bases := len(b), t.basesOf(record)
 	b = append(b, 0) // most heads are one byte long
 	for i := range t.fields {
 		f := &t.fields[i]
+		base := bases[f.base]
 		at := unsafe.Add(base, f.offset)
 		if f.omitEmpty {
 			if f.mask != 0 && *(*uint64)(unsafe.Add(base, f.word))&f.mask == 0 || f.mask == 0 && f.empty(at) {

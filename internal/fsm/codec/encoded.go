@@ -54,7 +54,8 @@ func (t *Type) decode(e Encoded) any {
 }
 
 // Skim reads the next record as Record does, but returns its encoding. The record that it
-// returns may have only the numbers, bools and strings, and is valid until the next call for the type.
+// returns may have only the numbers, bools and strings outside its parts, and is valid until the next
+// call for the type.
 func (d *Decoder) Skim(t *Type) (record any, e Encoded) {
 	record = d.skimmed[t]
 	if record == nil {
@@ -90,8 +91,8 @@ func (d *Decoder) copyFields(b []byte, t *Type, base unsafe.Pointer) []byte {
 		if f == nil {
 			return b
 		}
-		at := base
-		if base != nil {
+		var at unsafe.Pointer
+		if base != nil && f.base == 0 {
 			at = unsafe.Add(base, f.offset)
 		}
 		b = d.copyField(f.appendKey(b), f, at)

@@ -27,11 +27,15 @@ type textField struct {
 	texts  *texts  // of the structs that a slice or pointer holds
 }
 
-// textsOf panics if a field has text in a form that Repair does not know.
-func textsOf(fields []field) *texts {
+// textsOf returns the texts of the fields with the base. It panics if one has text in a form that
+// Repair does not know.
+func textsOf(fields []field, base uint8) *texts {
 	t := new(texts)
 	for i := range fields {
 		f := &fields[i]
+		if f.base != base {
+			continue
+		}
 		t.fixed += 2 // the key, and the head of the value
 		switch f.kind {
 		case fieldInt, fieldUint:

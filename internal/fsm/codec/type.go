@@ -20,6 +20,7 @@ type Type struct {
 	new    func() any
 	fields []field        // by key
 	byKey  [maxKey]*field // for decoding
+	parts  []part
 	texts  *texts
 }
 
@@ -28,6 +29,7 @@ const maxKey = 128
 type field struct {
 	key       uint8
 	kind      fieldKind
+	base      uint8 // 0: offset and word are within the record; n: within its n-th part
 	omitEmpty bool
 	share     bool // equal strings are kept once
 	repeats   int  // the place in Decoder.repeats; 0: the list is not shared
@@ -70,7 +72,7 @@ func TypeFor[T any]() *Type {
 
 func typeOf(typ reflect.Type) *Type {
 	t := &Type{typ: typ}
-	t.collect(typ, 0)
+	t.collect(typ, 0, 0)
 	slices.SortFunc(t.fields, func(a, b field) int { return int(a.key) - int(b.key) })
 	for i := range t.fields {
 		f := &t.fields[i]
@@ -79,20 +81,28 @@ func typeOf(typ reflect.Type) *Type {
 		}
 		t.byKey[f.key] = f
 	}
-	t.texts = textsOf(t.fields)
+	t.texts = textsOf(t.fields, 0)
+	for n, p := range t.parts {
+		inner := textsOf(t.fields, uint8(n+1))
+		t.texts.others = append(t.texts.others, textField{kind: fieldPointer, offset: p.offset, texts: inner})
+	}
 	return t
 }
 
 // New returns a pointer to a zero record.
 func (t *Type) New() any { return t.new() }
 
-// collect adds the fields of a struct, including those of embedded structs.
-func (t *Type) collect(typ reflect.Type, offset uintptr) {
+// collect adds the fields of a struct, including those of embedded structs and of parts.
+func (t *Type) collect(typ reflect.Type, offset uintptr, base uint8) {
 	for i := range typ.NumField() {
 		sf := typ.Field(i)
 		tag, tagged := sf.Tag.Lookup("cbor")
 		if sf.Anonymous && !tagged {
-			t.collect(sf.Type, offset+sf.Offset)
+			t.collect(sf.Type, offset+sf.Offset, base)
+			continue
+		}
+		if tag == ",inline" && base == 0 {
+			t.addPart(sf.Type.Elem(), offset+sf.Offset)
 			continue
 		}
 		parts := strings.Split(tag, ",")
@@ -102,6 +112,7 @@ func (t *Type) collect(typ reflect.Type, offset uintptr) {
 		}
 		f := field{
 			key:       uint8(key),
+			base:      base,
 			omitEmpty: slices.Contains(parts, "omitempty"),
 			offset:    offset + sf.Offset,
 			typ:       sf.Type,

@@ -168,14 +168,14 @@ func outcomeSoFar(a *autoscaling.Activity, i *autoscaling.Instance) (autoscaling
 			o.Status = autoscaling.OutcomeSuccessful
 		}
 	case i.Activity:
-		o.Direction, o.StartTime, o.Error = autoscaling.DirectionLaunch, i.CreateTime, i.Failure
+		o.Direction, o.StartTime, o.Error = autoscaling.DirectionLaunch, i.CreateTime, i.Failure()
 		if i.Origin == autoscaling.OriginAttached {
 			o.Direction = autoscaling.DirectionAttach
 		}
 		switch {
 		case i.Served:
 			o.Status = autoscaling.OutcomeSuccessful
-		case i.Failure != "":
+		case i.Failure() != "":
 			o.Status = autoscaling.OutcomeFailed
 		case !i.State.Launching():
 			o.Status = autoscaling.OutcomeCancelled

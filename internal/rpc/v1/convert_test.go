@@ -259,7 +259,7 @@ func TestTimesAndDurations(t *testing.T) {
 }
 
 func TestHealthIsInitializingInTheGracePeriod(t *testing.T) {
-	i := &autoscaling.Instance{State: autoscaling.InService, Health: autoscaling.HealthHealthy, GraceUntil: 100}
+	i := &autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, State: autoscaling.InService, Health: autoscaling.HealthHealthy, GraceUntil: 100}
 	for now, want := range map[autoscaling.Time]pb.Instance_Health{99: pb.Instance_INITIALIZING, 100: pb.Instance_HEALTHY} {
 		if got := shownHealth(i, now); got != want {
 			t.Errorf("at %d it is %s, want %s", now, got, want)
@@ -284,7 +284,7 @@ func TestEnumsOfRecordsAndMessagesAreTheSame(t *testing.T) {
 	for h, want := range map[autoscaling.Health]pb.Instance_Health{
 		autoscaling.HealthInitializing: pb.Instance_INITIALIZING, autoscaling.HealthHealthy: pb.Instance_HEALTHY, autoscaling.HealthUnhealthy: pb.Instance_UNHEALTHY,
 	} {
-		if got := instanceMessage(emptyReader, &autoscaling.Group{}, &autoscaling.Instance{Health: h}, 0).GetHealth(); got != want {
+		if got := instanceMessage(emptyReader, &autoscaling.Group{}, &autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, Health: h}, 0).GetHealth(); got != want {
 			t.Errorf("health %d is %s", h, got)
 		}
 	}

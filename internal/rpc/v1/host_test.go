@@ -24,7 +24,8 @@ func TestHostsAreCordonedDrainedAndForgotten(t *testing.T) {
 	api := pb.NewHostServiceClient(c.Nodes[1].Conn) // which forwards
 	ctx := context.Background()
 	protected := autoscaling.Instance{
-		ID: "i-00000000000000009", State: autoscaling.InService, Provider: "sim", Host: "h1", CPUMillis: 250, MemoryMiB: 64, Protected: true, Served: true,
+		InstanceSpec: &autoscaling.InstanceSpec{Provider: "sim", CPUMillis: 250, MemoryMiB: 64},
+		ID:           "i-00000000000000009", State: autoscaling.InService, Host: "h1", Protected: true, Served: true,
 	}
 	c.AddHosts()
 	c.Do(func(tx *fsm.Tx) error {
@@ -60,7 +61,8 @@ func TestHostsAreCordonedDrainedAndForgotten(t *testing.T) {
 		leaving.ID, leaving.Protected = "i-00000000000000008", false
 		tx.PutInstance(&leaving)
 		tx.PutInstance(&autoscaling.Instance{
-			ID: "i-00000000000000007", Group: leaving.Group, State: autoscaling.Pending, Step: autoscaling.StepStart, Replaces: leaving.ID, CreateTime: tx.Now(),
+			InstanceSpec: &autoscaling.InstanceSpec{Group: leaving.Group},
+			ID:           "i-00000000000000007", State: autoscaling.Pending, Step: autoscaling.StepStart, Replaces: leaving.ID, CreateTime: tx.Now(),
 		})
 		return nil
 	})

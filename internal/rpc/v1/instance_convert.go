@@ -47,7 +47,7 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		m.Deadline = timestamp(i.Deadline)
 	}
 	if i.Health == autoscaling.HealthUnhealthy {
-		m.UnhealthyTime = timestamp(i.UnhealthySince)
+		m.UnhealthyTime = timestamp(i.UnhealthySince())
 	}
 	if i.Replaces != "" {
 		m.Replaces = autoscaling.InstanceResource(g.Namespace, g.ID, i.Replaces)
@@ -56,10 +56,10 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		m.Pool = pb.Instance_WARM
 	}
 	switch {
-	case i.Health == autoscaling.HealthUnhealthy && i.UnhealthyReason != "":
-		m.StatusReason = i.UnhealthyReason.String()
-	case i.Step == autoscaling.StepCheck && i.HealthMessage != "":
-		m.StatusReason = i.HealthMessage.String()
+	case i.Health == autoscaling.HealthUnhealthy && i.UnhealthyReason() != "":
+		m.StatusReason = i.UnhealthyReason().String()
+	case i.Step == autoscaling.StepCheck && i.HealthMessage() != "":
+		m.StatusReason = i.HealthMessage().String()
 	}
 	if activity := lifecycle.ActivityOf(i); activity != 0 {
 		m.Activity = autoscaling.ActivityResource(g.Namespace, g.ID, activity)
@@ -91,8 +91,8 @@ func shownHealth(i *autoscaling.Instance, now autoscaling.Time) pb.Instance_Heal
 // instanceEtag returns an etag that changes with the fields that an instance shows.
 func instanceEtag(i *autoscaling.Instance) string {
 	values := []int64{
-		int64(i.State), int64(i.StateTime), int64(i.Step), int64(i.Health), int64(i.UnhealthySince), int64(i.Timeline.Len()),
-		int64(len(i.Addresses)), int64(i.Leaving), int64(i.WarmUntil), int64(len(i.StatusReason)), int64(len(i.HealthMessage)),
+		int64(i.State), int64(i.StateTime), int64(i.Step), int64(i.Health), int64(i.UnhealthySince()), int64(i.Timeline.Len()),
+		int64(len(i.Addresses)), int64(i.Leaving), int64(i.WarmUntil), int64(len(i.StatusReason)), int64(len(i.HealthMessage())),
 		int64(i.Deadline), int64(i.Moving), int64(i.LifetimeUntil),
 	}
 	if i.Protected {

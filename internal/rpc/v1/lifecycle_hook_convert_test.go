@@ -112,10 +112,14 @@ func TestActionsShowWhatTheNoticeSaid(t *testing.T) {
 
 func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 	i := &autoscaling.Instance{
-		ID: "i-0000000000000000a", State: autoscaling.TerminatingWait, Step: autoscaling.StepHooks, Health: autoscaling.HealthUnhealthy, Zone: "a", Provider: "sim", Host: "h1",
-		InstanceType: "big", Weight: 2, Activity: 7, Leaving: 8, MachineID: "m", MachineCreateTime: 1, Addresses: []string{"10.0.0.1"}, Protected: true,
-		Origin: autoscaling.OriginAttached, Entrusted: true, Balancers: []autoscaling.BalancerAttachment{{Provider: "edge"}}, CreateTime: 1, StateTime: 2,
-		Deadline: 9, StatusReason: "r", UnhealthySince: 3, WarmUntil: 4, Timeline: autoscaling.NewTimeline(autoscaling.TimelineEntry{State: autoscaling.Pending}),
+		InstanceSpec: &autoscaling.InstanceSpec{
+			Zone: "a", Provider: "sim", InstanceType: "big", Weight: 2, Origin: autoscaling.OriginAttached,
+		},
+		Trouble: &autoscaling.Trouble{UnhealthySince: 3},
+		ID:      "i-0000000000000000a", State: autoscaling.TerminatingWait, Step: autoscaling.StepHooks, Health: autoscaling.HealthUnhealthy, Host: "h1",
+		Activity: 7, Leaving: 8, MachineID: "m", MachineCreateTime: 1, Addresses: []string{"10.0.0.1"}, Protected: true,
+		Entrusted: true, Balancers: []autoscaling.BalancerAttachment{{Provider: "edge"}}, CreateTime: 1, StateTime: 2,
+		Deadline: 9, StatusReason: "r", WarmUntil: 4, Timeline: autoscaling.NewTimeline(autoscaling.TimelineEntry{State: autoscaling.Pending}),
 		Waits:    []autoscaling.HookWait{{Token: "secret", Hook: "drain", StartTime: 1, Deadline: 2, DefaultResult: autoscaling.ResultContinue, Result: autoscaling.ResultAbandon, EndTime: 3, EndedBy: "me"}},
 		RunHooks: true, LifetimeUntil: 5, Replaces: "i-0",
 	}

@@ -50,10 +50,11 @@ func TestSingleFieldsAreThoseOfWholeMessages(t *testing.T) {
 	checkFields(t, groupFields(r), func(g *autoscaling.Group) *pb.Group { return groupMessage(r, now, g) }, group, &autoscaling.Group{})
 	checkFields(t, instanceFields(group, now), func(i *autoscaling.Instance) *pb.Instance { return instanceMessage(r, group, i, now) },
 		&autoscaling.Instance{
-			ID: "i-1", State: autoscaling.InService, Health: autoscaling.HealthHealthy, GraceUntil: 3000, Zone: "a", Provider: "sim",
-			InstanceType: "small", MachineID: "m-1", Protected: true, CreateTime: 1000, StateTime: 1100,
+			InstanceSpec: &autoscaling.InstanceSpec{Zone: "a", Provider: "sim", InstanceType: "small"},
+			ID:           "i-1", State: autoscaling.InService, Health: autoscaling.HealthHealthy, GraceUntil: 3000,
+			MachineID: "m-1", Protected: true, CreateTime: 1000, StateTime: 1100,
 		},
-		&autoscaling.Instance{ID: "i-2"})
+		&autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, ID: "i-2"})
 	checkFields(t, activityFields, func(a *autoscaling.Activity) *pb.Activity { return activitySummary(r, a) },
 		&autoscaling.Activity{
 			ID: 7, Kind: autoscaling.ScaleOut, Status: autoscaling.ActivityFailed, StartTime: 1000, EndTime: 1100,

@@ -34,9 +34,12 @@ func BenchmarkInventory(b *testing.B) {
 			tx.PutGroup(g)
 			for range each {
 				i := &autoscaling.Instance{
-					ID: tx.NewInstanceID(), Group: g.UID, State: autoscaling.InService, Health: autoscaling.HealthHealthy,
-					Configuration: c.Configuration, Version: c.Version, Provider: "sim", MachineRunning: true, Served: true,
-					Origin: autoscaling.OriginCreated, CreateTime: tx.Now(), StateTime: tx.Now(), Weight: 1,
+					InstanceSpec: &autoscaling.InstanceSpec{
+						Group: g.UID, Configuration: c.Configuration, Version: c.Version, Provider: "sim", Origin: autoscaling.OriginCreated, Weight: 1,
+					},
+					ID: tx.NewInstanceID(), State: autoscaling.InService, Health: autoscaling.HealthHealthy,
+					MachineRunning: true, Served: true,
+					CreateTime: tx.Now(), StateTime: tx.Now(),
 					Timeline: autoscaling.NewTimeline(autoscaling.TimelineEntry{State: autoscaling.InService, Time: tx.Now()}),
 				}
 				i.MachineID = "sim-" + string(i.ID)
@@ -97,7 +100,7 @@ func TestInstanceWithTwoMachinesKeepsTheOther(t *testing.T) {
 		g := &autoscaling.Group{Meta: autoscaling.Meta{UID: "g", Namespace: "default", ID: "web"}}
 		g.State = autoscaling.GroupActive
 		tx.PutGroup(g)
-		tx.PutInstance(&autoscaling.Instance{ID: "i-1", Group: "g", State: autoscaling.InService, Provider: "sim", MachineID: "m-1", MachineRunning: true})
+		tx.PutInstance(&autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{Group: "g", Provider: "sim"}, ID: "i-1", State: autoscaling.InService, MachineID: "m-1", MachineRunning: true})
 	})
 	machine := func(id, instance string) providers.Machine {
 		return providers.Machine{ID: id, Instance: instance, State: providers.MachineRunning}
@@ -123,7 +126,8 @@ func TestMachineWhoseStartIsForgottenIsLost(t *testing.T) {
 			g.State = autoscaling.GroupActive
 			tx.PutGroup(g)
 			tx.PutInstance(&autoscaling.Instance{
-				ID: "i-1", Group: "g", State: autoscaling.InService, Provider: "sim", MachineID: "m-1", MachineRunning: running,
+				InstanceSpec: &autoscaling.InstanceSpec{Group: "g", Provider: "sim"},
+				ID:           "i-1", State: autoscaling.InService, MachineID: "m-1", MachineRunning: running,
 			})
 		})
 		return s.View()
@@ -153,7 +157,8 @@ func TestMachineOnTheHostOfItsInstanceCounts(t *testing.T) {
 		g.State = autoscaling.GroupActive
 		tx.PutGroup(g)
 		tx.PutInstance(&autoscaling.Instance{
-			ID: "i-1", Group: "g", State: autoscaling.InService, Provider: "sim", Host: "h2", MachineID: "m-2", MachineRunning: true,
+			InstanceSpec: &autoscaling.InstanceSpec{Group: "g", Provider: "sim"},
+			ID:           "i-1", State: autoscaling.InService, Host: "h2", MachineID: "m-2", MachineRunning: true,
 			Addresses: []string{"192.0.2.2"},
 		})
 	})

@@ -16,7 +16,8 @@ func TestTheLedgerFindsBrokenRules(t *testing.T) {
 	served := []providers.Target{{Instance: id}}
 	record := func(state autoscaling.InstanceState, attached autoscaling.AttachmentState) *autoscaling.Instance {
 		return &autoscaling.Instance{
-			ID: id, State: state,
+			InstanceSpec: &autoscaling.InstanceSpec{},
+			ID:           id, State: state,
 			AccessLists: []autoscaling.AccessListAttachment{{Provider: ListsName, List: "db", State: attached}},
 			Balancers:   []autoscaling.BalancerAttachment{{Provider: BalancerName, Pool: "web", State: attached}},
 		}
@@ -24,7 +25,7 @@ func TestTheLedgerFindsBrokenRules(t *testing.T) {
 	wanted := func(string) bool { return true }
 	nobody := func(string) *autoscaling.Instance { return nil }
 	guest := func(state autoscaling.InstanceState, step autoscaling.Step, entrusted bool) *autoscaling.Instance {
-		return &autoscaling.Instance{ID: id, State: state, Step: step, Origin: autoscaling.OriginAttached, Entrusted: entrusted}
+		return &autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{Origin: autoscaling.OriginAttached}, ID: id, State: state, Step: step, Entrusted: entrusted}
 	}
 	adoption := providers.AdoptSpec{Instance: id, Group: spec.Group, MachineID: "vm-1"}
 	made := providers.Machine{Instance: id, CreateTime: now().Std()}

@@ -2,6 +2,7 @@
 package codectest
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -22,6 +23,11 @@ func fillValue(r *rand.Rand, v reflect.Value, chance float64) {
 			if r.Float64() < chance {
 				fillValue(r, v.Field(i), chance)
 			}
+		}
+		if v.Type() == reflect.TypeFor[autoscaling.Instance]() {
+			i := v.Addr().Interface().(*autoscaling.Instance)
+			i.InstanceSpec = cmp.Or(i.InstanceSpec, new(autoscaling.InstanceSpec))
+			i.ChangeTrouble(func(*autoscaling.Trouble) {}) // an empty one is nil
 		}
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))

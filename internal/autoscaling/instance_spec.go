@@ -1,0 +1,29 @@
+package autoscaling
+
+import "time"
+
+// InstanceSpec is what an instance is launched as. The instances of a group have few different
+// ones, and share them.
+type InstanceSpec struct {
+	Group         UID           `cbor:"2,keyasint,omitempty"`
+	Zone          string        `cbor:"6,keyasint,omitempty"`
+	Configuration UID           `cbor:"7,keyasint,omitempty"`
+	Provider      string        `cbor:"9,keyasint,omitempty"`
+	InstanceType  string        `cbor:"10,keyasint,omitempty"`
+	Origin        Origin        `cbor:"18,keyasint,omitempty"`
+	StopTimeout   time.Duration `cbor:"41,keyasint,omitempty"`
+	Version       int32         `cbor:"8,keyasint,omitempty"`
+	Weight        int32         `cbor:"11,keyasint,omitempty"` // 0 is 1
+	// CPUMillis and MemoryMiB are what the instance takes of its host.
+	CPUMillis int32 `cbor:"57,keyasint,omitempty"`
+	MemoryMiB int32 `cbor:"58,keyasint,omitempty"`
+	// TokenKey is the number of the key that signs the instance's token. 0: it has no token.
+	TokenKey uint32 `cbor:"60,keyasint,omitempty"`
+}
+
+// ChangeSpec gives the instance a changed copy of its spec.
+func (i *Instance) ChangeSpec(change func(*InstanceSpec)) {
+	own := *i.InstanceSpec
+	change(&own)
+	i.InstanceSpec = &own
+}

@@ -1,0 +1,70 @@
+package autoscaling
+
+import (
+	"reflect"
+
+	"github.com/asctl/as/internal/autoscaling/note"
+)
+
+// Trouble is what has gone wrong with an instance. Most instances have none, and need no memory for it.
+type Trouble struct {
+	Failure         note.Note    `cbor:"33,keyasint,omitempty"`
+	UnhealthyReason note.Note    `cbor:"34,keyasint,omitempty"`
+	UnhealthySince  Time         `cbor:"35,keyasint,omitempty" time:"since"`
+	UnhealthySource HealthSource `cbor:"36,keyasint,omitempty"`
+	MissingSince    Time         `cbor:"37,keyasint,omitempty" time:"since"`
+	Tried           []Placement  `cbor:"45,keyasint,omitempty"`
+	HealthMessage   note.Note    `cbor:"47,keyasint,omitempty"`
+}
+
+// noTrouble is never written.
+var noTrouble Trouble
+
+func (i *Instance) trouble() *Trouble {
+	if i.Trouble == nil {
+		return &noTrouble
+	}
+	return i.Trouble
+}
+
+// ChangeTrouble gives the instance a changed copy of its trouble, or none if nothing is left of it.
+func (i *Instance) ChangeTrouble(change func(*Trouble)) {
+	own := *i.trouble()
+	change(&own)
+	if i.Trouble = &own; reflect.ValueOf(own).IsZero() {
+		i.Trouble = nil
+	}
+}
+
+// SetUnhealthy records why the instance is unhealthy. It does not change Health.
+func (i *Instance) SetUnhealthy(source HealthSource, reason note.Note, since Time) {
+	i.ChangeTrouble(func(t *Trouble) { t.UnhealthySource, t.UnhealthyReason, t.UnhealthySince = source, reason, since })
+}
+
+// ClearUnhealthy removes what SetUnhealthy has recorded.
+func (i *Instance) ClearUnhealthy() {
+	if i.Trouble != nil {
+		i.SetUnhealthy("", "", 0)
+	}
+}
+
+// Failure returns why the launch failed.
+func (i *Instance) Failure() note.Note { return i.trouble().Failure }
+
+// UnhealthyReason returns why Health is UNHEALTHY.
+func (i *Instance) UnhealthyReason() note.Note { return i.trouble().UnhealthyReason }
+
+// UnhealthySince returns when Health became UNHEALTHY.
+func (i *Instance) UnhealthySince() Time { return i.trouble().UnhealthySince }
+
+// UnhealthySource returns the check that failed.
+func (i *Instance) UnhealthySource() HealthSource { return i.trouble().UnhealthySource }
+
+// MissingSince returns when the provider first omitted the machine from its listing.
+func (i *Instance) MissingSince() Time { return i.trouble().MissingSince }
+
+// Tried returns the zones and types that had no room for the instance, in order.
+func (i *Instance) Tried() []Placement { return i.trouble().Tried }
+
+// HealthMessage returns the latest failure of a balancer's check or the probe.
+func (i *Instance) HealthMessage() note.Note { return i.trouble().HealthMessage }
