@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/asctl/as/cmd/asserver/config"
+	"github.com/asctl/as/internal/heap"
 	"github.com/asctl/as/internal/providers/compute/process"
 	"github.com/asctl/as/internal/server"
 	"github.com/asctl/as/internal/version"
@@ -81,6 +82,7 @@ func command() *cobra.Command {
 				ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
 				defer stop()
 			}
+			defer heap.Manage()()
 			node, err := server.New(c.Server, log)
 			if err != nil {
 				return err

@@ -31,7 +31,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rest"
-	"github.com/asctl/as/internal/rpc/v1"
+	v1 "github.com/asctl/as/internal/rpc/v1"
 	"github.com/asctl/as/internal/scheduler"
 	"github.com/asctl/as/internal/version"
 )
@@ -214,7 +214,6 @@ func (n *Node) lead(ctx context.Context, leadership cluster.Leadership) error {
 // Run listens, serves and blocks until ctx ends or a part of the node fails, then stops everything in order. It is
 // called once.
 func (n *Node) Run(ctx context.Context) (err error) {
-	tuneGC()
 	defer func() { err = errors.Join(err, n.cleanUp()) }()
 	grpcListener, err := n.gates.listen(n.config, "grpc", n.config.GRPCAddr)
 	if err != nil {

@@ -1,15 +1,10 @@
-package server
+package heap
 
 import (
 	"os"
-	"regexp"
 	"runtime"
 	"runtime/debug"
-	"runtime/metrics"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 )
 
 const (
@@ -22,9 +17,9 @@ const (
 	calmCollections = 20 * time.Second
 )
 
-// tuneGC sets the collector's percentage after each collection to what growthSince returns. The variable GOGC turns
+// tuneGrowth sets the collector's percentage after each collection to what growthSince returns. The variable GOGC turns
 // this off.
-func tuneGC() {
+func tuneGrowth() {
 	if os.Getenv("GOGC") == "" {
 		retune(&collection{})
 	}
@@ -39,11 +34,11 @@ type collection struct {
 
 // growthSince returns how much the heap may grow before the next collection: as much as the node allocates in
 // calmCollections, but at most to twice the live data. So a node at rest takes little more memory than its state, and Go
-// returns the rest to the system. While a snapshot is restored, most of what is allocated stays, and collections are in
-// vain: the heap may then grow to four times the live data.
+// returns the rest to the system. While a snapshot is restored, most of what is allocated stays, the live data grows
+// fast, and collections are in vain: the heap may then grow to four times the live data.
 func (c *collection) growthSince(last *collection) uint64 {
 	allocated, since := float64(c.allocated-last.allocated), c.time.Sub(last.time).Seconds()
-	if float64(c.live)-float64(last.live) > allocated/2 {
+	if added := float64(c.live) - float64(last.live); added > allocated/2 && added > float64(last.live)/4 {
 		return max(minGrowth, 3*c.live)
 	}
 	return max(minGrowth, uint64(min(allocated/max(since, 1e-3)*calmCollections.Seconds(), float64(c.live))))
@@ -51,16 +46,8 @@ func (c *collection) growthSince(last *collection) uint64 {
 
 // retune is the finalizer of the last collection, an unreachable object, and so runs after the next one.
 func retune(last *collection) {
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
-	metrics.Read(heap)
-	now := &collection{time: time.Now(), live: max(heap[0].Value.Uint64(), 1<<20), allocated: heap[1].Value.Uint64()}
+	heap := readUsage()
+	now := &collection{time: time.Now(), live: max(heap.live, 1<<20), allocated: heap.allocated}
 	debug.SetGCPercent(int(now.growthSince(last) * 100 / now.live))
 	runtime.SetFinalizer(now, retune)
-}
-
-// goMetrics returns Go's usual metrics and the CPU time of garbage collections.
-func goMetrics() prometheus.Collector {
-	return collectors.NewGoCollector(collectors.WithGoCollectorRuntimeMetrics(
-		collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile("^/cpu/classes/gc/total:cpu-seconds$")},
-	))
 }

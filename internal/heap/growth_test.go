@@ -1,10 +1,8 @@
-package server
+package heap
 
 import (
 	"testing"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 func TestHeapGrowsWithTheRateOfAllocation(t *testing.T) {
@@ -20,6 +18,7 @@ func TestHeapGrowsWithTheRateOfAllocation(t *testing.T) {
 		"large state, at rest": {giga, giga, 10 * mega, 2 * time.Minute, minGrowth},
 		"no time has passed":   {giga, giga, mega, 0, giga},
 		"restore":              {100 * mega, 200 * mega, 130 * mega, time.Second, 600 * mega},
+		"at rest, measuring":   {giga, giga + 100*mega, 130 * mega, time.Minute, minGrowth},
 		"removal":              {giga, 500 * mega, 500 * mega, time.Second, 500 * mega},
 	} {
 		last := &collection{time: time.Now(), live: c.before}
@@ -28,19 +27,4 @@ func TestHeapGrowsWithTheRateOfAllocation(t *testing.T) {
 			t.Errorf("%s: the heap may grow by %d MiB, want %d", name, growth/mega, c.growth/mega)
 		}
 	}
-}
-
-func TestMetricsHaveTheTimeOfGarbageCollections(t *testing.T) {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(goMetrics())
-	families, err := registry.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range families {
-		if f.GetName() == "go_cpu_classes_gc_total_cpu_seconds_total" {
-			return
-		}
-	}
-	t.Errorf("the metric is missing in %v", families)
 }
