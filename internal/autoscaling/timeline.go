@@ -44,36 +44,35 @@ func (e *TimelineEntry) Pack(b []byte, last Time) []byte {
 // With returns the timeline with another entry at its end.
 func (l Timeline) With(e TimelineEntry) Timeline {
 	last, _ := l.Last()
-	b := make([]byte, 0, len(l)+16+len(e.Message))
-	return Timeline(e.Pack(append(b, l...), last.Time))
+	var room [64]byte
+	return l + Timeline(e.Pack(room[:0], last.Time))
 }
 
 // All returns the entries, oldest first.
 func (l Timeline) All() iter.Seq[TimelineEntry] {
 	return func(yield func(TimelineEntry) bool) {
 		e := TimelineEntry{}
-		for len(l) > 0 {
-			e.State, e.Step = InstanceState(l[0]), Step(l[1])
-			l = l[2:]
-			since := l.uvarint()
+		for at := 0; at < len(l); {
+			var since, length uint64
+			e.State, e.Step = InstanceState(l[at]), Step(l[at+1])
+			since, at = l.uvarint(at + 2)
 			e.Time += Time(int64(since>>1) ^ -int64(since&1)) // as binary.Varint
-			length := l.uvarint()
-			e.Message, l = note.Note(l[:length]), l[length:]
-			if !yield(e) {
+			length, at = l.uvarint(at)
+			e.Message = note.Note(l[at : at+int(length)])
+			if at += int(length); !yield(e) {
 				return
 			}
 		}
 	}
 }
 
-// uvarint is binary.Uvarint for a string. It removes the number from the timeline.
-func (l *Timeline) uvarint() (n uint64) {
-	for i := 0; ; i++ {
-		b := (*l)[i]
-		n |= uint64(b&0x7f) << (7 * i)
-		if b < 0x80 {
-			*l = (*l)[i+1:]
-			return n
+// uvarint is binary.Uvarint for a string. It returns the number at a place, and the place after it.
+func (l Timeline) uvarint(at int) (n uint64, next int) {
+	for shift := uint(0); ; shift += 7 {
+		b := l[at]
+		n |= uint64(b&0x7f) << (shift & 63)
+		if at++; b < 0x80 {
+			return n, at
 		}
 	}
 }

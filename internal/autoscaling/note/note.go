@@ -22,6 +22,9 @@ type Note string
 // longestText bounds a text in a note, in bytes.
 const longestText = 1000
 
+// usualSize is enough for most notes, which are then put together on the stack.
+const usualSize = 256
+
 // dataBegins is how notes with a code begin.
 const dataBegins = `["`
 
@@ -38,7 +41,8 @@ func Text(s string) Note {
 // do not fit are left out.
 func newNote(code string, values []any) Note {
 	const omitted = `"…"`
-	b := append([]byte(dataBegins), code...)
+	b := append(make([]byte, 0, usualSize), dataBegins...)
+	b = append(b, code...)
 	b = append(b, '"')
 	for i, v := range values {
 		b = append(b, ',')
@@ -97,29 +101,43 @@ func (n Note) String() string {
 	if !n.isData() {
 		return string(n)
 	}
-	return sentence(string(n))
+	var b strings.Builder
+	b.Grow(2 * len(n)) // words are longer than codes
+	say(&b, string(n))
+	return b.String()
 }
 
-// sentence returns a value in words. See data.go for the form of values.
+// say writes a value in words. See data.go for the form of values.
+func say(b *strings.Builder, value string) {
+	if value[0] != '[' {
+		b.WriteString(sentence(value))
+		return
+	}
+	var few [8]string
+	values := valuesOf(value, few[:0])
+	if w := wordings[textOf(values[0])]; w != nil {
+		w.say(b, values[1:])
+		return
+	}
+	sayAll(b, values, " ") // a newer version has written it
+}
+
+// sentence returns what say writes.
 func sentence(value string) string {
 	switch value[0] {
 	case '"':
 		return textOf(value)
 	case '[':
-		var few [8]string
-		values := valuesOf(value, few[:0])
-		if w := wordings[textOf(values[0])]; w != nil {
-			return w.say(values[1:])
-		}
-		return join(values, " ") // a newer version has written it
+		return Note(value).String()
 	}
 	return value
 }
 
-func join(values []string, separator string) string {
-	all := make([]string, len(values))
+func sayAll(b *strings.Builder, values []string, separator string) {
 	for i, v := range values {
-		all[i] = sentence(v)
+		if i > 0 {
+			b.WriteString(separator)
+		}
+		say(b, v)
 	}
-	return strings.Join(all, separator)
 }

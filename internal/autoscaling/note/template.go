@@ -63,9 +63,8 @@ func parse(template string, next *int) (w wording) {
 	return w
 }
 
-// say returns the wording with the values in it.
-func (w wording) say(values []string) string {
-	var b strings.Builder
+// say writes the wording with the values in it.
+func (w wording) say(b *strings.Builder, values []string) {
 	for _, p := range w {
 		switch {
 		case p.value < 0:
@@ -73,17 +72,16 @@ func (w wording) say(values []string) string {
 		case p.value >= len(values):
 		case p.optional != nil:
 			if s := sentence(values[p.value]); s != "" && s != "0" {
-				b.WriteString(p.optional.say(values))
+				p.optional.say(b, values)
 			}
 		case p.all:
-			b.WriteString(join(values[p.value:], p.between))
+			sayAll(b, values[p.value:], p.between)
 		case p.time:
 			b.WriteString(withoutFraction(sentence(values[p.value])))
 		default:
-			b.WriteString(sentence(values[p.value]))
+			say(b, values[p.value])
 		}
 	}
-	return b.String()
 }
 
 func withoutFraction(s string) string {

@@ -31,23 +31,31 @@ const (
 // Plain reports whether s consists of printable ASCII characters only. It is
 // cheap: nearly all strings are plain, and need no closer look.
 func Plain(s string) bool {
-	for len(s) >= 8 {
-		x := uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
-			uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56 // one load
-		// The high bit of a byte is set in x above ASCII, in the sum for DEL, and
-		// cleared in the difference below the space.
-		if (x|(x+ones)|^((x|highs)-spaces))&highs != 0 {
-			return false
+	if len(s) < 8 {
+		for i := 0; i < len(s); i++ {
+			if s[i]-0x20 > 0x7e-0x20 {
+				return false
+			}
 		}
-		s = s[8:]
+		return true
 	}
-	for i := 0; i < len(s); i++ {
-		if s[i]-0x20 > 0x7e-0x20 {
-			return false
-		}
+	odd := oddBits(wordOf(s[len(s)-8:])) // may overlap the word before it
+	for ; len(s) > 8; s = s[8:] {
+		odd |= oddBits(wordOf(s))
 	}
-	return true
+	return odd == 0
 }
+
+// wordOf returns the first eight bytes, with one load.
+func wordOf(s string) uint64 {
+	_ = s[7]
+	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
+		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
+}
+
+// oddBits returns 0 if all bytes of x are printable. The high bit of a byte is set in x above
+// ASCII, in the sum for DEL, and cleared in the difference below the space.
+func oddBits(x uint64) uint64 { return (x | (x + ones) | ^((x | highs) - spaces)) & highs }
 
 // The same byte eight times.
 const (
