@@ -78,12 +78,12 @@ func (st *state) keepActivity(
 	} else {
 		s.running.delete(s.owner, id)
 	}
-	before, known := s.activities.set(s.owner, id, k)
+	before, known := s.activities.load(s.owner, id, k)
 	st.countHistory(&s.endedBytes, before.past, -1)
 	st.countHistory(&s.endedBytes, k.past, 1)
 	if !known {
 		st.lastActivity = max(st.lastActivity, id)
-		st.activities.set(st.mutable, id, s.record.UID)
+		st.activities.load(st.mutable, id, s.record.UID)
 		return nil
 	}
 	replaced = before.get(activityCodec)
@@ -94,6 +94,11 @@ func (st *state) keepActivity(
 func decodeActivity(k kept[autoscaling.Activity]) *autoscaling.Activity { return k.get(activityCodec) }
 
 func (r Reader) Activity(id autoscaling.ActivityID) *autoscaling.Activity {
+	if s := r.st.hot; s != nil {
+		if a, runs := s.running.get(id); runs {
+			return a
+		}
+	}
 	group, _ := r.st.activities.get(id)
 	a, _ := r.shard(group).activities.get(id)
 	return a.get(activityCodec)

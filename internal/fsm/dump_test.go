@@ -15,6 +15,9 @@ func dump(r Reader) string {
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	term, sequence := r.LogPosition()
 	line("at %d/%d stamp %d events %d..%d groups %d", term, sequence, r.Stamp(), r.FirstEvent(), r.LastEvent(), r.GroupCount())
+	for uid := range r.st.liveGroups.all(r.st.mutable) {
+		line("live group %s", uid)
+	}
 	if c := r.Cluster(); c != nil {
 		line("cluster %+v", *c)
 	}

@@ -88,7 +88,7 @@ func (st *state) removeShard(s *shard) {
 	for _, h := range s.hosts {
 		st.useHost(h, -1)
 	}
-	st.countExisting(s.record.Namespace, -s.counts.Existing)
+	st.recount(s.record, &s.counts, &Counts{})
 	st.historyBytes -= s.endedBytes + s.finalBytes
 	st.groups.delete(st.mutable, s.record.UID)
 }
@@ -104,9 +104,20 @@ func (st *state) addShard(s *shard) {
 	for _, h := range s.hosts {
 		st.useHost(h, 1)
 	}
-	st.countExisting(s.record.Namespace, s.counts.Existing)
+	st.recount(s.record, &Counts{}, &s.counts)
 	st.historyBytes += s.endedBytes + s.finalBytes
 	st.groups.set(st.mutable, s.record.UID, s)
+}
+
+// recount keeps what follows from the counts of a group's instances when they change.
+func (st *state) recount(g *autoscaling.Group, before, after *Counts) {
+	st.countExisting(g.Namespace, after.Existing-before.Existing)
+	switch {
+	case before.Live == 0 && after.Live > 0:
+		st.liveGroups.set(st.mutable, g.UID, struct{}{})
+	case before.Live > 0 && after.Live == 0:
+		st.liveGroups.delete(st.mutable, g.UID)
+	}
 }
 
 // Group returns the group, DELETED or not.
@@ -129,10 +140,19 @@ func (r Reader) Groups(namespace string) iter.Seq[*autoscaling.Group] {
 // GroupCount returns the number of groups that are not DELETED.
 func (r Reader) GroupCount() int { return r.st.groupNames.len() }
 
-// LiveGroups returns the groups with instances that are not final, by uid. It passes
-// the others quickly.
+// LiveGroups returns the groups with instances that are not final, by uid. It takes time in
+// proportion to their number.
 func (r Reader) LiveGroups() iter.Seq[*autoscaling.Group] {
+	const stepsPerLookup = 8
 	return func(yield func(*autoscaling.Group) bool) {
+		if r.st.liveGroups.len()*stepsPerLookup < r.st.groups.len() {
+			for uid := range r.st.liveGroups.all(r.st.mutable) {
+				if s := r.shard(uid); s.counts.Live > 0 && !yield(s.record) {
+					return
+				}
+			}
+			return
+		}
 		for _, s := range r.st.groups.all(r.st.mutable) {
 			if s.counts.Live > 0 && !yield(s.record) {
 				return

@@ -173,7 +173,11 @@ func (st *state) putInstance(s *shard, next *autoscaling.Instance) (replaced *au
 		s.finalOrder.set(s.owner, finalKey(next), past)
 		st.countHistory(&s.finalBytes, past, 1)
 	} else {
-		replaced, _ = s.live.set(s.owner, next.ID, next)
+		if st.instances.loading { // a snapshot has them in order
+			replaced, _ = s.live.load(s.owner, next.ID, next)
+		} else {
+			replaced, _ = s.live.set(s.owner, next.ID, next)
+		}
 		if replaced == nil && s.final.len() > 0 {
 			if replaced = s.finalInstance(next.ID); replaced != nil {
 				st.unlinkInstance(s, replaced)
@@ -189,12 +193,12 @@ func (st *state) putInstance(s *shard, next *autoscaling.Instance) (replaced *au
 			s.replacing.delete(s.owner, next.ID)
 		}
 	}
-	existed := s.counts.Existing
+	before := s.counts
 	if replaced != nil {
 		s.count(replaced, -1)
 	}
 	s.count(next, 1)
-	st.countExisting(s.record.Namespace, s.counts.Existing-existed)
+	st.recount(s.record, &before, &s.counts)
 	st.countOnHosts(s, replaced, next)
 	return replaced
 }
@@ -205,7 +209,7 @@ func (st *state) putInstance(s *shard, next *autoscaling.Instance) (replaced *au
 func (s *shard) separateNew() {
 	if s.grown != s.owner {
 		s.grown = s.owner
-		s.live.tree.GetAtMut(max(0, s.live.len()-separated))
+		s.live.root.GetAtMut(max(0, s.live.len()-separated))
 	}
 }
 
@@ -222,14 +226,14 @@ func (s *shard) indexCreation(replaced, next *autoscaling.Instance) {
 		}
 		s.byCreation.delete(s.owner, creationKey(replaced))
 	}
-	s.byCreation.set(s.owner, creationKey(next), struct{}{})
+	s.byCreation.load(s.owner, creationKey(next), struct{}{})
 }
 
 func (st *state) removeInstance(s *shard, i *autoscaling.Instance) {
 	st.unlinkInstance(s, i)
-	existed := s.counts.Existing
+	before := s.counts
 	s.count(i, -1)
-	st.countExisting(s.record.Namespace, s.counts.Existing-existed)
+	st.recount(s.record, &before, &s.counts)
 	st.countOnHosts(s, i, nil)
 }
 

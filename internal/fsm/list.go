@@ -65,7 +65,7 @@ func spanWithPrefix[V any](t *table[string, V], prefix string) span[string, V] {
 // countBelow returns the number of entries with smaller keys.
 func (t *table[K, V]) countBelow(key K) int {
 	return sort.Search(t.len(), func(i int) bool {
-		at, _, _ := t.tree.GetAt(i)
+		at, _, _ := t.tree().GetAt(i)
 		return at >= key
 	})
 }
@@ -79,8 +79,8 @@ func listOf[K cmp.Ordered, V, T any](s span[K, V], record func(K, V) T) List[T] 
 			if left <= 0 {
 				return
 			}
-			start, _, _ := s.table.tree.GetAt(s.first + i)
-			s.table.tree.Ascend(start, func(key K, h held[V]) bool {
+			start, _, _ := s.table.tree().GetAt(s.first + i)
+			s.table.tree().Ascend(start, func(key K, h held[V]) bool {
 				left--
 				return yield(record(key, h.v)) && left > 0
 			})
@@ -95,8 +95,8 @@ func listOf[K cmp.Ordered, V, T any](s span[K, V], record func(K, V) T) List[T] 
 func newestFirst[K cmp.Ordered, V, T any](t *table[K, V], record func(K, V) T) List[T] {
 	from := func(i int) iter.Seq[T] {
 		return func(yield func(T) bool) {
-			if start, _, ok := t.tree.GetAt(t.len() - 1 - i); ok {
-				t.tree.Descend(start, func(key K, h held[V]) bool { return yield(record(key, h.v)) })
+			if start, _, ok := t.tree().GetAt(t.len() - 1 - i); ok {
+				t.tree().Descend(start, func(key K, h held[V]) bool { return yield(record(key, h.v)) })
 			}
 		}
 	}
@@ -174,9 +174,9 @@ func compareCreation(a, b *autoscaling.Instance) int {
 
 // creationKey sorts instances by their creation, then by id.
 func creationKey(i *autoscaling.Instance) string {
-	key := make([]byte, 8, 8+len(i.ID))
-	binary.BigEndian.PutUint64(key, uint64(i.CreateTime))
-	return string(append(key, i.ID...))
+	var created [8]byte
+	binary.BigEndian.PutUint64(created[:], uint64(i.CreateTime))
+	return string(created[:]) + string(i.ID)
 }
 
 // ActivityList lists what Activities returns.

@@ -46,3 +46,21 @@ func TestSameInstancesTellsWhetherInstancesHaveChanged(t *testing.T) {
 		t.Error("the change of a label counts, or a new instance does not")
 	}
 }
+
+func TestFewLiveGroupsAreFoundAmongMany(t *testing.T) {
+	l, uids := fleet(t, 40, 0)
+	l.do(func(tx *Tx) {
+		for _, n := range []int{30, 5, 20, 10} {
+			tx.PutInstance(typical(uids[n], n))
+		}
+		tx.DeleteInstance(uids[10], typical(uids[10], 10).ID)
+		tx.DeleteGroup(uids[20])
+	})
+	var found []autoscaling.UID
+	for g := range l.m.View().LiveGroups() {
+		found = append(found, g.UID)
+	}
+	if want := []autoscaling.UID{uids[5], uids[30]}; !slices.Equal(found, want) {
+		t.Errorf("live groups %v, want %v", found, want)
+	}
+}

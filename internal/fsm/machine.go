@@ -162,14 +162,12 @@ func (a *applier) apply(log *raft.Log) Result {
 	if a.next == nil {
 		a.next = a.m.applied.Load().fork()
 	}
-	var t touched
-	if err := a.next.checkLevel(a.m.Level, a.next.applyChanges(&a.m.decoder, head.changes, &t)); err != nil {
+	if err := a.next.checkLevel(a.m.Level, a.next.applyChanges(&a.m.decoder, head.changes, &a.touched)); err != nil {
 		// The state has a part of the entry. It is not published.
 		a.next = nil
 		return a.fail(log.Index, err)
 	}
 	a.next.at, a.next.stamp = head.at, head.stamp
-	a.touched.merge(&t)
 	return Result{}
 }
 

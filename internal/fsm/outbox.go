@@ -52,7 +52,7 @@ func dueKey(d *autoscaling.Delivery) string {
 
 // head returns the first pending delivery of the lane, or nil.
 func (o *outbox) head(lane string) (first *autoscaling.Delivery) {
-	o.lanes.tree.Ascend(lane, func(key string, h held[*autoscaling.Delivery]) bool {
+	o.lanes.tree().Ascend(lane, func(key string, h held[*autoscaling.Delivery]) bool {
 		if strings.HasPrefix(key, lane) {
 			first = h.v
 		}

@@ -124,10 +124,11 @@ func BenchmarkCodec(b *testing.B) {
 	})
 	b.Run("encode/library", func(b *testing.B) {
 		var to bytes.Buffer
+		plain := unpacked(i)
 		mode, _ := cbor.CoreDetEncOptions().UserBufferEncMode()
 		for b.Loop() {
 			to.Reset()
-			_ = mode.MarshalToBuffer(i, &to)
+			_ = mode.MarshalToBuffer(plain, &to)
 		}
 	})
 	b.Run("decode/plan", func(b *testing.B) {
@@ -142,8 +143,9 @@ func BenchmarkCodec(b *testing.B) {
 	})
 	b.Run("decode/library", func(b *testing.B) {
 		b.ReportAllocs()
+		plain := reflect.TypeOf(unpacked(i)).Elem()
 		for b.Loop() {
-			if err := libraryDecoder.Unmarshal(encoded, new(autoscaling.Instance)); err != nil {
+			if err := libraryDecoder.Unmarshal(encoded, reflect.New(plain).Interface()); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -159,5 +161,15 @@ func TestSizeOfATypicalInstanceIsEstimated(t *testing.T) {
 	}
 	if size := byNumber[kindInstance].codec.Repair(i); size < len(encoded)*3/4 || size > 2*len(encoded) {
 		t.Errorf("the estimate is %d and the instance has %d bytes", size, len(encoded))
+	}
+}
+
+func TestTimelinesOfAnyLengthAreEncodedAsTheLibraryDoes(t *testing.T) {
+	i := typical("g", 1)
+	for n := range 260 {
+		i.Timeline = i.Timeline.With(autoscaling.TimelineEntry{State: autoscaling.Standby, Time: autoscaling.Time(n)})
+		if theirs, err := libraryEncoder.Marshal(unpacked(i)); err != nil || string(theirs) != string(instanceCodec.Encode(i)) {
+			t.Fatalf("%d entries are encoded differently: %v", i.Timeline.Len(), err)
+		}
 	}
 }

@@ -53,11 +53,11 @@ func (st *state) requestToForget(r *autoscaling.Request) (forget *autoscaling.Re
 		}
 		return forget == nil
 	}
-	st.requestsOf.tree.Ascend(name(r.Principal, ""), func(key string, own held[*autoscaling.Request]) bool {
+	st.requestsOf.tree().Ascend(name(r.Principal, ""), func(key string, own held[*autoscaling.Request]) bool {
 		return own.v.Principal == r.Principal && find(key, own)
 	})
 	if forget == nil {
-		st.requestOrder.tree.Scan(find)
+		st.requestOrder.tree().Scan(find)
 	}
 	return forget
 }

@@ -44,6 +44,9 @@ func (st *state) shard(group autoscaling.UID) *shard {
 		return st.hot
 	}
 	s, _ := st.groups.get(group)
+	if st.mutable != nil {
+		st.hot = s
+	}
 	return s
 }
 
@@ -60,7 +63,6 @@ func (r Reader) shard(group autoscaling.UID) *shard {
 // shardOf returns the shard of the group that a record to be written belongs to.
 func (st *state) shardOf(group autoscaling.UID) (*shard, error) {
 	if s := st.shard(group); s != nil {
-		st.hot = s // put looks it up again after check
 		return s, nil
 	}
 	return nil, fmt.Errorf("group %q does not exist", group)

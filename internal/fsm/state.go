@@ -14,7 +14,7 @@ type position struct{ term, sequence uint64 }
 // read it. The records values of the table kinds change it.
 type state struct {
 	mutable *epoch
-	hot     *shard // while mutable: the shard used by the last write, which the next one mostly needs
+	hot     *shard // while mutable: the shard that was used last, and mostly is needed next
 
 	at    position
 	stamp autoscaling.Time
@@ -29,9 +29,10 @@ type state struct {
 	configurationNames table[string, autoscaling.UID] // by namespace, id
 
 	groups        table[autoscaling.UID, *shard]
-	groupNames    table[string, autoscaling.UID] // by namespace, id; without DELETED groups
-	deletedGroups table[string, autoscaling.UID] // by namespace, id, uid
-	users         table[string, autoscaling.UID] // by namespace, configuration's id, group's id; without DELETED groups
+	groupNames    table[string, autoscaling.UID]   // by namespace, id; without DELETED groups
+	liveGroups    table[autoscaling.UID, struct{}] // those with instances that are not final
+	deletedGroups table[string, autoscaling.UID]   // by namespace, id, uid
+	users         table[string, autoscaling.UID]   // by namespace, configuration's id, group's id; without DELETED groups
 
 	hostUse    table[string, autoscaling.Resources] // by provider, host; without those that hold nothing
 	existing   table[string, int32]                 // instances that exist, by namespace; without those that have none

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"maps"
 	"slices"
 	"sync"
 
@@ -47,7 +46,7 @@ func (s *Subscription) Take() Change {
 	s.collected = touched{}
 	s.mu.Unlock()
 	return Change{
-		Groups: slices.Sorted(maps.Keys(t.groups)), Targets: slices.Sorted(maps.Keys(t.targets)),
+		Groups: t.groups.sorted(), Targets: t.targets.sorted(),
 		All: t.all, Events: t.events, Nodes: t.nodes, Stores: t.stores,
 	}
 }
@@ -111,34 +110,40 @@ const (
 
 // touched is what batches changed.
 type touched struct {
-	groups, targets            map[autoscaling.UID]struct{}
-	latest                     autoscaling.UID // the last one added to groups
+	groups, targets            uidSet
 	all, events, nodes, stores bool
 }
 
-func (t *touched) group(uid autoscaling.UID) {
-	if t.groups == nil {
-		t.groups = map[autoscaling.UID]struct{}{}
-	} else if uid == t.latest {
+// uidSet is a set that is cheap to add to. It removes repeated uids only when it is read or full.
+type uidSet []autoscaling.UID
+
+// fewUIDs is the size below which a full set grows without being sorted.
+const fewUIDs = 1024
+
+func (s *uidSet) add(uid autoscaling.UID) {
+	switch n := len(*s); {
+	case n > 0 && (*s)[n-1] == uid:
 		return // most functions change several records of one group
+	case n == cap(*s) && n >= fewUIDs:
+		distinct := s.sorted()
+		*s = slices.Grow(distinct, len(distinct))
 	}
-	t.groups[uid], t.latest = struct{}{}, uid
+	*s = append(*s, uid)
 }
 
-func (t *touched) target(uid autoscaling.UID) {
-	if t.targets == nil {
-		t.targets = map[autoscaling.UID]struct{}{}
-	}
-	t.targets[uid] = struct{}{}
+// sorted returns each uid once, in the memory of the set.
+func (s uidSet) sorted() []autoscaling.UID {
+	slices.Sort(s)
+	return slices.Compact(s)
 }
 
 // add notes the change of a record.
 func (t *touched) add(k *recordKind, id key) {
 	switch k.topic {
 	case topicGroup:
-		t.group(autoscaling.UID(id.a))
+		t.groups.add(autoscaling.UID(id.a))
 	case topicTarget:
-		t.target(autoscaling.UID(id.a))
+		t.targets.add(autoscaling.UID(id.a))
 	case topicEvents:
 		t.events = true
 	case topicNodes:
@@ -149,11 +154,11 @@ func (t *touched) add(k *recordKind, id key) {
 }
 
 func (t *touched) merge(other *touched) {
-	for uid := range other.groups {
-		t.group(uid)
+	for _, uid := range other.groups {
+		t.groups.add(uid)
 	}
-	for uid := range other.targets {
-		t.target(uid)
+	for _, uid := range other.targets {
+		t.targets.add(uid)
 	}
 	t.all = t.all || other.all
 	t.events = t.events || other.events

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"reflect"
+	"strconv"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -80,5 +81,16 @@ func TestSubscriptionIgnoresBatchesThatAreNotApplied(t *testing.T) {
 	l.do(func(tx *Tx) { tx.DeleteInstance(uid, "i-1") })
 	if signalled(s) {
 		t.Error("it is signalled after Close")
+	}
+}
+
+func TestChangesThatAreNotTakenStayBounded(t *testing.T) {
+	const groups = 1500
+	var set uidSet
+	for n := range 20 * groups {
+		set.add(autoscaling.UID(strconv.Itoa(n % groups)))
+	}
+	if room, all := cap(set), len(set.sorted()); room > 4*groups || all != groups {
+		t.Errorf("%d groups in room for %d, want %d", all, room, groups)
 	}
 }

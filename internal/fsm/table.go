@@ -17,7 +17,7 @@ type epoch struct{ _ byte }
 // struct captures the table: any goroutine may read the copy and the original as long as
 // neither is written with the epoch that it carries.
 type table[K cmp.Ordered, V any] struct {
-	tree  btree.Map[K, held[V]]
+	root  *btree.Map[K, held[V]] // nil: empty. A pointer keeps states and shards small, which every batch copies
 	owner *epoch
 }
 
@@ -27,16 +27,24 @@ type held[V any] struct{ v V }
 // degree limits a node to 31 entries. A write copies one node of each level.
 const degree = 16
 
+// tree returns the tree for reading.
+func (t *table[K, V]) tree() *btree.Map[K, held[V]] {
+	if t.root == nil {
+		return new(btree.Map[K, held[V]])
+	}
+	return t.root
+}
+
 func (t *table[K, V]) own(e *epoch) {
 	if t.owner == e {
 		return
 	}
-	if t.tree.Len() == 0 {
-		t.tree = *btree.NewMap[K, held[V]](degree)
+	if t.len() == 0 {
+		t.root = btree.NewMap[K, held[V]](degree)
 	} else {
 		// Copy writes to its receiver, which others may be reading. So call it on a copy.
-		shared := t.tree
-		t.tree = *shared.Copy()
+		shared := *t.root
+		t.root = shared.Copy()
 	}
 	t.owner = e
 }
@@ -44,47 +52,55 @@ func (t *table[K, V]) own(e *epoch) {
 // set returns the value that was replaced, if any.
 func (t *table[K, V]) set(e *epoch, key K, v V) (prev V, replaced bool) {
 	t.own(e)
-	h, replaced := t.tree.Set(key, held[V]{v})
+	h, replaced := t.root.Set(key, held[V]{v})
 	return h.v, replaced
 }
 
-// load sets the value of the highest key so far, which the table does not have.
-func (t *table[K, V]) load(e *epoch, key K, v V) {
+// load is set for a key that is likely to be the highest so far. It then compares only one key.
+func (t *table[K, V]) load(e *epoch, key K, v V) (prev V, replaced bool) {
 	t.own(e)
-	t.tree.Load(key, held[V]{v})
+	h, replaced := t.root.Load(key, held[V]{v})
+	return h.v, replaced
 }
 
 // compact frees the room that the nodes have for more entries. After a load in order it is
 // half of the table.
 func (t *table[K, V]) compact() {
 	// A write copies the nodes that another tree shares, with the room that they really have.
-	t.tree = *t.tree.Copy()
-	t.tree.ScanMut(func(K, held[V]) bool { return true })
+	t.root = t.tree().Copy()
+	t.root.ScanMut(func(K, held[V]) bool { return true })
 }
 
 func (t *table[K, V]) delete(e *epoch, key K) {
-	if _, ok := t.tree.Get(key); !ok {
+	if _, ok := t.get(key); !ok {
 		return
 	}
 	t.own(e)
-	t.tree.Delete(key)
+	t.root.Delete(key)
 }
 
-func (t *table[K, V]) get(key K) (V, bool) {
-	h, ok := t.tree.Get(key)
+func (t *table[K, V]) get(key K) (v V, ok bool) {
+	if t.root == nil {
+		return v, false
+	}
+	h, ok := t.root.Get(key)
 	return h.v, ok
 }
 
-func (t *table[K, V]) len() int { return t.tree.Len() }
+func (t *table[K, V]) len() int {
+	if t.root == nil {
+		return 0
+	}
+	return t.root.Len()
+}
 
 // capture returns the tree as it is now. A tree that can still be written in place needs a
 // real copy, which takes constant time.
 func (t *table[K, V]) capture(mutable *epoch) *btree.Map[K, held[V]] {
 	if mutable != nil && t.owner == mutable {
-		return t.tree.Copy()
+		return t.tree().Copy()
 	}
-	tree := t.tree
-	return &tree
+	return t.tree()
 }
 
 // all returns the entries that the table has when the iteration begins.

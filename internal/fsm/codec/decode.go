@@ -140,6 +140,12 @@ func (d *Decoder) head() (major byte, n uint64) {
 		case short < 24:
 			d.at++
 			return major, uint64(short)
+		case short == 24 && len(d.b)-d.at > 1:
+			d.at += 2
+			return major, uint64(d.b[d.at-1])
+		case short == 25 && len(d.b)-d.at > 2:
+			d.at += 3
+			return major, uint64(binary.BigEndian.Uint16(d.b[d.at-2:]))
 		case short == 27 && len(d.b)-d.at > 8: // most of them are times
 			n = binary.BigEndian.Uint64(d.b[d.at+1:])
 			d.at += 9

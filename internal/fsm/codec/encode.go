@@ -83,13 +83,7 @@ func (t *Type) append(b []byte, record unsafe.Pointer, table *Strings) (_ []byte
 		}
 		written++
 	}
-	if written < 24 {
-		b[head] = majorMap | byte(written)
-	} else {
-		b[head] = majorMap | 24
-		b = slices.Insert(b, head+1, byte(written))
-	}
-	return b, written, nil
+	return setHead(b, head, majorMap, written), written, nil
 }
 
 func appendStrings(b []byte, list []string, table *Strings) []byte {

@@ -89,7 +89,9 @@ func pointerOf(record any) unsafe.Pointer { return reflect.ValueOf(record).Unsaf
 func (t *texts) repair(base unsafe.Pointer) int {
 	size := t.fixed
 	for i := range t.strings {
-		size += t.strings[i].repairString((*string)(unsafe.Add(base, t.strings[i].offset)))
+		if s := (*string)(unsafe.Add(base, t.strings[i].offset)); *s != "" {
+			size += t.strings[i].repairString(s)
+		}
 	}
 	for i := range t.others {
 		size += t.others[i].repair(unsafe.Add(base, t.others[i].offset))
@@ -143,6 +145,9 @@ func (f *textField) repaired(s string) string {
 // share the map. Keys are lines. If two keys become equal, the value of the later key
 // stays.
 func (f *textField) repairMap(m *map[string]string) (size int) {
+	if len(*m) == 0 {
+		return 0
+	}
 	sound := true
 	for k, v := range *m {
 		sound = sound && surelyText(k) && surelyText(v)

@@ -11,11 +11,13 @@ import (
 // A Timeline is encoded as the slice of its entries.
 
 func appendTimeline(b []byte, line autoscaling.Timeline, table *Strings) []byte {
-	b = appendHead(b, majorArray, uint64(line.Len()))
+	head, entries := len(b), 0
+	b = append(b, 0)
 	for e := range line.All() {
 		b = appendEntry(b, &e, table)
+		entries++
 	}
-	return b
+	return setHead(b, head, majorArray, entries)
 }
 
 // appendEntry appends what Type.append does, in half the time: most of an instance are entries.
@@ -83,7 +85,7 @@ func (f *textField) repairTimeline(line *autoscaling.Timeline) (size int) {
 	sound := true
 	for e := range line.All() {
 		size += f.texts.fixed + len(e.Message)
-		sound = sound && surelyText(string(e.Message))
+		sound = sound && (e.Message == "" || surelyText(string(e.Message)))
 	}
 	if !sound {
 		entries := line.Entries()

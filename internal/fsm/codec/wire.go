@@ -3,6 +3,7 @@ package codec
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 // Major types of CBOR data items, in the upper three bits of the first byte.
@@ -44,19 +45,34 @@ func appendBool(b []byte, v bool) []byte {
 	return append(b, simpleFalse)
 }
 
-func appendHead(b []byte, major byte, n uint64) []byte {
-	switch {
-	case n < 24:
-		return append(b, major|byte(n))
-	case n < 1<<8:
-		return append(b, major|24, byte(n))
-	case n < 1<<16:
-		return append(b, major|25, byte(n>>8), byte(n))
-	case n < 1<<32:
-		return binary.BigEndian.AppendUint32(append(b, major|26), uint32(n))
-	default:
-		return binary.BigEndian.AppendUint64(append(b, major|27), n)
+// setHead writes a head into the byte that was left for it. Most heads need no more.
+func setHead(b []byte, at int, major byte, n int) []byte {
+	if n < 24 {
+		b[at] = major | byte(n)
+		return b
 	}
+	var room [9]byte
+	return slices.Replace(b, at, at+1, appendLongHead(room[:0], major, uint64(n))...)
+}
+
+// appendHead is short enough to be inlined.
+func appendHead(b []byte, major byte, n uint64) []byte {
+	if n < 24 {
+		return append(b, major|byte(n))
+	}
+	return appendLongHead(b, major, n)
+}
+
+func appendLongHead(b []byte, major byte, n uint64) []byte {
+	switch {
+	case n >= 1<<32: // most of them are times
+		return binary.BigEndian.AppendUint64(append(b, major|27), n)
+	case n >= 1<<16:
+		return binary.BigEndian.AppendUint32(append(b, major|26), uint32(n))
+	case n >= 1<<8:
+		return append(b, major|25, byte(n>>8), byte(n))
+	}
+	return append(b, major|24, byte(n))
 }
 
 // readHead reads the head of a data item: its major type and number.
