@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"github.com/asctl/as/internal/cluster/integrity"
 )
@@ -83,7 +82,3 @@ func read(path string, size int) ([]byte, error) {
 	}
 	return b, nil
 }
-
-// openFile opens a segment for writing. Each write is on the disk when it
-// returns.
-func openFile(path string) (file, error) { return os.OpenFile(path, os.O_WRONLY|syscall.O_DSYNC, 0) }
