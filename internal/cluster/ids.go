@@ -3,7 +3,7 @@ package cluster
 import (
 	"crypto/rand"
 	"encoding/binary"
-	"fmt"
+	"encoding/hex"
 	"sync"
 
 	"github.com/google/uuid"
@@ -36,5 +36,9 @@ func (r *RandomIDs) InstanceID() autoscaling.InstanceID {
 		r.digit, next = b[0]&0xf, max(random, 1)
 	}
 	r.rest = next
-	return autoscaling.InstanceID(fmt.Sprintf("i-%x%016x", r.digit, r.rest))
+	b[0] = r.digit
+	binary.BigEndian.PutUint64(b[1:], r.rest)
+	var digits [2 * len(b)]byte
+	hex.Encode(digits[:], b[:])
+	return autoscaling.InstanceID("i-" + string(digits[1:]))
 }

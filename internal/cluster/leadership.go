@@ -234,6 +234,11 @@ func (n *Node) accepting(ctx context.Context) (*session, error) {
 		return nil, notLeading()
 	}
 	select {
+	case <-s.ready: // as nearly always; this takes no lock
+		return s, nil
+	default:
+	}
+	select {
 	case <-s.ready:
 		return s, nil
 	case <-s.over:

@@ -38,7 +38,7 @@ func (c chunked) DeleteRange(from, to uint64) error {
 // Bounds of the log cache: entries, and bytes in them.
 const (
 	cachedEntries = 4096
-	cachedBytes   = 64 << 20
+	cachedBytes   = 16 << 20
 )
 
 // logCache keeps the newest entries in memory, so that replication does not read

@@ -87,6 +87,8 @@ var raftMetrics = sync.OnceValues(func() (prometheus.Collector, error) {
 	cfg := gometrics.DefaultConfig("")
 	cfg.EnableHostname = false
 	cfg.EnableRuntimeMetrics = false // Go's own collector has them, and this one leaks a goroutine
+	// Each sample takes microseconds. These time parts of what other metrics time as a whole.
+	cfg.BlockedPrefixes = []string{"raft.net.", "raft.rpc.appendEntries.processLogs", "raft.fsm.enqueue"}
 	_, err = gometrics.NewGlobal(cfg, sink)
 	return sink, err
 })

@@ -131,7 +131,7 @@ func New(cfg Config) (*Node, error) {
 		Identity: n.identity, Claim: n.claim, Meet: n.meet, Greeted: n.greeted, Forgot: n.forgot,
 		Agree: n.agree, Admit: n.admit, Voters: n.voters,
 		Removed: n.removedPeer, Dismissed: func(why string) { n.fail(&RemovedError{Why: why}) },
-		Standing: n.standing, Term: n.term, Silence: n.sinceLeader, Campaign: n.campaign,
+		Standing: n.standing, Leader: n.leaderID, Term: n.term, Silence: n.sinceLeader, Campaign: n.campaign,
 		Reports: cfg.Reports, ReportsChanged: cfg.ReportsChanged, Parcel: cfg.Parcel, Pace: cfg.Pace,
 		Fatal: n.fail, Logger: n.log.Named("peer"),
 	})

@@ -247,6 +247,16 @@ func (n *Node) standing() peer.Standing {
 	return s
 }
 
+// leaderID returns the leader as standing does.
+func (n *Node) leaderID() string {
+	r := n.raft.Load()
+	if r == nil || n.muted() {
+		return ""
+	}
+	_, id := r.LeaderWithID()
+	return string(id)
+}
+
 // sinceLeader returns how long ago this node last heard from a leader. It is 0 if the
 // node leads, has not heard from a leader yet, or does not run Raft.
 func (n *Node) sinceLeader() time.Duration {

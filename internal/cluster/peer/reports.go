@@ -11,7 +11,7 @@ import (
 // ping returns the next ping of a link. It carries all reports if the other node
 // leads and does not have them yet.
 func (s *Service) ping(l *link) *ping {
-	if s.cfg.Reports == nil || s.cfg.Standing().Leader != l.id {
+	if s.cfg.Reports == nil || s.cfg.Leader() != l.id {
 		return &ping{}
 	}
 	reports := slices.SortedFunc(slices.Values(s.cfg.Reports()), func(a, b Report) int { return strings.Compare(a.Pool, b.Pool) })
@@ -40,7 +40,7 @@ func (s *Service) shipOnChange(ctx context.Context) {
 			return
 		}
 		s.notify(aboutReports) // PoolReports includes this node's own reports
-		if l := s.link(s.cfg.Standing().Leader); l != nil {
+		if l := s.link(s.cfg.Leader()); l != nil {
 			select {
 			case l.kick <- struct{}{}:
 			default:

@@ -39,6 +39,7 @@ type Config struct {
 
 	Standing func() Standing
 	Term     func() uint64        // the node's term; 0: it takes no part in Raft
+	Leader   func() string        // Standing().Leader, at less cost
 	Silence  func() time.Duration // Standing().Silence, at less cost
 	// Campaign sends Raft's TimeoutNow to this node.
 	Campaign func() error
