@@ -31,8 +31,10 @@ func EndActivity(tx *fsm.Tx, a *autoscaling.Activity) *autoscaling.Activity {
 	c := *a
 	c.EndTime = tx.Now()
 	c.Status = statusOf(a)
-	live, final := tx.InstancesSince(a.Group, a.StartTime), tx.FinalInstances(a.Group)
-	c.Outcomes = append(slices.Clone(a.Outcomes), outcomesOf(a, live, final)...) // moves into and out of standby have theirs already
+	if a.Launches+a.Removals > 0 {
+		live, final := tx.InstancesSince(a.Group, a.StartTime), tx.FinalInstances(a.Group)
+		c.Outcomes = slices.Concat(a.Outcomes, outcomesOf(&c, live, final)) // moves into and out of standby have theirs already
+	}
 	if c.Message == "" {
 		c.Message = firstError(c.Outcomes)
 	}
@@ -134,10 +136,7 @@ const maxReads = 2000
 // instance. Of the instances that are not final, only those that it launched matter: it
 // ends after the last one that it removes.
 func outcomesOf(a *autoscaling.Activity, live, final iter.Seq[*autoscaling.Instance]) []autoscaling.Outcome {
-	if a.Launches+a.Removals == 0 {
-		return nil
-	}
-	var all []autoscaling.Outcome
+	all := make([]autoscaling.Outcome, 0, min(autoscaling.MaxOutcomes, a.Launches+a.Removals))
 	for _, instances := range []iter.Seq[*autoscaling.Instance]{live, final} {
 		read := 0
 		for i := range instances {
@@ -150,7 +149,7 @@ func outcomesOf(a *autoscaling.Activity, live, final iter.Seq[*autoscaling.Insta
 			case i.Leaving:
 				all = append(all, removalOutcome(i))
 			}
-			if len(all) == min(autoscaling.MaxOutcomes, int(a.Launches+a.Removals)) {
+			if len(all) == cap(all) {
 				return all // the others of a large group need not be read
 			}
 		}
@@ -209,7 +208,7 @@ func firstError(outcomes []autoscaling.Outcome) note.Note {
 // describeEnd returns how the activity ended, such as
 // "SCALE_OUT PARTIAL: 1 of 2 launched, 1 failed".
 func describeEnd(a *autoscaling.Activity) note.Note {
-	results := []any{a.Kind, a.Status}
+	results := append(make([]any, 0, 4), a.Kind, a.Status)
 	if a.Launches > 0 {
 		joined := note.LaunchedOf
 		switch a.Kind {

@@ -74,6 +74,18 @@ func passTo(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autosca
 // the next. i is the caller's own copy; it is put.
 func FinishStep(tx *fsm.Tx, i *autoscaling.Instance, message note.Note) {
 	g := tx.Group(i.Group)
+	PassStep(tx, g, i, message)
+	if next, ok := nextState(tx, g, i); ok {
+		EnterState(tx, i, next, "")
+		return
+	}
+	PutInstance(tx, i)
+	announceWaits(tx, g, i)
+}
+
+// PassStep ends the current step and begins the next one of the same state, if there is one. It
+// does not put the instance.
+func PassStep(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, message note.Note) {
 	done, line := i.Step, message
 	if done == autoscaling.StepCreate {
 		line = "" // the message is the machine's id, which the record has already
@@ -85,12 +97,6 @@ func FinishStep(tx *fsm.Tx, i *autoscaling.Instance, message note.Note) {
 		changeRunningActivity(tx, i.Leaving, func(a *autoscaling.Activity) { a.LastServed = max(a.LastServed, tx.Now()) })
 	}
 	beginStep(tx, g, i, nextStep(tx, g, i, done))
-	if next, ok := nextState(tx, g, i); ok {
-		EnterState(tx, i, next, "")
-		return
-	}
-	PutInstance(tx, i)
-	announceWaits(tx, g, i)
 }
 
 // nextState returns the state that follows when the instance has no step left in its

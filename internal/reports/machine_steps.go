@@ -33,27 +33,47 @@ func RecordMachineRunning(tx *fsm.Tx, r Machine) {
 		return
 	}
 	c := *i
-	learnMachine(tx, &c, r)
-	if c.Step == autoscaling.StepStart && isYoung(tx, &c, r.MinUptime) {
-		if c.RetryTime != i.RetryTime {
-			lifecycle.PutInstance(tx, &c)
+	recordRunning(tx, i, &c, r)
+}
+
+// RecordMachineLaunched records what RecordMachineCreated and then RecordMachineRunning do. If no
+// step is between them, it puts the instance only once.
+func RecordMachineLaunched(tx *fsm.Tx, created, running Machine) {
+	i := lifecycle.LiveInstance(tx, created.Group, created.Instance)
+	if i == nil || !isAt(i, autoscaling.Pending, autoscaling.StepCreate) || i.MachineID != "" || i.MachineRunning || len(i.AccessLists) > 0 {
+		RecordMachineCreated(tx, created)
+		RecordMachineRunning(tx, running)
+		return
+	}
+	c := *i
+	learnMachine(tx, &c, created)
+	lifecycle.PassStep(tx, tx.Group(c.Group), &c, note.Text(created.MachineID))
+	recordRunning(tx, i, &c, running)
+}
+
+// recordRunning records that the machine of instance i runs. c is the caller's own copy of i.
+func recordRunning(tx *fsm.Tx, i, c *autoscaling.Instance, r Machine) {
+	learnMachine(tx, c, r)
+	if c.Step == autoscaling.StepStart && isYoung(tx, c, r.MinUptime) {
+		if c.RetryTime != i.RetryTime || c.Step != i.Step {
+			lifecycle.PutInstance(tx, c)
 		}
 		return
 	}
 	c.MachineRunning = true
 	if c.Step == autoscaling.StepCreate {
-		lifecycle.FinishStep(tx, &c, note.Text(r.MachineID))
+		lifecycle.FinishStep(tx, c, note.Text(r.MachineID))
 		return
 	}
 	if len(c.Addresses) == 0 && len(c.Balancers)+len(c.AccessLists) > 0 {
 		if !i.MachineRunning {
 			c.StatusReason = note.AwaitsAddress()
-			lifecycle.PutInstance(tx, &c)
+			lifecycle.PutInstance(tx, c)
 		}
 		return
 	}
 	c.StatusReason = ""
-	lifecycle.FinishStep(tx, &c, "")
+	lifecycle.FinishStep(tx, c, "")
 }
 
 // isYoung reports whether the instance's machine, which runs, has not run for the

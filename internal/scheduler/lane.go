@@ -166,7 +166,9 @@ func (l *lane) admit(ctx context.Context) bool {
 // release allows the next effect on the machine. If the instance's next step has
 // one, it starts at once, without a pass over the group.
 func (t *term) release(ctx context.Context, was *autoscaling.Instance) {
-	delete(t.busy, was.ID)
+	if delete(t.busy, was.ID); len(t.busy) == 0 {
+		t.busy = map[autoscaling.InstanceID]struct{}{} // a map keeps the memory of its largest size
+	}
 	i := t.State.View().Instance(was.Group, was.ID)
 	if i == nil || ctx.Err() != nil {
 		return

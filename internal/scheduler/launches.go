@@ -34,7 +34,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 	results := l.ensureAll(ctx, specs)
 	l.count(making, results, began)
 	now, goesOn := l.t.State.View(), ctx.Err() == nil && l.limiter.Allow()
-	var starts []plan.Machine
+	starts := make([]plan.Machine, 0, len(making))
 	for n, m := range making {
 		next, ok := m.Next(results[n].Machine.Clean(), results[n].Err)
 		if i := now.Instance(m.Instance.Group, m.Instance.ID); !ok || !goesOn || i == nil || i.State != autoscaling.Pending {

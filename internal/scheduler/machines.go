@@ -83,15 +83,17 @@ func (l *lane) isDue(v fsm.View, m *plan.Machine) bool {
 // provider responded.
 func (l *lane) count(effects []plan.Machine, results []providers.Result, began time.Time) {
 	l.trace(effects, results, began)
-	responded := false
-	for n, result := range results {
-		class := providers.Class("OK")
-		if result.Err != nil {
-			class = providers.ClassOf(result.Err)
+	action, succeeded, responded := effects[0].Action.String(), 0, false
+	for _, result := range results {
+		if result.Err == nil {
+			succeeded, responded = succeeded+1, true
+			continue
 		}
+		class := providers.ClassOf(result.Err)
 		responded = responded || class != providers.Unavailable && class != providers.UnknownOutcome
-		l.t.meter.effects.WithLabelValues(effects[n].Action.String(), string(class)).Inc()
+		l.t.meter.effects.WithLabelValues(action, string(class)).Inc()
 	}
+	l.t.meter.effects.WithLabelValues(action, "OK").Add(float64(succeeded))
 	l.breaker.done(responded)
 }
 

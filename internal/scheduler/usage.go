@@ -99,7 +99,11 @@ func (t *term) usages(ctx context.Context, name string) map[string]*providers.Us
 		})
 	}
 	asking.Wait()
-	all := map[string]*providers.Usage{}
+	machines := 0
+	for _, usages := range found {
+		machines += len(usages)
+	}
+	all := make(map[string]*providers.Usage, machines)
 	for _, usages := range found {
 		for n := range usages {
 			all[usages[n].Instance] = &usages[n]
@@ -145,6 +149,9 @@ func (t *term) samples(v fsm.View, usages map[string]*providers.Usage, g measure
 		}
 		for n, m := range usageMetrics {
 			if value := m.of(*u); value >= 0 && !math.IsInf(value, 1) {
+				if samples[n] == nil {
+					samples[n] = make([]metrics.Sample, 0, v.Counts(g.uid).ByState[autoscaling.InService])
+				}
 				samples[n] = append(samples[n], metrics.Sample{Metric: m.name, Instance: i.ID, Value: value, Time: now})
 			}
 		}

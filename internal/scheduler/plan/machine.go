@@ -2,8 +2,10 @@ package plan
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/reports"
 )
 
 // Action is a call to a provider about a machine.
@@ -27,8 +29,9 @@ func (a Action) String() string { return actionNames[a] }
 type Machine struct {
 	Action   Action
 	Instance *autoscaling.Instance // as of the pass; never modified
-	// Before is a fact that may not be written yet and that the outcome adds to; nil: none.
-	Before Fact
+	// after is the result of the effect that this one follows at once; nil: it follows none. The
+	// result may not be written yet, and Instance is still at the step before.
+	after *reports.Machine
 }
 
 // Key returns the key of the effect. At most one effect per key is under way.
@@ -52,19 +55,39 @@ func MachineOf(i *autoscaling.Instance, now autoscaling.Time) (m Machine, ok boo
 // of access lists or pools, or put into them, in between: a new machine is started, and a stopped
 // one is removed.
 func (m Machine) Next(answer providers.Machine, err error) (next Machine, ok bool) {
-	i := *m.Instance
+	i := m.Instance
 	switch {
 	case err != nil:
 		return Machine{}, false
 	case m.Action == Ensure && answer.State == providers.MachineCreated && len(i.AccessLists) == 0:
-		next.Action, i.Step, i.MachineID = Start, autoscaling.StepStart, answer.ID
-	case m.Action == Stop && !lifecycle.IsAttached(&i):
-		next.Action, i.Step = Remove, autoscaling.StepDelete
+		next.Action = Start
+	case m.Action == Stop && !lifecycle.IsAttached(i):
+		next.Action = Remove
 	default:
 		return Machine{}, false
 	}
-	next.Instance, next.Before = &i, m.succeeded(answer)
+	next.Instance, next.after = i, new(machineReport(i, answer))
 	return next, true
+}
+
+// Before is the fact that led to an effect that Next returned. The effect's outcome includes it.
+func (m Machine) Before(tx *fsm.Tx) {
+	if m.Action == Start {
+		reports.RecordMachineCreated(tx, *m.after)
+		return
+	}
+	reports.RecordMachineStopped(tx, m.after.Group, m.after.Instance)
+}
+
+// step returns the step of the instance that the effect is for.
+func (m Machine) step() autoscaling.Step {
+	switch {
+	case m.after == nil:
+		return m.Instance.Step
+	case m.Action == Start:
+		return autoscaling.StepStart
+	}
+	return autoscaling.StepDelete
 }
 
 func (l *look) addMachine(i *autoscaling.Instance) {

@@ -15,12 +15,16 @@ import (
 // the call may have worked: the caller writes the fact, and repeats the call, only after
 // a listing that began later.
 func (m Machine) Outcome(answer providers.Machine, err error) (fact Fact, unknown bool) {
+	if err == nil && m.after != nil && m.Action == Start && answer.State == providers.MachineRunning {
+		created, running := m.after, machineReport(m.Instance, answer)
+		return func(tx *fsm.Tx) { reports.RecordMachineLaunched(tx, *created, running) }, false
+	}
 	if err == nil {
 		fact = m.succeeded(answer)
 	} else {
 		fact, unknown = m.failed(providers.ClassOf(err), err)
 	}
-	if m.Before == nil {
+	if m.after == nil {
 		return fact, unknown
 	}
 	own := fact
@@ -83,7 +87,7 @@ func (m Machine) failed(class providers.Class, err error) (fact Fact, unknown bo
 // Failure returns the fact that the effect failed and is tried again after a pause.
 func (m Machine) Failure(message note.Note, retryAfter time.Duration) Fact {
 	i := m.Instance
-	r := reports.EffectFailure{Group: i.Group, Instance: i.ID, State: i.State, Step: i.Step, Message: message, RetryAfter: retryAfter}
+	r := reports.EffectFailure{Group: i.Group, Instance: i.ID, State: i.State, Step: m.step(), Message: message, RetryAfter: retryAfter}
 	return func(tx *fsm.Tx) { reports.RecordEffectFailed(tx, r) }
 }
 

@@ -197,7 +197,7 @@ func (j *journal) append(t *table) error {
 
 // journalSize estimates the size of a journal that has only current records.
 func (t *table) journalSize() int64 {
-	return 120*int64(len(t.order)+len(t.outside)) + 40*int64(len(t.dug)+len(t.gone))
+	return 240*int64(len(t.order)+len(t.outside)) + 40*int64(len(t.dug)+len(t.gone))
 }
 
 // compact writes a journal that has only current records. A failure costs only space: the next try comes when the file

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"github.com/asctl/as/internal/autoscaling/text"
 )
 
 // The journal is text that people can follow with tail -f. Each line is a record with a checksum at its end. It replaces
@@ -111,11 +113,7 @@ func appendText(b []byte, s string) []byte {
 	if s == "" {
 		return append(b, '-')
 	}
-	plain := s != "-"
-	for i := 0; i < len(s) && plain; i++ {
-		plain = s[i] > ' ' && s[i] < 0x7f && s[i] != '%'
-	}
-	if plain {
+	if s != "-" && text.Plain(s) && strings.IndexByte(s, ' ') < 0 && strings.IndexByte(s, '%') < 0 {
 		return append(b, s...)
 	}
 	if s == "-" {

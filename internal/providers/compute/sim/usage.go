@@ -88,7 +88,7 @@ func (c *Cloud) usages(t *table, now int64, host, cluster string) []providers.Us
 		newest  int64
 	}
 	groups := make(map[string]shared)
-	var running []*machine
+	running := make([]*machine, 0, len(t.order)/max(1, len(c.hosts)))
 	for _, m := range t.order {
 		if m.cluster != cluster || m.state(now) != providers.MachineRunning {
 			continue
