@@ -32,9 +32,10 @@ type Call struct {
 	Resource string
 
 	route     *route
-	forwarded bool  // by another node
-	isAudited bool  // the audit log has its line
-	refused   error // the refusal of a header or of the caller
+	forwarded bool     // by another node
+	isAudited bool     // the audit log has its line
+	prepared  *Encoded // is sent in place of the handler's response; nil: that is encoded
+	refused   error    // the refusal of a header or of the caller
 
 	limited  bool                // access control is on
 	isNode   bool                // a node calls for itself, as one that joins the cluster

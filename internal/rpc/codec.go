@@ -21,8 +21,8 @@ import (
 // changed.
 type Encoded struct {
 	Data []byte
-	// JSON and More are of events: the message in JSON, and whether another one follows
-	// at once.
+	// JSON returns the message in JSON; only events and Prepared responses have it. More is
+	// whether another event follows at once.
 	JSON func() []byte
 	More bool
 }
@@ -147,6 +147,13 @@ func (c cloner) Copy(out, in any) error {
 	case *decoding:
 		out.err = c.Copy(out.to, in)
 		return nil
+	case *MessageOrJSON:
+		if in, ok := in.(*Encoded); ok && in.JSON != nil {
+			if out.JSON = in.JSON(); out.JSON != nil {
+				return nil
+			}
+		}
+		return c.Copy(out.Message, in)
 	case *EncodedJSON:
 		if in, ok := in.(*Encoded); ok && in.JSON != nil {
 			out.JSON, out.More = in.JSON(), in.More

@@ -106,6 +106,9 @@ func (s *Server) serve(ctx context.Context, r *route, message any, handle grpc.U
 		return nil, err
 	}
 	c.traceActivity(answer)
+	if c.prepared != nil {
+		answer = c.prepared
+	}
 	return s.charge(ctx, answer, r.repeatable)
 }
 

@@ -27,7 +27,7 @@ func (h *handler) guarded(hosts []string, next http.Handler) http.Handler {
 		defer intake.FromContext(r.Context()).Clear()
 		setAnswerDeadline(w)
 		setBrowserPolicy(w.Header())
-		r = r.WithContext(rpc.WithConnection(r.Context(), r.RemoteAddr, r.TLS))
+		r = r.WithContext(rpc.WithConnection(withResponse(r.Context()), r.RemoteAddr, r.TLS))
 		switch {
 		case !own.include(r.Host):
 			h.refuse(w, http.StatusForbidden, autoscaling.PermissionDenied,

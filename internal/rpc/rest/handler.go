@@ -61,6 +61,7 @@ func (h *handler) newGateway() (http.Handler, error) {
 		runtime.WithIncomingHeaderMatcher(incomingHeader),
 		runtime.WithOutgoingHeaderMatcher(outgoingHeader),
 		runtime.WithOutgoingTrailerMatcher(func(string) (string, bool) { return "", false }),
+		runtime.WithForwardResponseRewriter(preferPrepared),
 		runtime.WithErrorHandler(h.callError),
 		runtime.WithRoutingErrorHandler(h.routingError),
 		runtime.WithMiddlewares(h.matchVerbs(func() *runtime.ServeMux { return gateway }), h.knownQuery(queryParameters())),
@@ -95,7 +96,7 @@ func (h *handler) newGateway() (http.Handler, error) {
 		gateway.HandlePath(http.MethodGet, targetsPath, h.targetsHandler(gateway, pb.NewInstanceServiceClient(channel))),
 		// The gateway compares a path with the newest patterns first, and most requests are about groups. The pattern of a
 		// group also matches its path with a verb, so verbs of other services come before it.
-		pb.RegisterGroupServiceHandlerClient(ctx, gateway, pb.NewGroupServiceClient(channel)),
+		pb.RegisterGroupServiceHandlerClient(ctx, gateway, pb.NewGroupServiceClient(preparedChannel{channel})),
 		pb.RegisterDecisionServiceHandlerClient(ctx, gateway, pb.NewDecisionServiceClient(channel)),
 	} {
 		if err != nil {

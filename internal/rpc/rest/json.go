@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
@@ -25,6 +26,9 @@ func (jsonMarshaler) ContentType(any) string { return "application/json" }
 
 // Marshal ends the message with a newline, for people with a terminal.
 func (jsonMarshaler) Marshal(v any) ([]byte, error) {
+	if data, ok := v.(preparedJSON); ok {
+		return slices.Concat(data, []byte("\n")), nil
+	}
 	data, err := encode(v)
 	return append(data, '\n'), err
 }

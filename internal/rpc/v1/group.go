@@ -14,6 +14,7 @@ import (
 type groupService struct {
 	pb.UnimplementedGroupServiceServer
 	*api
+	cache *groupCache
 }
 
 func (s groupService) CreateGroup(ctx context.Context, req *pb.CreateGroupRequest) (*pb.Group, error) {
@@ -41,7 +42,15 @@ func (s groupService) GetGroup(ctx context.Context, req *pb.GetGroupRequest) (*p
 	if err != nil {
 		return nil, err
 	}
-	return readGroup(v.Reader, groupName(req.GetName()), s.node.Now())
+	g, err := control.FindGroup(v.Reader, groupName(req.GetName()))
+	if err != nil {
+		return nil, err
+	}
+	response, err := s.cache.response(showGroup(v.Reader, s.node.Now(), g))
+	if err != nil {
+		return nil, err
+	}
+	return response.Respond(ctx), nil
 }
 
 func readGroup(r fsm.Reader, name control.GroupName, now autoscaling.Time) (*pb.Group, error) {

@@ -21,16 +21,37 @@ const (
 
 // groupMessage shows a group. now tells a running cooldown from one that is over.
 func groupMessage(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group) *pb.Group {
+	return showGroup(r, now, g).message()
+}
+
+// shownGroup has everything that the message of a group is made of.
+type shownGroup struct {
+	record    *autoscaling.Group
+	cluster   string
+	counts    fsm.Counts
+	outdated  int32
+	coolsDown bool
+}
+
+func showGroup(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group) shownGroup {
+	return shownGroup{
+		record: g, cluster: r.ClusterName(), counts: r.Counts(g.UID), outdated: lifecycle.OutdatedCount(r, g),
+		coolsDown: g.CooldownUntil > now,
+	}
+}
+
+func (s shownGroup) message() *pb.Group {
+	g := s.record
 	m := groupSpecMessage(&g.Meta, &g.GroupSpec)
 	m.Name = autoscaling.GroupResource(g.Namespace, g.ID)
-	m.Ari = autoscaling.GroupARI(r.ClusterName(), g.Namespace, g.ID)
+	m.Ari = autoscaling.GroupARI(s.cluster, g.Namespace, g.ID)
 	m.Uid = string(g.UID)
 	m.CreateTime, m.UpdateTime = timestamp(g.CreateTime), timestamp(g.UpdateTime)
 	m.Etag = g.Etag()
 	m.State = enum[pb.Group_State](pb.Group_State_value, string(g.State))
 	m.Conditions = convertAll(g.Conditions, conditionMessage)
-	m.Counts = groupCounts(r, g)
-	if g.CooldownUntil > now {
+	m.Counts = groupCounts(s.counts, s.outdated)
+	if s.coolsDown {
 		m.CooldownUntil = timestamp(g.CooldownUntil)
 	}
 	m.Generation = int32(min(g.Generation, math.MaxInt32))
@@ -148,8 +169,7 @@ func conditionMessage(c autoscaling.Condition) *pb.Condition {
 	return &pb.Condition{Type: string(c.Type), Status: pb.Condition_TRUE, Reason: c.Reason, Message: c.Message.String(), Time: timestamp(c.Time)}
 }
 
-func groupCounts(r fsm.Reader, g *autoscaling.Group) *pb.Group_Counts {
-	c := r.Counts(g.UID)
+func groupCounts(c fsm.Counts, outdated int32) *pb.Group_Counts {
 	sum := func(states ...autoscaling.InstanceState) *int32 {
 		var n int32
 		for _, s := range states {
@@ -157,7 +177,7 @@ func groupCounts(r fsm.Reader, g *autoscaling.Group) *pb.Group_Counts {
 		}
 		return &n
 	}
-	unhealthy, counted, total, outdated := c.Unhealthy, c.Capacity, c.Live, lifecycle.OutdatedCount(r, g)
+	unhealthy, counted, total := c.Unhealthy, c.Capacity, c.Live
 	return &pb.Group_Counts{
 		Initial:     sum(autoscaling.Initial),
 		Pending:     sum(autoscaling.Pending, autoscaling.PendingProceed),

@@ -3,6 +3,7 @@ package v1
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -40,7 +41,9 @@ func groupFields(r fsm.Reader) rpc.Fields[*autoscaling.Group, *pb.Group] {
 		"max_size":         func(g *autoscaling.Group, m *pb.Group) { m.MaxSize = new(g.Max) },
 		"desired_capacity": func(g *autoscaling.Group, m *pb.Group) { m.DesiredCapacity = new(g.Desired) },
 		"configuration":    func(g *autoscaling.Group, m *pb.Group) { m.Configuration = configurationReference(g.Configuration) },
-		"counts":           func(g *autoscaling.Group, m *pb.Group) { m.Counts = groupCounts(r, g) },
+		"counts": func(g *autoscaling.Group, m *pb.Group) {
+			m.Counts = groupCounts(r.Counts(g.UID), lifecycle.OutdatedCount(r, g))
+		},
 	}
 }
 

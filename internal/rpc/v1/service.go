@@ -81,7 +81,7 @@ func Register(server *rpc.Server, cfg Config) {
 	}{
 		{pb.NamespaceService_ServiceDesc, namespaceService{api: a}},
 		{pb.ConfigurationService_ServiceDesc, configurationService{api: a}},
-		{pb.GroupService_ServiceDesc, groupService{api: a}},
+		{pb.GroupService_ServiceDesc, groupService{api: a, cache: newGroupCache()}},
 		{pb.RuleService_ServiceDesc, newRuleService(a)},
 		{pb.AlarmTaskService_ServiceDesc, newAlarmTaskService(a)},
 		{pb.ScheduledTaskService_ServiceDesc, newScheduledTaskService(a)},
