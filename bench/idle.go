@@ -153,10 +153,14 @@ func settle(ctx context.Context, n *nodes.Node) error {
 		if now, err = residentMemory(n.Pid()); err != nil || now > before/100*99 {
 			return err
 		}
+		pause := 10 * time.Second
+		if now > 512<<20 {
+			pause = 50 * time.Second // a large node returns memory after half a minute of rest
+		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(10 * time.Second):
+		case <-time.After(pause):
 		}
 	}
 }

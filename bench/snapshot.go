@@ -55,7 +55,7 @@ func untilSnapshot(ctx context.Context, n *nodes.Node, write func(int) error) (b
 		if err := write(i); err != nil {
 			return before, after, err
 		}
-		if i%100 != 0 {
+		if i%100 != 0 || writesSnapshot(n) { // the metrics of 10,000 groups would take a core from the snapshot
 			continue
 		}
 		if after, err = snapshotsOf(ctx, n); err != nil {
