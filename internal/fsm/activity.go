@@ -74,16 +74,16 @@ func (st *state) keepActivity(
 	s *shard, id autoscaling.ActivityID, k kept[autoscaling.Activity],
 ) (replaced *autoscaling.Activity) {
 	if k.past == "" {
-		s.running.set(s.owner, id, k.record)
+		edit(&s.running, s.owner).set(id, k.record)
 	} else {
 		s.running.delete(s.owner, id)
 	}
-	before, known := s.activities.load(s.owner, id, k)
+	before, known := edit(&s.activities, s.owner).load(id, k)
 	st.countHistory(&s.endedBytes, before.past, -1)
 	st.countHistory(&s.endedBytes, k.past, 1)
 	if !known {
 		st.lastActivity = max(st.lastActivity, id)
-		st.activities.load(st.mutable, id, s.record.UID)
+		edit(&st.activities, st.mutable).load(id, s.record.UID)
 		return nil
 	}
 	replaced = before.get(activityCodec)

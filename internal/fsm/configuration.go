@@ -79,8 +79,8 @@ func (st *state) replaceLine(prev, next *configurationLine) {
 		st.configurations.delete(st.mutable, prev.record.UID)
 		return
 	}
-	st.configurations.set(st.mutable, next.record.UID, next)
-	st.configurationNames.set(st.mutable, name(next.record.Namespace, next.record.ID), next.record.UID)
+	edit(&st.configurations, st.mutable).set(next.record.UID, next)
+	edit(&st.configurationNames, st.mutable).set(name(next.record.Namespace, next.record.ID), next.record.UID)
 }
 
 // replaceVersion replaces a version of a configuration that exists. It returns the
@@ -89,7 +89,7 @@ func (st *state) replaceVersion(
 	configuration autoscaling.UID, version int32, next *autoscaling.ConfigurationVersion,
 ) *autoscaling.ConfigurationVersion {
 	l := st.line(configuration)
-	st.configurations.set(st.mutable, configuration, &configurationLine{
+	edit(&st.configurations, st.mutable).set(configuration, &configurationLine{
 		record: l.record, versions: replace(l.versions, version, next, versionNumber),
 	})
 	return find(l.versions, version, versionNumber)

@@ -87,7 +87,7 @@ func (r Reader) DueDeliveries(target autoscaling.UID, now autoscaling.Time) iter
 // NextDelivery returns the earliest NextTime at which a delivery of the target may be
 // tried. It returns false if none is pending.
 func (r Reader) NextDelivery(target autoscaling.UID) (autoscaling.Time, bool) {
-	if _, first, ok := r.outbox(target).due.tree().Min(); ok {
+	if _, first, ok := entriesOf(&r.outbox(target).due).Min(); ok {
 		return first.v.NextTime, true
 	}
 	return 0, false
@@ -115,7 +115,7 @@ func (tx *Tx) PutDelivery(d *autoscaling.Delivery) {
 		return
 	}
 	for tx.OutboxCounts(d.Target).Dead > autoscaling.MaxDeadLetters {
-		oldest, _, _ := tx.st.outbox(d.Target).dead.tree().Min()
+		oldest, _, _ := entriesOf(&tx.st.outbox(d.Target).dead).Min()
 		tx.DeleteDelivery(d.Target, oldest)
 	}
 }

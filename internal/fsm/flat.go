@@ -30,7 +30,7 @@ func flat[T any](in func(*state) *table[string, *T], id func(*T) key) records[T]
 		key: id,
 		put: func(st *state, r *T) (*T, error) {
 			at := id(r)
-			replaced, _ := in(st).set(st.mutable, at.name(), r)
+			replaced, _ := edit(in(st), st.mutable).set(at.name(), r)
 			return replaced, nil
 		},
 		remove: func(st *state, id key) *T {

@@ -33,7 +33,7 @@ var groups = records[autoscaling.Group]{
 func (st *state) putGroup(next *autoscaling.Group) (replaced *autoscaling.Group) {
 	s := st.shard(next.UID)
 	if s == nil {
-		st.groups.set(st.mutable, next.UID, &shard{owner: st.mutable, record: next})
+		edit(&st.groups, st.mutable).set(next.UID, &shard{owner: st.mutable, record: next})
 		st.indexGroup(next)
 		return nil
 	}
@@ -48,12 +48,12 @@ func (st *state) putGroup(next *autoscaling.Group) (replaced *autoscaling.Group)
 
 func (st *state) indexGroup(g *autoscaling.Group) {
 	if g.State == autoscaling.GroupDeleted {
-		st.deletedGroups.set(st.mutable, name(g.Namespace, g.ID, string(g.UID)), g.UID)
+		edit(&st.deletedGroups, st.mutable).set(name(g.Namespace, g.ID, string(g.UID)), g.UID)
 		return
 	}
-	st.groupNames.set(st.mutable, name(g.Namespace, g.ID), g.UID)
+	edit(&st.groupNames, st.mutable).set(name(g.Namespace, g.ID), g.UID)
 	if g.Configuration.ID != "" {
-		st.users.set(st.mutable, name(g.Namespace, g.Configuration.ID, g.ID), g.UID)
+		edit(&st.users, st.mutable).set(name(g.Namespace, g.Configuration.ID, g.ID), g.UID)
 	}
 }
 
@@ -99,14 +99,14 @@ func (st *state) addShard(s *shard) {
 		st.instances.add(st.mutable, id, s.record.UID)
 	}
 	for id := range s.activities.all(st.mutable) {
-		st.activities.set(st.mutable, id, s.record.UID)
+		edit(&st.activities, st.mutable).set(id, s.record.UID)
 	}
 	for _, h := range s.hosts {
 		st.useHost(h, 1)
 	}
 	st.recount(s.record, &Counts{}, &s.counts)
 	st.historyBytes += s.endedBytes + s.finalBytes
-	st.groups.set(st.mutable, s.record.UID, s)
+	edit(&st.groups, st.mutable).set(s.record.UID, s)
 }
 
 // recount keeps what follows from the counts of a group's instances when they change.
@@ -114,7 +114,7 @@ func (st *state) recount(g *autoscaling.Group, before, after *Counts) {
 	st.countExisting(g.Namespace, after.Existing-before.Existing)
 	switch {
 	case before.Live == 0 && after.Live > 0:
-		st.liveGroups.set(st.mutable, g.UID, struct{}{})
+		edit(&st.liveGroups, st.mutable).set(g.UID, struct{}{})
 	case before.Live > 0 && after.Live == 0:
 		st.liveGroups.delete(st.mutable, g.UID)
 	}

@@ -77,7 +77,7 @@ func (tx *Tx) forgetActivities(group autoscaling.UID, limit int) (forgotten int)
 
 // oldestActivity returns the oldest activity that has ended, or nil.
 func (s *shard) oldestActivity() (oldest *autoscaling.Activity) {
-	s.activities.tree().Scan(func(_ autoscaling.ActivityID, k held[kept[autoscaling.Activity]]) bool {
+	entriesOf(&s.activities).Scan(func(_ autoscaling.ActivityID, k held[kept[autoscaling.Activity]]) bool {
 		if k.v.past != "" {
 			oldest = decodeActivity(k.v)
 		}
@@ -92,7 +92,7 @@ func (tx *Tx) forgetInstances(group autoscaling.UID, limit int) (forgotten int) 
 		if s.final.len() <= autoscaling.MaxFinalInstances && s.finalBytes <= tx.st.historyLimit() {
 			break
 		}
-		key, _, ok := s.finalOrder.tree().Max()
+		key, _, ok := entriesOf(&s.finalOrder).Max()
 		if !ok {
 			break
 		}

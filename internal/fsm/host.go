@@ -68,7 +68,7 @@ func (st *state) useHost(h hostShare, by int64) {
 		st.hostUse.delete(st.mutable, id)
 		return
 	}
-	st.hostUse.set(st.mutable, id, taken)
+	edit(&st.hostUse, st.mutable).set(id, taken)
 }
 
 // Host returns a host, or nil.

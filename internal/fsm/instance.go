@@ -169,14 +169,14 @@ func (st *state) putInstance(s *shard, next *autoscaling.Instance) (replaced *au
 			st.unlinkInstance(s, replaced)
 		}
 		past := instanceCodec.Encode(next)
-		s.final.set(s.owner, next.ID, past)
-		s.finalOrder.set(s.owner, finalKey(next), past)
+		edit(&s.final, s.owner).set(next.ID, past)
+		edit(&s.finalOrder, s.owner).set(finalKey(next), past)
 		st.countHistory(&s.finalBytes, past, 1)
 	} else {
 		if st.instances.loading { // a snapshot has them in order
-			replaced, _ = s.live.load(s.owner, next.ID, next)
+			replaced, _ = edit(&s.live, s.owner).load(next.ID, next)
 		} else {
-			replaced, _ = s.live.set(s.owner, next.ID, next)
+			replaced, _ = edit(&s.live, s.owner).set(next.ID, next)
 		}
 		if replaced == nil && s.final.len() > 0 {
 			if replaced = s.finalInstance(next.ID); replaced != nil {
@@ -188,7 +188,7 @@ func (st *state) putInstance(s *shard, next *autoscaling.Instance) (replaced *au
 		}
 		s.indexCreation(replaced, next)
 		if next.Replacing() {
-			s.replacing.set(s.owner, next.ID, struct{}{})
+			edit(&s.replacing, s.owner).set(next.ID, struct{}{})
 		} else if replaced != nil && replaced.Replacing() {
 			s.replacing.delete(s.owner, next.ID)
 		}
@@ -209,7 +209,7 @@ func (st *state) putInstance(s *shard, next *autoscaling.Instance) (replaced *au
 func (s *shard) separateNew() {
 	if s.grown != s.owner {
 		s.grown = s.owner
-		s.live.root.GetAtMut(max(0, s.live.len()-separated))
+		edit(&s.live, s.owner).entries.GetAtMut(max(0, s.live.len()-separated))
 	}
 }
 
@@ -226,7 +226,7 @@ func (s *shard) indexCreation(replaced, next *autoscaling.Instance) {
 		}
 		s.byCreation.delete(s.owner, creationKey(replaced))
 	}
-	s.byCreation.load(s.owner, creationKey(next), struct{}{})
+	edit(&s.byCreation, s.owner).load(creationKey(next), struct{}{})
 }
 
 func (st *state) removeInstance(s *shard, i *autoscaling.Instance) {
@@ -271,8 +271,8 @@ func (r Reader) Instances(group autoscaling.UID) iter.Seq[*autoscaling.Instance]
 func (r Reader) InstancesSince(group autoscaling.UID, t autoscaling.Time) iter.Seq[*autoscaling.Instance] {
 	s, first := r.shard(group), creationKey(&autoscaling.Instance{CreateTime: t})
 	return func(yield func(*autoscaling.Instance) bool) {
-		live := s.live.capture(r.st.mutable)
-		s.byCreation.capture(r.st.mutable).Ascend(first, func(key string, _ held[struct{}]) bool {
+		live := capture(&s.live, r.st.mutable)
+		capture(&s.byCreation, r.st.mutable).Ascend(first, func(key string, _ held[struct{}]) bool {
 			i, _ := live.Get(autoscaling.InstanceID(key[8:]))
 			return yield(i.v)
 		})
@@ -284,7 +284,7 @@ func (r Reader) InstancesSince(group autoscaling.UID, t autoscaling.Time) iter.S
 func (r Reader) ReplacingInstances(group autoscaling.UID) iter.Seq[*autoscaling.Instance] {
 	s := r.shard(group)
 	return func(yield func(*autoscaling.Instance) bool) {
-		live := s.live.capture(r.st.mutable)
+		live := capture(&s.live, r.st.mutable)
 		for id := range s.replacing.all(r.st.mutable) {
 			if i, _ := live.Get(id); !yield(i.v) {
 				return

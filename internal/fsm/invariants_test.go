@@ -178,14 +178,14 @@ func TestEachBrokenInvariantIsReported(t *testing.T) {
 		"1 lanes have pending deliveries, the index of due deliveries has 0": inOutbox(func(o *outbox) { o.due = table[string, *autoscaling.Delivery]{} }),
 		"delivery 1 is the head of its lane, but missing in the index of due deliveries": inOutbox(func(o *outbox) {
 			d, _ := o.deliveries.get(2)
-			o.due.set(o.owner, dueKey(d), d)
+			edit(&o.due, o.owner).set(dueKey(d), d)
 			d, _ = o.deliveries.get(1)
 			o.due.delete(o.owner, dueKey(d))
 		}),
 		"delivery 2: the number exceeds the last one given, 1": behind(func(st *state, _ *shard) { st.lastDelivery = 1 }),
-		"1 notification targets exist, the index has 2":        behind(func(st *state, _ *shard) { st.targetNames.set(st.mutable, "more", "other") }),
+		"1 notification targets exist, the index has 2":        behind(func(st *state, _ *shard) { edit(&st.targetNames, st.mutable).set("more", "other") }),
 		"released machine m-1 of sim: stored under another key": behind(func(st *state, _ *shard) {
-			st.released.set(st.mutable, "other", Reader{st}.Released("sim", "m-1"))
+			edit(&st.released, st.mutable).set("other", Reader{st}.Released("sim", "m-1"))
 		}),
 		"the counts do not add up":                                    activity(func(a *autoscaling.Activity) { a.LaunchesDone = 5 }),
 		"IN_PROGRESS, but has the end time":                           activity(func(a *autoscaling.Activity) { a.EndTime = 1 }),
@@ -201,13 +201,13 @@ func TestEachBrokenInvariantIsReported(t *testing.T) {
 		},
 		"the counts are {ByState":                                     behind(func(_ *state, s *shard) { s.counts.Live++ }),
 		"IN_PROGRESS, but missing in the index of running activities": behind(func(_ *state, s *shard) { s.running = table[autoscaling.ActivityID, *autoscaling.Activity]{} }),
-		"the index by name has uid":                                   behind(func(st *state, _ *shard) { st.groupNames.set(st.mutable, name("default", "web"), "other") }),
-		"1 groups exist, the index has 2":                             behind(func(st *state, _ *shard) { st.groupNames.set(st.mutable, "more", "other") }),
+		"the index by name has uid":                                   behind(func(st *state, _ *shard) { edit(&st.groupNames, st.mutable).set(name("default", "web"), "other") }),
+		"1 groups exist, the index has 2":                             behind(func(st *state, _ *shard) { edit(&st.groupNames, st.mutable).set("more", "other") }),
 		"6 instances exist, the index has 7":                          behind(func(st *state, s *shard) { st.instances.add(st.mutable, "i-9", s.record.UID) }),
 		"the id leads to another record":                              behind(func(st *state, _ *shard) { st.instances.remove(st.mutable, "i-1") }),
 		"the number exceeds the last one given, 0":                    behind(func(st *state, _ *shard) { st.lastActivity = 0 }),
 		"5 live instances exist, the index by creation has 0":         behind(func(_ *state, s *shard) { s.byCreation = table[string, struct{}]{} }),
-		"0 instances are replacements, their index has 1":             behind(func(st *state, s *shard) { s.replacing.set(st.mutable, "i-1", struct{}{}) }),
+		"0 instances are replacements, their index has 1":             behind(func(st *state, s *shard) { edit(&s.replacing, st.mutable).set("i-1", struct{}{}) }),
 		"1 final instances exist, the index by end time has 0":        behind(func(_ *state, s *shard) { s.finalOrder = table[string, codec.Encoded]{} }),
 		"1 exist, the index by time has 0":                            behind(func(st *state, _ *shard) { st.requestOrder = table[string, *autoscaling.Request]{} }),
 		"1 exist, the index by caller has 0":                          behind(func(st *state, _ *shard) { st.requestsOf = table[string, *autoscaling.Request]{} }),

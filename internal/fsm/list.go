@@ -57,15 +57,15 @@ func (t *table[K, V]) span() span[K, V] { return span[K, V]{table: t, end: t.len
 func spanWithPrefix[V any](t *table[string, V], prefix string) span[string, V] {
 	s := t.span()
 	if parts, ok := strings.CutSuffix(prefix, "\x00"); ok {
-		s.first, s.end = t.countBelow(prefix), t.countBelow(parts+"\x01")
+		s.first, s.end = countBelow(t, prefix), countBelow(t, parts+"\x01")
 	}
 	return s
 }
 
 // countBelow returns the number of entries with smaller keys.
-func (t *table[K, V]) countBelow(key K) int {
+func countBelow[K cmp.Ordered, V any](t *table[K, V], key K) int {
 	return sort.Search(t.len(), func(i int) bool {
-		at, _, _ := t.tree().GetAt(i)
+		at, _, _ := entriesOf(t).GetAt(i)
 		return at >= key
 	})
 }
@@ -79,8 +79,8 @@ func listOf[K cmp.Ordered, V, T any](s span[K, V], record func(K, V) T) List[T] 
 			if left <= 0 {
 				return
 			}
-			start, _, _ := s.table.tree().GetAt(s.first + i)
-			s.table.tree().Ascend(start, func(key K, h held[V]) bool {
+			start, _, _ := entriesOf(s.table).GetAt(s.first + i)
+			entriesOf(s.table).Ascend(start, func(key K, h held[V]) bool {
 				left--
 				return yield(record(key, h.v)) && left > 0
 			})
@@ -95,8 +95,8 @@ func listOf[K cmp.Ordered, V, T any](s span[K, V], record func(K, V) T) List[T] 
 func newestFirst[K cmp.Ordered, V, T any](t *table[K, V], record func(K, V) T) List[T] {
 	from := func(i int) iter.Seq[T] {
 		return func(yield func(T) bool) {
-			if start, _, ok := t.tree().GetAt(t.len() - 1 - i); ok {
-				t.tree().Descend(start, func(key K, h held[V]) bool { return yield(record(key, h.v)) })
+			if start, _, ok := entriesOf(t).GetAt(t.len() - 1 - i); ok {
+				entriesOf(t).Descend(start, func(key K, h held[V]) bool { return yield(record(key, h.v)) })
 			}
 		}
 	}
@@ -140,7 +140,7 @@ func (r Reader) AllInstanceList(group autoscaling.UID) List[*autoscaling.Instanc
 	s, live := r.shard(group), r.InstanceList(group)
 	final := slices.SortedFunc(r.FinalInstances(group), compareCreation) // few are kept
 	from := func(i int) iter.Seq[*autoscaling.Instance] {
-		passed := sort.Search(len(final), func(n int) bool { return n+s.byCreation.countBelow(creationKey(final[n])) >= i })
+		passed := sort.Search(len(final), func(n int) bool { return n+countBelow(&s.byCreation, creationKey(final[n])) >= i })
 		return interleave(final[passed:], live.From(i-passed))
 	}
 	return List[*autoscaling.Instance]{Len: live.Len + len(final), From: from, AnyOrder: interleave(final, live.AnyOrder)}

@@ -101,7 +101,7 @@ func TestListsOfLongTables(t *testing.T) {
 		var numbers table[int, int]
 		e := new(epoch)
 		for _, n := range rapid.SliceOfN(rapid.IntRange(0, 3000), 0, 3000).Draw(t, "set") {
-			numbers.set(e, n, n)
+			edit(numbers, e).set(n, n)
 		}
 		for _, n := range rapid.SliceOfN(rapid.IntRange(0, 3000), 0, 2000).Draw(t, "deleted") {
 			numbers.delete(e, n)

@@ -39,9 +39,9 @@ func (l *locator) add(e *epoch, id autoscaling.InstanceID, group autoscaling.UID
 		return
 	}
 	key := number(id)
-	if other, taken := l.groups.set(e, key, group); taken {
-		l.groups.set(e, key, other)
-		l.others.set(e, id, group)
+	if other, taken := edit(&l.groups, e).set(key, group); taken {
+		edit(&l.groups, e).set(key, other)
+		edit(&l.others, e).set(id, group)
 	}
 }
 
@@ -94,12 +94,12 @@ func (st *state) locateInstances() {
 			if last.id != "" && last.number == i.number {
 				st.instances.add(st.mutable, i.id, i.group)
 			} else {
-				st.instances.groups.load(st.mutable, i.number, i.group)
+				edit(&st.instances.groups, st.mutable).load(i.number, i.group)
 			}
 			last = i
 		}
 	}
-	st.instances.groups.compact()
+	edit(&st.instances.groups, st.mutable).compact()
 }
 
 // compactShards makes the tables of live instances compact, and returns all instances by part.
@@ -117,8 +117,8 @@ func compactShards(_ *codec.Decoder, shards []*shard) (found [1 << partBits][]lo
 			part := &found[n>>(64-partBits)]
 			*part = append(*part, located{n, id, s.record.UID})
 		}
-		s.live.compact()
-		s.byCreation.compact()
+		edit(&s.live, s.owner).compact()
+		edit(&s.byCreation, s.owner).compact()
 	}
 	return found
 }

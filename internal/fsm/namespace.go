@@ -24,7 +24,7 @@ func (st *state) countExisting(namespace string, by int32) {
 		st.existing.delete(st.mutable, namespace)
 		return
 	}
-	st.existing.set(st.mutable, namespace, n)
+	edit(&st.existing, st.mutable).set(namespace, n)
 }
 
 // Namespace returns the record of a namespace, or nil. A namespace may be in use without one.
@@ -58,7 +58,7 @@ func (r Reader) UsesNamespace(id string) bool {
 func (r Reader) NamespacesInUse() []string {
 	used := map[string]bool{}
 	for _, names := range r.namesInNamespaces() {
-		tree, next := names.capture(r.st.mutable), ""
+		tree, next := capture(names, r.st.mutable), ""
 		for found := true; found; { // ends with the last namespace of the table
 			found = false
 			tree.Ascend(next, func(key string, _ held[autoscaling.UID]) bool {

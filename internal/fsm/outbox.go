@@ -52,7 +52,7 @@ func dueKey(d *autoscaling.Delivery) string {
 
 // head returns the first pending delivery of the lane, or nil.
 func (o *outbox) head(lane string) (first *autoscaling.Delivery) {
-	o.lanes.tree().Ascend(lane, func(key string, h held[*autoscaling.Delivery]) bool {
+	entriesOf(&o.lanes).Ascend(lane, func(key string, h held[*autoscaling.Delivery]) bool {
 		if strings.HasPrefix(key, lane) {
 			first = h.v
 		}
@@ -72,19 +72,19 @@ func (o *outbox) moveHead(lane string, before *autoscaling.Delivery) {
 		o.due.delete(o.owner, dueKey(before))
 	}
 	if now != nil {
-		o.due.set(o.owner, dueKey(now), now)
+		edit(&o.due, o.owner).set(dueKey(now), now)
 	}
 }
 
 func (o *outbox) add(d *autoscaling.Delivery) {
-	o.deliveries.set(o.owner, d.ID, d)
+	edit(&o.deliveries, o.owner).set(d.ID, d)
 	if d.State == autoscaling.DeliveryDead {
-		o.dead.set(o.owner, d.ID, d)
+		edit(&o.dead, o.owner).set(d.ID, d)
 		return
 	}
 	lane := lanePrefix(d)
 	before := o.head(lane)
-	o.lanes.set(o.owner, laneKey(d), d)
+	edit(&o.lanes, o.owner).set(laneKey(d), d)
 	o.moveHead(lane, before)
 }
 
@@ -122,7 +122,7 @@ func (st *state) ownOutbox(o *outbox) *outbox {
 		own := *o
 		own.owner = st.mutable
 		o = &own
-		st.targets.set(st.mutable, o.record.UID, o)
+		edit(&st.targets, st.mutable).set(o.record.UID, o)
 	}
 	return o
 }
@@ -136,9 +136,9 @@ var targets = records[autoscaling.NotificationTarget]{
 			st.targetNames.delete(st.mutable, name(replaced.Namespace, replaced.ID))
 			st.ownOutbox(o).record = t
 		} else {
-			st.targets.set(st.mutable, t.UID, &outbox{owner: st.mutable, record: t})
+			edit(&st.targets, st.mutable).set(t.UID, &outbox{owner: st.mutable, record: t})
 		}
-		st.targetNames.set(st.mutable, name(t.Namespace, t.ID), t.UID)
+		edit(&st.targetNames, st.mutable).set(name(t.Namespace, t.ID), t.UID)
 		return replaced, nil
 	},
 	remove: func(st *state, id key) *autoscaling.NotificationTarget {
@@ -178,8 +178,8 @@ func (tx *Tx) DeleteNotificationTarget(uid autoscaling.UID) {
 	if o := tx.st.outbox(uid); o != nil {
 		st := tx.st
 		tx.deleteTree(kindTarget, key{a: string(uid)}, func() {
-			st.targets.set(st.mutable, uid, o)
-			st.targetNames.set(st.mutable, name(o.record.Namespace, o.record.ID), uid)
+			edit(&st.targets, st.mutable).set(uid, o)
+			edit(&st.targetNames, st.mutable).set(name(o.record.Namespace, o.record.ID), uid)
 		})
 	}
 }

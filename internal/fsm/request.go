@@ -25,9 +25,9 @@ func requestOrderKey(r *autoscaling.Request) string {
 func (st *state) putRequest(r *autoscaling.Request) (replaced *autoscaling.Request, _ error) {
 	replaced = st.removeRequest(requestKey(r))
 	st.answerBytes += len(r.Answer)
-	st.requests.set(st.mutable, name(r.Namespace, r.ID), r)
-	st.requestOrder.set(st.mutable, requestOrderKey(r), r)
-	st.requestsOf.set(st.mutable, name(r.Principal, requestOrderKey(r)), r)
+	edit(&st.requests, st.mutable).set(name(r.Namespace, r.ID), r)
+	edit(&st.requestOrder, st.mutable).set(requestOrderKey(r), r)
+	edit(&st.requestsOf, st.mutable).set(name(r.Principal, requestOrderKey(r)), r)
 	return replaced, nil
 }
 
@@ -53,11 +53,11 @@ func (st *state) requestToForget(r *autoscaling.Request) (forget *autoscaling.Re
 		}
 		return forget == nil
 	}
-	st.requestsOf.tree().Ascend(name(r.Principal, ""), func(key string, own held[*autoscaling.Request]) bool {
+	entriesOf(&st.requestsOf).Ascend(name(r.Principal, ""), func(key string, own held[*autoscaling.Request]) bool {
 		return own.v.Principal == r.Principal && find(key, own)
 	})
 	if forget == nil {
-		st.requestOrder.tree().Scan(find)
+		entriesOf(&st.requestOrder).Scan(find)
 	}
 	return forget
 }

@@ -75,7 +75,7 @@ func (st *state) own(s *shard) *shard {
 		own.owner = st.mutable
 		own.zones, own.hosts, own.versions = slices.Clone(s.zones), slices.Clone(s.hosts), slices.Clone(s.versions)
 		s = &own
-		st.groups.set(st.mutable, s.record.UID, s)
+		edit(&st.groups, st.mutable).set(s.record.UID, s)
 	}
 	st.hot = s
 	return s
