@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -36,8 +37,9 @@ const (
 // queue has the functions that wait for the writer. Its lines take turns: a request waits
 // neither for a batch nor for what the resize of a large group leads to.
 type queue struct {
-	lines [lineCount]chan *call
-	last  line // had the last turn; used by the writer's goroutine
+	lines   [lineCount]chan *call
+	last    line // had the last turn; used by the writer's goroutine
+	crowded int  // for how many more entries gather expects several requests; likewise
 
 	admission sync.RWMutex
 	closed    bool
@@ -64,6 +66,28 @@ func (q *queue) put(in line, c *call) error {
 		err := autoscaling.Errorf(autoscaling.LimitExceeded, "busy: %d changes are waiting to be written", maxQueue)
 		err.RetryAfter = retrySoon
 		return err
+	}
+}
+
+const (
+	enoughGathered = 32 // requests: an entry costs as much CPU time as about ten of them
+	gatherRounds   = 4
+	crowdedEntries = 4
+)
+
+// gather lets requests join the queue whose goroutines are ready to run. The first request of a
+// burst wakes the writer, and would otherwise get an entry of its own. gather waits for no timer,
+// and does nothing for a single client.
+func (q *queue) gather() {
+	line := q.lines[requests]
+	for round := 0; q.crowded > 0 && round < gatherRounds && len(line) < enoughGathered; round++ {
+		waiting := len(line)
+		if runtime.Gosched(); len(line) == waiting {
+			break
+		}
+	}
+	if q.crowded = max(0, q.crowded-1); len(line) > 0 {
+		q.crowded = crowdedEntries
 	}
 }
 

@@ -186,6 +186,7 @@ func (w *writer) run(stop <-chan struct{}) {
 			<-w.slots
 			return
 		}
+		w.queue.gather()
 		if w.broken.Load() {
 			w.recover()
 		}
