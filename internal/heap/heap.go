@@ -16,8 +16,8 @@ func Manage() (stop func()) {
 	stopped := make(chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() {
-		var p pace
-		for { // ends with stop
+		p := pace{busy: true} // a node begins by loading its state
+		for {                 // ends with stop
 			select {
 			case <-stopped:
 				return
@@ -26,8 +26,10 @@ func Manage() (stop func()) {
 			switch p.next(readUsage()) {
 			case spend:
 				pages.enable()
+			case rest:
+				pages.disable() // or the kernel would fill the gaps that Go returns
 			case release:
-				pages.disable() // or the kernel would fill the gaps again
+				pages.disable()
 				debug.FreeOSMemory()
 			}
 		}

@@ -37,7 +37,8 @@ type action uint8
 const (
 	none    action = iota
 	spend          // the node has become busy
-	release        // the node has come to rest, and holds much free memory
+	rest           // it has come to rest
+	release        // it has come to rest, and holds much free memory
 )
 
 // pace follows how fast the node allocates.
@@ -59,6 +60,8 @@ func (p *pace) next(u usage) action {
 		return spend
 	case wasBusy && !p.busy && u.held > u.live+leastReleased:
 		return release
+	case wasBusy && !p.busy:
+		return rest
 	}
 	return none
 }
