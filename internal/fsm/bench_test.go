@@ -21,7 +21,8 @@ func typical(group autoscaling.UID, n int) *autoscaling.Instance {
 	}
 	return &autoscaling.Instance{
 		InstanceSpec: &autoscaling.InstanceSpec{
-			Group: group, Zone: "default", Configuration: "0197c3a4-0000-7000-8000-00000000c0f1", Version: 3, Provider: "sim", InstanceType: "small", Weight: 1, Origin: autoscaling.OriginCreated,
+			Group: group, Zone: "default", Configuration: "0197c3a4-0000-7000-8000-00000000c0f1", Version: 3,
+			Provider: "sim", InstanceType: "small", Weight: 1, Origin: autoscaling.OriginCreated,
 		},
 		ID: id, State: autoscaling.InService, Health: autoscaling.HealthHealthy,
 		Activity: autoscaling.ActivityID(n/100 + 1), MachineID: "as-" + string(id), MachineCreateTime: now,

@@ -3,6 +3,7 @@ package fsm
 import (
 	"runtime"
 	"slices"
+	"sync"
 	"testing"
 	"unsafe"
 
@@ -79,4 +80,21 @@ func TestInstancesShareEqualSpecsUntilOneChanges(t *testing.T) {
 			t.Errorf("%s: zones %q and %q, trouble %+v", name, a.Zone, b.Zone, b.Trouble)
 		}
 	}
+}
+
+// Only the race detector sees this.
+func TestPutDoesNotWriteIntoSharedParts(t *testing.T) {
+	l := newLeader(t)
+	i := typical(l.putGroup("web"), 1)
+	i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Zone = "zürich" })
+	i.SetUnhealthy(autoscaling.SourceProbe, "cut…", 1)
+	l.do(func(tx *Tx) { tx.PutInstance(i) })
+	var reader sync.WaitGroup
+	reader.Go(func() {
+		if i.Zone != "zürich" || i.UnhealthyReason() != "cut…" {
+			t.Errorf("%+v, %+v", i.InstanceSpec, i.Trouble)
+		}
+	})
+	l.do(func(tx *Tx) { touch(tx, i.Group, i.ID) })
+	reader.Wait()
 }

@@ -101,7 +101,7 @@ func TestListsOfLongTables(t *testing.T) {
 		var numbers table[int, int]
 		e := new(epoch)
 		for _, n := range rapid.SliceOfN(rapid.IntRange(0, 3000), 0, 3000).Draw(t, "set") {
-			edit(numbers, e).set(n, n)
+			edit(&numbers, e).set(n, n)
 		}
 		for _, n := range rapid.SliceOfN(rapid.IntRange(0, 3000), 0, 2000).Draw(t, "deleted") {
 			numbers.delete(e, n)
@@ -112,7 +112,7 @@ func TestListsOfLongTables(t *testing.T) {
 			t.Fatalf("%d of %d", l.Len, len(want))
 		}
 		for i, n := range want {
-			if l.At(i) != n || numbers.countBelow(n) != i || newestFirst(&numbers, itself).At(l.Len-1-i) != n {
+			if l.At(i) != n || countBelow(&numbers, n) != i || newestFirst(&numbers, itself).At(l.Len-1-i) != n {
 				t.Fatalf("%d is not at %d", n, i)
 			}
 		}

@@ -128,8 +128,11 @@ func (f *textField) repair(at unsafe.Pointer) (size int) {
 }
 
 func (f *textField) repairString(s *string) (size int) {
-	if !surelyText(*s) {
-		*s = f.repaired(*s)
+	if surelyText(*s) {
+		return len(*s)
+	}
+	if repaired := f.repaired(*s); repaired != *s { // a sound text may be in a part that others read
+		*s = repaired
 	}
 	return len(*s)
 }
