@@ -60,7 +60,7 @@ const slowCall = 20 * time.Millisecond
 func (l *lane) reportIfSlow(effects []plan.Machine) (stop func() bool) {
 	return time.AfterFunc(slowCall, func() {
 		for _, m := range effects {
-			l.t.reporter.report(fact{apply: m.Before})
+			l.t.reporter.report(fact{apply: m.RecordPrevious})
 		}
 	}).Stop
 }

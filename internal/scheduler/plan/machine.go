@@ -29,9 +29,9 @@ func (a Action) String() string { return actionNames[a] }
 type Machine struct {
 	Action   Action
 	Instance *autoscaling.Instance // as of the pass; never modified
-	// after is the result of the effect that this one follows at once; nil: it follows none. The
+	// previous is the result of the effect that this one follows at once; nil: it follows none. The
 	// result may not be written yet, and Instance is still at the step before.
-	after *reports.Machine
+	previous *reports.Machine
 }
 
 // Key returns the key of the effect. At most one effect per key is under way.
@@ -66,23 +66,24 @@ func (m Machine) Next(answer providers.Machine, err error) (next Machine, ok boo
 	default:
 		return Machine{}, false
 	}
-	next.Instance, next.after = i, new(machineReport(i, answer))
+	next.Instance, next.previous = i, new(machineReport(i, answer))
 	return next, true
 }
 
-// Before is the fact that led to an effect that Next returned. The effect's outcome includes it.
-func (m Machine) Before(tx *fsm.Tx) {
+// RecordPrevious records the result that led to the effect, which must be one that Next returned.
+// The effect's outcome includes this fact.
+func (m Machine) RecordPrevious(tx *fsm.Tx) {
 	if m.Action == Start {
-		reports.RecordMachineCreated(tx, *m.after)
+		reports.RecordMachineCreated(tx, *m.previous)
 		return
 	}
-	reports.RecordMachineStopped(tx, m.after.Group, m.after.Instance)
+	reports.RecordMachineStopped(tx, m.previous.Group, m.previous.Instance)
 }
 
 // step returns the step of the instance that the effect is for.
 func (m Machine) step() autoscaling.Step {
 	switch {
-	case m.after == nil:
+	case m.previous == nil:
 		return m.Instance.Step
 	case m.Action == Start:
 		return autoscaling.StepStart

@@ -15,8 +15,8 @@ import (
 // the call may have worked: the caller writes the fact, and repeats the call, only after
 // a listing that began later.
 func (m Machine) Outcome(answer providers.Machine, err error) (fact Fact, unknown bool) {
-	if err == nil && m.after != nil && m.Action == Start && answer.State == providers.MachineRunning {
-		created, running := m.after, machineReport(m.Instance, answer)
+	if err == nil && m.previous != nil && m.Action == Start && answer.State == providers.MachineRunning {
+		created, running := m.previous, machineReport(m.Instance, answer)
 		return func(tx *fsm.Tx) { reports.RecordMachineLaunched(tx, *created, running) }, false
 	}
 	if err == nil {
@@ -24,11 +24,11 @@ func (m Machine) Outcome(answer providers.Machine, err error) (fact Fact, unknow
 	} else {
 		fact, unknown = m.failed(providers.ClassOf(err), err)
 	}
-	if m.after == nil {
+	if m.previous == nil {
 		return fact, unknown
 	}
 	own := fact
-	return func(tx *fsm.Tx) { m.Before(tx); own(tx) }, unknown
+	return func(tx *fsm.Tx) { m.RecordPrevious(tx); own(tx) }, unknown
 }
 
 func (m Machine) succeeded(answer providers.Machine) Fact {
