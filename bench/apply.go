@@ -111,8 +111,7 @@ func checkedInstance(tx *fsm.Tx, group autoscaling.UID) *autoscaling.Instance {
 		InstanceSpec: &autoscaling.InstanceSpec{Group: group, Zone: "a", Provider: "sim", Version: 1, Configuration: group},
 		ID:           tx.NewInstanceID(), State: autoscaling.PendingProceed, Step: autoscaling.StepCheck,
 		MachineID: "m-" + string(tx.NewInstanceID()), Addresses: []string{"10.0.0.1"},
-		CreateTime: tx.Now(), Deadline: tx.Now() + 1,
-		Activity: 1,
+		CreateTime: tx.Now(), Deadline: tx.Now() + 1, Activity: 1,
 	}
 	states := []autoscaling.InstanceState{autoscaling.Initial, autoscaling.Pending, autoscaling.PendingProceed}
 	for _, s := range states {

@@ -9,7 +9,7 @@ import (
 // records are the kinds of records that the state holds.
 var records = []any{
 	Cluster{}, Node{}, ProviderStore{}, Orphan{}, Request{}, Configuration{}, ConfigurationVersion{}, Group{}, Rule{}, AlarmTask{},
-	ScheduledTask{}, LifecycleHook{}, Notification{}, NotificationTarget{}, Delivery{}, Instance{InstanceSpec: &InstanceSpec{}}, Activity{}, Event{}, Released{},
+	ScheduledTask{}, LifecycleHook{}, Notification{}, NotificationTarget{}, Delivery{}, Instance{}, Activity{}, Event{}, Released{},
 	TimelineEntry{}, // packed in an Instance
 }
 

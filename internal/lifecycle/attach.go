@@ -17,10 +17,10 @@ func AttachMachines(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, m
 	for _, m := range machines {
 		i := autoscaling.Instance{
 			InstanceSpec: &autoscaling.InstanceSpec{
-				Group: g.UID, Zone: zoneOfMachine(g, m, crowd), Provider: v.Template.Provider, Weight: 1, Origin: autoscaling.OriginAttached, StopTimeout: v.Template.StopTimeout,
+				Group: g.UID, Zone: zoneOfMachine(g, m, crowd), Provider: v.Template.Provider, Weight: 1,
+				Origin: autoscaling.OriginAttached, StopTimeout: v.Template.StopTimeout,
 			},
-			ID: tx.NewInstanceID(), Host: m.Host,
-			Activity: a.ID, Protected: g.NewInstancesProtected,
+			ID: tx.NewInstanceID(), Host: m.Host, Activity: a.ID, Protected: g.NewInstancesProtected,
 			Entrusted: entrusted, RunHooks: runHooks,
 			MachineID: m.ID, MachineCreateTime: m.CreateTime,
 			Balancers: balancers, AccessLists: lists,

@@ -136,8 +136,8 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 }
 
 // cloner hands messages over the in-process channel. Their senders do not use them
-// again (the gateway decodes one per call, handlers return fresh ones), so their
-// content is moved, not copied.
+// again (the gateway decodes one per call, handlers return fresh or Encoded ones), so
+// their content is moved, not copied.
 type cloner struct{}
 
 func (cloner) Clone(v any) (any, error) { return v, nil }

@@ -37,7 +37,8 @@ func newFleet(t testing.TB, size int, spec string, change func(n int, i *autosca
 		for n := range size {
 			i := &autoscaling.Instance{
 				InstanceSpec: &autoscaling.InstanceSpec{
-					Group: f.group, Zone: []string{"a", "b", "c"}[n%3], Configuration: c.UID, Version: c.Latest, Provider: "sim", Origin: autoscaling.OriginCreated, Weight: 1,
+					Group: f.group, Zone: []string{"a", "b", "c"}[n%3], Configuration: c.UID, Version: c.Latest,
+					Provider: "sim", Origin: autoscaling.OriginCreated, Weight: 1,
 				},
 				ID: tx.NewInstanceID(), State: autoscaling.InService, Health: autoscaling.HealthHealthy,
 				MachineID: "m", MachineRunning: true, Served: true,

@@ -45,27 +45,27 @@ func TestActivitiesShowHowFarTheyAre(t *testing.T) {
 }
 
 func TestOutcomesSoFar(t *testing.T) {
+	spec := new(autoscaling.InstanceSpec)
 	const id = 7
 	for _, c := range []struct {
 		instance  autoscaling.Instance
 		direction autoscaling.Direction
 		status    autoscaling.OutcomeStatus
 	}{
-		{autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, Activity: id, State: autoscaling.Pending}, autoscaling.DirectionLaunch, autoscaling.OutcomeInProgress},
-		{autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, Activity: id, State: autoscaling.InService, Served: true}, autoscaling.DirectionLaunch, autoscaling.OutcomeSuccessful},
-		{autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, Activity: id, State: autoscaling.Terminating, Served: true, Leaving: 9}, autoscaling.DirectionLaunch, autoscaling.OutcomeSuccessful},
-		{autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{},
-			Trouble: &autoscaling.Trouble{Failure: "x"}, Activity: id, State: autoscaling.TerminatingProceed}, autoscaling.DirectionLaunch, autoscaling.OutcomeFailed},
-		{autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, Activity: id, State: autoscaling.Terminated}, autoscaling.DirectionLaunch, autoscaling.OutcomeCancelled},
-		{autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, Activity: 1, Leaving: id, State: autoscaling.Terminating}, autoscaling.DirectionTerminate, autoscaling.OutcomeInProgress},
-		{autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, Activity: 1, Leaving: id, State: autoscaling.Terminated}, autoscaling.DirectionTerminate, autoscaling.OutcomeSuccessful},
+		{autoscaling.Instance{InstanceSpec: spec, Activity: id, State: autoscaling.Pending}, autoscaling.DirectionLaunch, autoscaling.OutcomeInProgress},
+		{autoscaling.Instance{InstanceSpec: spec, Activity: id, State: autoscaling.InService, Served: true}, autoscaling.DirectionLaunch, autoscaling.OutcomeSuccessful},
+		{autoscaling.Instance{InstanceSpec: spec, Activity: id, State: autoscaling.Terminating, Served: true, Leaving: 9}, autoscaling.DirectionLaunch, autoscaling.OutcomeSuccessful},
+		{autoscaling.Instance{InstanceSpec: spec, Trouble: &autoscaling.Trouble{Failure: "x"}, Activity: id, State: autoscaling.TerminatingProceed}, autoscaling.DirectionLaunch, autoscaling.OutcomeFailed},
+		{autoscaling.Instance{InstanceSpec: spec, Activity: id, State: autoscaling.Terminated}, autoscaling.DirectionLaunch, autoscaling.OutcomeCancelled},
+		{autoscaling.Instance{InstanceSpec: spec, Activity: 1, Leaving: id, State: autoscaling.Terminating}, autoscaling.DirectionTerminate, autoscaling.OutcomeInProgress},
+		{autoscaling.Instance{InstanceSpec: spec, Activity: 1, Leaving: id, State: autoscaling.Terminated}, autoscaling.DirectionTerminate, autoscaling.OutcomeSuccessful},
 	} {
 		o, ok := outcomeSoFar(&autoscaling.Activity{ID: id}, &c.instance)
 		if !ok || o.Direction != c.direction || o.Status != c.status {
 			t.Errorf("%+v: %v %+v", c.instance, ok, o)
 		}
 	}
-	if _, ok := outcomeSoFar(&autoscaling.Activity{ID: id}, &autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, Activity: 1, Leaving: 2}); ok {
+	if _, ok := outcomeSoFar(&autoscaling.Activity{ID: id}, &autoscaling.Instance{InstanceSpec: spec, Activity: 1, Leaving: 2}); ok {
 		t.Error("it has no part in it")
 	}
 }
