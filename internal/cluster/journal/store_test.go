@@ -257,9 +257,15 @@ func TestAWriteIsOnTheDiskWhenItReturns(t *testing.T) {
 	dir, d := t.TempDir(), newDisk()
 	s := opened(t, config(dir, d))
 	for _, g := range s.segments {
-		flags, err := unix.FcntlInt(g.file.(*os.File).Fd(), unix.F_GETFL, 0)
-		if err != nil || flags&unix.O_DSYNC == 0 {
-			t.Errorf("flags %x, %v", flags, err)
+		handles := []file{g.file}
+		if both, ok := g.file.(*directFile); ok {
+			handles = []file{both.cached, both.direct}
+		}
+		for _, f := range handles {
+			flags, err := unix.FcntlInt(f.(*os.File).Fd(), unix.F_GETFL, 0)
+			if err != nil || flags&unix.O_DSYNC == 0 {
+				t.Errorf("flags %x, %v", flags, err)
+			}
 		}
 	}
 }
