@@ -75,7 +75,7 @@ const (
 	crowdedEntries = 4
 )
 
-// gather lets requests join the queue whose goroutines are ready to run. The first request of a
+// gather yields, so that ready goroutines can queue their requests. The first request of a
 // burst wakes the writer, and would otherwise get an entry of its own. gather waits for no timer,
 // and does nothing for a single client.
 func (q *queue) gather() {
