@@ -203,28 +203,40 @@ func TestServersOfOthersAreLeftAlone(t *testing.T) {
 	}
 }
 
+// openSlowRequest requests /slow and waits until a backend closes arrived. The channel gets the name
+// of the instance that replies.
+func openSlowRequest(t *testing.T, p *proxy, arrived <-chan struct{}) <-chan string {
+	t.Helper()
+	served := make(chan string, 1)
+	go func() { served <- p.get(t, "http", "/slow") }()
+	select {
+	case <-arrived:
+	case got := <-served:
+		t.Fatalf("the slow request ended early, with a reply from %q", got)
+	}
+	return served
+}
+
 func TestOpenRequestsOfADrainingTargetAreCounted(t *testing.T) {
 	p := startProxy(t)
 	b := balancerOf(t, p)
-	release := make(chan struct{})
+	arrived, release := make(chan struct{}), make(chan struct{})
 	target := backend(t, "i-1", func(_ http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/slow" {
+			close(arrived)
 			<-release
 		}
 	})
 	set(t, b, 1, target)
 	awaitTraffic(t, p, "i-1")
-	served := make(chan string)
-	go func() { served <- p.get(t, "http", "/slow") }()
-	eventually(t, "the request is open", func() bool { return readStatus(t, b)["i-1"].OpenRequests == 1 })
+	served := openSlowRequest(t, p, arrived)
 	target.Drain = true
 	next := backend(t, "next port", nil)
 	next.Instance = "i-1"
 	set(t, b, 1, target, next)
 	awaitTraffic(t, p, "next port")
-	if got := readStatus(t, b)["i-1"]; got.OpenRequests != 1 {
-		t.Errorf("status %+v, want one open request", got)
-	}
+	// HAProxy still counts a request for a moment after the client has its reply.
+	eventually(t, "only the slow request is open", func() bool { return readStatus(t, b)["i-1"].OpenRequests == 1 })
 	close(release)
 	if got := <-served; got != "i-1" {
 		t.Errorf("the open request got its reply from %q", got)
@@ -235,16 +247,16 @@ func TestOpenRequestsOfADrainingTargetAreCounted(t *testing.T) {
 func TestRemovalEndsOpenRequests(t *testing.T) {
 	p := startProxy(t)
 	b := balancerOf(t, p)
+	arrived := make(chan struct{})
 	target := backend(t, "i-1", func(_ http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/slow" {
+			close(arrived)
 			<-r.Context().Done()
 		}
 	})
 	set(t, b, 1, target)
 	awaitTraffic(t, p, "i-1")
-	served := make(chan string)
-	go func() { served <- p.get(t, "http", "/slow") }()
-	eventually(t, "the request is open", func() bool { return readStatus(t, b)["i-1"].OpenRequests == 1 })
+	served := openSlowRequest(t, p, arrived)
 	moved := backend(t, "i-1", nil) // the same instance at another address
 	set(t, b, 1, moved)
 	if got := <-served; got != "" {
