@@ -9,13 +9,16 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-// exactValues is how many values a bucket stores individually. With more, a sketch
-// computes percentiles with an error of at most sketchAccuracy.
+// Percentiles of up to exactValues values are exact. With more, a sketch computes
+// them with an error of at most sketchAccuracy.
 const (
 	exactValues    = 64
 	sketchAccuracy = 0.01
 	sketchBins     = 512
 )
+
+// mostUnpacked bounds the values that a bucket collects before it adds them to its sketch.
+const mostUnpacked = 4096
 
 // bucket summarizes the samples of one unit of time.
 type bucket struct {
@@ -23,9 +26,14 @@ type bucket struct {
 	count    int64
 	sum      float64
 	min, max float64
-	values   []float64          // individual values, up to exactValues
-	sketch   *ddsketch.DDSketch // replaces values once there are more
+	values   []float64 // those that are not in the sketch
+	sketch   []byte    // encoded, which takes a tenth of the memory; nil up to exactValues
 }
+
+// bucketSize is the memory of the struct, in bytes.
+const bucketSize = 88
+
+func (b *bucket) size() int { return bucketSize + 8*cap(b.values) + cap(b.sketch) }
 
 func (b *bucket) add(v float64) {
 	if b.count == 0 {
@@ -33,83 +41,91 @@ func (b *bucket) add(v float64) {
 	}
 	b.count++
 	b.sum += v
-	b.min, b.max = math.Min(b.min, v), math.Max(b.max, v)
-	switch {
-	case b.sketch != nil:
-		_ = b.sketch.Add(v) // it fails for NaN only, which Put refuses
-	case len(b.values) < exactValues:
-		b.values = append(b.values, v)
-	default:
-		b.sketchValues()
-		_ = b.sketch.Add(v)
+	b.min, b.max = min(b.min, v), max(b.max, v)
+	b.values = append(b.values, v)
+	// A busy bucket collects more values, so that it decodes its sketch rarely.
+	if n := len(b.values); n >= mostUnpacked {
+		room := b.values[:0]
+		b.pack()
+		b.values = room
+	} else if n > exactValues && int64(n) > b.count/2 {
+		b.pack()
 	}
 }
 
-func (b *bucket) sketchValues() {
-	// The only error is an accuracy out of range.
-	b.sketch, _ = ddsketch.LogCollapsingLowestDenseDDSketch(sketchAccuracy, sketchBins)
-	for _, v := range b.values {
-		_ = b.sketch.Add(v)
+// pack makes the bucket as small as it can be. It can still take values.
+func (b *bucket) pack() {
+	if b.count <= exactValues {
+		b.values = slices.Clone(b.values)
+		return
+	}
+	if len(b.values) > 0 {
+		var encoded []byte
+		buckets{*b}.sketch().Encode(&encoded, true)
+		b.sketch = slices.Clone(encoded)
 	}
 	b.values = nil
 }
 
-// merge adds the samples of another bucket, which it does not change.
-func (b *bucket) merge(other *bucket) {
-	if other.count == 0 {
-		return
+// buckets has the samples of a period.
+type buckets []bucket
+
+func (all buckets) count() (n int64) {
+	for i := range all {
+		n += all[i].count
 	}
-	if b.count == 0 {
-		b.min, b.max = other.min, other.max
-	}
-	b.count += other.count
-	b.sum += other.sum
-	b.min, b.max = math.Min(b.min, other.min), math.Max(b.max, other.max)
-	if b.sketch == nil && other.sketch == nil && len(b.values)+len(other.values) <= exactValues {
-		b.values = append(b.values, other.values...)
-		return
-	}
-	if b.sketch == nil {
-		b.sketchValues()
-	}
-	if other.sketch != nil {
-		_ = b.sketch.MergeWith(other.sketch)
-		return
-	}
-	for _, v := range other.values {
-		_ = b.sketch.Add(v)
-	}
+	return n
 }
 
-// statistic computes the statistic. The bucket must not be empty.
-func (b *bucket) statistic(s autoscaling.Statistic) float64 {
+// statistic computes the statistic. There must be a bucket.
+func (all buckets) statistic(s autoscaling.Statistic) float64 {
+	sum, low, high := 0.0, all[0].min, all[0].max
+	for i := range all {
+		sum, low, high = sum+all[i].sum, min(low, all[i].min), max(high, all[i].max)
+	}
 	switch s {
 	case autoscaling.StatisticMinimum:
-		return b.min
+		return low
 	case autoscaling.StatisticMaximum:
-		return b.max
+		return high
 	case autoscaling.StatisticSum:
-		return b.sum
+		return sum
 	case autoscaling.StatisticP50:
-		return b.quantile(0.50)
+		return max(low, min(high, all.quantile(0.50)))
 	case autoscaling.StatisticP90:
-		return b.quantile(0.90)
+		return max(low, min(high, all.quantile(0.90)))
 	case autoscaling.StatisticP99:
-		return b.quantile(0.99)
+		return max(low, min(high, all.quantile(0.99)))
 	}
-	return b.sum / float64(b.count)
+	return sum / float64(all.count())
 }
 
 // quantile returns the smallest value that is not exceeded by at least the share q
-// of the samples.
-func (b *bucket) quantile(q float64) float64 {
-	if b.sketch != nil {
-		v, err := b.sketch.GetValueAtQuantile(q)
-		if err != nil {
-			return b.max
+// of the samples. An estimate may lie outside their range.
+func (all buckets) quantile(q float64) float64 {
+	if all.count() > exactValues {
+		v, err := all.sketch().GetValueAtQuantile(q)
+		if err != nil { // all values are too large for a sketch
+			return math.Inf(1)
 		}
-		return math.Max(b.min, math.Min(b.max, v))
+		return v
 	}
-	sorted := slices.Sorted(slices.Values(b.values))
+	var sorted []float64
+	for i := range all {
+		sorted = append(sorted, all[i].values...)
+	}
+	slices.Sort(sorted)
 	return sorted[max(0, int(math.Ceil(q*float64(len(sorted))))-1)]
+}
+
+// sketch returns a new sketch of all values.
+func (all buckets) sketch() *ddsketch.DDSketch {
+	sketch, _ := ddsketch.LogCollapsingLowestDenseDDSketch(sketchAccuracy, sketchBins) // the accuracy is in range
+	for i := range all {
+		_ = sketch.DecodeAndMergeWith(all[i].sketch) // pack has encoded it
+		for _, v := range all[i].values {
+			_ = sketch.Add(v) // values near the largest float64 are left out
+		}
+	}
+	return sketch
 }

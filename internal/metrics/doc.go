@@ -3,6 +3,6 @@
 // nodes, so that the next leader has them. It reports which periods may lack
 // samples.
 //
-// The package decides nothing. Its memory is bounded per series, per group and in
-// total.
+// The package decides nothing. Its series are bounded per group and in total, and
+// so is the memory of all samples that no alarm compares.
 package metrics

@@ -44,7 +44,7 @@ func TestPeriodsThatBeginBeforeTheStoreListensArePartial(t *testing.T) {
 	if w.Born = at(20) - 1; partials(s.Datapoints("g", w)) != "ppwwww" {
 		t.Error("samples of a group that was there before the store listened are not missing")
 	}
-	if got := partials(NewStore(s.now).Datapoints("g", w)); got != "pppppp" {
+	if got := partials(NewStore(s.now, nil).Datapoints("g", w)); got != "pppppp" {
 		t.Errorf("a store that does not listen: %s", got)
 	}
 }
@@ -85,7 +85,7 @@ type lives struct {
 func (l *lives) clock() autoscaling.Time { return l.now }
 
 func (l *lives) change() {
-	l.leader = NewStore(l.clock)
+	l.leader = NewStore(l.clock, nil)
 	l.leader.Listen(l.now)
 }
 
@@ -103,7 +103,7 @@ func TestLeaderDecidesOnlyWhatAllSamplesWouldDecide(t *testing.T) {
 	decided := 0
 	rapid.Check(t, func(t *rapid.T) {
 		l := &lives{now: start.Add(time.Duration(rapid.IntRange(0, 999).Draw(t, "ms")) * time.Millisecond)}
-		l.all = NewStore(l.clock)
+		l.all = NewStore(l.clock, nil)
 		l.all.Listen(start.Add(-48 * time.Hour))
 		l.change()
 		n := rapid.Int32Range(1, 4).Draw(t, "n")

@@ -39,10 +39,10 @@ func (s *Store) Query(uid autoscaling.UID, q Query) ([]Point, error) {
 		return nil, autoscaling.FieldErrorf("period", "is too short: the result would exceed %d points", maxPoints)
 	}
 	var points []Point
-	s.each(uid, seriesKey{q.Source, q.Metric}, from, to, to, period, func(start, _ int64, b *bucket, _ bool) {
-		if b.count > 0 {
+	s.each(uid, seriesKey{q.Source, q.Metric}, from, to, to, period, func(start, _ int64, b buckets, _ bool) {
+		if len(b) > 0 {
 			points = append(points, Point{
-				Time: autoscaling.Time(start * 1e6), Value: b.statistic(q.Statistic), Samples: int32(min(b.count, 1<<30)),
+				Time: autoscaling.Time(start * 1e6), Value: b.statistic(q.Statistic), Samples: int32(min(b.count(), 1<<30)),
 			})
 		}
 	})
@@ -74,11 +74,11 @@ func (s *Store) Datapoints(uid autoscaling.UID, w Window) []autoscaling.Datapoin
 	if w.Metric.Statistic == autoscaling.StatisticSum {
 		end = to
 	}
-	key := seriesKey{w.Metric.Source, w.Metric.Series()}
+	key := keyOf(w.Metric)
 	since, negative := s.knownSince(uid, key, w.Born)
 	at := 0
-	s.each(uid, key, from, to, end, width, func(_, begin int64, b *bucket, cut bool) {
-		if points[at].Partial = cut || begin < since; b.count > 0 {
+	s.each(uid, key, from, to, end, width, func(_, begin int64, b buckets, cut bool) {
+		if points[at].Partial = cut || begin < since; len(b) > 0 {
 			points[at].Value, points[at].Present = b.statistic(w.Metric.Statistic), true
 		}
 		at++
@@ -90,14 +90,14 @@ func (s *Store) Datapoints(uid autoscaling.UID, w Window) []autoscaling.Datapoin
 	return points
 }
 
-// each folds period after period of a series, from..to; the last one goes on until
+// each visits period after period of a series, from..to; the last one goes on until
 // end. A period that begins before the fine line does comes from the coarse one. Then the
 // ends of all periods are rounded down to the minute, so that none of them lacks what
 // another one does not have. If end is after to, the last period includes the minute that is not over.
 //
-// do gets the start of each period, the first second that was folded for it, and
-// whether the series keeps only the end of the period.
-func (s *Store) each(uid autoscaling.UID, key seriesKey, from, to, end, period int64, do func(start, begin int64, b *bucket, cut bool)) {
+// do gets the start of each period, the first second that counts for it, and
+// whether the series has dropped samples of the period.
+func (s *Store) each(uid autoscaling.UID, key seriesKey, from, to, end, period int64, do func(start, begin int64, b buckets, cut bool)) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	g := s.groups[uid]
@@ -110,7 +110,7 @@ func (s *Store) each(uid autoscaling.UID, key seriesKey, from, to, end, period i
 	if found == nil {
 		return
 	}
-	fineFrom := found.fine.newest() - int64(fineKept)
+	fineFrom := max(found.fine.newest()-int64(fineKept), found.fine.from)
 	width := int64(1)
 	if from < fineFrom && period >= coarseWidth {
 		width = coarseWidth
@@ -128,8 +128,7 @@ func (s *Store) each(uid autoscaling.UID, key seriesKey, from, to, end, period i
 		if until <= to {
 			until -= until % width
 		}
-		b := l.fold(begin, until)
 		oldest := l.newest() - int64(l.kept)*l.width
-		do(start, begin, &b, begin < oldest && oldest < until)
+		do(start, begin, l.between(begin, until), begin < l.from || begin < oldest && oldest < until)
 	}
 }

@@ -6,8 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-// Limits of a Store. A day of a series takes about 1 MiB with a sample per second,
-// and 100 KiB with a sample per minute.
+// Limits of a Store. See memory.go for the size of the series.
 const (
 	maxSeriesPerGroup = 200    // pushed series
 	maxSeries         = 50_000 // pushed series of all groups
@@ -35,11 +34,13 @@ type seriesKey struct {
 	source, metric string
 }
 
+func keyOf(m autoscaling.Metric) seriesKey { return seriesKey{m.Source, m.Series()} }
+
 func (k seriesKey) pushed() bool { return k.source == autoscaling.MetricSourcePush }
 
-// create creates a series with its first sample, if there is room. s.mu is held
-// for writing.
-func (s *Store) create(g *group, key seriesKey, sample *Sample, at, now autoscaling.Time) error {
+// create creates a series, if there is room. s.mu is held for writing until the
+// caller has added the first sample.
+func (s *Store) create(g *group, key seriesKey, now autoscaling.Time) error {
 	if err := s.makeRoom(g, key, now); err != nil {
 		return err
 	}
@@ -47,8 +48,8 @@ func (s *Store) create(g *group, key seriesKey, sample *Sample, at, now autoscal
 	if key.pushed() {
 		made.since = g.evicted
 	}
-	made.add(second(at, now), sample.Value)
 	g.series[key] = made
+	s.series++
 	if key.pushed() {
 		g.pushed++
 		s.pushed++
@@ -120,6 +121,8 @@ func (s *Store) evict(g *group, key seriesKey, now autoscaling.Time) {
 }
 
 func (s *Store) drop(g *group, key seriesKey) {
+	s.bytes.Add(-int64(g.series[key].counted))
+	s.series--
 	delete(g.series, key)
 	if key.pushed() {
 		g.pushed--

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -21,6 +22,11 @@ type series struct {
 	fine, coarse line
 	negative     bool             // a sample was below zero
 	since        autoscaling.Time // earlier samples were dropped; Never: none were
+	counted      int              // its part of Store.bytes
+}
+
+func newSeries() *series {
+	return &series{fine: line{width: fineWidth, kept: fineKept}, coarse: line{width: coarseWidth, kept: coarseKept}}
 }
 
 func (s *series) add(at int64, v float64) {
@@ -32,50 +38,97 @@ func (s *series) add(at int64, v float64) {
 // newest returns the second of the newest sample.
 func (s *series) newest() int64 { return s.fine.newest() }
 
+// size returns the memory of the buckets, in bytes.
+func (s *series) size() int { return s.fine.size + s.coarse.size }
+
 // line is a sequence of buckets of equal width, in order. There are no empty
 // buckets.
 type line struct {
 	width   int64
 	kept    int
-	buckets []bucket
-}
-
-func newSeries() *series {
-	return &series{fine: line{width: fineWidth, kept: fineKept}, coarse: line{width: coarseWidth, kept: coarseKept}}
+	buckets buckets
+	size    int   // of the buckets, in bytes
+	from    int64 // samples before this second were dropped to save memory; 0: none were
 }
 
 func (l *line) add(at int64, v float64) {
-	start := at - at%l.width
-	if n := len(l.buckets); n > 0 && l.buckets[n-1].start == start {
-		l.buckets[n-1].add(v)
+	start, i := at-at%l.width, len(l.buckets)-1
+	if start < l.from {
 		return
 	}
-	i, found := slices.BinarySearchFunc(l.buckets, start, func(b bucket, t int64) int { return int(b.start - t) })
-	if !found {
-		l.buckets = slices.Insert(l.buckets, i, bucket{start: start})
+	if i < 0 || l.buckets[i].start != start {
+		i = l.open(start)
 	}
+	l.size -= l.buckets[i].size()
 	l.buckets[i].add(v)
-	l.forget(l.buckets[len(l.buckets)-1].start)
+	l.size += l.buckets[i].size()
+	l.forget()
 }
 
-// forget drops old buckets, in batches because it moves the others.
-func (l *line) forget(newest int64) {
-	oldest := newest - int64(l.kept)*l.width
-	if l.buckets[0].start > oldest-int64(l.kept/8)*l.width {
-		return
+// open returns the place of the bucket with the start, and inserts it if there is none. It then packs the
+// bucket before it, which is unlikely to get more samples.
+func (l *line) open(start int64) int {
+	i := l.search(start)
+	if i < len(l.buckets) && l.buckets[i].start == start {
+		return i
 	}
-	i, _ := slices.BinarySearchFunc(l.buckets, oldest, func(b bucket, t int64) int { return int(b.start - t) })
-	l.buckets = slices.Delete(l.buckets, 0, i)
+	if i > 0 {
+		l.size -= l.buckets[i-1].size()
+		l.buckets[i-1].pack()
+		l.size += l.buckets[i-1].size()
+	}
+	if len(l.buckets) == cap(l.buckets) {
+		l.buckets = withRoom(l.buckets)
+	}
+	l.buckets = slices.Insert(l.buckets, i, bucket{start: start})
+	l.size += bucketSize
+	return i
 }
 
-// fold merges the buckets that begin in [from, to).
-func (l *line) fold(from, to int64) bucket {
-	var all bucket
-	i, _ := slices.BinarySearchFunc(l.buckets, from, func(b bucket, t int64) int { return int(b.start - t) })
-	for ; i < len(l.buckets) && l.buckets[i].start < to; i++ {
-		all.merge(&l.buckets[i])
+// withRoom returns a copy with room for an eighth more. append would double the memory.
+func withRoom(all buckets) buckets { return append(make(buckets, 0, len(all)+len(all)/8+2), all...) }
+
+// search returns the place of the first bucket that does not begin before the second.
+func (l *line) search(second int64) int {
+	i, _ := slices.BinarySearchFunc(l.buckets, second, func(b bucket, t int64) int { return cmp.Compare(b.start, t) })
+	return i
+}
+
+// forget drops old buckets, in batches.
+func (l *line) forget() {
+	oldest := l.newest() - int64(l.kept)*l.width
+	if l.buckets[0].start <= oldest-int64(l.kept/8)*l.width {
+		l.dropFirst(l.search(oldest))
 	}
-	return all
+}
+
+// shorten drops the oldest buckets until it has freed the bytes. It keeps those with samples of the second keep or later.
+func (l *line) shorten(bytes int, keep int64) {
+	n := 0
+	for ; bytes > 0 && n < len(l.buckets) && l.buckets[n].start+l.width <= keep; n++ {
+		bytes -= l.buckets[n].size()
+	}
+	if n > 0 {
+		l.from = l.buckets[n-1].start + l.width
+		l.dropFirst(n)
+	}
+}
+
+func (l *line) dropFirst(n int) {
+	for i := range n {
+		l.size -= l.buckets[i].size()
+	}
+	clear(l.buckets[:n])
+	// A few unused places wait until open replaces the array.
+	if l.buckets = l.buckets[n:]; n > len(l.buckets)/8 {
+		l.buckets = withRoom(l.buckets)
+	}
+}
+
+// between returns the buckets that begin in [from, to).
+func (l *line) between(from, to int64) buckets {
+	first := l.search(from)
+	return l.buckets[first:max(first, l.search(to))]
 }
 
 // newest returns the start of the newest bucket, or 0 if there is none.

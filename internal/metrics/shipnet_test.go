@@ -54,7 +54,7 @@ func newShipnet(t testing.TB, n int, seed int64) *shipnet {
 
 // start begins a run of the node's process: its memory is empty.
 func (n *shipnode) start() {
-	n.store = NewStore(clockNow)
+	n.store = NewStore(clockNow, nil)
 	n.shipper = NewShipper(ShipperConfig{
 		Node: n.id, Boot: fmt.Sprintf("%p", n.store), Store: n.store, Carrier: n, Now: clockNow, Keep: func(autoscaling.UID) bool { return true },
 	})

@@ -25,13 +25,17 @@ const (
 
 // Store keeps the samples of all groups. It is safe for concurrent use.
 type Store struct {
-	now   func() autoscaling.Time
-	limit int // of pushed series
+	now      func() autoscaling.Time
+	alarms   Alarms // nil: there are none
+	limit    int    // of pushed series
+	maxBytes int
+	bytes    atomic.Int64 // of the buckets of all series
 
 	mu     sync.RWMutex     // held for reading while a group's mu is taken
 	since  autoscaling.Time // the store has all samples since then, see Listen
 	groups map[autoscaling.UID]*group
-	pushed int // series
+	series int
+	pushed int // of series
 	loads  loads
 
 	received received
@@ -39,9 +43,13 @@ type Store struct {
 }
 
 // NewStore returns an empty store that does not listen yet. now is the clock
-// against which it checks the times of samples.
-func NewStore(now func() autoscaling.Time) *Store {
-	return &Store{now: now, limit: maxSeries, since: notListening, groups: map[autoscaling.UID]*group{}}
+// against which it checks the times of samples. The store keeps what the alarms
+// compare, however many samples there are.
+func NewStore(now func() autoscaling.Time, alarms Alarms) *Store {
+	return &Store{
+		now: now, alarms: alarms, limit: maxSeries, maxBytes: maxBytes,
+		since: notListening, groups: map[autoscaling.UID]*group{},
+	}
 }
 
 // Put stores pushed samples of one group and returns how many it accepted. It
@@ -73,7 +81,7 @@ func (s *Store) put(uid autoscaling.UID, source string, batch []Sample, now auto
 
 // addTo adds samples to existing series. It stops at the first sample that has no
 // series or is refused.
-func (s *Store) addTo(uid autoscaling.UID, source string, batch []Sample, now autoscaling.Time) (int, error) {
+func (s *Store) addTo(uid autoscaling.UID, source string, batch []Sample, now autoscaling.Time) (n int, err error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	g := s.groups[uid]
@@ -82,21 +90,22 @@ func (s *Store) addTo(uid autoscaling.UID, source string, batch []Sample, now au
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	var last *series
-	for n := range batch {
-		sample := &batch[n]
-		at := sample.at(now)
-		if err := check(sample, at, now); err != nil {
-			return n, err
+	for n < len(batch) && err == nil {
+		key := seriesKey{source, batch[n].Metric}
+		found := g.series[key]
+		if found == nil {
+			break
 		}
-		if last == nil || sample.Metric != batch[n-1].Metric {
-			if last = g.series[seriesKey{source, sample.Metric}]; last == nil {
-				return n, nil
+		for ; n < len(batch) && batch[n].Metric == key.metric; n++ {
+			at := batch[n].at(now)
+			if err = check(&batch[n], at, now); err != nil {
+				break
 			}
+			found.add(second(at, now), batch[n].Value)
 		}
-		last.add(second(at, now), sample.Value)
+		s.fit(uid, key, found, now)
 	}
-	return len(batch), nil
+	return n, err
 }
 
 // addNew adds a sample and creates its series if necessary.
@@ -112,11 +121,14 @@ func (s *Store) addNew(uid autoscaling.UID, source string, sample *Sample, now a
 		g = &group{series: map[seriesKey]*series{}}
 		s.groups[uid] = g
 	}
-	if found := g.series[key]; found != nil {
-		found.add(second(at, now), sample.Value)
-		return nil
+	if g.series[key] == nil {
+		if err := s.create(g, key, now); err != nil {
+			return err
+		}
 	}
-	return s.create(g, key, sample, at, now)
+	g.series[key].add(second(at, now), sample.Value)
+	s.recount(g.series[key])
+	return nil
 }
 
 // second returns the second in which a sample counts. A sample from a clock ahead

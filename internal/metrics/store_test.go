@@ -18,7 +18,7 @@ type clock struct{ now autoscaling.Time }
 
 func newTestStore() (*Store, *clock) {
 	c := &clock{now: start}
-	s := NewStore(func() autoscaling.Time { return c.now })
+	s := NewStore(func() autoscaling.Time { return c.now }, nil)
 	s.Listen(start.Add(-24 * time.Hour))
 	return s, c
 }

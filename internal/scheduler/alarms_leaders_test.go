@@ -37,7 +37,7 @@ func (f *fixture) alarm(group, id string, adjustment int32, change func(*autosca
 // was killed.
 func (f *fixture) otherNodeLeads() {
 	f.resign()
-	f.scheduler.Samples = metrics.NewStore(f.Now)
+	f.scheduler.Samples = metrics.NewStore(f.Now, nil)
 	f.lead()
 }
 

@@ -54,7 +54,8 @@ type Config struct {
 	Notifier      providers.Notifier // nil: notifications wait
 	Checks        Checks             // nil: pools and lists are not checked
 	Samples       *metrics.Store     // nil: alarms have no data
-	// Measured stores the samples that the leader reads from a source. Nil: Samples stores them.
+	// Measured stores the samples that the leader reads from a source, and does not keep the
+	// slice. Nil: Samples stores them.
 	Measured func(group autoscaling.UID, source string, batch []metrics.Sample) error
 
 	Limits  Limits
@@ -150,7 +151,7 @@ func New(c Config) (*Scheduler, error) {
 		c.Index = func() uint64 { return 0 }
 	}
 	if c.Samples == nil {
-		c.Samples = metrics.NewStore(c.Now)
+		c.Samples = metrics.NewStore(c.Now, nil)
 	}
 	if c.Measured == nil {
 		c.Measured = func(group autoscaling.UID, source string, batch []metrics.Sample) error {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"net"
 	"net/http"
 	"sync"
@@ -120,7 +121,7 @@ func (n *Node) build() error {
 	}
 	n.traffic = newTraffic(n.cluster.Machine(), n.outside.edges)
 
-	store := metrics.NewStore(n.cluster.Now)
+	store := metrics.NewStore(n.cluster.Now, n.alarmTasks)
 	n.shipper = metrics.NewShipper(metrics.ShipperConfig{
 		Node: c.NodeID, Boot: uuid.NewString(), Store: store, Carrier: n.cluster, Now: n.cluster.Now, Keep: n.hasGroup,
 	})
@@ -187,6 +188,10 @@ func (n *Node) savedState() (fsm.View, uint64) {
 // takeSamples receives the samples that the leader sends. The cluster's node is built first, and receives them only
 // while it runs.
 func (n *Node) takeSamples(from string, parcel []byte) []byte { return n.shipper.Receive(from, parcel) }
+
+func (n *Node) alarmTasks(group autoscaling.UID) iter.Seq[*autoscaling.AlarmTask] {
+	return n.cluster.View().AlarmTasks(group)
+}
 
 func (n *Node) hasGroup(uid autoscaling.UID) bool {
 	g := n.cluster.View().Group(uid)

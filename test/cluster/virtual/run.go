@@ -58,7 +58,7 @@ func (r *run) built() {
 	r.once.Do(func() {
 		<-r.w.ready
 		r.state = r.w.Member(r.node).Node
-		r.samples = metrics.NewStore(r.state.Now)
+		r.samples = metrics.NewStore(r.state.Now, nil)
 		r.shipper = metrics.NewShipper(metrics.ShipperConfig{
 			Node: r.node, Boot: fmt.Sprintf("%p", r), Store: r.samples, Carrier: carrier{r}, Now: r.state.Now, Pace: r.w.opts.Pace,
 			Keep: func(uid autoscaling.UID) bool { return r.state.View().Group(uid) != nil },
