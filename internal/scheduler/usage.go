@@ -119,8 +119,9 @@ func (t *term) storeUsages(usages map[string]*providers.Usage, groups []measured
 		return
 	}
 	view := t.State.View()
+	var memory usageSamples
 	for _, g := range groups {
-		samples := t.samples(view, usages, g)
+		samples := t.samples(view, usages, g, &memory)
 		if len(samples) == 0 {
 			continue
 		}
@@ -130,12 +131,26 @@ func (t *term) storeUsages(usages map[string]*providers.Usage, groups []measured
 	}
 }
 
+// usageSamples is the memory for the samples of one group after the other.
+type usageSamples struct {
+	byMetric [len(usageMetrics)][]metrics.Sample
+	all      []metrics.Sample
+}
+
+// join returns the samples, which are valid until the next call, and empties byMetric. One metric follows
+// the other, since that takes less time to store and to send to other nodes.
+func (s *usageSamples) join() []metrics.Sample {
+	s.all = s.all[:0]
+	for n, samples := range s.byMetric {
+		s.all, s.byMetric[n] = append(s.all, samples...), samples[:0]
+	}
+	return s.all
+}
+
 // samples returns the usage of the group's instances that have warmed up. It stores the load of all
 // that are in service, if the group needs it.
-func (t *term) samples(v fsm.View, usages map[string]*providers.Usage, g measuredGroup) []metrics.Sample {
+func (t *term) samples(v fsm.View, usages map[string]*providers.Usage, g measuredGroup, in *usageSamples) []metrics.Sample {
 	now := t.Now()
-	// One metric after the other, since that takes less time to store and to send to other nodes.
-	var samples [len(usageMetrics)][]metrics.Sample
 	for i := range v.Instances(g.uid) {
 		u := usages[string(i.ID)]
 		if u == nil || i.State != autoscaling.InService {
@@ -149,14 +164,11 @@ func (t *term) samples(v fsm.View, usages map[string]*providers.Usage, g measure
 		}
 		for n, m := range usageMetrics {
 			if value := m.of(*u); value >= 0 && !math.IsInf(value, 1) {
-				if samples[n] == nil {
-					samples[n] = make([]metrics.Sample, 0, v.Counts(g.uid).ByState[autoscaling.InService])
-				}
-				samples[n] = append(samples[n], metrics.Sample{Metric: m.name, Instance: i.ID, Value: value, Time: now})
+				in.byMetric[n] = append(in.byMetric[n], metrics.Sample{Metric: m.name, Instance: i.ID, Value: value, Time: now})
 			}
 		}
 	}
-	return slices.Concat(samples[:]...)
+	return in.join()
 }
 
 // usageMetrics are the metrics that the usage of a machine is stored as. A value below 0 is unknown.
