@@ -181,10 +181,7 @@ func creationKey(i *autoscaling.Instance) string {
 
 // ActivityList lists what Activities returns.
 func (r Reader) ActivityList(group autoscaling.UID) List[*autoscaling.Activity] {
-	return newestFirst(&r.shard(group).activities,
-		func(_ autoscaling.ActivityID, k kept[autoscaling.Activity]) *autoscaling.Activity {
-			return decodeActivity(k)
-		})
+	return r.shard(group).activities.list()
 }
 
 // DeliveryList lists what Deliveries returns.
