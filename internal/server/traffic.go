@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
@@ -36,12 +37,29 @@ func (t *traffic) Run(ctx context.Context) error {
 	changes := t.machine.Subscribe()
 	defer changes.Close()
 	t.follow(fsm.Change{All: true})
+	followPaced(ctx, changes.Ready, func() { t.follow(changes.Take()) })
+	return nil
+}
+
+// A group may change with every log entry, and an update reads all its instances. So a pause follows each update.
+const (
+	pausePerWork = 4 // updates take at most a fifth of a processor
+	leastPause   = 5 * time.Millisecond
+	longestPause = 250 * time.Millisecond // a slow update must not keep traffic on an instance that leaves
+)
+
+// followPaced calls update whenever ready receives, until ctx ends. The first change after a pause is followed at once.
+func followPaced(ctx context.Context, ready <-chan struct{}, update func()) {
 	for {
 		select {
 		case <-ctx.Done():
-			return nil
-		case <-changes.Ready:
-			t.follow(changes.Take())
+			return
+		case <-ready:
+		}
+		began := time.Now()
+		update()
+		if providers.Pause(ctx, min(max(pausePerWork*time.Since(began), leastPause), longestPause)) != nil {
+			return
 		}
 	}
 }

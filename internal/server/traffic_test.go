@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
@@ -131,4 +133,31 @@ func TestPoolsKeepTheirMembersWhileTheStateIsHeld(t *testing.T) {
 	commitMember(t, machine, restored, nil)
 	serving.follow(fsm.Change{All: true})
 	await("restored")
+}
+
+func TestPoolsThatChangeAllTheTimeAreUpdatedWithPauses(t *testing.T) {
+	const ms = time.Millisecond
+	for work, want := range map[time.Duration][]time.Duration{
+		0:           {0, 5 * ms, 10 * ms},
+		10 * ms:     {0, 50 * ms, 100 * ms},
+		time.Second: {0, 1250 * ms, 2500 * ms},
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			always := make(chan struct{})
+			close(always)
+			start := time.Now()
+			var began []time.Duration
+			followPaced(ctx, always, func() {
+				began = append(began, time.Since(start))
+				if time.Sleep(work); len(began) == len(want) {
+					cancel()
+				}
+			})
+			if !slices.Equal(began, want) {
+				t.Errorf("updates of %s began at %v, want %v", work, began, want)
+			}
+		})
+	}
 }
