@@ -20,8 +20,9 @@ type verifier struct {
 
 // round is one verification with the followers. err is valid once done is closed.
 type round struct {
-	done chan struct{}
-	err  error
+	done    chan struct{}
+	err     error
+	callers int // guarded by the verifier's mu
 }
 
 func newVerifier(verify func() error) *verifier {
@@ -42,6 +43,7 @@ func (v *verifier) join() *round {
 		default:
 		}
 	}
+	v.next.callers++
 	return v.next
 }
 
@@ -55,7 +57,7 @@ func (v *verifier) run(ctx context.Context) {
 	for {
 		select {
 		case <-v.wake:
-			runtime.Gosched() // on a busy node, callers that are ready to join do so first
+			v.gather()
 			if r := v.take(); r != nil {
 				r.end(v.verify())
 			}
@@ -69,6 +71,27 @@ func (v *verifier) run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// gather yields while further callers join the next round. A round costs as much CPU time as
+// several reads, so a busy node lets those that are ready share it.
+func (v *verifier) gather() {
+	for range gatherRounds {
+		waiting := v.waiting()
+		if runtime.Gosched(); v.waiting() == waiting {
+			return
+		}
+	}
+}
+
+// waiting returns the number of callers that have joined the next round.
+func (v *verifier) waiting() int {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.next == nil {
+		return 0
+	}
+	return v.next.callers
 }
 
 func (v *verifier) take() *round {

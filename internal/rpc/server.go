@@ -27,7 +27,7 @@ const MaxRequest = 4 << 20
 // streamWorkers is the number of goroutines that serve calls. They are kept: a new
 // goroutine for each call would have to grow its stack first. A call that waits for
 // the log holds its worker.
-const streamWorkers = 128
+const streamWorkers = 256
 
 // defaultLeaderWait covers an election by time-out; see Config.LeaderWait.
 const defaultLeaderWait = 2 * time.Second
