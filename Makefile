@@ -101,15 +101,18 @@ bench: build ## Measure against the goals that need no peer; a table, compared w
 	bin/as-bench
 
 .PHONY: bench-peers
-bench-peers: build ## The same with etcd beside it, in the same run.
+bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
 	cd bench/peers && $(GO) build -o ../../bin/as-bench-etcd .
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --peers bin/as-bench-etcd
+	bin/as-bench --peers bin/as-bench-etcd $(if $(BEFORE),--before $(BEFORE))
+
+SHAPES       := 1x1000,1x10000,1x100000,1000x1,1000x10,1000x100
+WITH_MILLION := ,10000x100 --rest 1h
 
 .PHONY: bench-scale
-bench-scale: build ## Fill clusters of growing size and show how the costs grow. Takes half an hour.
+bench-scale: build ## Fill clusters of growing size and show how the costs grow. Takes a quarter of an hour (MILLION=1: 90 minutes and 12 GB).
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --only SCALE --shapes 1x1000,1x10000,1x100000,1000x1,1000x10,1000x100
+	bin/as-bench --only SCALE --shapes $(SHAPES)$(if $(MILLION),$(WITH_MILLION))
 
 .PHONY: generate
 generate: ## Generate the code and documents that are committed.

@@ -142,8 +142,7 @@ func watchIdle(ctx context.Context, n *nodes.Node, window time.Duration) (idle i
 	return idle
 }
 
-// settle waits until the node has returned the memory that it no longer needs to the system, as it
-// will have an hour later.
+// settle waits until the node has returned the memory that it no longer needs to the system.
 func settle(ctx context.Context, n *nodes.Node) error {
 	if err := collectGarbage(ctx, n); err != nil {
 		return err

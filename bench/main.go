@@ -26,6 +26,7 @@ type options struct {
 	kills    int
 	only     map[string]bool
 	shapes   []shape
+	rest     time.Duration // of the cluster with a million instances, before its memory is read
 	out      string
 	last     string // directory with the committed results
 
@@ -55,6 +56,7 @@ func main() {
 	flag.IntVar(&o.kills, "kills", 20, "leader kills for the fail-over goal")
 	flag.StringVar(&only, "only", "", "goals to measure, e.g. G1,G6; empty: all")
 	flag.StringVar(&shapes, "shapes", "1x1000,1x100000", "clusters to fill with GROUPSxINSTANCES each")
+	flag.DurationVar(&o.rest, "rest", 0, "how long a million instances rest before memory is read; goal G11 is for 1h")
 	flag.StringVar(&o.out, "out", "var/bench", "directory for the JSON")
 	flag.StringVar(&o.last, "last", "bench/results", "directory with earlier results to compare with")
 	flag.Parse()

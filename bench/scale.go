@@ -55,10 +55,12 @@ func (p *population) measure(ctx context.Context, o options, dir string) (err er
 	p.empty = before.heap
 	for _, step := range []func(context.Context) error{
 		func(ctx context.Context) error { return p.resize(ctx, "launch", int32(p.Each)) },
-		p.change, p.read, p.snapshot, p.rest, p.restart, // a snapshot would disturb the rest
+		p.change, p.read, p.snapshot, // a snapshot would disturb the rest
+		func(ctx context.Context) error { return p.rest(ctx, o.rest) },
+		p.restart,
 		func(ctx context.Context) error { return p.resize(ctx, "removal", 0) },
 	} {
-		limited, cancel := context.WithTimeout(ctx, 20*time.Minute)
+		limited, cancel := context.WithTimeout(ctx, 20*time.Minute+o.rest)
 		err := step(limited)
 		cancel()
 		if err != nil {
@@ -126,11 +128,25 @@ func (p *population) resize(ctx context.Context, what string, to int32) error {
 	p.cost(what+": longest change held the writer for less than", "ms", 1000*held)
 	if to > 0 {
 		p.goal("G10", what, "s", took.Seconds(), million, atMost(90, 40))
+		p.goal("G10", what, "s", took.Seconds(), shape{1, 100_000}, atMost(90, 40))
+		p.judgeLaunch(what+": CPU of the leader", after-before)
 	}
 	if p.Groups == 1 {
 		p.goal("G24", what+": CPU time of the longest change, less than", "ms", 1000*worked, p.shape, atMost(20, 5))
 	}
 	return nil
+}
+
+// judgeLaunch compares the CPU time for each of a million instances with that for each of 10,000, if this run has both.
+func (p *population) judgeLaunch(what string, cpu time.Duration) {
+	for _, small := range p.report.Costs {
+		if small.What == what && small.shape == (shape{1, fleet}) && p.shape == million {
+			p.report.add(row{
+				Goal: "G10", What: what + " for each of " + p.String(), Unit: "µs",
+				OurRuns: []float64{1e6 * cpu.Seconds() / float64(p.instances())}, Peers: []float64{1e6 * small.Value / fleet},
+			}, atMost(1.3, 0).of("that with 10000"))
+		}
+	}
 }
 
 // setAll changes the groups in batches and waits until all have their instances.
@@ -154,9 +170,16 @@ func (p *population) setAll(ctx context.Context, to int32) error {
 	return nil
 }
 
-// rest measures the nodes while nothing happens.
-func (p *population) rest(ctx context.Context) error {
+// rest measures the nodes while nothing happens. A million instances first rest for the long time.
+func (p *population) rest(ctx context.Context, long time.Duration) error {
 	const window = 30 * time.Second
+	if p.shape == million {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(long):
+		}
+	}
 	follower := make(chan idleNode, 1)
 	go func() { follower <- watchIdle(ctx, p.Followers(p.leader)[0], window) }()
 	for _, n := range []struct {
