@@ -2,7 +2,6 @@ package metrics
 
 import (
 	"iter"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 )
@@ -28,10 +27,9 @@ func (s *Store) fit(uid autoscaling.UID, key seriesKey, grown *series, now autos
 	if s.recount(grown) <= s.maxBytes || grown.size() <= share {
 		return
 	}
-	// Periods of minutes begin at a whole minute, up to one before their window.
-	compared := int64(now.Add(-s.longestWindow(uid, key))/1e6) - coarseWidth
-	grown.fine.shorten(grown.size()-share, min(compared, grown.newest()-leastSeconds))
-	grown.coarse.shorten(grown.size()-share, min(compared, grown.newest()-leastMinutes*coarseWidth))
+	seconds, minutes := s.comparedSince(uid, key, now)
+	grown.fine.shorten(grown.size()-share, min(seconds, grown.newest()-leastSeconds))
+	grown.coarse.shorten(grown.size()-share, min(minutes, grown.newest()-leastMinutes*coarseWidth))
 	s.recount(grown)
 }
 
@@ -42,16 +40,22 @@ func (s *Store) recount(changed *series) int {
 	return int(s.bytes.Add(int64(by)))
 }
 
-// longestWindow returns how far the group's alarms look back on the series. Disabled ones count, so that they can
-// decide as soon as they are enabled.
-func (s *Store) longestWindow(uid autoscaling.UID, key seriesKey) (longest time.Duration) {
+// comparedSince returns the first second that the group's alarms read of each line of the series. Disabled alarms count,
+// so that they can decide as soon as they are enabled.
+func (s *Store) comparedSince(uid autoscaling.UID, key seriesKey, now autoscaling.Time) (seconds, minutes int64) {
+	seconds, minutes = int64(now/1e6), int64(now/1e6)
 	if s.alarms == nil {
-		return 0
+		return seconds, minutes
 	}
 	for alarm := range s.alarms(uid) {
-		if keyOf(alarm.Metric) == key {
-			longest = max(longest, alarm.Period*time.Duration(max(alarm.EvaluationPeriods, 1)))
+		if keyOf(alarm.Metric) != key {
+			continue
+		}
+		// Periods of minutes begin at a whole minute, up to one before their window.
+		first := int64(now.Add(-alarm.Window())/1e6) - coarseWidth
+		if minutes = min(minutes, first); alarm.Window() <= autoscaling.SecondsKept {
+			seconds = min(seconds, first)
 		}
 	}
-	return longest
+	return seconds, minutes
 }

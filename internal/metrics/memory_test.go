@@ -113,6 +113,9 @@ func TestDroppedPeriodsArePartial(t *testing.T) {
 			t.Errorf("periods of %s: the newest are %+v, want them whole", w.Period, points[len(points)-5:])
 		}
 	}
+	if points := s.Datapoints("g", windowOf(90*time.Second, 1, c.now)); !points[0].Partial {
+		t.Errorf("minutes stand in for a period of 90 s: %+v", points)
+	}
 	if points := s.Datapoints("g", windowOf(time.Minute, leastMinutes, c.now)); !isWhole(points) {
 		t.Errorf("the minutes do not stand in for the dropped seconds: %+v", points)
 	}
@@ -142,9 +145,9 @@ func TestPackedSamplesKeepTheirStatisticsInAnyOrder(t *testing.T) {
 		if low != values[0] || high != values[len(values)-1] {
 			t.Fatalf("from %v to %v, want %v to %v", low, high, values[0], values[len(values)-1])
 		}
-		// A sketch rounds the rank down, the exact percentile up.
+		// A sketch may round the rank either way.
 		rank := 0.9 * float64(len(values))
-		low, high = values[max(0, int(rank)-1)], values[int(math.Ceil(rank))-1]
+		low, high = values[max(0, int(rank)-1)], values[min(len(values)-1, int(math.Ceil(rank)))]
 		const slack = 1.001 * sketchAccuracy
 		if p90 := all.statistic(autoscaling.StatisticP90); p90 < low-slack*math.Abs(low) || p90 > high+slack*math.Abs(high) {
 			t.Fatalf("P90 is %v, want %v to %v", p90, low, high)

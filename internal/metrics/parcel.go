@@ -96,6 +96,7 @@ func (e *entry) samples() []Sample {
 		if len(r.Times) == 1 {
 			r.Times = slices.Repeat(r.Times, len(r.Values))
 		}
+		batch = slices.Grow(batch, len(r.Values))
 		for i := range min(len(r.Times), len(r.Values)) {
 			batch = append(batch, Sample{Metric: r.Metric, Value: r.Values[i], Time: r.Times[i]})
 		}

@@ -110,7 +110,10 @@ func (s *Store) each(uid autoscaling.UID, key seriesKey, from, to, end, period i
 	if found == nil {
 		return
 	}
-	fineFrom := max(found.fine.newest()-int64(fineKept), found.fine.from)
+	fineFrom := found.fine.newest() - int64(fineKept)
+	if period%coarseWidth == 0 { // only whole minutes can stand in for seconds that were dropped early
+		fineFrom = max(fineFrom, found.fine.from)
+	}
 	width := int64(1)
 	if from < fineFrom && period >= coarseWidth {
 		width = coarseWidth

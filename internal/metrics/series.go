@@ -59,10 +59,12 @@ func (l *line) add(at int64, v float64) {
 	if i < 0 || l.buckets[i].start != start {
 		i = l.open(start)
 	}
-	l.size -= l.buckets[i].size()
-	l.buckets[i].add(v)
-	l.size += l.buckets[i].size()
-	l.forget()
+	b := &l.buckets[i]
+	before := b.size()
+	b.add(v)
+	if l.size += b.size() - before; b.count == 1 {
+		l.forget()
+	}
 }
 
 // open returns the place of the bucket with the start, and inserts it if there is none. It then packs the
@@ -102,7 +104,7 @@ func (l *line) forget() {
 	}
 }
 
-// shorten drops the oldest buckets until it has freed the bytes. It keeps those with samples of the second keep or later.
+// shorten drops the oldest buckets until it has freed the bytes. It drops none that ends after keep.
 func (l *line) shorten(bytes int, keep int64) {
 	n := 0
 	for ; bytes > 0 && n < len(l.buckets) && l.buckets[n].start+l.width <= keep; n++ {
