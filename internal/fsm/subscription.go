@@ -41,14 +41,25 @@ func (m *Machine) Subscribe() *Subscription {
 
 // Take returns the changes since the last Take. There may be none.
 func (s *Subscription) Take() Change {
+	t := s.take()
+	return t.change()
+}
+
+// TakeWithView is Take, and returns the state that has exactly the changes taken so far. A View that
+// is taken after Take may have further ones.
+func (s *Subscription) TakeWithView() (Change, View) {
+	s.m.mu.Lock() // a state is published and its changes are collected under this lock
+	t, v := s.take(), s.m.View()
+	s.m.mu.Unlock()
+	return t.change(), v
+}
+
+func (s *Subscription) take() touched {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	t := s.collected
 	s.collected = touched{}
-	s.mu.Unlock()
-	return Change{
-		Groups: t.groups.sorted(), Targets: t.targets.sorted(),
-		All: t.all, Events: t.events, Nodes: t.nodes, Stores: t.stores,
-	}
+	return t
 }
 
 // Close ends the subscription. Ready receives nothing more.
@@ -164,6 +175,13 @@ func (t *touched) merge(other *touched) {
 	t.events = t.events || other.events
 	t.nodes = t.nodes || other.nodes
 	t.stores = t.stores || other.stores
+}
+
+func (t *touched) change() Change {
+	return Change{
+		Groups: t.groups.sorted(), Targets: t.targets.sorted(),
+		All: t.all, Events: t.events, Nodes: t.nodes, Stores: t.stores,
+	}
 }
 
 func (t *touched) empty() bool {

@@ -3,7 +3,9 @@ package fsm
 import (
 	"bytes"
 	"reflect"
+	"runtime"
 	"strconv"
+	"sync"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -92,5 +94,28 @@ func TestChangesThatAreNotTakenStayBounded(t *testing.T) {
 	}
 	if room, all := cap(set), len(set.sorted()); room > 4*groups || all != groups {
 		t.Errorf("%d groups in room for %d, want %d", all, room, groups)
+	}
+}
+
+func TestViewHasExactlyTheChangesThatWereTakenWithIt(t *testing.T) {
+	const groups = 2000
+	l := newLeader(t)
+	for n := range groups {
+		l.putGroup("g" + strconv.Itoa(n))
+	}
+	follower := NewMachine()
+	changes := follower.Subscribe()
+	var applying sync.WaitGroup
+	defer applying.Wait()
+	applying.Go(func() {
+		for _, entry := range l.log {
+			follower.Apply(&raft.Log{Data: entry})
+		}
+	})
+	for taken := 0; taken < groups; runtime.Gosched() {
+		change, view := changes.TakeWithView()
+		if taken += len(change.Groups); view.GroupCount() != taken {
+			t.Fatalf("the view has %d groups, the changes so far have %d", view.GroupCount(), taken)
+		}
 	}
 }

@@ -36,14 +36,14 @@ func (t *traffic) Run(ctx context.Context) error {
 	}
 	changes := t.machine.Subscribe()
 	defer changes.Close()
-	t.follow(fsm.Change{All: true})
-	followPaced(ctx, changes.Ready, func() { t.follow(changes.Take()) })
+	t.follow(fsm.Change{All: true}, t.machine.View())
+	followPaced(ctx, changes.Ready, func() { t.follow(changes.TakeWithView()) })
 	return nil
 }
 
 // A group may change with every log entry, and an update reads all its instances. So a pause follows each update.
 const (
-	pausePerWork = 4 // updates take at most a fifth of a processor
+	pausePerWork = 4 // times as long as the update took
 	leastPause   = 5 * time.Millisecond
 	longestPause = 250 * time.Millisecond // a slow update must not keep traffic on an instance that leaves
 )
@@ -64,10 +64,9 @@ func followPaced(ctx context.Context, ready <-chan struct{}, update func()) {
 	}
 }
 
-// follow updates the pools to the newest applied state. The change names the groups that may differ from the last
-// update.
-func (t *traffic) follow(change fsm.Change) {
-	view := t.machine.View() // taken after the change, so it includes it
+// follow updates the pools to the view. The change must name all groups that differ from the last update: the leader
+// stops a draining instance once the nodes have reported the index of the view.
+func (t *traffic) follow(change fsm.Change, view fsm.View) {
 	if t.keeps(view.Hold()) {
 		return
 	}

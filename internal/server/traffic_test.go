@@ -115,23 +115,23 @@ func TestPoolsKeepTheirMembersWhileTheStateIsHeld(t *testing.T) {
 	}
 	running, restored := startTarget(t, "running"), startTarget(t, "restored")
 	commitMember(t, machine, running, nil)
-	serving.follow(fsm.Change{All: true})
+	serving.follow(fsm.Change{All: true}, machine.View())
 	await("running")
 
 	for _, foreign := range []bool{false, true} {
 		commitMember(t, machine, restored, &autoscaling.Hold{Foreign: foreign})
-		serving.follow(fsm.Change{All: true})
+		serving.follow(fsm.Change{All: true}, machine.View())
 		if r := response(); r != "running" {
 			t.Errorf("the pool responds %q while the state is held", r)
 		}
 		started := newTraffic(machine, map[string]*builtin.Edge{"edge": startEdge(t)})
-		started.follow(fsm.Change{All: true})
+		started.follow(fsm.Change{All: true}, machine.View())
 		if takes := len(started.parts) > 0; takes == foreign {
 			t.Errorf("a node that starts takes the members: %v; they are another cluster's: %v", takes, foreign)
 		}
 	}
 	commitMember(t, machine, restored, nil)
-	serving.follow(fsm.Change{All: true})
+	serving.follow(fsm.Change{All: true}, machine.View())
 	await("restored")
 }
 
