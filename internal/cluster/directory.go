@@ -169,7 +169,7 @@ func (d *directory) open(log hclog.Logger) error {
 		return fmt.Errorf("log file %s: %w", d.file(logFile), err)
 	}
 	d.journal, err = journal.Open(journal.Config{
-		Dir: d.path, Store: chunked{d.bolt}, Stable: stable, Logger: log.Named("journal"),
+		Dir: d.path, Store: d.bolt, Stable: stable, Logger: log.Named("journal"),
 	})
 	if err != nil {
 		return err

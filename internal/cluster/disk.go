@@ -130,9 +130,10 @@ func (d *disk) works(within time.Duration) bool {
 
 // watch returns the storage with the accesses to log and votes timed. Accesses to
 // snapshots are not timed: Raft's main loop does not wait for them, and they may
-// take long.
+// take long. A long deletion is timed chunk by chunk: a disk that makes progress does
+// not hang.
 func (d *disk) watch(s *Storage) *Storage {
-	return &Storage{Logs: timedLogs{s.Logs, d}, Stable: timedStable{s.Stable, d}, Snapshots: s.Snapshots}
+	return &Storage{Logs: chunked{timedLogs{s.Logs, d}}, Stable: timedStable{s.Stable, d}, Snapshots: s.Snapshots}
 }
 
 // timedLogs is a raft.LogStore with timed operations.

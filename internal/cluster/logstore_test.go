@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
+
+	"github.com/asctl/as/internal/bubble"
 )
 
 // counting counts the entries of each deletion.
@@ -104,4 +107,33 @@ func TestTheBeginningOfALogIsDeletedInChunks(t *testing.T) {
 	if last, _ := store.LastIndex(); last != 649 || len(store.deletions) != 4 {
 		t.Errorf("it ends at %d after deletions of %v", last, store.deletions)
 	}
+}
+
+// slowlyDeleting takes a second for each chunk of entries, and notes the longest wait that the disk has reported.
+type slowlyDeleting struct {
+	*raft.InmemStore
+	disk    *disk
+	longest time.Duration
+}
+
+func (s *slowlyDeleting) DeleteRange(from, to uint64) error {
+	time.Sleep(time.Duration(to-from+1) * time.Second / deleteChunk)
+	_, since := s.disk.hanging()
+	s.longest = max(s.longest, since)
+	return s.InmemStore.DeleteRange(from, to)
+}
+
+func TestDiskThatDeletesManyEntriesDoesNotCountAsHanging(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		store := &slowlyDeleting{InmemStore: raft.NewInmemStore(), disk: newDisk(nil)}
+		for i := range uint64(11 * deleteChunk) {
+			store.StoreLog(&raft.Log{Index: i + 1})
+		}
+		if err := store.disk.watch(&Storage{Logs: store}).Logs.DeleteRange(1, 10*deleteChunk); err != nil {
+			t.Fatal(err)
+		}
+		if first, _ := store.FirstIndex(); first != 10*deleteChunk+1 || store.longest != time.Second {
+			t.Errorf("the log begins at %d, and the disk seemed to hang for %s", first, store.longest)
+		}
+	})
 }
