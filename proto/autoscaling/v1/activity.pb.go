@@ -661,7 +661,7 @@ func (x *GetActivityRequest) GetConsistency() Consistency {
 
 type ListActivitiesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `namespaces/{namespace}/groups/{group}`.
+	// `namespaces/{namespace}/groups/{group}`. The group `-` stands for all groups that the caller may view.
 	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
 	// Maximum number of results; default 50. Values above 1000 mean 1000.
 	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`

@@ -154,6 +154,9 @@ type AlarmTask struct {
 	// Changes with every change of the resource. An Update with another etag than the current one is refused (`ABORTED`,
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
+	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB on one line. It has no
+	// effect. Needs state level 2.
+	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Required.
 	Metric *Metric `protobuf:"bytes,10,opt,name=metric,proto3" json:"metric,omitempty"`
 	// Length of the period that each point covers; 1 to 86400 s, default 60 s.
@@ -166,7 +169,7 @@ type AlarmTask struct {
 	EvaluationPeriods *int32 `protobuf:"varint,14,opt,name=evaluation_periods,json=evaluationPeriods,proto3,oneof" json:"evaluation_periods,omitempty"`
 	// Number of these points that must breach the threshold; 1 to `evaluation_periods`, which is the default.
 	DatapointsToAlarm *int32 `protobuf:"varint,15,opt,name=datapoints_to_alarm,json=datapointsToAlarm,proto3,oneof" json:"datapoints_to_alarm,omitempty"`
-	// Ids or full names of rules of the same group; at most 20. Required unless `fails_refresh` is set.
+	// Ids or full names of rules of the same group; at most 20. A task without rules is evaluated and executes nothing.
 	Rules []string `protobuf:"bytes,16,rep,name=rules,proto3" json:"rules,omitempty"`
 	// Default true.
 	Enabled *bool `protobuf:"varint,17,opt,name=enabled,proto3,oneof" json:"enabled,omitempty"`
@@ -265,6 +268,13 @@ func (x *AlarmTask) GetEtag() string {
 		return x.Etag
 	}
 	return ""
+}
+
+func (x *AlarmTask) GetDialectFields() map[string]string {
+	if x != nil {
+		return x.DialectFields
+	}
+	return nil
 }
 
 func (x *AlarmTask) GetMetric() *Metric {
@@ -489,7 +499,7 @@ func (x *GetAlarmTaskRequest) GetConsistency() Consistency {
 
 type ListAlarmTasksRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `namespaces/{namespace}/groups/{group}`.
+	// `namespaces/{namespace}/groups/{group}`. The group `-` stands for all groups that the caller may view.
 	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
 	// Maximum number of results; default 50. Values above 1000 mean 1000.
 	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -917,18 +927,19 @@ var File_autoscaling_v1_alarm_task_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_alarm_task_proto_rawDesc = "" +
 	"\n" +
-	"\x1fautoscaling/v1/alarm_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd8\v\n" +
+	"\x1fautoscaling/v1/alarm_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8a\r\n" +
 	"\tAlarmTask\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
 	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12n\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v2,.autoscaling.v1.AlarmTask.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12V\n" +
-	"\x06labels\x18\x05 \x03(\v2%.autoscaling.v1.AlarmTask.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x12@\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v2,.autoscaling.v1.AlarmTask.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12W\n" +
+	"\x06labels\x18\x05 \x03(\v2%.autoscaling.v1.AlarmTask.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"createTime\x12@\n" +
 	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"updateTime\x12\x1c\n" +
-	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x123\n" +
+	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12m\n" +
+	"\x0edialect_fields\x18\t \x03(\v2,.autoscaling.v1.AlarmTask.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x123\n" +
 	"\x06metric\x18\n" +
 	" \x01(\v2\x16.autoscaling.v1.MetricB\x03\xe0A\x02R\x06metric\x12C\n" +
 	"\x06period\x18\v \x01(\v2\x19.google.protobuf.DurationB\x10\xbaH\r\xaa\x01\n" +
@@ -951,6 +962,9 @@ const file_autoscaling_v1_alarm_task_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a@\n" +
+	"\x12DialectFieldsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"|\n" +
 	"\n" +
@@ -1046,7 +1060,7 @@ func file_autoscaling_v1_alarm_task_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_alarm_task_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_autoscaling_v1_alarm_task_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_autoscaling_v1_alarm_task_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_autoscaling_v1_alarm_task_proto_goTypes = []any{
 	(AlarmTask_Comparison)(0),       // 0: autoscaling.v1.AlarmTask.Comparison
 	(AlarmTask_State)(0),            // 1: autoscaling.v1.AlarmTask.State
@@ -1061,48 +1075,50 @@ var file_autoscaling_v1_alarm_task_proto_goTypes = []any{
 	(*DisableAlarmTaskRequest)(nil), // 10: autoscaling.v1.DisableAlarmTaskRequest
 	nil,                             // 11: autoscaling.v1.AlarmTask.ExternalNamesEntry
 	nil,                             // 12: autoscaling.v1.AlarmTask.LabelsEntry
-	(*timestamppb.Timestamp)(nil),   // 13: google.protobuf.Timestamp
-	(*Metric)(nil),                  // 14: autoscaling.v1.Metric
-	(*durationpb.Duration)(nil),     // 15: google.protobuf.Duration
-	(Consistency)(0),                // 16: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),   // 17: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),           // 18: google.protobuf.Empty
+	nil,                             // 13: autoscaling.v1.AlarmTask.DialectFieldsEntry
+	(*timestamppb.Timestamp)(nil),   // 14: google.protobuf.Timestamp
+	(*Metric)(nil),                  // 15: autoscaling.v1.Metric
+	(*durationpb.Duration)(nil),     // 16: google.protobuf.Duration
+	(Consistency)(0),                // 17: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),   // 18: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),           // 19: google.protobuf.Empty
 }
 var file_autoscaling_v1_alarm_task_proto_depIdxs = []int32{
 	11, // 0: autoscaling.v1.AlarmTask.external_names:type_name -> autoscaling.v1.AlarmTask.ExternalNamesEntry
 	12, // 1: autoscaling.v1.AlarmTask.labels:type_name -> autoscaling.v1.AlarmTask.LabelsEntry
-	13, // 2: autoscaling.v1.AlarmTask.create_time:type_name -> google.protobuf.Timestamp
-	13, // 3: autoscaling.v1.AlarmTask.update_time:type_name -> google.protobuf.Timestamp
-	14, // 4: autoscaling.v1.AlarmTask.metric:type_name -> autoscaling.v1.Metric
-	15, // 5: autoscaling.v1.AlarmTask.period:type_name -> google.protobuf.Duration
-	0,  // 6: autoscaling.v1.AlarmTask.comparison:type_name -> autoscaling.v1.AlarmTask.Comparison
-	1,  // 7: autoscaling.v1.AlarmTask.state:type_name -> autoscaling.v1.AlarmTask.State
-	13, // 8: autoscaling.v1.AlarmTask.state_time:type_name -> google.protobuf.Timestamp
-	2,  // 9: autoscaling.v1.CreateAlarmTaskRequest.alarm_task:type_name -> autoscaling.v1.AlarmTask
-	16, // 10: autoscaling.v1.GetAlarmTaskRequest.consistency:type_name -> autoscaling.v1.Consistency
-	16, // 11: autoscaling.v1.ListAlarmTasksRequest.consistency:type_name -> autoscaling.v1.Consistency
-	2,  // 12: autoscaling.v1.ListAlarmTasksResponse.alarm_tasks:type_name -> autoscaling.v1.AlarmTask
-	2,  // 13: autoscaling.v1.UpdateAlarmTaskRequest.alarm_task:type_name -> autoscaling.v1.AlarmTask
-	17, // 14: autoscaling.v1.UpdateAlarmTaskRequest.update_mask:type_name -> google.protobuf.FieldMask
-	3,  // 15: autoscaling.v1.AlarmTaskService.CreateAlarmTask:input_type -> autoscaling.v1.CreateAlarmTaskRequest
-	4,  // 16: autoscaling.v1.AlarmTaskService.GetAlarmTask:input_type -> autoscaling.v1.GetAlarmTaskRequest
-	5,  // 17: autoscaling.v1.AlarmTaskService.ListAlarmTasks:input_type -> autoscaling.v1.ListAlarmTasksRequest
-	7,  // 18: autoscaling.v1.AlarmTaskService.UpdateAlarmTask:input_type -> autoscaling.v1.UpdateAlarmTaskRequest
-	8,  // 19: autoscaling.v1.AlarmTaskService.DeleteAlarmTask:input_type -> autoscaling.v1.DeleteAlarmTaskRequest
-	9,  // 20: autoscaling.v1.AlarmTaskService.EnableAlarmTask:input_type -> autoscaling.v1.EnableAlarmTaskRequest
-	10, // 21: autoscaling.v1.AlarmTaskService.DisableAlarmTask:input_type -> autoscaling.v1.DisableAlarmTaskRequest
-	2,  // 22: autoscaling.v1.AlarmTaskService.CreateAlarmTask:output_type -> autoscaling.v1.AlarmTask
-	2,  // 23: autoscaling.v1.AlarmTaskService.GetAlarmTask:output_type -> autoscaling.v1.AlarmTask
-	6,  // 24: autoscaling.v1.AlarmTaskService.ListAlarmTasks:output_type -> autoscaling.v1.ListAlarmTasksResponse
-	2,  // 25: autoscaling.v1.AlarmTaskService.UpdateAlarmTask:output_type -> autoscaling.v1.AlarmTask
-	18, // 26: autoscaling.v1.AlarmTaskService.DeleteAlarmTask:output_type -> google.protobuf.Empty
-	2,  // 27: autoscaling.v1.AlarmTaskService.EnableAlarmTask:output_type -> autoscaling.v1.AlarmTask
-	2,  // 28: autoscaling.v1.AlarmTaskService.DisableAlarmTask:output_type -> autoscaling.v1.AlarmTask
-	22, // [22:29] is the sub-list for method output_type
-	15, // [15:22] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	14, // 2: autoscaling.v1.AlarmTask.create_time:type_name -> google.protobuf.Timestamp
+	14, // 3: autoscaling.v1.AlarmTask.update_time:type_name -> google.protobuf.Timestamp
+	13, // 4: autoscaling.v1.AlarmTask.dialect_fields:type_name -> autoscaling.v1.AlarmTask.DialectFieldsEntry
+	15, // 5: autoscaling.v1.AlarmTask.metric:type_name -> autoscaling.v1.Metric
+	16, // 6: autoscaling.v1.AlarmTask.period:type_name -> google.protobuf.Duration
+	0,  // 7: autoscaling.v1.AlarmTask.comparison:type_name -> autoscaling.v1.AlarmTask.Comparison
+	1,  // 8: autoscaling.v1.AlarmTask.state:type_name -> autoscaling.v1.AlarmTask.State
+	14, // 9: autoscaling.v1.AlarmTask.state_time:type_name -> google.protobuf.Timestamp
+	2,  // 10: autoscaling.v1.CreateAlarmTaskRequest.alarm_task:type_name -> autoscaling.v1.AlarmTask
+	17, // 11: autoscaling.v1.GetAlarmTaskRequest.consistency:type_name -> autoscaling.v1.Consistency
+	17, // 12: autoscaling.v1.ListAlarmTasksRequest.consistency:type_name -> autoscaling.v1.Consistency
+	2,  // 13: autoscaling.v1.ListAlarmTasksResponse.alarm_tasks:type_name -> autoscaling.v1.AlarmTask
+	2,  // 14: autoscaling.v1.UpdateAlarmTaskRequest.alarm_task:type_name -> autoscaling.v1.AlarmTask
+	18, // 15: autoscaling.v1.UpdateAlarmTaskRequest.update_mask:type_name -> google.protobuf.FieldMask
+	3,  // 16: autoscaling.v1.AlarmTaskService.CreateAlarmTask:input_type -> autoscaling.v1.CreateAlarmTaskRequest
+	4,  // 17: autoscaling.v1.AlarmTaskService.GetAlarmTask:input_type -> autoscaling.v1.GetAlarmTaskRequest
+	5,  // 18: autoscaling.v1.AlarmTaskService.ListAlarmTasks:input_type -> autoscaling.v1.ListAlarmTasksRequest
+	7,  // 19: autoscaling.v1.AlarmTaskService.UpdateAlarmTask:input_type -> autoscaling.v1.UpdateAlarmTaskRequest
+	8,  // 20: autoscaling.v1.AlarmTaskService.DeleteAlarmTask:input_type -> autoscaling.v1.DeleteAlarmTaskRequest
+	9,  // 21: autoscaling.v1.AlarmTaskService.EnableAlarmTask:input_type -> autoscaling.v1.EnableAlarmTaskRequest
+	10, // 22: autoscaling.v1.AlarmTaskService.DisableAlarmTask:input_type -> autoscaling.v1.DisableAlarmTaskRequest
+	2,  // 23: autoscaling.v1.AlarmTaskService.CreateAlarmTask:output_type -> autoscaling.v1.AlarmTask
+	2,  // 24: autoscaling.v1.AlarmTaskService.GetAlarmTask:output_type -> autoscaling.v1.AlarmTask
+	6,  // 25: autoscaling.v1.AlarmTaskService.ListAlarmTasks:output_type -> autoscaling.v1.ListAlarmTasksResponse
+	2,  // 26: autoscaling.v1.AlarmTaskService.UpdateAlarmTask:output_type -> autoscaling.v1.AlarmTask
+	19, // 27: autoscaling.v1.AlarmTaskService.DeleteAlarmTask:output_type -> google.protobuf.Empty
+	2,  // 28: autoscaling.v1.AlarmTaskService.EnableAlarmTask:output_type -> autoscaling.v1.AlarmTask
+	2,  // 29: autoscaling.v1.AlarmTaskService.DisableAlarmTask:output_type -> autoscaling.v1.AlarmTask
+	23, // [23:30] is the sub-list for method output_type
+	16, // [16:23] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_alarm_task_proto_init() }
@@ -1121,7 +1137,7 @@ func file_autoscaling_v1_alarm_task_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_alarm_task_proto_rawDesc), len(file_autoscaling_v1_alarm_task_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -47,6 +47,9 @@ type Configuration struct {
 	// Changes with every change of the resource. An Update with another etag than the current one is refused (`ABORTED`,
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
+	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB on one line. It has no
+	// effect. It belongs to the version, but not to `digest`. Needs state level 2.
+	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Required. Name of the compute provider in the servers' configuration file.
 	Provider string `protobuf:"bytes,10,opt,name=provider,proto3" json:"provider,omitempty"`
 	// In order of preference: if one type is out of capacity, the next one is tried.
@@ -84,7 +87,8 @@ type Configuration struct {
 	Version int32 `protobuf:"varint,30,opt,name=version,proto3" json:"version,omitempty"`
 	// SHA-256 of the content, in hex: equal content has equal digests.
 	Digest string `protobuf:"bytes,31,opt,name=digest,proto3" json:"digest,omitempty"`
-	// The version that groups with `DEFAULT` launch from.
+	// The version that groups with `DEFAULT` launch from; at first 1. Create ignores it. An Update changes it only if
+	// `update_mask` names it, and creates no version for that. It may be the version that the same Update creates.
 	DefaultVersion int32 `protobuf:"varint,32,opt,name=default_version,json=defaultVersion,proto3" json:"default_version,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -174,6 +178,13 @@ func (x *Configuration) GetEtag() string {
 		return x.Etag
 	}
 	return ""
+}
+
+func (x *Configuration) GetDialectFields() map[string]string {
+	if x != nil {
+		return x.DialectFields
+	}
+	return nil
 }
 
 func (x *Configuration) GetProvider() string {
@@ -850,7 +861,11 @@ type DeleteConfigurationRequest struct {
 	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Dry run: all checks are made and the response is returned, but nothing is changed.
-	ValidateOnly  bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Also delete a configuration that only instances or groups in state DELETING use. It disappears and frees its id and
+	// external names immediately; its versions are stored until the last of those users is gone. Needs state level 2 if
+	// there are such users.
+	Deferred      bool `protobuf:"varint,4,opt,name=deferred,proto3" json:"deferred,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -902,6 +917,13 @@ func (x *DeleteConfigurationRequest) GetRequestId() string {
 func (x *DeleteConfigurationRequest) GetValidateOnly() bool {
 	if x != nil {
 		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *DeleteConfigurationRequest) GetDeferred() bool {
+	if x != nil {
+		return x.Deferred
 	}
 	return false
 }
@@ -1072,18 +1094,19 @@ var File_autoscaling_v1_configuration_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\n" +
-	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa8\x0e\n" +
+	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe2\x0f\n" +
 	"\rConfiguration\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
 	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12r\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v20.autoscaling.v1.Configuration.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12Z\n" +
-	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.Configuration.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x12@\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v20.autoscaling.v1.Configuration.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12[\n" +
+	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.Configuration.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"createTime\x12@\n" +
 	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"updateTime\x12\x1c\n" +
-	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12&\n" +
+	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12q\n" +
+	"\x0edialect_fields\x18\t \x03(\v20.autoscaling.v1.Configuration.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12&\n" +
 	"\bprovider\x18\n" +
 	" \x01(\tB\n" +
 	"\xe0A\x02\xbaH\x04r\x02\x18?R\bprovider\x12M\n" +
@@ -1109,12 +1132,15 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\n" +
 	"secret_env\x18\x19 \x03(\v2,.autoscaling.v1.Configuration.SecretEnvEntryB\x12\xbaH\x0f\x9a\x01\f\x10\x80\x02\"\ar\x05\x10\x01\x18\xff\x01R\tsecretEnv\x12\x1d\n" +
 	"\aversion\x18\x1e \x01(\x05B\x03\xe0A\x03R\aversion\x12\x1b\n" +
-	"\x06digest\x18\x1f \x01(\tB\x03\xe0A\x03R\x06digest\x12,\n" +
-	"\x0fdefault_version\x18  \x01(\x05B\x03\xe0A\x03R\x0edefaultVersion\x1a@\n" +
+	"\x06digest\x18\x1f \x01(\tB\x03\xe0A\x03R\x06digest\x120\n" +
+	"\x0fdefault_version\x18  \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x0edefaultVersion\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a@\n" +
+	"\x12DialectFieldsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
@@ -1169,12 +1195,13 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xcd\x01\xbaH\xc9\x01\x1a\xc6\x01\n" +
-	"\x12configuration.name\x12Pconfiguration.name must be namespaces/{namespace}/configurations/{configuration}\x1a^this.configuration.name.matches('^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$')\"\xc8\x01\n" +
+	"\x12configuration.name\x12Pconfiguration.name must be namespaces/{namespace}/configurations/{configuration}\x1a^this.configuration.name.matches('^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$')\"\xe4\x01\n" +
 	"\x1aDeleteConfigurationRequest\x12\\\n" +
 	"\x04name\x18\x01 \x01(\tBH\xe0A\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x80\x03\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x1a\n" +
+	"\bdeferred\x18\x04 \x01(\bR\bdeferred\"\x80\x03\n" +
 	" ListConfigurationVersionsRequest\x12`\n" +
 	"\x06parent\x18\x01 \x01(\tBH\xe0A\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
@@ -1210,7 +1237,7 @@ func file_autoscaling_v1_configuration_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_configuration_proto_rawDescData
 }
 
-var file_autoscaling_v1_configuration_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_autoscaling_v1_configuration_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_autoscaling_v1_configuration_proto_goTypes = []any{
 	(*Configuration)(nil),                     // 0: autoscaling.v1.Configuration
 	(*InstanceType)(nil),                      // 1: autoscaling.v1.InstanceType
@@ -1226,53 +1253,55 @@ var file_autoscaling_v1_configuration_proto_goTypes = []any{
 	(*ListConfigurationVersionsResponse)(nil), // 11: autoscaling.v1.ListConfigurationVersionsResponse
 	nil,                           // 12: autoscaling.v1.Configuration.ExternalNamesEntry
 	nil,                           // 13: autoscaling.v1.Configuration.LabelsEntry
-	nil,                           // 14: autoscaling.v1.Configuration.EnvEntry
-	nil,                           // 15: autoscaling.v1.Configuration.HostSelectorEntry
-	nil,                           // 16: autoscaling.v1.Configuration.SecretEnvEntry
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 18: google.protobuf.Duration
-	(*structpb.Struct)(nil),       // 19: google.protobuf.Struct
-	(Consistency)(0),              // 20: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil), // 21: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),         // 22: google.protobuf.Empty
+	nil,                           // 14: autoscaling.v1.Configuration.DialectFieldsEntry
+	nil,                           // 15: autoscaling.v1.Configuration.EnvEntry
+	nil,                           // 16: autoscaling.v1.Configuration.HostSelectorEntry
+	nil,                           // 17: autoscaling.v1.Configuration.SecretEnvEntry
+	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 19: google.protobuf.Duration
+	(*structpb.Struct)(nil),       // 20: google.protobuf.Struct
+	(Consistency)(0),              // 21: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil), // 22: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),         // 23: google.protobuf.Empty
 }
 var file_autoscaling_v1_configuration_proto_depIdxs = []int32{
 	12, // 0: autoscaling.v1.Configuration.external_names:type_name -> autoscaling.v1.Configuration.ExternalNamesEntry
 	13, // 1: autoscaling.v1.Configuration.labels:type_name -> autoscaling.v1.Configuration.LabelsEntry
-	17, // 2: autoscaling.v1.Configuration.create_time:type_name -> google.protobuf.Timestamp
-	17, // 3: autoscaling.v1.Configuration.update_time:type_name -> google.protobuf.Timestamp
-	1,  // 4: autoscaling.v1.Configuration.instance_types:type_name -> autoscaling.v1.InstanceType
-	14, // 5: autoscaling.v1.Configuration.env:type_name -> autoscaling.v1.Configuration.EnvEntry
-	2,  // 6: autoscaling.v1.Configuration.disks:type_name -> autoscaling.v1.Disk
-	18, // 7: autoscaling.v1.Configuration.stop_timeout:type_name -> google.protobuf.Duration
-	19, // 8: autoscaling.v1.Configuration.provider_config:type_name -> google.protobuf.Struct
-	15, // 9: autoscaling.v1.Configuration.host_selector:type_name -> autoscaling.v1.Configuration.HostSelectorEntry
-	16, // 10: autoscaling.v1.Configuration.secret_env:type_name -> autoscaling.v1.Configuration.SecretEnvEntry
-	0,  // 11: autoscaling.v1.CreateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
-	20, // 12: autoscaling.v1.GetConfigurationRequest.consistency:type_name -> autoscaling.v1.Consistency
-	20, // 13: autoscaling.v1.ListConfigurationsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	0,  // 14: autoscaling.v1.ListConfigurationsResponse.configurations:type_name -> autoscaling.v1.Configuration
-	0,  // 15: autoscaling.v1.UpdateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
-	21, // 16: autoscaling.v1.UpdateConfigurationRequest.update_mask:type_name -> google.protobuf.FieldMask
-	20, // 17: autoscaling.v1.ListConfigurationVersionsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	0,  // 18: autoscaling.v1.ListConfigurationVersionsResponse.versions:type_name -> autoscaling.v1.Configuration
-	4,  // 19: autoscaling.v1.ConfigurationService.CreateConfiguration:input_type -> autoscaling.v1.CreateConfigurationRequest
-	5,  // 20: autoscaling.v1.ConfigurationService.GetConfiguration:input_type -> autoscaling.v1.GetConfigurationRequest
-	6,  // 21: autoscaling.v1.ConfigurationService.ListConfigurations:input_type -> autoscaling.v1.ListConfigurationsRequest
-	8,  // 22: autoscaling.v1.ConfigurationService.UpdateConfiguration:input_type -> autoscaling.v1.UpdateConfigurationRequest
-	9,  // 23: autoscaling.v1.ConfigurationService.DeleteConfiguration:input_type -> autoscaling.v1.DeleteConfigurationRequest
-	10, // 24: autoscaling.v1.ConfigurationService.ListConfigurationVersions:input_type -> autoscaling.v1.ListConfigurationVersionsRequest
-	0,  // 25: autoscaling.v1.ConfigurationService.CreateConfiguration:output_type -> autoscaling.v1.Configuration
-	0,  // 26: autoscaling.v1.ConfigurationService.GetConfiguration:output_type -> autoscaling.v1.Configuration
-	7,  // 27: autoscaling.v1.ConfigurationService.ListConfigurations:output_type -> autoscaling.v1.ListConfigurationsResponse
-	0,  // 28: autoscaling.v1.ConfigurationService.UpdateConfiguration:output_type -> autoscaling.v1.Configuration
-	22, // 29: autoscaling.v1.ConfigurationService.DeleteConfiguration:output_type -> google.protobuf.Empty
-	11, // 30: autoscaling.v1.ConfigurationService.ListConfigurationVersions:output_type -> autoscaling.v1.ListConfigurationVersionsResponse
-	25, // [25:31] is the sub-list for method output_type
-	19, // [19:25] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	18, // 2: autoscaling.v1.Configuration.create_time:type_name -> google.protobuf.Timestamp
+	18, // 3: autoscaling.v1.Configuration.update_time:type_name -> google.protobuf.Timestamp
+	14, // 4: autoscaling.v1.Configuration.dialect_fields:type_name -> autoscaling.v1.Configuration.DialectFieldsEntry
+	1,  // 5: autoscaling.v1.Configuration.instance_types:type_name -> autoscaling.v1.InstanceType
+	15, // 6: autoscaling.v1.Configuration.env:type_name -> autoscaling.v1.Configuration.EnvEntry
+	2,  // 7: autoscaling.v1.Configuration.disks:type_name -> autoscaling.v1.Disk
+	19, // 8: autoscaling.v1.Configuration.stop_timeout:type_name -> google.protobuf.Duration
+	20, // 9: autoscaling.v1.Configuration.provider_config:type_name -> google.protobuf.Struct
+	16, // 10: autoscaling.v1.Configuration.host_selector:type_name -> autoscaling.v1.Configuration.HostSelectorEntry
+	17, // 11: autoscaling.v1.Configuration.secret_env:type_name -> autoscaling.v1.Configuration.SecretEnvEntry
+	0,  // 12: autoscaling.v1.CreateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
+	21, // 13: autoscaling.v1.GetConfigurationRequest.consistency:type_name -> autoscaling.v1.Consistency
+	21, // 14: autoscaling.v1.ListConfigurationsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	0,  // 15: autoscaling.v1.ListConfigurationsResponse.configurations:type_name -> autoscaling.v1.Configuration
+	0,  // 16: autoscaling.v1.UpdateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
+	22, // 17: autoscaling.v1.UpdateConfigurationRequest.update_mask:type_name -> google.protobuf.FieldMask
+	21, // 18: autoscaling.v1.ListConfigurationVersionsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	0,  // 19: autoscaling.v1.ListConfigurationVersionsResponse.versions:type_name -> autoscaling.v1.Configuration
+	4,  // 20: autoscaling.v1.ConfigurationService.CreateConfiguration:input_type -> autoscaling.v1.CreateConfigurationRequest
+	5,  // 21: autoscaling.v1.ConfigurationService.GetConfiguration:input_type -> autoscaling.v1.GetConfigurationRequest
+	6,  // 22: autoscaling.v1.ConfigurationService.ListConfigurations:input_type -> autoscaling.v1.ListConfigurationsRequest
+	8,  // 23: autoscaling.v1.ConfigurationService.UpdateConfiguration:input_type -> autoscaling.v1.UpdateConfigurationRequest
+	9,  // 24: autoscaling.v1.ConfigurationService.DeleteConfiguration:input_type -> autoscaling.v1.DeleteConfigurationRequest
+	10, // 25: autoscaling.v1.ConfigurationService.ListConfigurationVersions:input_type -> autoscaling.v1.ListConfigurationVersionsRequest
+	0,  // 26: autoscaling.v1.ConfigurationService.CreateConfiguration:output_type -> autoscaling.v1.Configuration
+	0,  // 27: autoscaling.v1.ConfigurationService.GetConfiguration:output_type -> autoscaling.v1.Configuration
+	7,  // 28: autoscaling.v1.ConfigurationService.ListConfigurations:output_type -> autoscaling.v1.ListConfigurationsResponse
+	0,  // 29: autoscaling.v1.ConfigurationService.UpdateConfiguration:output_type -> autoscaling.v1.Configuration
+	23, // 30: autoscaling.v1.ConfigurationService.DeleteConfiguration:output_type -> google.protobuf.Empty
+	11, // 31: autoscaling.v1.ConfigurationService.ListConfigurationVersions:output_type -> autoscaling.v1.ListConfigurationVersionsResponse
+	26, // [26:32] is the sub-list for method output_type
+	20, // [20:26] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_configuration_proto_init() }
@@ -1291,7 +1320,7 @@ func file_autoscaling_v1_configuration_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_configuration_proto_rawDesc), len(file_autoscaling_v1_configuration_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -662,6 +662,9 @@ type Group struct {
 	// Changes with every change of the resource. An Update with another etag than the current one is refused (`ABORTED`,
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
+	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB on one line. It has no
+	// effect. Needs state level 2.
+	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// 0 to 1000000, default 0.
 	MinSize *int32 `protobuf:"varint,10,opt,name=min_size,json=minSize,proto3,oneof" json:"min_size,omitempty"`
 	// Required; 0 to 1000000.
@@ -828,6 +831,13 @@ func (x *Group) GetEtag() string {
 		return x.Etag
 	}
 	return ""
+}
+
+func (x *Group) GetDialectFields() map[string]string {
+	if x != nil {
+		return x.DialectFields
+	}
+	return nil
 }
 
 func (x *Group) GetMinSize() int32 {
@@ -3207,7 +3217,7 @@ type HealthCheck_Probe struct {
 
 func (x *HealthCheck_Probe) Reset() {
 	*x = HealthCheck_Probe{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3219,7 +3229,7 @@ func (x *HealthCheck_Probe) String() string {
 func (*HealthCheck_Probe) ProtoMessage() {}
 
 func (x *HealthCheck_Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3326,7 +3336,7 @@ type BatchSetDesiredCapacityResponse_Result struct {
 
 func (x *BatchSetDesiredCapacityResponse_Result) Reset() {
 	*x = BatchSetDesiredCapacityResponse_Result{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3338,7 +3348,7 @@ func (x *BatchSetDesiredCapacityResponse_Result) String() string {
 func (*BatchSetDesiredCapacityResponse_Result) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityResponse_Result) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3404,18 +3414,19 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xe6/\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x951\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
 	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12j\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v2(.autoscaling.v1.Group.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12R\n" +
-	"\x06labels\x18\x05 \x03(\v2!.autoscaling.v1.Group.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x12@\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v2(.autoscaling.v1.Group.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12S\n" +
+	"\x06labels\x18\x05 \x03(\v2!.autoscaling.v1.Group.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"createTime\x12@\n" +
 	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"updateTime\x12\x1c\n" +
-	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12+\n" +
+	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12i\n" +
+	"\x0edialect_fields\x18\t \x03(\v2(.autoscaling.v1.Group.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12+\n" +
 	"\bmin_size\x18\n" +
 	" \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x00R\aminSize\x88\x01\x01\x12.\n" +
 	"\bmax_size\x18\v \x01(\x05B\x0e\xe0A\x02\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x01R\amaxSize\x88\x01\x01\x12;\n" +
@@ -3442,8 +3453,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\xbaH\a\x1a\x05\x18\xe8\a(\x01H\x03R\x12launchFailureLimit\x88\x01\x01\x12c\n" +
 	"\x13suspended_processes\x18  \x03(\x0e2\x1d.autoscaling.v1.Group.ProcessB\x13\xbaH\x10\x92\x01\r\x10\x10\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\x12suspendedProcesses\x12i\n" +
 	"\x13deletion_protection\x18! \x01(\x0e2..autoscaling.v1.Group.DeletionProtection.LevelB\b\xbaH\x05\x82\x01\x02\x10\x01R\x12deletionProtection\x12\x1b\n" +
-	"\x06paused\x18\" \x01(\bB\x03\xe0A\x04R\x06paused\x12?\n" +
-	"\x11propagated_labels\x18# \x03(\tB\x12\xbaH\x0f\x92\x01\f\x10@\x18\x01\"\x06r\x04\x10\x01\x18?R\x10propagatedLabels\x12@\n" +
+	"\x06paused\x18\" \x01(\bB\x03\xe0A\x04R\x06paused\x12@\n" +
+	"\x11propagated_labels\x18# \x03(\tB\x13\xbaH\x10\x92\x01\r\x10@\x18\x01\"\ar\x05\x10\x01\x18\x80\x01R\x10propagatedLabels\x12@\n" +
 	"\x05hooks\x18$ \x03(\v2\x1d.autoscaling.v1.LifecycleHookB\v\xe0A\x04\xbaH\x05\x92\x01\x02\x102R\x05hooks\x12C\n" +
 	"\vmaintenance\x18% \x01(\v2!.autoscaling.v1.Group.MaintenanceR\vmaintenance\x12^\n" +
 	"\x15max_instance_lifetime\x18& \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xe7\x84\x0f2\x00R\x13maxInstanceLifetime\x12G\n" +
@@ -3548,6 +3559,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a@\n" +
+	"\x12DialectFieldsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"D\n" +
 	"\x05State\x12\x15\n" +
@@ -3793,7 +3807,7 @@ func file_autoscaling_v1_group_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_group_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_autoscaling_v1_group_proto_goTypes = []any{
 	(Group_State)(0),                               // 0: autoscaling.v1.Group.State
 	(Group_DesiredMode)(0),                         // 1: autoscaling.v1.Group.DesiredMode
@@ -3838,121 +3852,123 @@ var file_autoscaling_v1_group_proto_goTypes = []any{
 	(*Group_Counts)(nil),                           // 40: autoscaling.v1.Group.Counts
 	nil,                                            // 41: autoscaling.v1.Group.ExternalNamesEntry
 	nil,                                            // 42: autoscaling.v1.Group.LabelsEntry
-	(*HealthCheck_Probe)(nil),                      // 43: autoscaling.v1.HealthCheck.Probe
-	(*BatchSetDesiredCapacityResponse_Result)(nil), // 44: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	(*timestamppb.Timestamp)(nil),                  // 45: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                    // 46: google.protobuf.Duration
-	(*LifecycleHook)(nil),                          // 47: autoscaling.v1.LifecycleHook
-	(*Rollout)(nil),                                // 48: autoscaling.v1.Rollout
-	(*WarmPool)(nil),                               // 49: autoscaling.v1.WarmPool
-	(*ScaleToZero)(nil),                            // 50: autoscaling.v1.ScaleToZero
-	(*Condition)(nil),                              // 51: autoscaling.v1.Condition
-	(*VersionReference)(nil),                       // 52: autoscaling.v1.VersionReference
-	(*Refresh)(nil),                                // 53: autoscaling.v1.Refresh
-	(Consistency)(0),                               // 54: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                  // 55: google.protobuf.FieldMask
-	(Rule_AdjustmentType)(0),                       // 56: autoscaling.v1.Rule.AdjustmentType
-	(*structpb.Value)(nil),                         // 57: google.protobuf.Value
-	(*Activity)(nil),                               // 58: autoscaling.v1.Activity
-	(*status.Status)(nil),                          // 59: google.rpc.Status
+	nil,                                            // 43: autoscaling.v1.Group.DialectFieldsEntry
+	(*HealthCheck_Probe)(nil),                      // 44: autoscaling.v1.HealthCheck.Probe
+	(*BatchSetDesiredCapacityResponse_Result)(nil), // 45: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	(*timestamppb.Timestamp)(nil),                  // 46: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                    // 47: google.protobuf.Duration
+	(*LifecycleHook)(nil),                          // 48: autoscaling.v1.LifecycleHook
+	(*Rollout)(nil),                                // 49: autoscaling.v1.Rollout
+	(*WarmPool)(nil),                               // 50: autoscaling.v1.WarmPool
+	(*ScaleToZero)(nil),                            // 51: autoscaling.v1.ScaleToZero
+	(*Condition)(nil),                              // 52: autoscaling.v1.Condition
+	(*VersionReference)(nil),                       // 53: autoscaling.v1.VersionReference
+	(*Refresh)(nil),                                // 54: autoscaling.v1.Refresh
+	(Consistency)(0),                               // 55: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                  // 56: google.protobuf.FieldMask
+	(Rule_AdjustmentType)(0),                       // 57: autoscaling.v1.Rule.AdjustmentType
+	(*structpb.Value)(nil),                         // 58: google.protobuf.Value
+	(*Activity)(nil),                               // 59: autoscaling.v1.Activity
+	(*status.Status)(nil),                          // 60: google.rpc.Status
 }
 var file_autoscaling_v1_group_proto_depIdxs = []int32{
 	41, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
 	42, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
-	45, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
-	45, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
-	1,  // 4: autoscaling.v1.Group.desired_mode:type_name -> autoscaling.v1.Group.DesiredMode
-	36, // 5: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
-	35, // 6: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
-	2,  // 7: autoscaling.v1.Group.zone_policy:type_name -> autoscaling.v1.Group.ZonePolicy
-	3,  // 8: autoscaling.v1.Group.zone_rebalance:type_name -> autoscaling.v1.Group.ZoneRebalance
-	46, // 9: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
-	5,  // 10: autoscaling.v1.Group.cooldown_scope:type_name -> autoscaling.v1.Group.CooldownScope
-	46, // 11: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
-	12, // 12: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
-	6,  // 13: autoscaling.v1.Group.termination_policies:type_name -> autoscaling.v1.Group.TerminationPolicy
-	37, // 14: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
-	38, // 15: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
-	46, // 16: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
-	7,  // 17: autoscaling.v1.Group.suspended_processes:type_name -> autoscaling.v1.Group.Process
-	9,  // 18: autoscaling.v1.Group.deletion_protection:type_name -> autoscaling.v1.Group.DeletionProtection.Level
-	47, // 19: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
-	39, // 20: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
-	46, // 21: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
-	46, // 22: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
-	4,  // 23: autoscaling.v1.Group.placement:type_name -> autoscaling.v1.Group.Placement
-	8,  // 24: autoscaling.v1.Group.anti_affinity:type_name -> autoscaling.v1.Group.AntiAffinity.Scope
-	46, // 25: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
-	48, // 26: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
-	49, // 27: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
-	50, // 28: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
-	0,  // 29: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
-	51, // 30: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
-	40, // 31: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
-	45, // 32: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
-	52, // 33: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
-	53, // 34: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
-	10, // 35: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
-	43, // 36: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
-	46, // 37: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
-	11, // 38: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
-	54, // 39: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	54, // 40: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	11, // 41: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
-	11, // 42: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
-	55, // 43: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
-	21, // 44: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
-	44, // 45: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	56, // 46: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	7,  // 47: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	7,  // 48: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	57, // 49: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	46, // 50: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	46, // 51: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	46, // 52: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	58, // 53: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	59, // 54: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	13, // 55: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	14, // 56: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	15, // 57: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	17, // 58: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	18, // 59: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	21, // 60: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	22, // 61: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	24, // 62: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	25, // 63: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	26, // 64: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	27, // 65: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	28, // 66: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	20, // 67: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	19, // 68: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	29, // 69: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	30, // 70: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	31, // 71: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	32, // 72: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	11, // 73: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	11, // 74: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	16, // 75: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	11, // 76: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	58, // 77: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	58, // 78: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	23, // 79: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	58, // 80: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	11, // 81: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	11, // 82: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	11, // 83: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	11, // 84: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	58, // 85: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	11, // 86: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	11, // 87: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	11, // 88: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	11, // 89: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	11, // 90: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	73, // [73:91] is the sub-list for method output_type
-	55, // [55:73] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	46, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
+	46, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
+	43, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
+	1,  // 5: autoscaling.v1.Group.desired_mode:type_name -> autoscaling.v1.Group.DesiredMode
+	36, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
+	35, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
+	2,  // 8: autoscaling.v1.Group.zone_policy:type_name -> autoscaling.v1.Group.ZonePolicy
+	3,  // 9: autoscaling.v1.Group.zone_rebalance:type_name -> autoscaling.v1.Group.ZoneRebalance
+	47, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
+	5,  // 11: autoscaling.v1.Group.cooldown_scope:type_name -> autoscaling.v1.Group.CooldownScope
+	47, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
+	12, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
+	6,  // 14: autoscaling.v1.Group.termination_policies:type_name -> autoscaling.v1.Group.TerminationPolicy
+	37, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
+	38, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
+	47, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
+	7,  // 18: autoscaling.v1.Group.suspended_processes:type_name -> autoscaling.v1.Group.Process
+	9,  // 19: autoscaling.v1.Group.deletion_protection:type_name -> autoscaling.v1.Group.DeletionProtection.Level
+	48, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
+	39, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
+	47, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
+	47, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
+	4,  // 24: autoscaling.v1.Group.placement:type_name -> autoscaling.v1.Group.Placement
+	8,  // 25: autoscaling.v1.Group.anti_affinity:type_name -> autoscaling.v1.Group.AntiAffinity.Scope
+	47, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
+	49, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
+	50, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
+	51, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
+	0,  // 30: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
+	52, // 31: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
+	40, // 32: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
+	46, // 33: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
+	53, // 34: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
+	54, // 35: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
+	10, // 36: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
+	44, // 37: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
+	47, // 38: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
+	11, // 39: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
+	55, // 40: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	55, // 41: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	11, // 42: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
+	11, // 43: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
+	56, // 44: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
+	21, // 45: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
+	45, // 46: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	57, // 47: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	7,  // 48: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	7,  // 49: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	58, // 50: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	47, // 51: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	47, // 52: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	47, // 53: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	59, // 54: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	60, // 55: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	13, // 56: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	14, // 57: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	15, // 58: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	17, // 59: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	18, // 60: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	21, // 61: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	22, // 62: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	24, // 63: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	25, // 64: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	26, // 65: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	27, // 66: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	28, // 67: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	20, // 68: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	19, // 69: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	29, // 70: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	30, // 71: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	31, // 72: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	32, // 73: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	11, // 74: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	11, // 75: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	16, // 76: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	11, // 77: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	59, // 78: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	59, // 79: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	23, // 80: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	59, // 81: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	11, // 82: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	11, // 83: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	11, // 84: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	11, // 85: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	59, // 86: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	11, // 87: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	11, // 88: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	11, // 89: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	11, // 90: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	11, // 91: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	74, // [74:92] is the sub-list for method output_type
+	56, // [56:74] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }
@@ -3976,11 +3992,11 @@ func file_autoscaling_v1_group_proto_init() {
 	file_autoscaling_v1_group_proto_msgTypes[26].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[28].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[29].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[32].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[33].OneofWrappers = []any{
 		(*HealthCheck_Probe_Http)(nil),
 		(*HealthCheck_Probe_Tcp)(nil),
 	}
-	file_autoscaling_v1_group_proto_msgTypes[33].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[34].OneofWrappers = []any{
 		(*BatchSetDesiredCapacityResponse_Result_Activity)(nil),
 		(*BatchSetDesiredCapacityResponse_Result_Error)(nil),
 	}
@@ -3990,7 +4006,7 @@ func file_autoscaling_v1_group_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_group_proto_rawDesc), len(file_autoscaling_v1_group_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -784,7 +784,7 @@ func (x *ReleasedMachine) GetMissingTime() *timestamppb.Timestamp {
 
 type ListInstancesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `namespaces/{namespace}/groups/{group}`.
+	// `namespaces/{namespace}/groups/{group}`. The group `-` stands for all groups that the caller may view.
 	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
 	// Maximum number of results; default 50. Values above 1000 mean 1000.
 	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -954,7 +954,8 @@ func (x *ListInstancesResponse) GetTotalSize() int32 {
 
 type GetInstanceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `namespaces/{namespace}/groups/{group}/instances/{instance}`.
+	// `namespaces/{namespace}/groups/{group}/instances/{instance}`. The group `-` stands for any group that the caller
+	// may view.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// How fresh the answer must be; default `LINEARIZABLE`.
 	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`

@@ -150,7 +150,7 @@ type LifecycleHook struct {
 	Ari string `protobuf:"bytes,2,opt,name=ari,proto3" json:"ari,omitempty"`
 	// A UUID of 36 characters. It may stand in the place of the last id wherever the resource is named.
 	Uid string `protobuf:"bytes,3,opt,name=uid,proto3" json:"uid,omitempty"`
-	// Names of the resource in other API dialects, by dialect. A name is unique in its dialect, namespace and kind.
+	// Names of the resource in other API dialects, by dialect. A name is unique in its dialect, group and kind.
 	ExternalNames map[string]string `protobuf:"bytes,4,rep,name=external_names,json=externalNames,proto3" json:"external_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Labels to find and group resources by; at most 64.
 	Labels     map[string]string      `protobuf:"bytes,5,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -158,8 +158,11 @@ type LifecycleHook struct {
 	UpdateTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`
 	// Changes with every change of the resource. An Update with another etag than the current one is refused (`ABORTED`,
 	// `ETAG_MISMATCH`).
-	Etag       string                   `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
-	Transition LifecycleHook_Transition `protobuf:"varint,10,opt,name=transition,proto3,enum=autoscaling.v1.LifecycleHook_Transition" json:"transition,omitempty"`
+	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
+	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB on one line. It has no
+	// effect. Needs state level 2.
+	DialectFields map[string]string        `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Transition    LifecycleHook_Transition `protobuf:"varint,10,opt,name=transition,proto3,enum=autoscaling.v1.LifecycleHook_Transition" json:"transition,omitempty"`
 	// Time that an instance waits without a heartbeat; 30 to 86400 s, default 3600 s. With heartbeats, a wait ends at the
 	// latest after 100 times this value, and after 48 h.
 	HeartbeatTimeout *durationpb.Duration `protobuf:"bytes,11,opt,name=heartbeat_timeout,json=heartbeatTimeout,proto3" json:"heartbeat_timeout,omitempty"`
@@ -258,6 +261,13 @@ func (x *LifecycleHook) GetEtag() string {
 		return x.Etag
 	}
 	return ""
+}
+
+func (x *LifecycleHook) GetDialectFields() map[string]string {
+	if x != nil {
+		return x.DialectFields
+	}
+	return nil
 }
 
 func (x *LifecycleHook) GetTransition() LifecycleHook_Transition {
@@ -592,7 +602,7 @@ func (x *GetLifecycleHookRequest) GetConsistency() Consistency {
 
 type ListLifecycleHooksRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `namespaces/{namespace}/groups/{group}`.
+	// `namespaces/{namespace}/groups/{group}`. The group `-` stands for all groups that the caller may view.
 	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
 	// Maximum number of results; default 50. Values above 1000 mean 1000.
 	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -1483,7 +1493,7 @@ type BatchCompleteLifecycleActionsResponse_Result struct {
 
 func (x *BatchCompleteLifecycleActionsResponse_Result) Reset() {
 	*x = BatchCompleteLifecycleActionsResponse_Result{}
-	mi := &file_autoscaling_v1_lifecycle_hook_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_lifecycle_hook_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1495,7 +1505,7 @@ func (x *BatchCompleteLifecycleActionsResponse_Result) String() string {
 func (*BatchCompleteLifecycleActionsResponse_Result) ProtoMessage() {}
 
 func (x *BatchCompleteLifecycleActionsResponse_Result) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_lifecycle_hook_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_lifecycle_hook_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,18 +1570,20 @@ var File_autoscaling_v1_lifecycle_hook_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\n" +
-	"#autoscaling/v1/lifecycle_hook.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x8e\t\n" +
+	"#autoscaling/v1/lifecycle_hook.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xc4\n" +
+	"\n" +
 	"\rLifecycleHook\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
 	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12r\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v20.autoscaling.v1.LifecycleHook.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12Z\n" +
-	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.LifecycleHook.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x12@\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v20.autoscaling.v1.LifecycleHook.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12[\n" +
+	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.LifecycleHook.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"createTime\x12@\n" +
 	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"updateTime\x12\x1c\n" +
-	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12U\n" +
+	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12q\n" +
+	"\x0edialect_fields\x18\t \x03(\v20.autoscaling.v1.LifecycleHook.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12U\n" +
 	"\n" +
 	"transition\x18\n" +
 	" \x01(\x0e2(.autoscaling.v1.LifecycleHook.TransitionB\v\xe0A\x02\xbaH\x05\x82\x01\x02\x10\x01R\n" +
@@ -1586,6 +1598,9 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a@\n" +
+	"\x12DialectFieldsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"H\n" +
 	"\n" +
@@ -1731,7 +1746,7 @@ func file_autoscaling_v1_lifecycle_hook_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_lifecycle_hook_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_autoscaling_v1_lifecycle_hook_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_autoscaling_v1_lifecycle_hook_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_autoscaling_v1_lifecycle_hook_proto_goTypes = []any{
 	(LifecycleHook_Transition)(0),                  // 0: autoscaling.v1.LifecycleHook.Transition
 	(LifecycleHook_Result)(0),                      // 1: autoscaling.v1.LifecycleHook.Result
@@ -1753,68 +1768,70 @@ var file_autoscaling_v1_lifecycle_hook_proto_goTypes = []any{
 	(*RecordLifecycleActionHeartbeatResponse)(nil), // 17: autoscaling.v1.RecordLifecycleActionHeartbeatResponse
 	nil, // 18: autoscaling.v1.LifecycleHook.ExternalNamesEntry
 	nil, // 19: autoscaling.v1.LifecycleHook.LabelsEntry
-	(*BatchCompleteLifecycleActionsResponse_Result)(nil), // 20: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result
-	(*timestamppb.Timestamp)(nil),                        // 21: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                          // 22: google.protobuf.Duration
-	(Consistency)(0),                                     // 23: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                        // 24: google.protobuf.FieldMask
-	(*status.Status)(nil),                                // 25: google.rpc.Status
-	(*emptypb.Empty)(nil),                                // 26: google.protobuf.Empty
+	nil, // 20: autoscaling.v1.LifecycleHook.DialectFieldsEntry
+	(*BatchCompleteLifecycleActionsResponse_Result)(nil), // 21: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result
+	(*timestamppb.Timestamp)(nil),                        // 22: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                          // 23: google.protobuf.Duration
+	(Consistency)(0),                                     // 24: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                        // 25: google.protobuf.FieldMask
+	(*status.Status)(nil),                                // 26: google.rpc.Status
+	(*emptypb.Empty)(nil),                                // 27: google.protobuf.Empty
 }
 var file_autoscaling_v1_lifecycle_hook_proto_depIdxs = []int32{
 	18, // 0: autoscaling.v1.LifecycleHook.external_names:type_name -> autoscaling.v1.LifecycleHook.ExternalNamesEntry
 	19, // 1: autoscaling.v1.LifecycleHook.labels:type_name -> autoscaling.v1.LifecycleHook.LabelsEntry
-	21, // 2: autoscaling.v1.LifecycleHook.create_time:type_name -> google.protobuf.Timestamp
-	21, // 3: autoscaling.v1.LifecycleHook.update_time:type_name -> google.protobuf.Timestamp
-	0,  // 4: autoscaling.v1.LifecycleHook.transition:type_name -> autoscaling.v1.LifecycleHook.Transition
-	22, // 5: autoscaling.v1.LifecycleHook.heartbeat_timeout:type_name -> google.protobuf.Duration
-	1,  // 6: autoscaling.v1.LifecycleHook.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
-	0,  // 7: autoscaling.v1.LifecycleAction.transition:type_name -> autoscaling.v1.LifecycleHook.Transition
-	21, // 8: autoscaling.v1.LifecycleAction.start_time:type_name -> google.protobuf.Timestamp
-	21, // 9: autoscaling.v1.LifecycleAction.deadline:type_name -> google.protobuf.Timestamp
-	21, // 10: autoscaling.v1.LifecycleAction.last_deadline:type_name -> google.protobuf.Timestamp
-	22, // 11: autoscaling.v1.LifecycleAction.heartbeat_timeout:type_name -> google.protobuf.Duration
-	1,  // 12: autoscaling.v1.LifecycleAction.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
-	1,  // 13: autoscaling.v1.LifecycleAction.result:type_name -> autoscaling.v1.LifecycleHook.Result
-	21, // 14: autoscaling.v1.LifecycleAction.end_time:type_name -> google.protobuf.Timestamp
-	2,  // 15: autoscaling.v1.CreateLifecycleHookRequest.lifecycle_hook:type_name -> autoscaling.v1.LifecycleHook
-	23, // 16: autoscaling.v1.GetLifecycleHookRequest.consistency:type_name -> autoscaling.v1.Consistency
-	23, // 17: autoscaling.v1.ListLifecycleHooksRequest.consistency:type_name -> autoscaling.v1.Consistency
-	2,  // 18: autoscaling.v1.ListLifecycleHooksResponse.lifecycle_hooks:type_name -> autoscaling.v1.LifecycleHook
-	2,  // 19: autoscaling.v1.UpdateLifecycleHookRequest.lifecycle_hook:type_name -> autoscaling.v1.LifecycleHook
-	24, // 20: autoscaling.v1.UpdateLifecycleHookRequest.update_mask:type_name -> google.protobuf.FieldMask
-	23, // 21: autoscaling.v1.ListLifecycleActionsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	3,  // 22: autoscaling.v1.ListLifecycleActionsResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
-	1,  // 23: autoscaling.v1.CompleteLifecycleActionRequest.result:type_name -> autoscaling.v1.LifecycleHook.Result
-	3,  // 24: autoscaling.v1.CompleteLifecycleActionResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
-	12, // 25: autoscaling.v1.BatchCompleteLifecycleActionsRequest.requests:type_name -> autoscaling.v1.CompleteLifecycleActionRequest
-	20, // 26: autoscaling.v1.BatchCompleteLifecycleActionsResponse.results:type_name -> autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result
-	3,  // 27: autoscaling.v1.RecordLifecycleActionHeartbeatResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
-	13, // 28: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result.completed:type_name -> autoscaling.v1.CompleteLifecycleActionResponse
-	25, // 29: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result.error:type_name -> google.rpc.Status
-	4,  // 30: autoscaling.v1.LifecycleHookService.CreateLifecycleHook:input_type -> autoscaling.v1.CreateLifecycleHookRequest
-	5,  // 31: autoscaling.v1.LifecycleHookService.GetLifecycleHook:input_type -> autoscaling.v1.GetLifecycleHookRequest
-	6,  // 32: autoscaling.v1.LifecycleHookService.ListLifecycleHooks:input_type -> autoscaling.v1.ListLifecycleHooksRequest
-	8,  // 33: autoscaling.v1.LifecycleHookService.UpdateLifecycleHook:input_type -> autoscaling.v1.UpdateLifecycleHookRequest
-	9,  // 34: autoscaling.v1.LifecycleHookService.DeleteLifecycleHook:input_type -> autoscaling.v1.DeleteLifecycleHookRequest
-	10, // 35: autoscaling.v1.LifecycleHookService.ListLifecycleActions:input_type -> autoscaling.v1.ListLifecycleActionsRequest
-	12, // 36: autoscaling.v1.LifecycleHookService.CompleteLifecycleAction:input_type -> autoscaling.v1.CompleteLifecycleActionRequest
-	14, // 37: autoscaling.v1.LifecycleHookService.BatchCompleteLifecycleActions:input_type -> autoscaling.v1.BatchCompleteLifecycleActionsRequest
-	16, // 38: autoscaling.v1.LifecycleHookService.RecordLifecycleActionHeartbeat:input_type -> autoscaling.v1.RecordLifecycleActionHeartbeatRequest
-	2,  // 39: autoscaling.v1.LifecycleHookService.CreateLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
-	2,  // 40: autoscaling.v1.LifecycleHookService.GetLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
-	7,  // 41: autoscaling.v1.LifecycleHookService.ListLifecycleHooks:output_type -> autoscaling.v1.ListLifecycleHooksResponse
-	2,  // 42: autoscaling.v1.LifecycleHookService.UpdateLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
-	26, // 43: autoscaling.v1.LifecycleHookService.DeleteLifecycleHook:output_type -> google.protobuf.Empty
-	11, // 44: autoscaling.v1.LifecycleHookService.ListLifecycleActions:output_type -> autoscaling.v1.ListLifecycleActionsResponse
-	13, // 45: autoscaling.v1.LifecycleHookService.CompleteLifecycleAction:output_type -> autoscaling.v1.CompleteLifecycleActionResponse
-	15, // 46: autoscaling.v1.LifecycleHookService.BatchCompleteLifecycleActions:output_type -> autoscaling.v1.BatchCompleteLifecycleActionsResponse
-	17, // 47: autoscaling.v1.LifecycleHookService.RecordLifecycleActionHeartbeat:output_type -> autoscaling.v1.RecordLifecycleActionHeartbeatResponse
-	39, // [39:48] is the sub-list for method output_type
-	30, // [30:39] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	22, // 2: autoscaling.v1.LifecycleHook.create_time:type_name -> google.protobuf.Timestamp
+	22, // 3: autoscaling.v1.LifecycleHook.update_time:type_name -> google.protobuf.Timestamp
+	20, // 4: autoscaling.v1.LifecycleHook.dialect_fields:type_name -> autoscaling.v1.LifecycleHook.DialectFieldsEntry
+	0,  // 5: autoscaling.v1.LifecycleHook.transition:type_name -> autoscaling.v1.LifecycleHook.Transition
+	23, // 6: autoscaling.v1.LifecycleHook.heartbeat_timeout:type_name -> google.protobuf.Duration
+	1,  // 7: autoscaling.v1.LifecycleHook.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
+	0,  // 8: autoscaling.v1.LifecycleAction.transition:type_name -> autoscaling.v1.LifecycleHook.Transition
+	22, // 9: autoscaling.v1.LifecycleAction.start_time:type_name -> google.protobuf.Timestamp
+	22, // 10: autoscaling.v1.LifecycleAction.deadline:type_name -> google.protobuf.Timestamp
+	22, // 11: autoscaling.v1.LifecycleAction.last_deadline:type_name -> google.protobuf.Timestamp
+	23, // 12: autoscaling.v1.LifecycleAction.heartbeat_timeout:type_name -> google.protobuf.Duration
+	1,  // 13: autoscaling.v1.LifecycleAction.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
+	1,  // 14: autoscaling.v1.LifecycleAction.result:type_name -> autoscaling.v1.LifecycleHook.Result
+	22, // 15: autoscaling.v1.LifecycleAction.end_time:type_name -> google.protobuf.Timestamp
+	2,  // 16: autoscaling.v1.CreateLifecycleHookRequest.lifecycle_hook:type_name -> autoscaling.v1.LifecycleHook
+	24, // 17: autoscaling.v1.GetLifecycleHookRequest.consistency:type_name -> autoscaling.v1.Consistency
+	24, // 18: autoscaling.v1.ListLifecycleHooksRequest.consistency:type_name -> autoscaling.v1.Consistency
+	2,  // 19: autoscaling.v1.ListLifecycleHooksResponse.lifecycle_hooks:type_name -> autoscaling.v1.LifecycleHook
+	2,  // 20: autoscaling.v1.UpdateLifecycleHookRequest.lifecycle_hook:type_name -> autoscaling.v1.LifecycleHook
+	25, // 21: autoscaling.v1.UpdateLifecycleHookRequest.update_mask:type_name -> google.protobuf.FieldMask
+	24, // 22: autoscaling.v1.ListLifecycleActionsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	3,  // 23: autoscaling.v1.ListLifecycleActionsResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
+	1,  // 24: autoscaling.v1.CompleteLifecycleActionRequest.result:type_name -> autoscaling.v1.LifecycleHook.Result
+	3,  // 25: autoscaling.v1.CompleteLifecycleActionResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
+	12, // 26: autoscaling.v1.BatchCompleteLifecycleActionsRequest.requests:type_name -> autoscaling.v1.CompleteLifecycleActionRequest
+	21, // 27: autoscaling.v1.BatchCompleteLifecycleActionsResponse.results:type_name -> autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result
+	3,  // 28: autoscaling.v1.RecordLifecycleActionHeartbeatResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
+	13, // 29: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result.completed:type_name -> autoscaling.v1.CompleteLifecycleActionResponse
+	26, // 30: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result.error:type_name -> google.rpc.Status
+	4,  // 31: autoscaling.v1.LifecycleHookService.CreateLifecycleHook:input_type -> autoscaling.v1.CreateLifecycleHookRequest
+	5,  // 32: autoscaling.v1.LifecycleHookService.GetLifecycleHook:input_type -> autoscaling.v1.GetLifecycleHookRequest
+	6,  // 33: autoscaling.v1.LifecycleHookService.ListLifecycleHooks:input_type -> autoscaling.v1.ListLifecycleHooksRequest
+	8,  // 34: autoscaling.v1.LifecycleHookService.UpdateLifecycleHook:input_type -> autoscaling.v1.UpdateLifecycleHookRequest
+	9,  // 35: autoscaling.v1.LifecycleHookService.DeleteLifecycleHook:input_type -> autoscaling.v1.DeleteLifecycleHookRequest
+	10, // 36: autoscaling.v1.LifecycleHookService.ListLifecycleActions:input_type -> autoscaling.v1.ListLifecycleActionsRequest
+	12, // 37: autoscaling.v1.LifecycleHookService.CompleteLifecycleAction:input_type -> autoscaling.v1.CompleteLifecycleActionRequest
+	14, // 38: autoscaling.v1.LifecycleHookService.BatchCompleteLifecycleActions:input_type -> autoscaling.v1.BatchCompleteLifecycleActionsRequest
+	16, // 39: autoscaling.v1.LifecycleHookService.RecordLifecycleActionHeartbeat:input_type -> autoscaling.v1.RecordLifecycleActionHeartbeatRequest
+	2,  // 40: autoscaling.v1.LifecycleHookService.CreateLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
+	2,  // 41: autoscaling.v1.LifecycleHookService.GetLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
+	7,  // 42: autoscaling.v1.LifecycleHookService.ListLifecycleHooks:output_type -> autoscaling.v1.ListLifecycleHooksResponse
+	2,  // 43: autoscaling.v1.LifecycleHookService.UpdateLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
+	27, // 44: autoscaling.v1.LifecycleHookService.DeleteLifecycleHook:output_type -> google.protobuf.Empty
+	11, // 45: autoscaling.v1.LifecycleHookService.ListLifecycleActions:output_type -> autoscaling.v1.ListLifecycleActionsResponse
+	13, // 46: autoscaling.v1.LifecycleHookService.CompleteLifecycleAction:output_type -> autoscaling.v1.CompleteLifecycleActionResponse
+	15, // 47: autoscaling.v1.LifecycleHookService.BatchCompleteLifecycleActions:output_type -> autoscaling.v1.BatchCompleteLifecycleActionsResponse
+	17, // 48: autoscaling.v1.LifecycleHookService.RecordLifecycleActionHeartbeat:output_type -> autoscaling.v1.RecordLifecycleActionHeartbeatResponse
+	40, // [40:49] is the sub-list for method output_type
+	31, // [31:40] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_lifecycle_hook_proto_init() }
@@ -1826,7 +1843,7 @@ func file_autoscaling_v1_lifecycle_hook_proto_init() {
 	file_autoscaling_v1_permission_proto_init()
 	file_autoscaling_v1_lifecycle_hook_proto_msgTypes[5].OneofWrappers = []any{}
 	file_autoscaling_v1_lifecycle_hook_proto_msgTypes[9].OneofWrappers = []any{}
-	file_autoscaling_v1_lifecycle_hook_proto_msgTypes[18].OneofWrappers = []any{
+	file_autoscaling_v1_lifecycle_hook_proto_msgTypes[19].OneofWrappers = []any{
 		(*BatchCompleteLifecycleActionsResponse_Result_Completed)(nil),
 		(*BatchCompleteLifecycleActionsResponse_Result_Error)(nil),
 	}
@@ -1836,7 +1853,7 @@ func file_autoscaling_v1_lifecycle_hook_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_lifecycle_hook_proto_rawDesc), len(file_autoscaling_v1_lifecycle_hook_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   19,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -577,13 +577,13 @@ var File_autoscaling_v1_namespace_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_namespace_proto_rawDesc = "" +
 	"\n" +
-	"\x1eautoscaling/v1/namespace.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbe\x06\n" +
+	"\x1eautoscaling/v1/namespace.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbf\x06\n" +
 	"\tNamespace\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
 	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12n\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v2,.autoscaling.v1.Namespace.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12V\n" +
-	"\x06labels\x18\x05 \x03(\v2%.autoscaling.v1.Namespace.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x12@\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v2,.autoscaling.v1.Namespace.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12W\n" +
+	"\x06labels\x18\x05 \x03(\v2%.autoscaling.v1.Namespace.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"createTime\x12@\n" +
 	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +

@@ -2142,13 +2142,13 @@ var File_autoscaling_v1_notification_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\n" +
-	"!autoscaling/v1/notification.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1aautoscaling/v1/event.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcf\a\n" +
+	"!autoscaling/v1/notification.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1aautoscaling/v1/event.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd0\a\n" +
 	"\x12NotificationTarget\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
 	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12w\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v25.autoscaling.v1.NotificationTarget.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12_\n" +
-	"\x06labels\x18\x05 \x03(\v2..autoscaling.v1.NotificationTarget.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x12@\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v25.autoscaling.v1.NotificationTarget.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12`\n" +
+	"\x06labels\x18\x05 \x03(\v2..autoscaling.v1.NotificationTarget.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"createTime\x12@\n" +
 	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
@@ -2186,13 +2186,13 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\vcreate_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12;\n" +
 	"\vexpire_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xe4\x05\n" +
+	"expireTime\"\xe5\x05\n" +
 	"\fNotification\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
 	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12q\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v2/.autoscaling.v1.Notification.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12Y\n" +
-	"\x06labels\x18\x05 \x03(\v2(.autoscaling.v1.Notification.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x12@\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v2/.autoscaling.v1.Notification.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12Z\n" +
+	"\x06labels\x18\x05 \x03(\v2(.autoscaling.v1.Notification.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"createTime\x12@\n" +
 	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +

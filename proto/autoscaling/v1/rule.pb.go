@@ -314,7 +314,7 @@ type Rule struct {
 	Ari string `protobuf:"bytes,2,opt,name=ari,proto3" json:"ari,omitempty"`
 	// A UUID of 36 characters. It may stand in the place of the last id wherever the resource is named.
 	Uid string `protobuf:"bytes,3,opt,name=uid,proto3" json:"uid,omitempty"`
-	// Names of the resource in other API dialects, by dialect. A name is unique in its dialect, namespace and kind.
+	// Names of the resource in other API dialects, by dialect. A name is unique in its dialect, group and kind.
 	ExternalNames map[string]string `protobuf:"bytes,4,rep,name=external_names,json=externalNames,proto3" json:"external_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Labels to find and group resources by; at most 64.
 	Labels     map[string]string      `protobuf:"bytes,5,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -323,6 +323,9 @@ type Rule struct {
 	// Changes with every change of the resource. An Update with another etag than the current one is refused (`ABORTED`,
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
+	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB on one line. It has no
+	// effect. Needs state level 2.
+	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Default true. A disabled rule cannot be executed.
 	Enabled *bool `protobuf:"varint,10,opt,name=enabled,proto3,oneof" json:"enabled,omitempty"`
 	// For continuous rules: capacity that is added to the recommendation.
@@ -433,6 +436,13 @@ func (x *Rule) GetEtag() string {
 		return x.Etag
 	}
 	return ""
+}
+
+func (x *Rule) GetDialectFields() map[string]string {
+	if x != nil {
+		return x.DialectFields
+	}
+	return nil
 }
 
 func (x *Rule) GetEnabled() bool {
@@ -1121,7 +1131,7 @@ func (x *GetRuleRequest) GetConsistency() Consistency {
 
 type ListRulesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `namespaces/{namespace}/groups/{group}`.
+	// `namespaces/{namespace}/groups/{group}`. The group `-` stands for all groups that the caller may view.
 	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
 	// Maximum number of results; default 50. Values above 1000 mean 1000.
 	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -1885,7 +1895,7 @@ type StepRule_Step struct {
 
 func (x *StepRule_Step) Reset() {
 	*x = StepRule_Step{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +1907,7 @@ func (x *StepRule_Step) String() string {
 func (*StepRule_Step) ProtoMessage() {}
 
 func (x *StepRule_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1951,7 +1961,7 @@ type ForecastRuleResponse_Slot struct {
 
 func (x *ForecastRuleResponse_Slot) Reset() {
 	*x = ForecastRuleResponse_Slot{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +1973,7 @@ func (x *ForecastRuleResponse_Slot) String() string {
 func (*ForecastRuleResponse_Slot) ProtoMessage() {}
 
 func (x *ForecastRuleResponse_Slot) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2011,18 +2021,19 @@ var File_autoscaling_v1_rule_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/rule.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9f\x11\n" +
+	"\x19autoscaling/v1/rule.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcc\x12\n" +
 	"\x04Rule\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
 	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12i\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v2'.autoscaling.v1.Rule.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12Q\n" +
-	"\x06labels\x18\x05 \x03(\v2 .autoscaling.v1.Rule.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x12@\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v2'.autoscaling.v1.Rule.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12R\n" +
+	"\x06labels\x18\x05 \x03(\v2 .autoscaling.v1.Rule.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"createTime\x12@\n" +
 	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"updateTime\x12\x1c\n" +
-	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12\x1d\n" +
+	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12h\n" +
+	"\x0edialect_fields\x18\t \x03(\v2'.autoscaling.v1.Rule.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12\x1d\n" +
 	"\aenabled\x18\n" +
 	" \x01(\bH\x01R\aenabled\x88\x01\x01\x12\x14\n" +
 	"\x05spare\x18\v \x01(\x05R\x05spare\x12A\n" +
@@ -2078,6 +2089,9 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a@\n" +
+	"\x12DialectFieldsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"5\n" +
 	"\x04Mode\x12\x14\n" +
@@ -2247,7 +2261,7 @@ func file_autoscaling_v1_rule_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_rule_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_autoscaling_v1_rule_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_autoscaling_v1_rule_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_autoscaling_v1_rule_proto_goTypes = []any{
 	(Rule_Mode)(0),                    // 0: autoscaling.v1.Rule.Mode
 	(Rule_AdjustmentType)(0),          // 1: autoscaling.v1.Rule.AdjustmentType
@@ -2274,78 +2288,80 @@ var file_autoscaling_v1_rule_proto_goTypes = []any{
 	(*Rule_Status)(nil),               // 22: autoscaling.v1.Rule.Status
 	nil,                               // 23: autoscaling.v1.Rule.ExternalNamesEntry
 	nil,                               // 24: autoscaling.v1.Rule.LabelsEntry
-	(*StepRule_Step)(nil),             // 25: autoscaling.v1.StepRule.Step
-	(*ForecastRuleResponse_Slot)(nil), // 26: autoscaling.v1.ForecastRuleResponse.Slot
-	(*timestamppb.Timestamp)(nil),     // 27: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),       // 28: google.protobuf.Duration
-	(*Metric)(nil),                    // 29: autoscaling.v1.Metric
-	(Consistency)(0),                  // 30: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),     // 31: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),             // 32: google.protobuf.Empty
-	(*Activity)(nil),                  // 33: autoscaling.v1.Activity
+	nil,                               // 25: autoscaling.v1.Rule.DialectFieldsEntry
+	(*StepRule_Step)(nil),             // 26: autoscaling.v1.StepRule.Step
+	(*ForecastRuleResponse_Slot)(nil), // 27: autoscaling.v1.ForecastRuleResponse.Slot
+	(*timestamppb.Timestamp)(nil),     // 28: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),       // 29: google.protobuf.Duration
+	(*Metric)(nil),                    // 30: autoscaling.v1.Metric
+	(Consistency)(0),                  // 31: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),     // 32: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),             // 33: google.protobuf.Empty
+	(*Activity)(nil),                  // 34: autoscaling.v1.Activity
 }
 var file_autoscaling_v1_rule_proto_depIdxs = []int32{
 	23, // 0: autoscaling.v1.Rule.external_names:type_name -> autoscaling.v1.Rule.ExternalNamesEntry
 	24, // 1: autoscaling.v1.Rule.labels:type_name -> autoscaling.v1.Rule.LabelsEntry
-	27, // 2: autoscaling.v1.Rule.create_time:type_name -> google.protobuf.Timestamp
-	27, // 3: autoscaling.v1.Rule.update_time:type_name -> google.protobuf.Timestamp
-	20, // 4: autoscaling.v1.Rule.max_scale_in:type_name -> autoscaling.v1.Rule.MaxScaleIn
-	21, // 5: autoscaling.v1.Rule.when_blind:type_name -> autoscaling.v1.Rule.WhenBlind
-	0,  // 6: autoscaling.v1.Rule.mode:type_name -> autoscaling.v1.Rule.Mode
-	22, // 7: autoscaling.v1.Rule.status:type_name -> autoscaling.v1.Rule.Status
-	10, // 8: autoscaling.v1.Rule.simple:type_name -> autoscaling.v1.SimpleRule
-	6,  // 9: autoscaling.v1.Rule.step:type_name -> autoscaling.v1.StepRule
-	7,  // 10: autoscaling.v1.Rule.target_tracking:type_name -> autoscaling.v1.TargetTrackingRule
-	8,  // 11: autoscaling.v1.Rule.load:type_name -> autoscaling.v1.LoadRule
-	9,  // 12: autoscaling.v1.Rule.window:type_name -> autoscaling.v1.WindowRule
-	1,  // 13: autoscaling.v1.StepRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	25, // 14: autoscaling.v1.StepRule.steps:type_name -> autoscaling.v1.StepRule.Step
-	28, // 15: autoscaling.v1.StepRule.warmup:type_name -> google.protobuf.Duration
-	29, // 16: autoscaling.v1.TargetTrackingRule.metric:type_name -> autoscaling.v1.Metric
-	28, // 17: autoscaling.v1.TargetTrackingRule.period:type_name -> google.protobuf.Duration
-	28, // 18: autoscaling.v1.TargetTrackingRule.scale_in_window:type_name -> google.protobuf.Duration
-	29, // 19: autoscaling.v1.LoadRule.metric:type_name -> autoscaling.v1.Metric
-	28, // 20: autoscaling.v1.LoadRule.period:type_name -> google.protobuf.Duration
-	28, // 21: autoscaling.v1.LoadRule.scale_in_window:type_name -> google.protobuf.Duration
-	28, // 22: autoscaling.v1.LoadRule.idle_after:type_name -> google.protobuf.Duration
-	28, // 23: autoscaling.v1.WindowRule.duration:type_name -> google.protobuf.Duration
-	1,  // 24: autoscaling.v1.SimpleRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	28, // 25: autoscaling.v1.SimpleRule.cooldown:type_name -> google.protobuf.Duration
-	4,  // 26: autoscaling.v1.SimpleRule.rounding:type_name -> autoscaling.v1.SimpleRule.Rounding
-	5,  // 27: autoscaling.v1.CreateRuleRequest.rule:type_name -> autoscaling.v1.Rule
-	30, // 28: autoscaling.v1.GetRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
-	30, // 29: autoscaling.v1.ListRulesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	5,  // 30: autoscaling.v1.ListRulesResponse.rules:type_name -> autoscaling.v1.Rule
-	5,  // 31: autoscaling.v1.UpdateRuleRequest.rule:type_name -> autoscaling.v1.Rule
-	31, // 32: autoscaling.v1.UpdateRuleRequest.update_mask:type_name -> google.protobuf.FieldMask
-	30, // 33: autoscaling.v1.ForecastRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
-	26, // 34: autoscaling.v1.ForecastRuleResponse.slots:type_name -> autoscaling.v1.ForecastRuleResponse.Slot
-	28, // 35: autoscaling.v1.Rule.MaxScaleIn.window:type_name -> google.protobuf.Duration
-	2,  // 36: autoscaling.v1.Rule.WhenBlind.policy:type_name -> autoscaling.v1.Rule.WhenBlind.Policy
-	28, // 37: autoscaling.v1.Rule.WhenBlind.after:type_name -> google.protobuf.Duration
-	27, // 38: autoscaling.v1.Rule.Status.time:type_name -> google.protobuf.Timestamp
-	3,  // 39: autoscaling.v1.Rule.Status.state:type_name -> autoscaling.v1.Rule.Status.State
-	28, // 40: autoscaling.v1.Rule.Status.launch_time:type_name -> google.protobuf.Duration
-	27, // 41: autoscaling.v1.ForecastRuleResponse.Slot.time:type_name -> google.protobuf.Timestamp
-	11, // 42: autoscaling.v1.RuleService.CreateRule:input_type -> autoscaling.v1.CreateRuleRequest
-	12, // 43: autoscaling.v1.RuleService.GetRule:input_type -> autoscaling.v1.GetRuleRequest
-	13, // 44: autoscaling.v1.RuleService.ListRules:input_type -> autoscaling.v1.ListRulesRequest
-	15, // 45: autoscaling.v1.RuleService.UpdateRule:input_type -> autoscaling.v1.UpdateRuleRequest
-	18, // 46: autoscaling.v1.RuleService.ForecastRule:input_type -> autoscaling.v1.ForecastRuleRequest
-	16, // 47: autoscaling.v1.RuleService.DeleteRule:input_type -> autoscaling.v1.DeleteRuleRequest
-	17, // 48: autoscaling.v1.RuleService.ExecuteRule:input_type -> autoscaling.v1.ExecuteRuleRequest
-	5,  // 49: autoscaling.v1.RuleService.CreateRule:output_type -> autoscaling.v1.Rule
-	5,  // 50: autoscaling.v1.RuleService.GetRule:output_type -> autoscaling.v1.Rule
-	14, // 51: autoscaling.v1.RuleService.ListRules:output_type -> autoscaling.v1.ListRulesResponse
-	5,  // 52: autoscaling.v1.RuleService.UpdateRule:output_type -> autoscaling.v1.Rule
-	19, // 53: autoscaling.v1.RuleService.ForecastRule:output_type -> autoscaling.v1.ForecastRuleResponse
-	32, // 54: autoscaling.v1.RuleService.DeleteRule:output_type -> google.protobuf.Empty
-	33, // 55: autoscaling.v1.RuleService.ExecuteRule:output_type -> autoscaling.v1.Activity
-	49, // [49:56] is the sub-list for method output_type
-	42, // [42:49] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	28, // 2: autoscaling.v1.Rule.create_time:type_name -> google.protobuf.Timestamp
+	28, // 3: autoscaling.v1.Rule.update_time:type_name -> google.protobuf.Timestamp
+	25, // 4: autoscaling.v1.Rule.dialect_fields:type_name -> autoscaling.v1.Rule.DialectFieldsEntry
+	20, // 5: autoscaling.v1.Rule.max_scale_in:type_name -> autoscaling.v1.Rule.MaxScaleIn
+	21, // 6: autoscaling.v1.Rule.when_blind:type_name -> autoscaling.v1.Rule.WhenBlind
+	0,  // 7: autoscaling.v1.Rule.mode:type_name -> autoscaling.v1.Rule.Mode
+	22, // 8: autoscaling.v1.Rule.status:type_name -> autoscaling.v1.Rule.Status
+	10, // 9: autoscaling.v1.Rule.simple:type_name -> autoscaling.v1.SimpleRule
+	6,  // 10: autoscaling.v1.Rule.step:type_name -> autoscaling.v1.StepRule
+	7,  // 11: autoscaling.v1.Rule.target_tracking:type_name -> autoscaling.v1.TargetTrackingRule
+	8,  // 12: autoscaling.v1.Rule.load:type_name -> autoscaling.v1.LoadRule
+	9,  // 13: autoscaling.v1.Rule.window:type_name -> autoscaling.v1.WindowRule
+	1,  // 14: autoscaling.v1.StepRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	26, // 15: autoscaling.v1.StepRule.steps:type_name -> autoscaling.v1.StepRule.Step
+	29, // 16: autoscaling.v1.StepRule.warmup:type_name -> google.protobuf.Duration
+	30, // 17: autoscaling.v1.TargetTrackingRule.metric:type_name -> autoscaling.v1.Metric
+	29, // 18: autoscaling.v1.TargetTrackingRule.period:type_name -> google.protobuf.Duration
+	29, // 19: autoscaling.v1.TargetTrackingRule.scale_in_window:type_name -> google.protobuf.Duration
+	30, // 20: autoscaling.v1.LoadRule.metric:type_name -> autoscaling.v1.Metric
+	29, // 21: autoscaling.v1.LoadRule.period:type_name -> google.protobuf.Duration
+	29, // 22: autoscaling.v1.LoadRule.scale_in_window:type_name -> google.protobuf.Duration
+	29, // 23: autoscaling.v1.LoadRule.idle_after:type_name -> google.protobuf.Duration
+	29, // 24: autoscaling.v1.WindowRule.duration:type_name -> google.protobuf.Duration
+	1,  // 25: autoscaling.v1.SimpleRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	29, // 26: autoscaling.v1.SimpleRule.cooldown:type_name -> google.protobuf.Duration
+	4,  // 27: autoscaling.v1.SimpleRule.rounding:type_name -> autoscaling.v1.SimpleRule.Rounding
+	5,  // 28: autoscaling.v1.CreateRuleRequest.rule:type_name -> autoscaling.v1.Rule
+	31, // 29: autoscaling.v1.GetRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
+	31, // 30: autoscaling.v1.ListRulesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	5,  // 31: autoscaling.v1.ListRulesResponse.rules:type_name -> autoscaling.v1.Rule
+	5,  // 32: autoscaling.v1.UpdateRuleRequest.rule:type_name -> autoscaling.v1.Rule
+	32, // 33: autoscaling.v1.UpdateRuleRequest.update_mask:type_name -> google.protobuf.FieldMask
+	31, // 34: autoscaling.v1.ForecastRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
+	27, // 35: autoscaling.v1.ForecastRuleResponse.slots:type_name -> autoscaling.v1.ForecastRuleResponse.Slot
+	29, // 36: autoscaling.v1.Rule.MaxScaleIn.window:type_name -> google.protobuf.Duration
+	2,  // 37: autoscaling.v1.Rule.WhenBlind.policy:type_name -> autoscaling.v1.Rule.WhenBlind.Policy
+	29, // 38: autoscaling.v1.Rule.WhenBlind.after:type_name -> google.protobuf.Duration
+	28, // 39: autoscaling.v1.Rule.Status.time:type_name -> google.protobuf.Timestamp
+	3,  // 40: autoscaling.v1.Rule.Status.state:type_name -> autoscaling.v1.Rule.Status.State
+	29, // 41: autoscaling.v1.Rule.Status.launch_time:type_name -> google.protobuf.Duration
+	28, // 42: autoscaling.v1.ForecastRuleResponse.Slot.time:type_name -> google.protobuf.Timestamp
+	11, // 43: autoscaling.v1.RuleService.CreateRule:input_type -> autoscaling.v1.CreateRuleRequest
+	12, // 44: autoscaling.v1.RuleService.GetRule:input_type -> autoscaling.v1.GetRuleRequest
+	13, // 45: autoscaling.v1.RuleService.ListRules:input_type -> autoscaling.v1.ListRulesRequest
+	15, // 46: autoscaling.v1.RuleService.UpdateRule:input_type -> autoscaling.v1.UpdateRuleRequest
+	18, // 47: autoscaling.v1.RuleService.ForecastRule:input_type -> autoscaling.v1.ForecastRuleRequest
+	16, // 48: autoscaling.v1.RuleService.DeleteRule:input_type -> autoscaling.v1.DeleteRuleRequest
+	17, // 49: autoscaling.v1.RuleService.ExecuteRule:input_type -> autoscaling.v1.ExecuteRuleRequest
+	5,  // 50: autoscaling.v1.RuleService.CreateRule:output_type -> autoscaling.v1.Rule
+	5,  // 51: autoscaling.v1.RuleService.GetRule:output_type -> autoscaling.v1.Rule
+	14, // 52: autoscaling.v1.RuleService.ListRules:output_type -> autoscaling.v1.ListRulesResponse
+	5,  // 53: autoscaling.v1.RuleService.UpdateRule:output_type -> autoscaling.v1.Rule
+	19, // 54: autoscaling.v1.RuleService.ForecastRule:output_type -> autoscaling.v1.ForecastRuleResponse
+	33, // 55: autoscaling.v1.RuleService.DeleteRule:output_type -> google.protobuf.Empty
+	34, // 56: autoscaling.v1.RuleService.ExecuteRule:output_type -> autoscaling.v1.Activity
+	50, // [50:57] is the sub-list for method output_type
+	43, // [43:50] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_rule_proto_init() }
@@ -2372,15 +2388,15 @@ func file_autoscaling_v1_rule_proto_init() {
 	file_autoscaling_v1_rule_proto_msgTypes[12].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[14].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[17].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[20].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[21].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[22].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_rule_proto_rawDesc), len(file_autoscaling_v1_rule_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

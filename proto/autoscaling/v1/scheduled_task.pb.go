@@ -95,7 +95,7 @@ type ScheduledTask struct {
 	Ari string `protobuf:"bytes,2,opt,name=ari,proto3" json:"ari,omitempty"`
 	// A UUID of 36 characters. It may stand in the place of the last id wherever the resource is named.
 	Uid string `protobuf:"bytes,3,opt,name=uid,proto3" json:"uid,omitempty"`
-	// Names of the resource in other API dialects, by dialect. A name is unique in its dialect, namespace and kind.
+	// Names of the resource in other API dialects, by dialect. A name is unique in its dialect, group and kind.
 	ExternalNames map[string]string `protobuf:"bytes,4,rep,name=external_names,json=externalNames,proto3" json:"external_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Labels to find and group resources by; at most 64.
 	Labels     map[string]string      `protobuf:"bytes,5,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -104,6 +104,9 @@ type ScheduledTask struct {
 	// Changes with every change of the resource. An Update with another etag than the current one is refused (`ABORTED`,
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
+	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB on one line. It has no
+	// effect. Needs state level 2.
+	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Without a recurrence it is required: the time of the run. With a recurrence, the task does not run earlier.
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	// If it is unset, the task runs once. More kinds may be added.
@@ -219,6 +222,13 @@ func (x *ScheduledTask) GetEtag() string {
 		return x.Etag
 	}
 	return ""
+}
+
+func (x *ScheduledTask) GetDialectFields() map[string]string {
+	if x != nil {
+		return x.DialectFields
+	}
+	return nil
 }
 
 func (x *ScheduledTask) GetStartTime() *timestamppb.Timestamp {
@@ -479,7 +489,7 @@ func (x *GetScheduledTaskRequest) GetConsistency() Consistency {
 
 type ListScheduledTasksRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// `namespaces/{namespace}/groups/{group}`.
+	// `namespaces/{namespace}/groups/{group}`. The group `-` stands for all groups that the caller may view.
 	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
 	// Maximum number of results; default 50. Values above 1000 mean 1000.
 	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -912,18 +922,19 @@ var File_autoscaling_v1_scheduled_task_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"\n" +
-	"#autoscaling/v1/scheduled_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd9\f\n" +
+	"#autoscaling/v1/scheduled_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8f\x0e\n" +
 	"\rScheduledTask\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
 	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12r\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v20.autoscaling.v1.ScheduledTask.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12Z\n" +
-	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.ScheduledTask.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x12@\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v20.autoscaling.v1.ScheduledTask.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12[\n" +
+	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.ScheduledTask.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"createTime\x12@\n" +
 	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"updateTime\x12\x1c\n" +
-	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x129\n" +
+	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12q\n" +
+	"\x0edialect_fields\x18\t \x03(\v20.autoscaling.v1.ScheduledTask.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x129\n" +
 	"\n" +
 	"start_time\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12 \n" +
@@ -961,6 +972,9 @@ const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a@\n" +
+	"\x12DialectFieldsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\f\n" +
 	"\n" +
@@ -1026,7 +1040,7 @@ func file_autoscaling_v1_scheduled_task_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_scheduled_task_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_autoscaling_v1_scheduled_task_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_autoscaling_v1_scheduled_task_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_autoscaling_v1_scheduled_task_proto_goTypes = []any{
 	(ScheduledTask_Run_Outcome)(0),     // 0: autoscaling.v1.ScheduledTask.Run.Outcome
 	(*ScheduledTask)(nil),              // 1: autoscaling.v1.ScheduledTask
@@ -1040,46 +1054,48 @@ var file_autoscaling_v1_scheduled_task_proto_goTypes = []any{
 	(*ScheduledTask_Run)(nil),          // 9: autoscaling.v1.ScheduledTask.Run
 	nil,                                // 10: autoscaling.v1.ScheduledTask.ExternalNamesEntry
 	nil,                                // 11: autoscaling.v1.ScheduledTask.LabelsEntry
-	(*timestamppb.Timestamp)(nil),      // 12: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 13: google.protobuf.Duration
-	(Consistency)(0),                   // 14: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),      // 15: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),              // 16: google.protobuf.Empty
+	nil,                                // 12: autoscaling.v1.ScheduledTask.DialectFieldsEntry
+	(*timestamppb.Timestamp)(nil),      // 13: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 14: google.protobuf.Duration
+	(Consistency)(0),                   // 15: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),      // 16: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),              // 17: google.protobuf.Empty
 }
 var file_autoscaling_v1_scheduled_task_proto_depIdxs = []int32{
 	10, // 0: autoscaling.v1.ScheduledTask.external_names:type_name -> autoscaling.v1.ScheduledTask.ExternalNamesEntry
 	11, // 1: autoscaling.v1.ScheduledTask.labels:type_name -> autoscaling.v1.ScheduledTask.LabelsEntry
-	12, // 2: autoscaling.v1.ScheduledTask.create_time:type_name -> google.protobuf.Timestamp
-	12, // 3: autoscaling.v1.ScheduledTask.update_time:type_name -> google.protobuf.Timestamp
-	12, // 4: autoscaling.v1.ScheduledTask.start_time:type_name -> google.protobuf.Timestamp
-	12, // 5: autoscaling.v1.ScheduledTask.end_time:type_name -> google.protobuf.Timestamp
-	13, // 6: autoscaling.v1.ScheduledTask.launch_window:type_name -> google.protobuf.Duration
-	8,  // 7: autoscaling.v1.ScheduledTask.capacity:type_name -> autoscaling.v1.ScheduledTask.Capacity
-	12, // 8: autoscaling.v1.ScheduledTask.next_run_time:type_name -> google.protobuf.Timestamp
-	9,  // 9: autoscaling.v1.ScheduledTask.last_run:type_name -> autoscaling.v1.ScheduledTask.Run
-	1,  // 10: autoscaling.v1.CreateScheduledTaskRequest.scheduled_task:type_name -> autoscaling.v1.ScheduledTask
-	14, // 11: autoscaling.v1.GetScheduledTaskRequest.consistency:type_name -> autoscaling.v1.Consistency
-	14, // 12: autoscaling.v1.ListScheduledTasksRequest.consistency:type_name -> autoscaling.v1.Consistency
-	1,  // 13: autoscaling.v1.ListScheduledTasksResponse.scheduled_tasks:type_name -> autoscaling.v1.ScheduledTask
-	1,  // 14: autoscaling.v1.UpdateScheduledTaskRequest.scheduled_task:type_name -> autoscaling.v1.ScheduledTask
-	15, // 15: autoscaling.v1.UpdateScheduledTaskRequest.update_mask:type_name -> google.protobuf.FieldMask
-	12, // 16: autoscaling.v1.ScheduledTask.Run.time:type_name -> google.protobuf.Timestamp
-	0,  // 17: autoscaling.v1.ScheduledTask.Run.outcome:type_name -> autoscaling.v1.ScheduledTask.Run.Outcome
-	2,  // 18: autoscaling.v1.ScheduledTaskService.CreateScheduledTask:input_type -> autoscaling.v1.CreateScheduledTaskRequest
-	3,  // 19: autoscaling.v1.ScheduledTaskService.GetScheduledTask:input_type -> autoscaling.v1.GetScheduledTaskRequest
-	4,  // 20: autoscaling.v1.ScheduledTaskService.ListScheduledTasks:input_type -> autoscaling.v1.ListScheduledTasksRequest
-	6,  // 21: autoscaling.v1.ScheduledTaskService.UpdateScheduledTask:input_type -> autoscaling.v1.UpdateScheduledTaskRequest
-	7,  // 22: autoscaling.v1.ScheduledTaskService.DeleteScheduledTask:input_type -> autoscaling.v1.DeleteScheduledTaskRequest
-	1,  // 23: autoscaling.v1.ScheduledTaskService.CreateScheduledTask:output_type -> autoscaling.v1.ScheduledTask
-	1,  // 24: autoscaling.v1.ScheduledTaskService.GetScheduledTask:output_type -> autoscaling.v1.ScheduledTask
-	5,  // 25: autoscaling.v1.ScheduledTaskService.ListScheduledTasks:output_type -> autoscaling.v1.ListScheduledTasksResponse
-	1,  // 26: autoscaling.v1.ScheduledTaskService.UpdateScheduledTask:output_type -> autoscaling.v1.ScheduledTask
-	16, // 27: autoscaling.v1.ScheduledTaskService.DeleteScheduledTask:output_type -> google.protobuf.Empty
-	23, // [23:28] is the sub-list for method output_type
-	18, // [18:23] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	13, // 2: autoscaling.v1.ScheduledTask.create_time:type_name -> google.protobuf.Timestamp
+	13, // 3: autoscaling.v1.ScheduledTask.update_time:type_name -> google.protobuf.Timestamp
+	12, // 4: autoscaling.v1.ScheduledTask.dialect_fields:type_name -> autoscaling.v1.ScheduledTask.DialectFieldsEntry
+	13, // 5: autoscaling.v1.ScheduledTask.start_time:type_name -> google.protobuf.Timestamp
+	13, // 6: autoscaling.v1.ScheduledTask.end_time:type_name -> google.protobuf.Timestamp
+	14, // 7: autoscaling.v1.ScheduledTask.launch_window:type_name -> google.protobuf.Duration
+	8,  // 8: autoscaling.v1.ScheduledTask.capacity:type_name -> autoscaling.v1.ScheduledTask.Capacity
+	13, // 9: autoscaling.v1.ScheduledTask.next_run_time:type_name -> google.protobuf.Timestamp
+	9,  // 10: autoscaling.v1.ScheduledTask.last_run:type_name -> autoscaling.v1.ScheduledTask.Run
+	1,  // 11: autoscaling.v1.CreateScheduledTaskRequest.scheduled_task:type_name -> autoscaling.v1.ScheduledTask
+	15, // 12: autoscaling.v1.GetScheduledTaskRequest.consistency:type_name -> autoscaling.v1.Consistency
+	15, // 13: autoscaling.v1.ListScheduledTasksRequest.consistency:type_name -> autoscaling.v1.Consistency
+	1,  // 14: autoscaling.v1.ListScheduledTasksResponse.scheduled_tasks:type_name -> autoscaling.v1.ScheduledTask
+	1,  // 15: autoscaling.v1.UpdateScheduledTaskRequest.scheduled_task:type_name -> autoscaling.v1.ScheduledTask
+	16, // 16: autoscaling.v1.UpdateScheduledTaskRequest.update_mask:type_name -> google.protobuf.FieldMask
+	13, // 17: autoscaling.v1.ScheduledTask.Run.time:type_name -> google.protobuf.Timestamp
+	0,  // 18: autoscaling.v1.ScheduledTask.Run.outcome:type_name -> autoscaling.v1.ScheduledTask.Run.Outcome
+	2,  // 19: autoscaling.v1.ScheduledTaskService.CreateScheduledTask:input_type -> autoscaling.v1.CreateScheduledTaskRequest
+	3,  // 20: autoscaling.v1.ScheduledTaskService.GetScheduledTask:input_type -> autoscaling.v1.GetScheduledTaskRequest
+	4,  // 21: autoscaling.v1.ScheduledTaskService.ListScheduledTasks:input_type -> autoscaling.v1.ListScheduledTasksRequest
+	6,  // 22: autoscaling.v1.ScheduledTaskService.UpdateScheduledTask:input_type -> autoscaling.v1.UpdateScheduledTaskRequest
+	7,  // 23: autoscaling.v1.ScheduledTaskService.DeleteScheduledTask:input_type -> autoscaling.v1.DeleteScheduledTaskRequest
+	1,  // 24: autoscaling.v1.ScheduledTaskService.CreateScheduledTask:output_type -> autoscaling.v1.ScheduledTask
+	1,  // 25: autoscaling.v1.ScheduledTaskService.GetScheduledTask:output_type -> autoscaling.v1.ScheduledTask
+	5,  // 26: autoscaling.v1.ScheduledTaskService.ListScheduledTasks:output_type -> autoscaling.v1.ListScheduledTasksResponse
+	1,  // 27: autoscaling.v1.ScheduledTaskService.UpdateScheduledTask:output_type -> autoscaling.v1.ScheduledTask
+	17, // 28: autoscaling.v1.ScheduledTaskService.DeleteScheduledTask:output_type -> google.protobuf.Empty
+	24, // [24:29] is the sub-list for method output_type
+	19, // [19:24] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_scheduled_task_proto_init() }
@@ -1102,7 +1118,7 @@ func file_autoscaling_v1_scheduled_task_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_scheduled_task_proto_rawDesc), len(file_autoscaling_v1_scheduled_task_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
