@@ -29,6 +29,14 @@ type Config struct {
 	// MetricsOpen shows /metrics and /openapi.json to callers without credentials.
 	MetricsOpen bool
 	Logger      hclog.Logger // nil: none
+
+	Dialects Claimant // the APIs of other clouds; nil: none
+}
+
+// Claimant is a handler that shares the listener, and gets the requests that it claims.
+type Claimant interface {
+	http.Handler
+	Claims(*http.Request) bool
 }
 
 // handler serves HTTP for one rpc.Server.
@@ -53,7 +61,22 @@ func New(server *rpc.Server, cfg Config) (http.Handler, error) {
 	mux.Handle("GET "+console.Path, console.Handler())
 	mux.Handle("GET /{$}", http.RedirectHandler(console.Path, http.StatusFound))
 	h.registerOperational(mux, cfg)
-	return h.recovering(h.guarded(cfg.Hosts, mux)), nil
+	return h.recovering(h.guarded(cfg.Hosts, h.sharing(cfg.Dialects, mux))), nil
+}
+
+// sharing passes each request that other claims to it, with its body read within the limits, and the rest to own.
+func (h *handler) sharing(other Claimant, own http.Handler) http.Handler {
+	if other == nil {
+		return own
+	}
+	limited := h.limited(other)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if other.Claims(r) {
+			limited.ServeHTTP(w, r)
+		} else {
+			own.ServeHTTP(w, r)
+		}
+	})
 }
 
 // newGateway returns the handler that makes calls of requests.

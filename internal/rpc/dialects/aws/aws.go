@@ -1,0 +1,182 @@
+// Package aws is the dialect of EC2 Auto Scaling, with those parts of EC2, Elastic Load Balancing, CloudWatch and STS that
+// its clients need.
+package aws
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/dialects"
+)
+
+// The marks of CloudWatch's two newer protocols.
+const (
+	cborPath   = "/service/GraniteServiceVersion20100801/operation/"
+	jsonTarget = "GraniteServiceVersion20100801."
+)
+
+type (
+	call  = dialects.Call
+	none  = dialects.None
+	table = map[string]dialects.Operation
+	// emptyResult is the response of an operation whose XML has a Result element without members.
+	emptyResult struct{}
+)
+
+// Dialect returns the dialect. Its operations are named SERVICE/ACTION.
+func Dialect() *dialects.Dialect {
+	operations := table{}
+	for service, tables := range map[string][]table{
+		"autoscaling":          {groupOperations(), policyOperations()},
+		"ec2":                  {ec2Operations()},
+		"elasticloadbalancing": {balancerOperations()},
+		"monitoring":           {monitoringOperations()},
+		"sts":                  {{"GetCallerIdentity": dialects.Op(getCallerIdentity)}},
+	} {
+		for _, t := range tables {
+			for action, op := range t {
+				operations[service+"/"+action] = op
+			}
+		}
+	}
+	return &dialects.Dialect{
+		Name: "aws", Operations: operations, Claims: claims, Fail: fail,
+		Serve: func(ctx context.Context, c *call) (dialects.Response, error) { return serve(ctx, c, operations) },
+	}
+}
+
+func claims(r *http.Request) bool {
+	return protocolOf(r) != formProtocol || r.URL.Path == "/" &&
+		(strings.HasPrefix(r.Header.Get("Authorization"), "AWS4-") || r.URL.Query().Has("X-Amz-Signature"))
+}
+
+type protocol int
+
+const (
+	formProtocol protocol = iota // responses are XML
+	jsonProtocol
+	cborProtocol
+)
+
+func protocolOf(r *http.Request) protocol {
+	switch {
+	case strings.HasPrefix(r.URL.Path, cborPath):
+		return cborProtocol
+	case r.URL.Path == "/" && strings.HasPrefix(r.Header.Get("X-Amz-Target"), jsonTarget):
+		return jsonProtocol
+	}
+	return formProtocol
+}
+
+func serve(ctx context.Context, c *call, operations table) (dialects.Response, error) {
+	signed, err := readCredential(c)
+	if err != nil {
+		return dialects.Response{}, err
+	}
+	action, members, err := readRequest(c)
+	if err != nil {
+		return dialects.Response{}, err
+	}
+	name := signed.service + "/" + action
+	if err := c.Authenticate(ctx, signed.signature(c, name)); err != nil {
+		return dialects.Response{}, err
+	}
+	op, ok := operations[name]
+	if !ok {
+		return dialects.Response{}, dialects.Errorf(dialects.Unsupported, "the operation %.100q of %.40q is not supported", action, signed.service)
+	}
+	c.Region = signed.region
+	out, err := op.Run(ctx, c, dialects.Style{}, members)
+	// A request for what is the case already has succeeded.
+	if err := dialects.Unless(err, autoscaling.NoChange); err != nil {
+		return dialects.Response{}, err
+	}
+	if protocolOf(c.Request) != formProtocol {
+		return structured(c, http.StatusOK, out), nil
+	}
+	var b bytes.Buffer
+	b.WriteString("<" + action + "Response>")
+	if signed.service == "ec2" {
+		b.WriteString("<requestId>" + c.RequestID + "</requestId>")
+		dialects.Style{Case: dialects.LowerCamelCase, Item: "item"}.WriteXML(&b, out)
+	} else {
+		if op.HasResult() {
+			b.WriteString("<" + action + "Result>")
+			dialects.Style{Item: "member"}.WriteXML(&b, out)
+			b.WriteString("</" + action + "Result>")
+		}
+		b.WriteString("<ResponseMetadata><RequestId>" + c.RequestID + "</RequestId></ResponseMetadata>")
+	}
+	b.WriteString("</" + action + "Response>")
+	return xmlResponse(c, http.StatusOK, &b), nil
+}
+
+// readRequest returns the action and its members.
+func readRequest(c *call) (action string, members dialects.Members, err error) {
+	r := c.Request
+	body, err := c.Body()
+	if err != nil {
+		return "", nil, err
+	}
+	if r.Method != http.MethodPost && (r.Method != http.MethodGet || protocolOf(r) != formProtocol) {
+		return "", nil, dialects.Errorf(dialects.Unsupported, "the method %.20q is not supported; use POST", r.Method)
+	}
+	switch protocolOf(r) {
+	case cborProtocol:
+		members, err = dialects.CBORMembers(body)
+		return strings.TrimPrefix(r.URL.Path, cborPath), members, err
+	case jsonProtocol:
+		members, err = dialects.JSONMembers(body)
+		return strings.TrimPrefix(r.Header.Get("X-Amz-Target"), jsonTarget), members, err
+	}
+	values, err := dialects.ParseForm(r.URL.RawQuery + "&" + string(body))
+	if err != nil {
+		return "", nil, err
+	}
+	action = values.Get("Action")
+	maps.DeleteFunc(values, func(name string, _ []string) bool { return name == "Action" || name == "Version" })
+	members, err = dialects.FormMembers(values)
+	return action, members, err
+}
+
+func xmlResponse(c *call, status int, b *bytes.Buffer) dialects.Response {
+	c.Header.Set("X-Amzn-Requestid", c.RequestID)
+	return dialects.Response{Status: status, ContentType: "text/xml", Body: b.Bytes()}
+}
+
+// structured returns a response in JSON or CBOR. Both have times as seconds since 1970.
+func structured(c *call, status int, out any) dialects.Response {
+	c.Header.Set("X-Amzn-Requestid", c.RequestID)
+	seconds := func(t time.Time) any { return float64(t.UnixMilli()) / 1000 }
+	if protocolOf(c.Request) == jsonProtocol {
+		body, _ := json.Marshal(dialects.Style{Time: seconds}.Members(out)) // the state has no numbers that JSON lacks
+		return dialects.Response{Status: status, ContentType: "application/x-amz-json-1.0", Body: body}
+	}
+	const epochTag = 1
+	body, _ := cbor.Marshal(dialects.Style{Time: func(t time.Time) any { return cbor.Tag{Number: epochTag, Content: seconds(t)} }}.Members(out))
+	c.Header.Set("Smithy-Protocol", "rpc-v2-cbor")
+	return dialects.Response{Status: status, ContentType: "application/cbor", Body: body}
+}
+
+// arn returns the ARN of a resource of a service.
+func arn(c *call, service, resource string) string {
+	return "arn:aws:" + service + ":" + c.Region + ":" + dialects.Account + ":" + resource
+}
+
+type callerIdentity struct{ Account, Arn, UserId string }
+
+func getCallerIdentity(_ context.Context, c *call, _ none) (callerIdentity, error) {
+	user := "anonymous"
+	if c.HasAccessControl() {
+		user = "as_" + c.Key.TokenID
+	}
+	return callerIdentity{Account: dialects.Account, Arn: "arn:aws:iam::" + dialects.Account + ":user/" + user, UserId: user}, nil
+}

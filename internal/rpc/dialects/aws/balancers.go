@@ -1,0 +1,3 @@
+package aws
+
+func balancerOperations() table { return table{} }

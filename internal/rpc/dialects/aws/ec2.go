@@ -1,0 +1,3 @@
+package aws
+
+func ec2Operations() table { return table{} }

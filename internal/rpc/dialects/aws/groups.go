@@ -1,0 +1,3 @@
+package aws
+
+func groupOperations() table { return table{} }

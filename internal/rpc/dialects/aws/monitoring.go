@@ -1,0 +1,3 @@
+package aws
+
+func monitoringOperations() table { return table{} }

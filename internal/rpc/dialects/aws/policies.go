@@ -1,0 +1,3 @@
+package aws
+
+func policyOperations() table { return table{} }

@@ -1,0 +1,107 @@
+package dialects
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/asctl/as/internal/autoscaling"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// The notes by which a configuration remembers its image id and instance type.
+const (
+	noteImageID = "image_id"
+	noteImage   = "image" // the native image that the id stood for
+	noteType    = "instance_type"
+)
+
+// SetImage gives a configuration what a cloud's image id stands for: the content of the configuration with that id, if
+// there is one, and otherwise that image of the compute provider. The size, user data, disks and bandwidth that the
+// configuration has already win over those of the copy.
+func (c *Call) SetImage(ctx context.Context, to *pb.Configuration, id string) error {
+	if to.GetProvider() != "" && c.Image(to) == id {
+		return nil
+	}
+	from := &pb.Configuration{Provider: c.Compute, Image: id}
+	if autoscaling.ValidID(id) {
+		switch base, err := Get[*pb.Configuration](ctx, c, FullName[*pb.Configuration](c.Namespace(), id)); {
+		case err == nil:
+			from = base
+		case !Is(err, autoscaling.NotFound):
+			return err
+		}
+	}
+	if from.GetProvider() == "" {
+		return Refuse("the image", "%.100q names no configuration, and the servers have no dialects.compute", id)
+	}
+	to.Provider, to.Image, to.Command, to.Args, to.Ports = from.Provider, from.Image, from.Command, from.Args, from.Ports
+	to.Env, to.SecretEnv, to.HostSelector = from.Env, from.SecretEnv, from.HostSelector
+	to.StopTimeout, to.ProviderConfig = from.StopTimeout, from.ProviderConfig
+	if to.CpuMillis == 0 && to.MemoryMib == 0 && len(to.InstanceTypes) == 0 {
+		to.CpuMillis, to.MemoryMib, to.InstanceTypes = from.CpuMillis, from.MemoryMib, from.InstanceTypes
+	}
+	if to.UserData == "" {
+		to.UserData = from.UserData
+	}
+	if to.BandwidthMbps == 0 {
+		to.BandwidthMbps = from.BandwidthMbps
+	}
+	if len(to.Disks) == 0 {
+		to.Disks = from.Disks
+	}
+	c.SetNote(to, noteImageID, id)
+	c.SetNote(to, noteImage, to.Image)
+	return nil
+}
+
+// Image returns the image id that was sent, or the native image if that has changed since.
+func (c *Call) Image(of *pb.Configuration) string {
+	if id := c.Note(of, noteImageID); id != "" && c.Note(of, noteImage) == of.GetImage() {
+		return id
+	}
+	return of.GetImage()
+}
+
+// SetInstanceType gives a configuration the size of a type, or leaves a type that is not in the table to the provider.
+func (c *Call) SetInstanceType(to *pb.Configuration, name string) {
+	size, known := c.Size(name)
+	to.CpuMillis, to.MemoryMib, to.InstanceTypes = 0, 0, nil
+	if known {
+		to.CpuMillis, to.MemoryMib = int32(size.CPUMillis), int32(size.MemoryMiB)
+	} else if name != "" {
+		to.InstanceTypes = []*pb.InstanceType{{Type: name}}
+	}
+	c.SetNote(to, noteType, name)
+}
+
+// InstanceType returns the type that was sent, or a name for the native size if that differs; "" if there is no size.
+func (c *Call) InstanceType(of *pb.Configuration) string {
+	size, sent := InstanceType{int64(of.GetCpuMillis()), int64(of.GetMemoryMib())}, c.Note(of, noteType)
+	switch meant, known := c.Size(sent); {
+	case len(of.GetInstanceTypes()) > 0:
+		return of.GetInstanceTypes()[0].GetType()
+	case known && meant == size:
+		return sent
+	case size == InstanceType{}:
+		return ""
+	}
+	return fmt.Sprintf(customType, size.CPUMillis, size.MemoryMiB)
+}
+
+// DecodeUserData returns the text of user data in Base64.
+func DecodeUserData(member, encoded string) (string, error) {
+	data, err := base64.StdEncoding.DecodeString(encoded)
+	switch {
+	case err != nil:
+		return "", Refuse(member, "must be in Base64")
+	case !utf8.Valid(data) || strings.Contains(string(data), "\x00"):
+		return "", Refuse(member, "must be text; compressed and binary data are not supported")
+	}
+	return string(data), nil
+}
+
+// EncodeUserData is the reverse of DecodeUserData.
+func EncodeUserData(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
