@@ -126,6 +126,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{wakeContainerGoal}, measureWakeContainer},
 		{[]string{warmGoal}, measureWarm},
 		{[]string{refreshGoal}, measureRefresh},
+		{[]string{dialectGoal}, measureDialect},
 	}
 	for _, step := range steps {
 		wanted := false

@@ -1,0 +1,12 @@
+// Package all lists the dialects, for the server and the reference.
+package all
+
+import (
+	"github.com/asctl/as/internal/rpc/dialects"
+	"github.com/asctl/as/internal/rpc/dialects/aws"
+)
+
+// Dialects returns the dialects in the order in which they may claim a request.
+func Dialects() []*dialects.Dialect {
+	return []*dialects.Dialect{aws.Dialect()}
+}
