@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/oidc"
+	"github.com/asctl/as/internal/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -22,6 +23,8 @@ type Auth struct {
 	Secret func() string
 	// Issuers verifies the tokens of OpenID Connect issuers; nil: there are none.
 	Issuers *oidc.Verifier
+	// Keys are the master keys, from which access keys are derived; nil: there are none.
+	Keys *secret.Keyring
 }
 
 // HasAccessControl reports whether callers may do only what they are permitted.

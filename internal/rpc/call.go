@@ -41,6 +41,7 @@ type Call struct {
 	limited  bool                // access control is on
 	isNode   bool                // a node calls for itself, as one that joins the cluster
 	token    string              // that the caller has sent; empty: none
+	keyID    string              // of the access key that VerifyKey looks for; empty in all other calls
 	until    time.Time           // the caller's streams end then; zero: with the token, if there is one
 	grants   []autoscaling.Grant // of the caller
 	instance string              // the full name of the instance that calls; empty: another caller

@@ -61,25 +61,13 @@ func bearer(ctx context.Context) (string, error) {
 	return token, nil
 }
 
-// readToken finds out who the caller is by its token. Only failed attempts are limited, so that
-// a program with a wrong token does not lock out others at the same address.
+// readToken finds out who the caller is by its token.
 func (s *Server) readToken(ctx context.Context, c *Call) error {
 	if c.route != nil && c.route.method == pb.TokenService_BootstrapToken_FullMethodName && s.readSecret(c) {
 		return nil
 	}
-	h, err := s.findHolder(c)
-	if isUnauthenticated(err) {
-		if err := s.tokens.failures.refuseGuesses(c.Source, time.Now()); err != nil && !c.forwarded {
-			return err
-		}
-	}
-	if err != nil && s.waitForNews(ctx) {
-		h, err = s.findHolder(c)
-	}
+	h, err := s.awaitHolder(ctx, c)
 	if err != nil {
-		if isUnauthenticated(err) && !c.forwarded {
-			s.tokens.failures.add(c.Source, time.Now())
-		}
 		return err
 	}
 	if h.token != "" {
@@ -89,12 +77,32 @@ func (s *Server) readToken(ctx context.Context, c *Call) error {
 	return nil
 }
 
+// awaitHolder is findHolder with a second attempt on the newest state. Only failed attempts are limited, so that
+// a program with a wrong token does not lock out others at the same address.
+func (s *Server) awaitHolder(ctx context.Context, c *Call) (holder, error) {
+	h, err := s.findHolder(c)
+	if isUnauthenticated(err) {
+		if err := s.tokens.failures.refuseGuesses(c.Source, time.Now()); err != nil && !c.forwarded {
+			return holder{}, err
+		}
+	}
+	if err != nil && s.waitForNews(ctx) {
+		h, err = s.findHolder(c)
+	}
+	if isUnauthenticated(err) && !c.forwarded {
+		s.tokens.failures.add(c.Source, time.Now())
+	}
+	return h, err
+}
+
 // holder is the caller to which a token belongs.
 type holder struct {
 	principal string
 	grants    []autoscaling.Grant
 	token     string // the id of the token's record; empty for instances
 	instance  string // the full name; empty for other callers
+
+	keySecret, keyToken string // derived for an access key; empty for other callers
 }
 
 // findHolder returns the holder of a call's token if the token is valid now. Without news from the leader, only callers
@@ -118,6 +126,9 @@ func (c *Call) fromOwnHost() bool {
 
 // holderIn returns the holder of a call's token in a state.
 func (s *Server) holderIn(view fsm.View, c *Call) (holder, error) {
+	if c.keyID != "" {
+		return s.keyHolder(view, c.keyID)
+	}
 	if id, ok := autoscaling.InstanceOfBearer(c.token); ok {
 		return findInstance(view.Reader, id, c.token)
 	}

@@ -29,11 +29,12 @@ type Keyring struct {
 	keys atomic.Pointer[[]masterKey]
 }
 
-// masterKey is what is derived from one line.
+// masterKey is one line, and what is derived from it.
 type masterKey struct {
 	id   string
 	aead cipher.AEAD
 	mac  []byte
+	line []byte
 }
 
 // NewKey returns a random line for a file of master keys.
@@ -84,7 +85,7 @@ func deriveKey(line string) (masterKey, error) {
 		return masterKey{}, err
 	}
 	aead, err := cipher.NewGCMWithRandomNonce(block)
-	return masterKey{id: hex.EncodeToString(derived[64:]), aead: aead, mac: derived[32:64]}, err
+	return masterKey{id: hex.EncodeToString(derived[64:]), aead: aead, mac: derived[32:64], line: []byte(line)}, err
 }
 
 func (k *Keyring) all() []masterKey {
@@ -134,6 +135,19 @@ func (k *Keyring) Open(name, keyID string, box []byte) (string, error) {
 		return "", fmt.Errorf("it is damaged, or was not sealed under this name with master key %s", keyID)
 	}
 	return string(value), nil
+}
+
+// MAC returns the function HMAC-SHA256(line, message) of the key with the id, or nil if the keyring lacks that key.
+func (k *Keyring) MAC(keyID string) func(message string) []byte {
+	key, err := k.find(keyID)
+	if err != nil {
+		return nil
+	}
+	return func(message string) []byte {
+		mac := hmac.New(sha256.New, key.line)
+		mac.Write([]byte(message))
+		return mac.Sum(nil)
+	}
 }
 
 // Check returns an error unless the keyring has the key.

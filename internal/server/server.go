@@ -169,7 +169,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		Audit: n.audit, Limits: n.config.Limits, Tracer: n.tracer,
 		Node: node, LastKnown: n.cluster.LastKnown, Logger: log, Registerer: n.registry, Credentials: server,
 		Auth: rpc.Auth{
-			Enabled: n.config.AuthEnabled, Cluster: n.config.ClusterName, Secret: n.bootstrapSecret, Issuers: issuers,
+			Enabled: n.config.AuthEnabled, Cluster: n.config.ClusterName, Secret: n.bootstrapSecret, Issuers: issuers, Keys: &n.keys.Keyring,
 		},
 		DialOptions: []grpc.DialOption{grpc.WithTransportCredentials(client)},
 	})
