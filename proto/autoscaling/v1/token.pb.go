@@ -116,8 +116,17 @@ type Token struct {
 	CreatedBy string `protobuf:"bytes,7,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	// When the node that returns this got the last call with the token. Unset: not since that node was started.
 	LastUsedTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=last_used_time,json=lastUsedTime,proto3" json:"last_used_time,omitempty"`
-	// The text that callers send. Only the response to the creation has it.
-	Token         string `protobuf:"bytes,9,opt,name=token,proto3" json:"token,omitempty"`
+	// The text that callers send. Only the response to the creation has it, and not that of an access key.
+	Token string `protobuf:"bytes,9,opt,name=token,proto3" json:"token,omitempty"`
+	// The token is an access key, which signs requests to the APIs of AWS, Alibaba and Huawei. All its grants name the same
+	// namespace, and not `*`.
+	AccessKey bool `protobuf:"varint,10,opt,name=access_key,json=accessKey,proto3" json:"access_key,omitempty"`
+	// The id of an access key.
+	AccessKeyId string `protobuf:"bytes,11,opt,name=access_key_id,json=accessKeyId,proto3" json:"access_key_id,omitempty"`
+	// The secret of an access key. Only the response to the creation has it.
+	SecretAccessKey string `protobuf:"bytes,12,opt,name=secret_access_key,json=secretAccessKey,proto3" json:"secret_access_key,omitempty"`
+	// The id of the master key from which an access key is derived. The access key works only on nodes that have it.
+	MasterKeyId   string `protobuf:"bytes,13,opt,name=master_key_id,json=masterKeyId,proto3" json:"master_key_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -211,6 +220,34 @@ func (x *Token) GetLastUsedTime() *timestamppb.Timestamp {
 func (x *Token) GetToken() string {
 	if x != nil {
 		return x.Token
+	}
+	return ""
+}
+
+func (x *Token) GetAccessKey() bool {
+	if x != nil {
+		return x.AccessKey
+	}
+	return false
+}
+
+func (x *Token) GetAccessKeyId() string {
+	if x != nil {
+		return x.AccessKeyId
+	}
+	return ""
+}
+
+func (x *Token) GetSecretAccessKey() string {
+	if x != nil {
+		return x.SecretAccessKey
+	}
+	return ""
+}
+
+func (x *Token) GetMasterKeyId() string {
+	if x != nil {
+		return x.MasterKeyId
 	}
 	return ""
 }
@@ -834,7 +871,7 @@ const file_autoscaling_v1_token_proto_rawDesc = "" +
 	"\x04role\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\x04role\x12?\n" +
 	"\tnamespace\x18\x02 \x01(\tB!\xe0A\x02\xbaH\x1br\x192\x17^([*]|[a-z0-9-]{1,63})$R\tnamespace\x12 \n" +
 	"\x06groups\x18\x03 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\x06groups\x12\x1e\n" +
-	"\x05rules\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\x05rules\"\xd8\x03\n" +
+	"\x05rules\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\x05rules\"\xfa\x04\n" +
 	"\x05Token\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\x03R\x04name\x12,\n" +
 	"\vdescription\x18\x02 \x01(\tB\n" +
@@ -848,7 +885,13 @@ const file_autoscaling_v1_token_proto_rawDesc = "" +
 	"\n" +
 	"created_by\x18\a \x01(\tB\x03\xe0A\x03R\tcreatedBy\x12E\n" +
 	"\x0elast_used_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\flastUsedTime\x12\x19\n" +
-	"\x05token\x18\t \x01(\tB\x03\xe0A\x03R\x05token\"\x9a\x01\n" +
+	"\x05token\x18\t \x01(\tB\x03\xe0A\x03R\x05token\x12\x1d\n" +
+	"\n" +
+	"access_key\x18\n" +
+	" \x01(\bR\taccessKey\x12'\n" +
+	"\raccess_key_id\x18\v \x01(\tB\x03\xe0A\x03R\vaccessKeyId\x12/\n" +
+	"\x11secret_access_key\x18\f \x01(\tB\x03\xe0A\x03R\x0fsecretAccessKey\x12'\n" +
+	"\rmaster_key_id\x18\r \x01(\tB\x03\xe0A\x03R\vmasterKeyId\"\x9a\x01\n" +
 	"\x12CreateTokenRequest\x126\n" +
 	"\x05token\x18\x01 \x01(\v2\x15.autoscaling.v1.TokenB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x05token\x12'\n" +
 	"\n" +

@@ -35,7 +35,8 @@ const (
 //
 // Tokens identify callers and permit them what their grants say. They are sent as `Authorization: Bearer TOKEN`.
 type TokenServiceClient interface {
-	// Returns the text of the token, which is not shown again. Errors: `LIMIT_EXCEEDED`.
+	// Returns the text of the token, or the secret of an access key, which is not shown again. Errors: `LIMIT_EXCEEDED`; for
+	// an access key `DEPENDENCY_MISSING` without a master key, and `WRONG_STATE` below state level 2.
 	CreateToken(ctx context.Context, in *CreateTokenRequest, opts ...grpc.CallOption) (*Token, error)
 	GetToken(ctx context.Context, in *GetTokenRequest, opts ...grpc.CallOption) (*Token, error)
 	// Lists also those that have expired, for 30 days.
@@ -137,7 +138,8 @@ func (c *tokenServiceClient) WhoAmI(ctx context.Context, in *WhoAmIRequest, opts
 //
 // Tokens identify callers and permit them what their grants say. They are sent as `Authorization: Bearer TOKEN`.
 type TokenServiceServer interface {
-	// Returns the text of the token, which is not shown again. Errors: `LIMIT_EXCEEDED`.
+	// Returns the text of the token, or the secret of an access key, which is not shown again. Errors: `LIMIT_EXCEEDED`; for
+	// an access key `DEPENDENCY_MISSING` without a master key, and `WRONG_STATE` below state level 2.
 	CreateToken(context.Context, *CreateTokenRequest) (*Token, error)
 	GetToken(context.Context, *GetTokenRequest) (*Token, error)
 	// Lists also those that have expired, for 30 days.
