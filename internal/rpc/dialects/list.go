@@ -33,7 +33,7 @@ type Query[M proto.Message] struct {
 	Count bool
 }
 
-// Page is a part of a list.
+// Page is a part of a list. Its rows share maps and slices with the state: clone one before you change it.
 type Page[M proto.Message] struct {
 	Rows  []M
 	Next  string // empty on the last page

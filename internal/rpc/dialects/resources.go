@@ -47,7 +47,12 @@ func (c *Call) invoke(ctx context.Context, name string, values fields) (protoref
 		}
 		request.Set(method.Input().Fields().ByName(protoreflect.Name(field)), protoreflect.ValueOf(v))
 	}
-	return reply, channel{c}.Invoke(ctx, "/"+string(method.Parent().FullName())+"/"+name, request.Interface(), reply.Interface())
+	m := reply.Interface() // the channel overwrites the struct, which invalidates reply
+	err := channel{c}.Invoke(ctx, "/"+string(method.Parent().FullName())+"/"+name, request.Interface(), m)
+	if !strings.HasPrefix(name, "List") {
+		m = proto.Clone(m) // a response shares its maps and slices with the state, and callers edit it
+	}
+	return m.ProtoReflect(), err
 }
 
 func newOf(d protoreflect.MessageDescriptor) protoreflect.Message {
