@@ -17,6 +17,8 @@ type CreateTokenRequest struct {
 	Description string
 	Grants      []autoscaling.Grant
 	TTL         time.Duration // 0: the token does not expire
+	// AccessKeyID and MasterKeyID are set for an access key.
+	AccessKeyID, MasterKeyID string
 }
 
 // keepExpiredTokens is how long expired tokens are shown.
@@ -25,6 +27,9 @@ const keepExpiredTokens = 30 * 24 * time.Hour
 // CreateToken records a token. It forgets those that have expired long ago.
 func (o Operations) CreateToken(tx *fsm.Tx, req CreateTokenRequest) (*autoscaling.Token, error) {
 	if err := checkToken(req); err != nil {
+		return nil, err
+	}
+	if err := checkAccessKey(tx.Reader, req); err != nil {
 		return nil, err
 	}
 	for t := range tx.Tokens() {
@@ -45,6 +50,7 @@ func (o Operations) CreateToken(tx *fsm.Tx, req CreateTokenRequest) (*autoscalin
 	}
 	t := &autoscaling.Token{
 		ID: req.ID, Hash: req.Hash, Description: req.Description, Grants: req.Grants, CreateTime: tx.Now(), CreatedBy: req.Principal,
+		AccessKeyID: req.AccessKeyID, MasterKeyID: req.MasterKeyID,
 	}
 	if req.TTL > 0 {
 		t.ExpireTime = tx.Now().Add(req.TTL)
@@ -84,6 +90,22 @@ func checkToken(req CreateTokenRequest) error {
 		}
 	}
 	return nil
+}
+
+// checkAccessKey refuses an access key that does not select one namespace: the requests that it signs cannot name any.
+func checkAccessKey(r fsm.Reader, req CreateTokenRequest) error {
+	if req.AccessKeyID == "" {
+		return nil
+	}
+	for _, g := range req.Grants {
+		switch first := req.Grants[0].Namespace; {
+		case g.Namespace == "*":
+			return autoscaling.FieldErrorf("grants", "the grants of an access key must name one namespace, not *")
+		case g.Namespace != first:
+			return autoscaling.FieldErrorf("grants", "the grants of an access key must name one namespace, not %s and %s", first, g.Namespace)
+		}
+	}
+	return needLevel2(r, "access_key")
 }
 
 // FindToken looks a token up.

@@ -68,8 +68,9 @@ var clusterConditions = map[autoscaling.ConditionType]clusterWords{
 		"cluster status",
 	},
 	"MASTER_KEY_UNUSABLE": {
-		Error, "the node's master-key is not set, cannot be read, or lacks a key that sealed secrets",
-		"while a node without the key leads, instances that need those secrets wait; add the key, or set the secrets again",
+		Error, "the node's master-key is not set, cannot be read, or lacks the key of secrets or access keys",
+		"while a node without the key leads, instances that need those secrets wait, and the node always refuses those access keys; " +
+			"add the key, or set the secrets again and revoke the access keys",
 		"secret list",
 	},
 	"CLOCKS_DIFFER": {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -56,7 +57,8 @@ func (k *masterKeys) open(c *Config) error {
 	return k.Load(k.source)
 }
 
-// watchMasterKeys reads the file of the keys again every second, and compares them with those of the secrets.
+// watchMasterKeys reads the file of the keys again every second, and compares them with those of the secrets
+// and the access keys.
 func (n *Node) watchMasterKeys(ctx context.Context) error {
 	for { // ends with ctx
 		problem := n.masterKeyProblem()
@@ -80,6 +82,13 @@ func (n *Node) masterKeyProblem() string {
 	for s := range n.cluster.View().Secrets("") {
 		if err := n.keys.Check(s.KeyID); err != nil { // every viewer sees this, so it does not name the secret
 			return fmt.Sprintf("a secret cannot be opened: %s", err)
+		}
+	}
+	ids := n.keys.IDs()
+	for t := range n.cluster.View().Tokens() {
+		if t.AccessKeyID != "" && !slices.Contains(ids, t.MasterKeyID) && !t.HasExpired(n.cluster.Now()) {
+			return fmt.Sprintf("an access key is refused: it was created with master key %s, which the node's master-key lacks; "+
+				"see asctl access-key list", t.MasterKeyID)
 		}
 	}
 	return ""

@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -27,7 +28,11 @@ func tokenID(name string) string { return segment(name, 1) }
 
 func (s tokenService) CreateToken(ctx context.Context, req *pb.CreateTokenRequest) (*pb.Token, error) {
 	given := req.GetToken()
-	return createToken(ctx, s.api, req, s.operations.CreateToken, func(created control.CreateTokenRequest) control.CreateTokenRequest {
+	issued, err := s.issue(given.GetAccessKey())
+	if err != nil {
+		return nil, err
+	}
+	return createToken(ctx, s.api, req, issued, s.operations.CreateToken, func(created control.CreateTokenRequest) control.CreateTokenRequest {
 		created.Description, created.TTL = given.GetDescription(), given.GetTtl().AsDuration()
 		created.Grants = convertAll(given.GetGrants(), func(g *pb.Grant) autoscaling.Grant {
 			return autoscaling.Grant{
@@ -43,21 +48,50 @@ func (s tokenService) BootstrapToken(ctx context.Context, req *pb.BootstrapToken
 	if !isReset {
 		reset = ""
 	}
-	return createToken(ctx, s.api, req, s.operations.BootstrapToken, func(created control.CreateTokenRequest) control.BootstrapTokenRequest {
+	issued, err := s.issue(false)
+	if err != nil {
+		return nil, err
+	}
+	complete := func(created control.CreateTokenRequest) control.BootstrapTokenRequest {
 		created.Description = "bootstrap"
 		return control.BootstrapTokenRequest{CreateTokenRequest: created, Reset: reset}
-	})
+	}
+	return createToken(ctx, s.api, req, issued, s.operations.BootstrapToken, complete)
 }
 
-// createToken makes the text of a token and runs an operation that records it. Neither the log nor
-// the memory of requests gets the text, so a repeated request returns the token without it.
-func createToken[Q any](
-	ctx context.Context, a *api, req rpc.Mutation, op operation[Q, *autoscaling.Token], complete func(control.CreateTokenRequest) Q,
-) (*pb.Token, error) {
+// credential is a new token or access key: what the state records, and what only its holder gets.
+type credential struct {
+	record          control.CreateTokenRequest
+	text, keySecret string // one is set
+}
+
+// issue creates a random token, or an access key that is derived from the first master key.
+func (s tokenService) issue(accessKey bool) (credential, error) {
 	var random [access.TokenRandom]byte
 	_, _ = rand.Read(random[:]) // never fails
 	id, text := access.NewToken(access.TokenPrefix, random)
-	request := complete(control.CreateTokenRequest{Caller: caller(ctx, req), ID: id, Hash: access.HashToken(text)})
+	if !accessKey {
+		return credential{record: control.CreateTokenRequest{ID: id, Hash: access.HashToken(text)}, text: text}, nil
+	}
+	for _, master := range s.keys.IDs() {
+		if mac := s.keys.MAC(master); mac != nil { // nil: the file has just lost this key
+			keyID := access.NewKeyID(random)
+			keySecret, token := access.DeriveKey(keyID, mac)
+			record := control.CreateTokenRequest{ID: id, Hash: access.HashToken(token), AccessKeyID: keyID, MasterKeyID: master}
+			return credential{record: record, keySecret: keySecret}, nil
+		}
+	}
+	return credential{}, autoscaling.Errorf(autoscaling.DependencyMissing, "the leader cannot create access keys: %s", secret.ErrNoKey)
+}
+
+// createToken runs an operation that records a credential. Neither the log nor the memory of requests
+// gets its text or secret, so a repeated request returns the token without them.
+func createToken[Q any](
+	ctx context.Context, a *api, req rpc.Mutation, issued credential, op operation[Q, *autoscaling.Token],
+	complete func(control.CreateTokenRequest) Q,
+) (*pb.Token, error) {
+	issued.record.Caller = caller(ctx, req)
+	request := complete(issued.record)
 	m, err := change(ctx, a, req, op, request, answer[*autoscaling.Token, *pb.Token]{
 		of: func(_ *fsm.Tx, t *autoscaling.Token) (*pb.Token, error) { return tokenMessage(t), nil },
 		again: func(tx *fsm.Tx, name string) (*pb.Token, error) {
@@ -68,8 +102,8 @@ func createToken[Q any](
 			return tokenMessage(t), nil
 		},
 	})
-	if err == nil && !req.GetValidateOnly() && tokenID(m.GetName()) == id {
-		m.Token = text
+	if err == nil && !req.GetValidateOnly() && tokenID(m.GetName()) == issued.record.ID {
+		m.Token, m.SecretAccessKey = issued.text, issued.keySecret
 	}
 	return m, err
 }
@@ -134,6 +168,7 @@ func tokenMessage(t *autoscaling.Token) *pb.Token {
 	return &pb.Token{
 		Name: autoscaling.TokenResource(t.ID), Description: t.Description, Grants: grantMessages(t.Grants),
 		ExpireTime: timestamp(t.ExpireTime), CreateTime: timestamp(t.CreateTime), CreatedBy: t.CreatedBy,
+		AccessKey: t.AccessKeyID != "", AccessKeyId: t.AccessKeyID, MasterKeyId: t.MasterKeyID,
 	}
 }
 
