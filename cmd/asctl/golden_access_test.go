@@ -44,3 +44,32 @@ func TestAccessCommands(t *testing.T) {
 		}, []string{"auth bootstrap", "auth whoami"}},
 	})
 }
+
+func TestAccessKeyCommands(t *testing.T) {
+	key := &pb.Token{
+		Name: "tokens/1a2b3c4d", Description: "ci", Grants: []*pb.Grant{{Role: "editor", Namespace: "default"}},
+		CreateTime: at(-24 * time.Hour), CreatedBy: "cert:alice", AccessKey: true, AccessKeyId: "AS1A2B3C4DQX7RT2MZ4K", MasterKeyId: "0a0b0c0d",
+	}
+	creates := func(secret string) func() *fake {
+		return func() *fake {
+			made := proto.CloneOf(key)
+			made.SecretAccessKey = secret
+			list := &pb.ListTokensResponse{Tokens: []*pb.Token{key}, TotalSize: proto.Int32(1)}
+			return newFake().answer("CreateToken", made, nil).answer("ListTokens", list, nil).answer("GetToken", key, nil).
+				answer("RevokeToken", &emptypb.Empty{}, nil)
+		}
+	}
+	const create = "access-key create --description ci --grant editor@default"
+	checkGolden(t, []goldenFile{
+		{"access_key", creates("0123456789abcdef0123456789abcdef01234567"), []string{
+			create + " --grant metrics-writer@default --ttl 720h", create + " -o env", create + " -o json", create + " -o name",
+			"access-key create --description ci", "access-key list", "access-key list -o env",
+			"access-key revoke AS1A2B3C4DQX7RT2MZ4K", "access-key revoke AS1A2B3C4DAAAAAAAAAA", "access-key revoke 1a2b3c4d",
+		}},
+		{"access_key_without_secret", creates(""), []string{create + " -o env", create + " --dry-run", create + " --dry-run -o env"}},
+		{"access_key_malformed", creates("two words"), []string{create + " -o env"}},
+		{"access_key_old_leader", func() *fake {
+			return newFake().answer("CreateToken", &pb.Token{Name: key.Name, Token: "as_1a2b3c4d_made-by-the-fake-server"}, nil)
+		}, []string{create}},
+	})
+}

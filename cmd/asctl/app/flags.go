@@ -65,15 +65,15 @@ func (f *Flags) Register(flags *pflag.FlagSet, env func(string) string) {
 	units.AcceptDays(flags.Lookup("timeout"))
 }
 
-// Read checks the flags after the command line was parsed.
-func (f *Flags) Read(flags *pflag.FlagSet) error {
+// Read checks the flags after the command line was parsed. ownFormats are output formats that only this command has.
+func (f *Flags) Read(flags *pflag.FlagSet, ownFormats ...string) error {
 	f.readSettings()
 	f.FormatGiven = flags.Changed("output")
 	f.NamespaceGiven = flags.Changed("namespace")
 	if err := f.readQuery(); err != nil {
 		return err
 	}
-	if err := output.CheckFormat(f.Format); err != nil {
+	if err := output.CheckFormat(f.Format); err != nil && !slices.Contains(ownFormats, f.Format) {
 		return err
 	}
 	if err := resource.CheckID(f.Namespace); err != nil {

@@ -86,7 +86,9 @@ func New(a *app.App) *cobra.Command {
 		return app.Usage(err)
 	})
 	root.SetHelpCommand(helpCommand(root))
-	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error { return app.Usage(a.Flags.Read(c.Flags())) }
+	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
+		return app.Usage(a.Flags.Read(c.Flags(), strings.Fields(c.Annotations[ownFormats])...))
+	}
 	for _, n := range nouns() {
 		root.AddCommand(n.build(a))
 	}

@@ -74,6 +74,9 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 			}
 		}
 		query.Consistency = c.consistency()
+		if k == resource.AccessKeys {
+			query.Filter = andFilter(query.Filter, "access_key = true")
+		}
 		if status != "" {
 			query.Filter = andFilter(query.Filter, "status = "+status)
 		}

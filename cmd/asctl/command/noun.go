@@ -48,6 +48,7 @@ func nouns() []noun {
 			{name: "autopilot", short: "What the leader decides about nodes by itself", verbs: autopilotVerbs()},
 		}},
 		{name: "token", aliases: []string{"tokens"}, short: "Secrets that identify callers and permit them something", verbs: tokenVerbs()},
+		{name: "access-key", aliases: []string{"access-keys"}, short: "Keys for clients of AWS, Alibaba and Huawei", verbs: accessKeyVerbs()},
 		{name: "auth", short: "Who you are, and the first token", verbs: authVerbs()},
 		{name: "node", short: "The servers of the cluster", verbs: nodeVerbs()},
 		{name: "audit", short: "The record of changes and denied calls that a server keeps", verbs: auditVerbs()},

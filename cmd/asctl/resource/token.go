@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -28,4 +29,17 @@ var Tokens = &Kind{
 		}),
 		output.Col("CREATED-BY", func(t *pb.Token) string { return t.CreatedBy }),
 	},
+}
+
+// AccessKeys are the tokens that sign requests to the APIs of other clouds.
+var AccessKeys = &Kind{
+	Noun:       "access-key",
+	Collection: "tokens",
+	OfCluster:  true,
+	Message:    &pb.Token{},
+	Columns: slices.Concat(
+		[]output.Column{output.Col("ID", func(t *pb.Token) string { return t.AccessKeyId })},
+		Tokens.Columns[1:],
+		[]output.Column{output.Col("MASTER-KEY", func(t *pb.Token) string { return t.MasterKeyId })},
+	),
 }
