@@ -20,6 +20,7 @@ import (
 	"github.com/asctl/as/internal/backup"
 	"github.com/asctl/as/internal/oidc"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/secret"
 )
 
@@ -64,7 +65,7 @@ type Config struct {
 
 	// ClusterSecret is the source of the secret by which the nodes authenticate to each other.
 	ClusterSecret secret.Source
-	// MasterKey is the source of the keys that seal the secrets of users.
+	// MasterKey is the source of the keys that seal the secrets of users, and from which access keys are derived.
 	MasterKey secret.Source
 
 	TLS TLS
@@ -86,6 +87,8 @@ type Config struct {
 	OTLPEndpoint string
 
 	Providers Providers
+	// Dialects has the settings as they were given; DialectConfig adds the default providers.
+	Dialects dialects.Config
 
 	// Text has the settings as YAML, without secrets, for diagnostics.
 	Text string
@@ -171,6 +174,7 @@ func (c *Config) Validate() error {
 	}
 	c.checkAdvertised(wrong)
 	c.checkAuth(wrong)
+	c.checkDialects(wrong)
 	if err := checkProfiles(c.PprofAddr); err != nil {
 		errs = append(errs, err)
 	}

@@ -27,11 +27,14 @@ access-list:
   files: {type: file, directory: access}
 `
 
-// PrepareDev sets the node id and the providers that --dev leaves open. The providers' directories are in the data
-// directory, or in a temporary one.
+// PrepareDev sets the node id, the dialects and the providers that --dev leaves open. The providers' directories are in
+// the data directory, or in a temporary one.
 func (c *Config) PrepareDev() error {
 	if c.NodeID == "" {
 		c.NodeID = "dev"
+	}
+	if c.Dialects.Enabled == nil {
+		c.Dialects.Enabled = dialectNames()
 	}
 	dir := c.DataDir
 	if dir == "" {

@@ -183,6 +183,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 	})
 	n.http, err = rest.New(n.api, rest.Config{
 		Hosts: n.config.httpHosts(), Ready: n.ready, Gatherer: n.registry, MetricsOpen: n.config.MetricsOpen, Logger: log,
+		Dialects: n.dialectHandler(),
 	})
 	return err
 }

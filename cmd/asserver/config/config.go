@@ -27,7 +27,7 @@ type Config struct {
 	File   string // the configuration file; may be empty
 
 	logLevel, logFormat string
-	providers           *yaml.Node // as in the file
+	providers, dialects *yaml.Node // as in the file
 	unread              error      // what the file has beyond its first document
 	// Load parses these into Server.
 	httpHosts, webhookAllow, initialCluster, join, clusterSecret, masterKey string

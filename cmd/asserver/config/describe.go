@@ -19,6 +19,9 @@ func (c *Config) describe(flags *pflag.FlagSet) (string, error) {
 	if c.providers != nil {
 		file.Content = append(file.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: "providers"}, withoutSecrets(c.providers))
 	}
+	if c.dialects != nil {
+		file.Content = append(file.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: "dialects"}, withoutSecrets(c.dialects))
+	}
 	text, err := yaml.Marshal(file)
 	return string(text), err
 }

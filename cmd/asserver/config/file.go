@@ -28,7 +28,7 @@ func (c *Config) readFile(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// readKeys sets the providers, and every flag that is not set yet, from the text of the configuration file.
+// readKeys sets the providers, the dialects, and every flag that is not set yet, from the text of the configuration file.
 func (c *Config) readKeys(text []byte, flags *pflag.FlagSet) error {
 	directory, err := filepath.Abs(filepath.Dir(c.File))
 	if err != nil {
@@ -45,6 +45,11 @@ func (c *Config) readKeys(text []byte, flags *pflag.FlagSet) error {
 		if key == "providers" {
 			c.providers = &node
 			errs = append(errs, c.Server.Providers.Read(&node, directory))
+			continue
+		}
+		if key == "dialects" {
+			c.dialects = &node
+			errs = append(errs, c.Server.ReadDialects(&node))
 			continue
 		}
 		if key == "auth" {
@@ -120,7 +125,7 @@ func setFlag(flags *pflag.FlagSet, key string, node *yaml.Node, directory string
 // unknownKey returns the error for a key, with the valid one that differs only in style: node_id or nodeId for node-id.
 func unknownKey(flags *pflag.FlagSet, key string) error {
 	letters := strings.NewReplacer("-", "", "_", "", ".", "", " ", "").Replace
-	keys := append([]string{"providers"}, sections...)
+	keys := append([]string{"providers", "dialects"}, sections...)
 	flags.VisitAll(func(f *pflag.Flag) { keys = append(keys, f.Name) })
 	for _, valid := range keys {
 		if !OnlyFlag(valid) && strings.EqualFold(letters(valid), letters(key)) {
