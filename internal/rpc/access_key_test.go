@@ -28,7 +28,7 @@ const (
 	newMaster = "the new master key, which is long enough"
 )
 
-// keyed is a node with access control and a master key, at state level 2.
+// keyed is a cluster with access control and a master key, at state level 2. The leader creates keys, and the follower verifies them.
 type keyed struct {
 	*rpctest.Cluster
 	t      *testing.T
@@ -39,7 +39,7 @@ type keyed struct {
 func startKeyed(t *testing.T) keyed {
 	k := keyed{t: t, master: &secret.Keyring{}}
 	k.setMaster(oldMaster)
-	k.Cluster = rpctest.Start(t, 1, withAuth, func(cfg *rpctest.Config) { cfg.Auth.Keys, cfg.V1.Keys = k.master, k.master })
+	k.Cluster = rpctest.Start(t, 2, withAuth, func(cfg *rpctest.Config) { cfg.Auth.Keys, cfg.V1.Keys = k.master, k.master })
 	k.Do(raiseLevel)
 	k.api = rpctest.NewClients(k.Nodes[0].Server.Channel())
 	return k
@@ -67,7 +67,7 @@ func (k keyed) create(namespaces ...string) *pb.Token {
 // verify presents a key from an address, which is only a label: nothing is sent.
 func (k keyed) verify(source, keyID, keySecret string) (rpc.AccessKey, error) {
 	ctx := rpc.WithConnection(context.Background(), source+":1", nil)
-	return k.Nodes[0].Server.VerifyKey(ctx, "aws/DescribeTags", keyID, func(s string) bool { return s == keySecret })
+	return k.Nodes[1].Server.VerifyKey(ctx, "aws/DescribeTags", keyID, func(s string) bool { return s == keySecret })
 }
 
 func (k keyed) want(reason autoscaling.Reason, words, keyID, keySecret string) *autoscaling.Error {
@@ -99,12 +99,12 @@ func TestAnAccessKeyIsDerivedFromTheMasterKeyAndWorksUntilItEnds(t *testing.T) {
 		t.Fatal(key)
 	}
 	k.want(autoscaling.Unauthenticated, "signature", keyID, "wrong")
-	if _, err := k.verify("192.0.2.1", keyID, ""); !errors.Is(err, rpc.ErrWrongSignature) || !k.Nodes[0].Server.LastUse(id).IsZero() {
+	if _, err := k.verify("192.0.2.1", keyID, ""); !errors.Is(err, rpc.ErrWrongSignature) || !k.Nodes[1].Server.LastUse(id).IsZero() {
 		t.Errorf("a wrong signature is %v, or counts as a use", err)
 	}
 	got := k.works(key)
 	token := "as_" + id + "_" + base64.RawURLEncoding.EncodeToString(sum("token "+keyID))
-	if got != (rpc.AccessKey{Token: token, TokenID: id, Namespace: "shop"}) || k.Nodes[0].Server.LastUse(id).IsZero() {
+	if got != (rpc.AccessKey{Token: token, TokenID: id, Namespace: "shop"}) || k.Nodes[1].Server.LastUse(id).IsZero() {
 		t.Errorf("%+v, or the use is not noted", got)
 	}
 	if who := rpctest.OK[*pb.Caller](t)(k.api.WhoAmI(bearing(got.Token), &pb.WhoAmIRequest{})); who.Principal != "token:ci (as_"+id+")" {
@@ -199,7 +199,7 @@ func TestWrongSignaturesAndUnknownKeysShareTheLimitOfWrongTokens(t *testing.T) {
 func TestANodeWithoutNewsAcceptsAccessKeysOnlyFromItsHost(t *testing.T) {
 	k := startKeyed(t)
 	key := k.create("default")
-	k.Nodes[0].Age.Store(int64(time.Hour))
+	k.Nodes[1].Age.Store(int64(time.Hour))
 	k.want(autoscaling.NoLeader, "cannot tell", key.AccessKeyId, key.SecretAccessKey)
 	if _, err := k.verify("127.0.0.1", key.AccessKeyId, key.SecretAccessKey); err != nil {
 		t.Error(err)
