@@ -125,7 +125,7 @@ func TestResponsesHaveEmptyListsAndLackWhatIsUnset(t *testing.T) {
 	response := testRequest{Name: `a<&"b`, Ids: []string{"x"}, Target: new(1e21)}
 	var b bytes.Buffer
 	Style{Case: LowerCamelCase, Item: "item"}.WriteXML(&b, response)
-	if want := `<name>a&lt;&amp;&#34;b</name><ids><item>x</item></ids><disks></disks><force>false</force><target>1000000000000000000000</target>`; b.String() != want {
+	if want := `<name>a&lt;&amp;&#34;b</name><ids><Id>x</Id></ids><disks></disks><force>false</force><target>1000000000000000000000</target>`; b.String() != want {
 		t.Errorf("got %s", &b)
 	}
 	text, _ := json.Marshal(Style{WrapLists: true}.Members(testRequest{Ids: []string{"x"}}))

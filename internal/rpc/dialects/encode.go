@@ -2,6 +2,7 @@ package dialects
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"fmt"
 	"reflect"
@@ -90,7 +91,9 @@ func (s Style) writeContent(to *bytes.Buffer, v reflect.Value) {
 		}
 		for _, f := range fieldsOf(v.Type()) {
 			if value := v.FieldByIndex(f.index); !f.isOmitted(value) {
-				s.writeElement(to, s.name(f), value)
+				inner := s
+				inner.Item = cmp.Or(f.item, s.Item)
+				inner.writeElement(to, s.name(f), value)
 			}
 		}
 	default:

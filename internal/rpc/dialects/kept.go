@@ -2,6 +2,7 @@ package dialects
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
 	"strconv"
 	"strings"
@@ -144,6 +145,14 @@ func (c *Call) Recall(r Resource, to any) {
 
 // Forget removes all that the resource remembers, for a request that replaces it.
 func (c *Call) Forget(r Resource) { c.setEntry(r, "dialect_fields", "") }
+
+// ForgetMembers removes the members that the resource remembers, but not the notes.
+func (c *Call) ForgetMembers(r Resource) {
+	c.annotate(r, func(kept, spelling Members) {
+		clear(kept)
+		maps.DeleteFunc(spelling, func(key string, _ any) bool { return key != strings.ToLower(key) })
+	})
+}
 
 // Keep lists a value as without effect, for a member that has none only in some cases. The empty value removes it.
 func (c *Call) Keep(r Resource, path, value string) {

@@ -15,7 +15,7 @@ import (
 //
 //	in:"Name"       a further name in requests
 //	out:"name"      the name in responses, where Case does not give it
-//	item:"Name"     with WrapLists, the name under which a list's items are wrapped
+//	item:"Name"     in XML and with WrapLists, the name of a list's items
 //	as:"required"   a request without the member is refused
 //	as:"kept"       the member has no effect; Remember stores it, and Recall returns it
 //	as:"spelling"   the member is translated, and Remember stores how it was written

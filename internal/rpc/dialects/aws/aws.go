@@ -35,7 +35,7 @@ type (
 func Dialect() *dialects.Dialect {
 	operations := table{}
 	for service, tables := range map[string][]table{
-		"autoscaling":          {groupOperations(), policyOperations()},
+		"autoscaling":          {groupOperations(), launchConfigurationOperations(), policyOperations()},
 		"ec2":                  {ec2Operations()},
 		"elasticloadbalancing": {balancerOperations()},
 		"monitoring":           {monitoringOperations()},

@@ -1,0 +1,92 @@
+package aws
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/dialects"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+func launchConfigurationOperations() table {
+	return table{
+		"CreateLaunchConfiguration":    dialects.Op(createLaunchConfiguration),
+		"DescribeLaunchConfigurations": dialects.Op(describeLaunchConfigurations),
+		"DeleteLaunchConfiguration":    dialects.Op(deleteLaunchConfiguration),
+	}
+}
+
+type launchConfigurationName struct {
+	LaunchConfigurationName string `as:"required"`
+}
+
+type launchConfigurationData struct {
+	launchConfigurationName
+	launchMachine
+	KeyName, IamInstanceProfile, PlacementTenancy string                 `as:"kept"`
+	SecurityGroups                                []string               `as:"kept"`
+	EbsOptimized, AssociatePublicIpAddress        *bool                  `as:"kept"`
+	InstanceMonitoring                            *launchSwitch          `as:"kept"`
+	MetadataOptions                               *launchMetadataOptions `as:"kept"`
+}
+
+func createLaunchConfiguration(ctx context.Context, c *call, in launchConfigurationData) (none, error) {
+	if in.ImageId == "" {
+		return none{}, dialects.Refuse("ImageId", "is required")
+	}
+	if err := launchCheckTenancy("PlacementTenancy", in.PlacementTenancy); err != nil {
+		return none{}, err
+	}
+	m := &pb.Configuration{}
+	c.Remember(m, in)
+	c.SetNote(m, launchKindNote, "true")
+	err := in.write(ctx, c, m, true)
+	if err == nil {
+		_, err = dialects.CreateNamed(ctx, c, c.Namespace(), in.LaunchConfigurationName, m)
+	}
+	return none{}, err
+}
+
+type launchConfigurationQuery struct {
+	LaunchConfigurationNames []string
+	MaxRecords               int32
+	NextToken                string
+}
+
+type launchConfiguration struct {
+	launchConfigurationData
+	LaunchConfigurationARN string
+	CreatedTime            time.Time
+}
+
+type launchConfigurationPage struct {
+	LaunchConfigurations []launchConfiguration
+	NextToken            string
+}
+
+func describeLaunchConfigurations(ctx context.Context, c *call, in launchConfigurationQuery) (launchConfigurationPage, error) {
+	page, err := ec2List(ctx, c, dialects.Query[*pb.Configuration]{
+		Parent: c.Namespace(), Size: cmp.Or(in.MaxRecords, 50), Token: in.NextToken,
+		Keep: func(m *pb.Configuration) bool { return m != nil && isLaunchConfiguration(c, m) },
+	}, slices.Sorted(slices.Values(in.LaunchConfigurationNames)), func(name string) (*pb.Configuration, error) {
+		m, err := findLaunchConfiguration(ctx, c, name)
+		return m, dialects.Unless(err, autoscaling.NotFound)
+	})
+	return launchConfigurationPage{dialects.Map(page.Rows, func(m *pb.Configuration) (out launchConfiguration) {
+		c.Recall(m, &out)
+		out.LaunchConfigurationName, out.launchMachine, out.CreatedTime = c.NameOf(m), launchMachineOf(c, m), dialects.Time(m.GetCreateTime())
+		out.LaunchConfigurationARN = arn(c, "autoscaling", "launchConfiguration:"+m.GetUid()+":launchConfigurationName/"+c.NameOf(m))
+		return out
+	}), page.Next}, err
+}
+
+func deleteLaunchConfiguration(ctx context.Context, c *call, in launchConfigurationName) (none, error) {
+	m, err := findLaunchConfiguration(ctx, c, in.LaunchConfigurationName)
+	if err == nil {
+		err = dialects.Delete[*pb.Configuration](ctx, c, m.GetName())
+	}
+	return none{}, err
+}
