@@ -7,6 +7,8 @@ type Configuration struct {
 	Meta
 	Latest  int32 `cbor:"10,keyasint,omitempty"` // the newest version's number
 	Default int32 `cbor:"11,keyasint,omitempty"` // the version that DEFAULT means
+	// Deleted hides a configuration that instances or refreshes still need. Its id is free. State level 2.
+	Deleted bool `cbor:"12,keyasint,omitempty"`
 }
 
 // ConfigurationVersion is one immutable version. Configuration is the UID of the
@@ -20,6 +22,8 @@ type ConfigurationVersion struct {
 	// HeedsCheck is what InstanceSpec.HeedsCheck becomes. Versions from before state level 2 were written without regard
 	// to such checks, and an upgrade must not have their instances replaced.
 	HeedsCheck bool `cbor:"6,keyasint,omitempty"`
+	// DialectFields is as in Meta. It is not part of Digest.
+	DialectFields map[string]string `cbor:"7,keyasint,omitempty" text:"verbatim"`
 }
 
 // Template describes the machines to create.

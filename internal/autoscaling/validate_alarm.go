@@ -23,9 +23,6 @@ func ValidateAlarm(a *AlarmTask) error {
 	if math.IsNaN(a.Threshold) || math.IsInf(a.Threshold, 0) {
 		return FieldErrorf("threshold", "must be a finite number")
 	}
-	if len(a.Rules) == 0 && !a.FailsRefresh {
-		return FieldErrorf("rules", "must name at least one rule")
-	}
 	return validateMetricScope(a.Metric)
 }
 

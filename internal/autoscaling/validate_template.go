@@ -25,7 +25,7 @@ func ValidateTemplate(t *Template) error {
 		checkCount("ports", len(t.Ports), 64),
 		checkUnique("ports", t.Ports, func(p int32) int32 { return p }),
 		checkLength("user_data", t.UserData, 0, 64<<10),
-		checkTexts("labels", t.Labels, 64, 0, 255),
+		checkLabels(t.Labels),
 		checkTexts("host_selector", t.HostSelector, 64, 0, 255),
 		checkRange("stop_timeout", t.StopTimeout, 0, time.Hour),
 		checkLength("provider_config", string(t.ProviderConfig), 0, 64<<10),

@@ -75,6 +75,11 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 			return err
 		}
 	}
+	if len(a.Rules) == 0 {
+		if err := needLevel2(tx.Reader, "an alarm task without rules"); err != nil {
+			return err
+		}
+	}
 	ids := slices.Clone(a.Rules)
 	for n, id := range a.Rules {
 		_, r, err := FindRule(tx.Reader, ChildName{g.Namespace, g.ID, id})

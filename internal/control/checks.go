@@ -67,7 +67,7 @@ func checkLimit[T any](what string, there iter.Seq[T], most int) error {
 // newMeta returns the metadata of a resource that is created now. The uid is missing.
 func newMeta(tx *fsm.Tx, namespace string, m NewMeta) autoscaling.Meta {
 	return autoscaling.Meta{
-		Namespace: namespace, ID: m.ID, Labels: m.Labels, ExternalNames: m.ExternalNames,
+		Namespace: namespace, ID: m.ID, Labels: m.Labels, ExternalNames: m.ExternalNames, DialectFields: m.DialectFields,
 		CreateTime: tx.Now(), UpdateTime: tx.Now(), Revision: 1,
 	}
 }
@@ -80,7 +80,7 @@ func touchMeta(tx *fsm.Tx, m *autoscaling.Meta) {
 
 // fixedMeta returns the changed metadata with only those changes that callers may make.
 func fixedMeta(was, changed autoscaling.Meta) autoscaling.Meta {
-	was.Labels, was.ExternalNames = changed.Labels, changed.ExternalNames
+	was.Labels, was.ExternalNames, was.DialectFields = changed.Labels, changed.ExternalNames, changed.DialectFields
 	return was
 }
 

@@ -1,7 +1,9 @@
 package control
 
 import (
+	"cmp"
 	"maps"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -20,7 +22,7 @@ type CreateConfigurationRequest struct {
 func (o Operations) CreateConfiguration(tx *fsm.Tx, req CreateConfigurationRequest) (*autoscaling.Configuration,
 	*autoscaling.ConfigurationVersion, error) {
 	c := autoscaling.Configuration{Meta: newMeta(tx, req.Namespace, req.NewMeta), Latest: 1, Default: 1}
-	if err := autoscaling.ValidateMeta("configuration_id", &c.Meta); err != nil {
+	if err := checkMeta(tx.Reader, "configuration_id", &c.Meta); err != nil {
 		return nil, nil, err
 	}
 	n, err := FindNamespace(tx.Reader, c.Namespace)
@@ -48,6 +50,7 @@ func (o Operations) CreateConfiguration(tx *fsm.Tx, req CreateConfigurationReque
 	}
 	c.UID = tx.NewUID()
 	v := newVersion(tx, c.UID, 1, req.Template)
+	v.DialectFields, c.DialectFields = c.DialectFields, nil
 	tx.PutConfiguration(&c)
 	tx.PutConfigurationVersion(v)
 	tx.Emit(configurationEvent(&c, autoscaling.EventConfigurationCreated, note.Version(1)))
@@ -94,12 +97,13 @@ type UpdateConfigurationRequest struct {
 	Name ConfigurationName
 	Etag string // "": any revision
 
-	Labels, ExternalNames map[string]string
-	Template              autoscaling.Template
+	Labels, ExternalNames, DialectFields map[string]string
+	Template                             autoscaling.Template
+	Default                              int32 // the default version; 0: as it is
 }
 
-// UpdateConfiguration creates a new version if the template changed. A change of labels
-// alone keeps the version; a change of nothing writes nothing.
+// UpdateConfiguration creates a new version if the template or the dialect fields changed. Any other
+// change keeps the version; a change of nothing writes nothing.
 func (o Operations) UpdateConfiguration(tx *fsm.Tx, req UpdateConfigurationRequest) (*autoscaling.Configuration,
 	*autoscaling.ConfigurationVersion, error) {
 	was, err := FindConfiguration(tx.Reader, req.Name)
@@ -111,46 +115,64 @@ func (o Operations) UpdateConfiguration(tx *fsm.Tx, req UpdateConfigurationReque
 	}
 	v := tx.ConfigurationVersion(was.UID, was.Latest)
 	c, template := *was, req.Template
-	c.Labels, c.ExternalNames = req.Labels, req.ExternalNames
-	if err := autoscaling.ValidateMeta("configuration_id", &c.Meta); err != nil {
+	c.Labels, c.ExternalNames, c.DialectFields = req.Labels, req.ExternalNames, req.DialectFields
+	if err := checkMeta(tx.Reader, "configuration_id", &c.Meta); err != nil {
 		return nil, nil, err
 	}
 	if err := checkConfigurationNames(tx, &c); err != nil {
 		return nil, nil, err
 	}
+	c.DialectFields, c.Default = nil, cmp.Or(req.Default, was.Default)
 	message := note.Version(c.Latest)
-	if autoscaling.DigestTemplate(&template) != autoscaling.DigestTemplate(&v.Template) { // a repair does not change v.Digest
+	changed := autoscaling.DigestTemplate(&template) != autoscaling.DigestTemplate(&v.Template) // a repair does not change v.Digest
+	if changed {
 		if err := o.checkTemplate(tx.Reader, &template); err != nil {
 			return nil, nil, err
 		}
 		if err := checkSecretEnv(tx, c.Namespace, &template, v); err != nil {
 			return nil, nil, err
 		}
+	}
+	if changed || !maps.Equal(req.DialectFields, v.DialectFields) {
 		if c.Latest >= MaxVersions {
 			return nil, nil, autoscaling.Errorf(autoscaling.LimitExceeded,
 				"limit reached: configuration %s has %d versions; create another one", c.ID, MaxVersions)
 		}
 		c.Latest++
-		v = newVersion(tx, c.UID, c.Latest, template)
+		next := newVersion(tx, c.UID, c.Latest, template)
+		if !changed { // its instances are to be the same as those of v
+			next.Digest, next.HeedsCheck = v.Digest, v.HeedsCheck
+		}
+		v, next.DialectFields = next, req.DialectFields
 		message = note.Version(c.Latest, was.Latest)
-	} else if maps.Equal(c.Labels, was.Labels) && maps.Equal(c.ExternalNames, was.ExternalNames) {
+	} else if maps.Equal(c.Labels, was.Labels) && maps.Equal(c.ExternalNames, was.ExternalNames) && c.Default == was.Default {
 		return was, v, nil
 	}
-	touchMeta(tx, &c.Meta)
-	updated := configurationEvent(&c, autoscaling.EventConfigurationUpdated, message)
-	if c.Latest != was.Latest {
-		putLatestVersion(tx, &c, v, updated)
-	} else {
-		tx.PutConfiguration(&c)
-		tx.Emit(updated)
+	if err := checkDefault(tx, &c, was); err != nil {
+		return nil, nil, err
 	}
+	touchMeta(tx, &c.Meta)
+	putVersions(tx, &c, was, v, configurationEvent(&c, autoscaling.EventConfigurationUpdated, message))
 	return &c, v, nil
+}
+
+// checkDefault checks a change of the default version. An earlier version may name secrets that have been deleted since.
+func checkDefault(tx *fsm.Tx, c, was *autoscaling.Configuration) error {
+	switch {
+	case c.Default < 1 || c.Default > c.Latest:
+		return autoscaling.FieldErrorf("default_version", "configuration %s has versions 1 to %d, not %d", c.ID, c.Latest, c.Default)
+	case c.Default == was.Default || c.Default == c.Latest:
+		return nil
+	}
+	return checkSecretEnv(tx, c.Namespace, &tx.ConfigurationVersion(c.UID, c.Default).Template, tx.ConfigurationVersion(c.UID, was.Default))
 }
 
 // DeleteConfigurationRequest asks to delete a configuration with its versions.
 type DeleteConfigurationRequest struct {
 	Name ConfigurationName
 	Etag string
+	// Deferred also deletes a configuration that instances, refreshes or DELETING groups use.
+	Deferred bool
 }
 
 // DeleteConfiguration deletes a configuration with its versions. It is refused with
@@ -164,26 +186,52 @@ func (o Operations) DeleteConfiguration(tx *fsm.Tx, req DeleteConfigurationReque
 	if err := checkEtag(resource, req.Etag, &c.Meta); err != nil {
 		return err
 	}
-	if err := checkUnused(tx, c); err != nil {
+	if err := checkUnused(tx, c, req.Deferred); err != nil {
 		err.Resource = resource
 		return err
 	}
-	tx.DeleteConfiguration(c.UID)
+	if req.Deferred && lifecycle.NeedsVersions(tx.Reader, c) {
+		if err := needLevel2(tx.Reader, "a deferred deletion of a configuration in use"); err != nil {
+			return err
+		}
+		releaseID(tx, c)
+		hidden := *c
+		hidden.Deleted = true
+		tx.PutConfiguration(&hidden) // upkeep.SweepConfigurations deletes it
+	} else {
+		releaseID(tx, c)
+		tx.DeleteConfiguration(c.UID)
+	}
 	tx.Emit(configurationEvent(c, autoscaling.EventConfigurationDeleted, ""))
 	return nil
 }
 
+// releaseID takes the configuration from the DELETING groups that name it. They launch nothing, and must not name the
+// next configuration with its id.
+func releaseID(tx *fsm.Tx, c *autoscaling.Configuration) {
+	for _, user := range slices.Collect(tx.GroupsUsing(c.UID)) {
+		tx.ChangeGroup(user.UID, func(g *autoscaling.Group) bool {
+			g.Configuration = autoscaling.ConfigurationRef{}
+			touchMeta(tx, &g.Meta)
+			return true
+		})
+	}
+}
+
 // checkUnused returns an error if a group launches from the configuration, or has
-// instances that were launched from it.
-func checkUnused(tx *fsm.Tx, c *autoscaling.Configuration) *autoscaling.Error {
+// instances that were launched from it. Only the former prevents a deferred deletion.
+func checkUnused(tx *fsm.Tx, c *autoscaling.Configuration, deferred bool) *autoscaling.Error {
 	for g := range tx.GroupsUsing(c.UID) {
-		if g.State != autoscaling.GroupDeleted {
+		if !deferred || g.State != autoscaling.GroupDeleting {
 			return autoscaling.Errorf(autoscaling.InUse, "group %s launches from configuration %s", g.ID, c.ID)
 		}
 	}
+	if deferred {
+		return nil
+	}
 	for g := range tx.LiveGroups() {
-		if f := g.Refresh; f.Governs() && f.Source.Configuration == c.UID || f.Advances() && f.Target.Configuration == c.UID {
-			return autoscaling.Errorf(autoscaling.InUse, "refresh %d of group %s needs configuration %s", f.ID, g.ID, c.ID)
+		if lifecycle.RefreshNeeds(g, c.UID) {
+			return autoscaling.Errorf(autoscaling.InUse, "refresh %d of group %s needs configuration %s", g.Refresh.ID, g.ID, c.ID)
 		}
 		if lifecycle.HasInstancesOf(tx.Reader, g, c.UID) {
 			return autoscaling.Errorf(autoscaling.InUse, "group %s has instances of configuration %s", g.ID, c.ID)

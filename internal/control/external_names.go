@@ -9,7 +9,7 @@ import (
 )
 
 // checkExternalNames refuses names in other dialects that another resource of the same
-// kind and namespace has. It goes through all of them, but only if the resource has
+// kind and namespace, or group, has. It goes through all of them, but only if the resource has
 // such names, which is rare.
 func checkExternalNames(m *autoscaling.Meta, others iter.Seq[*autoscaling.Meta]) error {
 	if len(m.ExternalNames) == 0 {

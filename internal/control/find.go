@@ -16,7 +16,7 @@ func FindConfiguration(r fsm.Reader, name ConfigurationName) (*autoscaling.Confi
 	if c == nil && autoscaling.IsUID(name.ID) {
 		c = r.Configuration(autoscaling.UID(name.ID))
 	}
-	if c == nil || c.Namespace != name.Namespace {
+	if c == nil || c.Namespace != name.Namespace || c.Deleted {
 		return nil, notFound(autoscaling.ConfigurationResource(name.Namespace, name.ID))
 	}
 	return c, nil

@@ -65,7 +65,7 @@ func (o Operations) fillNewGroup(tx *fsm.Tx, g autoscaling.Group, desired int32,
 }
 
 func (o Operations) checkNewGroup(tx *fsm.Tx, g *autoscaling.Group) error {
-	if err := autoscaling.ValidateMeta("group_id", &g.Meta); err != nil {
+	if err := checkMeta(tx.Reader, "group_id", &g.Meta); err != nil {
 		return err
 	}
 	n, err := FindNamespace(tx.Reader, g.Namespace)

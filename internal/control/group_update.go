@@ -21,8 +21,8 @@ type UpdateGroupRequest struct {
 	// bounds is refused, not clamped.
 	DesiredNamed bool
 
-	Labels, ExternalNames map[string]string
-	Spec                  autoscaling.GroupSpec
+	Labels, ExternalNames, DialectFields map[string]string
+	Spec                                 autoscaling.GroupSpec
 }
 
 // UpdateGroup changes a group's spec; a changed desired capacity opens an activity. Its
@@ -37,8 +37,8 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 		return nil, err
 	}
 	g := *was
-	g.Labels, g.ExternalNames, g.GroupSpec = req.Labels, req.ExternalNames, req.Spec
-	if err := autoscaling.ValidateMeta("group_id", &g.Meta); err != nil {
+	g.Labels, g.ExternalNames, g.DialectFields, g.GroupSpec = req.Labels, req.ExternalNames, req.DialectFields, req.Spec
+	if err := checkMeta(tx.Reader, "group_id", &g.Meta); err != nil {
 		return nil, err
 	}
 	if err := o.checkSpec(tx, &g, was); err != nil {
@@ -48,7 +48,7 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 		return nil, err
 	}
 	if reflect.DeepEqual(g.GroupSpec, was.GroupSpec) && maps.Equal(g.Labels, was.Labels) &&
-		maps.Equal(g.ExternalNames, was.ExternalNames) {
+		maps.Equal(g.ExternalNames, was.ExternalNames) && maps.Equal(g.DialectFields, was.DialectFields) {
 		return was, nil
 	}
 	a := newManualRequest(req.Caller, note.GroupUpdated(req.name(), g.ID))

@@ -10,7 +10,7 @@ import (
 )
 
 var lifecycleHooks = &childKind[autoscaling.LifecycleHook]{
-	plural: "lifecycle hooks", idField: "lifecycle_hook_id", most: autoscaling.MaxHooks, quota: autoscaling.QuotaHooks,
+	plural: "lifecycle hooks", idField: "lifecycle_hook_id", most: autoscaling.MaxHooks, quota: autoscaling.QuotaHooks, localNames: true,
 	created: autoscaling.EventHookCreated, updated: autoscaling.EventHookUpdated, deleted: autoscaling.EventHookDeleted,
 	identity: func(h *autoscaling.LifecycleHook) (*autoscaling.Meta, *autoscaling.UID) { return &h.Meta, &h.Group },
 	resource: autoscaling.LifecycleHookResource,

@@ -27,3 +27,22 @@ func checkEnvLevel(r fsm.Reader, t *autoscaling.Template) error {
 	}
 	return nil
 }
+
+// checkMeta validates metadata. Older nodes cannot read dialect fields, and would reject every change of a resource with
+// longer labels or names than they allow.
+func checkMeta(r fsm.Reader, idField string, m *autoscaling.Meta) error {
+	if err := autoscaling.ValidateMeta(idField, m); err != nil {
+		return err
+	}
+	if len(m.DialectFields) > 0 {
+		return needLevel2(r, "dialect_fields")
+	}
+	for _, texts := range []map[string]string{m.Labels, m.ExternalNames} {
+		for key, value := range texts {
+			if len(key) > 63 || len(value) > 255 {
+				return needLevel2(r, "a label or external name with a key of over 63 bytes or a value of over 255")
+			}
+		}
+	}
+	return nil
+}

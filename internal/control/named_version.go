@@ -9,13 +9,17 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// putLatestVersion puts a configuration with its new version, and has the groups that name the latest one follow it.
-func putLatestVersion(tx *fsm.Tx, c *autoscaling.Configuration, v *autoscaling.ConfigurationVersion, updated autoscaling.Event) {
+// putVersions puts a configuration with its latest version v. The groups that name the latest or the default version
+// follow if that has changed.
+func putVersions(tx *fsm.Tx, c, was *autoscaling.Configuration, v *autoscaling.ConfigurationVersion, updated autoscaling.Event) {
 	var groups []autoscaling.Group
 	var before []groupVersions
 	for g := range tx.GroupsUsing(c.UID) {
-		if g.Configuration.Version != 0 || g.Configuration.UseDefault ||
-			g.State != autoscaling.GroupActive && g.State != autoscaling.GroupPaused {
+		follows := g.Configuration.Version == 0 && c.Latest != was.Latest
+		if g.Configuration.UseDefault {
+			follows = c.Default != was.Default
+		}
+		if !follows || g.State != autoscaling.GroupActive && g.State != autoscaling.GroupPaused {
 			continue
 		}
 		if g.LaunchFailures+g.WarmFailures > 0 || len(g.Backoffs) > 0 || g.RefreshesOnChange() || g.Refresh.Governs() {
@@ -23,7 +27,9 @@ func putLatestVersion(tx *fsm.Tx, c *autoscaling.Configuration, v *autoscaling.C
 		}
 	}
 	tx.PutConfiguration(c)
-	tx.PutConfigurationVersion(v)
+	if c.Latest != was.Latest {
+		tx.PutConfigurationVersion(v)
+	}
 	tx.Emit(updated)
 	for n := range groups {
 		lifecycle.ResetLaunchFailures(tx, &groups[n])

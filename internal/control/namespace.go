@@ -137,7 +137,7 @@ func (o Operations) DeleteNamespace(tx *fsm.Tx, req DeleteNamespaceRequest) erro
 }
 
 func checkNamespace(tx *fsm.Tx, n *autoscaling.Namespace) error {
-	if err := autoscaling.ValidateMeta("namespace_id", &n.Meta); err != nil {
+	if err := checkMeta(tx.Reader, "namespace_id", &n.Meta); err != nil {
 		return err
 	}
 	if err := autoscaling.NormalizeQuotas(n.Quotas); err != nil {

@@ -45,7 +45,7 @@ type DeleteNotificationTargetRequest struct {
 func (o Operations) CreateNotificationTarget(tx *fsm.Tx,
 	req CreateNotificationTargetRequest) (*autoscaling.NotificationTarget, error) {
 	t := autoscaling.NotificationTarget{Meta: newMeta(tx, req.Namespace, req.NewMeta), Disabled: req.Target.Disabled}
-	if err := autoscaling.ValidateMeta("notification_target_id", &t.Meta); err != nil {
+	if err := checkMeta(tx.Reader, "notification_target_id", &t.Meta); err != nil {
 		return nil, err
 	}
 	n, err := FindNamespace(tx.Reader, t.Namespace)
@@ -140,7 +140,7 @@ func FindNotificationTarget(r fsm.Reader, name NotificationTargetName) (*autosca
 }
 
 func checkTarget(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
-	if err := autoscaling.ValidateMeta("notification_target_id", &t.Meta); err != nil {
+	if err := checkMeta(tx.Reader, "notification_target_id", &t.Meta); err != nil {
 		return err
 	}
 	if err := autoscaling.ValidateNotificationTarget(t); err != nil {

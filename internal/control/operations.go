@@ -50,4 +50,5 @@ type NewMeta struct {
 	ID            string
 	Labels        map[string]string
 	ExternalNames map[string]string
+	DialectFields map[string]string
 }

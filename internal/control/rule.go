@@ -11,7 +11,7 @@ import (
 )
 
 var rules = &childKind[autoscaling.Rule]{
-	plural: "rules", idField: "rule_id", most: MaxChildren, quota: autoscaling.QuotaRules,
+	plural: "rules", idField: "rule_id", most: MaxChildren, quota: autoscaling.QuotaRules, localNames: true,
 	created: autoscaling.EventRuleCreated, updated: autoscaling.EventRuleUpdated, deleted: autoscaling.EventRuleDeleted,
 	identity: func(r *autoscaling.Rule) (*autoscaling.Meta, *autoscaling.UID) { return &r.Meta, &r.Group },
 	resource: autoscaling.RuleResource,

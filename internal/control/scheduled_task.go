@@ -8,7 +8,7 @@ import (
 )
 
 var scheduledTasks = &childKind[autoscaling.ScheduledTask]{
-	plural: "scheduled tasks", idField: "scheduled_task_id", most: MaxChildren, quota: autoscaling.QuotaTasks,
+	plural: "scheduled tasks", idField: "scheduled_task_id", most: MaxChildren, quota: autoscaling.QuotaTasks, localNames: true,
 	created: autoscaling.EventTaskCreated, updated: autoscaling.EventTaskUpdated, deleted: autoscaling.EventTaskDeleted,
 	message:  func(t *autoscaling.ScheduledTask) note.Note { return note.NextRun(t.NextRun) },
 	identity: func(t *autoscaling.ScheduledTask) (*autoscaling.Meta, *autoscaling.UID) { return &t.Meta, &t.Group },

@@ -16,6 +16,9 @@ type configurationLine struct {
 var configurations = records[autoscaling.Configuration]{
 	key: func(c *autoscaling.Configuration) key { return key{a: string(c.UID)} },
 	check: func(st *state, c *autoscaling.Configuration) error {
+		if c.Deleted {
+			return nil
+		}
 		return checkName(&st.configurationNames, c.Meta)
 	},
 	put: func(st *state, c *autoscaling.Configuration) (*autoscaling.Configuration, error) {
@@ -72,7 +75,7 @@ func (st *state) line(configuration autoscaling.UID) *configurationLine {
 
 // replaceLine puts next in the place of prev. Either may be nil.
 func (st *state) replaceLine(prev, next *configurationLine) {
-	if prev != nil {
+	if prev != nil && !prev.record.Deleted {
 		st.configurationNames.delete(st.mutable, name(prev.record.Namespace, prev.record.ID))
 	}
 	if next == nil {
@@ -80,7 +83,9 @@ func (st *state) replaceLine(prev, next *configurationLine) {
 		return
 	}
 	edit(&st.configurations, st.mutable).set(next.record.UID, next)
-	edit(&st.configurationNames, st.mutable).set(name(next.record.Namespace, next.record.ID), next.record.UID)
+	if !next.record.Deleted {
+		edit(&st.configurationNames, st.mutable).set(name(next.record.Namespace, next.record.ID), next.record.UID)
+	}
 }
 
 // replaceVersion replaces a version of a configuration that exists. It returns the
@@ -95,6 +100,7 @@ func (st *state) replaceVersion(
 	return find(l.versions, version, versionNumber)
 }
 
+// Configuration returns the configuration, Deleted or not. Lookups by name and lists leave Deleted ones out.
 func (r Reader) Configuration(uid autoscaling.UID) *autoscaling.Configuration {
 	if l := r.st.line(uid); l != nil {
 		return l.record
@@ -111,6 +117,16 @@ func (r Reader) ConfigurationByID(namespace, id string) *autoscaling.Configurati
 // namespace and id if the namespace is empty.
 func (r Reader) Configurations(namespace string) iter.Seq[*autoscaling.Configuration] {
 	return named(r, &r.st.configurationNames, prefix(namespace), r.Configuration)
+}
+
+// DeletedConfigurations returns the configurations that are Deleted, by uid. It reads all configurations.
+func (r Reader) DeletedConfigurations() (deleted []*autoscaling.Configuration) {
+	for c := range configurations.all(r.st) {
+		if c.Deleted {
+			deleted = append(deleted, c)
+		}
+	}
+	return deleted
 }
 
 func (r Reader) ConfigurationVersion(uid autoscaling.UID, version int32) *autoscaling.ConfigurationVersion {

@@ -171,7 +171,7 @@ func (r Reader) DeletedGroups(namespace, id string) iter.Seq[*autoscaling.Group]
 // GroupsUsing returns the groups whose spec names the configuration.
 func (r Reader) GroupsUsing(configuration autoscaling.UID) iter.Seq[*autoscaling.Group] {
 	c := r.Configuration(configuration)
-	if c == nil {
+	if c == nil || c.Deleted {
 		return none
 	}
 	return named(r, &r.st.users, prefix(c.Namespace, c.ID), r.Group)

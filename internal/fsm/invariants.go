@@ -53,8 +53,10 @@ func (c *check) configurations() {
 		c.where = fmt.Sprintf("configuration %s/%s", record.Namespace, record.ID)
 		c.must(record.UID == uid, "stored under uid %q, but has uid %q", uid, record.UID)
 		named, _ := c.st.configurationNames.get(name(record.Namespace, record.ID))
-		c.must(named == uid, "the index by name has uid %q", named)
-		names++
+		c.must((named == uid) != record.Deleted, "the index by name has uid %q", named)
+		if !record.Deleted {
+			names++
+		}
 		for n, v := range l.versions {
 			c.must(v.Configuration == uid, "version %d belongs to configuration %q", v.Version, v.Configuration)
 			c.must(v.Version > 0 && (n == 0 || l.versions[n-1].Version < v.Version),

@@ -187,6 +187,31 @@ func (r Reader) ActivityList(group autoscaling.UID) List[*autoscaling.Activity] 
 		})
 }
 
+// ActivityListOf lists the activities of several groups, the newest first. It reads the index of all activities, and
+// decodes only those that are read from the list.
+func (r Reader) ActivityListOf(groups []*autoscaling.Group) List[*autoscaling.Activity] {
+	wanted := make(map[autoscaling.UID]bool, len(groups))
+	for _, g := range groups {
+		wanted[g.UID] = true
+	}
+	var ids []autoscaling.ActivityID
+	for id, group := range r.st.activities.all(r.st.mutable) {
+		if wanted[group] {
+			ids = append(ids, id)
+		}
+	}
+	from := func(i int) iter.Seq[*autoscaling.Activity] {
+		return func(yield func(*autoscaling.Activity) bool) {
+			for _, id := range slices.Backward(ids[:max(len(ids)-i, 0)]) {
+				if !yield(r.Activity(id)) {
+					return
+				}
+			}
+		}
+	}
+	return List[*autoscaling.Activity]{Len: len(ids), From: from, AnyOrder: from(0)}
+}
+
 // DeliveryList lists what Deliveries returns.
 func (r Reader) DeliveryList(target autoscaling.UID) List[*autoscaling.Delivery] {
 	return listOf(r.outbox(target).deliveries.span(), itself)

@@ -44,12 +44,25 @@ func (r Reader) VersionCounts(group autoscaling.UID) iter.Seq2[*autoscaling.Conf
 }
 
 // OtherVersionsCount returns how many of the group's instances were launched from other
-// versions than the given one. Leaving, attached and warm ones do not count.
+// versions than the given one, as SameVersion tells them apart. Leaving, attached and warm ones do not count.
 func (r Reader) OtherVersionsCount(group autoscaling.UID, v *autoscaling.ConfigurationVersion) (others int32) {
 	for _, c := range r.shard(group).versions {
-		if c.configuration != v.Configuration || c.version != v.Version {
+		if !r.SameVersion(v, c.configuration, c.version) {
 			others += c.count
 		}
 	}
 	return others
+}
+
+// SameVersion reports whether a version is v, or whether only dialect fields have changed between the two.
+func (r Reader) SameVersion(v *autoscaling.ConfigurationVersion, configuration autoscaling.UID, version int32) bool {
+	if configuration != v.Configuration || version == v.Version {
+		return configuration == v.Configuration
+	}
+	for n := min(version, v.Version); n <= max(version, v.Version); n++ {
+		if other := r.ConfigurationVersion(configuration, n); other == nil || other.Digest != v.Digest {
+			return false
+		}
+	}
+	return true
 }

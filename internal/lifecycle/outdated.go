@@ -50,16 +50,16 @@ func FirstOutdated(r fsm.Reader, g *autoscaling.Group) autoscaling.InstanceID {
 	}
 	same := MatchVersion(r, v.Digest)
 	for i := range r.Instances(g.UID) {
-		if isOutdated(v, i) && (g.Refresh == nil || !same.Matches(i)) {
+		if isOutdated(r, v, i) && (g.Refresh == nil || !same.Matches(i)) {
 			return i.ID
 		}
 	}
 	return ""
 }
 
-func isOutdated(v *autoscaling.ConfigurationVersion, i *autoscaling.Instance) bool {
+func isOutdated(r fsm.Reader, v *autoscaling.ConfigurationVersion, i *autoscaling.Instance) bool {
 	return !i.Warm && i.Origin != autoscaling.OriginAttached && !i.State.LeavingForGood() && i.State != autoscaling.Detaching &&
-		(i.Configuration != v.Configuration || i.Version != v.Version)
+		!r.SameVersion(v, i.Configuration, i.Version)
 }
 
 // HasInstancesOf reports whether a live instance of the group was launched from the
@@ -72,6 +72,22 @@ func HasInstancesOf(r fsm.Reader, g *autoscaling.Group, configuration autoscalin
 	}
 	for i := range r.Instances(g.UID) {
 		if i.Configuration == configuration {
+			return true
+		}
+	}
+	return false
+}
+
+// RefreshNeeds reports whether the group's refresh may still launch from the configuration.
+func RefreshNeeds(g *autoscaling.Group, configuration autoscaling.UID) bool {
+	f := g.Refresh
+	return f.Governs() && f.Source.Configuration == configuration || f.Advances() && f.Target.Configuration == configuration
+}
+
+// NeedsVersions reports whether an instance or a refresh needs a version of the configuration.
+func NeedsVersions(r fsm.Reader, c *autoscaling.Configuration) bool {
+	for g := range r.Groups(c.Namespace) {
+		if RefreshNeeds(g, c.UID) || HasInstancesOf(r, g, c.UID) {
 			return true
 		}
 	}

@@ -55,6 +55,10 @@ func (s *Server) authorize(c *Call, m proto.Message) error {
 		c.decision = access.Own
 		return nil
 	}
+	if d := c.decideAcrossGroups(); d != access.Denied {
+		c.decision = d
+		return nil
+	}
 	if c.route.items == nil {
 		return c.require(c.route.permission, c.Resource)
 	}

@@ -26,6 +26,27 @@ func (c *Call) reachesThroughGroup() bool {
 		access.EditsGroupsIn(c.grants, c.Namespace())
 }
 
+// acrossGroups are the methods that take the group "-". Their handlers return only what the caller Sees.
+var acrossGroups = []string{
+	pb.InstanceService_GetInstance_FullMethodName,
+	pb.InstanceService_ListInstances_FullMethodName,
+	pb.ActivityService_ListActivities_FullMethodName,
+	pb.RuleService_ListRules_FullMethodName,
+	pb.AlarmTaskService_ListAlarmTasks_FullMethodName,
+	pb.ScheduledTaskService_ListScheduledTasks_FullMethodName,
+	pb.LifecycleHookService_ListLifecycleHooks_FullMethodName,
+	pb.NotificationService_ListNotifications_FullMethodName,
+}
+
+// decideAcrossGroups decides a call for the group "-" as a list of the namespace's groups. It denies all other calls.
+func (c *Call) decideAcrossGroups() access.Decision {
+	namespace, group, _ := strings.Cut(c.Resource, "/groups/")
+	if group != "-" && !strings.HasPrefix(group, "-/") || !slices.Contains(acrossGroups, c.Method) {
+		return access.Denied
+	}
+	return c.decide(pb.Permission_LIST, namespace)
+}
+
 func (c *Call) edits(group string) bool {
 	return c.decide(pb.Permission_EDIT, autoscaling.GroupResource(c.Namespace(), group)) == access.Allowed
 }

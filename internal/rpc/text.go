@@ -22,6 +22,13 @@ var multiline = map[protoreflect.FullName]bool{
 	"autoscaling.v1.LifecycleHook.metadata":  true,
 	"autoscaling.v1.Metric.query":            true,
 	"google.protobuf.Value.string_value":     true, // in provider_config
+
+	"autoscaling.v1.Configuration.dialect_fields": true,
+	"autoscaling.v1.Group.dialect_fields":         true,
+	"autoscaling.v1.Rule.dialect_fields":          true,
+	"autoscaling.v1.AlarmTask.dialect_fields":     true,
+	"autoscaling.v1.ScheduledTask.dialect_fields": true,
+	"autoscaling.v1.LifecycleHook.dialect_fields": true,
 }
 
 // isVerbatim reports whether a field is for the user's own programs, and reaches them byte for byte.

@@ -83,7 +83,7 @@ const (
 )
 
 // sweep deletes records that are too old or exceed their limits: requests, ended
-// activities, final instances, deleted groups, dead letters and samples. It also
+// activities, final instances, deleted groups and configurations, dead letters and samples. It also
 // has all lists and pools written again every RewriteEvery, in case another
 // program changed them.
 func (t *term) sweep(ctx context.Context) {
@@ -96,6 +96,9 @@ func (t *term) sweep(ctx context.Context) {
 		}
 		t.sweepRequests(ctx)
 		view := t.State.View()
+		if len(upkeep.DueConfigurations(view.Reader, 1)) > 0 {
+			t.sweepSome(ctx, func(tx *fsm.Tx) int { return upkeep.SweepConfigurations(tx, sweepAtOnce) })
+		}
 		if all {
 			for g := range view.Groups("") {
 				t.sweepGroup(ctx, g.UID)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // How long records are kept. The state itself bounds their number and size.
@@ -83,6 +84,25 @@ func isEmpty(tx *fsm.Tx, group autoscaling.UID) bool {
 		return false
 	}
 	return tx.Counts(group).Live == 0
+}
+
+// DueConfigurations returns the Deleted configurations that nothing needs any more, at most limit.
+func DueConfigurations(r fsm.Reader, limit int) (due []autoscaling.UID) {
+	for _, c := range r.DeletedConfigurations() {
+		if len(due) < limit && !lifecycle.NeedsVersions(r, c) {
+			due = append(due, c.UID)
+		}
+	}
+	return due
+}
+
+// SweepConfigurations deletes what DueConfigurations returns, and returns how many.
+func SweepConfigurations(tx *fsm.Tx, limit int) int {
+	due := DueConfigurations(tx.Reader, limit)
+	for _, uid := range due {
+		tx.DeleteConfiguration(uid)
+	}
+	return len(due)
 }
 
 // SweepTarget deletes dead letters of a notification target that are too old, at most

@@ -179,7 +179,7 @@ func reserved(field protoreflect.FieldDescriptor, prefix string) string {
 		return "belongs in metadata"
 	case prefix == "" && field.Name() == "labels":
 		return "belongs in metadata"
-	case prefix == "" && field.Name() == "etag":
+	case prefix == "" && (field.Name() == "etag" || field.Name() == "default_version"), field.Name() == "dialect_fields":
 		return "cannot be set in a manifest"
 	}
 	return ""

@@ -39,7 +39,7 @@ var AlarmTasks = &Kind{
 			Usage: "number of these points that must breach (default: all)"},
 		{Flag: "rule", Path: "rules", Usage: "`rule` of the group to execute; may be repeated"},
 		{Flag: "fails-refresh", Path: "fails_refresh",
-			Usage: "fail the group's running refresh when the task enters ALARM; --rule is then optional"},
+			Usage: "fail the group's running refresh when the task enters ALARM"},
 		{Flag: "enabled", Path: "enabled", Usage: "whether the task is evaluated (default true)"},
 		labelsField,
 	},

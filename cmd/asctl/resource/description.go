@@ -3,6 +3,7 @@ package resource
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -20,9 +21,45 @@ import (
 func (k *Kind) Describe(d *output.Description, m proto.Message) {
 	if k.describe != nil {
 		k.describe(d, m)
-		return
+	} else {
+		describeFields(d, m)
 	}
-	describeFields(d, m)
+	if m, ok := m.(interface{ GetDialectFields() map[string]string }); ok {
+		d.Table("Not in effect", keptMembers(m.GetDialectFields()))
+	}
+}
+
+// keptMembers returns a row for each member of a request that a dialect has kept without acting on it. Other content of
+// dialect_fields is the dialect's own business.
+func keptMembers(fields map[string]string) (rows [][]string) {
+	for _, dialect := range slices.Sorted(maps.Keys(fields)) {
+		var content struct {
+			Kept map[string]json.RawMessage `json:"kept"`
+		}
+		if json.Unmarshal([]byte(fields[dialect]), &content) != nil {
+			continue
+		}
+		for _, member := range slices.Sorted(maps.Keys(content.Kept)) {
+			rows = append(rows, []string{dialect, output.Line(member), plainJSON(content.Kept[member])})
+		}
+	}
+	return rows
+}
+
+// plainJSON returns a JSON value in one line, without escapes for HTML, and a string without its quotes.
+func plainJSON(raw json.RawMessage) string {
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(raw))
+	decoder.UseNumber()
+	_ = decoder.Decode(&value) // it is part of a valid text
+	if text, ok := value.(string); ok {
+		return output.Line(text)
+	}
+	var b strings.Builder
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(value)
+	return strings.TrimSpace(b.String())
 }
 
 func describeFields(d *output.Description, m proto.Message) {
@@ -30,7 +67,7 @@ func describeFields(d *output.Description, m proto.Message) {
 		title, value := titleOf(field), m.ProtoReflect().Get(field)
 		if field.Message() != nil && field.Message().FullName() == timestampName {
 			d.When(title, value.Message().Interface().(*timestamppb.Timestamp))
-		} else {
+		} else if field.Name() != "dialect_fields" {
 			d.Fact(title, textOf(field, value))
 		}
 	}

@@ -11,7 +11,7 @@ import (
 func EditGroup(r fsm.Reader, name control.GroupName, edit func(*autoscaling.GroupSpec)) control.UpdateGroupRequest {
 	req := control.UpdateGroupRequest{Name: name}
 	if g, err := control.FindGroup(r, name); err == nil {
-		req.Labels, req.ExternalNames, req.Spec = g.Labels, g.ExternalNames, g.GroupSpec
+		req.Labels, req.ExternalNames, req.DialectFields, req.Spec = g.Labels, g.ExternalNames, g.DialectFields, g.GroupSpec
 		edit(&req.Spec)
 	}
 	return req
@@ -24,7 +24,8 @@ func EditConfiguration(
 	req := control.UpdateConfigurationRequest{Name: name}
 	if c, err := control.FindConfiguration(r, name); err == nil {
 		req.Labels, req.ExternalNames = c.Labels, c.ExternalNames
-		req.Template = r.ConfigurationVersion(c.UID, c.Latest).Template
+		v := r.ConfigurationVersion(c.UID, c.Latest)
+		req.Template, req.DialectFields = v.Template, v.DialectFields
 		edit(&req.Template)
 	}
 	return req

@@ -22,7 +22,7 @@ func Rule(m *pb.Rule, rule *autoscaling.Rule) error {
 		Meta: rule.Meta, Group: rule.Group, Disabled: !ValueOr(m.Enabled, true),
 		Spare: m.GetSpare(), Observes: m.GetMode() == pb.Rule_OBSERVE,
 	}
-	rule.Labels, rule.ExternalNames = m.GetLabels(), m.GetExternalNames()
+	rule.Labels, rule.ExternalNames, rule.DialectFields = m.GetLabels(), m.GetExternalNames(), m.GetDialectFields()
 	if l := m.GetMaxScaleIn(); l != nil {
 		rule.MaxScaleIn = &autoscaling.ScaleInLimit{
 			Count: l.GetCount(), Percent: l.GetPercent(), Window: DurationOr(l.GetWindow(), DefaultScaleInLimitWindow),

@@ -18,7 +18,7 @@ func AlarmTask(m *pb.AlarmTask, namespace, group string, a *autoscaling.AlarmTas
 	if err != nil {
 		return err
 	}
-	a.Labels, a.ExternalNames = m.GetLabels(), m.GetExternalNames()
+	a.Labels, a.ExternalNames, a.DialectFields = m.GetLabels(), m.GetExternalNames(), m.GetDialectFields()
 	a.Disabled = !ValueOr(m.Enabled, true)
 	a.Metric = metric(m.GetMetric())
 	a.Period = DurationOr(m.GetPeriod(), d.Period)
@@ -51,7 +51,7 @@ func ScheduledTask(m *pb.ScheduledTask, namespace, group string, t *autoscaling.
 	if err != nil {
 		return err
 	}
-	t.Labels, t.ExternalNames = m.GetLabels(), m.GetExternalNames()
+	t.Labels, t.ExternalNames, t.DialectFields = m.GetLabels(), m.GetExternalNames(), m.GetDialectFields()
 	t.Disabled = !ValueOr(m.Enabled, true)
 	t.StartTime, t.EndTime = Instant(m.GetStartTime()), Instant(m.GetEndTime())
 	t.Cron = m.GetCron()

@@ -49,7 +49,7 @@ func (s activityService) ListActivities(
 	if err != nil {
 		return nil, err
 	}
-	g, err := findGroupOrDeleted(v.Reader, groupName(req.GetParent()))
+	records, err := activityList(ctx, v.Reader, req.GetParent())
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (s activityService) ListActivities(
 		message = activityMessage
 	}
 	page, err := rpc.List(req, rpc.Lister[*autoscaling.Activity, *pb.Activity]{
-		Records:  v.ActivityList(g.UID),
+		Records:  records,
 		Key:      func(a *autoscaling.Activity) rpc.Key { return rpc.Key{Number: math.MaxUint64 - uint64(a.ID)} },
 		Message:  func(a *autoscaling.Activity) *pb.Activity { return message(v.Reader, a) },
 		Fields:   activityFields,

@@ -99,6 +99,7 @@ func alarmTaskSpec(a *autoscaling.AlarmTask) *pb.AlarmTask {
 	return &pb.AlarmTask{
 		Labels:            a.Labels,
 		ExternalNames:     a.ExternalNames,
+		DialectFields:     a.DialectFields,
 		Metric:            metricMessage(&a.Metric),
 		Period:            duration(a.Period),
 		Comparison:        enum[pb.AlarmTask_Comparison](pb.AlarmTask_Comparison_value, string(a.Comparison)),

@@ -95,5 +95,9 @@ func newMeta(id string, m interface {
 	GetLabels() map[string]string
 	GetExternalNames() map[string]string
 }) control.NewMeta {
-	return control.NewMeta{ID: id, Labels: m.GetLabels(), ExternalNames: m.GetExternalNames()}
+	meta := control.NewMeta{ID: id, Labels: m.GetLabels(), ExternalNames: m.GetExternalNames()}
+	if m, ok := m.(interface{ GetDialectFields() map[string]string }); ok {
+		meta.DialectFields = m.GetDialectFields()
+	}
+	return meta
 }

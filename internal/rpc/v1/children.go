@@ -3,7 +3,6 @@ package v1
 import (
 	"context"
 	"iter"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -115,15 +114,32 @@ func (c children[R, M]) listChildren(ctx context.Context, req listRequest) (rpc.
 	if err != nil {
 		return rpc.Page[M]{}, err
 	}
-	g, err := control.FindGroup(v.Reader, groupName(req.GetParent()))
+	groups, err := listedGroups(ctx, v.Reader, req.GetParent())
 	if err != nil {
 		return rpc.Page[M]{}, err
 	}
-	return rpc.List(req, rpc.Lister[*R, M]{
-		Records: fsm.ListOf(slices.Collect(c.kind.all(v.Reader, g.UID))),
-		Key:     func(record *R) rpc.Key { return rpc.Key{Text: c.kind.id(record)} },
-		Message: func(record *R) M { return c.kind.message(v.Reader, g, record) },
+	var rows []childRow[R]
+	for _, g := range groups {
+		prefix := ""
+		if groupName(req.GetParent()).ID == allGroups {
+			prefix = nameKey(&g.Meta).Text + "\x00"
+		}
+		for record := range c.kind.all(v.Reader, g.UID) {
+			rows = append(rows, childRow[R]{g, prefix, record})
+		}
+	}
+	return rpc.List(req, rpc.Lister[childRow[R], M]{
+		Records: fsm.ListOf(rows),
+		Key:     func(row childRow[R]) rpc.Key { return rpc.Key{Text: row.prefix + c.kind.id(row.record)} },
+		Message: func(row childRow[R]) M { return c.kind.message(v.Reader, row.group, row.record) },
 	})
+}
+
+// childRow is a record in a list.
+type childRow[R any] struct {
+	group  *autoscaling.Group
+	prefix string // of its key, which sorts by group
+	record *R
 }
 
 func (c children[R, M]) updateChild(ctx context.Context, req updateRequest, given M) (M, error) {

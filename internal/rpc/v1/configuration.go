@@ -119,7 +119,10 @@ func (s configurationService) UpdateConfiguration(
 		if err != nil {
 			return nil, nil, err
 		}
-		asked.Labels, asked.ExternalNames = changed.GetLabels(), changed.GetExternalNames()
+		asked.Labels, asked.ExternalNames, asked.DialectFields = changed.GetLabels(), changed.GetExternalNames(), changed.GetDialectFields()
+		if slices.ContainsFunc(req.GetUpdateMask().GetPaths(), func(p string) bool { return p == "default_version" || p == "defaultVersion" }) {
+			asked.Default = given.GetDefaultVersion()
+		}
 		if asked.Template, err = template(changed); err != nil {
 			return nil, nil, err
 		}
@@ -141,8 +144,9 @@ func maskedConfiguration(
 	if err != nil {
 		return nil, err
 	}
-	changed := &pb.Configuration{Labels: c.Labels, ExternalNames: c.ExternalNames}
-	showTemplate(&r.ConfigurationVersion(c.UID, c.Latest).Template, changed)
+	v := r.ConfigurationVersion(c.UID, c.Latest)
+	changed := &pb.Configuration{Labels: c.Labels, ExternalNames: c.ExternalNames, DialectFields: v.DialectFields}
+	showTemplate(&v.Template, changed)
 	m.Apply(changed, given)
 	return changed, nil
 }
@@ -163,7 +167,7 @@ func (s configurationService) DeleteConfiguration(
 	ctx context.Context, req *pb.DeleteConfigurationRequest,
 ) (*emptypb.Empty, error) {
 	return remove(ctx, s.api, req, s.operations.DeleteConfiguration, control.DeleteConfigurationRequest{
-		Name: configurationName(req.GetName()),
+		Name: configurationName(req.GetName()), Deferred: req.GetDeferred(),
 	})
 }
 

@@ -27,7 +27,7 @@ func configurationMessage(
 	if v == nil { // never: a configuration has its latest version
 		return m
 	}
-	m.Version, m.Digest = v.Version, v.Digest
+	m.Version, m.Digest, m.DialectFields = v.Version, v.Digest, v.DialectFields
 	showTemplate(&v.Template, m)
 	m.Labels = c.Labels
 	if v.Version != c.Latest { // as it was made

@@ -118,7 +118,7 @@ func (s groupService) UpdateGroup(ctx context.Context, req *pb.UpdateGroupReques
 		if changed.MaxSize == nil { // or a mask without a value would end every instance
 			return nil, autoscaling.FieldErrorf("max_size", "is required")
 		}
-		asked.Labels, asked.ExternalNames = changed.GetLabels(), changed.GetExternalNames()
+		asked.Labels, asked.ExternalNames, asked.DialectFields = changed.GetLabels(), changed.GetExternalNames(), changed.GetDialectFields()
 		if asked.Spec, err = convert.GroupSpec(changed, name.Namespace); err != nil {
 			return nil, err
 		}

@@ -63,6 +63,7 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 	m := &pb.Group{
 		Labels:                 meta.Labels,
 		ExternalNames:          meta.ExternalNames,
+		DialectFields:          meta.DialectFields,
 		MinSize:                &low,
 		MaxSize:                &high,
 		DesiredCapacity:        &desired,

@@ -22,21 +22,23 @@ func (s instanceService) ListInstances(
 	if err != nil {
 		return nil, err
 	}
-	g, err := control.FindGroup(v.Reader, groupName(req.GetParent()))
+	groups, err := listedGroups(ctx, v.Reader, req.GetParent())
 	if err != nil {
 		return nil, err
 	}
-	records := v.InstanceList(g.UID)
-	if req.GetIncludeFinal() {
-		records = v.AllInstanceList(g.UID)
+	groupOf := func(i *autoscaling.Instance) *autoscaling.Group {
+		if len(groups) == 1 {
+			return groups[0]
+		}
+		return v.Group(i.Group)
 	}
 	now := s.node.Now()
 	page, err := rpc.List(req, rpc.Lister[*autoscaling.Instance, *pb.Instance]{
-		Records:     records,
+		Records:     instanceList(v.Reader, groups, req.GetIncludeFinal()),
 		Key:         instanceKey,
 		NumberField: "create_time",
-		Message:     func(i *autoscaling.Instance) *pb.Instance { return instanceMessage(v.Reader, g, i, now) },
-		Fields:      instanceFields(g, now),
+		Message:     func(i *autoscaling.Instance) *pb.Instance { return instanceMessage(v.Reader, groupOf(i), i, now) },
+		Fields:      instanceFields(groupOf, now),
 	})
 	return &pb.ListInstancesResponse{Instances: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
 }
@@ -51,7 +53,7 @@ func (s instanceService) GetInstance(ctx context.Context, req *pb.GetInstanceReq
 	if err != nil {
 		return nil, err
 	}
-	return readInstance(v.Reader, childName(req.GetName()), s.node.Now())
+	return readInstance(v.Reader, locateInstance(ctx, v.Reader, childName(req.GetName())), s.node.Now())
 }
 
 func readInstance(r fsm.Reader, name control.ChildName, now autoscaling.Time) (*pb.Instance, error) {

@@ -183,7 +183,7 @@ func configurationVersionMessage(
 		return nil
 	}
 	m := &pb.ConfigurationVersion{Version: version}
-	if c := r.Configuration(uid); c != nil {
+	if c := r.Configuration(uid); c != nil && (!c.Deleted || r.ConfigurationByID(namespace, c.ID) == nil) { // or it names another one
 		m.Name = autoscaling.ConfigurationResource(namespace, c.ID)
 	}
 	return m

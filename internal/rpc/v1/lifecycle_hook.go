@@ -82,7 +82,7 @@ func lifecycleHookMessage(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Lif
 // lifecycleHookSpec shows the fields of a hook that callers write.
 func lifecycleHookSpec(h *autoscaling.LifecycleHook) *pb.LifecycleHook {
 	return &pb.LifecycleHook{
-		Labels: h.Labels, ExternalNames: h.ExternalNames,
+		Labels: h.Labels, ExternalNames: h.ExternalNames, DialectFields: h.DialectFields,
 		Transition:         hookTransition(h.Transition),
 		HeartbeatTimeout:   duration(h.HeartbeatTimeout),
 		DefaultResult:      hookResult(h.DefaultResult),
@@ -107,7 +107,7 @@ func readLifecycleHook(m *pb.LifecycleHook, group control.GroupName, h *autoscal
 	if err != nil {
 		return err
 	}
-	h.Labels, h.ExternalNames = m.GetLabels(), m.GetExternalNames()
+	h.Labels, h.ExternalNames, h.DialectFields = m.GetLabels(), m.GetExternalNames(), m.GetDialectFields()
 	h.Transition = enumName[pb.LifecycleHook_Transition, autoscaling.Transition](m.GetTransition())
 	h.HeartbeatTimeout = durationOr(m.GetHeartbeatTimeout(), initial.HeartbeatTimeout)
 	h.DefaultResult = cmp.Or(enumName[pb.LifecycleHook_Result, autoscaling.HookResult](m.GetDefaultResult()), initial.DefaultResult)

@@ -11,9 +11,12 @@ import (
 // The functions here return the fields by which long lists are mostly filtered and ordered.
 // Other fields work, too, and take a whole message of each record.
 
-func instanceFields(g *autoscaling.Group, now autoscaling.Time) rpc.Fields[*autoscaling.Instance, *pb.Instance] {
+func instanceFields(
+	groupOf func(*autoscaling.Instance) *autoscaling.Group, now autoscaling.Time,
+) rpc.Fields[*autoscaling.Instance, *pb.Instance] {
 	return rpc.Fields[*autoscaling.Instance, *pb.Instance]{
 		"name": func(i *autoscaling.Instance, m *pb.Instance) {
+			g := groupOf(i)
 			m.Name = autoscaling.InstanceResource(g.Namespace, g.ID, i.ID)
 		},
 		"create_time":   func(i *autoscaling.Instance, m *pb.Instance) { m.CreateTime = timestamp(i.CreateTime) },

@@ -48,7 +48,8 @@ func TestSingleFieldsAreThoseOfWholeMessages(t *testing.T) {
 		GroupStatus: autoscaling.GroupStatus{State: autoscaling.GroupPaused},
 	}
 	checkFields(t, groupFields(r), func(g *autoscaling.Group) *pb.Group { return groupMessage(r, now, g) }, group, &autoscaling.Group{})
-	checkFields(t, instanceFields(group, now), func(i *autoscaling.Instance) *pb.Instance { return instanceMessage(r, group, i, now) },
+	checkFields(t, instanceFields(func(*autoscaling.Instance) *autoscaling.Group { return group }, now),
+		func(i *autoscaling.Instance) *pb.Instance { return instanceMessage(r, group, i, now) },
 		&autoscaling.Instance{
 			InstanceSpec: &autoscaling.InstanceSpec{Zone: "a", Provider: "sim", InstanceType: "small"},
 			ID:           "i-1", State: autoscaling.InService, Health: autoscaling.HealthHealthy, GraceUntil: 3000,

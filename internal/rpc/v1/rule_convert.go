@@ -13,7 +13,10 @@ func readRule(m *pb.Rule, _ control.GroupName, rule *autoscaling.Rule) error {
 
 // ruleSpec shows the fields of a rule that callers write.
 func ruleSpec(rule *autoscaling.Rule) *pb.Rule {
-	m := &pb.Rule{Labels: rule.Labels, ExternalNames: rule.ExternalNames, Enabled: new(!rule.Disabled), Spare: rule.Spare}
+	m := &pb.Rule{
+		Labels: rule.Labels, ExternalNames: rule.ExternalNames, DialectFields: rule.DialectFields,
+		Enabled: new(!rule.Disabled), Spare: rule.Spare,
+	}
 	switch {
 	case rule.Simple != nil:
 		m.Kind = &pb.Rule_Simple{Simple: simpleRuleMessage(rule.Simple)}

@@ -95,6 +95,7 @@ func scheduledTaskSpec(t *autoscaling.ScheduledTask) *pb.ScheduledTask {
 	m := &pb.ScheduledTask{
 		Labels:        t.Labels,
 		ExternalNames: t.ExternalNames,
+		DialectFields: t.DialectFields,
 		StartTime:     timestamp(t.StartTime),
 		TimeZone:      t.TimeZone,
 		EndTime:       timestamp(t.EndTime),

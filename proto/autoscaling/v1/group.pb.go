@@ -662,7 +662,7 @@ type Group struct {
 	// Changes with every change of the resource. An Update with another etag than the current one is refused (`ABORTED`,
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
-	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB on one line. It has no
+	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB. It has no
 	// effect. Needs state level 2.
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// 0 to 1000000, default 0.
