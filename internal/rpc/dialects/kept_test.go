@@ -29,6 +29,11 @@ func TestKeptMembersAreListedMergedAndRecalled(t *testing.T) {
 	if got := g.DialectFields["aws"]; got != `{"spelling":{"Subnets":["s"]}}` {
 		t.Errorf("after an update: %s", got)
 	}
+	c.SetNote(g, "note", "n")
+	c.Keep(g, "Root", "r")
+	if c.ForgetMembers(g); g.DialectFields["aws"] != `{"spelling":{"note":"n"}}` {
+		t.Errorf("after ForgetMembers: %v", g.DialectFields)
+	}
 	c.Forget(g)
 	if !cmp.Equal(g.DialectFields, map[string]string{"ess": "{}"}) {
 		t.Errorf("after Forget: %v", g.DialectFields)

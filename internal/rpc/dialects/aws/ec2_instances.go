@@ -52,20 +52,21 @@ func ec2Describer(ctx context.Context, c *call) (func(*pb.Instance) ec2Instance,
 	if err != nil {
 		return nil, err
 	}
-	byName := map[string]*pb.Group{}
+	views := groupViews{}
 	for _, g := range groups {
-		byName[g.GetName()] = g
+		views[g.GetName()] = newGroupView(c, g)
 	}
-	configs, err := configurationsOf(ctx, c)
+	all, err := configurationsOf(ctx, c)
 	return func(i *pb.Instance) ec2Instance {
-		g, tags := byName[dialects.GroupOf(i.GetName())], map[string]string{}
+		name := dialects.GroupOf(i.GetName())
+		g := cmp.Or(views[name], &groupView{name: dialects.LastID(name)})
+		s, tags := g.summarize(c, all, i), map[string]string{"aws:autoscaling:groupName": g.name}
 		maps.Copy(tags, i.GetLabels())
-		tags["aws:autoscaling:groupName"] = cmp.Or(c.NameOf(g), dialects.LastID(dialects.GroupOf(i.GetName())))
 		out := ec2Instance{
-			InstanceId: dialects.LastID(i.GetName()), InstanceState: cmp.Or(ec2States[i.GetState()], ec2State{16, "running"}),
-			LaunchTime: dialects.Time(i.GetCreateTime()), Placement: ec2Placement{AvailabilityZone: i.GetZone()}, TagSet: ec2TagsOf(tags),
+			InstanceId: s.InstanceId, InstanceType: s.InstanceType, InstanceState: cmp.Or(ec2States[i.GetState()], ec2State{16, "running"}),
+			LaunchTime: dialects.Time(i.GetCreateTime()), Placement: ec2Placement{AvailabilityZone: s.AvailabilityZone}, TagSet: ec2TagsOf(tags),
 		}
-		if _, _, out.InstanceType = configs.ofInstance(i); len(i.GetAddresses()) > 0 {
+		if len(i.GetAddresses()) > 0 {
 			out.PrivateIpAddress = i.GetAddresses()[0]
 		}
 		return out
