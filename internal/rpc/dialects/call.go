@@ -73,7 +73,7 @@ type Signature struct {
 }
 
 // plainOperation matches the names of operations that may enter the audit log.
-var plainOperation = regexp.MustCompile(`^[\w /{}.-]{1,100}$`)
+var plainOperation = regexp.MustCompile(`^[\w /{}.-]{1,128}$`)
 
 // HasAccessControl reports whether signatures are verified.
 func (c *Call) HasAccessControl() bool { return c.server.HasAccessControl() }

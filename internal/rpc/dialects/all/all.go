@@ -4,9 +4,10 @@ package all
 import (
 	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/rpc/dialects/aws"
+	"github.com/asctl/as/internal/rpc/dialects/huawei"
 )
 
 // Dialects returns the dialects in the order in which they may claim a request.
 func Dialects() []*dialects.Dialect {
-	return []*dialects.Dialect{aws.Dialect()}
+	return []*dialects.Dialect{aws.Dialect(), huawei.Dialect()}
 }
