@@ -51,6 +51,7 @@ func groupFields(r fsm.Reader) rpc.Fields[*autoscaling.Group, *pb.Group] {
 }
 
 var activityFields = rpc.Fields[*autoscaling.Activity, *pb.Activity]{
+	"uid":        func(a *autoscaling.Activity, m *pb.Activity) { m.Uid = string(autoscaling.ActivityUID(a.ID)) },
 	"start_time": func(a *autoscaling.Activity, m *pb.Activity) { m.StartTime = timestamp(a.StartTime) },
 	"end_time":   func(a *autoscaling.Activity, m *pb.Activity) { m.EndTime = timestamp(a.EndTime) },
 	"kind": func(a *autoscaling.Activity, m *pb.Activity) {
