@@ -124,6 +124,7 @@ test-real: ## Test with real clusters, outside programs, packages, demos, virtua
 	$(TEST) -race -count=1 -p 2 -parallel 2 ./test/cluster ./test/containers ./test/packages || status=1; \
 	$(TEST) -count=1 -p 1 ./examples/demo ./test/vms || status=1; \
 	$(MAKE) --no-print-directory test-console || status=1; \
+	$(MAKE) --no-print-directory test-dialects || status=1; \
 	$(NEMESIS) -timeout 20m || status=1; \
 	exit $$status
 
@@ -131,6 +132,11 @@ test-real: ## Test with real clusters, outside programs, packages, demos, virtua
 test-console: ## Test the web console in a browser, against three nodes; a part of test-real (Node.js, Chromium).
 	$(BUILD) -o bin/ ./cmd/asserver ./cmd/asctl
 	tools/console.sh run vitest run
+
+.PHONY: test-dialects
+test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own clients; a part of test-real (root; installs the clients).
+	tools/install.sh aws-clients python3-boto3
+	test/dialects/run.sh $(TEST) -count=1 -parallel 6 .
 
 .PHONY: soak
 soak: ## Attack clusters for half an hour with faults of a new seed, flood one, kill leaders at every moment, upgrade in every order, and simulate more seeds (root; SOAK_TIME, SOAK_SEED).

@@ -31,6 +31,18 @@ for program; do
 			continue
 		fi
 		;;
+	aws-clients) # for test/dialects, which skips what is missing unless CI is set
+		clients=${AS_CLIENTS:-/opt/aws-clients}
+		[ -x "$clients/bin/aws" ] && continue
+		if command -v micromamba >/dev/null; then
+			micromamba create -y -q -p "$clients" -c conda-forge \
+				opentofu=1.11.5 terraform-provider-aws=6.46.0 awscli=2.36.47 boto3=1.43.107
+		else
+			echo "OpenTofu, the aws CLI and boto3 come from conda-forge: install micromamba" >&2
+		fi
+		continue
+		;;
+	python3-boto3) [ -d /usr/lib/python3/dist-packages/boto3 ] && continue ;;
 	chromium) command -v "${CHROMIUM:-chromium}" >/dev/null && continue ;;
 	*) command -v "$program" >/dev/null && continue ;;
 	esac

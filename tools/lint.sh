@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs every static check, prints the time of each, and fails if any of them fails.
-# usage: tools/lint.sh [CHECK...]    CHECK: format, synctest, build, vet, golangci, protos, generated, console
+# usage: tools/lint.sh [CHECK...]    CHECK: format, synctest, build, vet, golangci, dialects, protos, generated, console
 set -eu
 cd "$(dirname -- "$0")/.."
 
@@ -47,13 +47,18 @@ check_golangci() {
 	: >"$scratch/packages"
 	while read -r file; do
 		case $file in
-		*.pb.go | *.pb.gw.go | */testdata/* | bench/peers/*) continue ;; # generated, or not of this module
+		*.pb.go | *.pb.gw.go | */testdata/* | bench/peers/* | test/dialects/*) continue ;; # generated, or not of this module
 		esac
 		echo "./$(dirname "$file")" >>"$scratch/packages"
 		printf 'diff --git a/%s b/%s\n--- /dev/null\n+++ b/%s\n@@ -0,0 +1 @@\n+\n' "$file" "$file" "$file"
 	done <"$scratch/new" >"$scratch/patch"
 	[ -s "$scratch/packages" ] || return 0
 	sort -u "$scratch/packages" | xargs tools/golangci-lint.sh run --new-from-patch "$scratch/patch" --whole-files
+}
+
+# check_dialects lints the module test/dialects. It leaves out staticcheck and unused, which would analyze the SDKs, too.
+check_dialects() {
+	test/dialects/run.sh ../../tools/golangci-lint.sh run --disable staticcheck,unused,exhaustive
 }
 
 check_protos() {
@@ -72,7 +77,7 @@ check_generated() { tools/generate.sh --check; }
 
 check_console() { tools/console.sh check; }
 
-[ $# -gt 0 ] || set -- format synctest build vet golangci protos generated console
+[ $# -gt 0 ] || set -- format synctest build vet golangci dialects protos generated console
 failed=
 for check; do
 	start=$(date +%s)
