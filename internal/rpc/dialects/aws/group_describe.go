@@ -105,6 +105,9 @@ type groupDescription struct {
 	SuspendedProcesses []groupProcess
 	EnabledMetrics     []groupMetric
 	Tags               []groupTag
+
+	WarmPoolConfiguration *warmPoolConfiguration
+	WarmPoolSize          int32 `as:"omitempty"`
 }
 
 var groupStatuses = map[pb.Group_State]string{pb.Group_PAUSED: "Paused", pb.Group_DELETING: "Delete in progress"}
@@ -125,6 +128,7 @@ func (g *groupView) describe(c *call, all configurations, instances []*pb.Instan
 		},
 	}
 	d.LaunchConfigurationName, d.LaunchTemplate = all.ofGroup(g.Group)
+	d.WarmPoolConfiguration, d.WarmPoolSize = warmPoolOf(c, g.Group), warmSize(g.Group)
 	d.VPCZoneIdentifier = cmp.Or(d.VPCZoneIdentifier, new(""))
 	if m := g.GetMaintenance(); c.Note(g.Group, groupHasMaintenance) != "" {
 		d.InstanceMaintenancePolicy = &groupMaintenance{m.GetMinHealthyPercent(), m.GetMaxHealthyPercent()}

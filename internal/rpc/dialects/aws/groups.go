@@ -75,7 +75,8 @@ type createGroupRequest struct {
 	groupRequest
 	groupSettings
 	poolNames
-	Tags []groupTag
+	Tags                           []groupTag
+	LifecycleHookSpecificationList []hookSpecification
 }
 
 func createGroup(ctx context.Context, c *call, in createGroupRequest) (none, error) {
@@ -98,7 +99,10 @@ func createGroup(ctx context.Context, c *call, in createGroupRequest) (none, err
 		}
 		tag.putOn(g)
 	}
-	_, err := dialects.CreateNamed(ctx, c, c.Namespace(), in.AutoScalingGroupName, g)
+	var err error
+	if g.Hooks, err = hooksOfNewGroup(c, in.LifecycleHookSpecificationList); err == nil {
+		_, err = dialects.CreateNamed(ctx, c, c.Namespace(), in.AutoScalingGroupName, g)
+	}
 	return none{}, err
 }
 

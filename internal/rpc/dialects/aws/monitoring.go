@@ -1,3 +1,75 @@
 package aws
 
-func monitoringOperations() table { return table{} }
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/rpc/dialects"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+func monitoringOperations() table {
+	return table{
+		"PutMetricAlarm":      dialects.Op(putAlarm),
+		"DescribeAlarms":      dialects.Op(describeAlarms),
+		"DeleteAlarms":        dialects.Op(deleteAlarms),
+		"ListTagsForResource": dialects.Op(listAlarmTags),
+		"TagResource":         dialects.Op(tagAlarm),
+		"UntagResource":       dialects.Op(untagAlarm),
+		"PutMetricData":       dialects.Op(putMetricData),
+	}
+}
+
+type metricDatum struct {
+	MetricName        string `as:"required"`
+	Dimensions        []metricDimension
+	Timestamp         time.Time
+	Value             *float64
+	Values            []float64
+	Unit              string `as:"kept"`
+	StorageResolution int32  `as:"kept"`
+}
+
+// putMetricData reads no group, so the role metrics-writer is enough.
+func putMetricData(ctx context.Context, c *call, in struct {
+	Namespace  string        `as:"required"`
+	MetricData []metricDatum `as:"required"`
+}) (none, error) {
+	if strings.HasPrefix(in.Namespace, metricAWSPrefix) {
+		return none{}, dialects.Refuse("Namespace", "must not begin with %s", metricAWSPrefix)
+	}
+	samples := map[string][]*pb.Sample{}
+	for _, d := range in.MetricData {
+		group, others := metricSplit(d.Dimensions)
+		switch {
+		case group == "":
+			return none{}, dialects.Refuse("MetricData.Dimensions", "must have %s: metrics belong to a group", metricGroupDimension)
+		case (d.Value == nil) == (len(d.Values) == 0):
+			return none{}, dialects.Refuse("MetricData.Value", "or Values is required, but not both")
+		case d.Value != nil:
+			d.Values = []float64{*d.Value}
+		}
+		parent := c.Group(dialects.ID(group))
+		for _, value := range d.Values {
+			samples[parent] = append(samples[parent],
+				&pb.Sample{Metric: in.Namespace + "/" + d.MetricName + others, Value: value, Time: dialects.Timestamp(d.Timestamp)})
+		}
+	}
+	put := func(dryRun bool) error {
+		for _, parent := range slices.Sorted(maps.Keys(samples)) {
+			if _, err := c.Metrics.PutMetrics(ctx, &pb.PutMetricsRequest{Parent: parent, Samples: samples[parent], ValidateOnly: dryRun}); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if len(samples) > 1 { // so that an unknown group leaves the others without samples, too
+		if err := put(true); err != nil {
+			return none{}, err
+		}
+	}
+	return none{}, put(false)
+}

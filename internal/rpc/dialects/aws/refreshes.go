@@ -1,0 +1,201 @@
+package aws
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/dialects"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// The notes of a group about its newest StartInstanceRefresh.
+const (
+	refreshCall   = "refresh_call"   // tells a retry from another call
+	refreshAfter  = "refresh_after"  // the id of the refresh before it
+	refreshUnused = "refresh_unused" // the time, if there was nothing to replace: natively no refresh starts then
+)
+
+var refreshStatuses = map[pb.Refresh_State]string{
+	pb.Refresh_CANARY: "InProgress", pb.Refresh_REPLACING: "InProgress", pb.Refresh_CHECKPOINT: "InProgress", pb.Refresh_BAKING: "Baking",
+	pb.Refresh_ROLLING_BACK: "RollbackInProgress", pb.Refresh_ROLLED_BACK: "RollbackSuccessful",
+	pb.Refresh_SUCCESSFUL: "Successful", pb.Refresh_FAILED: "Failed", pb.Refresh_CANCELLED: "Cancelled",
+}
+
+func refreshRuns(g *pb.Group) bool {
+	return g.GetRefresh() != nil && g.GetRefresh().GetEndTime() == nil
+}
+
+// refreshID returns a UUID for the number of a refresh.
+func refreshID(g *pb.Group, number any) string {
+	h := dialects.Hash(g.GetUid(), fmt.Sprint(number))
+	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:32]
+}
+
+type refreshPreferences struct {
+	MinHealthyPercentage, MaxHealthyPercentage  *int32
+	CheckpointPercentages                       []int32 `as:"omitempty"`
+	CheckpointDelay, BakeTime                   *int32
+	SkipMatching, AutoRollback                  bool
+	ScaleInProtectedInstances, StandbyInstances string
+	InstanceWarmup                              *int32 `as:"kept"`
+}
+
+type refreshSettings struct {
+	Strategy    string
+	Preferences *refreshPreferences `as:"spelling"`
+}
+
+func (s refreshSettings) check() error {
+	switch p := s.Preferences; {
+	case cmp.Or(s.Strategy, "Rolling") != "Rolling":
+		return dialects.Refuse("Strategy", "must be Rolling")
+	case cmp.Or(p.ScaleInProtectedInstances, "Ignore") != "Ignore":
+		return dialects.Refuse("Preferences.ScaleInProtectedInstances", "must be Ignore: a refresh skips protected instances")
+	case cmp.Or(p.StandbyInstances, "Ignore") != "Ignore":
+		return dialects.Refuse("Preferences.StandbyInstances", "must be Ignore: a refresh skips instances on standby")
+	case len(p.CheckpointPercentages) > 0 && p.CheckpointPercentages[len(p.CheckpointPercentages)-1] != 100:
+		return dialects.Refuse("Preferences.CheckpointPercentages", "must end with 100: a refresh does not stop at a part of the group")
+	}
+	return nil
+}
+
+func (p *refreshPreferences) write(c *call, g *pb.Group) {
+	g.Maintenance, g.Rollout = cmp.Or(g.Maintenance, &pb.Group_Maintenance{}), cmp.Or(g.Rollout, &pb.Rollout{})
+	m, r := g.Maintenance, g.Rollout
+	if p.MinHealthyPercentage != nil && c.Note(g, groupHasMaintenance) == "" {
+		m.MaxHealthyPercent = new(int32(100)) // the default of AWS
+	}
+	m.MinHealthyPercent = cmp.Or(p.MinHealthyPercentage, m.MinHealthyPercent)
+	m.MaxHealthyPercent = cmp.Or(p.MaxHealthyPercentage, m.MaxHealthyPercent)
+	r.Checkpoints, r.AutoRollback = p.CheckpointPercentages[:max(len(p.CheckpointPercentages)-1, 0)], &p.AutoRollback
+	r.CheckpointDelay, r.BakeTime = dialects.Duration(cmp.Or(p.CheckpointDelay, new(int32))), dialects.Duration(cmp.Or(p.BakeTime, new(int32)))
+}
+
+type refreshResult struct{ InstanceRefreshId string }
+
+type refreshRequest struct {
+	groupRequest
+	refreshSettings
+	DesiredConfiguration struct{ LaunchTemplate *launchTemplateSpecification }
+}
+
+// prepare writes the request to the group. It reports whether an earlier attempt has started the refresh.
+func (in refreshRequest) prepare(ctx context.Context, c *call, g *pb.Group) (started bool, _ error) {
+	newest := refreshID(g, g.GetRefresh().GetId())
+	switch {
+	case c.Note(g, refreshCall) == c.NewID("call"):
+		return c.Note(g, refreshAfter) != newest || c.Note(g, refreshUnused) != "", nil
+	case refreshRuns(g):
+		return false, dialects.Errorf(autoscaling.WrongState, "the instance refresh %s is in progress", newest).WithCode("InstanceRefreshInProgress")
+	case g.GetState() != pb.Group_ACTIVE:
+		return false, dialects.Errorf(autoscaling.WrongState, "a refresh cannot start while the group is %s", g.GetState())
+	}
+	in.Preferences.write(c, g)
+	c.Remember(g, in.refreshSettings)
+	c.SetNote(g, refreshCall, c.NewID("call"))
+	c.SetNote(g, refreshAfter, newest)
+	c.SetNote(g, refreshUnused, "")
+	return false, setConfiguration(ctx, c, g, "", in.DesiredConfiguration.LaunchTemplate)
+}
+
+func startRefresh(ctx context.Context, c *call, in refreshRequest) (refreshResult, error) {
+	in.Preferences = cmp.Or(in.Preferences, &refreshPreferences{})
+	g, err := findGroup(ctx, c, in.AutoScalingGroupName)
+	if err := cmp.Or(in.check(), err); err != nil {
+		return refreshResult{}, err
+	}
+	name, started := g.GetName(), false
+	g, err = dialects.Update(ctx, c, name, func(g *pb.Group) (err error) {
+		started, err = in.prepare(ctx, c, g)
+		return err
+	})
+	if err == nil && !started {
+		_, err = c.Groups.RefreshGroup(ctx, &pb.RefreshGroupRequest{Name: name, All: !in.Preferences.SkipMatching})
+		if err = dialects.Unless(err, autoscaling.NoChange); err == nil {
+			g, err = dialects.Update(ctx, c, name, func(g *pb.Group) error {
+				if c.Note(g, refreshAfter) == refreshID(g, g.GetRefresh().GetId()) {
+					c.SetNote(g, refreshUnused, time.Now().UTC().Format(time.RFC3339Nano))
+				}
+				return nil
+			})
+		}
+	}
+	return refreshResult{refreshOf(c, g).InstanceRefreshId}, err
+}
+
+// refreshEnd makes a native call about the group's running refresh.
+func refreshEnd(ctx context.Context, c *call, in groupRequest, do func(name string) (*pb.Group, error)) (refreshResult, error) {
+	g, err := findGroup(ctx, c, in.AutoScalingGroupName)
+	if err == nil && refreshRuns(g) {
+		_, err = do(g.GetName())
+	}
+	if err == nil && !refreshRuns(g) || dialects.Is(err, autoscaling.WrongState) {
+		err = dialects.Errorf(autoscaling.WrongState, "the group has no instance refresh in progress").WithCode("ActiveInstanceRefreshNotFound")
+	}
+	return refreshResult{refreshID(g, g.GetRefresh().GetId())}, err
+}
+
+func cancelRefresh(ctx context.Context, c *call, in struct {
+	groupRequest
+	WaitForTransitioningInstances bool `as:"kept"`
+}) (refreshResult, error) {
+	return refreshEnd(ctx, c, in.groupRequest, func(name string) (*pb.Group, error) {
+		return c.Groups.CancelRefresh(ctx, &pb.CancelRefreshRequest{Name: name})
+	})
+}
+
+func rollBackRefresh(ctx context.Context, c *call, in groupRequest) (refreshResult, error) {
+	return refreshEnd(ctx, c, in, func(name string) (*pb.Group, error) {
+		return c.Groups.RollbackGroup(ctx, &pb.RollbackGroupRequest{Name: name})
+	})
+}
+
+type refreshDescription struct {
+	InstanceRefreshId, AutoScalingGroupName, Status, StatusReason string
+	StartTime, EndTime                                            time.Time
+	PercentageComplete, InstancesToUpdate                         int32
+	refreshSettings
+}
+
+// refreshOf describes the newest refresh. Its id is empty if there is none.
+func refreshOf(c *call, g *pb.Group) refreshDescription {
+	f, after := g.GetRefresh(), c.Note(g, refreshAfter)
+	d := refreshDescription{AutoScalingGroupName: c.NameOf(g), refreshSettings: refreshSettings{Strategy: "Rolling"}, PercentageComplete: 100}
+	unused, err := time.Parse(time.RFC3339Nano, c.Note(g, refreshUnused))
+	switch {
+	case err == nil && after == refreshID(g, f.GetId()):
+		c.Recall(g, &d.refreshSettings)
+		d.InstanceRefreshId, d.Status, d.StatusReason = refreshID(g, unused.UnixNano()), "Successful", "no instance needs to be replaced"
+		d.StartTime, d.EndTime = unused, unused
+	case f != nil:
+		if err != nil && after == refreshID(g, f.GetId()-1) { // else asctl has started it
+			c.Recall(g, &d.refreshSettings)
+		}
+		d.InstanceRefreshId, d.Status, d.StatusReason = refreshID(g, f.GetId()), refreshStatuses[f.GetState()], f.GetMessage()
+		d.StartTime, d.EndTime, d.InstancesToUpdate = dialects.Time(f.GetStartTime()), dialects.Time(f.GetEndTime()), f.GetRemaining()
+		if f.GetState() != pb.Refresh_SUCCESSFUL {
+			d.PercentageComplete = 100 * f.GetReplaced() / max(f.GetReplaced()+f.GetRemaining(), 1)
+		}
+	}
+	return d
+}
+
+func describeRefreshes(ctx context.Context, c *call, in struct {
+	groupRequest
+	InstanceRefreshIds []string
+	groupPaging
+}) (out struct{ InstanceRefreshes []refreshDescription }, _ error) {
+	g, err := findGroup(ctx, c, in.AutoScalingGroupName)
+	if err != nil {
+		return out, err
+	}
+	rows := slices.DeleteFunc([]refreshDescription{refreshOf(c, g)}, func(d refreshDescription) bool {
+		return d.InstanceRefreshId == "" || !policySelects(in.InstanceRefreshIds, d.InstanceRefreshId)
+	})
+	out.InstanceRefreshes, _, err = groupPage(rows, in.groupPaging, 1)
+	return out, err
+}
