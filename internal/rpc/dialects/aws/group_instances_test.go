@@ -99,3 +99,28 @@ func TestInstanceRefusals(t *testing.T) {
 	}
 	f.wantTexts(f.do("DescribeAutoScalingInstances"), "LifecycleState", "InService", "InService")
 }
+
+func TestInstancesOfTheWarmPoolAreHidden(t *testing.T) {
+	f := newGroupFixture(t)
+	ids := f.serving("web", 1)
+	f.do("PutWarmPool", groupWeb, "MaxGroupPreparedCapacity=3")
+	f.Decide()
+	f.Drive()
+	f.wantTexts(f.describe("web"), "WarmPoolSize", "2")
+	f.wantTexts(f.describe("web"), "InstanceId", ids...)
+	f.wantTexts(f.do("DescribeAutoScalingInstances"), "InstanceId", ids...)
+}
+
+func TestInstanceTerminationThatIsRetriedLowersTheCapacityOnce(t *testing.T) {
+	f := newGroupFixture(t)
+	form := formBody("TerminateInstanceInAutoScalingGroup", "InstanceId="+f.serving("web", 3)[0], "ShouldDecrementDesiredCapacity=true")
+	var activities []string
+	for range 2 {
+		_, body := f.serve(signedRequest("autoscaling", "/", form, "Amz-Sdk-Invocation-Id", "1"))
+		activities = append(activities, xmlText(body, "ActivityId"))
+		f.Drive()
+	}
+	if desired := f.native().GetDesiredCapacity(); activities[0] == "" || activities[0] != activities[1] || desired != 2 {
+		t.Errorf("activities %q, desired %d", activities, desired)
+	}
+}
