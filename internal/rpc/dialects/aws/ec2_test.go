@@ -15,7 +15,8 @@ func TestEC2DescribesImagesAndInstanceTypes(t *testing.T) {
 	f.refused("InvalidParameterValue", "Owner", "ec2", "DescribeImages", "Owner.1=amazon")
 	f.wantParts(f.ok("ec2", "DescribeInstanceTypes", "InstanceType.1=t3.small"), "<burstablePerformanceSupported>true<",
 		"<vCpuInfo><defaultVCpus>2<", "<memoryInfo><sizeInMiB>2048<", "<supportedArchitectures><item>x86_64<")
-	f.wantParts(f.ok("ec2", "DescribeInstanceTypes", "InstanceType.1=custom.500-64"), "<burstablePerformanceSupported>false<", "<defaultVCpus>1<")
+	f.wantParts(f.ok("ec2", "DescribeInstanceTypes", "InstanceType.1=custom.500-64"),
+		"<burstablePerformanceSupported>false<", "<defaultVCpus>1<")
 	f.refused("InvalidInstanceType", "gpu", "ec2", "DescribeInstanceTypes", "InstanceType.1=gpu")
 
 	members := []string{"Filter.1.Name=instance-type", "Filter.1.Value.1=m5.*", "MaxResults=3"}
@@ -83,7 +84,8 @@ func TestGroupsAndInstancesNameTheirTemplate(t *testing.T) {
 	const group, template = "AutoScalingGroupName=Web", "LaunchTemplate.LaunchTemplateName=web"
 	for sent, want := range map[string]string{"": "$Default", "$Default": "$Default", "$Latest": "$Latest", "3": "3"} {
 		f.ok("autoscaling", "UpdateAutoScalingGroup", group, template, "LaunchTemplate.Version="+sent)
-		f.wantParts(f.ok("autoscaling", "DescribeAutoScalingGroups"), id+"</LaunchTemplateId><LaunchTemplateName>web</LaunchTemplateName><Version>"+want+"<")
+		f.wantParts(f.ok("autoscaling", "DescribeAutoScalingGroups"),
+			id+"</LaunchTemplateId><LaunchTemplateName>web</LaunchTemplateName><Version>"+want+"<")
 	}
 	for want, members := range map[string][]string{
 		"version 9":      {group, template, "LaunchTemplate.Version=9"},

@@ -54,7 +54,8 @@ func TestALaunchConfigurationReadsBackAsItWasSent(t *testing.T) {
 		disk+"2.DeviceName=/dev/sdc", disk+"2.NoDevice=true", disk+"2.Ebs.VolumeSize=5",
 		disk+"3.DeviceName=/dev/xvda", disk+"3.Ebs.VolumeSize=8")
 	m := f.launchNative(name)
-	if m.Provider != "sim" || m.Image != "ami-1" || m.MemoryMib != 8192 || m.UserData != "hi" || len(m.Disks) != 1 || m.Disks[0].SizeGib != 20 {
+	if m.Provider != "sim" || m.Image != "ami-1" || m.MemoryMib != 8192 || m.UserData != "hi" ||
+		len(m.Disks) != 1 || m.Disks[0].SizeGib != 20 {
 		t.Errorf("got %v", m)
 	}
 	f.wantParts(m.DialectFields["aws"], `"BlockDeviceMappings.3.Ebs.VolumeSize":"8"`, `!"BlockDeviceMappings.1.Ebs.VolumeSize"`)
@@ -64,7 +65,8 @@ func TestALaunchConfigurationReadsBackAsItWasSent(t *testing.T) {
 		"Enabled": {"true"}, "member": {"sg-1"}, "KeyName": {"k"}, "AssociatePublicIpAddress": {"false"}, "HttpTokens": {"required"},
 		"PlacementTenancy": {"default"}, "DeviceName": {"/dev/sdb", "/dev/sdc", "/dev/xvda"}, "VolumeSize": {"20", "5", "8"},
 		"VolumeType": {"gp3"}, "NoDevice": {"true"}, "IamInstanceProfile": nil,
-		"LaunchConfigurationARN": {"arn:aws:autoscaling:us-east-1:000000000000:launchConfiguration:" + m.Uid + ":launchConfigurationName/" + name},
+		"LaunchConfigurationARN": {"arn:aws:autoscaling:us-east-1:000000000000:launchConfiguration:" + m.Uid +
+			":launchConfigurationName/" + name},
 	} {
 		f.launchWant(body, element, want...)
 	}

@@ -108,7 +108,9 @@ func launchVersion(ctx context.Context, c *call, newest *pb.Configuration, numbe
 }
 
 // setConfiguration makes a group launch from a launch configuration or a template. It does nothing if neither was sent.
-func setConfiguration(ctx context.Context, c *call, g *pb.Group, launchConfigurationName string, template *launchTemplateSpecification) error {
+func setConfiguration(
+	ctx context.Context, c *call, g *pb.Group, launchConfigurationName string, template *launchTemplateSpecification,
+) error {
 	var m *pb.Configuration
 	var err error
 	version := structpb.NewStringValue("LATEST")

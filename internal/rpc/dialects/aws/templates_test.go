@@ -64,7 +64,8 @@ func TestTemplateVersions(t *testing.T) {
 	f.templateDo("CreateLaunchTemplate", "VersionDescription=first", ".ImageId=a", ".InstanceType=t3.micro", ".KeyName=k", ".UserData=aGk=",
 		".BlockDeviceMapping.1.Ebs.VolumeSize=9")
 	for _, step := range []struct{ members, want []string }{
-		{[]string{".ImageId=b"}, []string{"<versionNumber>2<", "<defaultVersion>false<", "!keyName", "!userData", "!instanceType", "!first", "!ebs"}},
+		{[]string{".ImageId=b"}, []string{"<versionNumber>2<", "<defaultVersion>false<", "!keyName", "!userData",
+			"!instanceType", "!first", "!ebs"}},
 		{[]string{".ImageId=b"}, []string{"<versionNumber>2<"}},
 		{[]string{".ImageId=b", "VersionDescription=third"}, []string{"<versionNumber>3<", "third"}},
 		{[]string{"SourceVersion=1", ".InstanceType=m5.large"}, []string{
@@ -81,11 +82,12 @@ func TestTemplateVersions(t *testing.T) {
 	f.wantParts(f.templateDo("ModifyLaunchTemplate", "SetDefaultVersion=3"), "<defaultVersionNumber>3<", "<latestVersionNumber>5<")
 	for want, members := range map[string][]string{
 		"5 4 3 2 1": nil,
-		"3 5 1":     {"LaunchTemplateVersion.1=$Default", "LaunchTemplateVersion.2=$Latest", "LaunchTemplateVersion.3=1", "LaunchTemplateVersion.4=3"},
-		"4 3 2":     {"MinVersion=2", "MaxVersion=4"},
-		"5 4":       {"MaxResults=2"},
-		"3":         {"Filter.1.Name=is-default-version", "Filter.1.Value.1=true"},
-		"1":         {"Filter.1.Name=image-id", "Filter.1.Value.1=a", "Filter.2.Name=instance-type", "Filter.2.Value.1=t?.*"},
+		"3 5 1": {"LaunchTemplateVersion.1=$Default", "LaunchTemplateVersion.2=$Latest", "LaunchTemplateVersion.3=1",
+			"LaunchTemplateVersion.4=3"},
+		"4 3 2": {"MinVersion=2", "MaxVersion=4"},
+		"5 4":   {"MaxResults=2"},
+		"3":     {"Filter.1.Name=is-default-version", "Filter.1.Value.1=true"},
+		"1":     {"Filter.1.Name=image-id", "Filter.1.Value.1=a", "Filter.2.Name=instance-type", "Filter.2.Value.1=t?.*"},
 	} {
 		f.launchWant(f.templateDo("DescribeLaunchTemplateVersions", members...), "versionNumber", strings.Fields(want)...)
 	}
@@ -123,7 +125,8 @@ func TestTemplatesAreRefusedWithTheCodesOfEC2(t *testing.T) {
 		{invalid, "is not the name of", "DeleteLaunchTemplate", []string{"LaunchTemplateId=" + id, "LaunchTemplateName=other"}},
 		{"InvalidLaunchTemplateName.NotFoundException", "", "DescribeLaunchTemplates", []string{"LaunchTemplateName.1=other"}},
 		{invalid, "filter create-time", "DescribeLaunchTemplates", []string{"Filter.1.Name=create-time", "Filter.1.Value.1=x"}},
-		{invalid, "bytes", "DescribeLaunchTemplates", []string{"Filter.1.Name=tag-key", "Filter.1.Value.1=" + strings.Repeat("*", ec2MaxPattern)}},
+		{invalid, "bytes", "DescribeLaunchTemplates", []string{"Filter.1.Name=tag-key",
+			"Filter.1.Value.1=" + strings.Repeat("*", ec2MaxPattern)}},
 		{"InvalidID", "i-1", "CreateTags", []string{"ResourceId.1=" + id, "ResourceId.2=i-1", "Tag.1.Key=a"}},
 		{invalid, "aws:", "CreateTags", []string{"ResourceId.1=" + id, "Tag.1.Key=aws:a"}},
 		{"TagLimitExceeded", "50", "CreateTags", many},
@@ -161,7 +164,8 @@ func TestTemplateTagsChangeNeitherTheVersionNorTheDigest(t *testing.T) {
 	f.launchWant(f.templateDo("CreateLaunchTemplateVersion", ".ImageId=a"), "versionNumber", "1")
 	next := xmlText(f.templateDo("CreateLaunchTemplateVersion", "SourceVersion=1", ".ImageId=b"), "versionNumber")
 	f.launchWant(f.templateDo("DescribeLaunchTemplateVersions"), "versionNumber", next, "1")
-	for filter, want := range map[string]int{"tag:d x?": 1, `tag:d x\*`: 1, `tag:d \*`: 0, "tag:e *": 0, "tag-key d": 1, "launch-template-name w.b": 0} {
+	for filter, want := range map[string]int{"tag:d x?": 1, `tag:d x\*`: 1, `tag:d \*`: 0, "tag:e *": 0, "tag-key d": 1,
+		"launch-template-name w.b": 0} {
 		name, value, _ := strings.Cut(filter, " ")
 		if got := xmlTexts(f.ok("ec2", "DescribeLaunchTemplates", "Filter.1.Name="+name, "Filter.1.Value.1="+value), "key"); len(got) != want {
 			t.Errorf("%s: %q", filter, got)
@@ -177,7 +181,8 @@ func TestWhatTheImageProvidesDoesNotReadBack(t *testing.T) {
 	want := func(image, userData string, memory, disk int32, parts ...string) {
 		t.Helper()
 		m := f.launchNative("web")
-		if m.Image != image || !slices.Equal(m.Command, []string{"web"}) || m.UserData != userData || m.MemoryMib != memory || m.Disks[0].SizeGib != disk {
+		if m.Image != image || !slices.Equal(m.Command, []string{"web"}) || m.UserData != userData ||
+			m.MemoryMib != memory || m.Disks[0].SizeGib != disk {
 			t.Errorf("got %v", m)
 		}
 		f.wantParts(f.templateRead("$Latest"), parts...)
@@ -185,7 +190,8 @@ func TestWhatTheImageProvidesDoesNotReadBack(t *testing.T) {
 	inherited := []string{"<imageId>ami-1<", "!userData", "!instanceType", "!blockDevice"}
 	f.templateDo("CreateLaunchTemplate", ".ImageId=ami-1", ".UserData=")
 	want("v1", "base", 64, 3, inherited...)
-	f.templateDo("CreateLaunchTemplateVersion", ".ImageId=ami-1", ".UserData=YmFzZQ==", ".InstanceType=t3.nano", ".BlockDeviceMapping.1.Ebs.VolumeSize=4")
+	f.templateDo("CreateLaunchTemplateVersion", ".ImageId=ami-1", ".UserData=YmFzZQ==", ".InstanceType=t3.nano",
+		".BlockDeviceMapping.1.Ebs.VolumeSize=4")
 	want("v1", "base", 512, 4, "YmFzZQ==", "t3.nano", "<volumeSize>4<")
 
 	f.launchChange("ami-1", &pb.Configuration{Image: "v2", UserData: "new"}, "image", "user_data")
@@ -203,10 +209,12 @@ func TestWhatTheImageProvidesDoesNotReadBack(t *testing.T) {
 
 func TestNativeChangesShowAsDriftOfATemplate(t *testing.T) {
 	f := newFixture(t)
-	sent := []string{".ImageId=a", ".InstanceType=t3.nano", ".KeyName=k", ".BlockDeviceMapping.1.DeviceName=/dev/sdf", ".BlockDeviceMapping.1.Ebs.VolumeSize=4"}
+	sent := []string{".ImageId=a", ".InstanceType=t3.nano", ".KeyName=k",
+		".BlockDeviceMapping.1.DeviceName=/dev/sdf", ".BlockDeviceMapping.1.Ebs.VolumeSize=4"}
 	id := xmlText(f.templateDo("CreateLaunchTemplate", sent...), "launchTemplateId")
 	f.ok("ec2", "CreateTags", "ResourceId.1="+id, "Tag.1.Key=a")
-	f.launchChange("web", &pb.Configuration{MemoryMib: 100, Command: []string{"run"}, Disks: []*pb.Disk{{SizeGib: 5, Type: "ssd"}, {SizeGib: 6}}},
+	f.launchChange("web", &pb.Configuration{MemoryMib: 100, Command: []string{"run"},
+		Disks: []*pb.Disk{{SizeGib: 5, Type: "ssd"}, {SizeGib: 6}}},
 		"memory_mib", "command", "disks")
 	body := f.templateRead("$Latest")
 	f.wantParts(body, "<versionNumber>3<", "custom.2000-100", "<keyName>k<")
