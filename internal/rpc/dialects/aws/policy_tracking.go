@@ -106,7 +106,7 @@ func (p *policyPredictiveConfiguration) write(r *pb.Rule) (err error) {
 	}
 	t := r.GetTargetTracking()
 	t.Metric, t.Target = &pb.Metric{Source: metricCPU.source, Name: metricCPU.native}, &p.MetricSpecifications[0].TargetValue
-	t.Predictive, t.Headroom, t.DisableScaleIn = new(true), new(0.0), false
+	t.Predictive, t.Headroom, t.DisableScaleIn = new(true), new(0.0), true // in AWS a forecast only adds instances
 	r.Mode, err = policyModes.Parse(member+"Mode", cmp.Or(p.Mode, "ForecastOnly"))
 	return err
 }

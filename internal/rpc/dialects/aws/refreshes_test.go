@@ -1,0 +1,94 @@
+package aws
+
+import (
+	"testing"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+func TestRefreshesStartAndEnd(t *testing.T) {
+	f := policyFixture{newGroupFixture(t)}
+	f.serving("web", 2)
+	describe := func(id string) string { return f.web("DescribeInstanceRefreshes", "InstanceRefreshIds.member.1="+id) }
+	start := func(members string) string {
+		return xmlText(f.web("StartInstanceRefresh", members), "InstanceRefreshId")
+	}
+	f.wantTexts(f.web("DescribeInstanceRefreshes", ""), "Status")
+	for members, text := range map[string]string{
+		"Strategy=ReplaceRootVolume": "Strategy", "Preferences.StandbyInstances=Terminate": "StandbyInstances",
+		"Preferences.ScaleInProtectedInstances=Refresh": "ScaleInProtectedInstances", "Preferences.CheckpointPercentages.member.1=50": "end with 100",
+		"Preferences.AlarmSpecification.Alarms.member.1=a": "AlarmSpecification", "Preferences.MinHealthyPercentage=101": "min_healthy",
+		"DesiredConfiguration.LaunchTemplate.LaunchTemplateName=none": "none",
+	} {
+		f.webRefuses("ValidationError", text, "StartInstanceRefresh", members)
+	}
+
+	unused := start("Preferences.SkipMatching=true")
+	f.wantEchoed(describe(unused), "Status=Successful PercentageComplete=100 SkipMatching=true")
+	f.webRefuses("ActiveInstanceRefreshNotFound", "", "CancelInstanceRefresh", "")
+
+	const preferences = "Preferences.MinHealthyPercentage=0 Preferences.InstanceWarmup=20 Preferences.CheckpointDelay=7 " +
+		"Preferences.CheckpointPercentages.member.1=50 Preferences.CheckpointPercentages.member.2=100 Preferences.StandbyInstances=Ignore"
+	first := start(preferences + " DesiredConfiguration.LaunchTemplate.LaunchTemplateName=web DesiredConfiguration.LaunchTemplate.Version=1")
+	f.wantEchoed(describe(first), preferences+" Status=InProgress InstancesToUpdate=2 PercentageComplete=0")
+	f.wantNative(f.native(), "min_healthy_percent:0 max_healthy_percent:100 checkpoints:50checkpoint_delay:{seconds:7} bake_time:{} "+
+		"auto_rollback:false number_value:1")
+	f.wantTexts(describe(unused), "Status")
+	f.webRefuses("InstanceRefreshInProgress", first, "StartInstanceRefresh", "")
+	f.wantTexts(f.web("CancelInstanceRefresh", ""), "InstanceRefreshId", first)
+	f.wantTexts(describe(first), "Status", "Cancelled")
+	f.webRefuses("ActiveInstanceRefreshNotFound", "", "RollbackInstanceRefresh", "")
+
+	second := start("")
+	f.wantParts(describe(second), "!<InstanceWarmup>", "!"+first)
+	f.wantTexts(f.web("RollbackInstanceRefresh", ""), "InstanceRefreshId", second)
+	f.wantTexts(describe(second), "Status", "RollbackInProgress")
+}
+
+func TestARepeatedStartReturnsTheSameRefresh(t *testing.T) {
+	f := policyFixture{newGroupFixture(t)}
+	f.serving("web", 1)
+	var ids []string
+	for range 2 {
+		_, body := f.serve(signedRequest("autoscaling", "/", formBody("StartInstanceRefresh", groupWeb), "Amz-Sdk-Invocation-Id", "one"))
+		ids = append(ids, xmlText(body, "InstanceRefreshId"))
+	}
+	f.wantTexts(f.web("DescribeInstanceRefreshes", ""), "InstanceRefreshId", ids[0])
+	if ids[0] != ids[1] || f.native().GetRefresh().GetId() != 1 {
+		t.Errorf("ids %q, refresh %v", ids, f.native().GetRefresh())
+	}
+}
+
+func TestWarmPoolsFillDrainAndEnd(t *testing.T) {
+	f := policyFixture{newGroupFixture(t)}
+	f.serving("web", 1)
+	settle := func() string {
+		for range 3 {
+			f.Decide()
+			f.Drive()
+		}
+		return f.web("DescribeWarmPool", "")
+	}
+	f.wantParts(settle(), "!<WarmPoolConfiguration>")
+	f.webRefuses("ValidationError", "No warm pool found", "DeleteWarmPool", "")
+	f.webRefuses("ValidationError", "negative", "PutWarmPool", "MinSize=-1")
+	f.webRefuses("ValidationError", "SAVED", "PutWarmPool", "PoolState=Hibernated")
+
+	f.web("PutWarmPool", "MaxGroupPreparedCapacity=-1")
+	f.wantNative(f.native(), "warm_pool:{size:4mode:STOPPED}")
+	f.wantParts(f.describe("web"), "<WarmPoolConfiguration><MinSize>0</MinSize><PoolState>Stopped</PoolState></WarmPoolConfiguration>")
+	const members = "MinSize=1 MaxGroupPreparedCapacity=3 PoolState=Running InstanceReusePolicy.ReuseOnScaleIn=true"
+	f.web("PutWarmPool", members)
+	f.wantEchoed(settle(), members)
+	f.wantTexts(settle(), "LifecycleState", "Warmed:Running", "Warmed:Running")
+	f.wantEchoed(f.describe("web"), members+" WarmPoolSize=2")
+	f.webRefuses("ResourceInUse", "2 instances", "DeleteWarmPool", "")
+
+	f.edit(&pb.Group{WarmPool: &pb.WarmPool{Size: 3}}, "warm_pool")
+	f.wantEchoed(f.describe("web"), "MinSize=3 MaxGroupPreparedCapacity=0 ReuseOnScaleIn=false")
+
+	f.web("PutWarmPool", "MinSize=0 MaxGroupPreparedCapacity=0") // as Terraform drains
+	f.wantParts(settle(), "<PoolState>Running<", "!<InstanceId>")
+	f.web("DeleteWarmPool", "")
+	f.wantParts(settle()+f.describe("web"), "!<WarmPoolConfiguration>")
+}
