@@ -20,7 +20,8 @@ func DeleteRule(ctx context.Context, c *Call, name string) error {
 		return err
 	}
 	if i := slices.IndexFunc(tasks, func(t *pb.ScheduledTask) bool { return isRule(t.GetRule()) }); i >= 0 {
-		return &Error{Reason: autoscaling.InUse, Resource: name, Message: "scheduled task " + c.NameOf(tasks[i]) + " executes rule " + LastID(name)}
+		message := "scheduled task " + c.NameOf(tasks[i]) + " executes rule " + LastID(name)
+		return &Error{Reason: autoscaling.InUse, Resource: name, Message: message}
 	}
 	alarms, err := All[*pb.AlarmTask](ctx, c, GroupOf(name), "")
 	if err != nil {

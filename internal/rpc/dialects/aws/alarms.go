@@ -61,7 +61,9 @@ func putAlarm(ctx context.Context, c *call, in struct {
 	a, id := &pb.AlarmTask{Labels: was.GetLabels()}, dialects.ID(in.AlarmName)
 	if err = write(a); err == nil {
 		c.SetName(a, "")
-		_, err = c.Alarms.CreateAlarmTask(ctx, &pb.CreateAlarmTaskRequest{Parent: group.GetName(), AlarmTaskId: id, AlarmTask: a, ValidateOnly: true})
+		_, err = c.Alarms.CreateAlarmTask(ctx, &pb.CreateAlarmTaskRequest{
+			Parent: group.GetName(), AlarmTaskId: id, AlarmTask: a, ValidateOnly: true,
+		})
 	}
 	if err == nil {
 		err = dialects.Delete[*pb.AlarmTask](ctx, c, was.GetName())
@@ -107,7 +109,8 @@ func (q alarmQuery) selected(ctx context.Context, c *call) (rows []alarmDescript
 		if err != nil {
 			return nil, err
 		}
-		if q.ActionPrefix == "" || slices.ContainsFunc(settings.AlarmActions, func(s string) bool { return strings.HasPrefix(s, q.ActionPrefix) }) {
+		hasPrefix := func(action string) bool { return strings.HasPrefix(action, q.ActionPrefix) }
+		if q.ActionPrefix == "" || slices.ContainsFunc(settings.AlarmActions, hasPrefix) {
 			rows = append(rows, alarmDescription{
 				AlarmName: name, AlarmArn: alarmARN(c, a), StateValue: alarmStates.Word(a.GetState()), StateReason: a.GetStateReason(),
 				alarmSettings: settings, AlarmConfigurationUpdatedTimestamp: dialects.Time(a.GetUpdateTime()),

@@ -73,6 +73,10 @@ func TestAlarmRefusals(t *testing.T) {
 	} {
 		f.refused("ValidationError", text, "monitoring", "PutMetricAlarm", strings.Fields(alarmBasics+members)...)
 	}
+	for periods, text := range map[string]string{"Period=0": "Period must", "Period=86400": "samples are kept"} {
+		members := strings.Fields(strings.Replace(alarmBasics, "Period=120", periods, 1) + cpu)
+		f.refused("ValidationError", text, "monitoring", "PutMetricAlarm", members...)
+	}
 	f.wantTexts(f.watch("DescribeAlarms", ""), "AlarmName")
 	f.watch("PutMetricAlarm", alarmBasics+alarmRequests+add)
 	f.webRefuses("ValidationError", "bounds are 0", "PutScalingPolicy", "PolicyName=add "+policyTwoSteps)

@@ -146,7 +146,8 @@ func (s metricSelector) native(prefix, statistic, group string, period int32) (*
 func metricSelectorOf(m *pb.Metric, group string) metricSelector {
 	s := metricSelector{
 		Namespace: metricAWSPrefix + m.GetSource(), MetricName: cmp.Or(m.GetName(), m.GetQuery(), m.GetSource()),
-		Dimensions: []metricDimension{{metricGroupDimension, group}}, Statistic: metricStatistics.Word(cmp.Or(m.GetStatistic(), pb.Metric_AVERAGE)),
+		Dimensions: []metricDimension{{metricGroupDimension, group}},
+		Statistic:  metricStatistics.Word(cmp.Or(m.GetStatistic(), pb.Metric_AVERAGE)),
 	}
 	parts := strings.Split(m.GetName(), ",")
 	if k := metricKnown(m); k.source != "" {

@@ -60,7 +60,8 @@ func putMetricData(ctx context.Context, c *call, in struct {
 	}
 	put := func(dryRun bool) error {
 		for _, parent := range slices.Sorted(maps.Keys(samples)) {
-			if _, err := c.Metrics.PutMetrics(ctx, &pb.PutMetricsRequest{Parent: parent, Samples: samples[parent], ValidateOnly: dryRun}); err != nil {
+			request := &pb.PutMetricsRequest{Parent: parent, Samples: samples[parent], ValidateOnly: dryRun}
+			if _, err := c.Metrics.PutMetrics(ctx, request); err != nil {
 				return err
 			}
 		}

@@ -35,7 +35,8 @@ func policyOperations() table {
 	}
 }
 
-var policyARNPattern = regexp.MustCompile(`^arn:[^:]+:autoscaling:[^:]*:[^:]*:scalingPolicy:[^:]+:autoScalingGroupName/(.+?):policyName/(.+)$`)
+var policyARNPattern = regexp.MustCompile(
+	`^arn:[^:]+:autoscaling:[^:]*:[^:]*:scalingPolicy:[^:]+:autoScalingGroupName/(.+?):policyName/(.+)$`)
 
 func policyARN(c *call, group string, r *pb.Rule) string {
 	return arn(c, "autoscaling", "scalingPolicy:"+r.GetUid()+":autoScalingGroupName/"+group+":policyName/"+c.NameOf(r))

@@ -90,7 +90,8 @@ func (in refreshRequest) prepare(ctx context.Context, c *call, g *pb.Group) (sta
 	case c.Note(g, refreshCall) == c.NewID("call"):
 		return c.Note(g, refreshAfter) != newest || c.Note(g, refreshUnused) != "", nil
 	case refreshRuns(g):
-		return false, dialects.Errorf(autoscaling.WrongState, "the instance refresh %s is in progress", newest).WithCode("InstanceRefreshInProgress")
+		err := dialects.Errorf(autoscaling.WrongState, "the instance refresh %s is in progress", newest)
+		return false, err.WithCode("InstanceRefreshInProgress")
 	case g.GetState() != pb.Group_ACTIVE:
 		return false, dialects.Errorf(autoscaling.WrongState, "a refresh cannot start while the group is %s", g.GetState())
 	}

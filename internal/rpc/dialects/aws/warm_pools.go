@@ -13,7 +13,9 @@ import (
 // warmNote is the note of a group that holds a warmSent.
 const warmNote = "warm_pool"
 
-var warmStates = dialects.Enum[pb.WarmPool_Mode]{"Stopped": pb.WarmPool_STOPPED, "Running": pb.WarmPool_PAUSED, "Hibernated": pb.WarmPool_SAVED}
+var warmStates = dialects.Enum[pb.WarmPool_Mode]{
+	"Stopped": pb.WarmPool_STOPPED, "Running": pb.WarmPool_PAUSED, "Hibernated": pb.WarmPool_SAVED,
+}
 
 type warmReuse struct{ ReuseOnScaleIn bool }
 
