@@ -2,7 +2,6 @@ package nemesis_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -200,10 +199,17 @@ func (c *callers) add(r *rand.Rand, client int) {
 		step = -1
 	}
 	var id string
+	inDoubt := false
 	err := c.settle(func(ctx context.Context, node int, request string) error {
 		id = request
 		_, err := c.groups(client, node).AdjustGroup(ctx, &pb.AdjustGroupRequest{Name: counter,
 			AdjustmentType: pb.Rule_CHANGE_IN_CAPACITY, Adjustment: &step, RequestId: request})
+		// An attempt that timed out may arrive after a later one was refused. Only acceptance settles it.
+		if inDoubt && nodes.Reason(err) == "ACTIVITY_IN_PROGRESS" {
+			time.Sleep(pace())
+			return status.Error(codes.Unavailable, err.Error())
+		}
+		inDoubt = inDoubt || nodes.Reason(err) != "NO_LEADER"
 		return err
 	})
 	if nodes.Reason(err) == "ACTIVITY_IN_PROGRESS" {
@@ -266,8 +272,8 @@ func (c *callers) create(r *rand.Rand, client int) {
 // known. While the cluster is down that takes as long as it is down.
 func (c *callers) settle(call func(ctx context.Context, node int, request string) error) error {
 	request := uuid.NewString()
-	last := errors.New("not tried")
-	for deadline := time.Now().Add(3 * patience); time.Now().Before(deadline) && !c.l.Failed(); {
+	var last error
+	for deadline := time.Now().Add(3 * patience); last == nil || time.Now().Before(deadline) && !c.l.Failed(); {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		last = call(ctx, rand.IntN(len(c.l.Nodes)), request)
 		cancel()

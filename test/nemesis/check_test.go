@@ -236,11 +236,8 @@ func (l *lane) replica(n *nodes.Node) string {
 // list reads all pages of a collection.
 func (l *lane) list(n *nodes.Node, path, key string, each func(item map[string]any)) error {
 	for token := ""; ; {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		var page map[string]any
-		err := n.Get(ctx, path+"pageSize=1000&pageToken="+token, &page)
-		cancel()
-		if err != nil {
+		if err := n.GetWithin(context.Background(), patience, path+"pageSize=1000&pageToken="+token, &page); err != nil {
 			return err
 		}
 		items, _ := page[key].([]any)

@@ -38,7 +38,13 @@ func (n *Node) caller() (*http.Client, string) {
 // Get reads a REST path of the node and decodes the response into answer. If answer is nil,
 // the body is dropped.
 func (n *Node) Get(ctx context.Context, path string, answer any) error {
-	client, scheme := n.caller()
+	return n.GetWithin(ctx, client.Timeout, path, answer)
+}
+
+// GetWithin is Get with another timeout, for large responses on a busy machine.
+func (n *Node) GetWithin(ctx context.Context, timeout time.Duration, path string, answer any) error {
+	shared, scheme := n.caller()
+	client := http.Client{Timeout: timeout, Transport: shared.Transport}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+n.HTTP+path, nil)
 	if err != nil {
 		return err
