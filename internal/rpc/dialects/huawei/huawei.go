@@ -116,7 +116,10 @@ func addMembers(c *call, members dialects.Members) error {
 	}
 	for _, more := range []dialects.Members{query, body} {
 		for _, name := range slices.Sorted(maps.Keys(more)) {
-			if _, twice := members[name]; twice {
+			earlier, twice := members[dialects.SnakeCase(name)]
+			if text, ok := earlier.(string); ok && more[name] == text {
+				continue // the client of Open Telekom Cloud repeats the path's id in some bodies, as ScalingPolicyId
+			} else if twice {
 				return dialects.Refuse(name, "must be sent once, in the path, the query or the body")
 			}
 			members[name] = more[name]
