@@ -53,12 +53,13 @@ func putAlarm(ctx context.Context, c *call, in struct {
 		return in.write(c, a, c.NameOf(group), rules)
 	}
 	was := alarms[in.AlarmName]
-	if was == nil || dialects.GroupOf(was.GetName()) == group.GetName() {
+	// A task that only has the same id is not this alarm: ids are unique only in their group.
+	if was.GetExternalNames()["aws"] == "" || dialects.GroupOf(was.GetName()) == group.GetName() {
 		_, err = dialects.Put(ctx, c, group.GetName(), in.AlarmName, write)
 		return none{}, err
 	}
 	// The alarm moves to another group. Its name is unique, so the old task goes first, once the new one is known to be valid.
-	a, id := &pb.AlarmTask{Labels: was.GetLabels()}, dialects.ID(in.AlarmName)
+	a, id := &pb.AlarmTask{Labels: maps.Clone(was.GetLabels())}, dialects.ID(in.AlarmName)
 	if err = write(a); err == nil {
 		c.SetName(a, "")
 		_, err = c.Alarms.CreateAlarmTask(ctx, &pb.CreateAlarmTaskRequest{

@@ -154,3 +154,25 @@ func TestAlarmsInCBORHaveTheTypesOfTheModel(t *testing.T) {
 		t.Errorf("%#v", a)
 	}
 }
+
+func TestARefusedMoveLeavesTheTagsOfAnAlarm(t *testing.T) {
+	f := newPolicyFixture(t)
+	f.create("other")
+	const cpu = alarmBasics + alarmCPU + "Statistic=Average Tags.member.1.Key=a Tags.member.1.Value="
+	f.watch("PutMetricAlarm", cpu+"before")
+	moved := strings.Replace(cpu, "=web", "=other", 1) + "after DatapointsToAlarm=9"
+	f.refused("ValidationError", "datapoints", "monitoring", "PutMetricAlarm", strings.Fields(moved)...)
+	f.wantTexts(f.watch("ListTagsForResource", alarmBusyARN), "Value", "before")
+}
+
+func TestAnAlarmLeavesTheNativeTaskOfAnotherGroup(t *testing.T) {
+	f := newPolicyFixture(t)
+	f.create("other")
+	task := rpctest.BusyAlarm()
+	task.Rules = nil
+	rpctest.OK[*pb.AlarmTask](t)(f.api.CreateAlarmTask(t.Context(),
+		&pb.CreateAlarmTaskRequest{Parent: rpctest.Web, AlarmTaskId: "busy", AlarmTask: task}))
+	f.watch("PutMetricAlarm", strings.Replace(alarmBasics+alarmCPU, "=web", "=other", 1)+"Statistic=Average")
+	f.alarm("web")
+	f.wantTexts(f.watch("DescribeAlarms", ""), "Value", "other")
+}
