@@ -38,6 +38,10 @@ func newFixture(t testing.TB, configure ...func(*rpctest.Config)) *fixture {
 // signedRequest returns a POST with Signature Version 4. Further headers are given as keys and values, in the order of
 // the alphabet; they are signed if they begin with x-amz-.
 func signedRequest(service, path, body string, header ...string) *http.Request {
+	return signedWith("KEY", "secret", service, path, body, header...)
+}
+
+func signedWith(keyID, secret, service, path, body string, header ...string) *http.Request {
 	now := time.Now().UTC().Format("20060102T150405Z")
 	r := httptest.NewRequest(http.MethodPost, path, strings.NewReader(body))
 	r.Host = rpctest.OwnHost
@@ -51,8 +55,8 @@ func signedRequest(service, path, body string, header ...string) *http.Request {
 	}
 	scope := []string{now[:8], "us-east-1", service, "aws4_request"}
 	canonical := dialects.Hash(r.Method, path, "", lines, names, dialects.Hash(body))
-	signature := dialects.Sign("AWS4secret", scope, strings.Join([]string{scheme, now, strings.Join(scope, "/"), canonical}, "\n"))
-	r.Header.Set("Authorization", scheme+" Credential=KEY/"+strings.Join(scope, "/")+", SignedHeaders="+names+", Signature="+signature)
+	signature := dialects.Sign("AWS4"+secret, scope, strings.Join([]string{scheme, now, strings.Join(scope, "/"), canonical}, "\n"))
+	r.Header.Set("Authorization", scheme+" Credential="+keyID+"/"+strings.Join(scope, "/")+", SignedHeaders="+names+", Signature="+signature)
 	return r
 }
 

@@ -56,9 +56,13 @@ type policyReference struct {
 	PolicyName           string `as:"required"`
 }
 
+func (p policyReference) names() (group, policy string) {
+	group, policy = policyNames(p.PolicyName)
+	return cmp.Or(group, p.AutoScalingGroupName), cmp.Or(policy, p.PolicyName)
+}
+
 func (p policyReference) find(ctx context.Context, c *call) (*pb.Rule, error) {
-	group, policy := policyNames(p.PolicyName)
-	group = cmp.Or(group, p.AutoScalingGroupName)
+	group, policy := p.names()
 	if group == "" || cmp.Or(p.AutoScalingGroupName, group) != group {
 		return nil, dialects.Refuse("AutoScalingGroupName", "must name the group of the policy")
 	}
@@ -66,7 +70,7 @@ func (p policyReference) find(ctx context.Context, c *call) (*pb.Rule, error) {
 	if err != nil {
 		return nil, err
 	}
-	return dialects.Find[*pb.Rule](ctx, c, g.GetName(), cmp.Or(policy, p.PolicyName))
+	return dialects.Find[*pb.Rule](ctx, c, g.GetName(), policy)
 }
 
 type policyAlarm struct{ AlarmName, AlarmARN string }
@@ -196,6 +200,9 @@ func executePolicy(ctx context.Context, c *call, in struct {
 	MetricValue, BreachThreshold *float64
 }) (none, error) {
 	r, err := in.find(ctx, c)
+	if group, policy := in.names(); dialects.Is(err, autoscaling.PermissionDenied) { // the role executor may not read
+		r, err = &pb.Rule{Name: dialects.FullName[*pb.Rule](c.Group(dialects.ID(group)), dialects.ID(policy))}, nil
+	}
 	switch {
 	case err != nil:
 	case r.GetStep() != nil && (in.MetricValue == nil || in.BreachThreshold == nil):

@@ -225,3 +225,14 @@ func TestScheduledActions(t *testing.T) {
 	f.webRefuses("ValidationError", "not found", "DeleteScheduledAction", "ScheduledActionName=night")
 	f.wantTexts(describe(""), "ScheduledActionName")
 }
+
+func TestAPolicyThatOnlyObservesDoesSoAfterAnUpdate(t *testing.T) {
+	f := newPolicyFixture(t)
+	const tracking = "PolicyType=TargetTrackingScaling P~PredefinedMetricType=ASGAverageCPUUtilization T~TargetValue="
+	f.putPolicy("cpu", tracking+"50")
+	rpctest.OK[*pb.Rule](t)(f.api.UpdateRule(t.Context(), &pb.UpdateRuleRequest{
+		Rule: &pb.Rule{Name: rpctest.Web + "/rules/cpu", Mode: pb.Rule_OBSERVE}, UpdateMask: &fieldmaskpb.FieldMask{Paths: []string{"mode"}},
+	}))
+	f.putPolicy("cpu", tracking+"60")
+	f.wantNative(f.rule("cpu"), "target:60 mode:OBSERVE")
+}

@@ -96,7 +96,10 @@ func (s policySettings) write(c *call, r *pb.Rule, group string) error {
 	}
 	c.Forget(r)
 	c.Remember(r, s)
-	r.Enabled, r.Mode = cmp.Or(s.Enabled, new(true)), pb.Rule_ACTIVE
+	r.Enabled = cmp.Or(s.Enabled, new(true))
+	if kind != policyKindOf(r) {
+		r.Mode = pb.Rule_ACTIVE
+	}
 	switch kind {
 	case policySimple:
 		r.Kind = &pb.Rule_Simple{Simple: &pb.SimpleRule{
