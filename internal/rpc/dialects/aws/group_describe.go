@@ -130,8 +130,8 @@ func (g *groupView) describe(c *call, all configurations, instances []*pb.Instan
 	d.LaunchConfigurationName, d.LaunchTemplate = all.ofGroup(g.Group)
 	d.WarmPoolConfiguration, d.WarmPoolSize = warmPoolOf(c, g.Group), warmSize(g.Group)
 	d.VPCZoneIdentifier = cmp.Or(d.VPCZoneIdentifier, new(""))
-	if m := g.GetMaintenance(); c.Note(g.Group, groupHasMaintenance) != "" {
-		d.InstanceMaintenancePolicy = &groupMaintenance{m.GetMinHealthyPercent(), m.GetMaxHealthyPercent()}
+	if c.Note(g.Group, groupHasMaintenance) != "" {
+		d.InstanceMaintenancePolicy = new(maintenanceOf(c, g.Group))
 	}
 	d.Instances = make([]instanceSummary, 0, len(instances))
 	for _, i := range instances {

@@ -42,17 +42,8 @@ type groupSpelling struct {
 
 type groupRetention struct{ TerminateHookAbandon string }
 
-type groupMaintenance struct {
-	MinHealthyPercentage int32 `as:"required"`
-	MaxHealthyPercentage int32 `as:"required"`
-}
-
-const (
-	// groupCleared is the number that removes a setting.
-	groupCleared = -1
-	// groupHasMaintenance is the note of a group that was sent an InstanceMaintenancePolicy. Natively each has one.
-	groupHasMaintenance = "maintenance_policy"
-)
+// groupCleared is the number that removes a setting.
+const groupCleared = -1
 
 var (
 	groupTerminationPolicies = dialects.Enum[pb.Group_TerminationPolicy]{
@@ -84,12 +75,8 @@ func (s groupSettings) apply(ctx context.Context, c *call, g *pb.Group) error {
 		g.DefaultWarmup = nil
 	}
 	dialects.Set(&g.NewInstancesProtected, s.NewInstancesProtectedFromScaleIn)
-	if m := s.InstanceMaintenancePolicy; m != nil && *m == (groupMaintenance{groupCleared, groupCleared}) {
-		g.Maintenance = nil
-		c.SetNote(g, groupHasMaintenance, "")
-	} else if m != nil {
-		g.Maintenance = &pb.Group_Maintenance{MinHealthyPercent: &m.MinHealthyPercentage, MaxHealthyPercent: &m.MaxHealthyPercentage}
-		c.SetNote(g, groupHasMaintenance, "sent")
+	if m := s.InstanceMaintenancePolicy; m != nil {
+		m.apply(c, g)
 	}
 	s.applyZones(c, g)
 	if err := cmp.Or(s.checkKept(), s.applyWords(g)); err != nil {

@@ -3,6 +3,8 @@ package aws
 import (
 	"context"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc/dialects"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -110,7 +112,15 @@ func updateGroup(ctx context.Context, c *call, in struct {
 	groupRequest
 	groupSettings
 }) (none, error) {
-	return groupEdit(ctx, c, in.groupRequest, func(g *pb.Group) error { return in.apply(ctx, c, g) })
+	return groupEdit(ctx, c, in.groupRequest, func(g *pb.Group) error {
+		before := proto.CloneOf(g)
+		err := in.apply(ctx, c, g)
+		// A change of desired alone must stay one: the role operator may make no other.
+		if before.DesiredCapacity = g.DesiredCapacity; c.Note(g, maintenanceBorrowed) != "" && !refreshRuns(g) && !proto.Equal(before, g) {
+			maintenanceOf(c, g).write(c, g)
+		}
+		return err
+	})
 }
 
 func deleteGroup(ctx context.Context, c *call, in struct {

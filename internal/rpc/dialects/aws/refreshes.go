@@ -64,13 +64,9 @@ func (s refreshSettings) check() error {
 }
 
 func (p *refreshPreferences) write(c *call, g *pb.Group) {
-	g.Maintenance, g.Rollout = cmp.Or(g.Maintenance, &pb.Group_Maintenance{}), cmp.Or(g.Rollout, &pb.Rollout{})
-	m, r := g.Maintenance, g.Rollout
-	if p.MinHealthyPercentage != nil && c.Note(g, groupHasMaintenance) == "" {
-		m.MaxHealthyPercent = new(int32(100)) // the default of AWS
-	}
-	m.MinHealthyPercent = cmp.Or(p.MinHealthyPercentage, m.MinHealthyPercent)
-	m.MaxHealthyPercent = cmp.Or(p.MaxHealthyPercentage, m.MaxHealthyPercent)
+	borrowMaintenance(c, g, p.MinHealthyPercentage, p.MaxHealthyPercentage)
+	g.Rollout = cmp.Or(g.Rollout, &pb.Rollout{})
+	r := g.Rollout
 	r.Checkpoints, r.AutoRollback = p.CheckpointPercentages[:max(len(p.CheckpointPercentages)-1, 0)], &p.AutoRollback
 	r.CheckpointDelay, r.BakeTime = dialects.Duration(cmp.Or(p.CheckpointDelay, new(int32))), dialects.Duration(cmp.Or(p.BakeTime, new(int32)))
 }
@@ -95,8 +91,8 @@ func (in refreshRequest) prepare(ctx context.Context, c *call, g *pb.Group) (sta
 	case g.GetState() != pb.Group_ACTIVE:
 		return false, dialects.Errorf(autoscaling.WrongState, "a refresh cannot start while the group is %s", g.GetState())
 	}
-	in.Preferences.write(c, g)
 	c.Remember(g, in.refreshSettings)
+	in.Preferences.write(c, g)
 	c.SetNote(g, refreshCall, c.NewID("call"))
 	c.SetNote(g, refreshAfter, newest)
 	c.SetNote(g, refreshUnused, "")

@@ -92,3 +92,31 @@ func TestWarmPoolsFillDrainAndEnd(t *testing.T) {
 	f.web("DeleteWarmPool", "")
 	f.wantParts(settle()+f.describe("web"), "!<WarmPoolConfiguration>")
 }
+
+func TestTheLimitsOfARefreshAreNotThoseOfItsGroup(t *testing.T) {
+	f := policyFixture{newGroupFixture(t)}
+	f.serving("web", 2)
+	refresh := func(members, native string) {
+		t.Helper()
+		f.web("StartInstanceRefresh", members)
+		f.wantNative(f.native(), native)
+		f.web("CancelInstanceRefresh", "")
+	}
+	f.edit(&pb.Group{Maintenance: &pb.Group_Maintenance{MinHealthyPercent: new(int32(80))}}, "maintenance")
+	refresh("Preferences.MinHealthyPercentage=0", "min_healthy_percent:0max_healthy_percent:100")
+	refresh("", "min_healthy_percent:80max_healthy_percent:110")
+	refresh("Preferences.MinHealthyPercentage=0", "min_healthy_percent:0")
+	f.web("UpdateAutoScalingGroup", "DesiredCapacity=3") // must stay a call that an operator may make
+	f.wantNative(f.native(), "min_healthy_percent:0")
+	f.web("UpdateAutoScalingGroup", "MaxSize=6")
+	f.wantNative(f.native(), "min_healthy_percent:80")
+
+	const policy = "InstanceMaintenancePolicy.MinHealthyPercentage=70 InstanceMaintenancePolicy.MaxHealthyPercentage=120"
+	f.web("UpdateAutoScalingGroup", policy)
+	refresh("Preferences.MinHealthyPercentage=50", `min_healthy_percent:70max_healthy_percent:120 Preferences.MinHealthyPercentage\":\"50`)
+	refresh("Preferences.MinHealthyPercentage=90 Preferences.MaxHealthyPercentage=100",
+		"min_healthy_percent:90max_healthy_percent:100 !Preferences.MinHealthyPercentage")
+	f.wantEchoed(f.describe("web"), policy)
+	f.edit(&pb.Group{Maintenance: &pb.Group_Maintenance{MinHealthyPercent: new(int32(60))}}, "maintenance")
+	f.wantEchoed(f.describe("web"), "MinHealthyPercentage=60")
+}
