@@ -93,7 +93,7 @@ type alarmQuery struct {
 func (q alarmQuery) selected(ctx context.Context, c *call) (rows []alarmDescription, _ error) {
 	state, stateErr := alarmStates.Parse("StateValue", q.StateValue)
 	_, err := dialects.Enum[bool]{"MetricAlarm": true, "CompositeAlarm": false, "LogAlarm": false}.ParseAll("AlarmTypes", q.AlarmTypes)
-	if err := cmp.Or(stateErr, err); err != nil || !policySelects(q.AlarmTypes, "MetricAlarm") {
+	if err := cmp.Or(stateErr, err); err != nil || !selects(q.AlarmTypes, "MetricAlarm") {
 		return nil, err
 	}
 	alarms, err := alarmsByName(ctx, c)
@@ -103,7 +103,7 @@ func (q alarmQuery) selected(ctx context.Context, c *call) (rows []alarmDescript
 	views := groupViews{}
 	for _, name := range slices.Sorted(maps.Keys(alarms)) {
 		a := alarms[name]
-		if !policySelects(q.AlarmNames, name) || !strings.HasPrefix(name, q.AlarmNamePrefix) || cmp.Or(state, a.GetState()) != a.GetState() {
+		if !selects(q.AlarmNames, name) || !strings.HasPrefix(name, q.AlarmNamePrefix) || cmp.Or(state, a.GetState()) != a.GetState() {
 			continue
 		}
 		settings, err := alarmSettingsOf(ctx, c, a, views)
@@ -129,7 +129,7 @@ func describeAlarms(ctx context.Context, c *call, in alarmQuery) (out struct {
 }, _ error) {
 	rows, err := in.selected(ctx, c)
 	if err == nil {
-		out.MetricAlarms, out.NextToken, err = groupPage(rows, in.groupPaging, 50)
+		out.MetricAlarms, out.NextToken, err = groupPage(rows, in.groupPaging, defaultRecords)
 	}
 	return out, err
 }

@@ -1,13 +1,9 @@
 package aws
 
 import (
-	"context"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/rpc/dialects"
 )
@@ -77,48 +73,4 @@ func (fields ec2Fields[T]) matcher(filters []ec2Filter, tags func(T) []ec2Tag) (
 	return func(row T) bool {
 		return !slices.ContainsFunc(tests, func(test func(T) bool) bool { return !test(row) })
 	}, nil
-}
-
-// ec2List returns a page of a native list or, if the request has names, of the rows that find returns for them.
-func ec2List[M proto.Message, N comparable](
-	ctx context.Context, c *call, q dialects.Query[M], names []N, find func(N) (M, error),
-) (page dialects.Page[M], err error) {
-	if len(names) == 0 {
-		return dialects.List(ctx, c, q)
-	}
-	var rows []M
-	seen := map[N]bool{}
-	for _, name := range names {
-		if seen[name] {
-			continue
-		}
-		seen[name] = true
-		row, err := find(name)
-		if err != nil {
-			return page, err
-		}
-		if q.Keep(row) {
-			rows = append(rows, row)
-		}
-	}
-	page.Rows, page.Next, err = ec2Page(rows, q.Size, q.Token)
-	return page, err
-}
-
-// ec2Page returns a page of rows that are no native list. Its tokens are offsets.
-func ec2Page[T any](rows []T, size int32, token string) (page []T, next string, err error) {
-	var offset uint64
-	if token != "" {
-		if offset, err = strconv.ParseUint(token, 10, 31); err != nil {
-			return nil, "", dialects.Errorf(dialects.WrongPageToken, "NextToken is not from this list")
-		}
-	}
-	if size < 0 {
-		return nil, "", dialects.Refuse("the size of a page", "must not be negative")
-	}
-	page = dialects.Slice(rows, int32(offset), size)
-	if end := int(offset) + len(page); end < len(rows) {
-		next = strconv.Itoa(end)
-	}
-	return page, next, nil
 }

@@ -66,6 +66,6 @@ func ec2DescribeInstanceTypes(_ context.Context, c *call, in ec2TypeQuery) (out 
 			out.InstanceTypeSet = append(out.InstanceTypeSet, t)
 		}
 	}
-	out.InstanceTypeSet, out.NextToken, err = ec2Page(out.InstanceTypeSet, in.MaxResults, in.NextToken)
+	out.InstanceTypeSet, out.NextToken, err = offsetPage(out.InstanceTypeSet, in.MaxResults, in.NextToken)
 	return out, err
 }

@@ -89,7 +89,7 @@ func ec2DescribeInstances(ctx context.Context, c *call, in ec2InstanceQuery) (ec
 	if err != nil {
 		return ec2InstancePage{}, err
 	}
-	page, err := ec2List(ctx, c, dialects.Query[*pb.Instance]{
+	page, err := listOrFind(ctx, c, dialects.Query[*pb.Instance]{
 		Parent: c.Group("-"), Size: in.MaxResults, Token: in.NextToken,
 		Keep: func(i *pb.Instance) bool {
 			return i.GetState() != pb.Instance_INITIAL && (len(in.Filters) == 0 || matches(describe(i)))

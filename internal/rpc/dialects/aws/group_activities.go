@@ -79,7 +79,7 @@ func (in describeActivitiesRequest) filter() (string, error) {
 		switch comparison := map[string]string{"StartTimeLowerBound": ">=", "StartTimeUpperBound": "<="}[f.Name]; {
 		case f.Name == "Status":
 			statuses := slices.DeleteFunc(slices.Sorted(maps.Keys(activityStatuses)), func(s pb.Activity_Status) bool {
-				return !f.passes(activityStatuses[s])
+				return !selects(f.Values, activityStatuses[s])
 			})
 			terms = append(terms, activityAnyOf("status", dialects.Map(statuses, pb.Activity_Status.String)))
 		case comparison == "":
@@ -139,7 +139,7 @@ func describeActivities(ctx context.Context, c *call, in describeActivitiesReque
 	}
 	page, err := dialects.List(ctx, c, dialects.Query[*pb.Activity]{
 		Parent: parent, Filter: filter, Size: size, Token: in.NextToken,
-		Keep: func(a *pb.Activity) bool { return groupFilter{Values: in.ActivityIds}.passes(a.GetUid()) },
+		Keep: func(a *pb.Activity) bool { return selects(in.ActivityIds, a.GetUid()) },
 	})
 	for _, a := range page.Rows {
 		g, err := views.of(ctx, c, a.GetName())

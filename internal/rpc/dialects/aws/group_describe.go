@@ -3,63 +3,12 @@ package aws
 import (
 	"cmp"
 	"context"
-	"slices"
-	"strconv"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc/dialects"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
-
-// groupMaxRecords bounds a page, and the names or ids that a request for one may have.
-const groupMaxRecords = 100
-
-// groupPaging are the members that select a page of groups or of what they have.
-type groupPaging struct {
-	MaxRecords *int32
-	NextToken  string
-}
-
-func (p groupPaging) size(otherwise int32) (int32, error) {
-	dialects.Set(&otherwise, p.MaxRecords)
-	if otherwise < 1 || otherwise > groupMaxRecords {
-		return 0, dialects.Refuse("MaxRecords", "must be between 1 and %d", groupMaxRecords)
-	}
-	return otherwise, nil
-}
-
-// groupPage returns a page of rows that are no native list. Its token is a position.
-func groupPage[T any](rows []T, p groupPaging, defaultSize int32) (page []T, next string, err error) {
-	size, err := p.size(defaultSize)
-	if err != nil {
-		return nil, "", err
-	}
-	skip, err := strconv.ParseUint(cmp.Or(p.NextToken, "0"), 10, 30)
-	if err != nil {
-		return nil, "", dialects.Errorf(dialects.WrongPageToken, "NextToken must be one that this operation has returned")
-	}
-	if end := int(skip) + int(size); end < len(rows) {
-		next = strconv.Itoa(end)
-	}
-	return dialects.Slice(rows, int32(skip), size), next, nil
-}
-
-// groupLookup returns what find returns for each name, without what is not found.
-func groupLookup[T any](member string, names []string, find func(string) (T, error)) (found []T, _ error) {
-	if len(names) > groupMaxRecords {
-		return nil, dialects.Refuse(member, "must have at most %d values", groupMaxRecords)
-	}
-	for _, name := range groupUnique(names) {
-		switch row, err := find(name); {
-		case err == nil:
-			found = append(found, row)
-		case !dialects.Is(err, autoscaling.NotFound):
-			return nil, err
-		}
-	}
-	return found, nil
-}
 
 // groupView is a group with what the descriptions of its instances and activities need.
 type groupView struct {
@@ -142,41 +91,23 @@ func (g *groupView) describe(c *call, all configurations, instances []*pb.Instan
 	return d
 }
 
-type describeGroupsRequest struct {
+func describeGroups(ctx context.Context, c *call, in struct {
 	AutoScalingGroupNames []string
 	IncludeInstances      *bool
 	Filters               []groupFilter
 	groupPaging
-}
-
-// groups returns the page of groups that the request selects.
-func (in describeGroupsRequest) groups(ctx context.Context, c *call) (_ []*pb.Group, next string, _ error) {
-	const defaultSize = 50
-	size, errSize := in.size(defaultSize)
-	matches, errFilters := groupMatcher(in.Filters)
-	if err := cmp.Or(errSize, errFilters); err != nil {
-		return nil, "", err
-	}
-	if len(in.AutoScalingGroupNames) == 0 {
-		page, err := dialects.List(ctx, c, dialects.Query[*pb.Group]{Parent: c.Namespace(), Size: size, Token: in.NextToken, Keep: matches})
-		return page.Rows, page.Next, err
-	}
-	named, err := groupsNamed(ctx, c, "AutoScalingGroupNames", in.AutoScalingGroupNames)
-	if err != nil {
-		return nil, "", err
-	}
-	return groupPage(slices.DeleteFunc(named, func(g *pb.Group) bool { return !matches(g) }), in.groupPaging, defaultSize)
-}
-
-func groupsNamed(ctx context.Context, c *call, member string, names []string) ([]*pb.Group, error) {
-	return groupLookup(member, names, func(name string) (*pb.Group, error) { return findGroup(ctx, c, name) })
-}
-
-func describeGroups(ctx context.Context, c *call, in describeGroupsRequest) (out struct {
+}) (out struct {
 	AutoScalingGroups []groupDescription
 	NextToken         string
 }, _ error) {
-	groups, next, err := in.groups(ctx, c)
+	size, errSize := in.size(defaultRecords)
+	matches, errFilters := groupMatcher(in.Filters)
+	if err := cmp.Or(errSize, errFilters); err != nil {
+		return out, err
+	}
+	page, err := listKnown(ctx, c, dialects.Query[*pb.Group]{Parent: c.Namespace(), Size: size, Token: in.NextToken, Keep: matches},
+		"AutoScalingGroupNames", in.AutoScalingGroupNames, findGroup)
+	groups, next := page.Rows, page.Next
 	if err != nil || len(groups) == 0 {
 		return out, err
 	}

@@ -66,37 +66,21 @@ func instanceByID(ctx context.Context, c *call, id string) (*pb.Instance, error)
 	return i, err
 }
 
-type describeGroupInstancesRequest struct {
+func describeGroupInstances(ctx context.Context, c *call, in struct {
 	InstanceIds []string
 	groupPaging
-}
-
-// instances returns the page of instances that the request selects.
-func (in describeGroupInstancesRequest) instances(ctx context.Context, c *call) (_ []*pb.Instance, next string, _ error) {
-	const defaultSize = 50
-	size, err := in.size(defaultSize)
-	if err != nil {
-		return nil, "", err
-	}
-	if len(in.InstanceIds) == 0 {
-		page, err := dialects.List(ctx, c, dialects.Query[*pb.Instance]{
-			Parent: c.Group("-"), Filter: "state != INITIAL", Size: size, Token: in.NextToken, Keep: instanceIsShown,
-		})
-		return page.Rows, page.Next, err
-	}
-	named, err := groupLookup("InstanceIds", in.InstanceIds, func(id string) (*pb.Instance, error) { return instanceByID(ctx, c, id) })
-	if err != nil {
-		return nil, "", err
-	}
-	return groupPage(slices.DeleteFunc(named, func(i *pb.Instance) bool { return !instanceIsShown(i) }), in.groupPaging, defaultSize)
-}
-
-func describeGroupInstances(ctx context.Context, c *call, in describeGroupInstancesRequest) (out struct {
+}) (out struct {
 	AutoScalingInstances []instanceSummary
 	NextToken            string
 }, _ error) {
-	instances, next, err := in.instances(ctx, c)
-	if err != nil || len(instances) == 0 {
+	size, err := in.size(defaultRecords)
+	if err != nil {
+		return out, err
+	}
+	page, err := listKnown(ctx, c, dialects.Query[*pb.Instance]{
+		Parent: c.Group("-"), Filter: "state != INITIAL", Size: size, Token: in.NextToken, Keep: instanceIsShown,
+	}, "InstanceIds", in.InstanceIds, instanceByID)
+	if err != nil || len(page.Rows) == 0 {
 		return out, err
 	}
 	all, err := configurationsOf(ctx, c)
@@ -104,7 +88,7 @@ func describeGroupInstances(ctx context.Context, c *call, in describeGroupInstan
 		return out, err
 	}
 	views := groupViews{}
-	for _, i := range instances {
+	for _, i := range page.Rows {
 		g, err := views.of(ctx, c, i.GetName())
 		if err != nil {
 			return out, err
@@ -113,7 +97,7 @@ func describeGroupInstances(ctx context.Context, c *call, in describeGroupInstan
 		s.AutoScalingGroupName, s.HealthStatus = g.name, strings.ToUpper(s.HealthStatus)
 		out.AutoScalingInstances = append(out.AutoScalingInstances, s)
 	}
-	out.NextToken = next
+	out.NextToken = page.Next
 	return out, nil
 }
 

@@ -113,10 +113,6 @@ type groupFilter struct {
 	Values []string
 }
 
-func (f groupFilter) passes(value string) bool {
-	return len(f.Values) == 0 || slices.Contains(f.Values, value)
-}
-
 // groupMatcher returns the test for groups that pass all filters of DescribeAutoScalingGroups.
 func groupMatcher(filters []groupFilter) (func(*pb.Group) bool, error) {
 	for _, f := range filters {
@@ -127,7 +123,7 @@ func groupMatcher(filters []groupFilter) (func(*pb.Group) bool, error) {
 	return func(g *pb.Group) bool {
 		return !slices.ContainsFunc(filters, func(f groupFilter) bool {
 			for key, value := range g.GetLabels() {
-				if f.Name == "tag-key" && f.passes(key) || (f.Name == "tag-value" || f.Name == "tag:"+key) && f.passes(value) {
+				if f.Name == "tag-key" && selects(f.Values, key) || (f.Name == "tag-value" || f.Name == "tag:"+key) && selects(f.Values, value) {
 					return false
 				}
 			}
@@ -151,27 +147,27 @@ func describeGroupTags(ctx context.Context, c *call, in struct {
 	Tags      []groupTag
 	NextToken string
 }, err error) {
-	read := func() ([]*pb.Group, error) { return dialects.All[*pb.Group](ctx, c, c.Namespace(), "") }
+	var names []string
 	for n, f := range in.Filters {
 		switch {
 		case groupTagFilters[f.Name] == nil:
 			return out, dialects.Refuse("Filters.Name", "must be auto-scaling-group, key, value or propagate-at-launch, not %.100q", f.Name)
 		case f.Name == groupResourceType && len(f.Values) > 0:
-			read = func() ([]*pb.Group, error) { return groupsNamed(ctx, c, "Filters.Values", f.Values) }
+			names = f.Values
 		case f.Name == "propagate-at-launch":
 			in.Filters[n].Values = dialects.Map(f.Values, strings.ToLower)
 		}
 	}
-	groups, err := read()
+	groups, err := listKnown(ctx, c, dialects.Query[*pb.Group]{Parent: c.Namespace()}, "Filters.Values", names, findGroup)
 	if err != nil {
 		return out, err
 	}
 	var tags []groupTag
-	for _, g := range groups {
+	for _, g := range groups.Rows {
 		tags = append(tags, slices.DeleteFunc(groupTagsOf(c, g), func(t groupTag) bool {
-			return slices.ContainsFunc(in.Filters, func(f groupFilter) bool { return !f.passes(groupTagFilters[f.Name](t)) })
+			return slices.ContainsFunc(in.Filters, func(f groupFilter) bool { return !selects(f.Values, groupTagFilters[f.Name](t)) })
 		})...)
 	}
-	out.Tags, out.NextToken, err = groupPage(tags, in.groupPaging, 50)
+	out.Tags, out.NextToken, err = groupPage(tags, in.groupPaging, defaultRecords)
 	return out, err
 }

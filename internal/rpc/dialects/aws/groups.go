@@ -73,6 +73,17 @@ func groupEdit(ctx context.Context, c *call, in groupRequest, change func(*pb.Gr
 	return groupCall(ctx, c, in, func(name string) (*pb.Group, error) { return dialects.Update(ctx, c, name, change) })
 }
 
+// deleteChild deletes what the request's group has under a name.
+func deleteChild[R dialects.Resource](ctx context.Context, c *call, in groupRequest, name string) (none, error) {
+	return groupCall(ctx, c, in, func(group string) (R, error) {
+		r, err := dialects.Find[R](ctx, c, group, name)
+		if err == nil {
+			err = dialects.Delete[R](ctx, c, r.GetName())
+		}
+		return r, err
+	})
+}
+
 type createGroupRequest struct {
 	groupRequest
 	groupSettings

@@ -116,7 +116,7 @@ func describeHooks(ctx context.Context, c *call, in struct {
 	}
 	hooks, err := dialects.All[*pb.LifecycleHook](ctx, c, g.GetName(), "")
 	for _, h := range hooks {
-		if policySelects(in.LifecycleHookNames, c.NameOf(h)) {
+		if selects(in.LifecycleHookNames, c.NameOf(h)) {
 			longest := int32(min(100*h.GetHeartbeatTimeout().GetSeconds(), hookLongestWait))
 			out.LifecycleHooks = append(out.LifecycleHooks, hookDescription{in.groupRequest, hookSpecificationOf(c, h), longest})
 		}
@@ -130,13 +130,7 @@ type hookReference struct {
 }
 
 func deleteHook(ctx context.Context, c *call, in hookReference) (emptyResult, error) {
-	_, err := groupCall(ctx, c, in.groupRequest, func(group string) (*pb.LifecycleHook, error) {
-		h, err := dialects.Find[*pb.LifecycleHook](ctx, c, group, in.LifecycleHookName)
-		if err == nil {
-			err = dialects.Delete[*pb.LifecycleHook](ctx, c, h.GetName())
-		}
-		return h, err
-	})
+	_, err := deleteChild[*pb.LifecycleHook](ctx, c, in.groupRequest, in.LifecycleHookName)
 	return emptyResult{}, err
 }
 

@@ -1,12 +1,10 @@
 package aws
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
 
-	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc/dialects"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -52,8 +50,7 @@ func createLaunchConfiguration(ctx context.Context, c *call, in launchConfigurat
 
 type launchConfigurationQuery struct {
 	LaunchConfigurationNames []string
-	MaxRecords               int32
-	NextToken                string
+	groupPaging
 }
 
 type launchConfiguration struct {
@@ -68,13 +65,13 @@ type launchConfigurationPage struct {
 }
 
 func describeLaunchConfigurations(ctx context.Context, c *call, in launchConfigurationQuery) (launchConfigurationPage, error) {
-	page, err := ec2List(ctx, c, dialects.Query[*pb.Configuration]{
-		Parent: c.Namespace(), Size: cmp.Or(in.MaxRecords, 50), Token: in.NextToken,
-		Keep: func(m *pb.Configuration) bool { return m != nil && isLaunchConfiguration(c, m) },
-	}, slices.Sorted(slices.Values(in.LaunchConfigurationNames)), func(name string) (*pb.Configuration, error) {
-		m, err := findLaunchConfiguration(ctx, c, name)
-		return m, dialects.Unless(err, autoscaling.NotFound)
-	})
+	size, err := in.size(defaultRecords)
+	if err != nil {
+		return launchConfigurationPage{}, err
+	}
+	page, err := listKnown(ctx, c, dialects.Query[*pb.Configuration]{
+		Parent: c.Namespace(), Size: size, Token: in.NextToken, Keep: func(m *pb.Configuration) bool { return isLaunchConfiguration(c, m) },
+	}, "LaunchConfigurationNames", slices.Sorted(slices.Values(in.LaunchConfigurationNames)), findLaunchConfiguration)
 	return launchConfigurationPage{dialects.Map(page.Rows, func(m *pb.Configuration) (out launchConfiguration) {
 		c.Recall(m, &out)
 		out.LaunchConfigurationName, out.launchMachine, out.CreatedTime = c.NameOf(m), launchMachineOf(c, m), dialects.Time(m.GetCreateTime())

@@ -122,7 +122,7 @@ func policyParent(ctx context.Context, c *call, group string) (string, error) {
 func policyList[R dialects.Resource](
 	ctx context.Context, c *call, group string, paging groupPaging, keep func(R) bool,
 ) (page dialects.Page[R], parent string, err error) {
-	size, err := paging.size(50)
+	size, err := paging.size(defaultRecords)
 	if err == nil {
 		parent, err = policyParent(ctx, c, group)
 	}
@@ -130,11 +130,6 @@ func policyList[R dialects.Resource](
 		page, err = dialects.List(ctx, c, dialects.Query[R]{Parent: parent, Size: size, Token: paging.NextToken, Keep: keep})
 	}
 	return page, parent, err
-}
-
-// policySelects reports whether a list of a request has the value. The empty list selects all.
-func policySelects(list []string, value string) bool {
-	return len(list) == 0 || slices.Contains(list, value)
 }
 
 type policyDescription struct {
@@ -156,8 +151,8 @@ func describePolicies(ctx context.Context, c *call, in struct {
 	}
 	page, parent, err := policyList(ctx, c, in.AutoScalingGroupName, in.groupPaging, func(r *pb.Rule) bool {
 		kind := policyKinds.Word(policyKindOf(r))
-		return kind != "" && policySelects(in.PolicyTypes, kind) &&
-			(policySelects(in.PolicyNames, c.NameOf(r)) || slices.ContainsFunc(in.PolicyNames, func(arn string) bool {
+		return kind != "" && selects(in.PolicyTypes, kind) &&
+			(selects(in.PolicyNames, c.NameOf(r)) || slices.ContainsFunc(in.PolicyNames, func(arn string) bool {
 				group, policy := policyNames(arn)
 				return policy == c.NameOf(r) && c.Group(dialects.ID(group)) == dialects.GroupOf(r.GetName())
 			}))

@@ -191,7 +191,7 @@ func describeRefreshes(ctx context.Context, c *call, in struct {
 		return out, err
 	}
 	rows := slices.DeleteFunc([]refreshDescription{refreshOf(c, g)}, func(d refreshDescription) bool {
-		return d.InstanceRefreshId == "" || !policySelects(in.InstanceRefreshIds, d.InstanceRefreshId)
+		return d.InstanceRefreshId == "" || !selects(in.InstanceRefreshIds, d.InstanceRefreshId)
 	})
 	out.InstanceRefreshes, _, err = groupPage(rows, in.groupPaging, 1)
 	return out, err

@@ -81,7 +81,7 @@ func describeSchedules(ctx context.Context, c *call, in struct {
 }, _ error) {
 	page, _, err := policyList(ctx, c, in.AutoScalingGroupName, in.groupPaging, func(t *pb.ScheduledTask) bool {
 		if len(in.ScheduledActionNames) > 0 { // as in AWS, names win over times
-			return policySelects(in.ScheduledActionNames, c.NameOf(t))
+			return selects(in.ScheduledActionNames, c.NameOf(t))
 		}
 		due := dialects.Time(cmp.Or(t.GetNextRunTime(), t.GetStartTime()))
 		return !due.Before(in.StartTime) && (in.EndTime.IsZero() || !due.After(in.EndTime))
@@ -103,11 +103,5 @@ func describeSchedules(ctx context.Context, c *call, in struct {
 }
 
 func deleteSchedule(ctx context.Context, c *call, in scheduleReference) (none, error) {
-	return groupCall(ctx, c, in.groupRequest, func(group string) (*pb.ScheduledTask, error) {
-		t, err := dialects.Find[*pb.ScheduledTask](ctx, c, group, in.ScheduledActionName)
-		if err == nil {
-			err = dialects.Delete[*pb.ScheduledTask](ctx, c, t.GetName())
-		}
-		return t, err
-	})
+	return deleteChild[*pb.ScheduledTask](ctx, c, in.groupRequest, in.ScheduledActionName)
 }

@@ -116,8 +116,8 @@ type templateTagDeletion struct {
 func deleteTemplateTags(ctx context.Context, c *call, in templateTagDeletion) (ec2Success, error) {
 	return in.retag(ctx, c, func(tags []ec2Tag) []ec2Tag {
 		return slices.DeleteFunc(tags, func(t ec2Tag) bool {
-			selects := func(s ec2TagSelector) bool { return s.Key == t.Key && (s.Value == nil || *s.Value == t.Value) }
-			return in.Tags == nil || slices.ContainsFunc(in.Tags, selects)
+			isTag := func(s ec2TagSelector) bool { return s.Key == t.Key && (s.Value == nil || *s.Value == t.Value) }
+			return in.Tags == nil || slices.ContainsFunc(in.Tags, isTag)
 		})
 	})
 }
@@ -155,6 +155,6 @@ func describeTemplateTags(ctx context.Context, c *call, in ec2Query) (out templa
 			}
 		}
 	}
-	out.Tags, out.NextToken, err = ec2Page(out.Tags, in.MaxResults, in.NextToken)
+	out.Tags, out.NextToken, err = offsetPage(out.Tags, in.MaxResults, in.NextToken)
 	return out, err
 }

@@ -129,7 +129,7 @@ func describeTemplateVersions(ctx context.Context, c *call, in templateVersionQu
 		}
 	}
 	low, high := in.MinVersion, cmp.Or(in.MaxVersion, math.MaxInt32)
-	page, err := ec2List(ctx, c, dialects.Query[*pb.Configuration]{
+	page, err := listOrFind(ctx, c, dialects.Query[*pb.Configuration]{
 		Method: "ListConfigurationVersions", Parent: newest.GetName(), Filter: fmt.Sprintf("version >= %d AND version <= %d", low, high),
 		Size: cmp.Or(in.MaxResults, templatePageSize), Token: in.NextToken,
 		Keep: func(m *pb.Configuration) bool {

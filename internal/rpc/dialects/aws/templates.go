@@ -84,7 +84,7 @@ func describeTemplates(ctx context.Context, c *call, in templateQuery) (template
 	names := append(
 		dialects.Map(in.LaunchTemplateIds, func(id string) templateReference { return templateReference{LaunchTemplateId: id} }),
 		dialects.Map(in.LaunchTemplateNames, func(name string) templateReference { return templateReference{LaunchTemplateName: name} })...)
-	page, err := ec2List(ctx, c, dialects.Query[*pb.Configuration]{
+	page, err := listOrFind(ctx, c, dialects.Query[*pb.Configuration]{
 		Parent: c.Namespace(), Size: cmp.Or(in.MaxResults, templatePageSize), Token: in.NextToken,
 		Keep: func(m *pb.Configuration) bool { return !isLaunchConfiguration(c, m) && matches(m) },
 	}, names, func(r templateReference) (*pb.Configuration, error) { return r.find(ctx, c) })

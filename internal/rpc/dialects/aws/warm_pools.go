@@ -107,7 +107,7 @@ func describeWarmPool(ctx context.Context, c *call, in struct {
 	Instances             []instanceSummary
 	NextToken             string
 }, _ error) {
-	size, sizeErr := in.size(50)
+	size, sizeErr := in.size(defaultRecords)
 	g, err := findGroup(ctx, c, in.AutoScalingGroupName)
 	if err := cmp.Or(sizeErr, err); err != nil {
 		return out, err
