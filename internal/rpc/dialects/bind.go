@@ -119,7 +119,11 @@ func (b binder) bindList(path string, from any, to reflect.Value) error {
 	}
 	to.Set(reflect.MakeSlice(to.Type(), len(items), len(items)))
 	for i, item := range items {
-		if err := b.bind(path+"."+strconv.Itoa(i+1), item, to.Index(i)); err != nil {
+		path := path + "." + strconv.Itoa(i+1)
+		if item == nil { // it would pass as a structure without its required members
+			return Refuse(path, "must not be null")
+		}
+		if err := b.bind(path, item, to.Index(i)); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"encoding/xml"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -87,6 +89,7 @@ func TestWrongMembersAreRefusedByName(t *testing.T) {
 		"Name=a&Name.B=b":                       "Name.B is part of a member",
 		"Name=a&Id.1=x&Ids.1=y":                 "Ids was also sent under another name",
 		"Name=a&Ids.first=x":                    "Ids must be a list",
+		"Name=a&Disks=[null]":                   "Disks.1 must not be null",
 		"Name=a&Ids=x":                          "Ids must be a list",
 		"Name.1=a":                              "Name must be a single value",
 		"Name=%ff":                              "Name must be a single value, in UTF-8",
@@ -131,6 +134,21 @@ func TestResponsesHaveEmptyListsAndLackWhatIsUnset(t *testing.T) {
 	text, _ := json.Marshal(Style{WrapLists: true}.Members(testRequest{Ids: []string{"x"}}))
 	if want := `{"Disks":[],"Force":false,"Ids":{"Id":["x"]}}`; string(text) != want {
 		t.Errorf("got %s", text)
+	}
+}
+
+func TestASignedHeaderIsReadOnce(t *testing.T) {
+	c, reads := &Call{Request: httptest.NewRequest(http.MethodPost, "/", nil)}, 0
+	c.CanonicalHash("/", strings.Repeat("a;", 1000)+"host", func(v string) string { reads++; return v })
+	if reads > 2 {
+		t.Errorf("%d reads", reads)
+	}
+}
+
+func TestTheIDOfAPoolIsNoAliasOfAnother(t *testing.T) {
+	c := Config{Balancer: "edge", Aliases: map[string]string{"front": "web"}}
+	if provider, pool := c.Pool(c.PoolID("edge", "front")); provider != "edge" || pool != "front" {
+		t.Errorf("got %s/%s", provider, pool)
 	}
 }
 

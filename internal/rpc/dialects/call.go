@@ -49,8 +49,9 @@ type Call struct {
 	server      *rpc.Server
 	received    []byte // the body as it arrived
 	signature   Signature
+	verified    bool
 	clientToken string
-	done        map[string]int // the number of successful writes, by method and resource
+	done        map[string]int // the number of steps so far, by their kind and resource
 }
 
 func newCall(h *Handler, dialect string, r *http.Request) *Call {
@@ -89,6 +90,7 @@ func (c *Call) Authenticate(ctx context.Context, s Signature) (err error) {
 	}
 	c.signature = s
 	c.Key, err = c.server.VerifyKey(ctx, c.dialect+"/"+s.Operation, s.KeyID, s.Matches)
+	c.verified = err == nil
 	return err
 }
 
@@ -111,11 +113,20 @@ func (c *Call) NewID(prefix string) string {
 	return prefix + "-" + Hash(cmp.Or(c.repeatable(), c.RequestID))[:12]
 }
 
+// stepID returns the request_id of the next write of a kind, or "" if the call cannot be repeated.
+func (c *Call) stepID(step string) string {
+	if c.repeatable() == "" {
+		return ""
+	}
+	return Hash(c.repeatable(), step, strconv.Itoa(c.done[step]))
+}
+
 // channel is the connection of a Call to v1.
 type channel struct{ *Call }
 
-// Invoke makes a native call with the caller's key. A write of a call that may be repeated gets a request_id. The id
-// names the method and the resource, not the write's position: a second attempt skips what the first one has done.
+// Invoke makes a native call with the caller's key. A write of a call that may be repeated gets a request_id, unless
+// it has one. The id names the method and the resource, not the write's position: a second attempt skips what the first
+// one has done.
 func (c channel) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	request := proto.Clone(args.(proto.Message)) // the channel takes the message for itself
 	if c.Key.Token != "" {
@@ -127,7 +138,9 @@ func (c channel) Invoke(ctx context.Context, method string, args, reply any, opt
 		return c.server.Channel().Invoke(ctx, method, request, reply, opts...)
 	}
 	step := method + c.target(m)
-	m.Set(id, protoreflect.ValueOfString(Hash(c.repeatable(), step, strconv.Itoa(c.done[step]))))
+	if !m.Has(id) {
+		m.Set(id, protoreflect.ValueOfString(c.stepID(step)))
+	}
 	err := c.server.Channel().Invoke(ctx, method, request, reply, opts...)
 	if c.clientToken == "" && Is(err, autoscaling.IdempotencyMismatch) {
 		err = nil // an earlier attempt has done this step, from an earlier state; the reply stays empty

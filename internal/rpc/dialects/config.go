@@ -91,7 +91,7 @@ func (c *Config) resolve(id, defaultProvider string) (provider, name string) {
 }
 
 func (c *Config) idOf(provider, name, defaultProvider string) string {
-	if provider == defaultProvider {
+	if p, n := c.resolve(name, defaultProvider); p == provider && n == name {
 		return name
 	}
 	return provider + "/" + name

@@ -105,12 +105,16 @@ func (c *Call) readBody() (err error) {
 	return err
 }
 
-// Body returns the body of the request, decompressed.
+// Body returns the body of the request, decompressed. Only a verified request may be compressed: the limits of the
+// listener count the bytes that have arrived.
 func (c *Call) Body() ([]byte, error) {
 	switch encoding := c.Request.Header.Get("Content-Encoding"); encoding {
 	case "", "identity":
 		return c.received, nil
 	case "gzip":
+		if !c.verified {
+			return nil, Refuse("Content-Encoding", "must be absent")
+		}
 		r, err := gzip.NewReader(bytes.NewReader(c.received))
 		if err != nil {
 			return nil, Refuse("the body", "is not in gzip format: %v", err)

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -84,6 +85,81 @@ func TestAnotherAttemptRepeatsNoWrite(t *testing.T) {
 			t.Fatalf("%+v: %q, max_size %d", step, reason, g.GetMaxSize())
 		}
 	}
+}
+
+func TestAnotherAttemptMakesTheWritesThatAreMissing(t *testing.T) {
+	n := rpctest.Start(t, 1).Nodes[0]
+	api := rpctest.SetUp(t, n)
+	changes := []func(*pb.Group) error{
+		func(g *pb.Group) error { g.MaxSize, g.DesiredCapacity = new(int32(7)), new(int32(3)); return nil },
+		func(g *pb.Group) error { g.Labels = map[string]string{"second": "done"}; return nil },
+	}
+	attempt := func(steps int) *pb.Group {
+		reason := send(n, post(nil, "Invocation", "a"), func(ctx context.Context, c *dialects.Call) error {
+			for _, change := range changes[:steps] {
+				if _, err := dialects.Update(ctx, c, c.Group("web"), change); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if reason != "" {
+			t.Fatal(reason)
+		}
+		return rpctest.OK[*pb.Group](t)(api.GetGroup(t.Context(), &pb.GetGroupRequest{Name: rpctest.Web}))
+	}
+	attempt(1)
+	if g := attempt(2); g.GetLabels()["second"] != "done" {
+		t.Errorf("the second write was skipped: %v", g.GetLabels())
+	}
+	if _, err := api.SetDesiredCapacity(t.Context(), &pb.SetDesiredCapacityRequest{Name: rpctest.Web, DesiredCapacity: new(int32(4))}); err != nil {
+		t.Fatal(err)
+	}
+	if g := attempt(2); g.GetDesiredCapacity() != 4 {
+		t.Errorf("the first write was repeated: desired_capacity %d", g.GetDesiredCapacity())
+	}
+}
+
+func TestAPageOfRareRowsTakesFewCalls(t *testing.T) {
+	n := rpctest.Start(t, 1).Nodes[0]
+	reason := send(n, post(nil), func(ctx context.Context, c *dialects.Call) error {
+		for i := range 40 {
+			if _, err := dialects.Create(ctx, c, c.Namespace(), fmt.Sprint("g", 10+i), &pb.Group{MaxSize: new(int32(i))}); err != nil {
+				return err
+			}
+		}
+		counting := &callCounter{Context: ctx}
+		q := dialects.Query[*pb.Group]{Parent: c.Namespace(), Size: 1, Keep: func(g *pb.Group) bool { return g.GetMaxSize() >= 35 }}
+		if _, err := dialects.List(counting, c, dialects.Query[*pb.Group]{Parent: c.Namespace(), Size: 1}); err != nil {
+			return err
+		}
+		perCall := counting.n.Swap(0)
+		for _, want := range []string{"g45", "g46"} {
+			page, err := dialects.List(counting, c, q)
+			if err != nil || len(page.Rows) != 1 || c.NameOf(page.Rows[0]) != want {
+				t.Fatalf("got %v, %v, want %s", page.Rows, err, want)
+			}
+			q.Token = page.Next
+		}
+		if calls := counting.n.Load() / perCall; calls > 15 {
+			t.Errorf("%d calls", calls)
+		}
+		return nil
+	})
+	if reason != "" {
+		t.Error(reason)
+	}
+}
+
+// callCounter counts how often its values are looked up, which is the same for each native call.
+type callCounter struct {
+	context.Context
+	n atomic.Int64
+}
+
+func (c *callCounter) Value(key any) any {
+	c.n.Add(1)
+	return c.Context.Value(key)
 }
 
 func TestAnUpdateStartsAgainAfterAnotherWrite(t *testing.T) {

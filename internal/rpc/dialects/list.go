@@ -49,21 +49,31 @@ func List[M proto.Message](ctx context.Context, c *Call, q Query[M]) (Page[M], e
 		all, err := List(ctx, c, Query[M]{Parent: q.Parent, Filter: q.Filter, OrderBy: q.OrderBy, Method: q.Method, Keep: q.Keep})
 		return Page[M]{Rows: Slice(all.Rows, q.Skip, q.Size), Total: int32(len(all.Rows))}, err
 	}
-	page := Page[M]{Next: q.Token}
+	page, want := Page[M]{Next: q.Token}, int(cmp.Or(q.Size, MaxRows+1))
+	size := min(want, maxPageSize)
 	for read := 0; read <= MaxRows; q.Skip = 0 {
 		reply, err := c.invoke(ctx, cmp.Or(q.Method, "List"+pluralOf[M]()), fields{
 			"parent": q.Parent, "filter": q.Filter, "order_by": q.OrderBy, "page_token": page.Next, "skip": q.Skip,
-			"page_size": min(cmp.Or(q.Size, MaxRows+1)-int32(len(page.Rows)), maxPageSize),
+			"page_size": int32(size),
 		})
 		if err != nil {
 			return Page[M]{}, err
 		}
 		field := reply.Descriptor().Fields()
 		rows := reply.Get(field.ByNumber(1)).List()
-		for i := range rows.Len() {
-			if row := rows.Get(i).Message().Interface().(M); q.Keep == nil || q.Keep(row) {
-				page.Rows = append(page.Rows, row)
+		kept, used := page.Rows, 0
+		for ; used < rows.Len() && len(kept) < want; used++ {
+			if row := rows.Get(used).Message().Interface().(M); q.Keep == nil || q.Keep(row) {
+				kept = append(kept, row)
 			}
+		}
+		if used < rows.Len() { // again with fewer rows, for the token that follows the page's last one
+			size, read = used, read+1
+			continue
+		}
+		page.Rows, size = kept, min(want-len(kept), maxPageSize)
+		if q.Keep != nil { // where it keeps few rows, asking only for the missing ones would take a call for each
+			size = min(max(size, 2*used), maxPageSize)
 		}
 		read += max(rows.Len(), 1)
 		page.Next, page.Total = reply.Get(field.ByName("next_page_token")).String(), int32(reply.Get(field.ByName("total_size")).Int())

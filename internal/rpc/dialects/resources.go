@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	"github.com/asctl/as/internal/autoscaling"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // The standard methods of v1 have the same fields for each resource, so one function serves each verb.
@@ -105,6 +106,10 @@ func orCurrent[R Resource](ctx context.Context, c *Call, name string, written R,
 // Update reads a resource, lets change edit it, and writes the fields that differ. If another caller has changed the
 // resource meanwhile, it starts again.
 func Update[R Resource](ctx context.Context, c *Call, name string, change func(R) error) (r R, err error) {
+	// An update is a step whether it writes or not, and with whichever method. A second attempt finds other differences.
+	step := "update " + name
+	id := c.stepID(step)
+	c.done[step]++
 	for range maxAttempts {
 		if r, err = Get[R](ctx, c, name); err != nil {
 			break
@@ -117,20 +122,22 @@ func Update[R Resource](ctx context.Context, c *Call, name string, change func(R
 		if len(paths) == 0 {
 			break
 		}
-		if r, err = write(ctx, c, r, paths); !Is(err, autoscaling.EtagMismatch) {
+		if r, err = write(ctx, c, r, paths, id); !Is(err, autoscaling.EtagMismatch) {
 			return orCurrent(ctx, c, name, r, err)
 		}
 	}
 	return r, err
 }
 
-func write[R Resource](ctx context.Context, c *Call, r R, paths []string) (R, error) {
-	if g, ok := any(r).(interface{ GetDesiredCapacity() int32 }); ok && slices.Equal(paths, []string{"desired_capacity"}) {
+func write[R Resource](ctx context.Context, c *Call, r R, paths []string, requestID string) (R, error) {
+	if g, ok := any(r).(*pb.Group); ok && g.DesiredCapacity != nil && slices.Equal(paths, []string{"desired_capacity"}) {
 		// The role operator may do this, but no update.
-		_, err := c.invoke(ctx, "SetDesiredCapacity", fields{"name": r.GetName(), "desired_capacity": g.GetDesiredCapacity()})
+		_, err := c.invoke(ctx, "SetDesiredCapacity", fields{"name": g.Name, "desired_capacity": *g.DesiredCapacity, "request_id": requestID})
 		return r, Unless(err, autoscaling.NoChange)
 	}
-	reply, err := c.invoke(ctx, "Update"+kindOf[R](), fields{SnakeCase(kindOf[R]()): r, "update_mask": &fieldmaskpb.FieldMask{Paths: paths}})
+	reply, err := c.invoke(ctx, "Update"+kindOf[R](), fields{
+		SnakeCase(kindOf[R]()): r, "update_mask": &fieldmaskpb.FieldMask{Paths: paths}, "request_id": requestID,
+	})
 	return reply.Interface().(R), err
 }
 

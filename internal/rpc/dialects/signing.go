@@ -65,13 +65,16 @@ func (c *Call) AuthorizationParts(scheme string) map[string]string {
 func (c *Call) CanonicalHash(path, signedHeaders string, trim func(string) string) string {
 	r := c.Request
 	var headers strings.Builder
+	seen := map[string]bool{}
 	for name := range strings.SplitSeq(signedHeaders, ";") {
-		values := r.Header.Values(name)
-		if name == "host" {
-			values = []string{r.Host}
+		key := strings.ToLower(name)
+		if seen[key] { // no client does this, and it would multiply the work for a long header
+			continue
 		}
-		if headers.Len() > maxBody { // the list may name one long header many times
-			return ""
+		seen[key] = true
+		values := r.Header.Values(name)
+		if key == "host" {
+			values = []string{r.Host}
 		}
 		headers.WriteString(name + ":" + trim(strings.Join(values, ",")) + "\n")
 	}

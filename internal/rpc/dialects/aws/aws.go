@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"maps"
 	"net/http"
 	"strings"
 	"time"
@@ -81,15 +80,15 @@ func serve(ctx context.Context, c *call, operations table) (dialects.Response, e
 	if err != nil {
 		return dialects.Response{}, err
 	}
-	action, members, err := readRequest(c)
+	if err := c.Authenticate(ctx, signed.signature(c, signed.service+"/"+actionOf(c))); err != nil {
+		return dialects.Response{}, err
+	}
+	members, err := readMembers(c)
 	if err != nil {
 		return dialects.Response{}, err
 	}
-	name := signed.service + "/" + action
-	if err := c.Authenticate(ctx, signed.signature(c, name)); err != nil {
-		return dialects.Response{}, err
-	}
-	op, ok := operations[name]
+	action := actionOf(c)
+	op, ok := operations[signed.service+"/"+action]
 	if !ok {
 		return dialects.Response{}, dialects.Errorf(dialects.Unsupported, "the operation %.100q of %.40q is not supported", action, signed.service)
 	}
@@ -119,32 +118,50 @@ func serve(ctx context.Context, c *call, operations table) (dialects.Response, e
 	return xmlResponse(c, http.StatusOK, &b), nil
 }
 
-// readRequest returns the action and its members.
-func readRequest(c *call) (action string, members dialects.Members, err error) {
+// actionOf returns the action without decoding the members. That of a compressed form is "" until the request is verified.
+func actionOf(c *call) string {
+	r := c.Request
+	switch protocolOf(r) {
+	case cborProtocol:
+		return strings.TrimPrefix(r.URL.Path, cborPath)
+	case jsonProtocol:
+		return strings.TrimPrefix(r.Header.Get("X-Amz-Target"), jsonTarget)
+	}
+	body, _ := c.Body() // readMembers reports the error
+	for parameter := range strings.SplitSeq(r.URL.RawQuery+"&"+string(body), "&") {
+		if action, ok := strings.CutPrefix(parameter, "Action="); ok {
+			return action
+		}
+	}
+	return ""
+}
+
+// readMembers decodes a verified request. Its members may take a hundred times the memory of its body.
+func readMembers(c *call) (dialects.Members, error) {
 	r := c.Request
 	body, err := c.Body()
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	if r.Method != http.MethodPost && (r.Method != http.MethodGet || protocolOf(r) != formProtocol) {
-		return "", nil, dialects.Errorf(dialects.Unsupported, "the method %.20q is not supported; use POST", r.Method)
+		return nil, dialects.Errorf(dialects.Unsupported, "the method %.20q is not supported; use POST", r.Method)
 	}
 	switch protocolOf(r) {
 	case cborProtocol:
-		members, err = dialects.CBORMembers(body)
-		return strings.TrimPrefix(r.URL.Path, cborPath), members, err
+		return dialects.CBORMembers(body)
 	case jsonProtocol:
-		members, err = dialects.JSONMembers(body)
-		return strings.TrimPrefix(r.Header.Get("X-Amz-Target"), jsonTarget), members, err
+		return dialects.JSONMembers(body)
 	}
 	values, err := dialects.ParseForm(r.URL.RawQuery + "&" + string(body))
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
-	action = values.Get("Action")
-	maps.DeleteFunc(values, func(name string, _ []string) bool { return name == "Action" || name == "Version" })
-	members, err = dialects.FormMembers(values)
-	return action, members, err
+	if len(values["Action"]) > 1 { // the signature does not cover their order in a query
+		return nil, dialects.Refuse("Action", "must be sent once")
+	}
+	values.Del("Action")
+	values.Del("Version")
+	return dialects.FormMembers(values)
 }
 
 func xmlResponse(c *call, status int, b *bytes.Buffer) dialects.Response {
