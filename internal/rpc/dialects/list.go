@@ -19,7 +19,7 @@ const (
 
 // Query selects rows of a native list.
 type Query[M proto.Message] struct {
-	Parent, Filter, OrderBy string
+	Parent, Filter string
 	// Method is the list, if it is not the one that is named after M.
 	Method string
 	// Size is the number of rows of the page; 0: all.
@@ -46,14 +46,14 @@ func List[M proto.Message](ctx context.Context, c *Call, q Query[M]) (Page[M], e
 		return Page[M]{}, Refuse("the size and the position of a page", "must not be negative")
 	}
 	if q.Keep != nil && (q.Count || q.Skip > 0) {
-		all, err := List(ctx, c, Query[M]{Parent: q.Parent, Filter: q.Filter, OrderBy: q.OrderBy, Method: q.Method, Keep: q.Keep})
+		all, err := List(ctx, c, Query[M]{Parent: q.Parent, Filter: q.Filter, Method: q.Method, Keep: q.Keep})
 		return Page[M]{Rows: Slice(all.Rows, q.Skip, q.Size), Total: int32(len(all.Rows))}, err
 	}
 	page, want := Page[M]{Next: q.Token}, int(cmp.Or(q.Size, MaxRows+1))
 	size := min(want, maxPageSize)
 	for read := 0; read <= MaxRows; q.Skip = 0 {
 		reply, err := c.invoke(ctx, cmp.Or(q.Method, "List"+pluralOf[M]()), fields{
-			"parent": q.Parent, "filter": q.Filter, "order_by": q.OrderBy, "page_token": page.Next, "skip": q.Skip,
+			"parent": q.Parent, "filter": q.Filter, "page_token": page.Next, "skip": q.Skip,
 			"page_size": int32(size),
 		})
 		if err != nil {
