@@ -280,9 +280,9 @@ func FuzzRequest(fz *testing.F) {
 		fz.Add(uint8(i), "\xff", "", "")
 	}
 	parameter := regexp.MustCompile(`\{\w+\}`)
+	f := newFixture(fz).withWeb(1) // shared, since starting a node takes far longer than a request
+	f.want(createUp+once+"}", 200)
 	fz.Fuzz(func(t *testing.T, route uint8, id, query, body string) {
-		f := newFixture(t).withWeb(1)
-		f.want("POST scaling_policy {'scaling_group_id':'web','scaling_policy_name':'up',"+once+"}", 200)
 		method, path, _ := strings.Cut(routes[int(route)%len(routes)], " ")
 		r := signer{keyID: "KEY"}.request(method + " / " + body)
 		r.URL = &url.URL{Path: parameter.ReplaceAllLiteralString(path, id), RawQuery: query}
