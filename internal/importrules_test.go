@@ -84,6 +84,7 @@ var rules = []rule{
 	{"test/cluster/nodes", []string{"internal/autoscaling", "internal/pki"}, "it runs binaries, and gives them certificates"},
 	{"test/cluster/register", nil, "it checks histories"},
 	{"test/deploytest", []string{"test/cluster/nodes"}, "it deploys as a user does, with asctl"},
+	{"test/dialects", nil, "it calls nodes from outside, with the clouds' clients"},
 	{"test/nemesis", nil, "it attacks clusters from outside"},
 	{"test/containers", []string{"internal/providers/contracttest", "internal/providers/dockertest", "internal/providers/hosttest", "test/cluster/nodes", "test/deploytest"},
 		"it runs binaries and containers"},
