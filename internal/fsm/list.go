@@ -44,6 +44,32 @@ func ListOf[T any](records []T) List[T] {
 	return List[T]{Len: len(records), From: from, AnyOrder: from(0)}
 }
 
+// Concat returns the records of several lists as one.
+func Concat[T any](lists []List[T]) (all List[T]) {
+	for _, l := range lists {
+		all.Len += l.Len
+	}
+	all.From = func(first int) iter.Seq[T] {
+		return func(yield func(T) bool) {
+			skip := first
+			for _, l := range lists {
+				if skip >= l.Len {
+					skip -= l.Len
+					continue
+				}
+				for record := range l.From(skip) {
+					if !yield(record) {
+						return
+					}
+				}
+				skip = 0
+			}
+		}
+	}
+	all.AnyOrder = under(slices.All(lists), func(l List[T]) iter.Seq[T] { return l.AnyOrder })
+	return all
+}
+
 // span is a part of a frozen table, in its order: the entries from the first on, before
 // the end.
 type span[K cmp.Ordered, V any] struct {

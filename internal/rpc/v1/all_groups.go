@@ -2,6 +2,8 @@ package v1
 
 import (
 	"context"
+	"encoding/binary"
+	"encoding/hex"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -30,7 +32,7 @@ func listedGroups(ctx context.Context, r fsm.Reader, parent string) ([]*autoscal
 	return groups, nil
 }
 
-// instanceList lists the instances of groups by instanceKey. Those of several groups are sorted for each page.
+// instanceList lists the instances of groups one group after the other, so that no page has to read or sort them all.
 func instanceList(r fsm.Reader, groups []*autoscaling.Group, final bool) fsm.List[*autoscaling.Instance] {
 	of := r.InstanceList
 	if final {
@@ -39,11 +41,14 @@ func instanceList(r fsm.Reader, groups []*autoscaling.Group, final bool) fsm.Lis
 	if len(groups) == 1 {
 		return of(groups[0].UID)
 	}
-	var all []*autoscaling.Instance
-	for _, g := range groups {
-		all = slices.AppendSeq(all, of(g.UID).AnyOrder)
-	}
-	return rpc.SortedByKey(slices.Values(all), instanceKey)
+	return fsm.Concat(convertAll(groups, func(g *autoscaling.Group) fsm.List[*autoscaling.Instance] { return of(g.UID) }))
+}
+
+// groupedInstanceKey sorts by the instance's group g, then as instanceKey does.
+func groupedInstanceKey(g *autoscaling.Group, i *autoscaling.Instance) rpc.Key {
+	var created [8]byte
+	binary.BigEndian.PutUint64(created[:], uint64(i.CreateTime))
+	return rpc.Key{Text: g.Namespace + "\x00" + g.ID + "\x00" + hex.EncodeToString(created[:]) + string(i.ID)}
 }
 
 // activityList lists the activities of the groups that a parent stands for, or of the deleted group that it names.

@@ -33,13 +33,17 @@ func (s instanceService) ListInstances(
 		return v.Group(i.Group)
 	}
 	now := s.node.Now()
-	page, err := rpc.List(req, rpc.Lister[*autoscaling.Instance, *pb.Instance]{
+	lister := rpc.Lister[*autoscaling.Instance, *pb.Instance]{
 		Records:     instanceList(v.Reader, groups, req.GetIncludeFinal()),
 		Key:         instanceKey,
 		NumberField: "create_time",
 		Message:     func(i *autoscaling.Instance) *pb.Instance { return instanceMessage(v.Reader, groupOf(i), i, now) },
 		Fields:      instanceFields(groupOf, now),
-	})
+	}
+	if groupName(req.GetParent()).ID == allGroups {
+		lister.Key, lister.NumberField = func(i *autoscaling.Instance) rpc.Key { return groupedInstanceKey(groupOf(i), i) }, ""
+	}
+	page, err := rpc.List(req, lister)
 	return &pb.ListInstancesResponse{Instances: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
 }
 

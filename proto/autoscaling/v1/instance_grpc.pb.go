@@ -38,7 +38,8 @@ const (
 //
 // Instances are the members of groups.
 type InstanceServiceClient interface {
-	// Lists the oldest first. Instances in a final state are listed only with `include_final`.
+	// Lists the oldest first; for the group `-`, group by group. Instances in a final state are listed only with
+	// `include_final`.
 	ListInstances(ctx context.Context, in *ListInstancesRequest, opts ...grpc.CallOption) (*ListInstancesResponse, error)
 	// Instances in a final state are found until their retention of 7 days ends.
 	GetInstance(ctx context.Context, in *GetInstanceRequest, opts ...grpc.CallOption) (*Instance, error)
@@ -227,7 +228,8 @@ type InstanceService_StreamInstanceLogsClient = grpc.ServerStreamingClient[Strea
 //
 // Instances are the members of groups.
 type InstanceServiceServer interface {
-	// Lists the oldest first. Instances in a final state are listed only with `include_final`.
+	// Lists the oldest first; for the group `-`, group by group. Instances in a final state are listed only with
+	// `include_final`.
 	ListInstances(context.Context, *ListInstancesRequest) (*ListInstancesResponse, error)
 	// Instances in a final state are found until their retention of 7 days ends.
 	GetInstance(context.Context, *GetInstanceRequest) (*Instance, error)
