@@ -79,7 +79,7 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 		switch {
 		case f.State == autoscaling.RefreshRollingBack:
 			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d is going back to %s already", f.ID, f.Source)
-		case source == nil:
+		case source == nil, !f.Governs() && tx.Configuration(source.Configuration).Deleted:
 			return autoscaling.Errorf(autoscaling.DependencyMissing, "%s, the source of refresh %d, was deleted", f.Source, f.ID)
 		case launch == nil:
 			return lifecycle.MissingDependency("configuration", note.NoConfiguration(g.ID))

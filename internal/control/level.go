@@ -1,6 +1,9 @@
 package control
 
 import (
+	"slices"
+	"unicode/utf8"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -21,6 +24,8 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 		return needLevel2(r, "warm_pool")
 	case g.ScaleToZero != nil:
 		return needLevel2(r, "scale_to_zero")
+	case slices.ContainsFunc(g.PropagatedLabels, func(key string) bool { return utf8.RuneCountInString(key) > 63 }):
+		return needLevel2(r, "a key of over 63 characters in propagated_labels")
 	}
 	return nil
 }

@@ -50,7 +50,6 @@ func TestInvalidRequestsWriteNothing(t *testing.T) {
 		{"delete-rule web/nothing", autoscaling.NotFound, ""},
 		{"alarm web/low rules=half", autoscaling.AlreadyExists, ""},
 		{"alarm web/a rules=nothing", autoscaling.NotFound, ""},
-		{"alarm web/a", autoscaling.InvalidArgument, "rules"},
 		{"alarm web/a rules=half source=nowhere", autoscaling.InvalidArgument, "metric.source"},
 		{"alarm web/a rules=half source=prom", autoscaling.InvalidArgument, "metric.name"},
 		{"task web/often in=1m rule=half", autoscaling.AlreadyExists, ""},

@@ -75,7 +75,9 @@ func (t *explainer) origin(i *autoscaling.Instance) {
 func (t *explainer) madeFrom(i *autoscaling.Instance) {
 	var links []Link
 	s := "configuration " + string(i.Configuration)
-	if c := t.Configuration(i.Configuration); c != nil {
+	if c := t.Configuration(i.Configuration); c != nil && c.Deleted { // its id may name another one
+		s = "the deleted configuration " + c.ID
+	} else if c != nil {
 		s = "configuration " + c.ID
 		links = append(links, t.configurationLink(c))
 	}

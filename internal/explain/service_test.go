@@ -35,7 +35,7 @@ func TestTheDoctorFindsGroupsThatDoNotServeAsConfigured(t *testing.T) {
 	st.do(t, func(tx *fsm.Tx) {
 		tx.PutConfiguration(&autoscaling.Configuration{Meta: autoscaling.Meta{UID: app, Namespace: "default", ID: "app"}, Latest: 2, Default: 1})
 		for version := range int32(2) {
-			tx.PutConfigurationVersion(&autoscaling.ConfigurationVersion{Configuration: app, Version: version + 1})
+			tx.PutConfigurationVersion(&autoscaling.ConfigurationVersion{Configuration: app, Version: version + 1, Digest: string('a' + version)})
 		}
 		tx.PutGroup(webGroup())
 		tx.PutInstance(unhealthy)

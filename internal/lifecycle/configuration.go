@@ -60,10 +60,15 @@ func ConfigurationOf(r fsm.Reader, g *autoscaling.Group) *autoscaling.Configurat
 }
 
 // ProviderOf returns the compute provider of the group's configuration; "" while the
-// group has none.
+// group has none. A DELETING group whose configuration was deleted has that of its instances.
 func ProviderOf(r fsm.Reader, g *autoscaling.Group) string {
 	if v := ConfigurationOf(r, g); v != nil {
 		return v.Template.Provider
+	}
+	if g.State == autoscaling.GroupDeleting {
+		for i := range r.Instances(g.UID) {
+			return i.Provider
+		}
 	}
 	return ""
 }

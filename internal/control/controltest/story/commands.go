@@ -27,7 +27,9 @@ func (s *Story) command(tx *fsm.Tx, a args) (string, error) {
 		req.Etag = a.named["etag"]
 		return version(s.Ops.UpdateConfiguration(tx, req))
 	case "delete-configuration":
-		return "", s.Ops.DeleteConfiguration(tx, control.DeleteConfigurationRequest{Name: control.ConfigurationName{Namespace: "default", ID: a.Word(1)}})
+		return "", s.Ops.DeleteConfiguration(tx, control.DeleteConfigurationRequest{
+			Name: control.ConfigurationName{Namespace: "default", ID: a.Word(1)}, Deferred: a.has("deferred"),
+		})
 	case "quotas":
 		req := control.UpdateNamespaceRequest{ID: "default"}
 		for _, name := range autoscaling.QuotaNames {
