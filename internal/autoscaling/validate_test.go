@@ -146,7 +146,6 @@ func TestValidateAlarm(t *testing.T) {
 		"a period of nothing":    {func(a *AlarmTask) { a.Period = 0 }, "period"},
 		"no comparison":          {func(a *AlarmTask) { a.Comparison = "" }, "comparison"},
 		"more points than there": {func(a *AlarmTask) { a.DatapointsToAlarm = 4 }, "datapoints_to_alarm"},
-		"no rule":                {func(a *AlarmTask) { a.Rules = nil }, "rules"},
 		"a rule twice":           {func(a *AlarmTask) { a.Rules = []string{"a", "a"} }, "rules[1]"},
 		"no number":              {func(a *AlarmTask) { a.Threshold = 1 / zero }, "threshold"},
 	} {

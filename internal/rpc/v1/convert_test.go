@@ -63,7 +63,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 			t.Errorf("%s is not set", reflect.TypeOf(full).Field(i).Name)
 		}
 	}
-	wantFull(t, groupSpecMessage(&autoscaling.Meta{Labels: labels, ExternalNames: labels}, &full),
+	wantFull(t, groupSpecMessage(&autoscaling.Meta{Labels: labels, ExternalNames: labels, DialectFields: labels}, &full),
 		"name", "ari", "uid", "create_time", "update_time", "etag", "paused", "hooks", "state", "conditions", "counts", "cooldown_until", "generation",
 		"launch_configuration", "refresh")
 	tcp := autoscaling.DefaultGroupSpec()

@@ -41,8 +41,8 @@ func TestLifecycleHooksComeBackAsTheyWere(t *testing.T) {
 	for _, transition := range []autoscaling.Transition{autoscaling.TransitionLaunching, autoscaling.TransitionTerminating} {
 		for _, result := range []autoscaling.HookResult{autoscaling.ResultContinue, autoscaling.ResultAbandon} {
 			want := autoscaling.LifecycleHook{
-				Meta: autoscaling.Meta{Labels: labels, ExternalNames: labels}, Transition: transition, HeartbeatTimeout: 45 * time.Second,
-				DefaultResult: result, NotificationTarget: "ops", Metadata: "m",
+				Meta: autoscaling.Meta{Labels: labels, ExternalNames: labels, DialectFields: labels}, Transition: transition,
+				HeartbeatTimeout: 45 * time.Second, DefaultResult: result, NotificationTarget: "ops", Metadata: "m",
 			}
 			var got autoscaling.LifecycleHook
 			if err := readLifecycleHook(lifecycleHookSpec(&want), webName, &got); err != nil {
@@ -62,7 +62,10 @@ func TestLifecycleHooksComeBackAsTheyWere(t *testing.T) {
 		t.Error("a target of another namespace was taken")
 	}
 	full := autoscaling.LifecycleHook{
-		Meta:       autoscaling.Meta{UID: "u", ID: "warm", Namespace: "default", Labels: labels, ExternalNames: labels, CreateTime: 1, UpdateTime: 2, Revision: 3},
+		Meta: autoscaling.Meta{
+			UID: "u", ID: "warm", Namespace: "default", Labels: labels, ExternalNames: labels, DialectFields: labels,
+			CreateTime: 1, UpdateTime: 2, Revision: 3,
+		},
 		Transition: autoscaling.TransitionLaunching, HeartbeatTimeout: 1, DefaultResult: autoscaling.ResultAbandon, NotificationTarget: "ops", Metadata: "m",
 	}
 	wantFull(t, lifecycleHookMessage(emptyReader, webGroup(), &full))
