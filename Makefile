@@ -136,7 +136,7 @@ test-console: ## Test the web console in a browser, against three nodes; a part 
 .PHONY: test-dialects
 test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own clients; a part of test-real (root; installs the clients).
 	tools/install.sh aws-clients python3-boto3
-	test/dialects/run.sh $(TEST) -count=1 -parallel 6 .
+	test/dialects/run.sh $(TEST) -count=1 -parallel 10 .
 
 .PHONY: soak
 soak: ## Attack clusters for half an hour with faults of a new seed, flood one, kill leaders at every moment, upgrade in every order, and simulate more seeds (root; SOAK_TIME, SOAK_SEED).

@@ -56,7 +56,7 @@ check_golangci() {
 	sort -u "$scratch/packages" | xargs tools/golangci-lint.sh run --new-from-patch "$scratch/patch" --whole-files
 }
 
-# check_dialects lints the module test/dialects. It leaves out staticcheck and unused, which would analyze the SDKs, too.
+# check_dialects lints the module test/dialects. It leaves out the linters that would analyze the SDKs, too.
 check_dialects() {
 	test/dialects/run.sh ../../tools/golangci-lint.sh run --disable staticcheck,unused,exhaustive
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"errors"
 	"io"
 	"io/fs"
 	"net/http"
@@ -70,7 +71,7 @@ func TestAWSRejectsBadCredentialsAndKeepsNoSecret(t *testing.T) {
 	w.asctl("access-key", "revoke", viewerKey.ID)
 	w.eventually("the revoked key is rejected", func() error { // a follower may take a second
 		if _, err := viewer.try("autoscaling.DescribeAutoScalingGroups", `{}`); err == nil {
-			return fs.ErrExist
+			return errors.New("it is accepted")
 		}
 		return nil
 	})

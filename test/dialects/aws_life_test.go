@@ -1,6 +1,7 @@
 package dialects
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -159,14 +160,14 @@ func (l awsLife) scaleByAlarm(policy, contentType string) {
 		oddText, policy)
 	var sent time.Time
 	l.eventually("the alarm adds an instance", func() error {
-		if desired := l.desired("web"); desired > 0 {
+		if l.desired("web") > 0 {
 			return nil
 		}
 		if time.Since(sent) > 8*time.Second {
 			l.call("cloudwatch.PutMetricData", `{"Namespace": "Shop", "MetricData": [{`+metric+`, "Value": 120, "Unit": "Count"}]}`)
 			sent = time.Now()
 		}
-		return fmt.Errorf("desired is 0")
+		return errors.New("desired is 0")
 	})
 	out := l.call("cloudwatch.DescribeAlarms", `{"AlarmNames": [%s]}`, oddText).has("MetricAlarms.AlarmName", oddText,
 		"MetricAlarms.AlarmDescription", oddText, "MetricAlarms.Threshold", "99.5", "MetricAlarms.AlarmActions", policy)

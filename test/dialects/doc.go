@@ -1,5 +1,6 @@
 // Package dialects tests the APIs of AWS, Alibaba and Huawei with the clouds' own clients, against three asserver
 // processes with TLS and access control. It is a module of its own, which keeps the SDKs out of the product's go.mod.
+// After a change of the product's go.mod, run "go mod tidy" here.
 //
 // "make test-dialects" installs the clients and runs all tests. To run one:
 //

@@ -246,12 +246,16 @@ func (w *world) newKey(grants ...string) (key accessKey) {
 
 // get reads a resource of the namespace "default" from the native API, such as "groups/web".
 func (w *world) get(path string, into any) (err error) {
-	for _, n := range w.Nodes {
-		if err = n.Get(w.Context(), "/v1/namespaces/default/"+path, into); err == nil {
-			break
+	for deadline := time.Now().Add(timeout); ; {
+		for _, n := range w.Nodes {
+			if err = n.Get(w.Context(), "/v1/namespaces/default/"+path, into); err == nil {
+				return nil
+			}
+		}
+		if !os.IsTimeout(err) || time.Now().After(deadline) { // a slow machine is no answer
+			return err
 		}
 	}
-	return err
 }
 
 // desired returns the desired capacity of a group by the native API, or -1 if it cannot be read.
