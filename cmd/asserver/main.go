@@ -54,7 +54,7 @@ func command() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "asserver",
 		Short: "A node of an AS cluster",
-		Long: "asserver runs a node of an AS cluster.\n\nEvery flag is also a key of the configuration file and a variable of the environment: grpc-addr is\n" +
+		Long: "asserver runs a node of an AS cluster.\n\nEvery flag is also a key of the configuration file and an environment variable: grpc-addr is\n" +
 			"--grpc-addr and ASSERVER_GRPC_ADDR. A flag wins over the environment, the environment over the file.",
 		Example:       "  asserver --dev\n  asserver --config node1.yaml",
 		Version:       version.String(),

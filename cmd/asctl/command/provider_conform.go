@@ -32,7 +32,7 @@ func conformVerb() verb {
 others alone.
 
 Exit codes: 0 the plug-in keeps all rules that could be tested, 1 it breaks one, 6 it does not respond.`,
-		examples: []string{"provider conform unix:///run/as/plugin.sock --port 8080 -- as-webapp"},
+		examples: []string{"provider conform unix:///run/as/plugin.sock --port 8080 -- asserver example-app"},
 		request:  &pb.Configuration{},
 		flags: slices.DeleteFunc(slices.Clone(resource.Configurations.Fields), func(f resource.Field) bool {
 			return f.Flag == "provider"

@@ -17,7 +17,7 @@ var Configurations = &Kind{
 	Message:    &pb.Configuration{},
 	Short:      "Versioned templates from which instances are launched",
 	Example: Example{
-		Name: "web", Create: "--provider local --port 8080 -- as-webapp --port 8080", Update: "--env WORK=10ms",
+		Name: "web", Create: "--provider local --port 8080 -- asserver example-app", Update: "--env WORK=10ms",
 	},
 	Fields: []Field{
 		{Flag: "provider", Path: "provider", Usage: "compute `provider` that creates the instances"},
