@@ -122,7 +122,7 @@ func (l *huaweiLife) scheduleTask() {
 type steadyDelay int32
 
 func (d steadyDelay) ComputeDelayBeforeNextRetry(int32) int32 { return int32(d) }
-func (steadyDelay) SetBaseDelay(int32) {}
+func (steadyDelay) SetBaseDelay(int32)                        {}
 
 // launch executes a policy. The response is lost with the leader, and the SDK's retry finds the activity running.
 func (l *huaweiLife) launch() string {

@@ -2,6 +2,7 @@ package dialects
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -83,7 +84,7 @@ func FullName[M proto.Message](parent, id string) string {
 func Get[M proto.Message](ctx context.Context, c *Call, name string) (M, error) {
 	reply, err := c.invoke(ctx, "Get"+kindOf[M](), fields{"name": name})
 	if Is(err, autoscaling.InvalidArgument) {
-		err = &Error{Reason: autoscaling.NotFound, Resource: name, Message: strings.ToValidUTF8(name[:min(len(name), 300)], "") + " was not found"}
+		err = &Error{Reason: autoscaling.NotFound, Resource: name, Message: fmt.Sprintf("%.300s was not found", name)}
 	}
 	return reply.Interface().(M), err
 }

@@ -90,7 +90,7 @@ func serve(ctx context.Context, c *call, operations table) (dialects.Response, e
 	action := actionOf(c)
 	op, ok := operations[signed.service+"/"+action]
 	if !ok {
-		return dialects.Response{}, dialects.Errorf(dialects.Unsupported, "the operation %.100q of %.40q is not supported", action, signed.service)
+		return dialects.Response{}, dialects.Errorf(dialects.Unsupported, "%.100q of %.40q is not supported", action, signed.service)
 	}
 	c.Region = signed.region
 	out, err := op.Run(ctx, c, dialects.Style{}, members)
@@ -178,7 +178,8 @@ func structured(c *call, status int, out any) dialects.Response {
 		return dialects.Response{Status: status, ContentType: "application/x-amz-json-1.0", Body: body}
 	}
 	const epochTag = 1
-	body, _ := cbor.Marshal(dialects.Style{Time: func(t time.Time) any { return cbor.Tag{Number: epochTag, Content: seconds(t)} }}.Members(out))
+	tagged := func(t time.Time) any { return cbor.Tag{Number: epochTag, Content: seconds(t)} }
+	body, _ := cbor.Marshal(dialects.Style{Time: tagged}.Members(out))
 	c.Header.Set("Smithy-Protocol", "rpc-v2-cbor")
 	return dialects.Response{Status: status, ContentType: "application/cbor", Body: body}
 }

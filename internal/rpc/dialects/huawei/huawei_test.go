@@ -127,7 +127,9 @@ func TestSignatures(t *testing.T) {
 	if err := master.Set("a master key that is long enough for this"); err != nil {
 		t.Fatal(err)
 	}
-	f := newFixture(t, func(cfg *rpctest.Config) { cfg.Auth, cfg.V1.Keys = rpc.Auth{Enabled: true, Cluster: "main", Keys: master}, master })
+	f := newFixture(t, func(cfg *rpctest.Config) {
+		cfg.Auth, cfg.V1.Keys = rpc.Auth{Enabled: true, Cluster: "main", Keys: master}, master
+	})
 	admin := &x509.Certificate{NotAfter: time.Now().Add(time.Hour), URIs: []*url.URL{
 		{Scheme: "as", Opaque: "grant:admin@*"},
 	}}
