@@ -33,7 +33,7 @@ func measureDialect(ctx context.Context, o options, dir string, r *report) error
 		return err
 	}
 	for i := range dialectGroups {
-		if err := untilInService(ctx, t.groups, fmt.Sprintf("%s/groups/g%d", parent, i), dialectMembers); err != nil {
+		if err := untilInService(ctx, t.groups, fmt.Sprintf("g%d", i), dialectMembers); err != nil {
 			return err
 		}
 	}
