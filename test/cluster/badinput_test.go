@@ -100,8 +100,8 @@ func TestBadInputIsRefusedWithAReasonAndLosesNothing(t *testing.T) {
 		{"unknown list provider", "{provider: files, list: db}", "{provider: paper, list: db}", 4, []string{"bad.yaml:16:", "paper", "DEPENDENCY_MISSING"}},
 		{"unwritable list", "{provider: files, list: db}", "{provider: files, list: stone}", 4, []string{"stone", "DEPENDENCY_MISSING"}},
 		{"unknown configuration", "    name: web\n  accessLists", "    name: nope\n  accessLists", 4, []string{"nope"}},
-		{"10 MB in a field", "maxSize: 3", "maxSize: 3\n  propagatedLabels: [" + strings.Repeat("x", 10<<20) + "]", 1, []string{"bad.yaml:13:", "63"}},
-		{"10 MB in a label", "name: web\nspec:\n  minSize", "name: web\n  labels: {a: " + strings.Repeat("x", 10<<20) + "}\nspec:\n  minSize", 1, []string{"bad.yaml:10:15", `labels["a"]`, "255"}},
+		{"10 MB in a field", "maxSize: 3", "maxSize: 3\n  propagatedLabels: [" + strings.Repeat("x", 10<<20) + "]", 1, []string{"bad.yaml:13:", "128"}},
+		{"10 MB in a label", "name: web\nspec:\n  minSize", "name: web\n  labels: {a: " + strings.Repeat("x", 10<<20) + "}\nspec:\n  minSize", 1, []string{"bad.yaml:10:15", `labels["a"]`, "256"}},
 	} {
 		each("manifest: "+m.name, func(t *testing.T) {
 			out, code := w.asctl("apply", "-f", w.file("bad.yaml", strings.Replace(good, m.old, m.new, 1)))
