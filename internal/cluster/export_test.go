@@ -7,3 +7,11 @@ func (n *Node) Digest() *peer.Digest { return n.digests.newest() }
 
 // StopApplying makes the state machine stop as if an entry could not be applied.
 func (n *Node) StopApplying(err error) { n.guard.stop(err) }
+
+// AppliedIndexBehind returns AppliedIndex as it is while the state machine has taken the entries after index from Raft's
+// queue, but has not started to apply them.
+func (n *Node) AppliedIndexBehind(index uint64) uint64 {
+	defer n.guard.index.Store(n.guard.index.Swap(index))
+	n.guard.done.Store(0)
+	return n.AppliedIndex()
+}

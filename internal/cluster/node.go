@@ -55,9 +55,10 @@ type Node struct {
 	replayed atomic.Pointer[storedState] // nil unless the node has started without a leader
 	ledAt    atomic.Int64                // the replicated time at which this node last saw a leader accept writes
 
-	raft       atomic.Pointer[raft.Raft] // nil while it does not run
-	transport  atomic.Pointer[transport] // valid when raft is
-	session    atomic.Pointer[session]   // of the term that this node leads
+	raft       atomic.Pointer[raft.Raft]     // nil while it does not run
+	logs       atomic.Pointer[raft.LogStore] // Raft's; set before raft
+	transport  atomic.Pointer[transport]     // valid when raft is
+	session    atomic.Pointer[session]       // of the term that this node leads
 	stream     atomic.Pointer[stream]
 	conditions conditions
 	mute       *mute

@@ -89,6 +89,7 @@ func (n *Node) startRaft(storage *Storage, s *stream) (r *raft.Raft, err error) 
 	if err != nil {
 		return nil, n.startError(err, storage)
 	}
+	n.logs.Store(&logs)
 	n.guard.running.Store(true)
 	n.transport.Store(transport)
 	n.disk.serving.Store(true)

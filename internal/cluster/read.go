@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster/peer"
 	"github.com/asctl/as/internal/fsm"
@@ -60,11 +62,26 @@ func (n *Node) AppliedIndex() uint64 {
 	}
 	// Stats formats all that Raft knows, so it is asked only when the last entry is
 	// not for the machine, or not applied yet, and only until it is.
-	if statistic(r.Stats(), "fsm_pending") == 0 && !n.guard.busy.Load() {
+	stats := r.Stats()
+	if statistic(stats, "fsm_pending") == 0 && !n.guard.busy.Load() &&
+		n.hasNoCommand(max(n.guard.index.Load(), statistic(stats, "last_snapshot_index")), handed) {
 		n.guard.done.Store(handed)
 		return max(handed, n.guard.index.Load())
 	}
 	return n.guard.index.Load()
+}
+
+// hasNoCommand reports whether no entry above after, up to last, is for the state machine. An empty queue does not show
+// that: the machine's goroutine may have taken entries from it, and not have run since.
+func (n *Node) hasNoCommand(after, last uint64) bool {
+	logs := *n.logs.Load()
+	for index := last; index > after; index-- {
+		var entry raft.Log
+		if logs.GetLog(index, &entry) != nil || entry.Type == raft.LogCommand {
+			return false
+		}
+	}
+	return true
 }
 
 // Leader returns the leader as far as this node knows it. While this node takes
