@@ -77,7 +77,9 @@ func (l *load) answers(group string) map[answer]int {
 	return maps.Clone(l.counts[group])
 }
 
-var client = &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 16}}
+// client drops an idle connection before the balancer does, which waits 10 s for a first request. A request that is sent
+// while the balancer closes would fail.
+var client = &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 16, IdleConnTimeout: 5 * time.Second}}
 
 // post sends a request that neither the client nor the balancer repeats once it has been sent: a retry would hide a failure.
 func post(url string) answer {
