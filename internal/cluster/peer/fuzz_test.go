@@ -67,6 +67,7 @@ func FuzzMessage(f *testing.F) {
 	}
 	f.Add([]byte{byte(pingKind), 0x00, 0x7f, 0xff, 0xff, 0xa1})
 	f.Add([]byte{byte(helloKind), 0, 0, 0, 2, 0x9b, 0xff})
+	f.Add([]byte{byte(parcelKind), 0, 0, 0, 3, 0xa1, 0x14, 0x40}) // an empty parcel
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		for _, m := range []message{new(request), new(response)} {
 			if readMessage(bytes.NewReader(sent), m) != nil {

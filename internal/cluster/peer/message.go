@@ -163,7 +163,7 @@ func (r *request) kind() kind {
 		return foundKind
 	case r.Admit != nil:
 		return admitKind
-	case r.Parcel != nil:
+	case len(r.Parcel) > 0: // an empty one is not encoded
 		return parcelKind
 	case r.Term:
 		return termKind
