@@ -237,7 +237,7 @@ func (l *lane) replica(n *nodes.Node) string {
 func (l *lane) list(n *nodes.Node, path, key string, each func(item map[string]any)) error {
 	for token := ""; ; {
 		var page map[string]any
-		if err := n.GetWithin(context.Background(), patience, path+"pageSize=1000&pageToken="+token, &page); err != nil {
+		if err := get(n, path+"pageSize=1000&pageToken="+token, &page); err != nil {
 			return err
 		}
 		items, _ := page[key].([]any)

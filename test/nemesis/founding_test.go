@@ -54,7 +54,7 @@ func (l *lane) found() {
 	id := ""
 	for _, n := range l.Nodes {
 		var s clusterStatus
-		if err := n.Get(context.Background(), "/v1/cluster", &s); err != nil {
+		if err := get(n, "/v1/cluster", &s); err != nil {
 			l.Error(err)
 		}
 		if id == "" {

@@ -168,6 +168,15 @@ func (l *lane) awaitReady() {
 	}
 }
 
+// get reads from a node until it responds. Beside the other lanes, a whole cluster may be slow, or elect another leader.
+func get(n *nodes.Node, path string, response any) error {
+	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+		if err := n.GetWithin(context.Background(), patience, path, response); err == nil || time.Now().After(deadline) {
+			return err
+		}
+	}
+}
+
 func (l *lane) tail(n *nodes.Node, lines int) string {
 	text, _ := os.ReadFile(n.LogFile())
 	all := strings.Split(strings.TrimSpace(string(text)), "\n")

@@ -109,7 +109,7 @@ func (o *observer) end() error {
 func await(n *nodes.Node, id string, highest uint64) error {
 	for deadline := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
 		var s clusterStatus
-		if err := n.Get(context.Background(), "/v1/cluster", &s); err != nil {
+		if err := get(n, "/v1/cluster", &s); err != nil {
 			return err
 		}
 		now, _ := strconv.ParseUint(s.CommitIndex, 10, 64)
