@@ -122,7 +122,8 @@ func changeRefresh(tx *fsm.Tx, name GroupName, change func(*autoscaling.Group) e
 		return nil, err
 	}
 	tx.PutGroup(&g)
-	return &g, nil
+	lifecycle.RemoveOldLaunches(tx, g.UID, lifecycle.Portion)
+	return tx.Group(g.UID), nil
 }
 
 func wrongRefreshState(g *autoscaling.Group, problem string) error {

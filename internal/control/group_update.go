@@ -99,6 +99,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 		lifecycle.PutGroup(tx, &g)
 	}
 	requestRulesAgain(tx, was, &g)
+	lifecycle.RemoveOldLaunches(tx, g.UID, lifecycle.Portion)
 	return activity, nil
 }
 

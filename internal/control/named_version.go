@@ -31,10 +31,12 @@ func putVersions(tx *fsm.Tx, c, was *autoscaling.Configuration, v *autoscaling.C
 		tx.PutConfigurationVersion(v)
 	}
 	tx.Emit(updated)
+	left := lifecycle.Portion
 	for n := range groups {
 		lifecycle.ResetLaunchFailures(tx, &groups[n])
 		followNamedVersion(tx, &groups[n], before[n])
 		lifecycle.PutGroup(tx, &groups[n])
+		left -= lifecycle.RemoveOldLaunches(tx, groups[n].UID, left)
 	}
 }
 

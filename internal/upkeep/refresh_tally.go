@@ -78,7 +78,7 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 	switch {
 	case i.Canary:
 		return f.State != autoscaling.RefreshCanary || i.CreateTime < f.StartTime || !t.goal.Matches(i)
-	case !i.State.Launching() || i.Served || i.Origin == autoscaling.OriginAttached:
+	case !lifecycle.IsFirstLaunch(i):
 		return false
 	case f.State == autoscaling.RefreshSuccessful:
 		return i.CreateTime <= f.StartTime && !t.goal.Matches(i)

@@ -255,6 +255,19 @@ func TestGroupThatServesNothingHasNothingToProtect(t *testing.T) {
 	d.want("1 SUCCESSFUL: 2×v2, launches v2")
 }
 
+func TestLaunchOfTheOldVersionDoesNotOutrunASuccessfulRefresh(t *testing.T) {
+	d := newDeployment(t, "desired=0", nil)
+	d.Exec("set-desired web 2")
+	d.Exec("update-configuration web ports=80 image=v2")
+	for i := range d.View().Instances(d.Group("web").UID) {
+		if lifecycle.IsStaying(i) {
+			t.Errorf("%s of %s is %s, and may enter service before the next pass", i.ID, d.image(i), i.State)
+		}
+	}
+	d.Drive()
+	d.want("1 SUCCESSFUL: 2×v2, launches v2")
+}
+
 func TestRefreshOfAllReplacesTheSameVersionAndPullsItAgain(t *testing.T) {
 	d := newDeployment(t, "desired=2", nil)
 	before, _ := plan.Spec(d.View().Reader, d.InstanceNamed("i1"))

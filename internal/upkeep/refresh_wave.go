@@ -68,7 +68,7 @@ func (d *refreshDecision) promoteCanaries(tx *fsm.Tx, g *autoscaling.Group) {
 		})
 	}
 	w := worn{g: g, kind: wornByRefresh}
-	removeForRefresh(tx, g, slices.Collect(named(tx.Reader, g.UID, replaced)), w.cause(nil, len(replaced)), w.reason(nil))
+	lifecycle.RemoveForRefresh(tx, g, slices.Collect(named(tx.Reader, g.UID, replaced)), w.cause(nil, len(replaced)), w.reason(nil))
 }
 
 func (d *refreshDecision) removeUnwanted(tx *fsm.Tx, g *autoscaling.Group) {
@@ -76,26 +76,7 @@ func (d *refreshDecision) removeUnwanted(tx *fsm.Tx, g *autoscaling.Group) {
 		return !lifecycle.IsStaying(i) || !i.Canary && i.Served
 	})
 	why := note.RefreshTakesBack(d.f.ID, string(d.f.State))
-	removeForRefresh(tx, g, still, why, why)
-}
-
-// removeForRefresh removes the instances in one activity. Convergence launches what is missing then.
-func removeForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Instance, cause, reason note.Note) {
-	if len(out) == 0 {
-		return
-	}
-	a := autoscaling.Activity{Kind: autoscaling.Refresh, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: cause}
-	a.From = tx.Counts(g.UID).Capacity
-	a.To = a.From
-	for _, i := range out {
-		a.To -= i.Capacity()
-	}
-	opened := lifecycle.OpenActivity(tx, g, a)
-	for _, i := range out {
-		lifecycle.BeginRemoval(tx, g, i, opened, reason)
-	}
-	lifecycle.PutActivity(tx, opened)
-	lifecycle.SettleActivity(tx, opened.ID)
+	lifecycle.RemoveForRefresh(tx, g, still, why, why)
 }
 
 func describeWave(f *autoscaling.RefreshStatus) note.Note {
