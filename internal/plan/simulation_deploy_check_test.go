@@ -85,27 +85,20 @@ func isOfRefresh(v fsm.View, id autoscaling.ActivityID) bool {
 
 // checkSurge checks the launches of a change: waves stay within max_healthy_percent, and canaries within their number.
 func (d *deploys) checkSurge(was, is fsm.View, g *autoscaling.Group) {
-	var launched, canary *autoscaling.Instance
-	canaries := int32(0)
+	var launched *autoscaling.Instance
 	for i := range is.Instances(g.UID) {
-		if i.Canary && i.CreateTime >= g.Refresh.StartTime {
-			canaries++
-		}
 		if was.Instance(g.UID, i.ID) != nil {
 			continue
 		}
 		if isOfRefresh(is, i.Activity) {
 			launched = i
 		}
-		if i.Canary {
-			canary = i
-		}
 		if f := g.Refresh; f.Is(autoscaling.RefreshCanary) && !f.All && !i.Canary && i.Version == f.Target.Version && f.Source.Digest != f.Target.Digest {
 			d.fail("%s has the new version before the canaries have passed, and is no canary", i.ID)
 		}
 	}
-	if most := g.RolloutOrDefault().Canaries; canary != nil && canaries > most && !d.weighted {
-		d.fail("%s is one of %d canaries; the group wants %d", canary.ID, canaries, most)
+	if n, most := canariesOf(is, g.UID), g.RolloutOrDefault().Canaries; n > max(most, canariesOf(was, g.UID)) && !d.weighted {
+		d.fail("%s: a wave has raised the canaries to %d; the group wants %d", g.ID, n, most)
 	}
 	if launched == nil {
 		return
@@ -119,6 +112,21 @@ func (d *deploys) checkSurge(was, is fsm.View, g *autoscaling.Group) {
 	if limit = max(limit, was.Counts(g.UID).Capacity) + launched.Capacity() - 1; c.Capacity-c.Lost > limit {
 		d.fail("%s: a wave has raised the capacity to %d; maintenance allows %d", g.ID, c.Capacity-c.Lost, limit)
 	}
+}
+
+// canariesOf counts the canaries of the refresh, with those that a wave has made room for. A wave that has started ends
+// as it was planned, even if the group wants fewer canaries by then.
+func canariesOf(v fsm.View, group autoscaling.UID) (n int32) {
+	f := v.Group(group).Refresh
+	if !f.Is(autoscaling.RefreshCanary) {
+		return 0
+	}
+	for i := range v.Instances(group) {
+		if i.Canary && i.CreateTime >= f.StartTime {
+			n++
+		}
+	}
+	return n + f.Owed
 }
 
 // hasRoom reports whether the group can launch beside its instances.
