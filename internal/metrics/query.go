@@ -39,7 +39,7 @@ func (s *Store) Query(uid autoscaling.UID, q Query) ([]Point, error) {
 		return nil, autoscaling.FieldErrorf("period", "is too short: the result would exceed %d points", maxPoints)
 	}
 	var points []Point
-	add := func(start, _ int64, b buckets, _ bool) {
+	add := func(start, _, _ int64, b buckets, _ bool) {
 		if len(b) > 0 {
 			points = append(points, Point{
 				Time: autoscaling.Time(start * 1e6), Value: b.statistic(q.Statistic), Samples: int32(min(b.count(), 1<<30)),
@@ -69,7 +69,7 @@ type Window struct {
 // The newest period includes the current second in addition to its full length, so
 // that a breach shows within a second. Otherwise, a period of one second would
 // contain only the part of the current second that has passed. Sums use complete
-// seconds only.
+// seconds only. If the ends of a period are rounded, its sum is scaled to the period's length.
 func (s *Store) Datapoints(uid autoscaling.UID, w Window) []autoscaling.Datapoint {
 	points := make([]autoscaling.Datapoint, w.Periods)
 	width := max(1, int64(w.Period/time.Second))
@@ -82,9 +82,12 @@ func (s *Store) Datapoints(uid autoscaling.UID, w Window) []autoscaling.Datapoin
 	since, negative := s.knownSince(uid, key, w.Born)
 	steady, silent := s.steadySince(uid, key, to)
 	at := 0
-	s.each(uid, key, from, to, end, width, func(_, begin int64, b buckets, cut bool) {
+	s.each(uid, key, from, to, end, width, func(_, begin, until int64, b buckets, cut bool) {
 		if points[at].Partial = cut || begin < since; len(b) > 0 {
 			points[at].Value, points[at].Present = b.statistic(w.Metric.Statistic), true
+			if w.Metric.Statistic == autoscaling.StatisticSum {
+				points[at].Value *= w.Period.Seconds() / float64(until-begin)
+			}
 			points[at].Representative = points[at].Partial && !cut && begin >= steady &&
 				w.Metric.Statistic != autoscaling.StatisticSum
 			if begin <= silent && !points[at].Partial { // a lower bound counts as it is, except for a scale-in
@@ -105,10 +108,10 @@ func (s *Store) Datapoints(uid autoscaling.UID, w Window) []autoscaling.Datapoin
 // ends of all periods are rounded down to the minute, so that none of them lacks what
 // another one does not have. If end is after to, the last period includes the minute that is not over.
 //
-// do gets the start of each period, the first second that counts for it, and
+// do gets the start of each period, the seconds [begin, until) that count for it, and
 // whether the series has dropped samples of the period. each returns where the last period ends.
 func (s *Store) each(
-	uid autoscaling.UID, key seriesKey, from, to, end, period int64, do func(start, begin int64, b buckets, cut bool),
+	uid autoscaling.UID, key seriesKey, from, to, end, period int64, do func(start, begin, until int64, b buckets, cut bool),
 ) (until int64) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -144,7 +147,7 @@ func (s *Store) each(
 			until -= until % width
 		}
 		oldest := l.newest() - int64(l.kept)*l.width
-		do(start, begin, l.between(begin, until), begin < l.from || begin < oldest && oldest < until)
+		do(start, begin, until, l.between(begin, until), begin < l.from || begin < oldest && oldest < until)
 	}
 	return until
 }

@@ -139,6 +139,22 @@ func TestLongSumsHaveAllTheirMinutes(t *testing.T) {
 	}
 }
 
+func TestSumIsThatOfThePeriodWhereItsEndsAreRounded(t *testing.T) {
+	s, c := newTestStore()
+	for n := range 40 * 60 {
+		c.now = at(n)
+		put(t, s, "m", map[int]float64{n: 2})
+	}
+	sum := autoscaling.Metric{Source: "push", Name: "m", Statistic: autoscaling.StatisticSum}
+	for _, period := range []time.Duration{90 * time.Second, 1500 * time.Millisecond, 7 * time.Second} {
+		for i, p := range s.Datapoints("g", Window{Metric: sum, Period: period, Periods: 20, Until: c.now}) {
+			if want := 2 * period.Seconds(); p != (autoscaling.Datapoint{Value: want, Present: true}) {
+				t.Fatalf("the sum of period %d of %s is %+v, want %v", i, period, p, want)
+			}
+		}
+	}
+}
+
 func TestAQueryOfTheLastHourHasTheNewestSample(t *testing.T) {
 	s, c := newTestStore()
 	for n := range 130 {
