@@ -291,6 +291,18 @@ func TestPasswordIsReadAgain(t *testing.T) {
 	set(t, l, "shop")
 }
 
+func TestMalformedConnectionStringIsNotQuoted(t *testing.T) {
+	s := settings(t, "asctl", "secret")
+	if err := os.WriteFile(s.DSN.File, []byte("host=127.0.0.1 port=1 password = s3cret sslmode=requir"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	err := (&Lists{s}).CheckList(t.Context(), "shop")
+	contracttest.WantError(t, err, providers.InvalidConfiguration, s.DSN.File)
+	if strings.Contains(err.Error(), "s3cret") {
+		t.Errorf("the error has the password: %v", err)
+	}
+}
+
 func TestMissingRightsAreNamed(t *testing.T) {
 	postgres.reset(t, byHand)
 	l := &Lists{settings(t, "nobody", "nobody")}

@@ -34,8 +34,9 @@ func connect(ctx context.Context, dsn secret.Source) (*session, error) {
 		return nil, providers.Errorf(providers.InvalidConfiguration, "dsn: %w", err)
 	}
 	config, err := pgx.ParseConfig(text)
-	if err != nil {
-		return nil, providers.Errorf(providers.InvalidConfiguration, "dsn: %w", err) // it does not quote the password
+	if err != nil { // the error may quote the password
+		return nil, providers.Errorf(providers.InvalidConfiguration,
+			"dsn: %s cannot be read as a connection string: check its syntax, sslmode and files", dsn)
 	}
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec // statements run once
 	conn, err := pgx.ConnectConfig(ctx, config)

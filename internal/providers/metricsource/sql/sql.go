@@ -100,9 +100,9 @@ func (s *source) open(dsn string) (*sql.DB, error) {
 		}
 		return db, nil
 	}
-	config, err := pgx.ParseConfig(dsn) // its errors leave out the password
-	if err != nil {
-		return nil, err
+	config, err := pgx.ParseConfig(dsn)
+	if err != nil { // the error may quote the password
+		return nil, fmt.Errorf("%s cannot be read as a connection string: check its syntax, sslmode and files", s.settings.DSN)
 	}
 	// Behind PgBouncer, a named statement outlives the connection, and the next query cannot prepare it again.
 	if config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement {

@@ -125,6 +125,18 @@ func queryOf(t *testing.T, driver string) func(string) (float64, error) {
 	}
 }
 
+func TestMalformedConnectionStringIsNotQuoted(t *testing.T) {
+	for _, driver := range []string{"postgres", "mariadb"} {
+		for _, dsn := range []string{"host=127.0.0.1 port=1 password = s3cret sslmode=requir", "postgres://as:s3cret/1@127.0.0.1/shop"} {
+			t.Setenv("AS_TEST_DSN", dsn)
+			_, err := queryOf(t, driver)("select 1")
+			if err == nil || strings.Contains(err.Error(), "s3cret") || !strings.Contains(err.Error(), "AS_TEST_DSN") {
+				t.Errorf("%s with %q: %v", driver, dsn, err)
+			}
+		}
+	}
+}
+
 func TestSettingsAreChecked(t *testing.T) {
 	s := &sql.Settings{Driver: "oracle"}
 	text := errors.Join(s.Validate(1)...).Error()
