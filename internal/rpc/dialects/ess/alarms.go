@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc/dialects"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -71,6 +72,10 @@ func (in alarmMembers) apply(ctx context.Context, c *call, group string, a *pb.A
 	err = cmp.Or(err, only("Effective", strings.TrimSpace(in.Effective), always),
 		setWord(&a.Comparison, comparisons, "ComparisonOperator", cmp.Or(e.ComparisonOperator, in.ComparisonOperator)),
 		setWord(&a.Metric.Statistic, statistics, "Statistics", cmp.Or(e.Statistics, in.Statistics)))
+	if cmp.Or(e.Period, in.Period, in.EvaluationCount) != nil { // the native API only warns
+		window := autoscaling.AlarmTask{Period: a.Period.AsDuration(), EvaluationPeriods: a.GetEvaluationPeriods()}
+		err = cmp.Or(err, autoscaling.ValidateCondition(&window))
+	}
 	if in.AlarmActions != nil {
 		a.Rules = dialects.Map(in.AlarmActions, func(ari string) string {
 			name, ruleErr := ruleInGroup(c, "AlarmActions", ari, group)

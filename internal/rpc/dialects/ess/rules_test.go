@@ -155,6 +155,7 @@ func TestAlarmsWatchOneMetricInTheCloudsUnit(t *testing.T) {
 	f.ok("DeleteScalingRule", "ScalingRuleId=asr-web.up")
 	f.want(f.ok("DescribeAlarms", web, "IsEnable=true"), first, "MetricName=CpuUtilization", "MetricType=system", "Dimensions.#=0", "AlarmActions.#=0")
 
+	f.refused("InvalidParameter", "samples are kept", "ModifyAlarm", id, "Period=900", "EvaluationCount=100")
 	f.refused("InvalidParameter", "Effective", "ModifyAlarm", id, "Effective=* * 17-18 * * ?")
 	f.refused("InvalidParameter", "Expressions", "ModifyAlarm", id, "Expressions.1.Threshold=1", "Expressions.2.Threshold=2")
 	f.refused("InvalidParameter", "scaling_group", "ModifyAlarm", id, "Dimensions.1.DimensionKey=scaling_group", "Dimensions.1.DimensionValue=asg-x")
