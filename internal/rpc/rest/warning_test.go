@@ -23,3 +23,18 @@ func TestWarningsComeAsHeadersFromEveryNode(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestsWithoutEffectAreWarnedOf(t *testing.T) {
+	n := rpctest.Start(t, 1).Nodes[0]
+	rpctest.SetUp(t, n)
+	for _, c := range []struct{ method, path, body, want string }{
+		{"PATCH", "", `{"paused":true}`, "paused has no effect"},
+		{"GET", "/metrics:query?source=provider&metric=cpu", "", `"cpu" is not measured`},
+		{"GET", "/metrics:query?source=none&metric=cpu", "", `"none" does not exist`},
+	} {
+		w := browse(n, c.method, "/v1/"+rpctest.Web+c.path, rpctest.OwnHost, c.body)
+		if got := w.Header().Get("As-Warning"); w.Code != http.StatusOK || !strings.Contains(got, c.want) {
+			t.Errorf("%s %s: %d %q %s", c.method, c.path, w.Code, got, w.Body)
+		}
+	}
+}
