@@ -82,7 +82,7 @@ var Lifecycle = [...]Row{
 		Is:       Attributes{Counted: yes, Launching: yes, LeavingForGood: no, Resting: no},
 		Meaning:  "the launch is recorded but has not begun; its machine does not exist yet, or is about to be attached",
 		Owner:    byScheduler,
-		Next:     "the launch begins as soon as no back-off, suspended process or capacity limit prevents it",
+		Next:     "the launch begins as soon as no backoff, suspended process or capacity limit prevents it",
 		Deadline: "launch_timeout after it was recorded; then the launch fails",
 		Exits: []Exit{
 			{To: Pending, Auto: true, When: "the launch begins"},

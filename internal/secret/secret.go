@@ -16,7 +16,7 @@ import (
 type Source struct {
 	// File with the secret, with mode 0600, or 0640 or 0440 for a group.
 	File string `json:"-" yaml:"file,path"`
-	// Variable of the environment with the secret, instead of a file.
+	// Environment variable with the secret, instead of a file.
 	Env string `json:"-" yaml:"env"`
 }
 

@@ -45,7 +45,7 @@ func clusterVerbs() []verb {
 the cluster's time stays ahead; "asctl doctor" and "asctl cluster status" report it. First correct the clocks, then run
 this command once.
 
-Schedules continue from the new time. Cooldowns, back-offs and deadlines end at the latest as if they had begun at the new time.
+Schedules continue from the new time. Cooldowns, backoffs and deadlines end at the latest as if they had begun at the new time.
 Recorded times do not change.
 
 The command is refused while the wall clocks of a majority of the nodes differ by more than 1 s, unless --force is given.`,

@@ -21,7 +21,7 @@ func confirmRestoreVerb() verb {
 and those that are gone are replaced. Machines that the state does not know serve until their groups do, and are then left
 alone; after "snapshot restore --take-over", they become instances. --dry-run compares the state with what runs.
 
-With --abandon, all machines are left alone for good. The instances of the state end, and the groups launch new ones. This is the
+With --abandon, all machines are left alone permanently. The instances of the state end, and the groups launch new ones. This is the
 only way for the state of another cluster that was not taken over.
 
 Schedules and deadlines go on as if no time had passed since the snapshot.`,

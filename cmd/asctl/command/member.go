@@ -25,7 +25,7 @@ and the gRPC addresses of this cluster. The node votes when it has caught up.`,
 			show: showMember("added: start it with --join"),
 		},
 		{
-			name: "remove-node", short: "Remove a node from the cluster for good",
+			name: "remove-node", short: "Remove a node from the cluster permanently",
 			long: `asserver ends there with exit code 78. The command is refused if the remaining nodes could not elect a leader. A node that
 will come back need not be removed, even if it has lost its data.`,
 			examples: []string{"cluster remove-node n4"},

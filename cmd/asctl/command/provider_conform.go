@@ -26,12 +26,12 @@ const conformTimeout = 2 * time.Minute
 func conformVerb() verb {
 	address, zone, machines := "", "", uint(0)
 	return verb{
-		name: "conform", short: "Test whether a plug-in keeps the rules of compute providers",
-		long: `ADDRESS is that of the plug-in: unix://PATH, or HOST:PORT with --ca-cert, --client-cert and
+		name: "conform", short: "Test whether a plugin keeps the rules of compute providers",
+		long: `ADDRESS is that of the plugin: unix://PATH, or HOST:PORT with --ca-cert, --client-cert and
 --client-key. The tests make machines as a configuration with the same flags does, and remove them. They leave all
 others alone.
 
-Exit codes: 0 the plug-in keeps all rules that could be tested, 1 it breaks one, 6 it does not respond.`,
+Exit codes: 0 the plugin keeps all rules that could be tested, 1 it breaks one, 6 it does not respond.`,
 		examples: []string{"provider conform unix:///run/as/plugin.sock --port 8080 -- asserver example-app"},
 		request:  &pb.Configuration{},
 		flags: slices.DeleteFunc(slices.Clone(resource.Configurations.Fields), func(f resource.Field) bool {
@@ -42,7 +42,7 @@ Exit codes: 0 the plug-in keeps all rules that could be tested, 1 it breaks one,
 			commandAfterDashes(),
 		},
 		setup: func(c *call) {
-			c.command.Flags().StringVar(&zone, "zone", "default", "`zone` of the machines, if the plug-in has no hosts")
+			c.command.Flags().StringVar(&zone, "zone", "default", "`zone` of the machines, if the plugin has no hosts")
 			c.command.Flags().UintVar(&machines, "machines", 20, "`number` of machines that run at once in one of the tests")
 		},
 		run: func(ctx context.Context, c *call) error {

@@ -716,8 +716,8 @@ type Group struct {
 	// together.
 	MaxInstanceLifetime *durationpb.Duration `protobuf:"bytes,38,opt,name=max_instance_lifetime,json=maxInstanceLifetime,proto3" json:"max_instance_lifetime,omitempty"`
 	// Time that a new machine has to run before its instance may enter service; below `launch_timeout`, at most 1 h. If
-	// the machine ends earlier, the launch has failed. Default: that of the provider, which is 1 s for `process` and
-	// `sim`, else 0.
+	// the machine ends earlier, the launch has failed. Default: that of the provider, which is 1 s unless it is a
+	// plugin.
 	MinUptime *durationpb.Duration `protobuf:"bytes,39,opt,name=min_uptime,json=minUptime,proto3" json:"min_uptime,omitempty"`
 	Placement Group_Placement      `protobuf:"varint,40,opt,name=placement,proto3,enum=autoscaling.v1.Group_Placement" json:"placement,omitempty"`
 	// Default NONE.

@@ -28,8 +28,8 @@ type Settings struct {
 	// When an image is pulled: `missing` (if the host does not have it, and for each new version of a configuration if
 	// the host's image came from a registry), `always` (for each launch) or `never`.
 	Pull string `json:"pull"`
-	// Credentials for registries, by domain, such as `registry.example.com:5000` or `docker.io`: the file or the variable
-	// of the environment with `USER:PASSWORD`.
+	// Credentials for registries, by domain, such as `registry.example.com:5000` or `docker.io`: the file or the
+	// environment variable with `USER:PASSWORD`.
 	Registries map[string]secret.Source `json:"-" yaml:"registries"`
 	// Containers that callers may attach, besides those that were released in their namespace. Not set: no others.
 	Attach providers.Attachable `json:"attach,omitzero"`

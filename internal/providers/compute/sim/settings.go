@@ -19,7 +19,7 @@ import (
 type Settings struct {
 	// Time from the start of a machine until it runs.
 	LaunchDelay time.Duration `json:"launch-delay,omitempty"`
-	// Time from the stop of a machine until it has ended, cut short by the time-out of the stop.
+	// Time from the stop of a machine until it has ended, cut short by the timeout of the stop.
 	TerminateDelay time.Duration `json:"terminate-delay,omitempty"`
 	// Share of the machines that fail to start, from 0 to 1.
 	FailureRate float64 `json:"failure-rate,omitempty"`
