@@ -36,6 +36,7 @@ var (
 func (x *exchange) send() (*http.Response, error) {
 	var tried []*target
 	var last error
+	var chance secondChance
 	repeatable := isRepeatable(x.request)
 	for range maxAttempts {
 		x.release(false)
@@ -51,11 +52,12 @@ func (x *exchange) send() (*http.Response, error) {
 		x.target, tried = t, append(tried, t)
 		begin, cohort := time.Now(), t.cohort.Load()
 		if err := x.sendHead(last == nil); err != nil {
-			if last = err; x.reusedConn() {
-				tried = tried[:len(tried)-1] // a new connection may work
-			} else {
+			if last = err; !x.reusedConn() {
 				t.failed(time.Now())
 				cohort.count(begin, true)
+			}
+			if x.reusedConn() || chance.take(err) {
+				tried = tried[:len(tried)-1] // a new connection may work
 			}
 			continue
 		}

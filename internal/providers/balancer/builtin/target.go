@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"strconv"
@@ -37,6 +38,7 @@ func (k targetKey) hostPort() string {
 type target struct {
 	key      targetKey
 	hostPort string
+	dialer   net.Dialer
 	idle     idleConns
 	drained  func() // called when the last open request of a draining target ends
 
@@ -59,16 +61,31 @@ type target struct {
 }
 
 func newTarget(key targetKey, idleTimeout time.Duration, drained func()) *target {
-	return &target{key: key, hostPort: key.hostPort(), idle: idleConns{timeout: idleTimeout}, drained: drained}
+	return &target{
+		key: key, hostPort: key.hostPort(), dialer: net.Dialer{Timeout: dialTimeout},
+		idle: idleConns{timeout: idleTimeout}, drained: drained,
+	}
 }
 
 func (t *target) dial(ctx context.Context) (*net.TCPConn, error) {
-	dialer := net.Dialer{Timeout: dialTimeout}
-	conn, err := dialer.DialContext(ctx, "tcp", t.hostPort)
+	conn, err := t.dialer.DialContext(ctx, "tcp", t.hostPort)
 	if err != nil {
 		return nil, err
 	}
 	return conn.(*net.TCPConn), nil
+}
+
+// secondChance lets a request or connection try a target again after its first dial that times out. One lost SYN or a stall
+// of this node looks the same as a target that is gone. Healthy targets still come first, by their rank.
+type secondChance struct{ used bool }
+
+func (c *secondChance) take(err error) bool {
+	timeout, ok := errors.AsType[net.Error](err)
+	if c.used || !ok || !timeout.Timeout() {
+		return false
+	}
+	c.used = true
+	return true
 }
 
 // begin counts a request in and reports true, unless the target drains. It counts before it reads draining: a goroutine

@@ -80,7 +80,8 @@ func (f *tcpFront) pass(ctx context.Context, client net.Conn) {
 func (f *tcpFront) connect(ctx context.Context, v *visit) (*target, net.Conn, error) {
 	var tried []*target
 	var last error
-	for len(tried) < maxAttempts {
+	var chance secondChance
+	for range maxAttempts {
 		t, err := v.acquire(ctx, tried)
 		if errors.Is(err, errNoTarget) {
 			break
@@ -102,7 +103,9 @@ func (f *tcpFront) connect(ctx context.Context, v *visit) (*target, net.Conn, er
 		if ctx.Err() != nil {
 			return nil, nil, err
 		}
-		tried, last = append(tried, t), err
+		if last = err; !chance.take(err) {
+			tried = append(tried, t)
+		}
 	}
 	return nil, nil, unserved(last)
 }
