@@ -111,13 +111,33 @@ func (n *Node) reloadCertificates(ctx context.Context) error {
 		case <-tick.C:
 		case <-n.config.Reload:
 		}
-		switch changed, err := n.certificates.Reload(); {
+		switch changed, err := reloadSettled(ctx, n.certificates.Reload); {
 		case changed && err != nil:
 			n.log.Error("new certificate files cannot be used; the node keeps the old ones", "error", err)
 		case changed:
 			n.log.Info("new certificate in use", "expires", n.certificates.End().UTC().Format(time.RFC3339))
 		}
 	}
+}
+
+// settleTime is how long the files may not fit together while they are replaced one by one.
+const settleTime = time.Second
+
+// reloadSettled calls reload, and once more after settleTime if changed files cannot be used.
+func reloadSettled(ctx context.Context, reload func() (changed bool, err error)) (bool, error) {
+	changed, err := reload()
+	if !changed || err == nil {
+		return changed, err
+	}
+	select {
+	case <-ctx.Done():
+		return false, nil
+	case <-time.After(settleTime):
+	}
+	if again, next := reload(); again {
+		return true, next
+	}
+	return true, err
 }
 
 // expiryNotice is how long before its end a certificate is reported.
