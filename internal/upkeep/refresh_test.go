@@ -256,16 +256,38 @@ func TestGroupThatServesNothingHasNothingToProtect(t *testing.T) {
 }
 
 func TestLaunchOfTheOldVersionDoesNotOutrunASuccessfulRefresh(t *testing.T) {
-	d := newDeployment(t, "desired=0", nil)
-	d.Exec("set-desired web 2")
-	d.Exec("update-configuration web ports=80 image=v2")
-	for i := range d.View().Instances(d.Group("web").UID) {
-		if lifecycle.IsStaying(i) {
-			t.Errorf("%s of %s is %s, and may enter service before the next pass", i.ID, d.image(i), i.State)
-		}
+	const update = "update-configuration web ports=80 image=v2"
+	onChange := func(d deployment, on bool) {
+		d.edit(func(g *autoscaling.GroupSpec) {
+			g.Rollout = new(*g.Rollout)
+			g.Rollout.OnChange = on
+		})
 	}
-	d.Drive()
-	d.want("1 SUCCESSFUL: 2×v2, launches v2")
+	for name, start := range map[string]func(deployment){
+		"new version":     func(d deployment) { d.Exec(update) },
+		"update of group": func(d deployment) { onChange(d, false); d.Exec(update); onChange(d, true) },
+		"request": func(d deployment) {
+			onChange(d, false)
+			d.Exec(update)
+			d.MustDo(func(tx *fsm.Tx) error {
+				_, err := d.Ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+				return err
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newDeployment(t, "desired=0", nil)
+			d.Exec("set-desired web 2")
+			start(d)
+			for i := range d.View().Instances(d.Group("web").UID) {
+				if lifecycle.IsStaying(i) {
+					t.Errorf("%s of %s is %s, and may enter service before the next pass", i.ID, d.image(i), i.State)
+				}
+			}
+			d.Drive()
+			d.want("1 SUCCESSFUL: 2×v2, launches v2")
+		})
+	}
 }
 
 func TestRefreshOfAllReplacesTheSameVersionAndPullsItAgain(t *testing.T) {
