@@ -141,7 +141,7 @@ test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own client
 .PHONY: soak
 soak: ## Attack clusters for half an hour with faults of a new seed, flood one, kill leaders at every moment, upgrade in every order, and simulate more seeds (root; SOAK_TIME, SOAK_SEED).
 	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy)?Simulation$$' -sim.seeds=10 -sim.deploys=1000
-	$(GO) test -vet=off -race -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
+	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
 	$(NEMESIS) -v -timeout 2h -nemesis.time=$(or $(SOAK_TIME),30m) -nemesis.seed=$(or $(SOAK_SEED),0)
