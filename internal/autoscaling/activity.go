@@ -68,9 +68,9 @@ type Activity struct {
 	ToRemove int32 `cbor:"38,keyasint,omitempty"`
 	ToLower  int32 `cbor:"39,keyasint,omitempty"`
 	// Decision is set if continuous rules started the activity. State level 2.
-	Decision *Decision `cbor:"40,keyasint,omitempty"`
+	Decision *Decision `cbor:"40,keyasint,omitempty" level:"2"`
 	// Resumed lists the instances that the activity took out of the warm pool; at most MaxVictims. State level 2.
-	Resumed []InstanceID `cbor:"50,keyasint,omitempty"`
+	Resumed []InstanceID `cbor:"50,keyasint,omitempty" level:"2"`
 }
 
 // HasOutcome reports whether the running activity has recorded the result for an instance already.

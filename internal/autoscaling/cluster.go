@@ -58,10 +58,10 @@ type Hold struct {
 	Foreign bool `cbor:"4,keyasint,omitempty"`
 	// TakeOver says that the cluster continues the saved one. Adoption then records the machines that are newer than the
 	// state as instances. State level 2.
-	TakeOver bool `cbor:"5,keyasint,omitempty"`
+	TakeOver bool `cbor:"5,keyasint,omitempty" level:"2"`
 	// Displaces says that a foreign state has replaced groups of the cluster's own, whose machines may still run. State
 	// level 2.
-	Displaces bool `cbor:"6,keyasint,omitempty"`
+	Displaces bool `cbor:"6,keyasint,omitempty" level:"2"`
 }
 
 // TakeOverCommand makes a new cluster continue a saved one.

@@ -64,9 +64,9 @@ type GroupSpec struct {
 	// RebalanceDelay is how long the service leaves the zones alone after a host has come back; nil: 5 minutes.
 	RebalanceDelay *time.Duration `cbor:"39,keyasint,omitempty"`
 	// These three are nil unless a caller has set them. State level 2.
-	Rollout     *Rollout      `cbor:"40,keyasint,omitempty"`
-	WarmPool    *WarmPoolSpec `cbor:"41,keyasint,omitempty"`
-	ScaleToZero *ScaleToZero  `cbor:"42,keyasint,omitempty"`
+	Rollout     *Rollout      `cbor:"40,keyasint,omitempty" level:"2"`
+	WarmPool    *WarmPoolSpec `cbor:"41,keyasint,omitempty" level:"2"`
+	ScaleToZero *ScaleToZero  `cbor:"42,keyasint,omitempty" level:"2"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.
@@ -110,17 +110,17 @@ type GroupStatus struct {
 	// zones are even or no further move is possible.
 	RebalanceAsked bool `cbor:"79,keyasint,omitempty"`
 	// Refresh is the newest refresh; nil: the group has had none. State level 2.
-	Refresh *RefreshStatus `cbor:"80,keyasint,omitempty"`
+	Refresh *RefreshStatus `cbor:"80,keyasint,omitempty" level:"2"`
 	// BorrowsConfiguration is set if a caller whose grant is limited to groups has chosen the configuration. Such a grant
 	// then does not extend to it. State level 2.
-	BorrowsConfiguration bool `cbor:"81,keyasint,omitempty"`
+	BorrowsConfiguration bool `cbor:"81,keyasint,omitempty" level:"2"`
 	// StandIns serve after a restore until instances do. State level 2.
-	StandIns []StandIn `cbor:"95,keyasint,omitempty"`
+	StandIns []StandIn `cbor:"95,keyasint,omitempty" level:"2"`
 	// WarmFailures counts consecutive waves of failures in the warm pool, and WarmError is the last one. The pool is not
 	// filled before WarmRetryTime. State level 2.
-	WarmFailures  int32     `cbor:"90,keyasint,omitempty"`
-	WarmError     note.Note `cbor:"91,keyasint,omitempty"`
-	WarmRetryTime Time      `cbor:"92,keyasint,omitempty" time:"deadline"`
+	WarmFailures  int32     `cbor:"90,keyasint,omitempty" level:"2"`
+	WarmError     note.Note `cbor:"91,keyasint,omitempty" level:"2"`
+	WarmRetryTime Time      `cbor:"92,keyasint,omitempty" time:"deadline" level:"2"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,
@@ -229,8 +229,8 @@ type BalancerRef struct {
 	Weight       int32         `cbor:"4,keyasint,omitempty"`
 	DrainTimeout time.Duration `cbor:"5,keyasint,omitempty"`
 	// Hostnames and HealthPath need state level 2.
-	Hostnames  []string `cbor:"6,keyasint,omitempty"` // see NormalHostname; none: the names that no group has
-	HealthPath string   `cbor:"7,keyasint,omitempty"` // "": the pool's
+	Hostnames  []string `cbor:"6,keyasint,omitempty" level:"2"` // see NormalHostname; none: the names that no group has
+	HealthPath string   `cbor:"7,keyasint,omitempty" level:"2"` // "": the pool's
 }
 
 // AccessListRef is an access list that contains the addresses of the group's

@@ -58,8 +58,8 @@ type Host struct {
 	StoreChanged bool `cbor:"22,keyasint,omitempty"`
 	// Networks are the ranges from which the host alone assigns addresses, in CIDR notation with spaces between them.
 	// SharedAddress is set if its new machines are reached at the host's address instead. State level 2.
-	Networks      string `cbor:"23,keyasint,omitempty"`
-	SharedAddress bool   `cbor:"24,keyasint,omitempty"`
+	Networks      string `cbor:"23,keyasint,omitempty" level:"2"`
+	SharedAddress bool   `cbor:"24,keyasint,omitempty" level:"2"`
 }
 
 // Conditions of hosts.

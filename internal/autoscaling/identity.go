@@ -25,5 +25,5 @@ type Meta struct {
 	// Revision counts the changes that a user can see. It is the etag.
 	Revision uint64 `cbor:"8,keyasint,omitempty"`
 	// DialectFields is JSON text by dialect, without effect. A configuration has it in its versions. State level 2.
-	DialectFields map[string]string `cbor:"9,keyasint,omitempty" text:"verbatim"`
+	DialectFields map[string]string `cbor:"9,keyasint,omitempty" text:"verbatim" level:"2"`
 }

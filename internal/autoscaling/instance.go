@@ -26,7 +26,7 @@ type Instance struct {
 	MachineCreateTime Time     `cbor:"15,keyasint,omitempty" time:"since"`
 	Addresses         []string `cbor:"16,keyasint,omitempty" text:"unique"`
 	// Published is nil if all ports are reached at the main address. State level 2.
-	Published *Published `cbor:"61,keyasint,omitempty"`
+	Published *Published `cbor:"61,keyasint,omitempty" level:"2"`
 
 	Balancers   []BalancerAttachment   `cbor:"20,keyasint,omitempty"`
 	AccessLists []AccessListAttachment `cbor:"21,keyasint,omitempty"`
@@ -63,10 +63,10 @@ type Instance struct {
 	// instance waits for its min_uptime.
 	RunningSince Time `cbor:"55,keyasint,omitempty" time:"since"`
 	// ProtectedUntil ends the protection that others set, and SelfProtectedUntil the instance's own. State level 2.
-	ProtectedUntil     Time `cbor:"65,keyasint,omitempty" time:"deadline"`
-	SelfProtectedUntil Time `cbor:"66,keyasint,omitempty" time:"deadline"`
+	ProtectedUntil     Time `cbor:"65,keyasint,omitempty" time:"deadline" level:"2"`
+	SelfProtectedUntil Time `cbor:"66,keyasint,omitempty" time:"deadline" level:"2"`
 	// ProtectionEventsSince is the state of AllowProtectionEvent. State level 2.
-	ProtectionEventsSince Time `cbor:"68,keyasint,omitempty" time:"since"`
+	ProtectionEventsSince Time `cbor:"68,keyasint,omitempty" time:"since" level:"2"`
 
 	// The fields of less than eight bytes are together: between larger ones, each would take eight.
 
@@ -74,13 +74,13 @@ type Instance struct {
 	Step   Step          `cbor:"4,keyasint,omitempty"` // the current sub-step of State
 	Health Health        `cbor:"5,keyasint,omitempty"`
 	// Check is the result of the platform's own check. State level 2.
-	Check MachineCheck `cbor:"62,keyasint,omitempty"`
+	Check MachineCheck `cbor:"62,keyasint,omitempty" level:"2"`
 	// Attempts counts the attempts of the current step.
 	Attempts  int32 `cbor:"27,keyasint,omitempty"`
 	Protected bool  `cbor:"17,keyasint,omitempty"`
 	Entrusted bool  `cbor:"19,keyasint,omitempty"`
 	// OnlySelfProtected is set if only the instance's own protection makes it Protected. State level 2.
-	OnlySelfProtected bool `cbor:"67,keyasint,omitempty"`
+	OnlySelfProtected bool `cbor:"67,keyasint,omitempty" level:"2"`
 	// Served is set once the instance has reached IN_SERVICE.
 	Served bool `cbor:"28,keyasint,omitempty"`
 	// MachineRunning is the latest report of the provider.
@@ -105,9 +105,9 @@ type Instance struct {
 	// of an attached machine is known from the start.
 	Adopted bool `cbor:"54,keyasint,omitempty"`
 	// Canary is set until the wait for the canaries of a refresh has ended. State level 2.
-	Canary bool `cbor:"69,keyasint,omitempty"`
+	Canary bool `cbor:"69,keyasint,omitempty" level:"2"`
 	// Warm is set while the instance belongs to the warm pool. State level 2.
-	Warm bool `cbor:"70,keyasint,omitempty"`
+	Warm bool `cbor:"70,keyasint,omitempty" level:"2"`
 }
 
 // HasMachine reports whether the provider has a machine that belongs to the

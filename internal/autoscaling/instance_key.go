@@ -16,7 +16,7 @@ type InstanceKey struct {
 	Secret     []byte `cbor:"2,keyasint,omitempty"`
 	CreateTime Time   `cbor:"3,keyasint,omitempty" time:"history"`
 	// SealedBy is set only in backups: it is the id of the master key that has sealed Secret. State level 2.
-	SealedBy string `cbor:"4,keyasint,omitempty"`
+	SealedBy string `cbor:"4,keyasint,omitempty" level:"2"`
 }
 
 const (

@@ -20,10 +20,10 @@ type InstanceSpec struct {
 	// TokenKey is the number of the key that signs the instance's token. 0: it has no token.
 	TokenKey uint32 `cbor:"60,keyasint,omitempty"`
 	// HeedsCheck makes the platform's own check count for the instance's health. State level 2.
-	HeedsCheck bool `cbor:"64,keyasint,omitempty"`
+	HeedsCheck bool `cbor:"64,keyasint,omitempty" level:"2"`
 	// ParkMode is how the machine is, or was last, parked. It is empty unless the instance has belonged to the warm
 	// pool. State level 2.
-	ParkMode ParkMode `cbor:"80,keyasint,omitempty"`
+	ParkMode ParkMode `cbor:"80,keyasint,omitempty" level:"2"`
 }
 
 // ChangeSpec gives the instance a changed copy of its spec.

@@ -15,7 +15,7 @@ type Trouble struct {
 	MissingSince    Time         `cbor:"37,keyasint,omitempty" time:"since"`
 	Tried           []Placement  `cbor:"45,keyasint,omitempty"`
 	HealthMessage   note.Note    `cbor:"47,keyasint,omitempty"`
-	FailingSince    Time         `cbor:"63,keyasint,omitempty" time:"since"` // state level 2
+	FailingSince    Time         `cbor:"63,keyasint,omitempty" time:"since" level:"2"` // state level 2
 }
 
 // noTrouble is never written.

@@ -20,7 +20,7 @@ type AlarmTask struct {
 	DatapointsToAlarm int32         `cbor:"17,keyasint,omitempty"` // M of N
 	Rules             []string      `cbor:"18,keyasint,omitempty"` // ids in the group
 	// FailsRefresh fails a refresh of the group during which the task enters ALARM. State level 2.
-	FailsRefresh bool `cbor:"19,keyasint,omitempty"`
+	FailsRefresh bool `cbor:"19,keyasint,omitempty" level:"2"`
 
 	State       AlarmState `cbor:"30,keyasint,omitempty"`
 	StateReason note.Note  `cbor:"31,keyasint,omitempty"`

@@ -14,8 +14,8 @@ type Token struct {
 	CreatedBy  string `cbor:"7,keyasint,omitempty"` // a principal
 	// AccessKeyID is set if the token is an access key. Its text and its secret are derived from this id and from the
 	// master key MasterKeyID. Both need state level 2.
-	AccessKeyID string `cbor:"8,keyasint,omitempty"`
-	MasterKeyID string `cbor:"9,keyasint,omitempty"`
+	AccessKeyID string `cbor:"8,keyasint,omitempty" level:"2"`
+	MasterKeyID string `cbor:"9,keyasint,omitempty" level:"2"`
 }
 
 // Principal returns how the token's holder is recorded.

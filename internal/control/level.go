@@ -8,13 +8,16 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// needLevel2 refuses a feature that older nodes could not read.
-func needLevel2(r fsm.Reader, feature string) error {
-	if r.HasLevel2() {
+// needLevel refuses a feature that older nodes could not read.
+func needLevel(r fsm.Reader, level int32, feature string) error {
+	if r.HasLevel(level) {
 		return nil
 	}
-	return autoscaling.Errorf(autoscaling.WrongState, "%s needs state level 2: run `asctl cluster finalize-upgrade`", feature)
+	return autoscaling.Errorf(autoscaling.WrongState,
+		"%s needs state level %d: run `asctl cluster finalize-upgrade`", feature, level)
 }
+
+func needLevel2(r fsm.Reader, feature string) error { return needLevel(r, 2, feature) }
 
 func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 	switch {

@@ -268,7 +268,7 @@ func putEachKind(tx *Tx, r *rand.Rand) {
 		case *autoscaling.Bootstrap:
 			tx.PutBootstrap(record)
 		case *autoscaling.StateLevel:
-			record.Level = 2
+			record.Level = StateLevel
 			tx.put(kindLevel, record)
 		case *autoscaling.RuleModel:
 			record.Group, record.Rule = g, "add-two"

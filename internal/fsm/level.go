@@ -8,12 +8,15 @@ import (
 )
 
 // StateLevel is the highest state level that this version knows. A release that adds kinds of
-// records or fields raises it by one. A new kind states the level in its records value. A function
-// that sets a new field asks Reader.StateLevel first.
-const StateLevel = 2
+// records or fields raises it by one. A new kind states the level in its records value, and a new
+// field in a tag such as level:"3". A function that writes either asks Reader.HasLevel first.
+const StateLevel = 3
 
-// HasLevel2 reports whether the records and fields of state level 2 may be written.
-func (r Reader) HasLevel2() bool { return r.st.level().Level >= 2 }
+// HasLevel reports whether the records and fields of a state level may be written.
+func (r Reader) HasLevel(level int32) bool { return r.st.level().Level >= level }
+
+// HasLevel2 is HasLevel(2).
+func (r Reader) HasLevel2() bool { return r.HasLevel(2) }
 
 // onlyLevel is the key of the only record of its kind.
 const onlyLevel = "state"

@@ -7,8 +7,11 @@ import (
 
 // Paranoid makes Seal panic if a record was changed after it was put. It is for tests and
 // must be called before the first Begin. Each Seal checks the records of its own batch, and
-// in turn some of the last watchedRecords.
-func (m *Machine) Paranoid() { m.watch = &watch{} }
+// in turn some of the last watchedRecords. It includes CheckLevels.
+func (m *Machine) Paranoid() {
+	m.watch = &watch{}
+	m.CheckLevels()
+}
 
 const (
 	watchedRecords = 16 << 10

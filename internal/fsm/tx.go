@@ -65,6 +65,9 @@ func (tx *Tx) put(number kind, record any) {
 	if k.level > 1 && k.level > tx.st.level().Level { // the function did not ask StateLevel
 		err = fmt.Errorf("such a record needs state level %d", k.level)
 	}
+	if err == nil && tx.b.m.checksLevels {
+		err = checkFieldLevels(record, tx.st.level().Level)
+	}
 	var replaced any
 	if err == nil {
 		k.share(tx.st, record)
