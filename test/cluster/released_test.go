@@ -12,31 +12,62 @@ import (
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
-// released is the commit of the previous release. tools/lint.sh names the same one.
-const released = "b21bfb9aba04c561fe57e5dd8e38d0797d38ccd8"
+// release is a released commit, and the highest state level that it knows.
+type release struct {
+	commit string
+	level  int32
 
-// releasedBinary returns the path of the previous release's asserver or asctl.
-func releasedBinary(t *testing.T, name string) string {
-	t.Helper()
-	if out, err := exec.Command("git", "cat-file", "-e", released+"^{commit}").CombinedOutput(); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatalf("this clone lacks commit %s (git fetch --unshallow): %v: %s", released, err, out)
-		}
-		t.Skipf("NOT TESTED: this clone lacks commit %s (git fetch --unshallow): %v: %s", released, err, out)
-	}
-	dir, err := buildReleased()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return filepath.Join(dir, name)
+	once sync.Once // builds it
+	dir  string
+	err  error
 }
 
-// buildReleased builds both binaries and returns their directory. The dependencies come from the build cache. The
+var (
+	firstRelease  = &release{commit: "1244f28b6a40f6529366a71c2043bfee032b3da0", level: 1}
+	secondRelease = &release{commit: "b21bfb9aba04c561fe57e5dd8e38d0797d38ccd8", level: 1}
+	// released is the previous release. tools/lint.sh names the same commit.
+	released = &release{commit: "4a38b33e8ead35a9e424ec2c7d7313997a072857", level: 2}
+)
+
+// withEach runs a test for each of the releases.
+func withEach(t *testing.T, test func(*testing.T, *release), releases ...*release) {
+	t.Parallel()
+	for _, r := range releases {
+		t.Run(r.commit[:8], func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
+	}
+}
+
+// binary returns the path of the release's asserver or asctl.
+func (r *release) binary(t *testing.T, name string) string {
+	t.Helper()
+	if r != released && os.Getenv("SOAK") == "" {
+		t.Skip("releases before the previous one are built only with SOAK=1")
+	}
+	if out, err := exec.Command("git", "cat-file", "-e", r.commit+"^{commit}").CombinedOutput(); err != nil {
+		if os.Getenv("CI") != "" {
+			t.Fatalf("this clone lacks commit %s (git fetch --unshallow): %v: %s", r.commit, err, out)
+		}
+		t.Skipf("NOT TESTED: this clone lacks commit %s (git fetch --unshallow): %v: %s", r.commit, err, out)
+	}
+	r.once.Do(func() { r.dir, r.err = r.build() })
+	if r.err != nil {
+		t.Fatal(r.err)
+	}
+	return filepath.Join(r.dir, name)
+}
+
+// build builds both binaries and returns their directory. The dependencies come from the build cache. The
 // release's own packages are not optimized, which makes them faster to compile.
-var buildReleased = sync.OnceValues(func() (string, error) {
-	dir, err := filepath.Abs(filepath.Join(binaries, "released"))
+func (r *release) build() (string, error) {
+	dir, err := filepath.Abs(filepath.Join(binaries, r.commit[:8]))
 	if err != nil {
 		return "", err
+	}
+	if built, _ := filepath.Glob(filepath.Join(dir, "as*")); len(built) == 2 {
+		return dir, nil // by an earlier run with AS_BINARIES
 	}
 	source, err := os.MkdirTemp("", "as-released-")
 	if err != nil {
@@ -45,7 +76,7 @@ var buildReleased = sync.OnceValues(func() (string, error) {
 	defer os.RemoveAll(source)
 	archive := filepath.Join(source, "source.tar")
 	for _, c := range []*exec.Cmd{
-		exec.Command("git", "-C", filepath.Join("..", ".."), "archive", "--output", archive, released),
+		exec.Command("git", "-C", filepath.Join("..", ".."), "archive", "--output", archive, r.commit),
 		exec.Command("tar", "-xf", archive, "-C", source),
 		exec.Command("go", "-C", source, "build", "-buildvcs=false", "-gcflags=github.com/asctl/as/...=-N -l",
 			"-o", dir+"/", "./cmd/asserver", "./cmd/asctl"),
@@ -55,7 +86,7 @@ var buildReleased = sync.OnceValues(func() (string, error) {
 		}
 	}
 	return dir, nil
-})
+}
 
 const releasedManifest = `
 kind: Configuration
@@ -71,10 +102,13 @@ metadata: {name: add-two, group: web}
 spec: {simple: {adjustmentType: CHANGE_IN_CAPACITY, adjustment: 2}}
 `
 
-// TestReleasedAsctlWorksWithThisServer takes a group from creation to deletion with the previous release's asctl.
+// TestReleasedAsctlWorksWithThisServer takes a group from creation to deletion with the asctl of a release.
 func TestReleasedAsctlWorksWithThisServer(t *testing.T) {
-	t.Parallel()
-	old := releasedBinary(t, "asctl")
+	withEach(t, useReleasedAsctl, secondRelease, released)
+}
+
+func useReleasedAsctl(t *testing.T, r *release) {
+	old := r.binary(t, "asctl")
 	w := start(t, nodes.Options{Size: 1, Providers: simProviders(0)})
 	// expect runs a command line and checks its exit code, and that its output has the texts. Runs of white space
 	// count as one space.

@@ -3,12 +3,14 @@ package cluster_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -16,8 +18,11 @@ import (
 // time in another order, while clients write and desired moves about. With SOAK=1 it does so in every order. Then it
 // finalizes the upgrade.
 func TestNodesAreExchangedOneByOne(t *testing.T) {
-	t.Parallel()
-	old, next := releasedBinary(t, "asserver"), serverFor(t)
+	withEach(t, exchangeOneByOne, secondRelease, released)
+}
+
+func exchangeOneByOne(t *testing.T, from *release) {
+	old, next := from.binary(t, "asserver"), serverFor(t)
 	o := nodes.Options{Binary: old, Dir: t.TempDir(), Size: 3, Providers: processProviders()}
 	if err := o.UseCertificates(); err != nil {
 		t.Fatal(err)
@@ -52,12 +57,16 @@ func TestNodesAreExchangedOneByOne(t *testing.T) {
 		}
 	}
 	dynamic := []string{"configuration", "create", "dynamic", "--provider", "local", "--port", "8080", "--provider-config", `{"port": "dynamic"}`, "--", webapp()}
-	if out, code := w.asctl(dynamic...); code == 0 || !strings.Contains(out, "needs state level 2") {
-		t.Errorf("a dynamic port before the upgrade is finalized: exit %d: %s", code, out)
+	if from.level < 2 {
+		if out, code := w.asctl(dynamic...); code == 0 || !strings.Contains(out, "needs state level 2") {
+			t.Errorf("a dynamic port before the upgrade is finalized: exit %d: %s", code, out)
+		}
 	}
+	w.statusHas(w.leader(), fmt.Sprintf("state level %d (", from.level))
 	w.expectDone("cluster", "finalize-upgrade")
 	w.expectDone(dynamic...)
-	w.refusesToStart(w.Followers(w.leader())[0], old, "the cluster's state has level 2, and this version of asserver knows level 1")
+	w.refusesToStart(w.Followers(w.leader())[0], old,
+		fmt.Sprintf("the cluster's state has level %d, and this version of asserver knows level %d", fsm.StateLevel, from.level))
 }
 
 // exchange restarts a node with another binary, and waits until the next one may follow.
