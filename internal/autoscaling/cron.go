@@ -2,6 +2,7 @@ package autoscaling
 
 import (
 	"fmt"
+	"sort"
 	"strings"
 	"time"
 	_ "time/tzdata" // hosts may lack a zone database, and all nodes must agree
@@ -118,21 +119,26 @@ func (c Cron) matchesMinute(minuteOfDay int) bool {
 // instant returns when a local time, given as if it were UTC, occurs in the zone:
 // the first occurrence of a repeated time, and the end of the gap for a skipped
 // one.
+//
+// It reads only offsets, which change at most once within maxOffset of a time. ZoneBounds
+// is wrong on the last day of a leap year, once a yearly rule describes the zone.
 func instant(local time.Time, zone *time.Location) time.Time {
-	// No zone is further from UTC than this. The loop over the periods of the zone
-	// therefore starts before the instant and ends within two days after it.
-	const furthest = 26 * time.Hour
-	t := local.Add(-furthest).In(zone)
-	for {
-		begin, end := t.ZoneBounds()
-		_, offset := t.Zone()
-		at := local.Add(-time.Duration(offset) * time.Second)
-		switch {
-		case !begin.IsZero() && at.Before(begin):
-			return begin // skipped: the previous period had ended
-		case end.IsZero() || at.Before(end):
-			return at
-		}
-		t = end
+	before, after := offsetAt(local.Add(-maxOffset), zone), offsetAt(local.Add(maxOffset), zone)
+	if first := local.Add(-before); offsetAt(first, zone) == before {
+		return first
 	}
+	// The offset has changed by then. In a gap, that happens after the time's instant with the new offset.
+	at := local.Add(-after)
+	toEndOfGap := sort.Search(int((after-before)/time.Second), func(seconds int) bool {
+		return offsetAt(at.Add(time.Duration(seconds)*time.Second), zone) == after
+	})
+	return at.Add(time.Duration(toEndOfGap) * time.Second)
+}
+
+// maxOffset is further from UTC than any zone.
+const maxOffset = 16 * time.Hour
+
+func offsetAt(t time.Time, zone *time.Location) time.Duration {
+	_, seconds := t.In(zone).Zone()
+	return time.Duration(seconds) * time.Second
 }
