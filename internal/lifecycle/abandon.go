@@ -26,8 +26,11 @@ func AbandonMachines(tx *fsm.Tx, group autoscaling.UID, why note.Note) {
 	}
 	PutActivity(tx, a)
 	for _, id := range live {
-		// Each round ends a step, and there are few until the end of life.
-		for i := LiveInstance(tx, group, id); i != nil; i = LiveInstance(tx, group, id) {
+		const maxSteps = 100 // each round ends a step, and there are few until the end of life
+		for i, steps := LiveInstance(tx, group, id), 0; i != nil; i, steps = LiveInstance(tx, group, id), steps+1 {
+			if steps == maxSteps {
+				panic("lifecycle: the removal of " + string(id) + " does not end")
+			}
 			c := *i
 			c.MachineRunning, c.Stopped = false, true
 			all := []autoscaling.AttachmentState{

@@ -57,7 +57,7 @@ func applyWaitResult(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, 
 func expireWaits(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance) {
 	cloneWaits(c)
 	last := -1
-	for {
+	for range c.Waits {
 		due := earliestDue(c, tx.Now())
 		if due < 0 {
 			break
