@@ -28,6 +28,9 @@ func (t *explainer) warmPool() {
 func (t *explainer) sleep() {
 	switch g := t.group; {
 	case !g.ScalesToZero() || g.State != autoscaling.GroupActive || g.Max == 0:
+	case g.IsAsleep() && t.lastWakeWasRefused():
+		t.add(Problem, "it is asleep, and the last request could not wake it", 0)
+		t.add(Next, "each request tries to wake it, and fails while the cause of the refusal lasts", 0)
 	case g.IsAsleep():
 		t.add(Present, "it is asleep: it has scaled to zero", 0)
 		t.add(Next, "the next request wakes it, and waits up to "+formatDuration(g.ScaleToZero.HoldTimeout)+" for an instance", 0)
@@ -38,4 +41,18 @@ func (t *explainer) sleep() {
 	default:
 		t.add(Next, "it scales to zero after "+formatDuration(g.ScaleToZero.IdleTime)+" without requests", 0)
 	}
+}
+
+// lastWakeWasRefused reports whether a wake was refused since the group fell asleep.
+func (t *explainer) lastWakeWasRefused() bool {
+	refusal := t.Activity(t.group.RefusalActivity)
+	if refusal == nil || refusal.Trigger.Kind != autoscaling.TriggerTraffic {
+		return false
+	}
+	for a := range t.Activities(t.group.UID) {
+		if movedDesired(a) {
+			return a.StartTime < max(refusal.StartTime, refusal.LastTime)
+		}
+	}
+	return true
 }

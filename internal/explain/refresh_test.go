@@ -103,6 +103,19 @@ func TestAGroupThatSleepsOrWakesIsNoFinding(t *testing.T) {
 		}
 	}
 
+	refused := *g
+	st.do(t, func(tx *fsm.Tx) {
+		refused.RefusalActivity = tx.NewActivityID()
+		tx.PutActivity(&autoscaling.Activity{
+			ID: refused.RefusalActivity, Group: web, Kind: autoscaling.ScaleOut, Status: autoscaling.ActivityRejected,
+			Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerTraffic}, StartTime: start, EndTime: start,
+		})
+		tx.PutGroup(&refused)
+	})
+	if said := text(Group(st.reader(), &refused, later)); !strings.Contains(said, "could not wake it") {
+		t.Errorf("after a refused wake:\n%s", said)
+	}
+
 	awake, launching := *g, anInstance(autoscaling.Pending, autoscaling.StepStart)
 	awake.Desired, launching.ID = 1, "i-00000000000000002"
 	st.do(t, func(tx *fsm.Tx) {
