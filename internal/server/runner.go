@@ -14,6 +14,10 @@ import (
 // stopTimeout bounds the graceful stop of each server.
 const stopTimeout = 5 * time.Second
 
+// abandonTimeout bounds the wait for any part to end, so that a node exits even if one hangs. It outlasts the time
+// after which the writer abandons a stuck operation.
+const abandonTimeout = 40 * time.Second
+
 // draining records whether the node has begun to stop.
 type draining struct{ flag atomic.Bool }
 
@@ -32,6 +36,7 @@ type part struct {
 	done    chan struct{}
 	err     error
 	stopped bool
+	hangs   bool // it did not end within abandonTimeout
 }
 
 func newRunner() *runner { return &runner{ended: make(chan *part, 64)} }
@@ -85,8 +90,12 @@ func (r *runner) stop(names ...string) {
 		}
 	}
 	for _, p := range r.parts {
-		if slices.Contains(names, p.name) {
-			<-p.done
+		if slices.Contains(names, p.name) && !p.hangs {
+			select {
+			case <-p.done:
+			case <-time.After(abandonTimeout):
+				p.hangs = true
+			}
 		}
 	}
 }
@@ -96,6 +105,10 @@ func (r *runner) stopAll() error {
 	var errs []error
 	for _, p := range slices.Backward(r.parts) {
 		r.stop(p.name)
+		if p.hangs {
+			errs = append(errs, fmt.Errorf("%s did not stop within %s", p.name, abandonTimeout))
+			continue
+		}
 		errs = append(errs, p.err)
 	}
 	return errors.Join(errs...)
