@@ -71,7 +71,7 @@ func (c *conditions) all() []autoscaling.Condition {
 // ownConditions returns the problems that this node finds with itself. Its pongs
 // carry them to the other nodes.
 func (n *Node) ownConditions() []autoscaling.Condition {
-	all := n.conditions.all()
+	all := append(n.conditions.all(), n.stuckConditions()...)
 	what, hanging := n.disk.hanging()
 	reason, since := n.mute.why()
 	switch {

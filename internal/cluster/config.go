@@ -80,6 +80,10 @@ type Config struct {
 	// MasterKeys returns the ids of this node's master keys, from memory. Nil: it has none.
 	MasterKeys func() []string
 
+	// Lacks names, from memory, what this node would need as the leader and does not have. It
+	// hands over to a voter that lacks less. Nil: nothing.
+	Lacks func() []string
+
 	// Parcel handles what another node sent with SendParcel and returns the reply.
 	// Nil: parcels are not taken.
 	Parcel func(from string, parcel []byte) []byte
@@ -179,6 +183,9 @@ func (c *Config) check() error {
 	}
 	if c.MasterKeys == nil {
 		c.MasterKeys = func() []string { return nil }
+	}
+	if c.Lacks == nil {
+		c.Lacks = func() []string { return nil }
 	}
 	if c.Problems == nil {
 		c.Problems = func() []autoscaling.Condition { return nil }

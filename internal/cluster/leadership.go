@@ -29,9 +29,10 @@ type session struct {
 	cancel context.CancelFunc
 	done   chan struct{} // closed when everything of it has ended
 
-	// relieved is when this node last tried to hand over because it runs short, at
-	// first the beginning of the session. Only watchReserve uses it.
-	relieved time.Time
+	// Only relieve uses these.
+	began        time.Time
+	relieved     time.Time // when it last tried to hand over
+	neededRelief bool      // at its last check
 }
 
 // supervise runs a session for each term that this node leads, one at a time,
@@ -89,7 +90,7 @@ func (n *Node) startSession(ctx context.Context, term uint64) *session {
 	r := n.raft.Load()
 	muted := n.mute.begins()
 	s := &session{
-		term: term, relieved: time.Now(), cancel: cancel, muted: muted,
+		term: term, began: time.Now(), cancel: cancel, muted: muted,
 		ready: make(chan struct{}), over: make(chan struct{}), done: make(chan struct{}), rests: make(chan *rest), replacing: make(chan struct{}, 1),
 		writer: &writer{
 			term: term, machine: n.machine, ids: n.cfg.IDs, now: n.Now,
@@ -99,7 +100,8 @@ func (n *Node) startSession(ctx context.Context, term uint64) *session {
 			muted:   muted,
 			metrics: n.metrics, log: n.log.Named("writer"),
 			queue: newQueue(), batched: semaphore.NewWeighted(maxBatched),
-			slots: make(chan struct{}, maxInFlight),
+			slots: make(chan struct{}, maxInFlight), running: make(chan struct{}, 1),
+			checkEvery: n.paced(time.Second), abandoned: n.reportStuck,
 		},
 	}
 	n.session.Store(s)
@@ -269,8 +271,9 @@ func (n *Node) leads() bool {
 
 // Do is the Writer. It runs fn on the newest state and returns when what fn wrote
 // is applied, with fn's own error if it had one. fn must be a pure function of
-// tx. It is called at most once, and never after Do has returned. A NO_LEADER
-// error means that nothing was written.
+// tx. It is called at most once, and never after Do has returned. Only a function
+// that is stuck outlasts Do, without any effect on the state. A NO_LEADER error
+// means that nothing was written.
 func (n *Node) Do(ctx context.Context, fn func(tx *fsm.Tx) error) error {
 	s, err := n.acceptingChanges(ctx)
 	if err != nil {

@@ -29,3 +29,19 @@ func (n *Node) masterKeysDiffer(rows []autoscaling.NodeStatus) []autoscaling.Con
 	}
 	return nil
 }
+
+// MajorityHasKey reports whether most voters had the master key when this node last heard from them.
+func (n *Node) MajorityHasKey(keyID string) bool {
+	voters, holders := n.voters(), 0
+	for id := range voters {
+		p, _ := n.peers.Peer(id)
+		keys := p.State.MasterKeys
+		if id == n.cfg.NodeID {
+			keys = n.cfg.MasterKeys()
+		}
+		if slices.Contains(keys, keyID) {
+			holders++
+		}
+	}
+	return holders > len(voters)/2
+}

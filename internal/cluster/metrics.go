@@ -61,7 +61,7 @@ func newMetrics() *metrics {
 			Name: "autoscaling_cluster_disk_failures_total", Help: "Writes to the data directory that failed; after each it is opened anew.",
 		}),
 		reliefs: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "autoscaling_cluster_reliefs_total", Help: "Hand-overs of leadership because this node ran short of space or descriptors.",
+			Name: "autoscaling_cluster_reliefs_total", Help: "Hand-overs of leadership because this node could not work, or ran short of space or descriptors.",
 		}),
 		digests: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "autoscaling_cluster_digests_total", Help: "Digests that this node took of its state, for the comparison with the other nodes.",

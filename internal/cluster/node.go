@@ -63,6 +63,7 @@ type Node struct {
 	conditions conditions
 	mute       *mute
 	disk       *disk
+	stuck      stuckFunctions
 	lag        lag
 	readiness  readiness
 	budget     transferBudget
@@ -232,6 +233,7 @@ func (n *Node) state() peer.State {
 	s.Conditions, s.ReplacedBy = append(s.Conditions, n.replacedNodes()...), n.replacedBy()
 	s.Digest = n.digests.newest()
 	s.MasterKeys, s.TellsKeys = n.cfg.MasterKeys(), true
+	s.Lacks = new(len(n.cfg.Lacks()))
 	s.Mute, _ = n.mute.why()
 	_, since := n.disk.hanging()
 	s.Suspects, s.Writes = since >= n.paced(suspicious), n.disk.works(n.paced(evidence))

@@ -78,7 +78,10 @@ func (n *Node) Ready() (bool, []string) {
 
 // Checks returns the parts of Ready, each evaluated now.
 func (n *Node) Checks() []Check {
-	return []Check{{"vote", strings.Join(n.place(), "; ")}, {"leader", n.leaderProblem()}, {"lag", n.lagProblem()}, {"disk", n.diskProblem()}}
+	return []Check{
+		{"vote", strings.Join(n.place(), "; ")}, {"leader", n.leaderProblem()}, {"lag", n.lagProblem()},
+		{"disk", n.diskProblem()}, {"writer", n.writerProblem()},
+	}
 }
 
 func (n *Node) leaderProblem() string {

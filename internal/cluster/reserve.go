@@ -14,10 +14,6 @@ import (
 
 const (
 	lookEvery = 2 * time.Second
-	// relieveAfter is how long a node must have led before it hands over because it
-	// runs short of something. It is also the least time between two attempts to do
-	// so.
-	relieveAfter = 30 * time.Second
 	// A disk is low when less than a tenth of it is free, but never with lowSpace or
 	// more free. Descriptors are low when less than a tenth of the limit is left,
 	// but never with lowFiles or more left.
@@ -65,37 +61,6 @@ func (n *Node) watchReserve(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// relieve hands leadership to a node that has enough resources if this one has
-// not. If every node runs short, leadership stays, because it would otherwise go
-// round in a circle.
-func (n *Node) relieve(ctx context.Context) {
-	s := n.session.Load()
-	low := n.conditions.all()
-	if len(low) == 0 || s == nil || !n.leads() || time.Since(s.relieved) < n.paced(relieveAfter) {
-		return
-	}
-	target := ""
-	var last uint64
-	voters := n.voters()
-	for _, p := range n.peers.Peers() {
-		if voters[p.ID] && p.Claim.Open && p.Up && p.State.Mute == "" && p.State.Room && (target == "" || p.State.Last > last) {
-			target, last = p.ID, p.State.Last
-		}
-	}
-	if target == "" {
-		return
-	}
-	s.relieved = time.Now()
-	n.log.Warn("handing leadership over: this node runs short", "to", target, "reason", low[0].Message)
-	ctx, cancel := context.WithTimeout(ctx, n.paced(resignTimeout))
-	defer cancel()
-	if err := n.TransferLeadership(ctx, target); err != nil {
-		n.log.Warn("leadership was not handed over", "to", target, "error", err)
-		return
-	}
-	n.metrics.reliefs.Inc()
 }
 
 // ownResources measures the resources of this process. It keeps the directory of

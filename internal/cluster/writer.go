@@ -7,7 +7,6 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -55,6 +54,9 @@ type writer struct {
 	metrics *metrics
 	log     hclog.Logger
 
+	checkEvery time.Duration       // how often watch checks for progress
+	abandoned  func(stuckFunction) // called by watch
+
 	queue   *queue
 	batched *semaphore.Weighted // of maxBatched
 	slots   chan struct{}       // one in it for each entry in flight
@@ -65,7 +67,11 @@ type writer struct {
 	// running is held while functions run. A caller that gives up while its function
 	// runs waits for it, because the function may still write to the caller's
 	// variables.
-	running sync.Mutex
+	running chan struct{} // capacity 1
+	// current is the call whose function runs. Whoever takes it out owns open, running and
+	// a slot: the goroutine of the function when that returns, or else watch.
+	current atomic.Pointer[call]
+	open    *entry // of the functions that have run in this batch
 }
 
 // entry is a batch in progress: proposed or, if nothing was written, waiting for
@@ -118,7 +124,7 @@ func (w *writer) admit(in line, c *call) error {
 }
 
 // result waits for the result of a call in the queue. If ctx ends first, the function has
-// ended or never runs.
+// ended, was abandoned, or never runs.
 func (w *writer) result(ctx context.Context, c *call) error {
 	select {
 	case err := <-c.done:
@@ -128,9 +134,8 @@ func (w *writer) result(ctx context.Context, c *call) error {
 	if c.taken.CompareAndSwap(false, true) {
 		return gaveUp(ctx)
 	}
-	w.running.Lock()
-	//lint:ignore SA2001 only to wait: the function runs under it
-	w.running.Unlock()
+	w.running <- struct{}{} // only to wait: the function runs under it
+	<-w.running
 	select {
 	case err := <-c.done:
 		return err
@@ -162,6 +167,13 @@ func (w *writer) run(stop <-chan struct{}) {
 		w.machine.Discard()
 		w.broken.Store(false)
 	}()
+	for again := true; again; { // ends with stop
+		again = w.watch(func() { w.loop(stop, proposed) })
+	}
+}
+
+// loop prepares entries until stop is closed, or until watch has abandoned it.
+func (w *writer) loop(stop <-chan struct{}, proposed chan<- *entry) {
 	quiet := newReminder(w.tell)
 	defer quiet.Stop()
 	for {
@@ -190,7 +202,12 @@ func (w *writer) run(stop <-chan struct{}) {
 		if w.broken.Load() {
 			w.recover()
 		}
+		w.running <- struct{}{}
 		e := w.prepare(first)
+		if e == nil {
+			return
+		}
+		<-w.running
 		proposed <- e
 		if e.future != nil {
 			quiet.proposed()
@@ -226,20 +243,28 @@ func (w *writer) drain() {
 	}
 }
 
-// prepare runs the waiting functions and proposes what they wrote.
+// prepare runs the waiting functions and proposes what they wrote. It returns nil if one of
+// them was abandoned.
 func (w *writer) prepare(first *call) *entry {
-	w.running.Lock()
-	defer w.running.Unlock()
 	runtime.LockOSThread() // its CPU time is that of the functions
 	defer runtime.UnlockOSThread()
 	w.threadTime = threadTime()
 	e := &entry{}
+	w.open = e
 	b, began := w.machine.Begin(w.term, w.now(), w.ids), time.Now()
 	for c := first; c != nil; c = w.another(len(e.calls), b.Size(), began) {
 		if !c.taken.CompareAndSwap(false, true) {
 			continue // its caller gave up
 		}
+		w.current.Store(c)
+		called := time.Now()
 		c.err = w.call(b, c.fn)
+		if !w.current.CompareAndSwap(c, nil) {
+			return nil
+		}
+		took := time.Since(called)
+		w.metrics.function.Observe(took.Seconds())
+		w.metrics.functionCPU.Observe(w.worked(took).Seconds())
 		e.calls = append(e.calls, c)
 		if b.IsBarrier() {
 			break // later functions need the state that this entry makes
@@ -273,11 +298,7 @@ func (w *writer) another(calls, size int, began time.Time) *call {
 // call runs one function. A function that panics has no effect, like one that
 // returns an error, and the batch continues.
 func (w *writer) call(b *fsm.Batch, fn func(*fsm.Tx) error) (err error) {
-	began := time.Now()
 	defer func() {
-		took := time.Since(began)
-		w.metrics.function.Observe(took.Seconds())
-		w.metrics.functionCPU.Observe(w.worked(took).Seconds())
 		if p := recover(); p != nil {
 			w.log.Error("a writer function panicked", "error", p, "stack", string(debug.Stack()))
 			err = fmt.Errorf("panic: %v", p)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -67,7 +68,7 @@ func newBench(t *testing.T) *bench {
 			return f
 		},
 		queue: newQueue(), batched: semaphore.NewWeighted(maxBatched),
-		slots: make(chan struct{}, maxInFlight),
+		slots: make(chan struct{}, maxInFlight), running: make(chan struct{}, 1), checkEvery: time.Hour,
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { v.run(ctx) })

@@ -20,6 +20,11 @@ var clusterConditions = map[autoscaling.ConditionType]clusterWords{
 		"the node rejoins when its disk works: it opens the directory again every 10 s after a failed write, " +
 			"and waits for a hanging one; until then the cluster tolerates one failure less", "cluster status",
 	},
+	"WRITER_STUCK": {
+		Error, "asserver has a bug; please report it with the stack in the node's log",
+		"the operation has changed nothing; the node leads only if no other voter can, and needs a restart",
+		"cluster status",
+	},
 	"DISK_LOW": {
 		Warning, "", "a node with a full disk leaves the cluster; a leader hands over to a node with space", "cluster status",
 	},
@@ -69,7 +74,7 @@ var clusterConditions = map[autoscaling.ConditionType]clusterWords{
 	},
 	"MASTER_KEY_UNUSABLE": {
 		Error, "the node's master-key is not set, cannot be read, or lacks the key of secrets or access keys",
-		"while a node without the key leads, instances that need those secrets wait, and the node always refuses those access keys; " +
+		"the node refuses those access keys; instances that need those secrets wait unless a voter with the key can lead; " +
 			"add the key, or set the secrets again and revoke the access keys",
 		"secret list",
 	},

@@ -104,6 +104,15 @@ func (k *Keyring) IDs() []string {
 	return ids
 }
 
+// Only returns a keyring with the key of that id alone. It is empty if k lacks the key.
+func (k *Keyring) Only(keyID string) *Keyring {
+	only := new(Keyring)
+	if key, err := k.find(keyID); err == nil {
+		only.keys.Store(&[]masterKey{key})
+	}
+	return only
+}
+
 // Sealed is a value that only a master key opens.
 type Sealed struct {
 	KeyID string

@@ -64,7 +64,8 @@ type Node struct {
 	traces       *sdk.TracerProvider // nil: there are none
 	tracer       trace.Tracer
 
-	bootstrapPending atomic.Bool // BootstrapFile has not been checked against a current state yet
+	lacking          atomic.Value // []string; see watchLacks
+	bootstrapPending atomic.Bool  // BootstrapFile has not been checked against a current state yet
 }
 
 // New builds a node. It opens directories and starts nothing.
@@ -122,7 +123,7 @@ func (n *Node) build() error {
 		Join: n.joining(), AutoJoin: c.AutoJoin, AutoFinalize: c.AutoFinalize,
 		DiskTimeout: c.DiskTimeout, Lead: n.lead, Postpone: upkeep.PostponeWaits,
 		Reports: func() []peer.Report { return poolReports(n.outside.edges) }, ReportsChanged: n.reports,
-		Problems: n.problems, Parcel: n.takeSamples, MasterKeys: n.keys.IDs,
+		Problems: n.problems, Parcel: n.takeSamples, MasterKeys: n.keys.IDs, Lacks: n.lacks,
 		Logger: n.log, Metrics: n.registry,
 	})
 	if err != nil {
@@ -179,7 +180,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 	v1.Register(n.api, v1.Config{
 		Operations: operations, Samples: n.shipper, Shortages: n.scheduler.Samples.CPUShortage, Refresh: n.platform.Look,
 		Rules: n.scheduler, Objection: n.scheduler.AlarmObjection, Keys: &n.keys.Keyring, ListHeld: n.scheduler.ListHeld,
-		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry,
+		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry, MajorityHasKey: n.cluster.MajorityHasKey,
 	})
 	n.http, err = rest.New(n.api, rest.Config{
 		Hosts: n.config.httpHosts(), Ready: n.ready, Gatherer: n.registry, MetricsOpen: n.config.MetricsOpen, Logger: log,
@@ -251,6 +252,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	r.start("watches", n.api.Run)
 	r.start("gates", n.gates.run)
 	r.start("master keys", n.watchMasterKeys)
+	r.start("lacks", n.watchLacks)
 	r.start("traffic", n.traffic.Run)
 	r.start("own reports", func(ctx context.Context) error { signalReports(ctx, n.outside.edges, n.reports); return nil })
 	r.start("reports", n.outside.reports.follow)

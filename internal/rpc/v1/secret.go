@@ -18,12 +18,25 @@ import (
 type secretService struct {
 	pb.UnimplementedSecretServiceServer
 	*api
-	keys *secret.Keyring
 }
 
 // secretName reads "namespaces/{namespace}/secrets/{secret}".
 func secretName(name string) control.SecretName {
 	return control.SecretName{Namespace: segment(name, 1), ID: segment(name, 3)}
+}
+
+// sharedKey returns the first master key that most voters have, or an empty keyring if this node has no key. What
+// another key sealed would be lost when the file of this node is corrected.
+func (a *api) sharedKey() (*secret.Keyring, error) {
+	ids := a.keys.IDs()
+	if len(ids) == 0 || a.isShared == nil {
+		return a.keys, nil
+	}
+	if first := slices.IndexFunc(ids, a.isShared); first >= 0 {
+		return a.keys.Only(ids[first]), nil
+	}
+	return nil, autoscaling.Errorf(autoscaling.DependencyMissing,
+		"most voters lack the leader's master key %s, and could not use what it seals: give all nodes the same master-key", ids[0])
 }
 
 // SetSecret seals the value before the writer, which has no random source and never sees it.
@@ -39,7 +52,11 @@ func (s secretService) SetSecret(ctx context.Context, req *pb.SetSecretRequest) 
 		}
 		name.Namespace = n.ID
 	}
-	sealed, err := s.keys.Seal(autoscaling.SecretResource(name.Namespace, name.ID), req.GetValue())
+	key, err := s.sharedKey()
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := key.Seal(autoscaling.SecretResource(name.Namespace, name.ID), req.GetValue())
 	if err != nil {
 		return nil, autoscaling.Errorf(autoscaling.DependencyMissing, "the leader cannot seal secrets: %s", err)
 	}

@@ -23,6 +23,8 @@ type Config struct {
 	Operations control.Operations
 	// Keys seal secrets. Nil: none can be set.
 	Keys *secret.Keyring
+	// MajorityHasKey reports whether most voters have a master key. Nil: they have all of Keys.
+	MajorityHasKey func(keyID string) bool
 	// Samples keeps samples, on the leader. Nil: MetricService refuses every call.
 	Samples Samples
 	// Shortages tells which groups are short of CPU, on any node. Nil: none is.
@@ -81,6 +83,7 @@ type api struct {
 	logs         logs
 	diagnose     Diagnose
 	keys         *secret.Keyring
+	isShared     func(keyID string) bool
 	held         *heldLister
 	snapshots    chan struct{} // one element for each that is being sent or received
 }
@@ -90,7 +93,7 @@ func Register(server *rpc.Server, cfg Config) {
 	a := &api{
 		server: server, node: server.Node(), operations: cfg.Operations, samples: cfg.Samples, refreshState: cfg.Refresh, logs: newLogs(cfg.Logs),
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
-		keys: cfg.Keys, held: &heldLister{list: cfg.ListHeld},
+		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld},
 	}
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)
@@ -115,7 +118,7 @@ func Register(server *rpc.Server, cfg Config) {
 		{pb.EventService_ServiceDesc, events},
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
 		{pb.HostService_ServiceDesc, hostService{api: a}},
-		{pb.SecretService_ServiceDesc, secretService{api: a, keys: cfg.Keys}},
+		{pb.SecretService_ServiceDesc, secretService{api: a}},
 		{pb.TokenService_ServiceDesc, tokenService{api: a}},
 		{pb.ClusterService_ServiceDesc, clusterService{api: a}},
 	} {

@@ -65,7 +65,7 @@ type credential struct {
 	text, keySecret string // one is set
 }
 
-// issue creates a random token, or an access key that is derived from the first master key.
+// issue creates a random token, or an access key that is derived from a master key.
 func (s tokenService) issue(accessKey bool) (credential, error) {
 	var random [access.TokenRandom]byte
 	_, _ = rand.Read(random[:]) // never fails
@@ -73,8 +73,12 @@ func (s tokenService) issue(accessKey bool) (credential, error) {
 	if !accessKey {
 		return credential{record: control.CreateTokenRequest{ID: id, Hash: access.HashToken(text)}, text: text}, nil
 	}
-	for _, master := range s.keys.IDs() {
-		if mac := s.keys.MAC(master); mac != nil { // nil: the file has just lost this key
+	key, err := s.sharedKey()
+	if err != nil {
+		return credential{}, err
+	}
+	for _, master := range key.IDs() {
+		if mac := key.MAC(master); mac != nil { // nil: the file has just lost this key
 			keyID := access.NewKeyID(random)
 			keySecret, token := access.DeriveKey(keyID, mac)
 			record := control.CreateTokenRequest{ID: id, Hash: access.HashToken(token), AccessKeyID: keyID, MasterKeyID: master}

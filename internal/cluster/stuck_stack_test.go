@@ -1,0 +1,16 @@
+package cluster
+
+import "testing"
+
+func TestTheOutermostOperationNamesAStack(t *testing.T) {
+	const stack = `goroutine 7 [runnable]:
+github.com/asctl/as/internal/lifecycle.(*launcher).launch(0x1)
+	as/internal/lifecycle/launcher.go:1 +0x1
+github.com/asctl/as/internal/control.Operations.CreateGroup({0x1, 0x2}, ...)
+	as/internal/control/group_create.go:1 +0x1
+github.com/asctl/as/internal/rpc.(*mutation[...]).run(0x1)
+	as/internal/rpc/mutate.go:1 +0x1`
+	if got := operationIn(stack); got != "control.Operations.CreateGroup" {
+		t.Errorf("the operation is %q", got)
+	}
+}
