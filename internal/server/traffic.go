@@ -121,7 +121,7 @@ func (t *traffic) follow(change fsm.Change, view fsm.View) {
 	for key := range touched {
 		var targets []providers.Target
 		for _, group := range slices.Sorted(maps.Keys(t.parts[key])) {
-			targets = append(targets, t.parts[key][group]...)
+			targets = append(targets, t.groups.drainIfLeft(key, group, t.parts[key][group])...)
 		}
 		t.edges[key.Provider].Server.SetTargets(key.Name, index, targets)
 		changed = t.saved.set(key, targets, view.Stamp()) || changed

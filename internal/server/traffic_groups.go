@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
 )
 
@@ -26,6 +27,19 @@ func (p poolGroups) reset(pools iter.Seq[plan.SetKey]) {
 	for key := range pools {
 		p.byPool[key], p.changed[key] = map[autoscaling.UID]builtin.Group{}, true
 	}
+}
+
+// drainIfLeft returns a group's targets, as draining if it has left a pool that other groups name. They stay registered
+// while LOAD_BALANCER is suspended, and without their host names they would get the requests of those groups.
+func (p poolGroups) drainIfLeft(key plan.SetKey, group autoscaling.UID, targets []providers.Target) []providers.Target {
+	if _, names := p.byPool[key][group]; names || len(p.byPool[key]) == 0 {
+		return targets
+	}
+	targets = slices.Clone(targets)
+	for n := range targets {
+		targets[n].Drain = true
+	}
+	return targets
 }
 
 // read follows a change of a group. g is nil if it is gone.

@@ -1,0 +1,40 @@
+package server
+
+import (
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers/balancer/builtin"
+)
+
+func TestAGroupThatLeftAPoolTakesNoRequestsFromOthers(t *testing.T) {
+	machine := fsm.NewMachine()
+	drainsAfterStart := func() bool {
+		started := newTraffic(machine, map[string]*builtin.Edge{"edge": startEdge(t)})
+		started.follow(fsm.Change{All: true}, machine.View())
+		return started.saved.Pools[savedName(plan.SetKey{Kind: plan.Pool, Provider: "edge", Name: "web"})][0].Drain
+	}
+	commitMember(t, machine, startTarget(t, "left"), nil) // its group names no pool
+	if drainsAfterStart() {
+		t.Error("the instance drains although no other group has the pool")
+	}
+	batch := machine.Begin(1, 2, nil)
+	batch.Run(func(tx *fsm.Tx) error {
+		site := &autoscaling.Group{Meta: autoscaling.Meta{UID: "s", Namespace: "default", ID: "site"}}
+		site.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web"}}
+		tx.PutGroup(site)
+		return nil
+	})
+	entry, err := batch.Seal()
+	if err != nil {
+		t.Fatal(err)
+	}
+	machine.Apply(&raft.Log{Data: entry})
+	if !drainsAfterStart() {
+		t.Error("the instance shares the requests of another group")
+	}
+}
