@@ -28,7 +28,7 @@ type rule struct {
 // The layers of pure functions over the state, and what everything above may use.
 var (
 	state     = []string{"internal/autoscaling", "internal/fsm"}
-	decisions = append([]string{"internal/lifecycle", "internal/upkeep", "internal/reports", "internal/control"}, state...)
+	decisions = append([]string{"internal/lifecycle", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control"}, state...)
 )
 
 var rules = []rule{
@@ -37,7 +37,8 @@ var rules = []rule{
 	{"internal/lifecycle", state, "the engine moves instances and activities; it does not know why"},
 	{"internal/upkeep", with(state, "internal/lifecycle"), "what the service decides by itself needs no caller and no report"},
 	{"internal/reports", with(state, "internal/lifecycle"), "a report records what happened outside; it decides nothing"},
-	{"internal/control", with(state, "internal/lifecycle"), "requests are functions over the state; every API and the scheduler call them"},
+	{"internal/ownership", with(state, "internal/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
+	{"internal/control", with(state, "internal/lifecycle", "internal/ownership"), "requests are functions over the state; every API and the scheduler call them"},
 	{"internal/plan", with(decisions, "internal/providers", "internal/metrics"), "the leader and the tests share one path to every decision"},
 	{"internal/simulate", []string{"internal/autoscaling"}, "it runs the leader's decisions in a model, without a server"},
 	{"internal/control/controltest", with(decisions, "internal/plan"), "it drives all decisions in tests, by the leader's path"},
@@ -107,7 +108,7 @@ func ruleOf(pkg string) (found rule, ok bool) {
 // pure packages take time and ids as arguments and touch nothing outside.
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
-	"internal/fsm", "internal/lifecycle", "internal/upkeep", "internal/reports",
+	"internal/fsm", "internal/lifecycle", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate",
 }
 

@@ -152,7 +152,11 @@ func (o Operations) UpdateConfiguration(tx *fsm.Tx, req UpdateConfigurationReque
 		return nil, nil, err
 	}
 	touchMeta(tx, &c.Meta)
+	check := o.Ownership.GuardConfiguration(tx, &c, was, v)
 	putVersions(tx, &c, was, v, configurationEvent(&c, autoscaling.EventConfigurationUpdated, message))
+	if err := check(); err != nil {
+		return nil, nil, err
+	}
 	return &c, v, nil
 }
 

@@ -117,7 +117,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if err := o.checkCanHold(&g.GroupSpec, old); err != nil {
 		return err
 	}
-	if err := o.checkRouting(tx.Reader, g, old); err != nil {
+	if err := o.checkRouting(tx, g, old); err != nil {
 		return err
 	}
 	var v *autoscaling.ConfigurationVersion
@@ -140,6 +140,9 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 			if err := checkAddedSecrets(tx, &found.Template, before); err != nil {
 				return err
 			}
+			if err := o.Ownership.CheckCommand(tx, found, before); err != nil {
+				return err
+			}
 			v = found
 		} else {
 			v, _ = lifecycle.NamedVersion(tx.Reader, g)
@@ -153,5 +156,5 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 			return problem
 		}
 	}
-	return nil
+	return o.Ownership.CheckGroup(tx, g, was)
 }

@@ -6,16 +6,17 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/ownership"
 )
 
 // checkRouting refuses host names and health paths that the group's pools cannot serve. It accepts what has not changed.
-func (o Operations) checkRouting(r fsm.Reader, g *autoscaling.Group, old *autoscaling.GroupSpec) error {
+func (o Operations) checkRouting(tx *fsm.Tx, g *autoscaling.Group, old *autoscaling.GroupSpec) error {
 	for n, b := range g.Balancers {
 		if b.RoutingField() == "" || slices.ContainsFunc(old.Balancers, b.Equal) {
 			continue
 		}
 		field := fmt.Sprintf("balancers[%d].%s", n, b.RoutingField())
-		if err := needLevel2(r, field); err != nil {
+		if err := needLevel2(tx.Reader, field); err != nil {
 			return err
 		}
 		switch pool := o.Platform.Pool(b.Provider, b.Pool); {
@@ -24,32 +25,27 @@ func (o Operations) checkRouting(r fsm.Reader, g *autoscaling.Group, old *autosc
 		case pool.TCP && len(b.Hostnames) > 0:
 			return autoscaling.FieldErrorf(field, "needs a pool in mode http, and pool %s of %s has mode tcp", b.Pool, b.Provider)
 		}
-		if at := foreignHostname(r, g.Namespace, b); at >= 0 {
+		if name := refusedHostname(tx, g.Namespace, b, old); name != "" {
 			// The caller may have no right to know the other namespace or its names.
-			return autoscaling.FieldErrorf(fmt.Sprintf("%s[%d]", field, at),
-				"%s overlaps a host name that another namespace has in pool %s of %s", b.Hostnames[at], b.Pool, b.Provider)
+			return autoscaling.FieldErrorf(fmt.Sprintf("%s[%d]", field, slices.Index(b.Hostnames, name)),
+				"%s overlaps a host name that another namespace has in pool %s of %s", name, b.Pool, b.Provider)
 		}
 	}
 	return nil
 }
 
-// foreignHostname returns the index of a name of b that overlaps one of another namespace in the same pool, or -1. A group
-// keeps its names until it is deleted.
-func foreignHostname(r fsm.Reader, namespace string, b autoscaling.BalancerRef) int {
-	if len(b.Hostnames) == 0 {
-		return -1
-	}
-	for g := range r.Groups("") {
-		for _, other := range g.Balancers {
-			if g.Namespace == namespace || !b.SamePool(other) {
-				continue
-			}
-			for _, taken := range other.Hostnames {
-				if at := slices.IndexFunc(b.Hostnames, func(name string) bool { return autoscaling.HostnamesOverlap(name, taken) }); at >= 0 {
-					return at
-				}
-			}
+// refusedHostname returns a new name of b that overlaps one of another namespace, or "". A caller that edits the other
+// group may have it. Without access control, that only takes a name back, for a group that serves all other names.
+func refusedHostname(tx *fsm.Tx, namespace string, b autoscaling.BalancerRef, old *autoscaling.GroupSpec) string {
+	b.Hostnames = slices.Clone(b.Hostnames)
+	for _, had := range old.Balancers {
+		switch {
+		case !b.SamePool(had):
+		case tx.Rights == nil && len(had.Hostnames) == 0:
+			return ""
+		default:
+			b.Hostnames = slices.DeleteFunc(b.Hostnames, func(name string) bool { return slices.Contains(had.Hostnames, name) })
 		}
 	}
-	return -1
+	return ownership.ForeignHostname(tx.Reader, namespace, b, tx.Rights)
 }

@@ -97,8 +97,14 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 				return problem
 			}
 		}
+		if !f.Governs() && tx.Rights != nil && !tx.Rights.Operates(g.Namespace) {
+			if err := o.Ownership.CheckCommand(tx, source, launch); err != nil {
+				return err
+			}
+		}
+		checkVolumes := o.Ownership.GuardVolumes(tx, g)
 		lifecycle.SetRefresh(tx, g, lifecycle.EnterRollback(*f, note.RefreshRolledBackBy(req.name()), tx.Now()))
-		return nil
+		return checkVolumes(g)
 	})
 }
 

@@ -2,6 +2,7 @@ package control
 
 import (
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/ownership"
 )
 
 // Operations are the requests on one cluster's state.
@@ -11,6 +12,8 @@ type Operations struct {
 	Floor Floor
 	// CheckKey returns an error unless this node has the master key. It answers from memory. Nil: it has all.
 	CheckKey func(keyID string) error
+	// Ownership guards what groups share.
+	Ownership ownership.Policy
 }
 
 // Caller identifies the caller of a request. Both fields may be empty.

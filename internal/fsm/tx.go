@@ -12,6 +12,13 @@ type IDs interface {
 	InstanceID() autoscaling.InstanceID
 }
 
+// Rights tells what a caller may do beyond the resource of its request.
+type Rights interface {
+	Edits(*autoscaling.Group) bool
+	EditsAll() bool                 // the groups of every namespace
+	Operates(namespace string) bool // all of its groups
+}
+
 // Tx is the newest state as one function sees and changes it. All changes are committed
 // together or not at all. A Tx is valid only while the function runs.
 //
@@ -25,6 +32,8 @@ type Tx struct {
 	Principal string
 	// LimitedToGroups is set if that caller may not edit the whole namespace.
 	LimitedToGroups bool
+	// Rights are those of that caller. They are nil without access control, and for the service itself.
+	Rights Rights
 
 	b *Batch
 }

@@ -95,6 +95,9 @@ func (m *mutation[A]) run(tx *fsm.Tx) (err error) {
 		}
 	}
 	tx.Principal, tx.LimitedToGroups = m.call.Principal, m.call.limitedToGroups()
+	if m.call.limited {
+		tx.Rights = m.call
+	}
 	answer, err := m.Run(tx)
 	var recorded *Recorded
 	switch {

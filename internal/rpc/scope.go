@@ -51,6 +51,24 @@ func (c *Call) edits(group string) bool {
 	return c.decide(pb.Permission_EDIT, autoscaling.GroupResource(c.Namespace(), group)) == access.Allowed
 }
 
+// May reports whether the caller has a permission for all of a resource. "" is the cluster.
+func (c *Call) May(p pb.Permission, resource string) bool {
+	return !c.limited || c.decide(p, resource) == access.Allowed
+}
+
+// Edits implements fsm.Rights.
+func (c *Call) Edits(g *autoscaling.Group) bool {
+	return c.May(pb.Permission_EDIT, autoscaling.GroupResource(g.Namespace, g.ID))
+}
+
+// EditsAll implements fsm.Rights.
+func (c *Call) EditsAll() bool { return c.May(pb.Permission_EDIT, "") }
+
+// Operates implements fsm.Rights.
+func (c *Call) Operates(namespace string) bool {
+	return c.May(pb.Permission_OPERATE, autoscaling.NamespaceResource(namespace))
+}
+
 func (c *Call) configurationID() string { return c.Resource[strings.LastIndex(c.Resource, "/")+1:] }
 
 // configuration returns the configuration of the call's namespace with the id or uid, or nil. own and foreign report
@@ -100,7 +118,8 @@ func (c *Call) CheckTemplate(r fsm.Reader, t *autoscaling.Template) error {
 	return nil
 }
 
-// CheckGroupSpec refuses the editor of groups a spec that takes another group's requests.
+// CheckGroupSpec refuses the editor of groups a new host name whose requests another group gets. Package ownership has
+// the rules for all callers.
 func (c *Call) CheckGroupSpec(r fsm.Reader, was *autoscaling.Group, spec *autoscaling.GroupSpec) error {
 	if !c.limited || c.decide(pb.Permission_EDIT, autoscaling.NamespaceResource(c.Namespace())) == access.Allowed {
 		return nil

@@ -128,6 +128,8 @@ func (p *Providers) Validate(nodes int) []error {
 		p.Balancer.validate("providers.balancer", nodes),
 		p.AccessList.validate("providers.access-list", nodes),
 		p.MetricSource.validate("providers.metric-source", nodes),
+		validateNamespaces("providers.balancer.%s.pools.%s", p.Balancer.namespaces("Pools")),
+		validateNamespaces("providers.access-list.%s.lists.%s", p.AccessList.namespaces("Lists")),
 	)
 	for name := range p.MetricSource {
 		if autoscaling.HasNames(name) {

@@ -137,7 +137,7 @@ func (n *Node) build() error {
 		Node: c.NodeID, Boot: uuid.NewString(), Store: store, Carrier: n.cluster, Now: n.cluster.Now, Keep: n.hasGroup,
 	})
 	n.platform = newPlatform(n.outside, store)
-	operations := control.Operations{Platform: n.platform, CheckKey: n.keys.Check}
+	operations := control.Operations{Platform: n.platform, CheckKey: n.keys.Check, Ownership: c.Providers.ownership()}
 	if err := n.openTraces(); err != nil {
 		return err
 	}

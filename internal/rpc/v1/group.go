@@ -37,6 +37,7 @@ func (s groupService) CreateGroup(ctx context.Context, req *pb.CreateGroupReques
 		Spec: spec, DesiredNamed: given.DesiredCapacity != nil, Paused: given.GetPaused(), Hooks: hooks,
 	})
 	s.warn(ctx, g)
+	s.warnOfOverlaps(ctx, g)
 	return g, err
 }
 
@@ -132,6 +133,9 @@ func (s groupService) UpdateGroup(ctx context.Context, req *pb.UpdateGroupReques
 		DesiredNamed: mask.Names(given, "desired_capacity"),
 	})
 	s.warn(ctx, g)
+	if mask.Names(given, "balancers") {
+		s.warnOfOverlaps(ctx, g)
+	}
 	return g, err
 }
 

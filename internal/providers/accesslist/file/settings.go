@@ -18,9 +18,17 @@ type Settings struct {
 	Directory string `json:"-" yaml:"directory,path"`
 	// Shell command that is run after each change, with the name and the file of the list in AS_LIST and AS_LIST_FILE.
 	ReloadCommand string `json:"reload-command,omitempty"`
+	// Settings of access lists by name. A list needs no entry.
+	Lists map[string]List `json:"lists,omitempty"`
 
 	// ReloadTimeout bounds the command; 0: 10 s. It is not a key of the file.
 	ReloadTimeout time.Duration `json:"-"`
+}
+
+// List is the settings of one list.
+type List struct {
+	// Namespaces whose groups may join the list. Not set: all.
+	Namespaces []string `json:"namespaces,omitempty"`
 }
 
 // Validate implements providers.Settings.

@@ -30,6 +30,8 @@ type List struct {
 	// User whose password, rights and limits the instances get, as `name@host`. The host is an
 	// address that no client has, such as 192.0.2.1. Each list has another name. Required.
 	TemplateUser string `json:"template-user"`
+	// Namespaces whose groups may join the list. Not set: all.
+	Namespaces []string `json:"namespaces,omitempty"`
 }
 
 // Validate implements providers.Settings.

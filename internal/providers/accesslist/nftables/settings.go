@@ -32,6 +32,8 @@ type List struct {
 	Set string `json:"set,omitempty"`
 	// Set of the IPv6 addresses, of type `ipv6_addr`.
 	Set6 string `json:"set6,omitempty"`
+	// Namespaces whose groups may join the list. Not set: all.
+	Namespaces []string `json:"namespaces,omitempty"`
 }
 
 var families = map[string]nftables.TableFamily{

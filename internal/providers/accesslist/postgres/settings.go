@@ -36,6 +36,8 @@ type List struct {
 	// First word of the lines: `hostssl` requires TLS, `host` does not. Without the key it is `host`, but `hostssl` for
 	// instances that a `hostnossl … reject` line of the file applies to.
 	ConnectionType string `json:"connection-type,omitempty"`
+	// Namespaces whose groups may join the list. Not set: all.
+	Namespaces []string `json:"namespaces,omitempty"`
 }
 
 const defaultAuthMethod = "scram-sha-256"

@@ -32,6 +32,8 @@ type PoolConfig struct {
 	Listen string `json:"-" yaml:"listen"`
 	// Protocol: `http` or `tcp`. Required.
 	Mode Mode `json:"mode"`
+	// Namespaces whose groups may join the pool. Not set: all.
+	Namespaces []string `json:"namespaces,omitempty"`
 	// How the targets are checked.
 	HealthCheck HealthCheck `json:"health-check,omitzero"`
 	// Number of clients' connections to this node; fewer where file descriptors are scarce.

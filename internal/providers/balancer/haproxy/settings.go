@@ -38,6 +38,8 @@ type Settings struct {
 type Pool struct {
 	// Backend in the configuration of HAProxy. It belongs to this pool alone. Required.
 	Backend string `json:"backend"`
+	// Namespaces whose groups may join the pool. Not set: all.
+	Namespaces []string `json:"namespaces,omitempty"`
 	// Port of the targets if neither the group nor its configuration states one.
 	Port int32 `json:"port,omitempty"`
 	// Time in which the traffic of a new server grows to its full share.

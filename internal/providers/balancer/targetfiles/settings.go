@@ -33,6 +33,8 @@ type Settings struct {
 type Pool struct {
 	// Port of the targets if neither the group nor its configuration states one.
 	Port int32 `json:"port,omitempty"`
+	// Namespaces whose groups may join the pool. Not set: all.
+	Namespaces []string `json:"namespaces,omitempty"`
 }
 
 // Validate implements providers.Settings.

@@ -26,6 +26,9 @@ type Settings struct {
 	Cgroups string `json:"cgroups,omitempty"`
 	// Patterns of the files that instances may execute, such as `/usr/bin/*`; `*` matches no slash. Empty: any file.
 	AllowedCommands []string `json:"allowed-commands,omitempty"`
+	// Whether callers whose grants are limited to groups are refused any change of what instances run: of the command,
+	// its arguments and its environment.
+	LockCommands bool `json:"lock-commands,omitempty"`
 }
 
 // SetDefaults implements the defaults of providers.Settings.

@@ -1,0 +1,90 @@
+// Package ownership knows which groups use the things that have one name in the whole cluster: the routes of pools,
+// access lists and volumes. It judges what a change adds to a group's use of them, and never what is stored already.
+// It is pure, and writes nothing.
+package ownership
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Policy is what the providers' settings say about shared things. The zero value has no restrictions and no volumes.
+type Policy struct {
+	// Pools and Lists have the namespaces that may use each. One without any is open to all.
+	Pools, Lists map[Name][]string
+	// Volumes reads a provider_config, for each compute provider whose volumes have shared names.
+	Volumes map[string]func(providerConfig []byte) (writableByName map[string]bool)
+	// OnNodes has the compute providers that run commands on the nodes' hosts, and Locked those of them with
+	// lock-commands.
+	OnNodes, Locked map[string]bool
+}
+
+// Name names a pool, an access list or a volume.
+type Name struct{ Provider, ID string }
+
+func (n Name) String() string { return n.ID + " of " + n.Provider }
+
+// Admits reports whether the setting namespaces of a pool or list lets the namespace in.
+func Admits(namespaces []string, namespace string) bool {
+	return len(namespaces) == 0 || slices.Contains(namespaces, namespace)
+}
+
+// CheckGroup refuses a group that takes more than it did. was is nil for a new group.
+func (p Policy) CheckGroup(tx *fsm.Tx, g, was *autoscaling.Group) error {
+	if was == nil {
+		was = &autoscaling.Group{}
+	}
+	if err := p.checkRoutes(tx, g, was); err != nil {
+		return err
+	}
+	if err := p.checkLists(tx, g, was); err != nil {
+		return err
+	}
+	if g.Configuration == was.Configuration && slices.Equal(g.Zones, was.Zones) {
+		return nil
+	}
+	return p.GuardVolumes(tx, was)(g)
+}
+
+// GuardConfiguration is called before c and its latest version v are put, and its result afterwards. That judges the
+// change by its effect on the groups that name the configuration.
+func (p Policy) GuardConfiguration(tx *fsm.Tx, c, was *autoscaling.Configuration,
+	v *autoscaling.ConfigurationVersion) func() error {
+	latest := tx.ConfigurationVersion(c.UID, was.Latest)
+	a, b := &v.Template, &latest.Template
+	sameMounts := c.Default == was.Default && a.Provider == b.Provider &&
+		bytes.Equal(a.ProviderConfig, b.ProviderConfig) && maps.Equal(a.HostSelector, b.HostSelector)
+	var groups []*autoscaling.Group
+	if !sameMounts {
+		groups = slices.Collect(tx.GroupsUsing(c.UID))
+	}
+	checkVolumes := p.GuardVolumes(tx, groups...)
+	return func() error {
+		return cmp.Or(
+			p.CheckCommand(tx, v, latest),
+			p.CheckCommand(tx, tx.ConfigurationVersion(c.UID, c.Default), tx.ConfigurationVersion(c.UID, was.Default)),
+			checkVolumes(groups...),
+		)
+	}
+}
+
+// editsAll reports whether no group is foreign to the caller.
+func editsAll(tx *fsm.Tx) bool { return tx.Rights == nil || tx.Rights.EditsAll() }
+
+// denied never names the other group, which the caller may have no right to see.
+func denied(tx *fsm.Tx, format string, args ...any) error {
+	err := autoscaling.Errorf(autoscaling.PermissionDenied, "%s may not %s", tx.Principal, fmt.Sprintf(format, args...))
+	err.Metadata = map[string]string{"permission": "EDIT"}
+	return err
+}
+
+func notAdmitted(field, kind string, name Name, namespace string) error {
+	return autoscaling.FieldErrorf(field, "%s %s is not for namespace %s: see its setting namespaces on the nodes",
+		kind, name, namespace)
+}
