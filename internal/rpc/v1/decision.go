@@ -61,6 +61,7 @@ func (s decisionService) ListFindings(
 		return nil, err
 	}
 	var all []explain.Finding
+	call, policy := rpc.CallOf(ctx), s.operations.Ownership
 	if req.GetGroup() == "" {
 		namespace, err := listedNamespace(v.Reader, req.GetParent())
 		if err != nil {
@@ -72,6 +73,10 @@ func (s decisionService) ListFindings(
 		all = append(all, s.held.findings(ctx, v, namespace)...)
 		all = append(all, explain.LoadFindings(v.Reader, v.Groups(namespace), s.shortages)...)
 		all = append(all, explain.RuleFindings(v.Reader, v.Groups(namespace), s.evaluations, now)...)
+		all = append(all, explain.SharingFindings(v.Reader, v.Groups(namespace), policy, now, call.Sees)...)
+		if s.server.HasAccessControl() {
+			all = append(all, explain.TokenFindings(v.Reader, policy, now, call.May(pb.Permission_ADMINISTER, ""))...)
+		}
 	} else {
 		g, err := control.FindGroup(v.Reader, control.GroupName{Namespace: namespaceOf(req.GetParent()), ID: req.GetGroup()})
 		if err != nil {
@@ -81,8 +86,9 @@ func (s decisionService) ListFindings(
 		all = explain.GroupFindings(v.Reader, g, now)
 		all = append(all, explain.LoadFindings(v.Reader, only, s.shortages)...)
 		all = append(all, explain.RuleFindings(v.Reader, only, s.evaluations, now)...)
+		all = append(all, explain.SharingFindings(v.Reader, only, policy, now, call.Sees)...)
 	}
-	call := rpc.CallOf(ctx) // findings of the cluster are in the lists of all namespaces
+	// Findings of the cluster are in the lists of all namespaces.
 	all = slices.DeleteFunc(all, func(f explain.Finding) bool { return !call.Sees(cmp.Or(f.Group, f.Resource)) })
 	page, err := rpc.List(req, rpc.Lister[explain.Finding, *pb.Finding]{
 		Records: rpc.SortedByKey(slices.Values(all), findingKey), Key: findingKey, Message: findingMessage,
