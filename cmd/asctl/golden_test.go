@@ -213,6 +213,11 @@ func TestCommands(t *testing.T) {
 			"cluster status", "cluster status -o wide", "cluster status -o json", "cluster transfer-leadership n2 -o name", "cluster transfer-leadership", "cluster set-time", "cluster set-time --force --dry-run", "cluster set-time -o json",
 			"cluster add-node n4 10.0.0.4:7490", "cluster remove-node n3 --dry-run", "cluster remove-node n3", "cluster promote n3", "cluster demote n3 -o name", "cluster upgrade-check", "cluster finalize-upgrade", "cluster finalize-upgrade --dry-run", "cluster autopilot get", "cluster autopilot set --remove-dead-after 24h", "cluster autopilot set --stabilization-time 1m -o json", "node list", "node list -o yaml", "node list -o name",
 		}},
+		{"upgrade_tokens", func() *fake {
+			return clustered().answer("ListFindings", &pb.ListFindingsResponse{Findings: []*pb.Finding{
+				{Problem: "Token 1a2b3c4d (ci) can run commands on the nodes.", Next: "To forbid that, set lock-commands."},
+			}}, nil)
+		}, []string{"cluster upgrade-check", "cluster finalize-upgrade", "cluster finalize-upgrade -o name"}},
 		{"audit", func() *fake {
 			return newFake().answer("TailAuditLog", &pb.AuditEntry{
 				Time: at(0), Node: "n1", Principal: "cert:alice", Source: "192.0.2.1", Method: "/autoscaling.v1.GroupService/PauseGroup",

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -29,6 +31,7 @@ is refused while some nodes are upgraded and others are not.`,
 			examples: []string{"cluster finalize-upgrade"},
 			method:   "FinalizeUpgrade",
 			show: func(ctx context.Context, c *call, m proto.Message) error {
+				defer noteTokens(ctx, c)
 				if c.Flags.FormatGiven {
 					return showCluster(ctx, c, m)
 				}
@@ -54,7 +57,29 @@ func stateLevel(status *pb.ClusterStatus) string {
 	return fmt.Sprintf("state level %d (voters: %s)", status.StateLevel, strings.Join(known, ", "))
 }
 
-func showUpgradeCheck(_ context.Context, c *call, m proto.Message) error {
+// noteTokens warns of each group's token that can run commands on the nodes. The called node responds itself, since the
+// leader is upgraded last. A failure does not change the command's result.
+func noteTokens(ctx context.Context, c *call) {
+	conn, err := c.Connect()
+	if err != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	_, items, err := resource.Findings.List(ctx, conn, resource.Query{
+		Parent: resource.NamespaceName("-"), Filter: `kind = "TOKEN_RUNS_COMMANDS"`, Consistency: pb.Consistency_STALE,
+	}, 0)
+	if err != nil {
+		c.Note("warning: the tokens of groups could not be checked; see asctl doctor")
+	}
+	for _, m := range items {
+		f := m.(*pb.Finding)
+		c.Note("warning: %s %s", f.Problem, f.Next)
+	}
+}
+
+func showUpgradeCheck(ctx context.Context, c *call, m proto.Message) error {
+	defer noteTokens(ctx, c)
 	status := m.(*pb.ClusterStatus)
 	obstacles := upgradeObstacles(status)
 	switch {
