@@ -1,7 +1,6 @@
 package v1
 
 import (
-	"reflect"
 	"testing"
 	"time"
 
@@ -39,8 +38,11 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 			autoscaling.TerminateDefault, autoscaling.TerminateOldestInstance, autoscaling.TerminateNewestInstance,
 			autoscaling.TerminateOldestConfiguration, autoscaling.TerminateLeastBusy, autoscaling.TerminateRandomSeeded,
 		},
-		AttachedLast:          true,
-		Balancers:             []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Port: 80, Weight: 0, DrainTimeout: time.Second}},
+		AttachedLast: true,
+		Balancers: []autoscaling.BalancerRef{
+			{Provider: "edge", Pool: "web", Port: 80, Weight: 0, DrainTimeout: time.Second},
+			{Provider: "edge", Pool: "api", Port: 81, Weight: 2, DrainTimeout: time.Minute, Hostnames: []string{"api.test"}, HealthPath: "/up"},
+		},
 		AccessLists:           []autoscaling.AccessListRef{{Provider: "files", List: "web"}},
 		NewInstancesProtected: true, KeepProtectedUnhealthy: true,
 		LaunchTimeout: time.Minute, LaunchFailureLimit: 3,
@@ -58,19 +60,16 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		WarmPool:    &autoscaling.WarmPoolSpec{Size: 2, Mode: autoscaling.ParkSaved, Reuse: true},
 		ScaleToZero: &autoscaling.ScaleToZero{IdleTime: time.Hour, HoldTimeout: time.Second, QuietPaths: []string{"/up"}},
 	}
-	for i := range reflect.TypeOf(full).NumField() { // nothing is forgotten
-		if reflect.ValueOf(full).Field(i).IsZero() {
-			t.Errorf("%s is not set", reflect.TypeOf(full).Field(i).Name)
-		}
-	}
 	wantFull(t, groupSpecMessage(&autoscaling.Meta{Labels: labels, ExternalNames: labels, DialectFields: labels}, &full),
 		"name", "ari", "uid", "create_time", "update_time", "etag", "paused", "hooks", "state", "conditions", "counts", "cooldown_until", "generation",
-		"launch_configuration", "refresh")
+		"launch_configuration", "refresh", "health_check.probe.tcp")
 	tcp := autoscaling.DefaultGroupSpec()
 	tcp.HealthCheck.Probe = &autoscaling.Probe{Interval: time.Second, Timeout: time.Second, UnhealthyThreshold: 1, HealthyThreshold: 1}
 	tcp.Configuration = autoscaling.ConfigurationRef{ID: "web", UseDefault: true}
 	latest := autoscaling.DefaultGroupSpec()
 	latest.Configuration.ID = "web"
+	latest.Rollout = &autoscaling.Rollout{AutoRollback: true}
+	wantEveryField(t, full, tcp, latest)
 	for name, spec := range map[string]autoscaling.GroupSpec{"full": full, "tcp probe": tcp, "latest": latest, "default": autoscaling.DefaultGroupSpec()} {
 		m := groupSpecMessage(&autoscaling.Meta{Labels: labels, ExternalNames: labels}, &spec)
 		got, err := convert.GroupSpec(m, "default")
@@ -144,10 +143,14 @@ func TestTemplatesComeBackAsTheyWere(t *testing.T) {
 			Provider: "sim", InstanceTypes: []autoscaling.InstanceType{{Type: "big", Weight: 4}, {Type: "small", Weight: 1}},
 			Image: "i", Command: []string{"c"}, Args: []string{"a"}, Env: map[string]string{"K": "v"},
 			CPUMillis: 1, MemoryMiB: 2, BandwidthMbps: 3, Disks: []autoscaling.Disk{{SizeGiB: 4, Type: "ssd"}}, Ports: []int32{80, 81},
+			SecretEnv: map[string]string{"S": "s"}, HostSelector: map[string]string{"disk": "ssd"},
 			UserData: "u", Labels: labels, StopTimeout: 7 * time.Second, ProviderConfig: []byte(`{"a":{"b":[1,true,null]},"z":"y"}`),
 		},
 		"little": {Provider: "sim", StopTimeout: autoscaling.DefaultStopTimeout},
 	} {
+		if name == "full" {
+			wantEveryField(t, want)
+		}
 		m := &pb.Configuration{Labels: want.Labels}
 		showTemplate(&want, m)
 		got, err := template(m)
@@ -171,6 +174,7 @@ func TestRulesComeBackAsTheyWere(t *testing.T) {
 			Meta: autoscaling.Meta{Labels: labels, ExternalNames: labels}, Disabled: true,
 			Simple: &autoscaling.SimpleRule{AdjustmentType: kind, Adjustment: -3, MinAdjustmentMagnitude: 2, Cooldown: &minute, Rounding: autoscaling.RoundNearest},
 		}
+		wantEveryField(t, *want.Simple)
 		var got autoscaling.Rule
 		if err := readRule(ruleSpec(&want), webName, &got); err != nil {
 			t.Fatal(err)

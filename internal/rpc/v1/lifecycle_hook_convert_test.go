@@ -19,21 +19,18 @@ import (
 // every field: a field that is added to the API and not converted fails here.
 func wantFull(t *testing.T, m proto.Message, except ...protoreflect.Name) {
 	t.Helper()
-	r := m.ProtoReflect()
-	unset := map[protoreflect.Name]bool{}
-	for i := range r.Descriptor().Fields().Len() {
-		if f := r.Descriptor().Fields().Get(i); !r.Has(f) {
-			unset[f.Name()] = true
-		}
-	}
+	kind, set := m.ProtoReflect().Descriptor().Name(), map[protoreflect.Name]bool{}
+	noteMessageFields(set, "", m.ProtoReflect())
 	for _, name := range except {
-		if !unset[name] {
-			t.Errorf("%s.%s is set", r.Descriptor().Name(), name)
+		if isSet, exists := set[name]; isSet || !exists {
+			t.Errorf("%s.%s is set, or is no field", kind, name)
 		}
-		delete(unset, name)
+		delete(set, name)
 	}
-	for name := range unset {
-		t.Errorf("%s.%s is not shown", r.Descriptor().Name(), name)
+	for name, isSet := range set {
+		if !isSet {
+			t.Errorf("%s.%s is not shown", kind, name)
+		}
 	}
 }
 
@@ -121,8 +118,10 @@ func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 		Trouble: &autoscaling.Trouble{UnhealthySince: 3},
 		ID:      "i-0000000000000000a", State: autoscaling.TerminatingWait, Step: autoscaling.StepHooks, Health: autoscaling.HealthUnhealthy, Host: "h1",
 		Activity: 7, Leaving: 8, MachineID: "m", MachineCreateTime: 1, Addresses: []string{"10.0.0.1"}, Protected: true,
-		Entrusted: true, Balancers: []autoscaling.BalancerAttachment{{Provider: "edge"}}, CreateTime: 1, StateTime: 2,
-		Deadline: 9, StatusReason: "r", WarmUntil: 4, Timeline: autoscaling.NewTimeline(autoscaling.TimelineEntry{State: autoscaling.Pending}),
+		Entrusted: true, Balancers: []autoscaling.BalancerAttachment{{Provider: "edge", Pool: "web", Port: 80}}, CreateTime: 1, StateTime: 2,
+		AccessLists: []autoscaling.AccessListAttachment{{Provider: "files", List: "db"}},
+		Deadline:    9, StatusReason: "r", WarmUntil: 4, Timeline: autoscaling.NewTimeline(autoscaling.TimelineEntry{State: autoscaling.Pending},
+			autoscaling.TimelineEntry{Step: autoscaling.StepHooks, Time: 1, Message: "m"}),
 		Waits:    []autoscaling.HookWait{{Token: "secret", Hook: "drain", StartTime: 1, Deadline: 2, DefaultResult: autoscaling.ResultContinue, Result: autoscaling.ResultAbandon, EndTime: 3, EndedBy: "me"}},
 		RunHooks: true, Canary: true, LifetimeUntil: 5, Replaces: "i-0",
 		Published: &autoscaling.Published{Endpoints: []autoscaling.Endpoint{{Port: 80, Address: "10.0.0.1:32000"}}, SharedAddress: true},
@@ -160,15 +159,19 @@ func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 func TestActivitiesShowEverythingThatIsKnown(t *testing.T) {
 	a := &autoscaling.Activity{
 		ID: 7, Namespace: "default", GroupID: "web", Kind: autoscaling.Detach, Status: autoscaling.ActivityRejected,
-		Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerManual}, Cause: "c", From: 1, To: 2, Balancers: []autoscaling.BalancerRef{{Provider: "edge"}},
-		Notes: []note.Note{"n"}, Outcomes: []autoscaling.Outcome{{Instance: "i-0000000000000000a", Direction: autoscaling.DirectionDetach, Status: autoscaling.OutcomeFailed, StartTime: 1, EndTime: 2, Error: "e", Cause: "c"}},
+		Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerManual, Source: "s", Rule: "r", Principal: "p", RequestID: "i"},
+		Cause:   "c", From: 1, To: 2, Balancers: []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Port: 80}},
+		AccessLists: []autoscaling.AccessListRef{{Provider: "files", List: "db"}},
+		Notes:       []note.Note{"n"}, Outcomes: []autoscaling.Outcome{{Instance: "i-0000000000000000a", Direction: autoscaling.DirectionDetach, Status: autoscaling.OutcomeFailed, StartTime: 1, EndTime: 2, Error: "e", Cause: "c"}},
 		Reason: autoscaling.WrongState, Message: "m", Repeats: 3, LastTime: 4, StartTime: 1, EndTime: 5,
 		Victims:    []autoscaling.Victim{{Instance: "i-1", Why: "the oldest"}},
 		Violations: []autoscaling.Violation{{Field: "instances[1]", Message: "i-1 is TERMINATING"}},
-		Decision:   &autoscaling.Decision{Winner: "cpu"},
+		Decision: &autoscaling.Decision{Winner: "cpu", Clamp: "MAX_SIZE", Recommendations: []autoscaling.Recommendation{
+			{Rule: "cpu", Value: 1, Load: 2, Forecast: 3, Reserve: 4, Capacity: 5},
+		}},
 	}
 	m := activityMessage(emptyReader, a)
-	wantFull(t, m, "external_names", "labels", "configuration")
+	wantFull(t, m, "external_names", "labels", "configuration", "attachments.balancers.state", "attachments.access_lists.state")
 	wantFull(t, m.GetInstances()[0])
 	wantFull(t, m.GetVictims()[0])
 	wantFull(t, m.GetViolations()[0])

@@ -41,8 +41,7 @@ func TestNotificationTargetsComeBackAsTheyWere(t *testing.T) {
 	}
 	full := want
 	full.Meta = autoscaling.Meta{UID: "u", ID: "ops", Namespace: "default", Labels: labels, ExternalNames: labels, CreateTime: 1, UpdateTime: 2, Revision: 3}
-	wantFull(t, notificationTargetMessage(emptyReader, &full))
-	wantFull(t, notificationTargetMessage(emptyReader, &full).GetWebhook(), "secret")
+	wantFull(t, notificationTargetMessage(emptyReader, &full), "webhook.secret", "status.last_error", "status.oldest_time")
 }
 
 func TestNotificationsComeBackAsTheyWere(t *testing.T) {
