@@ -105,6 +105,7 @@ func newSimulation(t judge, seed uint64) *simulation {
 		ops: control.Operations{Platform: controltest.NewPlatform()}, now: controltest.Start,
 		cloud: newCloud(), list: newGuarded(), pool: newGuarded(), leftList: map[autoscaling.UID]bool{}, ended: map[autoscaling.UID]bool{}, unproven: map[autoscaling.UID]int{}, used: map[autoscaling.UID]int32{},
 	}
+	s.machine.CheckLevels()
 	s.cloud.started, s.cloud.stopping, s.cloud.ending = s.onStart, s.onStop, s.onEnd
 	s.check, s.old = s.checkState, time.Minute
 	s.do("bootstrap", func(tx *fsm.Tx) error {
