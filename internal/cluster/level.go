@@ -87,6 +87,12 @@ func raiseLevel(tx *fsm.Tx, level int32, version string) {
 	})
 }
 
+// KnownLevel returns the highest state level that the version of a node knows.
+func (n *Node) KnownLevel(id string) int32 {
+	record := n.record(id)
+	return record.KnownLevel()
+}
+
 // foundingLevel returns the level of a new cluster's state: the highest one that all nodes know.
 func (n *Node) foundingLevel() int32 {
 	level := n.cfg.StateLevel

@@ -79,6 +79,9 @@ func (s *Server) hop(ctx context.Context, r *route, leader Leader, message *Enco
 		}
 		defer s.forwarding.Release(size)
 	}
+	if err := s.checkLeaderKnows(r, leader, message); err != nil {
+		return nil, s.refuseForLeader(CallOf(ctx), message, err)
+	}
 	answer, header, err := s.peers.invoke(outgoing(ctx), leader.GRPCAddress, r.method, message)
 	if err != nil {
 		err = s.hopFailed(ctx, r, leader, err)

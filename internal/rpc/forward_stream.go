@@ -60,7 +60,7 @@ func (s *Server) forwardStream(stream grpc.ServerStream, r *route, srv any) erro
 	defer done()
 	// This goroutine ends at the latest when the handler returns: that ends the
 	// caller's stream, and cancel the leader's.
-	go s.sendUp(ctx, client, up, r.method, cancel)
+	go s.sendUp(ctx, client, up, leader, cancel)
 	for {
 		answer := new(Encoded)
 		if err := up.RecvMsg(answer); err != nil {
@@ -80,12 +80,13 @@ func (s *Server) forwardStream(stream grpc.ServerStream, r *route, srv any) erro
 
 // sendUp sends the caller's messages to the leader until there are no more.
 func (s *Server) sendUp(
-	ctx context.Context, from *admittingStream, to grpc.ClientStream, method string, cancel context.CancelCauseFunc,
+	ctx context.Context, from *admittingStream, to grpc.ClientStream, leader Leader, cancel context.CancelCauseFunc,
 ) {
+	r := from.call.route
 	defer from.release()
 	defer func() {
 		if p := recover(); p != nil {
-			cancel(s.Panicked(method, p).Err()) // ends the call
+			cancel(s.Panicked(r.method, p).Err()) // ends the call
 		}
 	}()
 	for {
@@ -96,6 +97,10 @@ func (s *Server) sendUp(
 			return
 		case err != nil:
 			cancel(err) // the caller broke off, which the leader must not take for the end of the stream
+			return
+		}
+		if err := s.checkLeaderKnows(r, leader, message); err != nil {
+			cancel(err)
 			return
 		}
 		if s.sendMessage(ctx, to, message) != nil {
@@ -138,6 +143,9 @@ func (s *Server) openStream(
 	err = s.tryLeader(ctx, func(found Leader) (err error) {
 		if leader = found; leader.Self {
 			return nil
+		}
+		if err := s.checkLeaderKnows(r, leader, new(Encoded)); err != nil { // the method; sendUp checks the messages
+			return err
 		}
 		if up, done, err = s.peers.open(outgoing(ctx), leader.GRPCAddress, &r.streamDesc, r.method); err != nil {
 			return s.hopFailed(ctx, r, leader, err)

@@ -46,6 +46,8 @@ type States interface {
 type Leadership interface {
 	// Leader is cheap: every call uses it.
 	Leader() Leader
+	// KnownLevel returns the highest state level that the version of a node knows.
+	KnownLevel(id string) int32
 	// TransferLeadership makes another node the leader; "" lets the node choose. A dry run only
 	// checks.
 	TransferLeadership(ctx context.Context, id string, dryRun bool) error

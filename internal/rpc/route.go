@@ -45,6 +45,7 @@ type route struct {
 	method      string // "/autoscaling.v1.GroupService/GetGroup"
 	place       place
 	repeatable  bool
+	descriptor  protoreflect.MethodDescriptor
 	input       protoreflect.MessageDescriptor
 	resource    fieldPath        // of the request, see resourceField
 	consistency protowire.Number // the number of the field, of reads
@@ -90,6 +91,7 @@ func (s *Server) newRoute(service, method string, desc protoreflect.ServiceDescr
 	input := m.Input()
 	r := &route{
 		method: "/" + service + "/" + method, input: input, resource: resourceField(input), permission: PermissionOf(m),
+		descriptor: m,
 	}
 	r.ofCluster = desc.Name() == "NamespaceService" && r.permission == pb.Permission_ADMINISTER
 	if f := input.Fields().ByName("requests"); f != nil {

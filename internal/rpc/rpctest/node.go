@@ -42,6 +42,8 @@ type Node struct {
 	Transfers atomic.Pointer[string] // to which leadership was transferred last
 	// Age is how long ago the node has heard from the leader, as a time.Duration; 0: 7 ms.
 	Age atomic.Int64
+	// LeaderLevel makes the node believe that the leader knows only this state level; 0: the newest.
+	LeaderLevel atomic.Int32
 	// Loading takes the node's state away, as if it had not loaded it yet.
 	Loading atomic.Bool
 
@@ -54,6 +56,7 @@ type Node struct {
 func newNode(c *Cluster, id string) *Node {
 	n := &Node{cluster: c, ID: id, machine: fsm.NewMachine(), listen: bufconn.Listen(1 << 20), Samples: &Samples{}}
 	n.machine.Level = fsm.StateLevel + 1 // see FinalizeUpgrade
+	n.machine.CheckLevels()
 	return n
 }
 
@@ -161,6 +164,8 @@ func (n *Node) Leader() rpc.Leader {
 	}
 	return rpc.Leader{ID: l.ID, GRPCAddress: l.ID, Self: l == n}
 }
+
+func (n *Node) KnownLevel(string) int32 { return cmp.Or(n.LeaderLevel.Load(), fsm.StateLevel) }
 
 func (n *Node) TransferLeadership(_ context.Context, id string, dryRun bool) error {
 	if id != "" && !slices.ContainsFunc(n.cluster.Nodes, func(m *Node) bool { return m.ID == id }) {

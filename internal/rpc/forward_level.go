@@ -1,0 +1,218 @@
+package rpc
+
+import (
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"google.golang.org/genproto/googleapis/api/annotations"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/fieldmaskpb"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// releasedAPI is a list of apiRelease. A test extends it after a release.
+//
+//go:embed released_api.json
+var releasedAPI []byte
+
+// apiRelease has the methods, fields and enum values that a release added to requests.
+type apiRelease struct {
+	Commit string
+	Level  int32                            // the highest state level that it knows
+	Added  map[protoreflect.FullName]string // names with spaces between them, by their scope
+}
+
+// releasedLevels returns the level of the first release that has each name.
+var releasedLevels = sync.OnceValue(func() map[protoreflect.FullName]int32 {
+	var releases []apiRelease
+	if err := json.Unmarshal(releasedAPI, &releases); err != nil {
+		panic("rpc: " + err.Error())
+	}
+	levels := map[protoreflect.FullName]int32{}
+	for _, r := range releases {
+		for scope, names := range r.Added {
+			for name := range strings.FieldsSeq(names) {
+				levels[scope.Append(protoreflect.Name(name))] = r.Level
+			}
+		}
+	}
+	return levels
+})
+
+// checkLeaderKnows refuses a request of which the leader would ignore a part because it runs an earlier release.
+func (s *Server) checkLeaderKnows(r *route, leader Leader, message *Encoded) error {
+	state := s.node.View().Reader
+	if state.HasLevel(fsm.StateLevel) {
+		return nil
+	}
+	older := olderLeader{level: s.node.KnownLevel(leader.ID), state: state}
+	if older.level >= fsm.StateLevel {
+		return nil
+	}
+	unknown := string(r.descriptor.Name())
+	if older.knows(r.descriptor) {
+		request := r.newRequest()
+		if err := message.decode(request); err != nil {
+			return unreadable(err)
+		}
+		unknown = withinResource(r.input, older.unknownIn(request.ProtoReflect()))
+	}
+	if unknown == "" {
+		return nil
+	}
+	return autoscaling.Errorf(autoscaling.WrongState,
+		"%s needs a newer version than the leader %s runs: upgrade all nodes, then run `asctl cluster finalize-upgrade`",
+		unknown, leader.ID)
+}
+
+// refuseForLeader returns the refusal, unless the request is denied or invalid: a leader reports that first.
+func (s *Server) refuseForLeader(c *Call, message *Encoded, refusal error) error {
+	request := c.route.newRequest()
+	if err := message.decode(request); err != nil {
+		return unreadable(err)
+	}
+	if err := s.admit(c, request); err != nil {
+		return err
+	}
+	return refusal
+}
+
+// olderLeader finds what an earlier release does not know. Its methods return the path of the first such part, or "".
+type olderLeader struct {
+	level int32
+	state fsm.Reader
+}
+
+func (o olderLeader) knows(d protoreflect.Descriptor) bool {
+	level, released := releasedLevels()[d.FullName()]
+	return released && level <= o.level
+}
+
+func (o olderLeader) unknownIn(m protoreflect.Message) string {
+	fields := m.Descriptor().Fields()
+	for i := range fields.Len() {
+		f := fields.Get(i)
+		if !m.Has(f) || isOutputOnly(f) || mayBeIgnored(m, f) {
+			continue
+		}
+		if unknown := o.unknownInField(m, f); unknown != "" {
+			return unknown
+		}
+	}
+	return ""
+}
+
+func (o olderLeader) unknownInField(m protoreflect.Message, f protoreflect.FieldDescriptor) (unknown string) {
+	name, value := string(f.Name()), m.Get(f)
+	switch masked := maskedPaths(m, f); {
+	case !o.knows(f):
+		return name
+	case masked != nil:
+		for i := 0; i < len(masked) && unknown == ""; i++ {
+			unknown = within(name, o.unknownAt(value.Message(), masked[i]))
+		}
+	case f.IsList():
+		for i := 0; i < value.List().Len() && unknown == ""; i++ {
+			unknown = o.unknownInValue(fmt.Sprintf("%s[%d]", name, i), f, value.List().Get(i))
+		}
+	case f.IsMap():
+		value.Map().Range(func(_ protoreflect.MapKey, v protoreflect.Value) bool {
+			unknown = o.unknownInValue(name, f.MapValue(), v)
+			return unknown == ""
+		})
+	default:
+		return o.unknownInValue(name, f, value)
+	}
+	return unknown
+}
+
+func (o olderLeader) unknownInValue(name string, f protoreflect.FieldDescriptor, v protoreflect.Value) string {
+	if f.Message() != nil && isOwn(f.Message()) {
+		return within(name, o.unknownIn(v.Message()))
+	}
+	if f.Enum() != nil {
+		if value := f.Enum().Values().ByNumber(v.Enum()); value != nil && !o.knows(value) {
+			return name + " " + string(value.Name())
+		}
+	}
+	return ""
+}
+
+// unknownAt checks a path of an update mask, and the value there.
+func (o olderLeader) unknownAt(m protoreflect.Message, masked string) string {
+	if c, ok := m.Interface().(*pb.Configuration); ok && masked == "default_version" && o.keepsDefault(c) {
+		return ""
+	}
+	name, rest, nested := strings.Cut(masked, ".")
+	f := fieldNamed(m.Descriptor(), name)
+	switch {
+	case isOutputOnly(f):
+		return ""
+	case nested && o.knows(f):
+		return within(name, o.unknownAt(m.Get(f).Message(), rest))
+	}
+	return o.unknownInField(m, f)
+}
+
+// keepsDefault reports whether default_version stays as it is. Level 1 only shows the field, and callers send it back.
+func (o olderLeader) keepsDefault(c *pb.Configuration) bool {
+	namespace, id, _ := strings.Cut(strings.TrimPrefix(c.GetName(), "namespaces/"), "/configurations/")
+	current := int32(1) // of a configuration that is too new for this node's state
+	name := control.ConfigurationName{Namespace: namespace, ID: id}
+	if found, err := control.FindConfiguration(o.state, name); err == nil {
+		current = found.Default
+	}
+	return c.GetDefaultVersion() == 0 || c.GetDefaultVersion() == current
+}
+
+// mayBeIgnored reports whether a request that succeeds has the same effect without the field.
+func mayBeIgnored(m protoreflect.Message, f protoreflect.FieldDescriptor) bool {
+	switch m := m.Interface().(type) {
+	case *pb.Configuration:
+		return f.Name() == "default_version" // it counts only in a mask
+	case *pb.DeleteConfigurationRequest:
+		return f.Name() == "deferred" // an older leader refuses what it would have to defer
+	case *pb.Rule:
+		return f.Name() == "mode" && m.GetMode() == pb.Rule_ACTIVE
+	}
+	return false
+}
+
+// maskedPaths returns the paths that an update changes of the resource in a field. nil: all that is set counts.
+func maskedPaths(m protoreflect.Message, f protoreflect.FieldDescriptor) []string {
+	update, ok := m.Interface().(interface{ GetUpdateMask() *fieldmaskpb.FieldMask })
+	if !ok || !isResource(f) {
+		return nil
+	}
+	mask, err := ParseMask(update.GetUpdateMask(), m.Get(f).Message().Interface())
+	if err != nil || slices.Contains(mask.paths.GetPaths(), "*") {
+		return nil
+	}
+	return mask.paths.GetPaths()
+}
+
+func within(field, inner string) string {
+	if inner == "" {
+		return ""
+	}
+	return field + "." + inner
+}
+
+// isOwn reports whether this API defines d, unlike a timestamp.
+func isOwn(d protoreflect.Descriptor) bool {
+	return d.ParentFile().Package() == pb.File_autoscaling_v1_group_proto.Package()
+}
+
+func isOutputOnly(f protoreflect.FieldDescriptor) bool {
+	behaviours, _ := proto.GetExtension(f.Options(), annotations.E_FieldBehavior).([]annotations.FieldBehavior)
+	return slices.Contains(behaviours, annotations.FieldBehavior_OUTPUT_ONLY)
+}
