@@ -39,6 +39,8 @@ type Options struct {
 	// TLS is how callers connect. The nodes' certificates are then part of Providers, and there is no cluster secret.
 	// UseCertificates sets both. Nil: in the clear.
 	TLS *tls.Config
+	// NoSecret leaves out the cluster secret, which the first release does not know.
+	NoSecret bool
 	// Hosts puts each node on a host of its own; nil: all share loopback.
 	Hosts []Host
 }
@@ -153,7 +155,7 @@ func (n *Node) writeConfig(initial string) error {
 	}
 	config := fmt.Sprintf("node-id: %s\ndata-dir: %s\ngrpc-addr: %s\nhttp-addr: %s\nraft-addr: %s\ninitial-cluster: %s\nlog-level: %s\n%s",
 		n.ID, n.Data, n.GRPC, n.HTTP, n.Raft, initial, n.options.LogLevel, providers.String())
-	if n.options.TLS == nil {
+	if n.options.TLS == nil && !n.options.NoSecret {
 		config = fmt.Sprintf("cluster-secret: {file: %s}\n", secretFile(n.Shared)) + config
 	}
 	if err := os.MkdirAll(n.Dir, 0o700); err != nil {

@@ -1,0 +1,112 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/fsm"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+	"github.com/asctl/as/test/cluster/nodes"
+)
+
+const manifestOfLevel2 = `---
+kind: Configuration
+metadata: {name: keyed}
+spec: {provider: sim, secretEnv: {KEY: key}}
+---
+kind: Group
+metadata: {name: keyed}
+spec: {maxSize: 2, configuration: {name: keyed}, rollout: {canaries: 2}}
+---
+kind: Rule
+metadata: {name: queue, group: keyed}
+spec: {load: {metric: {source: push, name: jobs}, perInstance: 5}, mode: OBSERVE}
+`
+
+// TestDataOfEachReleaseOpens lets a release write a data directory and a backup, and opens both with this version. With
+// SOAK=1 the directory has a snapshot of Raft, too.
+func TestDataOfEachReleaseOpens(t *testing.T) {
+	withEach(t, openReleasedData, firstRelease, secondRelease, released)
+}
+
+func openReleasedData(t *testing.T, r *release) {
+	o := nodes.Options{Binary: r.binary(t, "asserver"), Size: 1, Providers: simProviders(0), NoSecret: r == firstRelease}
+	w := start(t, o)
+	run := func(line string) string {
+		t.Helper()
+		out, code := w.command(r.binary(t, "asctl"), strings.Fields(line)...)
+		if code != 0 {
+			t.Fatalf("asctl %s: exit code %d: %s", line, code, out)
+		}
+		return out
+	}
+	n, text, groups := w.Nodes[0], releasedManifest+releasedChildren, []string{"web"}
+	if r.level >= 2 {
+		run("secret set key --from-file " + w.manifestFile("value"))
+		text, groups = text+manifestOfLevel2, append(groups, "keyed")
+	}
+	run("apply -f " + w.manifestFile(text))
+	w.awaitSettled("web", 1)
+	if os.Getenv("SOAK") != "" {
+		w.awaitRaftSnapshot(n)
+	}
+	w.setDesired("web", 3)
+	w.awaitSettled("web", 3)
+	contents := func() string {
+		all := fmt.Sprintln(slices.Sorted(maps.Keys(w.instances("web", false))), len(w.activities("web")))
+		for _, g := range groups {
+			all += run("export group " + g)
+		}
+		return all
+	}
+	written, backup := contents(), filepath.Join(w.Dir, "saved")
+	wantWritten := func(when string) {
+		t.Helper()
+		w.awaitSettled("web", 3)
+		if got := contents(); got != written {
+			t.Errorf("%s:\n%s\nwant:\n%s", when, got, written)
+		}
+	}
+	hasBackups := r != firstRelease
+	if hasBackups {
+		run("snapshot save " + backup)
+	}
+
+	w.exchange(n, serverFor(t))
+	wantWritten("after the upgrade")
+	w.expectDone("cluster", "finalize-upgrade")
+	w.exchange(n, serverFor(t))
+	wantWritten("after finalizing and a restart")
+	if hasBackups {
+		run("group update web --max 20")
+		w.restore(backup, "--adopt")
+		wantWritten("after the restore")
+	}
+	w.statusHas(n, fmt.Sprintf("state level %d (", fsm.StateLevel))
+}
+
+// awaitRaftSnapshot writes enough entries for a snapshot, and waits for it.
+func (w *world) awaitRaftSnapshot(n *nodes.Node) {
+	w.Helper()
+	for i := range 4200 {
+		w.must("write an entry", func(ctx context.Context, a api) error {
+			labels := map[string]string{"entry": fmt.Sprint(i)}
+			_, err := a.groups.UpdateGroup(ctx, &pb.UpdateGroupRequest{Group: &pb.Group{Name: namespace + "/groups/web", Labels: labels}})
+			return err
+		})
+	}
+	w.within(2*time.Minute, "Raft takes a snapshot", func() error {
+		if complete, _ := filepath.Glob(filepath.Join(n.Data, "snapshots", "*[0-9]", "state.bin")); len(complete) == 0 {
+			return errors.New("there is none")
+		}
+		return nil
+	})
+}
