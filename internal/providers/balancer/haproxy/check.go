@@ -31,9 +31,27 @@ func (p *pool) check(ctx context.Context, n int, process *process) error {
 	if err != nil {
 		return err
 	}
-	t := p.template(s)
-	if obstacles := obstaclesOf(s, t, r.sticky()); len(obstacles) > 0 {
-		return p.unfit(process, obstacles...)
+	if s.externalCheck {
+		return p.unfit(process, externalCheckObstacle)
+	}
+	t, err := p.acceptedTemplate(ctx, n, process, s)
+	if err != nil {
+		return err
+	}
+	if t.has("no-check") {
+		return p.unfit(process, `"no-check" keeps instances from entering service: remove it from server-options`)
+	}
+	if t.has("track") {
+		return p.unfit(process, `"track" replaces the check of each instance: remove it from server-options`)
+	}
+	if t.has("id") {
+		return p.unfit(process, `the server keyword "id" gives all instances the same id: remove it`)
+	}
+	for _, warning := range warningsOf(s, t, r.sticky()) {
+		if _, logged := p.copies[n].warned.LoadOrStore(warning, true); !logged {
+			process.log.Warn("a setting of haproxy does not suit added servers",
+				"pool", p.name, "socket", process.socket, "problem", warning)
+		}
 	}
 	if err := p.try(ctx, n, process, t, r); err != nil {
 		return err
@@ -41,37 +59,35 @@ func (p *pool) check(ctx context.Context, n int, process *process) error {
 	return process.checkMaster(ctx)
 }
 
-func (p *pool) unfit(process *process, obstacles ...string) error {
+func (p *pool) unfit(process *process, obstacle string) error {
 	return providers.Errorf(providers.InvalidConfiguration,
-		"pool %s: backend %s of haproxy at %s: %s", p.name, p.Backend, process.socket, strings.Join(obstacles, "; "))
+		"pool %s: backend %s of haproxy at %s: %s", p.name, p.Backend, process.socket, obstacle)
 }
 
 const externalCheckObstacle = `"option external-check" can crash HAProxy with added servers: use "option httpchk" or "option tcp-check"`
 
-// obstaclesOf returns the settings that HAProxy accepts but that defeat checks or draining, with what to change.
-func obstaclesOf(s section, t template, cookie bool) (obstacles []string) {
+// warningsOf returns the settings that do not reach added servers or that hinder draining, with what to change.
+func warningsOf(s section, t template, cookie bool) (warnings []string) {
+	for _, keyword := range t.omitted {
+		warnings = append(warnings,
+			fmt.Sprintf("%q of default-server is left out: move it to the lines of the static servers", keyword))
+	}
+	sticky := cookie || s.sticks
 	for _, o := range []struct {
 		found bool
 		text  string
 	}{
 		{s.persist, `"option persist" sends sticky sessions to servers that drain or are down: remove it`},
-		{s.externalCheck, externalCheckObstacle},
 		{s.conditional, `"default-server" between .if and .endif is not evaluated: move it out of the block`},
-		{t.has("no-check"), `"no-check" keeps instances from entering service: remove it from server-options`},
-		{t.has("track"), `"track" replaces the check of each instance: move it to the lines of the static servers`},
-		{t.has("agent-check"), `"agent-check" can put a draining server back into service: move it to the lines of the static servers`},
+		{t.has("agent-check"), `"agent-check" can put a draining server back into service: remove it`},
 		{t.has("cookie"), `the server keyword "cookie" gives all instances the same value: remove it, each gets its own`},
-		{t.has("id"), `the server keyword "id" gives all instances the same id: remove it`},
-		{
-			t.has("on-marked-down") && (cookie || s.sticks),
-			`"on-marked-down" with sticky sessions leaves no way to drain a server without cutting its requests: remove it`,
-		},
+		{t.has("on-marked-down") && sticky, `"on-marked-down" keeps sticky sessions on a draining server: remove it`},
 	} {
 		if o.found {
-			obstacles = append(obstacles, o.text)
+			warnings = append(warnings, o.text)
 		}
 	}
-	return obstacles
+	return warnings
 }
 
 // discard is the address of servers that never get traffic.
@@ -117,7 +133,7 @@ func (p *pool) refused(process *process, complaint string) error {
 	case strings.Contains(complaint, "Permission denied"):
 		class, advice = providers.Unauthorized, `; add "level admin" to its "stats socket" line`
 	case strings.Contains(complaint, "not accepted for dynamic"):
-		advice = "; remove it from server-options, or move it from default-server to the lines of the static servers"
+		advice = "; remove it from server-options"
 	}
 	return providers.Errorf(class, "pool %s: haproxy at %s refuses to change backend %s: %s%s",
 		p.name, process.socket, p.Backend, complaint, advice)

@@ -106,14 +106,7 @@ func TestWhatCannotWorkIsNamed(t *testing.T) {
 		{"balance static-rr", providers.Failed, `Replace "balance static-rr" with`},
 		{"balance source", providers.Failed, `Add "hash-type consistent" to "balance source"`},
 		{"balance uri", providers.Failed, `Add "hash-type consistent" to "balance uri"`},
-		{"default-server max-reuse 3", providers.Failed, "'max-reuse' option is not accepted for dynamic server; remove it"},
-		{"option persist", providers.InvalidConfiguration, `"option persist"`},
 		{"option external-check\nexternal-check command /bin/true", providers.InvalidConfiguration, `"option external-check"`},
-		{"default-server track first/as-i-foreign", providers.InvalidConfiguration, `"track"`},
-		{"default-server agent-check agent-port 1", providers.InvalidConfiguration, `"agent-check"`},
-		{"default-server cookie same", providers.InvalidConfiguration, `keyword "cookie"`},
-		{".if defined(LIMIT)\ndefault-server maxconn 1\n.endif", providers.InvalidConfiguration, "between .if and .endif"},
-		{"cookie S insert\ndefault-server on-marked-down shutdown-sessions", providers.InvalidConfiguration, `"on-marked-down"`},
 	} {
 		t.Run(test.lines, func(t *testing.T) {
 			_, err := balancerOf(t, startWith(t, test.lines)).CheckPool(t.Context(), "http")
@@ -135,6 +128,8 @@ func TestPoolWithServersIsCheckedToo(t *testing.T) {
 	check(func(b *Balancer) { b.processes[0].address = p.directory + "/operator.sock" },
 		providers.Unauthorized, `at level operator; add "level admin"`)
 	check(func(b *Balancer) { b.pools["http"].ServerOptions = "colour blue" }, providers.Failed, "'colour'")
+	check(func(b *Balancer) { b.pools["http"].ServerOptions = "max-reuse 3" }, providers.Failed, "from server-options")
+	check(func(b *Balancer) { b.pools["http"].ServerOptions = "id 7" }, providers.InvalidConfiguration, `"id"`)
 	check(func(b *Balancer) { b.pools["http"].configFiles = []string{p.directory + "/none"} },
 		providers.InvalidConfiguration, "config-files: open")
 	check(func(b *Balancer) { b.pools["http"].configFiles = []string{os.DevNull} },

@@ -35,6 +35,9 @@ type poolCopy struct {
 	version int           // of the set that the process has; guarded by the pool's mutex
 	avoids  bool          // the process sends no traffic to unhealthy targets; guarded by the pool's mutex
 	trial   atomic.Value  // the last server that the process has accepted on trial
+
+	accepted atomic.Pointer[acceptance]
+	warned   sync.Map // the warnings that were logged
 }
 
 // keep stores the set, unless a newer leader or a later call has stored one.
@@ -118,7 +121,10 @@ func (p *pool) converge(ctx context.Context, n int, process *process) (reading, 
 	if s.externalCheck && len(want) > 0 {
 		return reading{}, p.unfit(process, externalCheckObstacle)
 	}
-	t := p.template(s)
+	t, err := p.acceptedTemplate(ctx, n, process, s)
+	if err != nil {
+		return reading{}, err
+	}
 	options := fmt.Sprintf("%x", strings.Join(t.own, " "))
 	variables := fmt.Sprintf("%s;set var %s str(%s)", p.writeMark(own), p.optionsVariable(), options)
 	complaint := ""

@@ -12,6 +12,7 @@ type template struct {
 	backend   string
 	inherited []string // from default-server, which HAProxy applies to servers in its files only
 	own       []string // from the pool's settings; they win
+	omitted   []string // keywords of default-server that added servers cannot have
 }
 
 // notInherited are the keywords of default-server that mean nothing for a server with an IP address, or that this
@@ -21,6 +22,10 @@ var notInherited = map[string]int{
 	"weight": 1, "init-state": 1, "check": 0, "no-check": 0, "disabled": 0, "enabled": 0,
 }
 
+// staticOnly are the keywords of default-server that would defeat the check, the drain or the cookie of each instance,
+// with the numbers of their values.
+var staticOnly = map[string]int{"track": 1, "agent-check": 0, "cookie": 1}
+
 // commandEscaper makes a word of the configuration one word of a command.
 var commandEscaper = strings.NewReplacer(`\`, `\\`, " ", `\ `, "\t", `\ `, ";", `\;`)
 
@@ -28,6 +33,9 @@ func (p Pool) template(s section) template {
 	t := template{backend: p.Backend, own: []string{"check"}}
 	for n := 0; n < len(s.serverDefaults); n++ {
 		if values, skip := notInherited[s.serverDefaults[n]]; skip {
+			n += values
+		} else if values, omit := staticOnly[s.serverDefaults[n]]; omit {
+			t.omitted = append(t.omitted, s.serverDefaults[n])
 			n += values
 		} else {
 			t.inherited = append(t.inherited, commandEscaper.Replace(s.serverDefaults[n]))
