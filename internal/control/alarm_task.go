@@ -107,12 +107,6 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 	if err := checkQueryLevel(tx.Reader, a.Metric.Query); err != nil {
 		return err
 	}
-	// Older versions accepted such a sum, and those alarms can still be changed.
-	if m := a.Metric; m.Statistic == autoscaling.StatisticSum && !autoscaling.HasNames(m.Source) &&
-		(was == nil || !reflect.DeepEqual(m, was.Metric)) {
-		return autoscaling.FieldErrorf("metric.statistic",
-			"SUM would count the value of the metric source %q once for each poll; use AVERAGE or MAXIMUM, or sum in the query", m.Source)
-	}
 	switch {
 	case was != nil && a.Disabled && !was.Disabled:
 		resetAlarm(tx, a, note.AlarmNotEnabled())

@@ -64,12 +64,10 @@ func TestTextsThatOlderNodesMisreadNeedLevel2(t *testing.T) {
 	})
 }
 
-func TestAnAlarmCannotSumThePollsOfASource(t *testing.T) {
-	err := newRuleBook(2, 100).putAlarm(autoscaling.Metric{Source: "queue", Statistic: autoscaling.StatisticSum})
-	if err == nil || !strings.Contains(err.Error(), "once for each poll") {
-		t.Error(err)
-	}
-	if err := newRuleBook(2, 100).putAlarm(autoscaling.Metric{Source: "push", Name: "jobs", Statistic: autoscaling.StatisticSum}); err != nil {
+// The API warns of it.
+func TestAnAlarmMaySumThePollsOfASource(t *testing.T) {
+	sum := autoscaling.Metric{Source: "queue", Statistic: autoscaling.StatisticSum}
+	if err := newRuleBook(2, 100).putAlarm(sum); err != nil {
 		t.Error(err)
 	}
 }

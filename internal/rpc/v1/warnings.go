@@ -41,5 +41,9 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 		if err := autoscaling.ValidateCondition(&task); err != nil {
 			rpc.Warn(ctx, fmt.Sprintf("alarm %s/%s will not work as written: %v", name.Group, name.ID, err))
 		}
+		if m.GetMetric().GetStatistic() == pb.Metric_SUM && !autoscaling.HasNames(task.Metric.Source) {
+			rpc.Warn(ctx, fmt.Sprintf("alarm %s/%s: SUM counts the value of the metric source %q once for each poll; "+
+				"use AVERAGE or MAXIMUM, or sum in the query", name.Group, name.ID, task.Metric.Source))
+		}
 	}
 }
