@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
+	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/notify/webhook"
 )
 
@@ -31,7 +32,7 @@ func openProviders(p Providers, reach webhook.Reach, reports *peerReports, d pro
 	o.closers = append(o.closers, o.webhooks)
 	d.PoolConnections = p.poolConnections()
 	var errs [4]error
-	o.compute, errs[0] = open(o, "compute", p.Compute, d)
+	o.compute, errs[0] = open(o, "compute", sim.SeparateAddresses(p.Compute), d)
 	o.balancers, errs[1] = open(o, "balancer", p.Balancer, d)
 	o.accessLists, errs[2] = open(o, "access-list", p.AccessList, d)
 	o.metricSources, errs[3] = open(o, "metric-source", p.MetricSource, d)
