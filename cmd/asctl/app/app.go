@@ -48,6 +48,7 @@ func (a *App) Connect() (*client.Cluster, error) {
 	if a.conn != nil {
 		return a.conn, nil
 	}
+	a.showContextWarnings()
 	conn, err := a.ConnectTo(a.Flags.Addresses)
 	a.conn = conn
 	return conn, err

@@ -37,6 +37,8 @@ type Flags struct {
 	env        func(string) string
 	registered *pflag.FlagSet
 	contextErr error // why the context cannot be used
+	// contextWarnings are shown when the command connects.
+	contextWarnings []string
 }
 
 // Register adds the flags. Read sets some of them from the environment.

@@ -62,6 +62,7 @@ func (f *Flags) context() (contexts.Context, error) {
 	if err != nil {
 		return nil, err
 	}
+	f.contextWarnings = file.Warnings
 	name := f.contextName(file)
 	if name == "" {
 		return nil, nil
@@ -83,8 +84,17 @@ func checkContext(name string, context contexts.Context) error {
 	return nil
 }
 
+// showContextWarnings shows the warnings of the file of contexts, once.
+func (a *App) showContextWarnings() {
+	for _, warning := range a.Flags.contextWarnings {
+		a.Note("warning: %s", warning)
+	}
+	a.Flags.contextWarnings = nil
+}
+
 // WarnOfContexts reports what in the file has no effect, or makes commands fail.
 func (a *App) WarnOfContexts(file *contexts.File) {
+	a.showContextWarnings()
 	for _, key := range slices.Sorted(maps.Keys(file.Unknown)) {
 		a.Note("warning: the key %s is ignored: settings belong below contexts.NAME", key)
 	}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -29,8 +30,11 @@ type File struct {
 	Contexts map[string]Context `yaml:"contexts,omitempty"`
 	// Unknown has the other keys, which may hold anchors. They are written back.
 	Unknown map[string]any `yaml:",inline"`
+	// Warnings name the mistakes that may send a command to another cluster than was meant.
+	Warnings []string `yaml:"-"`
 
 	path string
+	rest []byte // what follows the first document; it is written back
 }
 
 // Read reads the file of the person who runs asctl. A file that does not exist is empty.
@@ -55,19 +59,29 @@ func Read(env func(string) string) (*File, error) {
 		return nil, fmt.Errorf("%s: %w", f.path, err)
 	}
 	if err := configfile.CheckOneDocument(text); err != nil {
-		return nil, fmt.Errorf("%s: %w", f.path, err)
+		f.Warnings, f.rest = append(f.Warnings, fmt.Sprintf("%s: %v", f.path, err)), afterFirstDocument(text)
 	}
 	for _, key := range slices.Sorted(maps.Keys(f.Unknown)) {
-		// Without the key that was meant, commands would go to the default address.
+		// Without the key that was meant, commands go to the default address.
 		similar := manifest.Suggest(strings.TrimSuffix(key, "-context"), []string{"current", "contexts"})
 		if similar != "" {
-			return nil, fmt.Errorf("%s: unknown key %q%s", f.path, key, similar)
+			f.Warnings = append(f.Warnings, fmt.Sprintf("%s: unknown key %q%s", f.path, key, similar))
 		}
 	}
 	if f.Contexts == nil {
 		f.Contexts = map[string]Context{}
 	}
 	return f, nil
+}
+
+// firstDocument matches comments and directives, the line that starts a document, and all up to the next mark.
+var firstDocument = regexp.MustCompile(`^\x{feff}?(?:\s*[#%].*\n)*\s*\S(?s:.*?)\n(---|\.\.\.)\s`)
+
+func afterFirstDocument(text []byte) []byte {
+	if at := firstDocument.FindSubmatchIndex(text); at != nil {
+		return text[at[2]:]
+	}
+	return nil
 }
 
 // Write replaces the file. Only its owner can read it.
@@ -83,7 +97,7 @@ func (f *File) Write() error {
 		return err
 	}
 	return archive.WriteFile(f.path, func(to io.Writer) error {
-		_, err := to.Write(text)
+		_, err := to.Write(append(text, f.rest...))
 		return err
 	})
 }
