@@ -48,6 +48,11 @@ func loadManifests(c *call, files []string) ([]*manifest.Document, error) {
 	if len(files) == 0 {
 		return nil, app.Usagef("-f FILE is required")
 	}
+	if hidden := onlyHidden(c, files); len(hidden) > 0 {
+		c.Note("warning: hidden files are read only while there are no others; name them with -f: %s",
+			strings.Join(hidden, ", "))
+		files = hidden
+	}
 	var documents []*manifest.Document
 	var problems manifest.Problems
 	for _, name := range files {
