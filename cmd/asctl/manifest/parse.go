@@ -46,7 +46,6 @@ func (f *file) document(root *yaml.Node, c chunk, kinds []Kind) *Document {
 		f.problem(root, "a document must be a mapping with kind, metadata and spec")
 		return nil
 	}
-	f.notes = nil
 	root = f.fromPrinted(root, kinds)
 	d := &Document{File: f.name, Line: root.Line, root: root, nodes: map[string]*yaml.Node{}}
 	for key, value := range pairs(root) {
@@ -67,7 +66,7 @@ func (f *file) document(root *yaml.Node, c chunk, kinds []Kind) *Document {
 	d.Spec = d.Kind.Empty.ProtoReflect().New().Interface()
 	w := walker{file: f, document: d, isJSON: c.isJSON}
 	w.spec(w.metadata())
-	d.Notes, d.root = f.notes, nil
+	d.Notes, d.root, f.notes = f.notes, nil, nil
 	return d
 }
 

@@ -33,6 +33,10 @@ func messageType(field protoreflect.FieldDescriptor) protoreflect.FullName {
 
 var booleans = map[string]bool{"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false}
 
+// maxFactored bounds a quantity whose suffix is no valid unit and is read as a factor, as in the second release:
+// memoryMib: 2k is 2000. Millions of a unit are not meant, so sizeGib: 512Mi stays a mistake.
+const maxFactored = 1e6
+
 // scalar reads a value by the type of its field, not by YAML's: no and 007 are text where text is expected.
 func (w walker) scalar(field protoreflect.FieldDescriptor, node *yaml.Node) (protoreflect.Value, error) {
 	s := node.Value
@@ -48,6 +52,10 @@ func (w walker) scalar(field protoreflect.FieldDescriptor, node *yaml.Node) (pro
 		return enum(field, s)
 	case protoreflect.Int32Kind:
 		n, err := w.quantity(field, node)
+		if plain, notPlain := integer(s, math.MaxInt32); err != nil && notPlain == nil && plain < maxFactored {
+			w.note(node, "%s: %.80s is read as the number %d: write that instead", field.JSONName(), s, plain)
+			n, err = int32(plain), nil
+		}
 		return protoreflect.ValueOfInt32(n), err
 	case protoreflect.Int64Kind:
 		n, err := integer(s, 1<<53)

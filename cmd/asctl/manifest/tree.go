@@ -78,7 +78,7 @@ func (r resolver) resolve(node *yaml.Node, depth int) extent {
 		r.problem(node, "values are nested more than %d levels deep", maxDepth)
 		return extent{}
 	case !slices.Contains(knownTags, node.Tag):
-		r.problem(node, "the tag %.80s is not supported: put the value in quotes if it is text", node.Tag)
+		r.note(node, "the tag %.80s is ignored: put the value in quotes if it is text", node.Tag)
 	}
 	for i, below := range node.Content {
 		inner := r.resolve(below, depth+1)

@@ -31,6 +31,9 @@ func (w walker) message(m protoreflect.Message, node *yaml.Node, prefix string) 
 		case field == nil:
 			w.problem(key, "unknown field %.80q%s", key.Value, nearest(settable(descriptor, prefix), key.Value))
 			continue
+		case present[field.Number()] != nil && field.Message() == nil && !field.IsList(): // as minSize and min_size
+			w.note(key, "%s is set twice: the last value counts", field.JSONName())
+			w.field(m, field, value, prefix+string(field.Name()))
 		case present[field.Number()] != nil:
 			w.problem(key, "%s is set twice, first in line %d", field.JSONName(), present[field.Number()].Line)
 		case reserved(field, prefix) != "":
