@@ -128,7 +128,15 @@ func validateCommand() *cobra.Command {
 			if err := c.Server.CheckBackupDirectory(); err != nil { // the file may be for another machine
 				fmt.Fprintf(cmd.ErrOrStderr(), "warning: %v\n", err)
 			}
-			if err := errors.Join(c.Mistakes()...); err != nil {
+			var failures []error
+			for _, err := range c.Mistakes() {
+				if errors.As(err, new(server.ListenerError)) {
+					failures = append(failures, err)
+				} else {
+					fmt.Fprintf(cmd.ErrOrStderr(), "warning: %v\n", err)
+				}
+			}
+			if err := errors.Join(failures...); err != nil {
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid\n", c.File)

@@ -15,17 +15,24 @@ import (
 // keyedAddress is a host:port of the configuration with its key.
 type keyedAddress struct{ key, address string }
 
+// ListenerError is a mistake that keeps a listener from serving. A node can work with the other mistakes.
+type ListenerError struct{ error }
+
 // Mistakes returns what cannot work in a valid configuration. They are not part of Validate, because a node may be
 // running with them, and must start again.
 func (c *Config) Mistakes() (errs []error) {
 	listeners := c.listenAddresses()
 	for n, l := range listeners {
 		if i := slices.IndexFunc(listeners[:n], func(o keyedAddress) bool { return samePort(l.address, o.address) }); i >= 0 {
-			errs = append(errs, fmt.Errorf("%s: %s is taken by %s (%s)", l.key, l.address, listeners[i].key, listeners[i].address))
+			err := fmt.Errorf("%s: %s is taken by %s (%s)", l.key, l.address, listeners[i].key, listeners[i].address)
+			errs = append(errs, ListenerError{err})
+		}
+		if err := checkAddress(l.address); err != nil {
+			errs = append(errs, ListenerError{fmt.Errorf("%s: %w", l.key, err)})
 		}
 	}
-	all := append(listeners, keyedAddress{"advertise-grpc-addr", c.AdvertiseGRPCAddr},
-		keyedAddress{"advertise-http-addr", c.AdvertiseHTTPAddr}, keyedAddress{"advertise-raft-addr", c.AdvertiseRaftAddr})
+	all := []keyedAddress{{"advertise-grpc-addr", c.AdvertiseGRPCAddr},
+		{"advertise-http-addr", c.AdvertiseHTTPAddr}, {"advertise-raft-addr", c.AdvertiseRaftAddr}}
 	for _, address := range c.initialAddresses() {
 		all = append(all, keyedAddress{"initial-cluster", address})
 	}

@@ -50,6 +50,21 @@ func (w *world) badServers(each func(name string, run func(t *testing.T))) {
 	}
 
 	for _, c := range []struct {
+		name, text string
+		code       int
+		want       []string
+	}{
+		{"second document", another + "\n---\na: b", 0, []string{"warning: ", "second document"}},
+		{"advertised port", another + "\nadvertise-http-addr: 127.0.0.1:74800", 0, []string{"warning: ", "65535"}},
+		{"shared port", strings.Replace(another, ports[3], ports[0], 1), 1, []string{"is taken by grpc-addr"}},
+	} {
+		each("asserver validate: "+c.name, func(t *testing.T) {
+			out, code := w.command(asserver(), "validate", "--config", w.file("bad-server.yaml", c.text))
+			expect(t, out, code, c.code, c.want)
+		})
+	}
+
+	for _, c := range []struct {
 		name, old, new string
 		want           []string
 	}{

@@ -162,7 +162,7 @@ func readEnvironment(flags *pflag.FlagSet) error {
 	return errors.Join(errs...)
 }
 
-// Mistakes returns what is wrong after Load although a node starts with it. `asserver validate` fails on them.
+// Mistakes returns what is wrong after Load although a node starts with it.
 func (c *Config) Mistakes() []error {
 	if c.unread == nil {
 		return c.Server.Mistakes()
