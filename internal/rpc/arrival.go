@@ -55,6 +55,7 @@ func (s *Server) boundedGRPC(creds credentials.TransportCredentials) []grpc.Serv
 	stream := func(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
 		a := arrivalOf(stream.Context())
 		defer a.end()
+		stream = newTimedStream(stream)
 		if info.FullMethod == pb.EventService_WatchEvents_FullMethodName { // watchers have a limit of their own
 			return handle(srv, arrivingStream{stream})
 		}
@@ -116,6 +117,7 @@ type arrival struct {
 
 // connAccount is a connection and what its calls are charged. The lock of arrivals guards it.
 type connAccount struct {
+	raw     net.Conn            // nil: unknown
 	conn    *intake.Conn        // nil: not counted
 	unsent  *semaphore.Weighted // bytes of large responses; it needs no lock
 	waiting int                 // calls on the list
@@ -128,8 +130,9 @@ type connAccount struct {
 	oldest   time.Time // when the first of the calls on the list began
 }
 
-func newConnAccount(conn *intake.Conn) *connAccount {
-	return &connAccount{conn: conn, unsent: semaphore.NewWeighted(maxUnsent)}
+func newConnAccount(raw net.Conn) *connAccount {
+	counted, _ := raw.(*intake.Conn)
+	return &connAccount{raw: raw, conn: counted, unsent: semaphore.NewWeighted(maxUnsent)}
 }
 
 // settle corrects the charge of a connection without unfinished messages. What it has sent
@@ -337,8 +340,7 @@ func (c carrier) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, 
 	if err != nil {
 		return nil, nil, err
 	}
-	counted, _ := raw.(*intake.Conn)
-	return conn, authInfo{info, newConnAccount(counted)}, nil
+	return conn, authInfo{info, newConnAccount(raw)}, nil
 }
 
 func (c carrier) Clone() credentials.TransportCredentials {
