@@ -141,6 +141,8 @@ type Conn struct {
 	held   atomic.Int64
 	read   atomic.Int64 // all bytes
 	closed atomic.Bool
+
+	weightedFrom atomic.Int64 // the value of read from which headerWeight applies; 0: no header is being read
 }
 
 // Read reads and counts the bytes.
@@ -148,7 +150,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 {
 		c.read.Add(int64(n))
-		c.Hold(int64(n))
+		c.Hold(c.cost(int64(n)))
 	}
 	return n, err
 }

@@ -35,6 +35,7 @@ func (n *Node) httpServer() *http.Server {
 	return &http.Server{
 		Handler: n.http, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeaders,
 		ConnContext: intake.ConnContext,
+		ConnState:   intake.ConnState,
 		ErrorLog:    n.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
 }

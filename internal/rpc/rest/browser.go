@@ -27,6 +27,9 @@ func (h *handler) guarded(hosts []string, next http.Handler) http.Handler {
 		defer intake.FromContext(r.Context()).Clear()
 		setAnswerDeadline(w)
 		setBrowserPolicy(w.Header())
+		if !h.admitHeader(w, r) {
+			return
+		}
 		r = r.WithContext(rpc.WithConnection(withResponse(r.Context()), r.RemoteAddr, r.TLS))
 		switch {
 		case !own.include(r.Host) && !isProbe(r):
