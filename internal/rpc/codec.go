@@ -43,6 +43,20 @@ type decoding struct {
 	admit func(size int) error // called before the bytes are decoded; nil: all are admitted
 	read  bool                 // there was a message
 	err   error
+
+	load    *load // is charged for many elements; may be nil
+	charged int   // bytes, which the receiver gives back
+}
+
+func (d *decoding) charge(bytes int) error {
+	if d.load == nil {
+		return nil
+	}
+	err := d.load.take(bytes)
+	if err == nil {
+		d.charged = bytes
+	}
+	return err
 }
 
 // receive receives a message by take, and refuses one that cannot be decoded.
@@ -124,7 +138,7 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 			}
 			whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
 			defer whole.Free()
-			return unmarshalRequest(whole.ReadOnlyData(), m)
+			return unmarshalCharged(whole.ReadOnlyData(), m, d.charge)
 		})
 		return nil
 	}

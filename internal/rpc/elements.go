@@ -14,14 +14,28 @@ import (
 // maxElements bounds the elements of all lists and maps of a request together: more than any valid request has.
 const maxElements = 20_000
 
+// A request with more elements than the largest batches have is charged elementMemory bytes for each.
+const (
+	manyElements  = 2000
+	elementMemory = 200
+)
+
 // unmarshalRequest decodes a request. It counts the elements first: an empty element takes two bytes on the wire, but a
 // kilobyte when it is decoded and its violations are described.
-func unmarshalRequest(data []byte, to proto.Message) error {
+func unmarshalRequest(data []byte, to proto.Message) error { return unmarshalCharged(data, to, nil) }
+
+// unmarshalCharged is unmarshalRequest. charge, unless it is nil, may refuse the memory for many elements.
+func unmarshalCharged(data []byte, to proto.Message, charge func(bytes int) error) error {
 	c := elementCounter{left: maxElements}
 	if refused := c.count(data, requestShapes()[to.ProtoReflect().Descriptor().FullName()]); refused != nil {
 		refused.Field = withinResource(to.ProtoReflect().Descriptor(), refused.Field)
 		refused.Message = refused.Field + ": " + refused.Problem
 		return refused
+	}
+	if elements := maxElements - c.left; elements > manyElements && charge != nil {
+		if err := charge(elements * elementMemory); err != nil {
+			return err
+		}
 	}
 	return proto.Unmarshal(data, to)
 }

@@ -143,7 +143,8 @@ func (s *Server) unaryHandler(r *route) grpc.MethodHandler {
 				held = size
 				return nil
 			}
-			defer func() { s.ReleaseRequest(held) }()
+			message.load = &s.load
+			defer func() { s.ReleaseRequest(held); s.ReleaseRequest(message.charged) }()
 		}
 		return s.unary(srv, ctx, r, func(to any) error {
 			message.to = to

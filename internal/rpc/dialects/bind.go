@@ -16,15 +16,16 @@ import (
 
 // Bind sets the fields of the struct that to points to. It refuses by name each member that is unknown or has a wrong form.
 func (s Style) Bind(members Members, to any) error {
-	return binder{Style: s}.bind("", members, reflect.ValueOf(to).Elem())
+	return (&binder{Style: s}).bind("", members, reflect.ValueOf(to).Elem())
 }
 
 type binder struct {
 	Style
-	lenient bool // skip unknown members, and require none
+	lenient  bool // skip unknown members, and require none
+	embedded int  // values so far in texts that hold JSON
 }
 
-func (b binder) bind(path string, from any, to reflect.Value) error {
+func (b *binder) bind(path string, from any, to reflect.Value) error {
 	kind := to.Kind()
 	switch {
 	case from == nil:
@@ -39,6 +40,9 @@ func (b binder) bind(path string, from any, to reflect.Value) error {
 		return bindScalar(path, from, to)
 	}
 	if text, ok := from.(string); ok { // forms have empty lists as empty texts, and some whole members as JSON
+		if b.embedded += countJSON([]byte(text)); b.embedded > maxValues {
+			return tooManyValues()
+		}
 		if err := decodeJSON([]byte(cmp.Or(text, "{}")), &from); err != nil || checkSize(from) != nil {
 			return Refuse(path, "must be a list or a structure")
 		}
@@ -64,7 +68,7 @@ func (b binder) bind(path string, from any, to reflect.Value) error {
 	return nil
 }
 
-func (b binder) bindStruct(path string, members Members, to reflect.Value) error {
+func (b *binder) bindStruct(path string, members Members, to reflect.Value) error {
 	if path != "" {
 		path += "."
 	}
@@ -101,7 +105,7 @@ func (s Style) requestName(f field) string {
 }
 
 // bindList reads a list, or the numbered members that a form has in its place.
-func (b binder) bindList(path string, from any, to reflect.Value) error {
+func (b *binder) bindList(path string, from any, to reflect.Value) error {
 	items, ok := from.([]any)
 	if numbered, isForm := from.(Members); isForm {
 		if inner, wrapped := numbered["member"].(Members); wrapped && len(numbered) == 1 {

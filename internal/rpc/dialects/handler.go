@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/rpc"
 )
 
@@ -46,11 +47,12 @@ type Handler struct {
 	server   *rpc.Server
 	config   *Config
 	dialects []*Dialect
+	memory   intake.Memory
 }
 
 // NewHandler returns the handler of those dialects that the configuration enables. The first that claims a request gets it.
 func NewHandler(server *rpc.Server, config Config, dialects ...*Dialect) *Handler {
-	h := &Handler{server: server, config: config.withBuiltinTypes()}
+	h := &Handler{server: server, config: config.withBuiltinTypes(), memory: intake.NewMemory()}
 	for _, d := range dialects {
 		if slices.Contains(config.Enabled, d.Name) {
 			h.dialects = append(h.dialects, d)
@@ -79,11 +81,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	c := newCall(h, d.Name, r)
 	c.Header, c.RequestID = w.Header(), uuid.NewString()
-	var response Response
-	err := c.readBody()
-	if err == nil {
-		response, err = d.Serve(r.Context(), c)
-	}
+	response, err := h.serveWithinBudget(r.Context(), d, c)
 	if err != nil {
 		response = d.Fail(c, AsError(err))
 	}

@@ -138,7 +138,7 @@ func (c *Call) Recall(r Resource, to any) {
 	m, v := c.remembered(r), reflect.ValueOf(to).Elem()
 	for _, f := range fieldsOf(v.Type()) {
 		for _, members := range []Members{m.Kept, m.Spelling} {
-			_ = binder{lenient: true}.bind(f.name, members[f.name], v.FieldByIndex(f.index)) // as in remembered
+			_ = (&binder{lenient: true}).bind(f.name, members[f.name], v.FieldByIndex(f.index)) // as in remembered
 		}
 	}
 }

@@ -32,7 +32,7 @@ func ParseForm(text string) (url.Values, error) {
 
 // FormMembers returns the members of parameters such as A.member.1.B and A.1.B. Bind knows which of them are lists.
 func FormMembers(values url.Values) (Members, error) {
-	root := Members{}
+	root, count := Members{}, len(values)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		path := strings.SplitN(name, ".", maxDepth+1)
 		if len(path) > maxDepth {
@@ -42,11 +42,15 @@ func FormMembers(values url.Values) (Members, error) {
 		for _, part := range path[:len(path)-1] {
 			if at[part] == nil {
 				at[part] = Members{}
+				count++
 			}
 			var ok bool
 			if at, ok = at[part].(Members); !ok {
 				return nil, Refuse(name, "is part of a member that has a value itself")
 			}
+		}
+		if count > maxValues {
+			return nil, tooManyValues()
 		}
 		if len(values[name]) != 1 {
 			return nil, Refuse(name, "must be sent once")
@@ -72,7 +76,7 @@ func JSONMembers(data []byte) (Members, error) {
 }
 
 func decodeJSON(data []byte, to any) error {
-	if bytes.Count(data, []byte("{"))+bytes.Count(data, []byte("[")) > maxValues { // before they take memory
+	if countJSON(data) > maxValues { // before they take memory
 		return Refuse("it", "has more than %d values", maxValues)
 	}
 	if !json.Valid(data) {
@@ -88,6 +92,9 @@ func CBORMembers(data []byte) (Members, error) {
 	members := Members{}
 	if len(data) == 0 {
 		return members, nil
+	}
+	if countCBOR(data) > 2*maxValues { // each value may have a key
+		return nil, tooManyValues()
 	}
 	mode, err := cbor.DecOptions{
 		MaxNestedLevels: maxDepth, MaxArrayElements: maxValues, MaxMapPairs: maxValues,
@@ -110,9 +117,13 @@ func checkSize(v any) error {
 		return left >= 0 && depth <= maxDepth && !slices.ContainsFunc(children(v), func(e any) bool { return !fits(e, depth+1) })
 	}
 	if !fits(v, 0) {
-		return Refuse("the request", "has more than %d values, or is nested more than %d deep", maxValues, maxDepth)
+		return tooManyValues()
 	}
 	return nil
+}
+
+func tooManyValues() error {
+	return Refuse("the request", "has more than %d values, or is nested more than %d deep", maxValues, maxDepth)
 }
 
 func children(v any) []any {

@@ -57,7 +57,7 @@ func New(server *rpc.Server, cfg Config) (http.Handler, error) {
 		return nil, err
 	}
 	mux := http.NewServeMux()
-	mux.Handle("/", h.limited(gateway))
+	mux.Handle("/", h.limited(h.withinBudget(gateway)))
 	mux.Handle("GET "+console.Path, console.Handler())
 	mux.Handle("GET /{$}", http.RedirectHandler(console.Path, http.StatusFound))
 	h.registerOperational(mux, cfg)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/asctl/as/internal/rpc/dialects"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -22,6 +23,9 @@ func monitoringOperations() table {
 		"PutMetricData":       dialects.Op(putMetricData),
 	}
 }
+
+// metricMaxName is the limit of Sample.metric.
+const metricMaxName = 255
 
 type metricDatum struct {
 	MetricName        string `as:"required"`
@@ -52,10 +56,15 @@ func putMetricData(ctx context.Context, c *call, in struct {
 		case d.Value != nil:
 			d.Values = []float64{*d.Value}
 		}
+		metric := in.Namespace + "/" + d.MetricName + others
+		if utf8.RuneCountInString(metric) > metricMaxName { // before each sample repeats it
+			return none{}, dialects.Refuse("MetricData.MetricName",
+				"must be at most %d characters, with Namespace and Dimensions", metricMaxName)
+		}
 		parent := c.Group(dialects.ID(group))
 		for _, value := range d.Values {
 			samples[parent] = append(samples[parent],
-				&pb.Sample{Metric: in.Namespace + "/" + d.MetricName + others, Value: value, Time: dialects.Timestamp(d.Timestamp)})
+				&pb.Sample{Metric: metric, Value: value, Time: dialects.Timestamp(d.Timestamp)})
 		}
 	}
 	put := func(dryRun bool) error {
