@@ -21,16 +21,16 @@ const reloadOutput = 1 << 10
 
 // markReload records on disk that a reload is due before the file changes, so that it outlives a failed command and a
 // killed process.
-func (s *Store) markReload(name string) error {
+func (s *Store) markReload(d staging, name string) error {
 	if s.ReloadCommand == "" {
 		return nil
 	}
-	return replace(s.path(name, ".reload"), nil)
+	return d.replace(s.path(name, ".reload"), nil)
 }
 
 // reload runs the command when it is due. The caller holds the lock of the file, so two reloads of a file cannot
-// overlap.
-func (s *Store) reload(ctx context.Context, name string) error {
+// overlap, unless a node freezes.
+func (s *Store) reload(ctx context.Context, d staging, name string) error {
 	if s.ReloadCommand == "" {
 		return nil
 	}
@@ -41,7 +41,7 @@ func (s *Store) reload(ctx context.Context, name string) error {
 	if err := s.runReload(ctx, name); err != nil {
 		return err
 	}
-	if err := os.Remove(mark); err != nil {
+	if err := d.remove(mark); err != nil {
 		return providers.Errorf(providers.Failed,
 			"%s %s was written and reloaded, but is still marked for a reload: %w", s.Kind, name, err)
 	}

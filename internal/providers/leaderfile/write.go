@@ -8,6 +8,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 )
@@ -23,7 +24,16 @@ func (s *Store) Set(ctx context.Context, fence providers.Fence, name string, wan
 		return providers.Errorf(providers.Unavailable, "%s %s: %w", s.Kind, name, err)
 	}
 	defer unlock()
-	if err := s.speak(fence, name); err != nil {
+	if s.isCurrent(fence, name, want) {
+		allow(s.path(name, s.Ending), fileMode)
+		return nil
+	}
+	d, err := s.stage(name)
+	if err != nil {
+		return providers.Errorf(providers.Unavailable, "%s %s: %w", s.Kind, name, err)
+	}
+	defer d.end()
+	if err := s.speak(d, fence, name); err != nil {
 		return err
 	}
 	have, err := os.ReadFile(s.path(name, s.Ending))
@@ -31,16 +41,26 @@ func (s *Store) Set(ctx context.Context, fence providers.Fence, name string, wan
 		return providers.Errorf(providers.Unavailable, "%s %s: %w", s.Kind, name, err)
 	}
 	if err != nil || !bytes.Equal(have, want) {
-		if err := s.markReload(name); err != nil {
+		if err := s.markReload(d, name); err != nil {
 			return providers.Errorf(providers.Unavailable, "%s %s: %w", s.Kind, name, err)
 		}
-		if err := replace(s.path(name, s.Ending), want); err != nil {
+		if err := d.replace(s.path(name, s.Ending), want); err != nil {
 			return providers.Errorf(providers.UnknownOutcome, "%s %s: %w", s.Kind, name, err)
 		}
 		providers.ReportDifference(ctx, providers.DifferenceOf(lines(have), lines(want)))
 	}
 	allow(s.path(name, s.Ending), fileMode)
-	return s.reload(ctx, name)
+	return s.reload(ctx, d, name)
+}
+
+// isCurrent reports whether this leader has written the content, and no reload is due.
+func (s *Store) isCurrent(fence providers.Fence, name string, want []byte) bool {
+	has := func(ending string, content []byte) bool {
+		have, err := os.ReadFile(s.path(name, ending))
+		return err == nil && bytes.Equal(have, content)
+	}
+	_, err := os.Stat(s.path(name, ".reload"))
+	return errors.Is(err, os.ErrNotExist) && has(".epoch", []byte(epochLine(fence))) && has(s.Ending, want)
 }
 
 // lines returns the lines of a file without their indentation.
@@ -51,7 +71,10 @@ func lines(content []byte) (all []string) {
 	return all
 }
 
-// lock takes the lock of the file. Only a reload command or a frozen process holds it for long.
+// lockTimeout is how long a write may hold the lock, beside the time of the reload command.
+const lockTimeout = 3 * time.Second
+
+// lock takes the lock of the file. If its holder seems frozen, the caller goes on without it; see staging.
 func (s *Store) lock(ctx context.Context, name string) (unlock func(), err error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -60,21 +83,33 @@ func (s *Store) lock(ctx context.Context, name string) (unlock func(), err error
 	if err != nil {
 		return nil, err
 	}
-	if err := providers.LockFile(ctx, f); err != nil {
+	timeout := lockTimeout
+	if s.ReloadCommand != "" {
+		timeout += s.ReloadTimeout
+	}
+	waiting, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	err = providers.LockFile(waiting, f)
+	frozen := waiting.Err() != nil && ctx.Err() == nil
+	if err != nil && !frozen {
 		_ = f.Close() // nothing was written
 		return nil, err
 	}
 	return func() { _ = f.Close() }, nil // closing unlocks
 }
 
+func epochLine(fence providers.Fence) string {
+	return fmt.Sprintf("%d %s %s\n", fence.Epoch, fence.Cluster, fence.Incarnation)
+}
+
 // speak returns StaleEpoch if a newer leader has written the name, and otherwise records this one.
-func (s *Store) speak(fence providers.Fence, name string) error {
+func (s *Store) speak(d staging, fence providers.Fence, name string) error {
 	path := s.path(name, ".epoch")
 	have, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return providers.Errorf(providers.Unavailable, "%s %s: %w", s.Kind, name, err)
 	}
-	want := fmt.Sprintf("%d %s %s\n", fence.Epoch, fence.Cluster, fence.Incarnation)
+	want := epochLine(fence)
 	if string(have) == want {
 		return nil
 	}
@@ -85,16 +120,15 @@ func (s *Store) speak(fence providers.Fence, name string) error {
 			return providers.Errorf(providers.StaleEpoch, "%s %s: %w", s.Kind, name, err)
 		}
 	}
-	if err := replace(path, []byte(want)); err != nil {
+	if err := d.replace(path, []byte(want)); err != nil {
 		return providers.Errorf(providers.Unavailable, "%s %s: %w", s.Kind, name, err)
 	}
 	return nil
 }
 
-// replace replaces a file in one step that also survives a loss of power. The temporary name is always the same: the
-// lock keeps other writers away, and the remains of a killed process are overwritten.
-func replace(path string, content []byte) error {
-	next := path + ".new"
+// replace replaces a file in one step that also survives a loss of power.
+func (d staging) replace(path string, content []byte) error {
+	next := d.file()
 	if err := writeSynced(next, content); err != nil {
 		return err
 	}
