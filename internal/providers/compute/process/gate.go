@@ -2,9 +2,11 @@ package process
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"hash/fnv"
 	"os"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -14,6 +16,14 @@ import (
 // gates is the number of lock files that the instances share. They are outside the instances' directories, because a
 // lock on a deleted file excludes no one.
 const gates = 64
+
+// Only a frozen node holds a gate for gateTimeout. A sweep waits less, because it delays a listing.
+const (
+	gateTimeout      = 5 * time.Second
+	sweepGateTimeout = 250 * time.Millisecond
+)
+
+var errFrozen = errors.New("it seems frozen; resume or kill it")
 
 // gate lets one call at a time, on all nodes, change the records of an instance. It is held for a few file operations
 // or signals, and never while a process starts or ends.
@@ -36,11 +46,41 @@ func (p *Provider) exclude(ctx context.Context, name, instance string) (release 
 	if err != nil {
 		return nil, providers.Errorf(providers.Unavailable, "lock %s: %w", instance, err)
 	}
-	if err := providers.LockFile(ctx, file); err != nil {
-		_ = file.Close() // nothing was written
+	if err := awaitGate(ctx, file); err != nil {
+		_ = file.Close()               // nothing was written
+		if errors.Is(err, errFrozen) { // a launch fails, so that another instance takes its place
+			return nil, providers.Errorf(providers.Conflict, "lock %s: %w", instance, err)
+		}
 		return nil, providers.Errorf(providers.Unavailable, "lock %s: %w", instance, err)
 	}
 	return func() { unlock(file) }, nil
+}
+
+// awaitGate takes the lock. It waits longer than gateTimeout only for other calls of this process.
+func awaitGate(ctx context.Context, file *os.File) error {
+	for { // ends with ctx
+		waiting, cancel := context.WithTimeout(ctx, gateTimeout)
+		err := providers.LockFile(waiting, file)
+		cancel()
+		held, ok := errors.AsType[*providers.LockHeldError](err)
+		if !ok || ctx.Err() != nil {
+			return err
+		}
+		if locked, err := providers.TryLockFile(file); locked || err != nil { // this process may have been the frozen one
+			return err
+		}
+		if held.PID != os.Getpid() {
+			held.Err = errFrozen
+			return held
+		}
+	}
+}
+
+// passToSweep is pass for work that the next sweep can do.
+func (p *Provider) passToSweep(ctx context.Context, instance string) (release func(), err error) {
+	ctx, cancel := context.WithTimeout(ctx, sweepGateTimeout)
+	defer cancel()
+	return p.pass(ctx, instance)
 }
 
 // unlock releases the lock at once, even if a child that is being forked still has a copy of the descriptor.

@@ -45,7 +45,7 @@ func (p *Provider) homes(names []string) map[string]bool {
 
 // sweepReleased removes the entry of a released machine that has ended.
 func (p *Provider) sweepReleased(ctx context.Context, instance string) error {
-	release, err := p.pass(ctx, instance)
+	release, err := p.passToSweep(ctx, instance)
 	if err != nil {
 		return err
 	}

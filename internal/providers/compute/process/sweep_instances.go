@@ -35,7 +35,7 @@ func (p *Provider) sweepInstances(ctx context.Context, older time.Time) error {
 }
 
 func (p *Provider) sweepInstance(ctx context.Context, instance string, older time.Time) error {
-	release, err := p.pass(ctx, instance)
+	release, err := p.passToSweep(ctx, instance)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (p *Provider) holds(instance, address string) bool {
 }
 
 func (p *Provider) sweepAddress(ctx context.Context, instance, address string) error {
-	release, err := p.pass(ctx, instance)
+	release, err := p.passToSweep(ctx, instance)
 	if err != nil {
 		return err
 	}
