@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -62,6 +63,13 @@ func AdoptionOutcome(hold *autoscaling.Hold, c *upkeep.Comparison) string {
 	}
 	if len(c.Gone) > 0 && (!hold.TakeOver || len(c.Gone) > len(c.Unknown)) {
 		parts = append(parts, "what is missing is launched")
+	}
+	if c.Group != nil && slices.ContainsFunc(c.Unknown, func(m lifecycle.ListedMachine) bool { return m.Parked }) {
+		outcome := "parked ones are left alone"
+		if hold.TakeOver {
+			outcome = "parked ones fill the warm pool"
+		}
+		parts = append(parts, outcome)
 	}
 	if len(c.Resumed) > 0 {
 		parts = append(parts, "resumed warm instances enter service")

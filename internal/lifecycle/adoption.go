@@ -71,21 +71,28 @@ func RecordInService(tx *fsm.Tx, group autoscaling.UID, machines []ListedMachine
 	}
 	l := launcher{tx: tx, group: &g, activity: a, version: v}
 	for _, m := range taken {
-		zone := m.Zone
-		if zone == "" {
-			zone = zoneOfMachine(WithZones(tx.Reader, &g), m.MachineStatus, placement.Crowd{})
-		}
-		EnterStateUncounted(tx, &g, &autoscaling.Instance{
-			InstanceSpec: l.spec(zone, t), ID: m.Instance, Host: m.Host, Activity: a.ID, Protected: g.NewInstancesProtected,
-			MachineID: m.ID, MachineCreateTime: m.CreateTime, Addresses: m.Addresses, Published: m.Published, Check: m.Check,
-			MachineRunning: true, Served: true, CreateTime: min(m.CreateTime, tx.Now()),
-		}, autoscaling.InService, note.MachineNewer())
+		i := l.instanceOf(m)
+		i.Protected, i.MachineRunning, i.Served = g.NewInstancesProtected, true, true
+		EnterStateUncounted(tx, &g, i, autoscaling.InService, note.MachineNewer())
 		a.Launches++
 		a.LaunchesDone++
 	}
 	PutActivity(tx, a)
 	SettleActivity(tx, a.ID)
 	return rest
+}
+
+// instanceOf returns the record of a machine that the state does not know. It has the first instance type.
+func (l *launcher) instanceOf(m ListedMachine) *autoscaling.Instance {
+	zone := m.Zone
+	if zone == "" {
+		zone = zoneOfMachine(WithZones(l.tx.Reader, l.group), m.MachineStatus, placement.Crowd{})
+	}
+	return &autoscaling.Instance{
+		InstanceSpec: l.spec(zone, typesOf(l.version)[0]), ID: m.Instance, Host: m.Host, Activity: l.activity.ID,
+		MachineID: m.ID, MachineCreateTime: m.CreateTime, Addresses: m.Addresses, Published: m.Published, Check: m.Check,
+		CreateTime: min(m.CreateTime, l.tx.Now()),
+	}
 }
 
 // RecordResumed puts instances of the warm pool in service whose machines were resumed after the state was saved. With

@@ -223,3 +223,34 @@ func TestAClusterWithMachinesOfItsOwnTakesNoOtherOver(t *testing.T) {
 		}
 	})
 }
+
+func TestATakeOverAdoptsMachinesThatWereParkedAfterTheBackup(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		cloud := newCloud(t)
+		o := &outdated{fixture: newFixture(t, options{cloud: cloud}), sim: cloud}
+		defer func() { o.resign() }()
+		o.configure()
+		o.lead()
+		o.g = o.warmGroup("web", 0, warmPool(2, false))
+		o.waitForPool(o.g, 0, 2)
+		o.saved = o.View()
+		o.setDesired("web", 2)
+		o.waitForPool(o.g, 2, 2)
+		o.resign()
+		o.loseAllData(t)
+		o.replace(upkeep.TakeOver(o.saved, nil))
+		c := o.adopt()
+		time.Sleep(5 * time.Minute)
+		o.waitForPool(o.g, 2, 2)
+		if n := machines(t, o.fixture); n != 4 || len(c.Unknown) != 2 || len(o.unrecorded()) > 0 {
+			t.Fatalf("%d machines, %d unknown; doctor lists %q", n, len(c.Unknown), o.unrecorded())
+		}
+		o.setDesired("web", 4)
+		o.waitForPool(o.g, 4, 2)
+		for _, m := range c.Unknown {
+			if i := o.View().Instance(o.g, m.Instance); i == nil || i.State != autoscaling.InService {
+				t.Errorf("%s was not resumed:\n%s", m.Instance, o.dump())
+			}
+		}
+	})
+}

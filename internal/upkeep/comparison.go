@@ -26,8 +26,8 @@ type Comparison struct {
 	Group            *autoscaling.Group // nil for machines of no group that the state has
 	Found, Unchecked int
 	Gone             []autoscaling.InstanceID
-	// Unknown are running machines without an instance, the newest first. Ahead are those whose instances the state has
-	// as launching: they may serve already.
+	// Unknown are running or parked machines without an instance, the newest first. Ahead are running ones whose
+	// instances the state has as launching: they may serve already.
 	Unknown, Ahead []lifecycle.ListedMachine
 	// Resumed are the machines that run although the state has them in the warm pool.
 	Resumed []lifecycle.ListedMachine
@@ -83,11 +83,12 @@ func (l *Listed) compareInstance(c *Comparison, i *autoscaling.Instance) {
 	}
 }
 
-// unknown returns the running machines without an instance that can be adopted, by group.
+// unknown returns the running and parked machines without an instance that can be adopted, by group.
 func (l *Listed) unknown(r fsm.Reader) map[string][]lifecycle.ListedMachine {
 	byGroup := map[string][]lifecycle.ListedMachine{}
 	for _, m := range l.Machines {
-		if m.Running && isAdoptable(r.Cluster(), m.Incarnation) && r.FindInstance(m.Instance) == nil {
+		alive := m.Running || m.Parked
+		if alive && isAdoptable(r.Cluster(), m.Incarnation) && r.FindInstance(m.Instance) == nil {
 			byGroup[m.Group] = append(byGroup[m.Group], m)
 		}
 	}
@@ -130,9 +131,11 @@ func (c *Comparison) adopt(tx *fsm.Tx, hold *autoscaling.Hold) {
 		lifecycle.RemoveGone(tx, group, c.Gone) // they must not count as serving, nor be replaced a second time
 	}
 	lifecycle.RecordResumed(tx, group, c.Resumed, hold.TakeOver)
-	unknown := c.Unknown
+	unknown := slices.DeleteFunc(slices.Clone(c.Unknown), func(m lifecycle.ListedMachine) bool { return m.Parked })
+	parked := slices.DeleteFunc(slices.Clone(c.Unknown), func(m lifecycle.ListedMachine) bool { return !m.Parked })
 	if hold.TakeOver {
 		unknown = lifecycle.RecordInService(tx, group, unknown)
+		lifecycle.RecordWarmed(tx, group, parked)
 	}
 	if tx.HasLevel2() {
 		setStandIns(tx, group, slices.Concat(c.Ahead, unknown))
