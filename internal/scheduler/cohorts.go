@@ -10,15 +10,22 @@ import (
 )
 
 // cohorts keeps what the balancers have counted for each cohort within autoscaling.RefreshWindow. A new leader starts
-// without any.
+// with the totals of each process, which include the time without a leader.
 type cohorts struct {
 	mu      sync.Mutex
 	samples map[string][]cohortSample // oldest first
+	seen    map[poolProcess]bool      // those whose totals were taken
+}
+
+type poolProcess struct {
+	poolKey
+	process string
 }
 
 // cohortSample is the increase of one process's counts between two readings.
 type cohortSample struct {
-	at time.Time
+	at    time.Time
+	total bool // it is all that the process had counted at its first reading
 	providers.CohortCounts
 }
 
@@ -26,18 +33,21 @@ type cohortSample struct {
 func (c *cohorts) add(before, now map[poolKey]reading) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.samples == nil {
+		c.samples, c.seen = map[string][]cohortSample{}, map[poolProcess]bool{}
+	}
 	for key, r := range now {
 		for process, is := range r.processes {
 			was, known := before[key].processes[process]
-			if !known || was.Silent {
+			first, continuous := !c.seen[poolProcess{key, process}], known && !was.Silent
+			afterGap := !first && !continuous
+			if is.Silent || afterGap {
 				continue // it is unknown when its requests were made
 			}
+			c.seen[poolProcess{key, process}] = true
 			for name, counts := range is.Cohorts {
 				if more := increase(was.Cohorts[name], counts); more.Requests+more.Errors > 0 {
-					if c.samples == nil {
-						c.samples = map[string][]cohortSample{}
-					}
-					c.samples[name] = append(c.samples[name], cohortSample{r.at, more})
+					c.samples[name] = append(c.samples[name], cohortSample{r.at, first, more})
 				}
 			}
 		}
@@ -59,12 +69,24 @@ func increase(was, is providers.CohortCounts) providers.CohortCounts {
 	return providers.CohortCounts{Requests: is.Requests - was.Requests, Errors: is.Errors - was.Errors, Latencies: latencies}
 }
 
-// traffic returns the sum of a cohort's window.
-func (c *cohorts) traffic(name string) (sum autoscaling.CohortTraffic) {
+// traffic returns the sum of a cohort's window. Totals count only while they have most of its errors: their requests
+// may be old, and must not dilute new errors.
+func (c *cohorts) traffic(name string) autoscaling.CohortTraffic {
+	recent, all := c.sum(name, false), c.sum(name, true)
+	if all.Errors > 2*recent.Errors {
+		return all
+	}
+	return recent
+}
+
+func (c *cohorts) sum(name string, withTotals bool) (sum autoscaling.CohortTraffic) {
 	none, latencies := make(providers.Latencies, providers.LatencyBuckets), make(providers.Latencies, providers.LatencyBuckets)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, s := range c.samples[name] {
+		if s.total && !withTotals {
+			continue
+		}
 		sum.Requests += int64(s.Requests)
 		sum.Errors += int64(s.Errors)
 		latencies.Add(none, s.Latencies)

@@ -36,3 +36,30 @@ func TestCohortsCountWhatHappenedWithinTheWindow(t *testing.T) {
 		}
 	})
 }
+
+func TestANewLeaderKnowsTheErrorsBeforeItsTerm(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		var c cohorts
+		var before map[poolKey]reading
+		read := func(requests, errors uint64, wantRequests, wantErrors int64) {
+			t.Helper()
+			now := map[poolKey]reading{{"edge", "web"}: {time.Now(), map[string]providers.Traffic{"n1": {
+				Cohorts: map[string]providers.CohortCounts{"new": {
+					Requests: requests, Errors: errors, Latencies: make(providers.Latencies, providers.LatencyBuckets),
+				}},
+			}}}}
+			c.add(before, now)
+			before = now
+			if got := c.traffic("new"); got.Requests != wantRequests || got.Errors != wantErrors {
+				t.Errorf("after %d errors of %d: %+v, want %d of %d", errors, requests, got, wantErrors, wantRequests)
+			}
+		}
+		read(1000, 38, 1000, 38)
+		before = nil // a reading has failed
+		read(1000, 38, 1000, 38)
+		read(1001, 39, 1001, 39)
+		read(1040, 78, 40, 40) // old successes do not hide new errors
+		time.Sleep(61 * time.Second)
+		read(1040, 78, 0, 0)
+	})
+}
