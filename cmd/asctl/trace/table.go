@@ -47,9 +47,10 @@ type table struct {
 	file      string
 	text      []byte
 	delimiter rune
-	header    row // without cells if there is none
-	first     row // the first row of data
-	sample    row // the first row with a time and a number
+	header    row   // without cells if there is none
+	first     row   // the first row of data
+	sample    row   // the first row with a time and a number
+	headErr   error // what has ended the first rows early
 
 	// The chosen columns, from 0. clock has the time of day if time has only the date, and series names the series of
 	// each row; both may be -1.
@@ -87,10 +88,13 @@ func findTable(name string, text []byte) (*table, error) {
 // head returns the first rows. Titles need not be valid CSV.
 func (t *table) head() []row {
 	var head []row
+	cells := 0
 	for r, err := range t.records(0, true) {
-		if err != nil || len(head) == headRows {
+		if err != nil || len(head) == headRows || cells > maxHeadCells {
+			t.headErr = err
 			break
 		}
+		cells += len(r.cells)
 		r.cells = slices.Clone(r.cells)
 		head = append(head, r)
 	}
@@ -141,6 +145,9 @@ func noTable(name string, text []byte, delimiters []rune) error {
 	for _, delimiter := range delimiters {
 		t := &table{file: name, text: text, delimiter: delimiter}
 		head := t.head()
+		if placed, ok := errors.AsType[*Error](t.headErr); ok {
+			return placed
+		}
 		if !slices.ContainsFunc(head, func(r row) bool { return len(r.cells) > 1 }) {
 			continue
 		}
@@ -165,14 +172,20 @@ func noTable(name string, text []byte, delimiters []rune) error {
 func (t *table) records(offset int, lazyQuotes bool) iter.Seq2[row, error] {
 	return func(yield func(row, error) bool) {
 		linesBefore := bytes.Count(t.text[:offset], []byte("\n"))
-		in := csv.NewReader(bytes.NewReader(t.text[offset:]))
+		counter := &cellCounter{from: bytes.NewReader(t.text[offset:]), delimiter: []byte(string(t.delimiter))}
+		in := csv.NewReader(counter)
 		in.Comma, in.FieldsPerRecord, in.LazyQuotes, in.ReuseRecord = t.delimiter, -1, lazyQuotes, true
 		in.TrimLeadingSpace = !unicode.IsSpace(t.delimiter) // it would swallow empty cells
 		for {
 			start := offset + int(in.InputOffset())
+			counter.cells, counter.size = 0, 0
 			cells, err := in.Read()
 			if errors.Is(err, io.EOF) {
 				return
+			}
+			if errors.Is(err, errLongRow) || len(cells) > maxCells {
+				line := 1 + bytes.Count(t.text[:start], []byte("\n"))
+				err = &Error{File: t.file, Line: line, Message: errLongRow.Error()}
 			}
 			if wrong, ok := errors.AsType[*csv.ParseError](err); ok {
 				err = t.errorAt(linesBefore+wrong.StartLine, len(cells), "a quote is not closed, or is in the middle of a cell")
