@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/asctl/as/cmd/asctl/output"
 )
 
 // WillAsk reports whether Confirm asks. --yes and --dry-run answer in advance.
@@ -20,7 +22,7 @@ func (a *App) Confirm(ctx context.Context, question string) error {
 	case a.Flags.Yes || a.Flags.DryRun:
 		return nil
 	case !a.WillAsk():
-		return Usagef("standard input is not a terminal; to confirm, add --yes: %s", question)
+		return Usagef("standard input is not a terminal; to confirm, add --yes: %s", output.Escape(question))
 	}
 	fmt.Fprintf(a.Err, "%s [y/N] ", question)
 	answer := make(chan string, 1)

@@ -40,7 +40,7 @@ func (s *simulation) show(c *call, load recordedLoad, results []simulate.Result)
 		}
 		lines := plot.Terminal(plotOptions(c, r.Series.Start.Std(), r.Series.Step),
 			plot.Series{Name: "instances serving", Values: serving}, plot.Series{Name: "load", Values: r.Series.Load})
-		if _, err := fmt.Fprintf(c.Out, "\n%s\n%s", r.Name, lines); err != nil {
+		if _, err := fmt.Fprintf(c.Out, "\n%s\n%s", output.Label(r.Name), lines); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,8 @@ func resultRows(results []simulate.Result) [][]string {
 	rows := [][]string{{"CANDIDATE", "INSTANCE-HOURS", "UNSERVED", "OVERLOADED", "LAUNCHES", "MAX", "TARGET", "HEADROOM"}}
 	for _, r := range results {
 		rows = append(rows, []string{
-			r.Name, fmt.Sprintf("%.1f", r.InstanceHours), percentText(r.UnservedPercent), numberText(r.OverloadedMinutes) + "m",
+			output.Label(r.Name),
+			fmt.Sprintf("%.1f", r.InstanceHours), percentText(r.UnservedPercent), numberText(r.OverloadedMinutes) + "m",
 			strconv.Itoa(r.Launches), strconv.Itoa(int(r.MaxSize)), setting(r.Target), setting(r.Headroom),
 		})
 	}
@@ -125,7 +126,8 @@ func resultDocument(results []simulate.Result) (*structpb.Struct, error) {
 	var candidates []any
 	for _, r := range results {
 		candidates = append(candidates, map[string]any{
-			"name": r.Name, "instanceHours": r.InstanceHours, "unservedPercent": r.UnservedPercent, "overloadedMinutes": r.OverloadedMinutes,
+			"name":          strings.ToValidUTF8(r.Name, "\ufffd"),
+			"instanceHours": r.InstanceHours, "unservedPercent": r.UnservedPercent, "overloadedMinutes": r.OverloadedMinutes,
 			"launches": r.Launches, "maxSize": r.MaxSize, "target": setting(r.Target), "headroom": setting(r.Headroom),
 		})
 	}

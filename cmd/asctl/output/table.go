@@ -113,14 +113,14 @@ func WriteTable(out io.Writer, rows [][]string, style Style) error {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for i, cell := range row {
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell), 1)
+			widths[i] = max(widths[i], utf8.RuneCountInString(oneLine(cell)), 1)
 		}
 	}
 	var b strings.Builder
 	for _, row := range rows {
 		used := 0
 		for i, cell := range row {
-			if cell == "" {
+			if cell = oneLine(cell); cell == "" {
 				cell = "-"
 			}
 			last := i == len(row)-1

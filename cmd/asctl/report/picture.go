@@ -13,6 +13,7 @@ import (
 	"gonum.org/v1/plot/vg"
 	"gonum.org/v1/plot/vg/draw"
 
+	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/internal/simulate"
 )
 
@@ -49,7 +50,7 @@ func (r Report) draw(canvas vg.CanvasSizer) {
 	c = draw.Crop(c, margin, -2*margin, margin, -margin)
 	style := text.Style{Color: color.Black, Font: sans(10), YAlign: draw.YTop, Handler: plot.DefaultTextHandler}
 	for _, note := range r.Notes {
-		c.FillText(style, vg.Point{X: c.Min.X, Y: c.Max.Y}, note)
+		c.FillText(style, vg.Point{X: c.Min.X, Y: c.Max.Y}, output.Label(note))
 		c.Max.Y -= lineHeight
 	}
 	r.drawLegend(c, style)
@@ -97,7 +98,7 @@ func (r Report) title(result int) string {
 			scores = append(scores, strings.ToLower(r.Table[0][i+1])+" "+cell)
 		}
 	}
-	return row[0] + ": " + strings.Join(scores, ", ")
+	return output.Label(row[0]) + ": " + strings.Join(scores, ", ")
 }
 
 // newPanel returns a plot whose x is Unix seconds.

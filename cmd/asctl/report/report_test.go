@@ -90,3 +90,18 @@ func TestPagesAndPicturesAreSelfContainedAndRepeatable(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAnyFileNameGivesAWellFormedPicture(t *testing.T) {
+	for _, name := range []string{"a\x1b[2J", "a\xff", "a\uffff", "a\x00"} {
+		r := Report{
+			Notes: []string{name}, Table: [][]string{{"CANDIDATE"}, {name}}, Results: []simulate.Result{{Series: steady()}},
+		}
+		var b bytes.Buffer
+		if err := r.Write(&b, "r.svg"); err != nil {
+			t.Fatal(err)
+		}
+		if err := xml.Unmarshal(b.Bytes(), new(struct{})); err != nil {
+			t.Errorf("%q: %v", name, err)
+		}
+	}
+}
