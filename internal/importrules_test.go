@@ -55,7 +55,7 @@ var rules = []rule{
 	{"internal/version", nil, "every binary tells its version"},
 	{"internal/webapp", nil, "it is what a user writes, with nothing of ours"},
 	{"internal/throttle", nil, "it slows down any writer"},
-	{"internal/heap", []string{"internal/beat"}, "it knows how much is allocated, not for what"},
+	{"internal/heap", []string{"internal/beat", "internal/intake"}, "it knows how much is allocated, not for what"},
 	{"internal/console", nil, "it serves files; the console is a client of the API"},
 	{"internal/beat", nil, "any loop can wait for it"},
 	{"internal/backup", with(state, "internal/secret", "internal/throttle"), "a backup is made of a state, wherever that comes from"},

@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"time"
+
+	"github.com/asctl/as/internal/intake"
 )
 
 const (
@@ -21,7 +23,7 @@ const (
 // this off.
 func tuneGrowth() {
 	if os.Getenv("GOGC") == "" {
-		retune(&collection{})
+		retune(&collection{memory: uint64(intake.MemoryLimit())})
 	}
 }
 
@@ -30,6 +32,7 @@ type collection struct {
 	time      time.Time
 	allocated uint64 // since the process began
 	live      uint64
+	memory    uint64 // that the process may use
 }
 
 // growthSince returns how much the heap may grow before the next collection: as much as the node allocates in
@@ -44,10 +47,14 @@ func (c *collection) growthSince(last *collection) uint64 {
 	return max(minGrowth, uint64(min(allocated/max(since, 1e-3)*calmCollections.Seconds(), float64(c.live))))
 }
 
+// headroom returns the growth that keeps the heap within two thirds of the memory. The rest is for stacks and sockets.
+// A heap that is that large may still grow by a quarter, or the node would do nothing but collect.
+func (c *collection) headroom() uint64 { return max(c.memory/3*2, c.live+c.live/4) - c.live }
+
 // retune is the finalizer of the last collection, an unreachable object, and so runs after the next one.
 func retune(last *collection) {
 	heap := readUsage()
-	now := &collection{time: time.Now(), live: max(heap.live, 1<<20), allocated: heap.allocated}
-	debug.SetGCPercent(int(now.growthSince(last) * 100 / now.live))
+	now := &collection{time: time.Now(), live: max(heap.live, 1<<20), allocated: heap.allocated, memory: last.memory}
+	debug.SetGCPercent(int(min(now.growthSince(last), now.headroom()) * 100 / now.live))
 	runtime.SetFinalizer(now, retune)
 }

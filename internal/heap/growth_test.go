@@ -28,3 +28,11 @@ func TestHeapGrowsWithTheRateOfAllocation(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHeapGrowsLessNearTheLimitOfMemory(t *testing.T) {
+	for live, want := range map[uint64]uint64{12: 500, 300: 212, 480: 120, 800: 200} {
+		if got := (&collection{live: live, memory: 768}).headroom(); got != want {
+			t.Errorf("%d may grow by %d, want %d", live, got, want)
+		}
+	}
+}
