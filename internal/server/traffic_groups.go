@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
@@ -69,6 +70,9 @@ func poolSettings(g *autoscaling.Group, namesPool func(autoscaling.BalancerRef) 
 	}
 	if g.HoldsRequests() {
 		settings.HoldTimeout, settings.QuietPaths, settings.Asleep = g.ScaleToZero.HoldTimeout, g.ScaleToZero.QuietPaths, g.IsAsleep()
+		if lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessLoadBalancer) {
+			settings.Asleep = false // no request can wake it, so quiet ones fail like the others
+		}
 	}
 	return settings
 }
