@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
@@ -63,6 +64,14 @@ func open[P any](o *outside, kind string, named Named[P], d providers.Dependenci
 		}
 	}
 	return opened, nil
+}
+
+// shareNode tells the built-in pools that they run on one node.
+func (o *outside) shareNode(node *cluster.Node) {
+	builtin.ShareNode(o.edges, func() bool {
+		_, known := node.Leader()
+		return known
+	})
 }
 
 // poolConnections returns how many connections each pool may have, so that all built-in pools together keep to their

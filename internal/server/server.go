@@ -129,6 +129,7 @@ func (n *Node) build() error {
 	if err != nil {
 		return err
 	}
+	n.outside.shareNode(n.cluster)
 	n.traffic = newTraffic(n.cluster.Machine(), n.outside.edges)
 	n.traffic.node, n.traffic.file = n.cluster, newTargetFile(c.DataDir, n.log)
 

@@ -64,6 +64,7 @@ func (u *upload) copy() error {
 	}
 	_ = chunks.Close() // out keeps its first error for Flush
 	_ = u.request.Trailer.Write(out)
+	u.request.Trailer = nil // no budget counts those of HTTP/1
 	_, _ = out.WriteString("\r\n")
 	return out.Flush()
 }

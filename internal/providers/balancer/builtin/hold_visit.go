@@ -21,6 +21,7 @@ type visit struct {
 	route      *route      // nil: no group has the host
 	tallies    []*tally    // of the route
 	quiet      bool
+	cost       int64 // bytes of memory
 	// client is watched while the visit is held; nil: its context ends when the client leaves.
 	client   net.Conn
 	deadline time.Time     // of holding; zero: it has not been held
@@ -92,7 +93,7 @@ func (v *visit) acquire(ctx context.Context, tried []*target) (*target, error) {
 				return nil, err
 			}
 		}
-		t, err := r.acquire(ctx, tried)
+		t, err := v.takeTurn(ctx, tried)
 		switch {
 		case err == nil:
 			for _, c := range v.tallies {
@@ -120,16 +121,22 @@ func (v *visit) release(t *target) {
 }
 
 // hold returns nil when the route has an admitted target, holds no more requests or has lost the host. It returns
-// errNoTarget if there is no place, the time is up, the client has left or the node stops.
+// errNoTarget if there is no place, the time is up, the client has left or the node stops, and errNoMemory if the
+// budget is used up.
 func (v *visit) hold(ctx context.Context) error {
 	p, h := v.pool, &v.pool.holder
 	policy := v.route.policy.Load()
 	if policy == nil {
 		return nil
 	}
-	if v.quiet && policy.asleep {
+	if v.quiet && policy.asleep && p.node.hasLeader() {
 		return errAsleep
 	}
+	memory, ok := p.node.waiting.take(v.route.payer(), v.cost)
+	if !ok {
+		return errNoMemory
+	}
+	defer memory.release()
 	entered, news := h.enter(policy.groups, v.quiet)
 	if len(entered) == 0 {
 		return errNoTarget
@@ -156,7 +163,7 @@ func (v *visit) hold(ctx context.Context) error {
 		case policy == nil || v.route.hasAdmitted() || p.table.Load().find(v.host) != v.route:
 			return nil
 		case v.quiet && policy.asleep:
-			return errAsleep
+			return p.node.confirmAsleep(ctx)
 		case h.stopped.Load():
 			return errNoTarget
 		}

@@ -63,7 +63,7 @@ func (p *pool) setGroups(groups []Group) {
 	defer p.holder.changed.ring()
 	old := p.table.Load()
 	if old.groups == nil && !slices.ContainsFunc(groups, func(g Group) bool { return len(g.Ports) > 0 }) {
-		p.rest.policy.Store(newHoldPolicy(groups))
+		p.rest.setGroups(groups)
 		return
 	}
 	table := p.newTable(old, groups)
@@ -144,7 +144,7 @@ func (t *routeTable) join(old *routeTable, r *route, members []member) {
 			tallies = append(tallies, c)
 		}
 	}
-	r.policy.Store(newHoldPolicy(groups))
+	r.setGroups(groups)
 	r.tallies.Store(&tallies)
 }
 

@@ -11,6 +11,7 @@ import (
 	"os"
 	"runtime/debug"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -44,9 +45,16 @@ func debugLog(logger hclog.Logger) *log.Logger {
 	return logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 }
 
-func (f *httpFront) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	f.serving.begin()
-	defer f.serving.end()
+// respond passes a request on that takes cost bytes of memory, unless there is a refusal.
+func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, refusal error) {
+	if errors.Is(refusal, errManyFields) {
+		if r.ProtoMajor == 1 {
+			w.Header().Set("Connection", "close")
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(lingerTimeout)) // for the body
+		}
+		http.Error(w, refusal.Error(), http.StatusRequestHeaderFieldsTooLarge)
+		return
+	}
 	if !fitsHTTP1(r) {
 		http.Error(w, "the method, path or host of the request is malformed", http.StatusBadRequest)
 		return
@@ -64,8 +72,13 @@ func (f *httpFront) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	x := &exchange{pool: f.pool, request: r, w: w, client: http.NewResponseController(w), stopping: f.stopping, begin: time.Now()}
 	x.visit = f.pool.arrive(r.Host, r.URL.Path, unwatchedClient(r))
+	x.visit.cost = cost
 	defer x.end()
 	defer f.recover(r)
+	if refusal != nil {
+		f.fail(x, refusal)
+		return
+	}
 	if r.Method == http.MethodConnect || r.Method == "PRI" { // PRI begins HTTP/2 without TLS
 		x.closeIfNeeded()
 		http.Error(w, "a load balancer does not support "+r.Method, http.StatusMethodNotAllowed)
@@ -103,10 +116,11 @@ func unwatchedClient(r *http.Request) net.Conn {
 		return nil
 	}
 	client, _ := r.Context().Value(clientKey{}).(net.Conn)
-	if secured, ok := client.(*tls.Conn); ok {
-		return secured.NetConn()
-	}
 	return client
+}
+
+func withClient(ctx context.Context, conn net.Conn) context.Context {
+	return context.WithValue(ctx, clientKey{}, clientOf(conn))
 }
 
 // recover lets a panic break only the connection of its request. A response that a target breaks off ends here as well,
@@ -127,12 +141,16 @@ func (f *httpFront) recover(r *http.Request) {
 func (f *httpFront) fail(x *exchange, err error) {
 	status, text, outcome := http.StatusBadGateway, errBrokenOff.Error(), f.pool.metrics.failed
 	switch {
-	case errors.Is(err, errBusy):
+	case errors.Is(err, errBusy), errors.Is(err, errNoMemory):
 		status, text, outcome = http.StatusServiceUnavailable, err.Error(), f.pool.metrics.rejected
 		x.visit.countRejected()
 		x.measured = true // quick rejections would make an overloaded pool look fast
 	case errors.Is(err, errNoTarget):
-		status, text, outcome = http.StatusServiceUnavailable, err.Error(), f.pool.metrics.noTarget
+		status, text, outcome = http.StatusServiceUnavailable, errNoTarget.Error(), f.pool.metrics.noTarget
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			text += ": connection refused" // the error itself has the target's address
+		}
+		f.logger.Debug("request failed", "pool", f.pool.name, "error", err)
 	case errors.Is(err, context.Canceled): // in the queue
 		status, text = http.StatusServiceUnavailable, errBusy.Error()
 	case x.upload != nil && x.upload.broken.Load():
@@ -160,18 +178,21 @@ func (f *httpFront) serve(ctx context.Context, listener net.Listener, grace time
 	server := &http.Server{
 		Handler:           f,
 		BaseContext:       func(net.Listener) context.Context { return base },
-		ConnContext:       func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, clientKey{}, c) },
+		ConnContext:       withClient,
 		ReadHeaderTimeout: readHeaderTimeout,
 		IdleTimeout:       clientIdleTimeout,
 		MaxHeaderBytes:    clientMaxHeaders,
 		ErrorLog:          debugLog(f.logger),
 		ConnState:         f.countConn,
+		HTTP2:             http2Config(),
 
 		DisableGeneralOptionsHandler: true, // OPTIONS * is for the targets
 	}
 	ended := make(chan error, 1)
 	if all := f.pool.certificates; all != nil {
-		server.TLSConfig = &tls.Config{GetCertificate: all.choose, MinVersion: tls.VersionTLS12}
+		server.TLSConfig = &tls.Config{
+			GetCertificate: all.choose, GetConfigForClient: meterEncrypted, MinVersion: tls.VersionTLS12,
+		}
 		go func() { ended <- server.ServeTLS(listener, "", "") }()
 	} else {
 		go func() { ended <- server.Serve(listener) }()
@@ -198,10 +219,12 @@ func (f *httpFront) serve(ctx context.Context, listener net.Listener, grace time
 	return nil
 }
 
-func (f *httpFront) countConn(_ net.Conn, state http.ConnState) {
+func (f *httpFront) countConn(conn net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
 		f.conns.begin()
+	case http.StateIdle:
+		clientOf(conn).awaitRequest()
 	case http.StateClosed, http.StateHijacked:
 		f.conns.end()
 	}

@@ -21,6 +21,7 @@ type metrics struct {
 	retries  *prometheus.CounterVec
 	duration *prometheus.HistogramVec
 	refused  *prometheus.CounterVec
+	cut      *prometheus.CounterVec
 }
 
 // newMetrics registers the metrics on r. With nil they are counted and not shown.
@@ -43,11 +44,16 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 			Name: "autoscaling_balancer_connections_refused_total",
 			Help: "Connections closed because their source had reached its limit.",
 		}, []string{"pool"}),
+		cut: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "autoscaling_balancer_clients_cut_total",
+			Help: "Connections and streams cut off, by pool and reason: send_timeout or header_memory.",
+		}, []string{"pool", "reason"}),
 	}
 	if r == nil {
 		return m, nil
 	}
-	return m, errors.Join(r.Register(m.requests), r.Register(m.retries), r.Register(m.duration), r.Register(m.refused))
+	return m, errors.Join(r.Register(m.requests), r.Register(m.retries), r.Register(m.duration), r.Register(m.refused),
+		r.Register(m.cut))
 }
 
 // poolMetrics are the metrics of one pool, looked up once.
@@ -60,6 +66,8 @@ type poolMetrics struct {
 	retries  prometheus.Counter
 	duration prometheus.Observer
 	refused  prometheus.Counter
+	stalled  prometheus.Counter
+	evicted  prometheus.Counter
 }
 
 func (m *metrics) of(pool string) poolMetrics {
@@ -71,6 +79,8 @@ func (m *metrics) of(pool string) poolMetrics {
 		retries:  m.retries.WithLabelValues(pool),
 		duration: m.duration.WithLabelValues(pool),
 		refused:  m.refused.WithLabelValues(pool),
+		stalled:  m.cut.WithLabelValues(pool, "send_timeout"),
+		evicted:  m.cut.WithLabelValues(pool, "header_memory"),
 	}
 	for i, class := range statusClasses {
 		p.status[i] = m.requests.WithLabelValues(pool, class)

@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -19,6 +20,7 @@ type pool struct {
 	config  PoolConfig
 	metrics poolMetrics
 	bell    *bell
+	node    *node
 	trusted trustedProxies
 	rest    *route                     // of the groups without host names
 	table   atomic.Pointer[routeTable] // replaced under mu
@@ -46,7 +48,8 @@ type pool struct {
 
 func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *pool {
 	p := &pool{name: name, config: config, metrics: metrics, bell: bell, targets: make(map[targetKey]*target)}
-	p.trusted, _ = parseTrustedProxies(config.TrustedProxies) // validated
+	p.trusted, _ = parseTrustedProxies(config.TrustedProxies)    // validated
+	p.node = newNode(math.MaxInt64, func() bool { return true }) // until ShareNode
 	p.rest = newRoute(config.MaxRequestsPerTarget)
 	p.table.Store(&routeTable{rest: p.rest, all: []*route{p.rest}})
 	p.known = make(chan struct{})

@@ -33,8 +33,9 @@ func (p *pool) startRedirect(ctx context.Context, to net.Addr, logger hclog.Logg
 	}
 	server.SetKeepAlivesEnabled(false)
 	limits := intake.Limits{Total: maxRedirectConnections, PerSource: maxRedirectConnections / 2}
+	listener := clientListener{intake.Listen(bare, limits, nil, p.metrics.refused.Inc), p}
 	var serving sync.WaitGroup
-	serving.Go(func() { _ = server.Serve(intake.Listen(bare, limits, nil, p.metrics.refused.Inc)) }) // until it is closed
+	serving.Go(func() { _ = server.Serve(listener) }) // until it is closed
 	return func() {
 		_ = server.Close()
 		serving.Wait()

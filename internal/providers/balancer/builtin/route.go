@@ -16,6 +16,7 @@ type route struct {
 	size    atomic.Int32             // their number
 	cursor  atomic.Uint64
 	policy  atomic.Pointer[holdPolicy] // nil: nothing is held
+	group   atomic.Pointer[string]     // see payer
 	tallies atomic.Pointer[[]*tally]   // that count its requests; none in a pool without host names
 }
 
@@ -25,8 +26,26 @@ func newRoute(limit int) *route {
 		r.queue = &queue{take: r.take}
 	}
 	r.live.Store(&rotation{})
+	r.setGroups(nil)
 	r.tallies.Store(new([]*tally))
 	return r
+}
+
+func (r *route) setGroups(groups []Group) {
+	var first string
+	if len(groups) > 0 {
+		first = groups[0].UID
+	}
+	r.group.Store(&first)
+	r.policy.Store(newHoldPolicy(groups))
+}
+
+// payer returns the group whose share of memory the route's requests take. It is empty for nil.
+func (r *route) payer() string {
+	if r == nil {
+		return ""
+	}
+	return *r.group.Load()
 }
 
 // acquire returns a target that was not tried and counts the request as open until pool.release. It fails with

@@ -148,7 +148,7 @@ func (s *Server) serveOnce(ctx context.Context, p *pool) error {
 		return err
 	}
 	limits := intake.Limits{Total: p.config.MaxConnections, PerSource: p.config.MaxPerSource}
-	listener := intake.Listen(bare, limits, nil, p.metrics.refused.Inc)
+	listener := clientListener{intake.Listen(bare, limits, nil, p.metrics.refused.Inc), p}
 	defer listener.Close()
 	stopRedirect, err := p.startRedirect(ctx, bare.Addr(), s.config.Logger)
 	if err != nil {

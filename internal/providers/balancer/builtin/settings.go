@@ -45,6 +45,8 @@ type PoolConfig struct {
 	MaxRequestsPerTarget int `json:"max-requests-per-target,omitempty"`
 	// Time that an unused connection to a target stays open, in mode http. Keep it below the targets' own timeout.
 	IdleTimeout time.Duration `json:"idle-timeout,omitempty"`
+	// Time after which a client is cut off that takes none of the data that waits for it.
+	SendTimeout time.Duration `json:"-" yaml:"send-timeout"`
 	// Networks or addresses of proxies in front of the pool, in mode http. Their forwarding headers are kept, and those of
 	// all other clients are replaced.
 	TrustedProxies []string `json:"trusted-proxies,omitzero"`
@@ -78,13 +80,17 @@ type HealthCheck struct {
 	UnhealthyThreshold int `json:"unhealthy-threshold,omitempty"`
 }
 
-const defaultMaxConnections = 20_000
+const (
+	defaultMaxConnections = 20_000
+	minSendTimeout        = 100 * time.Millisecond
+)
 
 // SetDefaults sets what is zero.
 func (c *PoolConfig) SetDefaults() {
 	c.MaxConnections = cmp.Or(c.MaxConnections, defaultMaxConnections)
 	c.MaxPerSource = cmp.Or(c.MaxPerSource, max(c.MaxConnections/2, 1))
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, time.Second)
+	c.SendTimeout = cmp.Or(c.SendTimeout, time.Minute)
 	c.HealthCheck.SetDefaults()
 }
 
@@ -126,6 +132,9 @@ func (c PoolConfig) validate() (errs []error) {
 	}
 	if c.IdleTimeout < 0 {
 		errs = append(errs, fmt.Errorf("idle-timeout: %s must not be negative", c.IdleTimeout))
+	}
+	if c.SendTimeout != 0 && c.SendTimeout < minSendTimeout {
+		errs = append(errs, fmt.Errorf("send-timeout: %s must be at least %s", c.SendTimeout, minSendTimeout))
 	}
 	if _, err := parseTrustedProxies(c.TrustedProxies); err != nil {
 		errs = append(errs, fmt.Errorf("trusted-proxies: %w", err))

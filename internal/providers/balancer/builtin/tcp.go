@@ -56,11 +56,12 @@ func (f *tcpFront) pass(ctx context.Context, client net.Conn) {
 	begin := time.Now()
 	f.pool.requests.Add(1)
 	v := f.pool.arrive("", "", client)
+	v.cost = tcpCost
 	defer v.end()
 	t, server, err := f.connect(ctx, &v)
 	if err != nil {
 		v.countError()
-		if errors.Is(err, errBusy) {
+		if errors.Is(err, errBusy) || errors.Is(err, errNoMemory) {
 			v.countRejected()
 			f.pool.metrics.rejected.Inc()
 		} else {

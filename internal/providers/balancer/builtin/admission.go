@@ -1,0 +1,70 @@
+package builtin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+)
+
+var errManyFields = fmt.Errorf("the request has more than %d header fields", maxFields)
+
+// ServeHTTP counts the memory of a request for as long as the server has it.
+func (f *httpFront) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	f.serving.begin()
+	defer f.serving.end()
+	head, fields := headCost(r)
+	cost := requestCost + head + bodyCost(r)
+	memory, refusal := f.pool.admit(r.Host, cost, fields)
+	if refusal != nil && r.ProtoMajor == 2 {
+		_ = r.Body.Close() // drops what is buffered
+		var ok bool
+		if memory, ok = f.pool.node.refusals.take(f.pool.name, requestCost+head); !ok {
+			f.pool.metrics.rejected.Inc()
+			panic(http.ErrAbortHandler) // unlike a response, a reset does not wait for the client
+		}
+	}
+	switch conn, _ := r.Context().Value(clientKey{}).(*clientConn); {
+	case conn == nil:
+		defer memory.release()
+	case r.ProtoMajor == 2:
+		conn.beginRequest(false)
+		stream := &streamWriter{ResponseWriter: w, conn: conn}
+		defer stream.end(memory)
+		w = stream
+	default:
+		conn.beginRequest(true)
+		defer memory.release()
+		defer conn.chargeHead(head) // the server keeps it while it waits for the client
+	}
+	f.respond(w, r, cost, refusal)
+}
+
+func (p *pool) admit(host string, cost int64, fields int) (claim, error) {
+	if fields > maxFields {
+		return claim{}, errManyFields
+	}
+	memory, ok := p.node.requests.take(p.table.Load().find(host).payer(), cost)
+	if !ok {
+		return claim{}, errNoMemory
+	}
+	return memory, nil
+}
+
+// takeTurn is route.acquire, but waits in the queue only if the budget allows it.
+func (v *visit) takeTurn(ctx context.Context, tried []*target) (*target, error) {
+	if v.route.queue == nil {
+		return v.route.acquire(ctx, tried)
+	}
+	if memory, ok := v.pool.node.waiting.take(v.route.payer(), v.cost); ok {
+		defer memory.release()
+		return v.route.acquire(ctx, tried)
+	}
+	ended, cancel := context.WithCancel(ctx)
+	cancel()
+	t, err := v.route.acquire(ended, tried)
+	if errors.Is(err, context.Canceled) {
+		return nil, errNoMemory
+	}
+	return t, err
+}
