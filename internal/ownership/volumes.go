@@ -23,36 +23,51 @@ type Mount struct {
 
 // Mounts returns what the group's instances mount, and what its launches may mount.
 func (p Policy) Mounts(r fsm.Reader, g *autoscaling.Group) (mounts []Mount) {
-	if len(p.Volumes) == 0 {
-		return nil
+	if len(p.Volumes) > 0 {
+		p.eachMount(r, []*autoscaling.Group{g}, func(m Mount) { mounts = append(mounts, m) })
 	}
-	add := func(v *autoscaling.ConfigurationVersion, hosts func() []string) {
-		if v == nil || p.Volumes[v.Template.Provider] == nil {
-			return
+	return mounts
+}
+
+// eachMount visits the mounts of each version once for each host, however many of the groups have it.
+func (p Policy) eachMount(r fsm.Reader, groups []*autoscaling.Group, visit func(Mount)) {
+	type placed struct {
+		version *autoscaling.ConfigurationVersion
+		host    string
+	}
+	decoded, seen := map[*autoscaling.ConfigurationVersion]map[string]bool{}, map[placed]bool{}
+	hasVolumes := func(v *autoscaling.ConfigurationVersion) bool {
+		if v == nil || len(v.Template.ProviderConfig) == 0 || p.Volumes[v.Template.Provider] == nil {
+			return false
 		}
-		writable := p.Volumes[v.Template.Provider](v.Template.ProviderConfig)
-		for _, id := range slices.Sorted(maps.Keys(writable)) {
-			for _, host := range hosts() {
-				mounts = append(mounts, Mount{Volume{Name{v.Template.Provider, id}, host}, writable[id]})
+		if _, done := decoded[v]; !done {
+			decoded[v] = p.Volumes[v.Template.Provider](v.Template.ProviderConfig)
+		}
+		return len(decoded[v]) > 0
+	}
+	place := func(v *autoscaling.ConfigurationVersion, hosts ...string) {
+		for _, host := range hosts {
+			if seen[placed{v, host}] {
+				continue
+			}
+			seen[placed{v, host}] = true
+			for _, id := range slices.Sorted(maps.Keys(decoded[v])) {
+				visit(Mount{Volume{Name{v.Template.Provider, id}, host}, decoded[v][id]})
 			}
 		}
 	}
-	for _, v := range launchVersions(r, g) {
-		add(v, func() []string { return launchHosts(r, g, &v.Template) })
-	}
-	type placed struct {
-		configuration autoscaling.UID
-		version       int32
-		host          string
-	}
-	seen := map[placed]bool{}
-	for i := range r.Instances(g.UID) {
-		if key := (placed{i.Configuration, i.Version, i.Host}); !seen[key] {
-			seen[key] = true
-			add(r.ConfigurationVersion(i.Configuration, i.Version), func() []string { return []string{i.Host} })
+	for _, g := range groups {
+		for _, v := range launchVersions(r, g) {
+			if hasVolumes(v) {
+				place(v, launchHosts(r, g, &v.Template)...)
+			}
+		}
+		for i := range r.Instances(g.UID) {
+			if v := r.ConfigurationVersion(i.Configuration, i.Version); hasVolumes(v) {
+				place(v, i.Host)
+			}
 		}
 	}
-	return mounts
 }
 
 // launchVersions returns the versions that the group may launch. Missing ones are nil.
@@ -97,40 +112,63 @@ func (p Policy) GuardVolumes(tx *fsm.Tx, before ...*autoscaling.Group) func(afte
 	if len(p.Volumes) == 0 || editsAll(tx) {
 		return func(...*autoscaling.Group) error { return nil }
 	}
-	had, changed := map[Mount]bool{}, map[autoscaling.UID]bool{}
-	for _, g := range before {
-		changed[g.UID] = true
-		for _, m := range p.Mounts(tx.Reader, g) {
-			had[m], had[Mount{Volume: m.Volume}] = true, true
-		}
-	}
+	ownBefore, foreignBefore := p.mountsByRights(tx, before)
 	return func(after ...*autoscaling.Group) error {
-		added := map[Volume]bool{}
-		for _, g := range after {
-			for _, m := range p.Mounts(tx.Reader, g) {
-				if !had[m] {
-					added[m.Volume] = true
-				}
+		own, foreign := p.mountsByRights(tx, after)
+		added, taken := map[Volume]bool{}, map[string]bool{}
+		for m := range own {
+			if ownBefore[m] {
+				continue
+			}
+			added[m.Volume] = true
+			if foreignBefore[Mount{Volume: m.Volume}] { // by a group that borrows the configuration
+				taken[m.String()] = true
 			}
 		}
-		return p.checkVolumes(tx, added, changed)
+		for m := range foreign {
+			if !foreignBefore[m] {
+				added[m.Volume] = true
+			}
+		}
+		if len(added) == 0 {
+			return nil
+		}
+		p.eachMount(tx.Reader, foreignGroups(tx, before), func(m Mount) {
+			if added[m.Volume] {
+				taken[m.String()] = true
+			}
+		})
+		if len(taken) == 0 {
+			return nil
+		}
+		return denied(tx, "mount volume %s, which a group outside the scope of its grants uses; "+
+			"choose another name, or ask an editor of both groups", slices.Sorted(maps.Keys(taken))[0])
 	}
 }
 
-func (p Policy) checkVolumes(tx *fsm.Tx, added map[Volume]bool, changed map[autoscaling.UID]bool) error {
-	if len(added) == 0 {
-		return nil
+// mountsByRights returns the mounts of the groups that the caller edits, and of the others. Writing includes reading.
+func (p Policy) mountsByRights(tx *fsm.Tx, groups []*autoscaling.Group) (own, foreign map[Mount]bool) {
+	mounts := func(edited bool) map[Mount]bool {
+		all := map[Mount]bool{}
+		differs := func(g *autoscaling.Group) bool { return tx.Rights.Edits(g) != edited }
+		p.eachMount(tx.Reader, slices.DeleteFunc(slices.Clone(groups), differs), func(m Mount) {
+			all[m], all[Mount{Volume: m.Volume}] = true, true
+		})
+		return all
 	}
-	for other := range tx.Groups("") {
-		if changed[other.UID] || tx.Rights.Edits(other) {
-			continue
-		}
-		for _, m := range p.Mounts(tx.Reader, other) {
-			if added[m.Volume] {
-				return denied(tx, "mount volume %s, which a group outside the scope of its grants uses; "+
-					"choose another name, or ask an editor of both groups", m.Name)
-			}
+	return mounts(true), mounts(false)
+}
+
+// foreignGroups returns the groups that the caller may not edit, without some.
+func foreignGroups(tx *fsm.Tx, without []*autoscaling.Group) (groups []*autoscaling.Group) {
+	skipped := map[autoscaling.UID]bool{}
+	for _, g := range without {
+		skipped[g.UID] = true
+	}
+	for g := range tx.Groups("") {
+		if !skipped[g.UID] && !tx.Rights.Edits(g) {
+			groups = append(groups, g)
 		}
 	}
-	return nil
+	return groups
 }

@@ -311,3 +311,33 @@ func TestOwnersOfNodesLearnOfTokensAndLockCommands(t *testing.T) {
 	w.configuration(shopToken, "default/app", "memory_mib: 64", accepted)
 	w.configuration("editor@default", "default/app", `command: "id"`, accepted)
 }
+
+func TestOwnersOfVolumesAreFoundWithoutDecodingForEachGroup(t *testing.T) {
+	const groups = 20
+	w := newTenants(t, withAuth)
+	w.configuration(root, "default/db", `provider_config {fields {key: "other" value {bool_value: true}}}`, accepted)
+	w.configuration(root, "staging/db", mounting(false), accepted)
+	for n := range groups {
+		w.group(root, fmt.Sprint("default/g", n), `configuration {name: "db"} min_size: 1`, accepted)
+		w.group(root, fmt.Sprint("staging/g", n), `configuration {name: "db"} min_size: 1`, accepted)
+	}
+	decode, decoded := w.policy.Volumes["sim"], 0
+	w.policy.Volumes["sim"] = func(config []byte) map[string]bool { decoded++; return decode(config) }
+	w.configuration(staging, "staging/db", mounting(true), accepted)
+	if decoded >= groups {
+		t.Errorf("three versions were decoded %d times", decoded)
+	}
+}
+
+func TestOwnersKeepTheVolumesOfABorrowedConfiguration(t *testing.T) {
+	w := newTenants(t, withAuth)
+	w.configuration(root, "default/shop", "", accepted)
+	w.configuration(root, "default/shop", mounting(true), accepted)
+	w.group(root, "default/shop", `configuration {name: "shop" version {string_value: "DEFAULT"}}`, accepted)
+	w.group(root, "default/db", "", accepted)
+	w.group("editor@default/db", "default/db", `configuration {name: "shop"}`, accepted)
+	w.configuration(shopToken, "default/shop", "default_version: 2", takesVolume)
+
+	w.group(root, "default/db", `configuration {name: "shop" version {string_value: "DEFAULT"}}`, accepted)
+	w.configuration(shopToken, "default/shop", "default_version: 2", accepted) // no group had the volume
+}
