@@ -51,7 +51,7 @@ func fitBalancers(wanted []autoscaling.BalancerRef, g *autoscaling.Group, c *aut
 		// unregistered when the process is resumed.
 		left := HasBalancerIn(c, autoscaling.AttachmentRemoved)
 		setBalancers(c, autoscaling.AttachmentPending, autoscaling.AttachmentRemoved)
-		return left
+		return drainLeftPools(g, c) || left
 	}
 	next := make([]autoscaling.BalancerAttachment, 0, len(wanted))
 	for _, b := range c.Balancers {
@@ -87,6 +87,20 @@ func fitBalancers(wanted []autoscaling.BalancerRef, g *autoscaling.Group, c *aut
 	}
 	c.Balancers = next
 	return true
+}
+
+// drainLeftPools drains the instance from the pools that its group does not name, whose requests belong to other
+// groups. It reports whether there were any.
+func drainLeftPools(g *autoscaling.Group, c *autoscaling.Instance) (drained bool) {
+	for n, b := range c.Balancers {
+		registered := b.State == autoscaling.AttachmentAdding || b.State == autoscaling.AttachmentActive
+		pool := autoscaling.BalancerRef{Provider: b.Provider, Pool: b.Pool}
+		if registered && !slices.ContainsFunc(g.Balancers, pool.SamePool) {
+			c.Balancers = slices.Clone(c.Balancers)
+			c.Balancers[n].State, drained = autoscaling.AttachmentDraining, true
+		}
+	}
+	return drained
 }
 
 // FollowsAccessLists reports whether instances in the state follow changes of their group's access
