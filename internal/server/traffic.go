@@ -117,6 +117,7 @@ func (t *traffic) follow(change fsm.Change, view fsm.View) {
 		}
 	}
 	t.index, t.stamp, t.skipped = index, view.Stamp(), false
+	maps.Copy(touched, t.groups.changed) // for drainIfLeft
 	changed := t.setGroups()
 	for key := range touched {
 		var targets []providers.Target

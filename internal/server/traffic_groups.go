@@ -30,8 +30,8 @@ func (p poolGroups) reset(pools iter.Seq[plan.SetKey]) {
 	}
 }
 
-// drainIfLeft returns a group's targets, as draining if it has left a pool that other groups name. They stay registered
-// while LOAD_BALANCER is suspended, and without their host names they would get the requests of those groups.
+// drainIfLeft returns a group's targets, as draining if it has left a pool that other groups name. Instances follow
+// only once they are in service, and without their host names they would get those groups' requests.
 func (p poolGroups) drainIfLeft(key plan.SetKey, group autoscaling.UID, targets []providers.Target) []providers.Target {
 	if _, names := p.byPool[key][group]; names || len(p.byPool[key]) == 0 {
 		return targets

@@ -13,13 +13,17 @@ import (
 
 func TestAGroupThatLeftAPoolTakesNoRequestsFromOthers(t *testing.T) {
 	machine := fsm.NewMachine()
-	drainsAfterStart := func() bool {
+	start := func() *traffic {
 		started := newTraffic(machine, map[string]*builtin.Edge{"edge": startEdge(t)})
 		started.follow(fsm.Change{All: true}, machine.View())
-		return started.saved.Pools[savedName(plan.SetKey{Kind: plan.Pool, Provider: "edge", Name: "web"})][0].Drain
+		return started
+	}
+	drains := func(node *traffic) bool {
+		return node.saved.Pools[savedName(plan.SetKey{Kind: plan.Pool, Provider: "edge", Name: "web"})][0].Drain
 	}
 	commitMember(t, machine, startTarget(t, "left"), nil) // its group names no pool
-	if drainsAfterStart() {
+	running := start()
+	if drains(running) {
 		t.Error("the instance drains although no other group has the pool")
 	}
 	batch := machine.Begin(1, 2, nil)
@@ -34,7 +38,8 @@ func TestAGroupThatLeftAPoolTakesNoRequestsFromOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	machine.Apply(&raft.Log{Data: entry})
-	if !drainsAfterStart() {
+	running.follow(fsm.Change{Groups: []autoscaling.UID{"s"}}, machine.View())
+	if !drains(running) || !drains(start()) {
 		t.Error("the instance shares the requests of another group")
 	}
 }
