@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -57,6 +58,6 @@ func (o *Options) UseCertificates() error {
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(text)
 	o.TLS = &tls.Config{RootCAs: trusted, Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS13}
-	o.Providers += certificateSettings
+	o.Providers = cmp.Or(o.Providers, DefaultProviders) + certificateSettings
 	return nil
 }
