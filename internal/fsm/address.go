@@ -1,8 +1,8 @@
 package fsm
 
 import (
-	"iter"
 	"slices"
+	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 )
@@ -27,16 +27,18 @@ func (st *state) indexAddresses(was, next *autoscaling.Instance) {
 	}
 }
 
-// InstancesAt returns the instances that have the IP address among their IPs, by id.
-func (r Reader) InstancesAt(ip string) iter.Seq[*autoscaling.Instance] {
-	return func(yield func(*autoscaling.Instance) bool) {
-		first := name(ip, "")
-		for key := range withPrefix(&r.st.addresses, r.st.mutable, first) {
-			if !yield(r.FindInstance(autoscaling.InstanceID(key[len(first):]))) {
-				return
-			}
+// InstancesAt returns the instances that have the IP address among their IPs, by id. It is no iterator, which would
+// capture the index: each launch would then copy a node of every level.
+func (r Reader) InstancesAt(ip string) (found []*autoscaling.Instance) {
+	first := name(ip, "")
+	entriesOf(&r.st.addresses).Ascend(first, func(key string, _ held[struct{}]) bool {
+		id, ok := strings.CutPrefix(key, first)
+		if ok {
+			found = append(found, r.FindInstance(autoscaling.InstanceID(id)))
 		}
-	}
+		return ok
+	})
+	return found
 }
 
 // addressesOf checks that the index by IP address has the live instance.

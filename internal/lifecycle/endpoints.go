@@ -93,13 +93,12 @@ func endpointsOf(r fsm.Reader, i *autoscaling.Instance) (endpoints []netip.AddrP
 // EndpointConflict returns a running instance that may get the requests for this one, or whose requests this one may
 // get, and a note that says so. Instances that nobody reaches, such as workers on two hosts, may have the same address.
 func EndpointConflict(r fsm.Reader, i *autoscaling.Instance) (*autoscaling.Instance, note.Note) {
-	ours := endpointsOf(r, i)
 	for _, ip := range i.IPs() {
-		for other := range r.InstancesAt(ip) {
+		for _, other := range r.InstancesAt(ip) {
 			if other.ID == i.ID || !holdsAgainst(other, i) {
 				continue
 			}
-			theirs := endpointsOf(r, other)
+			ours, theirs := endpointsOf(r, i), endpointsOf(r, other)
 			endpoint := answeredBy(other, theirs, ours)
 			if endpoint == "" {
 				endpoint = answeredBy(i, ours, theirs)

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"maps"
+	"strconv"
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -65,7 +66,7 @@ func AdoptSpec(r fsm.Reader, i *autoscaling.Instance) providers.AdoptSpec {
 func VersionSpec(v *autoscaling.ConfigurationVersion) providers.MachineSpec {
 	s := TemplateSpec(&v.Template)
 	if v.HeedsCheck { // no host has a record of an older version, and a new pull could change the image that it runs
-		s.Version = fmt.Sprintf("%s@%d", v.Configuration, v.Version)
+		s.Version = string(v.Configuration) + "@" + strconv.Itoa(int(v.Version))
 	}
 	return s
 }
