@@ -246,11 +246,7 @@ func TestUsageOfAdoptedProcesses(t *testing.T) {
 	mustAdopt(t, p, testInstance, alone.id)
 	mustAdopt(t, p, "i-idle", leader(t).id)
 	usage(t, p)
-	waitUntil(t, "a rate", func() bool {
-		<-time.After(150 * time.Millisecond)
-		return usage(t, p)[testInstance].CPUPercent > 10
-	})
-	if all := usage(t, p); len(all) != 2 || all["i-idle"].CPUPercent > 10 || all["i-idle"].MemoryPercent <= 0 {
+	if all := usageWhileBusy(t, p); len(all) != 2 || all["i-idle"].CPUPercent > 10 || all["i-idle"].MemoryPercent <= 0 {
 		t.Errorf("usage %+v", all)
 	}
 }

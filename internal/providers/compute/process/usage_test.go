@@ -7,6 +7,20 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// usageWhileBusy returns the reading by which testInstance has used more CPU time than its start can take. It adds the
+// readings up, because the share of a core that a process gets depends on the load of the machine.
+func usageWhileBusy(t *testing.T, p *Provider) (all map[string]providers.Usage) {
+	t.Helper()
+	sum := 0.0
+	waitUntil(t, "a rate", func() bool {
+		<-time.After(150 * time.Millisecond)
+		all = usage(t, p)
+		sum += max(all[testInstance].CPUPercent, 0)
+		return sum > 40
+	})
+	return all
+}
+
 func TestUsageCoversTheWholeSession(t *testing.T) {
 	p := newNode(t, newDirectory(t))
 	// The work is done by a child, in a process group of its own.
@@ -20,13 +34,8 @@ func TestUsageCoversTheWholeSession(t *testing.T) {
 	if len(first) != 2 || first[testInstance].CPUPercent >= 0 {
 		t.Errorf("first usage %+v, want both running machines, CPU unknown", first)
 	}
-	var busy, idle providers.Usage
-	waitUntil(t, "a rate", func() bool {
-		<-time.After(150 * time.Millisecond)
-		all := usage(t, p)
-		busy, idle = all[testInstance], all["i-idle"]
-		return busy.CPUPercent > 20
-	})
+	all := usageWhileBusy(t, p)
+	busy, idle := all[testInstance], all["i-idle"]
 	if busy.CPUPercent > 300 { // 200, and the clock ticks of a short time
 		t.Errorf("CPU %.0f %% of half a core by one thread", busy.CPUPercent)
 	}
