@@ -32,9 +32,13 @@ func measureEarlier(ctx context.Context, o options, dir string, r *report) error
 		}
 		return nil
 	}
-	earlier := o
-	earlier.asserver = o.before
-	return comparison{goal: "BEFORE", what: "this version", ours: o, theirs: earlier}.measure(ctx, dir, r)
+	return comparison{goal: "BEFORE", what: "this version", ours: o, theirs: o.earlier()}.measure(ctx, dir, r)
+}
+
+// earlier returns the options that run the server of --before.
+func (o options) earlier() options {
+	o.asserver = o.before
+	return o
 }
 
 func (c comparison) measure(ctx context.Context, dir string, r *report) error {

@@ -47,6 +47,7 @@ func measureFrozen(ctx context.Context, o options, dir string, r *report) error 
 	if err != nil {
 		return err
 	}
+	window := o.window(crowdWindow)
 	stop, err := burn(4 * runtime.NumCPU())
 	defer stop()
 	if err != nil {
@@ -55,14 +56,14 @@ func measureFrozen(ctx context.Context, o options, dir string, r *report) error 
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(crowdWindow):
+	case <-time.After(window):
 	}
 	after, err := t.leaderships(ctx)
 	if err != nil {
 		return err
 	}
 	r.add(row{
-		Goal: "FROZEN-LEADER", What: fmt.Sprintf("elections in %s beside %d busy processes", crowdWindow, 4*runtime.NumCPU()),
+		Goal: "FROZEN-LEADER", What: fmt.Sprintf("elections in %s beside %d busy processes", window, 4*runtime.NumCPU()),
 		OurRuns: []float64{after - before},
 	})
 	return nil

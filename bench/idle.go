@@ -31,7 +31,8 @@ func measureIdle(ctx context.Context, o options, dir string, r *report) error {
 		return err
 	}
 	defer t.close()
-	empty := watchIdle(ctx, t.leader, idleWindow)
+	groups, window := o.size(idleGroups), o.window(idleWindow)
+	empty := watchIdle(ctx, t.leader, window)
 	if empty.err != nil {
 		return empty.err
 	}
@@ -41,7 +42,7 @@ func measureIdle(ctx context.Context, o options, dir string, r *report) error {
 	})
 
 	var pages []float64 // of the first 1,000 groups, and of all
-	for _, count := range []int{1000, idleGroups} {
+	for _, count := range []int{1000, groups} {
 		if err := createGroups(ctx, t.conns[0], count, simGroup(10)); err != nil {
 			return err
 		}
@@ -54,24 +55,24 @@ func measureIdle(ctx context.Context, o options, dir string, r *report) error {
 		}
 		pages = append(pages, page)
 	}
-	what := fmt.Sprintf("page of %d groups", idleGroups)
+	what := fmt.Sprintf("page of %d groups", groups)
 	r.add(row{Goal: "PAGES", What: what, Unit: "ms", OurRuns: pages[1:], Peers: pages[:1]})
 
-	full := watchIdle(ctx, t.leader, idleWindow)
+	full := watchIdle(ctx, t.leader, window)
 	if full.err != nil {
 		return full.err
 	}
-	what = fmt.Sprintf("CPU of a leader at rest with %d groups, of one core", idleGroups)
+	what = fmt.Sprintf("CPU of a leader at rest with %d groups, of one core", groups)
 	r.add(row{Goal: "IDLE-CPU", What: what, Unit: "%", OurRuns: []float64{100 * full.cpu}})
 
-	if err := t.addAlarms(ctx, idleGroups); err != nil {
+	if err := t.addAlarms(ctx, groups); err != nil {
 		return err
 	}
-	alarmed := watchIdle(ctx, t.leader, idleWindow)
+	alarmed := watchIdle(ctx, t.leader, window)
 	if alarmed.err != nil {
 		return alarmed.err
 	}
-	perGroup := func(bytes float64) []float64 { return []float64{bytes / idleGroups / 1024} }
+	perGroup := func(bytes float64) []float64 { return []float64{bytes / float64(groups) / 1024} }
 	r.add(row{
 		Goal: "IDLE-ALARMS", What: "live heap of the leader for an idle group with an alarm", Unit: "KiB",
 		OurRuns: perGroup(alarmed.heap - empty.heap),
@@ -81,7 +82,7 @@ func measureIdle(ctx context.Context, o options, dir string, r *report) error {
 		OurRuns: perGroup(alarmed.resident - empty.resident),
 	})
 	r.add(row{
-		Goal: "IDLE-ALARMS", What: fmt.Sprintf("CPU of a leader at rest with %d alarms, of one core", idleGroups), Unit: "%",
+		Goal: "IDLE-ALARMS", What: fmt.Sprintf("CPU of a leader at rest with %d alarms, of one core", groups), Unit: "%",
 		OurRuns: []float64{100 * alarmed.cpu},
 	})
 	return nil

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -33,27 +34,38 @@ func pausedGroup() *pb.Group {
 	return group
 }
 
-// measureLaunch measures the time from SetDesired(10,000) until 10,000 instances are
-// in service. The simulated provider has no latency, and each run has a new cluster.
+// measureLaunch measures the time from SetDesired until all instances are in service, with --before also of the
+// earlier server. The simulated provider has no latency, and each run has a new cluster.
 func measureLaunch(ctx context.Context, o options, dir string, r *report) error {
-	var l launches
+	var l, before launches
 	for run := range o.repeat {
 		if err := l.run(ctx, o, filepath.Join(dir, strconv.Itoa(run))); err != nil {
 			return err
 		}
+		if o.before == "" {
+			continue
+		}
+		if err := before.run(ctx, o.earlier(), filepath.Join(dir, "before"+strconv.Itoa(run))); err != nil {
+			return err
+		}
 	}
-	what := fmt.Sprintf("SetDesired(%d): ", fleet)
-	r.add(row{Goal: "LAUNCH", What: what + "until all are in service", Unit: "s", OurRuns: l.all})
-	r.add(row{Goal: "LAUNCH", What: what + "until the first is in service", Unit: "ms", OurRuns: l.first})
-	r.add(row{Goal: "LAUNCH", What: what + "CPU of the leader for each", Unit: "µs", OurRuns: l.cpu})
-	r.add(row{Goal: "LAUNCH", What: what + "log entries for each", OurRuns: l.entries})
+	what := fmt.Sprintf("SetDesired(%d): ", o.launch)
+	r.add(row{Goal: "LAUNCH", What: what + "until all are in service", Unit: "s", OurRuns: l.all, Peers: before.all})
+	r.add(row{Goal: "LAUNCH", What: what + "until the first is in service", Unit: "ms",
+		OurRuns: l.first, Peers: before.first})
+	r.add(row{Goal: "LAUNCH", What: what + "CPU of the leader for each", Unit: "µs", OurRuns: l.cpu, Peers: before.cpu})
+	r.add(row{Goal: "LAUNCH", What: what + "log entries for each", OurRuns: l.entries, Peers: before.entries})
+	r.add(row{Goal: "LAUNCH", What: what + "live heap of the leader", Unit: "MiB", OurRuns: l.heap, Peers: before.heap})
+	r.add(row{Goal: "LAUNCH", What: what + "resident memory of the leader", Unit: "MiB",
+		OurRuns: l.resident, Peers: before.resident})
 	return nil
 }
 
 // launches has one element for each run.
 type launches struct {
-	all, first   []float64 // s, ms
-	cpu, entries []float64 // µs and number for each instance
+	all, first     []float64 // s, ms
+	cpu, entries   []float64 // µs and number for each instance
+	heap, resident []float64 // MiB after the launch
 }
 
 func (l *launches) run(ctx context.Context, o options, dir string) error {
@@ -62,7 +74,8 @@ func (l *launches) run(ctx context.Context, o options, dir string) error {
 		return err
 	}
 	defer t.close()
-	if err := createGroups(ctx, t.conns[0], 1, simGroup(fleet)); err != nil {
+	size := int32(o.launch)
+	if err := createGroups(ctx, t.conns[0], 1, simGroup(size)); err != nil {
 		return err
 	}
 	entries, err := commitIndex(ctx, t.leader)
@@ -77,7 +90,7 @@ func (l *launches) run(ctx context.Context, o options, dir string) error {
 	defer cancel()
 	start := time.Now()
 	if _, err := t.groups.SetDesiredCapacity(ctx, &pb.SetDesiredCapacityRequest{
-		Name: parent + "/groups/g0", DesiredCapacity: proto.Int32(fleet),
+		Name: parent + "/groups/g0", DesiredCapacity: proto.Int32(size),
 	}); err != nil {
 		return err
 	}
@@ -86,7 +99,7 @@ func (l *launches) run(ctx context.Context, o options, dir string) error {
 		return err
 	}
 	l.first = append(l.first, milliseconds(time.Since(start)))
-	if err := untilInService(ctx, t.groups, "g0", fleet); err != nil {
+	if err := untilInService(ctx, t.groups, "g0", size); err != nil {
 		return err
 	}
 	l.all = append(l.all, time.Since(start).Seconds())
@@ -94,9 +107,14 @@ func (l *launches) run(ctx context.Context, o options, dir string) error {
 	if err != nil {
 		return err
 	}
+	var memory idleNode
+	if err := errors.Join(collectGarbage(ctx, t.leader), memory.takeMemory(ctx, t.leader)); err != nil {
+		return err
+	}
+	l.heap, l.resident = append(l.heap, memory.heap/(1<<20)), append(l.resident, memory.resident/(1<<20))
 	entriesAfter, err := commitIndex(ctx, t.leader)
-	l.cpu = append(l.cpu, 1e6*(cpuAfter-cpu).Seconds()/fleet)
-	l.entries = append(l.entries, float64(entriesAfter-entries)/fleet)
+	l.cpu = append(l.cpu, 1e6*(cpuAfter-cpu).Seconds()/float64(size))
+	l.entries = append(l.entries, float64(entriesAfter-entries)/float64(size))
 	return err
 }
 

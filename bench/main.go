@@ -25,6 +25,8 @@ type options struct {
 	repeat   int
 	duration time.Duration
 	kills    int
+	launch   int // instances of LAUNCH
+	short    bool
 	only     map[string]bool
 	shapes   []shape
 	rest     time.Duration // of the cluster with a million instances, before its memory is read
@@ -60,6 +62,8 @@ func main() {
 	flag.IntVar(&o.repeat, "repeat", 5, "interleaved repetitions; medians are quoted")
 	flag.DurationVar(&o.duration, "duration", 4*time.Second, "length of one measurement")
 	flag.IntVar(&o.kills, "kills", 20, "leader kills for the failover measurement")
+	flag.IntVar(&o.launch, "launch", fleet, "instances for the launch measurement")
+	flag.BoolVar(&o.short, "short", false, "only check that the measurements work: one small round, no comparison or JSON")
 	flag.StringVar(&only, "only", "", "names of the measurements to run, e.g. WRITES,FAILOVER; empty: all")
 	flag.StringVar(&shapes, "shapes", "1x1000,1x100000", "clusters to fill with GROUPSxINSTANCES each")
 	flag.DurationVar(&o.rest, "rest", 0, "how long a million instances rest before memory is read, e.g. 1h")
@@ -76,6 +80,9 @@ func main() {
 	if o.shapes, err = parseShapes(shapes); err != nil {
 		fmt.Fprintln(os.Stderr, "bench: --shapes:", err)
 		os.Exit(2)
+	}
+	if o.short {
+		o.shorten()
 	}
 	if o.only[wakeContainerGoal] {
 		if err := enterOwnNetwork(); err != nil {
@@ -154,6 +161,9 @@ func run(ctx context.Context, o options) error {
 	}
 	r.print(os.Stdout)
 	r.printGrowth(os.Stdout)
+	if o.short {
+		return errors.Join(failed...)
+	}
 	r.compare(os.Stdout, last)
 	return errors.Join(append(failed, r.save(o.out))...)
 }

@@ -62,35 +62,35 @@ func serveTarget() {
 }
 
 // measurePool measures the CPU time that a node takes for a request to a pool, beside Caddy and HAProxy in front of the
-// same instance. It needs both programs, so it runs only if it is named.
+// same instance, and beside --before. It needs both programs, so it runs only if it is named.
 func measurePool(ctx context.Context, o options, dir string, r *report) error {
 	if !o.only[poolGoal] {
 		return nil
 	}
-	c, err := nodes.New(nodes.Options{Binary: o.asserver, Dir: dir, Size: 1, LogLevel: "warn"})
+	ours, err := startPool(ctx, o.asserver, filepath.Join(dir, "ours"), nodes.DefaultProviders)
 	if err != nil {
 		return err
 	}
-	if err := c.Start(); err != nil {
-		return err
-	}
-	defer c.Stop()
-	node := c.Nodes[0]
-	target, remove, err := launchTarget(ctx, node)
-	defer remove()
-	if err != nil {
-		return err
-	}
-	sides := []*series{{do: getFrom(node.Balancer), pids: []int{node.Pid()}}}
+	defer ours.stop()
+	sides, peers := []*series{ours.load}, []string{"Caddy", "HAProxy"}
 	for _, peer := range []struct{ config, command string }{
 		{caddyfile, "caddy run --adapter caddyfile --config"}, {haproxyConfig, "haproxy -db -f"},
 	} {
-		side, stop, err := startProxy(dir, peer.config, strings.Fields(peer.command), target)
+		side, stop, err := startProxy(dir, peer.config, strings.Fields(peer.command), ours.target)
 		if err != nil {
 			return err
 		}
 		defer stop()
 		sides = append(sides, side)
+	}
+	if o.before != "" {
+		otherAddresses := strings.Replace(nodes.DefaultProviders, "127.77.", "127.78.", 1)
+		earlier, err := startPool(ctx, o.before, filepath.Join(dir, "before"), otherAddresses)
+		if err != nil {
+			return err
+		}
+		defer earlier.stop()
+		sides, peers = append(sides, earlier.load), append(peers, "the earlier server")
 	}
 	for _, side := range sides {
 		if err := retryFor(ctx, func() error { return side.do(ctx, 0, 0) }); err != nil {
@@ -100,11 +100,42 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 	if err := alternate(ctx, o, poolClients, sides...); err != nil {
 		return err
 	}
-	cpu := row{Goal: poolGoal, What: "CPU time for a request, beside Caddy", Unit: "µs", OurRuns: sides[0].cpu, Peers: sides[1].cpu}
-	r.add(cpu)
-	cpu.What, cpu.Peers = "CPU time for a request, beside HAProxy", sides[2].cpu
-	r.add(cpu)
+	for i, peer := range peers {
+		r.add(row{
+			Goal: poolGoal, What: "CPU time for a request, beside " + peer, Unit: "µs",
+			OurRuns: ours.load.cpu, Peers: sides[i+1].cpu,
+		})
+	}
 	return nil
+}
+
+// runningPool is a single node with one instance in its pool.
+type runningPool struct {
+	load   *series
+	target string // the address of the instance
+	stop   func()
+}
+
+func startPool(ctx context.Context, binary, dir, providers string) (*runningPool, error) {
+	c, err := nodes.New(nodes.Options{Binary: binary, Dir: dir, Size: 1, Providers: providers, LogLevel: "warn"})
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Start(); err != nil {
+		return nil, err
+	}
+	node := c.Nodes[0]
+	target, remove, err := launchTarget(ctx, node)
+	stop := func() {
+		remove()
+		c.Stop()
+	}
+	if err != nil {
+		stop()
+		return nil, err
+	}
+	load := &series{do: getFrom(node.Balancer), pids: []int{node.Pid()}}
+	return &runningPool{load: load, target: target, stop: stop}, nil
 }
 
 // launchTarget puts one instance into the node's pool and returns its address. remove ends it, also after an error.

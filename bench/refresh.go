@@ -22,11 +22,12 @@ const (
 // 1,000. Each refresh has a new cluster.
 func measureRefresh(ctx context.Context, o options, dir string, r *report) error {
 	var large, small refreshes
+	size := int32(o.size(fleet))
 	for run := range min(o.repeat, refreshRuns) {
-		if err := small.run(ctx, o, filepath.Join(dir, fmt.Sprint("small", run)), fleet/10); err != nil {
+		if err := small.run(ctx, o, filepath.Join(dir, fmt.Sprint("small", run)), size/10); err != nil {
 			return err
 		}
-		if err := large.run(ctx, o, filepath.Join(dir, fmt.Sprint("large", run)), fleet); err != nil {
+		if err := large.run(ctx, o, filepath.Join(dir, fmt.Sprint("large", run)), size); err != nil {
 			return err
 		}
 	}

@@ -56,7 +56,7 @@ func (p *population) measure(ctx context.Context, o options, dir string) (err er
 	for _, step := range []func(context.Context) error{
 		func(ctx context.Context) error { return p.resize(ctx, "launch", int32(p.Each)) },
 		p.change, p.read, p.snapshot, // a snapshot would disturb the rest
-		func(ctx context.Context) error { return p.rest(ctx, o.rest) },
+		func(ctx context.Context) error { return p.rest(ctx, o.rest, o.window(30*time.Second)) },
 		p.restart,
 		func(ctx context.Context) error { return p.resize(ctx, "removal", 0) },
 	} {
@@ -171,8 +171,7 @@ func (p *population) setAll(ctx context.Context, to int32) error {
 }
 
 // rest measures the nodes while nothing happens. A million instances first rest for the long time.
-func (p *population) rest(ctx context.Context, long time.Duration) error {
-	const window = 30 * time.Second
+func (p *population) rest(ctx context.Context, long, window time.Duration) error {
 	if p.shape == million {
 		select {
 		case <-ctx.Done():

@@ -26,7 +26,7 @@ func measureTruncation(ctx context.Context, o options, dir string, r *report) er
 	if err := alternate(ctx, o, 1, before); err != nil {
 		return err
 	}
-	const batches = truncated / ofOneWrite / batchSize
+	batches := o.size(truncated) / ofOneWrite / batchSize
 	err = concurrently(batches, func(i int) error { return s.setManyDesired(ctx, i%batchClients, i/batchClients) })
 	if err != nil {
 		return err
@@ -38,7 +38,7 @@ func measureTruncation(ctx context.Context, o options, dir string, r *report) er
 	if err := alternate(ctx, o, 1, after); err != nil {
 		return err
 	}
-	what := fmt.Sprintf("p50 of one client after truncating %d records, against before", truncated)
+	what := fmt.Sprintf("p50 of one client after truncating %d records, against before", o.size(truncated))
 	r.add(row{Goal: "TRUNCATION", What: what, Unit: "ms", OurRuns: after.p50, Peers: before.p50})
 	return nil
 }
