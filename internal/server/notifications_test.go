@@ -196,7 +196,7 @@ func TestNotificationsReachAWebhookThroughTheAPIAndNoSecretIsTold(t *testing.T) 
 		return m.GetWebhook().GetSecret()
 	}
 	secrets := []string{target("good", good.URL+"/in"), target("bad", bad+"/in")}
-	box.secrets = secrets[:1]
+	box.secrets = secrets[:1:1]
 
 	if _, err := notifications.TestNotificationTarget(ctx, &pb.TestNotificationTargetRequest{Name: parent + "/notificationTargets/good"}); err != nil {
 		t.Fatal(err)
@@ -221,6 +221,10 @@ func TestNotificationsReachAWebhookThroughTheAPIAndNoSecretIsTold(t *testing.T) 
 		return err == nil && g.GetCounts().GetInService() == 1
 	})
 	await(t, ctx, "its end arrives", func() bool { return box.find("as.activity_ended") != nil })
+	await(t, ctx, "nothing that only the old secret signed is under way", func() bool {
+		pending, err := notifications.ListDeliveries(ctx, &pb.ListDeliveriesRequest{Parent: parent + "/notificationTargets/good"})
+		return err == nil && len(pending.GetDeliveries()) == 0
+	})
 
 	rotated, err := notifications.RotateNotificationTargetSecret(ctx, &pb.RotateNotificationTargetSecretRequest{Name: parent + "/notificationTargets/good"})
 	if err != nil {
