@@ -79,7 +79,9 @@ func TestASourceThatDoesNotReplyWellHasNoValue(t *testing.T) {
 	} {
 		server := httptest.NewServer(c.handler)
 		s := settings(server.URL, ".n")
-		s.Timeout = 500 * time.Millisecond
+		if name == "no reply" {
+			s.Timeout = 500 * time.Millisecond
+		}
 		if _, err := query(t, s); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
