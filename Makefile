@@ -68,7 +68,7 @@ FAST := GOGC=400
 export GORACE ?= atexit_sleep_ms=0
 
 MODULE   := github.com/asctl/as
-listed    = $(shell $(GO) list $(1) | grep -Ev '^$(MODULE)/($(2))$$')
+listed    = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1) | grep -Ev '^$(MODULE)/($(2))$$')
 # Packages whose tests all need real processes, root or outside programs.
 LISTS    := $(addprefix internal/providers/accesslist/,mariadb nftables postgres)
 HEAVY    := test/(cluster|containers|nemesis|packages|vms)|$(shell echo $(LISTS) | tr ' ' '|')
@@ -81,29 +81,60 @@ SLOWEST  := ./test/cluster/virtual ./internal/cluster ./internal/rpc ./internal/
 ROOT     := internal/audit internal/providers/compute/process
 OUTSIDE   = $(addprefix ./,$(sort $(LISTS) $(ROOT) $(patsubst %/,%,$(dir $(shell grep -rlE --include='*_test.go' \
 	'Need(Outside|Program|Guests)|(libvirt|prometheus)test\.' bench cmd internal plugin)))))
+# What takes longest to compile or to run is left to `make test-long`: these packages, and these tests of the others.
+LONG_PACKAGES := test/cluster/virtual internal/fsm bench bench/quality examples/demo tools/failures
+LONG_TESTS    := TestAMonthOfFiftyGroups TestDeploySimulation TestSimulation \
+	TestAnAdmissionGoesOnUnderTheNextLeader TestAFoundingSurvivesADeathAtEachStep TestAFollowerThatFailedToAppendCatchesUp \
+	TestAClusterGrowsFromOneNodeToFiveAndShrinksUnderLoad TestAStretchedClusterElectsAndStaysQuiet \
+	TestLifetimesEndOneByOneUnderManyLeaders TestADisabledTargetGetsNothingUntilItIsEnabled \
+	TestWhatIsNotTakenForADayIsADeadLetterAndSaidOnce TestPortionsLeadToTheStateOfOneStep TestRequestsBetweenPortions \
+	TestTwoNodesStartOneProcess TestNodeKilledAtAnyMoment
+either     = $(shell echo $(1) | tr ' ' '|')
+WITH_LONG  = $(sort $(dir $(shell grep -rlwE --include='*_test.go' '$(call either,$(LONG_TESTS))' .)))
 
-.PHONY: test test-units test-processes
-test: ## Run unit, simulation and virtual-time tests, and a few on real processes. Needs only Go, git and make.
+# These targets run their steps below a program that ends a failed run with the names of the failed tests.
+.PHONY: test test-long test-race test-real
+test test-long test-race test-real:
+	@$(FAST) $(BUILD) -o bin/as-failures ./tools/failures
+	@bin/as-failures $(MAKE) --no-print-directory $@-steps
+
+.PHONY: test-steps test-units test-processes
+test: ## Run unit and virtual-time tests, and a few on real processes. Needs only Go, git and make.
+test-steps:
 	@# Both of the following need these, and would compile them twice.
 	$(FAST) $(BUILD) ./internal/server ./cmd/asctl/command
 	@$(MAKE) --no-print-directory -j2 -k test-units test-processes
 	@echo "Left to other targets:"
+	@echo "  make test-long   the slowest simulations and virtual-time tests, those of the replicated state"
 	@echo "  make lint        format, vet, golangci-lint, the protos, generated files, the console"
 	@echo "  make test-race   the race detector"
 	@echo "  make test-real   clusters of real processes, outside programs, packages, demos, virtual machines, faults (root)"
 	@echo "  make soak        more seeds, exhaustive loops under the race detector, half an hour of faults (root)"
 
 test-units:
-	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -p $(JOBS) $(call listed,$(SLOWEST) ./...,$(HEAVY))
+	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -p $(JOBS) -skip '^($(call either,$(LONG_TESTS)))$$' \
+		$(call listed,$(SLOWEST) ./...,$(HEAVY)|$(call either,$(LONG_PACKAGES)))
 
 # -count=1: Go's test cache does not know the sources of the binaries that a test builds.
 test-processes:
 	@$(TEST) -count=1 -parallel 3 ./test/cluster \
 		-run '^(TestWorkflowIsInTheEventLogInOrder|TestReadmeAndTourWork|TestWaitsOutliveTheLeader)$$'
 
-# -short samples the exhaustive loops and properties that `make test` runs in full.
-.PHONY: test-race
+.PHONY: test-long-steps test-long-packages test-long-cases
+test-long: ## Run the unit, simulation and virtual-time tests that take longest. Needs only Go, git and make.
+test-long-steps:
+	@$(MAKE) --no-print-directory -j2 -k test-long-packages test-long-cases
+
+test-long-packages:
+	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) $(addprefix ./,$(LONG_PACKAGES))
+
+test-long-cases:
+	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -run '^($(call either,$(LONG_TESTS)))$$' $(WITH_LONG)
+
+# -short samples the exhaustive loops and properties that `make test` and `make test-long` run in full.
+.PHONY: test-race-steps
 test-race: ## Run the tests of packages with goroutines or unsafe code under the race detector (gcc).
+test-race-steps:
 	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -race -short -p $(JOBS) $(call listed,$(SLOWEST) ./...,$(HEAVY)|$(SERIAL))
 
 # Clusters on network namespaces and disks of their own, under faults drawn from a seed. Most faults are waiting,
@@ -112,9 +143,10 @@ NEMESIS := $(GO) test -vet=off -count=1 -parallel 10 ./test/nemesis
 
 # CI=true fails a test whose program is missing. More tests at a time would overload two cores. The virtual
 # machines need both, and so do the demos, whose requests have five seconds.
-.PHONY: test-real
-test-real: export CI := true
+.PHONY: test-real-steps
 test-real: ## Test with real clusters, outside programs, packages, demos, virtual machines and faults (root; installs what is missing).
+test-real-steps: export CI := true
+test-real-steps:
 	tools/install.sh gcc curl ip nft mkfs.ext4 haproxy socat nginx caddy postgres mariadbd prometheus systemctl rpm man ps mmdebstrap \
 		dockerd iptables docker-compose libvirtd virsh qemu-system-x86_64 qemu-img dnsmasq tini \
 		guest-kernel busybox syslinux mcopy mkfs.vfat chromium node
@@ -141,6 +173,7 @@ test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own client
 .PHONY: soak
 soak: ## Attack clusters for half an hour with faults of a new seed, flood one, kill leaders at every moment, upgrade in every order, and simulate more seeds (root; SOAK_TIME, SOAK_SEED).
 	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy)?Simulation$$' -sim.seeds=10 -sim.deploys=1000
+	@$(MAKE) --no-print-directory bench-short
 	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
@@ -163,6 +196,13 @@ bench: build ## Measure three nodes, and report what is worse by a quarter than 
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench
 
+.PHONY: bench-short
+bench-short: build ## Check in a few minutes that every measurement works; a part of soak (root; installs what is missing).
+	tools/install.sh caddy haproxy dockerd iptables ip
+	$(BUILD) -o bin/as-bench ./bench
+	bin/as-bench --short --before bin/asserver
+	bin/as-bench --short --before bin/asserver --only POOL,WAKE-CONTAINER
+
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
 	cd bench/peers && $(GO) build -o ../../bin/as-bench-etcd .
@@ -170,9 +210,9 @@ bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an 
 	bin/as-bench --peers bin/as-bench-etcd $(if $(BEFORE),--before $(BEFORE))
 
 .PHONY: bench-pool
-bench-pool: build ## Measure the built-in balancer's CPU time for a request, beside caddy and haproxy.
+bench-pool: build ## Measure the built-in balancer's CPU time for a request, beside caddy and haproxy (BEFORE: an earlier asserver, too).
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --only POOL
+	bin/as-bench --only POOL $(if $(BEFORE),--before $(BEFORE))
 
 .PHONY: bench-deploys
 bench-deploys: build ## Measure the first response of a sleeping group, warm pools and a refresh. The container needs root and dockerd.

@@ -29,7 +29,7 @@ func run(m *testing.M) int {
 	defer os.RemoveAll(dir)
 	binaries = dir
 	for _, source := range []string{"./cmd/asserver", "./cmd/asctl", "./examples/webapp", "./examples/receiver", "./examples/provider-shell"} {
-		args := []string{"build", "-o", dir + string(filepath.Separator)}
+		args := []string{"build", "-ldflags=-s -w", "-o", dir + string(filepath.Separator)}
 		if raceEnabled && source == "./cmd/asserver" {
 			args = append(args, "-race") // it is what is tested; the others are tools
 		}
