@@ -55,7 +55,9 @@ func (s *Server) boundedGRPC(creds credentials.TransportCredentials) []grpc.Serv
 	stream := func(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
 		a := arrivalOf(stream.Context())
 		defer a.end()
-		stream = newTimedStream(stream)
+		if info.FullMethod == pb.ClusterService_SaveSnapshot_FullMethodName { // logs and events may wait for a pager
+			stream = newTimedStream(stream)
+		}
 		if info.FullMethod == pb.EventService_WatchEvents_FullMethodName { // watchers have a limit of their own
 			return handle(srv, arrivingStream{stream})
 		}

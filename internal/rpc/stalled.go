@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-// sendTimeout is how long a message of a stream may wait for its caller to read the earlier ones.
+// sendTimeout is how long a part of a snapshot may wait for its caller to read the earlier ones.
 const sendTimeout = time.Minute
 
 // timedStream closes the connection of a caller that has stopped reading. Ending only the call would free no memory:

@@ -1,22 +1,26 @@
 package rpc_test
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/rpc/rpctest"
+	"github.com/asctl/as/internal/rpc/v1"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-func TestUnreadStreamsAreCutAndQuietOnesStay(t *testing.T) {
+func TestUnreadSnapshotsAreCutAndQuietStreamsStay(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n, ctx := rpctest.Start(t, 1).Nodes[0], t.Context()
 		api := n.Clients()
@@ -55,6 +59,32 @@ func TestUnreadStreamsAreCutAndQuietOnesStay(t *testing.T) {
 		rpctest.SetUp(t, n)
 		if _, err := quiet.Recv(); err != nil {
 			t.Errorf("the quiet stream: %v", err)
+		}
+	})
+}
+
+func TestALogWaitsForAPager(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		text := strings.Repeat("a line\n", 100_000)
+		c := rpctest.Start(t, 1, func(cfg *rpctest.Config) {
+			cfg.V1.Logs = func(context.Context, *autoscaling.Instance, v1.LogOptions) (v1.Log, error) {
+				return v1.Log{ReadCloser: io.NopCloser(strings.NewReader(text))}, nil
+			}
+		})
+		n := c.Nodes[0]
+		rpctest.SetUp(t, n)
+		c.Drive()
+		stream, err := pb.NewInstanceServiceClient(unreading(t, n)).StreamInstanceLogs(t.Context(),
+			&pb.StreamInstanceLogsRequest{Name: rpctest.Web + "/instances/" + string(n.Instances()[0].ID)})
+		time.Sleep(3 * time.Minute)
+		size := 0
+		for err == nil {
+			var part *pb.StreamInstanceLogsResponse
+			part, err = stream.Recv()
+			size += len(part.GetText())
+		}
+		if !errors.Is(err, io.EOF) || size != len(text) {
+			t.Errorf("after %d of %d bytes: %v", size, len(text), err)
 		}
 	})
 }
