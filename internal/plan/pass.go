@@ -17,6 +17,8 @@ type Outside struct {
 	Load func(autoscaling.InstanceID) (percent float64, known bool)
 	// Traffic returns what the balancers have lately seen of one of the Cohorts of a refresh. It may be nil.
 	Traffic func(cohort string) autoscaling.CohortTraffic
+	// Totals is Traffic with what was counted before a new leader's term. It may be nil.
+	Totals func(cohort string) autoscaling.CohortTraffic
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.
 	ParkModes upkeep.ParkModes
 }

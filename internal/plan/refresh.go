@@ -24,12 +24,26 @@ func refreshName(g *autoscaling.Group) string {
 func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
 	var traffic autoscaling.RefreshTraffic
 	if l.g.Refresh.Advances() && outside.Traffic != nil {
-		newer, older := Cohorts(l.g)
-		traffic.New, traffic.Old = outside.Traffic(newer), outside.Traffic(older)
+		traffic = outside.refreshTraffic(l.g)
 	}
 	step, wake := l.refresh.Due(traffic)
 	l.wakeAt(wake)
 	return step
+}
+
+// refreshTraffic returns the traffic by which the group's refresh is judged. Totals count only if the new instances
+// alone had errors: the cohorts' shares change over time, so a common outage weighs differently in their totals.
+func (o Outside) refreshTraffic(g *autoscaling.Group) autoscaling.RefreshTraffic {
+	newer, older := Cohorts(g)
+	if o.Totals != nil {
+		totals := autoscaling.RefreshTraffic{New: o.Totals(newer), Old: o.Totals(older)}
+		limits := autoscaling.Rollout{MaxErrorPercent: g.RolloutOrDefault().MaxErrorPercent}
+		oldOnesWorked := totals.Old.Requests > 0 && totals.Old.Errors == 0
+		if oldOnesWorked && upkeep.JudgeTraffic(limits, totals) != "" {
+			return totals
+		}
+	}
+	return autoscaling.RefreshTraffic{New: o.Traffic(newer), Old: o.Traffic(older)}
 }
 
 // decideRefresh adds the decisions of the group's refresh. step may be nil.

@@ -69,15 +69,11 @@ func increase(was, is providers.CohortCounts) providers.CohortCounts {
 	return providers.CohortCounts{Requests: is.Requests - was.Requests, Errors: is.Errors - was.Errors, Latencies: latencies}
 }
 
-// traffic returns the sum of a cohort's window. Totals count only while they have most of its errors: their requests
-// may be old, and must not dilute new errors.
-func (c *cohorts) traffic(name string) autoscaling.CohortTraffic {
-	recent, all := c.sum(name, false), c.sum(name, true)
-	if all.Errors > 2*recent.Errors {
-		return all
-	}
-	return recent
-}
+// traffic returns the sum of a cohort's window.
+func (c *cohorts) traffic(name string) autoscaling.CohortTraffic { return c.sum(name, false) }
+
+// totals is traffic with the requests of unknown age that the first readings had.
+func (c *cohorts) totals(name string) autoscaling.CohortTraffic { return c.sum(name, true) }
 
 func (c *cohorts) sum(name string, withTotals bool) (sum autoscaling.CohortTraffic) {
 	none, latencies := make(providers.Latencies, providers.LatencyBuckets), make(providers.Latencies, providers.LatencyBuckets)

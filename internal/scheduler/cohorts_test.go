@@ -50,7 +50,7 @@ func TestANewLeaderKnowsTheErrorsBeforeItsTerm(t *testing.T) {
 			}}}}
 			c.add(before, now)
 			before = now
-			if got := c.traffic("new"); got.Requests != wantRequests || got.Errors != wantErrors {
+			if got := c.totals("new"); got.Requests != wantRequests || got.Errors != wantErrors {
 				t.Errorf("after %d errors of %d: %+v, want %d of %d", errors, requests, got, wantErrors, wantRequests)
 			}
 		}
@@ -58,8 +58,10 @@ func TestANewLeaderKnowsTheErrorsBeforeItsTerm(t *testing.T) {
 		before = nil // a reading has failed
 		read(1000, 38, 1000, 38)
 		read(1001, 39, 1001, 39)
-		read(1040, 78, 40, 40) // old successes do not hide new errors
+		if got := c.traffic("new"); got.Requests != 1 || got.Errors != 1 {
+			t.Errorf("the window has requests of unknown age: %+v", got)
+		}
 		time.Sleep(61 * time.Second)
-		read(1040, 78, 0, 0)
+		read(1001, 39, 0, 0)
 	})
 }

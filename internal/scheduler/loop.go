@@ -205,6 +205,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 	view := t.State.View()
 	p = plan.Look(view.Reader, g.uid, now, plan.Outside{
 		HoldReplacements: t.grace(), Load: t.Operations.Platform.Load, Traffic: t.cohorts.traffic,
+		Totals:    t.cohorts.totals,
 		ParkModes: t.Operations.Platform.ParkModes,
 	})
 	if p.Held {
