@@ -15,3 +15,6 @@ func (n *Node) AppliedIndexBehind(index uint64) uint64 {
 	n.guard.done.Store(0)
 	return n.AppliedIndex()
 }
+
+// Pong returns what the node tells the others about itself.
+func (n *Node) Pong() peer.State { return n.state() }

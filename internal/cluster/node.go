@@ -233,7 +233,9 @@ func (n *Node) state() peer.State {
 	s.Conditions, s.ReplacedBy = append(s.Conditions, n.replacedNodes()...), n.replacedBy()
 	s.Digest = n.digests.newest()
 	s.MasterKeys, s.TellsKeys = n.cfg.MasterKeys(), true
-	s.Lacks = new(len(n.cfg.Lacks()))
+	if n.readiness.caughtUp() { // the state says what a leader needs
+		s.Lacks = new(len(n.cfg.Lacks()))
+	}
 	s.Mute, _ = n.mute.why()
 	_, since := n.disk.hanging()
 	s.Suspects, s.Writes = since >= n.paced(suspicious), n.disk.works(n.paced(evidence))

@@ -33,7 +33,7 @@ func (h handicap) compare(other handicap) int {
 	return cmp.Or(cmp.Compare(h.lacks, other.lacks), cmp.Compare(h.trouble, other.trouble))
 }
 
-// handicapOf reads a node's pong. A version that does not tell what it lacks is assumed to lack as much as this node.
+// handicapOf reads a node's pong. One that does not tell what it lacks is assumed to lack as much as this node.
 func handicapOf(s peer.State, ownLacks int) handicap {
 	h := handicap{lacks: *cmp.Or(s.Lacks, &ownLacks)}
 	switch {

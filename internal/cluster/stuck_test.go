@@ -145,3 +145,19 @@ func TestLeadershipGoesToTheNodeThatLacksLeastAndStays(t *testing.T) {
 		}
 	})
 }
+
+// Without the state, a node would seem to lack less than a leader with the same keys.
+func TestANodeTellsWhatItLacksOnlyWhenItHasCaughtUp(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		c := clustertest.New(t, clustertest.Options{})
+		m := c.Followers()[0]
+		c.Partition(m)
+		c.Restart(m)
+		time.Sleep(time.Second)
+		if lacks := m.Pong().Lacks; lacks != nil {
+			t.Errorf("it claims to lack %d things", *lacks)
+		}
+		c.Heal()
+		c.Eventually("it tells what it lacks", func() bool { return m.Pong().Lacks != nil })
+	})
+}

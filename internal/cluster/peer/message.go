@@ -90,7 +90,7 @@ type State struct {
 	// MasterKeys are the ids of its master keys. TellsKeys is false for versions without secrets.
 	MasterKeys []string `cbor:"31,keyasint,omitempty"`
 	TellsKeys  bool     `cbor:"32,keyasint,omitempty"`
-	// Lacks counts what it would need as the leader and does not have; nil: its version does not tell.
+	// Lacks counts what it would need as the leader and does not have; nil: unknown.
 	Lacks *int `cbor:"33,keyasint,omitempty"`
 	// ReplacedBy is a later incarnation of the cluster that the node has met; empty: none.
 	ReplacedBy autoscaling.UID `cbor:"40,keyasint,omitempty"`
