@@ -12,6 +12,15 @@ import (
 // goes on with the other instances. The failure of an instance that has served
 // before, or that was attached, holds back no launches.
 func FailLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
+	failLaunch(tx, i, reason, true)
+}
+
+// FailBlockedLaunch is FailLaunch for a cause in the cluster itself, which a refresh does not hold against its version.
+func FailBlockedLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
+	failLaunch(tx, i, reason, false)
+}
+
+func failLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, blameVersion bool) {
 	c := *i
 	activity := launchedBy(&c)
 	c.Moving = 0
@@ -21,7 +30,9 @@ func FailLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 			countWarmFailure(tx, &c, reason)
 		} else if c.Origin != autoscaling.OriginAttached {
 			countLaunchFailure(tx, &c, reason)
-			CountRefreshFailure(tx, &c, reason)
+			if blameVersion {
+				CountRefreshFailure(tx, &c, reason)
+			}
 		}
 		tx.Emit(InstanceEvent(tx, &c, autoscaling.EventLaunchFailed, reason))
 	}

@@ -43,7 +43,7 @@ func (m Machine) succeeded(answer providers.Machine) Fact {
 	case m.Action == Adopt && answer.State == providers.MachineRunning:
 		return adopted(i, answer)
 	case m.Action == Adopt:
-		return m.launchFailed(note.MachineNotUp(answer.ID, answer.Message), false)
+		return m.launchFailed(note.MachineNotUp(answer.ID, answer.Message), nil)
 	case m.Action == Ensure:
 		r := machineReport(i, answer)
 		return func(tx *fsm.Tx) { reports.RecordMachineCreated(tx, r) }
@@ -101,11 +101,15 @@ func (m Machine) Failure(message note.Note, retryAfter time.Duration) Fact {
 
 // LaunchFailure returns the fact that the launch failed, in this zone or altogether.
 func (m Machine) LaunchFailure(err error) Fact {
-	return m.launchFailed(note.Text(err.Error()), providers.ClassOf(err) == providers.OutOfCapacity)
+	return m.launchFailed(note.Text(err.Error()), err)
 }
 
-func (m Machine) launchFailed(message note.Note, outOfCapacity bool) Fact {
-	r := reports.LaunchFailure{Group: m.Instance.Group, Instance: m.Instance.ID, OutOfCapacity: outOfCapacity, Message: message}
+func (m Machine) launchFailed(message note.Note, cause error) Fact {
+	r := reports.LaunchFailure{
+		Group: m.Instance.Group, Instance: m.Instance.ID, Message: message,
+		OutOfCapacity: providers.ClassOf(cause) == providers.OutOfCapacity,
+		Blocked:       errors.Is(cause, providers.ErrFrozen),
+	}
 	return func(tx *fsm.Tx) { reports.RecordLaunchFailed(tx, r) }
 }
 

@@ -5,7 +5,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
 )
 
 // newDeployCase returns a simulation without faults in which the group "web" runs version 2, which is the template.
@@ -117,4 +120,24 @@ func TestFrozenRefreshOwesNothingAfterAScaleIn(t *testing.T) {
 	if v := lifecycle.ConfigurationOf(d.view().Reader, d.web()); v.Version != 2 {
 		d.fail("the group launches version %d, of which no canary has passed", v.Version)
 	}
+}
+
+func TestACanaryThatAFrozenNodeBlocksIsReplaced(t *testing.T) {
+	d := newDeployCase(t, autoscaling.Template{Image: good}, func(g *autoscaling.GroupSpec) { g.Desired = 2 })
+	d.deploy(good)
+	for range 5 {
+		for _, due := range plan.Look(d.view().Reader, d.web().UID, d.now, plan.Outside{}).Decisions {
+			d.do(due.Name, func(tx *fsm.Tx) error { return due.Apply(tx, d.ops) })
+		}
+	}
+	for i := range d.view().Instances(d.web().UID) {
+		if m, ok, _ := plan.MachineOf(i, d.now); ok {
+			fact, _ := m.Outcome(providers.Machine{}, providers.Errorf(providers.Conflict, "lock: %w", providers.ErrFrozen))
+			d.do("frozen", func(tx *fsm.Tx) error { fact(tx); return nil })
+		}
+	}
+	if d.web().LaunchFailures != 1 {
+		d.fail("%d launches have failed, want that of the canary", d.web().LaunchFailures)
+	}
+	d.wantEnd(autoscaling.RefreshSuccessful)
 }

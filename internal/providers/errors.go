@@ -67,3 +67,6 @@ func ClassOf(err error) Class {
 	}
 	return UnknownOutcome
 }
+
+// ErrFrozen is the cause of an error if another node holds a lock for too long.
+var ErrFrozen = errors.New("it seems frozen; resume or kill it")

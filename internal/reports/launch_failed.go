@@ -14,6 +14,7 @@ type LaunchFailure struct {
 	// OutOfCapacity says that the zone or type has no room; the next one is tried at once.
 	OutOfCapacity bool
 	Message       note.Note
+	Blocked       bool // by a frozen node
 }
 
 // RecordLaunchFailed gives the launch up, or continues it in the next placement if the
@@ -25,6 +26,10 @@ func RecordLaunchFailed(tx *fsm.Tx, r LaunchFailure) {
 	}
 	if r.OutOfCapacity && i.Origin != autoscaling.OriginAttached && i.Step == autoscaling.StepCreate &&
 		lifecycle.TryNextPlacement(tx, i, r.Message) {
+		return
+	}
+	if r.Blocked {
+		lifecycle.FailBlockedLaunch(tx, i, r.Message)
 		return
 	}
 	lifecycle.FailLaunch(tx, i, r.Message)

@@ -23,8 +23,6 @@ const (
 	sweepGateTimeout = 250 * time.Millisecond
 )
 
-var errFrozen = errors.New("it seems frozen; resume or kill it")
-
 // gate lets one call at a time, on all nodes, change the records of an instance. It is held for a few file operations
 // or signals, and never while a process starts or ends.
 func (p *Provider) gate(ctx context.Context, instance string) (release func(), err error) {
@@ -47,8 +45,8 @@ func (p *Provider) exclude(ctx context.Context, name, instance string) (release 
 		return nil, providers.Errorf(providers.Unavailable, "lock %s: %w", instance, err)
 	}
 	if err := awaitGate(ctx, file); err != nil {
-		_ = file.Close()               // nothing was written
-		if errors.Is(err, errFrozen) { // a launch fails, so that another instance takes its place
+		_ = file.Close()                         // nothing was written
+		if errors.Is(err, providers.ErrFrozen) { // a launch fails, so that another instance takes its place
 			return nil, providers.Errorf(providers.Conflict, "lock %s: %w", instance, err)
 		}
 		return nil, providers.Errorf(providers.Unavailable, "lock %s: %w", instance, err)
@@ -70,7 +68,7 @@ func awaitGate(ctx context.Context, file *os.File) error {
 			return err
 		}
 		if held.PID != os.Getpid() {
-			held.Err = errFrozen
+			held.Err = providers.ErrFrozen
 			return held
 		}
 	}
