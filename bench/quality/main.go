@@ -97,6 +97,7 @@ type measurements struct {
 	quick    bool
 	traces   []namedTrace
 	outcomes []outcome
+	sizes    []sizeOutcome
 	singles  [][]simulate.Result // of each trace: simple, HPA, the rule
 	step     []simulate.Result   // the rule's is last
 }
@@ -120,6 +121,15 @@ func measure(traces []namedTrace, quick bool) (*measurements, error) {
 	for n, t := range traces {
 		workers.Go(func() (err error) {
 			m.singles[n], err = singleRuns(t.Trace, modelOptions(usualLaunchTime), 90, "simple", "HPA")
+			return err
+		})
+	}
+	if !quick {
+		m.sizes = make([]sizeOutcome, len(peaks))
+	}
+	for n := range m.sizes {
+		workers.Go(func() (err error) {
+			m.sizes[n], err = measureSize(traces, peaks[n])
 			return err
 		})
 	}

@@ -13,6 +13,7 @@ func (m *measurements) print(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "The baselines are models of documented behaviour, not the products.")
 	if !m.quick {
+		m.printSizes(w)
 		m.printRatios(w)
 	}
 	m.printHours(w)
