@@ -81,16 +81,9 @@ SLOWEST  := ./test/cluster/virtual ./internal/cluster ./internal/rpc ./internal/
 ROOT     := internal/audit internal/providers/compute/process
 OUTSIDE   = $(addprefix ./,$(sort $(LISTS) $(ROOT) $(patsubst %/,%,$(dir $(shell grep -rlE --include='*_test.go' \
 	'Need(Outside|Program|Guests)|(libvirt|prometheus)test\.' bench cmd internal plugin)))))
-# What takes longest to compile or to run is left to `make test-long`: these packages, and these tests of the others.
-LONG_PACKAGES := test/cluster/virtual internal/fsm bench bench/quality examples/demo tools/failures
-LONG_TESTS    := TestAMonthOfFiftyGroups TestDeploySimulation TestSimulation \
-	TestAnAdmissionGoesOnUnderTheNextLeader TestAFoundingSurvivesADeathAtEachStep TestAFollowerThatFailedToAppendCatchesUp \
-	TestAClusterGrowsFromOneNodeToFiveAndShrinksUnderLoad TestAStretchedClusterElectsAndStaysQuiet \
-	TestLifetimesEndOneByOneUnderManyLeaders TestADisabledTargetGetsNothingUntilItIsEnabled \
-	TestWhatIsNotTakenForADayIsADeadLetterAndSaidOnce TestPortionsLeadToTheStateOfOneStep TestRequestsBetweenPortions \
-	TestTwoNodesStartOneProcess TestNodeKilledAtAnyMoment
-either     = $(shell echo $(1) | tr ' ' '|')
-WITH_LONG  = $(sort $(dir $(shell grep -rlwE --include='*_test.go' '$(call either,$(LONG_TESTS))' .)))
+# Packages that take longest to compile or to run are left to `make test-long`.
+LONG     := test/cluster/virtual internal/cluster internal/plan internal/scheduler internal/fsm bench bench/quality \
+	examples/demo tools/failures
 
 # These targets run their steps below a program that ends a failed run with the names of the failed tests.
 .PHONY: test test-long test-race test-real
@@ -99,37 +92,30 @@ test test-long test-race test-real:
 	@bin/as-failures $(MAKE) --no-print-directory $@-steps
 
 .PHONY: test-steps test-units test-processes
-test: ## Run unit and virtual-time tests, and a few on real processes. Needs only Go, git and make.
+test: ## Run unit tests, and a few on real processes. Needs only Go, git and make.
 test-steps:
 	@# Both of the following need these, and would compile them twice.
 	$(FAST) $(BUILD) ./internal/server ./cmd/asctl/command
 	@$(MAKE) --no-print-directory -j2 -k test-units test-processes
 	@echo "Left to other targets:"
-	@echo "  make test-long   the slowest simulations and virtual-time tests, those of the replicated state"
+	@echo "  make test-long   simulations, clusters in virtual time, the scheduler, the replicated state"
 	@echo "  make lint        format, vet, golangci-lint, the protos, generated files, the console"
 	@echo "  make test-race   the race detector"
 	@echo "  make test-real   clusters of real processes, outside programs, packages, demos, virtual machines, faults (root)"
 	@echo "  make soak        more seeds, exhaustive loops under the race detector, half an hour of faults (root)"
 
 test-units:
-	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -p $(JOBS) -skip '^($(call either,$(LONG_TESTS)))$$' \
-		$(call listed,$(SLOWEST) ./...,$(HEAVY)|$(call either,$(LONG_PACKAGES)))
+	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -p $(JOBS) $(call listed,$(SLOWEST) ./...,$(HEAVY)|$(shell echo $(LONG) | tr ' ' '|'))
 
 # -count=1: Go's test cache does not know the sources of the binaries that a test builds.
 test-processes:
 	@$(TEST) -count=1 -parallel 3 ./test/cluster \
 		-run '^(TestWorkflowIsInTheEventLogInOrder|TestReadmeAndTourWork|TestWaitsOutliveTheLeader)$$'
 
-.PHONY: test-long-steps test-long-packages test-long-cases
+.PHONY: test-long-steps
 test-long: ## Run the unit, simulation and virtual-time tests that take longest. Needs only Go, git and make.
 test-long-steps:
-	@$(MAKE) --no-print-directory -j2 -k test-long-packages test-long-cases
-
-test-long-packages:
-	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) $(addprefix ./,$(LONG_PACKAGES))
-
-test-long-cases:
-	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -run '^($(call either,$(LONG_TESTS)))$$' $(WITH_LONG)
+	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -p $(JOBS) $(addprefix ./,$(LONG))
 
 # -short samples the exhaustive loops and properties that `make test` and `make test-long` run in full.
 .PHONY: test-race-steps
