@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -125,7 +126,7 @@ func TestOnlyClientsThatStopReadingAreCutOff(t *testing.T) {
 		}
 		w.quiet.(io.Closer).Close()
 		soon(t, w.name+" has only its slow reader", func() bool { return open(w.server, "i-1") == 1 })
-		if _, err := io.CopyN(io.Discard, w.stuck, 64<<20); err == nil || err == io.EOF {
+		if _, err := io.CopyN(io.Discard, w.stuck, 64<<20); err == nil || errors.Is(err, io.EOF) {
 			t.Errorf("%s: the stuck client sees no cut: %v", w.name, err)
 		}
 	}
@@ -142,7 +143,7 @@ func TestAStreamWithoutAWindowIsCutOffWhateverItsSize(t *testing.T) {
 		conn.SetDeadline(time.Now().Add(20 * time.Second))
 		for framer := http2.NewFramer(nil, conn); ; {
 			frame, err := framer.ReadFrame()
-			if timeout, ok := err.(net.Error); ok && timeout.Timeout() {
+			if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
 				t.Fatalf("a response of %d bytes stays open", size)
 			}
 			if err != nil || frame.Header().Type == http2.FrameRSTStream {
