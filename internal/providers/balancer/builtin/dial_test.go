@@ -1,11 +1,13 @@
 package builtin
 
 import (
+	"context"
 	"net/http"
 	"os"
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 )
@@ -21,8 +23,10 @@ func TestOnlyTargetIsDialedOnceMoreAfterATimeout(t *testing.T) {
 			p.mu.Lock()
 			target := p.targets[keyOf(only)]
 			p.mu.Unlock()
-			target.dialer.Control = func(string, string, syscall.RawConn) error {
-				if dials.Add(1) <= lost {
+			target.dialer.ControlContext = func(ctx context.Context, _, _ string, _ syscall.RawConn) error {
+				deadline, _ := ctx.Deadline()
+				outlastsStall := time.Until(deadline) > dialTimeout
+				if dials.Add(1) <= lost || !outlastsStall {
 					return os.ErrDeadlineExceeded
 				}
 				return nil

@@ -51,12 +51,12 @@ func (x *exchange) send() (*http.Response, error) {
 		}
 		x.target, tried = t, append(tried, t)
 		begin, cohort := time.Now(), t.cohort.Load()
-		if err := x.sendHead(last == nil); err != nil {
+		if err := x.sendHead(last == nil, chance); err != nil {
 			if last = err; !x.reusedConn() {
 				t.failed(time.Now())
 				cohort.count(begin, true)
 			}
-			if x.reusedConn() || chance.take(err) {
+			if x.reusedConn() || chance.take(t, err) {
 				tried = tried[:len(tried)-1] // a new connection may work
 			}
 			continue
@@ -120,12 +120,12 @@ func isRepeatable(request *http.Request) bool {
 func (x *exchange) reusedConn() bool { return x.conn != nil && x.conn.reused() }
 
 // sendHead sends the request's line and headers. After an error the target has no request, and the body is unread.
-func (x *exchange) sendHead(reuse bool) error {
+func (x *exchange) sendHead(reuse bool, chance secondChance) error {
 	if reuse {
 		x.conn = x.target.idle.take()
 	}
 	if x.conn == nil {
-		tcp, err := x.target.dial(context.WithoutCancel(x.request.Context())) // see watchClient
+		tcp, err := x.target.dial(context.WithoutCancel(x.request.Context()), chance) // see watchClient
 		if err != nil {
 			return err
 		}

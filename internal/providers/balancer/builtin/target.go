@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	dialTimeout = time.Second
-	firstSkip   = time.Second
-	longestSkip = 8 * time.Second
+	dialTimeout   = time.Second
+	redialTimeout = 5 * time.Second // outlasts the stalls of a flooded node
+	firstSkip     = time.Second
+	longestSkip   = 8 * time.Second
 )
 
 // targetKey identifies a target. An instance with a new address is a new target.
@@ -62,13 +63,18 @@ type target struct {
 
 func newTarget(key targetKey, idleTimeout time.Duration, drained func()) *target {
 	return &target{
-		key: key, hostPort: key.hostPort(), dialer: net.Dialer{Timeout: dialTimeout},
+		key: key, hostPort: key.hostPort(),
 		idle: idleConns{timeout: idleTimeout}, drained: drained,
 	}
 }
 
-func (t *target) dial(ctx context.Context) (*net.TCPConn, error) {
-	conn, err := t.dialer.DialContext(ctx, "tcp", t.hostPort)
+func (t *target) dial(ctx context.Context, chance secondChance) (*net.TCPConn, error) {
+	dialer := t.dialer
+	dialer.Timeout = dialTimeout
+	if chance.givenTo == t {
+		dialer.Timeout = redialTimeout
+	}
+	conn, err := dialer.DialContext(ctx, "tcp", t.hostPort)
 	if err != nil {
 		return nil, err
 	}
@@ -77,14 +83,14 @@ func (t *target) dial(ctx context.Context) (*net.TCPConn, error) {
 
 // secondChance lets a request or connection try a target again after its first dial that times out. One lost SYN or a stall
 // of this node looks the same as a target that is gone. Healthy targets still come first, by their rank.
-type secondChance struct{ used bool }
+type secondChance struct{ givenTo *target }
 
-func (c *secondChance) take(err error) bool {
+func (c *secondChance) take(t *target, err error) bool {
 	timeout, ok := errors.AsType[net.Error](err)
-	if c.used || !ok || !timeout.Timeout() {
+	if c.givenTo != nil || !ok || !timeout.Timeout() {
 		return false
 	}
-	c.used = true
+	c.givenTo = t
 	return true
 }
 

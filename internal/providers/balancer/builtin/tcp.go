@@ -93,7 +93,7 @@ func (f *tcpFront) connect(ctx context.Context, v *visit) (*target, net.Conn, er
 			f.pool.metrics.retries.Inc()
 		}
 		begin, cohort := time.Now(), t.cohort.Load()
-		conn, err := t.dial(ctx)
+		conn, err := t.dial(ctx, chance)
 		cohort.count(begin, err != nil && ctx.Err() == nil)
 		if err == nil {
 			t.worked()
@@ -104,7 +104,7 @@ func (f *tcpFront) connect(ctx context.Context, v *visit) (*target, net.Conn, er
 		if ctx.Err() != nil {
 			return nil, nil, err
 		}
-		if last = err; !chance.take(err) {
+		if last = err; !chance.take(t, err) {
 			tried = append(tried, t)
 		}
 	}
