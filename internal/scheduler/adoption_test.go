@@ -90,7 +90,7 @@ func TestUnknownMachinesServeUntilTheirReplacementsDo(t *testing.T) {
 		time.Sleep(time.Minute)
 		o.lead()
 		time.Sleep(time.Minute)
-		for _, written := range o.balancer.history {
+		for _, written := range o.balancer.writes() {
 			if slices.Sort(written); !slices.Equal(written, o.running) {
 				t.Fatalf("the pool got %v while only %v could serve", written, o.running)
 			}
@@ -123,7 +123,7 @@ func TestAMachineThatWasLaunchingInTheBackupStaysInThePool(t *testing.T) {
 		o.replace(upkeep.Restore(saved))
 		o.adopt()
 		o.settle(2)
-		for _, written := range o.balancer.history {
+		for _, written := range o.balancer.writes() {
 			if slices.Sort(written); !slices.Equal(written, running) {
 				t.Fatalf("the pool got %v, want %v", written, running)
 			}
@@ -155,7 +155,7 @@ func TestATakeOverRecordsWhatRunsAndLaunchesNothing(t *testing.T) {
 		o.adopt()
 		time.Sleep(time.Hour)
 		o.settle(3)
-		for _, written := range o.balancer.history {
+		for _, written := range o.balancer.writes() {
 			if slices.Sort(written); !slices.Equal(written, o.running) {
 				t.Fatalf("the pool got %v, want %v", written, o.running)
 			}
@@ -198,7 +198,7 @@ func TestATakeOverFollowsTheWarmPoolAsItIsNow(t *testing.T) {
 		o.replace(upkeep.TakeOver(o.saved, nil))
 		o.adopt()
 		time.Sleep(time.Hour)
-		for _, written := range o.balancer.history {
+		for _, written := range o.balancer.writes() {
 			if !slices.Equal(written, o.running) {
 				t.Fatalf("the pool got %v, want %v", written, o.running)
 			}

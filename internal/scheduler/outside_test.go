@@ -23,6 +23,11 @@ func newFakeBalancer() *fakeBalancer {
 	return &fakeBalancer{targets: map[string][]providers.Target{}, health: map[string]providers.TargetHealth{}, open: map[string]int32{}}
 }
 
+func (b *fakeBalancer) writes() (history [][]string) {
+	b.set(func() { history = slices.Clone(b.history) })
+	return history
+}
+
 func (b *fakeBalancer) CheckPool(context.Context, string) (providers.Pool, error) {
 	return providers.Pool{HasHealthCheck: true}, nil
 }
