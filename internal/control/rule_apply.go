@@ -157,5 +157,7 @@ func (o Operations) waitsForFloor(tx *fsm.Tx, a *autoscaling.Activity) bool {
 		return false
 	}
 	floor, objection := o.Floor(tx.Reader, g, tx.Now())
-	return a.Reason == autoscaling.WrongState && objection != "" || a.Reason == autoscaling.NoChange && floor >= g.Desired
+	stillObjects := a.Reason == autoscaling.WrongState && objection != ""
+	stillAtFloor := a.Reason == autoscaling.NoChange && floor >= g.Desired
+	return stillObjects || stillAtFloor
 }

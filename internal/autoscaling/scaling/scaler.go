@@ -48,8 +48,7 @@ type Scaler struct {
 	objector   *ruleState // an active rule that forbids scale-in
 	clamp      Clamp
 	atMaxSince autoscaling.Time
-	// releasing is set from the end of a window until desired has come down or another party has set it.
-	releasing bool
+	release    release
 }
 
 // NewScaler returns a Scaler without rules. The group's samples are complete from samplesSince on; no rule scales in
@@ -73,7 +72,8 @@ func (s *Scaler) SetRules(rules []*autoscaling.Rule) {
 	}
 	slices.SortStableFunc(states, func(a, b *ruleState) int { return strings.Compare(a.rule.ID, b.rule.ID) })
 	if !slices.Equal(states, s.rules) {
-		s.rules, s.winner, s.objector, s.clamp, s.releasing = states, nil, nil, ClampNone, false
+		s.rules, s.winner, s.objector, s.clamp = states, nil, nil, ClampNone
+		s.release.cancel()
 	}
 }
 
@@ -118,8 +118,9 @@ func (s *Scaler) Step(now autoscaling.Time, f Fleet, observe func(*autoscaling.R
 		switch {
 		case now < r.next:
 		case r.rule.Window != nil:
-			// A task that runs at the window's end has taken over, even if that was its last run.
-			s.releasing = r.stepWindow(now, &s.fleet) && !wasSet || s.releasing
+			if r.stepWindow(now, &s.fleet) {
+				s.release.windowEnded(wasSet)
+			}
 		default:
 			r.stepMetric(now, &s.fleet, observe(r.rule))
 		}
@@ -143,7 +144,8 @@ func (s *Scaler) Raise(now autoscaling.Time, f Fleet, observe func(*autoscaling.
 func (s *Scaler) begin(now autoscaling.Time, f *Fleet) (wasSet bool) {
 	outside := f.Desired != s.desired
 	if outside && f.Desired != s.fleet.Desired { // otherwise our own change may just not have been written
-		s.releasing, wasSet = false, s.now != autoscaling.Never
+		s.release.cancel()
+		wasSet = s.now != autoscaling.Never
 	}
 	for _, r := range s.rules {
 		r.seeDesired(now, f.Desired, outside)
@@ -171,8 +173,9 @@ func (s *Scaler) decide(mayScaleIn bool) int32 {
 		scalesIn, measures = scalesIn || r.scalesIn(), measures || r.rule.Window == nil
 	}
 	if s.winner != nil {
-		s.releasing = s.releasing && !measures && !f.HasTasks && f.Desired > max(f.Min, s.largestOut())
-		s.follow(mayScaleIn && (scalesIn || s.releasing))
+		s.release.settle(f, s.largestOut(), measures)
+		lowersDesired := scalesIn || s.release == releasePending
+		s.follow(mayScaleIn && lowersDesired)
 	}
 	switch {
 	case s.clamp != ClampMax:

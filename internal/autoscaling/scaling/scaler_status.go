@@ -60,10 +60,13 @@ func (s *Scaler) stateNow(r *ruleState) autoscaling.RuleState {
 // scaleInIsHeld reports whether the rule would lower desired, were it not for a hold or an objection.
 func (s *Scaler) scaleInIsHeld(r *ruleState) bool {
 	f := &s.fleet
-	if max(r.capacity, f.Min) >= s.desired || !r.scalesIn() && !s.releasing {
+	lowersDesired := r.scalesIn() || s.release == releasePending
+	if max(r.capacity, f.Min) >= s.desired || !lowersDesired {
 		return false
 	}
-	return s.objector != nil || r == s.winner && (f.Hold != "" || f.Objection != "")
+	groupIsHeld := f.Hold != "" || f.Objection != ""
+	winnerIsHeld := r == s.winner && groupIsHeld
+	return s.objector != nil || winnerIsHeld
 }
 
 // reason returns the rule's arithmetic, and what keeps desired from following it.
