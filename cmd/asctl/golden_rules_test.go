@@ -34,7 +34,7 @@ func trackedTier() *fake {
 		&pb.Rule{Name: rules + "surge", Enabled: on, Kind: &pb.Rule_Step{Step: &pb.StepRule{Steps: []*pb.StepRule_Step{
 			{LowerBound: new(0.0), UpperBound: new(10.0), Adjustment: new(int32(1))}, {LowerBound: new(10.0), Adjustment: new(int32(3))},
 		}}}},
-	).answer("SetDesiredCapacity", scaled, nil).answer("AdjustGroup", scaled, nil)
+	).answer("SetDesiredCapacity", scaled, nil).answer("AdjustGroup", scaled, nil).answer("ResetRule", &pb.Rule{Name: rules + "cpu"}, nil)
 }
 
 func TestCommandsForAllKindsOfRule(t *testing.T) {
@@ -55,6 +55,7 @@ func TestCommandsForAllKindsOfRule(t *testing.T) {
 		"rule update web/cpu --target 70 --period 5s", "rule update web/cpu --mode observe --clear max-scale-in", "rule update web/queue --period 5s",
 		"rule update web/queue --clear scale-in-window", "rule update web/surge --adjustment-type exact-capacity",
 		"rule update web/cpu --metric jobs --per-instance 5", "rule update web/office --period 5s", "rule update web/cpu --target 1 --clear idle-after",
+		"rule update web/cpu --time-zone Europe/Berlin", "rule update web/office --time-zone Europe/Berlin", "rule reset web/cpu",
 
 		"group set-desired web 5", "group set-desired web 5 -o name", "group adjust web +3", "group update web --desired 5", "group update web --min 1",
 		"scheduled-task create web/day --cron @daily --desired 5", "scheduled-task create web/day --cron @daily --min 5",

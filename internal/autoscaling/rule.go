@@ -23,6 +23,9 @@ type Rule struct {
 	MaxScaleIn *ScaleInLimit `cbor:"18,keyasint,omitempty" level:"2"` // nil: no limit
 	WhenBlind  *BlindPolicy  `cbor:"19,keyasint,omitempty" level:"2"` // nil: HOLD
 	Observes   bool          `cbor:"20,keyasint,omitempty" level:"2"` // it recommends and changes nothing
+
+	// Resets counts how often the rule was told to forget. What it has learned under a lower count is void.
+	Resets int64 `cbor:"21,keyasint,omitempty" level:"3"`
 }
 
 // AdjustmentType is the meaning of a rule's number.

@@ -25,6 +25,8 @@ type TrackingRule struct {
 	Period         time.Duration `cbor:"6,keyasint,omitempty"`
 	ScaleInWindow  time.Duration `cbor:"7,keyasint,omitempty"`
 	DisableScaleIn bool          `cbor:"8,keyasint,omitempty"`
+	// TimeZone is that of the clocks which the load follows. "": UTC.
+	TimeZone string `cbor:"9,keyasint,omitempty" level:"3"`
 }
 
 // LoadRule keeps one instance for each PerInstance of a total, such as the length of a queue.

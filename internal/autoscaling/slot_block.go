@@ -33,10 +33,10 @@ type RuleModel struct {
 	Learned Learned `cbor:"3,keyasint"`
 }
 
-// TracksSameMetric reports whether both are versions of one tracking rule with the same metric, so that what one has
-// learned applies to the other.
+// TracksSameMetric reports whether both are versions of one tracking rule with the same metric and no reset between
+// them, so that what one has learned applies to the other.
 func (r *Rule) TracksSameMetric(other *Rule) bool {
-	return r.UID == other.UID && r.TargetTracking != nil && other.TargetTracking != nil &&
+	return r.UID == other.UID && r.Resets == other.Resets && r.TargetTracking != nil && other.TargetTracking != nil &&
 		r.TargetTracking.Metric.Fingerprint() == other.TargetTracking.Metric.Fingerprint()
 }
 

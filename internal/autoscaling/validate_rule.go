@@ -92,6 +92,9 @@ func checkTracking(t *TrackingRule) error {
 	if !(t.Headroom >= 0 && t.Headroom <= MaxHeadroom) { // NaN, too
 		return FieldErrorf("headroom", "must be between 0 and %d, not %v", MaxHeadroom, t.Headroom)
 	}
+	if _, err := ParseZone(t.TimeZone); err != nil {
+		return FieldErrorf("time_zone", "%v", err)
+	}
 	if t.Ceiling == 0 {
 		return nil
 	}

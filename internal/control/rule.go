@@ -43,6 +43,24 @@ func (o Operations) UpdateRule(tx *fsm.Tx, req UpdateChildRequest[autoscaling.Ru
 	return r, nil
 }
 
+// ResetRule makes a tracking rule forget what it has learned.
+func (o Operations) ResetRule(tx *fsm.Tx, req ChildRequest) (*autoscaling.Rule, error) {
+	g, was, err := FindRule(tx.Reader, req.Name)
+	if err != nil {
+		return nil, err
+	}
+	if was.TargetTracking == nil {
+		return nil, autoscaling.Errorf(autoscaling.WrongState,
+			"rule %s of group %s has nothing to reset: only target tracking rules learn", was.ID, g.ID)
+	}
+	if err := needLevel(tx.Reader, 3, "resetting a rule"); err != nil {
+		return nil, err
+	}
+	next := *was
+	next.Resets++
+	return o.UpdateRule(tx, UpdateChildRequest[autoscaling.Rule]{Name: req.Name, Etag: req.Etag, Record: next})
+}
+
 // DeleteRule deletes a rule. It is refused with IN_USE while a task names the rule.
 func (o Operations) DeleteRule(tx *fsm.Tx, req ChildRequest) error {
 	var group autoscaling.UID

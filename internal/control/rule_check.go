@@ -18,6 +18,11 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 			return err
 		}
 	}
+	if t := rule.TargetTracking; t != nil && t.TimeZone != "" {
+		if err := needLevel(tx.Reader, 3, "target_tracking.time_zone"); err != nil {
+			return err
+		}
+	}
 	if was == nil {
 		was = &autoscaling.Rule{}
 	} else if err := checkTasksCanExecute(tx, g, rule); err != nil {

@@ -27,6 +27,10 @@ func ruleVerbs() []verb {
 			{Flag: "metric-value", Path: "metric_value", Usage: "measured value that led to this; required for a step rule"},
 			{Flag: "breach-threshold", Path: "breach_threshold", Usage: "threshold that the value crossed; required for a step rule"},
 		},
+	}, {
+		name: "reset", short: "Make a target tracking rule forget the load that it has seen",
+		examples: []string{"rule reset web/cpu"},
+		method:   "ResetRule", args: []argument{nameIn("name", resource.Rules)}, done: "reset",
 	}}
 }
 

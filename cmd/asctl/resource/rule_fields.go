@@ -34,7 +34,8 @@ var ruleFields = []Field{
 		Usage: "scale in to the highest recommendation of this time (default 60s)"},
 
 	{Flag: "cron", Path: "window.cron", Usage: "cron `expression` for the starts of a window"},
-	{Flag: "time-zone", Path: "window.time_zone", Usage: "IANA `name` of the time zone of --cron (default UTC)"},
+	{Flag: "time-zone", Path: "window.time_zone",
+		Usage: "IANA `name` of the time zone of --cron or, with --target, of the daily pattern of the load (default UTC)"},
 	{Flag: "duration", Path: "window.duration", Usage: "with --cron: how long the window lasts"},
 	{Flag: "capacity", Path: "window.capacity", Usage: "with --cron: least capacity during the window"},
 

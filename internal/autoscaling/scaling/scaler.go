@@ -56,7 +56,7 @@ type Scaler struct {
 func NewScaler(samplesSince autoscaling.Time) *Scaler { return &Scaler{samplesSince: samplesSince} }
 
 // SetRules replaces the rules. It ignores those that are triggered or disabled. A rule keeps what it has learned unless
-// its metric has changed. New and changed rules are due immediately.
+// its metric has changed or it was reset. New and changed rules are due immediately.
 func (s *Scaler) SetRules(rules []*autoscaling.Rule) {
 	states := make([]*ruleState, 0, len(rules))
 	for _, rule := range rules {

@@ -66,7 +66,11 @@ type ruleState struct {
 
 // continuesAs reports whether the state is valid for a new version of its rule.
 func (r *ruleState) continuesAs(rule *autoscaling.Rule) bool {
-	return r.rule == rule || (r.rule.Load == nil) == (rule.Load == nil) && r.metric == fingerprintOf(rule)
+	if r.rule == rule {
+		return true
+	}
+	isSameKind := (r.rule.Load == nil) == (rule.Load == nil)
+	return isSameKind && r.metric == fingerprintOf(rule) && r.rule.Resets == rule.Resets
 }
 
 func fingerprintOf(rule *autoscaling.Rule) uint64 {

@@ -19,7 +19,7 @@ const (
 // default. autoscaling.ValidateRule checks the result.
 func Rule(m *pb.Rule, rule *autoscaling.Rule) error {
 	*rule = autoscaling.Rule{
-		Meta: rule.Meta, Group: rule.Group, Disabled: !ValueOr(m.Enabled, true),
+		Meta: rule.Meta, Group: rule.Group, Resets: rule.Resets, Disabled: !ValueOr(m.Enabled, true),
 		Spare: m.GetSpare(), Observes: m.GetMode() == pb.Rule_OBSERVE,
 	}
 	rule.Labels, rule.ExternalNames, rule.DialectFields = m.GetLabels(), m.GetExternalNames(), m.GetDialectFields()
@@ -99,6 +99,7 @@ func trackingRule(m *pb.TargetTrackingRule) (*autoscaling.TrackingRule, error) {
 		Period:         DurationOr(m.GetPeriod(), autoscaling.DefaultRulePeriod),
 		ScaleInWindow:  DurationOr(m.GetScaleInWindow(), autoscaling.DefaultScaleInWindow),
 		DisableScaleIn: m.GetDisableScaleIn(),
+		TimeZone:       m.GetTimeZone(),
 	}, nil
 }
 

@@ -64,6 +64,11 @@ func (s ruleService) DeleteRule(ctx context.Context, req *pb.DeleteRuleRequest) 
 	return s.deleteChild(ctx, req)
 }
 
+func (s ruleService) ResetRule(ctx context.Context, req *pb.ResetRuleRequest) (*pb.Rule, error) {
+	name := childName(req.GetName())
+	return change(ctx, s.api, req, s.operations.ResetRule, control.ChildRequest{Name: name}, s.answer(groupOf(name)))
+}
+
 func (s ruleService) ExecuteRule(ctx context.Context, req *pb.ExecuteRuleRequest) (*pb.Activity, error) {
 	return startActivity(ctx, s.api, req, s.operations.ExecuteRule, control.ExecuteRuleRequest{
 		Caller: caller(ctx, req), ARI: req.GetAri(), Name: childName(req.GetName()),

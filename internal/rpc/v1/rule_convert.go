@@ -87,6 +87,7 @@ func trackingRuleMessage(t *autoscaling.TrackingRule) *pb.TargetTrackingRule {
 	m := &pb.TargetTrackingRule{
 		Metric: metricMessage(&t.Metric), Target: new(t.Target), Predictive: new(t.Predictive), Headroom: new(t.Headroom),
 		Period: duration(t.Period), ScaleInWindow: duration(t.ScaleInWindow), DisableScaleIn: t.DisableScaleIn,
+		TimeZone: t.TimeZone,
 	}
 	if t.Ceiling != 0 {
 		m.Ceiling = new(t.Ceiling)

@@ -34,15 +34,19 @@ func TestRulesAreShownWithTheirDefaultsAndWithWhatWasGiven(t *testing.T) {
 			`{"enabled": true, "mode": "ACTIVE", "maxScaleIn": {"count": 1, "window": "60s"}, "whenBlind": {"policy": "HOLD", "after": "300s"},
 			"window": {"cron": "@daily", "timeZone": "UTC", "duration": "1s", "capacity": 2}}`},
 		{`{"enabled": false, "mode": "OBSERVE", "spare": 1, "maxScaleIn": {"percent": 5, "window": "9s"}, "whenBlind": {"policy": "FALLBACK", "capacity": 4, "after": "0s"},
-			"targetTracking": {` + jobs + `, "target": 8, "predictive": false, "headroom": 0, "ceiling": 9, "period": "1s", "scaleInWindow": "0s", "disableScaleIn": true}}`, ""},
+			"targetTracking": {` + jobs + `, "target": 8, "predictive": false, "headroom": 0, "ceiling": 9, "period": "1s", "scaleInWindow": "0s", "disableScaleIn": true,
+			"timeZone": "Europe/Berlin"}}`, ""},
 		{`{"enabled": true, "mode": "ACTIVE", "load": {` + jobs + `, "perInstance": 0.5, "period": "2s", "scaleInWindow": "3s", "idleAfter": "0s"}}`, ""},
 		{`{"enabled": true, "step": {"adjustmentType": "PERCENT_CHANGE_IN_CAPACITY", "minAdjustmentMagnitude": 2, "warmup": "0s",
 			"steps": [{"upperBound": 0, "adjustment": 0}, {"lowerBound": 0, "adjustment": 30}]}}`, ""},
 	} {
 		// The record had another kind, of which nothing must stay.
-		record := autoscaling.Rule{Spare: 7, Simple: &autoscaling.SimpleRule{Cooldown: new(time.Second)}}
+		record := autoscaling.Rule{Resets: 2, Spare: 7, Simple: &autoscaling.SimpleRule{Cooldown: new(time.Second)}}
 		if err := convert.Rule(ruleFromJSON(t, c.given), &record); err != nil {
 			t.Fatal(err)
+		}
+		if record.Resets != 2 {
+			t.Errorf("%s: an update counts as a reset", c.given)
 		}
 		if c.shown == "" {
 			c.shown = c.given

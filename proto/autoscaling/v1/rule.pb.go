@@ -665,8 +665,11 @@ type TargetTrackingRule struct {
 	ScaleInWindow *durationpb.Duration `protobuf:"bytes,7,opt,name=scale_in_window,json=scaleInWindow,proto3" json:"scale_in_window,omitempty"`
 	// The rule never makes the group smaller.
 	DisableScaleIn bool `protobuf:"varint,8,opt,name=disable_scale_in,json=disableScaleIn,proto3" json:"disable_scale_in,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The IANA name of the time zone whose clocks the load follows, so that the forecast moves with daylight saving time.
+	// Unset: UTC. Needs state level 3.
+	TimeZone      string `protobuf:"bytes,9,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TargetTrackingRule) Reset() {
@@ -753,6 +756,13 @@ func (x *TargetTrackingRule) GetDisableScaleIn() bool {
 		return x.DisableScaleIn
 	}
 	return false
+}
+
+func (x *TargetTrackingRule) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
 }
 
 // Keeps one instance for each `per_instance` of a total, such as the length of a queue.
@@ -1427,6 +1437,70 @@ func (x *DeleteRuleRequest) GetValidateOnly() bool {
 	return false
 }
 
+type ResetRuleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}/groups/{group}/rules/{rule}`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Makes a retry safe: for 24 hours, a repeated request with the same id and content returns the first response and
+	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
+	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Dry run: all checks are made and the response is returned, but nothing is changed.
+	ValidateOnly  bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetRuleRequest) Reset() {
+	*x = ResetRuleRequest{}
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetRuleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetRuleRequest) ProtoMessage() {}
+
+func (x *ResetRuleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetRuleRequest.ProtoReflect.Descriptor instead.
+func (*ResetRuleRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ResetRuleRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ResetRuleRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *ResetRuleRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
 // Names the rule either by name or by ARI.
 type ExecuteRuleRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1451,7 +1525,7 @@ type ExecuteRuleRequest struct {
 
 func (x *ExecuteRuleRequest) Reset() {
 	*x = ExecuteRuleRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1463,7 +1537,7 @@ func (x *ExecuteRuleRequest) String() string {
 func (*ExecuteRuleRequest) ProtoMessage() {}
 
 func (x *ExecuteRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1476,7 +1550,7 @@ func (x *ExecuteRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRuleRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRuleRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{12}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ExecuteRuleRequest) GetName() string {
@@ -1540,7 +1614,7 @@ type ForecastRuleRequest struct {
 
 func (x *ForecastRuleRequest) Reset() {
 	*x = ForecastRuleRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1626,7 @@ func (x *ForecastRuleRequest) String() string {
 func (*ForecastRuleRequest) ProtoMessage() {}
 
 func (x *ForecastRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1639,7 @@ func (x *ForecastRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForecastRuleRequest.ProtoReflect.Descriptor instead.
 func (*ForecastRuleRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{13}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ForecastRuleRequest) GetName() string {
@@ -1594,7 +1668,7 @@ type ForecastRuleResponse struct {
 
 func (x *ForecastRuleResponse) Reset() {
 	*x = ForecastRuleResponse{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1680,7 @@ func (x *ForecastRuleResponse) String() string {
 func (*ForecastRuleResponse) ProtoMessage() {}
 
 func (x *ForecastRuleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1693,7 @@ func (x *ForecastRuleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForecastRuleResponse.ProtoReflect.Descriptor instead.
 func (*ForecastRuleResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{14}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ForecastRuleResponse) GetSlots() []*ForecastRuleResponse_Slot {
@@ -1651,7 +1725,7 @@ type Rule_MaxScaleIn struct {
 
 func (x *Rule_MaxScaleIn) Reset() {
 	*x = Rule_MaxScaleIn{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1663,7 +1737,7 @@ func (x *Rule_MaxScaleIn) String() string {
 func (*Rule_MaxScaleIn) ProtoMessage() {}
 
 func (x *Rule_MaxScaleIn) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1714,7 +1788,7 @@ type Rule_WhenBlind struct {
 
 func (x *Rule_WhenBlind) Reset() {
 	*x = Rule_WhenBlind{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1800,7 @@ func (x *Rule_WhenBlind) String() string {
 func (*Rule_WhenBlind) ProtoMessage() {}
 
 func (x *Rule_WhenBlind) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1862,7 @@ type Rule_Status struct {
 
 func (x *Rule_Status) Reset() {
 	*x = Rule_Status{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1800,7 +1874,7 @@ func (x *Rule_Status) String() string {
 func (*Rule_Status) ProtoMessage() {}
 
 func (x *Rule_Status) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +1969,7 @@ type StepRule_Step struct {
 
 func (x *StepRule_Step) Reset() {
 	*x = StepRule_Step{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1907,7 +1981,7 @@ func (x *StepRule_Step) String() string {
 func (*StepRule_Step) ProtoMessage() {}
 
 func (x *StepRule_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1961,7 +2035,7 @@ type ForecastRuleResponse_Slot struct {
 
 func (x *ForecastRuleResponse_Slot) Reset() {
 	*x = ForecastRuleResponse_Slot{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2047,7 @@ func (x *ForecastRuleResponse_Slot) String() string {
 func (*ForecastRuleResponse_Slot) ProtoMessage() {}
 
 func (x *ForecastRuleResponse_Slot) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2060,7 @@ func (x *ForecastRuleResponse_Slot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForecastRuleResponse_Slot.ProtoReflect.Descriptor instead.
 func (*ForecastRuleResponse_Slot) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{14, 0}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{15, 0}
 }
 
 func (x *ForecastRuleResponse_Slot) GetTime() *timestamppb.Timestamp {
@@ -2123,7 +2197,7 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"adjustment\x88\x01\x01B\x0e\n" +
 	"\f_lower_boundB\x0e\n" +
 	"\f_upper_boundB\r\n" +
-	"\v_adjustment\"\x99\x03\n" +
+	"\v_adjustment\"\xc0\x03\n" +
 	"\x12TargetTrackingRule\x12.\n" +
 	"\x06metric\x18\x01 \x01(\v2\x16.autoscaling.v1.MetricR\x06metric\x12\x1b\n" +
 	"\x06target\x18\x02 \x01(\x01H\x00R\x06target\x88\x01\x01\x12#\n" +
@@ -2134,7 +2208,8 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\aceiling\x18\x05 \x01(\x01H\x03R\aceiling\x88\x01\x01\x121\n" +
 	"\x06period\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x06period\x12A\n" +
 	"\x0fscale_in_window\x18\a \x01(\v2\x19.google.protobuf.DurationR\rscaleInWindow\x12(\n" +
-	"\x10disable_scale_in\x18\b \x01(\bR\x0edisableScaleInB\t\n" +
+	"\x10disable_scale_in\x18\b \x01(\bR\x0edisableScaleIn\x12%\n" +
+	"\ttime_zone\x18\t \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\btimeZoneB\t\n" +
 	"\a_targetB\r\n" +
 	"\v_predictiveB\v\n" +
 	"\t_headroomB\n" +
@@ -2206,6 +2281,11 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tBV\xe0A\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xcc\x01\n" +
+	"\x10ResetRuleRequest\x12j\n" +
+	"\x04name\x18\x01 \x01(\tBV\xe0A\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x91\x04\n" +
 	"\x12ExecuteRuleRequest\x12g\n" +
 	"\x04name\x18\x01 \x01(\tBS\xbaHP\xd8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12\x1a\n" +
@@ -2235,7 +2315,7 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\b_profileB\n" +
 	"\n" +
 	"\b_reserveB\x13\n" +
-	"\x11_exceeded_percent2\xdb\a\n" +
+	"\x11_exceeded_percent2\xe0\b\n" +
 	"\vRuleService\x12\x81\x01\n" +
 	"\n" +
 	"CreateRule\x12!.autoscaling.v1.CreateRuleRequest\x1a\x14.autoscaling.v1.Rule\":\x80\xce\x18\b\x82\xd3\xe4\x93\x020:\x04rule\"(/v1/{parent=namespaces/*/groups/*}/rules\x12u\n" +
@@ -2243,7 +2323,8 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\tListRules\x12 .autoscaling.v1.ListRulesRequest\x1a!.autoscaling.v1.ListRulesResponse\"4\x80\xce\x18\x03\x82\xd3\xe4\x93\x02*\x12(/v1/{parent=namespaces/*/groups/*}/rules\x12\x86\x01\n" +
 	"\n" +
 	"UpdateRule\x12!.autoscaling.v1.UpdateRuleRequest\x1a\x14.autoscaling.v1.Rule\"?\x80\xce\x18\b\x82\xd3\xe4\x93\x025:\x04rule2-/v1/{rule.name=namespaces/*/groups/*/rules/*}\x12\x98\x01\n" +
-	"\fForecastRule\x12#.autoscaling.v1.ForecastRuleRequest\x1a$.autoscaling.v1.ForecastRuleResponse\"=\x80\xce\x18\x03\x82\xd3\xe4\x93\x023\x121/v1/{name=namespaces/*/groups/*/rules/*}:forecast\x12}\n" +
+	"\fForecastRule\x12#.autoscaling.v1.ForecastRuleRequest\x1a$.autoscaling.v1.ForecastRuleResponse\"=\x80\xce\x18\x03\x82\xd3\xe4\x93\x023\x121/v1/{name=namespaces/*/groups/*/rules/*}:forecast\x12\x82\x01\n" +
+	"\tResetRule\x12 .autoscaling.v1.ResetRuleRequest\x1a\x14.autoscaling.v1.Rule\"=\x80\xce\x18\a\x82\xd3\xe4\x93\x023:\x01*\"./v1/{name=namespaces/*/groups/*/rules/*}:reset\x12}\n" +
 	"\n" +
 	"DeleteRule\x12!.autoscaling.v1.DeleteRuleRequest\x1a\x16.google.protobuf.Empty\"4\x80\xce\x18\b\x82\xd3\xe4\x93\x02**(/v1/{name=namespaces/*/groups/*/rules/*}\x12\xa4\x01\n" +
 	"\vExecuteRule\x12\".autoscaling.v1.ExecuteRuleRequest\x1a\x18.autoscaling.v1.Activity\"W\x80\xce\x18\x05\x82\xd3\xe4\x93\x02M:\x01*Z\x16:\x01*\"\x11/v1/rules:execute\"0/v1/{name=namespaces/*/groups/*/rules/*}:executeB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
@@ -2261,7 +2342,7 @@ func file_autoscaling_v1_rule_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_rule_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_autoscaling_v1_rule_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_autoscaling_v1_rule_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_autoscaling_v1_rule_proto_goTypes = []any{
 	(Rule_Mode)(0),                    // 0: autoscaling.v1.Rule.Mode
 	(Rule_AdjustmentType)(0),          // 1: autoscaling.v1.Rule.AdjustmentType
@@ -2280,85 +2361,88 @@ var file_autoscaling_v1_rule_proto_goTypes = []any{
 	(*ListRulesResponse)(nil),         // 14: autoscaling.v1.ListRulesResponse
 	(*UpdateRuleRequest)(nil),         // 15: autoscaling.v1.UpdateRuleRequest
 	(*DeleteRuleRequest)(nil),         // 16: autoscaling.v1.DeleteRuleRequest
-	(*ExecuteRuleRequest)(nil),        // 17: autoscaling.v1.ExecuteRuleRequest
-	(*ForecastRuleRequest)(nil),       // 18: autoscaling.v1.ForecastRuleRequest
-	(*ForecastRuleResponse)(nil),      // 19: autoscaling.v1.ForecastRuleResponse
-	(*Rule_MaxScaleIn)(nil),           // 20: autoscaling.v1.Rule.MaxScaleIn
-	(*Rule_WhenBlind)(nil),            // 21: autoscaling.v1.Rule.WhenBlind
-	(*Rule_Status)(nil),               // 22: autoscaling.v1.Rule.Status
-	nil,                               // 23: autoscaling.v1.Rule.ExternalNamesEntry
-	nil,                               // 24: autoscaling.v1.Rule.LabelsEntry
-	nil,                               // 25: autoscaling.v1.Rule.DialectFieldsEntry
-	(*StepRule_Step)(nil),             // 26: autoscaling.v1.StepRule.Step
-	(*ForecastRuleResponse_Slot)(nil), // 27: autoscaling.v1.ForecastRuleResponse.Slot
-	(*timestamppb.Timestamp)(nil),     // 28: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),       // 29: google.protobuf.Duration
-	(*Metric)(nil),                    // 30: autoscaling.v1.Metric
-	(Consistency)(0),                  // 31: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),     // 32: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),             // 33: google.protobuf.Empty
-	(*Activity)(nil),                  // 34: autoscaling.v1.Activity
+	(*ResetRuleRequest)(nil),          // 17: autoscaling.v1.ResetRuleRequest
+	(*ExecuteRuleRequest)(nil),        // 18: autoscaling.v1.ExecuteRuleRequest
+	(*ForecastRuleRequest)(nil),       // 19: autoscaling.v1.ForecastRuleRequest
+	(*ForecastRuleResponse)(nil),      // 20: autoscaling.v1.ForecastRuleResponse
+	(*Rule_MaxScaleIn)(nil),           // 21: autoscaling.v1.Rule.MaxScaleIn
+	(*Rule_WhenBlind)(nil),            // 22: autoscaling.v1.Rule.WhenBlind
+	(*Rule_Status)(nil),               // 23: autoscaling.v1.Rule.Status
+	nil,                               // 24: autoscaling.v1.Rule.ExternalNamesEntry
+	nil,                               // 25: autoscaling.v1.Rule.LabelsEntry
+	nil,                               // 26: autoscaling.v1.Rule.DialectFieldsEntry
+	(*StepRule_Step)(nil),             // 27: autoscaling.v1.StepRule.Step
+	(*ForecastRuleResponse_Slot)(nil), // 28: autoscaling.v1.ForecastRuleResponse.Slot
+	(*timestamppb.Timestamp)(nil),     // 29: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),       // 30: google.protobuf.Duration
+	(*Metric)(nil),                    // 31: autoscaling.v1.Metric
+	(Consistency)(0),                  // 32: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),     // 33: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),             // 34: google.protobuf.Empty
+	(*Activity)(nil),                  // 35: autoscaling.v1.Activity
 }
 var file_autoscaling_v1_rule_proto_depIdxs = []int32{
-	23, // 0: autoscaling.v1.Rule.external_names:type_name -> autoscaling.v1.Rule.ExternalNamesEntry
-	24, // 1: autoscaling.v1.Rule.labels:type_name -> autoscaling.v1.Rule.LabelsEntry
-	28, // 2: autoscaling.v1.Rule.create_time:type_name -> google.protobuf.Timestamp
-	28, // 3: autoscaling.v1.Rule.update_time:type_name -> google.protobuf.Timestamp
-	25, // 4: autoscaling.v1.Rule.dialect_fields:type_name -> autoscaling.v1.Rule.DialectFieldsEntry
-	20, // 5: autoscaling.v1.Rule.max_scale_in:type_name -> autoscaling.v1.Rule.MaxScaleIn
-	21, // 6: autoscaling.v1.Rule.when_blind:type_name -> autoscaling.v1.Rule.WhenBlind
+	24, // 0: autoscaling.v1.Rule.external_names:type_name -> autoscaling.v1.Rule.ExternalNamesEntry
+	25, // 1: autoscaling.v1.Rule.labels:type_name -> autoscaling.v1.Rule.LabelsEntry
+	29, // 2: autoscaling.v1.Rule.create_time:type_name -> google.protobuf.Timestamp
+	29, // 3: autoscaling.v1.Rule.update_time:type_name -> google.protobuf.Timestamp
+	26, // 4: autoscaling.v1.Rule.dialect_fields:type_name -> autoscaling.v1.Rule.DialectFieldsEntry
+	21, // 5: autoscaling.v1.Rule.max_scale_in:type_name -> autoscaling.v1.Rule.MaxScaleIn
+	22, // 6: autoscaling.v1.Rule.when_blind:type_name -> autoscaling.v1.Rule.WhenBlind
 	0,  // 7: autoscaling.v1.Rule.mode:type_name -> autoscaling.v1.Rule.Mode
-	22, // 8: autoscaling.v1.Rule.status:type_name -> autoscaling.v1.Rule.Status
+	23, // 8: autoscaling.v1.Rule.status:type_name -> autoscaling.v1.Rule.Status
 	10, // 9: autoscaling.v1.Rule.simple:type_name -> autoscaling.v1.SimpleRule
 	6,  // 10: autoscaling.v1.Rule.step:type_name -> autoscaling.v1.StepRule
 	7,  // 11: autoscaling.v1.Rule.target_tracking:type_name -> autoscaling.v1.TargetTrackingRule
 	8,  // 12: autoscaling.v1.Rule.load:type_name -> autoscaling.v1.LoadRule
 	9,  // 13: autoscaling.v1.Rule.window:type_name -> autoscaling.v1.WindowRule
 	1,  // 14: autoscaling.v1.StepRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	26, // 15: autoscaling.v1.StepRule.steps:type_name -> autoscaling.v1.StepRule.Step
-	29, // 16: autoscaling.v1.StepRule.warmup:type_name -> google.protobuf.Duration
-	30, // 17: autoscaling.v1.TargetTrackingRule.metric:type_name -> autoscaling.v1.Metric
-	29, // 18: autoscaling.v1.TargetTrackingRule.period:type_name -> google.protobuf.Duration
-	29, // 19: autoscaling.v1.TargetTrackingRule.scale_in_window:type_name -> google.protobuf.Duration
-	30, // 20: autoscaling.v1.LoadRule.metric:type_name -> autoscaling.v1.Metric
-	29, // 21: autoscaling.v1.LoadRule.period:type_name -> google.protobuf.Duration
-	29, // 22: autoscaling.v1.LoadRule.scale_in_window:type_name -> google.protobuf.Duration
-	29, // 23: autoscaling.v1.LoadRule.idle_after:type_name -> google.protobuf.Duration
-	29, // 24: autoscaling.v1.WindowRule.duration:type_name -> google.protobuf.Duration
+	27, // 15: autoscaling.v1.StepRule.steps:type_name -> autoscaling.v1.StepRule.Step
+	30, // 16: autoscaling.v1.StepRule.warmup:type_name -> google.protobuf.Duration
+	31, // 17: autoscaling.v1.TargetTrackingRule.metric:type_name -> autoscaling.v1.Metric
+	30, // 18: autoscaling.v1.TargetTrackingRule.period:type_name -> google.protobuf.Duration
+	30, // 19: autoscaling.v1.TargetTrackingRule.scale_in_window:type_name -> google.protobuf.Duration
+	31, // 20: autoscaling.v1.LoadRule.metric:type_name -> autoscaling.v1.Metric
+	30, // 21: autoscaling.v1.LoadRule.period:type_name -> google.protobuf.Duration
+	30, // 22: autoscaling.v1.LoadRule.scale_in_window:type_name -> google.protobuf.Duration
+	30, // 23: autoscaling.v1.LoadRule.idle_after:type_name -> google.protobuf.Duration
+	30, // 24: autoscaling.v1.WindowRule.duration:type_name -> google.protobuf.Duration
 	1,  // 25: autoscaling.v1.SimpleRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	29, // 26: autoscaling.v1.SimpleRule.cooldown:type_name -> google.protobuf.Duration
+	30, // 26: autoscaling.v1.SimpleRule.cooldown:type_name -> google.protobuf.Duration
 	4,  // 27: autoscaling.v1.SimpleRule.rounding:type_name -> autoscaling.v1.SimpleRule.Rounding
 	5,  // 28: autoscaling.v1.CreateRuleRequest.rule:type_name -> autoscaling.v1.Rule
-	31, // 29: autoscaling.v1.GetRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
-	31, // 30: autoscaling.v1.ListRulesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	32, // 29: autoscaling.v1.GetRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
+	32, // 30: autoscaling.v1.ListRulesRequest.consistency:type_name -> autoscaling.v1.Consistency
 	5,  // 31: autoscaling.v1.ListRulesResponse.rules:type_name -> autoscaling.v1.Rule
 	5,  // 32: autoscaling.v1.UpdateRuleRequest.rule:type_name -> autoscaling.v1.Rule
-	32, // 33: autoscaling.v1.UpdateRuleRequest.update_mask:type_name -> google.protobuf.FieldMask
-	31, // 34: autoscaling.v1.ForecastRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
-	27, // 35: autoscaling.v1.ForecastRuleResponse.slots:type_name -> autoscaling.v1.ForecastRuleResponse.Slot
-	29, // 36: autoscaling.v1.Rule.MaxScaleIn.window:type_name -> google.protobuf.Duration
+	33, // 33: autoscaling.v1.UpdateRuleRequest.update_mask:type_name -> google.protobuf.FieldMask
+	32, // 34: autoscaling.v1.ForecastRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
+	28, // 35: autoscaling.v1.ForecastRuleResponse.slots:type_name -> autoscaling.v1.ForecastRuleResponse.Slot
+	30, // 36: autoscaling.v1.Rule.MaxScaleIn.window:type_name -> google.protobuf.Duration
 	2,  // 37: autoscaling.v1.Rule.WhenBlind.policy:type_name -> autoscaling.v1.Rule.WhenBlind.Policy
-	29, // 38: autoscaling.v1.Rule.WhenBlind.after:type_name -> google.protobuf.Duration
-	28, // 39: autoscaling.v1.Rule.Status.time:type_name -> google.protobuf.Timestamp
+	30, // 38: autoscaling.v1.Rule.WhenBlind.after:type_name -> google.protobuf.Duration
+	29, // 39: autoscaling.v1.Rule.Status.time:type_name -> google.protobuf.Timestamp
 	3,  // 40: autoscaling.v1.Rule.Status.state:type_name -> autoscaling.v1.Rule.Status.State
-	29, // 41: autoscaling.v1.Rule.Status.launch_time:type_name -> google.protobuf.Duration
-	28, // 42: autoscaling.v1.ForecastRuleResponse.Slot.time:type_name -> google.protobuf.Timestamp
+	30, // 41: autoscaling.v1.Rule.Status.launch_time:type_name -> google.protobuf.Duration
+	29, // 42: autoscaling.v1.ForecastRuleResponse.Slot.time:type_name -> google.protobuf.Timestamp
 	11, // 43: autoscaling.v1.RuleService.CreateRule:input_type -> autoscaling.v1.CreateRuleRequest
 	12, // 44: autoscaling.v1.RuleService.GetRule:input_type -> autoscaling.v1.GetRuleRequest
 	13, // 45: autoscaling.v1.RuleService.ListRules:input_type -> autoscaling.v1.ListRulesRequest
 	15, // 46: autoscaling.v1.RuleService.UpdateRule:input_type -> autoscaling.v1.UpdateRuleRequest
-	18, // 47: autoscaling.v1.RuleService.ForecastRule:input_type -> autoscaling.v1.ForecastRuleRequest
-	16, // 48: autoscaling.v1.RuleService.DeleteRule:input_type -> autoscaling.v1.DeleteRuleRequest
-	17, // 49: autoscaling.v1.RuleService.ExecuteRule:input_type -> autoscaling.v1.ExecuteRuleRequest
-	5,  // 50: autoscaling.v1.RuleService.CreateRule:output_type -> autoscaling.v1.Rule
-	5,  // 51: autoscaling.v1.RuleService.GetRule:output_type -> autoscaling.v1.Rule
-	14, // 52: autoscaling.v1.RuleService.ListRules:output_type -> autoscaling.v1.ListRulesResponse
-	5,  // 53: autoscaling.v1.RuleService.UpdateRule:output_type -> autoscaling.v1.Rule
-	19, // 54: autoscaling.v1.RuleService.ForecastRule:output_type -> autoscaling.v1.ForecastRuleResponse
-	33, // 55: autoscaling.v1.RuleService.DeleteRule:output_type -> google.protobuf.Empty
-	34, // 56: autoscaling.v1.RuleService.ExecuteRule:output_type -> autoscaling.v1.Activity
-	50, // [50:57] is the sub-list for method output_type
-	43, // [43:50] is the sub-list for method input_type
+	19, // 47: autoscaling.v1.RuleService.ForecastRule:input_type -> autoscaling.v1.ForecastRuleRequest
+	17, // 48: autoscaling.v1.RuleService.ResetRule:input_type -> autoscaling.v1.ResetRuleRequest
+	16, // 49: autoscaling.v1.RuleService.DeleteRule:input_type -> autoscaling.v1.DeleteRuleRequest
+	18, // 50: autoscaling.v1.RuleService.ExecuteRule:input_type -> autoscaling.v1.ExecuteRuleRequest
+	5,  // 51: autoscaling.v1.RuleService.CreateRule:output_type -> autoscaling.v1.Rule
+	5,  // 52: autoscaling.v1.RuleService.GetRule:output_type -> autoscaling.v1.Rule
+	14, // 53: autoscaling.v1.RuleService.ListRules:output_type -> autoscaling.v1.ListRulesResponse
+	5,  // 54: autoscaling.v1.RuleService.UpdateRule:output_type -> autoscaling.v1.Rule
+	20, // 55: autoscaling.v1.RuleService.ForecastRule:output_type -> autoscaling.v1.ForecastRuleResponse
+	5,  // 56: autoscaling.v1.RuleService.ResetRule:output_type -> autoscaling.v1.Rule
+	34, // 57: autoscaling.v1.RuleService.DeleteRule:output_type -> google.protobuf.Empty
+	35, // 58: autoscaling.v1.RuleService.ExecuteRule:output_type -> autoscaling.v1.Activity
+	51, // [51:59] is the sub-list for method output_type
+	43, // [43:51] is the sub-list for method input_type
 	43, // [43:43] is the sub-list for extension type_name
 	43, // [43:43] is the sub-list for extension extendee
 	0,  // [0:43] is the sub-list for field type_name
@@ -2385,18 +2469,18 @@ func file_autoscaling_v1_rule_proto_init() {
 	file_autoscaling_v1_rule_proto_msgTypes[4].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[5].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[9].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[12].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[14].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[17].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[21].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[13].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[15].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[18].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[22].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_rule_proto_rawDesc), len(file_autoscaling_v1_rule_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   23,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,7 @@ const (
 	RuleService_ListRules_FullMethodName    = "/autoscaling.v1.RuleService/ListRules"
 	RuleService_UpdateRule_FullMethodName   = "/autoscaling.v1.RuleService/UpdateRule"
 	RuleService_ForecastRule_FullMethodName = "/autoscaling.v1.RuleService/ForecastRule"
+	RuleService_ResetRule_FullMethodName    = "/autoscaling.v1.RuleService/ResetRule"
 	RuleService_DeleteRule_FullMethodName   = "/autoscaling.v1.RuleService/DeleteRule"
 	RuleService_ExecuteRule_FullMethodName  = "/autoscaling.v1.RuleService/ExecuteRule"
 )
@@ -42,6 +43,9 @@ type RuleServiceClient interface {
 	// Returns the load that a predictive rule has seen in the last day, and what it expects for the next one. Errors:
 	// `WRONG_STATE` for other rules.
 	ForecastRule(ctx context.Context, in *ForecastRuleRequest, opts ...grpc.CallOption) (*ForecastRuleResponse, error)
+	// Makes a target tracking rule forget the load that it has seen, and with it its forecast and its reserve. Needs state
+	// level 3. Errors: `WRONG_STATE` for other rules.
+	ResetRule(ctx context.Context, in *ResetRuleRequest, opts ...grpc.CallOption) (*Rule, error)
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while a task executes the rule.
 	DeleteRule(ctx context.Context, in *DeleteRuleRequest, opts ...grpc.CallOption) (*emptypb.Empty, error)
 	// Changes the capacity of the group as the rule says, within its minimum and maximum size. Returns the activity that
@@ -109,6 +113,16 @@ func (c *ruleServiceClient) ForecastRule(ctx context.Context, in *ForecastRuleRe
 	return out, nil
 }
 
+func (c *ruleServiceClient) ResetRule(ctx context.Context, in *ResetRuleRequest, opts ...grpc.CallOption) (*Rule, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Rule)
+	err := c.cc.Invoke(ctx, RuleService_ResetRule_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *ruleServiceClient) DeleteRule(ctx context.Context, in *DeleteRuleRequest, opts ...grpc.CallOption) (*emptypb.Empty, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(emptypb.Empty)
@@ -142,6 +156,9 @@ type RuleServiceServer interface {
 	// Returns the load that a predictive rule has seen in the last day, and what it expects for the next one. Errors:
 	// `WRONG_STATE` for other rules.
 	ForecastRule(context.Context, *ForecastRuleRequest) (*ForecastRuleResponse, error)
+	// Makes a target tracking rule forget the load that it has seen, and with it its forecast and its reserve. Needs state
+	// level 3. Errors: `WRONG_STATE` for other rules.
+	ResetRule(context.Context, *ResetRuleRequest) (*Rule, error)
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while a task executes the rule.
 	DeleteRule(context.Context, *DeleteRuleRequest) (*emptypb.Empty, error)
 	// Changes the capacity of the group as the rule says, within its minimum and maximum size. Returns the activity that
@@ -173,6 +190,9 @@ func (UnimplementedRuleServiceServer) UpdateRule(context.Context, *UpdateRuleReq
 }
 func (UnimplementedRuleServiceServer) ForecastRule(context.Context, *ForecastRuleRequest) (*ForecastRuleResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ForecastRule not implemented")
+}
+func (UnimplementedRuleServiceServer) ResetRule(context.Context, *ResetRuleRequest) (*Rule, error) {
+	return nil, status.Error(codes.Unimplemented, "method ResetRule not implemented")
 }
 func (UnimplementedRuleServiceServer) DeleteRule(context.Context, *DeleteRuleRequest) (*emptypb.Empty, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteRule not implemented")
@@ -291,6 +311,24 @@ func _RuleService_ForecastRule_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _RuleService_ResetRule_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ResetRuleRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RuleServiceServer).ResetRule(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: RuleService_ResetRule_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RuleServiceServer).ResetRule(ctx, req.(*ResetRuleRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _RuleService_DeleteRule_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DeleteRuleRequest)
 	if err := dec(in); err != nil {
@@ -353,6 +391,10 @@ var RuleService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ForecastRule",
 			Handler:    _RuleService_ForecastRule_Handler,
+		},
+		{
+			MethodName: "ResetRule",
+			Handler:    _RuleService_ResetRule_Handler,
 		},
 		{
 			MethodName: "DeleteRule",
