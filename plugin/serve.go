@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
 
+	"github.com/asctl/as/internal/certs"
 	"github.com/asctl/as/proto/provider/v1"
 )
 
@@ -106,11 +107,11 @@ func MutualTLS(caFile, certFile, keyFile string) (*tls.Config, error) {
 		return nil, err
 	}
 	clients := x509.NewCertPool()
-	if !clients.AppendCertsFromPEM(trusted) {
+	if !clients.AppendCertsFromPEM(certs.Normalize(trusted)) {
 		return nil, fmt.Errorf("%s has no certificate", caFile)
 	}
 	own := func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+		pair, err := certs.LoadPair(certFile, keyFile)
 		return &pair, err
 	}
 	if _, err := own(nil); err != nil {

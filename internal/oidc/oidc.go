@@ -21,6 +21,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/certs"
 )
 
 const (
@@ -148,7 +149,7 @@ func newIssuer(s Issuer) (*issuer, error) {
 			return nil, err
 		}
 		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text) {
+		if !config.RootCAs.AppendCertsFromPEM(certs.Normalize(text)) {
 			return nil, fmt.Errorf("%s has no certificate in PEM form", s.CAFile)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/asctl/as/internal/certs"
 	"github.com/asctl/as/internal/secret"
 )
 
@@ -79,12 +80,12 @@ func (f Files) read() (text contents, err error) {
 
 // parse checks that other nodes will accept the certificate.
 func (c *Certificates) parse(text contents) (*material, error) {
-	pair, err := tls.X509KeyPair([]byte(text.certificate), []byte(text.key))
+	pair, err := certs.ParsePair([]byte(text.certificate), []byte(text.key))
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s: %w", c.files.Certificate, c.files.Key, err)
 	}
 	m := &material{pair: pair, authorities: x509.NewCertPool()}
-	if !m.authorities.AppendCertsFromPEM([]byte(text.authority)) {
+	if !m.authorities.AppendCertsFromPEM(certs.Normalize([]byte(text.authority))) {
 		return nil, fmt.Errorf("%s has no certificate in PEM form", c.files.Authority)
 	}
 	presented, err := ReadCertificates([]byte(text.certificate))

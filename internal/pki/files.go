@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/asctl/as/internal/certs"
 )
 
 const (
@@ -57,7 +59,7 @@ func writeNew(name string, mode fs.FileMode, block *pem.Block) error {
 func ReadCertificates(text []byte) ([]*x509.Certificate, error) {
 	var found []*x509.Certificate
 	other := ""
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(certs.Normalize(text)); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != certificateBlock {
 			other = block.Type
 			continue

@@ -5,6 +5,8 @@ import (
 	"crypto/x509"
 	"fmt"
 	"os"
+
+	"github.com/asctl/as/internal/certs"
 )
 
 // ClientFiles are the files of a TLS connection to a server.
@@ -31,16 +33,16 @@ func ClientTLS(files ClientFiles) (*tls.Config, error) {
 			return nil, fmt.Errorf("tls: ca-file: %w", err)
 		}
 		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(trusted) {
+		if !config.RootCAs.AppendCertsFromPEM(certs.Normalize(trusted)) {
 			return nil, fmt.Errorf("tls: ca-file: %s has no certificate", files.CAFile)
 		}
 	}
 	if files.CertFile != "" {
-		if _, err := tls.LoadX509KeyPair(files.CertFile, files.KeyFile); err != nil {
+		if _, err := certs.LoadPair(files.CertFile, files.KeyFile); err != nil {
 			return nil, fmt.Errorf("tls: %w", err)
 		}
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			pair, err := tls.LoadX509KeyPair(files.CertFile, files.KeyFile)
+			pair, err := certs.LoadPair(files.CertFile, files.KeyFile)
 			return &pair, err
 		}
 	}

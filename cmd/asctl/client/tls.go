@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+
+	"github.com/asctl/as/internal/certs"
 )
 
 // TLSFiles are the files that a connection is secured with.
@@ -31,13 +33,13 @@ func (f TLSFiles) Config() (*tls.Config, error) {
 		return nil, fmt.Errorf("--ca-cert: %w", err)
 	}
 	config := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13, ServerName: f.ServerName}
-	if !config.RootCAs.AppendCertsFromPEM(content) {
+	if !config.RootCAs.AppendCertsFromPEM(certs.Normalize(content)) {
 		return nil, fmt.Errorf("--ca-cert: %s does not contain a PEM certificate", f.Authority)
 	}
 	if f.Certificate == "" && f.Key == "" {
 		return config, nil
 	}
-	pair, err := tls.LoadX509KeyPair(f.Certificate, f.Key)
+	pair, err := certs.LoadPair(f.Certificate, f.Key)
 	if err != nil {
 		return nil, fmt.Errorf("--client-cert and --client-key: %w", err)
 	}
