@@ -10,6 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/rpc/convert"
 )
 
 // multiline are the fields of requests that may have several lines; all others must be
@@ -65,6 +66,8 @@ func (r textRules) checkText(f protoreflect.FieldDescriptor, s string) error {
 		return text.CheckVerbatim(s)
 	case multiline[f.FullName()]:
 		return text.CheckLines(s)
+	case f.Name() == "cron" && strings.Contains(s, "\t"):
+		return r.checkText(f, convert.Cron(s))
 	case strings.HasSuffix(s, "\n") && text.CheckLine(strings.TrimRight(s, "\r\n")) == nil:
 		return errors.New("must not end with a line break; in YAML, begin a block with |- or >-")
 	}

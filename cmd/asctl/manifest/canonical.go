@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -62,6 +63,9 @@ func (d *Document) canonical(m proto.Message) proto.Message {
 		canonicalRule(m)
 	case *pb.ScheduledTask:
 		m.TimeZone = cmp.Or(m.TimeZone, "UTC")
+		if r, ok := m.Recurrence.(*pb.ScheduledTask_Cron); ok {
+			r.Cron = convert.Cron(r.Cron)
+		}
 		if r, ok := m.Action.(*pb.ScheduledTask_Rule); ok {
 			r.Rule = FullName(r.Rule, rules)
 		}

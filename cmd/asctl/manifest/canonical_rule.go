@@ -15,7 +15,7 @@ func canonicalRule(m *pb.Rule) {
 	canonicalMetric(m.GetTargetTracking().GetMetric())
 	canonicalMetric(m.GetLoad().GetMetric())
 	if w := m.GetWindow(); w != nil {
-		w.TimeZone = cmp.Or(w.TimeZone, "UTC")
+		w.Cron, w.TimeZone = convert.Cron(w.Cron), cmp.Or(w.TimeZone, "UTC")
 	}
 	if l := m.MaxScaleIn; l != nil {
 		l.Window = cmp.Or(l.Window, durationpb.New(convert.DefaultScaleInLimitWindow))

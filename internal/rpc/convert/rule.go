@@ -124,7 +124,7 @@ func windowRule(m *pb.WindowRule) (*autoscaling.WindowRule, error) {
 		return nil, autoscaling.FieldErrorf("window.capacity", "is required")
 	}
 	return &autoscaling.WindowRule{
-		Cron:     m.GetCron(),
+		Cron:     Cron(m.GetCron()),
 		TimeZone: cmp.Or(m.GetTimeZone(), autoscaling.DefaultScheduledTask().TimeZone),
 		Duration: m.GetDuration().AsDuration(),
 		Capacity: m.GetCapacity(),

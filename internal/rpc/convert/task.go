@@ -2,6 +2,7 @@ package convert
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -54,7 +55,7 @@ func ScheduledTask(m *pb.ScheduledTask, namespace, group string, t *autoscaling.
 	t.Labels, t.ExternalNames, t.DialectFields = m.GetLabels(), m.GetExternalNames(), m.GetDialectFields()
 	t.Disabled = !ValueOr(m.Enabled, true)
 	t.StartTime, t.EndTime = Instant(m.GetStartTime()), Instant(m.GetEndTime())
-	t.Cron = m.GetCron()
+	t.Cron = Cron(m.GetCron())
 	t.TimeZone = cmp.Or(m.GetTimeZone(), d.TimeZone)
 	t.LaunchWindow = DurationOr(m.GetLaunchWindow(), d.LaunchWindow)
 	t.Rule, t.Capacity = rule, nil
@@ -63,3 +64,6 @@ func ScheduledTask(m *pb.ScheduledTask, namespace, group string, t *autoscaling.
 	}
 	return nil
 }
+
+// Cron returns an expression as it is stored. A crontab may have tabs, which text in the state must not have.
+func Cron(expression string) string { return strings.ReplaceAll(expression, "\t", " ") }
