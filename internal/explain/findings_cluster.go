@@ -58,6 +58,10 @@ var clusterConditions = map[autoscaling.ConditionType]clusterWords{
 		"once it has expired, other nodes and callers refuse new connections to the node; it reads replaced files without a restart",
 		"cluster status",
 	},
+	"CERTIFICATE_REJECTED": {
+		Warning, "", "clients may refuse to connect to the pool; the node reads replaced files without a restart",
+		"cluster status",
+	},
 	"INSTANCES_NOT_ISOLATED": {
 		Warning, "a compute provider of type process has no run-as",
 		"a command in an instance can do everything that a node can; set run-as on all nodes, for which asserver must be root",
@@ -124,6 +128,10 @@ type NodeCondition struct {
 func ClusterFindings(conditions []NodeCondition) []Finding {
 	f := &finder{}
 	for _, c := range conditions {
+		// Nodes report both under one type, because an older node takes a peer with an unknown type for unhealthy.
+		if c.Type == "CERTIFICATE_EXPIRING" && c.Reason == "REJECTED" {
+			c.Type = "CERTIFICATE_REJECTED"
+		}
 		w, known := clusterConditions[c.Type]
 		if !known {
 			w = clusterWords{severity: Warning, command: "cluster status"}

@@ -46,3 +46,10 @@ BACKUP_FAILED nodes/n3 Node n3: no backup can be written to /b: no such file.`
 		t.Errorf("found\n%s\nwant\n%s", s, want)
 	}
 }
+
+func TestARejectedCertificateIsNotCalledExpiring(t *testing.T) {
+	c := autoscaling.Condition{Type: "CERTIFICATE_EXPIRING", Reason: "REJECTED"}
+	if f := explain.ClusterFindings([]explain.NodeCondition{{Condition: c}})[0]; f.Kind != "CERTIFICATE_REJECTED" || f.Next == "" {
+		t.Errorf("%+v", f)
+	}
+}

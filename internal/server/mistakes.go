@@ -44,7 +44,7 @@ func (c *Config) Mistakes() (errs []error) {
 			errs = append(errs, fmt.Errorf("%s: %w", a.key, err))
 		}
 	}
-	return errs
+	return append(errs, c.Providers.certificateMistakes()...)
 }
 
 // listenAddresses returns the addresses that the node listens on.

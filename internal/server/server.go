@@ -182,6 +182,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		Operations: operations, Samples: n.shipper, Shortages: n.scheduler.Samples.CPUShortage, Refresh: n.platform.Look,
 		Rules: n.scheduler, Objection: n.scheduler.AlarmObjection, Keys: &n.keys.Keyring, ListHeld: n.scheduler.ListHeld,
 		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry, MajorityHasKey: n.cluster.MajorityHasKey,
+		Uncovered: n.outside.uncoveredHostnames,
 	})
 	n.http, err = rest.New(n.api, rest.Config{
 		Hosts: n.config.httpHosts(), Ready: n.ready, Gatherer: n.registry, MetricsOpen: n.config.MetricsOpen, Logger: log,

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/providers/balancer/builtin"
 )
 
 // TLS is how a node proves itself and what it asks of callers. Without files the node speaks in the clear.
@@ -170,4 +172,26 @@ func beyondLoopback(addresses ...string) string {
 		return ""
 	}
 	return addresses[i]
+}
+
+// uncoveredHostnames implements explain.UncoveredHostnames. Only the certificates of built-in pools are known.
+func (o *outside) uncoveredHostnames(b autoscaling.BalancerRef) []string {
+	if edge := o.edges[b.Provider]; edge != nil {
+		return edge.Server.UncoveredHostnames(b.Pool, b.Hostnames, time.Now())
+	}
+	return nil
+}
+
+// certificateMistakes returns the problems of the certificates of built-in pools.
+func (p *Providers) certificateMistakes() (errs []error) {
+	for _, name := range slices.Sorted(maps.Keys(p.Balancer)) {
+		if s, ok := p.Balancer[name].(*builtin.Settings); ok {
+			for _, pool := range slices.Sorted(maps.Keys(s.Pools)) {
+				for _, problem := range s.Pools[pool].CertificateProblems(pool, time.Now()) {
+					errs = append(errs, errors.New(problem.Message))
+				}
+			}
+		}
+	}
+	return errs
 }

@@ -74,6 +74,7 @@ func (s decisionService) ListFindings(
 		all = append(all, explain.LoadFindings(v.Reader, v.Groups(namespace), s.shortages)...)
 		all = append(all, explain.RuleFindings(v.Reader, v.Groups(namespace), s.evaluations, now)...)
 		all = append(all, explain.SharingFindings(v.Reader, v.Groups(namespace), policy, now, call.Sees)...)
+		all = append(all, explain.CertificateFindings(v.Groups(namespace), s.uncovered)...)
 		if s.server.HasAccessControl() {
 			all = append(all, explain.TokenFindings(v.Reader, policy, now, call.May(pb.Permission_ADMINISTER, ""))...)
 		}
@@ -87,6 +88,7 @@ func (s decisionService) ListFindings(
 		all = append(all, explain.LoadFindings(v.Reader, only, s.shortages)...)
 		all = append(all, explain.RuleFindings(v.Reader, only, s.evaluations, now)...)
 		all = append(all, explain.SharingFindings(v.Reader, only, policy, now, call.Sees)...)
+		all = append(all, explain.CertificateFindings(only, s.uncovered)...)
 	}
 	// Findings of the cluster are in the lists of all namespaces.
 	all = slices.DeleteFunc(all, func(f explain.Finding) bool { return !call.Sees(cmp.Or(f.Group, f.Resource)) })

@@ -39,6 +39,8 @@ type Config struct {
 	Refresh func(ctx context.Context, d Dependencies)
 	// ListHeld lists the cluster's machines while its state is held. Nil: no provider can be asked.
 	ListHeld func(context.Context, fsm.View) upkeep.Listed
+	// Uncovered finds host names without a certificate on this node. Nil: there are none.
+	Uncovered explain.UncoveredHostnames
 	// Logs opens the output of an instance's machine. Nil: none is kept.
 	Logs OpenLog
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
@@ -84,6 +86,7 @@ type api struct {
 	diagnose     Diagnose
 	keys         *secret.Keyring
 	isShared     func(keyID string) bool
+	uncovered    explain.UncoveredHostnames
 	held         *heldLister
 	snapshots    chan struct{} // one element for each that is being sent or received
 }
@@ -93,7 +96,7 @@ func Register(server *rpc.Server, cfg Config) {
 	a := &api{
 		server: server, node: server.Node(), operations: cfg.Operations, samples: cfg.Samples, refreshState: cfg.Refresh, logs: newLogs(cfg.Logs),
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
-		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld},
+		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld}, uncovered: cfg.Uncovered,
 	}
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)

@@ -21,7 +21,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 	switch m := response.(type) {
 	case *pb.Group:
 		if spec, err := convert.GroupSpec(m, groupName(m.GetName()).Namespace); err == nil {
-			for _, warning := range autoscaling.GroupWarnings(&spec) {
+			for _, warning := range append(autoscaling.GroupWarnings(&spec), a.uncovered.Problems(spec.Balancers)...) {
 				rpc.Warn(ctx, "group "+groupName(m.GetName()).ID+": "+warning)
 			}
 		}

@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/asctl/as/internal/certs"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/secret"
 )
@@ -36,14 +38,23 @@ const (
 	// expiryNotice is how long before its end a certificate is reported, unless that is more than a sixth of its life.
 	// ACME clients renew when a third is left.
 	expiryNotice = 14 * 24 * time.Hour
+	// lostNameNotice is how long a name is reported that a new certificate lacks. That may be intended.
+	lostNameNotice = 3 * 24 * time.Hour
 )
 
 // certificate is the newest usable content of a pair of files.
 type certificate struct {
 	files   CertificateFiles
-	current atomic.Pointer[tls.Certificate]
+	current atomic.Pointer[loadedCertificate]
 	problem atomic.Value // string: why the files cannot be used now
 	read    [2]string    // their content at the last reload that worked
+}
+
+// loadedCertificate is a certificate with the names of the one that it has replaced.
+type loadedCertificate struct {
+	*certs.Server
+	since       time.Time
+	formerNames []string
 }
 
 // certificates are those of a pool; nil: it has no TLS.
@@ -57,7 +68,7 @@ func loadCertificates(config *TLS) (certificates, error) {
 	all := make(certificates, len(config.Certificates))
 	for n, files := range config.Certificates {
 		all[n] = &certificate{files: files}
-		if _, err := all[n].reload(); err != nil {
+		if _, err := all[n].reload(time.Now()); err != nil {
 			return nil, fmt.Errorf("tls.certificates[%d]: %w", n, err)
 		}
 	}
@@ -65,7 +76,7 @@ func loadCertificates(config *TLS) (certificates, error) {
 }
 
 // reload reads the files, and reports whether another certificate is in use now. After an error it is the same one.
-func (c *certificate) reload() (changed bool, err error) {
+func (c *certificate) reload(now time.Time) (changed bool, err error) {
 	if c.files.CertFile == "" || c.files.KeyFile == "" {
 		return false, errors.New("cert-file and key-file are required")
 	}
@@ -78,16 +89,31 @@ func (c *certificate) reload() (changed bool, err error) {
 	if c.current.Load() != nil && read == c.read {
 		return false, nil
 	}
-	pair, err := tls.X509KeyPair(chain, []byte(key))
-	if err == nil && strings.Count(read[0], "-----BEGIN CERTIFICATE") != len(pair.Certificate) {
-		err = errors.New("a certificate of the chain is incomplete") // the parser skips it
+	pair, err := certs.ParseServer(chain, []byte(key))
+	if err == nil {
+		err = c.replace(pair, now)
 	}
 	if err != nil {
 		return false, fmt.Errorf("%s and %s: %w", c.files.CertFile, c.files.KeyFile, err)
 	}
-	c.current.Store(&pair)
 	c.read = read
 	return true, nil
+}
+
+// replace puts a certificate in use, unless clients reject it and accept the current one.
+func (c *certificate) replace(pair *certs.Server, now time.Time) error {
+	next := &loadedCertificate{Server: pair, since: now}
+	if old := c.current.Load(); old != nil {
+		if defect := pair.Defect(now); defect != "" && old.Defect(now) == "" {
+			return errors.New("the new certificate " + defect)
+		}
+		next.formerNames = old.Leaf.DNSNames
+		if len(certificates{c}.lostNames(old, now)) > 0 { // the names of a wrong file are no loss
+			next.formerNames = old.formerNames
+		}
+	}
+	c.current.Store(next)
+	return nil
 }
 
 // watch reloads the files until ctx ends.
@@ -99,7 +125,7 @@ func (all certificates) watch(ctx context.Context, logger hclog.Logger) {
 
 func (all certificates) reload(logger hclog.Logger) {
 	for _, c := range all {
-		changed, err := c.reload()
+		changed, err := c.reload(time.Now())
 		problem := ""
 		if err != nil {
 			problem = err.Error()
@@ -112,50 +138,93 @@ func (all certificates) reload(logger hclog.Logger) {
 	}
 }
 
-// choose returns the certificate for a client. One that has the name wins over one with a wildcard.
+// choose returns the certificate for a client. A valid one wins, and then one that has the name over a wildcard.
 func (all certificates) choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	var found *tls.Certificate
+	found, best, now := all[0].current.Load(), 0, time.Now()
 	for _, c := range all {
-		pair := c.current.Load()
-		switch {
-		case hello.SupportsCertificate(pair) != nil:
-		case slices.ContainsFunc(pair.Leaf.DNSNames, func(name string) bool { return strings.EqualFold(name, hello.ServerName) }):
-			return pair, nil
-		case found == nil:
-			found = pair
+		pair, rank := c.current.Load(), 1
+		if pair.Defect(now) == "" {
+			rank += 2
+		}
+		if slices.ContainsFunc(pair.Leaf.DNSNames, func(n string) bool { return strings.EqualFold(n, hello.ServerName) }) {
+			rank++
+		}
+		if rank > best && hello.SupportsCertificate(&pair.Certificate) == nil {
+			found, best = pair, rank
 		}
 	}
-	if found == nil {
-		found = all[0].current.Load()
+	return &found.Certificate, nil
+}
+
+// uncovered returns the names that no valid certificate has.
+func (all certificates) uncovered(names []string, now time.Time) []string {
+	names = slices.Clone(names)
+	for _, c := range all {
+		if pair := c.current.Load(); pair.Defect(now) == "" {
+			names = slices.DeleteFunc(names, pair.Covers)
+		}
 	}
-	return found, nil
+	return names
+}
+
+// lostNames returns the names that a recent replacement has left without a certificate.
+func (all certificates) lostNames(c *loadedCertificate, now time.Time) []string {
+	if now.Sub(c.since) > lostNameNotice {
+		return nil
+	}
+	return slices.DeleteFunc(all.uncovered(c.formerNames, now), c.Covers)
+}
+
+// UncoveredHostnames returns the names for which a pool serves HTTPS without a valid certificate.
+func (s *Server) UncoveredHostnames(pool string, names []string, now time.Time) []string {
+	if p := s.pools[pool]; p != nil && p.certificates != nil {
+		return p.certificates.uncovered(names, now)
+	}
+	return nil
 }
 
 // CertificateProblem is what needs attention about a certificate of a pool.
 type CertificateProblem struct {
-	Reason  string // SOON, EXPIRED or NOT_RELOADED
+	Reason  string // SOON, EXPIRED, REJECTED or NOT_RELOADED
 	Message string
 }
 
 // CertificateProblems returns the problems of the certificates of all pools.
 func (s *Server) CertificateProblems(now time.Time) (problems []CertificateProblem) {
 	for _, pool := range s.Pools() {
-		for _, c := range s.pools[pool].certificates {
-			leaf := c.current.Load().Leaf
-			add := func(reason, format string, args ...any) {
-				message := fmt.Sprintf("the certificate %s of pool %s ", c.files.CertFile, pool) + fmt.Sprintf(format, args...)
-				problems = append(problems, CertificateProblem{reason, message})
-			}
-			end := leaf.NotAfter.UTC().Format(time.RFC3339)
-			if problem, _ := c.problem.Load().(string); problem != "" {
-				add("NOT_RELOADED", "is still the one that ends at %s: %s", end, problem)
-			}
-			switch left := leaf.NotAfter.Sub(now); {
-			case left <= 0:
-				add("EXPIRED", "expired at %s", end)
-			case left < min(expiryNotice, leaf.NotAfter.Sub(leaf.NotBefore)/6):
-				add("SOON", "expires at %s", end)
-			}
+		problems = append(problems, s.pools[pool].certificates.problems(pool, now)...)
+	}
+	return problems
+}
+
+// CertificateProblems returns the problems that the pool would start with.
+func (c PoolConfig) CertificateProblems(pool string, now time.Time) []CertificateProblem {
+	all, _ := loadCertificates(c.TLS) // validation reports the error
+	return all.problems(pool, now)
+}
+
+func (all certificates) problems(pool string, now time.Time) (problems []CertificateProblem) {
+	for _, c := range all {
+		pair := c.current.Load()
+		add := func(reason, format string, args ...any) {
+			message := fmt.Sprintf("the certificate %s of pool %s ", c.files.CertFile, pool) + fmt.Sprintf(format, args...)
+			problems = append(problems, CertificateProblem{reason, message})
+		}
+		end, left := pair.End.UTC().Format(time.RFC3339), pair.End.Sub(now)
+		if problem, _ := c.problem.Load().(string); problem != "" {
+			add("NOT_RELOADED", "is still the one that ends at %s: %s", end, problem)
+		}
+		switch {
+		case left <= 0:
+			add("EXPIRED", "%s", pair.Defect(now))
+			continue
+		case left < min(expiryNotice, pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore)/6):
+			add("SOON", "expires at %s", end)
+		}
+		if problem := cmp.Or(pair.Defect(now), pair.Warning()); problem != "" {
+			add("REJECTED", "%s", problem)
+		} else if lost := all.lostNames(pair, now); len(lost) > 0 {
+			add("REJECTED", "no longer has the name %q, and no other certificate has it", lost[0])
 		}
 	}
 	return problems

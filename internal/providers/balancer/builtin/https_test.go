@@ -39,13 +39,18 @@ func certificateFiles(t *testing.T, label string, names ...string) CertificateFi
 // issue writes a self-signed certificate for 90 days, with the label as its common name.
 func issue(t *testing.T, files CertificateFiles, label string, names ...string) {
 	t.Helper()
+	issueFrom(t, time.Now(), files, label, names...)
+}
+
+func issueFrom(t *testing.T, start time.Time, files CertificateFiles, label string, names ...string) {
+	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: label}, DNSNames: names,
-		NotBefore: time.Now(), NotAfter: time.Now().Add(90 * 24 * time.Hour),
+		NotBefore: start, NotAfter: start.Add(90 * 24 * time.Hour),
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
