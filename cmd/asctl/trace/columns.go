@@ -25,6 +25,9 @@ func (t *table) chooseColumns(o Options) error {
 		t.series = -1
 	}
 	wanted := o.Column
+	if column := t.columnWith(wanted); column >= 0 {
+		t.series = column
+	}
 	if t.series >= 0 {
 		named, err := t.chooseSeries(wanted)
 		if err != nil {
@@ -35,6 +38,19 @@ func (t *table) chooseColumns(o Options) error {
 		}
 	}
 	return t.chooseLoad(wanted)
+}
+
+// columnWith returns the column that has the name of a series in some row, or -1.
+func (t *table) columnWith(name string) int {
+	if _, err := t.column("", name); err == nil || isGap(name) || isNumber(name) {
+		return -1
+	}
+	for r := range t.rows() { // choosing the load reports an error
+		if i := slices.Index(r.cells, name); i >= 0 {
+			return i
+		}
+	}
+	return -1
 }
 
 // timeColumns returns the cells of a row that are times. A large number counts only if no cell has a date.

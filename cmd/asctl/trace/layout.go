@@ -25,7 +25,7 @@ var (
 	}
 	clockLayouts = []string{"15:04:05", "15:04", "3:04:05 PM", "3:04 PM", "3:04:05PM", "3:04PM"}
 	// An abbreviation such as CST is not among them: it stands for several zones.
-	zoneLayouts = []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " UTC", " GMT", " Z0700 UTC"}
+	zoneLayouts = []string{"", "Z07:00", "Z0700", "Z07", " Z07:00", " Z0700", " UTC", " GMT", " Z0700 UTC", " GMTZ0700"}
 )
 
 // stamp is a time as it is written.
@@ -44,6 +44,13 @@ func (last layouts) parse(cell, order string) (stamp, bool) {
 	}
 	if t, err := time.Parse(time.RFC3339, cell); err == nil {
 		return stamp{autoscaling.TimeOf(t), true}, true
+	}
+	if strings.Contains(cell, " GMT") { // JavaScript adds the name of the zone
+		cell, _, _ = strings.Cut(cell, " (")
+	}
+	cell = strings.Trim(cell, "[]")
+	if date, clock, _ := strings.Cut(cell, ":"); len(date) == len("02/Mar/2026") && date[2] == '/' && date[6] == '/' {
+		cell = date + " " + clock // of an access log
 	}
 	if len(cell) < len("1/2/06") || len(cell) > 60 {
 		return stamp{}, false

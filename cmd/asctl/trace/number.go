@@ -14,6 +14,11 @@ var Decimals = []string{"point", "comma"}
 // gapWords are what exports write for a missing value, in lower case.
 var gapWords = []string{"", "-", "null", "nan", "undefined", "none", "na", "n/a", "#n/a"}
 
+func isGap(cell string) bool { return slices.Contains(gapWords, strings.ToLower(cell)) }
+
+// factors are the words with which dashboards shorten numbers. B is not among them: it also stands for bytes.
+var factors = map[string]float64{"k": 1e3, "K": 1e3, "M": 1e6, "Mil": 1e6, "G": 1e9, "Bil": 1e9, "Tri": 1e12}
+
 // loadReader reads the column of the load.
 type loadReader struct {
 	convention[float64]
@@ -50,12 +55,12 @@ func (l *loadReader) read(r row) (load float64, err error) {
 		if load, err = l.convention.read(r); err != nil {
 			return 0, err
 		}
-	case !ok && slices.Contains(gapWords, strings.ToLower(cell)):
+	case !ok && isGap(cell):
 		return math.NaN(), nil
 	case !ok:
 		return 0, l.table.errorAt(r.line, l.column, "%s", notANumber(cell))
 	}
-	_, unit := splitUnit(cell)
+	_, _, unit := splitUnit(cell)
 	switch {
 	case load < 0:
 		return 0, l.table.errorAt(r.line, l.column, "the load %s is negative: leave the cell empty if it is unknown", quote(cell))
@@ -63,7 +68,7 @@ func (l *loadReader) read(r row) (load float64, err error) {
 		return 0, nil
 	case l.unitLine == 0:
 		l.unit, l.unitCell, l.unitLine = unit, cell, r.line
-	case unit != l.unit: // 950 and 1.2 K
+	case unit != l.unit: // 950 B and 1.2 kB
 		return 0, l.table.errorAt(r.line, l.column, "%s has another unit than %s in line %d: "+
 			`write plain numbers (in Grafana, turn off "Formatted data")`, quote(cell), quote(l.unitCell), l.unitLine)
 	}
@@ -82,9 +87,13 @@ func isNumber(cell string) bool {
 }
 
 // splitUnit splits a cell after its last digit.
-func splitUnit(cell string) (number, unit string) {
+func splitUnit(cell string) (number string, factor float64, unit string) {
 	end := strings.LastIndexAny(cell, "0123456789") + 1
-	return cell[:end], strings.TrimSpace(cell[end:])
+	unit = strings.TrimSpace(cell[end:])
+	if word, rest, _ := strings.Cut(unit, " "); factors[word] != 0 {
+		return cell[:end], factors[word], rest
+	}
+	return cell[:end], 1, unit
 }
 
 // parseLoad reads a finite number with a decimal mark. It may have thousands separators, an exponent and a unit.
@@ -93,7 +102,7 @@ func parseLoad(cell, decimal string) (float64, bool) {
 	if decimal == "comma" {
 		mark, thousands = ",", "."
 	}
-	number, unit := splitUnit(cell)
+	number, factor, unit := splitUnit(cell)
 	if strings.ContainsFunc(unit, func(r rune) bool { return !unicode.IsLetter(r) && !strings.ContainsRune("%/ ", r) }) {
 		return 0, false
 	}
@@ -116,7 +125,7 @@ func parseLoad(cell, decimal string) (float64, bool) {
 		whole += "." + fraction
 	}
 	value, err := strconv.ParseFloat(whole, 64)
-	return value, err == nil
+	return value * factor, err == nil && !math.IsInf(value*factor, 0)
 }
 
 func isNoGroup(s string) bool { return len(s) != 3 || !isDigits(s) }

@@ -61,6 +61,9 @@ type table struct {
 var (
 	// separatorLine is Excel's way to name the delimiter. Grafana writes it.
 	separatorLine = regexp.MustCompile(`(?i)^"?sep=([^"\r\n])"?[,;\t]*\r?\n`)
+	// decoration matches the rules and the count of rows that psql and mysql print.
+	decoration = regexp.MustCompile(`^([-+]{3,}|\(\d+ \pL+\)|\d+ rows in set.*)$`)
+	jsonStart  = regexp.MustCompile(`^\s*(\{\s*"|\[\s*[\[{])`)
 	// timeTitle matches the usual titles of a column of times. CloudWatch's is Label.
 	timeTitle = regexp.MustCompile(`(?i)^[_@]?(time ?(stamp|bucket)?|date[ _/]?(time)?|zeit|datum|epoch|t|ts|ds|label)(_\w+| ?\(.*\))?$`)
 )
@@ -68,6 +71,9 @@ var (
 // findTable finds the delimiter, the header and the first row. The delimiter is the one that first yields a row with a
 // time and a number.
 func findTable(name string, text []byte) (*table, error) {
+	if jsonStart.Match(text) {
+		return nil, &Error{File: name, Message: "this is JSON: convert it to rows of time and load, as with jq's @csv"}
+	}
 	delimiters := []rune{'\t', ';', ',', '|'}
 	if m := separatorLine.FindSubmatch(text); m != nil {
 		delimiters = slices.Insert(delimiters, 0, bytes.Runes(m[1])[0])
@@ -79,10 +85,27 @@ func findTable(name string, text []byte) (*table, error) {
 			found = t
 		}
 	}
-	if found == nil {
-		return nil, noTable(name, text, delimiters)
+	if found != nil {
+		return found, nil
 	}
-	return found, nil
+	for _, space := range []func([]byte, byte) int{bytes.LastIndexByte, bytes.IndexByte} {
+		if t := (&table{file: name, text: splitAtSpace(text, space), delimiter: '\t'}); t.findStart() {
+			return t, nil
+		}
+	}
+	return nil, noTable(name, text, delimiters)
+}
+
+// splitAtSpace replaces one space of each line with a tab. Times have spaces too, so there can be only two columns.
+func splitAtSpace(text []byte, space func([]byte, byte) int) []byte {
+	text = bytes.Clone(text)
+	for line := range bytes.Lines(text) {
+		line = bytes.TrimSpace(line)
+		if i := space(line, ' '); i > 0 && line[0] != '#' && line[i+1] != '+' { // +0100 is a zone
+			line[i] = '\t'
+		}
+	}
+	return text
 }
 
 // head returns the first rows. Titles need not be valid CSV.
@@ -199,7 +222,8 @@ func (t *table) records(offset int, lazyQuotes bool) iter.Seq2[row, error] {
 			}
 			line, _ := in.FieldPos(0)
 			r := row{cells: cells, line: linesBefore + line, offset: start}
-			if r.width() > 0 && !strings.HasPrefix(cells[0], "# ") && !yield(r, nil) {
+			isDecoration := len(cells) == 1 && decoration.MatchString(cells[0])
+			if r.width() > 0 && !isDecoration && !strings.HasPrefix(cells[0], "# ") && !yield(r, nil) {
 				return
 			}
 		}

@@ -28,6 +28,7 @@ type Options struct {
 	Zone       *time.Location // --time-zone, for times without one; nil is UTC
 	DateOrder  string         // --date-order: one of DateOrders
 	Decimal    string         // --decimal: one of Decimals
+	Warn       func(string)   // gets what is doubtful about the file
 }
 
 // Error is what is wrong or ambiguous in a file.
@@ -50,9 +51,10 @@ func (e *Error) Error() string {
 
 // point is a row that has been read.
 type point struct {
-	time autoscaling.Time
-	load float64
-	line int
+	time   autoscaling.Time
+	load   float64
+	line   int
+	series int
 }
 
 // Read reads a table of times and loads. It also returns the unit that follows the numbers, if they have one.
@@ -68,10 +70,10 @@ func Read(name string, in io.Reader, o Options) (_ simulate.Trace, unit string, 
 	if err := t.chooseColumns(o); err != nil {
 		return simulate.Trace{}, "", err
 	}
-	times, loads := newTimeReader(t, o), newLoadReader(t, o)
+	times, loads, labels := newTimeReader(t, o), newLoadReader(t, o), t.findLabels()
 	var points []point
 	for r, err := range t.chosenRows() {
-		p := point{line: r.line}
+		p := point{line: r.line, series: labels.seriesOf(r)}
 		if err == nil {
 			p.time, err = times.read(r)
 		}
@@ -83,13 +85,16 @@ func Read(name string, in io.Reader, o Options) (_ simulate.Trace, unit string, 
 		}
 		points = append(points, p)
 	}
+	slices.SortFunc(points, func(a, b point) int { return cmp.Or(cmp.Compare(a.time, b.time), a.line-b.line) })
+	if err := t.checkOneSeries(points, labels, o.Warn); err != nil {
+		return simulate.Trace{}, "", err
+	}
 	trace, err := t.inOrder(points)
 	return trace, loads.unit, err
 }
 
-// inOrder sorts the points and drops those that are repeated.
+// inOrder returns sorted points without those that are repeated.
 func (t *table) inOrder(points []point) (simulate.Trace, error) {
-	slices.SortFunc(points, func(a, b point) int { return cmp.Or(cmp.Compare(a.time, b.time), a.line-b.line) })
 	trace := simulate.Trace{Times: make([]autoscaling.Time, 0, len(points)), Loads: make([]float64, 0, len(points))}
 	known := 0
 	for i, p := range points {
