@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/trace"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/simulate"
 )
@@ -53,6 +54,9 @@ func (s *simulation) run(ctx context.Context, c *call) error {
 	// Series that an export has joined can leave every other row empty, and then look as if all load was served.
 	if percent := load.percentInGaps(); percent >= 10 {
 		c.Note("warning: %s has no load for %.0f%% of its time, in which nothing counts as unserved", load.name, percent)
+	}
+	if s.group == "" && trace.IsCounter(load.Trace) {
+		c.Note("warning: %s keeps rising, like a counter: if it is one, the load is its rate", load.name)
 	}
 	s.model.Series = s.out != "" || showsPlots(c)
 	var results []simulate.Result

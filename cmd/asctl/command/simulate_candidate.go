@@ -44,6 +44,9 @@ func loadCandidate(c *call, file string) (simulate.Candidate, error) {
 			return candidate, fmt.Errorf("%s: %s: %w", d.Position(field), d, err)
 		}
 	}
+	for _, d := range documents {
+		warnOfUnmodelled(c, d)
+	}
 	return candidate, nil
 }
 

@@ -63,6 +63,7 @@ func (s *simulation) readFile(c *call) (load recordedLoad, err error) {
 		defer f.Close()
 		in, load.name = f, s.traceFile
 	}
+	s.reading.Warn = func(warning string) { c.Note("warning: %s: %s", load.name, warning) }
 	load.Trace, load.unit, err = trace.Read(load.name, in, s.reading)
 	return load, err
 }
