@@ -12,7 +12,7 @@ func (p *production) prepareApplication() {
 			-subj /CN=shop.example.com -addext subjectAltName=DNS:shop.example.com
 		cat shop.pem >>/etc/ssl/certs/ca-certificates.crt
 		echo ` + hosts["n1"] + ` shop.example.com >>/etc/hosts
-		printf ` + password + ` >db-password`)
+		echo ` + password + ` >db-password`)
 }
 
 // importImages puts two versions of examples/webapp on the Docker hosts, in place of a registry.

@@ -51,6 +51,15 @@ func setSecret(ctx context.Context, c *call, file string) error {
 	if err := autoscaling.ValidateSecretValue(request.Value); err != nil {
 		return app.Usage(err)
 	}
+	if bytes.HasPrefix(request.Value, []byte("\ufeff")) {
+		c.Note("warning: the value starts with a byte order mark, which instances get too: save it without one")
+	}
+	// A value of several lines, such as a key, usually needs its last line end.
+	line := bytes.TrimRight(request.Value, " \t\r\n")
+	if len(line) < len(request.Value) && !bytes.ContainsRune(line, '\n') {
+		c.Note("warning: the value ends with a newline or a space, which instances get too; " +
+			"asctl secret set NAME < FILE drops one newline")
+	}
 	response, err := c.Call(ctx, "SetSecret", request)
 	if err != nil {
 		return err
