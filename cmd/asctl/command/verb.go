@@ -11,6 +11,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -136,6 +137,11 @@ func (v verb) read(c *call, words []string) error {
 		}
 		for _, note := range value.Rounded() {
 			c.Note("warning: --%s: %s", value.Field.Flag, note)
+		}
+	}
+	for _, value := range c.values {
+		if warning := manifest.PercentWarning(c.request, value.Field.Path, value.String()); warning != "" {
+			c.Note("warning: --%s: %s", value.Field.Flag, warning)
 		}
 	}
 	for _, arg := range v.args {

@@ -112,6 +112,11 @@ func (w walker) spec(labels *yaml.Node) {
 	if warning := SourceWarning(d.Spec); warning != "" {
 		w.note(node, "%s", warning)
 	}
+	for _, path := range d.Paths {
+		if at := d.nodes[path]; at != nil && PercentWarning(d.Spec, path, at.Value) != "" {
+			w.note(at, "%s", PercentWarning(d.Spec, path, at.Value))
+		}
+	}
 	if labels != nil {
 		d.Paths = append(d.Paths, "labels")
 	}

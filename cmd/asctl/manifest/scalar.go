@@ -61,7 +61,7 @@ func (w walker) scalar(field protoreflect.FieldDescriptor, node *yaml.Node) (pro
 		n, err := integer(s, 1<<53)
 		return protoreflect.ValueOfInt64(n), err
 	case protoreflect.DoubleKind:
-		if f, ok := finite(s); ok {
+		if f, ok := finite(units.TrimPercent(string(field.Name()), s)); ok {
 			return protoreflect.ValueOfFloat64(f), nil
 		}
 		return protoreflect.Value{}, fmt.Errorf("%.80q is not a number, such as 80 or 0.5", s)
@@ -103,7 +103,7 @@ func unitOf(field protoreflect.FieldDescriptor) string {
 
 // quantity reads a whole number, and converts one with a unit to the unit of the field.
 func (w walker) quantity(field protoreflect.FieldDescriptor, node *yaml.Node) (int32, error) {
-	s, unit := node.Value, unitOf(field)
+	s, unit := units.TrimPercent(string(field.Name()), node.Value), unitOf(field)
 	plain, err := integer(s, math.MaxInt32)
 	isPlain := err == nil && !withFactor.MatchString(s)
 	switch {

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/asctl/as/internal/units"
 )
 
 type object = map[string]any
@@ -98,6 +100,8 @@ func valueSchema(field protoreflect.FieldDescriptor) object {
 		return typed("string", "number", "boolean")
 	case field.Name() == "cpu_millis", sizeUnits[unitOf(field)] != 0, unitOf(field) == "mbps":
 		return object{"type": []string{"number", "string"}, "pattern": `^[0-9.]+ ?[A-Za-z]*$`}
+	case units.TrimPercent(string(field.Name()), "%") == "":
+		return object{"type": []string{"number", "string"}, "pattern": `^[-+]?[0-9.]+( ?%)?$`}
 	case field.Kind() == protoreflect.DoubleKind:
 		return object{"type": []string{"number", "string"}, "pattern": `^[-+]?[0-9.]+$`}
 	}

@@ -79,13 +79,7 @@ var measured = map[string][]string{
 // SourceWarning returns a warning if a rule or an alarm names a metric that AS measures and no source, which means push.
 // It returns "" otherwise.
 func SourceWarning(resource protoreflect.ProtoMessage) string {
-	var m *pb.Metric
-	switch r := resource.(type) {
-	case *pb.AlarmTask:
-		m = r.Metric
-	case *pb.Rule:
-		m = cmp.Or(r.GetTargetTracking().GetMetric(), r.GetLoad().GetMetric())
-	}
+	m := metricOf(resource)
 	for source, names := range measured {
 		if m.GetSource() == "" && slices.Contains(names, m.GetName()) {
 			return "the metric " + m.Name + " has no source, so only pushed samples count: set the source to " + source +
@@ -93,4 +87,22 @@ func SourceWarning(resource protoreflect.ProtoMessage) string {
 		}
 	}
 	return ""
+}
+
+// PercentWarning returns a warning if a level is typed as a percentage and its metric may not be one, or else "".
+func PercentWarning(resource protoreflect.ProtoMessage, path, typed string) string {
+	number, hasSign := strings.CutSuffix(typed, "%")
+	isLevel := path == "threshold" || path == "target_tracking.target" || path == "target_tracking.ceiling"
+	if !hasSign || !isLevel || strings.HasSuffix(metricOf(resource).GetName(), "_utilization") {
+		return ""
+	}
+	return typed + " is read as " + number + ", which is right only for a metric from 0 to 100"
+}
+
+func metricOf(resource protoreflect.ProtoMessage) *pb.Metric {
+	if a, ok := resource.(*pb.AlarmTask); ok {
+		return a.Metric
+	}
+	r, _ := resource.(*pb.Rule)
+	return cmp.Or(r.GetTargetTracking().GetMetric(), r.GetLoad().GetMetric())
 }

@@ -81,6 +81,11 @@ var spellings = []struct{ head, typed, plain, note string }{
 	{aRule, "simple: {adjustment: 2}", "simple: {adjustment: 2, adjustmentType: CHANGE_IN_CAPACITY}", ""},
 	{anAlarm, "metric: {name: cpu_utilization}", "metric: {name: cpu_utilization}", "set the source to provider"},
 	{anAlarm, "metric: {name: cpu_utilization, source: push}", "metric: {name: cpu_utilization, source: push}", ""},
+	{aGroup, "rollout: {checkpoints: [25%, 50 %], maxErrorPercent: 0.5%}", "rollout: {checkpoints: [25, 50], maxErrorPercent: 0.5}", ""},
+	{aGroup, "maintenance: {minHealthyPercent: 90%}", "maintenance: {minHealthyPercent: 90}", ""},
+	{aGroup, "healthCheck: {stormThreshold: 40%}", "healthCheck: {stormThreshold: 40}", ""},
+	{aRule + "targetTracking: {metric: {source: provider, name: cpu_utilization}, ", "target: 80%}", "target: 80}", ""},
+	{aRule + "targetTracking: {metric: {name: ratio}, ", "target: 80%}", "target: 80}", "80% is read as 80"},
 	{aTask, "startTime: 2030-03-01 08:00:00Z", "startTime: 2030-03-01T08:00:00Z", ""},
 }
 

@@ -83,7 +83,7 @@ func (w walker) oneOf(one protoreflect.OneofDescriptor, node *yaml.Node, present
 func (w walker) field(m protoreflect.Message, field protoreflect.FieldDescriptor, node *yaml.Node, path string) {
 	recorded := !strings.HasPrefix(path, "-")
 	if recorded {
-		w.document.nodes[path] = &yaml.Node{Line: node.Line, Column: node.Column} // without the tree, which is large
+		w.document.nodes[path] = &yaml.Node{Line: node.Line, Column: node.Column, Value: node.Value} // without its tree
 	}
 	switch {
 	case isNull(node):

@@ -27,13 +27,13 @@ func parseScalar(d protoreflect.FieldDescriptor, s string) (protoreflect.Value, 
 		b, err := units.ParseSwitch(s)
 		return protoreflect.ValueOfBool(b), err
 	case protoreflect.Int32Kind:
-		n, err := parseQuantity(d, s)
+		n, err := parseQuantity(d, units.TrimPercent(string(d.Name()), s))
 		return protoreflect.ValueOfInt32(n), err
 	case protoreflect.Int64Kind:
 		n, err := parseInt(s, 64)
 		return protoreflect.ValueOfInt64(n), err
 	case protoreflect.DoubleKind:
-		f, err := strconv.ParseFloat(s, 64)
+		f, err := strconv.ParseFloat(units.TrimPercent(string(d.Name()), s), 64)
 		if err != nil {
 			return protoreflect.Value{}, fmt.Errorf("%q is not a number", s)
 		}
