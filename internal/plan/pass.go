@@ -264,7 +264,7 @@ func (l *look) decideGroup(outside Outside) {
 		l.decide("provider", func(tx *fsm.Tx) { upkeep.EndProviderDown(tx, group) })
 	}
 	step := l.refreshStep(outside)
-	if step != nil && step.Urgent {
+	if step != nil && step.Urgent() {
 		l.decideRefresh(outside, step)
 		return // the other decisions could launch the version that has failed; the next pass takes them
 	}

@@ -49,7 +49,7 @@ func (o Outside) refreshTraffic(g *autoscaling.Group) autoscaling.RefreshTraffic
 // decideRefresh adds the decisions of the group's refresh. step may be nil.
 func (l *look) decideRefresh(outside Outside, step *upkeep.RefreshStep) {
 	if step != nil {
-		l.decideUnlessHeld(outside.HoldReplacements && !step.Urgent, "refresh", func(tx *fsm.Tx) { upkeep.StepRefresh(tx, step) })
+		l.decideUnlessHeld(outside.HoldReplacements && !step.Urgent(), "refresh", func(tx *fsm.Tx) { upkeep.StepRefresh(tx, step) })
 	}
 	if group := l.g.UID; upkeep.RefreshWakes(l.g) {
 		l.try("refresh", func(tx *fsm.Tx, o control.Operations) error { o.WakeForRefresh(tx, group); return nil })

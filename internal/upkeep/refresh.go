@@ -6,7 +6,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -16,17 +15,6 @@ const (
 	// slowLaunch is the age from which the message of a refresh names a launch.
 	slowLaunch = 5 * time.Second
 )
-
-// RefreshStep is the next change of a group's refresh.
-type RefreshStep struct {
-	// Urgent steps take a bad version out of service. They do not wait for a new leader to learn the health of instances.
-	Urgent bool
-
-	tally *RefreshTally
-	// change changes the record at the time now, and act then changes instances. Each may be nil.
-	change func(f *autoscaling.RefreshStatus, now autoscaling.Time)
-	act    func(tx *fsm.Tx, g *autoscaling.Group)
-}
 
 // Due returns the next step of the refresh, or nil, and when to check again; 0: when something changes. traffic is what
 // the balancers have seen lately.
@@ -43,7 +31,7 @@ func (t *RefreshTally) Due(traffic autoscaling.RefreshTraffic) (*RefreshStep, au
 	}
 	step := d.next()
 	if step != nil {
-		step.tally = d.RefreshTally
+		step.tally, step.traffic = d.RefreshTally, traffic
 	}
 	return step, d.wake
 }
@@ -65,20 +53,18 @@ func (d *refreshDecision) next() *RefreshStep {
 		}
 	}
 	if len(d.unwanted) > 0 && !lifecycle.Suspends(d.g, autoscaling.ProcessTerminate) {
-		return &RefreshStep{Urgent: true, act: d.removeUnwanted}
+		return &RefreshStep{kind: stepRemove, instances: d.unwanted}
 	}
 	frozen := describeFreeze(d.g)
 	switch {
 	case !f.Runs():
 		return nil
 	case f.Owed > 0 && lifecycle.StandingCapacity(d.r, d.g.UID) >= d.g.Desired:
-		return &RefreshStep{change: func(f *autoscaling.RefreshStatus, _ autoscaling.Time) { f.Owed = 0 }}
+		return &RefreshStep{kind: stepOwe, message: f.Progress}
 	case frozen != "":
-		return d.update(func(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-			f.Progress, f.FrozenTime = frozen, cmp.Or(f.FrozenTime, now)
-		})
+		return d.update(&RefreshStep{kind: stepFreeze, message: frozen})
 	case f.FrozenTime != 0:
-		return &RefreshStep{change: thaw}
+		return &RefreshStep{kind: stepResume, message: f.Progress}
 	case RefreshWakes(d.g):
 		return nil
 	case f.State == autoscaling.RefreshCanary:
@@ -109,14 +95,6 @@ func describeFreeze(g *autoscaling.Group) note.Note {
 	return ""
 }
 
-func thaw(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-	frozenFor := now.Sub(f.FrozenTime)
-	if f.WaitTime != 0 {
-		f.WaitTime = min(f.WaitTime.Add(frozenFor), now)
-	}
-	f.ProgressTime, f.FrozenTime = min(f.ProgressTime.Add(frozenFor), now), 0
-}
-
 // canary launches the canaries, again if they have left, and watches them.
 func (d *refreshDecision) canary() *RefreshStep {
 	serving := int32(len(d.canaries))
@@ -125,10 +103,11 @@ func (d *refreshDecision) canary() *RefreshStep {
 			return step
 		}
 	}
+	hasRoom := d.g.Desired == 0 || d.r.Counts(d.g.UID).Serving > 0
 	switch {
 	case serving > 0 && d.launching == nil:
 		return d.wait()
-	case d.steady && d.remaining == 0 && (d.g.Desired == 0 || d.r.Counts(d.g.UID).Serving > 0): // not only for lack of room
+	case d.steady && d.remaining == 0 && hasRoom:
 		return d.enter(autoscaling.RefreshSuccessful)
 	}
 	return d.blocked()
@@ -142,20 +121,14 @@ func (d *refreshDecision) replace() *RefreshStep {
 	reached, next := d.checkpoints()
 	switch {
 	case reached > d.f.Checkpoint:
-		return &RefreshStep{change: func(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-			f.State, f.Checkpoint, f.WaitTime = autoscaling.RefreshCheckpoint, reached, now
-			f.Progress = d.describeWait(f)
-		}}
+		return d.enterWait(autoscaling.RefreshCheckpoint, reached)
 	case d.remaining > 0:
 	case d.f.State == autoscaling.RefreshRollingBack:
 		return d.enter(autoscaling.RefreshRolledBack)
 	case d.f.Fast:
 		return d.enter(autoscaling.RefreshSuccessful)
 	default:
-		return &RefreshStep{change: func(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-			f.State, f.Promoted, f.WaitTime, f.Traffic = autoscaling.RefreshBaking, true, now, d.traffic
-			f.Progress = d.describeWait(f)
-		}}
+		return d.enterWait(autoscaling.RefreshBaking, d.f.Checkpoint)
 	}
 	most := int32(lifecycle.MaxReplacements)
 	if next != 0 && len(d.victims) > 0 {
@@ -187,24 +160,28 @@ func (d *refreshDecision) capacityAt(percent int32) int32 {
 func (d *refreshDecision) wait() *RefreshStep {
 	end := d.g.RefreshWaitEnd()
 	switch over := end != 0 && d.now >= end; {
-	case d.f.Approved || over && !d.g.NeedsApproval():
+	case d.f.Approved:
 		return d.endWait()
-	case over:
+	case over && d.g.NeedsApproval():
 		return d.fail(note.RefreshNotApproved())
+	case over:
+		return d.endWait()
 	}
 	d.wakeAt(end)
-	return d.update(func(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-		f.Progress, f.WaitTime = d.describeWait(f), cmp.Or(f.WaitTime, now)
-	})
+	return d.update(&RefreshStep{kind: stepWait, message: d.describeWait(d.f.State, d.f.Checkpoint)})
 }
 
-func (d *refreshDecision) describeWait(f *autoscaling.RefreshStatus) note.Note {
+func (d *refreshDecision) enterWait(state autoscaling.RefreshState, checkpoint int32) *RefreshStep {
+	return &RefreshStep{kind: stepWait, state: state, checkpoint: checkpoint, message: d.describeWait(state, checkpoint)}
+}
+
+func (d *refreshDecision) describeWait(state autoscaling.RefreshState, checkpoint int32) note.Note {
 	watching := note.RefreshWatchesCanaries()
-	switch f.State {
+	switch state {
 	case autoscaling.RefreshBaking:
 		return note.RefreshBakes()
 	case autoscaling.RefreshCheckpoint:
-		watching = note.RefreshWatchesCheckpoint(f.Checkpoint)
+		watching = note.RefreshWatchesCheckpoint(checkpoint)
 	}
 	if d.g.RolloutOrDefault().RequireApproval {
 		return note.RefreshWaitsForApproval(watching)
@@ -217,18 +194,7 @@ func (d *refreshDecision) endWait() *RefreshStep {
 	if d.f.State == autoscaling.RefreshBaking {
 		next = autoscaling.RefreshSuccessful
 	}
-	checkpoints := d.g.RolloutOrDefault().Checkpoints
-	return &RefreshStep{act: d.promoteCanaries, change: func(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-		stopWaiting(f, now)
-		f.State, f.Progress, f.Traffic = next, "", d.traffic
-		f.Promoted = f.Promoted || len(checkpoints) == 0 || f.Checkpoint >= checkpoints[len(checkpoints)-1]
-	}}
-}
-
-func stopWaiting(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-	if f.WaitTime != 0 {
-		f.WaitTime, f.Approved, f.ProgressTime = 0, false, now
-	}
+	return &RefreshStep{kind: stepEndWait, state: next, instances: d.canaries}
 }
 
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.
@@ -239,45 +205,32 @@ func (d *refreshDecision) blocked() *RefreshStep {
 	} else if d.launching == nil && d.f.WaitTime == 0 && !d.hasProgressed(d.f) {
 		return d.fail(note.RefreshStalled(why))
 	}
-	return d.update(func(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-		stopWaiting(f, now)
-		f.Progress = why
-	})
+	return d.update(&RefreshStep{kind: stepBlock, message: why})
 }
 
 func (d *refreshDecision) enter(state autoscaling.RefreshState) *RefreshStep {
-	return &RefreshStep{change: func(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-		stopWaiting(f, now)
-		f.State, f.Progress, f.HoldsBack = state, "", state == autoscaling.RefreshRolledBack
-	}}
+	return &RefreshStep{kind: stepEnter, state: state}
 }
 
 func (d *refreshDecision) fail(cause note.Note) *RefreshStep {
-	return &RefreshStep{Urgent: true, change: func(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-		if f.State == autoscaling.RefreshRollingBack {
-			f.State, f.Progress, f.HoldsBack = autoscaling.RefreshFailed, cause, true
-			return
-		}
-		f.Traffic = d.traffic
-		if d.g.RolloutOrDefault().AutoRollback {
-			*f = lifecycle.EnterRollback(*f, cause, now)
-			return
-		}
-		f.State, f.Cause, f.Progress, f.HoldsBack = autoscaling.RefreshFailed, cause, "", true
-	}}
+	if d.f.Advances() && d.g.RolloutOrDefault().AutoRollback {
+		return &RefreshStep{kind: stepFail, state: autoscaling.RefreshRollingBack, message: cause}
+	}
+	return &RefreshStep{kind: stepFail, state: autoscaling.RefreshFailed, message: cause}
 }
 
-// update returns a step if the change or the counts give it something to write. The counts of a wave are written when
-// it is over, since they may change with every entry of the log.
-func (d *refreshDecision) update(change func(*autoscaling.RefreshStatus, autoscaling.Time)) *RefreshStep {
+// update returns the step if it or the counts change the record. The counts of a wave are written when it is over,
+// since they may change with every entry of the log.
+func (d *refreshDecision) update(step *RefreshStep) *RefreshStep {
 	next := *d.f
 	if d.launching == nil {
 		d.count(&next, d.now)
 	}
-	if change(&next, d.now); next == *d.f {
+	step.change(&next, d.g.RolloutOrDefault(), d.now)
+	if next == *d.f {
 		return nil
 	}
-	return &RefreshStep{change: change}
+	return step
 }
 
 // hasProgressed reports whether instances were replaced since f was written. While the group still launches the source,
@@ -294,29 +247,4 @@ func (t *RefreshTally) count(f *autoscaling.RefreshStatus, now autoscaling.Time)
 		f.ProgressTime = now
 	}
 	f.Replaced, f.Remaining, f.Skipped = t.replaced, t.remaining, t.skipped
-}
-
-// StepRefresh takes the step, unless what it rests on has changed. Then the next pass decides again.
-func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
-	t := s.tally
-	g := tx.Group(t.g.UID)
-	if g == nil || g.Revision != t.g.Revision || g.Refresh.ID != t.f.ID || g.Refresh.State != t.f.State {
-		return
-	}
-	is, was := tx.Counts(g.UID), t.r.Counts(g.UID)
-	if !s.Urgent && (*g.Refresh != *t.f || is.Capacity != was.Capacity || is.Serving != was.Serving || is.Unhealthy != was.Unhealthy) {
-		return
-	}
-	if s.change != nil {
-		g = tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
-			f := *g.Refresh
-			t.count(&f, tx.Now())
-			s.change(&f, tx.Now())
-			lifecycle.SetRefresh(tx, g, f)
-			return true
-		})
-	}
-	if s.act != nil {
-		s.act(tx, g)
-	}
 }

@@ -40,7 +40,8 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 	switch {
 	case t.f.Runs():
 		t.goal, t.source = lifecycle.MatchRefreshGoal(r, t.f), lifecycle.MatchVersion(r, t.f.Source.Digest)
-		t.steady = t.f.Owed == 0 && (isAtRest(r, g) || isOutOfRoom(r, g, now))
+		settled := isAtRest(r, g) || isOutOfRoom(r, g, now)
+		t.steady = settled && t.f.Owed == 0
 	case t.f.Is(autoscaling.RefreshSuccessful):
 		t.goal = lifecycle.MatchVersion(r, t.f.Target.Digest)
 	}
@@ -51,8 +52,10 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 func isOutOfRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	by := r.Counts(g.UID)
 	leaving := by.ByState[autoscaling.Terminating] + by.ByState[autoscaling.TerminatingWait] + by.ByState[autoscaling.TerminatingProceed]
-	return g.State == autoscaling.GroupActive && lifecycle.LaunchingCount(by)+by.ToLaunch+by.ToRemove+leaving == 0 &&
-		(lifecycle.RoomInQuota(r, g) == 0 || lifecycle.DescribeFullHosts(r, g, now) != "")
+	if g.State != autoscaling.GroupActive || lifecycle.LaunchingCount(by)+by.ToLaunch+by.ToRemove+leaving > 0 {
+		return false
+	}
+	return lifecycle.RoomInQuota(r, g) == 0 || lifecycle.DescribeFullHosts(r, g, now) != ""
 }
 
 // Add counts an instance.
@@ -82,8 +85,10 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 		return false
 	case f.State == autoscaling.RefreshSuccessful:
 		return i.CreateTime <= f.StartTime && !t.goal.Matches(i)
+	case !f.Runs(), t.goal.Matches(i):
+		return false
 	}
-	return f.Runs() && !t.goal.Matches(i) && (f.Fast || !t.source.Matches(i))
+	return f.Fast || !t.source.Matches(i)
 }
 
 func (t *RefreshTally) addNew(i *autoscaling.Instance) {
@@ -120,7 +125,9 @@ func (t *RefreshTally) isHostSilent(i *autoscaling.Instance) bool {
 }
 
 func (t *RefreshTally) addOld(i *autoscaling.Instance) {
-	if i.Origin == autoscaling.OriginAttached || !i.State.Counted() || i.HostLost || i.Protected && i.ProtectionEnd() == autoscaling.Never {
+	staysProtected := i.Protected && i.ProtectionEnd() == autoscaling.Never
+	outOfService := !i.State.Counted() || i.HostLost
+	if i.Origin == autoscaling.OriginAttached || outOfService || staysProtected {
 		t.skipped++
 		return
 	}

@@ -21,13 +21,7 @@ func (d *refreshDecision) wave(most int32) *RefreshStep {
 	if len(ids) == 0 {
 		return nil
 	}
-	return &RefreshStep{
-		change: func(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-			stopWaiting(f, now)
-			f.Progress = describeWave(f)
-		},
-		act: func(tx *fsm.Tx, g *autoscaling.Group) { startWave(tx, g, ids) },
-	}
+	return &RefreshStep{kind: stepWave, instances: ids, message: describeWave(d.f)}
 }
 
 func planWave(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, old []*autoscaling.Instance, most int32) *Maintenance {
@@ -36,8 +30,8 @@ func planWave(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, old []*a
 	return p
 }
 
-// startWave replaces those of the instances that still can be. What has to wait for the room of instances that leave
-// first is launched by convergence, and owed until then.
+// startWave replaces the instances that are still in service and unprotected. A replacement may not fit until its
+// instance has left. The refresh records that capacity as Owed, and convergence launches it.
 func startWave(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 	old := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
 		return i.State != autoscaling.InService || i.Protected
@@ -55,9 +49,9 @@ func startWave(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 }
 
 // promoteCanaries makes ordinary instances of the canaries, and removes those that they replace.
-func (d *refreshDecision) promoteCanaries(tx *fsm.Tx, g *autoscaling.Group) {
+func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.InstanceID) {
 	var replaced []autoscaling.InstanceID
-	for _, id := range d.canaries {
+	for _, id := range canaries {
 		tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
 			victim := tx.Instance(g.UID, i.Replaces)
 			if i.Canary && victim != nil && victim.State.Counted() && !victim.Protected {
@@ -71,11 +65,12 @@ func (d *refreshDecision) promoteCanaries(tx *fsm.Tx, g *autoscaling.Group) {
 	lifecycle.RemoveForRefresh(tx, g, slices.Collect(named(tx.Reader, g.UID, replaced)), w.cause(nil, len(replaced)), w.reason(nil))
 }
 
-func (d *refreshDecision) removeUnwanted(tx *fsm.Tx, g *autoscaling.Group) {
-	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, d.unwanted)), func(i *autoscaling.Instance) bool {
-		return !lifecycle.IsStaying(i) || !i.Canary && i.Served
+func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
+	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
+		enteredService := i.Served && !i.Canary
+		return enteredService || !lifecycle.IsStaying(i)
 	})
-	why := note.RefreshTakesBack(d.f.ID, string(d.f.State))
+	why := note.RefreshTakesBack(g.Refresh.ID, string(g.Refresh.State))
 	lifecycle.RemoveForRefresh(tx, g, still, why, why)
 }
 

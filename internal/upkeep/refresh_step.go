@@ -1,0 +1,134 @@
+package upkeep
+
+import (
+	"cmp"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// RefreshStep is the next change of a group's refresh.
+type RefreshStep struct {
+	kind       stepKind
+	state      autoscaling.RefreshState // that the refresh enters; "": it stays
+	message    note.Note                // its progress from then on, or the cause of its failure
+	instances  []autoscaling.InstanceID
+	checkpoint int32
+	traffic    autoscaling.RefreshTraffic
+
+	tally *RefreshTally // what the step rests on
+}
+
+type stepKind string
+
+const (
+	stepWave    stepKind = "wave"     // replaces the instances
+	stepEnter   stepKind = "enter"    // enters a state without a wait
+	stepWait    stepKind = "wait"     // starts or continues a wait
+	stepEndWait stepKind = "end wait" // promotes the instances, which are canaries
+	stepBlock   stepKind = "block"    // says why no wave starts
+	stepOwe     stepKind = "owe"      // sets the capacity that convergence launches for the refresh
+	stepFreeze  stepKind = "freeze"
+	stepResume  stepKind = "resume"
+	stepFail    stepKind = "fail"
+	stepRemove  stepKind = "remove" // removes the instances without a replacement
+)
+
+// Urgent reports whether the step precedes all other decisions, and does not wait for a new leader to learn the health
+// of instances.
+func (s *RefreshStep) Urgent() bool { return s.kind == stepFail || s.kind == stepRemove }
+
+// StepRefresh takes the step, unless what it rests on has changed. Then the next pass decides again.
+func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
+	g := tx.Group(s.tally.g.UID)
+	if g == nil || s.isOutdated(tx.Reader, g) {
+		return
+	}
+	if s.kind == stepRemove {
+		removeUnwanted(tx, g, s.instances)
+		return
+	}
+	g = tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
+		f := *g.Refresh
+		s.tally.count(&f, tx.Now())
+		s.change(&f, g.RolloutOrDefault(), tx.Now())
+		lifecycle.SetRefresh(tx, g, f)
+		return true
+	})
+	switch s.kind {
+	case stepWave:
+		startWave(tx, g, s.instances)
+	case stepEndWait:
+		promoteCanaries(tx, g, s.instances)
+	}
+}
+
+func (s *RefreshStep) isOutdated(r fsm.Reader, g *autoscaling.Group) bool {
+	t := s.tally
+	if g.Revision != t.g.Revision || g.Refresh.ID != t.f.ID || g.Refresh.State != t.f.State {
+		return true
+	}
+	is, was := r.Counts(g.UID), t.r.Counts(g.UID)
+	sameCounts := is.Capacity == was.Capacity && is.Serving == was.Serving && is.Unhealthy == was.Unhealthy
+	unchanged := sameCounts && *g.Refresh == *t.f
+	return !unchanged && !s.Urgent()
+}
+
+// change applies the step to the record.
+func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.Rollout, now autoscaling.Time) {
+	switch s.kind {
+	case stepWave, stepBlock, stepEnter:
+		stopWaiting(f, now)
+		f.HoldsBack = s.state == autoscaling.RefreshRolledBack
+	case stepWait:
+		f.WaitTime = cmp.Or(f.WaitTime, now)
+		f.Checkpoint = max(f.Checkpoint, s.checkpoint)
+		if s.state == autoscaling.RefreshBaking {
+			f.Promoted, f.Traffic = true, s.traffic
+		}
+	case stepEndWait:
+		stopWaiting(f, now)
+		f.Traffic = s.traffic
+		last := len(rollout.Checkpoints) - 1
+		f.Promoted = f.Promoted || last < 0 || f.Checkpoint >= rollout.Checkpoints[last]
+	case stepOwe:
+		f.Owed = 0
+	case stepFreeze:
+		f.FrozenTime = cmp.Or(f.FrozenTime, now)
+	case stepResume:
+		resumeClocks(f, now)
+	case stepFail:
+		s.fail(f, now)
+		return
+	}
+	f.State, f.Progress = cmp.Or(s.state, f.State), s.message
+}
+
+func (s *RefreshStep) fail(f *autoscaling.RefreshStatus, now autoscaling.Time) {
+	if f.State == autoscaling.RefreshRollingBack {
+		f.State, f.Progress, f.HoldsBack = s.state, s.message, true
+		return
+	}
+	f.Traffic = s.traffic
+	if s.state == autoscaling.RefreshRollingBack {
+		*f = lifecycle.EnterRollback(*f, s.message, now)
+		return
+	}
+	f.State, f.Cause, f.Progress, f.HoldsBack = s.state, s.message, "", true
+}
+
+func stopWaiting(f *autoscaling.RefreshStatus, now autoscaling.Time) {
+	if f.WaitTime != 0 {
+		f.WaitTime, f.Approved, f.ProgressTime = 0, false, now
+	}
+}
+
+func resumeClocks(f *autoscaling.RefreshStatus, now autoscaling.Time) {
+	frozenFor := now.Sub(f.FrozenTime)
+	if f.WaitTime != 0 {
+		f.WaitTime = min(f.WaitTime.Add(frozenFor), now)
+	}
+	f.ProgressTime, f.FrozenTime = min(f.ProgressTime.Add(frozenFor), now), 0
+}
