@@ -180,6 +180,7 @@ func TestApplyReportsTheRefreshesOfGroupsThatUseItsConfigurations(t *testing.T) 
 	}{
 		{"started", "--wait=false", earlier, canary, nil, 0,
 			"refresh 2 of group web (web@1->web@2) has started; to follow it: asctl group get web --wait\n"},
+		{"not compared", "--wait", earlier, canary, refreshing(pb.Refresh_SUCCESSFUL, 4, "too little traffic"), 0, "4 of 4 replaced; too little traffic\n"},
 		{"successful", "--wait", earlier, canary, successful, 0, "SUCCESSFUL, 4 of 4 replaced\n"},
 		{"running already", "--wait", canary, canary, failed, 1, "ended ROLLED_BACK: exit status 3\n  the group launches web@1\n"},
 		{"failed before the wait", "--wait", earlier, refreshing(pb.Refresh_FAILED, 0, ""), nil, 1, "ended FAILED\n  the group launches web@1\n"},

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"time"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
@@ -15,9 +17,9 @@ type Outside struct {
 	HoldReplacements bool
 	// Load returns how busy an instance was last seen; see lifecycle.Platform. It may be nil.
 	Load func(autoscaling.InstanceID) (percent float64, known bool)
-	// Traffic returns what the balancers have lately seen of one of the Cohorts of a refresh. It may be nil.
-	Traffic func(cohort string) autoscaling.CohortTraffic
-	// Totals is Traffic with what was counted before a new leader's term. It may be nil.
+	// Traffic returns what the balancers have lately seen of the Cohorts of a refresh. It may be nil.
+	Traffic func(newer, older string, warmFor time.Duration) upkeep.Traffic
+	// Totals returns the traffic of one cohort, with what was counted before a new leader's term. It may be nil.
 	Totals func(cohort string) autoscaling.CohortTraffic
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.
 	ParkModes upkeep.ParkModes

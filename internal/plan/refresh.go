@@ -2,6 +2,7 @@ package plan
 
 import (
 	"strconv"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
@@ -22,9 +23,9 @@ func refreshName(g *autoscaling.Group) string {
 
 // refreshStep returns the next step of the group's refresh, or nil.
 func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
-	var traffic autoscaling.RefreshTraffic
+	var traffic upkeep.Traffic
 	if l.g.Refresh.Advances() && outside.Traffic != nil {
-		traffic = outside.refreshTraffic(l.g)
+		traffic = outside.refreshTraffic(l.g, l.refresh.WarmFor())
 	}
 	step, wake := l.refresh.Due(traffic)
 	l.wakeAt(wake)
@@ -33,17 +34,19 @@ func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
 
 // refreshTraffic returns the traffic by which the group's refresh is judged. Totals count only if the new instances
 // alone had errors: the cohorts' shares change over time, so a common outage weighs differently in their totals.
-func (o Outside) refreshTraffic(g *autoscaling.Group) autoscaling.RefreshTraffic {
+func (o Outside) refreshTraffic(g *autoscaling.Group, warmFor time.Duration) upkeep.Traffic {
 	newer, older := Cohorts(g)
+	traffic := o.Traffic(newer, older, warmFor)
 	if o.Totals != nil {
 		totals := autoscaling.RefreshTraffic{New: o.Totals(newer), Old: o.Totals(older)}
 		limits := autoscaling.Rollout{MaxErrorPercent: g.RolloutOrDefault().MaxErrorPercent}
 		oldOnesWorked := totals.Old.Requests > 0 && totals.Old.Errors == 0
-		if oldOnesWorked && upkeep.JudgeTraffic(limits, totals) != "" {
-			return totals
+		hasEarlierErrors := totals.New.Errors > traffic.New.Errors
+		if oldOnesWorked && hasEarlierErrors && upkeep.JudgeTraffic(limits, totals) != "" {
+			return upkeep.Traffic{RefreshTraffic: totals}
 		}
 	}
-	return autoscaling.RefreshTraffic{New: o.Traffic(newer), Old: o.Traffic(older)}
+	return traffic
 }
 
 // decideRefresh adds the decisions of the group's refresh. step may be nil.

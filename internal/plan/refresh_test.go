@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 func TestTotalsCountOnlyIfTheNewInstancesAloneFailed(t *testing.T) {
@@ -23,10 +24,10 @@ func TestTotalsCountOnlyIfTheNewInstancesAloneFailed(t *testing.T) {
 		"a slow period":     {counts{Requests: 100, Errors: 1, LatencyP90: time.Second}, counts{Requests: 400}, false},
 	} {
 		outside := Outside{
-			Traffic: func(string) counts { return counts{} },
+			Traffic: func(string, string, time.Duration) upkeep.Traffic { return upkeep.Traffic{} },
 			Totals:  func(cohort string) counts { return map[string]counts{newer: c.is, older: c.was}[cohort] },
 		}
-		if got := outside.refreshTraffic(g); (got.New == c.is) != c.used {
+		if got := outside.refreshTraffic(g, 0); (got.New == c.is) != c.used {
 			t.Errorf("%s: judged by %+v", name, got)
 		}
 	}

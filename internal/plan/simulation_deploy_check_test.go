@@ -189,7 +189,8 @@ func (d *deploys) checkTransition(was fsm.View, old, g *autoscaling.Group) {
 			d.fail("%s: the canaries were promoted without an approval", g.ID)
 		}
 		balanced := len(g.Balancers) > 0
-		if target == exits || balanced && (target == neverUp || (target == errs || target == slowness) && d.isComparable(was, old)) {
+		tooSlow := target == slowness && !from.Approved // a caller may end the wait within the warm-up
+		if target == exits || balanced && (target == neverUp || (target == errs || tooSlow) && d.isComparable(was, old)) {
 			d.fail("%s: canaries were promoted whose version is %q", g.ID, target)
 		}
 	case from.Runs() && (f.State == autoscaling.RefreshSuccessful || f.State == autoscaling.RefreshRolledBack):

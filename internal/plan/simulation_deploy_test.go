@@ -142,8 +142,20 @@ func (d *deploys) onStart(m *providers.Machine, late bool) {
 	}
 }
 
-// traffic returns what the balancer has seen: the same number of requests for each target of the cohort that gets any.
-func (d *deploys) traffic(group autoscaling.UID) func(string) autoscaling.CohortTraffic {
+type trafficSource = func(newer, older string, warmFor time.Duration) upkeep.Traffic
+
+func (d *deploys) traffic(group autoscaling.UID) trafficSource {
+	return func(newer, older string, warmFor time.Duration) (t upkeep.Traffic) {
+		t.New, t.Old = d.cohortTraffic(group)(newer), d.cohortTraffic(group)(older)
+		if warmFor > 0 {
+			t.Warm = t.New
+		}
+		return t
+	}
+}
+
+// cohortTraffic returns what the balancer has seen: the same number of requests for each target of the cohort that gets any.
+func (d *deploys) cohortTraffic(group autoscaling.UID) func(string) autoscaling.CohortTraffic {
 	return func(cohort string) (seen autoscaling.CohortTraffic) {
 		for _, share := range plan.PoolShares(d.view().Reader, group) {
 			for _, t := range share.Targets {

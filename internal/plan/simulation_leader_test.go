@@ -96,7 +96,7 @@ func (s *simulation) pass(g *autoscaling.Group) {
 }
 
 // look makes a pass over a group, and starts its calls. The caller writes its decisions.
-func (s *simulation) look(g *autoscaling.Group, traffic func(string) autoscaling.CohortTraffic) *plan.Pass {
+func (s *simulation) look(g *autoscaling.Group, traffic trafficSource) *plan.Pass {
 	l := s.leader
 	p := plan.Look(s.view().Reader, g.UID, s.now, plan.Outside{HoldReplacements: s.now < l.grace, Traffic: traffic})
 	if plan.Rests(s.view().Reader, g.UID) && !p.IsEmpty() {

@@ -7,14 +7,18 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/upkeep"
 )
 
-// cohorts keeps what the balancers have counted for each cohort within autoscaling.RefreshWindow. A new leader starts
-// with the totals of each process, which include the time without a leader.
+// cohortRetention is how long the last window of the old instances is kept after they have left.
+const cohortRetention = 10 * time.Minute
+
+// cohorts keeps the last autoscaling.RefreshWindow of what the balancers have counted for each cohort.
+// A new leader starts with the totals of each process, which include the time without a leader.
 type cohorts struct {
 	mu      sync.Mutex
-	samples map[string][]cohortSample // oldest first
-	seen    map[poolProcess]bool      // those whose totals were taken
+	samples map[string]cohortSamples // oldest first
+	seen    map[poolProcess]bool     // those whose totals were taken
 }
 
 type poolProcess struct {
@@ -29,12 +33,14 @@ type cohortSample struct {
 	providers.CohortCounts
 }
 
+type cohortSamples []cohortSample
+
 // add adds the increase between two readings of the pools, and drops what has left the window.
 func (c *cohorts) add(before, now map[poolKey]reading) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.samples == nil {
-		c.samples, c.seen = map[string][]cohortSample{}, map[poolProcess]bool{}
+		c.samples, c.seen = map[string]cohortSamples{}, map[poolProcess]bool{}
 	}
 	for key, r := range now {
 		for process, is := range r.processes {
@@ -46,15 +52,16 @@ func (c *cohorts) add(before, now map[poolKey]reading) {
 			}
 			c.seen[poolProcess{key, process}] = true
 			for name, counts := range is.Cohorts {
-				if more := increase(was.Cohorts[name], counts); more.Requests+more.Errors > 0 {
+				if more := increase(was.Cohorts[name], counts); more.Requests+more.Errors+more.ClientErrors+more.Stalled+more.Resumed > 0 {
 					c.samples[name] = append(c.samples[name], cohortSample{r.at, first, more})
 				}
 			}
 		}
 	}
 	for name, samples := range c.samples {
-		c.samples[name] = slices.DeleteFunc(samples, func(s cohortSample) bool { return time.Since(s.at) > autoscaling.RefreshWindow })
-		if len(c.samples[name]) == 0 {
+		last := samples[len(samples)-1].at
+		c.samples[name] = slices.DeleteFunc(samples, func(s cohortSample) bool { return last.Sub(s.at) > autoscaling.RefreshWindow })
+		if time.Since(last) > cohortRetention {
 			delete(c.samples, name)
 		}
 	}
@@ -66,27 +73,96 @@ func increase(was, is providers.CohortCounts) providers.CohortCounts {
 	if is.Requests < was.Requests || is.Errors < was.Errors || !latencies.Add(was.Latencies, is.Latencies) {
 		return is
 	}
-	return providers.CohortCounts{Requests: is.Requests - was.Requests, Errors: is.Errors - was.Errors, Latencies: latencies}
+	more := func(was, is uint64) uint64 { return is - min(was, is) }
+	return providers.CohortCounts{
+		Requests: is.Requests - was.Requests, Errors: is.Errors - was.Errors, Latencies: latencies,
+		ClientErrors: more(was.ClientErrors, is.ClientErrors), Stalled: more(was.Stalled, is.Stalled),
+		Resumed: more(was.Resumed, is.Resumed), Abandoned: more(was.Abandoned, is.Abandoned),
+	}
 }
 
-// traffic returns the sum of a cohort's window.
-func (c *cohorts) traffic(name string) autoscaling.CohortTraffic { return c.sum(name, false) }
-
-// totals is traffic with the requests of unknown age that the first readings had.
-func (c *cohorts) totals(name string) autoscaling.CohortTraffic { return c.sum(name, true) }
-
-func (c *cohorts) sum(name string, withTotals bool) (sum autoscaling.CohortTraffic) {
-	none, latencies := make(providers.Latencies, providers.LatencyBuckets), make(providers.Latencies, providers.LatencyBuckets)
+// totals returns the sum of a cohort's window, with the requests of unknown age that the first readings had.
+func (c *cohorts) totals(name string) autoscaling.CohortTraffic {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, s := range c.samples[name] {
-		if s.total && !withTotals {
-			continue
-		}
-		sum.Requests += int64(s.Requests)
-		sum.Errors += int64(s.Errors)
+	expired := func(s cohortSample) bool { return time.Since(s.at) > autoscaling.RefreshWindow }
+	return trafficOf(slices.DeleteFunc(slices.Clone(c.samples[name]), expired).sum())
+}
+
+// since returns the samples of known age from a time on.
+func (all cohortSamples) since(start time.Time) cohortSamples {
+	return slices.DeleteFunc(slices.Clone(all), func(s cohortSample) bool { return s.total || s.at.Before(start) })
+}
+
+func (all cohortSamples) sum() providers.CohortCounts {
+	none, latencies := make(providers.Latencies, providers.LatencyBuckets), make(providers.Latencies, providers.LatencyBuckets)
+	sum := providers.CohortCounts{Latencies: latencies}
+	for _, s := range all {
+		sum.Requests += s.Requests
+		sum.Errors += s.Errors
+		sum.ClientErrors += s.ClientErrors
+		sum.Stalled += s.Stalled
+		sum.Resumed += s.Resumed
+		sum.Abandoned += s.Abandoned
 		latencies.Add(none, s.Latencies)
 	}
-	sum.LatencyP90, _ = latencies.Quantile(0.9)
 	return sum
+}
+
+func trafficOf(c providers.CohortCounts) autoscaling.CohortTraffic {
+	p90, _ := providers.Latencies(c.Latencies).Quantile(0.9)
+	return autoscaling.CohortTraffic{Requests: int64(c.Requests), Errors: int64(c.Errors), LatencyP90: p90}
+}
+
+// minBaseline is the least number of requests from which the shares of the old instances are taken.
+const minBaseline = 5
+
+// compare returns the traffic of two cohorts since the new one has had any. If the old one has had none since, its last
+// window stands in.
+func (c *cohorts) compare(newer, older string, warmFor time.Duration) upkeep.Traffic {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	is := c.samples[newer].since(time.Now().Add(-autoscaling.RefreshWindow))
+	history := c.samples[older].since(time.Time{})
+	was := history
+	if len(is) > 0 && history.since(is[0].at).sum().Requests >= minBaseline {
+		was = history.since(is[0].at)
+	}
+	newSum, oldSum := is.sum(), was.sum()
+	t := upkeep.Traffic{NewShares: sharesOf(newSum), OldShares: sharesOf(oldSum)}
+	t.New, t.Old, t.HasOldShares = trafficOf(newSum), trafficOf(oldSum), oldSum.Requests > 0
+	t.Warm = trafficOf(is.since(time.Now().Add(-warmFor)).sum())
+	// Requests move to the new instances over time, so a common outage weighs more in their sum. Each of their samples is
+	// therefore also set against the old instances of its moment.
+	var expected upkeep.Shares
+	for _, s := range is {
+		for outcome, share := range sharesOf(history.latestAt(s.at).sum()) {
+			expected[outcome] += share * float64(s.Requests) / float64(max(newSum.Requests, 1))
+			t.OldShares[outcome] = max(t.OldShares[outcome], expected[outcome])
+		}
+	}
+	return t
+}
+
+// latestAt returns the last readings up to a time that have minBaseline requests together.
+func (all cohortSamples) latestAt(at time.Time) cohortSamples {
+	for len(all) > 0 && all[len(all)-1].at.After(at) {
+		all = all[:len(all)-1]
+	}
+	var requests uint64
+	for n := len(all) - 1; n > 0; n-- {
+		if requests += all[n].Requests; requests >= minBaseline && all[n-1].at.Before(all[n].at) {
+			return all[n:]
+		}
+	}
+	return all
+}
+
+func sharesOf(c providers.CohortCounts) upkeep.Shares {
+	share := func(n uint64) float64 { return float64(n) / float64(max(c.Requests, n, 1)) }
+	return upkeep.Shares{
+		upkeep.OutcomeError: share(c.Errors), upkeep.OutcomeClientError: share(c.ClientErrors),
+		upkeep.OutcomeStalled: share(c.Stalled), upkeep.OutcomeAbandoned: share(c.Abandoned),
+		upkeep.OutcomeUnanswered: share(max(c.Stalled-min(c.Resumed, c.Stalled), c.Abandoned)),
+	}
 }

@@ -22,7 +22,7 @@ func TestCohortsCountWhatHappenedWithinTheWindow(t *testing.T) {
 			}}}
 			c.add(before, now)
 			before = now
-			if got := c.traffic("new"); got.Requests != want || (got.LatencyP90 > 0) != (want > 0) {
+			if got := c.compare("new", "old", 0).New; got.Requests != want || (got.LatencyP90 > 0) != (want > 0) {
 				t.Errorf("after a count of %d: %+v, want %d requests", requests, got, want)
 			}
 		}
@@ -31,6 +31,7 @@ func TestCohortsCountWhatHappenedWithinTheWindow(t *testing.T) {
 		read(30*time.Second, 5, 15) // the node has restarted
 		read(31*time.Second, 5, 5)
 		read(30*time.Second, 5, 0)
+		read(cohortRetention, 5, 0)
 		if len(c.samples) > 0 {
 			t.Errorf("kept: %v", c.samples)
 		}
@@ -58,7 +59,7 @@ func TestANewLeaderKnowsTheErrorsBeforeItsTerm(t *testing.T) {
 		before = nil // a reading has failed
 		read(1000, 38, 1000, 38)
 		read(1001, 39, 1001, 39)
-		if got := c.traffic("new"); got.Requests != 1 || got.Errors != 1 {
+		if got := c.compare("new", "old", 0).New; got.Requests != 1 || got.Errors != 1 {
 			t.Errorf("the window has requests of unknown age: %+v", got)
 		}
 		time.Sleep(61 * time.Second)

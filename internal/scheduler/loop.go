@@ -204,7 +204,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 	defer recovered(&err)
 	view := t.State.View()
 	p = plan.Look(view.Reader, g.uid, now, plan.Outside{
-		HoldReplacements: t.grace(), Load: t.Operations.Platform.Load, Traffic: t.cohorts.traffic,
+		HoldReplacements: t.grace(), Load: t.Operations.Platform.Load, Traffic: t.cohorts.compare,
 		Totals:    t.cohorts.totals,
 		ParkModes: t.Operations.Platform.ParkModes,
 	})

@@ -22,10 +22,7 @@ func poolReports(edges map[string]*builtin.Edge) []peer.Report {
 			for _, t := range r.Targets {
 				open[t.Instance] = t.Open
 			}
-			cohorts := make(map[string]peer.Cohort, len(r.Cohorts))
-			for cohort, c := range r.Cohorts {
-				cohorts[cohort] = peer.Cohort{Requests: c.Requests, Errors: c.Errors, Latencies: c.Latencies}
-			}
+			cohorts := convertValues(r.Cohorts, func(c providers.CohortCounts) peer.Cohort { return peer.Cohort(c) })
 			reports = append(reports, peer.Report{
 				Pool: name + "/" + r.Pool, Index: r.Index, Open: open,
 				Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies, Cohorts: cohorts,
@@ -118,10 +115,7 @@ type balancerReports struct {
 func (r balancerReports) Reports(pool string) []providers.NodeReport {
 	var reports []providers.NodeReport
 	for _, n := range r.node().Reports(r.balancer + "/" + pool) {
-		cohorts := make(map[string]providers.CohortCounts, len(n.Cohorts))
-		for cohort, c := range n.Cohorts {
-			cohorts[cohort] = providers.CohortCounts{Requests: c.Requests, Errors: c.Errors, Latencies: c.Latencies}
-		}
+		cohorts := convertValues(n.Cohorts, func(c peer.Cohort) providers.CohortCounts { return providers.CohortCounts(c) })
 		reports = append(reports, providers.NodeReport{
 			Node: n.Node, Reachable: n.Reachable, Index: n.Index, Open: n.Open, Age: n.Age,
 			Requests: n.Requests, Errors: n.Errors, Rejected: n.Rejected, Latencies: n.Latencies, Cohorts: cohorts,

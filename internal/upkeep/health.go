@@ -85,7 +85,9 @@ func MarkHealth(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	if v.Health == autoscaling.HealthUnhealthy {
 		message = note.Unhealthy(v.Source, v.Reason)
 	}
-	if v.Health == autoscaling.HealthUnhealthy && i.Health != autoscaling.HealthUnhealthy {
+	// A failed check may be an outage, so it counts for a refresh only when the instance is replaced.
+	counted := i.Health == autoscaling.HealthUnhealthy && !isFallible(i.UnhealthySource())
+	if v.Health == autoscaling.HealthUnhealthy && !isFallible(v.Source) && !counted {
 		lifecycle.CountRefreshFailure(tx, i, v.Reason)
 	}
 	i = tx.ChangeInstance(group, id, func(i *autoscaling.Instance) bool {

@@ -18,7 +18,7 @@ const (
 
 // Due returns the next step of the refresh, or nil, and when to check again; 0: when something changes. traffic is what
 // the balancers have seen lately.
-func (t *RefreshTally) Due(traffic autoscaling.RefreshTraffic) (*RefreshStep, autoscaling.Time) {
+func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 	if t.f == nil {
 		return nil, 0
 	}
@@ -31,7 +31,7 @@ func (t *RefreshTally) Due(traffic autoscaling.RefreshTraffic) (*RefreshStep, au
 	}
 	step := d.next()
 	if step != nil {
-		step.tally, step.traffic = d.RefreshTally, traffic
+		step.tally, step.traffic = d.RefreshTally, traffic.RefreshTraffic
 	}
 	return step, d.wake
 }
@@ -39,7 +39,7 @@ func (t *RefreshTally) Due(traffic autoscaling.RefreshTraffic) (*RefreshStep, au
 // refreshDecision finds the next step.
 type refreshDecision struct {
 	*RefreshTally
-	traffic autoscaling.RefreshTraffic
+	traffic Traffic
 	wake    autoscaling.Time
 }
 
@@ -54,6 +54,11 @@ func (d *refreshDecision) next() *RefreshStep {
 	}
 	if len(d.unwanted) > 0 && !lifecycle.Suspends(d.g, autoscaling.ProcessTerminate) {
 		return &RefreshStep{kind: stepRemove, instances: d.unwanted}
+	}
+	if f.Advances() {
+		if step, decided := d.judgeChecks(); decided {
+			return step
+		}
 	}
 	frozen := describeFreeze(d.g)
 	switch {
@@ -70,7 +75,7 @@ func (d *refreshDecision) next() *RefreshStep {
 	case f.State == autoscaling.RefreshCanary:
 		return d.canary()
 	case f.State == autoscaling.RefreshBaking && d.remaining > 0: // one has come back from standby, or lost its protection
-		return d.enter(autoscaling.RefreshReplacing)
+		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshReplacing}
 	case f.State == autoscaling.RefreshCheckpoint || f.State == autoscaling.RefreshBaking:
 		return d.wait()
 	}
@@ -108,7 +113,7 @@ func (d *refreshDecision) canary() *RefreshStep {
 	case serving > 0 && d.launching == nil:
 		return d.wait()
 	case d.steady && d.remaining == 0 && hasRoom:
-		return d.enter(autoscaling.RefreshSuccessful)
+		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	}
 	return d.blocked()
 }
@@ -124,9 +129,9 @@ func (d *refreshDecision) replace() *RefreshStep {
 		return d.enterWait(autoscaling.RefreshCheckpoint, reached)
 	case d.remaining > 0:
 	case d.f.State == autoscaling.RefreshRollingBack:
-		return d.enter(autoscaling.RefreshRolledBack)
+		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack}
 	case d.f.Fast:
-		return d.enter(autoscaling.RefreshSuccessful)
+		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	default:
 		return d.enterWait(autoscaling.RefreshBaking, d.f.Checkpoint)
 	}
@@ -159,6 +164,9 @@ func (d *refreshDecision) capacityAt(percent int32) int32 {
 // wait starts, continues or ends the wait of the present state.
 func (d *refreshDecision) wait() *RefreshStep {
 	end := d.g.RefreshWaitEnd()
+	if step, decided := d.judgeWait(end); decided {
+		return step
+	}
 	switch over := end != 0 && d.now >= end; {
 	case d.f.Approved:
 		return d.endWait()
@@ -190,11 +198,10 @@ func (d *refreshDecision) describeWait(state autoscaling.RefreshState, checkpoin
 }
 
 func (d *refreshDecision) endWait() *RefreshStep {
-	next := autoscaling.RefreshReplacing
 	if d.f.State == autoscaling.RefreshBaking {
-		next = autoscaling.RefreshSuccessful
+		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful, message: d.describeSuccess()}
 	}
-	return &RefreshStep{kind: stepEndWait, state: next, instances: d.canaries}
+	return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshReplacing, instances: d.canaries}
 }
 
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.
@@ -208,11 +215,10 @@ func (d *refreshDecision) blocked() *RefreshStep {
 	return d.update(&RefreshStep{kind: stepBlock, message: why})
 }
 
-func (d *refreshDecision) enter(state autoscaling.RefreshState) *RefreshStep {
-	return &RefreshStep{kind: stepEnter, state: state}
-}
-
 func (d *refreshDecision) fail(cause note.Note) *RefreshStep {
+	if d.oldFailing > 0 && d.oldOnesFail() {
+		cause = note.RefreshFailedInOutage(cause)
+	}
 	if d.f.Advances() && d.g.RolloutOrDefault().AutoRollback {
 		return &RefreshStep{kind: stepFail, state: autoscaling.RefreshRollingBack, message: cause}
 	}

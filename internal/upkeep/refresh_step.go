@@ -14,6 +14,7 @@ type RefreshStep struct {
 	kind       stepKind
 	state      autoscaling.RefreshState // that the refresh enters; "": it stays
 	message    note.Note                // its progress from then on, or the cause of its failure
+	failure    note.Note                // of the instance that a hold is about
 	instances  []autoscaling.InstanceID
 	checkpoint int32
 	traffic    autoscaling.RefreshTraffic
@@ -30,6 +31,7 @@ const (
 	stepEndWait stepKind = "end wait" // promotes the instances, which are canaries
 	stepBlock   stepKind = "block"    // says why no wave starts
 	stepOwe     stepKind = "owe"      // sets the capacity that convergence launches for the refresh
+	stepHold    stepKind = "hold"     // enters a phase of comparing health checks
 	stepFreeze  stepKind = "freeze"
 	stepResume  stepKind = "resume"
 	stepFail    stepKind = "fail"
@@ -38,7 +40,9 @@ const (
 
 // Urgent reports whether the step precedes all other decisions, and does not wait for a new leader to learn the health
 // of instances.
-func (s *RefreshStep) Urgent() bool { return s.kind == stepFail || s.kind == stepRemove }
+func (s *RefreshStep) Urgent() bool { return s.takesBack() || s.kind == stepHold }
+
+func (s *RefreshStep) takesBack() bool { return s.kind == stepFail || s.kind == stepRemove }
 
 // StepRefresh takes the step, unless what it rests on has changed. Then the next pass decides again.
 func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
@@ -73,7 +77,7 @@ func (s *RefreshStep) isOutdated(r fsm.Reader, g *autoscaling.Group) bool {
 	is, was := r.Counts(g.UID), t.r.Counts(g.UID)
 	sameCounts := is.Capacity == was.Capacity && is.Serving == was.Serving && is.Unhealthy == was.Unhealthy
 	unchanged := sameCounts && *g.Refresh == *t.f
-	return !unchanged && !s.Urgent()
+	return !unchanged && !s.takesBack()
 }
 
 // change applies the step to the record.
@@ -93,12 +97,21 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 		f.Traffic = s.traffic
 		last := len(rollout.Checkpoints) - 1
 		f.Promoted = f.Promoted || last < 0 || f.Checkpoint >= rollout.Checkpoints[last]
+	case stepHold:
+		if now < f.StartTime.Add(stallTimeout) { // or repeated outages could restart the wait for ever
+			stopWaiting(f, now)
+		}
+		f.LastFailure, f.ProgressTime = s.failure, now
 	case stepOwe:
 		f.Owed = 0
 	case stepFreeze:
 		f.FrozenTime = cmp.Or(f.FrozenTime, now)
 	case stepResume:
-		resumeClocks(f, now)
+		frozenFor := now.Sub(f.FrozenTime)
+		if f.WaitTime != 0 {
+			f.WaitTime = min(f.WaitTime.Add(frozenFor), now)
+		}
+		f.ProgressTime, f.FrozenTime = min(f.ProgressTime.Add(frozenFor), now), 0
 	case stepFail:
 		s.fail(f, now)
 		return
@@ -123,12 +136,4 @@ func stopWaiting(f *autoscaling.RefreshStatus, now autoscaling.Time) {
 	if f.WaitTime != 0 {
 		f.WaitTime, f.Approved, f.ProgressTime = 0, false, now
 	}
-}
-
-func resumeClocks(f *autoscaling.RefreshStatus, now autoscaling.Time) {
-	frozenFor := now.Sub(f.FrozenTime)
-	if f.WaitTime != 0 {
-		f.WaitTime = min(f.WaitTime.Add(frozenFor), now)
-	}
-	f.ProgressTime, f.FrozenTime = min(f.ProgressTime.Add(frozenFor), now), 0
 }

@@ -24,11 +24,12 @@ type RefreshTally struct {
 	capacity  int32                    // of the new instances
 	canaries  []autoscaling.InstanceID // in service
 	launching *autoscaling.Instance    // the new instance that has been launching longest
-	// sound and failing count the refresh's instances that are not marked as unhealthy. The failing ones get no requests,
-	// since they fail a pool's check.
+	lastEntry autoscaling.Time         // of a new instance into service
+	// sound and failing count the refresh's instances by their checks, except those that are in its Failures.
 	sound, failing int32
 	lastFailing    *autoscaling.Instance
 
+	oldSound, oldFailing         int32 // of the remaining instances that are in service
 	replaced, remaining, skipped int32
 	victims                      []*autoscaling.Instance // can be replaced now
 	protected                    *autoscaling.Instance   // is replaced when its protection expires
@@ -109,9 +110,13 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	default:
 		t.replaced++
 	}
+	t.lastEntry = max(t.lastEntry, i.StateTime)
+	marked := i.Health == autoscaling.HealthUnhealthy
+	failsPool := i.State == autoscaling.InService && t.now >= i.GraceUntil && i.FailingPool() != nil
 	switch {
-	case i.Health == autoscaling.HealthUnhealthy || i.HostLost:
-	case i.State == autoscaling.InService && t.now >= i.GraceUntil && i.FailingPool() != nil && !t.isHostSilent(i):
+	case i.HostLost, marked && !isFallible(i.UnhealthySource()):
+	case marked && lifecycle.BeingReplaced(t.r, t.g.UID)[i.ID]:
+	case marked, failsPool && !t.isHostSilent(i):
 		t.failing++
 		t.lastFailing = i
 	default:
@@ -132,6 +137,13 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 		return
 	}
 	t.remaining++
+	switch {
+	case i.State != autoscaling.InService:
+	case i.FailsCheck():
+		t.oldFailing++
+	default:
+		t.oldSound++
+	}
 	switch {
 	case i.Protected:
 		if t.protected == nil {

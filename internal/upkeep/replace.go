@@ -61,6 +61,12 @@ func ReplaceUnhealthy(tx *fsm.Tx, group autoscaling.UID, victims []autoscaling.I
 		g = tx.Group(group)
 	}
 	due := findReplaceable(tx.Reader, g, tx.Now(), named(tx.Reader, group, victims))
+	for _, i := range slices.Concat(due.removeFirst, victimsOf(due.launchFirst)) {
+		if isFallible(i.UnhealthySource()) {
+			lifecycle.CountRefreshFailure(tx, i, i.UnhealthyReason())
+			g = tx.Group(group)
+		}
+	}
 	activity := autoscaling.Activity{Kind: autoscaling.Replace, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerHealthCheck}}
 	if len(due.removeFirst) > 0 {
 		activity.Cause = replaceCause(due.removeFirst)
@@ -181,7 +187,7 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 			continue
 		}
 		if isFallible(i.UnhealthySource()) {
-			if g.StormHeld || allowed <= 0 {
+			if g.StormHeld || comparesChecks(g.Refresh) || allowed <= 0 {
 				continue
 			}
 			allowed--

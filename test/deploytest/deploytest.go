@@ -83,6 +83,7 @@ spec:
   configuration: {name: %[1]s}
   balancers: [{provider: edge, pool: %[1]s}]
   healthCheck: {types: [BALANCER]}
+  defaultWarmup: 1s
   rollout: {onChange: REFRESH, checkpointDelay: 1h, bakeTime: 1h, %[5]s}
 `
 

@@ -42,4 +42,17 @@ var (
 	RefreshRolledBackBy = define("REFRESH_ROLLED_BACK_BY", "{caller} rolled it back")
 	RefreshSuperseded   = define("REFRESH_SUPERSEDED", "refresh {id} has taken its place")
 	RefreshNotNeeded    = define("REFRESH_NOT_NEEDED", "the group names another version now")
+
+	RefreshUnanswered = define("REFRESH_UNANSWERED",
+		"{percent} % of {requests} requests to new instances got no complete response, against {oldPercent} % to old ones")
+	RefreshClientErrors = define("REFRESH_CLIENT_ERRORS",
+		"{percent} % of {requests} requests to new instances got a 4xx status, against {oldPercent} % to old ones")
+	RefreshTooLittleTraffic = define("REFRESH_TOO_LITTLE_TRAFFIC", "too little traffic to compare the versions: "+
+		"the built-in balancer saw {requests} requests to new instances and {oldRequests} to old ones, and needs {least} each")
+	RefreshWaitsForResponses = define("REFRESH_WAITS_FOR_RESPONSES", "waiting for new instances to answer open requests")
+	RefreshWaitsForWarmup    = define("REFRESH_WAITS_FOR_WARMUP", "new instances are slow; waiting for them to warm up")
+	RefreshComparesChecks    = define("REFRESH_COMPARES_CHECKS", "new instances fail health checks; watching the old ones")
+	RefreshWaitsForOutage    = define("REFRESH_WAITS_FOR_OUTAGE", "both versions fail health checks; waiting up to 10 minutes")
+	RefreshWaitsForRecovery  = define("REFRESH_WAITS_FOR_RECOVERY", "old instances have recovered; waiting for the new ones")
+	RefreshFailedInOutage    = define("REFRESH_FAILED_IN_OUTAGE", "{cause}; old instances fail their health checks, too")
 )

@@ -24,9 +24,13 @@ type Report struct {
 
 // Cohort counts the attempts on some of a pool's targets, see providers.CohortCounts.
 type Cohort struct {
-	Requests  uint64   `cbor:"1,keyasint,omitempty"`
-	Errors    uint64   `cbor:"2,keyasint,omitempty"`
-	Latencies []uint64 `cbor:"3,keyasint,omitempty"`
+	Requests     uint64   `cbor:"1,keyasint,omitempty"`
+	Errors       uint64   `cbor:"2,keyasint,omitempty"`
+	Latencies    []uint64 `cbor:"3,keyasint,omitempty"`
+	ClientErrors uint64   `cbor:"4,keyasint,omitempty"`
+	Stalled      uint64   `cbor:"5,keyasint,omitempty"`
+	Resumed      uint64   `cbor:"6,keyasint,omitempty"`
+	Abandoned    uint64   `cbor:"7,keyasint,omitempty"`
 }
 
 // GroupTraffic is providers.GroupTraffic on one node.

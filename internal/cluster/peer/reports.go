@@ -41,7 +41,8 @@ func sameGroupTraffic(a, b GroupTraffic) bool {
 }
 
 func sameCohort(a, b Cohort) bool {
-	return a.Requests == b.Requests && a.Errors == b.Errors && slices.Equal(a.Latencies, b.Latencies)
+	return a.Requests == b.Requests && a.Errors == b.Errors && slices.Equal(a.Latencies, b.Latencies) &&
+		a.ClientErrors == b.ClientErrors && a.Stalled == b.Stalled && a.Resumed == b.Resumed && a.Abandoned == b.Abandoned
 }
 
 // minShipping is the least time between two shipments of changed reports.

@@ -9,8 +9,9 @@ import (
 
 // cohort counts the attempts on targets with the same providers.Target.Cohort.
 type cohort struct {
-	requests, errors atomic.Uint64
-	latency          [providers.LatencyBuckets]atomic.Uint64
+	requests, errors, clientErrors atomic.Uint64
+	stalled, resumed, abandoned    atomic.Uint64
+	latency                        [providers.LatencyBuckets]atomic.Uint64
 }
 
 // assignCohorts gives the targets their cohorts, and forgets cohorts without a target. p.mu is held.
@@ -50,6 +51,8 @@ func (p *pool) cohortCounts() map[string]providers.CohortCounts {
 	all := make(map[string]providers.CohortCounts, len(p.cohorts))
 	for name, c := range p.cohorts {
 		counts := providers.CohortCounts{Errors: c.errors.Load(), Latencies: make(providers.Latencies, len(c.latency))}
+		counts.Resumed, counts.Abandoned = c.resumed.Load(), c.abandoned.Load()
+		counts.Stalled, counts.ClientErrors = c.stalled.Load(), c.clientErrors.Load()
 		counts.Requests = c.requests.Load() // after the errors, so that it includes them
 		for n := range c.latency {
 			counts.Latencies[n] = c.latency[n].Load()

@@ -23,6 +23,7 @@ type exchange struct {
 	target  *target // counts the request as open
 	conn    *targetConn
 	upload  *upload
+	attempt *attempt
 	unwatch func() bool // stops watching the client; false: it has left
 }
 
@@ -61,8 +62,9 @@ func (x *exchange) send() (*http.Response, error) {
 			}
 			continue
 		}
+		x.attempt = x.startAttempt(cohort, begin)
 		response, err := x.readHead()
-		cohort.count(begin, x.isTargetsFault(begin, response, err))
+		x.attempt.head(response, err)
 		if err == nil {
 			t.worked()
 			return response, nil
@@ -84,21 +86,6 @@ func (x *exchange) send() (*http.Response, error) {
 		repeatable = false
 	}
 	return nil, unserved(last)
-}
-
-// hangTime is how long a client has to wait before it counts against the target that the client gives up. That is all
-// that is seen of a program that hangs, since responses have no timeout.
-const hangTime = time.Second
-
-// isTargetsFault reports whether an attempt has failed for another reason than its client.
-func (x *exchange) isTargetsFault(begin time.Time, response *http.Response, err error) bool {
-	switch {
-	case x.upload != nil && x.upload.broken.Load():
-		return false
-	case x.clientLeft():
-		return time.Since(begin) >= hangTime
-	}
-	return err != nil || response.StatusCode >= http.StatusInternalServerError
 }
 
 func unserved(last error) error {
@@ -167,6 +154,7 @@ func (x *exchange) bodyUnread() bool {
 
 // release ends the current attempt, and keeps its connection if that is reusable.
 func (x *exchange) release(reusable bool) {
+	x.attempt.end(false)
 	if x.conn != nil {
 		watched := x.unwatch != nil && x.unwatch()
 		if !reusable || !watched || x.conn.in.Buffered() > 0 || x.target.draining.Load() || !x.target.idle.put(x.conn) {
@@ -179,7 +167,7 @@ func (x *exchange) release(reusable bool) {
 	if x.target != nil {
 		x.visit.release(x.target)
 	}
-	x.target, x.conn, x.unwatch = nil, nil, nil
+	x.target, x.conn, x.unwatch, x.attempt = nil, nil, nil, nil
 }
 
 // end ends the exchange, however far it has come.

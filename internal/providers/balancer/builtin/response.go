@@ -142,7 +142,11 @@ func (x *exchange) closeIfNeeded() {
 
 // isStream reports whether a response may last as long as its client likes.
 func isStream(response *http.Response) bool {
-	return response.ContentLength < 0 || strings.HasPrefix(response.Header.Get("Content-Type"), "text/event-stream")
+	return response.ContentLength < 0 || isEventStream(response)
+}
+
+func isEventStream(response *http.Response) bool {
+	return strings.HasPrefix(response.Header.Get("Content-Type"), "text/event-stream")
 }
 
 // tunnel connects the client with the target after an upgrade, until both directions have ended.

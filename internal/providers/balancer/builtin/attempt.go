@@ -1,0 +1,102 @@
+package builtin
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+// hangTime is how long a target may be silent before an attempt has stalled. Responses have no timeout.
+const hangTime = time.Second
+
+// attempt follows a request on one target to the end of the response, and counts it for the target's cohort. It is nil
+// outside of refreshes.
+type attempt struct {
+	x      *exchange
+	cohort *cohort
+	begin  time.Time
+	timer  *time.Timer // runs while the exchange waits for the target, and not for the client
+	body   io.Reader
+	state  atomic.Int32
+}
+
+const (
+	attemptOpen = iota
+	attemptStalled
+	attemptResumed // further pauses are those of a stream
+	attemptEnded
+)
+
+func (x *exchange) startAttempt(c *cohort, begin time.Time) *attempt {
+	if c == nil {
+		return nil
+	}
+	c.requests.Add(1)
+	a := &attempt{x: x, cohort: c, begin: begin}
+	a.timer = time.AfterFunc(hangTime, func() {
+		if a.state.CompareAndSwap(attemptOpen, attemptStalled) {
+			c.stalled.Add(1)
+		}
+	})
+	return a
+}
+
+// head takes the result of readHead, and goes on to watch the body if the outcome depends on it.
+func (a *attempt) head(response *http.Response, err error) {
+	if a == nil {
+		return
+	}
+	a.cohort.latency[providers.LatencyBucket(time.Since(a.begin))].Add(1)
+	switch {
+	case err != nil, response.StatusCode >= http.StatusInternalServerError:
+		a.end(true)
+	case response.StatusCode >= http.StatusBadRequest:
+		a.end(false)
+		a.cohort.clientErrors.Add(1)
+	case response.Body == http.NoBody, isEventStream(response):
+		a.end(false)
+	default:
+		a.progress()
+		a.body, response.Body = response.Body, io.NopCloser(a)
+	}
+}
+
+// Read reads the body of the response.
+func (a *attempt) Read(p []byte) (int, error) {
+	a.timer.Reset(hangTime)
+	n, err := a.body.Read(p)
+	a.progress()
+	if err != nil {
+		a.end(!errors.Is(err, io.EOF))
+	}
+	return n, err
+}
+
+func (a *attempt) progress() {
+	a.timer.Stop()
+	if !a.x.clientLeft() && a.state.CompareAndSwap(attemptStalled, attemptResumed) {
+		a.cohort.resumed.Add(1)
+	}
+}
+
+// end counts the outcome, once.
+func (a *attempt) end(failed bool) {
+	if a == nil {
+		return
+	}
+	a.progress()
+	badUpload := a.x.upload != nil && a.x.upload.broken.Load()
+	switch state := a.state.Swap(attemptEnded); {
+	case state == attemptEnded, badUpload:
+	case a.x.target.draining.Load(): // its stop cuts what is still open
+	case state == attemptStalled:
+		a.cohort.abandoned.Add(1)
+		a.cohort.errors.Add(1)
+	case failed && !a.x.clientLeft():
+		a.cohort.errors.Add(1)
+	}
+}

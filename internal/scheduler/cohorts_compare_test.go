@@ -1,0 +1,168 @@
+package scheduler
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
+)
+
+// reply is what a client gets. The status 0 means that it gives up.
+type reply struct {
+	status int
+	after  time.Duration
+}
+
+// program replies to the nth request of a second. The canary serves from second 0.
+type program func(second, n int) reply
+
+// deployUnderLoad deploys to three instances with default waits, and returns how and when the refresh has ended.
+func deployUnderLoad(older, newer program, perTarget int) string {
+	s := story.Run("configuration web ports=80 image=v1", "group web max=9 desired=3 configuration=web pools=edge/web", "drive")
+	s.MustDo(func(tx *fsm.Tx) error {
+		_, err := s.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, control.GroupName{Namespace: "default", ID: "web"}, func(g *autoscaling.GroupSpec) {
+			g.Rollout = new(autoscaling.DefaultRollout())
+			g.Rollout.OnChange, g.Rollout.MaxLatencyFactor = true, 3
+		}))
+		return err
+	})
+	s.Exec("update-configuration web ports=80 image=v2")
+	group := s.Group("web").UID
+	newName, oldName := plan.Cohorts(s.Group("web"))
+	programs, counts := map[string]program{newName: newer, oldName: older}, map[string]*providers.CohortCounts{}
+	for name := range programs {
+		counts[name] = &providers.CohortCounts{Latencies: make(providers.Latencies, providers.LatencyBuckets)}
+	}
+	var c cohorts
+	var before map[poolKey]reading
+	ending := map[int][]func(){}
+	for second := -20; second < 600; second++ {
+		for _, target := range plan.PoolShares(s.View().Reader, group)[0].Targets {
+			for n := range perTarget {
+				r, cohort := programs[target.Cohort](second, n), counts[target.Cohort]
+				cohort.Requests++
+				if r.after >= time.Second {
+					cohort.Stalled++
+				}
+				end := second + int(r.after.Seconds())
+				ending[end] = append(ending[end], func() { r.count(cohort) })
+			}
+		}
+		for _, end := range ending[second] {
+			end()
+		}
+		time.Sleep(time.Second)
+		s.Advance(time.Second)
+		if second%2 == 0 {
+			continue
+		}
+		read := map[string]providers.CohortCounts{}
+		for name, cohort := range counts {
+			read[name] = *cohort
+			cohort.Latencies = slices.Clone(cohort.Latencies)
+		}
+		now := map[poolKey]reading{{"edge", "web"}: {time.Now(), map[string]providers.Traffic{"n1": {Cohorts: read}}}}
+		c.add(before, now)
+		before = now
+		for busy := second >= -1; busy; {
+			due := plan.Look(s.View().Reader, group, s.Now, plan.Outside{Traffic: c.compare, Totals: c.totals}).Decisions
+			busy = len(due) > 0
+			for _, d := range due {
+				s.MustDo(func(tx *fsm.Tx) error { return d.Apply(tx, s.Ops) })
+			}
+			for i := range s.View().Instances(group) {
+				if i.State != autoscaling.InService && i.State != autoscaling.Initial {
+					s.Write(func(tx *fsm.Tx) { controltest.Answer(tx, s.Ops, i) })
+					busy = true
+				}
+			}
+		}
+		if f := s.Group("web").Refresh; !f.Runs() {
+			return fmt.Sprintf("%s after %ds: %s", f.State, second+1, f.Message())
+		}
+	}
+	return "no end"
+}
+
+func (r reply) count(c *providers.CohortCounts) {
+	c.Latencies[providers.LatencyBucket(r.after)]++
+	switch r.status {
+	case 0:
+		c.Abandoned++
+		c.Errors++
+		return
+	case 404:
+		c.ClientErrors++
+	case 500:
+		c.Errors++
+	}
+	if r.after >= time.Second {
+		c.Resumed++
+	}
+}
+
+func TestADeployIsJudgedByWhatClientsGot(t *testing.T) {
+	// during gives some of ten requests the reply for a time.
+	during := func(from, to, some int, r reply) program {
+		return func(second, n int) reply {
+			if second >= from && second < to && n < some {
+				return r
+			}
+			return reply{200, time.Millisecond}
+		}
+	}
+	always := func(some int, r reply) program { return during(-99, 999, some, r) }
+	good, hang, slow := always(0, reply{}), reply{0, time.Minute}, reply{200, 300 * time.Millisecond}
+	const passes = `^SUCCESSFUL after \d+s: $`
+	for name, c := range map[string]struct {
+		older, newer program // older is nil if both behave alike
+		want         string
+	}{
+		"good":                    {good, good, "^SUCCESSFUL after 60s: $"},
+		"hangs":                   {good, always(10, hang), "^ROLLED_BACK after 20s: 100 % .* no complete response"},
+		"one path hangs":          {good, always(3, hang), "^ROLLED_BACK"},
+		"clients wait for ever":   {good, always(3, reply{0, time.Hour}), "^ROLLED_BACK after 150s: 30 %"},
+		"hangs beside long polls": {always(3, reply{200, 25 * time.Second}), always(10, hang), "^ROLLED_BACK after 20s"},
+		"a slow program hangs":    {always(10, reply{200, 2 * time.Second}), always(10, hang), "^ROLLED_BACK"},
+		"long polls":              {nil, always(5, reply{200, 25 * time.Second}), passes},
+		"only long polls":         {nil, always(10, reply{200, 55 * time.Second}), passes},
+		"polls that clients end":  {nil, always(5, reply{0, 52 * time.Second}), passes},
+		"adds long polls":         {always(10, slow), always(1, reply{200, 25 * time.Second}), passes},
+		"errors beside polls":     {always(5, hang), always(3, reply{status: 500}), "^ROLLED_BACK .* failed"},
+		"only 404":                {always(3, reply{status: 404}), always(10, reply{status: 404}), "^ROLLED_BACK .* 4xx"},
+		"more 404":                {good, always(7, reply{status: 404}), passes},
+		"404 as before":           {nil, always(10, reply{status: 404}), passes},
+		"outage":                  {nil, during(3, 999, 10, reply{status: 500}), passes},
+		"late outage":             {nil, during(26, 999, 10, reply{status: 500}), passes},
+		"outage that hangs":       {nil, during(20, 999, 10, reply{0, 5 * time.Second}), passes},
+		"slow database":           {nil, during(20, 999, 10, slow), passes},
+		"slow start":              {good, during(0, 10, 10, slow), passes},
+		"slow":                    {good, always(10, slow), `^ROLLED_BACK after 3\ds: the p90`},
+	} {
+		if c.older == nil {
+			c.older = c.newer
+		}
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				if got := deployUnderLoad(c.older, c.newer, 10); !regexp.MustCompile(c.want).MatchString(got) {
+					t.Errorf("got %q, want %s", got, c.want)
+				}
+			})
+		})
+	}
+	bubble.Test(t, func(t *testing.T) {
+		if got := deployUnderLoad(good, good, 0); !regexp.MustCompile("^SUCCESSFUL .* too little traffic").MatchString(got) {
+			t.Errorf("without requests: %s", got)
+		}
+	})
+}

@@ -1,0 +1,68 @@
+package upkeep
+
+import (
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+const (
+	// checkSpread is how far apart the checks of two instances may show the start or the end of one outage.
+	checkSpread = 10 * time.Second
+	// outageTimeout bounds the wait for an outage, since the new version may be its cause.
+	outageTimeout = 10 * time.Minute
+)
+
+// A refresh whose new instances fail their checks goes through these phases. Its Progress has the phase, and its
+// ProgressTime the start. It fails if a phase times out, and continues from the last two when the checks pass.
+//
+//	suspect ─► outage (old instances fail, too) ─► recovery (they pass again)
+var (
+	phaseSuspect  = note.RefreshComparesChecks()
+	phaseOutage   = note.RefreshWaitsForOutage()
+	phaseRecovery = note.RefreshWaitsForRecovery()
+)
+
+// comparesChecks reports whether the refresh is in one of the phases. No instance is replaced for a failed check then.
+func comparesChecks(f *autoscaling.RefreshStatus) bool {
+	return f.Advances() && slices.Contains([]note.Note{phaseSuspect, phaseOutage, phaseRecovery}, f.Progress)
+}
+
+// oldOnesFail reports whether at least half of the old instances fail a check, or none of them gets into service.
+func (t *RefreshTally) oldOnesFail() bool { return t.remaining > 0 && t.oldFailing >= t.oldSound }
+
+// judgeChecks tells a bad version from an outage that both versions have. It reports false if the refresh may continue.
+func (d *refreshDecision) judgeChecks() (*RefreshStep, bool) {
+	phase, cause := d.f.Progress, d.describeFailed(d.f.Failures+d.failing)
+	hold := func(next note.Note) (*RefreshStep, bool) {
+		return &RefreshStep{kind: stepHold, message: next, failure: d.lastFailure()}, true
+	}
+	timeout := checkSpread
+	if lifecycle.Probes(d.g) {
+		timeout += d.g.HealthCheck.Probe.Interval
+	}
+	switch {
+	case phase == phaseSuspect && d.oldOnesFail():
+		return hold(phaseOutage)
+	case phase == phaseSuspect && cause == "":
+		cause = d.f.LastFailure // a version that fails under load recovers while it gets no requests
+	case cause == "":
+		return nil, false
+	case d.remaining == 0:
+		return d.fail(cause), true
+	case !comparesChecks(d.f):
+		return hold(phaseSuspect)
+	case phase == phaseOutage && !d.oldOnesFail():
+		return hold(phaseRecovery)
+	case phase == phaseOutage:
+		timeout = outageTimeout
+	}
+	if limit := d.f.ProgressTime.Add(timeout); d.now < limit {
+		d.wakeAt(limit)
+		return nil, true
+	}
+	return d.fail(cause), true
+}

@@ -1,0 +1,69 @@
+package upkeep_test
+
+import (
+	"testing"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/reports"
+)
+
+// check reports the result of the pool's check for all instances of the image.
+func (d deployment) check(image string, healthy bool) {
+	for i := range d.View().Instances(d.Group("web").UID) {
+		if d.image(i) == image {
+			d.Write(func(tx *fsm.Tx) {
+				reports.RecordTargetHealth(tx, reports.Health{
+					Group: i.Group, Instance: i.ID, Provider: "edge", Pool: "web", Healthy: healthy, Message: "status 500",
+				})
+			})
+		}
+	}
+	d.Drive()
+}
+
+func TestFailedChecksCountOnlyIfTheOldInstancesPassTheirs(t *testing.T) {
+	const canary, rolledBack = "1 CANARY: 3×v1 1×v2, launches v1", "1 ROLLED_BACK: 3×v1, launches v1, not rolled out"
+	for name, then := range map[string]func(deployment){
+		"bad version": func(d deployment) { d.run("advance 8s"); d.want(rolledBack, "status 500") },
+		"recovers without requests": func(d deployment) {
+			d.check("v2", true)
+			d.run("advance 8s")
+			d.want(rolledBack, "status 500")
+		},
+		"outage": func(d deployment) {
+			d.check("v1", false)
+			d.run("advance 9m")
+			d.want(canary, "both versions")
+			d.check("v1", true)
+			d.run("advance 2s")
+			d.check("v2", true)
+			d.want(canary, "watching the canaries")
+			d.run("advance 30s; drive; advance 30s")
+			d.want("1 SUCCESSFUL: 3×v2, launches v2")
+		},
+		"only the old ones recover": func(d deployment) {
+			d.check("v1", false)
+			d.check("v1", true)
+			d.run("advance 10s")
+			d.want(rolledBack, "status 500")
+		},
+		"endless outage": func(d deployment) {
+			d.check("v1", false)
+			d.run("advance 10m")
+			d.want(rolledBack, "old instances fail")
+		},
+	} {
+		for _, by := range []autoscaling.HealthType{autoscaling.HealthProvider, autoscaling.HealthBalancer} {
+			t.Run(name+"/"+string(by), func(t *testing.T) {
+				d := newDeployment(t, "desired=3", nil)
+				d.edit(func(g *autoscaling.GroupSpec) { g.HealthCheck.Types = []autoscaling.HealthType{by} })
+				d.apply("v2")
+				d.check("v2", false)
+				d.run("advance 2s")
+				d.want(canary)
+				then(d)
+			})
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package upkeep
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+)
+
+const (
+	nearlyAll = 0.9
+	// hangTimeout is how long new instances may leave nearly all requests unanswered.
+	hangTimeout = 20 * time.Second
+	// maxExtension is how much longer a wait lasts while the traffic is in doubt: a long poll, and then a window.
+	maxExtension = time.Minute + autoscaling.RefreshWindow
+	// minCompared is the number of requests below which a comparison finds only a version that fails most of them.
+	minCompared = 20
+)
+
+// Traffic is what clients got from the new and the old instances over the same time.
+type Traffic struct {
+	autoscaling.RefreshTraffic
+	NewShares, OldShares Shares
+	HasOldShares         bool
+	Warm                 autoscaling.CohortTraffic // the part of New after the warm-up
+}
+
+// Shares has the share of requests with each outcome, from 0 to 1.
+type Shares [outcomes]float64
+
+// The outcomes of a request. It may have several.
+const (
+	OutcomeError       = iota
+	OutcomeClientError // a status from 400 to 499
+	OutcomeStalled     // the instance was silent for a second
+	OutcomeUnanswered  // stalled, and the client got nothing since
+	OutcomeAbandoned   // unanswered, and the client has left; also an error
+	outcomes
+)
+
+// exceeds reports whether the outcome's share among new requests is above another by more than limit and chance allow.
+func (t Traffic) exceeds(outcome int, share float64, limits autoscaling.Rollout) bool {
+	n := int64(t.NewShares[outcome]*float64(t.New.Requests) + 0.5)
+	return t.HasOldShares && n >= minErrors && 100*(wilsonLowerBound(n, t.New.Requests)-share) > limits.MaxErrorPercent
+}
+
+func (t Traffic) describe(as func(...any) note.Note, outcome int) note.Note {
+	return as(int(100*t.NewShares[outcome]+0.5), t.New.Requests, int(100*t.OldShares[outcome]+0.5))
+}
+
+// Failure returns how the responses of the new instances are worse; "": they are not.
+func (t Traffic) Failure(limits autoscaling.Rollout) note.Note {
+	is, was := t.NewShares, t.OldShares
+	onlyNewRefuse := is[OutcomeClientError] >= nearlyAll && was[OutcomeClientError] < nearlyAll
+	if onlyNewRefuse && t.exceeds(OutcomeClientError, was[OutcomeClientError], limits) {
+		return t.describe(note.RefreshClientErrors, OutcomeClientError)
+	}
+	outage := max(0, was[OutcomeError]-float64(t.Old.Errors)/float64(max(t.Old.Requests, 1)))
+	longPolls := min(is[OutcomeAbandoned], was[OutcomeUnanswered]-was[OutcomeAbandoned])
+	limits.MaxErrorPercent += 100 * (outage + longPolls)
+	oldP90IsOpen := was[OutcomeStalled] >= 0.1 && t.Old.LatencyP90 < time.Second // their long polls have not ended
+	if oldP90IsOpen || !isSlower(limits, t.Warm, t.Old) {
+		limits.MaxLatencyFactor = 0
+	}
+	return JudgeTraffic(limits, t.RefreshTraffic)
+}
+
+// judgeWait fails or extends a wait for what only time tells: a hang from a long poll, and a slow version from a slow
+// start. It reports false if the traffic gives no reason.
+func (d *refreshDecision) judgeWait(end autoscaling.Time) (*RefreshStep, bool) {
+	t, limits := d.traffic, d.g.RolloutOrDefault()
+	compared := t.HasOldShares && limits.MaxErrorPercent < 100
+	// Silence counts with few requests, too: clients that wait may send no more.
+	silent := compared && t.NewShares[OutcomeUnanswered] >= nearlyAll && t.OldShares[OutcomeUnanswered] < 0.5
+	waiting := t.exceeds(OutcomeUnanswered, t.OldShares[OutcomeStalled], limits)
+	unanswered := silent || waiting
+	hangs := silent && waiting && d.now >= d.f.WaitTime.Add(hangTimeout)
+	startsSlowly := isSlower(limits, t.New, t.Old) && t.Warm.Requests < minLatencyRequests
+	switch {
+	case end == 0, d.f.Approved:
+	case hangs, unanswered && d.now >= end.Add(maxExtension):
+		return d.fail(t.describe(note.RefreshUnanswered, OutcomeUnanswered)), true
+	case d.now < end:
+	case unanswered:
+		return d.update(&RefreshStep{kind: stepWait, message: note.RefreshWaitsForResponses()}), true
+	case startsSlowly && d.now < end.Add(d.warmup()+maxExtension):
+		return d.update(&RefreshStep{kind: stepWait, message: note.RefreshWaitsForWarmup()}), true
+	}
+	return nil, false
+}
+
+// warmup returns how long a new instance may be slow. The default for rules, the cooldown, would outlast most refreshes.
+func (t *RefreshTally) warmup() time.Duration {
+	byDefault := min(t.g.RolloutOrDefault().CheckpointDelay, autoscaling.DefaultRollout().CheckpointDelay)
+	return max(cmp.Or(t.g.DefaultWarmup, byDefault), t.g.HealthCheck.GracePeriod)
+}
+
+// WarmFor returns how long all new instances have been warm. It is not positive while one warms up.
+func (t *RefreshTally) WarmFor() time.Duration {
+	return t.now.Sub(max(t.lastEntry, t.f.StartTime)) - t.warmup()
+}
+
+// describeSuccess returns what the comparison could not tell; "": it had enough requests, or the group has no pool.
+func (d *refreshDecision) describeSuccess() note.Note {
+	is, was := d.traffic.New.Requests, d.traffic.Old.Requests
+	if len(d.g.Balancers) == 0 || min(is, was) >= minCompared {
+		return ""
+	}
+	return note.RefreshTooLittleTraffic(is, was, minCompared)
+}
