@@ -51,7 +51,7 @@ const (
 // The level comes first, so that an older version reads it before anything that it does
 // not know.
 var kinds = []*recordKind{
-	newKind(kindLevel, "state level", fromRunning, topicNone, levels),
+	newKind(kindLevel, "state level", fromRunning, topicStores, levels),
 	newKind(kindCluster, "cluster", fromRunning, topicNone, clusters),
 	newKind(kindNode, "node", fromRunning, topicNodes, nodes),
 	newKind(kindStore, "provider store", fromRunning, topicStores, providerStores),
@@ -61,7 +61,7 @@ var kinds = []*recordKind{
 	newKind(kindBootstrap, "bootstrap", fromRunning, topicNone, bootstraps),
 	newKind(kindInstanceKey, "instance key", fromRunning, topicNone, instanceKeys),
 	newKind(kindSecret, "secret", fromSnapshot, topicNone, secrets),
-	newKind(kindConfiguration, "configuration", fromSnapshot, topicNone, configurations),
+	newKind(kindConfiguration, "configuration", fromSnapshot, topicConfiguration, configurations),
 	newKind(kindVersion, "configuration version", fromSnapshot, topicNone, versions),
 	newKind(kindGroup, "group", fromSnapshot, topicGroup, groups),
 	newKind(kindRule, "rule", fromSnapshot, topicGroup, rules.records()),

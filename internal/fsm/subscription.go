@@ -14,7 +14,9 @@ type Change struct {
 	All     bool              // a snapshot was restored: everything may have changed
 	Events  bool
 	Nodes   bool
-	Stores  bool // of providers
+	Stores  bool // of providers, their hosts, or the state level: what every group may depend on
+
+	Configurations []autoscaling.UID // sorted
 }
 
 // Subscription collects applied changes, each group and target once. Ready receives a
@@ -117,12 +119,13 @@ const (
 	topicEvents
 	topicNodes
 	topicStores
+	topicConfiguration
 )
 
 // touched is what batches changed.
 type touched struct {
-	groups, targets            uidSet
-	all, events, nodes, stores bool
+	groups, targets, configurations uidSet
+	all, events, nodes, stores      bool
 }
 
 // uidSet is a set that is cheap to add to. It removes repeated uids only when it is read or full.
@@ -161,6 +164,8 @@ func (t *touched) add(k *recordKind, id key) {
 		t.nodes = true
 	case topicStores:
 		t.stores = true
+	case topicConfiguration:
+		t.configurations.add(autoscaling.UID(id.a))
 	}
 }
 
@@ -171,6 +176,9 @@ func (t *touched) merge(other *touched) {
 	for _, uid := range other.targets {
 		t.targets.add(uid)
 	}
+	for _, uid := range other.configurations {
+		t.configurations.add(uid)
+	}
 	t.all = t.all || other.all
 	t.events = t.events || other.events
 	t.nodes = t.nodes || other.nodes
@@ -179,11 +187,11 @@ func (t *touched) merge(other *touched) {
 
 func (t *touched) change() Change {
 	return Change{
-		Groups: t.groups.sorted(), Targets: t.targets.sorted(),
+		Groups: t.groups.sorted(), Targets: t.targets.sorted(), Configurations: t.configurations.sorted(),
 		All: t.all, Events: t.events, Nodes: t.nodes, Stores: t.stores,
 	}
 }
 
 func (t *touched) empty() bool {
-	return len(t.groups) == 0 && len(t.targets) == 0 && !t.all && !t.events && !t.nodes && !t.stores
+	return len(t.groups)+len(t.targets)+len(t.configurations) == 0 && !t.all && !t.events && !t.nodes && !t.stores
 }

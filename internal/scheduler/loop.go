@@ -119,6 +119,11 @@ func (t *term) loop(ctx context.Context) {
 			if change.All || change.Stores {
 				t.survey()
 			}
+			for _, uid := range change.Configurations { // a new version need not change the records of its groups
+				for g := range t.State.View().GroupsUsing(uid) {
+					t.mark(t.group(g.UID))
+				}
+			}
 			t.markChanged(ctx, change.Groups)
 		case <-t.inbox.ready:
 			for _, fn := range t.inbox.take() {

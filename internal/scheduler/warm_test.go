@@ -12,6 +12,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
@@ -304,4 +306,30 @@ func TestAnInstanceIsParkedWhenThePortOfItsBalancerAccepts(t *testing.T) {
 	}
 	defer ready.Close()
 	wait("it is parked", func(i *autoscaling.Instance) bool { return i.State == autoscaling.Warmed })
+}
+
+func (f *fixture) newVersion(configuration string) {
+	f.must(func(tx *fsm.Tx) error {
+		name := control.ConfigurationName{Namespace: "default", ID: configuration}
+		edit := func(t *autoscaling.Template) { t.UserData += "x" }
+		_, _, err := f.ops.UpdateConfiguration(tx, controltest.EditConfiguration(tx.Reader, name, edit))
+		return err
+	})
+}
+
+func TestANewVersionReachesAnIdleWarmPool(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, options{})
+		f.configure()
+		f.lead()
+		defer f.resign()
+		g := f.warmGroup("web", 0, warmPool(1, false))
+		f.waitForPool(g, 0, 1)
+		time.Sleep(time.Minute)
+		f.newVersion("app")
+		time.Sleep(5 * time.Second)
+		if all := f.instances(g); len(all) != 1 || all[0].Version != 2 {
+			t.Error(f.dump())
+		}
+	})
 }
