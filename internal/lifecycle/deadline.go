@@ -41,6 +41,9 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 		FailWarm(tx, i, describeParkingTimeout(i))
 	case i.State == autoscaling.TerminatingProceed, i.State == autoscaling.Detaching && i.Step != autoscaling.StepDrain:
 		retryRemoval(tx, &c)
+	case wouldFreezeClients(i):
+		setBalancers(&c, autoscaling.AttachmentRemoving, autoscaling.AttachmentDraining)
+		EnterState(tx, &c, autoscaling.Terminating, note.DrainTimedOut())
 	case HasBalancerIn(i, autoscaling.AttachmentDraining):
 		setBalancers(&c, autoscaling.AttachmentRemoving, autoscaling.AttachmentDraining)
 		c.Deadline = tx.Now().Add(DeregisterPatience)

@@ -78,6 +78,13 @@ func reuse(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, a *autosca
 	return true
 }
 
+// wouldFreezeClients reports whether parking the instance now would leave connections open that nothing responds to.
+// Only the end of its program closes them with every type of balancer.
+func wouldFreezeClients(i *autoscaling.Instance) bool {
+	freezes := i.State == autoscaling.Parking && i.ParkMode != autoscaling.ParkStopped
+	return freezes && HasBalancerIn(i, autoscaling.AttachmentDraining)
+}
+
 // ReasonModeLacking is the reason of the condition WARM_POOL_SHORT while the provider lacks the pool's mode.
 const ReasonModeLacking = "MODE_UNSUPPORTED"
 
