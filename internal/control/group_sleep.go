@@ -43,8 +43,16 @@ func newTrafficRequest(action note.Note) capacityRequest {
 }
 
 // CountsIdleTime reports whether time without requests counts towards the group's idle_time now.
-func CountsIdleTime(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.HoldsRequests() && g.Min == 0 && g.Desired > 0 && !g.Refresh.Runs() && r.Counts(g.UID).ByState[autoscaling.InService] > 0
+func CountsIdleTime(g *autoscaling.Group) bool {
+	return g.HoldsRequests() && g.Min == 0 && g.Desired > 0 && !g.Refresh.Runs()
+}
+
+// IsStalled reports whether no instance of the group serves or starts, and a condition says why.
+func IsStalled(r fsm.Reader, g *autoscaling.Group) bool {
+	c := r.Counts(g.UID)
+	held := lifecycle.HasCondition(g, autoscaling.ConditionBelowDesired) ||
+		lifecycle.HasCondition(g, autoscaling.ConditionNoCapacity)
+	return held && c.Counted == c.ByState[autoscaling.Initial]
 }
 
 // MaySleep reports whether a group may sleep once it is idle. One that could not be woken does not. Neither does one with
@@ -52,7 +60,7 @@ func CountsIdleTime(r fsm.Reader, g *autoscaling.Group) bool {
 func (o Operations) MaySleep(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	needed := []autoscaling.Process{autoscaling.ProcessTerminate, autoscaling.ProcessLaunch, autoscaling.ProcessLoadBalancer}
 	isSuspended := func(p autoscaling.Process) bool { return lifecycle.Suspends(g, p) }
-	if !CountsIdleTime(r, g) || slices.ContainsFunc(needed, isSuspended) || hasOpenWindow(r, g, now) {
+	if !CountsIdleTime(g) || slices.ContainsFunc(needed, isSuspended) || hasOpenWindow(r, g, now) {
 		return false
 	}
 	for i := range r.Instances(g.UID) {

@@ -76,7 +76,7 @@ func TestSleepAndWakePassEveryCooldownAndStartNone(t *testing.T) {
 func TestWhatKeepsAnIdleGroupAwake(t *testing.T) {
 	for _, script := range []string{
 		"update web min=1", "pause web", "protect web i1", "suspend web LAUNCH", "suspend web TERMINATE", "suspend web LOAD_BALANCER",
-		"pool edge/web problem=gone", "advance 60s; break error=boom; gone i1; drive",
+		"pool edge/web problem=gone",
 	} {
 		s := newSleepy(t)
 		if out := s.ExecAll(script); strings.Contains(out, "! ") || s.sleep() != 1 {

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 const (
@@ -37,6 +38,36 @@ type idleGroup struct {
 	requests   uint64
 	since      time.Time // when it became idle; zero: it is not
 	notBefore  time.Time // of the next attempt in this generation
+
+	failures int32     // the group's failed launches when it became idle
+	serving  time.Time // since when an instance is in service; zero: none is
+}
+
+// observe follows the group's requests and instances.
+func (w *idleGroup) observe(r fsm.Reader, g *autoscaling.Group, sum providers.Demand, complete bool, now time.Time) {
+	switch {
+	case !complete || sum.Open > 0 || !control.CountsIdleTime(g):
+		w.since = time.Time{}
+	case w.since.IsZero() || sum.Requests != w.requests:
+		w.since, w.requests, w.failures = now, sum.Requests, g.LaunchFailures
+	}
+	if r.Counts(g.UID).ByState[autoscaling.InService] == 0 {
+		w.serving = time.Time{}
+	} else if w.serving.IsZero() {
+		w.serving = now
+	}
+}
+
+// isIdle reports whether the group has had no request for its idle_time. A launch that is only slow keeps it awake.
+func (w *idleGroup) isIdle(r fsm.Reader, g *autoscaling.Group, now time.Time) bool {
+	lasted := func(since time.Time) bool { return !since.IsZero() && now.Sub(since) >= g.ScaleToZero.IdleTime }
+	if !lasted(w.since) {
+		return false
+	}
+	if w.serving.IsZero() {
+		return g.LaunchFailures > w.failures || control.IsStalled(r, g)
+	}
+	return lasted(w.serving)
 }
 
 func newDemand(t *term) *demand {
@@ -106,18 +137,16 @@ func (d *demand) turn(groups []*idleGroup, now time.Time) (changes []func(*fsm.T
 		if g.Generation != w.generation {
 			*w = idleGroup{uid: w.uid, generation: g.Generation}
 		}
-		switch {
-		case !complete || sum.Open > 0 || !control.CountsIdleTime(view.Reader, g):
-			w.since = time.Time{}
-		case w.since.IsZero() || sum.Requests != w.requests:
-			w.since, w.requests = now, sum.Requests
-		}
+		w.observe(view.Reader, g, sum, complete, now)
 		switch {
 		case now.Before(w.notBefore):
 		case sum.Held > 0 && g.IsAsleep():
 			w.notBefore = now.Add(demandRetry)
 			changes = append(changes, func(tx *fsm.Tx) { o.Wake(tx, g.UID) })
-		case !w.since.IsZero() && now.Sub(w.since) >= g.ScaleToZero.IdleTime:
+		case sum.Held > 0 && upkeep.HurryDue(view.Reader, g, d.t.Now()):
+			w.notBefore = now.Add(demandRetry)
+			changes = append(changes, func(tx *fsm.Tx) { upkeep.Hurry(tx, g.UID) })
+		case w.isIdle(view.Reader, g, now):
 			w.notBefore = now.Add(demandRetry)
 			if o.MaySleep(view.Reader, g, d.t.Now()) {
 				changes = append(changes, func(tx *fsm.Tx) { o.Sleep(tx, g.UID, g.Generation) })
