@@ -17,13 +17,18 @@ var hosts = flat(
 type hostShare struct {
 	provider, host string
 	taken          autoscaling.Resources
+	leaving        int64 // instances
 }
 
 func shareOf(i *autoscaling.Instance) hostShare {
 	if i == nil || i.Taken() == (autoscaling.Resources{}) {
 		return hostShare{}
 	}
-	return hostShare{i.Provider, i.Host, i.Taken()}
+	share := hostShare{provider: i.Provider, host: i.Host, taken: i.Taken()}
+	if i.State.LeavingForGood() {
+		share.leaving = 1
+	}
+	return share
 }
 
 // countOnHosts keeps what the instances take of their hosts when next replaces the record
@@ -49,6 +54,7 @@ func (s *shard) useHost(h hostShare, by int64) {
 	if !found {
 		s.hosts = slices.Insert(s.hosts, at, hostShare{provider: h.provider, host: h.host})
 	}
+	s.hosts[at].leaving += by * h.leaving
 	if s.hosts[at].taken = s.hosts[at].taken.Plus(h.taken, by); s.hosts[at].taken == (autoscaling.Resources{}) {
 		s.hosts = slices.Delete(s.hosts, at, at+1)
 	}
@@ -63,6 +69,13 @@ func compareHosts(a, b hostShare) int {
 
 func (st *state) useHost(h hostShare, by int64) {
 	id := name(h.provider, h.host)
+	if h.leaving > 0 {
+		if n, _ := st.hostExits.get(id); n+by*h.leaving == 0 {
+			st.hostExits.delete(st.mutable, id)
+		} else {
+			edit(&st.hostExits, st.mutable).set(id, n+by*h.leaving)
+		}
+	}
 	taken, _ := st.hostUse.get(id)
 	if taken = taken.Plus(h.taken, by); taken == (autoscaling.Resources{}) {
 		st.hostUse.delete(st.mutable, id)
@@ -91,6 +104,13 @@ func (r Reader) HostUse(group autoscaling.UID, provider, id string) (all, own au
 		own = shares[at].taken
 	}
 	return all, own
+}
+
+// StayingOnHost returns how many live instances of a host are not being terminated.
+func (r Reader) StayingOnHost(provider, id string) int64 {
+	all, _ := r.st.hostUse.get(name(provider, id))
+	leaving, _ := r.st.hostExits.get(name(provider, id))
+	return all.Instances - leaving
 }
 
 // HostsOfGroup returns the hosts with live instances of the group, by provider and id.

@@ -37,6 +37,7 @@ type state struct {
 	users         table[string, autoscaling.UID]   // by namespace, configuration's id, group's id; without DELETED groups
 
 	hostUse    table[string, autoscaling.Resources] // by provider, host; without those that hold nothing
+	hostExits  table[string, int64]                 // likewise, the instances that are leaving
 	existing   table[string, int32]                 // instances that exist, by namespace; without those that have none
 	instances  locator
 	addresses  table[string, struct{}]                        // by IP address, instance

@@ -146,7 +146,7 @@ func crowdOf(r fsm.Reader, group autoscaling.UID, replaced map[autoscaling.Insta
 // has room, is passed over.
 func (p *placements) find(zones []string, most int32) (zone string, found autoscaling.InstanceType, ok bool) {
 	for len(zones) > 0 {
-		zone = placement.PickZone(p.policy, zones, p.crowd)
+		zone = p.hosts.PickZone(p.policy, zones, p.crowd)
 		for _, t := range p.types[zone] {
 			if capacityOf(t) <= most && p.hosts.HaveRoom(zone) {
 				return zone, t, true

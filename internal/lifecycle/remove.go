@@ -107,12 +107,14 @@ func PickVictims(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bool)
 		return pickSurplus(r, load, g, a.ToRemove)
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, NewestLaunchFirst: a.Trigger.Kind == autoscaling.TriggerRule}
+	rules.Staying = r.StayingOnHost
 	return placement.PickVictims(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove)
 }
 
 func pickSurplus(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bool), g *autoscaling.Group, n int32) []placement.Choice {
 	live, spared := removableSurplus(r, g)
-	return placement.PickVictims(placement.VictimRules{Group: WithZones(r, g), Load: load, Spare: spared}, live, n)
+	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Spare: spared, Staying: r.StayingOnHost}
+	return placement.PickVictims(rules, live, n)
 }
 
 // removableSurplus returns the instances that surplus is picked from, and those of them
@@ -140,7 +142,7 @@ func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32) int32 {
 		return found
 	}
 	live, spared := removableSurplus(r, g)
-	rules := placement.VictimRules{Group: WithZones(r, g), Spare: spared}
+	rules := placement.VictimRules{Group: WithZones(r, g), Spare: spared, Staying: r.StayingOnHost}
 	if some, known := rules.Removable(live, n); known {
 		return found + some
 	}

@@ -40,6 +40,7 @@ func LaunchReplacements(tx *fsm.Tx, g *autoscaling.Group, a autoscaling.Activity
 			l.placements.hosts.Limit(RecoveryOf(tx.Reader, g, tx.Now()).room)
 		}
 		for _, r := range all {
+			l.placements.discount(g, r.Victim)
 			if l.launch(r.zone, r.instanceType, r.Victim.ID) > 0 {
 				addVictim(opened, r.Victim.ID, r.Why)
 			}

@@ -16,6 +16,7 @@ type ReplacementPlanner struct {
 	room       int32 // capacity that surge and the runaway bound leave
 	most       int   // further replacements
 	quota      int32 // instances that the namespace's quota leaves
+	group      *autoscaling.Group
 }
 
 // MaxReplacements bounds the replacements that one pass over a group begins.
@@ -43,7 +44,7 @@ func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 		HasCondition(g, autoscaling.ConditionProviderDown) {
 		return nil
 	}
-	p := &ReplacementPlanner{most: MaxReplacements, quota: RoomInQuota(r, g)}
+	p := &ReplacementPlanner{group: g, most: MaxReplacements, quota: RoomInQuota(r, g)}
 	if owesCapacity(g) {
 		p.most = 1 // further ones may have another version
 	}
@@ -105,6 +106,7 @@ func (p *ReplacementPlanner) Plan(victim *autoscaling.Instance, zone string, why
 	}
 	crowd := p.placements.crowd
 	crowd[victim.Zone] -= victim.Capacity()
+	p.placements.discount(p.group, victim)
 	zone, t, ok := p.placements.find(zones, min(p.room, victim.Capacity()))
 	if !ok {
 		crowd[victim.Zone] += victim.Capacity()
@@ -116,6 +118,14 @@ func (p *ReplacementPlanner) Plan(victim *autoscaling.Instance, zone string, why
 	p.most--
 	p.quota--
 	return Replacement{Victim: victim, Why: why, tied: tied, zone: zone, instanceType: t}, true
+}
+
+// discount lets a refresh keep the distribution over hosts. Other replacements avoid the victim's host, which may be
+// the cause.
+func (p *placements) discount(g *autoscaling.Group, victim *autoscaling.Instance) {
+	if g.Refresh.Runs() && victim.Health != autoscaling.HealthUnhealthy {
+		p.hosts.Replace(victim)
+	}
 }
 
 // PlanAgain returns those of the replacements that can still be launched after the state has

@@ -15,7 +15,9 @@ type Host struct {
 	Own      int64                 // instances of the group
 	Most     int64                 // takes so many further instances at most; 0: as many as fit
 
-	share float64 // the largest used share after the next placement
+	share    float64               // the largest used share after the next placement
+	crowding int64                 // orders hosts of equal share: fewer instances first, then the host of a replaced one
+	replaced autoscaling.Resources // the part of Taken that Replace has named
 }
 
 // Demand is what the instances of a group ask of their hosts.
@@ -40,15 +42,19 @@ type Hosts struct {
 
 	demand Demand
 	byZone map[string][]Host // each with room for one more; "": in every zone
+	next   map[string]*Host  // by zone, the results of peek that still hold
 }
 
 // NewHosts returns no hosts.
-func NewHosts(d Demand) *Hosts { return &Hosts{demand: d, byZone: map[string][]Host{}} }
+func NewHosts(d Demand) *Hosts {
+	return &Hosts{demand: d, byZone: map[string][]Host{}, next: map[string]*Host{}}
+}
 
 // Add adds a host of the zone, if it has room.
 func (h *Hosts) Add(zone string, host Host) {
 	if host.prepare(&h.demand) {
 		h.byZone[zone] = append(h.byZone[zone], host)
+		delete(h.next, zone)
 	}
 }
 
@@ -59,8 +65,15 @@ func (h *Host) prepare(d *Demand) bool {
 		return false
 	}
 	after := h.Taken.Plus(d.Size, 1)
-	h.share = max(share(after.CPUMillis, h.Capacity.CPUMillis), share(after.MemoryMiB, h.Capacity.MemoryMiB),
-		share(after.Instances, h.Capacity.Instances))
+	used := after.Plus(h.replaced, -1)
+	if !d.Pack && d.Size.CPUMillis+d.Size.MemoryMiB == 0 {
+		used.CPUMillis, used.MemoryMiB = 0, 0 // or the host with the least reserved would get all such instances
+	}
+	h.share = max(share(used.CPUMillis, h.Capacity.CPUMillis), share(used.MemoryMiB, h.Capacity.MemoryMiB),
+		share(used.Instances, h.Capacity.Instances))
+	if !d.Pack {
+		h.crowding = 2*used.Instances - min(h.replaced.Instances, 1)
+	}
 	return h.Capacity.Hold(after)
 }
 
@@ -92,6 +105,7 @@ func (h *Hosts) Limit(most func(id string) int64) {
 	if h == nil {
 		return
 	}
+	clear(h.next)
 	for zone, hosts := range h.byZone {
 		h.byZone[zone] = slices.DeleteFunc(hosts, func(host Host) bool { return most(host.ID) <= 0 })
 		for n := range h.byZone[zone] {
@@ -123,17 +137,41 @@ func (h *Hosts) Take(zone string) (id string, ok bool) {
 	if len(hosts) == 0 {
 		return "", false
 	}
-	best := h.best(hosts)
-	chosen := &hosts[best]
+	chosen := h.peek(zone)
+	delete(h.next, zone)
 	id = chosen.ID
 	chosen.Taken = chosen.Taken.Plus(h.demand.Size, 1)
 	chosen.Own++
 	chosen.Most--
 	if chosen.Most == 0 || !chosen.prepare(&h.demand) {
-		hosts[best] = hosts[len(hosts)-1]
+		*chosen = hosts[len(hosts)-1]
 		h.byZone[zone] = hosts[:len(hosts)-1]
 	}
 	return id, true
+}
+
+// peek returns the host of the zone that Take would choose, or nil.
+func (h *Hosts) peek(zone string) *Host {
+	next := h.next[zone]
+	if next == nil && len(h.byZone[zone]) > 0 {
+		next = &h.byZone[zone][h.best(h.byZone[zone])]
+		h.next[zone] = next
+	}
+	return next
+}
+
+// Replace ranks the instance's host as if the instance had left. Its capacity stays taken.
+func (h *Hosts) Replace(i *autoscaling.Instance) {
+	if h == nil || h.demand.Pack {
+		return
+	}
+	hosts := h.byZone[i.Zone]
+	if n := slices.IndexFunc(hosts, func(host Host) bool { return host.ID == i.Host }); n >= 0 {
+		hosts[n].Own--
+		hosts[n].replaced = hosts[n].replaced.Plus(i.Taken(), 1)
+		hosts[n].prepare(&h.demand)
+		delete(h.next, i.Zone)
+	}
 }
 
 // best returns the index of the host that the next instance goes to. It may sort the hosts.
@@ -162,6 +200,15 @@ func (h *Host) before(other *Host, pack bool) bool {
 		return h.Own < other.Own
 	case h.share != other.share:
 		return (h.share < other.share) != pack
+	case h.crowding != other.crowding:
+		return h.crowding < other.crowding
 	}
 	return h.ID < other.ID
+}
+
+func (h *Host) usedLess(other *Host) bool {
+	if h.share != other.share {
+		return h.share < other.share
+	}
+	return h.crowding < other.crowding
 }

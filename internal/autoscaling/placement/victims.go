@@ -19,6 +19,8 @@ type VictimRules struct {
 	// NewestLaunchFirst replaces the termination policies for instances that have not served yet: those that are
 	// closest to serving stay.
 	NewestLaunchFirst bool
+	// Staying returns how many instances of all groups stay on a host. If it is nil, hosts break no ties.
+	Staying func(provider, host string) int64
 }
 
 // Choice is an instance that was chosen to leave. Why explains the choice; it is
@@ -36,7 +38,7 @@ type Choice struct {
 // instances that were not attached, if the group keeps attached ones longest;
 // instances in zones that the group does not have; instances in the fullest zone
 // or, with PRIORITY, the last one; then the termination policies, each as a
-// filter; then the lowest id.
+// filter; then the fullest host; then the lowest id.
 //
 // Protected instances, instances on standby and leaving instances are never
 // chosen. Protection does not apply to INITIAL instances, which have no machine
@@ -45,7 +47,7 @@ func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice 
 	if n <= 0 {
 		return nil
 	}
-	crowd := Crowd{}
+	crowd, hosts := Crowd{}, r.tenantsByHost(live)
 	stages, launching := map[int][]victim{}, r
 	if r.NewestLaunchFirst {
 		g := *r.Group
@@ -64,7 +66,12 @@ func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice 
 		}
 		if CanLeave(i) && !r.Spare[i.ID] {
 			s := r.stage(i)
-			stages[s] = append(stages[s], rulesOf(s).victim(i))
+			v := rulesOf(s).victim(i)
+			if host := hosts[i.Host]; host != nil {
+				v.host = *host
+				host.own-- // so that hosts take turns
+			}
+			stages[s] = append(stages[s], v)
 		}
 	}
 	p := picking{crowd: crowd, left: n}
@@ -188,6 +195,9 @@ func (p *picking) zoneFirst(a, b string, byZone map[string][]victim) bool {
 	} else if p.crowd[a] != p.crowd[b] {
 		return p.crowd[a] > p.crowd[b]
 	}
+	if va, vb := byZone[a][0], byZone[b][0]; p.rules.hostsDecide(va, vb) {
+		return va.host.others > vb.host.others
+	}
 	return compareVictims(byZone[a][0], byZone[b][0]) < 0
 }
 
@@ -207,11 +217,15 @@ func (r VictimRules) priority(zone string) int {
 type victim struct {
 	*autoscaling.Instance
 	keys []float64 // lower goes first
+	host tenants   // when the earlier candidates have left
 }
 
 func compareVictims(a, b victim) int {
 	if c := slices.Compare(a.keys, b.keys); c != 0 {
 		return c
+	}
+	if a.host != b.host {
+		return int(cmp.Or(b.host.own-a.host.own, b.host.others-a.host.others))
 	}
 	return cmp.Compare(a.ID, b.ID)
 }

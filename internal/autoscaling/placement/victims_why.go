@@ -2,6 +2,7 @@ package placement
 
 import (
 	"math"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -82,7 +83,9 @@ func (p *picking) whyPolicies(v victim, left []victim) (parts []note.Note) {
 		}
 		left = left[:same]
 	}
-	if len(left) > 1 {
+	if slices.ContainsFunc(left, func(other victim) bool { return other.ID < v.ID }) {
+		parts = append(parts, note.Text("on the fullest host")) // as text, which nodes of every version can show
+	} else if len(left) > 1 {
 		parts = append(parts, note.LowestID())
 	}
 	return parts

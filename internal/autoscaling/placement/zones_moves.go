@@ -14,6 +14,7 @@ import (
 type Spread struct {
 	Group *autoscaling.GroupSpec
 	Crowd Crowd
+	Hosts *Hosts // decide between equal zones; may be nil
 	// lightest is the smallest capacity of one instance, by zone.
 	lightest map[string]int32
 }
@@ -106,7 +107,7 @@ type moving struct {
 func (m *moving) next() (Move, bool) {
 	for _, from := range m.sources() {
 		others := slices.DeleteFunc(slices.Clone(m.open), func(z string) bool { return z == from })
-		to := PickZone(m.spread.Group.ZonePolicy, others, m.spread.Crowd)
+		to := m.spread.Hosts.PickZone(m.spread.Group.ZonePolicy, others, m.spread.Crowd)
 		if to == "" {
 			continue
 		}
