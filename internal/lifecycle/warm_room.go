@@ -8,9 +8,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// WarmInTheWay returns warm instances, of any group, whose removal lets the group launch up to n instances, if
+// WarmToPreempt returns warm instances, of any group, whose removal lets the group launch up to n instances, if
 // the quota or the hosts allow none now. Those that are leaving already are used first, and are among them.
-func WarmInTheWay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n int32) []*autoscaling.Instance {
+func WarmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n int32) []*autoscaling.Instance {
 	v := ConfigurationOf(r, g)
 	if v == nil || !r.HasWarmGroups() || HasCondition(g, autoscaling.ConditionProviderDown) {
 		return nil

@@ -10,14 +10,14 @@ import (
 
 // decideWarm adds the decisions about the group's warm pool, and about warm instances that keep the group from launching.
 func (l *look) decideWarm(outside Outside) {
-	group, replaces := l.g.UID, l.upkeep.NeedsRoomBeside(&l.refresh)
+	group, replaces := l.g.UID, l.upkeep.NeedsSurge(&l.refresh)
 	due, wake := upkeep.WarmDue(l.r, l.g, l.now, outside.ParkModes)
 	if due {
 		l.try("warm pool", func(tx *fsm.Tx, _ control.Operations) error { return upkeep.KeepWarm(tx, group, outside.ParkModes) })
 	}
 	l.wakeAt(wake)
-	if len(upkeep.InTheWay(l.r, l.g, l.now, replaces)) > 0 {
-		l.decide("room", func(tx *fsm.Tx) { upkeep.GiveWay(tx, group, replaces) })
+	if len(upkeep.PreemptionVictims(l.r, l.g, l.now, replaces)) > 0 {
+		l.decide("room", func(tx *fsm.Tx) { upkeep.Preempt(tx, group, replaces) })
 	}
 }
 

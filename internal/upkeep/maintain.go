@@ -204,7 +204,7 @@ func (p *Maintenance) planWorn(r fsm.Reader, g *autoscaling.Group, now autoscali
 		return
 	}
 	least, most := g.Maintenance.Percents()
-	if most > 100 && len(lifecycle.WarmInTheWay(r, g, now, 1)) > 0 {
+	if most > 100 && len(lifecycle.WarmToPreempt(r, g, now, 1)) > 0 {
 		p.wakeAt(now.Add(hostsPause)) // they give way, so that no instance has to leave first
 		return
 	}

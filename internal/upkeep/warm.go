@@ -83,7 +83,8 @@ func (p *warmPlan) findUseless(r fsm.Reader, g *autoscaling.Group, now autoscali
 	var unready, ready []*autoscaling.Instance
 	for i := range r.WarmInstances(g.UID) {
 		h := r.Host(i.Provider, i.Host)
-		if forced := h != nil && h.Drain != nil && h.Drain.Forces(now); !lifecycle.IsStaying(i) || !removes && !forced {
+		forced := h != nil && h.Drain != nil && h.Drain.Forces(now)
+		if removable := removes || forced; !removable || !lifecycle.IsStaying(i) {
 			continue
 		}
 		switch why := fitness.Objection(i); {
@@ -96,7 +97,7 @@ func (p *warmPlan) findUseless(r fsm.Reader, g *autoscaling.Group, now autoscali
 			unready = append(unready, i)
 		}
 	}
-	// What the group lacks it is about to take from the pool, so that is no surplus.
+	// A group below desired is about to resume instances, so these are no surplus.
 	keep := lifecycle.WarmTarget(r, g, min(g.Desired, r.Counts(g.UID).Capacity))
 	useful := slices.Concat(unready, ready)
 	for _, i := range useful[:max(0, len(useful)-int(keep))] {
@@ -113,8 +114,10 @@ func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscali
 		n = min(n, 1-c.Warming-c.ByState[autoscaling.Parking]) // one at a time, until one is parked
 	}
 	room, _ := c.Usage.Room(&g.GroupSpec)
-	if n <= 0 || room <= 0 || !isAtRest(r, g) || isReplacing(g) || lifecycle.CompletesWave(g) ||
-		lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.HasCondition(g, autoscaling.ConditionProviderDown) {
+	full := n <= 0 || room <= 0
+	busy := !isAtRest(r, g) || isReplacing(g) || lifecycle.CompletesWave(g)
+	providerDown := lifecycle.HasCondition(g, autoscaling.ConditionProviderDown)
+	if full || busy || providerDown || lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
 		return
 	}
 	if lifecycle.RoomInQuota(r, g) == 0 {

@@ -94,6 +94,7 @@ func (v *visit) acquire(ctx context.Context, tried []*target) (*target, error) {
 			}
 		}
 		t, err := v.takeTurn(ctx, tried)
+		failedUnheld := len(tried) > 0 && v.deadline.IsZero()
 		switch {
 		case err == nil:
 			for _, c := range v.tallies {
@@ -103,7 +104,7 @@ func (v *visit) acquire(ctx context.Context, tried []*target) (*target, error) {
 		case !errors.Is(err, errNoTarget):
 			return nil, err
 		case v.reroute():
-		case r.policy.Load() == nil || len(tried) > 0 && v.deadline.IsZero() && r.hasAdmitted():
+		case r.policy.Load() == nil, failedUnheld && r.hasAdmitted():
 			return nil, err
 		default:
 			tried = nil

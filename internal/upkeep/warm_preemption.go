@@ -12,13 +12,14 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// givingWayPause is how long a pool is not filled after it has given way, beyond the time that its machines may take to
+// preemptionPause is how long a pool is not filled after a preemption, beyond the time that its machines may take to
 // stop. The group that needs the room looks for it every hostsPause.
-const givingWayPause = time.Minute
+const preemptionPause = time.Minute
 
-// InTheWay returns the warm instances, of any group, that have to leave so that the group can launch. replaces is what
-// NeedsRoomBeside returns.
-func InTheWay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, replaces bool) []*autoscaling.Instance {
+// PreemptionVictims returns the warm instances, of any group, that have to leave so that the group can launch.
+// replaces is what NeedsSurge returns.
+func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
+	replaces bool) []*autoscaling.Instance {
 	if !r.HasWarmGroups() || g.State != autoscaling.GroupActive || lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
 		return nil
 	}
@@ -37,20 +38,20 @@ func InTheWay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, replaces
 	if n <= 0 {
 		return nil
 	}
-	found := lifecycle.WarmInTheWay(r, g, now, min(n, lifecycle.Portion))
+	found := lifecycle.WarmToPreempt(r, g, now, min(n, lifecycle.Portion))
 	return slices.DeleteFunc(found, func(i *autoscaling.Instance) bool { return !lifecycle.IsStaying(i) })
 }
 
-// GiveWay removes the instances that InTheWay returns.
-func GiveWay(tx *fsm.Tx, group autoscaling.UID, replaces bool) {
+// Preempt removes the instances that PreemptionVictims returns.
+func Preempt(tx *fsm.Tx, group autoscaling.UID, replaces bool) {
 	g := tx.Group(group)
 	if g == nil {
 		return
 	}
 	victims, pauses := map[autoscaling.UID][]placement.Choice{}, map[autoscaling.UID]time.Duration{}
-	for _, i := range InTheWay(tx.Reader, g, tx.Now(), replaces) {
+	for _, i := range PreemptionVictims(tx.Reader, g, tx.Now(), replaces) {
 		victims[i.Group] = append(victims[i.Group], placement.Choice{Instance: i, Why: note.WarmGivesWay()})
-		pauses[i.Group] = givingWayPause + lifecycle.StopTimeout(i)
+		pauses[i.Group] = preemptionPause + lifecycle.StopTimeout(i)
 	}
 	for _, owner := range slices.Sorted(maps.Keys(victims)) {
 		removeWarm(tx, owner, victims[owner])
@@ -61,10 +62,11 @@ func GiveWay(tx *fsm.Tx, group autoscaling.UID, replaces bool) {
 	}
 }
 
-// NeedsRoomBeside reports whether the group has healthy instances to replace, and needs room beside them for that.
-func (t *Tally) NeedsRoomBeside(refresh *RefreshTally) bool {
+// NeedsSurge reports whether the group has healthy instances to replace, and launches their replacements first.
+func (t *Tally) NeedsSurge(refresh *RefreshTally) bool {
 	if _, most := t.g.Maintenance.Percents(); most <= 100 {
 		return t.isWorn && t.drains != nil // the others leave first, and make room
 	}
-	return t.isWorn || isReplacing(t.g) && len(refresh.victims) > 0
+	hasWave := isReplacing(t.g) && len(refresh.victims) > 0
+	return t.isWorn || hasWave
 }
