@@ -150,8 +150,8 @@ type ScaleToZero struct {
 	IdleTime *durationpb.Duration `protobuf:"bytes,1,opt,name=idle_time,json=idleTime,proto3" json:"idle_time,omitempty"`
 	// Time that a request waits for an instance; up to 10 min, default 30 s.
 	HoldTimeout *durationpb.Duration `protobuf:"bytes,2,opt,name=hold_timeout,json=holdTimeout,proto3" json:"hold_timeout,omitempty"`
-	// Exact paths for monitors; at most 10. Their requests neither wake the group nor keep it awake. While desired is 0,
-	// the balancer responds with 200.
+	// Paths for monitors; at most 10. Their requests neither wake the group nor keep it awake. While desired is 0,
+	// the balancer responds with 200. A path is exact, or like `/status/*` covers all below it.
 	QuietPaths    []string `protobuf:"bytes,3,rep,name=quiet_paths,json=quietPaths,proto3" json:"quiet_paths,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

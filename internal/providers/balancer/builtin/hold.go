@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,28 +34,34 @@ func (g Group) Equal(other Group) bool {
 // holdPolicy combines the settings of the groups that a request is held for. It never changes.
 type holdPolicy struct {
 	groups  []string
-	timeout time.Duration   // the longest
-	quiet   map[string]bool // the paths of all groups
-	asleep  bool            // all are
+	timeout time.Duration // the longest
+	quiet   []string      // the paths of all groups
+	asleep  bool          // all are
 }
 
 // newHoldPolicy returns nil if none of the groups holds requests.
 func newHoldPolicy(groups []Group) *holdPolicy {
-	policy := &holdPolicy{quiet: map[string]bool{}, asleep: true}
+	policy := &holdPolicy{asleep: true}
 	for _, g := range groups {
 		if g.HoldTimeout <= 0 {
 			continue
 		}
 		policy.groups = append(policy.groups, g.UID)
 		policy.timeout, policy.asleep = max(policy.timeout, g.HoldTimeout), policy.asleep && g.Asleep
-		for _, path := range g.QuietPaths {
-			policy.quiet[path] = true
-		}
+		policy.quiet = append(policy.quiet, g.QuietPaths...)
 	}
 	if len(policy.groups) == 0 {
 		return nil
 	}
 	return policy
+}
+
+func (p *holdPolicy) isQuiet(path string) bool {
+	return slices.ContainsFunc(p.quiet, func(quiet string) bool {
+		isPattern := strings.HasSuffix(quiet, "/*") && quiet != "/*" // with the latter, nothing would wake the group
+		isBelow := isPattern && strings.HasPrefix(path, quiet[:len(quiet)-1])
+		return isBelow || path == quiet
+	})
 }
 
 // holder counts the demand on a pool, and the requests that the pool holds for each group.

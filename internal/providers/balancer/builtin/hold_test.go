@@ -276,3 +276,13 @@ func TestDemandSumsTheCurrentReportsOfReachableNodes(t *testing.T) {
 		t.Errorf("with an old report: %+v, complete %t", groups, complete)
 	}
 }
+
+func TestAQuietPathWithAStarCoversWhatIsBelowIt(t *testing.T) {
+	s := serveAsleep(t, ModeHTTP)
+	starred := sleeper
+	starred.QuietPaths = []string{"/.well-known/*", "/*"}
+	s.SetGroups(web, []Group{starred})
+	wantResponse(t, sendText(t, s, getOf("/.well-known/a/b")), http.StatusOK, "asleep")
+	sendText(t, s, getOf("/.well-known-not"))
+	awaitHeld(t, s, 1)
+}

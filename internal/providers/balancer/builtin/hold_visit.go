@@ -40,7 +40,7 @@ func (v *visit) enter(r *route) {
 		return
 	}
 	policy := r.policy.Load()
-	v.tallies, v.quiet = *r.tallies.Load(), policy != nil && policy.quiet[v.path]
+	v.tallies, v.quiet = *r.tallies.Load(), policy != nil && policy.isQuiet(v.path)
 	for _, c := range v.tallies {
 		c.requests.Add(1)
 	}
