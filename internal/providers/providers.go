@@ -45,6 +45,9 @@ type MachineSpec struct {
 	// Endpoints allows the machine to have endpoints and a shared address. It is false below state level 2, where providers
 	// also reject the keys of Config that nodes of that level do not know.
 	Endpoints bool
+	// Warm is set for a launch into the warm pool. Providers that can do so name a file in AS_WARM_FILE, which reads
+	// "true" until the first Resume and "false" from then on.
+	Warm bool `json:",omitempty"`
 }
 
 // Disk is one disk of a machine.

@@ -26,7 +26,7 @@ func (e *engine) ensure(ctx context.Context, fence providers.Fence, spec provide
 	case h.last().end != "":
 		return providers.Machine{}, gaveUp(spec.Instance, h.last().end)
 	case h.container != nil:
-		return e.describe(h.container, h.last()), e.giveToken(ctx, h.container, spec)
+		return e.describe(h.container, h.last()), e.giveFiles(ctx, h.container, spec)
 	}
 	if err := e.create(ctx, fence, spec); err != nil {
 		return providers.Machine{}, err
@@ -39,7 +39,7 @@ func (e *engine) ensure(ctx context.Context, fence providers.Fence, spec provide
 	if err != nil {
 		return providers.Machine{}, err
 	}
-	return e.describe(h.container, h.last()), e.giveToken(ctx, h.container, spec)
+	return e.describe(h.container, h.last()), e.giveFiles(ctx, h.container, spec)
 }
 
 // create returns when the instance's container exists, whichever call has created it.

@@ -92,6 +92,9 @@ func (e *engine) resume(ctx context.Context, fence providers.Fence, instance str
 	}
 	var failure error
 	if e.describe(h.container, h.last()).State == providers.MachineParked {
+		if err := e.tellWarm(ctx, h.container, instance, false); err != nil {
+			return providers.Machine{}, err
+		}
 		failure = e.changes.Do(ctx, e.host, func() error {
 			if h.container.State.Status == container.StatePaused {
 				_, err := e.client().ContainerUnpause(ctx, h.container.ID, client.ContainerUnpauseOptions{})

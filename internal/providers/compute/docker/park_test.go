@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -76,4 +77,25 @@ func TestCallsReadOnlyTheEntriesSinceTheLastSweep(t *testing.T) {
 	write(2)
 	wantAfterRemoval(0, 3) // it is not read again
 	wantAfterRemoval(1, 0) // the ledger is gone
+}
+
+func TestAProgramReadsThatItIsWarmUntilItIsResumed(t *testing.T) {
+	for _, mode := range new(Provider).ParkModes() {
+		t.Run(string(mode), func(t *testing.T) {
+			p := newProvider(t, sharedDaemon(t))
+			spec := specOf(testInstance)
+			spec.Warm, spec.Args = true, []string{"warm", "42"}
+			launch(t, p, spec)
+			m, err := p.Park(t.Context(), fence(1), testHost, testInstance, mode, 0)
+			if err != nil || m.State != providers.MachineParked {
+				t.Fatalf("parked %+v, error %v", m, err)
+			}
+			if _, err := p.Resume(t.Context(), fence(1), testHost, testInstance); err != nil {
+				t.Fatal(err)
+			}
+			if m := waitStopped(t, p); !strings.Contains(m.Message, "42") {
+				t.Error(m.Message)
+			}
+		})
+	}
 }

@@ -168,6 +168,9 @@ func environment(spec providers.MachineSpec) []string {
 	if spec.Token != "" {
 		variables[envToken] = "/" + tokenFile
 	}
+	if spec.Warm {
+		variables[envWarm] = "/" + warmFile
+	}
 	maps.Copy(variables, spec.Variables())
 	variables[envInstance], variables[envGroup] = spec.Instance, spec.Group
 	if spec.UserData != "" {

@@ -53,6 +53,9 @@ func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec provi
 		Cgroup:     p.groupOf(spec),
 		Allowed:    p.allowed,
 	}}
+	if err := p.tellWarm(&f.record, true); err != nil {
+		return providers.Machine{}, asUnavailable(err, "make %s", instance)
+	}
 	if err := writeJSON(p.paths.instance(instance, recordFile), f.record); err != nil {
 		return providers.Machine{}, asUnavailable(err, "make %s", instance)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -43,10 +44,21 @@ func (p *Provider) Resume(ctx context.Context, fence providers.Fence, _, instanc
 		if f.record.Parked == nil {
 			return nil
 		}
+		if err := p.tellWarm(&f.record, false); err != nil {
+			return err
+		}
 		p.unpark(f)
 		p.step("resume signalled")
 		return writeJSON(p.paths.instance(instance, recordFile), f.record)
 	})
+}
+
+// tellWarm writes the file of providers.MachineSpec.Warm as a token is written. Call it while the program does not run.
+func (p *Provider) tellWarm(r *record, warm bool) error {
+	if !r.Spec.Warm {
+		return nil
+	}
+	return r.RunAs.giveToken(p.paths.instance(r.Spec.Instance, warmFile), strconv.FormatBool(warm))
 }
 
 // whileAlive calls change if the instance's process lives, and returns the machine. It holds the gate throughout, so that

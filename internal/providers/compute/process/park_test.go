@@ -136,3 +136,16 @@ func TestParkRefusesOtherModes(t *testing.T) {
 		t.Errorf("%+v", m)
 	}
 }
+
+func TestAProgramReadsThatItIsWarmUntilItIsResumed(t *testing.T) {
+	directory := newDirectory(t)
+	p := newNode(t, directory)
+	spec := shell(`while grep -qs true "$AS_WARM_FILE"; do echo waits; sleep 0.05; done
+		echo "warm: $(cat "$AS_WARM_FILE")"; exec sleep 300`)
+	spec.Warm = true
+	mustRun(t, p, spec)
+	awaitLog(t, p, "waits")
+	mustPark(t, p)
+	mustResume(t, newNode(t, directory))
+	awaitLog(t, p, "warm: false")
+}

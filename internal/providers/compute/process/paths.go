@@ -22,6 +22,7 @@ import (
 //	INSTANCE/exit.json     how the process ended, if a node saw it
 //	INSTANCE/log           standard output and error
 //	INSTANCE/token         by which the instance identifies itself to the service
+//	INSTANCE/warm          see providers.MachineSpec.Warm
 //	INSTANCE/work/         working directory
 type paths string
 
@@ -39,6 +40,7 @@ const (
 	lockFile   = "lock"
 	logFile    = "log"
 	tokenFile  = "token"
+	warmFile   = "warm"
 	workFile   = "work"
 )
 

@@ -127,6 +127,9 @@ func environment(spec providers.MachineSpec, address, tokenFile string) []string
 	if spec.Token != "" {
 		variables["AS_TOKEN_FILE"] = tokenFile
 	}
+	if spec.Warm {
+		variables["AS_WARM_FILE"] = filepath.Join(filepath.Dir(tokenFile), warmFile)
+	}
 	maps.Copy(variables, spec.Variables())
 	variables["AS_INSTANCE"] = spec.Instance
 	variables["AS_GROUP"] = spec.Group

@@ -25,6 +25,14 @@ func main() {
 		switch os.Args[1] {
 		case "exit":
 			os.Exit(n)
+		case "warm": // exits with n when it is no longer warm
+			for ; ; time.Sleep(10 * time.Millisecond) {
+				if warm, err := os.ReadFile(os.Getenv("AS_WARM_FILE")); err != nil {
+					os.Exit(1)
+				} else if string(warm) == "false\n" {
+					os.Exit(n)
+				}
+			}
 		case "count": // lines; SIGUSR1 makes it fail
 			count(n)
 		case "listen": // port
