@@ -1,6 +1,7 @@
 package autoscaling
 
 import (
+	"fmt"
 	"strings"
 	"time"
 )
@@ -91,4 +92,38 @@ func checkScaleToZero(z *ScaleToZero) error {
 		checkRange("scale_to_zero.hold_timeout", z.HoldTimeout, time.Millisecond, 10*time.Minute),
 		checkCount("scale_to_zero.quiet_paths", len(z.QuietPaths), 10),
 	)
+}
+
+// ParksWorkers reports whether the group parks programs that no balancer keeps work from.
+func (g *GroupSpec) ParksWorkers() bool { return g.HasWarmPool() && len(g.Balancers) == 0 }
+
+// WorkersWarning is the warning for a group that ParksWorkers.
+const WorkersWarning = "the warm pool has no balancer, so a worker may be parked in the middle of a job"
+
+// WorkersAdvice says how to avoid that.
+const WorkersAdvice = "the program must take no work while the file in AS_WARM_FILE reads true, " +
+	"and with reuse protect its instance during each job"
+
+func idleWarnings(g *GroupSpec) (warnings []string) {
+	if g.ParksWorkers() {
+		warnings = append(warnings, WorkersWarning+"; "+WorkersAdvice)
+	}
+	if g.ScalesToZero() {
+		for _, path := range g.ScaleToZero.QuietPaths {
+			if path == "/*" || strings.Contains(strings.TrimSuffix(path, "/*"), "*") {
+				warnings = append(warnings, fmt.Sprintf("quiet path %q has a literal star; a pattern is /DIR/*", path))
+			}
+		}
+	}
+	return warnings
+}
+
+// SleepWarning returns a warning if the group may sleep while the rule measures waiting work, or "".
+func SleepWarning(g *GroupSpec, r *Rule) string {
+	measuresWork := r.Load != nil && r.IsActive() && r.Load.Metric.Source != MetricSourceBalancer
+	if !measuresWork || !g.ScalesToZero() || g.Min > 0 {
+		return ""
+	}
+	return "the group sleeps without requests even if rule " + r.ID + " has load, and the rule does not wake it; " +
+		"a load rule reaches zero without scale_to_zero"
 }

@@ -185,7 +185,7 @@ func GroupWarnings(g *GroupSpec) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("%q is taken as the name of one zone; names usually have only letters and digits, "+
 			"and spaces and . _ : - between them", g.Zones[n].Name))
 	}
-	return warnings
+	return append(warnings, idleWarnings(g)...)
 }
 
 func checkHealth(h *HealthCheck) error {

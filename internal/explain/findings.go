@@ -73,6 +73,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.blindAlarms(g)
 	f.pausedOrSuspended(g)
 	f.deleting(g)
+	f.idleWork(g)
 	if f.Counts(g.UID).Live > 0 {
 		f.instances(g)
 	}

@@ -82,6 +82,7 @@ func TestAGroupThatSleepsOrWakesIsNoFinding(t *testing.T) {
 	g.Desired, g.Max = 0, 2
 	g.ScaleToZero = &autoscaling.ScaleToZero{IdleTime: time.Minute, HoldTimeout: 30 * time.Second}
 	g.WarmPool = &autoscaling.WarmPoolSpec{Size: 3, Mode: autoscaling.ParkPaused}
+	g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web"}}
 	parked := anInstance(autoscaling.Warmed, autoscaling.StepNone)
 	parked.Warm = true
 	st.do(t, func(tx *fsm.Tx) {

@@ -44,7 +44,9 @@ func ruleKind(o control.Operations) childKind[autoscaling.Rule, *pb.Rule] {
 }
 
 func (s ruleService) CreateRule(ctx context.Context, req *pb.CreateRuleRequest) (*pb.Rule, error) {
-	return s.createChild(ctx, req, req.GetRuleId(), req.GetRule())
+	m, err := s.createChild(ctx, req, req.GetRuleId(), req.GetRule())
+	s.warn(ctx, m)
+	return m, err
 }
 
 func (s ruleService) GetRule(ctx context.Context, req *pb.GetRuleRequest) (*pb.Rule, error) {
@@ -57,7 +59,9 @@ func (s ruleService) ListRules(ctx context.Context, req *pb.ListRulesRequest) (*
 }
 
 func (s ruleService) UpdateRule(ctx context.Context, req *pb.UpdateRuleRequest) (*pb.Rule, error) {
-	return s.updateChild(ctx, req, req.GetRule())
+	m, err := s.updateChild(ctx, req, req.GetRule())
+	s.warn(ctx, m)
+	return m, err
 }
 
 func (s ruleService) DeleteRule(ctx context.Context, req *pb.DeleteRuleRequest) (*emptypb.Empty, error) {

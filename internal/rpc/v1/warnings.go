@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -25,6 +26,9 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 				rpc.Warn(ctx, "group "+groupName(m.GetName()).ID+": "+warning)
 			}
 		}
+		a.warnOfSleep(ctx, groupName(m.GetName()))
+	case *pb.Rule:
+		a.warnOfSleep(ctx, groupOf(childName(m.GetName())))
 	case *pb.Configuration:
 		if t, err := template(m); err == nil {
 			if field, _ := a.operations.Platform.UnusedField(&t); field != "" {
@@ -44,6 +48,17 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 		if m.GetMetric().GetStatistic() == pb.Metric_SUM && !autoscaling.HasNames(task.Metric.Source) {
 			rpc.Warn(ctx, fmt.Sprintf("alarm %s/%s: SUM counts the value of the metric source %q once for each poll; "+
 				"use AVERAGE or MAXIMUM, or sum in the query", name.Group, name.ID, task.Metric.Source))
+		}
+	}
+}
+
+func (a *api) warnOfSleep(ctx context.Context, name control.GroupName) {
+	view := a.node.View()
+	if g := view.GroupByID(name.Namespace, name.ID); g != nil {
+		for rule := range view.Rules(g.UID) {
+			if warning := autoscaling.SleepWarning(&g.GroupSpec, rule); warning != "" {
+				rpc.Warn(ctx, "group "+g.ID+": "+warning)
+			}
 		}
 	}
 }
