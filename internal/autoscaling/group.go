@@ -121,6 +121,8 @@ type GroupStatus struct {
 	WarmFailures  int32     `cbor:"90,keyasint,omitempty" level:"2"`
 	WarmError     note.Note `cbor:"91,keyasint,omitempty" level:"2"`
 	WarmRetryTime Time      `cbor:"92,keyasint,omitempty" time:"deadline" level:"2"`
+	// Kept has the versions whose settings differ from the spec. Read them with For.
+	Kept []KeptSettings `cbor:"85,keyasint,omitempty" level:"3"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

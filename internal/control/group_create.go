@@ -1,6 +1,8 @@
 package control
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -152,7 +154,11 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 		return err
 	}
 	if was == nil || attachmentsChanged(g, was) {
-		if problem := lifecycle.CheckAttachments(o.Platform, g, v); problem != nil {
+		spec := &autoscaling.Group{GroupSpec: g.GroupSpec}
+		if was != nil && slices.EqualFunc(g.Balancers, was.Balancers, autoscaling.BalancerRef.Equal) {
+			spec.Kept = g.Kept // an earlier version can be named again without its port
+		}
+		if problem := lifecycle.CheckAttachments(o.Platform, spec, v); problem != nil {
 			return problem
 		}
 	}

@@ -86,6 +86,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 		lifecycle.ResetLaunchFailures(tx, &g)
 	}
 	followNamedVersion(tx, &g, versionsOf(tx.Reader, was))
+	keepProgramSettings(tx, was, &g)
 	if !reflect.DeepEqual(g.WarmPool, was.WarmPool) {
 		g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
 	}
@@ -121,6 +122,7 @@ func (o Operations) refuseNewDesired(tx *fsm.Tx, was, g *autoscaling.Group, to i
 	}
 	c := *g
 	c.Desired = was.Desired
+	keepProgramSettings(tx, was, &c)
 	return o.refuseChange(tx, &c, to)
 }
 

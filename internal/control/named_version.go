@@ -22,7 +22,7 @@ func putVersions(tx *fsm.Tx, c, was *autoscaling.Configuration, v *autoscaling.C
 		if !follows || g.State != autoscaling.GroupActive && g.State != autoscaling.GroupPaused {
 			continue
 		}
-		if g.LaunchFailures+g.WarmFailures > 0 || len(g.Backoffs) > 0 || g.RefreshesOnChange() || g.Refresh.Governs() {
+		if g.LaunchFailures+g.WarmFailures > 0 || len(g.Backoffs)+len(g.Kept) > 0 || g.RefreshesOnChange() || g.Refresh.Governs() {
 			groups, before = append(groups, *g), append(before, versionsOf(tx.Reader, g))
 		}
 	}
@@ -35,6 +35,7 @@ func putVersions(tx *fsm.Tx, c, was *autoscaling.Configuration, v *autoscaling.C
 	for n := range groups {
 		lifecycle.ResetLaunchFailures(tx, &groups[n])
 		followNamedVersion(tx, &groups[n], before[n])
+		keepProgramSettings(tx, &groups[n], &groups[n])
 		lifecycle.PutGroup(tx, &groups[n])
 		left -= lifecycle.RemoveOldLaunches(tx, groups[n].UID, left)
 	}

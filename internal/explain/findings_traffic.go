@@ -34,7 +34,7 @@ func failingCheck(g *autoscaling.Group, i *autoscaling.Instance) string {
 }
 
 func failsProbe(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return lifecycle.Probes(g) && i.ProbeChecked && !i.ProbeHealthy
+	return lifecycle.Probes(g.For(i)) && i.ProbeChecked && !i.ProbeHealthy
 }
 
 // failing adds an instance that has failed a check for long without being marked unhealthy.
@@ -52,7 +52,7 @@ func (f *finder) failing(g *autoscaling.Group, i *autoscaling.Instance, add func
 	case byMachine && !i.HeedsCheck:
 		found.Next = "it stays in service, because its version of the configuration is from before the upgrade; " +
 			"the check counts for instances of a new version"
-	case !byMachine && i.FailingPool() != nil && !lifecycle.ChecksBy(g, autoscaling.HealthBalancer):
+	case !byMachine && i.FailingPool() != nil && !lifecycle.ChecksBy(g.For(i), autoscaling.HealthBalancer):
 		found.Next = "it is not replaced unless health_check.types has BALANCER"
 	case lifecycle.Suspends(g, autoscaling.ProcessHealthCheck):
 		found.Next = "it is not replaced while the process HEALTH_CHECK is suspended"

@@ -21,6 +21,24 @@ func FitInstance(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group, c *au
 	return true
 }
 
+// FitLaunchPorts moves a launching instance to the ports that its version has now, and reports whether they differed. A
+// deploy may launch it between the writes of the configuration and of the group. c is the caller's own copy.
+func FitLaunchPorts(r fsm.Reader, g *autoscaling.Group, c *autoscaling.Instance) (moved bool) {
+	var has []autoscaling.BalancerRef
+	for _, b := range c.Balancers {
+		has = append(has, autoscaling.BalancerRef{Provider: b.Provider, Pool: b.Pool, Port: b.Port})
+	}
+	wanted := balancersWanted(r, g, c)
+	for n, from := range autoscaling.EntryOrigins(has, wanted) {
+		if from >= 0 && has[from].Port != wanted[n].Port {
+			c.Balancers, moved = slices.Clone(c.Balancers), true
+			b := &c.Balancers[from]
+			b.Port, b.Checked, b.Healthy = wanted[n].Port, false, false
+		}
+	}
+	return moved
+}
+
 // balancersWanted returns the group's balancers with the ports that they have for the
 // instance.
 func balancersWanted(r fsm.Reader, g *autoscaling.Group, c *autoscaling.Instance) []autoscaling.BalancerRef {
@@ -28,7 +46,7 @@ func balancersWanted(r fsm.Reader, g *autoscaling.Group, c *autoscaling.Instance
 	if v == nil { // attached: it keeps the port that it came with, else takes that of a launch
 		v, _ = ResolveConfiguration(r, g)
 	}
-	wanted := slices.Clone(g.Balancers)
+	wanted := slices.Clone(g.For(c).Balancers)
 	for n, b := range wanted {
 		at := slices.IndexFunc(c.Balancers, func(a autoscaling.BalancerAttachment) bool {
 			return a.Provider == b.Provider && a.Pool == b.Pool

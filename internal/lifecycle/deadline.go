@@ -10,7 +10,7 @@ import (
 // never.
 func DeadlineOf(g *autoscaling.Group, i *autoscaling.Instance) autoscaling.Time {
 	if i.State == autoscaling.Initial && i.Deadline == 0 {
-		return i.CreateTime.Add(LaunchTimeout(g))
+		return i.CreateTime.Add(LaunchTimeout(g.For(i)))
 	}
 	return i.Deadline
 }
@@ -34,7 +34,7 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 	case i.Step == autoscaling.StepHooks:
 		expireWaits(tx, g, &c)
 	case i.State == autoscaling.Initial:
-		FailLaunch(tx, i, note.LaunchNotBegun(LaunchTimeout(g), launchObstacle(g)))
+		FailLaunch(tx, i, note.LaunchNotBegun(LaunchTimeout(g.For(i)), launchObstacle(g)))
 	case i.State.Launching():
 		FailLaunch(tx, i, describeTimeout(g, i))
 	case i.State == autoscaling.Parking && i.Step != autoscaling.StepDrain:
@@ -71,7 +71,7 @@ func describeTimeout(g *autoscaling.Group, i *autoscaling.Instance) note.Note {
 	case i.Attempts > 0 && i.StatusReason != "":
 		last = i.StatusReason
 	}
-	return note.StepTimedOut(i.Step, LaunchTimeout(g), last)
+	return note.StepTimedOut(i.Step, LaunchTimeout(g.For(i)), last)
 }
 
 // launchObstacle returns why instances of the group were not started.

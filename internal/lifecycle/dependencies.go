@@ -12,6 +12,7 @@ import (
 // from, nil if it has none. Pools are not checked while LOAD_BALANCER is suspended,
 // since nothing is registered with them.
 func CheckAttachments(platform Platform, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Error {
+	g = g.ForVersion(v)
 	if !Suspends(g, autoscaling.ProcessLoadBalancer) {
 		for _, b := range g.Balancers {
 			pool := platform.Pool(b.Provider, b.Pool)

@@ -12,7 +12,7 @@ import (
 // ProbePort returns the port that the group's probe checks: its own, else the first of the version, which may be nil,
 // else 80. In a group without a probe, it returns the port that shows whether a warm instance is ready.
 func ProbePort(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) int32 {
-	switch {
+	switch g = g.ForVersion(v); {
 	case !Probes(g) && len(g.Balancers) > 0 && g.Balancers[0].Port != 0:
 		return g.Balancers[0].Port
 	case Probes(g) && g.HealthCheck.Probe.Port != 0:
@@ -41,7 +41,7 @@ func usedPorts(r fsm.Reader, i *autoscaling.Instance) (ports []int32) {
 	for _, b := range i.Balancers {
 		ports = append(ports, b.Port)
 	}
-	if g := r.Group(i.Group); Probes(g) {
+	if g := r.Group(i.Group).For(i); Probes(g) {
 		ports = append(ports, ProbePort(g, r.ConfigurationVersion(i.Configuration, i.Version)))
 	}
 	return ports

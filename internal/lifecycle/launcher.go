@@ -53,7 +53,7 @@ func prepareLaunch(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) *l
 	}
 	l := &launcher{tx: tx, group: g, activity: a, version: v, room: room, quota: RoomInQuota(tx.Reader, g)}
 	l.canaries = launchesCanaries(g, a)
-	l.balancers, l.accessLists = newAttachments(g, v)
+	l.balancers, l.accessLists = newAttachments(g.ForVersion(v), v)
 	l.findPlacements()
 	l.placements.crowd = crowdOf(tx.Reader, g.UID, nil)
 	recordFirstUse(tx, g, v)

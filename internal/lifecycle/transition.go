@@ -51,7 +51,7 @@ func passTo(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autosca
 		}
 		AddTimelineEntry(tx, i, autoscaling.StepNone, message)
 		if s == autoscaling.Pending || (s == autoscaling.PendingProceed && (i.Served || waited)) {
-			i.LaunchDeadline = tx.Now().Add(LaunchTimeout(g))
+			i.LaunchDeadline = tx.Now().Add(LaunchTimeout(g.For(i)))
 		}
 		if s == autoscaling.PendingProceed && i.Served {
 			// The group and the program on the machine may have changed while the
@@ -61,7 +61,7 @@ func passTo(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autosca
 		}
 		beginStep(tx, g, i, nextStep(tx, g, i, autoscaling.StepNone))
 		if s == autoscaling.Initial {
-			i.Deadline = tx.Now().Add(LaunchTimeout(g)) // INITIAL has no step that sets one
+			i.Deadline = tx.Now().Add(LaunchTimeout(g.For(i))) // INITIAL has no step that sets one
 		}
 		applyState(tx, g, i)
 		EmitInstanceEvent(tx, g, i, autoscaling.EventInstanceState, autoscaling.StepNone, message)
@@ -154,8 +154,8 @@ func applyState(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 		i.Health = autoscaling.HealthHealthy
 		i.ClearUnhealthy()
 		if g != nil {
-			i.GraceUntil = now.Add(g.HealthCheck.GracePeriod)
-			i.WarmUntil = now.Add(instanceWarmup(tx.Reader, g, i))
+			i.GraceUntil = now.Add(g.For(i).HealthCheck.GracePeriod)
+			i.WarmUntil = now.Add(instanceWarmup(tx.Reader, g.For(i), i))
 			i.LifetimeUntil = LifetimeEnd(g, i)
 			FitInstance(tx.Reader, now, g, i)
 			i.Deadline = drainUntil(now, i)

@@ -51,7 +51,7 @@ var readinessProbe = autoscaling.Probe{Interval: 100 * time.Millisecond, Timeout
 
 // ProbeOf returns the probe that checks the instance, or nil. The result must not be changed.
 func ProbeOf(g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.Probe {
-	switch {
+	switch g = g.For(i); {
 	case Probes(g):
 		return g.HealthCheck.Probe
 	case g != nil && i.Warm && len(g.Balancers) > 0:

@@ -48,7 +48,7 @@ func (l *launcher) resume(c autoscaling.Instance) {
 	c.Balancers, c.AccessLists = l.balancers, l.accessLists
 	c.Health, c.Trouble = autoscaling.HealthInitializing, nil
 	// A frozen program goes on where it passed the group's probe, and need not wait for the next one.
-	if c.ParkMode == autoscaling.ParkStopped || !Probes(l.group) {
+	if c.ParkMode == autoscaling.ParkStopped || !Probes(l.group.For(&c)) {
 		c.ProbeChecked, c.ProbeHealthy = false, false
 	}
 	l.room -= c.Capacity()

@@ -65,8 +65,8 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	if g == nil || g.State == autoscaling.GroupDeleted {
 		return p
 	}
-	l := look{pass: p, r: r, g: g, now: now, probes: lifecycle.Probes(g), fitting: upkeep.FitDue(g), upkeep: upkeep.NewTally(r, g, now)}
-	l.shares.group, l.shares.probes, l.shares.pools = group, l.probes, g.Balancers
+	l := look{pass: p, r: r, g: g, now: now, fitting: upkeep.FitDue(g), upkeep: upkeep.NewTally(r, g, now)}
+	l.shares.group, l.shares.g = group, g
 	l.survey, l.refresh = upkeep.SurveyOf(r, g, now), upkeep.NewRefreshTally(r, g, now)
 	if r.Counts(group).Live > 0 { // skips the work for groups without instances
 		l.admission = upkeep.AdmissionOf(r, g, now, l.survey)
@@ -93,7 +93,6 @@ type look struct {
 	now       autoscaling.Time
 	survey    upkeep.Survey
 	admission upkeep.Admission
-	probes    bool
 	hosts     upkeep.SilentHosts
 	shares    shares
 	watch     upkeep.OverdueWatch
@@ -153,7 +152,7 @@ func (l *look) addInstance(i *autoscaling.Instance) {
 	l.upkeep.Add(i)
 	l.refresh.Add(i)
 	l.shares.add(i)
-	if (l.probes || i.Warm && lifecycle.ProbeOf(l.g, i) != nil) && probed(i) {
+	if lifecycle.ProbeOf(l.g, i) != nil && probed(i) {
 		l.pass.Probes = append(l.pass.Probes, i)
 	}
 }

@@ -13,7 +13,7 @@ func PoolShares(r fsm.Reader, group autoscaling.UID) []Share {
 	if g == nil || r.Counts(group).Balanced == 0 && len(g.StandIns) == 0 {
 		return nil // the common case: this is called for each entry that changes the group
 	}
-	s := shares{group: group, probes: lifecycle.Probes(g), pools: g.Balancers}
+	s := shares{group: group, g: g}
 	var goal lifecycle.VersionMatcher
 	var newer, older string
 	if g.Refresh.Advances() {

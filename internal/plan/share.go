@@ -56,9 +56,8 @@ func (s *Share) SameMembers(other *Share) bool {
 // shares collects a group's parts of lists and pools.
 type shares struct {
 	group  autoscaling.UID
-	probes bool                      // the service probes the group's instances
-	cohort string                    // of the instance that is being added
-	pools  []autoscaling.BalancerRef // the group's
+	g      *autoscaling.Group
+	cohort string // of the instance that is being added
 	byKey  map[SetKey]*Share
 	last   *Share // most groups have one or two
 }
@@ -132,11 +131,13 @@ func (s *shares) pool(i *autoscaling.Instance, b *autoscaling.BalancerAttachment
 	if !reached || i.Stopped || i.Step == autoscaling.StepRegister && i.AwaitsMachineCheck() {
 		return
 	}
-	ref := s.refOf(b)
+	own := s.g.For(i)
+	ref := refOf(own, b)
 	sh.Targets = append(sh.Targets, providers.Target{
 		Instance: string(i.ID), Address: ip, Port: port, Weight: b.Weight,
-		Drain: b.State == autoscaling.AttachmentDraining, Unhealthy: s.isUnhealthy(i), Cohort: s.cohort,
-		Group: string(s.group), GroupPort: b.Port, CheckPath: ref.HealthPath, CheckHost: ref.CheckHost(),
+		Drain: b.State == autoscaling.AttachmentDraining, Unhealthy: isUnhealthy(own, i), Cohort: s.cohort,
+		Group: string(s.group), GroupPort: cmp.Or(s.g.SpecPort(i, ref), b.Port),
+		CheckPath: ref.HealthPath, CheckHost: ref.CheckHost(),
 	})
 	switch {
 	case b.State == autoscaling.AttachmentAdding:
@@ -149,8 +150,8 @@ func (s *shares) pool(i *autoscaling.Instance, b *autoscaling.BalancerAttachment
 }
 
 // refOf returns the group's settings for the attachment: those with its port, or else the first of its pool.
-func (s *shares) refOf(b *autoscaling.BalancerAttachment) (found autoscaling.BalancerRef) {
-	for _, ref := range s.pools {
+func refOf(g *autoscaling.Group, b *autoscaling.BalancerAttachment) (found autoscaling.BalancerRef) {
+	for _, ref := range g.Balancers {
 		if ref.Provider == b.Provider && ref.Pool == b.Pool && (ref.Port == b.Port || found.Pool == "") {
 			found = ref
 		}
@@ -160,13 +161,13 @@ func (s *shares) refOf(b *autoscaling.BalancerAttachment) (found autoscaling.Bal
 
 // isUnhealthy reports whether pools should avoid the instance for what they cannot see themselves. Neither the grace
 // period nor a suspended process matters: they delay a replacement, and requests cannot wait for that.
-func (s *shares) isUnhealthy(i *autoscaling.Instance) bool {
+func isUnhealthy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	marked := i.Health == autoscaling.HealthUnhealthy
 	if i.UnhealthySource() == autoscaling.SourceBalancer && len(i.Balancers) == 1 {
 		marked = false // the pool knows, and sees a recovery first
 	}
 	return marked || i.HostLost || i.AwaitsMachineCheck() ||
-		s.probes && !i.ProbeHealthy && (i.ProbeChecked || i.State == autoscaling.PendingProceed)
+		lifecycle.Probes(g) && !i.ProbeHealthy && (i.ProbeChecked || i.State == autoscaling.PendingProceed)
 }
 
 // Shares returns a group's parts of lists and pools. A new leader reads those of all
@@ -174,10 +175,7 @@ func (s *shares) isUnhealthy(i *autoscaling.Instance) bool {
 // shut out the instances of the others.
 func Shares(r fsm.Reader, group autoscaling.UID) []Share {
 	g := r.Group(group)
-	s := shares{group: group, probes: lifecycle.Probes(g)}
-	if g != nil {
-		s.pools = g.Balancers
-	}
+	s := shares{group: group, g: g}
 	for i := range r.Instances(group) {
 		s.add(i)
 	}

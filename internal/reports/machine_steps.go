@@ -90,7 +90,7 @@ func isYoung(tx *fsm.Tx, c *autoscaling.Instance, providers time.Duration) bool 
 	if c.RunningSince == 0 {
 		c.RunningSince = tx.Now()
 	}
-	least := lifecycle.MinUptime(tx.Group(c.Group), providers)
+	least := lifecycle.MinUptime(tx.Group(c.Group).For(c), providers)
 	until := c.RunningSince.Add(least)
 	if tx.Now() >= until {
 		return false

@@ -99,13 +99,13 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 	} else {
 		changed = c.limit(&i.Deadline, longestStep(g, &i)) || changed
 	}
-	changed = c.limit(&i.LaunchDeadline, lifecycle.LaunchTimeout(g)) || changed
+	changed = c.limit(&i.LaunchDeadline, lifecycle.LaunchTimeout(g.For(&i))) || changed
 	changed = c.limit(&i.RetryTime, lifecycle.MaxEffectRetry) || changed
 	changed = c.limit(&i.ProtectedUntil, autoscaling.MaxProtection) || changed
 	changed = c.limit(&i.SelfProtectedUntil, autoscaling.MaxProtection) || changed
 	if g != nil {
-		changed = c.limit(&i.GraceUntil, g.HealthCheck.GracePeriod) || changed
-		changed = c.limit(&i.WarmUntil, lifecycle.LongestWarmup(c.Reader, g)) || changed
+		changed = c.limit(&i.GraceUntil, g.For(&i).HealthCheck.GracePeriod) || changed
+		changed = c.limit(&i.WarmUntil, lifecycle.LongestWarmup(c.Reader, g.For(&i))) || changed
 		if i.LifetimeUntil != 0 && i.LifetimeUntil > lifecycle.LifetimeEnd(g, &i) {
 			i.LifetimeUntil, changed = lifecycle.LifetimeEnd(g, &i), true
 		}
@@ -118,7 +118,7 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 
 // longestStep returns the longest that the instance may take for a step without hooks.
 func longestStep(g *autoscaling.Group, i *autoscaling.Instance) time.Duration {
-	longest := max(lifecycle.LaunchTimeout(g), lifecycle.StopTimeout(i)+lifecycle.StopPatience,
+	longest := max(lifecycle.LaunchTimeout(g.For(i)), lifecycle.StopTimeout(i)+lifecycle.StopPatience,
 		lifecycle.RemovalPatience, lifecycle.DeregisterPatience)
 	for _, b := range i.Balancers {
 		longest = max(longest, lifecycle.DrainTimeout(b))

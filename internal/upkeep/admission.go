@@ -79,7 +79,7 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 	g, i := tx.Group(group), tx.Instance(group, id)
 	if g != nil && i != nil && i.State == autoscaling.Initial && tx.Now() >= lifecycle.DeadlineOf(g, i) && s.heldUntil != 0 {
 		tx.ChangeInstance(group, id, func(i *autoscaling.Instance) bool {
-			i.Deadline = s.heldUntil.Add(lifecycle.LaunchTimeout(g))
+			i.Deadline = s.heldUntil.Add(lifecycle.LaunchTimeout(g.For(i)))
 			return true
 		})
 		return

@@ -15,13 +15,15 @@ func FitDue(g *autoscaling.Group) bool {
 // FitInstance returns the instance with the balancers and access lists that its group has
 // now, or nil if it has them: in service both, on standby and before it serves the access lists,
 // because it is registered with the balancers later. An instance that waits to leave is only taken
-// out of lists. In all other states, the instance is fitted when it enters the next one.
+// out of lists. A launch follows a change of its ports.
+// In all other states, the instance is fitted when it enters the next one.
 func FitInstance(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.Instance {
 	c := *i
+	moved := lifecycle.IsFirstLaunch(i) && lifecycle.FitLaunchPorts(r, g, &c)
 	switch {
 	case i.State == autoscaling.InService && lifecycle.FitInstance(r, now, g, &c):
 	case lifecycle.FollowsAccessLists(i.State) && lifecycle.FitAccessLists(g, &c):
-	default:
+	case !moved:
 		return nil
 	}
 	return &c

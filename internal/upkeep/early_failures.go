@@ -137,7 +137,7 @@ func failedEarly(g *autoscaling.Group, version *autoscaling.ConfigurationVersion
 		return false
 	}
 	served, ok := lifecycle.FirstServed(i.Timeline)
-	return ok && i.UnhealthySince() < served.Add(provingTime(g, i.UnhealthySource()))
+	return ok && i.UnhealthySince() < served.Add(provingTime(g.For(i), i.UnhealthySource()))
 }
 
 // provingTime returns how long an instance has to serve before its failure says nothing

@@ -45,6 +45,7 @@ func judgeHealth(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.
 // unhealthySource returns the check, the platform's, a balancer or the probe, that finds the instance
 // unhealthy. It reports false if none does.
 func unhealthySource(g *autoscaling.Group, i *autoscaling.Instance) (autoscaling.HealthSource, bool) {
+	g = g.For(i)
 	if i.HeedsCheck && i.Check == autoscaling.CheckFailing {
 		return autoscaling.SourceMachineCheck, true
 	}

@@ -97,7 +97,7 @@ func checkedHealth(platform lifecycle.Platform, g *autoscaling.Group, i *autosca
 			healthy, known = healthy || b.Healthy, true
 		}
 	}
-	if lifecycle.Probes(g) && i.ProbeChecked {
+	if lifecycle.Probes(g.For(i)) && i.ProbeChecked {
 		healthy, known = healthy || i.ProbeHealthy, true
 	}
 	return healthy, known

@@ -1,0 +1,156 @@
+package upkeep_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
+)
+
+const versionOnPort90 = "update-configuration web ports=90 image=v2"
+
+func onPort80(t *testing.T) deployment {
+	d := newDeployment(t, "desired=2", nil)
+	d.route(80, "/old")
+	d.run("advance 1h")
+	return d
+}
+
+func (d deployment) route(port int32, path string, more ...autoscaling.BalancerRef) {
+	d.edit(func(g *autoscaling.GroupSpec) {
+		g.Balancers = append(more, autoscaling.BalancerRef{Provider: "edge", Pool: "web", Port: port, HealthPath: path})
+	})
+}
+
+// wantTargets checks the different targets of the pools, as image:port/path.
+func (d deployment) wantTargets(want string) {
+	d.t.Helper()
+	var all []string
+	for _, share := range plan.PoolShares(d.View().Reader, d.Group("web").UID) {
+		for _, t := range share.Targets {
+			if i := d.View().FindInstance(autoscaling.InstanceID(t.Instance)); !t.Drain {
+				all = append(all, fmt.Sprintf("%s:%d%s", d.image(i), t.Port, t.CheckPath))
+			}
+		}
+	}
+	slices.Sort(all)
+	if got := strings.Join(slices.Compact(all), " "); got != want {
+		d.t.Fatalf("targets %s, want %s", got, want)
+	}
+}
+
+func (d deployment) deployPort90() {
+	d.ExecAll(versionOnPort90)
+	d.route(90, "/new")
+	d.Drive()
+}
+
+func TestEachVersionKeepsItsPortHoweverFarTheCanaryHasGot(t *testing.T) {
+	for steps := range 8 {
+		d := onPort80(t)
+		d.ExecAll(versionOnPort90)
+		for range steps {
+			d.Step()
+		}
+		d.route(90, "/new")
+		for d.Step() {
+			for i := range d.View().Instances(d.Group("web").UID) {
+				if i.Version == 2 && !i.Served && i.Balancers[0].Port != 90 {
+					t.Fatalf("after %d steps, the canary launches with %v", steps, i.Balancers)
+				}
+			}
+		}
+		d.wantTargets("v1:80/old v2:90/new")
+		for _, target := range plan.PoolShares(d.View().Reader, d.Group("web").UID)[0].Targets {
+			if !target.Drain && target.GroupPort != 90 {
+				t.Fatalf("%+v does not get the requests for the entry's host names", target)
+			}
+		}
+	}
+}
+
+func TestRollbackLaunchesTheOldVersionWithItsOwnSettings(t *testing.T) {
+	d := onPort80(t)
+	d.Platform.Endpoints = true
+	d.deployPort90()
+	d.run("advance 30s; drive; advance 1h")
+	d.wantTargets("v2:90/new")
+	d.wantReason(d.call(d.Ops.RollbackGroup), "")
+	d.wantTargets("v1:80/old")
+	d.edit(func(g *autoscaling.GroupSpec) { g.Min, g.HealthCheck.GracePeriod = 3, 7*time.Second })
+	d.Drive()
+	d.want("1 ROLLED_BACK: 3×v1, launches v1, not rolled out")
+	d.wantTargets("v1:80/old")
+	g := d.Group("web")
+	for i := range d.View().Instances(g.UID) {
+		if g.Balancers[0].Port != 90 || g.For(i).HealthCheck.GracePeriod != 7*time.Second {
+			t.Errorf("spec %+v, kept %+v", g.Balancers, g.Kept)
+		}
+		if said := fmt.Sprint(explain.Instance(d.View().Reader, i, d.Now)); !strings.Contains(said, "port 80 in pool web") {
+			t.Errorf("explain says %s", said)
+		}
+	}
+}
+
+func TestApplyingTheOldManifestAgainMovesNoInstance(t *testing.T) {
+	d := onPort80(t)
+	d.deployPort90()
+	d.run("advance 30s; drive; advance 1h")
+	d.apply("v1")
+	d.wantTargets("v1:80/old v2:90/new")
+	d.route(80, "/old")
+	d.Drive()
+	d.wantTargets("v1:80/old v2:90/new")
+}
+
+func TestVersionAndPortInOneWrite(t *testing.T) {
+	d := onPort80(t)
+	d.edit(func(g *autoscaling.GroupSpec) { g.Configuration.Version = 1 })
+	d.run(versionOnPort90 + "; advance 1h")
+	d.edit(func(g *autoscaling.GroupSpec) {
+		g.Configuration.Version, g.Balancers = 2, []autoscaling.BalancerRef{{Provider: "edge", Pool: "web"}}
+	})
+	d.Drive()
+	d.wantTargets("v1:80/old v2:90")
+}
+
+func TestLaterChangeReachesOldInstancesUnlessTheyLackItsPort(t *testing.T) {
+	d := onPort80(t)
+	d.edit(func(g *autoscaling.GroupSpec) { g.Rollout = nil })
+	d.run(versionOnPort90 + "; advance 1h")
+	d.route(81, "/other")
+	d.Drive()
+	d.wantTargets("v1:81/other")
+	d.route(90, "/new")
+	d.Drive()
+	d.wantTargets("v1:81/other")
+}
+
+func TestOldVersionGetsNeitherTheAddedPortNorTheAddedProbe(t *testing.T) {
+	d := onPort80(t)
+	d.ExecAll(versionOnPort90 + "; update web health=PROBE")
+	d.route(80, "/old", autoscaling.BalancerRef{Provider: "edge", Pool: "web", Port: 90})
+	d.Drive()
+	d.wantTargets("v1:80/old v2:80/old v2:90")
+	for i := range d.View().Instances(d.Group("web").UID) {
+		if probed := lifecycle.ProbeOf(d.Group("web"), i) != nil; probed != (i.Version == 2) {
+			t.Errorf("version %d is probed: %t\n%s", i.Version, probed, d.Out.String())
+		}
+	}
+}
+
+func TestNoSettingsAreKeptDuringAnUpgrade(t *testing.T) {
+	d := deployment{story.Run(), t}
+	d.World = controltest.NewAtLevel(2)
+	d.run("configuration web ports=80 image=v1; group web min=1 max=2 configuration=web pools=edge/web")
+	d.deployPort90()
+	d.wantTargets("v1:90/new")
+}
