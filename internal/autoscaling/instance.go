@@ -94,6 +94,8 @@ type Instance struct {
 	// ProbeChecked is set.
 	ProbeHealthy bool `cbor:"44,keyasint,omitempty"`
 	ProbeChecked bool `cbor:"46,keyasint,omitempty"`
+	// ProbeRedirected is set if that result was a redirect.
+	ProbeRedirected bool `cbor:"75,keyasint,omitempty" level:"3"`
 	// RunHooks makes hooks hold an attached or detached instance too.
 	RunHooks bool `cbor:"50,keyasint,omitempty"`
 	// Released is set when the machine has lost the cluster's tag and lives on.
@@ -182,6 +184,8 @@ type BalancerAttachment struct {
 	State        AttachmentState `cbor:"6,keyasint,omitempty"`
 	Healthy      bool            `cbor:"7,keyasint,omitempty"` // the balancer's latest result
 	Checked      bool            `cbor:"8,keyasint,omitempty"` // the balancer has returned a result
+	// Redirected is set if that result was a redirect.
+	Redirected bool `cbor:"9,keyasint,omitempty" level:"3"`
 }
 
 // AccessListAttachment is an instance's entry in an access list, with the settings

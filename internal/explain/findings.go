@@ -76,5 +76,6 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.idleWork(g)
 	if f.Counts(g.UID).Live > 0 {
 		f.instances(g)
+		f.redirectedCheck(g)
 	}
 }

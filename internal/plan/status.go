@@ -36,6 +36,7 @@ func (p *PoolStatus) Heard(v fsm.View) []Fact {
 			}
 			switch b.State {
 			case autoscaling.AttachmentActive:
+				status.Redirected = status.Redirected && v.HasLevel(3)
 				if f := p.opinion(i, b, status); f != nil {
 					facts = append(facts, f)
 				}
@@ -61,11 +62,12 @@ func (p *PoolStatus) opinion(i *autoscaling.Instance, b autoscaling.BalancerAtta
 	}
 	r := reports.Health{
 		Group: i.Group, Instance: i.ID, Provider: p.Key.Provider, Pool: p.Key.Name, Healthy: healthy, Message: note.Text(status.Message),
+		Redirected: status.Redirected,
 	}
 	if !healthy && r.Message == "" {
 		r.Message = note.PoolFindsUnhealthy(p.Key.Provider, p.Key.Name)
 	}
-	if !r.IsNews(i, b.Checked, b.Healthy) {
+	if !r.IsNews(i, b.Checked, b.Healthy, b.Redirected) {
 		return nil
 	}
 	return func(tx *fsm.Tx) { reports.RecordTargetHealth(tx, r) }

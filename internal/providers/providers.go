@@ -367,6 +367,7 @@ type TargetStatus struct {
 	Message      string // the error of the last check
 	OpenRequests int32  // requests or connections in flight on all nodes
 	Drain        bool   // gets no new traffic
+	Redirected   bool   // the last check passed with a redirect
 }
 
 // Pool describes an existing pool.

@@ -14,6 +14,7 @@ func StatusOfInstances(targets []TargetStatus) []TargetStatus {
 		}
 		i := &instances[n]
 		i.OpenRequests += t.OpenRequests
+		i.Redirected = i.Redirected || t.Redirected
 		if i.Drain && !t.Drain || i.Drain == t.Drain && t.Health.WorseThan(i.Health) {
 			i.Health, i.Message, i.Drain = t.Health, t.Message, t.Drain
 		}

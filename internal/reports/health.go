@@ -16,14 +16,16 @@ type Health struct {
 	Pool     string
 	Healthy  bool
 	Message  note.Note
+	// Redirected is set if the check passed with a redirect. It needs state level 3.
+	Redirected bool
 }
 
 // IsNews reports whether there is something to record: the result differs from that of
 // the same check before, or an instance that waits for its checks fails for another
 // reason. Of several failing checks only the first gives the reason, or they would
 // overwrite each other's.
-func (r Health) IsNews(i *autoscaling.Instance, checked, healthy bool) bool {
-	if !checked || healthy != r.Healthy {
+func (r Health) IsNews(i *autoscaling.Instance, checked, healthy, redirected bool) bool {
+	if !checked || healthy != r.Healthy || redirected != r.Redirected {
 		return true
 	}
 	provider, pool := firstFailingPool(i)
@@ -48,10 +50,10 @@ func RecordTargetHealth(tx *fsm.Tx, r Health) {
 	}
 	c := *i
 	changed := lifecycle.ChangeBalancer(&c, r.Provider, r.Pool, func(b *autoscaling.BalancerAttachment) bool {
-		if b.State != autoscaling.AttachmentActive || !r.IsNews(i, b.Checked, b.Healthy) {
+		if b.State != autoscaling.AttachmentActive || !r.IsNews(i, b.Checked, b.Healthy, b.Redirected) {
 			return false
 		}
-		b.Checked, b.Healthy = true, r.Healthy
+		b.Checked, b.Healthy, b.Redirected = true, r.Healthy, r.Redirected
 		return true
 	})
 	if changed {
@@ -63,11 +65,11 @@ func RecordTargetHealth(tx *fsm.Tx, r Health) {
 // RecordProbe records what the service's own probe finds.
 func RecordProbe(tx *fsm.Tx, r Health) {
 	i := lifecycle.LiveInstance(tx, r.Group, r.Instance)
-	if i == nil || !r.IsNews(i, i.ProbeChecked, i.ProbeHealthy) {
+	if i == nil || !r.IsNews(i, i.ProbeChecked, i.ProbeHealthy, i.ProbeRedirected) {
 		return
 	}
 	c := *i
-	c.ProbeChecked, c.ProbeHealthy = true, r.Healthy
+	c.ProbeChecked, c.ProbeHealthy, c.ProbeRedirected = true, r.Healthy, r.Redirected
 	trackFailure(tx, &c, i.FailsCheck())
 	recordHealth(tx, &c, r)
 }

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"strconv"
 	"sync"
@@ -33,6 +34,7 @@ type probed struct {
 	group    autoscaling.UID
 	id       autoscaling.InstanceID
 	address  string
+	host     string // of clients' requests
 	probe    autoscaling.Probe
 	next     time.Time
 	running  bool
@@ -77,7 +79,10 @@ func (p *prober) set(group autoscaling.UID, instances []*autoscaling.Instance) {
 		if w == nil {
 			w = &probed{group: group, id: i.ID}
 		}
-		w.probe = *config
+		w.probe, w.host = *config, ""
+		for _, b := range g.For(i).Balancers {
+			w.host = cmp.Or(w.host, b.CheckHost())
+		}
 		w.address = net.JoinHostPort(ip, strconv.Itoa(int(port)))
 		watched[i.ID] = w
 	}
@@ -145,14 +150,16 @@ func (p *prober) due() []*probed {
 func (p *prober) check(ctx context.Context, w *probed) {
 	p.mu.Lock()
 	config, address := w.probe, w.address
+	request := probe.Request{Path: config.HTTPPath, Host: w.host, Scheme: probe.Unknown}
 	p.mu.Unlock()
-	err := probe.Check(ctx, address, config.HTTPPath, cmp.Or(config.Timeout, autoscaling.DefaultProbeTimeout))
+	err := probe.Check(ctx, address, request, cmp.Or(config.Timeout, autoscaling.DefaultProbeTimeout))
 	if ctx.Err() != nil {
 		return
 	}
 	p.mu.Lock()
 	w.running = false
-	if err == nil {
+	redirected := errors.Is(err, probe.ErrRedirected)
+	if err == nil || redirected {
 		w.passes, w.failures = w.passes+1, 0
 	} else {
 		w.passes, w.failures = 0, w.failures+1
@@ -165,10 +172,11 @@ func (p *prober) check(ctx context.Context, w *probed) {
 		return
 	}
 	r := reports.Health{Group: w.group, Instance: w.id, Healthy: healthy}
-	if err != nil {
+	r.Redirected = redirected && p.t.State.View().HasLevel(3)
+	if !healthy {
 		r.Message = note.ProbesFailed(cmp.Or(config.UnhealthyThreshold, autoscaling.DefaultUnhealthyThreshold), err)
 	}
-	if !r.IsNews(i, i.ProbeChecked, i.ProbeHealthy) {
+	if !r.IsNews(i, i.ProbeChecked, i.ProbeHealthy, i.ProbeRedirected) {
 		return
 	}
 	p.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordProbe(tx, r) }})

@@ -4,13 +4,16 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/text"
@@ -35,20 +38,15 @@ var client = &http.Client{
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
-// Check returns nil if address, a host:port, is healthy: it responds to a GET of path
-// with a 2xx or 3xx status or, if path is empty, accepts a connection. A check that
-// takes longer than timeout fails.
-func Check(ctx context.Context, address, path string, timeout time.Duration) error {
-	return CheckHost(ctx, address, "", path, timeout)
-}
-
-// CheckHost is Check with host as the Host header of the request, unless it is empty.
-func CheckHost(ctx context.Context, address, host, path string, timeout time.Duration) error {
+// Check returns nil if address, a host:port, responds to a GET of the path with a 2xx
+// status or, if the path is empty, accepts a connection. It returns ErrRedirected for a
+// 3xx status, which is healthy too. A check that takes longer than timeout fails.
+func Check(ctx context.Context, address string, r Request, timeout time.Duration) error {
 	return within(ctx, address, timeout, func(ctx context.Context) error {
-		if path == "" {
+		if r.Path == "" {
 			return connect(ctx, address)
 		}
-		return get(ctx, address, host, path)
+		return r.send(ctx, address)
 	})
 }
 
@@ -78,7 +76,7 @@ func within(ctx context.Context, address string, timeout time.Duration, check fu
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %s", timeout))
 	defer cancel()
 	err := check(ctx)
-	if err != nil && ctx.Err() != nil {
+	if err != nil && !errors.Is(err, ErrRedirected) && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	return withoutOwnPort(err, address)
@@ -102,23 +100,81 @@ func connect(ctx context.Context, address string) error {
 	return conn.Close()
 }
 
-func get(ctx context.Context, address, host, path string) error {
+func get(ctx context.Context, address, host, path string, scheme Scheme) (answer, error) {
+	header := http.Header{"User-Agent": {userAgent}}
+	if scheme != Direct {
+		header.Set("X-Forwarded-Proto", string(scheme))
+		header.Set("X-Forwarded-Host", cmp.Or(host, address))
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
+			own, _, _ := net.SplitHostPort(c.Conn.LocalAddr().String())
+			header.Set("X-Forwarded-For", own)
+		}})
+	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, nil)
 	if err != nil {
-		return err
+		return answer{}, err
 	}
-	if host != "" {
-		request.Host = host
-	}
-	request.Header.Set("User-Agent", userAgent)
+	request.Host, request.Header = host, header
 	response, err := client.Do(request)
 	if err != nil {
-		return err
+		return answer{}, err
 	}
 	defer response.Body.Close()
 	_, _ = io.CopyN(io.Discard, response.Body, maxBodyBytes) // the status decides
-	if response.StatusCode < 200 || response.StatusCode > 399 {
-		return fmt.Errorf("GET %s answered %s", path, text.Short(response.Status, maxStatusBytes))
+	return answer{response.StatusCode, response.Status, response.Header.Get("Location")}, nil
+}
+
+// ErrRedirected is the result of a check that passes with a redirect, which says little about the program.
+var ErrRedirected = errors.New("redirected")
+
+// Scheme is what a proxy tells the program about its clients.
+type Scheme string
+
+// The schemes of a Request.
+const (
+	Direct  Scheme = "" // no proxy adds headers
+	HTTP    Scheme = "http"
+	HTTPS   Scheme = "https"
+	Unknown Scheme = "unknown" // HTTP, or HTTPS if the program redirects to that
+)
+
+// Request describes a check.
+type Request struct {
+	Path   string // "": only connect
+	Host   string // of clients' requests; "": the address
+	Scheme Scheme
+	// DirectHost is the Host of the second request, without forwarding headers, which follows a 4xx status. Programs may
+	// hide their health path from clients.
+	DirectHost string
+}
+
+func (r Request) send(ctx context.Context, address string) error {
+	scheme := r.Scheme
+	if scheme == Unknown {
+		scheme = HTTP
+	}
+	got, err := get(ctx, address, r.Host, r.Path, scheme)
+	if r.Scheme == Unknown && got.redirects() && strings.HasPrefix(got.location, "https://") {
+		got, err = get(ctx, address, r.Host, r.Path, HTTPS)
+	}
+	if r.Scheme != Direct && got.code/100 == 4 {
+		got, err = get(ctx, address, r.DirectHost, r.Path, Direct)
+	}
+	switch {
+	case err != nil:
+		return err
+	case got.redirects():
+		return ErrRedirected
+	case got.code < http.StatusOK || got.code >= http.StatusBadRequest:
+		return fmt.Errorf("GET %s answered %s", r.Path, text.Short(got.status, maxStatusBytes))
 	}
 	return nil
 }
+
+// answer is what a check keeps of a response.
+type answer struct {
+	code             int
+	status, location string
+}
+
+func (a answer) redirects() bool { return a.code/100 == 3 }

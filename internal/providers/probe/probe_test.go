@@ -40,13 +40,13 @@ func TestCheck(t *testing.T) {
 		"connects":               {open, "", long, ""},
 		"refuses the connection": {closed, "", long, "refused"},
 		"responds":               {open, "/ok?x=1", long, ""},
-		"redirects":              {open, "/moved", long, ""},
+		"redirects":              {open, "/moved", long, "redirected"},
 		"has no such page":       {open, "/missing", long, "GET /missing answered 404 Not Found"},
 		"is too slow":            {open, "/slow", 200 * time.Millisecond, "no answer within 200ms"},
 		"refuses the request":    {closed, "/", long, "refused"},
 		"has too large a header": {open, "/large", long, "exceeded"},
 	} {
-		err := Check(t.Context(), test.address, test.path, test.timeout)
+		err := Check(t.Context(), test.address, Request{Path: test.path}, test.timeout)
 		if (err == nil) != (test.problem == "") || err != nil && !strings.Contains(err.Error(), test.problem) {
 			t.Errorf("%s: %v, want %q", name, err, test.problem)
 		}

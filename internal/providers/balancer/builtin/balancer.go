@@ -131,6 +131,7 @@ func (b *Balancer) Status(ctx context.Context, pool string) ([]providers.TargetS
 	for i, t := range targets {
 		health, message := b.checker.status(pool, keyOf(t))
 		statuses[i] = providers.TargetStatus{Instance: t.Instance, Health: health, Message: message, Drain: t.Drain}
+		statuses[i].Redirected = b.checker.redirected(pool, keyOf(t))
 	}
 	statuses = providers.StatusOfInstances(statuses)
 	for i := range statuses {

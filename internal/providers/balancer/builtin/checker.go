@@ -53,7 +53,8 @@ func newChecker(pools map[string]PoolConfig) *Checker {
 	c := &Checker{
 		pools: pools,
 		probe: func(ctx context.Context, check HealthCheck, hostPort string) error {
-			return probe.CheckHost(ctx, hostPort, check.Host, check.HTTP, check.Timeout)
+			request := probe.Request{Path: check.HTTP, Host: check.Host, DirectHost: check.Host, Scheme: check.scheme}
+			return probe.Check(ctx, hostPort, request, check.Timeout)
 		},
 		wake:    make(chan struct{}, 1),
 		targets: make(map[string]map[targetKey]*checked, len(pools)),
@@ -108,6 +109,14 @@ func (c *Checker) status(pool string, key targetKey) (providers.TargetHealth, st
 	return providers.TargetUnknown, ""
 }
 
+// redirected reports whether the target has answered its last check with a redirect.
+func (c *Checker) redirected(pool string, key targetKey) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	k := c.targets[pool][key]
+	return k != nil && k.redirected
+}
+
 // Changed returns a channel that the next change of a target's health closes.
 func (c *Checker) Changed() <-chan struct{} { return c.bell.changed() }
 
@@ -146,6 +155,7 @@ func (c *Checker) Run(ctx context.Context) error {
 // check checks one target and schedules its next check.
 func (c *Checker) check(ctx context.Context, k *checked) {
 	config := c.pools[k.pool].HealthCheck
+	config.scheme = c.pools[k.pool].clientScheme()
 	c.mu.Lock()
 	config.HTTP, config.Host = cmp.Or(k.path, config.HTTP), cmp.Or(k.host, config.Host)
 	c.mu.Unlock()

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/asctl/as/internal/providers/probe"
 )
 
 // trustedProxies are the networks whose forwarding headers are kept. It is nil if the pool does not configure any, and
@@ -57,6 +59,19 @@ func (t trustedProxies) forward(header http.Header, r *http.Request) {
 			header["X-Forwarded-Proto"][0] = "https"
 		}
 	}
+}
+
+// clientScheme returns what targets are told about the pool's clients.
+func (c PoolConfig) clientScheme() probe.Scheme {
+	switch {
+	case c.Mode == ModeTCP:
+		return probe.Direct
+	case c.TLS != nil:
+		return probe.HTTPS
+	case len(c.TrustedProxies) > 0:
+		return probe.Unknown
+	}
+	return probe.HTTP
 }
 
 // isForwarding reports whether programs take the header for a proxy's. CGI and its successors read "_" as "-".

@@ -1,10 +1,12 @@
 package builtin
 
 import (
+	"errors"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/text"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/probe"
 )
 
 // firstPause is the time between the first checks of a new target, so that a target that has just started is soon ready.
@@ -23,12 +25,14 @@ type health struct {
 	bad     int // failures in a row
 	ever    bool
 	pause   time.Duration
+
+	redirected bool // the last check was
 }
 
 // note records the result of a check and reports whether the state changed.
 func (h *health) note(err error, check HealthCheck) bool {
 	before := h.state
-	if err != nil {
+	if h.redirected = errors.Is(err, probe.ErrRedirected); err != nil && !h.redirected {
 		h.good, h.message = 0, text.Line(err.Error())
 		if h.bad++; h.bad >= check.UnhealthyThreshold {
 			h.state = providers.TargetUnhealthy

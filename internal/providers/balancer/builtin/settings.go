@@ -15,6 +15,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/probe"
 )
 
 // Settings are the keys of a provider of type "builtin". Each node serves the pools itself, from its own copy of the
@@ -78,6 +79,8 @@ type HealthCheck struct {
 	HealthyThreshold int `json:"healthy-threshold,omitempty"`
 	// Failures in a row that make a target unhealthy.
 	UnhealthyThreshold int `json:"unhealthy-threshold,omitempty"`
+
+	scheme probe.Scheme
 }
 
 const (
