@@ -41,7 +41,7 @@ func (f *finder) conditions(g *autoscaling.Group) {
 		if c.Type == autoscaling.ConditionInstanceOverdue || c.Type == autoscaling.ConditionRestored {
 			continue
 		}
-		w := wordsOfCondition(f.Reader, g, c)
+		w := f.adviseByCause(g, c)
 		command := ""
 		if w.command != "" {
 			words := strings.ReplaceAll(strings.ReplaceAll(w.command, "GROUP", g.ID), "COMPUTE", c.Reason)

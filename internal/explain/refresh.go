@@ -2,8 +2,12 @@ package explain
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -61,10 +65,19 @@ func refreshNext(g *autoscaling.Group) (next, command string) {
 
 // refresh adds a running refresh. One that has failed is found by the condition NOT_ROLLED_OUT.
 func (f *finder) refresh(g *autoscaling.Group) {
+	name := autoscaling.GroupResource(g.Namespace, g.ID)
+	if g.Refresh.Is(autoscaling.RefreshRolledBack) || g.Refresh.Is(autoscaling.RefreshFailed) {
+		if id := lifecycle.ChangedSecret(f.Reader, g, g.Refresh.EndTime); id != "" {
+			f.add(Finding{
+				Kind: "SECRET_NOT_RESTORED", Severity: Warning, Resource: name, Group: name, Since: g.Refresh.EndTime,
+				Problem: "secret " + id + " has the value with which the refresh failed", Cause: g.Refresh.Cause.String(),
+				Next: "every launch gets that value until the secret is set again", Command: asctl(g.Namespace, "secret", "set", id),
+			})
+		}
+	}
 	if !g.Refresh.Runs() {
 		return
 	}
-	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	found := Finding{
 		Kind: KindRefreshRunning, Severity: Notice, Resource: name, Group: name, Problem: describeRefresh(g.Refresh),
 		Cause: g.Refresh.Message().String(), Since: g.Refresh.StartTime, Deadline: g.RefreshWaitEnd(),
@@ -77,6 +90,33 @@ func (f *finder) refresh(g *autoscaling.Group) {
 		found.Deadline = autoscaling.Never
 	}
 	f.add(found)
+}
+
+// deniedPull matches the ways in which engines report missing or wrong credentials for a registry.
+var deniedPull = regexp.MustCompile(`(?i)host \S+ pull \S+ .*(denied|unauthorized|auth\w* (credentials|required))`)
+
+// blameless are the causes of a failed refresh that say nothing about its version.
+var blameless = []note.Note{note.RefreshNotApproved(), note.RefreshStalled(""), note.RefreshFailedInOutage("")}
+
+// adviseByCause is wordsOfCondition with the advice that fits the cause of a failed refresh or launch.
+func (f *finder) adviseByCause(g *autoscaling.Group, c autoscaling.Condition) conditionWords {
+	w, r := wordsOfCondition(f.Reader, g, c), g.Refresh
+	heldBack := c.Type == autoscaling.ConditionNotRolledOut && r != nil
+	launchesFail := strings.HasSuffix(w.command, "@VERSION")
+	sourceFails := r.Governs() && !r.Advances() && g.LaunchFailures > 0 && lifecycle.OutdatedCount(f.Reader, g) == 0
+	switch {
+	case deniedPull.MatchString(c.Message.String()):
+		w.next = "check the image's name, or add credentials to `registries` of the provider on each node and restart it"
+		if launchesFail {
+			w.command = ""
+		}
+	case launchesFail && sourceFails:
+		w.command = "group refresh GROUP --wait"
+	case heldBack && !sourceFails && !r.Is(autoscaling.RefreshCancelled) && !slices.ContainsFunc(blameless, r.Cause.SameCode):
+		w.next += "; apply a corrected manifest, or pin the earlier version"
+		w.command = "group update GROUP --configuration " + r.Source.String()
+	}
+	return w
 }
 
 // refreshExplainsOutdated reports whether the group's outdated instances are being replaced, or are held back on purpose.

@@ -1,6 +1,9 @@
 package lifecycle
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -40,6 +43,27 @@ func EnterRollback(f autoscaling.RefreshStatus, cause note.Note, now autoscaling
 	f.RollbackTime, f.ProgressTime = now, now
 	f.EndTime, f.WaitTime, f.FrozenTime, f.Owed, f.Approved, f.HoldsBack = 0, 0, 0, 0, false, false
 	return f
+}
+
+// ChangedSecret returns the newest secret of the refresh's source that was last set before a time, but after the launch of an
+// instance in service; "": there is none.
+func ChangedSecret(r fsm.Reader, g *autoscaling.Group, before autoscaling.Time) (found string) {
+	v := r.ConfigurationVersion(g.Refresh.Source.Configuration, g.Refresh.Source.Version)
+	if v == nil || len(v.Template.SecretEnv) == 0 {
+		return ""
+	}
+	since := before
+	for i := range r.Instances(g.UID) {
+		if i.State == autoscaling.InService {
+			since = min(since, i.CreateTime)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Values(v.Template.SecretEnv)) {
+		if s := r.Secret(g.Namespace, id); s != nil && since < s.UpdateTime && s.UpdateTime <= before {
+			found, since = id, s.UpdateTime
+		}
+	}
+	return found
 }
 
 // AtRefreshGoal returns a copy of the group that launches what the waves of its refresh do. It is only for reading.

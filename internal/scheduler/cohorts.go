@@ -10,8 +10,10 @@ import (
 	"github.com/asctl/as/internal/upkeep"
 )
 
-// cohortRetention is how long the last window of the old instances is kept after they have left.
-const cohortRetention = 10 * time.Minute
+const (
+	cohortRetention = 10 * time.Minute // of the last window of old instances that have left
+	minBaseline     = 5                // requests from which the shares of old instances are taken
+)
 
 // cohorts keeps the last autoscaling.RefreshWindow of what the balancers have counted for each cohort.
 // A new leader starts with the totals of each process, which include the time without a leader.
@@ -113,9 +115,6 @@ func trafficOf(c providers.CohortCounts) autoscaling.CohortTraffic {
 	p90, _ := providers.Latencies(c.Latencies).Quantile(0.9)
 	return autoscaling.CohortTraffic{Requests: int64(c.Requests), Errors: int64(c.Errors), LatencyP90: p90}
 }
-
-// minBaseline is the least number of requests from which the shares of the old instances are taken.
-const minBaseline = 5
 
 // compare returns the traffic of two cohorts since the new one has had any. If the old one has had none since, its last
 // window stands in.

@@ -112,15 +112,28 @@ func (d *refreshDecision) canary() *RefreshStep {
 	switch {
 	case serving > 0 && d.launching == nil:
 		return d.wait()
-	case d.steady && d.remaining == 0 && hasRoom:
+	case d.steady && d.remaining == 0 && hasRoom, d.lacksSource() && d.remaining == 0 && d.capacity > 0:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
+	case d.lacksSource(): // the canary fills a gap
+		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
 	}
 	return d.blocked()
 }
 
+// lacksSource reports whether the group is below its desired capacity because launches of the source fail.
+func (d *refreshDecision) lacksSource() bool {
+	sourceFails := d.g.LaunchFailures > 0 && d.f.LaunchVersion() == d.f.Source
+	stuck := !d.steady && d.f.Owed == 0 && d.launching == nil
+	return sourceFails && stuck && lifecycle.StandingCapacity(d.r, d.g.UID) < d.g.Desired
+}
+
 // replace starts the next wave, on the way to the target or back, or what follows the waves.
 func (d *refreshDecision) replace() *RefreshStep {
-	if !d.steady {
+	switch {
+	case d.lacksSource() && d.f.Advances():
+		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
+	case d.lacksSource() && d.remaining == 0: // the rollback has nothing to take back
+	case !d.steady:
 		return d.blocked()
 	}
 	reached, next := d.checkpoints()
@@ -168,12 +181,10 @@ func (d *refreshDecision) wait() *RefreshStep {
 		return step
 	}
 	switch over := end != 0 && d.now >= end; {
-	case d.f.Approved:
+	case d.f.Approved, over && !d.g.NeedsApproval():
 		return d.endWait()
-	case over && d.g.NeedsApproval():
-		return d.fail(note.RefreshNotApproved())
 	case over:
-		return d.endWait()
+		return d.fail(note.RefreshNotApproved())
 	}
 	d.wakeAt(end)
 	return d.update(&RefreshStep{kind: stepWait, message: d.describeWait(d.f.State, d.f.Checkpoint)})
@@ -198,10 +209,14 @@ func (d *refreshDecision) describeWait(state autoscaling.RefreshState, checkpoin
 }
 
 func (d *refreshDecision) endWait() *RefreshStep {
-	if d.f.State == autoscaling.RefreshBaking {
-		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful, message: d.describeSuccess()}
+	if d.f.State != autoscaling.RefreshBaking {
+		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshReplacing, instances: d.canaries}
 	}
-	return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshReplacing, instances: d.canaries}
+	step := &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful}
+	if is, was := d.traffic.New.Requests, d.traffic.Old.Requests; len(d.g.Balancers) > 0 && min(is, was) < minCompared {
+		step.message = note.RefreshTooLittleTraffic(is, was, minCompared)
+	}
+	return step
 }
 
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.
@@ -218,6 +233,9 @@ func (d *refreshDecision) blocked() *RefreshStep {
 func (d *refreshDecision) fail(cause note.Note) *RefreshStep {
 	if d.oldFailing > 0 && d.oldOnesFail() {
 		cause = note.RefreshFailedInOutage(cause)
+	}
+	if id := lifecycle.ChangedSecret(d.r, d.g, d.now); id != "" {
+		cause = note.RefreshKeepsSecret(cause, id)
 	}
 	if d.f.Advances() && d.g.RolloutOrDefault().AutoRollback {
 		return &RefreshStep{kind: stepFail, state: autoscaling.RefreshRollingBack, message: cause}

@@ -1,18 +1,19 @@
 package upkeep
 
 import (
-	"math"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
-// Less traffic than this says nothing about a version.
 const (
-	minErrors          = 5
-	minLatencyRequests = 50
-	minLatencyIncrease = 50 * time.Millisecond
+	// checkSpread is how far apart the checks of two instances may show the start or the end of one outage.
+	checkSpread = 10 * time.Second
+	// outageTimeout bounds the wait for an outage, since the new version may be its cause.
+	outageTimeout = 10 * time.Minute
 )
 
 // failure returns why the new version is bad; "": as far as is known, it is not.
@@ -51,30 +52,53 @@ func (t *RefreshTally) lastFailure() note.Note {
 	}
 }
 
-// JudgeTraffic returns how the new instances are worse than the old ones beyond the limits; "": they are not.
-func JudgeTraffic(limits autoscaling.Rollout, traffic autoscaling.RefreshTraffic) note.Note {
-	is, was := traffic.New, traffic.Old
-	oldShare := float64(was.Errors) / float64(max(was.Requests, 1))
-	if is.Errors >= minErrors && 100*(wilsonLowerBound(is.Errors, is.Requests)-oldShare) > limits.MaxErrorPercent {
-		return note.RefreshErrors(is.Errors, is.Requests, was.Errors, was.Requests)
-	}
-	if isSlower(limits, is, was) {
-		return note.RefreshLatency(is.LatencyP90.Round(time.Millisecond), was.LatencyP90.Round(time.Millisecond/10))
-	}
-	return ""
+// A refresh whose new instances fail their checks goes through these phases. Its Progress has the phase, and its
+// ProgressTime the start. It fails if a phase times out, and continues from the last two when the checks pass.
+//
+//	suspect ─► outage (old instances fail, too) ─► recovery (they pass again)
+var (
+	phaseSuspect  = note.RefreshComparesChecks()
+	phaseOutage   = note.RefreshWaitsForOutage()
+	phaseRecovery = note.RefreshWaitsForRecovery()
+)
+
+// comparesChecks reports whether the refresh is in one of the phases. No instance is replaced for a failed check then.
+func comparesChecks(f *autoscaling.RefreshStatus) bool {
+	return f.Advances() && slices.Contains([]note.Note{phaseSuspect, phaseOutage, phaseRecovery}, f.Progress)
 }
 
-func isSlower(limits autoscaling.Rollout, is, was autoscaling.CohortTraffic) bool {
-	compared := limits.MaxLatencyFactor > 0 && min(is.Requests, was.Requests) >= minLatencyRequests
-	allowed := max(limits.MaxLatencyFactor*float64(was.LatencyP90), float64(was.LatencyP90+minLatencyIncrease))
-	return compared && float64(is.LatencyP90) > allowed
-}
+// oldOnesFail reports whether at least half of the old instances fail a check, or none of them gets into service.
+func (t *RefreshTally) oldOnesFail() bool { return t.remaining > 0 && t.oldFailing >= t.oldSound }
 
-// wilsonLowerBound returns a share that the true one is above, unless the sample is off by three standard deviations.
-// The margin is wide because the comparison is repeated many times.
-func wilsonLowerBound(errors, requests int64) float64 {
-	const z = 3
-	n := float64(max(requests, errors))
-	p := float64(errors) / n
-	return (p + z*z/(2*n) - z*math.Sqrt(p*(1-p)/n+z*z/(4*n*n))) / (1 + z*z/n)
+// judgeChecks tells a bad version from an outage that both versions have. It reports false if the refresh may continue.
+func (d *refreshDecision) judgeChecks() (*RefreshStep, bool) {
+	phase, cause := d.f.Progress, d.describeFailed(d.f.Failures+d.failing)
+	hold := func(next note.Note) (*RefreshStep, bool) {
+		return &RefreshStep{kind: stepHold, message: next, failure: d.lastFailure()}, true
+	}
+	timeout := checkSpread
+	if lifecycle.Probes(d.g) {
+		timeout += d.g.HealthCheck.Probe.Interval
+	}
+	switch {
+	case phase == phaseSuspect && d.oldOnesFail():
+		return hold(phaseOutage)
+	case phase == phaseSuspect && cause == "":
+		cause = d.f.LastFailure // a version that fails under load recovers while it gets no requests
+	case cause == "":
+		return nil, false
+	case d.remaining == 0:
+		return d.fail(cause), true
+	case !comparesChecks(d.f):
+		return hold(phaseSuspect)
+	case phase == phaseOutage && !d.oldOnesFail():
+		return hold(phaseRecovery)
+	case phase == phaseOutage:
+		timeout = outageTimeout
+	}
+	if limit := d.f.ProgressTime.Add(timeout); d.now < limit {
+		d.wakeAt(limit)
+		return nil, true
+	}
+	return d.fail(cause), true
 }

@@ -11,13 +11,13 @@ import (
 
 // RefreshStep is the next change of a group's refresh.
 type RefreshStep struct {
-	kind       stepKind
-	state      autoscaling.RefreshState // that the refresh enters; "": it stays
-	message    note.Note                // its progress from then on, or the cause of its failure
-	failure    note.Note                // of the instance that a hold is about
-	instances  []autoscaling.InstanceID
-	checkpoint int32
-	traffic    autoscaling.RefreshTraffic
+	kind             stepKind
+	state            autoscaling.RefreshState // that the refresh enters; "": it stays
+	message          note.Note                // its progress from then on, or the cause of its failure
+	failure          note.Note                // of the instance that a hold is about
+	instances        []autoscaling.InstanceID
+	checkpoint, owed int32
+	traffic          autoscaling.RefreshTraffic
 
 	tally *RefreshTally // what the step rests on
 }
@@ -46,8 +46,13 @@ func (s *RefreshStep) takesBack() bool { return s.kind == stepFail || s.kind == 
 
 // StepRefresh takes the step, unless what it rests on has changed. Then the next pass decides again.
 func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
-	g := tx.Group(s.tally.g.UID)
-	if g == nil || s.isOutdated(tx.Reader, g) {
+	t, g := s.tally, tx.Group(s.tally.g.UID)
+	if g == nil || g.Revision != t.g.Revision || g.Refresh.ID != t.f.ID || g.Refresh.State != t.f.State {
+		return
+	}
+	is, was := tx.Counts(g.UID), t.r.Counts(g.UID)
+	sameCounts := is.Capacity == was.Capacity && is.Serving == was.Serving && is.Unhealthy == was.Unhealthy
+	if unchanged := sameCounts && *g.Refresh == *t.f; !unchanged && !s.takesBack() {
 		return
 	}
 	if s.kind == stepRemove {
@@ -56,7 +61,7 @@ func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
 	}
 	g = tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
 		f := *g.Refresh
-		s.tally.count(&f, tx.Now())
+		t.count(&f, tx.Now())
 		s.change(&f, g.RolloutOrDefault(), tx.Now())
 		lifecycle.SetRefresh(tx, g, f)
 		return true
@@ -67,17 +72,6 @@ func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
 	case stepEndWait:
 		promoteCanaries(tx, g, s.instances)
 	}
-}
-
-func (s *RefreshStep) isOutdated(r fsm.Reader, g *autoscaling.Group) bool {
-	t := s.tally
-	if g.Revision != t.g.Revision || g.Refresh.ID != t.f.ID || g.Refresh.State != t.f.State {
-		return true
-	}
-	is, was := r.Counts(g.UID), t.r.Counts(g.UID)
-	sameCounts := is.Capacity == was.Capacity && is.Serving == was.Serving && is.Unhealthy == was.Unhealthy
-	unchanged := sameCounts && *g.Refresh == *t.f
-	return !unchanged && !s.takesBack()
 }
 
 // change applies the step to the record.
@@ -103,7 +97,7 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 		}
 		f.LastFailure, f.ProgressTime = s.failure, now
 	case stepOwe:
-		f.Owed = 0
+		f.Owed = s.owed
 	case stepFreeze:
 		f.FrozenTime = cmp.Or(f.FrozenTime, now)
 	case stepResume:

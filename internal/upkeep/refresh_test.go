@@ -242,7 +242,7 @@ func TestFastRefreshNeedsNoSourceThatStarts(t *testing.T) {
 	d.failLaunchesOf("v1")
 	d.run("set-desired web 3")
 	d.apply("v2")
-	d.want("1 CANARY: 2×v1, launches v1", "fast refresh")
+	d.want("1 CANARY: 2×v1, launches v2", "waiting for the group")
 	d.wantReason(d.refresh(false, true), "")
 	d.want("2 SUCCESSFUL: 3×v2, launches v2")
 }

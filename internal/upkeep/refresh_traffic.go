@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -9,13 +10,17 @@ import (
 )
 
 const (
+	// Less traffic than this says nothing about a version.
+	minErrors          = 5
+	minLatencyRequests = 50
+	minLatencyIncrease = 50 * time.Millisecond
+
 	nearlyAll = 0.9
 	// hangTimeout is how long new instances may leave nearly all requests unanswered.
 	hangTimeout = 20 * time.Second
 	// maxExtension is how much longer a wait lasts while the traffic is in doubt: a long poll, and then a window.
 	maxExtension = time.Minute + autoscaling.RefreshWindow
-	// minCompared is the number of requests below which a comparison finds only a version that fails most of them.
-	minCompared = 20
+	minCompared  = 20 // with fewer requests, only a version that fails most of them is found
 )
 
 // Traffic is what clients got from the new and the old instances over the same time.
@@ -101,11 +106,30 @@ func (t *RefreshTally) WarmFor() time.Duration {
 	return t.now.Sub(max(t.lastEntry, t.f.StartTime)) - t.warmup()
 }
 
-// describeSuccess returns what the comparison could not tell; "": it had enough requests, or the group has no pool.
-func (d *refreshDecision) describeSuccess() note.Note {
-	is, was := d.traffic.New.Requests, d.traffic.Old.Requests
-	if len(d.g.Balancers) == 0 || min(is, was) >= minCompared {
-		return ""
+// JudgeTraffic returns how the new instances are worse than the old ones beyond the limits; "": they are not.
+func JudgeTraffic(limits autoscaling.Rollout, traffic autoscaling.RefreshTraffic) note.Note {
+	is, was := traffic.New, traffic.Old
+	oldShare := float64(was.Errors) / float64(max(was.Requests, 1))
+	if is.Errors >= minErrors && 100*(wilsonLowerBound(is.Errors, is.Requests)-oldShare) > limits.MaxErrorPercent {
+		return note.RefreshErrors(is.Errors, is.Requests, was.Errors, was.Requests)
 	}
-	return note.RefreshTooLittleTraffic(is, was, minCompared)
+	if isSlower(limits, is, was) {
+		return note.RefreshLatency(is.LatencyP90.Round(time.Millisecond), was.LatencyP90.Round(time.Millisecond/10))
+	}
+	return ""
+}
+
+func isSlower(limits autoscaling.Rollout, is, was autoscaling.CohortTraffic) bool {
+	compared := limits.MaxLatencyFactor > 0 && min(is.Requests, was.Requests) >= minLatencyRequests
+	allowed := max(limits.MaxLatencyFactor*float64(was.LatencyP90), float64(was.LatencyP90+minLatencyIncrease))
+	return compared && float64(is.LatencyP90) > allowed
+}
+
+// wilsonLowerBound returns a share that the true one is above, unless the sample is off by three standard deviations.
+// The margin is wide because the comparison is repeated many times.
+func wilsonLowerBound(errors, requests int64) float64 {
+	const z = 3
+	n := float64(max(requests, errors))
+	p := float64(errors) / n
+	return (p + z*z/(2*n) - z*math.Sqrt(p*(1-p)/n+z*z/(4*n*n))) / (1 + z*z/n)
 }

@@ -107,6 +107,11 @@ func (n Note) String() string {
 	return b.String()
 }
 
+// SameCode reports whether two notes differ at most in their values.
+func (n Note) SameCode(other Note) bool {
+	return n.isData() && other.isData() && valuesOf(string(n), nil)[0] == valuesOf(string(other), nil)[0]
+}
+
 // say writes a value in words. See data.go for the form of values.
 func say(b *strings.Builder, value string) {
 	if value[0] != '[' {
