@@ -67,3 +67,16 @@ func TestFailedChecksCountOnlyIfTheOldInstancesPassTheirs(t *testing.T) {
 		}
 	}
 }
+
+func TestOutageHoldsACheckpoint(t *testing.T) {
+	d := newDeployment(t, "desired=4", func(r *autoscaling.Rollout) { r.Checkpoints = []int32{50} })
+	d.apply("v2")
+	d.run("advance 30s")
+	d.check("v1", false)
+	d.check("v2", false)
+	d.run("advance 5m")
+	d.want("1 CHECKPOINT: 2×v1 2×v2, launches v1", "both versions")
+	d.check("v1", true)
+	d.check("v2", true)
+	d.want("1 BAKING: 4×v2, launches v2")
+}

@@ -92,7 +92,7 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 		last := len(rollout.Checkpoints) - 1
 		f.Promoted = f.Promoted || last < 0 || f.Checkpoint >= rollout.Checkpoints[last]
 	case stepHold:
-		if now < f.StartTime.Add(stallTimeout) { // or repeated outages could restart the wait for ever
+		if f.Is(autoscaling.RefreshCanary) && now < f.StartTime.Add(stallTimeout) { // outages may recur for ever
 			stopWaiting(f, now)
 		}
 		f.LastFailure, f.ProgressTime = s.failure, now
