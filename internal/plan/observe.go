@@ -68,10 +68,16 @@ func Observe(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, now aut
 		o.Why = failure
 	case level.Doubt != metrics.NoDoubt && level.DoubtTime >= from:
 		o.Why = whyDoubted(level.Doubt, metric)
+		o.Warming, o.Resized = level.Doubt == metrics.Warming, level.Doubt == metrics.Resized
 	case from < level.WholeSince:
 		o.Why = note.PeriodPartial(metric.Series())
 	}
 	o.LowerBound = o.Why != ""
+	if metric.Source == autoscaling.MetricSourceProvider && metric.Name == autoscaling.MetricCPU {
+		requests := autoscaling.Metric{Source: autoscaling.MetricSourceBalancer, Name: autoscaling.MetricRequests}
+		rate := ruleLevel(g, &requests, period, now, in.Samples)
+		o.Requests, o.CountsRequests = rate.Mean, rate.Present && rate.DoubtTime < rate.From
+	}
 	return o
 }
 

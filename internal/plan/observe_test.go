@@ -211,3 +211,16 @@ func BenchmarkObserve(b *testing.B) {
 		}
 	}
 }
+
+func TestARuleOnCPUSeesTheWarmUpAndTheRequests(t *testing.T) {
+	w := newMeasuredWorld(t, 2, time.Hour)
+	rule := &autoscaling.Rule{TargetTracking: &autoscaling.TrackingRule{Metric: measuredCPU, Period: 15 * time.Second}}
+	w.sample(autoscaling.Metric{Source: "provider", Name: metrics.GroupMean("cpu_utilization")}, metrics.Warming, 95)
+	for _, doubt := range []metrics.Doubt{metrics.NoDoubt, metrics.Silent} {
+		w.sample(allRequests, doubt, 7)
+		o := plan.Observe(w.View().Reader, w.g, rule, w.Now, w.inputs())
+		if !o.Warming || o.Requests != 7 || o.CountsRequests != (doubt == metrics.NoDoubt) {
+			t.Errorf("doubt %d: %+v", doubt, o)
+		}
+	}
+}

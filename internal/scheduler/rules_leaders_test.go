@@ -54,7 +54,7 @@ func TestANewLeaderScalesInAfterFiveMinutesOfSamples(t *testing.T) {
 		wait     time.Duration
 	}{
 		"without samples":        {func(f ruled) { f.otherNodeLeads() }, 5 * time.Minute},
-		"with its predecessor's": {func(f ruled) { f.resign(); f.succeed() }, autoscaling.DefaultScaleInWindow},
+		"with its predecessor's": {func(f ruled) { f.resign(); f.succeed() }, 2 * time.Minute}, // it may be a dip
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRules(t, options{limits: hoursOfRules, quick: true}, 0, 10, nil, func(t *testing.T, f ruled) {

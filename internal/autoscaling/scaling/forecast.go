@@ -1,6 +1,7 @@
 package scaling
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -31,22 +32,30 @@ type sample struct {
 // forecaster predicts the total load one launch time ahead, and by how much it usually falls short. DESIGN.md has the
 // formulas.
 type forecaster struct {
+	model
+	days Profile
+
+	pending []prediction // from oldest on
+	oldest  int
+
+	surge     surge
+	incidents []autoscaling.Time // their starts, for about a day
+
+	// These spare most steps the work on the profile.
+	now, ahead profileLine
+}
+
+// model is what a forecaster has learned, besides its profile.
+type model struct {
 	last             autoscaling.Time // end of the newest sample
 	observed, scored time.Duration
 	a1, a5, a30      float64 // averages of the load, by their minutes
 	p30              float64 // that of the profile
 	recent, usual    float64 // mean squares of the shortfall
 	fit              fit
-	days             Profile
 
-	pending []prediction // from oldest on
-	oldest  int
-
-	slot  slotSums // of the running slot
-	ended bool     // a slot has ended and has not been taken
-
-	// These spare most steps the work on the profile.
-	now, ahead profileLine
+	slot    slotSums // of the running slot
+	untaken int64    // the oldest slot that has ended and has not been taken; 0: none
 }
 
 // prediction is a forecast that waits for its outcome.
@@ -144,7 +153,7 @@ func (f *forecaster) endSlotBefore(t autoscaling.Time) {
 	if f.observed >= fitAfter {
 		f.fit.solve()
 	}
-	f.slot, f.ended = slotSums{}, true
+	f.slot, f.untaken = slotSums{}, cmp.Or(f.untaken, s.number)
 }
 
 func (f *forecaster) predict(s sample, middle autoscaling.Time, horizon, elapsed time.Duration) prediction {
@@ -159,17 +168,25 @@ func (f *forecaster) predict(s sample, middle autoscaling.Time, horizon, elapsed
 		f.p30 = f.a30
 	}
 	p.load = max(0, f.a1+f.fit.weights.dot(&p.terms))
+	p.shortfall = f.shortfall(p.load, s.unit, middle.Add(horizon))
+	return p
+}
 
+// shortfall returns by how much a forecast for a time is expected to fall short.
+func (f *forecaster) shortfall(forecast, unit float64, at autoscaling.Time) float64 {
+	guess := 0.1 * (forecast + unit)
 	if f.scored < guessFor {
-		p.shortfall = 0.1 * (p.load + s.unit)
-		return p
+		return guess
 	}
-	daily, known := f.ahead.shortfall2(&f.days, middle.Add(horizon))
+	daily, known := f.ahead.shortfall2(&f.days, at)
 	if !known {
 		daily = f.usual
 	}
-	p.shortfall = max(0.01*s.unit, blendShortfalls(f.recent, f.usual, daily))
-	return p
+	measured := max(0.01*unit, blendShortfalls(f.recent, f.usual, daily))
+	if f.scored < fitAfter { // one step of the load would decide so short a mean
+		return min(measured, guess)
+	}
+	return measured
 }
 
 // blendShortfalls combines the mean squares of the last hour, of the last day, and of this time of day.

@@ -26,6 +26,7 @@ type Profile struct {
 	slots  [keptSlots]autoscaling.LearnedSlot // a ring
 	known  [keptSlots]bool                    // false: a gap
 	usual  float64                            // for At
+	Zone   *time.Location                     // whose clocks give the time of day; nil: UTC
 }
 
 // NewProfile returns the profile of a rule from what it has learned. slots has the start of each, oldest first.
@@ -33,6 +34,14 @@ func NewProfile(l *autoscaling.Learned, slots iter.Seq2[autoscaling.Time, autosc
 	p := &Profile{usual: l.Usual}
 	p.putAll(slots)
 	return p
+}
+
+// daysBefore returns the slot with the same time of day on an earlier day.
+func (p *Profile) daysBefore(number, days int64) int64 {
+	if p.Zone == nil || p.Zone == time.UTC {
+		return number - days*slotsPerDay
+	}
+	return slotOf(autoscaling.TimeOf(startOf(number).Std().In(p.Zone).AddDate(0, 0, -int(days))))
 }
 
 // At returns the mean load of the slot that has t on the days before, and the reserve that a rule with this headroom
@@ -53,13 +62,19 @@ func (p *Profile) putAll(slots iter.Seq2[autoscaling.Time, autoscaling.LearnedSl
 	}
 }
 
-// put makes a slot the newest. Slots that it skips are gaps; slots after it, from before time was set back, are dropped.
+// put makes a slot the newest.
 func (p *Profile) put(number int64, s autoscaling.LearnedSlot) {
+	p.moveTo(number)
+	p.slots[number%keptSlots], p.known[number%keptSlots] = s, true
+}
+
+// moveTo sets the number of the newest slot. Slots that it skips are gaps, and slots after it are dropped.
+func (p *Profile) moveTo(number int64) {
 	from, to := min(number, p.newest)+1, max(number, p.newest)
 	for n := max(from, to-keptSlots+1); n <= to; n++ {
 		p.known[n%keptSlots] = false
 	}
-	p.newest, p.slots[number%keptSlots], p.known[number%keptSlots] = number, s, true
+	p.newest = number
 }
 
 func (p *Profile) get(number int64) (s autoscaling.LearnedSlot, known bool) {
@@ -73,7 +88,7 @@ func (p *Profile) get(number int64) (s autoscaling.LearnedSlot, known bool) {
 func (p *Profile) meanLoad(number int64) (mean float64, known bool) {
 	var sum, count float64
 	for d := int64(1); d <= profileDays; d++ {
-		if s, ok := p.get(number - d*slotsPerDay); ok {
+		if s, ok := p.get(p.daysBefore(number, d)); ok {
 			sum, count = sum+float64(s.Load), count+1
 		}
 	}
@@ -84,8 +99,9 @@ func (p *Profile) meanLoad(number int64) (mean float64, known bool) {
 func (p *Profile) meanShortfall2(number int64) (mean float64, known bool) {
 	var sum, count float64
 	for d := int64(1); d <= profileDays; d++ {
-		for n := number - profileWidth; n <= number+profileWidth; n++ {
-			if s, ok := p.get(n - d*slotsPerDay); ok {
+		same := p.daysBefore(number, d)
+		for n := same - profileWidth; n <= same+profileWidth; n++ {
+			if s, ok := p.get(n); ok {
 				sum, count = sum+float64(s.Shortfall)*float64(s.Shortfall), count+1
 			}
 		}

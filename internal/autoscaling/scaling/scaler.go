@@ -20,6 +20,11 @@ type Observation struct {
 	// LowerBound is set if the true value may be higher. The rule may scale out, never in, and learns nothing.
 	LowerBound bool
 	Why        note.Note // why it is unknown or a lower bound
+	Warming    bool      // all measured instances are warming up
+	Resized    bool      // the value was scaled down, since the group grew during the measurement
+	// Requests is what the group's balancers count each second, if CountsRequests. Only rules on CPU get it.
+	Requests       float64
+	CountsRequests bool
 }
 
 // Fleet is what continuous rules need to know about their group.

@@ -14,22 +14,28 @@ type EndedSlot struct {
 	Slot    autoscaling.LearnedSlot
 }
 
-// TakeLearned returns the newest slot of each rule that has ended one since the previous call; usually nil. A slot
-// without any load is a gap and is not returned.
+// TakeLearned returns the slots that rules have ended since the previous call, oldest first; usually nil. A slot
+// without any load is a gap and is not returned. Those of a surge wait for its end.
 func (s *Scaler) TakeLearned() []EndedSlot {
 	var ended []EndedSlot
 	for _, r := range s.rules {
 		f := r.tracking.forecaster
-		if f == nil || !f.ended {
+		if f == nil || f.untaken == 0 || f.surge.since != autoscaling.Never {
 			continue
 		}
-		f.ended = false
-		slot, _ := f.days.get(f.days.newest)
-		ended = append(ended, EndedSlot{Rule: r.rule, Slot: slot, Learned: autoscaling.Learned{
-			Metric: r.metric, Start: startOf(f.days.newest), Observed: f.observed, Scored: f.scored,
+		learned := autoscaling.Learned{
+			Metric: r.metric, Observed: f.observed, Scored: f.scored,
 			Averages: []float64{f.a1, f.a5, f.a30, f.p30}, Recent: f.recent, Usual: f.usual,
-			Products: slices.Clone(f.fit.products[:]), Moments: slices.Clone(f.fit.moments[:]), Weights: slices.Clone(f.fit.weights[:]),
-		}})
+			Products: slices.Clone(f.fit.products[:]), Moments: slices.Clone(f.fit.moments[:]),
+			Weights: slices.Clone(f.fit.weights[:]),
+		}
+		for n := f.untaken; n <= f.days.newest; n++ {
+			if slot, known := f.days.get(n); known {
+				learned.Start = startOf(n)
+				ended = append(ended, EndedSlot{Rule: r.rule, Slot: slot, Learned: learned})
+			}
+		}
+		f.untaken = 0
 	}
 	return ended
 }
@@ -41,11 +47,11 @@ func (s *Scaler) Restore(rule *autoscaling.Rule, l *autoscaling.Learned, slots i
 	if r == nil || r.rule.TargetTracking == nil || r.tracking.forecaster != nil || l == nil || l.Metric != r.metric || !isWellFormed(l) {
 		return false
 	}
-	f := &forecaster{
+	f := &forecaster{model: model{
 		last: l.Start.Add(autoscaling.Slot), observed: l.Observed, scored: l.Scored, recent: l.Recent, usual: l.Usual,
 		a1: l.Averages[0], a5: l.Averages[1], a30: l.Averages[2], p30: l.Averages[3],
 		fit: fit{moments: vector(l.Moments), weights: vector(l.Weights)},
-	}
+	}}
 	copy(f.fit.products[:], l.Products)
 	f.days.putAll(slots)
 	r.tracking.forecaster = f

@@ -84,6 +84,9 @@ func (r *ruleState) set(rule *autoscaling.Rule) {
 	same := r.rule == rule || reflect.DeepEqual(r.rule, rule)
 	if r.rule = rule; !same {
 		r.metric, r.next, r.changed, r.sight = fingerprintOf(rule), autoscaling.Never, true, sightUnevaluated
+		if t := rule.TargetTracking; t != nil {
+			r.tracking.zone, _ = autoscaling.ParseZone(t.TimeZone) // ValidateRule has accepted it
+		}
 	}
 }
 
@@ -179,7 +182,7 @@ func (r *ruleState) stepBlind(at autoscaling.Time, period time.Duration, f *Flee
 
 // recommend sets the recommendation. What a rule only keeps never raises desired.
 func (r *ruleState) recommend(desired int32) {
-	keep := max(r.kept.highest(), r.outside.highest(), r.busy, r.leastAllowed())
+	keep := max(r.kept.highest(), r.outside.highest(), r.busy, r.tracking.forDip, r.leastAllowed())
 	if r.sight != sightWhole && r.rule.Window == nil {
 		keep = desired
 	}

@@ -74,7 +74,7 @@ func (s *Scaler) reason(r *ruleState) note.Note {
 	if r.isBlind() {
 		return note.RecommendsBlind(r.whyBlind(), r.blindAction, r.capacity)
 	}
-	f, why := &s.fleet, r.withWhatItKeeps(r.arithmetic())
+	f, why := &s.fleet, r.withWhatItKeeps(r.arithmetic(), s.fleet.Min)
 	switch held := r.state == autoscaling.RuleHeld; {
 	case held && f.Hold != "":
 		return note.RecommendationHeld(why, s.desired, f.Hold)
@@ -90,9 +90,9 @@ func (s *Scaler) reason(r *ruleState) note.Note {
 	return why
 }
 
-// arithmetic says how the rule came to the capacity that it needs.
+// arithmetic says how the rule came to the capacity that it asks for.
 func (r *ruleState) arithmetic() (why note.Note) {
-	needs := r.out - r.rule.Spare
+	needs := max(r.out, r.tracking.needs) - r.rule.Spare
 	switch t := r.rule.TargetTracking; {
 	case r.rule.Window != nil && !r.window.isOpen && r.window.until == autoscaling.Never:
 		return note.RecommendsNoWindow()
@@ -113,16 +113,31 @@ func (r *ruleState) arithmetic() (why note.Note) {
 	if r.rule.Spare > 0 {
 		why = note.RecommendsSpare(why, r.rule.Spare)
 	}
+	switch t := &r.tracking; {
+	case r.out >= t.needs:
+	case t.brake == brakeStartup:
+		why = note.RecommendsStartup(why)
+	case t.brake == brakeUnproven:
+		why = note.RecommendsUnproven(why, r.out)
+	case t.brake == brakeStalled:
+		why = note.RecommendsStalled(why, r.out, rounded(t.response.serving), rounded(t.response.value))
+	}
 	return why
 }
 
 // withWhatItKeeps adds why the rule recommends more than it needs.
-func (r *ruleState) withWhatItKeeps(why note.Note) note.Note {
+func (r *ruleState) withWhatItKeeps(why note.Note, minSize int32) note.Note {
 	switch {
 	case r.sight == sightPartial:
 		return note.RecommendsPartial(why, r.capacity, r.seen.Why)
 	case r.capacity == r.out:
 		return why
+	case r.capacity <= minSize:
+		return note.RecommendsMinimum(why, minSize)
+	case r.tracking.withMargin >= r.capacity:
+		return note.RecommendsMargin(why, r.capacity, rounded(r.tracking.margin))
+	case r.tracking.forDip >= r.capacity:
+		return note.RecommendsDip(why, r.capacity, r.tracking.dip.until, rounded(r.tracking.dip.from))
 	case r.kept.highest() >= r.capacity:
 		return note.RecommendsRecent(why, r.capacity, r.scaleInWindow())
 	case r.busy >= r.capacity:

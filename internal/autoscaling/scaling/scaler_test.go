@@ -108,10 +108,10 @@ func TestATrackingRuleScalesOutImmediatelyAndInAfterItsWindow(t *testing.T) {
 	g.expect(t, 4)
 	g.seen["cpu"] = seenEach(90, 8)
 	g.expect(t, 9)
-	g.expectStatus(t, "cpu", autoscaling.RuleTracking, "load 720: at target 80 that needs 9")
+	g.expectStatus(t, "cpu", autoscaling.RuleTracking, "load 720, which at target 80 needs 9")
 	g.seen["cpu"] = seenEach(20, 8)
 	g.expect(t, 9, 9, 9, 3) // 2 would be exactly at the target
-	g.expectStatus(t, "cpu", autoscaling.RuleTracking, "that needs 2; keeps 3, since scale-in needs a margin")
+	g.expectStatus(t, "cpu", autoscaling.RuleTracking, "needs 2; keeps 3, since scale-in needs room for 28 more load")
 	g.seen["cpu"] = seenEach(0, 3)
 	g.expect(t, 3, 3, 3, 1)
 }
@@ -171,7 +171,7 @@ func TestTheLargestActiveRecommendationWinsWithinTheBounds(t *testing.T) {
 	g := newScaled(1, observer, queueRule(func(r *autoscaling.Rule) { r.Spare = 2 }), cpuRule())
 	g.seen["cpu"], g.seen["queue"], g.seen["trial"] = seenEach(70, 4), seenTotal(30), seenTotal(500)
 	g.expect(t, 5)
-	g.expectStatus(t, "queue", autoscaling.RuleTracking, "load 30: at 10 per instance that needs 3, and 2 spare")
+	g.expectStatus(t, "queue", autoscaling.RuleTracking, "load 30, which at 10 per instance needs 3, and 2 spare")
 	g.expectStatus(t, "trial", autoscaling.RuleObserving, "needs 50")
 	want := []autoscaling.Recommendation{
 		{Rule: "cpu", Value: 70, Load: 280, Forecast: 280, Capacity: 4}, {Rule: "queue", Value: 30, Load: 30, Forecast: 30, Capacity: 5},
@@ -196,7 +196,7 @@ func TestTheLargestActiveRecommendationWinsWithinTheBounds(t *testing.T) {
 
 func TestUnknownIsAnObjection(t *testing.T) {
 	for objection, o := range map[string]Observation{
-		"rule cpu is blind: the source is down":      {Why: "the source is down"},
+		"rule cpu is blind (the source is down)":     {Why: "the source is down"},
 		"rule cpu knows only a lower bound":          {Value: 1, Serving: 9, Known: true, LowerBound: true},
 		"the value NaN":                              seenEach(math.NaN(), 9),
 		"the value -1":                               seenEach(-1, 9),
@@ -221,8 +221,8 @@ func TestUnknownIsAnObjection(t *testing.T) {
 func TestALowerBoundScalesOut(t *testing.T) {
 	g := newScaled(2, cpuRule(predictive))
 	g.seen["cpu"] = Observation{Value: 90, Serving: 4, Known: true, LowerBound: true, Why: "all instances are warming"}
-	g.expect(t, 5)
-	g.expectStatus(t, "cpu", autoscaling.RuleTracking, "only a lower bound: all instances are warming")
+	g.expect(t, 7)
+	g.expectStatus(t, "cpu", autoscaling.RuleTracking, "only a lower bound (all instances are warming)")
 }
 
 func TestABlindRuleFollowsItsPolicyAndNeverShrinks(t *testing.T) {
@@ -244,12 +244,12 @@ func TestTheFleetObjectsAndHolds(t *testing.T) {
 	g := newScaled(5, queueRule(immediately))
 	g.Objection, g.seen["queue"] = note.Text("an alarm is blind"), seenTotal(10)
 	g.expect(t, 5)
-	g.expectStatus(t, "queue", autoscaling.RuleHeld, "desired stays 5: an alarm is blind")
+	g.expectStatus(t, "queue", autoscaling.RuleHeld, "desired stays 5, since an alarm is blind")
 	g.seen["queue"] = seenTotal(60)
 	g.expect(t, 6)
 	g.Hold, g.seen["queue"] = note.Text("paused"), seenTotal(90)
 	g.expect(t, 6)
-	g.expectStatus(t, "queue", autoscaling.RuleHeld, "needs 9; desired stays 6: paused")
+	g.expectStatus(t, "queue", autoscaling.RuleHeld, "needs 9; desired stays 6, since paused")
 	g.Hold, g.Objection, g.seen["queue"] = "", "", seenTotal(10)
 	g.expect(t, 1)
 }

@@ -2,6 +2,7 @@ package scaling
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -19,15 +20,37 @@ const (
 	marginShare    = 0.05
 	marginCapacity = 0.25
 
-	// A rule learns a load of at most this many times what the group carries at max size. One absurd sample would
-	// otherwise keep the group at max size for weeks.
-	learnedExcess = 10
+	// A load of more than this many times what the group carries at max size is never learned.
+	absurdExcess = 10
+)
+
+// brake is why a tracking rule may ask for less than its arithmetic needs.
+type brake uint8
+
+const (
+	brakeNone     brake = iota
+	brakeStartup        // the instances are busy starting
+	brakeUnproven       // the reserve is a guess, and no instance has lowered the metric yet
+	brakeStalled        // added instances have not lowered the metric
 )
 
 // tracking is the state of a tracking rule.
 type tracking struct {
 	saturatedFor time.Duration
-	forecaster   *forecaster // nil until the rule is predictive
+	doubled      float64          // the need that saturation has led to
+	doubledUntil autoscaling.Time // when the instances for it should serve
+	forecaster   *forecaster      // nil until the rule is predictive
+	zone         *time.Location
+	lag          lag
+	response     response
+	startup      startup
+	dip          dip
+
+	brake      brake   // of the last evaluation, as the next fields
+	needs      int32   // out without the brake
+	margin     float64 // the load that scale-in keeps room for
+	withMargin int32
+	forDip     int32 // what the rule keeps in a dip
 }
 
 // skip passes a period without a value.
@@ -42,34 +65,105 @@ func (t *tracking) skip(at autoscaling.Time, period time.Duration) {
 func (r *ruleState) stepTracking(at autoscaling.Time, period time.Duration, f *Fleet) (keep int32) {
 	rule, t := r.rule.TargetTracking, &r.tracking
 	ceiling := CeilingOf(rule, f.HasAllotment)
-	total := r.seen.Value * r.seen.Serving
-	r.load = total
-	if ceiling > 0 && r.seen.Value >= max(saturatedShare*ceiling, rule.Target) {
-		r.load, t.saturatedFor = saturatedLoad*total, t.saturatedFor+period
-	} else {
-		t.saturatedFor = 0
+	total := r.measure(at, period, ceiling)
+	isBelowTarget := r.seen.Value <= rule.Target && t.saturatedFor == 0
+	isChecked := isBelowTarget && r.seen.Value >= idleShare*rule.Target
+	if !r.seen.Resized || !isBelowTarget {
+		t.response.see(&r.seen, isChecked)
 	}
-
 	r.forecast = r.load
 	var shortfall float64
-	switch {
-	case rule.Predictive && r.sight == sightWhole:
-		if t.forecaster == nil {
-			t.forecaster = &forecaster{}
-		}
-		unit := cmp.Or(ceiling, rule.Target)
-		load := min(r.load, learnedExcess*unit*max(float64(f.Max), r.seen.Serving), largestLoad)
-		r.forecast, shortfall = t.forecaster.step(sample{at, period, load, unit}, f.LaunchTime)
-	case t.forecaster != nil:
+	if rule.Predictive {
+		shortfall = r.predict(sample{at, period, r.load, cmp.Or(ceiling, rule.Target)}, f)
+	} else if t.forecaster != nil {
 		t.forecaster.skip(at, period)
 	}
 
-	need := max(r.forecast+rule.Headroom*shortfall, r.load)
-	if t.saturatedFor >= saturatedLong {
-		need = max(need, saturatedLongLoad*total)
+	// What saturation has added to the load is a reserve already.
+	reserve := max(0, rule.Headroom*shortfall-(r.load-total))
+	need := max(r.forecast+reserve, r.load, r.saturatedNeed(at, total, f))
+	r.reserve, t.needs = need-r.forecast, r.withSpare(need/rule.Target)
+	if isChecked && t.response.serving == 0 && float64(t.needs) > r.seen.Serving {
+		t.response.value, t.response.serving = r.seen.Value, r.seen.Serving
 	}
-	r.reserve, r.out = need-r.forecast, r.withSpare(need/rule.Target)
-	return r.withSpare((need+max(shortfall, marginShare*need))/rule.Target + marginCapacity)
+	t.brake, r.out = r.limitGrowth(period, f)
+
+	t.margin = max(shortfall, marginShare*need) + marginCapacity*rule.Target
+	t.withMargin, t.forDip = r.withSpare((need+t.margin)/rule.Target), 0
+	if at < t.dip.until && rule.ScaleInWindow >= autoscaling.DefaultScaleInWindow {
+		t.forDip = r.withSpare((t.dip.from + rule.Headroom*shortfall + t.margin) / rule.Target)
+	}
+	return t.withMargin
+}
+
+// measure sets the load, and returns the total that the metric shows.
+func (r *ruleState) measure(at autoscaling.Time, period time.Duration, ceiling float64) (total float64) {
+	rule, t := r.rule.TargetTracking, &r.tracking
+	total = r.seen.Value * r.seen.Serving
+	if ceiling > 0 && r.seen.Value >= max(saturatedShare*ceiling, rule.Target) {
+		r.load, t.saturatedFor = saturatedLoad*total, t.saturatedFor+period
+		t.lag.load, t.lag.serving = r.load, r.seen.Serving
+		return total
+	}
+	if s := rule.Metric.Source; s != autoscaling.MetricSourceProvider && s != autoscaling.MetricSourceBalancer {
+		total = r.seen.Value * t.lag.servingOf(at, &r.seen)
+	}
+	r.load, t.saturatedFor = total, 0
+	return total
+}
+
+// saturatedNeed doubles the total of a metric that stays saturated. It doubles again only when the instances of the
+// last time serve, or should.
+func (r *ruleState) saturatedNeed(at autoscaling.Time, total float64, f *Fleet) float64 {
+	t := &r.tracking
+	switch {
+	case t.saturatedFor < saturatedLong:
+		t.doubled = 0
+	case at > t.doubledUntil || r.seen.Serving*r.rule.TargetTracking.Target >= t.doubled:
+		t.doubled, t.doubledUntil = saturatedLongLoad*total, at.Add(f.LaunchTime)
+	}
+	return t.doubled
+}
+
+// predict sets the forecast, and returns the shortfall to expect of it. A sample that teaches nothing is its own
+// forecast, and keeps the reserve.
+func (r *ruleState) predict(s sample, f *Fleet) (shortfall float64) {
+	t := &r.tracking
+	if t.forecaster == nil {
+		t.forecaster = &forecaster{}
+	}
+	learner := t.forecaster
+	learner.days.Zone = t.zone
+	// What the added instances show is no load. But a metric that has fallen before is level because the load rises.
+	if t.response.isStalled(&r.seen) && !t.response.isProven {
+		s.load = min(s.load, r.seen.Value*t.response.serving)
+	}
+	isSound := r.sight == sightWhole && learner.screen(s, s.unit*r.seen.Serving, t.saturatedFor > 0, f)
+	if !isSound || t.dip.see(s, learner) {
+		learner.skip(s.end, s.period)
+		return learner.shortfall(s.load, s.unit, s.end.Add(min(f.LaunchTime, longestHorizon)))
+	}
+	forecast, shortfall := learner.step(s, f.LaunchTime)
+	r.forecast = forecast + (r.load - s.load)
+	return shortfall
+}
+
+// limitGrowth returns what the rule asks for: what it needs, unless its own instances may cause that need.
+func (r *ruleState) limitGrowth(period time.Duration, f *Fleet) (brake, int32) {
+	rule, t := r.rule.TargetTracking, &r.tracking
+	isGuess := rule.Predictive && t.forecaster.scored < guessFor
+	isUnproven := isGuess && t.response.serving > 0 && !t.response.isProven
+	serving := int32(min(math.Ceil(r.seen.Serving), largestCapacity))
+	least := r.withSpare(r.seen.Value * t.response.serving / rule.Target)
+	switch {
+	case t.startup.explains(&r.seen, period):
+		return brakeStartup, min(t.needs, max(f.Desired, r.withSpare(max(1, t.startup.load/rule.Target))))
+	case t.response.isStalled(&r.seen):
+		return brakeStalled, min(t.needs, max(serving, least))
+	case isUnproven && !r.rule.Observes:
+		return brakeUnproven, min(t.needs, max(serving+1, least))
+	}
+	return brakeNone, t.needs
 }
 
 // CeilingOf returns the value at which the rule's metric saturates, or 0 if it does not.

@@ -38,6 +38,7 @@ func forecastMessage(r fsm.Reader, rule *autoscaling.Rule, now autoscaling.Time)
 	loads, profile := map[autoscaling.Time]float64{}, &scaling.Profile{}
 	if l := r.Learned(rule.Group, rule.ID); l != nil && l.Metric == rule.TargetTracking.Metric.Fingerprint() {
 		profile = scaling.NewProfile(l, r.LearnedSlots(rule.Group, rule.ID))
+		profile.Zone, _ = autoscaling.ParseZone(rule.TargetTracking.TimeZone) // ValidateRule has accepted it
 		for start, slot := range r.LearnedSlots(rule.Group, rule.ID) {
 			if start >= first && start < current {
 				loads[start] = float64(slot.Load)
