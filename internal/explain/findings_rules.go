@@ -119,11 +119,39 @@ func (f *finder) heldAtMax(g *autoscaling.Group, statuses []autoscaling.RuleStat
 		return
 	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
-	f.add(Finding{
+	found := Finding{
 		Kind: KindHeldAtMax, Severity: Warning, Resource: name, Group: name, Since: since, Cause: cause,
 		Problem: fmt.Sprintf("group %s has been held at max_size %d for %s", g.ID, g.Max, formatDuration(f.now.Sub(since))),
 		Next: "it does not grow further; before you raise max_size, check that the metric falls when instances are added, " +
 			"or the group ends at any max_size",
 		Command: asctl(g.Namespace, "group", "update", g.ID, "--max", "MAX"),
-	})
+	}
+	if largest != nil {
+		f.blameReserve(&found, g, largest)
+	}
+	f.add(found)
+}
+
+// blameReserve names the reserve as the cause if max_size is enough for the load. If the rule plans for more than
+// twice the load, the advice is about the rule and not about max_size.
+func (f *finder) blameReserve(found *Finding, g *autoscaling.Group, s *autoscaling.RuleStatus) {
+	rule := f.Rule(g.UID, s.Rule)
+	t := rule.TargetTracking
+	if t == nil || !t.Predictive || s.Load > t.Target*float64(g.Max-rule.Spare) {
+		return
+	}
+	found.Cause = "the load fits max_size, but the reserve does not; " + found.Cause
+	switch name := g.ID + "/" + rule.ID; {
+	case s.Forecast+s.Reserve <= 2*s.Load:
+	case t.Headroom > autoscaling.DefaultHeadroom:
+		found.Next = "the reserve is a multiple of the rule's headroom, which is " + formatNumber(t.Headroom)
+		found.Command = asctl(g.Namespace, "rule", "update", name,
+			"--headroom", formatNumber(autoscaling.DefaultHeadroom))
+	case f.HasLevel(3):
+		found.Next = "the rule remembers a high load for a week; if that was an incident, make the rule forget it"
+		found.Command = asctl(g.Namespace, "rule", "reset", name)
+	default:
+		found.Next = "the rule remembers a high load for a week, and can be reset once the upgrade is finalized"
+		found.Command = asctl(g.Namespace, "rule", "update", name, "--predictive=false")
+	}
 }

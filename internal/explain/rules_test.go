@@ -144,3 +144,29 @@ func TestTenMinutesAtMaxSizeAreAFindingUnderAnyLeader(t *testing.T) {
 		t.Errorf("max_size is enough again: %+v", f)
 	}
 }
+
+type fixedStatus autoscaling.Recommendation
+
+func (r fixedStatus) RuleStatuses(autoscaling.UID) []autoscaling.RuleStatus {
+	return []autoscaling.RuleStatus{{Recommendation: autoscaling.Recommendation(r), State: autoscaling.RuleHeld}}
+}
+
+func TestAReserveThatFillsTheGroupIsNamed(t *testing.T) {
+	s := newRuleStory(t)
+	s.want(10)
+	slot := s.Now - s.Now%autoscaling.Time(autoscaling.Slot.Microseconds())
+	s.Write(func(tx *fsm.Tx) { tx.PutHistorySlot(s.Group("web").UID, autoscaling.HistorySlot{Start: slot}, time.Hour) })
+	for _, c := range []struct {
+		load, reserve float64
+		isNamed       bool
+		command       string
+	}{{300, 14620, true, "rule reset web/cpu"}, {750, 100, true, "--max"}, {900, 2000, false, "--max"}} {
+		all := s.findings(fixedStatus{Rule: "cpu", Load: c.load, Forecast: c.load, Reserve: c.reserve, Capacity: 11})
+		if len(all) != 1 {
+			t.Fatalf("%+v", all)
+		}
+		if f := all[0]; strings.Contains(f.Cause, "reserve") != c.isNamed || !strings.Contains(f.Command, c.command) {
+			t.Errorf("load %g + reserve %g: %+v", c.load, c.reserve, f)
+		}
+	}
+}
