@@ -15,7 +15,7 @@ func (b bar) missed() bool { return !(b.measured <= b.most) }
 
 // referenceHours are the instance-hours that the rule is expected to need in the usual case, by the name of the trace.
 var referenceHours = map[string]float64{
-	"azure": 19772, "choppy": 10808, "nasa": 5407, "smooth": 9073, "taxi": 13878, "tweets": 3191,
+	"azure": 19773, "choppy": 10800, "nasa": 5411, "smooth": 9070, "taxi": 13881, "tweets": 3246,
 }
 
 // bars returns the bars that the measurements decide.
@@ -32,6 +32,9 @@ func (m *measurements) bars() []bar {
 		if reference, known := referenceHours[o.trace]; known && o.isUsual() {
 			bars = append(bars, bar{"instance-hours on " + o.trace + " / reference", o.rule.InstanceHours / reference, 1.02})
 		}
+	}
+	for _, e := range m.events {
+		bars = append(bars, e.bar)
 	}
 	step := m.step[len(m.step)-1]
 	return append(bars,

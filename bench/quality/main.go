@@ -23,7 +23,7 @@ import (
 
 func main() {
 	dir := flag.String("traces", "", "a directory with traces: *.csv, each longer than two days and without gaps")
-	quick := flag.Bool("quick", false, "only the case of CPU, 3 min and 0.1 %, the single runs and the step")
+	quick := flag.Bool("quick", false, "only the case of CPU, 3 min and 0.1 %, the single runs, the step and the events")
 	flag.Parse()
 	if err := run(os.Stdout, *dir, *quick); err != nil {
 		fmt.Fprintln(os.Stderr, "bench-quality:", err)
@@ -100,6 +100,7 @@ type measurements struct {
 	sizes    []sizeOutcome
 	singles  [][]simulate.Result // of each trace: simple, HPA, the rule
 	step     []simulate.Result   // the rule's is last
+	events   []event
 }
 
 func measure(traces []namedTrace, quick bool) (*measurements, error) {
@@ -137,6 +138,7 @@ func measure(traces []namedTrace, quick bool) (*measurements, error) {
 		m.step, err = stepRuns()
 		return err
 	})
+	workers.Go(m.measureEvents)
 	err := workers.Wait()
 	m.outcomes = slices.Concat(outcomes...)
 	return m, err

@@ -18,6 +18,10 @@ func (m *measurements) print(out io.Writer) error {
 	}
 	m.printHours(w)
 	m.printSingleRuns(w)
+	fmt.Fprintln(w, "\nThe worst case of each event\twithout it\twith it")
+	for _, e := range m.events {
+		fmt.Fprintf(w, "%s\t%.4g\t%.4g\n", e.name, e.without, e.measured)
+	}
 	fmt.Fprintln(w, "\nBar\tmeasured\tat most")
 	for _, b := range m.bars() {
 		verdict := "ok"
