@@ -233,6 +233,8 @@ type BalancerRef struct {
 	// Hostnames and HealthPath need state level 2.
 	Hostnames  []string `cbor:"6,keyasint,omitempty" level:"2"` // see NormalHostname; none: the names that no group has
 	HealthPath string   `cbor:"7,keyasint,omitempty" level:"2"` // "": the pool's
+	// SlowStart is the time in which a new instance's share rises to its weight.
+	SlowStart time.Duration `cbor:"8,keyasint,omitempty" level:"3"`
 }
 
 // AccessListRef is an access list that contains the addresses of the group's

@@ -31,7 +31,7 @@ func HostnamesOverlap(a, b string) bool {
 // Equal reports whether both have the same settings.
 func (b BalancerRef) Equal(other BalancerRef) bool {
 	return b.SamePool(other) && b.Port == other.Port && b.Weight == other.Weight && b.DrainTimeout == other.DrainTimeout &&
-		b.HealthPath == other.HealthPath && slices.Equal(b.Hostnames, other.Hostnames)
+		b.HealthPath == other.HealthPath && b.SlowStart == other.SlowStart && slices.Equal(b.Hostnames, other.Hostnames)
 }
 
 // SamePool reports whether both name the same pool of the same balancer.
@@ -46,6 +46,8 @@ func (b BalancerRef) RoutingField() string {
 		return "hostnames"
 	case b.HealthPath != "":
 		return "health_path"
+	case b.SlowStart != 0:
+		return "slow_start"
 	}
 	return ""
 }
@@ -111,7 +113,8 @@ func checkRouting(at string, b BalancerRef, all []BalancerRef) error {
 	if b.Port == 0 && slices.ContainsFunc(all, func(other BalancerRef) bool {
 		return b.SamePool(other) && other.Port != 0 && b.RoutingField()+other.RoutingField() != ""
 	}) {
-		return FieldErrorf(at+".port", "is required, because the group names pool %s more than once with hostnames or health_path", b.Pool)
+		return FieldErrorf(at+".port", "is required, because the group names pool %s more than once with "+
+			"hostnames, health_path or slow_start", b.Pool)
 	}
 	return nil
 }

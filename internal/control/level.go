@@ -21,6 +21,8 @@ func needLevel2(r fsm.Reader, feature string) error { return needLevel(r, 2, fea
 
 func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 	switch {
+	case slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.SlowStart != 0 }):
+		return needLevel(r, 3, "slow_start")
 	case g.Rollout != nil:
 		return needLevel2(r, "rollout")
 	case g.WarmPool != nil:

@@ -137,8 +137,11 @@ func (s *shares) pool(i *autoscaling.Instance, b *autoscaling.BalancerAttachment
 		Instance: string(i.ID), Address: ip, Port: port, Weight: b.Weight,
 		Drain: b.State == autoscaling.AttachmentDraining, Unhealthy: isUnhealthy(own, i), Cohort: s.cohort,
 		Group: string(s.group), GroupPort: cmp.Or(s.g.SpecPort(i, ref), b.Port),
-		CheckPath: ref.HealthPath, CheckHost: ref.CheckHost(),
+		CheckPath: ref.HealthPath, CheckHost: ref.CheckHost(), SlowStart: ref.SlowStart,
 	})
+	if ref.SlowStart > 0 && i.State == autoscaling.InService {
+		sh.Targets[len(sh.Targets)-1].ServingSince = i.StateTime.Std().UnixNano()
+	}
 	switch {
 	case b.State == autoscaling.AttachmentAdding:
 		sh.Adding = append(sh.Adding, i.ID)

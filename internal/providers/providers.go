@@ -340,6 +340,9 @@ type Target struct {
 	// CheckPath and CheckHost replace the path and the Host of the built-in balancer's check, unless they are empty.
 	CheckPath string `json:",omitempty"`
 	CheckHost string `json:",omitempty"`
+	// The built-in balancer raises the target's share for SlowStart from ServingSince, in Unix nanoseconds; 0: not yet.
+	SlowStart    time.Duration `json:",omitempty"`
+	ServingSince int64         `json:",omitempty"`
 }
 
 // TargetSet is the whole membership of a pool. Index is the index of the applied state that the set was read from. A

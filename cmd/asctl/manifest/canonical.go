@@ -35,6 +35,9 @@ func (d *Document) canonical(m proto.Message) proto.Message {
 		}
 		for _, b := range m.Balancers {
 			setDefault(&b.Weight, 1)
+			if b.SlowStart.AsDuration() == 0 {
+				b.SlowStart = nil
+			}
 			for n, name := range b.Hostnames {
 				if !strings.HasSuffix(name, "..") { // which the server rejects
 					b.Hostnames[n] = strings.ToLower(strings.TrimSuffix(name, "."))

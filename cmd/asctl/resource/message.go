@@ -36,7 +36,7 @@ func parseConfigurationReference(s string) (proto.Message, error) {
 	return r, nil
 }
 
-// parseBalancer reads PROVIDER/POOL[:PORT][,weight=N][,drain=DURATION][,hostname=NAME]...[,health-path=PATH].
+// parseBalancer reads PROVIDER/POOL[:PORT][,OPTION=VALUE]...
 func parseBalancer(s string) (proto.Message, error) {
 	where, options, _ := strings.Cut(s, ",")
 	provider, pool, ok := strings.Cut(where, "/")
@@ -67,12 +67,17 @@ func parseBalancer(s string) (proto.Message, error) {
 			if b.DrainTimeout, err = parseDuration(value); err != nil {
 				return nil, fmt.Errorf("drain: %w", err)
 			}
+		case "slow-start":
+			var err error
+			if b.SlowStart, err = parseDuration(value); err != nil {
+				return nil, fmt.Errorf("slow-start: %w", err)
+			}
 		case "hostname":
 			b.Hostnames = append(b.Hostnames, value)
 		case "health-path":
 			b.HealthPath = value
 		default:
-			return nil, fmt.Errorf("unknown option %q: expected weight, drain, hostname (once for each name) or health-path", key)
+			return nil, fmt.Errorf("unknown option %q: expected weight, drain, slow-start, hostname (once for each name) or health-path", key)
 		}
 	}
 	return b, nil

@@ -62,7 +62,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 			Provider: b.GetProvider(), Pool: b.GetPool(), Port: b.GetPort(),
 			Weight:       ValueOr(b.Weight, autoscaling.DefaultBalancerWeight),
 			DrainTimeout: PositiveOr(b.GetDrainTimeout(), autoscaling.DefaultDrainTimeout),
-			Hostnames:    b.GetHostnames(), HealthPath: b.GetHealthPath(),
+			Hostnames:    b.GetHostnames(), HealthPath: b.GetHealthPath(), SlowStart: b.GetSlowStart().AsDuration(),
 		}
 	})
 	g.AccessLists = All(m.GetAccessLists(), func(l *pb.Group_AccessList) autoscaling.AccessListRef {

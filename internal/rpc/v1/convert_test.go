@@ -40,7 +40,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		},
 		AttachedLast: true,
 		Balancers: []autoscaling.BalancerRef{
-			{Provider: "edge", Pool: "web", Port: 80, Weight: 0, DrainTimeout: time.Second},
+			{Provider: "edge", Pool: "web", Port: 80, Weight: 0, DrainTimeout: time.Second, SlowStart: time.Minute},
 			{Provider: "edge", Pool: "api", Port: 81, Weight: 2, DrainTimeout: time.Minute, Hostnames: []string{"api.test"}, HealthPath: "/up"},
 		},
 		AccessLists:           []autoscaling.AccessListRef{{Provider: "files", List: "web"}},

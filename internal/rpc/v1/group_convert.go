@@ -118,10 +118,14 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 	})
 	m.Balancers = convertAll(g.Balancers, func(b autoscaling.BalancerRef) *pb.Group_Balancer {
 		weight := b.Weight
-		return &pb.Group_Balancer{
+		entry := &pb.Group_Balancer{
 			Provider: b.Provider, Pool: b.Pool, Port: b.Port, Weight: &weight, DrainTimeout: duration(b.DrainTimeout),
 			Hostnames: slices.Clone(b.Hostnames), HealthPath: b.HealthPath,
 		}
+		if b.SlowStart > 0 {
+			entry.SlowStart = duration(b.SlowStart)
+		}
+		return entry
 	})
 	m.AccessLists = convertAll(g.AccessLists, func(l autoscaling.AccessListRef) *pb.Group_AccessList {
 		return &pb.Group_AccessList{Provider: l.Provider, List: l.List}

@@ -2849,7 +2849,10 @@ type Group_Balancer struct {
 	Hostnames []string `protobuf:"bytes,6,rep,name=hostnames,proto3" json:"hostnames,omitempty"`
 	// Path that the pool's health check requests from this group, in place of the pool's own. Only for the built-in
 	// balancer.
-	HealthPath    string `protobuf:"bytes,7,opt,name=health_path,json=healthPath,proto3" json:"health_path,omitempty"`
+	HealthPath string `protobuf:"bytes,7,opt,name=health_path,json=healthPath,proto3" json:"health_path,omitempty"`
+	// Time in which the share of an instance that enters service rises from a tenth of its weight to all of it; 0 to
+	// 3600 s, default 0: off. Only for the built-in balancer.
+	SlowStart     *durationpb.Duration `protobuf:"bytes,8,opt,name=slow_start,json=slowStart,proto3" json:"slow_start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2931,6 +2934,13 @@ func (x *Group_Balancer) GetHealthPath() string {
 		return x.HealthPath
 	}
 	return ""
+}
+
+func (x *Group_Balancer) GetSlowStart() *durationpb.Duration {
+	if x != nil {
+		return x.SlowStart
+	}
+	return nil
 }
 
 // An access list that contains the addresses of the instances.
@@ -3414,7 +3424,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x951\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xcf1\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3497,7 +3507,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x16ConfigurationReference\x12\x1c\n" +
 	"\x04name\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04name\x12\xb6\x02\n" +
 	"\aversion\x18\x02 \x01(\v2\x16.google.protobuf.ValueB\x83\x02\xbaH\xff\x01\xba\x01\xfb\x01\n" +
-	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\xce\x02\n" +
+	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\x88\x03\n" +
 	"\bBalancer\x12(\n" +
 	"\bprovider\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\bprovider\x12!\n" +
 	"\x04pool\x18\x02 \x01(\tB\r\xe0A\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x04pool\x12\x1f\n" +
@@ -3508,7 +3518,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\xaa\x01\a\"\x03\b\x90\x1c2\x00R\fdrainTimeout\x12&\n" +
 	"\thostnames\x18\x06 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\thostnames\x12)\n" +
 	"\vhealth_path\x18\a \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\n" +
-	"healthPathB\t\n" +
+	"healthPath\x128\n" +
+	"\n" +
+	"slow_start\x18\b \x01(\v2\x19.google.protobuf.DurationR\tslowStartB\t\n" +
 	"\a_weight\x1aY\n" +
 	"\n" +
 	"AccessList\x12(\n" +
@@ -3924,51 +3936,52 @@ var file_autoscaling_v1_group_proto_depIdxs = []int32{
 	7,  // 49: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
 	58, // 50: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
 	47, // 51: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	47, // 52: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	47, // 53: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	59, // 54: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	60, // 55: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	13, // 56: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	14, // 57: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	15, // 58: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	17, // 59: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	18, // 60: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	21, // 61: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	22, // 62: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	24, // 63: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	25, // 64: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	26, // 65: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	27, // 66: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	28, // 67: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	20, // 68: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	19, // 69: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	29, // 70: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	30, // 71: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	31, // 72: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	32, // 73: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	11, // 74: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	11, // 75: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	16, // 76: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	11, // 77: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	59, // 78: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	59, // 79: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	23, // 80: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	59, // 81: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	11, // 82: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	11, // 83: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	11, // 84: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	11, // 85: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	59, // 86: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	11, // 87: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	11, // 88: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	11, // 89: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	11, // 90: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	11, // 91: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	74, // [74:92] is the sub-list for method output_type
-	56, // [56:74] is the sub-list for method input_type
-	56, // [56:56] is the sub-list for extension type_name
-	56, // [56:56] is the sub-list for extension extendee
-	0,  // [0:56] is the sub-list for field type_name
+	47, // 52: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	47, // 53: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	47, // 54: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	59, // 55: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	60, // 56: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	13, // 57: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	14, // 58: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	15, // 59: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	17, // 60: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	18, // 61: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	21, // 62: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	22, // 63: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	24, // 64: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	25, // 65: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	26, // 66: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	27, // 67: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	28, // 68: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	20, // 69: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	19, // 70: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	29, // 71: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	30, // 72: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	31, // 73: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	32, // 74: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	11, // 75: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	11, // 76: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	16, // 77: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	11, // 78: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	59, // 79: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	59, // 80: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	23, // 81: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	59, // 82: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	11, // 83: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	11, // 84: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	11, // 85: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	11, // 86: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	59, // 87: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	11, // 88: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	11, // 89: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	11, // 90: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	11, // 91: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	11, // 92: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	75, // [75:93] is the sub-list for method output_type
+	57, // [57:75] is the sub-list for method input_type
+	57, // [57:57] is the sub-list for extension type_name
+	57, // [57:57] is the sub-list for extension extendee
+	0,  // [0:57] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }

@@ -88,6 +88,8 @@ func (p *pool) replace(given []providers.Target) {
 		if !g.Drain && !takes[t] {
 			takes[t] = true
 			t.marked.Store(g.Unhealthy)
+			t.slow.since.Store(g.ServingSince)
+			t.slow.window.Store(int64(g.SlowStart))
 			t.draining.Store(false) // it may come back from draining
 		}
 	}

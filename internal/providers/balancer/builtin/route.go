@@ -61,7 +61,7 @@ func (r *route) acquire(ctx context.Context, tried []*target) (*target, error) {
 }
 
 // take picks a target that was not tried and counts the request on it. It returns nil if there is none. The loop ends,
-// because a round fails only if its target has begun to drain, or another request has begun or ended on it.
+// because a round fails only if its target passes its turn or drains, or another request has begun or ended on it.
 func (r *route) take(tried []*target) (*target, bool) {
 	for {
 		t, passed, busy := r.live.Load().pick(r.cursor.Add(1), tried, r.limit)
@@ -71,7 +71,7 @@ func (r *route) take(tried []*target) (*target, bool) {
 		if passed > 0 {
 			r.cursor.Add(uint64(passed)) // or the target would also get the turns of those before it
 		}
-		if t.begin(r.limit) {
+		if t.slow.takesTurn() && t.begin(r.limit) {
 			return t, false
 		}
 	}

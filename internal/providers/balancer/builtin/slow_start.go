@@ -1,0 +1,29 @@
+package builtin
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// Shares of a target's turns, in percent.
+const firstShare, fullShare = 10, 100
+
+// slowStart lets a new target pass some of its turns. The rotation stays as it is, so weights and ranks hold, and a
+// target without an alternative gets the request in a later round.
+type slowStart struct {
+	window atomic.Int64 // nanoseconds; 0: off
+	since  atomic.Int64 // see providers.Target.ServingSince
+	credit atomic.Int64 // the sum of the shares of all turns
+}
+
+// takesTurn is true at least once in fullShare/firstShare calls.
+func (s *slowStart) takesTurn() bool {
+	window, share := s.window.Load(), int64(firstShare)
+	if window == 0 {
+		return true
+	}
+	if since := s.since.Load(); since != 0 {
+		share += (fullShare - firstShare) * min(max(time.Now().UnixNano()-since, 0), window) / window
+	}
+	return share == fullShare || s.credit.Add(share)%fullShare < share
+}
