@@ -129,9 +129,9 @@ func (b *Balancer) Status(ctx context.Context, pool string) ([]providers.TargetS
 	b.mu.Unlock()
 	statuses := make([]providers.TargetStatus, len(targets))
 	for i, t := range targets {
-		health, message := b.checker.status(pool, keyOf(t))
+		health, message, redirected := b.checker.status(pool, keyOf(t))
 		statuses[i] = providers.TargetStatus{Instance: t.Instance, Health: health, Message: message, Drain: t.Drain}
-		statuses[i].Redirected = b.checker.redirected(pool, keyOf(t))
+		statuses[i].Redirected = redirected
 	}
 	statuses = providers.StatusOfInstances(statuses)
 	for i := range statuses {

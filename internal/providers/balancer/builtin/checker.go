@@ -100,21 +100,13 @@ func (c *Checker) SetTargets(pool string, targets []providers.Target) {
 }
 
 // status returns the health of one target of the last set.
-func (c *Checker) status(pool string, key targetKey) (providers.TargetHealth, string) {
+func (c *Checker) status(pool string, key targetKey) (state providers.TargetHealth, message string, redirected bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if k := c.targets[pool][key]; k != nil {
-		return k.state, k.message
+		return k.state, k.message, k.redirected
 	}
-	return providers.TargetUnknown, ""
-}
-
-// redirected reports whether the target has answered its last check with a redirect.
-func (c *Checker) redirected(pool string, key targetKey) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	k := c.targets[pool][key]
-	return k != nil && k.redirected
+	return providers.TargetUnknown, "", false
 }
 
 // Changed returns a channel that the next change of a target's health closes.

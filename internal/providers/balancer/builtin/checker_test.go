@@ -82,7 +82,7 @@ func at(n int) providers.Target {
 
 func (p *patient) want(t *testing.T, target providers.Target, want providers.TargetHealth) {
 	t.Helper()
-	if got, message := p.status(web, keyOf(target)); got != want {
+	if got, message, _ := p.status(web, keyOf(target)); got != want {
 		t.Errorf("%s after %d checks is %s (%s), want %s", target.Instance, p.counted(keyOf(target).hostPort()), got, message, want)
 	}
 }
@@ -109,7 +109,7 @@ func TestHealthFollowsTheThresholds(t *testing.T) {
 		p.want(t, target, providers.TargetHealthy)
 		<-time.After(2 * time.Second)
 		p.want(t, target, providers.TargetUnhealthy)
-		if _, message := p.status(web, keyOf(target)); message != "sick" {
+		if _, message, _ := p.status(web, keyOf(target)); message != "sick" {
 			t.Errorf("message %q", message)
 		}
 		p.set(addr, nil)

@@ -119,7 +119,7 @@ func TestMarkedTargetKeepsItsCountsAndChecks(t *testing.T) {
 	wantShares(t, s, map[string]int{"other": 4})
 	raw.Close() // a new check would fail
 	s.SetTargets(web, 3, []providers.Target{raw.Target, other.target()})
-	health, _ := s.checker.status(web, keyOf(raw.Target))
+	health, _, _ := s.checker.status(web, keyOf(raw.Target))
 	if rank := s.pools[web].find(keyOf(raw.Target)).rank(); rank != rankHealthy || health != providers.TargetHealthy || open(s, raw.Instance) != 1 {
 		t.Errorf("rank %d, %s, %d open; want a healthy target with its request", rank, health, open(s, raw.Instance))
 	}
