@@ -279,7 +279,9 @@ func TestUsageIsAShareOfTheAllotment(t *testing.T) {
 	if u.CPUPercent != 50 || u.NetworkIn != 100 || u.NetworkOut != 1500 {
 		t.Errorf("%+v, want a quarter of a core of half a core, 100 bytes per second in and 1500 out", u)
 	}
-	stats := container.MemoryStats{Usage: 50, Stats: map[string]uint64{"inactive_file": 5, "total_inactive_file": 10}}
+	stats := container.MemoryStats{Usage: 50, Stats: map[string]uint64{
+		"inactive_file": 5, "active_file": 1, "total_inactive_file": 6, "total_active_file": 4,
+	}}
 	if got := memoryOf(stats); got != 40 {
 		t.Errorf("memory %v, want 40", got)
 	}

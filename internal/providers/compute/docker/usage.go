@@ -229,11 +229,11 @@ func waitsOf(t container.ThrottlingData) *cgroup.Waits {
 	return cgroup.Throttled(time.Duration(t.ThrottledTime))
 }
 
-// memoryOf leaves out files that the kernel can drop at once.
+// memoryOf leaves out cached files, which the kernel drops when it needs the memory.
 func memoryOf(m container.MemoryStats) uint64 {
-	for _, files := range []string{"total_inactive_file", "inactive_file"} { // control groups of version 1 and 2
-		if dropped, ok := m.Stats[files]; ok {
-			return m.Usage - min(m.Usage, dropped)
+	for _, prefix := range []string{"total_", ""} { // control groups of version 1 and 2
+		if inactive, ok := m.Stats[prefix+"inactive_file"]; ok {
+			return m.Usage - min(m.Usage, inactive+m.Stats[prefix+"active_file"])
 		}
 	}
 	return m.Usage

@@ -116,23 +116,43 @@ func (g *Group) Usage() (Usage, error) {
 	if g.unified() {
 		cpu, err := field(g.CPU, "cpu.stat", "usage_usec")
 		memory, err1 := read(g.Memory, "memory.current")
-		files, err2 := field(g.Memory, "memory.stat", "inactive_file")
+		files, err2 := g.cachedFiles("")
 		return usage(cpu, time.Microsecond, memory, files, errors.Join(err, err1, err2))
 	}
 	cpu, err := read(g.Account, "cpuacct.usage")
 	memory, err1 := read(g.Memory, "memory.usage_in_bytes")
-	files, err2 := field(g.Memory, "memory.stat", "total_inactive_file")
+	files, err2 := g.cachedFiles("total_")
 	return usage(cpu, time.Nanosecond, memory, files, errors.Join(err, err1, err2))
 }
 
-func usage(cpu string, unit time.Duration, memory, files string, err error) (Usage, error) {
+// cachedFiles returns the bytes of the page cache. A file that was read twice is active, and can be dropped all the same.
+func (g *Group) cachedFiles(prefix string) (uint64, error) {
+	content, err := read(g.Memory, "memory.stat")
+	if err != nil {
+		return 0, err
+	}
+	var sum uint64
+	for line := range strings.Lines(content) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if name != prefix+"inactive_file" && name != prefix+"active_file" {
+			continue
+		}
+		bytes, err := strconv.ParseUint(value, 10, 64)
+		if err != nil {
+			return 0, fmt.Errorf("control groups: %w", err)
+		}
+		sum += bytes
+	}
+	return sum, nil
+}
+
+func usage(cpu string, unit time.Duration, memory string, reclaimable uint64, err error) (Usage, error) {
 	if err != nil {
 		return Usage{}, err
 	}
 	used, err := strconv.ParseInt(cpu, 10, 64)
 	bytes, err1 := strconv.ParseUint(memory, 10, 64)
-	reclaimable, err2 := strconv.ParseUint(files, 10, 64)
-	if err := errors.Join(err, err1, err2); err != nil {
+	if err := errors.Join(err, err1); err != nil {
 		return Usage{}, fmt.Errorf("control groups: %w", err)
 	}
 	return Usage{CPU: time.Duration(used) * unit, Memory: bytes - min(bytes, reclaimable)}, nil

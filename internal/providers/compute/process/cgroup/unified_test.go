@@ -28,7 +28,7 @@ func TestVersion2(t *testing.T) {
 	files(group, map[string]string{
 		"cpu.max": "max 100000", "cpu.weight": "100", "memory.max": "max", "cgroup.procs": "",
 		"cpu.stat":       "usage_usec 1500000\nuser_usec 1000000\n",
-		"memory.current": "5000", "memory.stat": "anon 3000\ninactive_file 2000\n", "memory.events": "oom 1\noom_kill 0\n",
+		"memory.current": "5000", "memory.stat": "anon 3000\ninactive_file 500\nactive_file 1500\n", "memory.events": "oom 1\noom_kill 0\n",
 	})
 	tree, err := Open(mount, "as")
 	if err != nil {
