@@ -42,7 +42,7 @@ for program; do
 		fi
 		continue
 		;;
-	python3-boto3) [ -d /usr/lib/python3/dist-packages/boto3 ] && continue ;;
+	python3-*) [ -d "/usr/lib/python3/dist-packages/${program#python3-}" ] && continue ;;
 	chromium) command -v "${CHROMIUM:-chromium}" >/dev/null && continue ;;
 	*) command -v "$program" >/dev/null && continue ;;
 	esac

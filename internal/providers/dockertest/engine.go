@@ -22,13 +22,19 @@ type Engine struct {
 	Client    *client.Client
 
 	command *exec.Cmd
+	podman  bool
 }
 
 // ErrNotRoot means that the test may not start engines.
 var ErrNotRoot = errors.New("Docker Engines need root")
 
-// New starts an engine. Close ends it.
-func New() (*Engine, error) {
+// New starts an engine. Close ends it. With AS_ENGINE=podman in the environment, it is Podman's.
+func New() (*Engine, error) { return newEngine(os.Getenv("AS_ENGINE") == "podman") }
+
+// NewPodman starts Podman's service.
+func NewPodman() (*Engine, error) { return newEngine(true) }
+
+func newEngine(podman bool) (*Engine, error) {
 	if os.Geteuid() != 0 {
 		return nil, ErrNotRoot
 	}
@@ -36,7 +42,7 @@ func New() (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Engine{Directory: directory}
+	e := &Engine{Directory: directory, podman: podman}
 	if e.Client, err = client.New(client.WithHost(e.Endpoint())); err == nil {
 		err = e.Start()
 	}
@@ -53,7 +59,7 @@ func (e *Engine) Endpoint() string { return "unix://" + e.Path("socket") }
 // Path returns the path of a file in the engine's directory.
 func (e *Engine) Path(name string) string { return filepath.Join(e.Directory, name) }
 
-// Start starts the engine, also again. With AS_ENGINE=podman in the environment, it is Podman's.
+// Start starts the engine, also again.
 func (e *Engine) Start() error {
 	log, err := os.OpenFile(e.Path("log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -62,9 +68,8 @@ func (e *Engine) Start() error {
 	defer func() { _ = log.Close() }()
 	argv := []string{"dockerd", "--data-root", e.Path("data"), "--exec-root", e.Path("exec"), "-p", e.Path("pid"),
 		"-H", e.Endpoint(), "--bip", "198.18.0.1/16", "--live-restore", "--insecure-registry", "198.18.0.0/16"}
-	if os.Getenv("AS_ENGINE") == "podman" {
-		argv = []string{"podman", "--root", e.Path("data"), "--runroot", e.Path("exec"), "--cgroup-manager", "cgroupfs",
-			"--events-backend", "file", "system", "service", "--time", "0", e.Endpoint()}
+	if e.podman {
+		argv = e.Podman("system", "service", "--time", "0", e.Endpoint()).Args
 	}
 	if e.Network != nil { // its containers are there
 		argv = append([]string{"nsenter", "--net=/proc/self/fd/3"}, argv...)
@@ -85,6 +90,13 @@ func (e *Engine) Start() error {
 		}
 	}
 	return awaitEngine(context.Background(), e.Client, e.Path("log"))
+}
+
+// Podman returns a command of Podman for the engine's data.
+func (e *Engine) Podman(args ...string) *exec.Cmd {
+	flags := []string{"--root", e.Path("data"), "--runroot", e.Path("exec"), "--tmpdir", e.Path("tmp"),
+		"--cgroup-manager", "cgroupfs", "--events-backend", "file"}
+	return exec.Command("podman", append(flags, args...)...)
 }
 
 // Kill ends the engine at once, and containerd with it. The containers run on.
@@ -124,6 +136,9 @@ func (e *Engine) Close() {
 		_ = e.command.Process.Signal(syscall.SIGTERM)
 		_ = e.command.Wait()
 		_ = syscall.Unmount(e.Path("data"), 0) // an engine that was killed leaves a mount behind
+	}
+	if e.podman {
+		_ = syscall.Unmount(e.Path("data/overlay"), syscall.MNT_DETACH) // unless its service has done so
 	}
 	_ = os.RemoveAll(e.Directory)
 }

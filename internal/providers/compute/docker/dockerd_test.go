@@ -45,8 +45,13 @@ func sharedDaemon(t testing.TB) *daemon {
 func newDaemon(t testing.TB) *daemon {
 	t.Helper()
 	contracttest.NeedProgram(t, "dockerd", "docker.io")
+	return startDaemon(t, dockertest.New)
+}
+
+func startDaemon(t testing.TB, start func() (*dockertest.Engine, error)) *daemon {
+	t.Helper()
 	contracttest.NeedProgram(t, "iptables", "iptables")
-	engine, err := dockertest.New()
+	engine, err := start()
 	if errors.Is(err, dockertest.ErrNotRoot) {
 		t.Skip("NOT TESTED: ", err)
 	}

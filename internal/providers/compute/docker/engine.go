@@ -35,6 +35,7 @@ type engine struct {
 
 	mu        sync.Mutex
 	capacity  providers.Capacity
+	podman    bool
 	measured  time.Time
 	networks  networks
 	last      lastListing
@@ -76,7 +77,7 @@ func (e *engine) inspect(ctx context.Context, name string) (*container.InspectRe
 // capacityMemory is how long a capacity is remembered: the engine starts other programs to report it.
 const capacityMemory = time.Minute
 
-// measure returns what the host has.
+// measure returns what the host has, and notes whether its engine is Podman.
 func (e *engine) measure(ctx context.Context) (providers.Capacity, error) {
 	e.mu.Lock()
 	capacity, measured := e.capacity, e.measured
@@ -89,8 +90,13 @@ func (e *engine) measure(ctx context.Context) (providers.Capacity, error) {
 		return capacity, e.failed(err, "read the capacity")
 	}
 	capacity.CPUMillis, capacity.MemoryMiB = int64(info.Info.NCPU)*1000, info.Info.MemTotal>>20
+	podman, err := e.isPodman(ctx)
+	if err != nil {
+		return capacity, err
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.podman = podman
 	e.capacity, e.measured = capacity, time.Now()
 	return capacity, nil
 }

@@ -45,12 +45,16 @@ func checkOf(c *container.InspectResponse) (providers.MachineCheck, string) {
 // listedCheck returns the health of a container that is listed as running. Before Docker 29, a listing has it only in
 // the status, such as "Up 5 seconds (healthy)".
 func listedCheck(c container.Summary) providers.MachineCheck {
+	var health container.HealthStatus
+	if c.Health != nil {
+		health = c.Health.Status
+	}
 	switch {
-	case strings.HasSuffix(c.Status, "(healthy)"):
+	case health == container.Healthy, strings.HasSuffix(c.Status, "(healthy)"):
 		return providers.CheckPassing
-	case strings.HasSuffix(c.Status, "(unhealthy)"):
+	case health == container.Unhealthy, strings.HasSuffix(c.Status, "(unhealthy)"):
 		return providers.CheckFailing
-	case strings.HasSuffix(c.Status, "starting)"):
+	case health == container.Starting, strings.HasSuffix(c.Status, "starting)"):
 		return providers.CheckStarting
 	}
 	return providers.CheckNone

@@ -3,8 +3,13 @@ package docker
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,34 +21,42 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/internal/providers/dockertest"
 )
 
 // checkedSpec returns a specification whose image has a HEALTHCHECK, which fails until setHealth.
 func checkedSpec(t *testing.T, d *daemon, check container.HealthConfig) providers.MachineSpec {
 	t.Helper()
-	check.Test = []string{"CMD", "/machine", "check"}
-	config := &container.Config{Image: testImage, Cmd: []string{"/machine"}, Healthcheck: &check}
-	made, err := d.Client.ContainerCreate(t.Context(), client.ContainerCreateOptions{Config: config})
-	if err != nil {
-		t.Fatal(err)
-	}
-	image, err := d.Client.ContainerCommit(t.Context(), made.ID, client.ContainerCommitOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	dockerfile := fmt.Sprintf("FROM %s\nHEALTHCHECK --interval=%s --start-period=%s --retries=%d CMD [%q, %q]\n",
+		testImage, check.Interval, max(check.StartPeriod, time.Millisecond), cmp.Or(check.Retries, defaultRetries),
+		"/machine", "check")
 	spec := specOf(testInstance)
-	spec.Image = image.ID
+	spec.Image = "checked:" + strings.ToLower(rand.Text())
+	options := client.ImageBuildOptions{Tags: []string{spec.Image}, Remove: true}
+	built, err := d.Client.ImageBuild(t.Context(), archiveOf("Dockerfile", dockerfile), options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer built.Body.Close()
+	if out, err := io.ReadAll(built.Body); err != nil || !bytes.Contains(out, []byte("Successfully built")) {
+		t.Fatalf("build the image: %s, %v", out, err)
+	}
 	return spec
+}
+
+func archiveOf(name, content string) io.Reader {
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	w.WriteHeader(&tar.Header{Name: name, Mode: 0o444, Size: int64(len(content))})
+	w.Write([]byte(content))
+	w.Close()
+	return &archive
 }
 
 func (d *daemon) setHealth(t *testing.T, id, health string) {
 	t.Helper()
-	var archive bytes.Buffer
-	w := tar.NewWriter(&archive)
-	w.WriteHeader(&tar.Header{Name: "health", Mode: 0o444, Size: int64(len(health))})
-	w.Write([]byte(health))
-	w.Close()
-	if _, err := d.Client.CopyToContainer(t.Context(), id, client.CopyToContainerOptions{DestinationPath: "/", Content: &archive}); err != nil {
+	options := client.CopyToContainerOptions{DestinationPath: "/", Content: archiveOf("health", health)}
+	if _, err := d.Client.CopyToContainer(t.Context(), id, options); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -77,20 +90,45 @@ func watching(t *testing.T, p *Provider) func(events int32, change func() error)
 }
 
 func TestTheHealthcheckOfAnImageCounts(t *testing.T) {
-	d := sharedDaemon(t)
+	healthcheckCounts(t, sharedDaemon(t), time.Hour, func(string) {})
+}
+
+// Podman leaves the timing of checks to systemd, which the machine of a test may lack. So the test runs the timer's
+// command.
+func TestTheHealthcheckCountsUnderPodman(t *testing.T) {
+	contracttest.NeedProgram(t, "podman", "podman")
+	t.Setenv("DISABLE_HC_SYSTEMD", "true")
+	settings, err := filepath.Abs("testdata/containers.conf")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("CONTAINERS_CONF", settings)
+	d := startDaemon(t, dockertest.NewPodman)
+	t.Cleanup(d.Close)
+	healthcheckCounts(t, d, 0, func(id string) {
+		out, err := d.Podman("healthcheck", "run", id).CombinedOutput()
+		t.Logf("healthcheck run: %s, %v", out, err)
+	})
+}
+
+func healthcheckCounts(t *testing.T, d *daemon, startPeriod time.Duration, runCheck func(id string)) {
+	setHealth := func(id, health string) {
+		d.setHealth(t, id, health)
+		runCheck(id)
+	}
 	p := newProvider(t, d)
-	spec := checkedSpec(t, d, container.HealthConfig{Interval: 200 * time.Millisecond, StartPeriod: time.Hour, Retries: 1})
+	spec := checkedSpec(t, d, container.HealthConfig{Interval: 200 * time.Millisecond, StartPeriod: startPeriod, Retries: 1})
 	m := launch(t, p, spec)
 	if m.Check != providers.CheckStarting {
 		t.Errorf("started %+v", m)
 	}
 	listed(t, p, testInstance, hasCheck(providers.CheckStarting, ""))
 	noticed := watching(t, p)
-	noticed(1, func() error { d.setHealth(t, m.ID, "ok"); return nil })
+	noticed(1, func() error { setHealth(m.ID, "ok"); return nil })
 	listed(t, p, testInstance, hasCheck(providers.CheckPassing, ""))
-	noticed(1, func() error { d.setHealth(t, m.ID, "bad"); return nil })
+	noticed(1, func() error { setHealth(m.ID, "bad"); return nil })
 	listed(t, p, testInstance, hasCheck(providers.CheckFailing, `the image's HEALTHCHECK fails: exit status 1; last output: "not ready"`))
-	d.setHealth(t, m.ID, "ok")
+	setHealth(m.ID, "ok")
 	listed(t, p, testInstance, hasCheck(providers.CheckPassing, ""))
 
 	spec.Instance, spec.Config, spec.Endpoints = "i-0000000000000000b", []byte(`{"healthcheck": false}`), true

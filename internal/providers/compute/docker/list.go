@@ -37,6 +37,9 @@ func (e *engine) list(ctx context.Context, cluster string) (providers.Listing, e
 	if err != nil {
 		return l, err
 	}
+	if err := e.addHealth(ctx, owned); err != nil {
+		return l, err
+	}
 	for _, c := range owned {
 		m, err := e.summarize(ctx, c)
 		if err != nil {
