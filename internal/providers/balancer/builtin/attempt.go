@@ -42,6 +42,9 @@ func (x *exchange) startAttempt(c *cohort, begin time.Time) *attempt {
 			c.stalled.Add(1)
 		}
 	})
+	if x.upload != nil {
+		x.upload.stall = a.timer
+	}
 	return a
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"testing"
 	"time"
@@ -81,5 +82,34 @@ func TestAttemptsCountToTheEndOfTheirResponses(t *testing.T) {
 				t.Errorf("the metric has %d errors", n)
 			}
 		})
+	}
+}
+
+func TestAnAttemptStallsOnlyAfterItsUpload(t *testing.T) {
+	t.Parallel()
+	s := serve(t, PoolConfig{})
+	target := startBackend(t, "i-new", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			io.Copy(io.Discard, r.Body)
+			<-r.Context().Done()
+		}
+	})).target()
+	target.Cohort = "new"
+	s.SetTargets(web, 1, []providers.Target{target})
+	conn, err := net.Dial("tcp", s.Addr(web))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	stalled := func() bool { return s.Report()[0].Cohorts["new"].Stalled > 0 }
+	io.WriteString(conn, "POST / HTTP/1.1\r\nHost: web\r\nContent-Length: 2\r\n\r\na")
+	if time.Sleep(hangTime * 3 / 2); stalled() {
+		t.Error("the client's pause counts against the target")
+	}
+	io.WriteString(conn, "b")
+	for end := time.Now().Add(time.Minute); !stalled(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("the target's silence does not count")
+		}
 	}
 }

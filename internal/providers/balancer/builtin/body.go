@@ -21,6 +21,7 @@ type upload struct {
 	request *http.Request
 	client  *http.ResponseController
 	conn    *targetConn
+	stall   *time.Timer // the timer of the attempt, or nil
 
 	started atomic.Bool
 	read    atomic.Bool // the client's body was read to its end
@@ -71,6 +72,10 @@ func (u *upload) copy() error {
 
 // Read reads the client's body.
 func (u *upload) Read(p []byte) (int, error) {
+	if u.stall != nil { // a slow client is not the target's fault
+		u.stall.Stop()
+		defer u.stall.Reset(hangTime)
+	}
 	u.renewDeadlines()
 	n, err := u.request.Body.Read(p)
 	if errors.Is(err, io.EOF) { // the server has cleared the deadline
