@@ -16,7 +16,7 @@ type Host struct {
 	Most     int64                 // takes so many further instances at most; 0: as many as fit
 
 	share    float64               // the largest used share after the next placement
-	crowding int64                 // orders hosts of equal share: fewer instances first, then the host of a replaced one
+	staying  int64                 // instances after the next placement, without the replaced ones; 0 when packing
 	replaced autoscaling.Resources // the part of Taken that Replace has named
 }
 
@@ -72,7 +72,7 @@ func (h *Host) prepare(d *Demand) bool {
 	h.share = max(share(used.CPUMillis, h.Capacity.CPUMillis), share(used.MemoryMiB, h.Capacity.MemoryMiB),
 		share(used.Instances, h.Capacity.Instances))
 	if !d.Pack {
-		h.crowding = 2*used.Instances - min(h.replaced.Instances, 1)
+		h.staying = used.Instances
 	}
 	return h.Capacity.Hold(after)
 }
@@ -200,15 +200,21 @@ func (h *Host) before(other *Host, pack bool) bool {
 		return h.Own < other.Own
 	case h.share != other.share:
 		return (h.share < other.share) != pack
-	case h.crowding != other.crowding:
-		return h.crowding < other.crowding
+	case h.staying != other.staying, h.hasReplaced() != other.hasReplaced():
+		return h.usedLess(other)
 	}
 	return h.ID < other.ID
 }
 
+func (h *Host) hasReplaced() bool { return h.replaced.Instances > 0 }
+
+// usedLess orders hosts by share, then by instances. Among equal ones, a replacement stays on its instance's host.
 func (h *Host) usedLess(other *Host) bool {
 	if h.share != other.share {
 		return h.share < other.share
 	}
-	return h.crowding < other.crowding
+	if h.staying != other.staying {
+		return h.staying < other.staying
+	}
+	return h.hasReplaced() && !other.hasReplaced()
 }
