@@ -128,7 +128,7 @@ func (c *cohorts) compare(newer, older string, warmFor time.Duration) upkeep.Tra
 		was = history.since(is[0].at)
 	}
 	newSum, oldSum := is.sum(), was.sum()
-	t := upkeep.Traffic{NewShares: sharesOf(newSum), OldShares: sharesOf(oldSum)}
+	t := upkeep.Traffic{NewShares: sharesOf(newSum), OldShares: sharesOf(oldSum), StalledFor: is.stalledFor()}
 	t.New, t.Old, t.HasOldShares = trafficOf(newSum), trafficOf(oldSum), oldSum.Requests > 0
 	t.Warm = trafficOf(is.since(time.Now().Add(-warmFor)).sum())
 	// Requests move to the new instances over time, so a common outage weighs more in their sum. Each of their samples is
@@ -141,6 +141,18 @@ func (c *cohorts) compare(newer, older string, warmFor time.Duration) upkeep.Tra
 		}
 	}
 	return t
+}
+
+// stalledFor returns the age of the oldest stall that has not resumed, assuming that they resume in order.
+func (all cohortSamples) stalledFor() time.Duration {
+	resumed := all.sum().Resumed
+	for _, s := range all {
+		if s.Stalled > resumed {
+			return time.Since(s.at)
+		}
+		resumed -= s.Stalled
+	}
+	return 0
 }
 
 // latestAt returns the last readings up to a time that have minBaseline requests together.

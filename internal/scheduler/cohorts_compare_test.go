@@ -17,7 +17,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// reply is what a client gets. The status 0 means that it gives up.
+// reply is what a client gets. The status 0 means that it gives up. The zero value is no request.
 type reply struct {
 	status int
 	after  time.Duration
@@ -50,6 +50,9 @@ func deployUnderLoad(older, newer program, perTarget int) string {
 		for _, target := range plan.PoolShares(s.View().Reader, group)[0].Targets {
 			for n := range perTarget {
 				r, cohort := programs[target.Cohort](second, n), counts[target.Cohort]
+				if r == (reply{}) {
+					continue
+				}
 				cohort.Requests++
 				if r.after >= time.Second {
 					cohort.Stalled++
@@ -129,10 +132,10 @@ func TestADeployIsJudgedByWhatClientsGot(t *testing.T) {
 		want         string
 	}{
 		"good":                    {good, good, "^SUCCESSFUL after 60s: $"},
-		"hangs":                   {good, always(10, hang), "^ROLLED_BACK after 20s: 100 % .* no complete response"},
+		"hangs":                   {good, always(10, hang), "^ROLLED_BACK after 22s: 100 % .* no complete response"},
 		"one path hangs":          {good, always(3, hang), "^ROLLED_BACK"},
 		"clients wait for ever":   {good, always(3, reply{0, time.Hour}), "^ROLLED_BACK after 150s: 30 %"},
-		"hangs beside long polls": {always(3, reply{200, 25 * time.Second}), always(10, hang), "^ROLLED_BACK after 20s"},
+		"hangs beside long polls": {always(3, reply{200, 25 * time.Second}), always(10, hang), "^ROLLED_BACK after 22s"},
 		"a slow program hangs":    {always(10, reply{200, 2 * time.Second}), always(10, hang), "^ROLLED_BACK"},
 		"long polls":              {nil, always(5, reply{200, 25 * time.Second}), passes},
 		"only long polls":         {nil, always(10, reply{200, 55 * time.Second}), passes},
@@ -165,4 +168,47 @@ func TestADeployIsJudgedByWhatClientsGot(t *testing.T) {
 			t.Errorf("without requests: %s", got)
 		}
 	})
+}
+
+func TestADeployOnAQuietSite(t *testing.T) {
+	type burst struct {
+		requests int // to each instance
+		reply
+	}
+	type visits map[int]burst // by second; the last old instance leaves at 30
+	programOf := func(v visits) program {
+		return func(second, n int) reply {
+			if n < v[second].requests {
+				return v[second].reply
+			}
+			return reply{}
+		}
+	}
+	ok, notFound, silence := reply{200, time.Millisecond}, reply{status: 404}, reply{0, time.Hour}
+	one, page, poll := burst{1, ok}, burst{10, ok}, burst{1, reply{0, 50 * time.Second}}
+	for name, c := range map[string]struct {
+		older, newer visits
+		want         string
+	}{
+		"a slow first page":      {visits{24: page}, visits{24: {6, reply{200, 4 * time.Second}}}, "^SUCCESSFUL"},
+		"a page that hangs":      {visits{24: page}, visits{24: {6, silence}}, "^ROLLED_BACK"},
+		"one long poll":          {visits{5: one}, visits{9: {1, silence}}, "^SUCCESSFUL"},
+		"one tab that polls":     {visits{-9: page, -5: poll}, visits{25: poll, 75: poll, 125: poll}, "^SUCCESSFUL"},
+		"one client that hangs":  {visits{-9: page}, visits{25: poll, 75: poll, 125: poll}, "^ROLLED_BACK"},
+		"idle streams move over": {visits{5: one}, visits{32: {3, silence}}, "^SUCCESSFUL"},
+		"a scanner":              {visits{5: one}, visits{40: {30, notFound}}, "^SUCCESSFUL"},
+		"a scanner and visitors": {visits{5: page}, visits{5: page, 40: {99, notFound}}, "^SUCCESSFUL"},
+		"visitors get 404":       {visits{5: page}, visits{40: {10, notFound}}, "^ROLLED_BACK .* 4xx"},
+		"the canary gives 404":   {visits{5: {5, ok}}, visits{5: {5, notFound}}, "^ROLLED_BACK .* 4xx"},
+		"an outage at the end":   {visits{5: page}, visits{40: {10, reply{status: 500}}}, "^ROLLED_BACK .* an outage"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				got := deployUnderLoad(programOf(c.older), programOf(c.newer), 99)
+				if !regexp.MustCompile(c.want).MatchString(got) {
+					t.Errorf("got %q, want %s", got, c.want)
+				}
+			})
+		})
+	}
 }

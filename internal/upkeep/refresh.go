@@ -48,7 +48,7 @@ func (d *refreshDecision) wakeAt(t autoscaling.Time) { d.wake = autoscaling.Earl
 func (d *refreshDecision) next() *RefreshStep {
 	f := d.f
 	if f.Advances() {
-		if cause := d.failure(d.traffic); cause != "" {
+		if cause := cmp.Or(d.failure(), d.judgeResponses()); cause != "" {
 			return d.fail(cause)
 		}
 	}
@@ -233,6 +233,8 @@ func (d *refreshDecision) blocked() *RefreshStep {
 func (d *refreshDecision) fail(cause note.Note) *RefreshStep {
 	if d.oldFailing > 0 && d.oldOnesFail() {
 		cause = note.RefreshFailedInOutage(cause)
+	} else if d.f.State == autoscaling.RefreshBaking {
+		cause = note.RefreshFailedAlone(cause)
 	}
 	if id := lifecycle.ChangedSecret(d.r, d.g, d.now); id != "" {
 		cause = note.RefreshKeepsSecret(cause, id)

@@ -16,8 +16,8 @@ const (
 	outageTimeout = 10 * time.Minute
 )
 
-// failure returns why the new version is bad; "": as far as is known, it is not.
-func (t *RefreshTally) failure(traffic Traffic) note.Note {
+// failure returns which instances or alarm show that the new version is bad; "": none.
+func (t *RefreshTally) failure() note.Note {
 	if cause := t.describeFailed(t.f.Failures); cause != "" {
 		return cause
 	}
@@ -26,7 +26,7 @@ func (t *RefreshTally) failure(traffic Traffic) note.Note {
 			return note.RefreshAlarmed(a.ID, a.StateReason)
 		}
 	}
-	return traffic.Failure(t.g.RolloutOrDefault())
+	return ""
 }
 
 // describeFailed returns "" unless that many are more than a tenth of the new instances.

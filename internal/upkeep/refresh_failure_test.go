@@ -80,3 +80,23 @@ func TestOutageHoldsACheckpoint(t *testing.T) {
 	d.check("v2", true)
 	d.want("1 BAKING: 4×v2, launches v2")
 }
+
+func TestARollbackInAnOutageKeepsTheInstancesUntilOthersServe(t *testing.T) {
+	for _, size := range []string{"3", "8"} { // smaller groups have no storm guard
+		for _, by := range []autoscaling.HealthType{autoscaling.HealthProvider, autoscaling.HealthBalancer} {
+			t.Run(size+"/"+string(by), func(t *testing.T) {
+				d := newDeployment(t, "desired="+size, nil)
+				d.edit(func(g *autoscaling.GroupSpec) { g.HealthCheck.Types = []autoscaling.HealthType{by} })
+				d.apply("v2")
+				d.run("advance 30s")
+				d.failLaunchesOf("v1")
+				d.check("v2", false)
+				d.run("advance 1m; drive; advance 5m")
+				d.want("1 ROLLING_BACK: "+size+"×v2, launches v1", "an outage")
+				d.check("v2", true)
+				d.run("mend; advance 10m")
+				d.want("1 ROLLED_BACK: " + size + "×v1, launches v1, not rolled out")
+			})
+		}
+	}
+}

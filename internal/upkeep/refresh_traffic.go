@@ -29,6 +29,7 @@ type Traffic struct {
 	NewShares, OldShares Shares
 	HasOldShares         bool
 	Warm                 autoscaling.CohortTraffic // the part of New after the warm-up
+	StalledFor           time.Duration             // the age of the oldest unanswered request in New
 }
 
 // Shares has the share of requests with each outcome, from 0 to 1.
@@ -54,40 +55,69 @@ func (t Traffic) describe(as func(...any) note.Note, outcome int) note.Note {
 	return as(int(100*t.NewShares[outcome]+0.5), t.New.Requests, int(100*t.OldShares[outcome]+0.5))
 }
 
-// Failure returns how the responses of the new instances are worse; "": they are not.
-func (t Traffic) Failure(limits autoscaling.Rollout) note.Note {
-	is, was := t.NewShares, t.OldShares
-	onlyNewRefuse := is[OutcomeClientError] >= nearlyAll && was[OutcomeClientError] < nearlyAll
-	if onlyNewRefuse && t.exceeds(OutcomeClientError, was[OutcomeClientError], limits) {
+// judgeResponses returns how the responses of the new instances are worse; "": they are not.
+func (d *refreshDecision) judgeResponses() note.Note {
+	t, limits := d.traffic, d.g.RolloutOrDefault()
+	if d.onlyNewOnesRefuse() {
 		return t.describe(note.RefreshClientErrors, OutcomeClientError)
 	}
-	outage := max(0, was[OutcomeError]-float64(t.Old.Errors)/float64(max(t.Old.Requests, 1)))
-	longPolls := min(is[OutcomeAbandoned], was[OutcomeUnanswered]-was[OutcomeAbandoned])
-	limits.MaxErrorPercent += 100 * (outage + longPolls)
-	oldP90IsOpen := was[OutcomeStalled] >= 0.1 && t.Old.LatencyP90 < time.Second // their long polls have not ended
+	limits.MaxErrorPercent += 100 * t.excusedErrors()
+	oldP90IsOpen := t.OldShares[OutcomeStalled] >= 0.1 && t.Old.LatencyP90 < time.Second // long polls have not ended
 	if oldP90IsOpen || !isSlower(limits, t.Warm, t.Old) {
-		limits.MaxLatencyFactor = 0
+		limits.MaxLatencyFactor = 0 // not compared
 	}
 	return JudgeTraffic(limits, t.RefreshTraffic)
+}
+
+// excusedErrors returns the share of new requests that would have failed on old instances, beyond the share in Old.
+// They came during an outage, or are long polls that clients end, and that are still open on the old instances.
+func (t Traffic) excusedErrors() float64 {
+	inOutage := t.OldShares[OutcomeError] - float64(t.Old.Errors)/float64(max(t.Old.Requests, 1))
+	stillOpen := t.OldShares[OutcomeUnanswered] - t.OldShares[OutcomeAbandoned]
+	return max(0, inOutage) + min(t.NewShares[OutcomeAbandoned], stillOpen)
+}
+
+// lacksBaseline reports whether the old instances have left with too few requests to show what clients usually ask.
+func (d *refreshDecision) lacksBaseline() bool {
+	return d.remaining == 0 && d.traffic.Old.Requests < minCompared
+}
+
+// onlyNewOnesRefuse reports whether nearly all new responses are 4xx, and clearly fewer of the old ones.
+func (d *refreshDecision) onlyNewOnesRefuse() bool {
+	is, was := d.traffic.NewShares[OutcomeClientError], d.traffic.OldShares[OutcomeClientError]
+	mayBeScanner := d.remaining == 0 && is < 1 // no old instance gets its requests, and other clients are served
+	if mayBeScanner || d.lacksBaseline() {
+		return false
+	}
+	return is >= nearlyAll && was < nearlyAll && d.traffic.exceeds(OutcomeClientError, was, d.g.RolloutOrDefault())
+}
+
+// isSilent reports whether only the new instances answer nearly nothing. That counts with few requests, too, since
+// clients that wait may send no more.
+func (t Traffic) isSilent(limits autoscaling.Rollout) bool {
+	is, was := t.NewShares[OutcomeUnanswered], t.OldShares[OutcomeUnanswered]
+	compared := t.HasOldShares && limits.MaxErrorPercent < 100
+	mayBePolls := t.New.Requests < minErrors && was > 0
+	return compared && !mayBePolls && is >= nearlyAll && was < 0.5
 }
 
 // judgeWait fails or extends a wait for what only time tells: a hang from a long poll, and a slow version from a slow
 // start. It reports false if the traffic gives no reason.
 func (d *refreshDecision) judgeWait(end autoscaling.Time) (*RefreshStep, bool) {
+	if end == autoscaling.Never || d.f.Approved {
+		return nil, false
+	}
 	t, limits := d.traffic, d.g.RolloutOrDefault()
-	compared := t.HasOldShares && limits.MaxErrorPercent < 100
-	// Silence counts with few requests, too: clients that wait may send no more.
-	silent := compared && t.NewShares[OutcomeUnanswered] >= nearlyAll && t.OldShares[OutcomeUnanswered] < 0.5
-	waiting := t.exceeds(OutcomeUnanswered, t.OldShares[OutcomeStalled], limits)
-	unanswered := silent || waiting
-	hangs := silent && waiting && d.now >= d.f.WaitTime.Add(hangTimeout)
+	silent, manyWait := t.isSilent(limits), t.exceeds(OutcomeUnanswered, t.OldShares[OutcomeStalled], limits)
+	hangs := silent && manyWait && t.StalledFor >= hangTimeout && !d.lacksBaseline()
+	mayHang := silent || manyWait
 	startsSlowly := isSlower(limits, t.New, t.Old) && t.Warm.Requests < minLatencyRequests
 	switch {
-	case end == 0, d.f.Approved:
-	case hangs, unanswered && d.now >= end.Add(maxExtension):
+	case hangs, mayHang && d.now >= end.Add(maxExtension):
 		return d.fail(t.describe(note.RefreshUnanswered, OutcomeUnanswered)), true
 	case d.now < end:
-	case unanswered:
+		return nil, false
+	case mayHang:
 		return d.update(&RefreshStep{kind: stepWait, message: note.RefreshWaitsForResponses()}), true
 	case startsSlowly && d.now < end.Add(d.warmup()+maxExtension):
 		return d.update(&RefreshStep{kind: stepWait, message: note.RefreshWaitsForWarmup()}), true

@@ -55,5 +55,6 @@ var (
 	RefreshWaitsForOutage    = define("REFRESH_WAITS_FOR_OUTAGE", "both versions fail health checks; waiting up to 10 minutes")
 	RefreshWaitsForRecovery  = define("REFRESH_WAITS_FOR_RECOVERY", "old instances have recovered; waiting for the new ones")
 	RefreshFailedInOutage    = define("REFRESH_FAILED_IN_OUTAGE", "{cause}; old instances fail their health checks, too")
+	RefreshFailedAlone       = define("REFRESH_FAILED_ALONE", "{cause}; no old instance was left to rule out an outage")
 	RefreshKeepsSecret       = define("REFRESH_KEEPS_SECRET", "{cause}; secret {secret} keeps its new value, which every launch gets")
 )
