@@ -6,6 +6,10 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
+// Unanswered is the metric of the source "balancer" for requests per second whose clients gave up. It is for findings,
+// not for rules: it has samples only while it is above 0, so most groups need no series for it.
+const Unanswered = "unanswered"
+
 // Query selects the points of one metric in [From, To).
 type Query struct {
 	Source    string

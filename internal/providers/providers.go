@@ -403,7 +403,9 @@ type Traffic struct {
 	Requests uint64
 	Errors   uint64 // responses with a status from 500; in mode tcp, connections that reached no target
 	Rejected uint64 // requests that were shed because the targets were busy; they count in Requests
-	Open     int64  // requests in flight
+	// Unanswered counts slow requests whose clients left before the response. They are not in Errors.
+	Unanswered uint64
+	Open       int64 // requests in flight
 	// Age is how long ago the counts were taken; 0: during the call.
 	Age time.Duration
 	// Latencies of the requests that have ended since the process began; nil: not measured.
@@ -419,6 +421,7 @@ type Traffic struct {
 // GroupTraffic is the part of Traffic that was for a group's host names.
 type GroupTraffic struct {
 	Requests, Errors, Rejected uint64
+	Unanswered                 uint64
 	Open                       int64
 	Latencies                  Latencies
 }

@@ -35,18 +35,19 @@ type Dependencies struct {
 
 // NodeReport is what one node reports of a pool that it serves, as the leader holds it.
 type NodeReport struct {
-	Node      string
-	Reachable bool             // the leader waits for reachable nodes only
-	Index     uint64           // of the applied state whose targets the node serves
-	Open      map[string]int32 // requests in flight by instance
-	Requests  uint64           // since the node started
-	Errors    uint64           // see Traffic
-	Rejected  uint64           // see Traffic
-	Latencies Latencies
-	Cohorts   map[string]CohortCounts // see Traffic
-	Groups    map[string]GroupTraffic // see Traffic
-	Age       time.Duration           // see Traffic
-	Demand    map[string]Demand       // by the uid of each group that holds requests
+	Node       string
+	Reachable  bool             // the leader waits for reachable nodes only
+	Index      uint64           // of the applied state whose targets the node serves
+	Open       map[string]int32 // requests in flight by instance
+	Requests   uint64           // since the node started
+	Errors     uint64           // see Traffic
+	Rejected   uint64           // see Traffic
+	Unanswered uint64           // see Traffic
+	Latencies  Latencies
+	Cohorts    map[string]CohortCounts // see Traffic
+	Groups     map[string]GroupTraffic // see Traffic
+	Age        time.Duration           // see Traffic
+	Demand     map[string]Demand       // by the uid of each group that holds requests
 }
 
 // ReportSource is the leader's view of the nodes' reports, including its own node's.

@@ -51,7 +51,7 @@ func (r reading) of(group autoscaling.UID) reading {
 		}
 		own := all.Groups[scope]
 		part.processes[name] = providers.Traffic{
-			Process: name + "/" + scope, Age: all.Age,
+			Process: name + "/" + scope, Age: all.Age, Unanswered: own.Unanswered,
 			Requests: own.Requests, Errors: own.Errors, Rejected: own.Rejected, Open: own.Open, Latencies: own.Latencies,
 		}
 	}
@@ -65,13 +65,14 @@ func hasHostnames(g *autoscaling.Group, pool autoscaling.BalancerRef) bool {
 // rates are requests per second, requests in flight, and the latencies of those that ended.
 type rates struct {
 	requests, errors, rejected, open float64
+	unanswered                       float64
 	latencies                        providers.Latencies // nil: a process does not measure them, or has restarted
 	partial                          bool                // a process is silent, so all of it is a lower bound
 }
 
 func (r rates) plus(other rates) rates {
 	sum := rates{
-		requests: r.requests + other.requests, errors: r.errors + other.errors,
+		requests: r.requests + other.requests, errors: r.errors + other.errors, unanswered: r.unanswered + other.unanswered,
 		rejected: r.rejected + other.rejected, open: r.open + other.open, partial: r.partial || other.partial,
 	}
 	none := make(providers.Latencies, providers.LatencyBuckets)
@@ -175,6 +176,9 @@ func (t *term) storeTraffic(before, now map[poolKey]reading, pace *usagePace) {
 			autoscaling.MetricRequests: sum.requests, autoscaling.MetricErrors: sum.errors, autoscaling.MetricOpenRequests: sum.open,
 			autoscaling.MetricRejected: sum.rejected,
 		}
+		if sum.unanswered > 0 {
+			values[metrics.Unanswered] = sum.unanswered
+		}
 		// The store multiplies this by the capacity that it finds, so the view must be as new as its own.
 		if serving := t.State.View().Counts(g.UID).ByState[autoscaling.InService]; serving > 0 {
 			values[autoscaling.MetricRequestsPerTarget] = sum.requests / float64(serving)
@@ -229,6 +233,7 @@ func ratesBetween(before, now reading) (r rates, ok bool) {
 		one := rates{
 			requests: float64(is.Requests-was.Requests) / seconds, errors: float64(is.Errors-was.Errors) / seconds,
 			rejected: float64(is.Rejected-was.Rejected) / seconds, open: float64(is.Open), latencies: noTraffic().latencies,
+			unanswered: float64(is.Unanswered-min(was.Unanswered, is.Unanswered)) / seconds,
 		}
 		if !one.latencies.Add(was.Latencies, is.Latencies) {
 			one.latencies = nil

@@ -24,11 +24,14 @@ func poolReports(edges map[string]*builtin.Edge) []peer.Report {
 			}
 			cohorts := convertValues(r.Cohorts, func(c providers.CohortCounts) peer.Cohort { return peer.Cohort(c) })
 			reports = append(reports, peer.Report{
-				Pool: name + "/" + r.Pool, Index: r.Index, Open: open,
+				Pool: name + "/" + r.Pool, Index: r.Index, Open: open, Unanswered: r.Unanswered,
 				Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies, Cohorts: cohorts,
 				Demand: convertValues(r.Demand, func(d providers.Demand) peer.Demand { return peer.Demand(d) }),
 				Groups: convertValues(r.Groups, func(g providers.GroupTraffic) peer.GroupTraffic {
-					return peer.GroupTraffic{Requests: g.Requests, Errors: g.Errors, Rejected: g.Rejected, Open: g.Open, Latencies: g.Latencies}
+					return peer.GroupTraffic{
+						Requests: g.Requests, Errors: g.Errors, Rejected: g.Rejected, Unanswered: g.Unanswered,
+						Open: g.Open, Latencies: g.Latencies,
+					}
 				}),
 			})
 		}
@@ -117,11 +120,14 @@ func (r balancerReports) Reports(pool string) []providers.NodeReport {
 	for _, n := range r.node().Reports(r.balancer + "/" + pool) {
 		cohorts := convertValues(n.Cohorts, func(c peer.Cohort) providers.CohortCounts { return providers.CohortCounts(c) })
 		reports = append(reports, providers.NodeReport{
-			Node: n.Node, Reachable: n.Reachable, Index: n.Index, Open: n.Open, Age: n.Age,
+			Node: n.Node, Reachable: n.Reachable, Index: n.Index, Open: n.Open, Age: n.Age, Unanswered: n.Unanswered,
 			Requests: n.Requests, Errors: n.Errors, Rejected: n.Rejected, Latencies: n.Latencies, Cohorts: cohorts,
 			Demand: convertValues(n.Demand, func(d peer.Demand) providers.Demand { return providers.Demand(d) }),
 			Groups: convertValues(n.Groups, func(g peer.GroupTraffic) providers.GroupTraffic {
-				return providers.GroupTraffic{Requests: g.Requests, Errors: g.Errors, Rejected: g.Rejected, Open: g.Open, Latencies: g.Latencies}
+				return providers.GroupTraffic{
+					Requests: g.Requests, Errors: g.Errors, Rejected: g.Rejected, Unanswered: g.Unanswered,
+					Open: g.Open, Latencies: g.Latencies,
+				}
 			}),
 		})
 	}

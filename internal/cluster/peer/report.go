@@ -20,6 +20,8 @@ type Report struct {
 	Cohorts map[string]Cohort `cbor:"9,keyasint,omitempty"`
 	// Groups splits the counts of a pool with host names, see providers.Traffic.
 	Groups map[string]GroupTraffic `cbor:"10,keyasint,omitempty"`
+	// Unanswered counts the requests whose clients gave up.
+	Unanswered uint64 `cbor:"11,keyasint,omitempty"`
 }
 
 // Cohort counts the attempts on some of a pool's targets, see providers.CohortCounts.
@@ -40,6 +42,8 @@ type GroupTraffic struct {
 	Rejected  uint64   `cbor:"3,keyasint,omitempty"`
 	Open      int64    `cbor:"4,keyasint,omitempty"`
 	Latencies []uint64 `cbor:"5,keyasint,omitempty"`
+	// Unanswered counts the requests whose clients gave up.
+	Unanswered uint64 `cbor:"6,keyasint,omitempty"`
 }
 
 // Demand is providers.Demand on one node.

@@ -30,6 +30,7 @@ func (s *Service) ping(l *link) *ping {
 
 func sameReport(a, b Report) bool {
 	return a.Pool == b.Pool && a.Index == b.Index && a.Requests == b.Requests && a.Errors == b.Errors &&
+		a.Unanswered == b.Unanswered &&
 		a.Rejected == b.Rejected && maps.Equal(a.Open, b.Open) && slices.Equal(a.Latencies, b.Latencies) &&
 		maps.EqualFunc(a.Cohorts, b.Cohorts, sameCohort) && maps.Equal(a.Demand, b.Demand) &&
 		maps.EqualFunc(a.Groups, b.Groups, sameGroupTraffic)
@@ -37,7 +38,7 @@ func sameReport(a, b Report) bool {
 
 func sameGroupTraffic(a, b GroupTraffic) bool {
 	return a.Requests == b.Requests && a.Errors == b.Errors && a.Rejected == b.Rejected && a.Open == b.Open &&
-		slices.Equal(a.Latencies, b.Latencies)
+		a.Unanswered == b.Unanswered && slices.Equal(a.Latencies, b.Latencies)
 }
 
 func sameCohort(a, b Cohort) bool {

@@ -78,6 +78,12 @@ func TestAttemptsCountToTheEndOfTheirResponses(t *testing.T) {
 			}
 			<-done
 			await(c.ended)
+			unanswered := c.first+c.rest == ""
+			for end := time.Now().Add(time.Minute); (s.Report()[0].Unanswered == 1) != unanswered; time.Sleep(10 * time.Millisecond) {
+				if time.Now().After(end) {
+					t.Fatalf("%d requests are unanswered", s.Report()[0].Unanswered)
+				}
+			}
 			if n := s.Report()[0].Errors; n != 0 {
 				t.Errorf("the metric has %d errors", n)
 			}

@@ -163,6 +163,8 @@ func (f *httpFront) fail(x *exchange, err error) {
 	outcome.Inc()
 	if !x.clientLeft() { // a client that has gone is no fault of the targets
 		x.visit.countError()
+	} else {
+		x.countUnanswered()
 	}
 	if status == http.StatusServiceUnavailable {
 		x.w.Header().Set("Retry-After", "1")

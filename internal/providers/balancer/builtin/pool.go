@@ -31,12 +31,13 @@ type pool struct {
 	known    chan struct{} // closed when the targets are, even if there are none
 	setKnown func()
 
-	index    atomic.Uint64 // of the applied state that the targets belong to, or newer
-	requests atomic.Uint64
-	errors   atomic.Uint64 // see providers.Traffic
-	rejected atomic.Uint64
-	latency  [providers.LatencyBuckets]atomic.Uint64
-	used     atomic.Bool // it has had targets
+	index      atomic.Uint64 // of the applied state that the targets belong to, or newer
+	requests   atomic.Uint64
+	errors     atomic.Uint64 // see providers.Traffic
+	rejected   atomic.Uint64
+	unanswered atomic.Uint64
+	latency    [providers.LatencyBuckets]atomic.Uint64
+	used       atomic.Bool // it has had targets
 
 	mu      sync.Mutex
 	given   []providers.Target // the last set as it was given
@@ -167,6 +168,7 @@ func (p *pool) checkSilent(ctx context.Context, key targetKey, check HealthCheck
 func (p *pool) report() PoolReport {
 	r := PoolReport{Pool: p.name, Index: p.index.Load()} // before open, see set
 	r.Requests, r.Errors, r.Rejected = p.requests.Load(), p.errors.Load(), p.rejected.Load()
+	r.Unanswered = p.unanswered.Load()
 	if p.config.Mode != ModeTCP {
 		r.Latencies = make(providers.Latencies, len(p.latency))
 		for i := range p.latency {

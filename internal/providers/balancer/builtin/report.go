@@ -16,6 +16,7 @@ type PoolReport struct {
 	Targets []TargetReport
 	// Requests, Errors and Rejected count since the node started, see providers.Traffic.
 	Requests, Errors, Rejected uint64
+	Unanswered                 uint64
 	Latencies                  providers.Latencies
 	Cohorts                    map[string]providers.CohortCounts
 	Problem                    string // why the node does not listen; empty: it does, or soon will
@@ -38,7 +39,7 @@ func sortReports(targets []TargetReport) {
 func (r PoolReport) By(node string, reachable bool) providers.NodeReport {
 	n := providers.NodeReport{Node: node, Reachable: reachable, Index: r.Index, Open: make(map[string]int32, len(r.Targets)),
 		Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies, Cohorts: r.Cohorts, Demand: r.Demand}
-	n.Groups = r.Groups
+	n.Groups, n.Unanswered = r.Groups, r.Unanswered
 	for _, t := range r.Targets {
 		n.Open[t.Instance] += t.Open
 	}

@@ -75,6 +75,8 @@ func (x *exchange) relay(response *http.Response) error {
 	}
 	if response.StatusCode >= http.StatusInternalServerError && !x.clientLeft() {
 		x.visit.countError()
+	} else if x.clientLeft() {
+		x.countUnanswered()
 	}
 	x.writeHeader(response)
 	if isStream(response) {

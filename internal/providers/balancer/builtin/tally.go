@@ -10,6 +10,7 @@ import (
 // tally counts the requests for the host names of one group, or for those of all groups without names.
 type tally struct {
 	requests, errors, rejected atomic.Uint64
+	unanswered                 atomic.Uint64
 	onTargets                  atomic.Int64
 	latency                    [providers.LatencyBuckets]atomic.Uint64
 	demand                     demandCount
@@ -25,6 +26,7 @@ func (t *routeTable) traffic() map[string]providers.GroupTraffic {
 		counts := providers.GroupTraffic{
 			Errors: c.errors.Load(), Rejected: c.rejected.Load(), Open: c.onTargets.Load(), Latencies: make(providers.Latencies, len(c.latency)),
 		}
+		counts.Unanswered = c.unanswered.Load()
 		counts.Requests = c.requests.Load() // after the errors, so that it includes them
 		for n := range c.latency {
 			counts.Latencies[n] = c.latency[n].Load()
@@ -53,5 +55,17 @@ func (v *visit) countLatency(latency time.Duration) {
 	v.pool.latency[bucket].Add(1)
 	for _, c := range v.tallies {
 		c.latency[bucket].Add(1)
+	}
+}
+
+// countUnanswered counts a request whose client left before the response, unless it hardly waited.
+func (x *exchange) countUnanswered() {
+	badUpload := x.upload != nil && x.upload.broken.Load()
+	if badUpload || time.Since(x.begin) < hangTime {
+		return
+	}
+	x.pool.unanswered.Add(1)
+	for _, c := range x.visit.tallies {
+		c.unanswered.Add(1)
 	}
 }
