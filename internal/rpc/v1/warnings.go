@@ -28,6 +28,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 		}
 		a.warnOfSleep(ctx, groupName(m.GetName()))
 	case *pb.Rule:
+		a.warnOfMetric(ctx, m)
 		a.warnOfSleep(ctx, groupOf(childName(m.GetName())))
 	case *pb.Configuration:
 		if t, err := template(m); err == nil {
@@ -37,6 +38,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 			}
 		}
 	case *pb.AlarmTask:
+		a.warnOfNoBalancer(ctx, "alarm", m.GetName(), m.GetMetric())
 		name := childName(m.GetName())
 		task := autoscaling.AlarmTask{
 			Metric: autoscaling.Metric{Source: m.GetMetric().GetSource(), Name: m.GetMetric().GetName()},
