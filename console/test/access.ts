@@ -52,7 +52,16 @@ describe("access", () => {
     };
     const page = await open("default/groups/web/instances", context);
     await page.getByRole("cell").getByRole("link").first().click();
-    await refused(page, "operator@default", "Set desired", "Pause", "Refresh", "Remove", "Protect", "Enter standby");
+    await refused(
+      page,
+      "operator@default",
+      "Set desired",
+      "Pause",
+      "Start refresh",
+      "Remove",
+      "Protect",
+      "Enter standby",
+    );
     await shows(panel(page), "Needs the role operator@default");
     await page.keyboard.press("Escape");
     await page.getByRole("link", { name: "Definition" }).click();

@@ -146,13 +146,13 @@ describe("each action works, and asctl accepts its command", () => {
     await configure("2");
     const main = (await operate("default/groups/shop")).getByRole("main");
     const state = async () => (await cluster.group("shop")).refresh?.state;
-    await perform(main, "Refresh", "group refresh shop", "Replaces 2 instances by shop@2");
+    await perform(main, "Start refresh", "group refresh shop", "Replaces 2 instances by shop@2");
     await shows(main, /Refresh 1, from shop@1 to shop@2.*Canary,? now/);
     await perform(main, "Continue", "group continue-refresh shop", "wait ends");
     await shows(main, /Bake,? now.*2 of 2 instances replaced/);
     await perform(main, "Roll back", "group rollback shop", "by shop@1");
     await expect.poll(state).toBe("ROLLED_BACK");
-    await perform(main, "Refresh", "group refresh shop --all", "by shop@2", "Replace all");
+    await perform(main, "Start refresh", "group refresh shop --all", "by shop@2", "Replace all");
     await perform(main, "Cancel refresh", "group cancel-refresh shop", "canaries leave");
     await expect.poll(state).toBe("CANCELLED");
   });

@@ -3,7 +3,7 @@ import { commandOf, groupActions, type Values } from "./actions";
 
 test.for<[string, string, Values, string]>([
   ["default", "Set desired", { desiredCapacity: 0 }, "asctl group set-desired web 0"],
-  ["default", "Refresh", { all: false, fast: true }, "asctl group refresh web --fast"],
+  ["default", "Start refresh", { all: false, fast: true }, "asctl group refresh web --fast"],
   ["team", "Pause", {}, "asctl group pause web -n team"],
 ])("commandOf in %s: %s", ([namespace, label, values, command]) => {
   const action = groupActions({ name: `namespaces/${namespace}/groups/web` }).find((a) => a.label === label);

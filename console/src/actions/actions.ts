@@ -72,7 +72,7 @@ export function groupActions(g: Group): Action[] {
       : ofGroup(g, "Pause", "pause", "pause", {
           effect: "Running activities finish. Nothing new starts, not even a replacement.",
         }),
-    ofGroup(g, "Refresh", "refresh", "refresh", { inputs: refresh }),
+    ofGroup(g, "Start refresh", "refresh", "refresh", { title: `Start a refresh of ${id}`, inputs: refresh }),
   ];
 }
 

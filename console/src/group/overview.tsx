@@ -11,6 +11,7 @@ import { groupStates } from "../states";
 import { ActivityTable } from "./activities";
 import { Chart } from "./chart";
 import { RefreshSection } from "./refresh";
+import { Traffic } from "./traffic";
 
 const recent = 3_600_000;
 
@@ -34,11 +35,21 @@ export function Overview({ group }: { group: Group }) {
             ]}
           />
         </p>
+        {group.balancers?.length ? <Traffic group={group.name ?? ""} /> : null}
       </div>
       {refreshIsNews && <RefreshSection group={group} refresh={refresh} />}
       <div className="overview">
         <Section title="Why">
-          <Data of={explanation}>{(e) => <Statements of={e.statements} />}</Data>
+          <Data of={explanation}>
+            {({ statements = [] }) => (
+              <>
+                <p className="reason">
+                  <Text>{statements[0]?.text}</Text>
+                </p>
+                <Statements of={statements.slice(1)} />
+              </>
+            )}
+          </Data>
         </Section>
         <Chart group={group} newest={activities.data?.rows ?? []} />
       </div>

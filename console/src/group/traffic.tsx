@@ -1,0 +1,47 @@
+import { useQuery } from "@tanstack/react-query";
+import { send } from "../api/request";
+import type { Points } from "../api/types";
+import { number, span } from "../format";
+
+const figures = [
+  { metric: "requests", label: "requests/s", format: number },
+  { metric: "errors", label: "errors/s", format: number },
+  { metric: "latency_p50", label: "median latency", format: span },
+  { metric: "latency_p99", label: "p99 latency", format: span },
+];
+
+/** mean returns the mean of a metric of the balancer over the last minute, as findings judge it. */
+async function mean(group: string, metric: string, signal: AbortSignal): Promise<number | undefined> {
+  const params = { source: "balancer", metric, period: "5s", startTime: new Date(Date.now() - 60_000).toISOString() };
+  const { points = [] }: Points = await (await send(`${group}/metrics:query`, { params, signal })).json();
+  const samples = points.reduce((sum, p) => sum + (p.samples ?? 0), 0);
+  return samples > 0
+    ? points.reduce((sum, p) => sum + Number(p.value ?? 0) * (p.samples ?? 0), 0) / samples
+    : undefined;
+}
+
+/** Traffic shows what the pools of a group have measured. A figure that is unknown is a dash. */
+export function Traffic({ group }: { group: string }) {
+  const { data, isError } = useQuery({
+    queryKey: [`${group}/metrics:query`, "traffic"],
+    queryFn: async ({ signal }) => {
+      const values = [];
+      for (const { metric } of figures) values.push(await mean(group, metric, signal)); // on one connection
+      return values;
+    },
+    refetchInterval: 5_000,
+  });
+  return (
+    <p className="traffic">
+      {figures.map(({ label, format }, n) => {
+        const value = isError ? undefined : data?.[n];
+        return (
+          <span key={label}>
+            <strong>{value === undefined ? "–" : format(value)}</strong> {label}
+          </span>
+        );
+      })}
+      <span className="muted">averages of the last minute</span>
+    </p>
+  );
+}
