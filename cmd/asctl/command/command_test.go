@@ -2,6 +2,7 @@ package command
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,8 +17,9 @@ import (
 // flags that it has.
 func TestAdviceOfTheDoctorCanBeTyped(t *testing.T) {
 	seen := 0
-	for _, file := range []string{"findings.txt", "hooks.txt", "conditions.txt", "refresh.txt"} {
-		b, err := os.ReadFile("../../../internal/explain/testdata/" + file)
+	files, _ := filepath.Glob("../../../internal/explain/testdata/*.txt")
+	for _, file := range files {
+		b, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}

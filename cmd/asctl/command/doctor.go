@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -18,18 +19,25 @@ import (
 )
 
 func doctorVerb() verb {
-	group := ""
+	group, all := "", false
 	optional := nameTo(resource.Groups, &group)
 	optional.optional = true
 	return verb{
 		name: "doctor", short: "List what is late or wrong, why, what happens next, and what to do",
 		long: "The findings are those of the namespace, or of one group. The worst come first.\n" +
 			"Exit codes: 0 no finding has the severity ERROR, 1 at least one has it and needs a person.",
-		examples: []string{"doctor", "doctor web"},
+		examples: []string{"doctor", "doctor web", "doctor --all-namespaces"},
 		args:     []argument{optional}, stale: true,
+		setup: func(c *call) {
+			c.command.Flags().BoolVarP(&all, "all-namespaces", "A", false, "list the findings of all namespaces")
+		},
+		check: func(c *call) error { return c.selectAllNamespaces(all, group) },
 		run: func(ctx context.Context, c *call) error {
 			query := resource.Query{Parent: c.Namespace(), Consistency: c.consistency()}
 			where := "namespace " + c.Flags.Namespace
+			if all {
+				where = "any namespace"
+			}
 			if group != "" {
 				query.Parent, query.Group = resource.NamespaceName(resource.NamespaceIn(group)), output.Last(group)
 				where = "group " + query.Group
@@ -72,7 +80,7 @@ func showFindings(c *call, response proto.Message, items []proto.Message, where 
 		if n > 0 {
 			b.WriteString("\n")
 		}
-		writeFinding(&b, f, c.Now(), c.Style())
+		writeFinding(&b, f, c.Now(), c.Style(), c.Flags.Namespace == resource.AllNamespaces)
 	}
 	if len(items) == 0 && c.Flags.Format != output.Name {
 		fmt.Fprintf(&b, "nothing is late or wrong in %s\n", where)
@@ -81,10 +89,13 @@ func showFindings(c *call, response proto.Message, items []proto.Message, where 
 	return err
 }
 
-func writeFinding(b *strings.Builder, f *pb.Finding, now time.Time, style output.Style) {
+func writeFinding(b *strings.Builder, f *pb.Finding, now time.Time, style output.Style, withNamespace bool) {
 	severity := fmt.Sprintf("%-7s", f.Severity)
 	fmt.Fprintf(b, "%s  %s  %s", strings.Replace(severity, f.Severity.String(), style.State(f.Severity.String()), 1),
 		resource.NounAndName(f.Resource), f.Kind)
+	if withNamespace && strings.HasPrefix(f.Resource, "namespaces/") {
+		fmt.Fprintf(b, "  in namespace %s", resource.NamespaceIn(f.Resource))
+	}
 	if f.Since != nil {
 		fmt.Fprintf(b, "  since %s", output.Age(f.Since, now))
 	}
@@ -101,4 +112,15 @@ func writeFinding(b *strings.Builder, f *pb.Finding, now time.Time, style output
 			fmt.Fprintf(b, "  %-5s %s\n", line[0]+":", line[1])
 		}
 	}
+}
+
+// selectAllNamespaces applies --all-namespaces of a verb with an optional group.
+func (c *call) selectAllNamespaces(all bool, group string) error {
+	if all && group != "" {
+		return errors.New("--all-namespaces is not possible with a GROUP; name its namespace with -n")
+	}
+	if all {
+		c.Flags.Namespace, c.Flags.NamespaceGiven = resource.AllNamespaces, false
+	}
+	return nil
 }

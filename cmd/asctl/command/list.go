@@ -150,6 +150,9 @@ func showList(ctx context.Context, c *call, k *resource.Kind, query resource.Que
 	if err := c.Printer().List(response, items, columns); err != nil {
 		return err
 	}
+	if k == resource.Groups {
+		c.noteGroupsDown(ctx, conn, query, items)
+	}
 	switch total := resource.TotalSize(response); {
 	case len(items) == 0 && c.ErrTerminal:
 		c.Note("none")

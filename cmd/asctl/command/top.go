@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -31,13 +30,7 @@ func topVerb() verb {
 			c.command.Flags().BoolVarP(&all, "all-namespaces", "A", false, "show the groups of all namespaces")
 		},
 		check: func(c *call) error {
-			if all && group != "" {
-				return errors.New("--all-namespaces is not possible with a GROUP; name its namespace with -n")
-			}
-			if all {
-				c.Flags.Namespace, c.Flags.NamespaceGiven = resource.AllNamespaces, false
-			}
-			return plainOnly(c)
+			return cmp.Or(c.selectAllNamespaces(all, group), plainOnly(c))
 		},
 		run: func(ctx context.Context, c *call) error {
 			quiet := *c.App // the connection's notices would be written over the screen
