@@ -62,6 +62,15 @@ groups:
         annotations:
           summary: Group {{ $labels.namespace }}/{{ $labels.group }} has only {{ $value }} instances in service
           description: "To see why: asctl -n {{ $labels.namespace }} explain group {{ $labels.group }}"
+      - alert: ASRequestsFail
+        expr: >-
+          (sum by (job, pool) (increase(autoscaling_balancer_requests_total{outcome=~"5xx|no_target|rejected|failed"}[2m])) >= 5)
+          / sum by (job, pool) (increase(autoscaling_balancer_requests_total[2m])) >= 0.1
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the requests to pool {{ $labels.pool }} fail"
+          description: "To see the group and the cause: asctl doctor -A"
       - alert: ASGroupAtMaximum
         expr: autoscaling_group_desired == autoscaling_group_max and autoscaling_group_max > autoscaling_group_min
         for: 1h

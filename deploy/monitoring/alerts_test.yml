@@ -29,3 +29,17 @@ tests:
             exp_annotations:
               summary: Group default/web has only 1 instances in service
               description: "To see why: asctl -n default explain group web"
+  - interval: 30s
+    input_series:
+      - {series: 'autoscaling_balancer_requests_total{job="as", pool="web", outcome="2xx"}', values: "0+20x30"}
+      - {series: 'autoscaling_balancer_requests_total{job="as", pool="web", outcome="5xx"}', values: "0x10 0+10x20"}
+      - {series: 'autoscaling_balancer_requests_total{job="as", pool="web", outcome="no_target"}', values: "0x10 0+10x20"}
+    alert_rule_test:
+      - {eval_time: 7m, alertname: ASRequestsFail}
+      - eval_time: 12m
+        alertname: ASRequestsFail
+        exp_alerts:
+          - exp_labels: {severity: critical, job: as, pool: web}
+            exp_annotations:
+              summary: 50% of the requests to pool web fail
+              description: "To see the group and the cause: asctl doctor -A"
