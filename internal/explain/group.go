@@ -14,6 +14,7 @@ import (
 // it. statuses are those of its continuous rules, which only the leader has.
 func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ...autoscaling.RuleStatus) Explanation {
 	t := newExplainer(r, g, now)
+	t.size(statuses)
 	t.desired()
 	t.recentActivities()
 	t.capacity()
@@ -27,6 +28,9 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.activitiesInProgress()
 	t.upcoming()
 	t.deletion()
+	for n, s := range t.statements {
+		t.statements[n].Text = splitChain(s.Text)
+	}
 	return Explanation{
 		Resource:   autoscaling.GroupResource(g.Namespace, g.ID),
 		Summary:    t.groupSummary(),
@@ -213,7 +217,7 @@ func (t *explainer) restraints() {
 	for _, p := range g.Suspended {
 		t.add(Problem, fmt.Sprintf("the process %s is suspended: %s", p, suspendedEffects[p]), 0)
 	}
-	if t.now < g.CooldownUntil {
+	if t.now < g.CooldownUntil && t.cooldownApplies() {
 		refused := "rules that alarms execute"
 		if g.CooldownScope == autoscaling.CooldownAll {
 			refused = "scaling activities"

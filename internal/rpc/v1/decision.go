@@ -34,6 +34,7 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 	}
 	now := s.node.Now()
 	e := explain.Group(v.Reader, g, now, s.ruleStatuses(g.UID)...)
+	e.AddFindings(g, s.groupFindings(ctx, v.Reader, g, now))
 	if s.objection != nil {
 		e.AddObjection(g, s.objection(v.Reader, g))
 	}
@@ -71,10 +72,7 @@ func (s decisionService) ListFindings(
 		all = append(explain.AdviseOnHold(v.Hold(), clusterFindings(status)), explain.ClockFindings(status.TimeAhead, now)...)
 		all = append(all, explain.Findings(v.Reader, namespace, now)...)
 		all = append(all, s.held.findings(ctx, v, namespace)...)
-		all = append(all, explain.LoadFindings(v.Reader, v.Groups(namespace), s.shortages)...)
-		all = append(all, explain.RuleFindings(v.Reader, v.Groups(namespace), s.evaluations, now)...)
-		all = append(all, explain.SharingFindings(v.Reader, v.Groups(namespace), policy, now, call.Sees)...)
-		all = append(all, explain.CertificateFindings(v.Groups(namespace), s.uncovered)...)
+		all = append(all, s.observedFindings(ctx, v.Reader, v.Groups(namespace), now)...)
 		if s.server.HasAccessControl() {
 			all = append(all, explain.TokenFindings(v.Reader, policy, now, call.May(pb.Permission_ADMINISTER, ""))...)
 		}
@@ -83,12 +81,7 @@ func (s decisionService) ListFindings(
 		if err != nil {
 			return nil, err
 		}
-		now, only := s.node.Now(), slices.Values([]*autoscaling.Group{g})
-		all = explain.GroupFindings(v.Reader, g, now)
-		all = append(all, explain.LoadFindings(v.Reader, only, s.shortages)...)
-		all = append(all, explain.RuleFindings(v.Reader, only, s.evaluations, now)...)
-		all = append(all, explain.SharingFindings(v.Reader, only, policy, now, call.Sees)...)
-		all = append(all, explain.CertificateFindings(only, s.uncovered)...)
+		all = s.groupFindings(ctx, v.Reader, g, s.node.Now())
 	}
 	// Findings of the cluster are in the lists of all namespaces.
 	all = slices.DeleteFunc(all, func(f explain.Finding) bool { return !call.Sees(cmp.Or(f.Group, f.Resource)) })

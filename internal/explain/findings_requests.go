@@ -1,0 +1,73 @@
+package explain
+
+import (
+	"fmt"
+	"iter"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// KindRequestsFailing is the finding that a large share of a group's requests fails.
+const KindRequestsFailing = "REQUESTS_FAILING"
+
+// RequestWindow is the time over which requests are judged.
+const RequestWindow = time.Minute
+
+const (
+	minFailures  = 5   // fewer may be one client's bad luck
+	failingShare = 0.1 // of all requests, for a warning
+	outageShare  = 0.9 // for an error
+)
+
+// Requests are about how many requests the pools of a group have counted in the last RequestWindow.
+type Requests struct {
+	All        float64
+	Errors     float64 // 5xx of an instance or of the pool
+	Rejected   float64 // those of the errors that the pool has shed
+	Unanswered float64 // the client gave up
+}
+
+// RequestFindings returns a finding for each of the groups whose requests fail.
+func RequestFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], of func(autoscaling.UID) Requests) []Finding {
+	f := &finder{Reader: r}
+	for g := range groups {
+		shouldServe := g.Desired > 0 || g.ScalesToZero()
+		if shouldServe && len(g.Balancers) > 0 && !isGoing(g) {
+			f.requests(g, of(g.UID))
+		}
+	}
+	return f.sorted()
+}
+
+func (f *finder) requests(g *autoscaling.Group, seen Requests) {
+	failed := seen.Errors + seen.Unanswered
+	all := max(seen.All, failed) // a request is counted when it arrives, and its failure later
+	if failed < minFailures || failed < failingShare*all {
+		return
+	}
+	name := autoscaling.GroupResource(g.Namespace, g.ID)
+	found := Finding{
+		Kind: KindRequestsFailing, Severity: Warning, Resource: name, Group: name,
+		Problem: fmt.Sprintf("%.0f %% of the requests failed in the last minute", 100*failed/all),
+		Cause:   "instances respond with status 5xx, or the pool does because none responds",
+		Next:    "an instance is replaced only if it also fails a health check",
+		Command: asctl(g.Namespace, "instance", "logs", g.ID),
+	}
+	switch {
+	case f.Counts(g.UID).ByState[autoscaling.InService] == 0:
+		found.Cause, found.Next = "no instance is in service", "requests fail until one is"
+		found.Command = asctl(g.Namespace, "activity", "list", g.ID)
+	case seen.Rejected > failed/2:
+		found.Cause = "the pool is at a limit, such as max-requests-per-target, and sheds them"
+		found.Next = "requests fail until the load falls or the group grows"
+		found.Command = asctl(g.Namespace, "group", "describe", g.ID)
+	case seen.Unanswered > failed/2:
+		found.Cause = "clients gave up before a response came, so instances hang or are overloaded"
+	}
+	if seen.Errors >= outageShare*all { // clients of long polls give up although nothing is wrong
+		found.Severity = Error
+	}
+	f.add(found)
+}

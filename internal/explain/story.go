@@ -1,0 +1,120 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// toldByGroup are the kinds of findings, besides conditions, for which Group has statements of its own.
+var toldByGroup = []string{KindAlarmBlind, KindRuleBlind, KindRefreshRunning}
+
+// AddFindings adds the group's warnings and errors to its explanation, after the first statement.
+func (e *Explanation) AddFindings(g *autoscaling.Group, findings []Finding) {
+	var problems []Statement
+	told := slices.Clone(toldByGroup)
+	for _, f := range (&finder{found: findings}).sorted() {
+		isCondition := lifecycle.HasCondition(g, autoscaling.ConditionType(f.Kind))
+		if f.Severity == Notice || isCondition || slices.Contains(told, f.Kind) {
+			continue
+		}
+		if strings.HasPrefix(f.Resource, f.Group+"/instances/") {
+			told = append(told, f.Kind) // one instance stands for all
+		}
+		problems = append(problems, Statement{Topic: Problem, Text: strings.TrimSpace(f.Problem + " " + f.Cause)})
+		if f.Kind == KindRequestsFailing || f.Kind == KindNoHealthyInstance {
+			e.Summary += " " + f.Problem // its count of instances in service would mislead
+		}
+	}
+	e.Statements = slices.Insert(e.Statements, min(1, len(e.Statements)), problems...)
+}
+
+func isGoing(g *autoscaling.Group) bool {
+	return g.State == autoscaling.GroupDeleting || g.State == autoscaling.GroupDeleted
+}
+
+// size says in one plain sentence why the group has its desired capacity.
+func (t *explainer) size(statuses []autoscaling.RuleStatus) {
+	if !isGoing(t.group) {
+		why := cmp.Or(t.sizeByRule(statuses), t.sizeByActivity())
+		t.add(Origin, fmt.Sprintf("the desired size is %d because %s", t.group.Desired, why), 0)
+	}
+}
+
+// sizeByRule returns "" unless the present recommendation of a rule explains the size.
+func (t *explainer) sizeByRule(statuses []autoscaling.RuleStatus) string {
+	g := t.group
+	for rule := range t.Rules(g.UID) {
+		switch s := rule.StatusIn(statuses); {
+		case s == nil, !s.Wins, !rule.IsActive(), s.State == autoscaling.RuleBlind, g.IsAsleep():
+		case s.Capacity > g.Max && g.Desired == g.Max:
+			return fmt.Sprintf("that is the maximum, although rule %s asks for %d", rule.ID, s.Capacity)
+		case s.Capacity <= g.Min && g.Desired == g.Min:
+			return "that is the minimum, and no rule asks for more"
+		case s.Capacity == g.Desired:
+			return "rule " + rule.ID + " asks for that many"
+		}
+	}
+	return ""
+}
+
+func (t *explainer) sizeByActivity() string {
+	n := 0
+	for a := range t.Activities(t.group.UID) {
+		if n++; n > maxSearched {
+			break
+		}
+		if !movedDesired(a) {
+			continue
+		}
+		if a.To != t.group.Desired {
+			return "it followed the number of instances"
+		}
+		return sizeByTrigger(a)
+	}
+	return "no activity on record has changed it"
+}
+
+func sizeByTrigger(a *autoscaling.Activity) string {
+	source, _ := linkOfARI(a.Trigger.Source)
+	switch a.Trigger.Kind {
+	case autoscaling.TriggerAlarm:
+		return "alarm task " + source.idOf() + " fired"
+	case autoscaling.TriggerScheduled:
+		return "scheduled task " + source.idOf() + " set it"
+	case autoscaling.TriggerRule:
+		return "its rules set it earlier"
+	case autoscaling.TriggerHealthCheck:
+		return "an instance failed a health check"
+	case autoscaling.TriggerTraffic:
+		if a.To == 0 {
+			return "the group sleeps while it has no requests"
+		}
+		return "a request woke the group"
+	}
+	return cmp.Or(a.Trigger.Principal, "a caller") + " set it"
+}
+
+// cooldownApplies reports whether the group has anything that a cooldown refuses unasked.
+func (t *explainer) cooldownApplies() bool {
+	for a := range t.AlarmTasks(t.group.UID) {
+		if !a.Disabled {
+			return true
+		}
+	}
+	return t.group.CooldownScope == autoscaling.CooldownAll
+}
+
+// splitChain ends the sentence at the first of three or more colons. Later ones may be those of a quoted error.
+func splitChain(text string) string {
+	fact, reason, _ := strings.Cut(text, ": ")
+	inParentheses := strings.Count(fact, "(") > strings.Count(fact, ")")
+	if inParentheses || strings.Count(reason, ": ") < 2 {
+		return text
+	}
+	return fact + ". " + capitalize(reason)
+}

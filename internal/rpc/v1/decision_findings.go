@@ -1,0 +1,63 @@
+package v1
+
+import (
+	"context"
+	"iter"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/internal/rpc"
+)
+
+// groupFindings is the one source of a group's problems, for its findings and its explanation.
+func (s decisionService) groupFindings(
+	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
+) []explain.Finding {
+	only := slices.Values([]*autoscaling.Group{g})
+	return append(explain.GroupFindings(r, g, now), s.observedFindings(ctx, r, only, now)...)
+}
+
+// observedFindings returns the findings of groups that need more than the replicated state.
+func (s decisionService) observedFindings(
+	ctx context.Context, r fsm.Reader, groups iter.Seq[*autoscaling.Group], now autoscaling.Time,
+) []explain.Finding {
+	return slices.Concat(
+		explain.LoadFindings(r, groups, s.shortages),
+		explain.RuleFindings(r, groups, s.evaluations, now),
+		explain.SharingFindings(r, groups, s.operations.Ownership, now, rpc.CallOf(ctx).Sees),
+		explain.CertificateFindings(groups, s.uncovered),
+		explain.RequestFindings(r, groups, func(g autoscaling.UID) explain.Requests { return s.requests(g, now) }),
+	)
+}
+
+const (
+	secondsPerSample  = 2 // of the source "balancer"; more in large clusters, which lowers counts but not shares
+	minRequestSamples = 3
+)
+
+// requests estimates a group's recent requests from the sampled rates.
+func (s decisionService) requests(group autoscaling.UID, now autoscaling.Time) (seen explain.Requests) {
+	if s.samples == nil {
+		return seen
+	}
+	count := func(metric string) (sum float64, samples int32) {
+		points, _ := s.samples.Query(group, metrics.Query{ // only an invalid query fails
+			Source: autoscaling.MetricSourceBalancer, Metric: metric, Statistic: autoscaling.StatisticSum,
+			From: now.Add(-explain.RequestWindow), To: now, Period: explain.RequestWindow,
+		})
+		for _, p := range points {
+			sum, samples = sum+p.Value*secondsPerSample, samples+p.Samples
+		}
+		return sum, samples
+	}
+	if all, samples := count(autoscaling.MetricRequests); samples >= minRequestSamples {
+		seen.All = all
+		seen.Errors, _ = count(autoscaling.MetricErrors)
+		seen.Rejected, _ = count(autoscaling.MetricRejected)
+		seen.Unanswered, _ = count(metrics.Unanswered)
+	}
+	return seen
+}
