@@ -54,6 +54,9 @@ func RefreshTraffic(f *pb.Refresh) string {
 		if c.GetRequests() == 0 {
 			return "no requests"
 		}
+		if noneEnded := c.Errors == 0 && c.LatencyP90.AsDuration() == 0; noneEnded {
+			return fmt.Sprintf("%d requests, none answered", c.Requests)
+		}
 		return fmt.Sprintf("%d of %d requests failed, p90 %s", c.Errors, c.Requests, output.Took(c.LatencyP90.AsDuration()))
 	}
 	t := f.GetTraffic()
