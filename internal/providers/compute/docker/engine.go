@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -32,10 +33,10 @@ type engine struct {
 	cgroups    string // where control groups are mounted
 	changes    providers.Semaphore
 	pullStall  time.Duration
+	podman     atomic.Bool
 
 	mu        sync.Mutex
 	capacity  providers.Capacity
-	podman    bool
 	measured  time.Time
 	networks  networks
 	last      lastListing
@@ -90,13 +91,9 @@ func (e *engine) measure(ctx context.Context) (providers.Capacity, error) {
 		return capacity, e.failed(err, "read the capacity")
 	}
 	capacity.CPUMillis, capacity.MemoryMiB = int64(info.Info.NCPU)*1000, info.Info.MemTotal>>20
-	podman, err := e.isPodman(ctx)
-	if err != nil {
-		return capacity, err
-	}
+	e.identify(ctx)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.podman = podman
 	e.capacity, e.measured = capacity, time.Now()
 	return capacity, nil
 }

@@ -4,32 +4,26 @@ import (
 	"context"
 	"slices"
 
-	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/system"
 	"github.com/moby/moby/client"
 )
 
-// isPodman asks the engine what it is. A proxy before Docker's socket may forbid the question.
-func (e *engine) isPodman(ctx context.Context) (bool, error) {
+// identify notes whether the engine is Podman. Without a response, what is known stays: a proxy before Docker's socket
+// may forbid the question.
+func (e *engine) identify(ctx context.Context) {
 	version, err := e.client().ServerVersion(ctx, client.ServerVersionOptions{})
-	if errdefs.IsPermissionDenied(err) || errdefs.IsNotFound(err) {
-		return false, nil
-	}
 	if err != nil {
-		return false, e.failed(err, "read the version")
+		return
 	}
 	namesPodman := func(c system.ComponentVersion) bool { return c.Name == "Podman Engine" }
-	return slices.ContainsFunc(version.Components, namesPodman), nil
+	e.podman.Store(slices.ContainsFunc(version.Components, namesPodman))
 }
 
 // addHealth completes a listing of Podman, which has no health before version 6 but can be filtered by it.
 func (e *engine) addHealth(ctx context.Context, owned []ownedContainer) error {
-	e.mu.Lock()
-	podman := e.podman
-	e.mu.Unlock()
 	lacksHealth := func(c ownedContainer) bool { return c.State == container.StateRunning && c.Health == nil }
-	if !podman || !slices.ContainsFunc(owned, lacksHealth) {
+	if !e.podman.Load() || !slices.ContainsFunc(owned, lacksHealth) {
 		return nil
 	}
 	// In this order, a container is missed only if it recovers between two calls. It then counts as one without a check.
