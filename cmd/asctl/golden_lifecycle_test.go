@@ -97,7 +97,7 @@ func TestLifecycleCommands(t *testing.T) {
 			"explain group web/x", "explain node n1",
 		}},
 		{"doctor", func() *fake { return known().answer("ListFindings", someFindings(), nil) }, []string{
-			"doctor", "doctor web -o json", "doctor -o name", "doctor web api",
+			"doctor", "doctor web -o json", "doctor -o name", "doctor web api", "doctor -A", "doctor web -A",
 		}},
 		{"doctor_well", func() *fake {
 			well := someFindings()
