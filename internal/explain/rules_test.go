@@ -155,7 +155,9 @@ func TestAReserveThatFillsTheGroupIsNamed(t *testing.T) {
 	s := newRuleStory(t)
 	s.want(10)
 	slot := s.Now - s.Now%autoscaling.Time(autoscaling.Slot.Microseconds())
-	s.Write(func(tx *fsm.Tx) { tx.PutHistorySlot(s.Group("web").UID, autoscaling.HistorySlot{Start: slot}, time.Hour) })
+	s.Write(func(tx *fsm.Tx) {
+		tx.PutHistorySlot(s.Group("web").UID, autoscaling.HistorySlot{Start: slot}, time.Hour)
+	})
 	for _, c := range []struct {
 		load, reserve float64
 		isNamed       bool
