@@ -74,6 +74,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.pausedOrSuspended(g)
 	f.deleting(g)
 	f.idleWork(g)
+	f.ignoredSettings(g)
 	if f.Counts(g.UID).Live > 0 {
 		f.instances(g)
 		f.redirectedCheck(g)
