@@ -37,6 +37,8 @@ type RefreshStatus struct {
 	Target VersionRef   `cbor:"4,keyasint,omitempty"`
 	All    bool         `cbor:"5,keyasint,omitempty"` // instances of Target that are older than the refresh are replaced, too
 	Fast   bool         `cbor:"6,keyasint,omitempty"` // without canaries and waits
+	// Warmup is how long a new instance is in service before it takes the place of an old one. Until then it is a canary.
+	Warmup time.Duration `cbor:"26,keyasint,omitempty" level:"3"`
 
 	// Promoted is set when the last wait before BAKING has ended: the group launches Target from then on.
 	Promoted bool `cbor:"7,keyasint,omitempty"`
@@ -68,6 +70,14 @@ type RefreshStatus struct {
 	WaitTime     Time `cbor:"23,keyasint,omitempty" time:"since"`
 	ProgressTime Time `cbor:"24,keyasint,omitempty" time:"since"`
 	FrozenTime   Time `cbor:"25,keyasint,omitempty" time:"since"`
+}
+
+// HasCanaries reports whether the instances that the refresh launches now are canaries. f may be nil.
+func (f *RefreshStatus) HasCanaries() bool {
+	if f.Is(RefreshReplacing) || f.Is(RefreshRollingBack) {
+		return f.Warmup > 0
+	}
+	return f.Is(RefreshCanary)
 }
 
 // VersionRef identifies a version of a configuration, also after that was deleted.

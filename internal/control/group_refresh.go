@@ -2,6 +2,7 @@ package control
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -15,12 +16,17 @@ type RefreshGroupRequest struct {
 	Name GroupName
 	All  bool // also instances of that version
 	Fast bool // without canaries and waits
+
+	Warmup time.Duration // see autoscaling.RefreshStatus
 }
 
 // RefreshGroup starts a refresh, and cancels a running one.
 func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscaling.Group, error) {
 	return changeRefresh(tx, req.Name, func(g *autoscaling.Group) error {
 		if err := needLevel2(tx.Reader, "a refresh"); err != nil {
+			return err
+		}
+		if err := needLevel(tx.Reader, 3, "the warmup of a refresh"); err != nil && req.Warmup > 0 {
 			return err
 		}
 		if g.State == autoscaling.GroupPaused {
@@ -38,6 +44,7 @@ func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscal
 				"all instances of group %s have the content of %s; a refresh with all replaces them nevertheless",
 				g.ID, lifecycle.RefOf(tx.Reader, named))
 		}
+		g.Refresh.Warmup = req.Warmup // the record is new, and not yet shared
 		return nil
 	})
 }

@@ -139,7 +139,10 @@ func CountRefreshFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) 
 
 // launchesCanaries reports whether the instances that the activity launches now are canaries.
 func launchesCanaries(g *autoscaling.Group, a *autoscaling.Activity) bool {
-	return g.Refresh.Is(autoscaling.RefreshCanary) && (a.Kind == autoscaling.Refresh || g.Refresh.Owed > 0)
+	if !g.Refresh.HasCanaries() {
+		return false
+	}
+	return a.Kind == autoscaling.Refresh || g.Refresh.Owed > 0
 }
 
 // owesCapacity reports whether the group's next launch completes a wave, and so differs from its other launches.

@@ -97,7 +97,8 @@ func (d *deploys) checkSurge(was, is fsm.View, g *autoscaling.Group) {
 			d.fail("%s has the new version before the canaries have passed, and is no canary", i.ID)
 		}
 	}
-	if n, most := canariesOf(is, g.UID), g.RolloutOrDefault().Canaries; n > max(most, canariesOf(was, g.UID)) && !d.weighted {
+	isBounded := g.Refresh.Is(autoscaling.RefreshCanary) && !d.weighted
+	if n, most := canariesOf(is, g.UID), g.RolloutOrDefault().Canaries; n > max(most, canariesOf(was, g.UID)) && isBounded {
 		d.fail("%s: a wave has raised the canaries to %d; the group wants %d", g.ID, n, most)
 	}
 	if launched == nil {
@@ -118,7 +119,7 @@ func (d *deploys) checkSurge(was, is fsm.View, g *autoscaling.Group) {
 // as it was planned, even if the group wants fewer canaries by then.
 func canariesOf(v fsm.View, group autoscaling.UID) (n int32) {
 	f := v.Group(group).Refresh
-	if !f.Is(autoscaling.RefreshCanary) {
+	if !f.HasCanaries() {
 		return 0
 	}
 	for i := range v.Instances(group) {

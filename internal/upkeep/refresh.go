@@ -72,8 +72,13 @@ func (d *refreshDecision) next() *RefreshStep {
 		return &RefreshStep{kind: stepResume, message: f.Progress}
 	case RefreshWakes(d.g):
 		return nil
+	case d.now < d.warmTime:
+		d.wakeAt(d.warmTime)
+		return d.blocked()
 	case f.State == autoscaling.RefreshCanary:
 		return d.canary()
+	case len(d.canaries) > 0:
+		return &RefreshStep{kind: stepPromote, instances: d.canaries}
 	case f.State == autoscaling.RefreshBaking && d.remaining > 0: // one has come back from standby, or lost its protection
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshReplacing}
 	case f.State == autoscaling.RefreshCheckpoint || f.State == autoscaling.RefreshBaking:
@@ -222,7 +227,7 @@ func (d *refreshDecision) endWait() *RefreshStep {
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.
 func (d *refreshDecision) blocked() *RefreshStep {
 	why := d.describeBlock()
-	if limit := d.f.ProgressTime.Add(stallTimeout); d.now < limit {
+	if limit := d.f.ProgressTime.Add(stallTimeout + 2*d.f.Warmup); d.now < limit {
 		d.wakeAt(limit)
 	} else if d.launching == nil && d.f.WaitTime == 0 && !d.hasProgressed(d.f) {
 		return d.fail(note.RefreshStalled(why))

@@ -29,6 +29,7 @@ const (
 	stepEnter   stepKind = "enter"    // enters a state without a wait
 	stepWait    stepKind = "wait"     // starts or continues a wait
 	stepEndWait stepKind = "end wait" // promotes the instances, which are canaries
+	stepPromote stepKind = "promote"  // promotes the instances of a wave, which have warmed up
 	stepBlock   stepKind = "block"    // says why no wave starts
 	stepOwe     stepKind = "owe"      // sets the capacity that convergence launches for the refresh
 	stepHold    stepKind = "hold"     // enters a phase of comparing health checks
@@ -69,7 +70,7 @@ func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
 	switch s.kind {
 	case stepWave:
 		startWave(tx, g, s.instances)
-	case stepEndWait:
+	case stepEndWait, stepPromote:
 		promoteCanaries(tx, g, s.instances)
 	}
 }

@@ -1,6 +1,8 @@
 package upkeep
 
 import (
+	"time"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -25,6 +27,7 @@ type RefreshTally struct {
 	canaries  []autoscaling.InstanceID // in service
 	launching *autoscaling.Instance    // the new instance that has been launching longest
 	lastEntry autoscaling.Time         // of a new instance into service
+	warmTime  autoscaling.Time         // when the refresh's Warmup has ended for the instances in service
 	// sound and failing count the refresh's instances by their checks, except those that are in its Failures.
 	sound, failing int32
 	lastFailing    *autoscaling.Instance
@@ -70,8 +73,23 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 	case !t.f.Runs():
 	case t.goal.Matches(i):
 		t.addNew(i)
+		t.addWarmup(i)
 	default:
 		t.addOld(i)
+		t.addWarmup(i)
+	}
+}
+
+// addWarmup notes when an instance that the refresh relies on has warmed up: one of its waves, or one that was launched
+// around its start, as in place of a cancelled wave. Later scale-outs could hold it up for ever.
+func (t *RefreshTally) addWarmup(i *autoscaling.Instance) {
+	f := t.f
+	warmsUp := f.Warmup > 0 && f.HasCanaries() && i.State == autoscaling.InService
+	if !warmsUp {
+		return
+	}
+	if isEarly := i.CreateTime < max(f.StartTime, f.RollbackTime).Add(time.Minute); i.Canary || isEarly {
+		t.warmTime = max(t.warmTime, i.StateTime.Add(f.Warmup))
 	}
 }
 
@@ -81,7 +99,7 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 	f := t.f
 	switch {
 	case i.Canary:
-		return f.State != autoscaling.RefreshCanary || i.CreateTime < f.StartTime || !t.goal.Matches(i)
+		return !f.HasCanaries() || i.CreateTime < max(f.StartTime, f.RollbackTime) || !t.goal.Matches(i)
 	case !lifecycle.IsFirstLaunch(i):
 		return false
 	case f.State == autoscaling.RefreshSuccessful:

@@ -90,6 +90,8 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return describeWave(f)
 	case i != nil:
 		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.HealthMessage())
+	case d.now < d.warmTime:
+		return note.RefreshWarmsUp(f.Warmup)
 	case !d.steady && f.Advances() && !f.Promoted && f.Owed == 0:
 		return note.RefreshWaitsForSource(f.Source.String(), g.LastLaunchError)
 	case !d.steady:

@@ -51,6 +51,7 @@ var (
 		"the built-in balancer saw {requests} requests to new instances and {oldRequests} to old ones, and needs {least} each")
 	RefreshWaitsForResponses = define("REFRESH_WAITS_FOR_RESPONSES", "waiting for new instances to answer open requests")
 	RefreshWaitsForWarmup    = define("REFRESH_WAITS_FOR_WARMUP", "new instances are slow; waiting for them to warm up")
+	RefreshWarmsUp           = define("REFRESH_WARMS_UP", "waiting for the new instances' warm-up of {warmup}")
 	RefreshComparesChecks    = define("REFRESH_COMPARES_CHECKS", "new instances fail health checks; watching the old ones")
 	RefreshWaitsForOutage    = define("REFRESH_WAITS_FOR_OUTAGE", "both versions fail health checks; waiting up to 10 minutes")
 	RefreshWaitsForRecovery  = define("REFRESH_WAITS_FOR_RECOVERY", "old instances have recovered; waiting for the new ones")

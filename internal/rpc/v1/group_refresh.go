@@ -11,6 +11,7 @@ import (
 func (s groupService) RefreshGroup(ctx context.Context, req *pb.RefreshGroupRequest) (*pb.Group, error) {
 	return changeGroup(ctx, s.api, req, s.operations.RefreshGroup, control.RefreshGroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()), All: req.GetAll(), Fast: req.GetFast(),
+		Warmup: req.GetWarmup().AsDuration(),
 	})
 }
 

@@ -2386,7 +2386,10 @@ type RefreshGroupRequest struct {
 	// Replaces all instances, also those of the named version, and pulls their image again.
 	All bool `protobuf:"varint,4,opt,name=all,proto3" json:"all,omitempty"`
 	// Skips canaries and waits, for when the version before no longer starts.
-	Fast          bool `protobuf:"varint,5,opt,name=fast,proto3" json:"fast,omitempty"`
+	Fast bool `protobuf:"varint,5,opt,name=fast,proto3" json:"fast,omitempty"`
+	// How long a new instance must be in service before it takes the place of an old one, for programs whose start no
+	// health check sees. Up to 24 hours.
+	Warmup        *durationpb.Duration `protobuf:"bytes,6,opt,name=warmup,proto3" json:"warmup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2454,6 +2457,13 @@ func (x *RefreshGroupRequest) GetFast() bool {
 		return x.Fast
 	}
 	return false
+}
+
+func (x *RefreshGroupRequest) GetWarmup() *durationpb.Duration {
+	if x != nil {
+		return x.Warmup
+	}
+	return nil
 }
 
 type ContinueRefreshRequest struct {
@@ -3761,14 +3771,15 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\tprocesses\x18\x02 \x03(\x0e2\x1d.autoscaling.v1.Group.ProcessB\x18\xe0A\x02\xbaH\x12\x92\x01\x0f\b\x01\x10\x10\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\tprocesses\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xdf\x01\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xa2\x02\n" +
 	"\x13RefreshGroupRequest\x12T\n" +
 	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x10\n" +
 	"\x03all\x18\x04 \x01(\bR\x03all\x12\x12\n" +
-	"\x04fast\x18\x05 \x01(\bR\x04fast\"\xbc\x01\n" +
+	"\x04fast\x18\x05 \x01(\bR\x04fast\x12A\n" +
+	"\x06warmup\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\x06warmup\"\xbc\x01\n" +
 	"\x16ContinueRefreshRequest\x12T\n" +
 	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
@@ -3934,54 +3945,55 @@ var file_autoscaling_v1_group_proto_depIdxs = []int32{
 	57, // 47: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
 	7,  // 48: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
 	7,  // 49: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	58, // 50: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	47, // 51: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	47, // 52: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	47, // 53: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	47, // 54: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	59, // 55: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	60, // 56: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	13, // 57: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	14, // 58: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	15, // 59: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	17, // 60: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	18, // 61: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	21, // 62: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	22, // 63: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	24, // 64: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	25, // 65: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	26, // 66: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	27, // 67: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	28, // 68: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	20, // 69: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	19, // 70: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	29, // 71: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	30, // 72: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	31, // 73: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	32, // 74: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	11, // 75: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	11, // 76: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	16, // 77: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	11, // 78: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	59, // 79: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	59, // 80: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	23, // 81: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	59, // 82: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	11, // 83: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	11, // 84: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	11, // 85: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	11, // 86: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	59, // 87: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	11, // 88: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	11, // 89: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	11, // 90: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	11, // 91: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	11, // 92: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	75, // [75:93] is the sub-list for method output_type
-	57, // [57:75] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	47, // 50: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
+	58, // 51: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	47, // 52: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	47, // 53: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	47, // 54: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	47, // 55: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	59, // 56: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	60, // 57: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	13, // 58: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	14, // 59: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	15, // 60: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	17, // 61: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	18, // 62: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	21, // 63: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	22, // 64: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	24, // 65: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	25, // 66: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	26, // 67: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	27, // 68: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	28, // 69: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	20, // 70: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	19, // 71: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	29, // 72: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	30, // 73: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	31, // 74: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	32, // 75: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	11, // 76: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	11, // 77: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	16, // 78: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	11, // 79: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	59, // 80: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	59, // 81: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	23, // 82: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	59, // 83: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	11, // 84: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	11, // 85: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	11, // 86: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	11, // 87: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	59, // 88: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	11, // 89: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	11, // 90: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	11, // 91: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	11, // 92: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	11, // 93: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	76, // [76:94] is the sub-list for method output_type
+	58, // [58:76] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }

@@ -5,7 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc/dialects"
@@ -17,6 +20,7 @@ const (
 	refreshCall   = "refresh_call"   // tells a retry from another call
 	refreshAfter  = "refresh_after"  // the id of the refresh before it
 	refreshUnused = "refresh_unused" // the time, if there was nothing to replace: natively no refresh starts then
+	refreshCold   = "refresh_cold"   // why it does not wait for its warm-up
 )
 
 var refreshStatuses = map[pb.Refresh_State]string{
@@ -41,7 +45,7 @@ type refreshPreferences struct {
 	CheckpointDelay, BakeTime                   *int32
 	SkipMatching, AutoRollback                  bool
 	ScaleInProtectedInstances, StandbyInstances string
-	InstanceWarmup                              *int32 `as:"kept"`
+	InstanceWarmup                              *int32
 }
 
 type refreshSettings struct {
@@ -71,6 +75,15 @@ func (p *refreshPreferences) write(c *call, g *pb.Group) {
 	r.CheckpointDelay, r.BakeTime = dialects.Duration(cmp.Or(p.CheckpointDelay, new(int32))), dialects.Duration(cmp.Or(p.BakeTime, new(int32)))
 }
 
+// warmup returns the warm-up that was sent for the refresh, or else for the group; nil: there is none to wait for.
+func (p *refreshPreferences) warmup(g *pb.Group) *durationpb.Duration {
+	const longest = 24 * time.Hour
+	if sent := cmp.Or(dialects.Duration(p.InstanceWarmup), g.GetDefaultWarmup()).AsDuration(); sent > 0 {
+		return durationpb.New(min(sent, longest))
+	}
+	return nil
+}
+
 type refreshResult struct{ InstanceRefreshId string }
 
 type refreshRequest struct {
@@ -96,6 +109,7 @@ func (in refreshRequest) prepare(ctx context.Context, c *call, g *pb.Group) (sta
 	c.SetNote(g, refreshCall, c.NewID("call"))
 	c.SetNote(g, refreshAfter, newest)
 	c.SetNote(g, refreshUnused, "")
+	c.SetNote(g, refreshCold, "")
 	return false, setConfiguration(ctx, c, g, "", in.DesiredConfiguration.LaunchTemplate)
 }
 
@@ -111,17 +125,31 @@ func startRefresh(ctx context.Context, c *call, in refreshRequest) (refreshResul
 		return err
 	})
 	if err == nil && !started {
-		_, err = c.Groups.RefreshGroup(ctx, &pb.RefreshGroupRequest{Name: name, All: !in.Preferences.SkipMatching})
-		if err = dialects.Unless(err, autoscaling.NoChange); err == nil {
-			g, err = dialects.Update(ctx, c, name, func(g *pb.Group) error {
-				if c.Note(g, refreshAfter) == refreshID(g, g.GetRefresh().GetId()) {
-					c.SetNote(g, refreshUnused, time.Now().UTC().Format(time.RFC3339Nano))
-				}
-				return nil
-			})
-		}
+		g, err = in.start(ctx, c, g)
 	}
 	return refreshResult{refreshOf(c, g).InstanceRefreshId}, err
+}
+
+// start starts the native refresh of a prepared group.
+func (in refreshRequest) start(ctx context.Context, c *call, g *pb.Group) (*pb.Group, error) {
+	request := &pb.RefreshGroupRequest{Name: g.GetName(), All: !in.Preferences.SkipMatching, Warmup: in.Preferences.warmup(g)}
+	_, err := c.Groups.RefreshGroup(ctx, request)
+	cold := ""
+	if needsUpgrade := request.Warmup != nil && dialects.Is(err, autoscaling.WrongState); needsUpgrade {
+		cold = "the warm-up is ignored until `asctl cluster finalize-upgrade`"
+		request.Warmup = nil
+		_, err = c.Groups.RefreshGroup(ctx, request)
+	}
+	if err := dialects.Unless(err, autoscaling.NoChange); err != nil {
+		return g, err
+	}
+	return dialects.Update(ctx, c, request.Name, func(g *pb.Group) error {
+		c.SetNote(g, refreshCold, cold)
+		if c.Note(g, refreshAfter) == refreshID(g, g.GetRefresh().GetId()) {
+			c.SetNote(g, refreshUnused, time.Now().UTC().Format(time.RFC3339Nano))
+		}
+		return nil
+	})
 }
 
 // refreshEnd makes a native call about the group's running refresh.
@@ -169,10 +197,16 @@ func refreshOf(c *call, g *pb.Group) refreshDescription {
 		d.InstanceRefreshId, d.Status, d.StatusReason = refreshID(g, unused.UnixNano()), "Successful", "no instance needs to be replaced"
 		d.StartTime, d.EndTime = unused, unused
 	case f != nil:
+		reasons := []string{f.GetMessage()}
 		if err != nil && after == refreshID(g, f.GetId()-1) { // else asctl has started it
 			c.Recall(g, &d.refreshSettings)
+			reasons = append(reasons, c.Note(g, refreshCold))
 		}
-		d.InstanceRefreshId, d.Status, d.StatusReason = refreshID(g, f.GetId()), refreshStatuses[f.GetState()], f.GetMessage()
+		if n := f.GetSkipped(); n > 0 {
+			reasons = append(reasons, fmt.Sprintf("%d of the instances were skipped: they are protected, on standby or attached", n))
+		}
+		d.InstanceRefreshId, d.Status = refreshID(g, f.GetId()), refreshStatuses[f.GetState()]
+		d.StatusReason = strings.Join(slices.DeleteFunc(reasons, func(reason string) bool { return reason == "" }), "; ")
 		d.StartTime, d.EndTime, d.InstancesToUpdate = dialects.Time(f.GetStartTime()), dialects.Time(f.GetEndTime()), f.GetRemaining()
 		if f.GetState() != pb.Refresh_SUCCESSFUL {
 			d.PercentageComplete = 100 * f.GetReplaced() / max(f.GetReplaced()+f.GetRemaining(), 1)

@@ -1,8 +1,10 @@
 package aws
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/asctl/as/internal/fsm"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -119,4 +121,47 @@ func TestTheLimitsOfARefreshAreNotThoseOfItsGroup(t *testing.T) {
 	f.wantEchoed(f.describe("web"), policy)
 	f.edit(&pb.Group{Maintenance: &pb.Group_Maintenance{MinHealthyPercent: new(int32(60))}}, "maintenance")
 	f.wantEchoed(f.describe("web"), "MinHealthyPercentage=60")
+}
+
+func TestARefreshWaitsOnlyForAWarmupThatWasSent(t *testing.T) {
+	for _, c := range []struct {
+		level                      int32
+		group, preferences, reason string
+	}{
+		{3, "HealthCheckGracePeriod=300", "", ""},
+		{3, "DefaultCooldown=300", "Preferences.InstanceWarmup=40", "warm-up of 40s"},
+		{3, "DefaultInstanceWarmup=50", "", "warm-up of 50s"},
+		{3, "DefaultInstanceWarmup=50", "Preferences.InstanceWarmup=0", ""},
+		{3, "DefaultCooldown=300", "Preferences.InstanceWarmup=-1", ""},
+		{3, "DefaultCooldown=300", "Preferences.InstanceWarmup=2000000000", "warm-up of "},
+		{2, "DefaultCooldown=300", "Preferences.InstanceWarmup=40", "finalize-upgrade"},
+	} {
+		f := policyFixture{newGroupFixture(t)}
+		if c.level == 3 {
+			f.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
+		}
+		f.serving("web", 2, c.group)
+		body := formBody("StartInstanceRefresh", append(strings.Fields(c.preferences), groupWeb)...)
+		f.serve(signedRequest("autoscaling", "/", body, "Amz-Sdk-Invocation-Id", "one"))
+		described := f.settledRefresh()
+		waits := xmlText(described, "Status") != "Successful"
+		if waits != strings.HasPrefix(c.reason, "warm-up") || !strings.Contains(xmlText(described, "StatusReason"), c.reason) {
+			t.Errorf("%+v: %s", c, described)
+		}
+	}
+}
+
+func TestARefreshSaysThatItSkipsProtectedInstances(t *testing.T) {
+	f := policyFixture{newGroupFixture(t)}
+	f.serving("web", 2, "NewInstancesProtectedFromScaleIn=true")
+	f.web("StartInstanceRefresh", "")
+	f.wantParts(f.settledRefresh(), "<Status>Successful<", "2 of the instances were skipped")
+}
+
+func (f policyFixture) settledRefresh() string {
+	for range 12 {
+		f.Decide()
+		f.Drive()
+	}
+	return f.web("DescribeInstanceRefreshes", "")
 }
