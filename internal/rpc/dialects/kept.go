@@ -20,6 +20,10 @@ type Resource interface {
 	GetDialectFields() map[string]string
 }
 
+// A resource stores two kinds of things for a dialect. Members of requests have capitals in their names: Remember stores
+// those that a struct tags, Keep a single one, and Recall reads them into a response. Notes are the dialect's own texts,
+// under keys in lower case: SetNote stores one, and Note reads it.
+
 // remembered is a dialect's entry in dialect_fields. Members have the names of their fields.
 type remembered struct {
 	// Kept are the members without effect, which asctl lists. A path such as "Disks.1.Type" is there only to be listed:

@@ -62,6 +62,19 @@ func CreateNamed[R Resource](ctx context.Context, c *Call, parent, name string, 
 	return Create(ctx, c, parent, ID(name), r)
 }
 
+// CreateRenamable creates a resource under a cloud's name, which is stored as the external one: only that keeps it unique
+// across renames. Without a name, or if a renamed resource still has the name's id, the id is a new one with the prefix,
+// or else with the name's id.
+func CreateRenamable[R Resource](ctx context.Context, c *Call, parent, name, prefix string, r R) (R, error) {
+	id := ID(name)
+	c.SetName(r, name)
+	holder, err := Get[R](ctx, c, FullName[R](parent, id))
+	if isTaken := err == nil && c.NameOf(holder) != name; isTaken || name == "" {
+		id = c.NewID(cmp.Or(prefix, id[:min(len(id), 50)]))
+	}
+	return Create(ctx, c, parent, id, r)
+}
+
 // Put creates the resource with a cloud's name, or updates it. change gets an empty resource in the first case.
 func Put[R Resource](ctx context.Context, c *Call, parent, name string, change func(R) error) (r R, err error) {
 	for range maxAttempts {

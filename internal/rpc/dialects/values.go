@@ -1,6 +1,7 @@
 package dialects
 
 import (
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -14,6 +15,12 @@ func Map[A, B any](list []A, convert func(A) B) []B {
 		converted[i] = convert(item)
 	}
 	return converted
+}
+
+// Passes reports whether a value is one of those that a filter names, or the filter names none.
+func Passes(value string, filter ...string) bool {
+	isNamed := value != "" && slices.Contains(filter, value)
+	return isNamed || !slices.ContainsFunc(filter, func(f string) bool { return f != "" })
 }
 
 // Set copies a member that was sent.

@@ -58,7 +58,7 @@ func describeActivities(ctx context.Context, c *call, in struct {
 	case err != nil:
 		return activityList{}, err
 	case len(in.ScalingActivityIds) > 0:
-		q.Keep = func(a *pb.Activity) bool { return passes(statusCode(a), in.StatusCode) }
+		q.Keep = func(a *pb.Activity) bool { return dialects.Passes(statusCode(a), in.StatusCode) }
 	case status == pb.Activity_FAILED:
 		q.Filter = "status = FAILED OR status = CANCELLED"
 	case in.StatusCode != "":

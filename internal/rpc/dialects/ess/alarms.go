@@ -120,7 +120,7 @@ func createAlarm(ctx context.Context, c *call, in struct {
 		EvaluationPeriods: new(int32(3)),
 	}
 	if err = in.apply(ctx, c, group, a); err == nil {
-		out.AlarmTaskId, err = create(ctx, c, alarms, group, cmp.Or(in.Name, c.NewID("alm")), a)
+		out.AlarmTaskId, err = createAs(ctx, c, alarms, group, cmp.Or(in.Name, c.NewID("alm")), a)
 	}
 	return out, err
 }
@@ -169,7 +169,7 @@ func describeAlarms(ctx context.Context, c *call, in struct {
 	rows, page, err := describe(ctx, c, alarms, in.paging, strings.Fields(in.AlarmTaskId), dialects.Query[*pb.AlarmTask]{
 		Parent: within(c, in.ScalingGroupId), Keep: func(native *pb.AlarmTask) bool {
 			a := alarmOf(c, native)
-			return passes(a.State, in.State) && passes(a.MetricType, in.MetricType) && passes(a.MetricName, in.MetricName) &&
+			return dialects.Passes(a.State, in.State) && dialects.Passes(a.MetricType, in.MetricType) && dialects.Passes(a.MetricName, in.MetricName) &&
 				(in.IsEnable == nil || *in.IsEnable == a.Enable)
 		},
 	})

@@ -43,7 +43,7 @@ func activate(ctx context.Context, c *call, g *pb.Group, id string) error {
 		return nil
 	}
 	conf, err := dialects.Get[*pb.Configuration](ctx, c, name)
-	if owner, _ := ownerAndName(c, conf); err == nil && !passes(dialects.LastID(g.Name), owner) {
+	if owner, _ := ownerAndName(c, conf); err == nil && !dialects.Passes(dialects.LastID(g.Name), owner) {
 		return configurations.notFound("in this group, ActiveScalingConfigurationId", id)
 	}
 	g.Configuration = &pb.Group_ConfigurationReference{Name: dialects.LastID(name)}
@@ -144,7 +144,7 @@ func createConfiguration(ctx context.Context, c *call, in struct {
 		return out, err
 	}
 	name := dialects.LastID(g.Name) + "/" + cmp.Or(in.ScalingConfigurationName, c.NewID("asc"))
-	out.ScalingConfigurationId, err = create(ctx, c, configurations, c.Namespace(), name, conf)
+	out.ScalingConfigurationId, err = createAs(ctx, c, configurations, c.Namespace(), name, conf)
 	return out, err
 }
 
@@ -154,7 +154,7 @@ func modifyConfiguration(ctx context.Context, c *call, in struct {
 },
 ) (none, error) {
 	return modify(ctx, c, configurations, in.ScalingConfigurationId, "", func(conf *pb.Configuration) error {
-		if owner, name := ownerAndName(c, conf); !passes(name, in.ScalingConfigurationName) {
+		if owner, name := ownerAndName(c, conf); !dialects.Passes(name, in.ScalingConfigurationName) {
 			if owner == "" && strings.Contains(in.ScalingConfigurationName, "/") {
 				return dialects.Refuse("ScalingConfigurationName", "must not contain a slash")
 			}
@@ -214,7 +214,7 @@ func describeConfigurations(ctx context.Context, c *call, in struct {
 	ScalingConfigurationNames []string `in:"ScalingConfigurationName"`
 },
 ) (configurationList, error) {
-	query := dialects.Query[*pb.Group]{Parent: c.Namespace(), Keep: func(g *pb.Group) bool { return passes(idOf(g.Name), in.ScalingGroupId) }}
+	query := dialects.Query[*pb.Group]{Parent: c.Namespace(), Keep: func(g *pb.Group) bool { return dialects.Passes(idOf(g.Name), in.ScalingGroupId) }}
 	page, err := dialects.List(ctx, c, query)
 	if err != nil {
 		return configurationList{}, err
@@ -226,8 +226,8 @@ func describeConfigurations(ctx context.Context, c *call, in struct {
 	rows, p, err := describe(ctx, c, configurations, in.paging, in.ScalingConfigurationIds, dialects.Query[*pb.Configuration]{
 		Parent: c.Namespace(), Keep: func(conf *pb.Configuration) bool {
 			owner, name := ownerAndName(c, conf)
-			inGroup := passes(groups.prefix+owner, in.ScalingGroupId) && (owner != "" || in.ScalingGroupId == "")
-			return (inGroup || users[dialects.LastID(conf.Name)] != "") && passes(name, in.ScalingConfigurationNames...)
+			inGroup := dialects.Passes(groups.prefix+owner, in.ScalingGroupId) && (owner != "" || in.ScalingGroupId == "")
+			return (inGroup || users[dialects.LastID(conf.Name)] != "") && dialects.Passes(name, in.ScalingConfigurationNames...)
 		},
 	})
 	convert := func(conf *pb.Configuration) configuration {

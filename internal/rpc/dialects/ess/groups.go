@@ -166,7 +166,7 @@ func createGroup(ctx context.Context, c *call, in createGroupRequest) (out group
 		return out, err
 	}
 	c.Keep(g, "ResourceGroupId", in.ResourceGroupId)
-	out.ScalingGroupId, err = create(ctx, c, groups, c.Namespace(), in.ScalingGroupName, g)
+	out.ScalingGroupId, err = createAs(ctx, c, groups, c.Namespace(), in.ScalingGroupName, g)
 	return out, err
 }
 

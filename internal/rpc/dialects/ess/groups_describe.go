@@ -56,9 +56,9 @@ func describeGroups(ctx context.Context, c *call, in struct {
 		Parent: c.Namespace(), Keep: func(g *pb.Group) bool {
 			var kept struct{ ResourceGroupId string }
 			c.Recall(g, &kept)
-			lacks := func(t tag) bool { value, has := g.Labels[t.Key]; return !has || !passes(value, t.Value) }
-			return passes(c.NameOf(g), in.ScalingGroupName) && passes(c.NameOf(g), in.ScalingGroupNames...) && passes("ECS", in.GroupType) &&
-				passes(kept.ResourceGroupId, in.ResourceGroupId) && !slices.ContainsFunc(in.Tags, lacks)
+			lacks := func(t tag) bool { value, has := g.Labels[t.Key]; return !has || !dialects.Passes(value, t.Value) }
+			return dialects.Passes(c.NameOf(g), in.ScalingGroupName) && dialects.Passes(c.NameOf(g), in.ScalingGroupNames...) && dialects.Passes("ECS", in.GroupType) &&
+				dialects.Passes(kept.ResourceGroupId, in.ResourceGroupId) && !slices.ContainsFunc(in.Tags, lacks)
 		},
 	})
 	out = groupList{page, dialects.Map(rows, func(g *pb.Group) group { return groupOf(c, g) })}

@@ -70,7 +70,7 @@ type hookRef struct{ LifecycleHookId, ScalingGroupId string }
 
 func (r hookRef) id(ctx context.Context, c *call, name string) (string, error) {
 	switch {
-	case r.LifecycleHookId != "" && !passes(groupID(hooks.name(c, r.LifecycleHookId)), r.ScalingGroupId):
+	case r.LifecycleHookId != "" && !dialects.Passes(groupID(hooks.name(c, r.LifecycleHookId)), r.ScalingGroupId):
 		return "", hooks.notFound("in this group, LifecycleHookId", r.LifecycleHookId)
 	case r.LifecycleHookId != "":
 		return r.LifecycleHookId, nil
@@ -93,7 +93,7 @@ func createHook(ctx context.Context, c *call, in struct {
 ) (out hookRef, err error) {
 	h, err := in.newHook(c)
 	if err == nil {
-		out.LifecycleHookId, err = create(ctx, c, hooks, groups.name(c, in.ScalingGroupId), in.LifecycleHookName, h)
+		out.LifecycleHookId, err = createAs(ctx, c, hooks, groups.name(c, in.ScalingGroupId), in.LifecycleHookName, h)
 	}
 	return out, err
 }
@@ -137,7 +137,7 @@ func describeHooks(ctx context.Context, c *call, in struct {
 ) (hookList, error) {
 	in.PageSize = cmp.Or(in.PageSize, 50)
 	rows, page, err := describe(ctx, c, hooks, in.paging, in.LifecycleHookIds, dialects.Query[*pb.LifecycleHook]{
-		Parent: within(c, in.ScalingGroupId), Keep: func(h *pb.LifecycleHook) bool { return passes(c.NameOf(h), in.LifecycleHookName) },
+		Parent: within(c, in.ScalingGroupId), Keep: func(h *pb.LifecycleHook) bool { return dialects.Passes(c.NameOf(h), in.LifecycleHookName) },
 	})
 	return hookList{page, dialects.Map(rows, func(h *pb.LifecycleHook) hook { return hookOf(c, h) })}, err
 }

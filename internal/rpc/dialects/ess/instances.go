@@ -95,9 +95,9 @@ func describeInstances(ctx context.Context, c *call, in struct {
 	if cmp.Or(states...)+cmp.Or(types...)+in.ScalingConfigurationId+in.ScalingActivityId+in.HealthStatus != "" || len(in.InstanceIds) > 0 {
 		q.Keep = func(native *pb.Instance) bool {
 			i := instanceOf(native)
-			return i.LifecycleState != "" && passes(i.LifecycleState, states...) && passes(i.CreationType, types...) &&
-				passes(i.HealthStatus, in.HealthStatus) && passes(i.ScalingConfigurationId, in.ScalingConfigurationId) &&
-				(passes(i.ScalingActivityId, in.ScalingActivityId) || slices.Contains(moved, native.Name))
+			return i.LifecycleState != "" && dialects.Passes(i.LifecycleState, states...) && dialects.Passes(i.CreationType, types...) &&
+				dialects.Passes(i.HealthStatus, in.HealthStatus) && dialects.Passes(i.ScalingConfigurationId, in.ScalingConfigurationId) &&
+				(dialects.Passes(i.ScalingActivityId, in.ScalingActivityId) || slices.Contains(moved, native.Name))
 		}
 	}
 	rows, page, err := describe(ctx, c, instances, in.paging, in.InstanceIds, q)

@@ -12,18 +12,9 @@ import (
 	"github.com/asctl/as/internal/rpc/dialects"
 )
 
-// create creates a resource under a name, which may be empty. The name is always stored as the external one: since
-// resources can be renamed, only that keeps it unique.
-func create[R dialects.Resource](ctx context.Context, c *call, k kind, parent, name string, r R) (id string, err error) {
-	id = c.NewID(strings.TrimSuffix(k.prefix, "-"))
-	if name != "" {
-		c.SetName(r, name)
-		// A resource that was renamed keeps its id, so the next one with its old name needs another.
-		if holder, err := dialects.Get[R](ctx, c, dialects.FullName[R](parent, dialects.ID(name))); err != nil || c.NameOf(holder) == name {
-			id = dialects.ID(name)
-		}
-	}
-	r, err = dialects.Create(ctx, c, parent, id, r)
+// createAs creates a resource of a kind, and returns its id.
+func createAs[R dialects.Resource](ctx context.Context, c *call, k kind, parent, name string, r R) (id string, err error) {
+	r, err = dialects.CreateRenamable(ctx, c, parent, name, strings.TrimSuffix(k.prefix, "-"), r)
 	return idOf(r.GetName()), k.duplicate(err)
 }
 
@@ -98,9 +89,4 @@ func within(c *call, group string) string {
 		return c.Group("-")
 	}
 	return groups.name(c, group)
-}
-
-// passes reports whether a value is one of those that a filter names, or the filter names none.
-func passes(value string, filter ...string) bool {
-	return slices.Contains(filter, value) && value != "" || !slices.ContainsFunc(filter, func(f string) bool { return f != "" })
 }

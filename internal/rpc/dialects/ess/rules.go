@@ -153,7 +153,7 @@ func createRule(ctx context.Context, c *call, in struct {
 	if err = cmp.Or(err, in.apply(c, in.ScalingGroupId, r)); err != nil {
 		return out, err
 	}
-	id, err := create(ctx, c, rules, groups.name(c, in.ScalingGroupId), in.ScalingRuleName, r)
+	id, err := createAs(ctx, c, rules, groups.name(c, in.ScalingGroupId), in.ScalingRuleName, r)
 	return ruleIDs{id, ari(c, rules.name(c, id))}, err
 }
 
@@ -195,8 +195,8 @@ func describeRules(ctx context.Context, c *call, in struct {
 	wanted := ruleNames(c, in.ScalingRuleAris)
 	rows, page, err := describe(ctx, c, rules, in.paging, in.ScalingRuleIds, dialects.Query[*pb.Rule]{
 		Parent: within(c, in.ScalingGroupId), Keep: func(r *pb.Rule) bool {
-			return typeOf(r) != "" && passes(typeOf(r), in.ScalingRuleType) && passes(c.NameOf(r), in.ScalingRuleNames...) &&
-				passes(r.Name, wanted...)
+			return typeOf(r) != "" && dialects.Passes(typeOf(r), in.ScalingRuleType) && dialects.Passes(c.NameOf(r), in.ScalingRuleNames...) &&
+				dialects.Passes(r.Name, wanted...)
 		},
 	})
 	return ruleList{page, dialects.Map(rows, func(r *pb.Rule) rule { return ruleOf(c, r) })}, err

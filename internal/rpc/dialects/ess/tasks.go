@@ -61,7 +61,7 @@ func recurrenceOf(c *call, t *pb.ScheduledTask) (r recurrence) {
 	switch cron, _ := r.cron(dialects.Time(t.StartTime)); {
 	case t.GetCron() == "":
 		return recurrence{}
-	case !passes("UTC", t.TimeZone):
+	case !dialects.Passes("UTC", t.TimeZone):
 		return recurrence{"Cron", "TZ=" + t.TimeZone + " " + t.GetCron()}
 	case cron != t.GetCron():
 		return recurrence{"Cron", t.GetCron()}
@@ -84,7 +84,7 @@ func (in taskMembers) apply(c *call, group string, t *pb.ScheduledTask) error {
 	t.StartTime = cmp.Or(dialects.Timestamp(in.LaunchTime), t.StartTime)
 	t.EndTime = cmp.Or(dialects.Timestamp(in.RecurrenceEndTime), t.EndTime)
 	t.LaunchWindow, t.Enabled = cmp.Or(dialects.Duration(in.LaunchExpirationTime), t.LaunchWindow), cmp.Or(in.TaskEnabled, t.Enabled)
-	if in.recurrence != (recurrence{}) || !in.LaunchTime.IsZero() && !passes("Cron", was.RecurrenceType) {
+	if in.recurrence != (recurrence{}) || !in.LaunchTime.IsZero() && !dialects.Passes("Cron", was.RecurrenceType) {
 		in.recurrence = recurrence{cmp.Or(in.RecurrenceType, was.RecurrenceType), cmp.Or(in.RecurrenceValue, was.RecurrenceValue)}
 		cron, err := in.cron(dialects.Time(t.StartTime))
 		if err != nil {
@@ -94,7 +94,7 @@ func (in taskMembers) apply(c *call, group string, t *pb.ScheduledTask) error {
 	}
 	c.Remember(t, in)
 	switch sizes := cmp.Or(in.MinValue, in.MaxValue, in.DesiredCapacity) != nil; {
-	case !passes(idOf(group), in.ScalingGroupId):
+	case !dialects.Passes(idOf(group), in.ScalingGroupId):
 		return dialects.Refuse("ScalingGroupId", "must be %s, the group of the task", idOf(group))
 	case sizes && in.ScheduledAction != "":
 		return dialects.Refuse("ScheduledAction", "excludes MinValue, MaxValue and DesiredCapacity")
@@ -124,7 +124,7 @@ func createTask(ctx context.Context, c *call, in taskMembers) (out taskRef, err 
 		group = dialects.GroupOf(group)
 	}
 	if err = cmp.Or(err, in.apply(c, group, t)); err == nil {
-		out.ScheduledTaskId, err = create(ctx, c, tasks, group, in.ScheduledTaskName, t)
+		out.ScheduledTaskId, err = createAs(ctx, c, tasks, group, in.ScheduledTaskName, t)
 	}
 	return out, err
 }
@@ -165,9 +165,9 @@ func describeTasks(ctx context.Context, c *call, in struct {
 	rows, page, err := describe(ctx, c, tasks, in.paging, in.ScheduledTaskIds, dialects.Query[*pb.ScheduledTask]{
 		Parent: within(c, in.ScalingGroupId), Keep: func(native *pb.ScheduledTask) bool {
 			t := taskOf(c, native)
-			return passes(t.ScheduledTaskName, in.ScheduledTaskNames...) && strings.Contains(t.ScheduledTaskName, in.TaskName) &&
-				passes(t.RecurrenceType, in.RecurrenceType) && passes(t.RecurrenceValue, in.RecurrenceValue) &&
-				passes(ruleBeside(native.Name, native.GetRule()), wanted...) && (in.TaskEnabled == nil || *in.TaskEnabled == *t.TaskEnabled)
+			return dialects.Passes(t.ScheduledTaskName, in.ScheduledTaskNames...) && strings.Contains(t.ScheduledTaskName, in.TaskName) &&
+				dialects.Passes(t.RecurrenceType, in.RecurrenceType) && dialects.Passes(t.RecurrenceValue, in.RecurrenceValue) &&
+				dialects.Passes(ruleBeside(native.Name, native.GetRule()), wanted...) && (in.TaskEnabled == nil || *in.TaskEnabled == *t.TaskEnabled)
 		},
 	})
 	return taskList{page, dialects.Map(rows, func(t *pb.ScheduledTask) task { return taskOf(c, t) })}, err

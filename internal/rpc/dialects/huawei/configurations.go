@@ -97,7 +97,7 @@ func createConfiguration(ctx context.Context, c *call, in struct {
 	if err := c.SetImage(ctx, to, sent.ImageRef); err != nil {
 		return out, err
 	}
-	to, err = create(ctx, c, c.Namespace(), in.ScalingConfigurationName, to)
+	to, err = dialects.CreateRenamable(ctx, c, c.Namespace(), in.ScalingConfigurationName, "", to)
 	return configurationRef{dialects.LastID(to.GetName())}, err
 }
 
@@ -153,7 +153,7 @@ func listConfigurations(ctx context.Context, c *call, in struct {
 },
 ) (configurationList, error) {
 	keep := func(r *pb.Configuration) bool {
-		return strings.Contains(c.NameOf(r), in.ScalingConfigurationName) && passes(in.ImageId, c.Image(r))
+		return strings.Contains(c.NameOf(r), in.ScalingConfigurationName) && dialects.Passes(c.Image(r), in.ImageId)
 	}
 	rows, info, err := readPage(ctx, c, in.paging, dialects.Query[*pb.Configuration]{Parent: c.Namespace(), Keep: keep})
 	return configurationList{info, dialects.Map(rows, func(r *pb.Configuration) configuration { return describeConfiguration(c, r) })}, err

@@ -70,7 +70,7 @@ func (s groupSettings) apply(c *call, g *pb.Group) error {
 				"desire_instance_number %d is not between min_instance_number %d and max_instance_number %d", *n, g.GetMinSize(), g.GetMaxSize())
 		}
 	}
-	if !passes(s.ScalingConfigurationId, dialects.LastID(g.GetConfiguration().GetName())) {
+	if !dialects.Passes(dialects.LastID(g.GetConfiguration().GetName()), s.ScalingConfigurationId) {
 		g.Configuration = &pb.Group_ConfigurationReference{Name: s.ScalingConfigurationId}
 	}
 	if s.AvailableZones != nil {

@@ -63,7 +63,7 @@ func createGroup(ctx context.Context, c *call, in struct {
 	if err := in.apply(c, g); err != nil {
 		return out, err
 	}
-	g, err = create(ctx, c, c.Namespace(), in.ScalingGroupName, g)
+	g, err = dialects.CreateRenamable(ctx, c, c.Namespace(), in.ScalingGroupName, "", g)
 	return groupRef{groupID(g.GetName())}, err
 }
 
@@ -113,9 +113,9 @@ func listGroups(ctx context.Context, c *call, in struct {
 	rows, info, err := readPage(ctx, c, in.paging, dialects.Query[*pb.Group]{Parent: c.Namespace(), Keep: func(g *pb.Group) bool {
 		kept := struct{ EnterpriseProjectId string }{"0"} // the default project
 		c.Recall(g, &kept)
-		return strings.Contains(c.NameOf(g), in.ScalingGroupName) && passes(in.ScalingGroupStatus, groupStates.Word(g.GetState())) &&
-			passes(in.ScalingConfigurationId, dialects.LastID(g.GetConfiguration().GetName())) &&
-			(in.EnterpriseProjectId == "all_granted_eps" || passes(in.EnterpriseProjectId, kept.EnterpriseProjectId))
+		return strings.Contains(c.NameOf(g), in.ScalingGroupName) && dialects.Passes(groupStates.Word(g.GetState()), in.ScalingGroupStatus) &&
+			dialects.Passes(dialects.LastID(g.GetConfiguration().GetName()), in.ScalingConfigurationId) &&
+			(in.EnterpriseProjectId == "all_granted_eps" || dialects.Passes(kept.EnterpriseProjectId, in.EnterpriseProjectId))
 	}})
 	if err != nil {
 		return groupList{}, err

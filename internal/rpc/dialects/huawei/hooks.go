@@ -141,7 +141,9 @@ type waitList struct{ InstanceHangingInfo []wait }
 func listWaits(ctx context.Context, c *call, in struct{ ScalingGroupId, InstanceId string }) (waitList, error) {
 	page, err := dialects.List(ctx, c, dialects.Query[*pb.LifecycleAction]{
 		Parent: c.Group(in.ScalingGroupId),
-		Keep:   func(a *pb.LifecycleAction) bool { return passes(in.InstanceId, dialects.LastID(a.GetInstance())) },
+		Keep: func(a *pb.LifecycleAction) bool {
+			return dialects.Passes(dialects.LastID(a.GetInstance()), in.InstanceId)
+		},
 	})
 	if err != nil {
 		return waitList{}, err

@@ -58,7 +58,7 @@ var signs = dialects.Enum[int32]{"ADD": 1, "REMOVE": -1, "REDUCE": -1, "SET": 0}
 const noteOperation = "operation"
 
 func (s scaled) check() error {
-	if !passes(s.ScalingResourceType, "SCALING_GROUP") {
+	if !dialects.Passes("SCALING_GROUP", s.ScalingResourceType) {
 		return dialects.Refuse("scaling_resource_type", "must be SCALING_GROUP")
 	}
 	return nil
@@ -143,7 +143,7 @@ func createPolicy(ctx context.Context, c *call, in newPolicy) (out policyRef, er
 	if err != nil {
 		return out, err
 	}
-	if r, err = create(ctx, c, group, in.ScalingPolicyName, r); err != nil {
+	if r, err = dialects.CreateRenamable(ctx, c, group, in.ScalingPolicyName, "", r); err != nil {
 		return out, err
 	}
 	if err = t.attach(ctx, c, r.GetName()); isRefusal(err) {
@@ -183,7 +183,7 @@ func updatePolicy(ctx context.Context, c *call, in struct {
 		return in.policyRef, err
 	}
 	name := rule.GetName()
-	if !passes(in.ScalingResourceId, groupID(name)) {
+	if !dialects.Passes(groupID(name), in.ScalingResourceId) {
 		return in.policyRef, dialects.Refuse("scaling_resource_id", "cannot be changed")
 	}
 	t, err := in.complete(before)
@@ -244,7 +244,7 @@ func actOnPolicies(ctx context.Context, c *call, in struct {
 	switch _, err := yesNo.Parse("force_delete", in.ForceDelete); {
 	case err != nil:
 		return none{}, err
-	case !passes(in.DeleteAlarm, "no"):
+	case !dialects.Passes("no", in.DeleteAlarm):
 		return none{}, dialects.Refuse("delete_alarm", "must be no; delete the alarm task with asctl")
 	case in.Action != "delete" && in.Action != "resume" && in.Action != "pause":
 		return none{}, dialects.Refuse("action", "must be delete, resume or pause")

@@ -43,23 +43,6 @@ func readPage[M proto.Message](ctx context.Context, c *call, p paging, q dialect
 	return page.Rows, info, err
 }
 
-// passes reports whether a value passes a filter, which may be absent.
-func passes(filter, value string) bool { return filter == "" || filter == value }
-
-// create creates a resource that can be renamed. Its name is unique, so a repeated request creates nothing. If a renamed
-// resource still has the id for that name, the new one gets another id.
-func create[R dialects.Resource](ctx context.Context, c *call, parent, name string, r R) (R, error) {
-	id := dialects.ID(name)
-	c.SetName(r, name)
-	created, err := dialects.Create(ctx, c, parent, id, r)
-	if dialects.Is(err, autoscaling.AlreadyExists) {
-		if holder, err := dialects.Get[R](ctx, c, dialects.FullName[R](parent, id)); err == nil && c.NameOf(holder) != name {
-			return dialects.Create(ctx, c, parent, c.NewID(id[:min(len(id), 50)]), r)
-		}
-	}
-	return created, err
-}
-
 // rename gives a resource the name, if one was sent.
 func rename(c *call, r dialects.Resource, name string) {
 	if name != "" && name != c.NameOf(r) {

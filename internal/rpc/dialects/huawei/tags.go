@@ -43,7 +43,7 @@ func addTags(g *pb.Group, tags []tag) {
 // removeTags removes labels. A tag with a value removes only a label with that value.
 func removeTags(g *pb.Group, tags []tag) {
 	for _, t := range tags {
-		if passes(t.Value, g.Labels[t.Key]) {
+		if dialects.Passes(g.Labels[t.Key], t.Value) {
 			delete(g.Labels, t.Key)
 			g.PropagatedLabels = slices.DeleteFunc(g.PropagatedLabels, func(key string) bool { return key == t.Key })
 		}

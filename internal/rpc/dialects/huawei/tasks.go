@@ -62,7 +62,7 @@ func createTask(ctx context.Context, c *call, in struct {
 	if err := in.apply(c, t); err != nil {
 		return out, err
 	}
-	t, err = create(ctx, c, c.Group(in.ScalingGroupId), in.Name, t)
+	t, err = dialects.CreateRenamable(ctx, c, c.Group(in.ScalingGroupId), in.Name, "", t)
 	out.TaskId = childID(t.GetName())
 	return out, err
 }
