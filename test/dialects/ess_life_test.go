@@ -54,6 +54,7 @@ func (l *essLife) createGroup() {
 	l.call("ess.DescribeScalingConfigurations", `{"ScalingGroupId": %s}`, l.group).has("ScalingConfigurations.ScalingConfigurationName", oddText,
 		"ScalingConfigurations.InstanceTypes", "ecs.g6.large", "ScalingConfigurations.SecurityGroupId", "sg-1",
 		"ScalingConfigurations.UserData", "aGk=", "ScalingConfigurations.Tags.Value", "web")
+	l.call("ess.ListTagResources", `{"ResourceType": "scalinggroup", "ResourceIds": [%s]}`, l.group).has("TagResources.TagValue", oddText)
 	l.call("ess.DescribeLifecycleHooks", `{"ScalingGroupId": %s}`, l.group).has("LifecycleHooks.HeartbeatTimeout", "600,600")
 }
 

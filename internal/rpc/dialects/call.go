@@ -71,6 +71,9 @@ type Signature struct {
 	Matches func(secret string) bool
 	// Invocation is the same in all attempts of one call, and in no other call. It may be empty.
 	Invocation string
+	// Reused is the error for a write that differs from an earlier one with the same Invocation. If it is nil, clients
+	// are trusted not to use one twice.
+	Reused error
 }
 
 // plainOperation matches the names of operations that may enter the audit log.
@@ -143,7 +146,7 @@ func (c channel) Invoke(ctx context.Context, method string, args, reply any, opt
 	}
 	err := c.server.Channel().Invoke(ctx, method, request, reply, opts...)
 	if c.clientToken == "" && Is(err, autoscaling.IdempotencyMismatch) {
-		err = nil // an earlier attempt has done this step, from an earlier state; the reply stays empty
+		err = c.signature.Reused // nil: an earlier attempt has done this step, from an earlier state; the reply stays empty
 	}
 	if err == nil {
 		c.done[step]++

@@ -19,6 +19,7 @@ func groupOperations() table {
 		"ModifyScalingGroup":         dialects.Op(modifyGroup),
 		"DeleteScalingGroup":         dialects.Op(deleteGroup),
 		"DescribeScalingGroups":      dialects.Op(describeGroups),
+		"ListTagResources":           dialects.Op(listTagResources),
 		"EnableScalingGroup":         dialects.Op(enableGroup),
 		"DisableScalingGroup":        dialects.Op(disableGroup),
 		"SetGroupDeletionProtection": dialects.Op(setDeletionProtection),

@@ -180,3 +180,34 @@ func TestAConfigurationReadsBackAsItWasSentUntilItDrifts(t *testing.T) {
 	f.ok("DeleteScalingConfiguration", id)
 	f.want(describe(), "", "TotalCount=0")
 }
+
+func TestANonceThatReturnsWithAnotherWriteIsRefused(t *testing.T) {
+	f, _ := enabled(t)
+	f.version = version2014
+	for action, c := range map[string]struct {
+		both          []string
+		first, second string
+	}{
+		"ModifyScalingGroup":  {[]string{web}, "MaxSize=20", "MaxSize=30"},
+		"ScaleWithAdjustment": {[]string{web, "AdjustmentType=TotalCapacity"}, "AdjustmentValue=1", "AdjustmentValue=2"},
+		"CreateScalingGroup":  {[]string{"MinSize=0"}, "MaxSize=1", "MaxSize=2"},
+		"SuspendProcesses":    {[]string{web}, "Process.1=HealthCheck", "Process.1=ScaleIn"},
+	} {
+		f.ok(action, append(c.both, c.first, "SignatureNonce=1")...)
+		f.settle()
+		f.ok(action, append(c.both, c.first, "SignatureNonce=1")...)
+		f.refused("SignatureNonceUsed", "", action, append(c.both, c.second, "SignatureNonce=1")...)
+	}
+	if g := f.group(); g.GetMaxSize() != 20 || g.GetDesiredCapacity() != 1 {
+		t.Errorf("a refused write has changed %v", g)
+	}
+}
+
+func TestTagsAreListedAsResources(t *testing.T) {
+	f, _ := enabled(t, "Tags.1.Key=role", "Tags.1.Value=web", "Tags.2.Key=team", "Tags.2.Value=shop")
+	const ofGroups = "ResourceType=scalinggroup"
+	f.want(f.ok("ListTagResources", ofGroups, "ResourceIds.1=asg-web"), "TagResources.", "#=2", "0.TagKey=role", "1.TagValue=shop")
+	f.want(f.ok("ListTagResources", ofGroups, "Tags.1.Key=team"), "TagResources.", "#=1", "0.ResourceId=asg-web")
+	f.want(f.ok("ListTagResources", ofGroups, "ResourceIds.1=asg-none"), "TagResources.", "#=0")
+	f.refused("InvalidParameter", "ResourceType", "ListTagResources", "ResourceType=instance")
+}

@@ -49,6 +49,7 @@ func readRequest(c *call) (r request, err error) {
 	if r.KeyID == "" || r.Invocation == "" {
 		return r, incomplete("the request must have an access key id and a signature nonce")
 	}
+	r.Reused = dialects.Refuse("the signature nonce", "was used already; nothing more was changed").WithCode("SignatureNonceUsed")
 	if r.Time, err = time.Parse(time.RFC3339, signedAt); err != nil {
 		return r, dialects.Refuse("the signed time", "must be such as 2030-01-02T15:04:05Z").WithCode("InvalidTimeStamp.Format")
 	}
