@@ -24,7 +24,7 @@ var harms = []struct {
 }{
 	{regexp.MustCompile(`^SecurityGroup|^NetworkInterfaces=.*Groups:`), Warning,
 		"only the firewalls of their hosts protect the instances"},
-	{regexp.MustCompile(`\.Encrypted=true$`), Warning, "disks are encrypted only if those of their hosts are"},
+	{regexp.MustCompile(`\.Encrypted=true$`), Notice, "disks are encrypted only if those of their hosts are"},
 	{regexp.MustCompile(`(\.Ebs\.DeleteOnTermination|^DeleteVolume)=false$`), Warning, "disks are deleted with their machine"},
 	{regexp.MustCompile(`^(IamInstanceProfile|RamRoleName|IamAgencyName)=`), Notice, "instances get no credentials of a cloud"},
 	{regexp.MustCompile(`^(KeyName|KeyPairName)=`), Notice, "no SSH key is put on the instances"},

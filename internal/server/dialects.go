@@ -30,12 +30,13 @@ func (c *Config) ReadDialects(node *yaml.Node) error {
 			CPUMillis int64 `yaml:"cpu-millis"`
 			MemoryMiB int64 `yaml:"memory-mib"`
 		} `yaml:"instance-types"`
+		AcceptEncrypted bool `yaml:"accept-encrypted"`
 	}
 	r := &configfile.Reader{}
 	r.Struct(r.Mapping(node, "dialects"), "dialects", &file)
 	c.Dialects = dialects.Config{
 		Enabled: file.Enabled, Compute: file.Compute, Balancer: file.Balancer, AccessList: file.AccessList,
-		Aliases: file.Aliases, InstanceTypes: map[string]dialects.InstanceType{},
+		Aliases: file.Aliases, InstanceTypes: map[string]dialects.InstanceType{}, AcceptEncrypted: file.AcceptEncrypted,
 	}
 	for name, size := range file.InstanceTypes {
 		c.Dialects.InstanceTypes[name] = dialects.InstanceType{CPUMillis: size.CPUMillis, MemoryMiB: size.MemoryMiB}

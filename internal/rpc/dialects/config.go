@@ -17,6 +17,8 @@ type Config struct {
 	Aliases map[string]string
 	// InstanceTypes adds to the built-in types, and replaces those of the same name.
 	InstanceTypes map[string]InstanceType
+	// AcceptEncrypted keeps requests of AWS for encrypted disks, without effect.
+	AcceptEncrypted bool
 }
 
 // InstanceType is the size of a machine.
@@ -25,6 +27,8 @@ type InstanceType struct{ CPUMillis, MemoryMiB int64 }
 // builtinTypes returns the clouds' common types with up to 16 cores.
 func builtinTypes() map[string]InstanceType {
 	types := map[string]InstanceType{
+		"t2.nano": {1000, 512}, "t2.micro": {1000, 1024}, "t2.small": {1000, 2048}, "t2.medium": {2000, 4096},
+		"t2.large": {2000, 8192}, "t2.xlarge": {4000, 16384}, "t2.2xlarge": {8000, 32768},
 		"t3.nano": {2000, 512}, "t3.micro": {2000, 1024}, "t3.small": {2000, 2048}, "t3.medium": {2000, 4096},
 		"t3.large": {2000, 8192}, "t3.xlarge": {4000, 16384}, "t3.2xlarge": {8000, 32768},
 		"s6.small.1": {1000, 1024}, "s6.medium.2": {1000, 2048}, "s6.medium.4": {1000, 4096},

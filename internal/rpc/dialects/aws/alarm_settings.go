@@ -55,6 +55,9 @@ func (s alarmSettings) target(ctx context.Context, c *call) (*pb.Group, []*pb.Ru
 }
 
 func (s alarmSettings) metric(group string) (_ *pb.Metric, divisor float64, _ error) {
+	if len(s.AlarmActions) == 0 && s.isUnmeasured() { // it stays without data, and nothing depends on it
+		s.Namespace = metricUnmeasured + s.Namespace
+	}
 	return s.native("", cmp.Or(s.Statistic, s.ExtendedStatistic), group, s.Period)
 }
 

@@ -125,7 +125,7 @@ func TestMetricDataHasTheNameThatItsAlarmWatches(t *testing.T) {
 		datum("web", `"Value":9`) + "," + datum("zoo", `"Value":9`):                                            "not found",
 		datum("web", `"Values":[9],"Counts":[4]`):                                                              "Counts is not supported",
 		datum("web", `"Unit":"Count"`):                                                                         "Values is required",
-		`{"MetricName":"Jobs","Value":9}`:                                                                      "must have AutoScalingGroupName",
+		`{"MetricName":"Jobs","Value":9}`:                                                                      "{}",
 	} {
 		_, body := f.serve(signedRequest("monitoring", "/", `{"Namespace":"Shop","MetricData":[`+data+`]}`, "X-Amz-Target", jsonTarget+"PutMetricData"))
 		f.wantParts(body, want)

@@ -10,6 +10,7 @@ import (
 
 func balancerOperations() table {
 	return table{
+		"DescribeTargetGroups":   dialects.Op(listTargetGroups),
 		"DescribeTargetHealth":   dialects.Op(describeTargetHealth),
 		"DescribeInstanceHealth": dialects.Op(describeBalancerHealth),
 	}
@@ -22,8 +23,9 @@ type (
 	}
 	poolHealth       struct{ State, Reason, Description string }
 	poolTargetHealth struct {
-		Target       poolTarget
-		TargetHealth poolHealth
+		Target          poolTarget
+		TargetHealth    poolHealth
+		HealthCheckPort int32 `as:"omitempty"`
 	}
 )
 
@@ -56,7 +58,7 @@ func poolTargets(ctx context.Context, c *call, pool poolKey, named []poolTarget)
 					health = poolUnhealthy
 				}
 				if isTarget && pool == (poolKey{b.GetProvider(), b.GetPool()}) {
-					targets = append(targets, poolTargetHealth{poolTarget{dialects.LastID(i.GetName()), b.GetPort()}, health})
+					targets = append(targets, poolTargetHealth{poolTarget{dialects.LastID(i.GetName()), b.GetPort()}, health, b.GetPort()})
 				}
 			}
 		}
@@ -72,7 +74,7 @@ func poolTargets(ctx context.Context, c *call, pool poolKey, named []poolTarget)
 		if t, ok := byTarget[target]; ok {
 			return t
 		}
-		return poolTargetHealth{target, poolUnused}
+		return poolTargetHealth{target, poolUnused, 0}
 	}), err
 }
 

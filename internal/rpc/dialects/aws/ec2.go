@@ -19,6 +19,7 @@ func ec2Operations() table {
 		"CreateTags":                     dialects.Op(createTemplateTags),
 		"DeleteTags":                     dialects.Op(deleteTemplateTags),
 		"DescribeTags":                   dialects.Op(describeTemplateTags),
+		"DescribeAvailabilityZones":      dialects.Op(ec2DescribeZones),
 		"DescribeImages":                 dialects.Op(ec2DescribeImages),
 		"DescribeInstanceTypes":          dialects.Op(ec2DescribeInstanceTypes),
 		"DescribeInstances":              dialects.Op(ec2DescribeInstances),

@@ -8,14 +8,24 @@ import (
 	"github.com/asctl/as/internal/rpc/dialects"
 )
 
-const ec2Architecture = "x86_64"
+const ec2Architecture, ec2Virtualization, ec2RootDevice = "x86_64", "hvm", "ebs"
+
+// ec2Platform has what all images and instances say of themselves.
+type ec2Platform struct {
+	Architecture, RootDeviceName, RootDeviceType, VirtualizationType, Hypervisor string
+	BlockDeviceMapping, ProductCodes                                             []string
+}
+
+var anyPlatform = ec2Platform{ec2Architecture, launchRootDevices[0], ec2RootDevice, ec2Virtualization, "xen", nil, nil}
 
 type ec2ImageQuery struct {
 	ImageIds []string `in:"ImageId" as:"required"`
 }
 
 type ec2Image struct {
-	ImageId, Name, ImageState, Architecture, RootDeviceName, RootDeviceType string
+	ImageId, Name, ImageLocation, ImageState, ImageOwnerId, ImageType string
+	IsPublic                                                          bool
+	ec2Platform
 }
 
 type ec2ImagePage struct{ ImagesSet []ec2Image }
@@ -23,7 +33,7 @@ type ec2ImagePage struct{ ImagesSet []ec2Image }
 // ec2DescribeImages finds every image: only a provider knows its images, and only when it launches.
 func ec2DescribeImages(_ context.Context, _ *call, in ec2ImageQuery) (ec2ImagePage, error) {
 	return ec2ImagePage{dialects.Map(in.ImageIds, func(id string) ec2Image {
-		return ec2Image{id, id, "available", ec2Architecture, launchRootDevices[0], "ebs"}
+		return ec2Image{id, id, id, "available", dialects.Account, "machine", false, anyPlatform}
 	})}, nil
 }
 
@@ -35,9 +45,31 @@ type ec2TypeQuery struct {
 type ec2Type struct {
 	InstanceType                  string
 	BurstablePerformanceSupported bool
-	VCpuInfo                      struct{ DefaultVCpus int64 }
+	VCpuInfo                      struct{ DefaultVCpus, DefaultCores, DefaultThreadsPerCore int64 }
 	MemoryInfo                    struct{ SizeInMiB int64 }
 	ProcessorInfo                 struct{ SupportedArchitectures []string }
+	EbsInfo                       struct{ EbsOptimizedSupport, EncryptionSupport string }
+	NetworkInfo                   struct{ MaximumNetworkInterfaces, Ipv4AddressesPerInterface int32 }
+	PlacementGroupInfo            struct{ SupportedStrategies []string }
+
+	CurrentGeneration, FreeTierEligible, BareMetal, InstanceStorageSupported, HibernationSupported bool
+	SupportedUsageClasses, SupportedRootDeviceTypes, SupportedVirtualizationTypes                  []string
+}
+
+func ec2TypeOf(name string, size dialects.InstanceType) ec2Type {
+	family, _, _ := strings.Cut(name, ".")
+	t := ec2Type{
+		InstanceType: name, BurstablePerformanceSupported: slices.Contains([]string{"t2", "t3", "t3a", "t4g"}, family),
+		CurrentGeneration: true, SupportedUsageClasses: []string{"on-demand"},
+		SupportedRootDeviceTypes: []string{ec2RootDevice}, SupportedVirtualizationTypes: []string{ec2Virtualization},
+	}
+	cores := (size.CPUMillis + 999) / 1000
+	t.VCpuInfo.DefaultVCpus, t.VCpuInfo.DefaultCores, t.VCpuInfo.DefaultThreadsPerCore = cores, cores, 1
+	t.MemoryInfo.SizeInMiB = size.MemoryMiB
+	t.ProcessorInfo.SupportedArchitectures = []string{ec2Architecture}
+	t.EbsInfo.EbsOptimizedSupport, t.EbsInfo.EncryptionSupport = "unsupported", "unsupported"
+	t.NetworkInfo.MaximumNetworkInterfaces, t.NetworkInfo.Ipv4AddressesPerInterface = 1, 1
+	return t
 }
 
 type ec2TypePage struct {
@@ -59,11 +91,8 @@ func ec2DescribeInstanceTypes(_ context.Context, c *call, in ec2TypeQuery) (out 
 		if !known {
 			return out, dialects.Refuse("the instance type "+name, "is not known; add it to dialects.instance-types").WithCode("InvalidInstanceType")
 		}
-		if family, _, _ := strings.Cut(name, "."); matches(name) {
-			t := ec2Type{InstanceType: name, BurstablePerformanceSupported: slices.Contains([]string{"t2", "t3", "t3a", "t4g"}, family)}
-			t.VCpuInfo.DefaultVCpus, t.MemoryInfo.SizeInMiB = (size.CPUMillis+999)/1000, size.MemoryMiB
-			t.ProcessorInfo.SupportedArchitectures = []string{ec2Architecture}
-			out.InstanceTypeSet = append(out.InstanceTypeSet, t)
+		if matches(name) {
+			out.InstanceTypeSet = append(out.InstanceTypeSet, ec2TypeOf(name, size))
 		}
 	}
 	out.InstanceTypeSet, out.NextToken, err = offsetPage(out.InstanceTypeSet, in.MaxResults, in.NextToken)

@@ -28,17 +28,30 @@ type ec2InstanceQuery struct {
 	InstanceIds []string `in:"InstanceId"`
 }
 
+// ec2Instance has each member that EC2 always sends, if only empty: clients read them without a check.
 type ec2Instance struct {
-	InstanceId, InstanceType, PrivateIpAddress string
-	InstanceState                              ec2State
-	LaunchTime                                 time.Time
-	Placement                                  ec2Placement
-	TagSet                                     []ec2Tag
+	InstanceId, InstanceType, ImageId, PrivateIpAddress string
+	PrivateDnsName, DnsName, Reason                     string `as:"always"`
+	InstanceState                                       ec2State
+	LaunchTime                                          time.Time
+	Placement                                           struct {
+		AvailabilityZone, Tenancy, GroupName string `as:"always"`
+	}
+	Monitoring                    struct{ State string }
+	AmiLaunchIndex                int32
+	EbsOptimized                  bool
+	GroupSet, NetworkInterfaceSet []string
+	TagSet                        []ec2Tag
+	ec2Platform
 }
+
+// ec2Unknown is the type of an instance without a size, and the image of one that was attached.
+const ec2Unknown = "unknown"
 
 type ec2Reservation struct {
 	ReservationId, OwnerId string
 	InstancesSet           []ec2Instance
+	GroupSet               []string
 }
 
 type ec2InstancePage struct {
@@ -60,17 +73,35 @@ func ec2Describer(ctx context.Context, c *call) (func(*pb.Instance) ec2Instance,
 	return func(i *pb.Instance) ec2Instance {
 		name := dialects.GroupOf(i.GetName())
 		g := cmp.Or(views[name], &groupView{name: dialects.LastID(name)})
-		s, tags := g.summarize(c, all, i), map[string]string{"aws:autoscaling:groupName": g.name}
-		maps.Copy(tags, i.GetLabels())
+		s, names := g.summarize(c, all, i), all.ofInstance(i)
 		out := ec2Instance{
-			InstanceId: s.InstanceId, InstanceType: s.InstanceType, InstanceState: cmp.Or(ec2States[i.GetState()], ec2State{16, "running"}),
-			LaunchTime: dialects.Time(i.GetCreateTime()), Placement: ec2Placement{AvailabilityZone: s.AvailabilityZone}, TagSet: ec2TagsOf(tags),
+			InstanceId: s.InstanceId, InstanceType: cmp.Or(s.InstanceType, ec2Unknown), ImageId: cmp.Or(names.image, ec2Unknown),
+			InstanceState: cmp.Or(ec2States[i.GetState()], ec2State{16, "running"}), LaunchTime: dialects.Time(i.GetCreateTime()),
+			PrivateIpAddress: cmp.Or(i.GetAddresses()...), TagSet: g.tagsOf(i, names.tags), ec2Platform: anyPlatform,
 		}
-		if len(i.GetAddresses()) > 0 {
-			out.PrivateIpAddress = i.GetAddresses()[0]
+		out.Placement.AvailabilityZone, out.Placement.Tenancy, out.Monitoring.State = s.AvailabilityZone, "default", "disabled"
+		out.PrivateDnsName = out.PrivateIpAddress // AS has no DNS, and inventories connect to this name
+		if i.GetSharedAddress() {
+			out.PrivateDnsName = out.InstanceId // they would take a host's instances for one
 		}
 		return out
 	}, err
+}
+
+// tagsOf returns the tags of an instance. Those that its group propagates win over those of its template.
+func (g *groupView) tagsOf(i *pb.Instance, ofTemplate []ec2Tag) []ec2Tag {
+	tags := map[string]string{}
+	for _, t := range ofTemplate {
+		tags[t.Key] = t.Value
+	}
+	for _, key := range g.GetPropagatedLabels() {
+		if value, ok := g.GetLabels()[key]; ok {
+			tags[key] = value
+		}
+	}
+	tags["aws:autoscaling:groupName"] = g.name
+	maps.Copy(tags, i.GetLabels())
+	return ec2TagsOf(tags)
 }
 
 // ec2DescribeInstances lists the instances of groups. A terminated one is found by its id, which waiters need.
@@ -80,6 +111,8 @@ func ec2DescribeInstances(ctx context.Context, c *call, in ec2InstanceQuery) (ec
 		"instance-type":       func(i ec2Instance) string { return i.InstanceType },
 		"instance-state-name": func(i ec2Instance) string { return i.InstanceState.Name },
 		"private-ip-address":  func(i ec2Instance) string { return i.PrivateIpAddress },
+		"private-dns-name":    func(i ec2Instance) string { return i.PrivateDnsName },
+		"image-id":            func(i ec2Instance) string { return i.ImageId },
 		"availability-zone":   func(i ec2Instance) string { return i.Placement.AvailabilityZone },
 	}.matcher(in.Filters, func(i ec2Instance) []ec2Tag { return i.TagSet })
 	if err != nil {
@@ -103,6 +136,6 @@ func ec2DescribeInstances(ctx context.Context, c *call, in ec2InstanceQuery) (ec
 	})
 	return ec2InstancePage{dialects.Map(page.Rows, func(i *pb.Instance) ec2Reservation {
 		out := describe(i)
-		return ec2Reservation{"r-" + strings.TrimPrefix(out.InstanceId, "i-"), dialects.Account, []ec2Instance{out}}
+		return ec2Reservation{"r-" + strings.TrimPrefix(out.InstanceId, "i-"), dialects.Account, []ec2Instance{out}, nil}
 	}), page.Next}, err
 }

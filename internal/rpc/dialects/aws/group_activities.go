@@ -3,6 +3,7 @@ package aws
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -30,7 +31,7 @@ var activityKinds = map[pb.Activity_Kind]string{
 type activityDescription struct {
 	ActivityId, AutoScalingGroupName           string
 	AutoScalingGroupARN, AutoScalingGroupState string
-	Description                                string
+	Description, Details                       string
 	Cause                                      string `as:"always"`
 	StartTime, EndTime                         time.Time
 	StatusCode, StatusMessage                  string
@@ -40,7 +41,7 @@ type activityDescription struct {
 func (g *groupView) describeActivity(a *pb.Activity) activityDescription {
 	d := activityDescription{
 		ActivityId: a.GetUid(), AutoScalingGroupName: g.name, AutoScalingGroupARN: g.arn, Description: activityKinds[a.GetKind()],
-		Cause: a.GetCause(), StartTime: dialects.Time(a.GetStartTime()), EndTime: dialects.Time(a.GetEndTime()),
+		Cause: activityCause(a), Details: "{}", StartTime: dialects.Time(a.GetStartTime()), EndTime: dialects.Time(a.GetEndTime()),
 		StatusCode: activityStatuses[a.GetStatus()], StatusMessage: a.GetMessage(), Progress: a.GetProgressPercent(),
 	}
 	if g.Group == nil {
@@ -57,6 +58,19 @@ func (g *groupView) describeActivity(a *pb.Activity) activityDescription {
 		d.Description += ": " + strings.Join(ids, ", ")
 	}
 	return d
+}
+
+// activityCause adds to the native cause the phrases by which clients recognize a change of size.
+func activityCause(a *pb.Activity) string {
+	verb := map[pb.Activity_Kind]string{pb.Activity_SCALE_OUT: "increasing", pb.Activity_SCALE_IN: "shrinking"}[a.GetKind()]
+	if verb == "" {
+		return a.GetCause()
+	}
+	phrase := fmt.Sprintf("%s the capacity from %d to %d", verb, a.GetFromCapacity(), a.GetToCapacity())
+	if t := a.GetTrigger(); t.GetKind() == pb.Activity_Trigger_MANUAL && t.GetRule() == "" {
+		phrase = "a user request explicitly set group desired capacity changing the desired capacity, " + phrase
+	}
+	return a.GetCause() + " (" + phrase + ")"
 }
 
 type describeActivitiesRequest struct {

@@ -48,6 +48,7 @@ type groupDescription struct {
 	AutoScalingGroupName, AutoScalingGroupARN string
 	groupSettings
 	poolNames
+	TrafficSources     []trafficSource
 	CreatedTime        time.Time
 	Status             string
 	Instances          []instanceSummary
@@ -79,6 +80,9 @@ func (g *groupView) describe(c *call, all configurations, instances []*pb.Instan
 	d.LaunchConfigurationName, d.LaunchTemplate = all.ofGroup(g.Group)
 	d.WarmPoolConfiguration, d.WarmPoolSize = warmPoolOf(c, g.Group), warmSize(g.Group)
 	d.VPCZoneIdentifier = cmp.Or(d.VPCZoneIdentifier, new(""))
+	d.TrafficSources = d.sources()
+	d.CapacityReservationSpecification = cmp.Or(d.CapacityReservationSpecification, &capacityReservation{"default"})
+	d.AvailabilityZoneDistribution = cmp.Or(d.AvailabilityZoneDistribution, &zoneDistribution{"balanced-best-effort"})
 	if c.Note(g.Group, groupHasMaintenance) != "" {
 		d.InstanceMaintenancePolicy = new(maintenanceOf(c, g.Group))
 	}

@@ -42,7 +42,8 @@ func (g *groupView) summarize(c *call, all configurations, i *pb.Instance) insta
 		InstanceId: dialects.LastID(i.GetName()), AvailabilityZone: i.GetZone(), LifecycleState: instanceStates[i.GetState()],
 		HealthStatus: "Healthy", ProtectedFromScaleIn: i.GetProtected(),
 	}
-	s.LaunchConfigurationName, s.LaunchTemplate, s.InstanceType = all.ofInstance(i)
+	names := all.ofInstance(i)
+	s.LaunchConfigurationName, s.LaunchTemplate, s.InstanceType = names.launchConfiguration, names.template, names.instanceType
 	for _, zone := range g.spelling.AvailabilityZones {
 		if c.Zone(zone) == i.GetZone() {
 			s.AvailabilityZone = zone

@@ -26,11 +26,18 @@ func poolOfName(c *call, name string) (p poolKey) {
 
 // poolOfARN returns the pool of arn:…:targetgroup/NAME/ID, and the zero value for another text.
 func poolOfARN(c *call, arn string) poolKey {
-	_, rest, _ := strings.Cut(arn, ":targetgroup/")
-	if end := strings.LastIndexByte(rest, '/'); end > 0 && strings.HasPrefix(arn, "arn:") {
-		return poolOfName(c, rest[:end])
+	if name := targetGroupName(arn); name != "" {
+		return poolOfName(c, name)
 	}
 	return poolKey{}
+}
+
+func targetGroupName(arn string) string {
+	_, rest, _ := strings.Cut(arn, ":targetgroup/")
+	if end := strings.LastIndexByte(rest, '/'); end > 0 && strings.HasPrefix(arn, "arn:") {
+		return rest[:end]
+	}
+	return ""
 }
 
 func poolCheckARNs(c *call, member string, arns ...string) error {

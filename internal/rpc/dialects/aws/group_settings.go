@@ -34,13 +34,17 @@ type groupSpelling struct {
 	DeletionProtection  string   `as:"spelling"`
 	DesiredCapacityType *string  `as:"spelling"`
 
-	ServiceLinkedRoleARN             *string                                         `as:"kept"`
-	AvailabilityZoneDistribution     *struct{ CapacityDistributionStrategy string }  `as:"kept"`
-	CapacityReservationSpecification *struct{ CapacityReservationPreference string } `as:"kept"`
-	InstanceLifecyclePolicy          *struct{ RetentionTriggers groupRetention }     `as:"kept"`
+	ServiceLinkedRoleARN             *string                                     `as:"kept"`
+	AvailabilityZoneDistribution     *zoneDistribution                           `as:"kept"`
+	CapacityReservationSpecification *capacityReservation                        `as:"kept"`
+	InstanceLifecyclePolicy          *struct{ RetentionTriggers groupRetention } `as:"kept"`
 }
 
-type groupRetention struct{ TerminateHookAbandon string }
+type (
+	groupRetention      struct{ TerminateHookAbandon string }
+	zoneDistribution    struct{ CapacityDistributionStrategy string }
+	capacityReservation struct{ CapacityReservationPreference string }
+)
 
 // groupCleared is the number that removes a setting.
 const groupCleared = -1

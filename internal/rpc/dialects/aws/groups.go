@@ -33,6 +33,9 @@ func groupOperations() table {
 		"AttachLoadBalancerTargetGroups":   dialects.Op(attachTargetGroups),
 		"DetachLoadBalancerTargetGroups":   dialects.Op(detachTargetGroups),
 		"DescribeLoadBalancerTargetGroups": dialects.Op(describeTargetGroups),
+		"AttachTrafficSources":             editTrafficSources(poolNames.attachTo),
+		"DetachTrafficSources":             editTrafficSources(poolNames.detachFrom),
+		"DescribeTrafficSources":           dialects.Op(describeTrafficSources),
 
 		"DescribeAutoScalingInstances":        dialects.Op(describeGroupInstances),
 		"AttachInstances":                     dialects.Op(attachInstances),
@@ -88,6 +91,7 @@ type createGroupRequest struct {
 	groupRequest
 	groupSettings
 	poolNames
+	TrafficSources                 []trafficSource
 	Tags                           []groupTag
 	LifecycleHookSpecificationList []hookSpecification
 }
@@ -101,6 +105,9 @@ func createGroup(ctx context.Context, c *call, in createGroupRequest) (none, err
 	}
 	g := &pb.Group{ZoneRebalance: pb.Group_ON, HealthCheck: &pb.HealthCheck{}}
 	if err := in.apply(ctx, c, g); err != nil {
+		return none{}, err
+	}
+	if err := in.add(in.TrafficSources); err != nil {
 		return none{}, err
 	}
 	if err := in.attachTo(c, g); err != nil {

@@ -1,6 +1,7 @@
 package aws
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -55,8 +56,10 @@ type launchConfigurationQuery struct {
 
 type launchConfiguration struct {
 	launchConfigurationData
-	LaunchConfigurationARN string
-	CreatedTime            time.Time
+	LaunchConfigurationARN       string
+	CreatedTime                  time.Time
+	KernelId, RamdiskId          string `as:"always"`
+	ClassicLinkVPCSecurityGroups []string
 }
 
 type launchConfigurationPage struct {
@@ -74,6 +77,8 @@ func describeLaunchConfigurations(ctx context.Context, c *call, in launchConfigu
 	}, "LaunchConfigurationNames", slices.Sorted(slices.Values(in.LaunchConfigurationNames)), findLaunchConfiguration)
 	return launchConfigurationPage{dialects.Map(page.Rows, func(m *pb.Configuration) (out launchConfiguration) {
 		c.Recall(m, &out)
+		out.EbsOptimized = cmp.Or(out.EbsOptimized, new(false))
+		out.InstanceMonitoring = cmp.Or(out.InstanceMonitoring, &launchSwitch{new(true)})
 		out.LaunchConfigurationName, out.launchMachine, out.CreatedTime = c.NameOf(m), launchMachineOf(c, m), dialects.Time(m.GetCreateTime())
 		out.LaunchConfigurationARN = arn(c, "autoscaling", "launchConfiguration:"+m.GetUid()+":launchConfigurationName/"+c.NameOf(m))
 		return out

@@ -78,10 +78,15 @@ func launchInherits(c *call, m *pb.Configuration, part string) bool {
 // disks returns the data disks, and lists the size of the root disk as without effect.
 func (m launchMachine) disks(c *call, to *pb.Configuration) (disks []*pb.Disk, err error) {
 	for i, d := range m.BlockDeviceMappings {
-		switch member := fmt.Sprintf("BlockDeviceMappings.%d.Ebs.", i+1); {
+		member := fmt.Sprintf("BlockDeviceMappings.%d.Ebs.", i+1)
+		if d.Ebs != nil && d.Ebs.Encrypted != nil && *d.Ebs.Encrypted {
+			if !c.AcceptEncrypted {
+				return nil, dialects.Refuse(member+"Encrypted", "is not supported; if the hosts encrypt their disks, set dialects.accept-encrypted")
+			}
+			c.Keep(to, member+"Encrypted", "true")
+		}
+		switch {
 		case d.Ebs == nil:
-		case d.Ebs.Encrypted != nil && *d.Ebs.Encrypted:
-			return nil, dialects.Refuse(member+"Encrypted", "is not supported")
 		case !d.isDataDisk():
 			if d.Ebs.VolumeSize != nil {
 				c.Keep(to, member+"VolumeSize", strconv.Itoa(int(*d.Ebs.VolumeSize)))

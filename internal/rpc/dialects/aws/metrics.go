@@ -14,6 +14,7 @@ const (
 	metricMinute         = 60 // seconds
 	metricGroupDimension = "AutoScalingGroupName"
 	metricAWSPrefix      = "AWS/"
+	metricUnmeasured     = "unmeasured/" // makes a pushed metric of one that only AWS has
 )
 
 // metricOfAWS is a metric of AWS that a native source measures.
@@ -102,6 +103,16 @@ type metricSelector struct {
 	Statistic             string            `as:"spelling"`
 }
 
+func (s metricSelector) predefined() metricOfAWS {
+	return metricFind(func(k metricOfAWS) bool { return k.namespace == s.Namespace && k.name == s.MetricName })
+}
+
+// isUnmeasured reports whether only AWS has the metric. Its services have capitals, unlike the sources in metricSelectorOf.
+func (s metricSelector) isUnmeasured() bool {
+	service, ofAWS := strings.CutPrefix(s.Namespace, metricAWSPrefix)
+	return ofAWS && service != strings.ToLower(service) && s.predefined().source == ""
+}
+
 // metricSplit returns the group that dimensions name, and the others as they follow the name of a pushed metric.
 func metricSplit(dimensions []metricDimension) (group, others string) {
 	var parts []string
@@ -119,7 +130,7 @@ func metricSplit(dimensions []metricDimension) (group, others string) {
 // native returns the metric of a group, and the divisor of its values. Errors name members that begin with prefix.
 func (s metricSelector) native(prefix, statistic, group string, period int32) (*pb.Metric, float64, error) {
 	named, others := metricSplit(s.Dimensions)
-	k := metricFind(func(k metricOfAWS) bool { return k.namespace == s.Namespace && k.name == s.MetricName })
+	k := s.predefined()
 	m, err := &pb.Metric{Source: k.source, Name: k.native}, error(nil)
 	switch m.Statistic, err = metricStatistics.Parse(prefix+"Statistic", statistic); {
 	case err != nil:

@@ -49,10 +49,10 @@ func putMetricData(ctx context.Context, c *call, in struct {
 	for _, d := range in.MetricData {
 		group, others := metricSplit(d.Dimensions)
 		switch {
-		case group == "":
-			return none{}, dialects.Refuse("MetricData.Dimensions", "must have %s: metrics belong to a group", metricGroupDimension)
 		case (d.Value == nil) == (len(d.Values) == 0):
 			return none{}, dialects.Refuse("MetricData.Value", "or Values is required, but not both")
+		case group == "": // no alarm or policy can read it
+			continue
 		case d.Value != nil:
 			d.Values = []float64{*d.Value}
 		}

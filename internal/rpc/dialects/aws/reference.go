@@ -1,6 +1,7 @@
 package aws
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -154,8 +155,9 @@ type launchKey struct {
 }
 
 type launchNames struct {
-	launchConfiguration, instanceType string
-	template                          *launchTemplateSpecification
+	launchConfiguration, instanceType, image string
+	tags                                     []ec2Tag // of instances
+	template                                 *launchTemplateSpecification
 }
 
 // configurationsOf reads the configurations of the namespace. It finds none if the key may not read them.
@@ -173,7 +175,7 @@ func configurationsOf(ctx context.Context, c *call) (configurations, error) {
 	return all, dialects.Unless(err, autoscaling.PermissionDenied)
 }
 
-// names reads an earlier version once for all of its instances. If that fails, they lack only the instance type.
+// names reads an earlier version once for all of its instances. If that fails, they lack only its type, image and tags.
 func (all configurations) names(key launchKey) launchNames {
 	names, known := all.versions[key]
 	m := all.newest[key.id]
@@ -184,6 +186,7 @@ func (all configurations) names(key launchKey) launchNames {
 	if number > 0 {
 		if version, err := all.read(m, number); err == nil {
 			number, names.instanceType = templateNumber(c, version), c.InstanceType(version)
+			names.image, names.tags = cmp.Or(c.Image(version), key.id), instanceTagsOf(c, version)
 		}
 	}
 	if isLaunchConfiguration(c, m) {
@@ -213,12 +216,8 @@ func (all configurations) ofGroup(g *pb.Group) (launchConfigurationName string, 
 }
 
 // ofInstance returns a template that the instances of one version share.
-func (all configurations) ofInstance(
-	i *pb.Instance,
-) (launchConfigurationName string, template *launchTemplateSpecification, instanceType string) {
+func (all configurations) ofInstance(i *pb.Instance) launchNames {
 	names := all.names(launchKey{dialects.LastID(i.GetConfiguration().GetName()), i.GetConfiguration().GetVersion()})
-	if instanceType = i.GetInstanceType(); instanceType == "" {
-		instanceType = names.instanceType
-	}
-	return names.launchConfiguration, names.template, instanceType
+	names.instanceType = cmp.Or(i.GetInstanceType(), names.instanceType)
+	return names
 }

@@ -25,7 +25,7 @@ type templateData struct {
 	SecurityGroupIds  []string              `in:"SecurityGroupId" out:"securityGroupIdSet" as:"kept,omitempty"`
 	SecurityGroups    []string              `in:"SecurityGroup" out:"securityGroupSet" as:"kept,omitempty"`
 	NetworkInterfaces []templateInterface   `in:"NetworkInterface" out:"networkInterfaceSet" as:"kept,omitempty"`
-	TagSpecifications []ec2TagSpecification `in:"TagSpecification" out:"tagSpecificationSet" as:"kept,omitempty"`
+	TagSpecifications []ec2TagSpecification `in:"TagSpecification" out:"tagSpecificationSet" as:"spelling,omitempty"`
 
 	IamInstanceProfile    *struct{ Arn, Name string }    `as:"kept"`
 	CreditSpecification   *struct{ CpuCredits string }   `as:"kept"`
@@ -36,6 +36,8 @@ type templateData struct {
 	EnclaveOptions        *launchSwitch                  `as:"kept"` // only if it is off
 	MetadataOptions       *launchMetadataOptions         `as:"kept"`
 	PrivateDnsNameOptions *templateHostnames             `as:"kept"`
+
+	CapacityReservationSpecification *capacityReservation `as:"kept"`
 }
 
 type ec2Placement struct{ AvailabilityZone, Tenancy string }
@@ -58,6 +60,9 @@ func (t templateContent) write(ctx context.Context, c *call, to *pb.Configuratio
 	d := t.LaunchTemplateData
 	if d.EnclaveOptions != nil && d.EnclaveOptions.Enabled != nil && *d.EnclaveOptions.Enabled {
 		return dialects.Refuse("LaunchTemplateData.EnclaveOptions", "is not supported")
+	}
+	if r := d.CapacityReservationSpecification; r != nil && !selects([]string{"", "open", "none"}, r.CapacityReservationPreference) {
+		return dialects.Refuse("LaunchTemplateData.CapacityReservationSpecification", "must have the preference open or none")
 	}
 	if d.Placement != nil {
 		if err := launchCheckTenancy("LaunchTemplateData.Placement.Tenancy", d.Placement.Tenancy); err != nil {

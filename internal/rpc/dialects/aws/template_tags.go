@@ -37,6 +37,18 @@ func templateTagsOf(c *call, m *pb.Configuration) []ec2Tag {
 	return t.Tags
 }
 
+// instanceTagsOf returns the tags that a version of a template has for instances.
+func instanceTagsOf(c *call, m *pb.Configuration) (tags []ec2Tag) {
+	var sent struct{ TagSpecifications []ec2TagSpecification }
+	c.Recall(m, &sent)
+	for _, s := range sent.TagSpecifications {
+		if s.ResourceType == "instance" {
+			tags = append(tags, s.Tags...)
+		}
+	}
+	return tags
+}
+
 // ec2TagsOf returns tags in the order of their keys.
 func ec2TagsOf(values map[string]string) []ec2Tag {
 	return dialects.Map(slices.Sorted(maps.Keys(values)), func(key string) ec2Tag { return ec2Tag{key, values[key]} })
@@ -68,7 +80,7 @@ type ec2Success struct{ Return bool }
 func (r ec2Resources) templates(ctx context.Context, c *call) (all []*pb.Configuration, err error) {
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(r.Resources))) {
 		if !strings.HasPrefix(id, "lt-") {
-			return nil, dialects.Refuse("the resource "+id, "is not a launch template; only those have tags in EC2").WithCode("InvalidID")
+			return nil, dialects.Refuse("the resource "+id, "is not a launch template; instances get the tags of theirs, and of their group").WithCode("InvalidID")
 		}
 		m, err := findTemplate(ctx, c, id, "")
 		if err != nil {
@@ -142,19 +154,41 @@ func describeTemplateTags(ctx context.Context, c *call, in ec2Query) (out templa
 	}
 	ids := slices.IndexFunc(in.Filters, func(f ec2Filter) bool { return f.Name == "resource-id" })
 	if ids < 0 {
-		return out, dialects.Refuse("the filter resource-id", "is required, with the ids of launch templates")
+		return out, dialects.Refuse("the filter resource-id", "is required, with the ids of launch templates or instances")
 	}
-	all, err := ec2Resources{in.Filters[ids].Values}.templates(ctx, c)
+	rows, err := tagRowsOf(ctx, c, in.Filters[ids].Values)
 	if err != nil {
 		return out, err
 	}
-	for _, m := range all {
-		for _, t := range templateTagsOf(c, m) {
-			if row := (templateTagRow{templateID(m), "launch-template", t}); matches(row) {
-				out.Tags = append(out.Tags, row)
-			}
+	rows = slices.DeleteFunc(rows, func(row templateTagRow) bool { return !matches(row) })
+	out.Tags, out.NextToken, err = offsetPage(rows, in.MaxResults, in.NextToken)
+	return out, err
+}
+
+// tagRowsOf returns the tags of templates and instances.
+func tagRowsOf(ctx context.Context, c *call, ids []string) (rows []templateTagRow, _ error) {
+	var instances, others []string
+	for _, id := range ids {
+		if strings.HasPrefix(id, "i-") {
+			instances = append(instances, id)
+		} else {
+			others = append(others, id)
 		}
 	}
-	out.Tags, out.NextToken, err = offsetPage(out.Tags, in.MaxResults, in.NextToken)
-	return out, err
+	templates, err := ec2Resources{others}.templates(ctx, c)
+	for _, m := range templates {
+		for _, t := range templateTagsOf(c, m) {
+			rows = append(rows, templateTagRow{templateID(m), "launch-template", t})
+		}
+	}
+	if err != nil || len(instances) == 0 {
+		return rows, err
+	}
+	page, err := ec2DescribeInstances(ctx, c, ec2InstanceQuery{InstanceIds: instances})
+	for _, r := range page.ReservationSet {
+		for _, t := range r.InstancesSet[0].TagSet {
+			rows = append(rows, templateTagRow{r.InstancesSet[0].InstanceId, "instance", t})
+		}
+	}
+	return rows, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc/dialects"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -20,13 +21,14 @@ type templateVersion struct {
 	VersionNumber  int32
 	CreateTime     time.Time
 	DefaultVersion bool
+	CreatedBy      string
 	templateContent
 }
 
 func templateVersionOf(c *call, m *pb.Configuration, number int32) templateVersion {
 	return templateVersion{
 		templateReference{templateID(m), c.NameOf(m)}, number, dialects.Time(cmp.Or(m.GetUpdateTime(), m.GetCreateTime())),
-		number == m.GetDefaultVersion(), templateContentOf(c, m),
+		number == m.GetDefaultVersion(), templateCreator, templateContentOf(c, m),
 	}
 }
 
@@ -110,6 +112,29 @@ type templateVersionPage struct {
 }
 
 func describeTemplateVersions(ctx context.Context, c *call, in templateVersionQuery) (out templateVersionPage, err error) {
+	isNumber := func(version string) bool { return version != templateLatest && version != templateDefault }
+	ofAllTemplates := in.templateReference == templateReference{} && len(in.Versions) > 0 && !slices.ContainsFunc(in.Versions, isNumber)
+	if !ofAllTemplates {
+		return in.describe(ctx, c)
+	}
+	templates, err := dialects.List(ctx, c, dialects.Query[*pb.Configuration]{
+		Parent: c.Namespace(), Size: cmp.Or(in.MaxResults, templatePageSize), Token: in.NextToken,
+		Keep: func(m *pb.Configuration) bool { return !isLaunchConfiguration(c, m) },
+	})
+	in.MaxResults, in.NextToken, out.NextToken = 0, "", templates.Next
+	for _, m := range templates.Rows {
+		in.LaunchTemplateId = templateID(m)
+		page, err := in.describe(ctx, c)
+		if dialects.Unless(err, autoscaling.NotFound) != nil {
+			return out, err
+		}
+		out.LaunchTemplateVersions = append(out.LaunchTemplateVersions, page.LaunchTemplateVersions...)
+	}
+	return out, err
+}
+
+// describe returns versions of the template that the query names.
+func (in templateVersionQuery) describe(ctx context.Context, c *call) (out templateVersionPage, err error) {
 	matches, err := ec2Fields[*pb.Configuration]{
 		"image-id":           c.Image,
 		"instance-type":      func(m *pb.Configuration) string { return launchMachineOf(c, m).InstanceType },

@@ -19,8 +19,12 @@ func (r templateReference) find(ctx context.Context, c *call) (*pb.Configuration
 	return findTemplate(ctx, c, r.LaunchTemplateId, r.LaunchTemplateName)
 }
 
+// templateCreator stands for all callers. The audit log has the real one.
+const templateCreator = "arn:aws:iam::" + dialects.Account + ":root"
+
 type templateSummary struct {
 	templateReference
+	CreatedBy                                 string
 	CreateTime                                time.Time
 	DefaultVersionNumber, LatestVersionNumber int32
 	Tags                                      []ec2Tag `out:"tagSet" as:"omitempty"`
@@ -30,7 +34,7 @@ type templateResult struct{ LaunchTemplate templateSummary }
 
 func templateSummaryOf(c *call, m *pb.Configuration) templateSummary {
 	return templateSummary{
-		templateReference{templateID(m), c.NameOf(m)}, dialects.Time(m.GetCreateTime()),
+		templateReference{templateID(m), c.NameOf(m)}, templateCreator, dialects.Time(m.GetCreateTime()),
 		m.GetDefaultVersion(), templateNumber(c, m), templateTagsOf(c, m),
 	}
 }
