@@ -153,7 +153,7 @@ test-console: ## Test the web console in a browser, against three nodes; a part 
 
 .PHONY: test-dialects
 test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own clients; a part of test-real (root; installs the clients).
-	tools/install.sh aws-clients python3-boto3
+	tools/install.sh aws-clients python3-boto3 prometheus ip
 	test/dialects/run.sh $(TEST) -count=1 -parallel 10 .
 
 .PHONY: soak

@@ -33,12 +33,12 @@ for program; do
 		;;
 	aws-clients) # for test/dialects, which skips what is missing unless CI is set
 		clients=${AS_CLIENTS:-/opt/aws-clients}
-		[ -x "$clients/bin/aws" ] && continue
+		[ -x "$clients/bin/ansible" ] && continue
 		if command -v micromamba >/dev/null; then
 			micromamba create -y -q -p "$clients" -c conda-forge \
-				opentofu=1.11.5 terraform-provider-aws=6.46.0 awscli=2.36.47 boto3=1.43.107
+				opentofu=1.11.5 terraform-provider-aws=6.46.0 awscli=2.36.47 boto3=1.43.107 ansible=13.4.0
 		else
-			echo "OpenTofu, the aws CLI and boto3 come from conda-forge: install micromamba" >&2
+			echo "OpenTofu, Ansible, the aws CLI and boto3 come from conda-forge: install micromamba" >&2
 		fi
 		continue
 		;;

@@ -17,7 +17,8 @@ import (
 func TestOpenTofuManagesTheExample(t *testing.T) {
 	t.Parallel()
 	w := start(t)
-	tofu, u := newOpenTofu(w), awsUser{w, w.goSDK(w.awsConfig(w.key))}
+	files, _ := filepath.Glob("../../examples/terraform/*.tf")
+	tofu, u := newOpenTofu(w, files...), awsUser{w, w.goSDK(w.awsConfig(w.key))}
 	const web, workers = `{"AutoScalingGroupNames": ["web"]}`, `{"AutoScalingGroupNames": ["Shop Workers"]}`
 	describe := func(group string) output { return u.call("autoscaling.DescribeAutoScalingGroups", group) }
 
@@ -99,13 +100,13 @@ var onlyInTerraform = []string{
 	"wait_for_capacity_timeout", "wait_for_elb_capacity",
 }
 
-// openTofu works on a copy of the example, with the provider from a mirror on disk.
+// openTofu works on copies of files, with the provider from a mirror on disk.
 type openTofu struct {
 	*world
 	program, dir string
 }
 
-func newOpenTofu(w *world) openTofu {
+func newOpenTofu(w *world, files ...string) openTofu {
 	const source, version = "mirror.invalid/hashicorp/aws", "6.46.0"
 	o := openTofu{w, w.installed("bin/tofu"), w.TempDir()}
 	platform, mirror := runtime.GOOS+"_"+runtime.GOARCH, w.TempDir()
@@ -118,7 +119,6 @@ func newOpenTofu(w *world) openTofu {
 	w.must(os.Symlink(provider[0], filepath.Join(mirrored, filepath.Base(provider[0]))))
 	o.write("tofurc", fmt.Sprintf("provider_installation {\n  filesystem_mirror {\n    path = %q\n  }\n}\n", mirror))
 	o.write("terraform.tfvars", fmt.Sprintf("endpoint = %q\n", w.endpoint))
-	files, _ := filepath.Glob("../../examples/terraform/*.tf")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		w.must(err)

@@ -35,8 +35,11 @@ var binaries = os.Getenv("AS_BINARIES")
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
-	if binaries != "" {
+	if os.Getenv(isolatedMark) != "" {
 		return m.Run()
+	}
+	if binaries != "" {
+		return runIsolated()
 	}
 	var err error
 	if binaries, err = os.MkdirTemp("", "as-test-binaries-"); err != nil {
@@ -49,7 +52,7 @@ func run(m *testing.M) int {
 		fmt.Fprintf(os.Stderr, "%s: %v\n%s", build, err, out)
 		return 1
 	}
-	return m.Run()
+	return runIsolated()
 }
 
 // settings are those of every node. Each cluster has its own range of loopback addresses for processes.
@@ -72,6 +75,7 @@ dialects:
   compute: sim
   balancer: edge
   access-list: files
+  accept-encrypted: true
   aliases:
     us-east-1a: a
     us-east-1b: b
