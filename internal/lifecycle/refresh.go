@@ -145,6 +145,19 @@ func launchesCanaries(g *autoscaling.Group, a *autoscaling.Activity) bool {
 	return a.Kind == autoscaling.Refresh || g.Refresh.Owed > 0
 }
 
+// WarmingUp returns the canaries of a refresh that has a warm-up.
+func WarmingUp(r fsm.Reader, g *autoscaling.Group) (found []*autoscaling.Instance) {
+	if !g.Refresh.HasCanaries() || g.Refresh.Warmup == 0 {
+		return nil
+	}
+	for i := range r.InstancesSince(g.UID, g.Refresh.StartTime) {
+		if i.Canary {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
 // owesCapacity reports whether the group's next launch completes a wave, and so differs from its other launches.
 func owesCapacity(g *autoscaling.Group) bool {
 	return g.Refresh.Advances() && g.Refresh.Owed > 0 && !g.Refresh.Promoted

@@ -107,7 +107,10 @@ func PickVictims(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bool)
 		return pickSurplus(r, load, g, a.ToRemove)
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, NewestLaunchFirst: a.Trigger.Kind == autoscaling.TriggerRule}
-	rules.Staying = r.StayingOnHost
+	rules.Staying, rules.Spare = r.StayingOnHost, map[autoscaling.InstanceID]bool{}
+	for _, i := range WarmingUp(r, g) {
+		rules.Spare[i.ID] = i.Protected && i.Served // it may have taken a job
+	}
 	return placement.PickVictims(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove)
 }
 

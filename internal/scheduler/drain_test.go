@@ -274,3 +274,20 @@ func TestDrainUsesRoomThatAnotherGroupFrees(t *testing.T) {
 		f.eventually(30*time.Second, "web on h2", func() bool { return f.onHosts() == "map[h2:2]" })
 	})
 }
+
+func TestForcedDrainDoesNotWaitForTheWarmupOfARefresh(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f, g := twoHosts(t, 9)
+		defer func() { f.resign() }()
+		time.Sleep(time.Hour)
+		f.must(func(tx *fsm.Tx) error {
+			tx.RaiseStateLevel(fsm.StateLevel, "test")
+			name := control.GroupName{Namespace: "default", ID: "web"}
+			_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: name, All: true, Fast: true, Warmup: time.Hour})
+			return err
+		})
+		f.eventually(time.Minute, "a wave warms up", func() bool { return f.inState(g, autoscaling.InService) > 4 })
+		f.drain("h1", func(r *control.DrainHostRequest) { r.Force, r.Deadline = true, f.Now().Add(time.Minute) })
+		f.eventually(5*time.Minute, "h1 is empty", func() bool { return !strings.Contains(f.onHosts(), "h1") })
+	})
+}

@@ -168,6 +168,9 @@ func (w *gap) findSurplus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Ti
 		w.wake = until
 		return
 	}
+	if len(lifecycle.WarmingUp(r, g)) > 0 {
+		return // they may count for more than those that left, but do not serve yet
+	}
 	if s.removable < s.excess {
 		w.add(autoscaling.ConditionAboveDesired, "PROTECTED", note.SurplusStays(s.excess-s.removable))
 	}

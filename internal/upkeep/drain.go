@@ -44,7 +44,7 @@ func (d drains) forces(g *autoscaling.Group, i *autoscaling.Instance, now autosc
 	}
 	h := d[hostKey{i.Provider, i.Host}]
 	return h != nil && h.Drain.Forces(now) && (i.State == autoscaling.Standby || g.State == autoscaling.GroupPaused ||
-		g.Refresh.Is(autoscaling.RefreshCanary) ||
+		g.Refresh.HasCanaries() ||
 		lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessTerminate))
 }
 

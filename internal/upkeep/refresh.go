@@ -227,7 +227,7 @@ func (d *refreshDecision) endWait() *RefreshStep {
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.
 func (d *refreshDecision) blocked() *RefreshStep {
 	why := d.describeBlock()
-	if limit := d.f.ProgressTime.Add(stallTimeout + 2*d.f.Warmup); d.now < limit {
+	if limit := d.f.ProgressTime.Add(stallTimeout + 3*d.f.Warmup); d.now < limit {
 		d.wakeAt(limit)
 	} else if d.launching == nil && d.f.WaitTime == 0 && !d.hasProgressed(d.f) {
 		return d.fail(note.RefreshStalled(why))

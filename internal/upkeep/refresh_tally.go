@@ -81,14 +81,14 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 }
 
 // addWarmup notes when an instance that the refresh relies on has warmed up: one of its waves, or one that was launched
-// around its start, as in place of a cancelled wave. Later scale-outs could hold it up for ever.
+// within about a warm-up of its last progress, as in place of a lost one. Later launches could hold it up for ever.
 func (t *RefreshTally) addWarmup(i *autoscaling.Instance) {
 	f := t.f
 	warmsUp := f.Warmup > 0 && f.HasCanaries() && i.State == autoscaling.InService
 	if !warmsUp {
 		return
 	}
-	if isEarly := i.CreateTime < max(f.StartTime, f.RollbackTime).Add(time.Minute); i.Canary || isEarly {
+	if isEarly := i.CreateTime < f.ProgressTime.Add(f.Warmup+time.Minute); i.Canary || isEarly {
 		t.warmTime = max(t.warmTime, i.StateTime.Add(f.Warmup))
 	}
 }

@@ -74,3 +74,42 @@ func (d deployment) inServiceFor(least time.Duration) (count int) {
 	}
 	return count
 }
+
+// warmingDeployment has begun a refresh to the image, without other waits than a warm-up of 4 minutes.
+func warmingDeployment(t *testing.T, group, image string) deployment {
+	d := newDeployment(t, group, func(r *autoscaling.Rollout) { r.OnChange, r.CheckpointDelay, r.BakeTime = false, 0, 0 })
+	d.apply(image)
+	d.run("advance 4m")
+	d.refreshWithWarmup(4 * time.Minute)
+	return d
+}
+
+func TestAWaveWaitsForTheRelaunchOfALostInstance(t *testing.T) {
+	d := warmingDeployment(t, "desired=6 min-healthy=50 max-healthy=100", "v2")
+	d.run("advance 4m")
+	d.run("advance 3m; remove web instances=i8,i9,ia; set-desired web 6")
+	if warm := d.inServiceFor(4 * time.Minute); warm < 3 {
+		t.Fatalf("%d instances are warm", warm)
+	}
+	d.run("advance 4m")
+	d.run("advance 4m")
+	d.want("1 SUCCESSFUL: 6×v2, launches v2")
+}
+
+func TestAHeavierInstanceMakesNoSurplusUntilItIsWarm(t *testing.T) {
+	d := warmingDeployment(t, "desired=2 min-healthy=50 max-healthy=100", "v2 types=two:2")
+	d.want("1 CANARY: 1×v1 1×v2, launches v1")
+	d.run("advance 4m")
+	d.want("1 SUCCESSFUL: 1×v2, launches v2")
+}
+
+func TestScaleInSparesAProtectedInstanceThatWarmsUp(t *testing.T) {
+	d := warmingDeployment(t, "desired=2 min-healthy=50 max-healthy=100", "v2")
+	d.run("advance 4m")
+	d.run("protect web i4; set-desired web 1")
+	if i := d.InstanceNamed("i4"); i.State != autoscaling.InService {
+		t.Fatalf("it is %s", i.State)
+	}
+	d.run("advance 4m")
+	d.want("1 SUCCESSFUL: 1×v2, launches v2")
+}
