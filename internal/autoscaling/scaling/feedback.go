@@ -13,7 +13,7 @@ const (
 	// Requests have risen if they exceed risenFactor times the former rate by risenRate a second.
 	risenFactor = 1.2
 	risenRate   = 0.5
-	// After longestStartup, a version that needs more CPU for the same requests is taken to be more expensive.
+	// After longestStartup, more CPU for the same requests is a more expensive version, or work that no pool counts.
 	longestStartup = 2 * time.Minute
 )
 
@@ -55,6 +55,6 @@ func (s *startup) explains(o *Observation, period time.Duration) bool {
 	}
 	s.warmingFor += period
 	hasRisen := o.Requests > risenFactor*s.requests+risenRate
-	isOverdue := o.Requests > 0 && s.warmingFor > longestStartup
+	isOverdue := s.warmingFor > longestStartup
 	return o.CountsRequests && !hasRisen && !isOverdue
 }

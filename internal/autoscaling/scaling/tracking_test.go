@@ -200,9 +200,9 @@ func TestTheCPUOfStartingInstancesIsNoLoadUnlessRequestsSaySo(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after float64
 		counted       bool
-		growsAt       int // the period; -1: never
+		growsAt       int // the period
 	}{
-		"idle":              {0, 0, true, -1},
+		"work from a queue": {0, 0, true, 8},
 		"more requests":     {5, 10, true, 0},
 		"the first ones":    {0, 5, true, 0},
 		"as many as before": {5, 5.5, true, 8},
