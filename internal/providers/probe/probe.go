@@ -159,6 +159,10 @@ func (r Request) send(ctx context.Context, address string) error {
 	}
 	if r.Scheme != Direct && got.code/100 == 4 {
 		got, err = get(ctx, address, r.DirectHost, r.Path, Direct)
+	} else if r.Host != r.DirectHost && got.code/100 == 5 { // the path may be one of the default virtual host
+		if direct, _ := get(ctx, address, r.DirectHost, r.Path, Direct); direct.code/100 == 2 {
+			return nil
+		}
 	}
 	switch {
 	case err != nil:

@@ -15,6 +15,10 @@ func insistsOnHTTPS(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("X-Forwarded-For") != "" || r.Host == "shop.test" {
 			w.WriteHeader(http.StatusForbidden)
 		}
+	case r.URL.Path == "/default-host":
+		if r.Host == "shop.test" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
 	case r.Header.Get("X-Forwarded-Proto") != "https":
 		http.Redirect(w, r, "https://shop.test"+r.URL.Path, http.StatusMovedPermanently)
 	case r.Host != "shop.test", r.Header.Get("X-Forwarded-Host") != r.Host, r.Header.Get("X-Forwarded-For") != "127.0.0.1":
@@ -31,15 +35,16 @@ func TestCheckLooksLikeAClientsRequest(t *testing.T) {
 	defer program.Close()
 	const passes, fails = "<nil>", "GET /broken answered 503 Service Unavailable"
 	for request, want := range map[Request]string{
-		{Path: "/up", Host: "shop.test", Scheme: HTTPS}:         passes,
-		{Path: "/up", Host: "shop.test", Scheme: Unknown}:       passes,
-		{Path: "/internal", Host: "shop.test", Scheme: Unknown}: passes,
-		{Path: "/broken", Host: "shop.test", Scheme: HTTPS}:     fails,
-		{Path: "/broken", Host: "shop.test", Scheme: Unknown}:   fails,
-		{Path: "/broken", Host: "shop.test", Scheme: Direct}:    "redirected",
-		{Path: "/up", Host: "shop.test", Scheme: HTTP}:          "redirected",
-		{Path: "/missing", Host: "shop.test", Scheme: HTTPS}:    "redirected",
-		{Path: "/up", Scheme: HTTPS}:                            "redirected",
+		{Path: "/up", Host: "shop.test", Scheme: HTTPS}:             passes,
+		{Path: "/up", Host: "shop.test", Scheme: Unknown}:           passes,
+		{Path: "/internal", Host: "shop.test", Scheme: Unknown}:     passes,
+		{Path: "/default-host", Host: "shop.test", Scheme: Unknown}: passes,
+		{Path: "/broken", Host: "shop.test", Scheme: HTTPS}:         fails,
+		{Path: "/broken", Host: "shop.test", Scheme: Unknown}:       fails,
+		{Path: "/broken", Host: "shop.test", Scheme: Direct}:        "redirected",
+		{Path: "/up", Host: "shop.test", Scheme: HTTP}:              "redirected",
+		{Path: "/missing", Host: "shop.test", Scheme: HTTPS}:        "redirected",
+		{Path: "/up", Scheme: HTTPS}:                                "redirected",
 	} {
 		if got := fmt.Sprint(Check(t.Context(), program.Listener.Addr().String(), request, time.Minute)); got != want {
 			t.Errorf("%+v: got %s, want %s", request, got, want)
