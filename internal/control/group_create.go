@@ -154,9 +154,10 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 		return err
 	}
 	if was == nil || attachmentsChanged(g, was) {
-		spec := &autoscaling.Group{GroupSpec: g.GroupSpec}
+		spec := new(*g)
+		spec.Kept = nil
 		if was != nil && slices.EqualFunc(g.Balancers, was.Balancers, autoscaling.BalancerRef.Equal) {
-			spec.Kept = g.Kept // an earlier version can be named again without its port
+			keepProgramSettings(tx, was, spec) // a version can be named again without its port
 		}
 		if problem := lifecycle.CheckAttachments(o.Platform, spec, v); problem != nil {
 			return problem

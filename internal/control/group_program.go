@@ -27,7 +27,8 @@ func keepProgramSettings(tx *fsm.Tx, was, g *autoscaling.Group) {
 		g.Kept = nil
 		return
 	}
-	justWritten := tx.Now() < tx.Configuration(named.Configuration).UpdateTime.Add(deployWindow)
+	isPinned := g.Configuration.Version != 0
+	justWritten := !isPinned && tx.Now() < tx.Configuration(named.Configuration).UpdateTime.Add(deployWindow)
 	deploys := justWritten || g.Configuration != was.Configuration || g.Refresh.Advances()
 	var kept []autoscaling.KeptSettings
 	for _, v := range versionsInUse(tx.Reader, g, named) {

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 )
@@ -153,4 +154,35 @@ func TestNoSettingsAreKeptDuringAnUpgrade(t *testing.T) {
 	d.run("configuration web ports=80 image=v1; group web min=1 max=2 configuration=web pools=edge/web")
 	d.deployPort90()
 	d.wantTargets("v1:90/new")
+}
+
+func TestAVersionThatTheGroupDoesNotNameIsNoDeploy(t *testing.T) {
+	d := onPort80(t)
+	d.edit(func(g *autoscaling.GroupSpec) { g.Rollout = nil })
+	d.apply("v2")
+	d.edit(func(g *autoscaling.GroupSpec) { g.Configuration.Version = 2 })
+	d.run("advance 1h")
+	d.apply("v3")
+	d.route(80, "/new")
+	d.Drive()
+	d.wantTargets("v1:80/new")
+}
+
+func TestKeptSettingsDoNotHideAWrongProbe(t *testing.T) {
+	d := onPort80(t)
+	d.Platform.Endpoints = true
+	d.deployPort90()
+	d.edit(func(g *autoscaling.GroupSpec) { g.Configuration.Version = 1 })
+	err := d.Do(func(tx *fsm.Tx) error {
+		_, err := d.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, webGroup, func(g *autoscaling.GroupSpec) {
+			g.HealthCheck.Types = []autoscaling.HealthType{autoscaling.HealthProbe}
+			g.HealthCheck.Probe = &autoscaling.Probe{
+				Port: 70, Interval: time.Minute, Timeout: time.Second, HealthyThreshold: 1, UnhealthyThreshold: 1,
+			}
+		}))
+		return err
+	})
+	if !strings.Contains(fmt.Sprint(err), "70") {
+		t.Errorf("a probe of a port that no version lists: %v", err)
+	}
 }
