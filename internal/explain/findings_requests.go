@@ -19,6 +19,7 @@ const (
 	minFailures  = 5   // fewer may be one client's bad luck
 	failingShare = 0.1 // of all requests, for a warning
 	outageShare  = 0.9 // for an error
+	minOutage    = 50  // errors; fewer may be one broken page of a quiet site
 )
 
 // Requests are about how many requests the pools of a group have counted in the last RequestWindow.
@@ -66,7 +67,7 @@ func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 	case seen.Unanswered > failed/2:
 		found.Cause = "clients gave up before a response came, so instances hang or are overloaded"
 	}
-	if seen.Errors >= outageShare*all { // clients of long polls give up although nothing is wrong
+	if seen.Errors >= max(minOutage, outageShare*all) { // clients of long polls give up although nothing is wrong
 		found.Severity = Error
 	}
 	f.add(found)
