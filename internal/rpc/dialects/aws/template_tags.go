@@ -80,7 +80,8 @@ type ec2Success struct{ Return bool }
 func (r ec2Resources) templates(ctx context.Context, c *call) (all []*pb.Configuration, err error) {
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(r.Resources))) {
 		if !strings.HasPrefix(id, "lt-") {
-			return nil, dialects.Refuse("the resource "+id, "is not a launch template; instances get the tags of theirs, and of their group").WithCode("InvalidID")
+			return nil, dialects.Refuse("the resource "+id, "is not a launch template; instances get the tags of theirs, and of their group").
+				WithCode("InvalidID")
 		}
 		m, err := findTemplate(ctx, c, id, "")
 		if err != nil {

@@ -169,7 +169,8 @@ func describeAlarms(ctx context.Context, c *call, in struct {
 	rows, page, err := describe(ctx, c, alarms, in.paging, strings.Fields(in.AlarmTaskId), dialects.Query[*pb.AlarmTask]{
 		Parent: within(c, in.ScalingGroupId), Keep: func(native *pb.AlarmTask) bool {
 			a := alarmOf(c, native)
-			return dialects.Passes(a.State, in.State) && dialects.Passes(a.MetricType, in.MetricType) && dialects.Passes(a.MetricName, in.MetricName) &&
+			return dialects.Passes(a.State, in.State) && dialects.Passes(a.MetricType, in.MetricType) &&
+				dialects.Passes(a.MetricName, in.MetricName) &&
 				(in.IsEnable == nil || *in.IsEnable == a.Enable)
 		},
 	})

@@ -214,7 +214,9 @@ func describeConfigurations(ctx context.Context, c *call, in struct {
 	ScalingConfigurationNames []string `in:"ScalingConfigurationName"`
 },
 ) (configurationList, error) {
-	query := dialects.Query[*pb.Group]{Parent: c.Namespace(), Keep: func(g *pb.Group) bool { return dialects.Passes(idOf(g.Name), in.ScalingGroupId) }}
+	query := dialects.Query[*pb.Group]{Parent: c.Namespace(), Keep: func(g *pb.Group) bool {
+		return dialects.Passes(idOf(g.Name), in.ScalingGroupId)
+	}}
 	page, err := dialects.List(ctx, c, query)
 	if err != nil {
 		return configurationList{}, err

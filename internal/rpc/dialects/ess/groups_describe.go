@@ -57,8 +57,9 @@ func describeGroups(ctx context.Context, c *call, in struct {
 			var kept struct{ ResourceGroupId string }
 			c.Recall(g, &kept)
 			lacks := func(t tag) bool { value, has := g.Labels[t.Key]; return !has || !dialects.Passes(value, t.Value) }
-			return dialects.Passes(c.NameOf(g), in.ScalingGroupName) && dialects.Passes(c.NameOf(g), in.ScalingGroupNames...) && dialects.Passes("ECS", in.GroupType) &&
-				dialects.Passes(kept.ResourceGroupId, in.ResourceGroupId) && !slices.ContainsFunc(in.Tags, lacks)
+			return dialects.Passes(c.NameOf(g), in.ScalingGroupName) && dialects.Passes(c.NameOf(g), in.ScalingGroupNames...) &&
+				dialects.Passes("ECS", in.GroupType) && dialects.Passes(kept.ResourceGroupId, in.ResourceGroupId) &&
+				!slices.ContainsFunc(in.Tags, lacks)
 		},
 	})
 	out = groupList{page, dialects.Map(rows, func(g *pb.Group) group { return groupOf(c, g) })}

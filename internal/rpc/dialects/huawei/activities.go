@@ -65,7 +65,8 @@ func listActivities(ctx context.Context, c *call, in struct {
 	if in.LogId+in.Type+in.Status != "" || !in.StartTime.IsZero() || !in.EndTime.IsZero() {
 		q.Keep = func(a *pb.Activity) bool {
 			start := a.GetStartTime().AsTime().Truncate(time.Second) // as responses have it
-			return dialects.Passes(a.GetUid(), in.LogId) && dialects.Passes(statusOf(a), in.Status) && (in.Type == "" || slices.Contains(types, typeOf(a))) &&
+			hasType := in.Type == "" || slices.Contains(types, typeOf(a))
+			return dialects.Passes(a.GetUid(), in.LogId) && dialects.Passes(statusOf(a), in.Status) && hasType &&
 				!start.Before(in.StartTime) && (in.EndTime.IsZero() || !start.After(in.EndTime))
 		}
 	}

@@ -98,7 +98,8 @@ func listPolicies(ctx context.Context, c *call, in policyQuery) (policyList, err
 	rules = slices.DeleteFunc(rules, func(r *pb.Rule) bool {
 		t := triggers[r.GetName()]
 		return r.GetSimple() == nil || !strings.Contains(c.NameOf(r), in.ScalingPolicyName) || !dialects.Passes(t.AlarmId, in.AlarmId) ||
-			!dialects.Passes(childID(r.GetName()), in.ScalingPolicyId) || !dialects.Passes(cmp.Or(t.ScalingPolicyType, "ALARM"), in.ScalingPolicyType)
+			!dialects.Passes(childID(r.GetName()), in.ScalingPolicyId) ||
+			!dialects.Passes(cmp.Or(t.ScalingPolicyType, "ALARM"), in.ScalingPolicyType)
 	})
 	info.TotalNumber = int32(len(rules))
 	describe := func(r *pb.Rule) policy { return describePolicy(c, r, triggers[r.GetName()]) }
