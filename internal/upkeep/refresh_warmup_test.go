@@ -113,3 +113,14 @@ func TestScaleInSparesAProtectedInstanceThatWarmsUp(t *testing.T) {
 	d.run("advance 4m")
 	d.want("1 SUCCESSFUL: 1×v2, launches v2")
 }
+
+func TestCancellingKeepsAProtectedInstanceThatWarmsUp(t *testing.T) {
+	d := newDeployment(t, "desired=2", func(r *autoscaling.Rollout) { r.OnChange = false })
+	d.apply("v2")
+	d.edit(func(g *autoscaling.GroupSpec) { g.NewInstancesProtected = true })
+	d.run("advance 1m")
+	d.refreshWithWarmup(time.Minute)
+	d.wantReason(d.call(d.Ops.CancelRefresh), "")
+	d.run("advance 10m")
+	d.want("1 CANCELLED: 1×v1 1×v2, launches v1, not rolled out")
+}

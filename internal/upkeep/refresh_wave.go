@@ -66,6 +66,17 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 }
 
 func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
+	if g.Refresh.Warmup > 0 && g.Refresh.Is(autoscaling.RefreshCancelled) {
+		for _, id := range ids {
+			tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
+				mayHaveJob := i.Canary && i.Protected && i.Served
+				if mayHaveJob {
+					i.Canary = false
+				}
+				return mayHaveJob
+			})
+		}
+	}
 	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
 		enteredService := i.Served && !i.Canary
 		return enteredService || !lifecycle.IsStaying(i)
