@@ -164,6 +164,7 @@ func (d *deploys) checkDip(was, is fsm.View, old, g *autoscaling.Group) {
 	least, _ := g.Maintenance.Percents()
 	floor := min(g.Desired, was.Counts(g.UID).Serving) - g.Dip() - (gone.Capacity() - 1)
 	switch serving := is.Counts(g.UID).Serving; {
+	case serving >= g.Desired && lifecycle.HasCondition(old, autoscaling.ConditionAboveDesired): // it was surplus
 	case least >= 100 || d.hasRoom(g):
 		d.fail("%s left in %s before its replacement served", gone.ID, old.Refresh.State)
 	case serving < floor:
@@ -227,7 +228,10 @@ func (d *deploys) checkWake(g *autoscaling.Group, wake autoscaling.Time) {
 		return // it polls
 	}
 	for _, due := range plan.Look(d.view().Reader, g.UID, at, plan.Outside{Traffic: d.traffic(g.UID)}).Decisions {
-		if due.Name == "warm pool" && wake != 0 && upkeep.MayHoldLaunches(d.view().Reader, g) {
+		waitsToLaunch := slices.Contains([]string{"instances", "convergence"}, due.Name) &&
+			d.view().Counts(g.UID).ByState[autoscaling.Initial] > 0
+		launches := due.Name == "warm pool" || waitsToLaunch
+		if launches && wake != 0 && upkeep.MayHoldLaunches(d.view().Reader, g) {
 			continue // the hold after early failures ends early if an instance lasts
 		}
 		d.fail("%s: the decision %q is due within %s, and no pass is planned for it", g.ID, due.Name, at.Sub(d.now))

@@ -114,10 +114,12 @@ func (d *refreshDecision) canary() *RefreshStep {
 		}
 	}
 	hasRoom := d.g.Desired == 0 || d.r.Counts(d.g.UID).Serving > 0
+	hasOnlyTarget := d.lacksSource() && d.capacity > 0
+	isSettled := d.steady || hasOnlyTarget
 	switch {
 	case serving > 0 && d.launching == nil:
 		return d.wait()
-	case d.steady && d.remaining == 0 && hasRoom, d.lacksSource() && d.remaining == 0 && d.capacity > 0:
+	case isSettled && d.remaining == 0 && hasRoom:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.lacksSource(): // the canary fills a gap
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
