@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,6 +35,9 @@ func TestEveryCommandThatExplainBuildsCanBeTyped(t *testing.T) {
 					continue // the source does not tell which
 				}
 				word := "3"
+				if takesDuration := slices.Contains(words, "--warmup"); takesDuration {
+					word = "3s"
+				}
 				if literal, is := arg.(*ast.BasicLit); is && literal.Value != `"MAX"` {
 					word = strings.Trim(literal.Value, `"`)
 				}
