@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers/configfile"
 	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/rpc/dialects/all"
@@ -122,5 +123,11 @@ func (n *Node) dialectHandler() rest.Claimant {
 	if len(n.config.Dialects.Enabled) == 0 {
 		return nil
 	}
-	return dialects.NewHandler(n.api, n.config.DialectConfig(), all.Dialects()...)
+	config := n.config.DialectConfig()
+	config.RejectsTypes = func(provider string) bool {
+		typed := autoscaling.Template{Provider: provider, InstanceTypes: []autoscaling.InstanceType{{Type: "any"}}}
+		field, ignored := n.platform.UnusedField(&typed)
+		return field != "" && !ignored
+	}
+	return dialects.NewHandler(n.api, config, all.Dialects()...)
 }

@@ -19,6 +19,10 @@ type Config struct {
 	InstanceTypes map[string]InstanceType
 	// AcceptEncrypted keeps requests of AWS for encrypted disks, without effect.
 	AcceptEncrypted bool
+	// RejectsTypes reports whether a compute provider takes only sizes. It may be nil.
+	RejectsTypes func(provider string) bool
+
+	fallbacks map[string]InstanceType // those of fallbackTypes that the operator has not defined
 }
 
 // InstanceType is the size of a machine.
@@ -27,8 +31,6 @@ type InstanceType struct{ CPUMillis, MemoryMiB int64 }
 // builtinTypes returns the clouds' common types with up to 16 cores.
 func builtinTypes() map[string]InstanceType {
 	types := map[string]InstanceType{
-		"t2.nano": {1000, 512}, "t2.micro": {1000, 1024}, "t2.small": {1000, 2048}, "t2.medium": {2000, 4096},
-		"t2.large": {2000, 8192}, "t2.xlarge": {4000, 16384}, "t2.2xlarge": {8000, 32768},
 		"t3.nano": {2000, 512}, "t3.micro": {2000, 1024}, "t3.small": {2000, 2048}, "t3.medium": {2000, 4096},
 		"t3.large": {2000, 8192}, "t3.xlarge": {4000, 16384}, "t3.2xlarge": {8000, 32768},
 		"s6.small.1": {1000, 1024}, "s6.medium.2": {1000, 2048}, "s6.medium.4": {1000, 4096},
@@ -42,9 +44,22 @@ func builtinTypes() map[string]InstanceType {
 	return types
 }
 
+// fallbackTypes returns the types that are sizes only for a provider that rejects types. Others rely on getting the name.
+func fallbackTypes() map[string]InstanceType {
+	return map[string]InstanceType{
+		"t2.nano": {1000, 512}, "t2.micro": {1000, 1024}, "t2.small": {1000, 2048}, "t2.medium": {2000, 4096},
+		"t2.large": {2000, 8192}, "t2.xlarge": {4000, 16384}, "t2.2xlarge": {8000, 32768},
+	}
+}
+
 // withBuiltinTypes returns the configuration with the whole table of types.
 func (c Config) withBuiltinTypes() *Config {
+	c.fallbacks = fallbackTypes()
+	for name := range c.InstanceTypes {
+		delete(c.fallbacks, name)
+	}
 	types := builtinTypes()
+	maps.Copy(types, c.fallbacks)
 	maps.Copy(types, c.InstanceTypes)
 	c.InstanceTypes = types
 	return &c

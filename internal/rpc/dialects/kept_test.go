@@ -84,3 +84,16 @@ func TestEveryNameGetsAnIDOfItsOwn(t *testing.T) {
 		seen[id] = true
 	}
 }
+
+func TestT2GoesToEachProviderThatAcceptsTypes(t *testing.T) {
+	config := Config{RejectsTypes: func(provider string) bool { return provider == "containers" }}
+	c := &Call{Config: config.withBuiltinTypes(), dialect: "aws"}
+	for provider, wantMiB := range map[string]int32{"plugin": 0, "containers": 1024} {
+		m := &pb.Configuration{Provider: provider}
+		c.SetInstanceType(m, "t2.micro")
+		c.FitInstanceType(m)
+		if hasType := len(m.InstanceTypes) > 0; m.MemoryMib != wantMiB || hasType != (wantMiB == 0) || c.InstanceType(m) != "t2.micro" {
+			t.Errorf("got %v", m)
+		}
+	}
+}

@@ -69,12 +69,20 @@ func (c *Call) Image(of *pb.Configuration) string {
 func (c *Call) SetInstanceType(to *pb.Configuration, name string) {
 	size, known := c.Size(name)
 	to.CpuMillis, to.MemoryMib, to.InstanceTypes = 0, 0, nil
-	if known {
+	if _, isFallback := c.fallbacks[name]; known && !isFallback {
 		to.CpuMillis, to.MemoryMib = int32(size.CPUMillis), int32(size.MemoryMiB)
 	} else if name != "" {
 		to.InstanceTypes = []*pb.InstanceType{{Type: name}}
 	}
 	c.SetNote(to, noteType, name)
+}
+
+// FitInstanceType replaces a fallback type with its size if the configuration's provider rejects types.
+func (c *Call) FitInstanceType(to *pb.Configuration) {
+	size, isFallback := c.fallbacks[c.InstanceType(to)]
+	if isFallback && c.RejectsTypes != nil && c.RejectsTypes(to.GetProvider()) {
+		to.CpuMillis, to.MemoryMib, to.InstanceTypes = int32(size.CPUMillis), int32(size.MemoryMiB), nil
+	}
 }
 
 // InstanceType returns the type that was sent, or a name for the native size if that differs; "" if there is no size.

@@ -69,7 +69,8 @@ func CreateRenamable[R Resource](ctx context.Context, c *Call, parent, name, pre
 	id := ID(name)
 	c.SetName(r, name)
 	holder, err := Get[R](ctx, c, FullName[R](parent, id))
-	if isTaken := err == nil && c.NameOf(holder) != name; isTaken || name == "" {
+	isTaken := err == nil && c.NameOf(holder) != name
+	if isTaken || name == "" {
 		id = c.NewID(cmp.Or(prefix, id[:min(len(id), 50)]))
 	}
 	return Create(ctx, c, parent, id, r)

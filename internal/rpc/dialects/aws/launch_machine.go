@@ -140,6 +140,7 @@ func (m launchMachine) write(ctx context.Context, c *call, to *pb.Configuration,
 		to.Provider, to.BandwidthMbps = "", 0
 		err = c.SetImage(ctx, to, m.ImageId)
 	}
+	c.FitInstanceType(to)
 	for part, isSent := range sent {
 		if c.SetNote(to, part, ""); !isSent {
 			c.SetNote(to, part, launchFingerprint(c, to, part))
