@@ -5,6 +5,7 @@ set -eu
 
 missing=
 kernel=
+units=
 for program; do
 	case $program in
 	postgres) ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 && continue ;;
@@ -42,6 +43,12 @@ for program; do
 		fi
 		continue
 		;;
+	pebble) # that of Debian 12 has neither renewal information nor short lifetimes
+		release=v2.10.3
+		go version -m "$(command -v pebble)" 2>/dev/null | grep -q "pebble/v2.$release" ||
+			GOBIN=/usr/local/bin GOFLAGS='' go install github.com/letsencrypt/pebble/v2/cmd/pebble@$release
+		continue
+		;;
 	python3-*) [ -d "/usr/lib/python3/dist-packages/${program#python3-}" ] && continue ;;
 	chromium) command -v "${CHROMIUM:-chromium}" >/dev/null && continue ;;
 	*) command -v "$program" >/dev/null && continue ;;
@@ -49,6 +56,7 @@ for program; do
 	case $program in
 	busybox) package=busybox-static ;;
 	dnsmasq) package=dnsmasq-base ;;
+	docker-registry) package=$program units="$units docker-registry.service" ;;
 	dockerd) package=docker.io ;;
 	gcc) package="gcc libc6-dev" ;;
 	ip) package=iproute2 ;;
@@ -65,6 +73,8 @@ for program; do
 	ps) package=procps ;;
 	qemu-img) package=qemu-utils ;;
 	qemu-system-x86_64) package=qemu-system-x86 ;;
+	ssh) package=openssh-client ;;
+	sshd) package=openssh-server units="$units ssh.service" ;;
 	systemctl) package=systemd ;;
 	virsh) package=libvirt-clients ;;
 	*) package=$program ;;
@@ -82,6 +92,10 @@ fi
 apt-get update -q
 # shellcheck disable=SC2086 # these are several words
 [ -z "$missing" ] || DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends $missing
+# These would listen on all addresses after the next boot.
+for unit in $units; do
+	! command -v systemctl >/dev/null || systemctl disable "$unit"
+done
 
 # Guests of tests boot this kernel. It is only unpacked, because this machine does not boot it.
 if [ -n "$kernel" ]; then
