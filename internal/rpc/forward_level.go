@@ -155,7 +155,7 @@ func (o olderLeader) unknownAt(m protoreflect.Message, masked string) string {
 	name, rest, nested := strings.Cut(masked, ".")
 	f := fieldNamed(m.Descriptor(), name)
 	switch {
-	case isOutputOnly(f):
+	case isOutputOnly(f), f.FullName() == "autoscaling.v1.Host.zone":
 		return ""
 	case nested && o.knows(f):
 		return within(name, o.unknownAt(m.Get(f).Message(), rest))
@@ -181,6 +181,8 @@ func mayBeIgnored(m protoreflect.Message, f protoreflect.FieldDescriptor) bool {
 		return f.Name() == "default_version" // it counts only in a mask
 	case *pb.DeleteConfigurationRequest:
 		return f.Name() == "deferred" // an older leader refuses what it would have to defer
+	case *pb.Host:
+		return f.Name() == "zone" // callers send it back in updates, which never change it
 	case *pb.Rule:
 		return f.Name() == "mode" && m.GetMode() == pb.Rule_ACTIVE
 	}

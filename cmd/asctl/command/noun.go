@@ -76,14 +76,15 @@ func verbsWithoutNoun() []verb {
 // nounOf returns the noun of a kind: the verbs that its API has, and its own.
 func nounOf(k *resource.Kind, own []verb) noun {
 	var verbs []verb
-	if k.Can("Create") {
+	hasOwnVerbs := k == resource.Hosts // add and remove
+	if k.Can("Create") && !hasOwnVerbs {
 		verbs = append(verbs, createVerb(k))
 	}
 	verbs = append(verbs, getVerb(k), listVerb(k), describeVerb(k))
 	if k.Can("Update") {
 		verbs = append(verbs, updateVerb(k))
 	}
-	if k.Can("Delete") {
+	if k.Can("Delete") && !hasOwnVerbs {
 		verbs = append(verbs, deleteVerb(k))
 	}
 	plural := strings.ReplaceAll(k.Plural(), " ", "-")

@@ -88,10 +88,11 @@ func (Host_State) EnumDescriptor() ([]byte, []int) {
 type Host struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `hosts/{provider}/{host}`.
-	Name     string     `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Provider string     `protobuf:"bytes,2,opt,name=provider,proto3" json:"provider,omitempty"`
-	Zone     string     `protobuf:"bytes,3,opt,name=zone,proto3" json:"zone,omitempty"`
-	State    Host_State `protobuf:"varint,4,opt,name=state,proto3,enum=autoscaling.v1.Host_State" json:"state,omitempty"`
+	Name     string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Provider string `protobuf:"bytes,2,opt,name=provider,proto3" json:"provider,omitempty"`
+	// Empty: in every zone. Only CreateHost sets it.
+	Zone  string     `protobuf:"bytes,3,opt,name=zone,proto3" json:"zone,omitempty"`
+	State Host_State `protobuf:"varint,4,opt,name=state,proto3,enum=autoscaling.v1.Host_State" json:"state,omitempty"`
 	// Whether new instances may be placed on the host.
 	Schedulable bool `protobuf:"varint,5,opt,name=schedulable,proto3" json:"schedulable,omitempty"`
 	// What the provider reports. 0 is no limit.
@@ -120,7 +121,12 @@ type Host struct {
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,16,opt,name=etag,proto3" json:"etag,omitempty"`
 	// What instances may take: the capacity times `overcommit`, less what is `reserved`. 0 is no limit.
-	Allocatable   *Host_Resources `protobuf:"bytes,17,opt,name=allocatable,proto3" json:"allocatable,omitempty"`
+	Allocatable *Host_Resources `protobuf:"bytes,17,opt,name=allocatable,proto3" json:"allocatable,omitempty"`
+	// The IP address on which an added host publishes the ports of containers. Only CreateHost sets it; default: the
+	// address at which the leader reaches `ssh.address`.
+	Address string `protobuf:"bytes,18,opt,name=address,proto3" json:"address,omitempty"`
+	// Set for added hosts. Only CreateHost sets it, and requires it.
+	Ssh           *Host_Ssh `protobuf:"bytes,19,opt,name=ssh,proto3" json:"ssh,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -274,6 +280,75 @@ func (x *Host) GetAllocatable() *Host_Resources {
 	return nil
 }
 
+func (x *Host) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Host) GetSsh() *Host_Ssh {
+	if x != nil {
+		return x.Ssh
+	}
+	return nil
+}
+
+// The public part of the cluster's SSH key.
+type HostSshKey struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `TYPE BASE64`.
+	PublicKey string `protobuf:"bytes,1,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
+	// The line for `authorized_keys`. It allows connections to the engine's socket, and no shell.
+	AuthorizedKeysLine string `protobuf:"bytes,2,opt,name=authorized_keys_line,json=authorizedKeysLine,proto3" json:"authorized_keys_line,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *HostSshKey) Reset() {
+	*x = HostSshKey{}
+	mi := &file_autoscaling_v1_host_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostSshKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostSshKey) ProtoMessage() {}
+
+func (x *HostSshKey) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_host_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostSshKey.ProtoReflect.Descriptor instead.
+func (*HostSshKey) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *HostSshKey) GetPublicKey() string {
+	if x != nil {
+		return x.PublicKey
+	}
+	return ""
+}
+
+func (x *HostSshKey) GetAuthorizedKeysLine() string {
+	if x != nil {
+		return x.AuthorizedKeysLine
+	}
+	return ""
+}
+
 type GetHostRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `hosts/{provider}/{host}`.
@@ -286,7 +361,7 @@ type GetHostRequest struct {
 
 func (x *GetHostRequest) Reset() {
 	*x = GetHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -298,7 +373,7 @@ func (x *GetHostRequest) String() string {
 func (*GetHostRequest) ProtoMessage() {}
 
 func (x *GetHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -311,7 +386,7 @@ func (x *GetHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHostRequest.ProtoReflect.Descriptor instead.
 func (*GetHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{1}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetHostRequest) GetName() string {
@@ -350,7 +425,7 @@ type ListHostsRequest struct {
 
 func (x *ListHostsRequest) Reset() {
 	*x = ListHostsRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -362,7 +437,7 @@ func (x *ListHostsRequest) String() string {
 func (*ListHostsRequest) ProtoMessage() {}
 
 func (x *ListHostsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -375,7 +450,7 @@ func (x *ListHostsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHostsRequest.ProtoReflect.Descriptor instead.
 func (*ListHostsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListHostsRequest) GetParent() string {
@@ -440,7 +515,7 @@ type ListHostsResponse struct {
 
 func (x *ListHostsResponse) Reset() {
 	*x = ListHostsResponse{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -452,7 +527,7 @@ func (x *ListHostsResponse) String() string {
 func (*ListHostsResponse) ProtoMessage() {}
 
 func (x *ListHostsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -465,7 +540,7 @@ func (x *ListHostsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHostsResponse.ProtoReflect.Descriptor instead.
 func (*ListHostsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListHostsResponse) GetHosts() []*Host {
@@ -507,7 +582,7 @@ type Offering struct {
 
 func (x *Offering) Reset() {
 	*x = Offering{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -519,7 +594,7 @@ func (x *Offering) String() string {
 func (*Offering) ProtoMessage() {}
 
 func (x *Offering) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +607,7 @@ func (x *Offering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offering.ProtoReflect.Descriptor instead.
 func (*Offering) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Offering) GetProvider() string {
@@ -592,7 +667,7 @@ type ListOfferingsRequest struct {
 
 func (x *ListOfferingsRequest) Reset() {
 	*x = ListOfferingsRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -604,7 +679,7 @@ func (x *ListOfferingsRequest) String() string {
 func (*ListOfferingsRequest) ProtoMessage() {}
 
 func (x *ListOfferingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -617,7 +692,7 @@ func (x *ListOfferingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOfferingsRequest.ProtoReflect.Descriptor instead.
 func (*ListOfferingsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListOfferingsRequest) GetParent() string {
@@ -682,7 +757,7 @@ type ListOfferingsResponse struct {
 
 func (x *ListOfferingsResponse) Reset() {
 	*x = ListOfferingsResponse{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -694,7 +769,7 @@ func (x *ListOfferingsResponse) String() string {
 func (*ListOfferingsResponse) ProtoMessage() {}
 
 func (x *ListOfferingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -707,7 +782,7 @@ func (x *ListOfferingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOfferingsResponse.ProtoReflect.Descriptor instead.
 func (*ListOfferingsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListOfferingsResponse) GetOfferings() []*Offering {
@@ -731,6 +806,226 @@ func (x *ListOfferingsResponse) GetTotalSize() int32 {
 	return 0
 }
 
+type CreateHostRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `hosts/{provider}`.
+	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
+	// The last part of the host's name.
+	HostId string `protobuf:"bytes,2,opt,name=host_id,json=hostId,proto3" json:"host_id,omitempty"`
+	// Its `ssh`, `address`, `zone`, `labels`, `reserved` and `overcommit`.
+	Host *Host `protobuf:"bytes,3,opt,name=host,proto3" json:"host,omitempty"`
+	// Makes a retry safe: for 24 hours, a repeated request with the same id and content returns the first response and
+	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
+	RequestId string `protobuf:"bytes,4,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Dry run: all checks are made and the response is returned, but nothing is changed.
+	ValidateOnly bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// The host of this name was installed anew. The instances of its earlier engine are replaced, and the new key and
+	// engine are pinned. If the engine is the same, its instances stay. A zone and settings that are not given stay.
+	Replace bool `protobuf:"varint,6,opt,name=replace,proto3" json:"replace,omitempty"`
+	// Accepts an `address` that is not private. Published ports bypass firewalls such as ufw.
+	AllowPublicAddress bool `protobuf:"varint,7,opt,name=allow_public_address,json=allowPublicAddress,proto3" json:"allow_public_address,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *CreateHostRequest) Reset() {
+	*x = CreateHostRequest{}
+	mi := &file_autoscaling_v1_host_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateHostRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateHostRequest) ProtoMessage() {}
+
+func (x *CreateHostRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_host_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateHostRequest.ProtoReflect.Descriptor instead.
+func (*CreateHostRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *CreateHostRequest) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
+}
+
+func (x *CreateHostRequest) GetHostId() string {
+	if x != nil {
+		return x.HostId
+	}
+	return ""
+}
+
+func (x *CreateHostRequest) GetHost() *Host {
+	if x != nil {
+		return x.Host
+	}
+	return nil
+}
+
+func (x *CreateHostRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *CreateHostRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *CreateHostRequest) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
+}
+
+func (x *CreateHostRequest) GetAllowPublicAddress() bool {
+	if x != nil {
+		return x.AllowPublicAddress
+	}
+	return false
+}
+
+type DeleteHostRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `hosts/{provider}/{host}`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Makes a retry safe: for 24 hours, a repeated request with the same id and content returns the first response and
+	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
+	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Dry run: all checks are made and the response is returned, but nothing is changed.
+	ValidateOnly  bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteHostRequest) Reset() {
+	*x = DeleteHostRequest{}
+	mi := &file_autoscaling_v1_host_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteHostRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteHostRequest) ProtoMessage() {}
+
+func (x *DeleteHostRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_host_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteHostRequest.ProtoReflect.Descriptor instead.
+func (*DeleteHostRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *DeleteHostRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *DeleteHostRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *DeleteHostRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+type EnsureHostSshKeyRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Makes a retry safe: for 24 hours, a repeated request with the same id and content returns the first response and
+	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Dry run: all checks are made and the response is returned, but nothing is changed.
+	ValidateOnly  bool `protobuf:"varint,2,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EnsureHostSshKeyRequest) Reset() {
+	*x = EnsureHostSshKeyRequest{}
+	mi := &file_autoscaling_v1_host_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EnsureHostSshKeyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EnsureHostSshKeyRequest) ProtoMessage() {}
+
+func (x *EnsureHostSshKeyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_host_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EnsureHostSshKeyRequest.ProtoReflect.Descriptor instead.
+func (*EnsureHostSshKeyRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *EnsureHostSshKeyRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *EnsureHostSshKeyRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
 type UpdateHostRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The new values. `host.name` names the host.
@@ -748,7 +1043,7 @@ type UpdateHostRequest struct {
 
 func (x *UpdateHostRequest) Reset() {
 	*x = UpdateHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -760,7 +1055,7 @@ func (x *UpdateHostRequest) String() string {
 func (*UpdateHostRequest) ProtoMessage() {}
 
 func (x *UpdateHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -773,7 +1068,7 @@ func (x *UpdateHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHostRequest.ProtoReflect.Descriptor instead.
 func (*UpdateHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{7}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UpdateHostRequest) GetHost() *Host {
@@ -819,7 +1114,7 @@ type CordonHostRequest struct {
 
 func (x *CordonHostRequest) Reset() {
 	*x = CordonHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -831,7 +1126,7 @@ func (x *CordonHostRequest) String() string {
 func (*CordonHostRequest) ProtoMessage() {}
 
 func (x *CordonHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -844,7 +1139,7 @@ func (x *CordonHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonHostRequest.ProtoReflect.Descriptor instead.
 func (*CordonHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{8}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CordonHostRequest) GetName() string {
@@ -883,7 +1178,7 @@ type UncordonHostRequest struct {
 
 func (x *UncordonHostRequest) Reset() {
 	*x = UncordonHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -895,7 +1190,7 @@ func (x *UncordonHostRequest) String() string {
 func (*UncordonHostRequest) ProtoMessage() {}
 
 func (x *UncordonHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -908,7 +1203,7 @@ func (x *UncordonHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncordonHostRequest.ProtoReflect.Descriptor instead.
 func (*UncordonHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{9}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UncordonHostRequest) GetName() string {
@@ -958,7 +1253,7 @@ type DrainHostRequest struct {
 
 func (x *DrainHostRequest) Reset() {
 	*x = DrainHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +1265,7 @@ func (x *DrainHostRequest) String() string {
 func (*DrainHostRequest) ProtoMessage() {}
 
 func (x *DrainHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +1278,7 @@ func (x *DrainHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainHostRequest.ProtoReflect.Descriptor instead.
 func (*DrainHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{10}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DrainHostRequest) GetName() string {
@@ -1050,7 +1345,7 @@ type CancelHostDrainRequest struct {
 
 func (x *CancelHostDrainRequest) Reset() {
 	*x = CancelHostDrainRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1062,7 +1357,7 @@ func (x *CancelHostDrainRequest) String() string {
 func (*CancelHostDrainRequest) ProtoMessage() {}
 
 func (x *CancelHostDrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1075,7 +1370,7 @@ func (x *CancelHostDrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelHostDrainRequest.ProtoReflect.Descriptor instead.
 func (*CancelHostDrainRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{11}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CancelHostDrainRequest) GetName() string {
@@ -1117,7 +1412,7 @@ type LoseHostRequest struct {
 
 func (x *LoseHostRequest) Reset() {
 	*x = LoseHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1129,7 +1424,7 @@ func (x *LoseHostRequest) String() string {
 func (*LoseHostRequest) ProtoMessage() {}
 
 func (x *LoseHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1142,7 +1437,7 @@ func (x *LoseHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseHostRequest.ProtoReflect.Descriptor instead.
 func (*LoseHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{12}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LoseHostRequest) GetName() string {
@@ -1188,7 +1483,7 @@ type ForgetHostRequest struct {
 
 func (x *ForgetHostRequest) Reset() {
 	*x = ForgetHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1200,7 +1495,7 @@ func (x *ForgetHostRequest) String() string {
 func (*ForgetHostRequest) ProtoMessage() {}
 
 func (x *ForgetHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1213,7 +1508,7 @@ func (x *ForgetHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetHostRequest.ProtoReflect.Descriptor instead.
 func (*ForgetHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{13}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ForgetHostRequest) GetName() string {
@@ -1251,7 +1546,7 @@ type Host_Resources struct {
 
 func (x *Host_Resources) Reset() {
 	*x = Host_Resources{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1263,7 +1558,7 @@ func (x *Host_Resources) String() string {
 func (*Host_Resources) ProtoMessage() {}
 
 func (x *Host_Resources) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1312,7 +1607,7 @@ type Host_Reserved struct {
 
 func (x *Host_Reserved) Reset() {
 	*x = Host_Reserved{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1619,7 @@ func (x *Host_Reserved) String() string {
 func (*Host_Reserved) ProtoMessage() {}
 
 func (x *Host_Reserved) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1367,7 +1662,7 @@ type Host_Overcommit struct {
 
 func (x *Host_Overcommit) Reset() {
 	*x = Host_Overcommit{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1379,7 +1674,7 @@ func (x *Host_Overcommit) String() string {
 func (*Host_Overcommit) ProtoMessage() {}
 
 func (x *Host_Overcommit) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1422,14 +1717,16 @@ type Host_Drain struct {
 	// Why instances stay, one sentence for each of the first ten.
 	Blockers []string `protobuf:"bytes,5,rep,name=blockers,proto3" json:"blockers,omitempty"`
 	// How many instances leave the host at a time. 0: as many as their groups allow.
-	Parallel      int32 `protobuf:"varint,6,opt,name=parallel,proto3" json:"parallel,omitempty"`
+	Parallel int32 `protobuf:"varint,6,opt,name=parallel,proto3" json:"parallel,omitempty"`
+	// The host is deleted once it is empty.
+	Remove        bool `protobuf:"varint,7,opt,name=remove,proto3" json:"remove,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Host_Drain) Reset() {
 	*x = Host_Drain{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1441,7 +1738,7 @@ func (x *Host_Drain) String() string {
 func (*Host_Drain) ProtoMessage() {}
 
 func (x *Host_Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,15 +1796,86 @@ func (x *Host_Drain) GetParallel() int32 {
 	return 0
 }
 
+func (x *Host_Drain) GetRemove() bool {
+	if x != nil {
+		return x.Remove
+	}
+	return false
+}
+
+// How the nodes log in to a host.
+type Host_Ssh struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `HOST:PORT` of its OpenSSH server.
+	Address string `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	// A user who may use the engine's socket.
+	User string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	// The server's public key, as `TYPE BASE64`. With another key, the host is `UNREACHABLE`.
+	HostKey       string `protobuf:"bytes,3,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Host_Ssh) Reset() {
+	*x = Host_Ssh{}
+	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Host_Ssh) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Host_Ssh) ProtoMessage() {}
+
+func (x *Host_Ssh) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Host_Ssh.ProtoReflect.Descriptor instead.
+func (*Host_Ssh) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 4}
+}
+
+func (x *Host_Ssh) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Host_Ssh) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Host_Ssh) GetHostKey() string {
+	if x != nil {
+		return x.HostKey
+	}
+	return ""
+}
+
 var File_autoscaling_v1_host_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb3\f\n" +
+	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8f\x0e\n" +
 	"\x04Host\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
-	"\x04zone\x18\x03 \x01(\tB\x03\xe0A\x03R\x04zone\x125\n" +
+	"\x04zone\x18\x03 \x01(\tB\x03\xe0A\x05R\x04zone\x125\n" +
 	"\x05state\x18\x04 \x01(\x0e2\x1a.autoscaling.v1.Host.StateB\x03\xe0A\x03R\x05state\x12%\n" +
 	"\vschedulable\x18\x05 \x01(\bB\x03\xe0A\x03R\vschedulable\x12?\n" +
 	"\bcapacity\x18\x06 \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x03\xe0A\x03R\bcapacity\x12A\n" +
@@ -1527,7 +1895,10 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"conditions\x18\x0f \x03(\v2\x19.autoscaling.v1.ConditionB\x03\xe0A\x03R\n" +
 	"conditions\x12\x1c\n" +
 	"\x04etag\x18\x10 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12E\n" +
-	"\vallocatable\x18\x11 \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x03\xe0A\x03R\vallocatable\x1ag\n" +
+	"\vallocatable\x18\x11 \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x03\xe0A\x03R\vallocatable\x12$\n" +
+	"\aaddress\x18\x12 \x01(\tB\n" +
+	"\xe0A\x05\xbaH\x04r\x02\x18@R\aaddress\x12/\n" +
+	"\x03ssh\x18\x13 \x01(\v2\x18.autoscaling.v1.Host.SshB\x03\xe0A\x05R\x03ssh\x1ag\n" +
 	"\tResources\x12\x1d\n" +
 	"\n" +
 	"cpu_millis\x18\x01 \x01(\x05R\tcpuMillis\x12\x1d\n" +
@@ -1542,7 +1913,7 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
 	"Overcommit\x12)\n" +
 	"\x03cpu\x18\x01 \x01(\x01B\x17\xbaH\x14\x12\x12\x19\x00\x00\x00\x00\x00\x00Y@)\x00\x00\x00\x00\x00\x00\x00\x00R\x03cpu\x12/\n" +
-	"\x06memory\x18\x02 \x01(\x01B\x17\xbaH\x14\x12\x12\x19\x00\x00\x00\x00\x00\x00Y@)\x00\x00\x00\x00\x00\x00\x00\x00R\x06memory\x1a\xe0\x01\n" +
+	"\x06memory\x18\x02 \x01(\x01B\x17\xbaH\x14\x12\x12\x19\x00\x00\x00\x00\x00\x00Y@)\x00\x00\x00\x00\x00\x00\x00\x00R\x06memory\x1a\xf8\x01\n" +
 	"\x05Drain\x129\n" +
 	"\n" +
 	"start_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x126\n" +
@@ -1550,7 +1921,12 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1a\n" +
 	"\bblockers\x18\x05 \x03(\tR\bblockers\x12\x1a\n" +
-	"\bparallel\x18\x06 \x01(\x05R\bparallel\x1a9\n" +
+	"\bparallel\x18\x06 \x01(\x05R\bparallel\x12\x16\n" +
+	"\x06remove\x18\a \x01(\bR\x06remove\x1ak\n" +
+	"\x03Ssh\x12\"\n" +
+	"\aaddress\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\x85\x02R\aaddress\x12\x1b\n" +
+	"\x04user\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18@R\x04user\x12#\n" +
+	"\bhost_key\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80 R\ahostKey\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"Q\n" +
@@ -1559,7 +1935,12 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x05READY\x10\x01\x12\v\n" +
 	"\aUNKNOWN\x10\x02\x12\x0f\n" +
 	"\vUNREACHABLE\x10\x03\x12\b\n" +
-	"\x04LOST\x10\x04\"\x9f\x01\n" +
+	"\x04LOST\x10\x04\"]\n" +
+	"\n" +
+	"HostSshKey\x12\x1d\n" +
+	"\n" +
+	"public_key\x18\x01 \x01(\tR\tpublicKey\x120\n" +
+	"\x14authorized_keys_line\x18\x02 \x01(\tR\x12authorizedKeysLine\"\x9f\x01\n" +
 	"\x0eGetHostRequest\x12D\n" +
 	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xc9\x02\n" +
@@ -1600,7 +1981,25 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xcf\x02\n" +
+	"\v_total_size\"\xc8\x02\n" +
+	"\x11CreateHostRequest\x12<\n" +
+	"\x06parent\x18\x01 \x01(\tB$\xe0A\x02\xbaH\x1e\xc8\x01\x01r\x192\x17^hosts/[a-z0-9-]{1,63}$R\x06parent\x12&\n" +
+	"\ahost_id\x18\x02 \x01(\tB\r\xe0A\x02\xbaH\a\xc8\x01\x01r\x02\x18?R\x06hostId\x123\n" +
+	"\x04host\x18\x03 \x01(\v2\x14.autoscaling.v1.HostB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x04host\x12'\n" +
+	"\n" +
+	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\x12\x18\n" +
+	"\areplace\x18\x06 \x01(\bR\areplace\x120\n" +
+	"\x14allow_public_address\x18\a \x01(\bR\x12allowPublicAddress\"\xa7\x01\n" +
+	"\x11DeleteHostRequest\x12D\n" +
+	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"g\n" +
+	"\x17EnsureHostSshKeyRequest\x12'\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\xcf\x02\n" +
 	"\x11UpdateHostRequest\x123\n" +
 	"\x04host\x18\x01 \x01(\v2\x14.autoscaling.v1.HostB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x04host\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
@@ -1643,11 +2042,16 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\x85\t\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\xdd\v\n" +
 	"\vHostService\x12a\n" +
 	"\aGetHost\x12\x1e.autoscaling.v1.GetHostRequest\x1a\x14.autoscaling.v1.Host\" \x80\xce\x18\x03\x82\xd3\xe4\x93\x02\x16\x12\x14/v1/{name=hosts/*/*}\x12g\n" +
 	"\tListHosts\x12 .autoscaling.v1.ListHostsRequest\x1a!.autoscaling.v1.ListHostsResponse\"\x15\x80\xce\x18\x03\x82\xd3\xe4\x93\x02\v\x12\t/v1/hosts\x12w\n" +
-	"\rListOfferings\x12$.autoscaling.v1.ListOfferingsRequest\x1a%.autoscaling.v1.ListOfferingsResponse\"\x19\x80\xce\x18\x03\x82\xd3\xe4\x93\x02\x0f\x12\r/v1/offerings\x12r\n" +
+	"\rListOfferings\x12$.autoscaling.v1.ListOfferingsRequest\x1a%.autoscaling.v1.ListOfferingsResponse\"\x19\x80\xce\x18\x03\x82\xd3\xe4\x93\x02\x0f\x12\r/v1/offerings\x12m\n" +
+	"\n" +
+	"CreateHost\x12!.autoscaling.v1.CreateHostRequest\x1a\x14.autoscaling.v1.Host\"&\x80\xce\x18\t\x82\xd3\xe4\x93\x02\x1c:\x04host\"\x14/v1/{parent=hosts/*}\x12g\n" +
+	"\n" +
+	"DeleteHost\x12!.autoscaling.v1.DeleteHostRequest\x1a\x14.autoscaling.v1.Host\" \x80\xce\x18\t\x82\xd3\xe4\x93\x02\x16*\x14/v1/{name=hosts/*/*}\x12~\n" +
+	"\x10EnsureHostSshKey\x12'.autoscaling.v1.EnsureHostSshKeyRequest\x1a\x1a.autoscaling.v1.HostSshKey\"%\x80\xce\x18\t\x82\xd3\xe4\x93\x02\x1b:\x01*\"\x16/v1/hosts:ensureSshKey\x12r\n" +
 	"\n" +
 	"UpdateHost\x12!.autoscaling.v1.UpdateHostRequest\x1a\x14.autoscaling.v1.Host\"+\x80\xce\x18\b\x82\xd3\xe4\x93\x02!:\x04host2\x19/v1/{host.name=hosts/*/*}\x12q\n" +
 	"\n" +
@@ -1672,80 +2076,93 @@ func file_autoscaling_v1_host_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_host_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_autoscaling_v1_host_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_autoscaling_v1_host_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_autoscaling_v1_host_proto_goTypes = []any{
-	(Host_State)(0),                // 0: autoscaling.v1.Host.State
-	(*Host)(nil),                   // 1: autoscaling.v1.Host
-	(*GetHostRequest)(nil),         // 2: autoscaling.v1.GetHostRequest
-	(*ListHostsRequest)(nil),       // 3: autoscaling.v1.ListHostsRequest
-	(*ListHostsResponse)(nil),      // 4: autoscaling.v1.ListHostsResponse
-	(*Offering)(nil),               // 5: autoscaling.v1.Offering
-	(*ListOfferingsRequest)(nil),   // 6: autoscaling.v1.ListOfferingsRequest
-	(*ListOfferingsResponse)(nil),  // 7: autoscaling.v1.ListOfferingsResponse
-	(*UpdateHostRequest)(nil),      // 8: autoscaling.v1.UpdateHostRequest
-	(*CordonHostRequest)(nil),      // 9: autoscaling.v1.CordonHostRequest
-	(*UncordonHostRequest)(nil),    // 10: autoscaling.v1.UncordonHostRequest
-	(*DrainHostRequest)(nil),       // 11: autoscaling.v1.DrainHostRequest
-	(*CancelHostDrainRequest)(nil), // 12: autoscaling.v1.CancelHostDrainRequest
-	(*LoseHostRequest)(nil),        // 13: autoscaling.v1.LoseHostRequest
-	(*ForgetHostRequest)(nil),      // 14: autoscaling.v1.ForgetHostRequest
-	(*Host_Resources)(nil),         // 15: autoscaling.v1.Host.Resources
-	(*Host_Reserved)(nil),          // 16: autoscaling.v1.Host.Reserved
-	(*Host_Overcommit)(nil),        // 17: autoscaling.v1.Host.Overcommit
-	(*Host_Drain)(nil),             // 18: autoscaling.v1.Host.Drain
-	nil,                            // 19: autoscaling.v1.Host.LabelsEntry
-	(*timestamppb.Timestamp)(nil),  // 20: google.protobuf.Timestamp
-	(*Condition)(nil),              // 21: autoscaling.v1.Condition
-	(Consistency)(0),               // 22: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),  // 23: google.protobuf.FieldMask
+	(Host_State)(0),                 // 0: autoscaling.v1.Host.State
+	(*Host)(nil),                    // 1: autoscaling.v1.Host
+	(*HostSshKey)(nil),              // 2: autoscaling.v1.HostSshKey
+	(*GetHostRequest)(nil),          // 3: autoscaling.v1.GetHostRequest
+	(*ListHostsRequest)(nil),        // 4: autoscaling.v1.ListHostsRequest
+	(*ListHostsResponse)(nil),       // 5: autoscaling.v1.ListHostsResponse
+	(*Offering)(nil),                // 6: autoscaling.v1.Offering
+	(*ListOfferingsRequest)(nil),    // 7: autoscaling.v1.ListOfferingsRequest
+	(*ListOfferingsResponse)(nil),   // 8: autoscaling.v1.ListOfferingsResponse
+	(*CreateHostRequest)(nil),       // 9: autoscaling.v1.CreateHostRequest
+	(*DeleteHostRequest)(nil),       // 10: autoscaling.v1.DeleteHostRequest
+	(*EnsureHostSshKeyRequest)(nil), // 11: autoscaling.v1.EnsureHostSshKeyRequest
+	(*UpdateHostRequest)(nil),       // 12: autoscaling.v1.UpdateHostRequest
+	(*CordonHostRequest)(nil),       // 13: autoscaling.v1.CordonHostRequest
+	(*UncordonHostRequest)(nil),     // 14: autoscaling.v1.UncordonHostRequest
+	(*DrainHostRequest)(nil),        // 15: autoscaling.v1.DrainHostRequest
+	(*CancelHostDrainRequest)(nil),  // 16: autoscaling.v1.CancelHostDrainRequest
+	(*LoseHostRequest)(nil),         // 17: autoscaling.v1.LoseHostRequest
+	(*ForgetHostRequest)(nil),       // 18: autoscaling.v1.ForgetHostRequest
+	(*Host_Resources)(nil),          // 19: autoscaling.v1.Host.Resources
+	(*Host_Reserved)(nil),           // 20: autoscaling.v1.Host.Reserved
+	(*Host_Overcommit)(nil),         // 21: autoscaling.v1.Host.Overcommit
+	(*Host_Drain)(nil),              // 22: autoscaling.v1.Host.Drain
+	(*Host_Ssh)(nil),                // 23: autoscaling.v1.Host.Ssh
+	nil,                             // 24: autoscaling.v1.Host.LabelsEntry
+	(*timestamppb.Timestamp)(nil),   // 25: google.protobuf.Timestamp
+	(*Condition)(nil),               // 26: autoscaling.v1.Condition
+	(Consistency)(0),                // 27: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),   // 28: google.protobuf.FieldMask
 }
 var file_autoscaling_v1_host_proto_depIdxs = []int32{
 	0,  // 0: autoscaling.v1.Host.state:type_name -> autoscaling.v1.Host.State
-	15, // 1: autoscaling.v1.Host.capacity:type_name -> autoscaling.v1.Host.Resources
-	15, // 2: autoscaling.v1.Host.allocated:type_name -> autoscaling.v1.Host.Resources
-	18, // 3: autoscaling.v1.Host.drain:type_name -> autoscaling.v1.Host.Drain
-	20, // 4: autoscaling.v1.Host.update_time:type_name -> google.protobuf.Timestamp
-	20, // 5: autoscaling.v1.Host.unreachable_time:type_name -> google.protobuf.Timestamp
-	19, // 6: autoscaling.v1.Host.labels:type_name -> autoscaling.v1.Host.LabelsEntry
-	16, // 7: autoscaling.v1.Host.reserved:type_name -> autoscaling.v1.Host.Reserved
-	17, // 8: autoscaling.v1.Host.overcommit:type_name -> autoscaling.v1.Host.Overcommit
-	21, // 9: autoscaling.v1.Host.conditions:type_name -> autoscaling.v1.Condition
-	15, // 10: autoscaling.v1.Host.allocatable:type_name -> autoscaling.v1.Host.Resources
-	22, // 11: autoscaling.v1.GetHostRequest.consistency:type_name -> autoscaling.v1.Consistency
-	22, // 12: autoscaling.v1.ListHostsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	1,  // 13: autoscaling.v1.ListHostsResponse.hosts:type_name -> autoscaling.v1.Host
-	22, // 14: autoscaling.v1.ListOfferingsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	5,  // 15: autoscaling.v1.ListOfferingsResponse.offerings:type_name -> autoscaling.v1.Offering
-	1,  // 16: autoscaling.v1.UpdateHostRequest.host:type_name -> autoscaling.v1.Host
-	23, // 17: autoscaling.v1.UpdateHostRequest.update_mask:type_name -> google.protobuf.FieldMask
-	20, // 18: autoscaling.v1.DrainHostRequest.deadline:type_name -> google.protobuf.Timestamp
-	20, // 19: autoscaling.v1.Host.Drain.start_time:type_name -> google.protobuf.Timestamp
-	20, // 20: autoscaling.v1.Host.Drain.deadline:type_name -> google.protobuf.Timestamp
-	2,  // 21: autoscaling.v1.HostService.GetHost:input_type -> autoscaling.v1.GetHostRequest
-	3,  // 22: autoscaling.v1.HostService.ListHosts:input_type -> autoscaling.v1.ListHostsRequest
-	6,  // 23: autoscaling.v1.HostService.ListOfferings:input_type -> autoscaling.v1.ListOfferingsRequest
-	8,  // 24: autoscaling.v1.HostService.UpdateHost:input_type -> autoscaling.v1.UpdateHostRequest
-	9,  // 25: autoscaling.v1.HostService.CordonHost:input_type -> autoscaling.v1.CordonHostRequest
-	10, // 26: autoscaling.v1.HostService.UncordonHost:input_type -> autoscaling.v1.UncordonHostRequest
-	11, // 27: autoscaling.v1.HostService.DrainHost:input_type -> autoscaling.v1.DrainHostRequest
-	12, // 28: autoscaling.v1.HostService.CancelHostDrain:input_type -> autoscaling.v1.CancelHostDrainRequest
-	13, // 29: autoscaling.v1.HostService.LoseHost:input_type -> autoscaling.v1.LoseHostRequest
-	14, // 30: autoscaling.v1.HostService.ForgetHost:input_type -> autoscaling.v1.ForgetHostRequest
-	1,  // 31: autoscaling.v1.HostService.GetHost:output_type -> autoscaling.v1.Host
-	4,  // 32: autoscaling.v1.HostService.ListHosts:output_type -> autoscaling.v1.ListHostsResponse
-	7,  // 33: autoscaling.v1.HostService.ListOfferings:output_type -> autoscaling.v1.ListOfferingsResponse
-	1,  // 34: autoscaling.v1.HostService.UpdateHost:output_type -> autoscaling.v1.Host
-	1,  // 35: autoscaling.v1.HostService.CordonHost:output_type -> autoscaling.v1.Host
-	1,  // 36: autoscaling.v1.HostService.UncordonHost:output_type -> autoscaling.v1.Host
-	1,  // 37: autoscaling.v1.HostService.DrainHost:output_type -> autoscaling.v1.Host
-	1,  // 38: autoscaling.v1.HostService.CancelHostDrain:output_type -> autoscaling.v1.Host
-	1,  // 39: autoscaling.v1.HostService.LoseHost:output_type -> autoscaling.v1.Host
-	1,  // 40: autoscaling.v1.HostService.ForgetHost:output_type -> autoscaling.v1.Host
-	31, // [31:41] is the sub-list for method output_type
-	21, // [21:31] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	19, // 1: autoscaling.v1.Host.capacity:type_name -> autoscaling.v1.Host.Resources
+	19, // 2: autoscaling.v1.Host.allocated:type_name -> autoscaling.v1.Host.Resources
+	22, // 3: autoscaling.v1.Host.drain:type_name -> autoscaling.v1.Host.Drain
+	25, // 4: autoscaling.v1.Host.update_time:type_name -> google.protobuf.Timestamp
+	25, // 5: autoscaling.v1.Host.unreachable_time:type_name -> google.protobuf.Timestamp
+	24, // 6: autoscaling.v1.Host.labels:type_name -> autoscaling.v1.Host.LabelsEntry
+	20, // 7: autoscaling.v1.Host.reserved:type_name -> autoscaling.v1.Host.Reserved
+	21, // 8: autoscaling.v1.Host.overcommit:type_name -> autoscaling.v1.Host.Overcommit
+	26, // 9: autoscaling.v1.Host.conditions:type_name -> autoscaling.v1.Condition
+	19, // 10: autoscaling.v1.Host.allocatable:type_name -> autoscaling.v1.Host.Resources
+	23, // 11: autoscaling.v1.Host.ssh:type_name -> autoscaling.v1.Host.Ssh
+	27, // 12: autoscaling.v1.GetHostRequest.consistency:type_name -> autoscaling.v1.Consistency
+	27, // 13: autoscaling.v1.ListHostsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	1,  // 14: autoscaling.v1.ListHostsResponse.hosts:type_name -> autoscaling.v1.Host
+	27, // 15: autoscaling.v1.ListOfferingsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	6,  // 16: autoscaling.v1.ListOfferingsResponse.offerings:type_name -> autoscaling.v1.Offering
+	1,  // 17: autoscaling.v1.CreateHostRequest.host:type_name -> autoscaling.v1.Host
+	1,  // 18: autoscaling.v1.UpdateHostRequest.host:type_name -> autoscaling.v1.Host
+	28, // 19: autoscaling.v1.UpdateHostRequest.update_mask:type_name -> google.protobuf.FieldMask
+	25, // 20: autoscaling.v1.DrainHostRequest.deadline:type_name -> google.protobuf.Timestamp
+	25, // 21: autoscaling.v1.Host.Drain.start_time:type_name -> google.protobuf.Timestamp
+	25, // 22: autoscaling.v1.Host.Drain.deadline:type_name -> google.protobuf.Timestamp
+	3,  // 23: autoscaling.v1.HostService.GetHost:input_type -> autoscaling.v1.GetHostRequest
+	4,  // 24: autoscaling.v1.HostService.ListHosts:input_type -> autoscaling.v1.ListHostsRequest
+	7,  // 25: autoscaling.v1.HostService.ListOfferings:input_type -> autoscaling.v1.ListOfferingsRequest
+	9,  // 26: autoscaling.v1.HostService.CreateHost:input_type -> autoscaling.v1.CreateHostRequest
+	10, // 27: autoscaling.v1.HostService.DeleteHost:input_type -> autoscaling.v1.DeleteHostRequest
+	11, // 28: autoscaling.v1.HostService.EnsureHostSshKey:input_type -> autoscaling.v1.EnsureHostSshKeyRequest
+	12, // 29: autoscaling.v1.HostService.UpdateHost:input_type -> autoscaling.v1.UpdateHostRequest
+	13, // 30: autoscaling.v1.HostService.CordonHost:input_type -> autoscaling.v1.CordonHostRequest
+	14, // 31: autoscaling.v1.HostService.UncordonHost:input_type -> autoscaling.v1.UncordonHostRequest
+	15, // 32: autoscaling.v1.HostService.DrainHost:input_type -> autoscaling.v1.DrainHostRequest
+	16, // 33: autoscaling.v1.HostService.CancelHostDrain:input_type -> autoscaling.v1.CancelHostDrainRequest
+	17, // 34: autoscaling.v1.HostService.LoseHost:input_type -> autoscaling.v1.LoseHostRequest
+	18, // 35: autoscaling.v1.HostService.ForgetHost:input_type -> autoscaling.v1.ForgetHostRequest
+	1,  // 36: autoscaling.v1.HostService.GetHost:output_type -> autoscaling.v1.Host
+	5,  // 37: autoscaling.v1.HostService.ListHosts:output_type -> autoscaling.v1.ListHostsResponse
+	8,  // 38: autoscaling.v1.HostService.ListOfferings:output_type -> autoscaling.v1.ListOfferingsResponse
+	1,  // 39: autoscaling.v1.HostService.CreateHost:output_type -> autoscaling.v1.Host
+	1,  // 40: autoscaling.v1.HostService.DeleteHost:output_type -> autoscaling.v1.Host
+	2,  // 41: autoscaling.v1.HostService.EnsureHostSshKey:output_type -> autoscaling.v1.HostSshKey
+	1,  // 42: autoscaling.v1.HostService.UpdateHost:output_type -> autoscaling.v1.Host
+	1,  // 43: autoscaling.v1.HostService.CordonHost:output_type -> autoscaling.v1.Host
+	1,  // 44: autoscaling.v1.HostService.UncordonHost:output_type -> autoscaling.v1.Host
+	1,  // 45: autoscaling.v1.HostService.DrainHost:output_type -> autoscaling.v1.Host
+	1,  // 46: autoscaling.v1.HostService.CancelHostDrain:output_type -> autoscaling.v1.Host
+	1,  // 47: autoscaling.v1.HostService.LoseHost:output_type -> autoscaling.v1.Host
+	1,  // 48: autoscaling.v1.HostService.ForgetHost:output_type -> autoscaling.v1.Host
+	36, // [36:49] is the sub-list for method output_type
+	23, // [23:36] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_host_proto_init() }
@@ -1756,16 +2173,16 @@ func file_autoscaling_v1_host_proto_init() {
 	file_autoscaling_v1_condition_proto_init()
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_permission_proto_init()
-	file_autoscaling_v1_host_proto_msgTypes[3].OneofWrappers = []any{}
 	file_autoscaling_v1_host_proto_msgTypes[4].OneofWrappers = []any{}
-	file_autoscaling_v1_host_proto_msgTypes[6].OneofWrappers = []any{}
+	file_autoscaling_v1_host_proto_msgTypes[5].OneofWrappers = []any{}
+	file_autoscaling_v1_host_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_host_proto_rawDesc), len(file_autoscaling_v1_host_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

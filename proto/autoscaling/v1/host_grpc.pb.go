@@ -19,16 +19,19 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	HostService_GetHost_FullMethodName         = "/autoscaling.v1.HostService/GetHost"
-	HostService_ListHosts_FullMethodName       = "/autoscaling.v1.HostService/ListHosts"
-	HostService_ListOfferings_FullMethodName   = "/autoscaling.v1.HostService/ListOfferings"
-	HostService_UpdateHost_FullMethodName      = "/autoscaling.v1.HostService/UpdateHost"
-	HostService_CordonHost_FullMethodName      = "/autoscaling.v1.HostService/CordonHost"
-	HostService_UncordonHost_FullMethodName    = "/autoscaling.v1.HostService/UncordonHost"
-	HostService_DrainHost_FullMethodName       = "/autoscaling.v1.HostService/DrainHost"
-	HostService_CancelHostDrain_FullMethodName = "/autoscaling.v1.HostService/CancelHostDrain"
-	HostService_LoseHost_FullMethodName        = "/autoscaling.v1.HostService/LoseHost"
-	HostService_ForgetHost_FullMethodName      = "/autoscaling.v1.HostService/ForgetHost"
+	HostService_GetHost_FullMethodName          = "/autoscaling.v1.HostService/GetHost"
+	HostService_ListHosts_FullMethodName        = "/autoscaling.v1.HostService/ListHosts"
+	HostService_ListOfferings_FullMethodName    = "/autoscaling.v1.HostService/ListOfferings"
+	HostService_CreateHost_FullMethodName       = "/autoscaling.v1.HostService/CreateHost"
+	HostService_DeleteHost_FullMethodName       = "/autoscaling.v1.HostService/DeleteHost"
+	HostService_EnsureHostSshKey_FullMethodName = "/autoscaling.v1.HostService/EnsureHostSshKey"
+	HostService_UpdateHost_FullMethodName       = "/autoscaling.v1.HostService/UpdateHost"
+	HostService_CordonHost_FullMethodName       = "/autoscaling.v1.HostService/CordonHost"
+	HostService_UncordonHost_FullMethodName     = "/autoscaling.v1.HostService/UncordonHost"
+	HostService_DrainHost_FullMethodName        = "/autoscaling.v1.HostService/DrainHost"
+	HostService_CancelHostDrain_FullMethodName  = "/autoscaling.v1.HostService/CancelHostDrain"
+	HostService_LoseHost_FullMethodName         = "/autoscaling.v1.HostService/LoseHost"
+	HostService_ForgetHost_FullMethodName       = "/autoscaling.v1.HostService/ForgetHost"
 )
 
 // HostServiceClient is the client API for HostService service.
@@ -44,6 +47,15 @@ type HostServiceClient interface {
 	// Lists where the next instances of a configuration could be placed, and how many more of them would fit on each host.
 	// What a group adds, such as its zones and `anti_affinity`, is left out.
 	ListOfferings(ctx context.Context, in *ListOfferingsRequest, opts ...grpc.CallOption) (*ListOfferingsResponse, error)
+	// Adds a host to a provider of type `docker`. The nodes reach its engine at `/var/run/docker.sock` through SSH, with the
+	// key of EnsureHostSshKey. The leader logs in first, and stores nothing if that fails. Errors: `ALREADY_EXISTS` if the
+	// name, the address or the engine is that of a host; `WRONG_STATE` if the leader cannot use the engine.
+	CreateHost(ctx context.Context, in *CreateHostRequest, opts ...grpc.CallOption) (*Host, error)
+	// Drains a host that CreateHost added, and deletes its record once it is empty. The machine is not changed. To end the
+	// drain keeps the host. Errors: `WRONG_STATE` for other hosts, and for a silent one with instances that is not fenced.
+	DeleteHost(ctx context.Context, in *DeleteHostRequest, opts ...grpc.CallOption) (*Host, error)
+	// Returns the public key with which the nodes log in to added hosts. The first call creates it, and needs `master-key`.
+	EnsureHostSshKey(ctx context.Context, in *EnsureHostSshKeyRequest, opts ...grpc.CallOption) (*HostSshKey, error)
 	// Changes the labels of a host, what is reserved on it, and how far its capacity may be exceeded. Instances that are
 	// there stay.
 	UpdateHost(ctx context.Context, in *UpdateHostRequest, opts ...grpc.CallOption) (*Host, error)
@@ -96,6 +108,36 @@ func (c *hostServiceClient) ListOfferings(ctx context.Context, in *ListOfferings
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ListOfferingsResponse)
 	err := c.cc.Invoke(ctx, HostService_ListOfferings_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *hostServiceClient) CreateHost(ctx context.Context, in *CreateHostRequest, opts ...grpc.CallOption) (*Host, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Host)
+	err := c.cc.Invoke(ctx, HostService_CreateHost_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *hostServiceClient) DeleteHost(ctx context.Context, in *DeleteHostRequest, opts ...grpc.CallOption) (*Host, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Host)
+	err := c.cc.Invoke(ctx, HostService_DeleteHost_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *hostServiceClient) EnsureHostSshKey(ctx context.Context, in *EnsureHostSshKeyRequest, opts ...grpc.CallOption) (*HostSshKey, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HostSshKey)
+	err := c.cc.Invoke(ctx, HostService_EnsureHostSshKey_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -185,6 +227,15 @@ type HostServiceServer interface {
 	// Lists where the next instances of a configuration could be placed, and how many more of them would fit on each host.
 	// What a group adds, such as its zones and `anti_affinity`, is left out.
 	ListOfferings(context.Context, *ListOfferingsRequest) (*ListOfferingsResponse, error)
+	// Adds a host to a provider of type `docker`. The nodes reach its engine at `/var/run/docker.sock` through SSH, with the
+	// key of EnsureHostSshKey. The leader logs in first, and stores nothing if that fails. Errors: `ALREADY_EXISTS` if the
+	// name, the address or the engine is that of a host; `WRONG_STATE` if the leader cannot use the engine.
+	CreateHost(context.Context, *CreateHostRequest) (*Host, error)
+	// Drains a host that CreateHost added, and deletes its record once it is empty. The machine is not changed. To end the
+	// drain keeps the host. Errors: `WRONG_STATE` for other hosts, and for a silent one with instances that is not fenced.
+	DeleteHost(context.Context, *DeleteHostRequest) (*Host, error)
+	// Returns the public key with which the nodes log in to added hosts. The first call creates it, and needs `master-key`.
+	EnsureHostSshKey(context.Context, *EnsureHostSshKeyRequest) (*HostSshKey, error)
 	// Changes the labels of a host, what is reserved on it, and how far its capacity may be exceeded. Instances that are
 	// there stay.
 	UpdateHost(context.Context, *UpdateHostRequest) (*Host, error)
@@ -221,6 +272,15 @@ func (UnimplementedHostServiceServer) ListHosts(context.Context, *ListHostsReque
 }
 func (UnimplementedHostServiceServer) ListOfferings(context.Context, *ListOfferingsRequest) (*ListOfferingsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListOfferings not implemented")
+}
+func (UnimplementedHostServiceServer) CreateHost(context.Context, *CreateHostRequest) (*Host, error) {
+	return nil, status.Error(codes.Unimplemented, "method CreateHost not implemented")
+}
+func (UnimplementedHostServiceServer) DeleteHost(context.Context, *DeleteHostRequest) (*Host, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteHost not implemented")
+}
+func (UnimplementedHostServiceServer) EnsureHostSshKey(context.Context, *EnsureHostSshKeyRequest) (*HostSshKey, error) {
+	return nil, status.Error(codes.Unimplemented, "method EnsureHostSshKey not implemented")
 }
 func (UnimplementedHostServiceServer) UpdateHost(context.Context, *UpdateHostRequest) (*Host, error) {
 	return nil, status.Error(codes.Unimplemented, "method UpdateHost not implemented")
@@ -314,6 +374,60 @@ func _HostService_ListOfferings_Handler(srv interface{}, ctx context.Context, de
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(HostServiceServer).ListOfferings(ctx, req.(*ListOfferingsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _HostService_CreateHost_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CreateHostRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HostServiceServer).CreateHost(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: HostService_CreateHost_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HostServiceServer).CreateHost(ctx, req.(*CreateHostRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _HostService_DeleteHost_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteHostRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HostServiceServer).DeleteHost(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: HostService_DeleteHost_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HostServiceServer).DeleteHost(ctx, req.(*DeleteHostRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _HostService_EnsureHostSshKey_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(EnsureHostSshKeyRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HostServiceServer).EnsureHostSshKey(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: HostService_EnsureHostSshKey_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HostServiceServer).EnsureHostSshKey(ctx, req.(*EnsureHostSshKeyRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -462,6 +576,18 @@ var HostService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListOfferings",
 			Handler:    _HostService_ListOfferings_Handler,
+		},
+		{
+			MethodName: "CreateHost",
+			Handler:    _HostService_CreateHost_Handler,
+		},
+		{
+			MethodName: "DeleteHost",
+			Handler:    _HostService_DeleteHost_Handler,
+		},
+		{
+			MethodName: "EnsureHostSshKey",
+			Handler:    _HostService_EnsureHostSshKey_Handler,
 		},
 		{
 			MethodName: "UpdateHost",

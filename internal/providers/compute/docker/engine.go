@@ -24,6 +24,7 @@ type engine struct {
 	connection
 	host    string
 	zone    string
+	added   bool       // the host is in the replicated state, not in the settings
 	address netip.Addr // where ports are published; zero: nowhere
 	network string
 	pull    string

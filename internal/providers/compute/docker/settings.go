@@ -20,7 +20,7 @@ import (
 //
 //	containers: {type: docker, hosts: {h1: {zone: a, endpoint: "unix:///var/run/docker.sock"}}}
 type Settings struct {
-	// Engines by the name of the host. Required.
+	// Engines by the name of the host. `asctl host add` adds others while the nodes run.
 	Hosts map[string]Host `json:"hosts"`
 	// Network that the containers join on each host. Their address in it is the instance's, unless the host
 	// has an `address`.
@@ -67,9 +67,6 @@ func (s *Settings) SetDefaults() {
 
 // Validate implements providers.Settings.
 func (s *Settings) Validate(int) (errs []error) {
-	if len(s.Hosts) == 0 {
-		errs = append(errs, errors.New("hosts: required"))
-	}
 	endpoints, addresses := map[string]string{}, map[netip.Addr]string{}
 	for _, id := range slices.Sorted(maps.Keys(s.Hosts)) {
 		h := s.Hosts[id]
