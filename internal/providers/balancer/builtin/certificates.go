@@ -23,6 +23,9 @@ import (
 type TLS struct {
 	// Certificates of the pool. A client gets the one for the name that it asks for, or else the first one.
 	Certificates []CertificateFiles `json:"-" yaml:"certificates"`
+	// Orders a certificate for each host name of the pool's groups that has none. This accepts the authority's terms.
+	// It needs redirect-from and master-key.
+	ACME *ACME `json:"-" yaml:"acme"`
 }
 
 // CertificateFiles are a certificate and its key. They are read again when they change.
@@ -140,6 +143,9 @@ func (all certificates) reload(logger hclog.Logger) {
 
 // choose returns the certificate for a client. A valid one wins, and then one that has the name over a wildcard.
 func (all certificates) choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if len(all) == 0 {
+		return nil, errors.New("the pool has no certificate")
+	}
 	found, best, now := all[0].current.Load(), 0, time.Now()
 	for _, c := range all {
 		pair, rank := c.current.Load(), 1

@@ -26,7 +26,7 @@ func TestAValidWildcardWinsOverAnInvalidName(t *testing.T) {
 
 func TestAWorkingCertificateStaysUntilTheNewOneIsValid(t *testing.T) {
 	files, now := certificateFiles(t, "working", "shop.test"), time.Now()
-	all, _ := loadCertificates(&TLS{[]CertificateFiles{files}})
+	all, _ := loadCertificates(&TLS{Certificates: []CertificateFiles{files}})
 	for _, days := range []int{-100, 1} {
 		issueFrom(t, now.AddDate(0, 0, days), files, "new", "shop.test")
 		if _, err := all[0].reload(now); err == nil || all[0].current.Load().Leaf.Subject.CommonName != "working" {
@@ -40,7 +40,7 @@ func TestAWorkingCertificateStaysUntilTheNewOneIsValid(t *testing.T) {
 
 func TestANameThatAReplacementLosesIsReported(t *testing.T) {
 	files := certificateFiles(t, "", "shop.test", "moved.test")
-	all, _ := loadCertificates(&TLS{[]CertificateFiles{files, certificateFiles(t, "", "moved.test")}})
+	all, _ := loadCertificates(&TLS{Certificates: []CertificateFiles{files, certificateFiles(t, "", "moved.test")}})
 	for _, name := range []string{"shop.test", "wrong.test", "worse.test", "shop.test"} {
 		issue(t, files, "", name)
 		now := time.Now()

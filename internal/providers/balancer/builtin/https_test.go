@@ -184,7 +184,7 @@ func TestCertificateIsReplacedUnderLoad(t *testing.T) {
 
 func TestProblemsOfCertificatesAreReported(t *testing.T) {
 	files := certificateFiles(t, "shop", "shop.example.com")
-	s, err := NewServer(Config{Pools: map[string]PoolConfig{web: {Listen: ":443", Mode: ModeHTTP, TLS: &TLS{[]CertificateFiles{files}}}}})
+	s, err := NewServer(Config{Pools: map[string]PoolConfig{web: {Listen: ":443", Mode: ModeHTTP, TLS: &TLS{Certificates: []CertificateFiles{files}}}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -212,7 +212,7 @@ func TestProblemsOfCertificatesAreReported(t *testing.T) {
 
 func TestPlainHTTPIsRedirected(t *testing.T) {
 	plain := freshHost() + ":7580"
-	serve(t, PoolConfig{TLS: &TLS{[]CertificateFiles{certificateFiles(t, "shop")}}, RedirectFrom: plain})
+	serve(t, PoolConfig{TLS: &TLS{Certificates: []CertificateFiles{certificateFiles(t, "shop")}}, RedirectFrom: plain})
 	request, _ := http.NewRequest(http.MethodPost, "http://"+plain+"/a%2Fb?c=d", nil)
 	request.Host = "shop.example.com:7580"
 	response, err := new(http.Transport).RoundTrip(request)
@@ -231,10 +231,13 @@ func TestPlainHTTPIsRedirected(t *testing.T) {
 
 func TestSettingsOfHTTPSAreChecked(t *testing.T) {
 	good, other := certificateFiles(t, "a"), certificateFiles(t, "b")
-	one := func(files CertificateFiles) *TLS { return &TLS{[]CertificateFiles{files}} }
+	one := func(files CertificateFiles) *TLS { return &TLS{Certificates: []CertificateFiles{files}} }
 	for want, c := range map[string]PoolConfig{
 		"tls: mode tcp":                         {Mode: ModeTCP, TLS: one(good)},
-		"tls.certificates: at least one":        {Mode: ModeHTTP, TLS: &TLS{}},
+		"tls.acme: it needs redirect-from":      {Mode: ModeHTTP, TLS: &TLS{ACME: &ACME{}}},
+		"tls.acme.email":                        {Mode: ModeHTTP, RedirectFrom: ":80", TLS: &TLS{ACME: &ACME{Email: "Ops <o@a.test>"}}},
+		"tls.acme.directory":                    {Mode: ModeHTTP, RedirectFrom: ":80", TLS: &TLS{ACME: &ACME{Directory: "staging"}}},
+		"tls.acme.ca-file":                      {Mode: ModeHTTP, RedirectFrom: ":80", TLS: &TLS{ACME: &ACME{CAFile: "acme.go"}}},
 		"cert-file and key-file are required":   {Mode: ModeHTTP, TLS: one(CertificateFiles{CertFile: good.CertFile})},
 		"private key does not match":            {Mode: ModeHTTP, TLS: one(CertificateFiles{good.CertFile, other.KeyFile})},
 		"no such file":                          {Mode: ModeHTTP, TLS: one(CertificateFiles{good.CertFile + "x", good.KeyFile})},
@@ -274,7 +277,7 @@ func TestCertificatesAreReadRelativeToTheNodesFile(t *testing.T) {
 }
 
 func TestStreamsOfHTTP2CountAsConnections(t *testing.T) {
-	s := serve(t, PoolConfig{TLS: &TLS{[]CertificateFiles{certificateFiles(t, "shop")}}, MaxConnections: 2})
+	s := serve(t, PoolConfig{TLS: &TLS{Certificates: []CertificateFiles{certificateFiles(t, "shop")}}, MaxConnections: 2})
 	s.SetTargets(web, 1, []providers.Target{startBackend(t, "i-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).Flush()
 		<-r.Context().Done()

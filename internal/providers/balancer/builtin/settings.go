@@ -165,9 +165,8 @@ func (c PoolConfig) validateTLS() (errs []error) {
 	case c.TLS == nil:
 	case c.Mode == ModeTCP:
 		errs = append(errs, errors.New("tls: mode tcp passes connections through, with their TLS; remove the key or use mode http"))
-	case len(c.TLS.Certificates) == 0:
-		errs = append(errs, errors.New("tls.certificates: at least one {cert-file: PATH, key-file: PATH} is required"))
 	default:
+		errs = c.validateACME()
 		if _, err := loadCertificates(c.TLS); err != nil {
 			errs = append(errs, err)
 		}
