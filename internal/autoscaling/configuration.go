@@ -45,6 +45,8 @@ type Template struct {
 	ProviderConfig []byte            `cbor:"15,keyasint,omitempty"`           // canonical JSON object
 	HostSelector   map[string]string `cbor:"16,keyasint,omitempty"`           // labels that a host must have
 	SecretEnv      map[string]string `cbor:"17,keyasint,omitempty" level:"2"` // ids of secrets, by variable; needs state level 2
+	// ImagePullSecret is the id of the secret with USER:PASSWORD for the registry of Image.
+	ImagePullSecret string `cbor:"18,keyasint,omitempty" level:"3"`
 }
 
 // InstanceType is an acceptable machine type and the capacity that one machine

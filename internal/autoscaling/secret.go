@@ -56,3 +56,11 @@ func checkSecretEnv(t *Template) error {
 	}
 	return nil
 }
+
+// checkImagePullSecret does not quote a bad id either.
+func checkImagePullSecret(t *Template) error {
+	if t.ImagePullSecret != "" && !ValidID(t.ImagePullSecret) {
+		return FieldErrorf("image_pull_secret", "must be the id of a secret, not its value: an id has %s", IDSyntax)
+	}
+	return nil
+}

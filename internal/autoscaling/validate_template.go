@@ -18,6 +18,7 @@ func ValidateTemplate(t *Template) error {
 		checkArguments("args", t.Args),
 		checkEnv(t.Env),
 		checkSecretEnv(t),
+		checkImagePullSecret(t),
 		checkRange("cpu_millis", t.CPUMillis, 0, 1<<30),
 		checkRange("memory_mib", t.MemoryMiB, 0, 1<<30),
 		checkRange("bandwidth_mbps", t.BandwidthMbps, 0, 1<<30),

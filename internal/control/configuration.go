@@ -36,7 +36,7 @@ func (o Operations) CreateConfiguration(tx *fsm.Tx, req CreateConfigurationReque
 	if err := o.checkTemplate(tx.Reader, &req.Template); err != nil {
 		return nil, nil, err
 	}
-	if err := checkSecretEnv(tx, c.Namespace, &req.Template, nil); err != nil {
+	if err := checkSecrets(tx, c.Namespace, &req.Template, nil); err != nil {
 		return nil, nil, err
 	}
 	if err := checkLimit("configurations", tx.Configurations(c.Namespace), MaxConfigurations); err != nil {
@@ -129,7 +129,7 @@ func (o Operations) UpdateConfiguration(tx *fsm.Tx, req UpdateConfigurationReque
 		if err := o.checkTemplate(tx.Reader, &template); err != nil {
 			return nil, nil, err
 		}
-		if err := checkSecretEnv(tx, c.Namespace, &template, v); err != nil {
+		if err := checkSecrets(tx, c.Namespace, &template, v); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -168,7 +168,7 @@ func checkDefault(tx *fsm.Tx, c, was *autoscaling.Configuration) error {
 	case c.Default == was.Default || c.Default == c.Latest:
 		return nil
 	}
-	return checkSecretEnv(tx, c.Namespace, &tx.ConfigurationVersion(c.UID, c.Default).Template, tx.ConfigurationVersion(c.UID, was.Default))
+	return checkSecrets(tx, c.Namespace, &tx.ConfigurationVersion(c.UID, c.Default).Template, tx.ConfigurationVersion(c.UID, was.Default))
 }
 
 // DeleteConfigurationRequest asks to delete a configuration with its versions.

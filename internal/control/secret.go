@@ -83,7 +83,11 @@ func (o Operations) DeleteSecret(tx *fsm.Tx, name SecretName) error {
 		return inUse("secret %s is used by group %s", strings.Join(groups[:min(len(groups), 10)], ", "))
 	}
 	for c := range tx.Configurations(s.Namespace) {
-		if slices.Contains(secretsOf(tx.ConfigurationVersion(c.UID, c.Latest)), s.ID) {
+		v := tx.ConfigurationVersion(c.UID, c.Latest)
+		if v != nil && v.Template.ImagePullSecret == s.ID {
+			return inUse("secret %s is the image_pull_secret of configuration %s", c.ID)
+		}
+		if slices.Contains(secretsOf(v), s.ID) {
 			return inUse("secret %s is in secret_env of configuration %s", c.ID)
 		}
 	}
@@ -126,14 +130,25 @@ func SecretUsers(r fsm.Reader, namespace string) map[string][]string {
 
 // secretsOf returns the ids of the secrets that a version names, in order. The version may be nil.
 func secretsOf(v *autoscaling.ConfigurationVersion) []string {
-	if v == nil || len(v.Template.SecretEnv) == 0 {
+	if v == nil {
 		return nil
 	}
-	return slices.Sorted(maps.Values(v.Template.SecretEnv))
+	var ids []string
+	for _, id := range v.Template.SecretEnv {
+		ids = append(ids, id)
+	}
+	if id := v.Template.ImagePullSecret; id != "" {
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
+	return ids
 }
 
-// checkSecretEnv checks the secrets of a new version. was is the version before, or nil.
-func checkSecretEnv(tx *fsm.Tx, namespace string, t *autoscaling.Template, was *autoscaling.ConfigurationVersion) error {
+// checkSecrets checks the secrets of a new version. was is the version before, or nil.
+func checkSecrets(tx *fsm.Tx, namespace string, t *autoscaling.Template, was *autoscaling.ConfigurationVersion) error {
+	if err := checkPullSecret(tx, namespace, t, was); err != nil {
+		return err
+	}
 	if len(t.SecretEnv) == 0 {
 		return nil
 	}
@@ -164,7 +179,7 @@ func checkAddedSecrets(tx *fsm.Tx, t *autoscaling.Template, was *autoscaling.Con
 				tx.Principal, variable)
 		}
 	}
-	return nil
+	return checkPullSecretKept(tx, t, was)
 }
 
 // checkSecretsOpen returns why an instance of the version cannot get its secrets now.

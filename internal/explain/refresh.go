@@ -106,7 +106,8 @@ func (f *finder) adviseByCause(g *autoscaling.Group, c autoscaling.Condition) co
 	sourceFails := r.Governs() && !r.Advances() && g.LaunchFailures > 0 && lifecycle.OutdatedCount(f.Reader, g) == 0
 	switch {
 	case deniedPull.MatchString(c.Message.String()):
-		w.next = "check the image's name, or add credentials to `registries` of the provider on each node and restart it"
+		w.next = "check the image's name and the registry's USER:PASSWORD: in the secret that `imagePullSecret` of the " +
+			"configuration names, or else in `registries` of the provider on each node"
 		if launchesFail {
 			w.command = ""
 		}

@@ -18,19 +18,37 @@ func Secrets(r fsm.Reader, i *autoscaling.Instance, open providers.OpenSecret) (
 	}
 	secrets := map[string]providers.Secret{}
 	for _, variable := range slices.Sorted(maps.Keys(v.Template.SecretEnv)) {
-		id := v.Template.SecretEnv[variable]
-		s := r.Secret(g.Namespace, id)
-		if s == nil {
-			return nil, note.SecretMissing(id)
+		s, problem := openSecret(r, g.Namespace, v.Template.SecretEnv[variable], open)
+		if problem != "" {
+			return nil, problem
 		}
-		name := autoscaling.SecretResource(s.Namespace, s.ID)
-		value, err := open(name, s.KeyID, s.Sealed)
-		if err != nil {
-			return nil, note.SecretLocked(id, err)
-		}
-		secrets[variable] = providers.Secret{Name: name, KeyID: s.KeyID, Sealed: s.Sealed, Value: value}
+		secrets[variable] = *s
 	}
 	return secrets, ""
+}
+
+// PullSecret returns the current image_pull_secret of a version, if it has one, or why hosts cannot have it.
+func PullSecret(
+	r fsm.Reader, configuration autoscaling.UID, version int32, open providers.OpenSecret,
+) (*providers.Secret, note.Note) {
+	v := r.ConfigurationVersion(configuration, version)
+	if v == nil || v.Template.ImagePullSecret == "" {
+		return nil, ""
+	}
+	return openSecret(r, r.Configuration(configuration).Namespace, v.Template.ImagePullSecret, open)
+}
+
+func openSecret(r fsm.Reader, namespace, id string, open providers.OpenSecret) (*providers.Secret, note.Note) {
+	s := r.Secret(namespace, id)
+	if s == nil {
+		return nil, note.SecretMissing(id)
+	}
+	name := autoscaling.SecretResource(s.Namespace, s.ID)
+	value, err := open(name, s.KeyID, s.Sealed)
+	if err != nil {
+		return nil, note.SecretLocked(id, err)
+	}
+	return &providers.Secret{Name: name, KeyID: s.KeyID, Sealed: s.Sealed, Value: value}, ""
 }
 
 // emptySecrets returns the variables of a template's secrets without values, for checks.

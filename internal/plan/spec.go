@@ -80,6 +80,9 @@ func TemplateSpec(t *autoscaling.Template) providers.MachineSpec {
 		CPUMillis: t.CPUMillis, MemoryMiB: t.MemoryMiB, BandwidthMbps: t.BandwidthMbps,
 		Ports: t.Ports, UserData: t.UserData, Labels: t.Labels, StopTimeout: t.StopTimeout, Config: t.ProviderConfig,
 	}
+	if t.ImagePullSecret != "" {
+		s.PullSecret = &providers.Secret{}
+	}
 	if len(t.InstanceTypes) > 0 {
 		s.InstanceType = t.InstanceTypes[0].Type
 	}

@@ -48,6 +48,8 @@ type MachineSpec struct {
 	// Warm is set for a launch into the warm pool. Providers that can do so name a file in AS_WARM_FILE, which reads
 	// "true" until the first Resume and "false" from then on.
 	Warm bool `json:",omitempty"`
+	// PullSecret has USER:PASSWORD for the registry of Image, in Ensure and Prepare. The machine must not get it.
+	PullSecret *Secret `field:"image_pull_secret" json:"-"`
 }
 
 // Disk is one disk of a machine.

@@ -30,7 +30,10 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			continue
 		}
 		var problem note.Note
-		if spec.Secrets, problem = plan.Secrets(v.Reader, m.Instance, l.t.OpenSecret); problem != "" {
+		if spec.Secrets, problem = plan.Secrets(v.Reader, m.Instance, l.t.OpenSecret); problem == "" {
+			spec.PullSecret, problem = plan.PullSecret(v.Reader, m.Instance.Configuration, m.Instance.Version, l.t.OpenSecret)
+		}
+		if problem != "" {
 			l.finish(m, m.Failure(problem, time.Second)) // the instance waits for the key
 			continue
 		}

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -93,13 +94,19 @@ func (p *preparer) begin(ctx context.Context, able map[string]providers.Preparer
 		}
 		s.busy = true
 		busy[host]++
-		p.t.calls.Go(func() {
-			calling, cancel := context.WithTimeout(ctx, preparePatience)
-			err := able[key.provider].Prepare(calling, key.host, plan.VersionSpec(v))
-			cancel()
-			p.end(key, s, err)
-		})
+		p.t.calls.Go(func() { p.end(key, s, p.prepare(ctx, able[key.provider], key, plan.VersionSpec(v))) })
 	}
+}
+
+func (p *preparer) prepare(ctx context.Context, by providers.Preparer, key preparation, spec providers.MachineSpec) error {
+	var problem note.Note
+	spec.PullSecret, problem = plan.PullSecret(p.t.State.View().Reader, key.configuration, key.version, p.t.OpenSecret)
+	if problem != "" {
+		return errors.New(problem.String())
+	}
+	ctx, cancel := context.WithTimeout(ctx, preparePatience)
+	defer cancel()
+	return by.Prepare(ctx, key.host, spec)
 }
 
 // refresh finds out what is wanted if configurations, groups or hosts have changed. It reports whether they have.

@@ -25,6 +25,7 @@ var Configurations = &Kind{
 			Usage: "`program` to run with its arguments; if repeated, each value is one word; alternatively follows --"},
 		{Flag: "arg", Path: "args", Usage: "`argument` appended to the command; may be repeated", Verbatim: true},
 		{Flag: "image", Path: "image", Usage: "`image` in the provider's terms"},
+		{Flag: "image-pull-secret", Path: "image_pull_secret", Usage: "`secret` with USER:PASSWORD for the image's registry"},
 		{Flag: "instance-type", Path: "instance_types", Parse: parseInstanceType,
 			Usage: "machine `type`, as TYPE[=WEIGHT], the preferred one first; may be repeated"},
 		{Flag: "env", Path: "env", Usage: "environment variable; may be repeated"},

@@ -48,7 +48,7 @@ func showTemplate(t *autoscaling.Template, m *pb.Configuration) {
 	m.Disks = convertAll(t.Disks, func(d autoscaling.Disk) *pb.Disk { return &pb.Disk{SizeGib: d.SizeGiB, Type: d.Type} })
 	m.Ports, m.UserData = t.Ports, t.UserData
 	m.StopTimeout = duration(t.StopTimeout)
-	m.HostSelector, m.SecretEnv = t.HostSelector, t.SecretEnv
+	m.HostSelector, m.SecretEnv, m.ImagePullSecret = t.HostSelector, t.SecretEnv, t.ImagePullSecret
 	if len(t.ProviderConfig) > 0 {
 		var object map[string]any
 		if json.Unmarshal(t.ProviderConfig, &object) == nil {
@@ -80,6 +80,8 @@ func template(m *pb.Configuration) (autoscaling.Template, error) {
 		Labels:       m.GetLabels(),
 		StopTimeout:  positiveOr(m.GetStopTimeout(), autoscaling.DefaultStopTimeout),
 		HostSelector: m.GetHostSelector(),
+
+		ImagePullSecret: m.GetImagePullSecret(),
 	}
 	if len(m.GetProviderConfig().GetFields()) > 0 {
 		content, err := json.Marshal(m.GetProviderConfig().AsMap()) // keys are sorted: canonical

@@ -83,6 +83,9 @@ type Configuration struct {
 	// Environment variables whose values are secrets of the namespace, as VARIABLE: the secret's id. Each launch reads the
 	// current values. A variable cannot also be in `env`.
 	SecretEnv map[string]string `protobuf:"bytes,25,rep,name=secret_env,json=secretEnv,proto3" json:"secret_env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The id of a secret of the namespace with `USER:PASSWORD` for the registry of `image`. It wins over `registries` of
+	// the provider. Each pull reads the current value; instances do not get it.
+	ImagePullSecret string `protobuf:"bytes,26,opt,name=image_pull_secret,json=imagePullSecret,proto3" json:"image_pull_secret,omitempty"`
 	// Counts from 1.
 	Version int32 `protobuf:"varint,30,opt,name=version,proto3" json:"version,omitempty"`
 	// SHA-256 of the content, in hex: equal content has equal digests.
@@ -297,6 +300,13 @@ func (x *Configuration) GetSecretEnv() map[string]string {
 		return x.SecretEnv
 	}
 	return nil
+}
+
+func (x *Configuration) GetImagePullSecret() string {
+	if x != nil {
+		return x.ImagePullSecret
+	}
+	return ""
 }
 
 func (x *Configuration) GetVersion() int32 {
@@ -1094,7 +1104,7 @@ var File_autoscaling_v1_configuration_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\n" +
-	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe2\x0f\n" +
+	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8e\x10\n" +
 	"\rConfiguration\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -1130,7 +1140,8 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\x0fprovider_config\x18\x17 \x01(\v2\x17.google.protobuf.StructR\x0eproviderConfig\x12m\n" +
 	"\rhost_selector\x18\x18 \x03(\v2/.autoscaling.v1.Configuration.HostSelectorEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\fhostSelector\x12_\n" +
 	"\n" +
-	"secret_env\x18\x19 \x03(\v2,.autoscaling.v1.Configuration.SecretEnvEntryB\x12\xbaH\x0f\x9a\x01\f\x10\x80\x02\"\ar\x05\x10\x01\x18\xff\x01R\tsecretEnv\x12\x1d\n" +
+	"secret_env\x18\x19 \x03(\v2,.autoscaling.v1.Configuration.SecretEnvEntryB\x12\xbaH\x0f\x9a\x01\f\x10\x80\x02\"\ar\x05\x10\x01\x18\xff\x01R\tsecretEnv\x12*\n" +
+	"\x11image_pull_secret\x18\x1a \x01(\tR\x0fimagePullSecret\x12\x1d\n" +
 	"\aversion\x18\x1e \x01(\x05B\x03\xe0A\x03R\aversion\x12\x1b\n" +
 	"\x06digest\x18\x1f \x01(\tB\x03\xe0A\x03R\x06digest\x120\n" +
 	"\x0fdefault_version\x18  \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x0edefaultVersion\x1a@\n" +

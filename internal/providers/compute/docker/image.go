@@ -3,12 +3,8 @@ package docker
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
-	"github.com/distribution/reference"
-	"github.com/moby/moby/api/pkg/authconfig"
-	"github.com/moby/moby/api/types/registry"
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers"
@@ -17,8 +13,9 @@ import (
 // pullImage returns Failed for whatever the engine reports, since it reports a registry that is down and an image that
 // does not exist alike. The engine shares what it downloads between calls: a launch that cannot wait for the image
 // continues where prepare is. The pull fails if it makes no progress for stall, unless that is 0.
-func (e *engine) pullImage(ctx context.Context, image string, stall time.Duration) error {
-	credentials, err := e.credentials(image)
+func (e *engine) pullImage(ctx context.Context, spec providers.MachineSpec, stall time.Duration) error {
+	image := spec.Image
+	login, err := e.loginFor(spec)
 	if err != nil {
 		return err
 	}
@@ -30,7 +27,7 @@ func (e *engine) pullImage(ctx context.Context, image string, stall time.Duratio
 		defer timer.Stop()
 		progress = func() { timer.Reset(stall) }
 	}
-	response, err := e.client().ImagePull(pulling, image, client.ImagePullOptions{RegistryAuth: credentials})
+	response, err := e.client().ImagePull(pulling, image, client.ImagePullOptions{RegistryAuth: login.header})
 	if err == nil {
 		err = awaitPull(pulling, response, progress)
 	}
@@ -46,7 +43,7 @@ func (e *engine) pullImage(ctx context.Context, image string, stall time.Duratio
 	case notSent(err):
 		return e.failed(err, "pull %s", image)
 	}
-	return providers.Errorf(providers.Failed, "host %s: pull %s: %w", e.host, image, err)
+	return providers.Errorf(providers.Failed, "host %s: pull %s: %s", e.host, image, login.explain(err))
 }
 
 // awaitPull returns when the pull has ended. It calls progress for each message that differs from the last one about its
@@ -66,23 +63,4 @@ func awaitPull(ctx context.Context, response client.ImagePullResponse, progress 
 		}
 	}
 	return ctx.Err()
-}
-
-// credentials returns those for the registry of the image, as the engine expects them, or none.
-func (e *engine) credentials(image string) (string, error) {
-	name, err := reference.ParseNormalizedNamed(image)
-	if err != nil {
-		return "", invalid("image: %w", err)
-	}
-	domain := reference.Domain(name)
-	source, ok := e.registries[domain]
-	if !ok {
-		return "", nil
-	}
-	text, err := source.Read()
-	if err != nil {
-		return "", providers.Errorf(providers.Unauthorized, "registries.%s: %w", domain, err)
-	}
-	user, password, _ := strings.Cut(text, ":")
-	return authconfig.Encode(registry.AuthConfig{Username: user, Password: password, ServerAddress: domain})
 }

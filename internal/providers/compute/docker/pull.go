@@ -133,7 +133,7 @@ func (e *engine) provideImage(ctx context.Context, spec providers.MachineSpec) e
 
 // pullVersion pulls the image and records that it is current for the version.
 func (e *engine) pullVersion(ctx context.Context, spec providers.MachineSpec, stall time.Duration) error {
-	if err := e.pullImage(ctx, spec.Image, stall); err != nil {
+	if err := e.pullImage(ctx, spec, stall); err != nil {
 		return err
 	}
 	if key := pullKey(spec); key != "" {
@@ -142,18 +142,26 @@ func (e *engine) pullVersion(ctx context.Context, spec providers.MachineSpec, st
 	return nil
 }
 
-// failedPull is a version whose image could not be pulled.
-type failedPull struct{ version, image string }
+// failedPull is a version whose image could not be pulled. A corrected secret is tried immediately.
+type failedPull struct{ version, image, sealedSecret string }
+
+func failedPullOf(spec providers.MachineSpec) failedPull {
+	pull := failedPull{version: spec.Version, image: spec.Image}
+	if spec.PullSecret != nil {
+		pull.sealedSecret = string(spec.PullSecret.Sealed)
+	}
+	return pull
+}
 
 func (e *engine) backsOff(spec providers.MachineSpec) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return time.Since(e.failedPulls[failedPull{spec.Version, spec.Image}]) < pullBackoff
+	return time.Since(e.failedPulls[failedPullOf(spec)]) < pullBackoff
 }
 
 func (e *engine) backOff(spec providers.MachineSpec) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	maps.DeleteFunc(e.failedPulls, func(_ failedPull, at time.Time) bool { return time.Since(at) >= pullBackoff })
-	e.failedPulls[failedPull{spec.Version, spec.Image}] = time.Now()
+	e.failedPulls[failedPullOf(spec)] = time.Now()
 }

@@ -21,7 +21,7 @@ import (
 
 // UsedFields implements providers.FieldUser.
 func (p *Provider) UsedFields() []string {
-	return []string{"image", "command", "args", "env", "cpu_millis", "memory_mib", "ports", "user_data"}
+	return []string{"image", "image_pull_secret", "command", "args", "env", "cpu_millis", "memory_mib", "ports", "user_data"}
 }
 
 // The engine refuses lower limits.

@@ -52,6 +52,9 @@ func (p *Provider) CheckSpec(ctx context.Context, spec providers.MachineSpec) er
 // ValidateSpec implements providers.Compute. It accepts what the plug-in was not asked about lately: the plug-in then
 // refuses the launch.
 func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
+	if spec.PullSecret != nil {
+		return providers.Errorf(providers.InvalidConfiguration, "image_pull_secret: plugins do not get it; remove it")
+	}
 	p.checks.mu.Lock()
 	defer p.checks.mu.Unlock()
 	if r, ok := p.checks.refused[keyOf(spec)]; ok && time.Since(r.time) < checkMemory {
