@@ -1,14 +1,12 @@
 package packages_test
 
 import (
-	"bytes"
 	"context"
-	"os/exec"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/rig"
 )
 
 // patience is how long a change may take on a busy host.
@@ -17,6 +15,7 @@ const patience = time.Minute
 // machine is a system with the files of this host and a systemd of its own.
 type machine struct {
 	*testing.T
+	system   *rig.Machine
 	pid      string
 	powerOff func()
 }
@@ -24,28 +23,16 @@ type machine struct {
 // boot boots a machine with copies of the files of a directory in /srv. The machine ends with the test.
 func boot(t *testing.T, files string) *machine {
 	t.Helper()
-	var output bytes.Buffer
-	c := exec.Command("./boot.sh", t.TempDir(), files)
-	c.Stdout, c.Stderr = &output, &output
-	c.SysProcAttr = &syscall.SysProcAttr{
-		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS | syscall.CLONE_NEWIPC | syscall.CLONE_NEWNET,
-		Pdeathsig:  syscall.SIGKILL, // also if the test itself is killed
-	}
-	if err := c.Start(); err != nil {
+	system, err := rig.Boot(t.Context(), "localhost")
+	if err != nil {
 		t.Fatal(err)
 	}
-	m := &machine{T: t, pid: strconv.Itoa(c.Process.Pid), powerOff: func() {
-		_ = c.Process.Kill() // ends all processes of the machine
-		_ = c.Wait()
-	}}
-	t.Cleanup(func() {
-		m.powerOff()
-		if t.Failed() && output.Len() > 0 {
-			t.Logf("the machine wrote: %s", &output)
-		}
-	})
-	m.await("systemctl is-system-running", "running\n")
-	m.run("ip link set lo up")
+	t.Cleanup(system.PowerOff)
+	if err := sh(files, `cp ./* "$1"`, system.Path("/srv")); err != nil {
+		t.Fatal(err)
+	}
+	m := &machine{T: t, system: system, pid: system.PID, powerOff: system.PowerOff}
+	m.run("mkdir -p /var/lib/as; mount -t tmpfs -o size=1g tmpfs /var/lib/as") // a disk of its own, which a test can fill
 	return m
 }
 
@@ -53,10 +40,7 @@ func boot(t *testing.T, files string) *machine {
 func (m *machine) try(line string) (output string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*patience)
 	defer cancel()
-	c := exec.CommandContext(ctx, "nsenter", "-t", m.pid, "-m", "-p", "-u", "-i", "-n", "-r", "-w", "/bin/sh", "-c", line)
-	c.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root"}
-	c.WaitDelay = time.Second
-	text, err := c.CombinedOutput()
+	text, err := m.system.Command(ctx, line).CombinedOutput()
 	return string(text), err
 }
 

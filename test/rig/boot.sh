@@ -1,19 +1,38 @@
 #!/bin/sh
 # Boots systemd on a copy of this host's files in memory, below a directory. It runs as process 1 of new namespaces, and
 # all that it changes ends with it.
-# usage: boot.sh DIRECTORY FILES
-# FILES are copied to /srv.
+# usage: boot.sh DIRECTORY NAME
 set -e
 mount --make-rprivate /
 mount -t tmpfs tmpfs "$1"
 cd "$1"
-mkdir upper work root groups
+mkdir upper work root groups docker
 mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
 
-# Its control groups are below one of its own.
+# Docker's overlays cannot be on an overlay. This keeps them on the same disk.
+mkdir -p root/var/lib/docker
+mount --bind docker root/var/lib/docker
+
+# It has neither the identity of this host, nor its timers, nor the files of its root.
+id=$(tr -d - </proc/sys/kernel/random/uuid)
+rm -rf root/etc/machine-id root/etc/hostname root/var/lib/dbus/machine-id root/etc/ssh/ssh_host_* \
+	root/etc/docker/key.json root/etc/systemd/system/timers.target.wants
+echo "$id" >root/etc/machine-id
+echo "$2" >root/etc/hostname
+mount -t tmpfs -o mode=700 tmpfs root/root
+
+# Its cgroups are below one of its own. Those of machines that are off are removed.
 mount -t cgroup2 cgroup2 groups
-mkdir -p groups/as-packages-test
-echo $$ >groups/as-packages-test/cgroup.procs
+mkdir -p groups/as-test-machines
+(
+	flock 9
+	cd groups/as-test-machines
+	for group in */; do
+		! grep -qs 'populated 0' "$group/cgroup.events" || find "$group" -type d -delete || true
+	done
+	mkdir "$id"
+	echo $$ >"$id/cgroup.procs"
+) 9<groups/as-test-machines
 exec unshare --cgroup /bin/sh -ec '
 	umount groups
 	cd root
@@ -31,10 +50,7 @@ exec unshare --cgroup /bin/sh -ec '
 		[ $device = console ] || mount --bind /dev/$device dev/$device
 	done
 	mkdir run/host
-	mkdir -p var/lib/as
-	mount -t tmpfs -o size=1g tmpfs var/lib/as # a disk of its own, which a test can fill
 	pivot_root . run/host
-	cp run/host"$1"/* srv
 	umount -l run/host
 	exec env -i container=test PATH="$PATH" /lib/systemd/systemd --unit=basic.target
-' boot "$2"
+'

@@ -1,0 +1,148 @@
+package rig
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Timeout is how long a change may take on a busy computer.
+const Timeout = 2 * time.Minute
+
+//go:embed boot.sh
+var bootScript string
+
+// Machine is a system with a copy of this computer's files, and a systemd and a network of its own.
+type Machine struct {
+	Name    string
+	Address string // in the network of a Rig
+	PID     string // of its systemd, outside the machine
+	// PowerOff kills all processes and discards the disk.
+	PowerOff func()
+
+	process *os.Process
+}
+
+// Boot boots a machine without a network. The caller must power it off.
+func Boot(ctx context.Context, name string) (*Machine, error) {
+	directory, err := os.MkdirTemp("", "as-machine-")
+	if err != nil {
+		return nil, err
+	}
+	var console bytes.Buffer
+	c := exec.Command("/bin/sh", "-c", bootScript, "boot.sh", directory, name)
+	c.Stdout, c.Stderr = &console, &console
+	c.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags: unix.CLONE_NEWNS | unix.CLONE_NEWPID | unix.CLONE_NEWUTS | unix.CLONE_NEWIPC | unix.CLONE_NEWNET,
+		Pdeathsig:  syscall.SIGKILL,
+	}
+	if err := c.Start(); err != nil {
+		return nil, errors.Join(err, os.Remove(directory))
+	}
+	m := &Machine{Name: name, PID: strconv.Itoa(c.Process.Pid), process: c.Process}
+	m.PowerOff = sync.OnceFunc(func() {
+		_ = c.Process.Kill()
+		_ = c.Wait()
+		_ = os.Remove(directory)
+	})
+	if err := Retry(ctx, func() error { return m.checkBooted(ctx) }); err != nil {
+		m.PowerOff()
+		return nil, fmt.Errorf("boot %s: %w: %s", name, err, &console)
+	}
+	return m, nil
+}
+
+func (m *Machine) checkBooted(ctx context.Context) error {
+	// Until systemd runs, a command would see the real files of this computer.
+	if program, _ := os.ReadFile(filepath.Join("/proc", m.PID, "comm")); string(program) != "systemd\n" {
+		return errors.New("systemd has not started")
+	}
+	_, err := m.Run(ctx, "systemctl is-system-running; ip link set lo up")
+	return err
+}
+
+// Command returns a command that runs a shell script as root in the machine.
+func (m *Machine) Command(ctx context.Context, script string, args ...string) *exec.Cmd {
+	enter := []string{"-t", m.PID, "-m", "-p", "-u", "-i", "-n", "-r", "-w", "/bin/sh", "-c", "cd; " + script, "sh"}
+	c := exec.CommandContext(ctx, "nsenter", append(enter, args...)...)
+	c.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin", "HOME=/root"}
+	c.WaitDelay = time.Second
+	c.Err = errors.Join(c.Err, m.process.Signal(syscall.Signal(0))) // the PID of a machine that is off may be reused
+	return c
+}
+
+// Run runs a script until its first failure, and returns its output. An error includes the output.
+func (m *Machine) Run(ctx context.Context, script string, args ...string) (string, error) {
+	output, err := m.Command(ctx, "set -e; "+script, args...).CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%s: %.200s: %w\n%s", m.Name, script, err, output)
+	}
+	return string(output), err
+}
+
+// Path returns the path by which this process reaches a file of the machine.
+func (m *Machine) Path(file string) string { return filepath.Join("/proc", m.PID, "root", file) }
+
+// Copy copies a file of this computer to the machine, with its mode.
+func (m *Machine) Copy(from, to string) error {
+	if output, err := exec.Command("cp", "--remove-destination", from, m.Path(to)).CombinedOutput(); err != nil {
+		return fmt.Errorf("copy %s to %s: %w: %s", from, m.Name, err, output)
+	}
+	return nil
+}
+
+// Dial opens a TCP connection from the machine to an IP address and port.
+func (m *Machine) Dial(ctx context.Context, address string) (net.Conn, error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	outside, err := os.Open("/proc/thread-self/ns/net")
+	if err != nil {
+		return nil, err
+	}
+	defer outside.Close()
+	inside, err := os.Open(filepath.Join("/proc", m.PID, "ns/net"))
+	if err != nil {
+		return nil, err
+	}
+	defer inside.Close()
+	if err := unix.Setns(int(inside.Fd()), unix.CLONE_NEWNET); err != nil {
+		return nil, err
+	}
+	defer func() {
+		// The thread cannot be discarded: that would kill the machines that it started.
+		if err := unix.Setns(int(outside.Fd()), unix.CLONE_NEWNET); err != nil {
+			panic(err)
+		}
+	}()
+	return new(net.Dialer).DialContext(ctx, "tcp", address)
+}
+
+// Retry calls check until it succeeds. After Timeout, it returns the last error.
+func Retry(ctx context.Context, check func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	for delay := 50 * time.Millisecond; ; delay = min(delay*3/2, 500*time.Millisecond) {
+		err := check()
+		if err == nil {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(delay):
+		}
+	}
+}
