@@ -184,6 +184,10 @@ func (s *story) killLeader() {
 }
 
 func (s *story) checkOutcome(v version, output string, code int, old []string) {
+	// A refresh ends while the instances that it removed may still drain and stop.
+	s.eventually("the removed instances of "+v.group+" are gone", func() bool {
+		return !strings.Contains(s.must("instance", "list", v.group), "TERMINATING")
+	})
 	g, now := s.groups()[v.group], s.instances(v.group)
 	if v.reason == "" {
 		kept := slices.ContainsFunc(now, func(id string) bool { return slices.Contains(old, id) })
