@@ -110,9 +110,11 @@ func (n *Node) held() []autoscaling.Condition {
 func (n *Node) peerConditions(p peer.Peer, commit uint64) []autoscaling.Condition {
 	if !p.Up {
 		if !p.Known {
-			return []autoscaling.Condition{condition(ConditionUnreachable, "NEVER_HEARD", time.Time{}, "node %s has not been heard of since this node started", p.ID)}
+			return []autoscaling.Condition{condition(ConditionUnreachable, "NEVER_HEARD", time.Time{},
+				"node %s has not been heard of since this node started%s", p.ID, peer.DescribeFailures(p))}
 		}
-		return []autoscaling.Condition{condition(ConditionUnreachable, "NO_ANSWER", p.LastContact, "node %s does not answer", p.ID)}
+		return []autoscaling.Condition{condition(ConditionUnreachable, "NO_ANSWER", p.LastContact,
+			"node %s does not answer%s", p.ID, peer.DescribeFailures(p))}
 	}
 	all := append([]autoscaling.Condition(nil), p.State.Conditions...)
 	if ok, how := n.peerFollows(p, commit); !ok {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/asctl/as/internal/cluster/peer"
 )
 
 // readiness tracks whether this node has applied what was committed when it
@@ -103,7 +105,7 @@ func (n *Node) leaderProblem() string {
 		p, _ := n.peers.Peer(l.ID)
 		switch {
 		case !p.Up:
-			return fmt.Sprintf("the leader %s cannot be reached", l.ID)
+			return fmt.Sprintf("the leader %s cannot be reached%s", l.ID, peer.DescribeFailures(p))
 		case !p.State.Leads:
 			return fmt.Sprintf("the leader %s does not accept writes yet", l.ID)
 		}

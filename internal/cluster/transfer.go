@@ -147,7 +147,7 @@ func (n *Node) noSuccessor(to string) error {
 	}
 	problem := "is too far behind"
 	if p, ok := n.peers.Peer(to); ok && !p.Up {
-		problem = "does not answer"
+		problem = "does not answer" + peer.DescribeFailures(p)
 	} else if !n.staying()[to] {
 		problem = "does not vote, or is to give up its vote"
 	}

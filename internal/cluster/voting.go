@@ -183,10 +183,10 @@ func (n *Node) place() []string {
 		}
 		return []string{text}
 	case n.self.telling() != "":
-		return []string{n.self.telling()}
+		return []string{n.self.telling() + peer.DescribeFailures(n.peers.Peers()...)}
 	case n.raft.Load() != nil && !n.open.Load():
 		return append(n.peers.Problems(), fmt.Sprintf("this node does not vote yet: a majority of the voters must have taken notice of its start; %s",
-			cmp.Or(n.dataNeeded(n.peers.Peers()), "they are being asked")))
+			cmp.Or(n.dataNeeded(n.peers.Peers()), "they are being asked")+peer.DescribeFailures(n.peers.Peers()...)))
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func (n *Node) place() []string {
 // missing for one if withNeeds is set.
 func (n *Node) describeNoLeader(withNeeds bool) string {
 	if needs := n.dataNeeded(n.peers.Peers()); needs != "" && withNeeds {
-		return "no leader is known: " + needs
+		return "no leader is known: " + needs + peer.DescribeFailures(n.peers.Peers()...)
 	}
 	return "no leader is known"
 }

@@ -43,6 +43,7 @@ type Peer struct {
 	Skew        time.Duration // its wall clock minus this node's
 	LastContact time.Time     // by this node's wall clock
 	UpSince     time.Time     // when it last responded to a hello
+	Failure     string        // why it is not up; empty until an attempt has failed
 }
 
 // takesPart reports whether Raft's messages reach the node.
@@ -57,6 +58,7 @@ type link struct {
 	again   chan struct{} // say hello again: this node's identity or claim changed
 	called  chan struct{} // the other node has dialled this one, so it is running
 	tried   chan struct{} // closed when the first attempt has ended, with or without success
+	logged  []string      // the failures since the last hello; only run's goroutine uses it
 
 	mu      sync.Mutex
 	peer    Peer
@@ -110,6 +112,9 @@ func (l *link) run(ctx context.Context) {
 		}
 		if errors.Is(err, syscall.ECONNREFUSED) {
 			l.markGone()
+		}
+		if ctx.Err() == nil {
+			l.noteFailure(err)
 		}
 		longest := maxBackoff
 		if refused := new(RefusedError); errors.As(err, &refused) {
@@ -269,7 +274,7 @@ func (l *link) markUp(c *conn, h hello) {
 	}
 	l.boot, l.conn = h.Boot, c
 	l.peer.Up, l.peer.Gone, l.peer.Known = true, false, true
-	l.peer.Record = h.Record
+	l.peer.Record, l.peer.Failure, l.logged = h.Record, "", nil
 	l.takeClaim(h.Identity, h.Claim)
 	l.peer.LastContact, l.peer.UpSince = l.service.cfg.Clock(), time.Now()
 	l.mu.Unlock()
