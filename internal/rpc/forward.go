@@ -99,7 +99,8 @@ func (s *Server) hopFailed(ctx context.Context, r *route, leader Leader, err err
 	if errors.As(err, &unsent) {
 		s.metrics.forwarded.WithLabelValues("unsent").Inc()
 		s.logger.Debug("leader cannot be reached", "node", leader.ID, "error", unsent.cause)
-		return NoLeader("the leader " + leader.ID + " cannot be reached")
+		cause := status.Convert(unsent.cause).Message()
+		return NoLeader("the leader " + leader.ID + " cannot be reached at " + leader.GRPCAddress + ": " + cause)
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -93,7 +93,7 @@ func (p *peers) probe(ctx context.Context, address string) {
 	case codes.DeadlineExceeded:
 		problem = fmt.Sprintf("no answer for %s", pathTimeout)
 	case codes.Unavailable, codes.Canceled:
-		problem = "it cannot be reached"
+		problem = "it cannot be reached: " + status.Convert(err).Message()
 	}
 	if status.Code(err) == codes.DeadlineExceeded && conn.GetState() == connectivity.Ready {
 		p.drop(address, conn)
