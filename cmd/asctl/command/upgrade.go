@@ -19,10 +19,11 @@ func upgradeVerbs() []verb {
 		{
 			name: "upgrade-check", short: "Say whether the next node may be upgraded",
 			long: `Nodes are upgraded one at a time. Go on to the next one when this command permits it.
+--wait waits for that, also while no node responds.
 
-Exit codes: 0 go on, 4 wait.`,
+Exit codes: 0 go on, 4 wait, 124 --wait timed out.`,
 			examples: []string{"cluster upgrade-check"},
-			method:   "GetClusterStatus", show: showUpgradeCheck,
+			run:      checkUpgrade,
 		},
 		{
 			name: "finalize-upgrade", short: "Let the cluster use what is new in the version that all nodes have",
@@ -78,9 +79,12 @@ func noteTokens(ctx context.Context, c *call) {
 	}
 }
 
-func showUpgradeCheck(ctx context.Context, c *call, m proto.Message) error {
+func checkUpgrade(ctx context.Context, c *call) error {
+	status, err := c.ReadCluster(ctx, upgradeObstacles)
+	if err != nil {
+		return err
+	}
 	defer noteTokens(ctx, c)
-	status := m.(*pb.ClusterStatus)
 	obstacles := upgradeObstacles(status)
 	switch {
 	case c.AsDocument():
