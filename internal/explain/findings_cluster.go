@@ -54,8 +54,9 @@ var clusterConditions = map[autoscaling.ConditionType]clusterWords{
 		"calls are refused if the log is required; otherwise their lines are lost, and the service goes on", "cluster status",
 	},
 	"CERTIFICATE_EXPIRING": {
-		Warning, "a certificate of the node, of the authority or of a pool was not replaced in time",
-		"once it has expired, other nodes and callers refuse new connections to the node; it reads replaced files without a restart",
+		Warning, "a certificate of the node, an authority, a provider or a pool was not replaced in time",
+		"once it has expired, new connections fail; replace the file: only the ca-file of a provider or issuer needs " +
+			`a restart; if "asctl cluster up" built the cluster, running it again renews the certificates of the nodes`,
 		"cluster status",
 	},
 	"CERTIFICATE_REJECTED": {

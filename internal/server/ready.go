@@ -34,7 +34,8 @@ func (n *Node) ready() []rpc.Check {
 // problems returns a condition for each pool that this node does not serve, for a certificate that ends soon, for
 // backups and for an audit log that cannot be written.
 func (n *Node) problems() []autoscaling.Condition {
-	all := n.certificateProblems(time.Now())
+	expiring, _ := n.expiring.Load().([]autoscaling.Condition)
+	all := append(n.certificateProblems(time.Now()), expiring...)
 	for _, name := range slices.Sorted(maps.Keys(n.outside.edges)) {
 		for _, p := range n.outside.edges[name].Server.CertificateProblems(time.Now()) {
 			all = append(all, autoscaling.Condition{Type: cluster.ConditionCertificate, Reason: p.Reason, Message: note.Text(p.Message)})

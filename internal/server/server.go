@@ -65,6 +65,7 @@ type Node struct {
 	tracer       trace.Tracer
 
 	lacking          atomic.Value // []string; see watchLacks
+	expiring         atomic.Value // []autoscaling.Condition; see watchExpiry
 	bootstrapPending atomic.Bool  // BootstrapFile has not been checked against a current state yet
 }
 
@@ -255,6 +256,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	r.start("gates", n.gates.run)
 	r.start("master keys", n.watchMasterKeys)
 	r.start("lacks", n.watchLacks)
+	r.start("expiry", n.watchExpiry)
 	r.start("traffic", n.traffic.Run)
 	r.start("own reports", func(ctx context.Context) error { signalReports(ctx, n.outside.edges, n.reports); return nil })
 	r.start("reports", n.outside.reports.follow)

@@ -15,6 +15,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
+	"github.com/asctl/as/internal/pki"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -55,6 +56,9 @@ func doctorVerb() verb {
 			if err != nil {
 				return err
 			}
+			if group == "" {
+				items = addOwnCertificates(c, response.(*pb.ListFindingsResponse))
+			}
 			if err := showFindings(c, response, items, where); err != nil {
 				return err
 			}
@@ -64,6 +68,20 @@ func doctorVerb() verb {
 			return nil
 		},
 	}
+}
+
+// addOwnCertificates adds the caller's expiring certificates to the list, and returns its items.
+func addOwnCertificates(c *call, list *pb.ListFindingsResponse) []proto.Message {
+	for _, text := range pki.ExpiringIn(c.Now(), c.TLSFiles().Certificate, c.TLSFiles().Authority) {
+		list.Findings = append(list.Findings, &pb.Finding{
+			Kind: "CERTIFICATE_EXPIRING", Severity: pb.Finding_WARNING, Resource: "cluster", Problem: "Your " + text + ".",
+			Next: `Then you cannot connect with it. "asctl tls issue client" issues a client certificate; ` +
+				`if "asctl cluster up" built the cluster, run that again.`,
+		})
+		list.TotalSize = new(int32(len(list.Findings)))
+	}
+	slices.SortStableFunc(list.Findings, func(a, b *pb.Finding) int { return int(b.Severity - a.Severity) })
+	return resource.ItemsIn(list)
 }
 
 func showFindings(c *call, response proto.Message, items []proto.Message, where string) error {
