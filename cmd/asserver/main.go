@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/asctl/as/cmd/asserver/config"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/heap"
 	"github.com/asctl/as/internal/providers/compute/process"
 	"github.com/asctl/as/internal/server"
@@ -98,12 +99,19 @@ func command() *cobra.Command {
 }
 
 func versionCommand() *cobra.Command {
-	return &cobra.Command{
+	var level bool
+	show := &cobra.Command{
 		Use: "version", Short: "Show the version", Args: cobra.NoArgs,
 		Run: func(cmd *cobra.Command, _ []string) {
+			if level {
+				fmt.Fprintln(cmd.OutOrStdout(), fsm.StateLevel)
+				return
+			}
 			fmt.Fprintln(cmd.OutOrStdout(), "asserver version", version.String())
 		},
 	}
+	show.Flags().BoolVar(&level, "state-level", false, "show only the highest state level that this version knows")
+	return show
 }
 
 func validateCommand() *cobra.Command {

@@ -88,6 +88,11 @@ func Open(dir string) (*Authority, error) {
 // Cluster returns the name of the cluster that the authority is for.
 func (a *Authority) Cluster() string { return a.certificate.Subject.CommonName }
 
+// Into returns the authority with another directory for what it issues.
+func (a *Authority) Into(dir string) *Authority {
+	return &Authority{dir: dir, certificate: a.certificate, key: a.key}
+}
+
 // issue makes a key and its certificate, which ends with the authority's at the latest, and writes both.
 func (a *Authority) issue(name string, template *x509.Certificate, now time.Time) (string, error) {
 	template.NotBefore, template.NotAfter = now.Add(-clockSkew), now.AddDate(issuedYears, 0, 0)

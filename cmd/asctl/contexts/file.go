@@ -102,6 +102,12 @@ func (f *File) Write() error {
 	})
 }
 
+// Directory returns the directory of the file. It is empty if the person has no home.
+func (f *File) Directory() string {
+	directory, _ := filepath.Split(f.path)
+	return directory
+}
+
 // Names returns the names of all contexts in order.
 func (f *File) Names() []string { return slices.Sorted(maps.Keys(f.Contexts)) }
 

@@ -1,0 +1,109 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/contexts"
+	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/cmd/asctl/setup"
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+func clusterUpVerb() verb {
+	var o setup.Options
+	var caFile string
+	return verb{
+		name: "up", short: "Create, upgrade or repair a cluster over SSH",
+		long: `Each of one, three or five hosts becomes a node and a Docker host. asctl runs your ssh, and needs root, or sudo without a
+password. It checks all hosts before it changes one; --dry-run prints the steps.
+
+Running it again finishes what was interrupted, renews certificates, and applies another asserver or your settings in
+~/.config/as/clusters/NAME/asserver.yaml, one node at a time. The flags of ACME are remembered. It removes nothing.`,
+		examples: []string{"cluster up root@10.0.0.11 root@10.0.0.12 root@10.0.0.13 --acme-email $EMAIL"},
+		args:     []argument{targetsTo(&o.Targets, true)},
+		setup: func(c *call) {
+			flags := c.command.Flags()
+			flags.StringVar(&o.Name, "name", "main", "`name` of the cluster, and of its context")
+			flags.StringVar(&o.ACME.Email, "acme-email", "", "get certificates with this email `address`, and accept the authority's terms")
+			flags.StringVar(&o.ACME.Directory, "acme-directory", "", "`url` of the ACME directory (default: that of Let's Encrypt)")
+			flags.StringVar(&caFile, "acme-ca-file", "", "trust the directory's server if an authority in `file` has signed its certificate")
+			flags.StringVar(&o.Asserver, "asserver", "", "upload this `file` (default: the asserver beside asctl or on the PATH)")
+			flags.BoolVar(&o.AllowPublicAddress, "allow-public-address", false, publicAddressUsage)
+		},
+		check: func(c *call) error {
+			switch {
+			case c.Flags.Context != "" && c.Flags.Context != o.Name:
+				return errors.New("--context does not choose the cluster here; --name does")
+			case c.command.Flags().Changed("acme-email") && o.ACME.Email == "":
+				return errors.New("--acme-email must not be empty")
+			}
+			return cmp.Or(checkName(o.Name), plainOnly(c))
+		},
+		run: func(ctx context.Context, c *call) (err error) {
+			if caFile != "" {
+				content, err := c.ReadFile(caFile)
+				if err != nil {
+					return err
+				}
+				o.ACME.CA = string(content)
+			}
+			if o.Asserver != "" {
+				o.Asserver = c.Path(o.Asserver)
+			}
+			if o.Contexts, err = contexts.Read(c.Env); err != nil {
+				return err
+			}
+			o.Terminal = c.terminal(c.Out)
+			return c.withinTimeout(ctx, func(ctx context.Context) error { return setup.Up(ctx, o) })
+		},
+	}
+}
+
+const publicAddressUsage = "publish the ports of containers although the address is public; they bypass firewalls such as ufw"
+
+func checkName(name string) error {
+	if !autoscaling.ValidID(name) {
+		return fmt.Errorf("--name must be %s", autoscaling.IDSyntax)
+	}
+	return nil
+}
+
+// targetsTo are destinations of ssh.
+func targetsTo(to *[]string, many bool) argument {
+	return argument{label: "USER@HOST", many: many, read: func(_ *call, words []string) (err error) {
+		for _, word := range words {
+			err = cmp.Or(err, setup.CheckTarget(word))
+		}
+		*to = words
+		return err
+	}}
+}
+
+func (c *call) terminal(to io.Writer) setup.Terminal {
+	var printing sync.Mutex
+	return setup.Terminal{Confirm: c.Confirm, DryRun: c.Flags.DryRun, Print: func(format string, args ...any) {
+		printing.Lock()
+		defer printing.Unlock()
+		fmt.Fprintln(to, output.Escape(fmt.Sprintf(format, args...)))
+	}}
+}
+
+// withinTimeout runs work that has no time limit unless --timeout is given.
+func (c *call) withinTimeout(ctx context.Context, work func(context.Context) error) error {
+	if c.Flags.Timeout == 0 {
+		return work(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.Flags.Timeout)
+	defer cancel()
+	err := work(ctx)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return app.Exit{Code: app.ExitTimedOut, Err: fmt.Errorf("not done within %s: %w", c.Flags.Timeout, err)}
+	}
+	return err
+}

@@ -1,0 +1,128 @@
+package setup
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/asctl/as/deploy"
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+const (
+	grpcPort     = "7400"
+	httpPort     = "7480"
+	raftPort     = "7490"
+	internalPort = "7500"
+
+	// hostsParent names the provider that the nodes are hosts of.
+	hostsParent = "hosts/containers"
+
+	// writtenFile is a copy of a node's file, by which an edit on the host is found.
+	writtenFile = "written.yaml"
+	configHead  = "# Written by \"asctl cluster up\". Your own settings belong in asserver.yaml of the cluster's directory.\n"
+)
+
+func endpoint(a netip.Addr, port string) string { return net.JoinHostPort(a.String(), port) }
+
+// nodeConfig is what a node is to have in /etc/as, without its certificate.
+type nodeConfig struct {
+	files map[string][]byte
+	// fingerprint changes with all that takes a restart. The way into the cluster does not: a node with data ignores it.
+	fingerprint string
+	// listeners are the addresses on which the node listens.
+	listeners []string
+}
+
+// configure returns the configuration of a node.
+func (u *up) configure(n *node) (nodeConfig, error) {
+	files, err := u.dir.shared()
+	if err != nil {
+		return nodeConfig{}, err
+	}
+	own, err := (&settingsReader{dir: u.dir, address: n.address, files: files}).read()
+	if err != nil {
+		return nodeConfig{}, fmt.Errorf("%s: %w", u.dir.path(settingsFile), err)
+	}
+	settings := mapping{
+		"node-id": n.id, "cluster-name": u.Name, "data-dir": "/var/lib/as",
+		"grpc-addr": ":" + grpcPort, "advertise-grpc-addr": endpoint(n.address, grpcPort),
+		"http-addr": ":" + httpPort, "advertise-http-addr": net.JoinHostPort(n.name(), httpPort),
+		"raft-addr":     endpoint(n.address, raftPort),
+		"tls-cert-file": "node.pem", "tls-key-file": "node-key.pem", "tls-ca-file": authorityFile,
+		"master-key":       mapping{"file": masterKeyFile},
+		"backup-directory": "/var/lib/as/backup", "audit-file": "/var/log/as/audit.jsonl",
+		"providers": mapping{
+			"compute":  mapping{"containers": mapping{"type": "docker"}},
+			"balancer": mapping{"edge": mapping{"type": "builtin", "pools": u.pools(n, files)}},
+		},
+	}
+	merge(settings, own)
+	text, err := yaml.Marshal(settings)
+	if err != nil {
+		return nodeConfig{}, err
+	}
+	fingerprint := checksum(fmt.Appendf(nil, "%s %q %q %q", u.binary.checksum, deploy.Unit, text, files))
+	files[settingsFile] = fmt.Appendf(nil, "%s%s%s\n", configHead, text, u.membership(n))
+	files[writtenFile] = files[settingsFile]
+	return nodeConfig{files: files, fingerprint: fingerprint, listeners: listeners(settings)}, nil
+}
+
+// pools returns the pools of the balancer "edge", and adds the file that they name.
+func (u *up) pools(n *node, files map[string][]byte) mapping {
+	tls, acme := mapping{}, mapping{"email": u.ACME.Email}
+	if u.ACME.Email != "" {
+		tls["acme"] = acme
+	}
+	if u.ACME.Directory != "" {
+		acme["directory"] = u.ACME.Directory
+	}
+	if u.ACME.CA != "" {
+		acme["ca-file"], files["acme-ca.pem"] = "acme-ca.pem", []byte(u.ACME.CA)
+	}
+	pools := mapping{"web": mapping{"mode": "http", "listen": ":443", "redirect-from": ":80", "tls": tls}}
+	switch {
+	case autoscaling.IsPrivateAddress(n.address):
+		pools["internal"] = mapping{"mode": "http", "listen": endpoint(n.address, internalPort)}
+	case slices.ContainsFunc(slices.Collect(maps.Values(u.members)), autoscaling.IsPrivateAddress):
+		pools["internal"] = mapping{"mode": "http", "listen": "127.0.0.1:" + internalPort} // all nodes need the same pools
+	}
+	return pools
+}
+
+// membership returns the line that says what the node does without data. Once a cluster of several nodes exists, that is to
+// join it, and never to bootstrap another one.
+func (u *up) membership(n *node) string {
+	var all, others []string
+	for _, id := range slices.Sorted(maps.Keys(u.members)) {
+		all = append(all, id+"="+endpoint(u.members[id], raftPort))
+		if id != n.id {
+			others = append(others, endpoint(u.members[id], grpcPort))
+		}
+	}
+	if u.exists && others != nil {
+		return fmt.Sprintf("join: %q", strings.Join(others, ","))
+	}
+	return fmt.Sprintf("initial-cluster: %q", strings.Join(all, ","))
+}
+
+var listenerKeys = []string{"grpc-addr", "http-addr", "raft-addr", "pprof-addr", "listen", "redirect-from"}
+
+func listeners(settings mapping) (addresses []string) {
+	for key, value := range settings {
+		if own, ok := value.(*yaml.Node); ok {
+			value = own.Value
+		}
+		if inner, ok := value.(mapping); ok {
+			addresses = append(addresses, listeners(inner)...)
+		} else if slices.Contains(listenerKeys, key) {
+			addresses = append(addresses, fmt.Sprint(value))
+		}
+	}
+	return addresses
+}

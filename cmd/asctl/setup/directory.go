@@ -1,0 +1,170 @@
+package setup
+
+import (
+	"cmp"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/backup/archive"
+	"github.com/asctl/as/internal/certs"
+	"github.com/asctl/as/internal/pki"
+)
+
+// The files in the directory of a cluster.
+const (
+	authorityFile    = "ca.pem"
+	authorityKeyFile = "ca-key.pem"
+	masterKeyFile    = "master-key"
+	adminFile        = "admin.pem"
+	adminKeyFile     = "admin-key.pem"
+	settingsFile     = "asserver.yaml"
+	acmeFile         = "acme.yaml"
+	// nodesFile has the name by which asctl reaches each node. It exists once the cluster has had a leader.
+	nodesFile = "nodes.yaml"
+)
+
+// directory is the path of a cluster's directory on the user's computer.
+type directory string
+
+func (d directory) path(name string) string { return filepath.Join(string(d), name) }
+
+// read returns nil for a file that does not exist.
+func (d directory) read(name string) ([]byte, error) {
+	content, err := os.ReadFile(d.path(name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return content, err
+}
+
+func (d directory) write(name string, content []byte) error {
+	return archive.WriteFile(d.path(name), func(to io.Writer) error {
+		_, err := to.Write(content)
+		return err
+	})
+}
+
+func (d directory) readYAML(name string, to any) error {
+	text, err := d.read(name)
+	if err = cmp.Or(err, yaml.Unmarshal(text, to)); err != nil {
+		return fmt.Errorf("%s: %w", d.path(name), err)
+	}
+	return nil
+}
+
+func (d directory) writeYAML(name string, value any) error {
+	text, err := yaml.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return d.write(name, text)
+}
+
+// shared returns the files that all nodes get, by name. Both are nil before the authority is created.
+func (d directory) shared() (map[string][]byte, error) {
+	authority, err := d.read(authorityFile)
+	files := map[string][]byte{authorityFile: authority, masterKeyFile: nil}
+	if authority == nil {
+		return files, err
+	}
+	if files[masterKeyFile], err = os.ReadFile(d.path(masterKeyFile)); err != nil {
+		return nil, fmt.Errorf("%w: put it back from your backup, or from /etc/as of a node", err)
+	}
+	return files, nil
+}
+
+// createAuthority creates the authority, and a master key unless the user has put one there. ca.pem comes last, since it
+// shows that all of this is done.
+func (d directory) createAuthority(cluster string) error {
+	if err := cmp.Or(os.MkdirAll(string(d), 0o700), os.Chmod(string(d), 0o700)); err != nil {
+		return err
+	}
+	if _, err := os.Stat(d.path(masterKeyFile)); errors.Is(err, fs.ErrNotExist) {
+		key := make([]byte, 32)
+		_, _ = rand.Read(key) // never fails
+		if err := d.write(masterKeyFile, []byte(base64.StdEncoding.EncodeToString(key)+"\n")); err != nil {
+			return err
+		}
+	}
+	p, err := d.newPair("ca", func(to string) (string, error) { return pki.Init(to, cluster, time.Now()) })
+	if err != nil {
+		return err
+	}
+	return d.writePair(p, authorityFile, authorityKeyFile)
+}
+
+// pair is a certificate and its key, as PEM.
+type pair struct{ certificate, key []byte }
+
+// newPair returns the pair that a function of pki writes. pki replaces no file, so it gets an empty directory.
+func (d directory) newPair(name string, write func(to string) (string, error)) (p pair, err error) {
+	to, err := os.MkdirTemp(string(d), ".new")
+	if err != nil {
+		return p, err
+	}
+	defer os.RemoveAll(to)
+	if _, err := write(to); err != nil {
+		return p, err
+	}
+	if p.key, err = directory(to).read(name + "-key.pem"); err != nil {
+		return p, err
+	}
+	p.certificate, err = directory(to).read(name + ".pem")
+	return p, err
+}
+
+func (d directory) writePair(p pair, certificateFile, keyFile string) error {
+	if err := d.write(keyFile, p.key); err != nil {
+		return err
+	}
+	return d.write(certificateFile, p.certificate)
+}
+
+// issueNode returns a new pair of a node, and keeps no copy.
+func (d directory) issueNode(id string, names []string) (pair, error) {
+	authority, err := pki.Open(string(d))
+	if err != nil {
+		return pair{}, err
+	}
+	return d.newPair(id, func(to string) (string, error) { return authority.Into(to).IssueNode(id, names, time.Now()) })
+}
+
+func (d directory) issueAdmin() error {
+	authority, err := pki.Open(string(d))
+	if err != nil {
+		return err
+	}
+	all, _ := autoscaling.ParseGrant("admin@*")
+	p, err := d.newPair("admin", func(to string) (string, error) {
+		return authority.Into(to).IssueClient("admin", []autoscaling.Grant{all}, time.Now())
+	})
+	if err != nil {
+		return err
+	}
+	return d.writePair(p, adminFile, adminKeyFile)
+}
+
+func (d directory) adminIsDue() bool {
+	admin, err := certs.LoadPair(d.path(adminFile), d.path(adminKeyFile))
+	return err != nil || inLastThird(admin.Leaf)
+}
+
+func (d directory) adminFiles() client.TLSFiles {
+	return client.TLSFiles{Authority: d.path(authorityFile), Certificate: d.path(adminFile), Key: d.path(adminKeyFile)}
+}
+
+func inLastThird(c *x509.Certificate) bool {
+	return time.Until(c.NotAfter) < c.NotAfter.Sub(c.NotBefore)/3
+}

@@ -1,0 +1,171 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/internal/autoscaling"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// hostTimeout is the time that a host has to become READY. It outlasts the nodes' backoff after failed logins.
+const hostTimeout = 90 * time.Second
+
+// AddHost prepares a machine, and adds it as a Docker host. What the request leaves out comes from the machine. A dry run
+// returns the host that would be added.
+func AddHost(ctx context.Context, t Terminal, conn grpc.ClientConnInterface, target string, r *pb.CreateHostRequest) (*pb.Host, error) {
+	api := pb.NewHostServiceClient(conn)
+	key, err := api.EnsureHostSshKey(ctx, &pb.EnsureHostSshKeyRequest{})
+	if err != nil {
+		return nil, err
+	}
+	if r.Parent, err = chooseProvider(r.Parent, []string{"containers"}); err != nil {
+		return nil, err
+	}
+	status, err := pb.NewClusterServiceClient(conn).GetClusterStatus(ctx, &pb.GetClusterStatusRequest{})
+	if err != nil {
+		return nil, err
+	}
+	hosts, err := listHosts(ctx, api, r.Parent)
+	if err != nil {
+		return nil, err
+	}
+	m, err := loginFunc(loginBySSH).open(ctx, target)
+	if err != nil {
+		return nil, err
+	}
+	defer m.shell.close()
+	peer, _, _ := net.SplitHostPort(member(status, status.Leader).GetRaftAddress())
+	if err := m.inspect(ctx, t, peer); err != nil {
+		return nil, failedAt(m.label, checkHost, err)
+	}
+	if err := cmp.Or(m.checkOwner(key.PublicKey), m.complete(r), m.checkAgainst(hosts, r)); err != nil {
+		return nil, failedAt(m.label, checkHost, err)
+	}
+	for _, what := range m.engineSteps() {
+		if err := t.take(m.label, what, func() error { return m.run(ctx, t, script{name: engineScripts[what]}) }); err != nil {
+			return nil, err
+		}
+	}
+	host := &pb.Host{Name: r.Parent + "/" + r.HostId}
+	err = t.take(m.label, addHost, func() (err error) {
+		host, err = m.join(ctx, t, api, r)
+		return err
+	})
+	return host, err
+}
+
+// chooseProvider returns the parent of a new host. given may be empty.
+func chooseProvider(given string, docker []string) (string, error) {
+	switch {
+	case len(docker) == 0:
+		return "", errors.New("the nodes have no provider of type docker: add `containers: {type: docker}` to providers.compute")
+	case given == "" && len(docker) == 1:
+		return "hosts/" + docker[0], nil
+	case !slices.Contains(docker, path.Base(given)):
+		return "", fmt.Errorf("--provider must be one of %s", strings.Join(docker, ", "))
+	}
+	return given, nil
+}
+
+func listHosts(ctx context.Context, api pb.HostServiceClient, parent string) (all []*pb.Host, err error) {
+	request := &pb.ListHostsRequest{Parent: parent, PageSize: 1000}
+	for {
+		page, err := api.ListHosts(ctx, request)
+		all = append(all, page.GetHosts()...)
+		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" {
+			return all, err
+		}
+	}
+}
+
+var engineScripts = map[action]string{installDocker: "install-docker", startDocker: "start-docker"}
+
+// engineSteps returns the steps after which the machine has a running engine.
+func (m *machine) engineSteps() []action {
+	return map[string][]action{"missing": {installDocker, startDocker}, "stopped": {startDocker}}[m.facts["engine"]]
+}
+
+// complete adds the machine's name, address and SSH server to a request.
+func (m *machine) complete(r *pb.CreateHostRequest) error {
+	r.HostId = cmp.Or(r.HostId, m.ownID())
+	address, err := netip.ParseAddr(cmp.Or(r.Host.Address, m.facts["source"]))
+	own := m.addresses()
+	switch {
+	case r.Host.Address == "" && !address.IsGlobalUnicast():
+		return fmt.Errorf("it has no route to the nodes' addresses: choose one of its own, %v, with --address", own)
+	case err != nil || !slices.Contains(own, address):
+		return fmt.Errorf("--address must be one of its own addresses, %v", own)
+	case !autoscaling.IsPrivateAddress(address) && !r.AllowPublicAddress:
+		return publicAddressError(address)
+	}
+	_, port := m.sshServer()
+	r.Host.Address = address.String()
+	r.Host.Ssh = &pb.Host_Ssh{Address: net.JoinHostPort(r.Host.Address, port), User: engineUser, HostKey: m.hostKey()}
+	return nil
+}
+
+// checkAgainst returns an error if the request collides with one of the cluster's hosts.
+func (m *machine) checkAgainst(hosts []*pb.Host, r *pb.CreateHostRequest) error {
+	for _, h := range hosts {
+		sameName, sameAddress := path.Base(h.Name) == r.HostId, h.Address == r.Host.Address
+		switch {
+		case sameAddress && !sameName:
+			return fmt.Errorf("it is the host %s already; if it was installed anew, add --name %[1]s --replace", path.Base(h.Name))
+		case !sameName || r.Replace:
+		case !sameAddress:
+			return fmt.Errorf("another host has the name %s: choose one with --name, or add --replace if that host is gone", r.HostId)
+		case !m.isPinnedIn(h):
+			return fmt.Errorf("its host key is not the one that is pinned for %s; if it was installed anew, add --replace", r.HostId)
+		}
+	}
+	return nil
+}
+
+func (m *machine) isPinnedIn(h *pb.Host) bool {
+	return slices.Contains(m.hostKeys(), h.GetSsh().GetHostKey())
+}
+
+// join admits the cluster's key, creates the host unless it exists, and waits until it is READY.
+func (m *machine) join(ctx context.Context, t Terminal, api pb.HostServiceClient, r *pb.CreateHostRequest) (*pb.Host, error) {
+	key, err := api.EnsureHostSshKey(ctx, &pb.EnsureHostSshKeyRequest{})
+	if err != nil {
+		return nil, err
+	}
+	line := map[string]string{"line": key.AuthorizedKeysLine}
+	if err := m.run(ctx, t, script{name: "authorize", variables: line}); err != nil {
+		return nil, err
+	}
+	get := &pb.GetHostRequest{Name: r.Parent + "/" + r.HostId}
+	host, err := api.GetHost(ctx, get)
+	if r.Replace || client.Reason(err) == "NOT_FOUND" {
+		_, err = api.CreateHost(ctx, r)
+		refused := err != nil && !errors.As(err, new(*client.Unavailable))
+		if refused && !m.admits(key.PublicKey) {
+			_ = m.run(ctx, t, script{name: "revoke", variables: line}) // the refusal matters more
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, hostTimeout)
+	defer cancel()
+	err = t.await(ctx, m.label, func() (err error) {
+		if host, err = api.GetHost(ctx, get); err == nil && host.State != pb.Host_READY {
+			return fmt.Errorf("the host is %s: %s", host.State, host.Problem)
+		}
+		return err
+	})
+	return host, err
+}

@@ -1,0 +1,185 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/asctl/as/internal/pki"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// node is a host on the command line.
+type node struct {
+	*machine
+	id string
+	// address is where the other nodes reach it.
+	address netip.Addr
+	// installed reports that it has files of this cluster.
+	installed bool
+	// Its clock is ahead of this computer's by an amount between these two.
+	leastAhead, mostAhead time.Duration
+
+	needs needs
+	// host adds it as a Docker host.
+	host *pb.CreateHostRequest
+
+	// What steps leave for later ones.
+	issued      pair
+	uploaded    bool
+	fingerprint string
+}
+
+// name is what asctl reaches the node by.
+func (n *node) name() string { return n.facts["name"] }
+
+func (n *node) running() bool { return n.facts.has("status") }
+
+func (n *node) ready() bool { return n.facts["status"] == statusReady }
+
+// inspectNode collects the facts of a host, and makes the checks that need no other host.
+func (u *up) inspectNode(ctx context.Context, n *node) error {
+	peer, _ := n.sshServer() // a node logs in to its own host, too
+	if err := n.inspect(ctx, u.Terminal, peer); err != nil {
+		return err
+	}
+	if err := n.run(ctx, u.Terminal, script{name: "inspect-node"}); err != nil {
+		return err
+	}
+	if err := n.readClock(ctx); err != nil {
+		return err
+	}
+	n.installed = shareCertificate(u.authority, []byte(n.facts[authorityFile]))
+	used := n.facts.has(authorityFile) || n.facts.has("data") || n.running()
+	switch {
+	case used && !n.installed:
+		return fmt.Errorf("it is a node of another cluster than that of %s: use that cluster's --name and directory, "+
+			"or stop asserver there and remove /etc/as and /var/lib/as", u.dir)
+	case n.facts.has("edited"):
+		return fmt.Errorf("/etc/as/asserver.yaml was edited on the host: put the change into %s, "+
+			"and run \"cp /etc/as/written.yaml /etc/as/asserver.yaml\" on the host\n%s", u.dir.path(settingsFile), n.facts["edited"])
+	case n.installed:
+		n.readIdentity()
+	}
+	return u.binary.checkFor(n.facts["architecture"])
+}
+
+// shareCertificate reports whether two PEM texts have a certificate in common.
+func shareCertificate(a, b []byte) bool {
+	first, _ := pki.ReadCertificates(a) // other text has none
+	second, _ := pki.ReadCertificates(b)
+	for _, c := range first {
+		if slices.ContainsFunc(second, c.Equal) {
+			return true
+		}
+	}
+	return false
+}
+
+// readIdentity keeps the id that the node has, and its address if that is still its own.
+func (n *node) readIdentity() {
+	var written struct {
+		ID   string `yaml:"node-id"`
+		Raft string `yaml:"raft-addr"`
+	}
+	_ = yaml.Unmarshal([]byte(n.facts[writtenFile]), &written) // without the file, both are found as for a new node
+	n.id = written.ID
+	if address := addressOf(written.Raft); slices.Contains(n.addresses(), address) {
+		n.address = address
+	}
+}
+
+// addressOf returns the IP address in HOST:PORT, or the zero value.
+func addressOf(endpoint string) netip.Addr {
+	parsed, _ := netip.ParseAddrPort(endpoint)
+	return parsed.Addr()
+}
+
+func (n *node) readClock(ctx context.Context) error {
+	asked := time.Now()
+	found, err := n.shell.run(ctx, script{name: "clock"})
+	if err != nil {
+		return err
+	}
+	nanoseconds, err := strconv.ParseInt(found["time"], 10, 64)
+	shown := time.Unix(0, nanoseconds)
+	n.leastAhead, n.mostAhead = time.Until(shown), shown.Sub(asked)
+	return err
+}
+
+const (
+	maxSkew = 2 * time.Second
+	// maxOwnSkew is for this computer, which only dates certificates.
+	maxOwnSkew = 30 * time.Minute
+)
+
+func (n *node) checkClock(others []*node) error {
+	const remedy = `correct the wrong one, for example with "timedatectl set-ntp true"`
+	if n.leastAhead.Abs() > maxOwnSkew {
+		return fmt.Errorf("its clock differs from this computer's by %s: %s", n.leastAhead.Abs().Round(time.Second), remedy)
+	}
+	for _, other := range others {
+		if ahead := n.leastAhead - other.mostAhead; ahead > maxSkew {
+			return fmt.Errorf("its clock is %s ahead of that of %s: %s", ahead.Round(time.Second), other.label, remedy)
+		}
+	}
+	return nil
+}
+
+// checkPorts returns an error if another program listens on one of the addresses.
+func (n *node) checkPorts(addresses []string) error {
+	everywhere := func(host string) bool { return slices.Contains([]string{"", "*", "0.0.0.0", "::"}, host) }
+	var taken []string
+	for line := range strings.Lines(n.facts["listeners"]) { // 0.0.0.0:80 users:(("nginx",pid=7,fd=6))
+		listener, users, _ := strings.Cut(strings.TrimSpace(line), " ")
+		program := "another program"
+		if words := strings.Split(users, `"`); len(words) > 1 {
+			program = words[1]
+		}
+		isNode := program == "asserver" && n.installed
+		takenHost, takenPort, _ := net.SplitHostPort(listener)
+		for _, address := range addresses {
+			host, port, _ := net.SplitHostPort(address)
+			overlaps := host == takenHost || everywhere(host) || everywhere(takenHost)
+			if port == takenPort && overlaps && !isNode {
+				taken = append(taken, fmt.Sprintf("port %s is taken by %s", port, program))
+			}
+		}
+	}
+	if taken == nil {
+		return nil
+	}
+	slices.Sort(taken)
+	return errors.New(strings.Join(slices.Compact(taken), ", ") + ": stop that, or move it to another port")
+}
+
+// hasFiles reports whether /etc/as has all these files.
+func (n *node) hasFiles(files map[string][]byte) bool {
+	present := strings.Split(n.facts["checksums"], "\n")
+	for name, content := range files {
+		if !slices.Contains(present, checksum(content)+"  ./"+name) {
+			return false
+		}
+	}
+	return true
+}
+
+// names returns what callers may reach the node by.
+func (n *node) names() []string { return slices.Compact([]string{n.address.String(), n.name()}) }
+
+func (n *node) certificateIsDue() bool {
+	chain, err := pki.ReadCertificates([]byte(n.facts["node.pem"]))
+	if err != nil || !strings.Contains(n.facts["checksums"], "./node-key.pem") {
+		return true
+	}
+	uncovered := func(name string) bool { return chain[0].VerifyHostname(name) != nil }
+	return inLastThird(chain[0]) || slices.ContainsFunc(n.names(), uncovered)
+}

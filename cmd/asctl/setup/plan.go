@@ -1,0 +1,131 @@
+package setup
+
+import "slices"
+
+// action is what a step or a check does, in the words that people see.
+type action string
+
+const (
+	checkHost    action = "check the host"
+	checkNetwork action = "check the network"
+
+	createAuthority action = "create the authority and master-key"
+	issueAdmin      action = "issue the administrator's certificate"
+	upload          action = "upload asserver"
+	validate        action = "validate the configuration"
+	saveACME        action = "save the settings of ACME"
+	installDocker   action = "install Docker"
+	startDocker     action = "start Docker"
+	issueNode       action = "issue the node's certificate"
+	writeConfig     action = "write the configuration"
+	startNode       action = "start the node"
+	awaitLeader     action = "wait for a leader"
+	saveContext     action = "save the context"
+	endBootstrap    action = "turn off bootstrapping"
+	restartNode     action = "update and restart the node"
+	addNode         action = "add the node"
+	awaitNode       action = "wait until the node is ready"
+	addHost         action = "add the host"
+)
+
+// needs is how a node differs from what it is to be.
+type needs struct {
+	binary, certificate, files bool
+	// A node that does not serve needs a start. One that does needs a restart, while the others serve.
+	start, restart bool
+	// membership: the cluster does not know it. rebuild: it does, but the host was installed anew.
+	membership, rebuild bool
+	// recovery: it runs and is not ready.
+	recovery bool
+	host     bool
+	engine   []action
+}
+
+func (n needs) installs() bool { return n.binary || n.certificate || n.files || n.start || n.restart }
+
+// situation is all that a plan depends on.
+type situation struct {
+	nodes []*node
+	// leader is the id of the leader, if there is one. exists reports that there has ever been one.
+	leader string
+	exists bool
+	// What the cluster's directory and the contexts need.
+	needsAuthority, needsAdmin, needsACME, needsContext bool
+}
+
+// step is an action on a node, or on the whole cluster if node is nil.
+type step struct {
+	action action
+	node   *node
+}
+
+// plan is a sequence of stages. The steps of a stage run concurrently.
+type plan [][]step
+
+func (p *plan) once(what action, needed bool) {
+	if needed {
+		*p = append(*p, []step{{action: what}})
+	}
+}
+
+func (p *plan) together(what action, nodes []*node, needed func(needs) bool) {
+	var stage []step
+	for _, n := range nodes {
+		if needed(n.needs) {
+			stage = append(stage, step{what, n})
+		}
+	}
+	if stage != nil {
+		*p = append(*p, stage)
+	}
+}
+
+func (p *plan) inTurn(what action, nodes []*node, needed func(needs) bool) {
+	for _, n := range nodes {
+		p.together(what, []*node{n}, needed)
+	}
+}
+
+// plan returns the steps that meet all needs. The preparation changes nothing that a host uses, so all hosts have accepted
+// their binary and files before the first one changes.
+func (s situation) plan() (preparation, changes plan) {
+	preparation.once(createAuthority, s.needsAuthority)
+	preparation.once(issueAdmin, s.needsAdmin)
+	preparation.together(issueNode, s.nodes, func(n needs) bool { return n.certificate })
+	preparation.together(upload, s.nodes, func(n needs) bool { return n.binary })
+	preparation.together(validate, s.nodes, needs.installs)
+
+	changes.once(saveACME, s.needsACME)
+	for _, what := range []action{installDocker, startDocker} {
+		changes.together(what, s.nodes, func(n needs) bool { return slices.Contains(n.engine, what) })
+	}
+	changes.together(writeConfig, s.nodes, func(n needs) bool { return n.installs() && !n.restart })
+	changes.together(startNode, s.nodes, func(n needs) bool { return n.start })
+	changes.once(awaitLeader, s.leader == "")
+	changes.once(saveContext, s.needsContext)
+	changes.together(endBootstrap, s.nodes, func(needs) bool { return !s.exists && len(s.nodes) > 1 })
+	changes.together(awaitNode, s.nodes, func(n needs) bool {
+		comesUp := n.start || n.recovery
+		return comesUp && !n.restart && !n.membership
+	})
+	changes.inTurn(restartNode, s.restartOrder(), func(n needs) bool { return n.restart })
+	// By now, the file of a single node says to join.
+	changes.inTurn(addNode, s.nodes, func(n needs) bool { return n.membership })
+	changes.together(awaitNode, s.nodes, func(n needs) bool { return n.membership })
+	changes.together(addHost, s.nodes, func(n needs) bool { return n.host })
+	return preparation, changes
+}
+
+// restartOrder puts nodes that are not ready first, since the others wait for them, and the leader last.
+func (s situation) restartOrder() []*node {
+	rank := func(n *node) int {
+		switch {
+		case n.needs.recovery:
+			return 0
+		case n.id == s.leader:
+			return 2
+		}
+		return 1
+	}
+	return slices.SortedStableFunc(slices.Values(s.nodes), func(a, b *node) int { return rank(a) - rank(b) })
+}

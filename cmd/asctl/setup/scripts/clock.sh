@@ -1,0 +1,1 @@
+say time "$(date +%s%N)"

@@ -1,0 +1,2 @@
+lock
+rm -rf $stage $new_binary

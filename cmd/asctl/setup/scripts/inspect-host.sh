@@ -1,0 +1,37 @@
+# Reports what a Docker host needs. peer: an address of a node, or nothing.
+[ -d /run/systemd/system ] || fail "systemd does not run here: use a distribution that has it, such as Debian or Ubuntu"
+for need in ip:iproute2 ss:iproute2 bash:bash gzip:gzip flock:util-linux sshd:openssh-server; do
+	has "${need%:*}" || fail "the program ${need%:*} is missing: install ${need#*:}"
+done
+lock
+say hostname "$(uname -n)"
+say architecture "$(uname -m)"
+say memory "$(awk '/^MemTotal/ {print int($2 / 1024)}' /proc/meminfo)"
+say addresses "$(ip -o addr show up scope global |
+	awk '$2 !~ /^(lo$|docker|br-[0-9a-f]+$|virbr|lxdbr|incusbr|cni|podman)/ && !/temporary/ {sub("/.*", "", $4); print $4}')"
+if [ -n "$peer" ]; then
+	peer=$(getent ahosts -- "$peer" | awk '{print $1; exit}')
+	say source "$(ip -o route get "$peer" | sed -n 's/.* src \([^ ]*\).*/\1/p')"
+fi
+if ufw status 2>/dev/null | grep -q 'Status: active'; then say ufw; fi
+
+sshd=$(sshd -T -C "user=as-engine,host=${peer:-127.0.0.1},addr=${peer:-127.0.0.1}" || true)
+say sshd "$sshd"
+files=$(echo "$sshd" | sed -n 's/^hostkey //p')
+say host-keys "$(for file in ${files:-/etc/ssh/ssh_host_*_key}; do ssh-keygen -y -f "$file" | cut -d' ' -f1,2; done)"
+if [ -f $keys ]; then say authorized "$(cat $keys)"; fi
+
+if [ -e $installing_docker ]; then
+	say engine missing
+elif [ -S /var/run/docker.sock ] && ss -Hlx | grep -q 'docker.sock\|podman.sock'; then
+	say engine running
+	say engine-group "$(stat -L -c %G /var/run/docker.sock)"
+elif has dockerd; then
+	say engine stopped
+elif [ -d /snap/docker ]; then
+	fail "Docker is a snap and does not run: start it with \"snap start docker\""
+elif has apt-get; then
+	say engine missing
+else
+	fail "Docker is missing, and asctl installs it only on Debian and Ubuntu: install and start Docker Engine 20.10 or later"
+fi

@@ -1,0 +1,1 @@
+if systemctl -q is-active asserver; then say status "$(systemctl show --value -p StatusText asserver)"; fi

@@ -1,0 +1,148 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"time"
+
+	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/contexts"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// Options are the command line of "cluster up".
+type Options struct {
+	Terminal
+	Name string
+	// Targets are the destinations of ssh.
+	Targets []string
+	// ACME has the settings that are given. The others stay as the last run had them.
+	ACME ACME
+	// Asserver is the file to upload. Empty: the default.
+	Asserver           string
+	AllowPublicAddress bool
+	// Contexts gets the cluster's context. The cluster's directory is beside it.
+	Contexts *contexts.File
+}
+
+// up is one run of "cluster up".
+type up struct {
+	Options
+	situation
+
+	// The ways out of this computer.
+	login   loginFunc
+	dial    func(ctx context.Context, address string) error
+	connect func(client.TLSFiles, []string) (connection, error)
+	conn    connection
+
+	// What this computer had at the start.
+	dir        directory
+	binary     binary
+	authority  []byte
+	savedNames map[string]string
+
+	// What the cluster said at the start. status is nil if no member has responded, and the others need a leader.
+	status *pb.ClusterStatus
+	hosts  []*pb.Host
+	sshKey string
+	// unjoined reports that nodes have responded, and none of them is in a cluster.
+	unjoined bool
+
+	// members are the addresses of the present and the new nodes, by id.
+	members map[string]netip.Addr
+}
+
+// Up creates, upgrades or repairs a cluster.
+func Up(ctx context.Context, o Options) error {
+	return (&up{Options: o, login: loginBySSH, dial: dialTCP, connect: connectByTLS}).run(ctx)
+}
+
+func (u *up) run(ctx context.Context) error {
+	if err := u.readLocal(); err != nil {
+		return err
+	}
+	for _, target := range u.Targets { // in turn, since ssh may ask questions
+		m, err := u.login.open(ctx, target)
+		if err != nil {
+			return err
+		}
+		defer m.shell.close()
+		u.Print("%s: %s", m.label, checkHost)
+		u.nodes = append(u.nodes, &node{machine: m})
+	}
+	defer u.disconnect()
+	if err := u.reconnect(); err != nil && !u.needsAdmin {
+		return err
+	}
+	if err := u.observe(ctx); err != nil {
+		return err
+	}
+	if err := u.confirm(ctx); err != nil {
+		return err
+	}
+	preparation, changes := u.plan()
+	if err := u.execute(ctx, preparation); err != nil {
+		u.discard(ctx)
+		return err
+	}
+	if err := u.execute(ctx, changes); err != nil {
+		return errors.Join(err, errors.New("to continue, run the same command again"))
+	}
+	if len(preparation)+len(changes) == 0 {
+		u.Print("nothing to change")
+	}
+	if !u.DryRun {
+		u.summarize(ctx)
+	}
+	return nil
+}
+
+// readLocal reads the cluster's directory and the binary.
+func (u *up) readLocal() error {
+	if u.Contexts.Directory() == "" {
+		return errors.New("the cluster has no directory: HOME is not set")
+	}
+	u.dir = directory(filepath.Join(u.Contexts.Directory(), "clusters", u.Name))
+	var saved ACME
+	shared, err := u.dir.shared()
+	if err = cmp.Or(err, u.dir.readYAML(acmeFile, &saved), u.dir.readYAML(nodesFile, &u.savedNames)); err != nil {
+		return err
+	}
+	u.authority, u.ACME, u.exists = shared[authorityFile], u.ACME.over(saved), len(u.savedNames) > 0
+	u.needsAuthority, u.needsACME = u.authority == nil, u.ACME != saved
+	u.needsAdmin = u.needsAuthority || u.dir.adminIsDue()
+	u.binary, err = readBinary(u.Asserver)
+	return cmp.Or(u.ACME.check(), u.checkContext(), err)
+}
+
+func (u *up) confirm(ctx context.Context) error {
+	for _, n := range u.nodes {
+		var question string
+		switch {
+		case n.needs.membership:
+			question = "%s is not in the cluster. Add it as node %s?"
+		case n.needs.rebuild:
+			question = "%s was installed anew. Rebuild node %s, and replace the instances that it has lost?"
+		case n.host.Replace:
+			question = "%s has another host key, SSH address or user than the nodes know. Trust it as host %s?"
+		default:
+			continue
+		}
+		if err := u.Confirm(ctx, fmt.Sprintf(question, n.label, n.id)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// discard removes what the preparation has put on the hosts, also after Ctrl-C. The next run overwrites what it misses.
+func (u *up) discard(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	_ = each(u.nodes, func(n *node) error { return n.run(ctx, u.Terminal, script{name: "discard"}) })
+}
