@@ -21,6 +21,8 @@ type Cluster struct {
 	TimeSet *TimeSet `cbor:"20,keyasint,omitempty"`
 	// Autopilot is nil until it is set.
 	Autopilot *Autopilot `cbor:"21,keyasint,omitempty"`
+	// SSHKey logs in to added hosts. It is nil until it is needed.
+	SSHKey *SSHKey `cbor:"22,keyasint,omitempty" level:"3"`
 }
 
 // Autopilot has the settings for what the leader decides about nodes by itself.
@@ -162,6 +164,8 @@ type ProviderStore struct {
 	// Gone is set if the machines were given up while the provider was not configured: they
 	// are all lost.
 	Gone bool `cbor:"4,keyasint,omitempty"`
+	// TakesHosts is set if callers add hosts to the provider. Without any host it has no capacity.
+	TakesHosts bool `cbor:"5,keyasint,omitempty" level:"3"`
 }
 
 // Orphan is a machine that has the cluster's tag but no record. It is deleted at

@@ -60,6 +60,8 @@ type Host struct {
 	// SharedAddress is set if its new machines are reached at the host's address instead. State level 2.
 	Networks      string `cbor:"23,keyasint,omitempty" level:"2"`
 	SharedAddress bool   `cbor:"24,keyasint,omitempty" level:"2"`
+	// Added is zero unless a caller added the host.
+	Added AddedHost `cbor:"30,keyasint,omitempty" level:"3"`
 }
 
 // Conditions of hosts.
@@ -90,6 +92,8 @@ type HostDrain struct {
 	Parallel int32 `cbor:"5,keyasint,omitempty"`
 	// Blocked is set when the deadline has passed without Force, and instances are still there.
 	Blocked bool `cbor:"6,keyasint,omitempty"`
+	// Remove has the host deleted once it is empty.
+	Remove bool `cbor:"7,keyasint,omitempty" level:"3"`
 }
 
 // Forces reports whether no instance may stay: not protected ones, nor those on standby or of groups that are paused or

@@ -88,7 +88,7 @@ func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Ho
 			StartTime: tx.Now(), Deadline: req.Deadline, Force: req.Force, Reason: req.Reason, Parallel: req.Parallel,
 		}
 		if h.Drain != nil {
-			drain.StartTime = h.Drain.StartTime
+			drain.StartTime, drain.Remove = h.Drain.StartTime, h.Drain.Remove
 			drain.Blocked = h.Drain.Blocked && drain.Deadline == h.Drain.Deadline && !drain.Force
 		}
 		if h.Drain == nil || *h.Drain != drain {

@@ -104,6 +104,7 @@ func (f *finder) hosts() {
 			})
 		}
 		f.unknownHost(h)
+		f.publicHost(h)
 		if !h.IsSilent() {
 			continue
 		}

@@ -96,6 +96,12 @@ func (r Reader) Hosts(provider string) iter.Seq[*autoscaling.Host] {
 	return values(withPrefix(&r.st.hosts, r.st.mutable, prefix(provider)))
 }
 
+// TakesHosts reports whether callers add hosts to the provider, so that it has no capacity without any.
+func (r Reader) TakesHosts(provider string) bool {
+	s := r.ProviderStore(provider)
+	return s != nil && s.TakesHosts
+}
+
 // HostUse returns what live instances take of a host: all of them, and those of the group.
 func (r Reader) HostUse(group autoscaling.UID, provider, id string) (all, own autoscaling.Resources) {
 	all, _ = r.st.hostUse.get(name(provider, id))

@@ -16,7 +16,7 @@ func NeedsHost(r fsm.Reader, i *autoscaling.Instance) bool {
 			return true
 		}
 	}
-	return false
+	return r.TakesHosts(i.Provider)
 }
 
 // AwaitsMachine reports whether a machine is still to be created for the instance.

@@ -15,7 +15,7 @@ func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 	tried []autoscaling.Placement) *placement.Hosts {
 	found := placement.NewHosts(placement.DemandOf(&g.GroupSpec, &v.Template))
 	found.Failures = int(g.LaunchFailures)
-	hasHosts := len(v.Template.HostSelector) > 0
+	hasHosts := len(v.Template.HostSelector) > 0 || r.TakesHosts(v.Template.Provider)
 	for h := range r.Hosts(v.Template.Provider) {
 		hasHosts = hasHosts || !h.Missing
 		if !h.IsOpen() || now < h.RetryTime || !h.HasLabels(v.Template.HostSelector) ||

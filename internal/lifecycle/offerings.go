@@ -30,7 +30,7 @@ func OfferingsFor(r fsm.Reader, v *autoscaling.ConfigurationVersion, now autosca
 		}
 		all = append(all, o)
 	}
-	if len(all) == 0 {
+	if len(all) == 0 && !r.TakesHosts(v.Template.Provider) {
 		all = []Offering{{Provider: v.Template.Provider, Unlimited: true}}
 	}
 	return all

@@ -95,10 +95,11 @@ func launchHosts(r fsm.Reader, g *autoscaling.Group, t *autoscaling.Template) (i
 	}
 	inZones := func(h *autoscaling.Host) bool { return h.Zone == "" || g.HasZone(h.Zone) }
 	onlyDefault := len(g.Zones) == 1 && g.HasZone(autoscaling.DefaultZone)
-	hasHome := slices.ContainsFunc(hosts, func(h *autoscaling.Host) bool { return !h.Missing && inZones(h) })
+	hasHome := slices.ContainsFunc(hosts, func(h *autoscaling.Host) bool { return !h.Missing && !h.IsAdded() && inZones(h) })
 	spreads := onlyDefault && !hasHome // see lifecycle.WithZones
 	for _, h := range hosts {
-		reached := spreads || inZones(h)
+		widens := onlyDefault && h.IsAdded()
+		reached := spreads || widens || inZones(h)
 		if reached && h.HasLabels(t.HostSelector) {
 			ids = append(ids, h.ID)
 		}

@@ -144,6 +144,12 @@ func (v *Inventory) take(l *Listing) (changed bool) {
 	return changed
 }
 
+// DropHost forgets the last listing of a host that was removed.
+func (v *Inventory) DropHost(id string, now fsm.View) {
+	delete(v.hosts, id)
+	v.takeAll(now)
+}
+
 // takeHost replaces the last listing of a host and reports whether they differ. Groups whose
 // machines differ no longer agree.
 func (v *Inventory) takeHost(l *HostListing, now fsm.View) bool {

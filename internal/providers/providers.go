@@ -15,6 +15,8 @@ import (
 	"io"
 	"net/netip"
 	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 // MachineSpec is everything that a provider needs to make one machine. The provider derives the platform's name of the
@@ -170,6 +172,8 @@ type Host struct {
 	// LostAfter is how long the host may be silent before its instances are replaced on others. 0:
 	// DefaultHostLostAfter.
 	LostAfter time.Duration
+	// Added is zero unless the host comes from AddedHosts.
+	Added autoscaling.AddedHost
 }
 
 // DefaultHostLostAfter is the default of Host.LostAfter.
@@ -184,6 +188,16 @@ type HostLister interface {
 	Hosts(ctx context.Context) ([]Host, error)
 }
 
+// HostProber is implemented by compute providers that use AddedHosts. They never choose places themselves, so they have
+// no capacity while Hosts returns none.
+//
+// ProbeHost returns the store and capacity of a host that is about to be added, or an error with cause and remedy.
+// With dryRun it changes nothing there, and may invent the store.
+type HostProber interface {
+	HostLister
+	ProbeHost(ctx context.Context, h Host, dryRun bool) (Listing, error)
+}
+
 // HostFencer is implemented by compute providers that can make sure that nothing runs on a host, for example by switching
 // its power off. The service fences hosts that are lost.
 //
@@ -196,8 +210,11 @@ type HostFencer interface {
 	FenceHost(ctx context.Context, fence Fence, host string) error
 }
 
-// HostsOf returns the provider's hosts, or a single one without an id if it has none.
+// HostsOf returns the provider's hosts, or a single one without an id if it chooses the places itself.
 func HostsOf(ctx context.Context, c Compute) ([]Host, error) {
+	if prober, ok := c.(HostProber); ok {
+		return prober.Hosts(ctx)
+	}
 	if lister, ok := c.(HostLister); ok {
 		if hosts, err := lister.Hosts(ctx); err != nil || len(hosts) > 0 {
 			return hosts, err

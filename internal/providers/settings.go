@@ -1,6 +1,7 @@
 package providers
 
 import (
+	"crypto/ed25519"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -27,6 +28,9 @@ type Dependencies struct {
 	// For compute providers. SecretsOf returns the current secrets of an instance; it may be nil.
 	OpenSecret OpenSecret
 	SecretsOf  func(instance string) map[string]Secret
+	// AddedHosts returns the provider's hosts in this node's state, and SSHKey what logs in to them. Nil: there are none.
+	AddedHosts func(provider string) []Host
+	SSHKey     func() (ed25519.PrivateKey, error)
 
 	// For balancers whose pools the nodes serve themselves.
 	PoolConnections int // the most that one pool may have on this node

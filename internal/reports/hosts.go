@@ -61,6 +61,9 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 			h.Networks, h.SharedAddress = "", false
 		}
 		was := r.Host(provider, h.ID)
+		if isOutdated(&h, was) {
+			continue
+		}
 		if was == nil {
 			if h.Store != "" || h.Problem != "" { // else nothing is known about it yet
 				changed = append(changed, h)
@@ -74,10 +77,12 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 			next.Store, next.Capacity, next.Unlimited = h.Store, h.Capacity, h.Unlimited
 			next.Networks, next.SharedAddress = h.Networks, h.SharedAddress
 			next.Respond(now)
+		case h.Problem != "" && was.IsAdded(): // one that was installed anew is first silent, and then has another key
+			next.Problem, next.StoreChanged = h.Problem, h.StoreChanged
 		case h.Problem != "" && (!was.IsSilent() || h.StoreChanged != was.StoreChanged):
 			next.Problem, next.StoreChanged = h.Problem, h.StoreChanged
 		}
-		if taken, _ := r.HostUse("", provider, h.ID); taken == (autoscaling.Resources{}) {
+		if taken, _ := r.HostUse("", provider, h.ID); taken == (autoscaling.Resources{}) && !was.IsAdded() {
 			next.Zone = h.Zone
 		}
 		if next != *was {
@@ -85,6 +90,9 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 		}
 	}
 	for was := range r.Hosts(provider) {
+		if was.IsAdded() && r.TakesHosts(provider) {
+			continue // it may be newer than the report
+		}
 		if !was.Missing && !slices.ContainsFunc(hosts, func(h autoscaling.Host) bool { return h.ID == was.ID }) {
 			next := *was
 			next.Missing = true
@@ -92,4 +100,22 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 		}
 	}
 	return changed
+}
+
+// isOutdated reports whether a caller has added, replaced or removed the host since the provider reported it.
+func isOutdated(reported, recorded *autoscaling.Host) bool {
+	if recorded == nil {
+		return reported.IsAdded()
+	}
+	return reported.Added != recorded.Added
+}
+
+// RecordTakesHosts records whether callers add hosts to the provider. It needs state level 3.
+func RecordTakesHosts(tx *fsm.Tx, provider string, takes bool) {
+	s := autoscaling.ProviderStore{Provider: provider, Time: tx.Now()}
+	if was := tx.ProviderStore(provider); was != nil {
+		s = *was
+	}
+	s.TakesHosts = takes
+	tx.PutProviderStore(&s)
 }

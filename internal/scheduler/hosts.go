@@ -78,7 +78,9 @@ func (o *observer) checkStore(ctx context.Context, v fsm.View, host, store strin
 		return o.t.record(ctx, func(tx *fsm.Tx) {
 			reports.RecordProviderStore(tx, o.provider, store)
 		})
-	case known != "" && known != store:
+	case known == "":
+		return checkNotAdded(v, store)
+	case known != store:
 		return providers.Errorf(providers.Unavailable, "%s answers from %w (%s, not %s): nothing is launched or "+
 			"replaced there until it is back, or until you run `asctl provider forget-machines %s`", where, errOtherStore, store, known, o.provider)
 	}
@@ -112,7 +114,7 @@ func (o *observer) recordHosts(ctx context.Context, v fsm.View, listed []answer)
 			continue // the provider has no hosts
 		}
 		watched := o.hosts[id]
-		h := autoscaling.Host{Provider: o.provider, ID: id, Zone: watched.zone}
+		h := autoscaling.Host{Provider: o.provider, ID: id, Zone: watched.zone, Added: watched.added}
 		if l := byHost[id]; l != nil {
 			h.Store, h.Unlimited = text.Line(l.Store), note.Text(l.Unlimited)
 			h.Capacity = autoscaling.Resources{CPUMillis: l.Capacity.CPUMillis, MemoryMiB: l.Capacity.MemoryMiB, Instances: l.Capacity.Instances}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -25,6 +26,7 @@ type watchedHost struct {
 	failures int       // in a row
 	silent   time.Time // the end of the first of them
 
+	added     autoscaling.AddedHost
 	lostAfter time.Duration
 	fenced    time.Time // the last attempt to fence it
 	err       error     // of the last listing
@@ -108,15 +110,18 @@ func (o *observer) findHosts(ctx context.Context) {
 	for _, found := range hosts {
 		id := text.Line(found.ID)
 		h := was[id]
-		if h == nil {
-			h = &watchedHost{id: id, unwatch: o.watch(ctx, id)}
+		if h == nil || h.added != found.Added {
+			h = &watchedHost{id: id, added: found.Added, unwatch: o.watch(ctx, id)}
 		}
 		h.zone, h.lostAfter = text.Line(found.Zone), cmp.Or(found.LostAfter, providers.DefaultHostLostAfter)
 		o.hosts[id] = h
 	}
 	for id, h := range was {
-		if o.hosts[id] == nil {
+		if o.hosts[id] != h {
 			h.unwatch()
+		}
+		if o.hosts[id] == nil && h.added != (autoscaling.AddedHost{}) {
+			o.inventory.DropHost(id, o.t.State.View())
 		}
 	}
 }

@@ -109,12 +109,14 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	if ctx.Err() != nil {
 		return
 	}
+	o.recordTakesHosts(ctx)
 	answers = o.accept(ctx, answers)
 	o.judge()
 	o.tell()
 	o.loseHosts()
 	o.fenceHosts(ctx)
 	o.blockDrains()
+	o.removeHosts()
 	if len(answers) == 0 {
 		o.show()
 		return
@@ -151,11 +153,18 @@ func (o *observer) resume(ctx context.Context) {
 			l.breaker.listed()
 			l.staff(ctx)
 		}
+		if key.provider == o.provider && l.isObsolete() {
+			delete(o.t.lanes, key)
+		}
 	}
 }
 
 // judge finds out whether the provider counts as unreachable: none of its hosts responds.
 func (o *observer) judge() {
+	if o.err == nil && len(o.hosts) == 0 { // its groups lack capacity instead
+		o.judged, o.down = true, ""
+		return
+	}
 	err := o.err
 	for _, id := range slices.Sorted(maps.Keys(o.hosts)) {
 		switch h := o.hosts[id]; {

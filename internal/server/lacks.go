@@ -36,6 +36,9 @@ func (n *Node) findLacks() []string {
 			lacks["master key "+s.KeyID] = true
 		}
 	}
+	if ssh := v.Cluster().GetSSHKey(); ssh != nil && !slices.Contains(keys, ssh.KeyID) {
+		lacks["master key "+ssh.KeyID] = true
+	}
 	if !slices.ContainsFunc(keys, n.cluster.MajorityHasKey) {
 		lacks["the master key that most voters have"] = true
 	}

@@ -84,6 +84,9 @@ func (n *Node) masterKeyProblem() string {
 			return fmt.Sprintf("a secret cannot be opened: %s", err)
 		}
 	}
+	if ssh := n.cluster.View().Cluster().GetSSHKey(); ssh != nil && n.keys.Check(ssh.KeyID) != nil {
+		return fmt.Sprintf("the SSH key for hosts cannot be opened: %s", n.keys.Check(ssh.KeyID))
+	}
 	ids := n.keys.IDs()
 	for t := range n.cluster.View().Tokens() {
 		if t.AccessKeyID != "" && !slices.Contains(ids, t.MasterKeyID) && !t.HasExpired(n.cluster.Now()) {

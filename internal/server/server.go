@@ -81,6 +81,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	var err error
 	reports := &peerReports{node: func() *cluster.Node { return n.cluster }, next: make(chan struct{})}
 	dependencies := providers.Dependencies{Logger: log, Metrics: n.registry, OpenSecret: n.keys.Open, SecretsOf: n.secretsOf}
+	dependencies.AddedHosts, dependencies.SSHKey = n.addedHosts, n.sshKey
 	if n.outside, err = openProviders(config.Providers, n.webhookReach(), reports, dependencies); err != nil {
 		return nil, err
 	}
@@ -183,6 +184,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		Operations: operations, Samples: n.shipper, Shortages: n.scheduler.Samples.CPUShortage, Refresh: n.platform.Look,
 		Rules: n.scheduler, Objection: n.scheduler.AlarmObjection, Keys: &n.keys.Keyring, ListHeld: n.scheduler.ListHeld,
 		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry, MajorityHasKey: n.cluster.MajorityHasKey,
+		ProbeHost: n.probeHost,
 		Uncovered: n.outside.uncoveredHostnames,
 	})
 	n.http, err = rest.New(n.api, rest.Config{

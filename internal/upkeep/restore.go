@@ -31,6 +31,9 @@ func Restore(saved fsm.View) fsm.Replacement {
 		holdRecords(d, hold.Why)
 		return d.View(), func(tx *fsm.Tx) error {
 			HoldCluster(tx, hold, former...)
+			if !hold.Foreign {
+				fenceRemovedHosts(tx, saved)
+			}
 			tx.Emit(autoscaling.Event{Type: autoscaling.EventStateRestored, Subject: c.Name, Message: hold.Why})
 			return nil
 		}, nil

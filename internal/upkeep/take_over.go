@@ -29,6 +29,9 @@ func TakeOver(saved fsm.View, keys []*autoscaling.InstanceKey) fsm.Replacement {
 			}
 			own, c := tx.Cluster(), *saved.Cluster()
 			c.TimeSet = own.TimeSet // the time stays that of the running cluster
+			if c.SSHKey == nil {
+				c.SSHKey = own.SSHKey
+			}
 			tx.PutCluster(&c)
 			HoldCluster(tx, hold, own.Incarnation)
 			takeRecords(tx, saved, keys)
@@ -90,6 +93,7 @@ func takeRecords(tx *fsm.Tx, saved fsm.View, keys []*autoscaling.InstanceKey) {
 	for s := range saved.ProviderStores() {
 		tx.PutProviderStore(s)
 	}
+	dropDuplicateHosts(tx, saved)
 	for h := range saved.Hosts("") {
 		tx.PutHost(h)
 	}

@@ -14,6 +14,7 @@ import (
 
 // WaitForDrain waits until a host that is being drained has no instances, and returns it. Meanwhile it reports how many
 // are left, and why instances stay. It does not wait beyond the deadline of the drain.
+// For a host that is being removed, it waits until the record is gone.
 func (a *App) WaitForDrain(ctx context.Context, h *pb.Host) (*pb.Host, error) {
 	conn, err := a.Connect()
 	if err != nil {
@@ -23,7 +24,8 @@ func (a *App) WaitForDrain(ctx context.Context, h *pb.Host) (*pb.Host, error) {
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	name, reported := resource.ShortName(h.Name), ""
-	for h.Allocated.GetInstances() > 0 {
+	removes, removed := h.Drain.GetRemove(), &pb.Host{Name: h.Name}
+	for h.Allocated.GetInstances() > 0 || removes {
 		if h.Drain == nil {
 			return nil, fmt.Errorf("the drain of host %s was cancelled", name)
 		}
@@ -39,6 +41,9 @@ func (a *App) WaitForDrain(ctx context.Context, h *pb.Host) (*pb.Host, error) {
 		}
 		if err := client.Sleep(waiting, PollInterval); err == nil {
 			h, err = pb.NewHostServiceClient(conn).GetHost(waiting, &pb.GetHostRequest{Name: h.Name})
+			if removes && client.Reason(err) == "NOT_FOUND" {
+				return removed, nil
+			}
 			if err != nil && waiting.Err() == nil {
 				return nil, err
 			}

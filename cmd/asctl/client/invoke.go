@@ -137,7 +137,10 @@ func mayRetry(a attempt, repeatable bool) bool {
 }
 
 // longCalls are the calls that may take longer than callPatience. ConfirmRestore writes the whole state anew.
-var longCalls = map[string]time.Duration{pb.ClusterService_ConfirmRestore_FullMethodName: 10 * time.Minute}
+var longCalls = map[string]time.Duration{
+	pb.ClusterService_ConfirmRestore_FullMethodName: 10 * time.Minute,
+	pb.HostService_CreateHost_FullMethodName:        time.Minute,
+}
 
 // notRemembered are the changes that the servers do not remember by their request id.
 var notRemembered = map[string]bool{

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"fmt"
 
 	"google.golang.org/protobuf/proto"
 
@@ -36,17 +37,7 @@ func hostVerbs() []verb {
 					Usage: "how many instances leave the host at a time (default: as many as their groups allow)"},
 				{Flag: "reason", Path: "reason", Usage: "why the host is drained"},
 			},
-			show: func(ctx context.Context, c *call, m proto.Message) error {
-				done := "is being drained"
-				if c.Flags.Wait && !c.Flags.DryRun {
-					empty, err := c.WaitForDrain(ctx, m.(*pb.Host))
-					if err != nil {
-						return err
-					}
-					m, done = empty, "drained"
-				}
-				return c.ShowChanged(ctx, resource.Hosts, m, done)
-			},
+			show: showDrain("drained"),
 		},
 		{
 			name: "cancel-drain", short: "Stop replacing the instances of a host", long: "The host stays cordoned.",
@@ -69,5 +60,36 @@ func hostVerbs() []verb {
 			examples: []string{"host forget sim/h1"},
 			method:   "ForgetHost", args: host, done: "forgotten",
 		},
+		{
+			name: "remove", short: "Drain an added host, and then delete its record",
+			long:     "The machine is not changed. Until the host is empty, uncordon keeps it.",
+			examples: []string{"host remove containers/h4 --wait"},
+			method:   "DeleteHost", args: host, show: showDrain("removed"),
+		},
+		{
+			name: "ssh-key", short: "Show the cluster's line for authorized_keys on added hosts",
+			examples: []string{"host ssh-key"}, method: "EnsureHostSshKey",
+			show: func(_ context.Context, c *call, m proto.Message) error {
+				if c.Flags.FormatGiven {
+					return c.Printer().One(m, nil)
+				}
+				_, err := fmt.Fprintln(c.Out, m.(*pb.HostSshKey).AuthorizedKeysLine)
+				return err
+			},
+		},
+	}
+}
+
+// showDrain shows a host whose drain has started or, with --wait, ended.
+func showDrain(done string) func(context.Context, *call, proto.Message) error {
+	return func(ctx context.Context, c *call, m proto.Message) error {
+		if !c.Flags.Wait || c.Flags.DryRun {
+			return c.ShowChanged(ctx, resource.Hosts, m, "is being "+done)
+		}
+		empty, err := c.WaitForDrain(ctx, m.(*pb.Host))
+		if err != nil {
+			return err
+		}
+		return c.ShowChanged(ctx, resource.Hosts, empty, done)
 	}
 }

@@ -40,6 +40,8 @@ var Hosts = &Kind{
 		output.ColAt("DRAINS-FOR", func(h *pb.Host, now time.Time) string { return output.Age(h.GetDrain().GetStartTime(), now) }),
 		output.Col("REASON", func(h *pb.Host) string { return h.GetDrain().GetReason() }),
 		output.Col("LABELS", func(h *pb.Host) string { return labels(h.Labels) }),
+		output.Col("ADDRESS", (*pb.Host).GetAddress),
+		output.Col("SSH", func(h *pb.Host) string { return h.GetSsh().GetAddress() }),
 	)...),
 }
 
@@ -47,6 +49,8 @@ var Hosts = &Kind{
 func hostState(h *pb.Host) string {
 	state := h.State.String()
 	switch {
+	case h.Drain.GetRemove():
+		state += ",REMOVING"
 	case h.Drain != nil && h.Allocated.GetInstances() == 0:
 		state += ",DRAINED"
 	case h.Drain != nil:
@@ -74,6 +78,10 @@ func describeHost(d *output.Description, m proto.Message) {
 	d.Fact("Name", h.Name)
 	d.Fact("State", hostState(h))
 	d.Fact("Zone", h.Zone)
+	if s := h.Ssh; s != nil {
+		d.Fact("Address", h.Address)
+		d.Fact("SSH", s.User+"@"+s.Address+", host key "+s.HostKey)
+	}
 	d.Fact("Instances", usedOf(h, (*pb.Host_Resources).GetInstances))
 	d.Fact("CPU", usedOf(h, (*pb.Host_Resources).GetCpuMillis)+" thousandths of a core")
 	d.Fact("Memory", usedOf(h, (*pb.Host_Resources).GetMemoryMib)+" MiB")

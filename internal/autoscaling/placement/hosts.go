@@ -130,9 +130,7 @@ func (h *Hosts) Take(zone string) (id string, ok bool) {
 	if h == nil {
 		return "", true
 	}
-	if len(h.byZone[zone]) == 0 {
-		zone = ""
-	}
+	zone = h.source(zone)
 	hosts := h.byZone[zone]
 	if len(hosts) == 0 {
 		return "", false
@@ -150,6 +148,22 @@ func (h *Hosts) Take(zone string) (id string, ok bool) {
 	return id, true
 }
 
+// source returns the zone, or "" if its next instance goes to one of the hosts that are in every zone.
+func (h *Hosts) source(zone string) string {
+	own, shared := len(h.byZone[zone]), len(h.byZone[""])
+	takesShared := own == 0
+	if own > 0 && shared > 0 {
+		takesShared = h.peek("").before(h.peek(zone), h.demand.Pack)
+		if h.Failures%2 == 1 {
+			takesShared = !takesShared
+		}
+	}
+	if takesShared {
+		return ""
+	}
+	return zone
+}
+
 // peek returns the host of the zone that Take would choose, or nil.
 func (h *Hosts) peek(zone string) *Host {
 	next := h.next[zone]
@@ -165,12 +179,14 @@ func (h *Hosts) Replace(i *autoscaling.Instance) {
 	if h == nil || h.demand.Pack {
 		return
 	}
-	hosts := h.byZone[i.Zone]
-	if n := slices.IndexFunc(hosts, func(host Host) bool { return host.ID == i.Host }); n >= 0 {
-		hosts[n].Own--
-		hosts[n].replaced = hosts[n].replaced.Plus(i.Taken(), 1)
-		hosts[n].prepare(&h.demand)
-		delete(h.next, i.Zone)
+	for _, zone := range slices.Compact([]string{i.Zone, ""}) {
+		hosts := h.byZone[zone]
+		if n := slices.IndexFunc(hosts, func(host Host) bool { return host.ID == i.Host }); n >= 0 {
+			hosts[n].Own--
+			hosts[n].replaced = hosts[n].replaced.Plus(i.Taken(), 1)
+			hosts[n].prepare(&h.demand)
+			delete(h.next, zone)
+		}
 	}
 }
 

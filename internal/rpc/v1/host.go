@@ -16,6 +16,7 @@ import (
 type hostService struct {
 	pb.UnimplementedHostServiceServer
 	*api
+	probe ProbeHost
 }
 
 // hostName reads "hosts/{provider}/{host}".
@@ -132,6 +133,9 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Ho
 		Conditions: convertAll(lifecycle.HostConditions(r, h), conditionMessage), Etag: h.Etag(),
 	}
 	showHostSettings(h.Settings, m)
+	if a := h.Added; h.IsAdded() {
+		m.Address, m.Ssh = a.Address, &pb.Host_Ssh{Address: a.SSHAddress, User: a.User, HostKey: a.HostKey}
+	}
 	switch {
 	case h.LostSince != 0:
 		m.State = pb.Host_LOST
@@ -143,7 +147,7 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Ho
 	if d := h.Drain; d != nil {
 		m.Drain = &pb.Host_Drain{
 			StartTime: timestamp(d.StartTime), Deadline: timestamp(d.Deadline), Force: d.Force, Reason: d.Reason,
-			Blockers: explain.DrainBlockers(r, h, now), Parallel: d.Parallel,
+			Blockers: explain.DrainBlockers(r, h, now), Parallel: d.Parallel, Remove: d.Remove,
 		}
 	}
 	return m

@@ -41,6 +41,8 @@ type Config struct {
 	ListHeld func(context.Context, fsm.View) upkeep.Listed
 	// Uncovered finds host names without a certificate on this node. Nil: there are none.
 	Uncovered explain.UncoveredHostnames
+	// ProbeHost logs in to a new host. Nil: none can be added.
+	ProbeHost ProbeHost
 	// Logs opens the output of an instance's machine. Nil: none is kept.
 	Logs OpenLog
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
@@ -120,7 +122,7 @@ func Register(server *rpc.Server, cfg Config) {
 		{pb.MetricService_ServiceDesc, metricService{api: a, sizes: sizes}},
 		{pb.EventService_ServiceDesc, events},
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
-		{pb.HostService_ServiceDesc, hostService{api: a}},
+		{pb.HostService_ServiceDesc, hostService{api: a, probe: cfg.ProbeHost}},
 		{pb.SecretService_ServiceDesc, secretService{api: a}},
 		{pb.TokenService_ServiceDesc, tokenService{api: a}},
 		{pb.ClusterService_ServiceDesc, clusterService{api: a}},

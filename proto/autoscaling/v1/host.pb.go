@@ -123,7 +123,7 @@ type Host struct {
 	// What instances may take: the capacity times `overcommit`, less what is `reserved`. 0 is no limit.
 	Allocatable *Host_Resources `protobuf:"bytes,17,opt,name=allocatable,proto3" json:"allocatable,omitempty"`
 	// The IP address on which an added host publishes the ports of containers. Only CreateHost sets it; default: the
-	// address at which the leader reaches `ssh.address`.
+	// one in `ssh.address`.
 	Address string `protobuf:"bytes,18,opt,name=address,proto3" json:"address,omitempty"`
 	// Set for added hosts. Only CreateHost sets it, and requires it.
 	Ssh           *Host_Ssh `protobuf:"bytes,19,opt,name=ssh,proto3" json:"ssh,omitempty"`

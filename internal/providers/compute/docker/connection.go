@@ -6,6 +6,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/asctl/as/internal/providers/sshtunnel"
 	"github.com/asctl/as/internal/secret"
 )
 
@@ -13,6 +14,7 @@ import (
 // it. So an engine that was upgraded and rejects that version needs a new client.
 type connection struct {
 	settings Host
+	tunnel   *sshtunnel.Tunnel // nil unless the host was added
 	latest   atomic.Pointer[client.Client]
 }
 
@@ -30,7 +32,11 @@ func (c *connection) renewClient() error {
 			Transport: &http.Transport{TLSClientConfig: config}, CheckRedirect: client.CheckRedirect,
 		}))
 	}
-	next, err := client.New(append(options, client.WithHost(c.settings.Endpoint))...)
+	options = append(options, client.WithHost(c.settings.Endpoint))
+	if c.tunnel != nil { // after WithHost, which sets a dialer, too
+		options = append(options, client.WithDialContext(c.dialSSH))
+	}
+	next, err := client.New(options...)
 	if err != nil {
 		return err
 	}

@@ -107,7 +107,7 @@ func (e *engine) failed(err error, format string, args ...any) error {
 	}
 	class := providers.UnknownOutcome
 	switch {
-	case notSent(err), errdefs.IsUnavailable(err):
+	case e.tunnel == nil && notSent(err), errdefs.IsUnavailable(err):
 		class = providers.Unavailable
 	case errdefs.IsInvalidArgument(err):
 		class = providers.InvalidConfiguration

@@ -20,13 +20,14 @@ import (
 // Provider makes machines out of containers. It is safe for concurrent use. Several providers, in one or many
 // processes, may use the same engines.
 type Provider struct {
-	engines   map[string]*engine // by host
+	engines   map[string]*engine // by host, those of the settings
+	added     addedEngines
 	lostAfter time.Duration
 }
 
 var (
 	_ providers.Compute       = (*Provider)(nil)
-	_ providers.HostLister    = (*Provider)(nil)
+	_ providers.HostProber    = (*Provider)(nil)
 	_ providers.FieldUser     = (*Provider)(nil)
 	_ providers.Adopter       = (*Provider)(nil)
 	_ providers.UsageReporter = (*Provider)(nil)
@@ -38,18 +39,23 @@ var (
 	_ providers.EndpointReporter = (*Provider)(nil)
 )
 
-// Hosts returns the hosts of the settings.
+// Hosts returns the hosts of the settings, and the added ones.
 func (p *Provider) Hosts(context.Context) ([]providers.Host, error) {
 	var hosts []providers.Host
-	for _, id := range slices.Sorted(maps.Keys(p.engines)) {
-		hosts = append(hosts, providers.Host{ID: id, Zone: p.engines[id].zone, LostAfter: p.lostAfter})
+	engines := p.allEngines()
+	for _, id := range slices.Sorted(maps.Keys(engines)) {
+		h := providers.Host{ID: id, Zone: engines[id].zone, LostAfter: p.lostAfter}
+		if tunnel := engines[id].tunnel; tunnel != nil {
+			h.Added = tunnel.Host
+		}
+		hosts = append(hosts, h)
 	}
 	return hosts, nil
 }
 
 // call runs fn with the engine of the host.
 func call[T any](p *Provider, host string, fn func(*engine) (T, error)) (T, error) {
-	if e := p.engines[host]; e != nil {
+	if e := p.engine(host); e != nil {
 		return fn(e)
 	}
 	var none T
@@ -64,7 +70,7 @@ func (p *Provider) change(host string, fn func(*engine) error) error {
 
 // Ensure implements providers.Compute.
 func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec providers.MachineSpec) (providers.Machine, error) {
-	e := p.engines[spec.Host]
+	e := p.engine(spec.Host)
 	if e == nil { // OutOfCapacity lets the service choose another host
 		return providers.Machine{}, providers.Errorf(providers.OutOfCapacity, "host %q is not in the settings", spec.Host)
 	}
@@ -138,7 +144,7 @@ func (p *Provider) Inspect(ctx context.Context, host, machineID string) (provide
 	if host != "" {
 		return inspect(host)
 	}
-	return providers.InspectAny(slices.Sorted(maps.Keys(p.engines)), machineID, inspect)
+	return providers.InspectAny(slices.Sorted(maps.Keys(p.allEngines())), machineID, inspect)
 }
 
 // Adopt implements providers.Adopter.

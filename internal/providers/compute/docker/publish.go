@@ -28,7 +28,7 @@ func (p *Provider) ReportsEndpoints(providers.MachineSpec) bool {
 			return true
 		}
 	}
-	return false
+	return len(p.engines) == 0 || len(p.added.current()) > 0 // every added host has an address
 }
 
 // publish has the engine publish the ports of a new container on the host's address, if the host has one and the

@@ -138,6 +138,7 @@ func (h Host) address() netip.Addr {
 // Open implements providers.Settings. It connects to no engine.
 func (s *Settings) Open(d providers.Dependencies) (providers.Compute, error) {
 	p := &Provider{engines: map[string]*engine{}, lostAfter: s.HostLostAfter}
+	p.added = addedEngines{Dependencies: d, settings: s}
 	for id, h := range s.Hosts {
 		e, err := newEngine(id, h, s)
 		if err != nil {

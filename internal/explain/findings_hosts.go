@@ -1,0 +1,22 @@
+package explain
+
+import (
+	"fmt"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+// publicHost adds a host that publishes the ports of containers on a public address.
+func (f *finder) publicHost(h *autoscaling.Host) {
+	if !h.Added.HasPublicAddress() {
+		return
+	}
+	name := h.Provider + "/" + h.ID
+	f.add(Finding{
+		Kind: "HOST_PUBLIC_ADDRESS", Severity: Warning, Resource: autoscaling.HostResource(h.Provider, h.ID),
+		Problem: fmt.Sprintf("host %s publishes the ports of containers on the public address %s", name, h.Added.Address),
+		Cause:   "it was added with --allow-public-address, and published ports bypass ufw",
+		Next:    "anyone can reach the containers, unless a firewall in front of the host prevents it",
+		Command: asctl("default", "host", "describe", name),
+	})
+}

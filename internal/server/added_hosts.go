@@ -1,0 +1,58 @@
+package server
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/providers"
+)
+
+func (n *Node) addedHosts(provider string) (hosts []providers.Host) {
+	for h := range n.cluster.View().Hosts(provider) {
+		if h.IsAdded() {
+			hosts = append(hosts, providers.Host{ID: h.ID, Zone: h.Zone, Added: h.Added})
+		}
+	}
+	return hosts
+}
+
+func (n *Node) sshKey() (ed25519.PrivateKey, error) {
+	k := n.cluster.View().Cluster().GetSSHKey()
+	if k == nil {
+		return nil, errors.New("the cluster has no SSH key yet: put the line of `asctl host ssh-key` on the host first")
+	}
+	seed, err := n.keys.Open(k.Public, k.KeyID, k.Sealed)
+	if err != nil {
+		return nil, fmt.Errorf("the cluster's SSH key cannot be opened: %w", err)
+	}
+	return ed25519.NewKeyFromSeed([]byte(seed)), nil
+}
+
+// probeTimeout leaves time for the engine after a slow login.
+const probeTimeout = 12 * time.Second
+
+// probeHost implements v1.ProbeHost.
+func (n *Node) probeHost(ctx context.Context, h *autoscaling.Host, dryRun bool) error {
+	prober, ok := n.outside.compute[h.Provider].(providers.HostProber)
+	if !ok {
+		return autoscaling.FieldErrorf("parent", "node %s has no provider %q of type docker", n.config.NodeID, h.Provider)
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	found, err := prober.ProbeHost(ctx, providers.Host{ID: h.ID, Added: h.Added}, dryRun)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fmt.Errorf("the engine at %s does not respond: check `docker info` there", h.Added.SSHAddress)
+	}
+	if err != nil {
+		return autoscaling.Errorf(autoscaling.WrongState, "node %s cannot use host %s: %s",
+			n.config.NodeID, h.ID, text.Line(err.Error()))
+	}
+	h.Store = text.Line(found.Store)
+	h.Capacity = autoscaling.Resources{CPUMillis: found.Capacity.CPUMillis, MemoryMiB: found.Capacity.MemoryMiB}
+	return nil
+}
