@@ -18,6 +18,8 @@ type flatTables struct {
 	orphans      table[string, *autoscaling.Orphan]   // by provider, instance
 	released     table[string, *autoscaling.Released] // by provider, machine
 	secrets      table[string, *autoscaling.Secret]   // by namespace, id
+	certificates table[string, *autoscaling.Certificate]
+	acmeAccounts table[string, *autoscaling.ACMEAccount]
 	tokens       table[string, *autoscaling.Token]
 	bootstrap    table[string, *autoscaling.Bootstrap] // at most one
 	staged       table[string, *autoscaling.StagedPart]

@@ -42,6 +42,8 @@ const (
 	kindModel
 	kindSlots
 	kindSecret
+	kindCertificate
+	kindACMEAccount
 	kindCount
 )
 
@@ -61,6 +63,8 @@ var kinds = []*recordKind{
 	newKind(kindBootstrap, "bootstrap", fromRunning, topicNone, bootstraps),
 	newKind(kindInstanceKey, "instance key", fromRunning, topicNone, instanceKeys),
 	newKind(kindSecret, "secret", fromSnapshot, topicNone, secrets),
+	newKind(kindCertificate, "certificate", fromRunning, topicNodes, certificates),
+	newKind(kindACMEAccount, "ACME account", fromRunning, topicNone, acmeAccounts),
 	newKind(kindConfiguration, "configuration", fromSnapshot, topicConfiguration, configurations),
 	newKind(kindVersion, "configuration version", fromSnapshot, topicNone, versions),
 	newKind(kindGroup, "group", fromSnapshot, topicGroup, groups),

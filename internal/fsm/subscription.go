@@ -13,7 +13,7 @@ type Change struct {
 	Targets []autoscaling.UID // likewise notification targets, with their deliveries
 	All     bool              // a snapshot was restored: everything may have changed
 	Events  bool
-	Nodes   bool
+	Nodes   bool // or the certificates that they serve
 	Stores  bool // of providers, their hosts, or the state level: what every group may depend on
 
 	Configurations []autoscaling.UID // sorted

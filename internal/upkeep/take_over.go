@@ -79,6 +79,12 @@ func takeRecords(tx *fsm.Tx, saved fsm.View, keys []*autoscaling.InstanceKey) {
 	for t := range saved.Tokens() {
 		tx.PutToken(t)
 	}
+	for c := range saved.Certificates() {
+		tx.PutCertificate(c)
+	}
+	for a := range saved.ACMEAccounts() {
+		tx.PutACMEAccount(a)
+	}
 	if b := saved.Bootstrap(); b != nil && tx.Bootstrap() == nil {
 		tx.PutBootstrap(b)
 	}

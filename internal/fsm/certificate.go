@@ -1,0 +1,46 @@
+package fsm
+
+import (
+	"iter"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+var certificates = flat(
+	func(st *state) *table[string, *autoscaling.Certificate] { return &st.certificates },
+	func(c *autoscaling.Certificate) key { return key{a: c.ID} },
+).fromLevel(3)
+
+var acmeAccounts = permanent(flat(
+	func(st *state) *table[string, *autoscaling.ACMEAccount] { return &st.acmeAccounts },
+	func(a *autoscaling.ACMEAccount) key { return key{a: a.Directory} },
+)).fromLevel(3)
+
+func (r records[T]) fromLevel(level int32) records[T] { r.level = level; return r }
+
+// Certificate returns a certificate, or nil.
+func (r Reader) Certificate(id string) *autoscaling.Certificate {
+	c, _ := r.st.certificates.get(id)
+	return c
+}
+
+// Certificates returns the certificates by id.
+func (r Reader) Certificates() iter.Seq[*autoscaling.Certificate] { return certificates.all(r.st) }
+
+// PutCertificate panics below state level 3.
+func (tx *Tx) PutCertificate(c *autoscaling.Certificate) { tx.put(kindCertificate, c) }
+
+// DeleteCertificate deletes a certificate, if it exists.
+func (tx *Tx) DeleteCertificate(id string) { tx.delete(kindCertificate, key{a: id}) }
+
+// ACMEAccount returns the account at a directory, or nil.
+func (r Reader) ACMEAccount(directory string) *autoscaling.ACMEAccount {
+	a, _ := r.st.acmeAccounts.get(directory)
+	return a
+}
+
+// ACMEAccounts returns the accounts by directory.
+func (r Reader) ACMEAccounts() iter.Seq[*autoscaling.ACMEAccount] { return acmeAccounts.all(r.st) }
+
+// PutACMEAccount panics below state level 3.
+func (tx *Tx) PutACMEAccount(a *autoscaling.ACMEAccount) { tx.put(kindACMEAccount, a) }
