@@ -5,6 +5,7 @@ import (
 	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"slices"
 	"time"
@@ -44,6 +45,14 @@ func ParseServer(chain, key []byte) (*Server, error) {
 }
 
 func isRoot(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, c.RawIssuer) }
+
+// Chain returns the certificates in PEM format, without anything else that their file had, such as the key.
+func (s *Server) Chain() (text []byte) {
+	for _, der := range s.Certificate.Certificate {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
+	return text
+}
 
 // Covers reports whether the certificate is for a name. A wildcard needs the same wildcard.
 func (s *Server) Covers(name string) bool { return s.Leaf.VerifyHostname(name) == nil }

@@ -37,7 +37,9 @@ func (f *httpFront) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer memory.release()
 		defer conn.chargeHead(head) // the server keeps it while it waits for the client
 	}
-	f.respond(w, r, cost, refusal)
+	if !f.pool.answerChallenge(w, r) {
+		f.respond(w, r, cost, refusal)
+	}
 }
 
 func (p *pool) admit(host string, cost int64, fields int) (claim, error) {

@@ -71,16 +71,21 @@ func (b *Balancer) SetTargets(ctx context.Context, fence providers.Fence, pool s
 	if err := b.keep(fence, pool, set); err != nil {
 		return err
 	}
+	return b.AwaitIndex(ctx, pool, set.Index)
+}
+
+// AwaitIndex returns when all reachable nodes that serve the pool have applied the index.
+func (b *Balancer) AwaitIndex(ctx context.Context, pool string, index uint64) error {
 	for {
 		changed := b.reports.Changed()
-		behind := b.behind(pool, set.Index)
+		behind := b.behind(pool, index)
 		if behind == "" {
 			return nil
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return fmt.Errorf("pool %s: node %s has not applied index %d: %w", pool, behind, set.Index, context.Cause(ctx))
+			return fmt.Errorf("pool %s: node %s has not applied index %d: %w", pool, behind, index, context.Cause(ctx))
 		}
 	}
 }

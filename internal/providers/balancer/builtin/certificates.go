@@ -3,12 +3,10 @@ package builtin
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -141,27 +139,6 @@ func (all certificates) reload(logger hclog.Logger) {
 	}
 }
 
-// choose returns the certificate for a client. A valid one wins, and then one that has the name over a wildcard.
-func (all certificates) choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	if len(all) == 0 {
-		return nil, errors.New("the pool has no certificate")
-	}
-	found, best, now := all[0].current.Load(), 0, time.Now()
-	for _, c := range all {
-		pair, rank := c.current.Load(), 1
-		if pair.Defect(now) == "" {
-			rank += 2
-		}
-		if slices.ContainsFunc(pair.Leaf.DNSNames, func(n string) bool { return strings.EqualFold(n, hello.ServerName) }) {
-			rank++
-		}
-		if rank > best && hello.SupportsCertificate(&pair.Certificate) == nil {
-			found, best = pair, rank
-		}
-	}
-	return &found.Certificate, nil
-}
-
 // uncovered returns the names that no valid certificate has.
 func (all certificates) uncovered(names []string, now time.Time) []string {
 	names = slices.Clone(names)
@@ -184,7 +161,10 @@ func (all certificates) lostNames(c *loadedCertificate, now time.Time) []string 
 // UncoveredHostnames returns the names for which a pool serves HTTPS without a valid certificate.
 func (s *Server) UncoveredHostnames(pool string, names []string, now time.Time) []string {
 	if p := s.pools[pool]; p != nil && p.certificates != nil {
-		return p.certificates.uncovered(names, now)
+		return slices.DeleteFunc(s.HostnamesToOrder(pool, names, now), func(name string) bool {
+			pair := p.stored.Load().Ordered[name]
+			return pair != nil && pair.Defect(now) == ""
+		})
 	}
 	return nil
 }

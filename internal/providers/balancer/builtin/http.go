@@ -191,9 +191,9 @@ func (f *httpFront) serve(ctx context.Context, listener net.Listener, grace time
 		DisableGeneralOptionsHandler: true, // OPTIONS * is for the targets
 	}
 	ended := make(chan error, 1)
-	if all := f.pool.certificates; all != nil {
+	if f.pool.certificates != nil {
 		server.TLSConfig = &tls.Config{
-			GetCertificate: all.choose, GetConfigForClient: meterEncrypted, MinVersion: tls.VersionTLS12,
+			GetCertificate: f.pool.chooseCertificate, GetConfigForClient: meterEncrypted, MinVersion: tls.VersionTLS12,
 		}
 		go func() { ended <- server.ServeTLS(listener, "", "") }()
 	} else {

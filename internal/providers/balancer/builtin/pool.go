@@ -27,6 +27,7 @@ type pool struct {
 	holder  holder
 
 	certificates certificates
+	stored       atomic.Pointer[Stored]
 
 	known    chan struct{} // closed when the targets are, even if there are none
 	setKnown func()
@@ -53,6 +54,7 @@ func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *p
 	p.node = newNode(math.MaxInt64, func() bool { return true }) // until ShareNode
 	p.rest = newRoute(config.MaxRequestsPerTarget)
 	p.table.Store(&routeTable{rest: p.rest, all: []*route{p.rest}})
+	p.stored.Store(&Stored{})
 	p.known = make(chan struct{})
 	p.setKnown = sync.OnceFunc(func() { close(p.known) })
 	return p

@@ -28,7 +28,7 @@ func (p *pool) startRedirect(ctx context.Context, to net.Addr, logger hclog.Logg
 	}
 	_, port, _ := net.SplitHostPort(to.String()) // that of a listener
 	server := &http.Server{
-		Handler: redirect(port), ReadTimeout: readHeaderTimeout, WriteTimeout: readHeaderTimeout, MaxHeaderBytes: clientMaxHeaders,
+		Handler: p.redirect(port), ReadTimeout: readHeaderTimeout, WriteTimeout: readHeaderTimeout, MaxHeaderBytes: clientMaxHeaders,
 		ErrorLog: debugLog(logger),
 	}
 	server.SetKeepAlivesEnabled(false)
@@ -43,8 +43,11 @@ func (p *pool) startRedirect(ctx context.Context, to net.Addr, logger hclog.Logg
 }
 
 // redirect sends clients to the same URL with HTTPS at the port. Status 308 keeps the method and the body.
-func redirect(port string) http.HandlerFunc {
+func (p *pool) redirect(port string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		if p.answerChallenge(w, r) {
+			return
+		}
 		host := (&url.URL{Host: r.Host}).Hostname()
 		if host == "" || r.URL.Path == "*" || r.Method == http.MethodConnect {
 			http.Error(w, "this port only redirects to HTTPS, which needs a host and a path", http.StatusBadRequest)
