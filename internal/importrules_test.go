@@ -59,6 +59,8 @@ var rules = []rule{
 	{"internal/heap", []string{"internal/beat", "internal/intake"}, "it knows how much is allocated, not for what"},
 	{"internal/console", nil, "it serves files; the console is a client of the API"},
 	{"internal/beat", nil, "any loop can wait for it"},
+	{"internal/acme", with(state, "internal/certs", "internal/providers", "internal/secret"), "orders and pools meet in the state"},
+	{"internal/acme/renewal", []string{"internal/autoscaling"}, "when to order follows from a record and the time"},
 	{"internal/backup", with(state, "internal/secret", "internal/throttle"), "a backup is made of a state, wherever that comes from"},
 	{"internal/backup/archive", nil, "clients check files without the state's code"},
 	{"internal/cluster", with(state, "internal/beat", "internal/intake", "internal/pki", "internal/throttle"), "replication does not know what it replicates"},
@@ -66,7 +68,7 @@ var rules = []rule{
 	{"internal/providers", []string{"internal/certs", "internal/autoscaling", "internal/intake", "internal/secret", "internal/units"}, "providers carry out, they decide nothing"},
 	{"internal/providers/compute/plugin", []string{"internal/providers", "internal/secret", "proto/provider"}, "it translates calls into those of another program"},
 	{"internal/scheduler", with(decisions, "internal/plan", "internal/providers", "internal/metrics"), "the scheduler and the API meet in the state, not in each other"},
-	{"internal/rpc", with(decisions, "internal/access", "internal/audit", "internal/beat", "internal/console", "internal/pki", "internal/backup", "internal/explain", "internal/intake", "internal/metrics", "internal/oidc", "internal/secret", "internal/violation", "proto"), "the API and the scheduler meet in the state, not in each other"},
+	{"internal/rpc", with(decisions, "internal/access", "internal/audit", "internal/beat", "internal/certs", "internal/console", "internal/pki", "internal/backup", "internal/explain", "internal/intake", "internal/metrics", "internal/oidc", "internal/secret", "internal/violation", "proto"), "the API and the scheduler meet in the state, not in each other"},
 	{"internal/rpc/dialects", []string{"internal/autoscaling", "internal/intake", "internal/rpc", "proto"}, "a dialect translates to v1, and reads no state by itself"},
 	{"internal/rpc/convert", []string{"internal/autoscaling", "proto"}, "the server and the simulator read a message in the same way"},
 	{"internal/server", []string{"internal", "proto"}, "only the composition root knows all parts"},
@@ -112,7 +114,7 @@ func ruleOf(pkg string) (found rule, ok bool) {
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
 	"internal/fsm", "internal/lifecycle", "internal/upkeep", "internal/reports", "internal/ownership",
-	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate",
+	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate", "internal/acme/renewal",
 }
 
 // impure are the imports that pure packages do not have; "pkg.Name" forbids one

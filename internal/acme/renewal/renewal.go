@@ -1,0 +1,108 @@
+// Package renewal decides when certificates are ordered, renewed and forgotten. It is pure.
+package renewal
+
+import (
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+const (
+	week           = 7 * 24 * time.Hour
+	adviceInterval = 6 * time.Hour
+	// minAge is the time between two certificates of a name with which no week has five.
+	minAge = week/4 + 2*time.Hour
+	// One firstBackoff and three of usualBackoff exceed an hour, so no hour has five failed validations.
+	firstBackoff = time.Minute
+	usualBackoff = 19*time.Minute + 45*time.Second
+	// Let's Encrypt blocks a name after 1,152 failed validations in a row, and forgives one each day.
+	manyRejections = 1000
+	errorsPerDay   = 82
+)
+
+// CanOrder reports whether a host name is neither a wildcard, nor an address, nor without a domain.
+func CanOrder(name string) bool {
+	_, err := netip.ParseAddr(name)
+	return err != nil && strings.Contains(name, ".") && !strings.HasPrefix(name, "*")
+}
+
+// Need is where a certificate has to come from. Zero: no group needs it.
+type Need struct {
+	Directory string
+	KeyLost   bool // no master key opens the key of the present certificate
+}
+
+func (n Need) isMet(c *autoscaling.Certificate, now autoscaling.Time) bool {
+	return c.Directory == n.Directory && now < c.RenewTime && !n.KeyLost
+}
+
+// Next returns when to call the authority: for an order, or else for advice on the renewal.
+func Next(c *autoscaling.Certificate, need Need, now autoscaling.Time) (at autoscaling.Time, orders bool) {
+	switch {
+	case need.isMet(c, now):
+		return min(c.AdviceTime.Add(min(adviceInterval, c.Lifetime()/4)), c.RenewTime), false
+	case c.Failure.Directory == need.Directory:
+		return c.Failure.RetryTime(), true
+	}
+	return now, true
+}
+
+// WaitsForDNS reports whether a name has failed so often that only new addresses justify another order today.
+func WaitsForDNS(c *autoscaling.Certificate, directory string) bool {
+	f := c.Failure
+	return c.Order.URL == "" && f.Directory == directory && f.Rejections >= manyRejections && f.Errors < errorsPerDay
+}
+
+// CanResume reports whether the open order is to be continued. An old one is given up, whatever the authority says.
+func CanResume(o autoscaling.CertificateOrder, directory string, now autoscaling.Time) bool {
+	return o.Directory == directory && now < o.CreateTime.Add(minAge)
+}
+
+// Maintain returns the record of a host name as it should be, or nil to delete it. record may be nil.
+func Maintain(name string, record *autoscaling.Certificate, need Need, now autoscaling.Time) *autoscaling.Certificate {
+	c := autoscaling.Certificate{ID: name, Hostnames: []string{name}}
+	if record != nil {
+		c = *autoscaling.ClampSince(record, now) // the time may have been set back
+	}
+	switch {
+	case need != Need{}:
+		if c.UnusedTime = autoscaling.Never; need.isMet(&c, now) { // as when a wrong directory was taken back
+			c.Order, c.Failure = autoscaling.CertificateOrder{}, autoscaling.OrderFailure{}
+		}
+	case c.UnusedTime == autoscaling.Never:
+		c.UnusedTime = now
+	case now > max(c.NotAfter, c.UnusedTime.Add(week)):
+		return nil
+	}
+	return &c
+}
+
+// Issued closes the order of a record that has its new chain and times.
+func Issued(c *autoscaling.Certificate, now autoscaling.Time) {
+	c.Key, c.Directory, c.IssueTime, c.AdviceTime = c.Order.Key, c.Order.Directory, now, autoscaling.Never
+	c.Order, c.Failure = autoscaling.CertificateOrder{}, autoscaling.OrderFailure{}
+	Schedule(c, c.NotAfter.Add(-c.Lifetime()/3))
+}
+
+// Schedule sets the time of the renewal. Neither advice nor a wrong clock can make renewals late or frequent.
+func Schedule(c *autoscaling.Certificate, at autoscaling.Time) {
+	c.RenewTime = max(min(at, c.NotAfter.Add(-c.Lifetime()/4)), c.IssueTime.Add(min(minAge, c.Lifetime()/3)))
+}
+
+// Failed sets the backoff. A rejected order is over. All failing names together place about one order a minute.
+func Failed(c *autoscaling.Certificate, directory string, rejected bool, failingNames int, now autoscaling.Time) {
+	f := &c.Failure
+	if f.Directory != directory {
+		*f = autoscaling.OrderFailure{Directory: directory}
+	}
+	if f.Time = now; !rejected {
+		f.Backoff, f.Errors = min(5*time.Second<<min(f.Errors, 10), usualBackoff), f.Errors+1
+		return
+	}
+	c.Order, f.Errors, f.Backoff = autoscaling.CertificateOrder{}, 0, firstBackoff
+	if f.Rejections++; f.Rejections > 1 {
+		f.Backoff = max(usualBackoff, time.Duration(failingNames)*time.Minute)
+	}
+}
