@@ -3,9 +3,12 @@ package explain
 import (
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 )
 
 // UncoveredHostnames returns the host names of an entry for which its pool serves HTTPS without a valid certificate.
@@ -34,9 +37,64 @@ func CertificateFindings(groups iter.Seq[*autoscaling.Group], uncovered Uncovere
 			f.add(Finding{
 				Kind: "HOSTNAME_WITHOUT_CERTIFICATE", Severity: Warning, Resource: name, Group: name,
 				Problem: problem, Command: asctl(g.Namespace, "group", "get", g.ID),
-				Next: "clients refuse to connect: give the pool a certificate with the name on each node, or correct the name",
+				Next: "clients refuse to connect: add a certificate with asctl certificate set, or correct the name",
 			})
 		}
 	}
 	return f.sorted()
+}
+
+// OrderFindings returns the host names that wait for a certificate from ACME, or whose renewal fails.
+func OrderFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], awaited UncoveredHostnames) []Finding {
+	if awaited == nil {
+		return nil
+	}
+	f := &finder{}
+	for g := range groups {
+		for _, b := range g.Balancers {
+			missing := awaited(b)
+			for _, name := range b.Hostnames {
+				if found := orderFinding(r, name, slices.Contains(missing, name)); found.Kind != "" {
+					found.Group = autoscaling.GroupResource(g.Namespace, g.ID)
+					found.Resource = found.Group
+					f.add(found)
+				}
+			}
+		}
+	}
+	return f.sorted()
+}
+
+func orderFinding(r fsm.Reader, name string, missing bool) Finding {
+	found := Finding{Severity: Warning, Problem: "no certificate yet for " + name, Command: "asctl certificate list"}
+	switch c := r.Certificate(name); {
+	case c != nil && c.IsFailing():
+		found.Kind, found.Cause, found.Deadline = "CERTIFICATE_ORDER_FAILING", c.Failure.Message, c.Failure.RetryTime()
+		found.Next = "the next try is at " + formatTime(found.Deadline) + "; the name must lead to the nodes' port 80"
+		if !missing {
+			found.Kind, found.Problem = "CERTIFICATE_RENEWAL_FAILING", "the certificate of "+name+" could not be renewed"
+		}
+	case !missing:
+	case !r.HasLevel(3):
+		found.Kind, found.Next = "CERTIFICATE_PENDING", "it is ordered when the upgrade is finalized"
+		found.Command = "asctl cluster finalize-upgrade"
+	default:
+		found.Kind, found.Next = "CERTIFICATE_PENDING", "the leader orders one"
+	}
+	return found
+}
+
+// StoredCertificateFindings returns the certificates of the state that are in their last sixth and their last 14 days.
+func StoredCertificateFindings(r fsm.Reader, now autoscaling.Time) (all []Finding) {
+	for c := range r.Certificates() {
+		inUse := len(c.Chain) > 0 && c.UnusedTime == autoscaling.Never
+		if inUse && c.NotAfter.Sub(now) < min(14*24*time.Hour, c.Lifetime()/6) {
+			all = append(all, Finding{
+				Kind: "STORED_CERTIFICATE_EXPIRES", Severity: Warning, Resource: c.Resource(), Deadline: c.NotAfter,
+				Problem: "certificate " + c.ID + " is not valid after " + formatTime(c.NotAfter), Command: "asctl certificate list",
+				Next: "clients reject it from then on: set or delete one of your own, or correct what its order reports",
+			})
+		}
+	}
+	return all
 }

@@ -64,6 +64,7 @@ func mayCall(role autoscaling.Role, method string) bool {
 	edit := begins("Create Update Delete RotateNotificationTargetSecret ForgetHost SetSecret")
 	cluster := strings.Contains(method, "Token") || method == "RotateInstanceKey" || method != "ListNamespaces" && method != "GetNamespace" && strings.Contains(method, "Namespace") ||
 		begins("CreateHost DeleteHost EnsureHostSshKey") ||
+		begins("SetCertificate DeleteCertificate") ||
 		begins("TailAuditLog AddNode RemoveNode PromoteNode DemoteNode SetAutopilot TransferLeadership ForgetMachines RemoveMachine SetTime SaveSnapshot RestoreSnapshot ConfirmRestore CollectDiagnostics FinalizeUpgrade")
 	metrics := begins("PutMetrics")
 	switch {

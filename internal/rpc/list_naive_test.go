@@ -23,6 +23,7 @@ const target = rpctest.Namespace + "/notificationTargets/n01"
 var parents = map[protoreflect.Name][]string{
 	"ListActivities":            {rpctest.Web},
 	"ListAlarmTasks":            {rpctest.Web},
+	"ListCertificates":          {""},
 	"ListConfigurationVersions": {rpctest.Namespace + "/configurations/web"},
 	"ListConfigurations":        {rpctest.Namespace, "namespaces/-"},
 	"ListDeadLetters":           {target},

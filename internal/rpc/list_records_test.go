@@ -47,6 +47,7 @@ func putSome(tx *fsm.Tx, i int) {
 		group.State, group.CooldownUntil = autoscaling.GroupPaused, tx.Now()+1e9
 	}
 	tx.PutGroup(&group)
+	tx.PutCertificate(&autoscaling.Certificate{ID: group.ID + ".test", Hostnames: []string{group.ID + ".test"}})
 	tx.PutSecret(&autoscaling.Secret{Namespace: group.Namespace, ID: group.ID, Version: int64(1 + i%3), KeyID: "k", Sealed: []byte{1}})
 	tx.PutRule(&autoscaling.Rule{Meta: meta("r"), Group: web, Disabled: even})
 	tx.PutAlarmTask(&autoscaling.AlarmTask{Meta: meta("a"), Group: web, Disabled: even, Threshold: float64(i%3) / 2})

@@ -79,6 +79,9 @@ func (n *Node) masterKeyProblem() string {
 			return fmt.Sprintf("master-key cannot be read, and the node keeps its keys only until it restarts: %s", err)
 		}
 	}
+	if err := n.traffic.certificates.publish(); err != nil {
+		return err.Error()
+	}
 	for s := range n.cluster.View().Secrets("") {
 		if err := n.keys.Check(s.KeyID); err != nil { // every viewer sees this, so it does not name the secret
 			return fmt.Sprintf("a secret cannot be opened: %s", err)

@@ -20,6 +20,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/grpc"
 
+	"github.com/asctl/as/internal/acme"
 	"github.com/asctl/as/internal/audit"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/backup"
@@ -53,6 +54,7 @@ type Node struct {
 	certificates *pki.Certificates // nil without TLS
 	reports      chan struct{}     // signals new reports of this node's balancers
 	traffic      *traffic
+	acmePools    []*acme.Pool
 	scheduler    *scheduler.Scheduler
 	backups      *backup.Schedule
 	audit        *audit.Log // nil: none
@@ -134,6 +136,7 @@ func (n *Node) build() error {
 	n.outside.shareNode(n.cluster)
 	n.traffic = newTraffic(n.cluster.Machine(), n.outside.edges)
 	n.traffic.node, n.traffic.file = n.cluster, newTargetFile(c.DataDir, n.log)
+	n.traffic.certificates.keys = &n.keys.Keyring
 
 	store := metrics.NewStore(n.cluster.Now, n.alarmTasks)
 	n.shipper = metrics.NewShipper(metrics.ShipperConfig{
@@ -141,7 +144,7 @@ func (n *Node) build() error {
 	})
 	n.platform = newPlatform(n.outside, store)
 	operations := control.Operations{Platform: n.platform, CheckKey: n.keys.Check, Ownership: c.Providers.ownership()}
-	if err := n.openTraces(); err != nil {
+	if err := cmp.Or(n.openACMEPools(), n.openTraces()); err != nil {
 		return err
 	}
 	node := rpcNode{Node: n.cluster, id: c.NodeID, tracer: n.tracer, risks: c.risks()}
@@ -185,7 +188,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		Rules: n.scheduler, Objection: n.scheduler.AlarmObjection, Keys: &n.keys.Keyring, ListHeld: n.scheduler.ListHeld,
 		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry, MajorityHasKey: n.cluster.MajorityHasKey,
 		ProbeHost: n.probeHost,
-		Uncovered: n.outside.uncoveredHostnames,
+		Uncovered: n.uncovered(false), Awaited: n.uncovered(true),
 	})
 	n.http, err = rest.New(n.api, rest.Config{
 		Hosts: n.config.httpHosts(), Ready: n.ready, Gatherer: n.registry, MetricsOpen: n.config.MetricsOpen, Logger: log,
@@ -228,6 +231,7 @@ func (n *Node) lead(ctx context.Context, leadership cluster.Leadership) error {
 	ship := n.shipper.Lead(leadership.Term)
 	wait.Go(func() { ship(ctx) })
 	wait.Go(func() { n.backups.Run(ctx) })
+	wait.Go(func() { n.manageCertificates(ctx) })
 	if n.config.AuthEnabled {
 		wait.Go(func() { n.makeInstanceKey(ctx) })
 	}

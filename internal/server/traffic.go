@@ -30,13 +30,17 @@ type traffic struct {
 	node  startingNode
 	file  *targetFile  // nil: the node has no data directory
 	saved savedTargets // what the pools serve
+
+	certificates storedCertificates
+	following    chan struct{} // closed after the first update
 }
 
 func newTraffic(m *fsm.Machine, edges map[string]*builtin.Edge) *traffic {
 	return &traffic{
 		machine: m, edges: edges, groups: newPoolGroups(),
 		parts: map[plan.SetKey]map[autoscaling.UID][]providers.Target{}, keys: map[autoscaling.UID][]plan.SetKey{},
-		saved: savedTargets{Pools: map[string][]providers.Target{}},
+		saved:        savedTargets{Pools: map[string][]providers.Target{}},
+		certificates: storedCertificates{edges: edges}, following: make(chan struct{}),
 	}
 }
 
@@ -59,6 +63,7 @@ func (t *traffic) Run(ctx context.Context) error {
 	changes := t.machine.Subscribe()
 	defer changes.Close()
 	t.follow(fsm.Change{All: true}, t.machine.View())
+	close(t.following)
 	followPaced(ctx, changes.Ready, func() { t.follow(changes.TakeWithView()) })
 	return nil
 }
@@ -92,7 +97,11 @@ func (t *traffic) follow(change fsm.Change, view fsm.View) {
 	_, index := view.LogPosition()
 	// The index goes back when the node sets its data aside and gets the state again. It may stay lower if the cluster
 	// was recovered from another node, but then the state is of a later time.
-	if t.keeps(view.Hold()) || index < t.index && view.Stamp() <= t.stamp {
+	isOlder := index < t.index && view.Stamp() <= t.stamp
+	if mayDiffer := change.All || change.Nodes || t.skipped; mayDiffer && !isOlder {
+		t.followCertificates(view)
+	}
+	if t.keeps(view.Hold()) || isOlder {
 		t.skipped = true
 		for _, e := range t.edges {
 			e.Server.SetApplied(t.index) // pools that have no targets to keep listen, too

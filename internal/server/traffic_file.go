@@ -30,6 +30,8 @@ type savedTargets struct {
 	Pools map[string][]providers.Target // by savedName; also those without targets
 	// Groups are by savedName. The map is replaced, never changed.
 	Groups map[string][]builtin.Group `json:",omitempty"`
+	// Certificates have their keys sealed, as in the state.
+	Certificates []*autoscaling.Certificate `json:",omitempty"`
 }
 
 func savedName(key plan.SetKey) string { return key.Provider + "/" + key.Name }

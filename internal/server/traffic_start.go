@@ -57,6 +57,7 @@ func (t *traffic) awaitState(ctx context.Context) bool {
 
 // serveSaved reports the index 0, so that a leader stops no instance before this node has caught up.
 func (t *traffic) serveSaved() {
+	t.certificates.set(t.saved.Certificates)
 	for key := range t.pools {
 		if targets, ok := t.saved.Pools[savedName(key)]; ok {
 			t.edges[key.Provider].Server.SetGroups(key.Name, t.saved.Groups[savedName(key)])

@@ -59,7 +59,7 @@ func nouns() []noun {
 		{name: "provider", short: "The providers that the servers' configuration has", verbs: []verb{forgetMachinesVerb(), removeMachineVerb(), conformVerb()}},
 		{name: "explain", short: "Explain the state of a group or an instance", verbs: explainVerbs()},
 		{name: "export", short: "Write manifests of existing resources", verbs: exportVerbs()},
-		tlsNoun(), contextNoun(),
+		certificateNoun(), tlsNoun(), contextNoun(),
 		{name: "debug", short: "Help for those who look for faults", verbs: []verb{bundleVerb()}},
 	}...)
 }

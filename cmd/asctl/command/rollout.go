@@ -136,7 +136,10 @@ func (r *rollout) awaitGroups(ctx context.Context, updated map[string]*pb.Group)
 				resource.ShortName(g.Name), n, resource.CommandOn(g.Name, "group refresh"))
 		}
 	}
-	return errors.Join(failures...)
+	if err := errors.Join(failures...); err != nil {
+		return err
+	}
+	return r.awaitCertificates(ctx, groups)
 }
 
 func (r *rollout) report(g *pb.Group) {

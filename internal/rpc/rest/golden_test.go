@@ -40,6 +40,10 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"GET /v1/{name=tokens/*}":        true,
 		"DELETE /v1/{name=tokens/*}":     true,
 		"POST /v1/{name=hosts/*/*}:lose": true, // refused: the script's host responds
+		// See TestACertificateIsStoredWithoutItsKey.
+		"PUT /v1/{name=certificates/*}":    true,
+		"GET /v1/certificates":             true,
+		"DELETE /v1/{name=certificates/*}": true,
 		// They need a master key: see TestSecretsAreRefusedWithAReason.
 		"PUT /v1/{name=namespaces/*/secrets/*}":    true,
 		"GET /v1/{name=namespaces/*/secrets/*}":    true,

@@ -109,6 +109,7 @@ func (h *handler) newGateway() (http.Handler, error) {
 		pb.RegisterMetricServiceHandlerClient(ctx, gateway, pb.NewMetricServiceClient(channel)),
 		pb.RegisterNamespaceServiceHandlerClient(ctx, gateway, pb.NewNamespaceServiceClient(channel)),
 		pb.RegisterHostServiceHandlerClient(ctx, gateway, pb.NewHostServiceClient(channel)),
+		pb.RegisterCertificateServiceHandlerClient(ctx, gateway, pb.NewCertificateServiceClient(channel)),
 		pb.RegisterSecretServiceHandlerClient(ctx, gateway, pb.NewSecretServiceClient(channel)),
 		pb.RegisterTokenServiceHandlerClient(ctx, gateway, pb.NewTokenServiceClient(channel)),
 		pb.RegisterClusterServiceHandlerClient(ctx, gateway, pb.NewClusterServiceClient(channel)),

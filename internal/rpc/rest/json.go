@@ -82,6 +82,9 @@ func (jsonMarshaler) Unmarshal(data []byte, v any) error {
 		if _, secret := m.(*pb.SetSecretRequest); secret { // the parser's errors quote the body
 			return errors.New(`the body must be {"value": "BASE64"}, optionally with requestId and validateOnly`)
 		}
+		if _, secret := m.(*pb.SetCertificateRequest); secret {
+			return errors.New(`the body must be {"chain": "BASE64", "privateKey": "BASE64"}`)
+		}
 		err = rpc.DecodeError(err)
 		if err.Error() == io.ErrUnexpectedEOF.Error() { // the library has it as a text only
 			return fmt.Errorf("the JSON ends too early, after %d bytes", len(data))

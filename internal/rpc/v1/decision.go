@@ -71,6 +71,7 @@ func (s decisionService) ListFindings(
 		now, status := s.node.Now(), s.node.Status()
 		all = append(explain.AdviseOnHold(v.Hold(), clusterFindings(status)), explain.ClockFindings(status.TimeAhead, now)...)
 		all = append(all, explain.Findings(v.Reader, namespace, now)...)
+		all = append(all, explain.StoredCertificateFindings(v.Reader, now)...)
 		all = append(all, s.held.findings(ctx, v, namespace)...)
 		all = append(all, s.observedFindings(ctx, v.Reader, v.Groups(namespace), now)...)
 		if s.server.HasAccessControl() {

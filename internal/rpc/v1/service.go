@@ -39,10 +39,11 @@ type Config struct {
 	Refresh func(ctx context.Context, d Dependencies)
 	// ListHeld lists the cluster's machines while its state is held. Nil: no provider can be asked.
 	ListHeld func(context.Context, fsm.View) upkeep.Listed
-	// Uncovered finds host names without a certificate on this node. Nil: there are none.
-	Uncovered explain.UncoveredHostnames
 	// ProbeHost logs in to a new host. Nil: none can be added.
 	ProbeHost ProbeHost
+	// Uncovered finds host names without a certificate on this node. Awaited finds those
+	// that get one by ACME. Nil: there are none.
+	Uncovered, Awaited explain.UncoveredHostnames
 	// Logs opens the output of an instance's machine. Nil: none is kept.
 	Logs OpenLog
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
@@ -89,6 +90,7 @@ type api struct {
 	keys         *secret.Keyring
 	isShared     func(keyID string) bool
 	uncovered    explain.UncoveredHostnames
+	awaited      explain.UncoveredHostnames
 	held         *heldLister
 	snapshots    chan struct{} // one element for each that is being sent or received
 }
@@ -99,6 +101,7 @@ func Register(server *rpc.Server, cfg Config) {
 		server: server, node: server.Node(), operations: cfg.Operations, samples: cfg.Samples, refreshState: cfg.Refresh, logs: newLogs(cfg.Logs),
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
 		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld}, uncovered: cfg.Uncovered,
+		awaited: cfg.Awaited,
 	}
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)
@@ -124,6 +127,7 @@ func Register(server *rpc.Server, cfg Config) {
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
 		{pb.HostService_ServiceDesc, hostService{api: a, probe: cfg.ProbeHost}},
 		{pb.SecretService_ServiceDesc, secretService{api: a}},
+		{pb.CertificateService_ServiceDesc, certService{api: a}},
 		{pb.TokenService_ServiceDesc, tokenService{api: a}},
 		{pb.ClusterService_ServiceDesc, clusterService{api: a}},
 	} {
