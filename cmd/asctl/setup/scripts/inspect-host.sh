@@ -23,7 +23,7 @@ if [ -f $keys ]; then say authorized "$(cat $keys)"; fi
 
 if [ -e $installing_docker ]; then
 	say engine missing
-elif [ -S /var/run/docker.sock ] && ss -Hlx | grep -q 'docker.sock\|podman.sock'; then
+elif ss -Hlx | grep -qF "$(readlink -f /var/run/docker.sock) "; then # the file outlasts the engine
 	say engine running
 	say engine-group "$(stat -L -c %G /var/run/docker.sock)"
 elif has dockerd; then
