@@ -79,10 +79,13 @@ func (u *up) clusterStatus(ctx context.Context) (best *pb.ClusterStatus, err err
 
 func (u *up) statusWithLeader(ctx context.Context) (*pb.ClusterStatus, error) {
 	status, err := u.clusterStatus(ctx)
-	if err == nil && status.Leader == "" {
-		return nil, errors.New(strings.Join(append([]string{"there is no leader"}, status.Warnings...), "; "))
+	switch {
+	case err != nil || status.Leader != "":
+		return status, err
+	case u.exists && status.ClusterId == "":
+		return nil, u.noDataError()
 	}
-	return status, err
+	return nil, errors.New(strings.Join(append([]string{"there is no leader"}, status.Warnings...), "; "))
 }
 
 // awaitCluster waits until the cluster has a leader, and its status shows no obstacle.

@@ -16,14 +16,12 @@ import (
 // leastLevel is the state level from which hosts and certificates are in the state.
 const leastLevel = 3
 
-// architectures are those that Go and Docker share, by the output of "uname -m".
+// architectures are the usual ones, by the output of "uname -m". On others, the upload finds a wrong binary.
 var architectures = map[string]struct {
 	goarch  string
 	machine elf.Machine
 }{
-	"x86_64": {"amd64", elf.EM_X86_64}, "aarch64": {"arm64", elf.EM_AARCH64}, "armv7l": {"arm", elf.EM_ARM},
-	"i686": {"386", elf.EM_386}, "riscv64": {"riscv64", elf.EM_RISCV}, "ppc64le": {"ppc64le", elf.EM_PPC64},
-	"s390x": {"s390x", elf.EM_S390},
+	"x86_64": {"amd64", elf.EM_X86_64}, "aarch64": {"arm64", elf.EM_AARCH64},
 }
 
 // binary is the asserver that the nodes get. The zero value is none.

@@ -52,7 +52,7 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 	settings := mapping{
 		"node-id": n.id, "cluster-name": u.Name, "data-dir": "/var/lib/as",
 		"grpc-addr": ":" + grpcPort, "advertise-grpc-addr": endpoint(n.address, grpcPort),
-		"http-addr": ":" + httpPort, "advertise-http-addr": net.JoinHostPort(n.name(), httpPort),
+		"http-addr": ":" + httpPort, "advertise-http-addr": endpoint(n.address, httpPort),
 		"raft-addr":     endpoint(n.address, raftPort),
 		"tls-cert-file": "node.pem", "tls-key-file": "node-key.pem", "tls-ca-file": authorityFile,
 		"master-key":       mapping{"file": masterKeyFile},
@@ -61,6 +61,9 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 			"compute":  mapping{"containers": mapping{"type": "docker"}},
 			"balancer": mapping{"edge": mapping{"type": "builtin", "pools": u.pools(n, files)}},
 		},
+	}
+	if names := slices.DeleteFunc(u.namesOf(n), func(name string) bool { return net.ParseIP(name) != nil }); len(names) > 0 {
+		settings["http-hosts"] = strings.Join(names, ",")
 	}
 	merge(settings, own)
 	text, err := yaml.Marshal(settings)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"strings"
 
@@ -13,8 +14,10 @@ import (
 // checkContext returns an error if the context of the cluster's name belongs to another cluster.
 func (u *up) checkContext() error {
 	context, exists := u.Contexts.Contexts[u.Name]
-	if exists && u.authority == nil && context["ca-cert"] != u.dir.path(authorityFile) {
-		return fmt.Errorf("the context %s is that of another cluster: choose another --name", u.Name)
+	trusted, _ := os.ReadFile(context["ca-cert"]) // without the file, its path decides
+	isOurs := context["ca-cert"] == u.dir.path(authorityFile) || shareCertificate(u.authority, trusted)
+	if exists && !isOurs {
+		return fmt.Errorf("the context %s is that of another cluster: delete it, or choose another --name", u.Name)
 	}
 	return nil
 }

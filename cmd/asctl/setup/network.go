@@ -100,29 +100,24 @@ func (n *node) listen(ctx context.Context, running *sync.WaitGroup, until endOfI
 	if n.installed {
 		return nil
 	}
-	said := make(chan string, 1)
-	say := func(text string) {
-		select {
-		case said <- text:
-		default:
-		}
-	}
+	started := make(chan error, 2) // for the note and the end
 	running.Go(func() {
 		ports := map[string]string{"ports": grpcPort + " " + raftPort}
-		_, err := n.shell.run(ctx, script{name: "listen", variables: ports, input: until, note: say})
-		say(fmt.Sprint(err))
+		_, err := n.shell.run(ctx, script{name: "listen", variables: ports, input: until, note: func(text string) {
+			if text == "listening" {
+				started <- nil
+			}
+		}})
+		started <- err
 	})
-	if text := <-said; text != "listening" {
-		return errors.New(text)
-	}
-	return nil
+	return <-started
 }
 
 func (u *up) reachedByAll(n *node, address netip.Addr) error {
 	for _, from := range u.nodes {
 		for _, port := range n.peerPorts() {
 			if problem := from.facts[address.String()+"/"+port]; problem != "" {
-				return fmt.Errorf("%s cannot connect to %s (%s): in the firewall, open the TCP ports %s and 32768 to 60999 between the hosts%s",
+				return fmt.Errorf("%s cannot connect to %s (%s): in the firewall, open the TCP ports %s, 7500 and 32768 to 60999 between the hosts%s",
 					from.label, endpoint(address, port), problem, strings.Join(n.peerPorts(), ", "), n.ufwRules())
 			}
 		}

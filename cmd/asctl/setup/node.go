@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,8 @@ type node struct {
 	leastAhead, mostAhead time.Duration
 
 	needs needs
+	// dropsKey reports that it has a master key which the cluster's directory lacks.
+	dropsKey bool
 	// host adds it as a Docker host.
 	host *pb.CreateHostRequest
 
@@ -172,8 +175,31 @@ func (n *node) hasFiles(files map[string][]byte) bool {
 	return true
 }
 
-// names returns what callers may reach the node by.
-func (n *node) names() []string { return slices.Compact([]string{n.address.String(), n.name()}) }
+// namesOf returns what callers may reach a node by. The names of its certificate stay, since others may use them.
+func (u *up) namesOf(n *node) []string {
+	names := []string{n.address.String(), n.name()}
+	if chain, err := pki.ReadCertificates([]byte(n.facts["node.pem"])); err == nil {
+		names = append(names, chain[0].DNSNames...)
+		for _, ip := range chain[0].IPAddresses {
+			names = append(names, ip.String())
+		}
+	}
+	implied := []string{"localhost", "127.0.0.1", "::1", pki.Node{ID: n.id, Cluster: u.Name}.DNSName()}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return slices.Contains(implied, name) })
+}
+
+// compareMasterKeys counts the node's master keys that a file has, and those that it lacks.
+func (n *node) compareMasterKeys(file []byte) (kept, dropped int) {
+	for present := range strings.FieldsSeq(n.facts["master-keys"]) {
+		if slices.ContainsFunc(bytes.Fields(file), func(key []byte) bool { return checksum(key) == present }) {
+			kept++
+		} else {
+			dropped++
+		}
+	}
+	return kept, dropped
+}
 
 func (n *node) certificateIsDue() bool {
 	chain, err := pki.ReadCertificates([]byte(n.facts["node.pem"]))
@@ -181,5 +207,5 @@ func (n *node) certificateIsDue() bool {
 		return true
 	}
 	uncovered := func(name string) bool { return chain[0].VerifyHostname(name) != nil }
-	return inLastThird(chain[0]) || slices.ContainsFunc(n.names(), uncovered)
+	return inLastThird(chain[0]) || uncovered(n.address.String()) || uncovered(n.name())
 }

@@ -60,7 +60,8 @@ func (u *up) check(what action, do func(*node) error) error {
 
 // readCluster asks the nodes that run. If none does, or certificates have expired, the plan rests on the hosts alone.
 func (u *up) readCluster(ctx context.Context) error {
-	if !slices.ContainsFunc(u.nodes, (*node).running) {
+	running := slices.IndexFunc(u.nodes, (*node).running)
+	if running < 0 {
 		return nil
 	}
 	u.exists = u.exists || slices.ContainsFunc(u.nodes, (*node).ready)
@@ -68,7 +69,7 @@ func (u *up) readCluster(ctx context.Context) error {
 	switch {
 	case err != nil:
 		u.Print("warning: no node responds: %v", err)
-		return ctx.Err()
+		return failedAt(u.nodes[running].label, checkNetwork, u.reachedFromHere(ctx, u.nodes[running]))
 	case status.ClusterId == "":
 		u.unjoined = true
 		return nil
@@ -82,8 +83,10 @@ func (u *up) readCluster(ctx context.Context) error {
 		return err
 	}
 	key, err := api.EnsureHostSshKey(ctx, &pb.EnsureHostSshKeyRequest{ValidateOnly: true})
-	u.sshKey = key.GetPublicKey()
-	return err
+	if u.sshKey = key.GetPublicKey(); err != nil { // this run may bring the master key that is missing
+		u.Print("warning: %v", err)
+	}
+	return ctx.Err()
 }
 
 // checkLine refuses hosts that would become a second cluster of the same name.
@@ -93,15 +96,19 @@ func (u *up) checkLine() error {
 		return n.facts.has("data") && !waitsToJoin
 	}
 	if u.exists && !slices.ContainsFunc(u.nodes, hasData) {
-		return fmt.Errorf("none of these hosts has the data of cluster %s: add its nodes to the line, or choose another --name. "+
-			"If all nodes have lost their data, remove %s to start an empty cluster, which can take over a backup",
-			u.Name, u.dir.path(nodesFile))
+		return u.noDataError()
 	}
 	othersAreUnknown := u.status == nil && len(u.nodes) == 1 && strings.Contains(u.nodes[0].facts[writtenFile], "\njoin:")
 	if othersAreUnknown {
 		return fmt.Errorf("%s does not respond, and is one of several nodes: add the others to the line", u.nodes[0].label)
 	}
 	return nil
+}
+
+func (u *up) noDataError() error {
+	return fmt.Errorf("none of these hosts has the data of cluster %s: add its nodes to the line, or choose another --name. "+
+		"If all nodes have lost their data, remove %s to start an empty cluster, which can take over a backup",
+		u.Name, u.dir.path(nodesFile))
 }
 
 // identify gives each node its id. A host that was installed anew is recognized by its address.
@@ -156,7 +163,7 @@ func member(status *pb.ClusterStatus, id string) *pb.ClusterStatus_Node {
 }
 
 func (u *up) checkBeforeNetwork(n *node) error {
-	keyIsUnknown := u.exists && u.leader == ""
+	keyIsUnknown := u.exists && u.sshKey == ""
 	if !n.installed && !keyIsUnknown {
 		if err := n.checkOwner(u.sshKey); err != nil {
 			return err
@@ -182,7 +189,15 @@ func (u *up) compareNode(n *node) error {
 	}
 	outdated := n.needs.binary || n.facts["started"] != config.fingerprint
 	serves := n.running() && u.exists && !n.needs.membership
-	n.needs.start, n.needs.restart = !serves, serves && outdated
+	isBrokenAlone := len(u.members) == 1 && !n.ready() // a restart would wait for a leader
+	n.needs.start = !serves
+	if serves && outdated {
+		n.needs.start, n.needs.restart = isBrokenAlone, !isBrokenAlone
+	}
+	kept, dropped := n.compareMasterKeys(config.files[masterKeyFile])
+	if n.dropsKey = dropped > 0; n.dropsKey && kept == 0 {
+		return fmt.Errorf("%s has none of the node's master keys: add the lines of /etc/as/master-key to it", u.dir.path(masterKeyFile))
+	}
 	return n.checkPorts(config.listeners)
 }
 
@@ -207,7 +222,7 @@ func (u *up) compareHost(n *node) error {
 		return nil
 	}
 	record := u.hosts[at]
-	n.host.HostId = path.Base(record.Name)
+	n.host.HostId, n.host.Host.Reserved = path.Base(record.Name), nil // its settings stay
 	n.host.Replace = !n.isPinnedIn(record) || !n.facts.has("authorized") || record.GetSsh().GetAddress() != n.host.Host.Ssh.Address
 	n.needs.host = n.host.Replace || !n.admits(u.sshKey) || record.State != pb.Host_READY
 	return nil

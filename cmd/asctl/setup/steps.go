@@ -50,7 +50,7 @@ func (u *up) do(ctx context.Context, s step) (err error) {
 	case saveACME:
 		return u.dir.writeYAML(acmeFile, u.ACME)
 	case issueNode:
-		n.issued, err = u.dir.issueNode(n.id, n.names())
+		n.issued, err = u.dir.issueNode(n.id, u.namesOf(n))
 	case upload:
 		return u.upload(ctx, n)
 	case validate:

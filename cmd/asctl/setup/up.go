@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/client"
@@ -121,6 +122,12 @@ func (u *up) readLocal() error {
 }
 
 func (u *up) confirm(ctx context.Context) error {
+	if slices.ContainsFunc(u.nodes, func(n *node) bool { return n.dropsKey }) {
+		question := u.dir.path(masterKeyFile) + " lacks a key that the nodes have. Remove it there, and lose what it still seals?"
+		if err := u.Confirm(ctx, question); err != nil {
+			return err
+		}
+	}
 	for _, n := range u.nodes {
 		var question string
 		switch {

@@ -171,6 +171,8 @@ func TestRefusalsChangeNoHost(t *testing.T) {
 		"goes to no host":                                                settings("a: {key-file: ./ca-key.pem}"),
 		"line 2: open":                                                   settings("a:\n  file: missing"),
 		"contains itself":                                                settings("a: &a {b: *a}"),
+		"has none of the node's master keys":                             func(w *world) { w.mustUp(); w.write(masterKeyFile, "stale") },
+		"context main is that of another":                                func(w *world) { w.mustUp(); w.write("../../contexts.yaml", "contexts: {main: {addr: a}}") },
 		"already defined":                                                settings("a: 1\na: 2"),
 	} {
 		inWorld(t, 3, func(w *world) {
@@ -229,5 +231,44 @@ providers:
 		if w.host(1).files["own-my+token"] != "second" || w.where("start") == nil {
 			t.Errorf("a changed file: %q", w.effects)
 		}
+	})
+}
+
+func TestAMasterKeyIsTakenAwayOnlyAfterAQuestion(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.mustUp()
+		for questions, keys := range []string{"new\n" + w.host(1).files[masterKeyFile], "new\n"} {
+			w.write(masterKeyFile, keys)
+			w.mustUp()
+			if len(w.questions) != questions || len(w.where("start")) != 3 {
+				t.Errorf("%q after %q", w.effects, w.questions)
+			}
+		}
+	})
+}
+
+func TestANodeKeepsTheNamesThatOthersUse(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		h := w.host(1)
+		h.facts["name"] = "h1.example.net"
+		w.mustUp()
+		h.facts["name"] = "203.0.113.1"
+		w.mustUp()
+		if w.where("start") != nil || w.where("install") == nil {
+			t.Errorf("another address: %q", w.effects)
+		}
+		h.facts["name"] = "h1.example.net"
+		if w.mustUp(); w.effects != nil {
+			t.Errorf("the first name: %q", w.effects)
+		}
+	})
+}
+
+func TestASingleNodeThatIsNotReadyGetsAnotherBinary(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		stories["upgrade"](w)
+		w.host(1).readyAt = time.Now().Add(24 * time.Hour)
+		w.mustUp()
+		w.checkComplete()
 	})
 }

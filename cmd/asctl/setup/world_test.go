@@ -261,6 +261,9 @@ func (h *fakeHost) inspect() facts {
 		found[name], found["enabled"] = content, ""
 		found["checksums"] += checksum([]byte(content)) + "  ./" + name + "\n"
 	}
+	for key := range strings.FieldsSeq(h.files[masterKeyFile]) {
+		found["master-keys"] += checksum([]byte(key)) + "\n"
+	}
 	if h.data {
 		found["data"] = ""
 	}

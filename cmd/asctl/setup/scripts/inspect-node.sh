@@ -6,6 +6,9 @@ if systemctl -q is-enabled asserver; then say enabled; fi
 if [ -f /usr/bin/asserver ]; then say binary "$(sha256sum </usr/bin/asserver | cut -d' ' -f1)"; fi
 cd /etc/as 2>/dev/null || exit 0
 say checksums "$(find . -maxdepth 1 -type f -exec sha256sum {} +)"
+if [ -f master-key ]; then
+	say master-keys "$(set -f; for key in $(tr -d '\r' <master-key); do printf %s "$key" | sha256sum | cut -d' ' -f1; done)"
+fi
 for file in ca.pem node.pem written.yaml started; do
 	if [ -f $file ]; then say $file "$(cat $file)"; fi
 done

@@ -12,4 +12,4 @@ for port in $ports; do
 	done
 done
 say note listening
-cat >/dev/null
+timeout 60 cat >/dev/null

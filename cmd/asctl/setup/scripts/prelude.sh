@@ -12,7 +12,7 @@ has() { command -v "$1" >/dev/null; }
 lock() {
 	exec 9>/run/as-setup.lock
 	flock -n 9 && return
-	say note "waiting for an earlier run on this host"
+	say note "waiting for an earlier run, which holds /run/as-setup.lock"
 	flock 9
 }
 stage=/etc/as.new
