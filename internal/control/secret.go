@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/distribution/reference"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -146,17 +148,17 @@ func secretsOf(v *autoscaling.ConfigurationVersion) []string {
 
 // checkSecrets checks the secrets of a new version. was is the version before, or nil.
 func checkSecrets(tx *fsm.Tx, namespace string, t *autoscaling.Template, was *autoscaling.ConfigurationVersion) error {
-	if err := checkPullSecret(tx, namespace, t, was); err != nil {
-		return err
+	if t.ImagePullSecret != "" && !tx.HasLevel(3) {
+		return needLevel(tx.Reader, 3, "image_pull_secret")
 	}
-	if len(t.SecretEnv) == 0 {
-		return nil
-	}
-	if err := needLevel2(tx.Reader, "secret_env"); err != nil {
-		return err
+	if len(t.SecretEnv) > 0 && !tx.HasLevel2() {
+		return needLevel2(tx.Reader, "secret_env")
 	}
 	if err := checkAddedSecrets(tx, t, was); err != nil { // first, so that such a caller does not learn which secrets exist
 		return err
+	}
+	if id := t.ImagePullSecret; id != "" && tx.Secret(namespace, id) == nil {
+		return lifecycle.MissingDependency("image_pull_secret", note.SecretMissing(id))
 	}
 	for _, id := range slices.Sorted(maps.Values(t.SecretEnv)) {
 		if tx.Secret(namespace, id) == nil {
@@ -197,4 +199,29 @@ func (o Operations) checkSecretsOpen(r fsm.Reader, namespace string, v *autoscal
 		}
 	}
 	return nil
+}
+
+// checkPullSecretKept is for callers who are limited to groups. Hosts send the secret to the image's registry, so
+// whoever chooses the registry can read it.
+func checkPullSecretKept(tx *fsm.Tx, t *autoscaling.Template, was *autoscaling.ConfigurationVersion) error {
+	const denied = "%s is limited to groups and cannot %s: that needs the role editor in the whole namespace"
+	switch {
+	case t.ImagePullSecret == "":
+		return nil
+	case was == nil, was.Template.ImagePullSecret != t.ImagePullSecret:
+		return autoscaling.Errorf(autoscaling.PermissionDenied, denied, tx.Principal, "set image_pull_secret")
+	case registryOf(was.Template.Image) != registryOf(t.Image):
+		return autoscaling.Errorf(autoscaling.PermissionDenied, denied, tx.Principal,
+			"change the image's registry while image_pull_secret is set")
+	}
+	return nil
+}
+
+// registryOf returns the registry as engines read it from the name of an image; "" if no engine would pull it.
+func registryOf(image string) string {
+	name, err := reference.ParseNormalizedNamed(image)
+	if err != nil {
+		return ""
+	}
+	return reference.Domain(name)
 }
