@@ -80,6 +80,15 @@ const DegradedAfter = 3
 // IsDegraded reports whether launches on the host fail.
 func (h *Host) IsDegraded() bool { return h.LaunchFailures >= DegradedAfter }
 
+// IsBroken reports whether the host is degraded by a fault that its provider has found, such as a full disk. It gets no
+// launch until the provider's check passes. The host may be nil.
+func (h *Host) IsBroken() bool {
+	return h != nil && h.IsDegraded() && h.LaunchError.SameCode(note.HostBroken("", ""))
+}
+
+// Rests reports whether failures keep launches away from the host.
+func (h *Host) Rests(now Time) bool { return now < h.RetryTime || h.IsBroken() }
+
 // HostDrain is a request to replace the instances of a host on others.
 type HostDrain struct {
 	StartTime Time `cbor:"1,keyasint,omitempty" time:"since"`

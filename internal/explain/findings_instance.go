@@ -51,6 +51,7 @@ func describeOthers(n int, kind string) string {
 		KindInstanceOverdue:  "past their deadline",
 		KindMachineMissing:   "with a machine that the provider does not list",
 		KindUnhealthyKept:    "unhealthy but not replaced",
+		KindStepFailing:      "with a step that keeps failing",
 		KindCheckFailing:     "failing a check",
 		KindEndpointUnusable: "without a usable endpoint",
 	}[kind]
@@ -65,6 +66,8 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, add func(Findin
 			Problem: fmt.Sprintf("instance %s is past its deadline %s", i.ID, describePosition(i)),
 			Cause:   i.StatusReason.String(), Next: f.afterLate(g, i), Command: f.helpfulCommand(g, i), Since: i.StateTime, Deadline: since,
 		})
+	} else if stepKeepsFailing(i) {
+		add(f.stepFailing(g, i))
 	}
 	if i.MissingSince() != 0 {
 		add(Finding{
@@ -121,6 +124,8 @@ func (f *finder) helpfulCommand(g *autoscaling.Group, i *autoscaling.Instance) s
 		}
 	case i.State.Launching():
 		return asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(i.ID))
+	case i.Attempts > 0: // the leader does its part
+		return f.inspectCommand(g, i)
 	}
 	return asctl("default", "cluster", "transfer-leadership")
 }

@@ -98,9 +98,14 @@ func (f *finder) hosts() {
 	for h := range f.Hosts("") {
 		name := h.Provider + "/" + h.ID
 		for _, c := range lifecycle.HostConditions(f.Reader, h) {
+			next := ""
+			if c.Type == autoscaling.HostDegraded && h.IsBroken() {
+				next = brokenHostAdvice
+			}
 			f.add(Finding{
 				Kind: "HOST_" + string(c.Type), Severity: Warning, Resource: autoscaling.HostResource(h.Provider, h.ID),
 				Problem: fmt.Sprintf("host %s is %s", name, c.Type), Cause: c.Message.String(), Command: asctl("default", "host", "describe", name),
+				Next: next,
 			})
 		}
 		f.unknownHost(h)

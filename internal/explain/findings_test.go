@@ -57,6 +57,15 @@ func TestFindings(t *testing.T) {
 			i.Deadline, i.RetryTime, i.Attempts, i.StatusReason = start.Add(time.Hour+time.Minute), start.Add(time.Hour+time.Second), 9, "the provider is thinking"
 		})
 		put(4, autoscaling.Pending, autoscaling.StepStart, nil) // its deadline passed without an action
+		tx.PutHost(&autoscaling.Host{
+			Provider: "sim", ID: "full", LaunchFailures: autoscaling.DegradedAfter, LaunchError: note.HostBroken("full", "no space"),
+		})
+		for n, reason := range []note.Note{"no space", note.MachineStarting()} {
+			put(5+n, autoscaling.Pending, autoscaling.StepStart, func(i *autoscaling.Instance) {
+				i.StateTime, i.Deadline = start.Add(time.Hour), start.Add(2*time.Hour)
+				i.Host, i.Attempts, i.StatusReason = "full", 5, reason
+			})
+		}
 		for n := range maxListed + 3 {
 			put(10+n, autoscaling.PendingWait, autoscaling.StepHooks, func(i *autoscaling.Instance) {
 				i.Deadline = start.Add(2 * time.Hour)

@@ -24,6 +24,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.warmPool()
 	t.sleep()
 	t.restraints()
+	t.brokenHosts()
 	t.blindAlarms()
 	t.activitiesInProgress()
 	t.upcoming()

@@ -16,7 +16,7 @@ func blameHost(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) bool {
 	if was == nil || !servesElsewhere(tx.Reader, i) {
 		return false
 	}
-	if tx.Now() < was.RetryTime {
+	if was.Rests(tx.Now()) {
 		return true // it is of the same wave
 	}
 	h := *was
@@ -69,9 +69,14 @@ func tryHost(tx *fsm.Tx, provider, id string) {
 // forgiveHost ends what failed launches on the instance's host hold back.
 func forgiveHost(tx *fsm.Tx, i *autoscaling.Instance) {
 	was := tx.Host(i.Provider, i.Host)
-	if was == nil || was.LaunchFailures == 0 {
+	if was == nil || was.LaunchFailures == 0 || was.IsBroken() { // the machine may be older than the fault
 		return
 	}
+	RecoverHost(tx, was)
+}
+
+// RecoverHost lets the host take launches again.
+func RecoverHost(tx *fsm.Tx, was *autoscaling.Host) {
 	h := *was
 	h.LaunchFailures, h.LaunchError, h.RetryTime = 0, "", 0
 	tx.PutHost(&h)

@@ -18,7 +18,7 @@ func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 	hasHosts := len(v.Template.HostSelector) > 0 || r.TakesHosts(v.Template.Provider)
 	for h := range r.Hosts(v.Template.Provider) {
 		hasHosts = hasHosts || !h.Missing
-		if !h.IsOpen() || now < h.RetryTime || !h.HasLabels(v.Template.HostSelector) ||
+		if !h.IsOpen() || h.Rests(now) || !h.HasLabels(v.Template.HostSelector) ||
 			slices.ContainsFunc(tried, func(p autoscaling.Placement) bool { return p.Host == h.ID }) {
 			continue
 		}
@@ -85,6 +85,8 @@ func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *
 		return note.HostIsSilent(h.ID)
 	case h.Cordoned:
 		return note.HostIsCordoned(h.ID)
+	case h.IsBroken():
+		return h.LaunchError
 	case now < h.RetryTime:
 		return note.HostRests(h.ID, h.RetryTime)
 	case !h.HasLabels(v.Template.HostSelector):
@@ -125,7 +127,7 @@ func HasFullZone(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 // is gone.
 func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	h, v := r.Host(i.Provider, i.Host), ConfigurationOf(r, g)
-	if h == nil || v == nil || v.Template.Provider != i.Provider || !h.IsOpen() || now < h.RetryTime ||
+	if h == nil || v == nil || v.Template.Provider != i.Provider || !h.IsOpen() || h.Rests(now) ||
 		!h.HasLabels(v.Template.HostSelector) || h.Zone != "" && !WithZones(r, g).HasZone(h.Zone) {
 		return false
 	}
@@ -166,7 +168,9 @@ func HostConditions(r fsm.Reader, h *autoscaling.Host) (all []autoscaling.Condit
 			Type: autoscaling.HostDrainBlocked, Reason: "DEADLINE_PASSED", Message: note.DrainBlocked(h.Drain.Deadline, taken.Instances),
 		})
 	}
-	if h.IsDegraded() {
+	if h.IsBroken() {
+		all = append(all, autoscaling.Condition{Type: autoscaling.HostDegraded, Reason: "HOST_BROKEN", Message: h.LaunchError})
+	} else if h.IsDegraded() {
 		all = append(all, autoscaling.Condition{
 			Type: autoscaling.HostDegraded, Reason: "LAUNCHES_FAIL", Message: note.HostDegraded(h.ID, h.LaunchFailures, h.LaunchError),
 		})

@@ -10,7 +10,7 @@ import (
 // FailLaunch gives up an instance on its way into service. What was done for it is
 // undone, further launches in its placement are held for a while, and its activity
 // goes on with the other instances. The failure of an instance that has served
-// before, or that was attached, holds back no launches.
+// before, that was attached, or whose host is broken, holds back no launches.
 func FailLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	failLaunch(tx, i, reason, true)
 }
@@ -28,7 +28,7 @@ func failLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, blameVers
 		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Failure = reason })
 		if c.Warm {
 			countWarmFailure(tx, &c, reason)
-		} else if c.Origin != autoscaling.OriginAttached {
+		} else if c.Origin != autoscaling.OriginAttached && !tx.Host(c.Provider, c.Host).IsBroken() {
 			countLaunchFailure(tx, &c, reason)
 			if blameVersion {
 				CountRefreshFailure(tx, &c, reason)

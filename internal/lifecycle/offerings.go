@@ -22,7 +22,7 @@ func OfferingsFor(r fsm.Reader, v *autoscaling.ConfigurationVersion, now autosca
 	for h := range r.Hosts(v.Template.Provider) {
 		o := Offering{Provider: h.Provider, Zone: h.Zone, Host: h.ID}
 		taken, _ := r.HostUse("", h.Provider, h.ID)
-		if h.IsOpen() && now >= h.RetryTime && h.HasLabels(v.Template.HostSelector) {
+		if h.IsOpen() && !h.Rests(now) && h.HasLabels(v.Template.HostSelector) {
 			o.Instances, o.Unlimited = demand.Fit(h.Allocatable(), taken)
 		}
 		if o.Instances == 0 && !o.Unlimited {

@@ -31,7 +31,7 @@ func WarmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n i
 	}
 	all := yielding(r, func(_ *autoscaling.Group, i *autoscaling.Instance) bool {
 		h := r.Host(i.Provider, i.Host)
-		return h != nil && i.Provider == v.Template.Provider && h.IsOpen() && now >= h.RetryTime &&
+		return h != nil && i.Provider == v.Template.Provider && h.IsOpen() && !h.Rests(now) &&
 			h.HasLabels(v.Template.HostSelector) && slices.ContainsFunc(zones, h.IsIn)
 	})
 	return makeRoomOnHosts(r, g, v, all, n)

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -23,6 +24,10 @@ func (m Machine) Outcome(answer providers.Machine, err error) (fact Fact, unknow
 		fact = m.succeeded(answer)
 	} else {
 		fact, unknown = m.failed(providers.ClassOf(err), err)
+	}
+	if broken := HostBroken(m.Instance.Provider, m.Instance.Host, err); broken != nil {
+		failure := fact
+		fact = func(tx *fsm.Tx) { broken(tx); failure(tx) }
 	}
 	if m.previous == nil {
 		return fact, unknown
@@ -87,9 +92,31 @@ func (m Machine) failed(class providers.Class, err error) (fact Fact, unknown bo
 			return released(i), false
 		}
 	case providers.UnknownOutcome:
+		if m.keepsFailing(err) {
+			return m.LaunchFailure(err), true
+		}
 		return m.Failure(note.Text(err.Error()), 0), true
 	}
 	return m.Failure(note.Text(err.Error()), RetryAfter(err)), false
+}
+
+// answeredRetries is how often a step of a launch is repeated after errors of the platform itself.
+const answeredRetries = 3
+
+// keepsFailing reports whether to give up a launch before its deadline. Its termination removes what is left.
+func (m Machine) keepsFailing(err error) bool {
+	e, ok := errors.AsType[*providers.Error](err)
+	launches := m.Action == Ensure || m.Action == Start || m.Action == Resume
+	return ok && e.Answered && launches && m.Instance.Attempts >= answeredRetries
+}
+
+// HostBroken returns the fact that the host is broken, or nil if the error does not say so.
+func HostBroken(provider, host string, err error) Fact {
+	if !errors.Is(err, providers.ErrHostBroken) {
+		return nil
+	}
+	reason := note.Text(strings.TrimPrefix(err.Error(), "host "+host+": "))
+	return func(tx *fsm.Tx) { reports.RecordHostBroken(tx, provider, host, reason) }
 }
 
 // Failure returns the fact that the effect failed and is tried again after a pause.

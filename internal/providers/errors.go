@@ -47,6 +47,8 @@ type Error struct {
 	Message    string        // for the user: what failed and why
 	RetryAfter time.Duration // with Throttled
 	Err        error         // the cause; may be nil
+	// Answered is set if the platform itself responded with an UnknownOutcome. A launch ends after a few of these.
+	Answered bool
 }
 
 func (e *Error) Error() string { return e.Message }
@@ -70,3 +72,6 @@ func ClassOf(err error) Class {
 
 // ErrFrozen is the cause of an error if another node holds a lock for too long.
 var ErrFrozen = errors.New("it seems frozen; resume or kill it")
+
+// ErrHostBroken is the cause of a HostKeeper's error if the host can create no machine at all, as with a full disk.
+var ErrHostBroken = errors.New("the host cannot create machines")

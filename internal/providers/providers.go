@@ -246,6 +246,14 @@ type Preparer interface {
 	Prepare(ctx context.Context, host string, spec MachineSpec) error
 }
 
+// HostKeeper is implemented by compute providers that look after the disks of their hosts.
+type HostKeeper interface {
+	// CheckHost returns nil if the host can create machines again after ErrHostBroken.
+	CheckHost(ctx context.Context, host string) error
+	// PruneImages is called regularly with the images that are needed now. It may remove others that it has fetched.
+	PruneImages(ctx context.Context, host string, needed []string, now time.Time) error
+}
+
 // ParkMode is how a machine is parked.
 type ParkMode string
 

@@ -119,3 +119,24 @@ func RecordTakesHosts(tx *fsm.Tx, provider string, takes bool) {
 	s.TakesHosts = takes
 	tx.PutProviderStore(&s)
 }
+
+// RecordHostBroken keeps launches away from a host that can create no machine.
+func RecordHostBroken(tx *fsm.Tx, provider, host string, reason note.Note) {
+	was := tx.Host(provider, host)
+	if was == nil || was.IsBroken() {
+		return
+	}
+	h := *was
+	h.LaunchFailures, h.LaunchError = autoscaling.DegradedAfter, note.HostBroken(h.ID, reason)
+	tx.PutHost(&h)
+	lifecycle.EmitHost(tx, &h, h.LaunchError)
+}
+
+// RecordHostRepaired records that a broken host has passed its provider's check.
+func RecordHostRepaired(tx *fsm.Tx, provider, host string) {
+	if was := tx.Host(provider, host); was.IsBroken() {
+		h := *was
+		h.OpenSince = tx.Now()
+		lifecycle.RecoverHost(tx, &h)
+	}
+}

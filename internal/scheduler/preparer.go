@@ -106,7 +106,11 @@ func (p *preparer) prepare(ctx context.Context, by providers.Preparer, key prepa
 	}
 	ctx, cancel := context.WithTimeout(ctx, preparePatience)
 	defer cancel()
-	return by.Prepare(ctx, key.host, spec)
+	err := by.Prepare(ctx, key.host, spec)
+	if broken := plan.HostBroken(key.provider, key.host, err); broken != nil {
+		p.t.reporter.report(fact{apply: broken})
+	}
+	return err
 }
 
 // refresh finds out what is wanted if configurations, groups or hosts have changed. It reports whether they have.

@@ -89,6 +89,11 @@ func (t *term) run(ctx context.Context) error {
 	start(t.demand.run)
 	start(t.queries.run)
 	start(t.preparer.run)
+	for name, compute := range t.Compute {
+		if keeper, ok := compute.(providers.HostKeeper); ok {
+			start(func(ctx context.Context) { t.keepHosts(ctx, name, keeper) })
+		}
+	}
 	start(t.measure)
 	start(t.measureTraffic)
 	start(t.check)

@@ -29,12 +29,15 @@ type Engine struct {
 var ErrNotRoot = errors.New("Docker Engines need root")
 
 // New starts an engine. Close ends it. With AS_ENGINE=podman in the environment, it is Podman's.
-func New() (*Engine, error) { return newEngine(os.Getenv("AS_ENGINE") == "podman") }
+func New() (*Engine, error) { return newEngine(os.Getenv("AS_ENGINE") == "podman", false) }
+
+// NewSmall starts a Docker Engine whose directory "data" is a file system of 64 MiB.
+func NewSmall() (*Engine, error) { return newEngine(false, true) }
 
 // NewPodman starts Podman's service.
-func NewPodman() (*Engine, error) { return newEngine(true) }
+func NewPodman() (*Engine, error) { return newEngine(true, false) }
 
-func newEngine(podman bool) (*Engine, error) {
+func newEngine(podman, small bool) (*Engine, error) {
 	if os.Geteuid() != 0 {
 		return nil, ErrNotRoot
 	}
@@ -43,7 +46,11 @@ func newEngine(podman bool) (*Engine, error) {
 		return nil, err
 	}
 	e := &Engine{Directory: directory, podman: podman}
-	if e.Client, err = client.New(client.WithHost(e.Endpoint())); err == nil {
+	e.Client, err = client.New(client.WithHost(e.Endpoint()))
+	if err == nil && small {
+		err = errors.Join(os.Mkdir(e.Path("data"), 0o700), syscall.Mount("tmpfs", e.Path("data"), "tmpfs", 0, "size=64m"))
+	}
+	if err == nil {
 		err = e.Start()
 	}
 	if err != nil {

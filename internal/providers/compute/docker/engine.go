@@ -13,6 +13,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/process/cgroup"
@@ -35,6 +36,7 @@ type engine struct {
 	changes    providers.Semaphore
 	pullStall  time.Duration
 	podman     atomic.Bool
+	diskChecks singleflight.Group
 
 	mu        sync.Mutex
 	capacity  providers.Capacity
@@ -118,7 +120,9 @@ func (e *engine) failed(err error, format string, args ...any) error {
 	case errdefs.IsUnauthorized(err), errdefs.IsPermissionDenied(err):
 		class = providers.Unauthorized
 	}
-	return providers.Errorf(class, "host %s: "+format+": %w", append(append([]any{e.host}, args...), err)...)
+	failure := providers.Errorf(class, "host %s: "+format+": %w", append(append([]any{e.host}, args...), err)...)
+	failure.Answered = errdefs.IsInternal(err)
+	return failure
 }
 
 // notSent reports whether there was no connection to the engine. The client calls all broken connections so, but keeps

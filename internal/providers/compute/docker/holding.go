@@ -13,6 +13,8 @@ type holding struct {
 	container *container.InspectResponse // nil: the instance has none now
 	first     entry                      // the labels of the container that was made for the instance
 	ledger    []entry
+	// unwritable is set if decide has accepted the fence, but the disk has not taken the entry.
+	unwritable bool
 }
 
 // last returns the entry that counts. It is empty if the engine knows nothing of the instance.
@@ -88,7 +90,7 @@ func (e *engine) decide(
 			return h, nil
 		}
 		if won, err := e.write(ctx, instance, len(h.ledger), next); won || err != nil {
-			h.ledger = append(h.ledger, next)
+			h.ledger, h.unwritable = append(h.ledger, next), isDiskFault(err)
 			return h, err
 		}
 	}

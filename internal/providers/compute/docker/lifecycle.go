@@ -18,7 +18,10 @@ import (
 const conflictPause = 20 * time.Millisecond
 
 // ensure creates the container of an instance. Its name makes it unique.
-func (e *engine) ensure(ctx context.Context, fence providers.Fence, spec providers.MachineSpec) (providers.Machine, error) {
+func (e *engine) ensure(
+	ctx context.Context, fence providers.Fence, spec providers.MachineSpec,
+) (_ providers.Machine, err error) {
+	defer func() { err = e.notCreated(ctx, spec.Instance, err) }()
 	h, err := e.admit(ctx, fence, spec.Instance)
 	switch {
 	case err != nil:
@@ -90,7 +93,8 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 }
 
 // start starts a container that never ran.
-func (e *engine) start(ctx context.Context, fence providers.Fence, instance string) (providers.Machine, error) {
+func (e *engine) start(ctx context.Context, fence providers.Fence, instance string) (_ providers.Machine, err error) {
+	defer func() { err = e.blameDisk(ctx, err) }()
 	h, err := e.current(ctx, fence, instance)
 	if err != nil {
 		return providers.Machine{}, err
@@ -134,6 +138,9 @@ func (e *engine) stop(ctx context.Context, fence providers.Fence, instance strin
 		next.unpark()
 		return nil
 	})
+	if h.unwritable {
+		err = nil
+	}
 	if err != nil || h.container == nil {
 		return err
 	}
@@ -154,19 +161,24 @@ func (e *engine) halt(ctx context.Context, id string, timeout time.Duration) err
 
 // discard removes the container of an instance for good.
 func (e *engine) discard(ctx context.Context, fence providers.Fence, instance string) error {
-	h, err := e.decide(ctx, fence, instance, func(_ holding, next *entry) error {
+	markRemoved := func(_ holding, next *entry) error {
 		if next.end == "" {
 			next.end = removed
 		}
 		return nil
-	})
+	}
+	h, err := e.decide(ctx, fence, instance, markRemoved)
+	if h.unwritable { // the removal may free the space for its entry
+		err = nil
+		defer func() { _, _ = e.decide(ctx, fence, instance, markRemoved) }()
+	}
 	if err != nil || h.container == nil {
 		return err
 	}
 	if h.container.State.Status != container.StateCreated {
 		e.keepOutput(ctx, instance, h.container)
 	}
-	return e.remove(ctx, h)
+	return e.blameDisk(ctx, e.remove(ctx, h))
 }
 
 // remove returns when the instance's container and its unnamed volumes are gone. The volumes of an adopted one stay.

@@ -60,7 +60,8 @@ func passedBeforePause(c *container.InspectResponse) bool {
 // park writes the decision before it stops or pauses the container.
 func (e *engine) park(
 	ctx context.Context, fence providers.Fence, instance string, mode providers.ParkMode, timeout time.Duration,
-) (providers.Machine, error) {
+) (_ providers.Machine, err error) {
+	defer func() { err = e.blameDisk(ctx, err) }()
 	runs := false
 	h, err := e.currentAfter(ctx, fence, instance, func(h holding, next *entry) error {
 		if runs = h.container != nil && e.describe(h.container, h.last()).State == providers.MachineRunning; runs {
@@ -85,7 +86,8 @@ func (e *engine) park(
 }
 
 // resume takes the decision back after the container runs, so that a call that ends in between can be repeated.
-func (e *engine) resume(ctx context.Context, fence providers.Fence, instance string) (providers.Machine, error) {
+func (e *engine) resume(ctx context.Context, fence providers.Fence, instance string) (_ providers.Machine, err error) {
+	defer func() { err = e.blameDisk(ctx, err) }()
 	h, err := e.current(ctx, fence, instance)
 	if err != nil {
 		return providers.Machine{}, err

@@ -34,6 +34,7 @@ var (
 	_ providers.LogReader     = (*Provider)(nil)
 	_ providers.Parker        = (*Provider)(nil)
 	_ providers.Watcher       = (*Provider)(nil)
+	_ providers.HostKeeper    = (*Provider)(nil)
 	_ providers.Preparer      = (*Provider)(nil)
 
 	_ providers.EndpointReporter = (*Provider)(nil)

@@ -86,7 +86,8 @@ func isPulledTag(name string, found image.InspectResponse) bool {
 
 // prepare pulls an image beforehand, if launches will need it. It reports a failure also if the host has an older image,
 // so that the user sees it and the pull is repeated.
-func (e *engine) prepare(ctx context.Context, spec providers.MachineSpec) error {
+func (e *engine) prepare(ctx context.Context, spec providers.MachineSpec) (err error) {
+	defer func() { err = e.blameDisk(ctx, err) }()
 	has, err := e.stockOf(ctx, spec)
 	switch {
 	case err != nil, has == imageCurrent:
@@ -133,9 +134,14 @@ func (e *engine) provideImage(ctx context.Context, spec providers.MachineSpec) e
 
 // pullVersion pulls the image and records that it is current for the version.
 func (e *engine) pullVersion(ctx context.Context, spec providers.MachineSpec, stall time.Duration) error {
+	record := func() {}
+	if e.added {
+		record = e.recordPull(ctx, spec.Image)
+	}
 	if err := e.pullImage(ctx, spec, stall); err != nil {
 		return err
 	}
+	record()
 	if key := pullKey(spec); key != "" {
 		_ = e.createVolume(ctx, ledgerName(key, 0), map[string]string{labelLedger: key}) // without it, the pull is repeated
 	}

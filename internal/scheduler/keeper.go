@@ -1,0 +1,72 @@
+package scheduler
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/reports"
+)
+
+const (
+	keepInterval = 10 * time.Second
+	keepTimeout  = time.Minute
+	pruneRounds  = 12 // images are pruned in one of so many rounds
+)
+
+// keepHosts finds out when the provider's broken hosts work again, and tells its hosts which images are needed.
+func (t *term) keepHosts(ctx context.Context, provider string, keeper providers.HostKeeper) {
+	for round := 1; providers.Pause(ctx, keepInterval) == nil; round++ {
+		v := t.State.View()
+		needed := sync.OnceValue(func() []string { return neededImages(v.Reader, provider) })
+		calling, cancel := context.WithTimeout(ctx, keepTimeout)
+		var calls sync.WaitGroup
+		for _, host := range t.observed[provider].responding() {
+			calls.Go(func() {
+				if v.Host(provider, host).IsBroken() && keeper.CheckHost(calling, host) == nil {
+					t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordHostRepaired(tx, provider, host) }})
+				}
+				if round%pruneRounds != 0 {
+					return
+				}
+				if err := keeper.PruneImages(calling, host, needed(), t.Now().Std()); err != nil {
+					t.log.Warn("old images are not removed", "provider", provider, "host", host, "error", err)
+				}
+			})
+		}
+		calls.Wait()
+		cancel()
+	}
+}
+
+// neededImages returns the images of groups, instances and rollbacks, and those of the newest versions, which hosts
+// pull beforehand.
+func neededImages(r fsm.Reader, provider string) []string {
+	images := map[string]bool{}
+	add := func(v *autoscaling.ConfigurationVersion) {
+		if v != nil && v.Template.Provider == provider {
+			images[v.Template.Image] = true
+		}
+	}
+	for c := range r.Configurations("") {
+		add(r.ConfigurationVersion(c.UID, c.Latest))
+	}
+	for g := range r.LiveGroups() {
+		named, _ := lifecycle.NamedVersion(r, g)
+		add(named)
+		if f := g.Refresh; f != nil { // one that has ended can be rolled back, too
+			add(r.ConfigurationVersion(f.Source.Configuration, f.Source.Version))
+			add(r.ConfigurationVersion(f.Target.Configuration, f.Target.Version))
+		}
+		for i := range r.Instances(g.UID) {
+			add(r.ConfigurationVersion(i.Configuration, i.Version))
+		}
+	}
+	return slices.Sorted(maps.Keys(images))
+}
