@@ -33,6 +33,7 @@ const (
 	goldenLevel      = "entry-v1-level.cbor"      // as goldenKeys, with a state level
 	goldenSlots      = "entry-v1-slots.cbor"      // as goldenLevel, with continuous rules and their slots
 	goldenSecrets    = "entry-v1-secrets.cbor"    // as goldenSlots, with secrets
+	goldenACME       = "entry-v1-acme.cbor"       // as goldenSecrets, with certificates and accounts
 
 	// goldenRepaired is that state with its strings repaired: the files of version 1
 	// hold what was not refused then. Every version must repair in the same way.
@@ -55,7 +56,7 @@ func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
 		writeGolden(t)
 	}
 	seen := map[recordKey]bool{}
-	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets} {
+	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME} {
 		entry := golden(t, file)
 		head, changes := decodeEntry(t, entry)
 		again, err := encodeEntry(head.before, head.at, head.stamp, changes)
@@ -163,6 +164,7 @@ func writeGolden(t *testing.T) {
 	writeGoldenFile(t, goldenLevel, puts)
 	writeGoldenFile(t, goldenSlots, puts)
 	writeGoldenFile(t, goldenSecrets, puts)
+	writeGoldenFile(t, goldenACME, puts)
 	writeGoldenFile(t, goldenSnapshot, snapshotOf(t, m))
 	writeGoldenFile(t, goldenDeletes, batch(func(tx *Tx) {
 		tx.DeleteInstance(g, "i-0a1b2c3d4e5f60718")
@@ -281,6 +283,10 @@ func putEachKind(tx *Tx, r *rand.Rand) {
 			tx.put(kindStaged, record)
 		case *autoscaling.Secret:
 			tx.PutSecret(record)
+		case *autoscaling.Certificate:
+			tx.PutCertificate(record)
+		case *autoscaling.ACMEAccount:
+			tx.PutACMEAccount(record)
 		case *autoscaling.InstanceKey:
 			tx.PutInstanceKey(record)
 		case *autoscaling.Released:

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/contracttest"
@@ -39,12 +40,16 @@ func TestACertificateIsStoredWithoutItsKey(t *testing.T) {
 	call("PUT", "certificates/own", joined, `"OWN"`)
 	call("PUT", "certificates/own", joined, `"OWN"`)
 	call("GET", "certificates", nil, `"VALID"`)
+	c.Now.Store(time.Now().UnixMicro())
 	call("GET", "namespaces/default/findings", nil, "STORED_CERTIFICATE_EXPIRES")
 	var state bytes.Buffer
 	c.Nodes[0].Server.Node().View().Encode(&state)
 	if !bytes.Contains(state.Bytes(), cert) || strings.Contains(state.String(), line) {
 		t.Error("the state lacks the certificate, or shows its key")
 	}
+	c.Now.Store(time.Now().Add(2 * time.Hour).UnixMicro())
+	call("GET", "certificates", nil, `"EXPIRED"`)
+	call("PUT", "certificates/other", joined, "expired at")
 	call("DELETE", "certificates/own", nil, "{}")
 	call("DELETE", "certificates/own", nil, "NOT_FOUND")
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
+	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
@@ -52,8 +53,7 @@ func startPebble(ctx context.Context, t *testing.T, plain string) (*builtin.ACME
 	start(dns, "dnsmasq", "-d", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--bind-interfaces",
 		"--listen-address="+dnsHost, "--port="+dnsPort, "--local=/test/", "--host-record=shop.test,"+host)
 	cert, key := contracttest.Certificate(t)
-	_, ownPort, _ := net.SplitHostPort(freeAddress(t))
-	address := "127.0.0.1:" + ownPort
+	address := freeAddress(t)
 	os.WriteFile(config, fmt.Appendf(nil, `{"pebble": {"listenAddress": %q, "certificate": %q, "privateKey": %q,
 		"httpPort": %s, "retryAfter": {"authz": 1, "order": 1}}}`, address, cert, key, port), 0o600)
 	start(address, "pebble", "-config", config, "-dnsserver", dns)
@@ -63,7 +63,7 @@ func startPebble(ctx context.Context, t *testing.T, plain string) (*builtin.ACME
 func TestACertificateFromPebbleOutlastsARestoreAndATakeOver(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	plain := freeAddress(t)
+	plain := clustertest.FreeAddress(t) // freeAddress would return it again
 	authority, log := startPebble(ctx, t, plain)
 	t.Setenv("TEST_MASTER_KEY", secret.NewKey())
 	start := func() (*Node, func()) {
@@ -75,6 +75,11 @@ func TestACertificateFromPebbleOutlastsARestoreAndATakeOver(t *testing.T) {
 		return n, stop
 	}
 	n, stop := start()
+	defer func() {
+		if t.Failed() {
+			t.Log(log)
+		}
+	}()
 	serves := func() bool {
 		config := &tls.Config{ServerName: "shop.test", InsecureSkipVerify: true}
 		conn, err := tls.Dial("tcp", n.outside.edges["edge"].Server.Addr("web"), config)
