@@ -32,6 +32,7 @@ type job struct {
 	record  *autoscaling.Certificate
 	client  *acme.Client
 	account acme.Account
+	before  uint64 // the index of the state before the last update; nodes need not report that of a later entry
 }
 
 func (j *job) run(ctx context.Context) {
@@ -88,6 +89,7 @@ func (j *job) update(ctx context.Context, change func(*autoscaling.Certificate, 
 		if c == nil || c.Order.URL != order {
 			return errChanged
 		}
+		_, j.before = tx.LogPosition()
 		next = *c
 		change(&next, tx.Now())
 		tx.PutCertificate(&next)

@@ -300,3 +300,32 @@ func TestNothingIsOrderedDuringAnUpgradeOrARestore(t *testing.T) {
 		w.wantIssued(time.Hour, 0)
 	})
 }
+
+// busyWorld follows each write with one that wakes no pool, and whose index no node reports.
+type busyWorld struct {
+	*world
+	reported uint64
+}
+
+func (w *busyWorld) Do(ctx context.Context, fn func(*fsm.Tx) error) error {
+	err := w.world.Do(ctx, fn)
+	_, w.reported = w.machine.View().LogPosition()
+	w.world.Do(ctx, func(tx *fsm.Tx) error { tx.PutToken(&autoscaling.Token{ID: "t"}); return nil })
+	return err
+}
+
+func TestTheLeaderAwaitsExactlyTheEntryWithTheChallenge(t *testing.T) {
+	inWorld(t, func(w *world) {
+		node := &busyWorld{world: w}
+		w.pool.Await = func(_ context.Context, _ string, index uint64) error {
+			if index != node.reported {
+				w.t.Errorf("it awaits entry %d, not %d", index, node.reported)
+			}
+			return nil
+		}
+		ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
+		defer cancel()
+		w.lead(ctx, node)
+		w.wantIssued(0, 1)
+	})
+}

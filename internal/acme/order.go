@@ -114,8 +114,7 @@ func (j *job) accept(ctx context.Context, offered []acme.Challenge) error {
 	}
 	waiting, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
-	_, index := j.Node.Machine().View().LogPosition()
-	if err := j.pool.Await(waiting, j.pool.Ref.Pool, index); err != nil {
+	if err := j.pool.Await(waiting, j.pool.Ref.Pool, j.before+1); err != nil {
 		return fmt.Errorf("not all nodes can answer the challenge: %w", err)
 	}
 	_, err = j.client.InitiateChallenge(ctx, j.account, offered[n])

@@ -41,8 +41,7 @@ type Config struct {
 	ListHeld func(context.Context, fsm.View) upkeep.Listed
 	// ProbeHost logs in to a new host. Nil: none can be added.
 	ProbeHost ProbeHost
-	// Uncovered finds host names without a certificate on this node. Awaited finds those
-	// that get one by ACME. Nil: there are none.
+	// Uncovered finds host names without a certificate on this node, and Awaited those with one to come. Nil: none.
 	Uncovered, Awaited explain.UncoveredHostnames
 	// Logs opens the output of an instance's machine. Nil: none is kept.
 	Logs OpenLog

@@ -38,7 +38,7 @@ type pool struct {
 	rejected   atomic.Uint64
 	unanswered atomic.Uint64
 	latency    [providers.LatencyBuckets]atomic.Uint64
-	used       atomic.Bool // it has had targets
+	used       atomic.Bool // it has had targets or a challenge
 
 	mu      sync.Mutex
 	given   []providers.Target // the last set as it was given

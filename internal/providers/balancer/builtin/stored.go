@@ -29,11 +29,11 @@ type Stored struct {
 func (s *Server) SetStored(stored *Stored) {
 	for _, p := range s.pools {
 		p.stored.Store(stored)
+		p.used.CompareAndSwap(false, len(stored.Challenges) > 0) // the leader waits for the index, see SetApplied
 	}
 }
 
-// chooseCertificate returns the certificate for a client. A valid one wins, then one that was not ordered, and then one
-// that has the name over a wildcard.
+// chooseCertificate prefers a valid certificate, then one that was not ordered, then an exact name to a wildcard.
 func (p *pool) chooseCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	var found *certs.Server
 	stored, best, now := p.stored.Load(), 0, time.Now()

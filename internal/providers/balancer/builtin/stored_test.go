@@ -52,3 +52,15 @@ func TestKnownChallengesAreAnsweredOverHTTPSWithoutACertificate(t *testing.T) {
 		r.Body.Close()
 	}
 }
+
+func TestAPoolWithoutTargetsReportsTheIndexOfAChallenge(t *testing.T) {
+	s, _ := NewServer(Config{Pools: map[string]PoolConfig{web: {Listen: ":443", Mode: ModeHTTP, TLS: &TLS{}}}})
+	changed := s.Changed()
+	s.SetStored(&Stored{Challenges: map[string]string{"known": "known.key"}})
+	s.SetApplied(7)
+	select {
+	case <-changed:
+	default:
+		t.Error("the leader is not told")
+	}
+}
