@@ -43,6 +43,9 @@ func (d drains) forces(g *autoscaling.Group, i *autoscaling.Instance, now autosc
 		return false
 	}
 	h := d[hostKey{i.Provider, i.Host}]
+	if h != nil && h.Fenced && h.Drain.Remove {
+		return true // its machine is gone, and there may be no host left for a replacement
+	}
 	return h != nil && h.Drain.Forces(now) && (i.State == autoscaling.Standby || g.State == autoscaling.GroupPaused ||
 		g.Refresh.HasCanaries() ||
 		lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessTerminate))

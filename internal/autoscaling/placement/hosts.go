@@ -153,7 +153,7 @@ func (h *Hosts) source(zone string) string {
 	own, shared := len(h.byZone[zone]), len(h.byZone[""])
 	takesShared := own == 0
 	if own > 0 && shared > 0 {
-		takesShared = h.peek("").before(h.peek(zone), h.demand.Pack)
+		takesShared = !h.demand.Pack && h.peek("").Own < h.peek(zone).Own // other zones need them, too
 		if h.Failures%2 == 1 {
 			takesShared = !takesShared
 		}
