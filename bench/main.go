@@ -84,7 +84,7 @@ func main() {
 	if o.short {
 		o.shorten()
 	}
-	if o.only[wakeContainerGoal] {
+	if o.only[wakeContainerGoal] || o.only[launchSSHGoal] {
 		if err := enterOwnNetwork(); err != nil {
 			fmt.Fprintln(os.Stderr, "bench:", err)
 			os.Exit(1)
@@ -131,6 +131,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{poolGoal}, measurePool},
 		{[]string{wakeGoal}, measureWake},
 		{[]string{wakeContainerGoal}, measureWakeContainer},
+		{[]string{launchSSHGoal}, measureLaunchSSH},
 		{[]string{warmGoal}, measureWarm},
 		{[]string{refreshGoal}, measureRefresh},
 		{[]string{dialectGoal}, measureDialect},

@@ -20,11 +20,12 @@ type Host struct {
 	Client  *client.Client
 
 	number int
+	flags  []string // of dockerd
 }
 
 // StartHost starts a host and connects it to the network namespace of the calling thread, which must be the caller's own;
 // see hosttest.Host.Route. Close stops it.
-func StartHost(ctx context.Context, number int) (*Host, error) {
+func StartHost(ctx context.Context, number int, flags ...string) (*Host, error) {
 	if os.Geteuid() != 0 {
 		return nil, ErrNotRoot
 	}
@@ -32,7 +33,7 @@ func StartHost(ctx context.Context, number int) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &Host{Host: host, Address: fmt.Sprintf("198.19.%d.2", number), number: number}
+	h := &Host{Host: host, Address: fmt.Sprintf("198.19.%d.2", number), number: number, flags: flags}
 	if h.Client, err = client.New(client.WithHost(h.Endpoint())); err == nil {
 		err = h.Serve(ctx)
 	}
@@ -64,6 +65,7 @@ func (h *Host) Serve(ctx context.Context) error {
 	// The engine filters forwarded packets only if it is the one that turns forwarding on.
 	dockerd := h.Command("sh", "-ec", `echo 0 >/proc/sys/net/ipv4/ip_forward; exec "$@"`, "sh",
 		"dockerd", "--data-root", h.Path("data"), "--exec-root", h.Path("exec"), "-p", h.Path("pid"), "-H", h.Endpoint())
+	dockerd.Args = append(dockerd.Args, h.flags...)
 	dockerd.Stdout, dockerd.Stderr = log, log
 	dockerd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := dockerd.Start(); err != nil {
