@@ -224,6 +224,17 @@ func TestCommands(t *testing.T) {
 				Resource: webGroup, CallId: "c-1", Decision: pb.AuditEntry_DENIED, Reason: "PERMISSION_DENIED OPERATE",
 			}, nil)
 		}, []string{"audit tail", "audit tail -f --lines 3 -o json", "audit tail -o name"}},
+		{"host-added", func() *fake {
+			h := &pb.Host{
+				Name: "hosts/containers/h4", State: pb.Host_READY, Address: "10.0.0.14", Drain: &pb.Host_Drain{Remove: true},
+				Ssh: &pb.Host_Ssh{Address: "10.0.0.14:22", User: "as-engine", HostKey: "ssh-ed25519 AAAA"},
+			}
+			key := &pb.HostSshKey{PublicKey: "ssh-ed25519 BBBB", AuthorizedKeysLine: "restrict ssh-ed25519 BBBB as:1"}
+			return newFake(h).answer("DeleteHost", h, nil).answer("EnsureHostSshKey", key, nil)
+		}, []string{
+			"host ssh-key", "host ssh-key -o json", "host remove containers/h4", "host get containers/h4 -o wide",
+			"host describe containers/h4",
+		}},
 		{"host", hosted, []string{
 			"host list", "host list -o wide", "host get sim/h1 -o json", "host get hosts/sim/h2", "host get h1", "host describe sim/h2", "host cordon sim/h1", "host uncordon sim/h1 --dry-run",
 			"host drain sim/h2 --reason disk", "host drain sim/h1 --force --deadline 2026-01-31T20:00:00Z -o name", "host drain sim/h1 --wait", "host cancel-drain sim/h2", "host lost sim/h1 --fenced", "host forget sim/h1", "instance list web --host h1",

@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -27,6 +30,22 @@ func TestDrainWaitsUntilTheHostIsEmpty(t *testing.T) {
 		if !strings.Contains(r.err.String(), line) {
 			t.Errorf("%q is missing in %q", line, r.err.String())
 		}
+	}
+}
+
+func TestRemoveWaitsUntilTheRecordIsGone(t *testing.T) {
+	empty := &pb.Host{Name: "hosts/sim/h2", Drain: &pb.Host_Drain{Remove: true}}
+	gone, err := status.New(codes.NotFound, "no host").WithDetails(&errdetails.ErrorInfo{Reason: "NOT_FOUND"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := newFake().answer("DeleteHost", empty, nil).answer("GetHost", nil, gone.Err())
+	if r := run(t, f, "", "host", "remove", "sim/h2", "--wait"); r.code != 0 || r.out.String() != "host/sim/h2 removed\n" {
+		t.Errorf("exit %d: %s%s", r.code, r.out.String(), r.err.String())
+	}
+	f.answer("GetHost", &pb.Host{Name: empty.Name}, nil)
+	if r := run(t, f, "", "host", "remove", "sim/h2", "--wait"); r.code == 0 || !strings.Contains(r.err.String(), "cancelled") {
+		t.Errorf("after an uncordon: exit %d: %s", r.code, r.err.String())
 	}
 }
 

@@ -9,12 +9,9 @@ import (
 	"os"
 	"sync/atomic"
 	"syscall"
-	"time"
 
 	"golang.org/x/crypto/ssh"
 )
-
-const loginTimeout = 8 * time.Second
 
 // refusedError is a failed login that a person has to repair.
 type refusedError string

@@ -16,6 +16,7 @@ import (
 )
 
 const (
+	loginTimeout      = 8 * time.Second
 	keepaliveInterval = 2 * time.Second
 	keepaliveTimeout  = 5 * time.Second
 	// The longest pause stays below the rate of `ufw limit`, which is six connections in 30 s.

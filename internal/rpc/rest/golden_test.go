@@ -29,7 +29,7 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"GET /v1/{name=namespaces/*/groups/*/instances/*}:logs": true,
 		"GET /v1/audit:tail":                                    true,
 		"GET /v1/cluster/diagnostics":                           true, // never the same twice
-		"POST /v1/{parent=hosts/*}":                             true, // these three: see TestAnAddedHostRunsContainersAndLeaves
+		"POST /v1/{parent=hosts/*}":                             true, // these three: see TestHostsAreAddedOverREST
 		"DELETE /v1/{name=hosts/*/*}":                           true,
 		"POST /v1/hosts:ensureSshKey":                           true,
 		"POST /v1/cluster:confirmRestore":                       true, // refused: nothing was restored
