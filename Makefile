@@ -71,7 +71,7 @@ MODULE   := github.com/asctl/as
 listed    = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1) | grep -Ev '^$(MODULE)/($(2))$$')
 # Packages whose tests all need real processes, root or outside programs.
 LISTS    := $(addprefix internal/providers/accesslist/,mariadb nftables postgres)
-HEAVY    := test/(cluster|containers|nemesis|packages|vms)|$(shell echo $(LISTS) | tr ' ' '|')
+HEAVY    := test/(cluster|containers|nemesis|packages|setup|vms)|$(shell echo $(LISTS) | tr ' ' '|')
 # Packages whose tests run on one goroutine.
 SERIAL   := internal|internal/(access|autoscaling.*|control.*|explain|lifecycle|plan|reports|simulate|upkeep)|cmd/asctl/(command|manifest|resource)|proto/.*|tools/.*
 # The slowest packages start first. Those that mostly wait come next, while the cores have other work.
@@ -81,6 +81,8 @@ SLOWEST  := ./test/cluster/virtual ./internal/cluster ./internal/rpc ./internal/
 ROOT     := internal/audit internal/providers/compute/process
 OUTSIDE   = $(addprefix ./,$(sort $(LISTS) $(ROOT) $(patsubst %/,%,$(dir $(shell grep -rlE --include='*_test.go' \
 	'Need(Outside|Program|Guests)|(libvirt|prometheus)test\.' bench cmd internal plugin)))))
+# The programs of test/rig.
+RIG      := curl dnsmasq docker-registry dockerd ip iptables pebble ssh sshd sudo systemctl
 # Packages that take longest to compile or to run are left to `make test-long`.
 LONG     := test/cluster/virtual internal/cluster internal/plan internal/scheduler internal/fsm bench bench/quality \
 	examples/demo tools/failures
@@ -140,7 +142,7 @@ test-real-steps:
 	@status=0; \
 	$(TEST) -race -count=1 -p 2 -parallel 2 $(OUTSIDE) || status=1; \
 	tools/test-newest.sh || status=1; \
-	$(TEST) -race -count=1 -p 2 -parallel 2 ./test/cluster ./test/containers ./test/packages || status=1; \
+	$(TEST) -race -count=1 -p 2 -parallel 2 ./test/cluster ./test/containers ./test/packages ./test/setup || status=1; \
 	$(TEST) -count=1 -p 1 ./examples/demo ./test/vms || status=1; \
 	$(MAKE) --no-print-directory test-console || status=1; \
 	$(MAKE) --no-print-directory test-dialects || status=1; \
@@ -164,6 +166,7 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
+	SOAK=1 $(TEST) -count=1 -parallel 2 ./test/setup
 	$(NEMESIS) -v -timeout 2h -nemesis.time=$(or $(SOAK_TIME),30m) -nemesis.seed=$(or $(SOAK_SEED),0)
 
 .PHONY: explore
@@ -185,10 +188,10 @@ bench: build ## Measure three nodes, and report what is worse by a quarter than 
 
 .PHONY: bench-short
 bench-short: build ## Check in a few minutes that every measurement works; a part of soak (root; installs what is missing).
-	tools/install.sh caddy haproxy dockerd iptables ip
+	tools/install.sh caddy haproxy $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --short --before bin/asserver
-	bin/as-bench --short --before bin/asserver --only POOL,WAKE-CONTAINER
+	bin/as-bench --short --before bin/asserver --only POOL,WAKE-CONTAINER,CLUSTER-UP
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -205,6 +208,12 @@ bench-pool: build ## Measure the built-in balancer's CPU time for a request, bes
 bench-deploys: build ## Measure the first response of a sleeping group, warm pools and a refresh. The container needs root and dockerd.
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --only WAKE,WAKE-CONTAINER,WARM,REFRESH
+
+.PHONY: bench-setup
+bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one (root; installs what is missing).
+	tools/install.sh $(RIG)
+	$(BUILD) -o bin/as-bench ./bench
+	bin/as-bench --only CLUSTER-UP
 
 .PHONY: bench-quality
 bench-quality: ## Compare the predictive rule with models of other autoscalers on the *.csv of a directory (TRACES; QUICK=1).

@@ -135,6 +135,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{warmGoal}, measureWarm},
 		{[]string{refreshGoal}, measureRefresh},
 		{[]string{dialectGoal}, measureDialect},
+		{[]string{clusterUpGoal}, measureClusterUp},
 	}
 	for _, step := range steps {
 		wanted := false

@@ -23,6 +23,8 @@ const (
 	RegistryLogin = "shop:correct-horse-battery"
 	// ACMEFlags point "asctl cluster up" to the rig's authority.
 	ACMEFlags = "--acme-directory https://acme.example.com:14000/dir --acme-ca-file /root/pebble-ca.pem"
+	// ClusterUp is that command without its hosts.
+	ClusterUp = "asctl cluster up --acme-email ops@example.com " + ACMEFlags + " "
 	// TrustStore has the authorities that a machine trusts.
 	TrustStore = "/etc/ssl/certs/ca-certificates.crt"
 )
