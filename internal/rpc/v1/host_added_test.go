@@ -26,7 +26,7 @@ func startForHosts(t *testing.T, master *secret.Keyring) (*rpctest.Node, pb.Host
 		}
 	})
 	c.Do(func(tx *fsm.Tx) error {
-		tx.PutStateLevel(&autoscaling.StateLevel{Level: 3})
+		tx.RaiseStateLevel(3, "test")
 		return nil
 	})
 	return c.Nodes[0], pb.NewHostServiceClient(c.Nodes[0].Conn)
