@@ -12,7 +12,7 @@ tools/buf.sh generate --output "$fresh"
 (cd "$fresh/proto/autoscaling/v1" &&
 	sed -e 's/{activitie}/{activity}/' -e 's/"name": "activitie"/"name": "activity"/' \
 		-e 's#/{host}/{{host}}#/{provider}/{host}#' -e '/"name": "host"/{N;s/"host"\(.*"in": "path"\)/"provider"\1/;}' \
-		-e 's/"name": "{host}"/"name": "host"/' openapi.swagger.json >openapi.json &&
+		-e 's#"/v1/hosts/{host}"#"/v1/hosts/{provider}"#' -e 's/"name": "{host}"/"name": "host"/' openapi.swagger.json >openapi.json &&
 	rm openapi.swagger.json)
 mkdir "$fresh/docs"
 go run ./tools/lifecycledoc "$fresh/docs"

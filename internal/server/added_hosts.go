@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -31,6 +32,16 @@ func (n *Node) sshKey() (ed25519.PrivateKey, error) {
 		return nil, fmt.Errorf("the cluster's SSH key cannot be opened: %w", err)
 	}
 	return ed25519.NewKeyFromSeed([]byte(seed)), nil
+}
+
+func (n *Node) hostProviders() (names []string) {
+	for name, provider := range n.outside.compute {
+		if _, takesHosts := provider.(providers.HostProber); takesHosts {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // probeTimeout leaves time for the engine after a slow login.

@@ -187,7 +187,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		Operations: operations, Samples: n.shipper, Shortages: n.scheduler.Samples.CPUShortage, Refresh: n.platform.Look,
 		Rules: n.scheduler, Objection: n.scheduler.AlarmObjection, Keys: &n.keys.Keyring, ListHeld: n.scheduler.ListHeld,
 		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry, MajorityHasKey: n.cluster.MajorityHasKey,
-		ProbeHost: n.probeHost,
+		ProbeHost: n.probeHost, HostProviders: n.hostProviders(),
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true),
 	})
 	n.http, err = rest.New(n.api, rest.Config{
@@ -232,6 +232,7 @@ func (n *Node) lead(ctx context.Context, leadership cluster.Leadership) error {
 	wait.Go(func() { ship(ctx) })
 	wait.Go(func() { n.backups.Run(ctx) })
 	wait.Go(func() { n.manageCertificates(ctx) })
+	wait.Go(func() { n.resealKeys(ctx) })
 	if n.config.AuthEnabled {
 		wait.Go(func() { n.makeInstanceKey(ctx) })
 	}

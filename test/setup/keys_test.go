@@ -38,7 +38,7 @@ func (s *site) keysAreUnreadable() {
 	_, password, _ := strings.Cut(rig.RegistryLogin, ":")
 	secrets := []string{"PRIVATE KEY", password, authorityKey, s.on(s.You, "cat "+clusterDirectory+"/master-key")}
 	for _, node := range s.nodes {
-		places["the logs of "+node.Name] = s.on(node, "journalctl -o export; cat /var/log/as/*; ps -eww -o args")
+		places["the logs of "+node.Name] = s.on(node, "journalctl -o export; find /var/log/as -type f -exec cat {} +; ps -eww -o args")
 		places["the data of "+node.Name] = s.on(node, `find /var/lib/as -type f -exec cat {} + | tr -d '\0'`)
 		key := s.on(node, `grep -rl 'PRIVATE KEY' /etc/as | xargs sed -n '/BEGIN.*PRIVATE/{n;n;p}'`)
 		if len(strings.Fields(key)) != 1 || slices.Contains(secrets, key) {

@@ -50,7 +50,7 @@ var nodeObstacles = []obstacle{
 	},
 	{
 		"another architecture", `printf '#!/bin/sh\nexec linux32 /usr/bin/uname "$@"' >/usr/local/bin/uname; chmod +x /usr/local/bin/uname`,
-		"rm /usr/local/bin/uname", "root", `architecture.*\s+.*GOARCH=`,
+		"rm /usr/local/bin/uname", "root", `architecture.*\s+.*GOARCH=386`,
 	},
 }
 

@@ -17,7 +17,7 @@ func TestHardenedHostWithoutDocker(t *testing.T) {
 		printf 'deploy ALL=(ALL) NOPASSWD:ALL\nDefaults umask=077\n' >/etc/sudoers.d/deploy
 		echo 'printf Welcome; echo You have mail >&2; umask 077' >/home/deploy/.bashrc
 		mount -o remount,noexec /tmp
-		hostname Web_1.example.com; echo 127.0.1.1 Web_1.example.com >>/etc/hosts
+		echo Web_1.example.com >/proc/sys/kernel/hostname; echo 127.0.1.1 Web_1.example.com >>/etc/hosts
 		printf 'Port 2222\nPermitRootLogin no\n' >>/etc/ssh/sshd_config`+restartSSH)
 	s.on(s.You, `printf 'Host web\nHostName %s\nHostKeyAlias %s\nPort 2222\nUser deploy\n' "$1" "$1" >.ssh/config`, host.Address)
 	s.you(rig.ClusterUp+"web", "install Docker")
@@ -111,6 +111,17 @@ func TestSettingsAndDisturbedUpgrades(t *testing.T) {
 		for _, node := range s.nodes {
 			s.you("curl -sS --connect-to ::" + node.Address + ": https://admin.example.com:8443/")
 		}
+		s.checkRepaired()
+	})
+	s.step("the master key is replaced", func(s *site) {
+		defer s.startLoad(shop, s.nodes...)()
+		serial := s.awaitCertificate(shop)
+		for _, edit := range []string{"$ a " + strings.Repeat("0123456789", 4), "1{h;d};2G", "2d"} {
+			s.on(s.You, `sed -i "$1" `+clusterDirectory+"/master-key", edit)
+			s.you(s.up() + " --yes")
+		}
+		s.match(s.awaitCertificate(shop), serial)
+		s.you("asctl group update shop --min 3 --wait")
 		s.checkRepaired()
 	})
 	s.step("an edited file", func(s *site) {

@@ -22,6 +22,7 @@ var architectures = map[string]struct {
 	machine elf.Machine
 }{
 	"x86_64": {"amd64", elf.EM_X86_64}, "aarch64": {"arm64", elf.EM_AARCH64},
+	"i686": {"386", elf.EM_386}, "armv7l": {"arm", elf.EM_ARM},
 }
 
 // binary is the asserver that the nodes get. The zero value is none.

@@ -30,7 +30,7 @@ func AddHost(ctx context.Context, t Terminal, conn grpc.ClientConnInterface, tar
 	if err != nil {
 		return nil, err
 	}
-	if r.Parent, err = chooseProvider(r.Parent, []string{"containers"}); err != nil {
+	if r.Parent, err = chooseProvider(r.Parent, key.Providers); err != nil {
 		return nil, err
 	}
 	status, err := pb.NewClusterServiceClient(conn).GetClusterStatus(ctx, &pb.GetClusterStatusRequest{})

@@ -16,7 +16,8 @@ import (
 type hostService struct {
 	pb.UnimplementedHostServiceServer
 	*api
-	probe ProbeHost
+	probe  ProbeHost
+	takers []string // the providers that take added hosts
 }
 
 // hostName reads "hosts/{provider}/{host}".

@@ -97,7 +97,7 @@ func (s hostService) EnsureHostSshKey(ctx context.Context, req *pb.EnsureHostSsh
 	return change(ctx, s.api, req, s.operations.SetSSHKey, request, answer[*autoscaling.Cluster, *pb.HostSshKey]{
 		of: func(_ *fsm.Tx, c *autoscaling.Cluster) (*pb.HostSshKey, error) {
 			line := fmt.Sprintf(authorizedKeysLine, autoscaling.EngineSocket, c.SSHKey.Public, c.ID)
-			return &pb.HostSshKey{PublicKey: c.SSHKey.Public, AuthorizedKeysLine: line}, nil
+			return &pb.HostSshKey{PublicKey: c.SSHKey.Public, AuthorizedKeysLine: line, Providers: s.takers}, nil
 		},
 	})
 }

@@ -41,6 +41,8 @@ type Config struct {
 	ListHeld func(context.Context, fsm.View) upkeep.Listed
 	// ProbeHost logs in to a new host. Nil: none can be added.
 	ProbeHost ProbeHost
+	// HostProviders are the names of the providers that take added hosts.
+	HostProviders []string
 	// Uncovered finds host names without a certificate on this node, and Awaited those with one to come. Nil: none.
 	Uncovered, Awaited explain.UncoveredHostnames
 	// Logs opens the output of an instance's machine. Nil: none is kept.
@@ -124,7 +126,7 @@ func Register(server *rpc.Server, cfg Config) {
 		{pb.MetricService_ServiceDesc, metricService{api: a, sizes: sizes}},
 		{pb.EventService_ServiceDesc, events},
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
-		{pb.HostService_ServiceDesc, hostService{api: a, probe: cfg.ProbeHost}},
+		{pb.HostService_ServiceDesc, hostService{api: a, probe: cfg.ProbeHost, takers: cfg.HostProviders}},
 		{pb.SecretService_ServiceDesc, secretService{api: a}},
 		{pb.CertificateService_ServiceDesc, certService{api: a}},
 		{pb.TokenService_ServiceDesc, tokenService{api: a}},

@@ -301,8 +301,10 @@ type HostSshKey struct {
 	PublicKey string `protobuf:"bytes,1,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
 	// The line for `authorized_keys`. It allows connections to the engine's socket, and no shell.
 	AuthorizedKeysLine string `protobuf:"bytes,2,opt,name=authorized_keys_line,json=authorizedKeysLine,proto3" json:"authorized_keys_line,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The providers that hosts can be added to.
+	Providers     []string `protobuf:"bytes,3,rep,name=providers,proto3" json:"providers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HostSshKey) Reset() {
@@ -347,6 +349,13 @@ func (x *HostSshKey) GetAuthorizedKeysLine() string {
 		return x.AuthorizedKeysLine
 	}
 	return ""
+}
+
+func (x *HostSshKey) GetProviders() []string {
+	if x != nil {
+		return x.Providers
+	}
+	return nil
 }
 
 type GetHostRequest struct {
@@ -1935,12 +1944,13 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x05READY\x10\x01\x12\v\n" +
 	"\aUNKNOWN\x10\x02\x12\x0f\n" +
 	"\vUNREACHABLE\x10\x03\x12\b\n" +
-	"\x04LOST\x10\x04\"]\n" +
+	"\x04LOST\x10\x04\"{\n" +
 	"\n" +
 	"HostSshKey\x12\x1d\n" +
 	"\n" +
 	"public_key\x18\x01 \x01(\tR\tpublicKey\x120\n" +
-	"\x14authorized_keys_line\x18\x02 \x01(\tR\x12authorizedKeysLine\"\x9f\x01\n" +
+	"\x14authorized_keys_line\x18\x02 \x01(\tR\x12authorizedKeysLine\x12\x1c\n" +
+	"\tproviders\x18\x03 \x03(\tR\tproviders\"\x9f\x01\n" +
 	"\x0eGetHostRequest\x12D\n" +
 	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xc9\x02\n" +
