@@ -9,6 +9,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -76,6 +77,9 @@ func (j *job) fail(ctx context.Context, err error) error {
 	}
 	return j.update(ctx, func(c *autoscaling.Certificate, now autoscaling.Time) {
 		renewal.Failed(c, j.pool.Directory, errors.Is(err, errRejected), failing, now)
+		if problem.Status == http.StatusTooManyRequests {
+			renewal.Limited(c)
+		}
 		c.Failure.Message = text.Short(cmp.Or(problem.Detail, err.Error()), 1000)
 	})
 }

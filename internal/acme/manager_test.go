@@ -226,6 +226,16 @@ func TestRenewalStartsInTheLastThird(t *testing.T) {
 	}
 }
 
+func TestALimitOfTheAuthorityIsWaitedOut(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.lifetime, w.refusal = 3*time.Hour, 429
+		w.wantIssued(2*time.Hour+time.Minute, 1)
+		w.refusal = 0
+		w.wantIssued(15*time.Minute, 1)
+		w.wantIssued(5*time.Minute, 2)
+	})
+}
+
 func TestRenewalFollowsAdviceButDoesNotRunAway(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.wantIssued(day, 1)

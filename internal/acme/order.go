@@ -72,7 +72,9 @@ func (j *job) resumeOrPlace(ctx context.Context) (acme.Order, error) {
 		request.Replaces, _ = acme.ARIUniqueIdentifier(j.leaf()) // it is optional
 	}
 	order, err := j.client.NewOrder(ctx, j.account, request)
-	if _, responded := errors.AsType[acme.Problem](err); responded && request.Replaces != "" {
+	problem, responded := errors.AsType[acme.Problem](err)
+	isLimited := problem.Status == http.StatusTooManyRequests // only an order with replaces is exempt from limits
+	if responded && !isLimited && request.Replaces != "" {
 		request.Replaces = "" // it was replaced already, is another account's, or is unknown
 		order, err = j.client.NewOrder(ctx, j.account, request)
 	}

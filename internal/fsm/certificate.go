@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"iter"
+	"maps"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 )
@@ -41,6 +43,19 @@ func (r Reader) ACMEAccount(directory string) *autoscaling.ACMEAccount {
 
 // ACMEAccounts returns the accounts by directory.
 func (r Reader) ACMEAccounts() iter.Seq[*autoscaling.ACMEAccount] { return acmeAccounts.all(r.st) }
+
+// MasterKeysInUse returns the ids of the master keys that seal the SSH key and the keys of certificates.
+func (r Reader) MasterKeysInUse() []string {
+	ids := map[string]bool{}
+	if ssh := r.Cluster().GetSSHKey(); ssh != nil {
+		ids[ssh.KeyID] = true
+	}
+	for c := range r.Certificates() {
+		ids[c.Key.KeyID] = true
+	}
+	delete(ids, "") // not issued yet
+	return slices.Sorted(maps.Keys(ids))
+}
 
 // PutACMEAccount panics below state level 3.
 func (tx *Tx) PutACMEAccount(a *autoscaling.ACMEAccount) { tx.put(kindACMEAccount, a) }

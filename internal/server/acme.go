@@ -16,7 +16,11 @@ import (
 	"github.com/asctl/as/internal/providers/balancer/builtin"
 )
 
-const acmeRequestTimeout = 30 * time.Second
+const (
+	acmeRequestTimeout = 30 * time.Second
+	// successorLead is the time before the end of one's own certificate at which its names are ordered.
+	successorLead = 6 * time.Hour
+)
 
 // openACMEPools finds the built-in pools with the setting acme, in order.
 func (n *Node) openACMEPools() error {
@@ -36,7 +40,9 @@ func (n *Node) openACMEPools() error {
 			n.acmePools = append(n.acmePools, &acme.Pool{
 				Ref: autoscaling.BalancerRef{Provider: name, Pool: pool}, Directory: t.ACME.DirectoryURL(), Email: t.ACME.Email,
 				Client: &http.Client{Transport: transport, Timeout: acmeRequestTimeout}, Await: edge.AwaitIndex,
-				Uncovered: func(names []string) []string { return edge.Server.HostnamesToOrder(pool, names, time.Now()) },
+				Uncovered: func(names []string) []string {
+					return edge.Server.HostnamesToOrder(pool, names, time.Now().Add(successorLead))
+				},
 			})
 		}
 	}

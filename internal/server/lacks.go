@@ -36,8 +36,10 @@ func (n *Node) findLacks() []string {
 			lacks["master key "+s.KeyID] = true
 		}
 	}
-	if ssh := v.Cluster().GetSSHKey(); ssh != nil && !slices.Contains(keys, ssh.KeyID) {
-		lacks["master key "+ssh.KeyID] = true
+	for _, id := range v.MasterKeysInUse() {
+		if !slices.Contains(keys, id) {
+			lacks["master key "+id] = true
+		}
 	}
 	if !slices.ContainsFunc(keys, n.cluster.MajorityHasKey) {
 		lacks["the master key that most voters have"] = true

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -38,6 +39,9 @@ func TestTheClustersOwnKeysFollowTheMasterKey(t *testing.T) {
 		t.Errorf("%d changes are left", len(again))
 	}
 	keys.Set(next)
+	if used := v.MasterKeysInUse(); !slices.Equal(used, keys.IDs()) {
+		t.Errorf("master keys in use: %q", used)
+	}
 	for name, key := range map[string]autoscaling.CertificateKey{
 		"public": {KeyID: v.Cluster().SSHKey.KeyID, Sealed: v.Cluster().SSHKey.Sealed}, "d": v.ACMEAccount("d").Key,
 		"certificates/kept": v.Certificate("kept").Key, "certificates/renewed": v.Certificate("renewed").Key,

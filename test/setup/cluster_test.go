@@ -178,7 +178,9 @@ func TestInterruptedSetupIsFinishedAndCertificatesAreRenewed(t *testing.T) {
 	s.step("interrupted", func(s *site) {
 		s.interrupt("upload asserver", "KILL")
 		s.interrupt("start the node", "INT")
+		s.on(s.nodes[2], "systemctl kill -s STOP docker") // or the last step could end before the signal
 		s.interrupt("add the host", "KILL")
+		s.on(s.nodes[2], "systemctl kill -s CONT docker")
 		s.you(s.up())
 		s.deployShop()
 		s.awaitHealthy()

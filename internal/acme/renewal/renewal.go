@@ -103,6 +103,10 @@ func Failed(c *autoscaling.Certificate, directory string, rejected bool, failing
 	}
 	c.Order, f.Errors, f.Backoff = autoscaling.CertificateOrder{}, 0, firstBackoff
 	if f.Rejections++; f.Rejections > 1 {
-		f.Backoff = max(usualBackoff, time.Duration(failingNames)*time.Minute)
+		f.Backoff = usualBackoff
 	}
+	f.Backoff = max(f.Backoff, time.Duration(failingNames)*time.Minute)
 }
+
+// Limited extends the backoff after the authority has refused a request for one of its limits.
+func Limited(c *autoscaling.Certificate) { c.Failure.Backoff = max(c.Failure.Backoff, usualBackoff) }

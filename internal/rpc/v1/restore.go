@@ -40,6 +40,11 @@ func (s clusterService) RestoreSnapshot(
 		if err != nil { // the machines matter more
 			warnings = append(warnings, "the tokens of running instances do not work until these are replaced: "+err.Error())
 		}
+		for _, id := range saved.MasterKeysInUse() {
+			if err := s.keys.Check(id); err != nil {
+				warnings = append(warnings, "add the backup's master key before you confirm; added hosts and certificates need it: "+err.Error())
+			}
+		}
 		replacement = upkeep.TakeOver(saved, keys)
 	}
 	if _, err := s.server.Audited(ctx, "", func() (any, error) { return nil, s.node.ReplaceState(ctx, replacement) }); err != nil {
