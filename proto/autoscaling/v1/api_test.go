@@ -125,7 +125,7 @@ func TestEveryListIsPagedTheSameWay(t *testing.T) {
 		if !strings.HasPrefix(string(m.Name()), "List") {
 			return
 		}
-		if m.Name() != "ListNamespaces" { // they have no parent
+		if m.Name() != "ListNamespaces" && m.Name() != "ListCertificates" { // they have no parent
 			if gone := missing(m.Input(), "parent"); gone != nil {
 				t.Errorf("%s has no %v", m.Input().Name(), gone)
 			}
