@@ -11,6 +11,9 @@ import (
 // statusInterval is the longest time between two reports to systemd.
 const statusInterval = 2 * time.Second
 
+// startInterval applies until the node is ready for the first time, for which "asctl cluster up" waits.
+const startInterval = 200 * time.Millisecond
+
 // underSystemd reports whether systemd waits for reports of this process.
 func underSystemd() bool { return os.Getenv("NOTIFY_SOCKET") != "" }
 
@@ -28,11 +31,15 @@ func (n *Node) reportToSystemd(ctx context.Context) error {
 	} else if patience > 0 {
 		interval = min(interval, patience/3)
 	}
-	ticker := time.NewTicker(interval)
+	ticker := time.NewTicker(min(interval, startInterval))
 	defer ticker.Stop()
 	report(daemon.SdNotifyReady)
 	for {
-		report(daemon.SdNotifyWatchdog + "\nSTATUS=" + n.status())
+		status := n.status()
+		report(daemon.SdNotifyWatchdog + "\nSTATUS=" + status)
+		if status == "ready" {
+			ticker.Reset(interval)
+		}
 		select {
 		case <-ctx.Done():
 			report(daemon.SdNotifyStopping)
