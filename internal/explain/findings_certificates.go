@@ -45,7 +45,7 @@ func CertificateFindings(groups iter.Seq[*autoscaling.Group], uncovered Uncovere
 }
 
 // OrderFindings returns the host names that wait for a certificate from ACME, or whose renewal fails.
-func OrderFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], awaited UncoveredHostnames) []Finding {
+func OrderFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], awaited UncoveredHostnames, now autoscaling.Time) []Finding {
 	if awaited == nil {
 		return nil
 	}
@@ -54,7 +54,7 @@ func OrderFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], awaited Un
 		for _, b := range g.Balancers {
 			missing := awaited(b)
 			for _, name := range b.Hostnames {
-				if found := orderFinding(r, name, slices.Contains(missing, name)); found.Kind != "" {
+				if found := orderFinding(r, name, slices.Contains(missing, name), now); found.Kind != "" {
 					found.Group = autoscaling.GroupResource(g.Namespace, g.ID)
 					found.Resource = found.Group
 					f.add(found)
@@ -65,7 +65,10 @@ func OrderFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], awaited Un
 	return f.sorted()
 }
 
-func orderFinding(r fsm.Reader, name string, missing bool) Finding {
+// spreadTime is for followers to serve a new certificate. It is pending that long, so that a request can follow "apply --wait".
+const spreadTime = time.Second
+
+func orderFinding(r fsm.Reader, name string, missing bool, now autoscaling.Time) Finding {
 	found := Finding{Severity: Warning, Problem: "no certificate yet for " + name, Command: "asctl certificate list"}
 	switch c := r.Certificate(name); {
 	case c != nil && c.IsFailing():
@@ -74,6 +77,9 @@ func orderFinding(r fsm.Reader, name string, missing bool) Finding {
 		if !missing {
 			found.Kind, found.Problem = "CERTIFICATE_RENEWAL_FAILING", "the certificate of "+name+" could not be renewed"
 		}
+	case c != nil && now < c.IssueTime.Add(spreadTime):
+		found.Kind, found.Severity = "CERTIFICATE_PENDING", Notice
+		found.Problem = "the new certificate of " + name + " is on its way to the nodes"
 	case !missing:
 	case !r.HasLevel(3):
 		found.Kind, found.Next = "CERTIFICATE_PENDING", "it is ordered when the upgrade is finalized"
