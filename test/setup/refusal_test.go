@@ -119,6 +119,7 @@ func (s *site) argumentsAreData(host *rig.Machine) {
 	s.refused(add+" --name "+quoted, "name|id")
 	s.refused(s.up()+" --name "+quoted, "name")
 	s.you(add + " --name h2 --label note=" + quoted)
+	s.refused(add+" --name h2 --label note=other", "host update")
 	if label := s.on(s.You, "asctl host get containers/h2 --jq .labels.note"); label != text {
 		s.Errorf("the label is %q, want %q", label, text)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"path"
@@ -128,9 +129,16 @@ func (m *machine) checkAgainst(hosts []*pb.Host, r *pb.CreateHostRequest) error 
 			return fmt.Errorf("another host has the name %s: choose one with --name, or add --replace if that host is gone", r.HostId)
 		case !m.isPinnedIn(h):
 			return fmt.Errorf("its host key is not the one that is pinned for %s; if it was installed anew, add --replace", r.HostId)
+		case changesSettings(h, r.Host):
+			return fmt.Errorf("it is the host %s already, with another zone or other labels: see asctl host update, or add --replace", r.HostId)
 		}
 	}
 	return nil
+}
+
+func changesSettings(h, given *pb.Host) bool {
+	otherLabels := len(given.Labels) > 0 && !maps.Equal(given.Labels, h.Labels)
+	return otherLabels || cmp.Or(given.Zone, h.Zone) != h.Zone
 }
 
 func (m *machine) isPinnedIn(h *pb.Host) bool {

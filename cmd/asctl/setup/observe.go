@@ -125,7 +125,9 @@ func (u *up) identify() error {
 		if m := member(u.status, n.id); isNew && m != nil {
 			taken[n.id] = fmt.Sprintf("the node at %s (if that is gone: asctl cluster remove-node %s)", m.RaftAddress, n.id)
 		}
-		if other := taken[n.id]; other != "" {
+		if other := taken[n.id]; other == n.label {
+			return fmt.Errorf("%s is named twice", n.label)
+		} else if other != "" {
 			return failedAt(n.label, checkHost, nameTaken(n.id, other))
 		}
 		taken[n.id] = n.label

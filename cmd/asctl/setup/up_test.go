@@ -173,6 +173,7 @@ func TestRefusalsChangeNoHost(t *testing.T) {
 		"contains itself":                                                settings("a: &a {b: *a}"),
 		"has none of the node's master keys":                             func(w *world) { w.mustUp(); w.write(masterKeyFile, "stale") },
 		"context main is that of another":                                func(w *world) { w.mustUp(); w.write("../../contexts.yaml", "contexts: {main: {addr: a}}") },
+		"10.0.0.1 is named twice":                                        func(w *world) { w.options.Targets[1] = w.options.Targets[0] },
 		"already defined":                                                settings("a: 1\na: 2"),
 	} {
 		inWorld(t, 3, func(w *world) {
