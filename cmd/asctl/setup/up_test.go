@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/asctl/as/internal/bubble"
 )
 
 func inWorld(t *testing.T, hosts int, test func(*world)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) { test(newWorld(t, hosts)) })
+	bubble.Test(t, func(t *testing.T) { test(newWorld(t, hosts)) })
 }
 
 var stories = map[string]func(*world){
