@@ -75,7 +75,7 @@ var rules = []rule{
 	{"proto", nil, "the API's messages stand on nothing"},
 	{"plugin", []string{"internal/certs", "proto/provider"}, "authors of plug-ins import it; they need nothing else of ours"},
 	{"cmd/asserver", []string{"internal/fsm", "internal/units", "internal/providers/configfile", "internal/webapp", "internal/heap", "internal/server", "internal/secret", "internal/version", "internal/providers/compute/process"}, "flags, environment, file and signals; nothing else (process: the starter is asserver itself)"},
-	{"cmd/asctl", []string{"deploy", "internal/certs", "examples", "internal/autoscaling", "internal/simulate", "internal/rpc/convert", "internal/backup/archive", "internal/pki", "internal/units", "internal/version", "internal/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins that it tests; certificates and their grants are made without a server"},
+	{"cmd/asctl", []string{"deploy", "internal/secret", "internal/certs", "examples", "internal/autoscaling", "internal/simulate", "internal/rpc/convert", "internal/backup/archive", "internal/pki", "internal/units", "internal/version", "internal/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins that it tests; certificates and their grants are made without a server"},
 	{"deploy", nil, "it embeds files of the package"},
 	{"examples", nil, "it embeds manifests"},
 	{"examples/demo", []string{"proto", "internal/console", "test/cluster/nodes", "internal/providers/dockertest", "internal/providers/libvirttest", "internal/providers/postgrestest"}, "it runs binaries and calls the API"},

@@ -98,7 +98,8 @@ func (t *traffic) follow(change fsm.Change, view fsm.View) {
 	// The index goes back when the node sets its data aside and gets the state again. It may stay lower if the cluster
 	// was recovered from another node, but then the state is of a later time.
 	isOlder := index < t.index && view.Stamp() <= t.stamp
-	if mayDiffer := change.All || change.Nodes || t.skipped; mayDiffer && !isOlder {
+	certificatesMayDiffer := change.All || change.Nodes || t.skipped
+	if certificatesMayDiffer && !isOlder {
 		t.followCertificates(view)
 	}
 	if t.keeps(view.Hold()) || isOlder {

@@ -2,9 +2,7 @@ package setup
 
 import (
 	"cmp"
-	"crypto/rand"
 	"crypto/x509"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +18,7 @@ import (
 	"github.com/asctl/as/internal/backup/archive"
 	"github.com/asctl/as/internal/certs"
 	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/secret"
 )
 
 // The files in the directory of a cluster.
@@ -92,9 +91,7 @@ func (d directory) createAuthority(cluster string) error {
 		return err
 	}
 	if _, err := os.Stat(d.path(masterKeyFile)); errors.Is(err, fs.ErrNotExist) {
-		key := make([]byte, 32)
-		_, _ = rand.Read(key) // never fails
-		if err := d.write(masterKeyFile, []byte(base64.StdEncoding.EncodeToString(key)+"\n")); err != nil {
+		if err := d.write(masterKeyFile, []byte(secret.NewKey()+"\n")); err != nil {
 			return err
 		}
 	}
