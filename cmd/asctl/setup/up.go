@@ -92,6 +92,7 @@ func (u *up) run(ctx context.Context) error {
 		return err
 	}
 	if err := u.execute(ctx, changes); err != nil {
+		u.discard(ctx)
 		return errors.Join(err, errors.New("to continue, run the same command again"))
 	}
 	if len(preparation)+len(changes) == 0 {

@@ -111,6 +111,9 @@ func TestAnUpgradeWaitsWhileAnotherNodeIsDown(t *testing.T) {
 		if err := w.up(); !strings.Contains(fmt.Sprint(err), "until h3 is a healthy voter") || w.where("install") != nil {
 			t.Errorf("%v after %q", err, w.effects)
 		}
+		if h := w.host(1); h.staged != nil || h.uploaded != "" {
+			t.Error("the run has left its staged files behind")
+		}
 	})
 }
 
