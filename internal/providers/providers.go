@@ -52,6 +52,8 @@ type MachineSpec struct {
 	Warm bool `json:",omitempty"`
 	// PullSecret has USER:PASSWORD for the registry of Image, in Ensure and Prepare. The machine must not get it.
 	PullSecret *Secret `field:"image_pull_secret" json:"-"`
+	// Job is set if the machine runs one command to its end; see JobRunner.
+	Job *JobSpec `json:",omitempty"`
 }
 
 // Disk is one disk of a machine.
@@ -96,6 +98,8 @@ type Machine struct {
 	// MinUptime is how long the machine has to run before it may serve, unless its group
 	// says otherwise.
 	MinUptime time.Duration
+	// Exit is set if the machine of a job is STOPPED and the provider knows how its command ended.
+	Exit Exit `json:",omitzero"`
 }
 
 // MachineCheck is the result of a health check that the platform runs, such as the HEALTHCHECK of an image.
