@@ -49,8 +49,10 @@ func eachMethod(t *testing.T, check func(t *testing.T, m protoreflect.MethodDesc
 }
 
 // onlyGRPC reports whether REST lacks the method. A restore reads a file in parts, and one that is repeated has the same
-// result.
-func onlyGRPC(m protoreflect.MethodDescriptor) bool { return m.Name() == "RestoreSnapshot" }
+// result. An exec streams in both directions.
+func onlyGRPC(m protoreflect.MethodDescriptor) bool {
+	return m.Name() == "RestoreSnapshot" || m.Name() == "ExecInstance"
+}
 
 func binding(m protoreflect.MethodDescriptor) *annotations.HttpRule {
 	rule, _ := proto.GetExtension(m.Options(), annotations.E_Http).(*annotations.HttpRule)

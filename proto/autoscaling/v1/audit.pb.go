@@ -153,7 +153,9 @@ type AuditEntry struct {
 	CallId   string              `protobuf:"bytes,8,opt,name=call_id,json=callId,proto3" json:"call_id,omitempty"`
 	Decision AuditEntry_Decision `protobuf:"varint,9,opt,name=decision,proto3,enum=autoscaling.v1.AuditEntry_Decision" json:"decision,omitempty"`
 	// Why the call was denied or failed, such as `COOLDOWN`, with the permission that the caller lacks.
-	Reason        string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The command that the caller asked to run.
+	Command       []string `protobuf:"bytes,11,rep,name=command,proto3" json:"command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -258,6 +260,13 @@ func (x *AuditEntry) GetReason() string {
 	return ""
 }
 
+func (x *AuditEntry) GetCommand() []string {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
 var File_autoscaling_v1_audit_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_audit_proto_rawDesc = "" +
@@ -267,7 +276,7 @@ const file_autoscaling_v1_audit_proto_rawDesc = "" +
 	"\x06follow\x18\x01 \x01(\bR\x06follow\x12+\n" +
 	"\n" +
 	"tail_lines\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00H\x00R\ttailLines\x88\x01\x01B\r\n" +
-	"\v_tail_lines\"\x96\x03\n" +
+	"\v_tail_lines\"\xb0\x03\n" +
 	"\n" +
 	"AuditEntry\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
@@ -281,7 +290,8 @@ const file_autoscaling_v1_audit_proto_rawDesc = "" +
 	"\acall_id\x18\b \x01(\tR\x06callId\x12?\n" +
 	"\bdecision\x18\t \x01(\x0e2#.autoscaling.v1.AuditEntry.DecisionR\bdecision\x12\x16\n" +
 	"\x06reason\x18\n" +
-	" \x01(\tR\x06reason\"I\n" +
+	" \x01(\tR\x06reason\x12\x18\n" +
+	"\acommand\x18\v \x03(\tR\acommand\"I\n" +
 	"\bDecision\x12\x18\n" +
 	"\x14DECISION_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aALLOWED\x10\x01\x12\n" +

@@ -1940,6 +1940,166 @@ func (x *StreamInstanceLogsResponse) GetWorkingDirectory() string {
 	return ""
 }
 
+type ExecInstanceRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The same in every message: an instance, or a group for one of its instances in service.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Only in the first message: the program and its arguments.
+	Command []string `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
+	// Only in the first message: give the command a terminal. All its output is then in `stdout`.
+	Terminal bool `protobuf:"varint,3,opt,name=terminal,proto3" json:"terminal,omitempty"`
+	// The height of the terminal, at the start and when its size changes.
+	Rows uint32 `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The width of the terminal, sent with `rows`.
+	Columns uint32 `protobuf:"varint,5,opt,name=columns,proto3" json:"columns,omitempty"`
+	// The next part of the input, at most 32 KiB.
+	Stdin         []byte `protobuf:"bytes,6,opt,name=stdin,proto3" json:"stdin,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExecInstanceRequest) Reset() {
+	*x = ExecInstanceRequest{}
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExecInstanceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExecInstanceRequest) ProtoMessage() {}
+
+func (x *ExecInstanceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExecInstanceRequest.ProtoReflect.Descriptor instead.
+func (*ExecInstanceRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ExecInstanceRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ExecInstanceRequest) GetCommand() []string {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *ExecInstanceRequest) GetTerminal() bool {
+	if x != nil {
+		return x.Terminal
+	}
+	return false
+}
+
+func (x *ExecInstanceRequest) GetRows() uint32 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *ExecInstanceRequest) GetColumns() uint32 {
+	if x != nil {
+		return x.Columns
+	}
+	return 0
+}
+
+func (x *ExecInstanceRequest) GetStdin() []byte {
+	if x != nil {
+		return x.Stdin
+	}
+	return nil
+}
+
+type ExecInstanceResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only in the first message: the full name of the instance.
+	Instance string `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+	Stdout   []byte `protobuf:"bytes,2,opt,name=stdout,proto3" json:"stdout,omitempty"`
+	Stderr   []byte `protobuf:"bytes,3,opt,name=stderr,proto3" json:"stderr,omitempty"`
+	// Only in the last message. 128 + N after signal N.
+	ExitCode      *int32 `protobuf:"varint,4,opt,name=exit_code,json=exitCode,proto3,oneof" json:"exit_code,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExecInstanceResponse) Reset() {
+	*x = ExecInstanceResponse{}
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExecInstanceResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExecInstanceResponse) ProtoMessage() {}
+
+func (x *ExecInstanceResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExecInstanceResponse.ProtoReflect.Descriptor instead.
+func (*ExecInstanceResponse) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ExecInstanceResponse) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *ExecInstanceResponse) GetStdout() []byte {
+	if x != nil {
+		return x.Stdout
+	}
+	return nil
+}
+
+func (x *ExecInstanceResponse) GetStderr() []byte {
+	if x != nil {
+		return x.Stderr
+	}
+	return nil
+}
+
+func (x *ExecInstanceResponse) GetExitCode() int32 {
+	if x != nil && x.ExitCode != nil {
+		return *x.ExitCode
+	}
+	return 0
+}
+
 // The wait of the instance for one hook.
 type Instance_Wait struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1961,7 +2121,7 @@ type Instance_Wait struct {
 
 func (x *Instance_Wait) Reset() {
 	*x = Instance_Wait{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2133,7 @@ func (x *Instance_Wait) String() string {
 func (*Instance_Wait) ProtoMessage() {}
 
 func (x *Instance_Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2051,7 +2211,7 @@ type Instance_Endpoint struct {
 
 func (x *Instance_Endpoint) Reset() {
 	*x = Instance_Endpoint{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2223,7 @@ func (x *Instance_Endpoint) String() string {
 func (*Instance_Endpoint) ProtoMessage() {}
 
 func (x *Instance_Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2109,7 +2269,7 @@ type Instance_TimelineEntry struct {
 
 func (x *Instance_TimelineEntry) Reset() {
 	*x = Instance_TimelineEntry{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2121,7 +2281,7 @@ func (x *Instance_TimelineEntry) String() string {
 func (*Instance_TimelineEntry) ProtoMessage() {}
 
 func (x *Instance_TimelineEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2575,21 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x1aStreamInstanceLogsResponse\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12+\n" +
-	"\x11working_directory\x18\x03 \x01(\tR\x10workingDirectory2\xef\r\n" +
+	"\x11working_directory\x18\x03 \x01(\tR\x10workingDirectory\"\xab\x02\n" +
+	"\x13ExecInstanceRequest\x12n\n" +
+	"\x04name\x18\x01 \x01(\tBZ\xe0A\x02\xbaHTrR2P^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}(/instances/[a-z0-9-]{1,63})?$R\x04name\x12#\n" +
+	"\acommand\x18\x02 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\x80\bR\acommand\x12\x1a\n" +
+	"\bterminal\x18\x03 \x01(\bR\bterminal\x12\x1d\n" +
+	"\x04rows\x18\x04 \x01(\rB\t\xbaH\x06*\x04\x18\xff\xff\x03R\x04rows\x12#\n" +
+	"\acolumns\x18\x05 \x01(\rB\t\xbaH\x06*\x04\x18\xff\xff\x03R\acolumns\x12\x1f\n" +
+	"\x05stdin\x18\x06 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80\x02R\x05stdin\"\x92\x01\n" +
+	"\x14ExecInstanceResponse\x12\x1a\n" +
+	"\binstance\x18\x01 \x01(\tR\binstance\x12\x16\n" +
+	"\x06stdout\x18\x02 \x01(\fR\x06stdout\x12\x16\n" +
+	"\x06stderr\x18\x03 \x01(\fR\x06stderr\x12 \n" +
+	"\texit_code\x18\x04 \x01(\x05H\x00R\bexitCode\x88\x01\x01B\f\n" +
+	"\n" +
+	"_exit_code2\xd4\x0e\n" +
 	"\x0fInstanceService\x12\x96\x01\n" +
 	"\rListInstances\x12$.autoscaling.v1.ListInstancesRequest\x1a%.autoscaling.v1.ListInstancesResponse\"8\x80\xce\x18\x03\x82\xd3\xe4\x93\x02.\x12,/v1/{parent=namespaces/*/groups/*}/instances\x12\x85\x01\n" +
 	"\vGetInstance\x12\".autoscaling.v1.GetInstanceRequest\x1a\x18.autoscaling.v1.Instance\"8\x80\xce\x18\v\x82\xd3\xe4\x93\x02.\x12,/v1/{name=namespaces/*/groups/*/instances/*}\x12\x97\x01\n" +
@@ -2427,7 +2601,8 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x0fRemoveInstances\x12&.autoscaling.v1.RemoveInstancesRequest\x1a\x18.autoscaling.v1.Activity\"B\x80\xce\x18\a\x82\xd3\xe4\x93\x028:\x01*\"3/v1/{parent=namespaces/*/groups/*}/instances:remove\x12\xbf\x01\n" +
 	"\x15SetInstanceProtection\x12,.autoscaling.v1.SetInstanceProtectionRequest\x1a-.autoscaling.v1.SetInstanceProtectionResponse\"I\x80\xce\x18\f\x82\xd3\xe4\x93\x02?:\x01*\":/v1/{parent=namespaces/*/groups/*}/instances:setProtection\x12\x9e\x01\n" +
 	"\x11SetInstanceHealth\x12(.autoscaling.v1.SetInstanceHealthRequest\x1a\x18.autoscaling.v1.Instance\"E\x80\xce\x18\f\x82\xd3\xe4\x93\x02;:\x01*\"6/v1/{name=namespaces/*/groups/*/instances/*}:setHealth\x12\xac\x01\n" +
-	"\x12StreamInstanceLogs\x12).autoscaling.v1.StreamInstanceLogsRequest\x1a*.autoscaling.v1.StreamInstanceLogsResponse\"=\x80\xce\x18\x03\x82\xd3\xe4\x93\x023\x121/v1/{name=namespaces/*/groups/*/instances/*}:logs0\x01B8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
+	"\x12StreamInstanceLogs\x12).autoscaling.v1.StreamInstanceLogsRequest\x1a*.autoscaling.v1.StreamInstanceLogsResponse\"=\x80\xce\x18\x03\x82\xd3\xe4\x93\x023\x121/v1/{name=namespaces/*/groups/*/instances/*}:logs0\x01\x12c\n" +
+	"\fExecInstance\x12#.autoscaling.v1.ExecInstanceRequest\x1a$.autoscaling.v1.ExecInstanceResponse\"\x04\x80\xce\x18\b(\x010\x01B8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
 var (
 	file_autoscaling_v1_instance_proto_rawDescOnce sync.Once
@@ -2442,7 +2617,7 @@ func file_autoscaling_v1_instance_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_instance_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_autoscaling_v1_instance_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_autoscaling_v1_instance_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_autoscaling_v1_instance_proto_goTypes = []any{
 	(Instance_State)(0),                   // 0: autoscaling.v1.Instance.State
 	(Instance_Health)(0),                  // 1: autoscaling.v1.Instance.Health
@@ -2465,57 +2640,59 @@ var file_autoscaling_v1_instance_proto_goTypes = []any{
 	(*SetInstanceHealthRequest)(nil),      // 18: autoscaling.v1.SetInstanceHealthRequest
 	(*StreamInstanceLogsRequest)(nil),     // 19: autoscaling.v1.StreamInstanceLogsRequest
 	(*StreamInstanceLogsResponse)(nil),    // 20: autoscaling.v1.StreamInstanceLogsResponse
-	(*Instance_Wait)(nil),                 // 21: autoscaling.v1.Instance.Wait
-	(*Instance_Endpoint)(nil),             // 22: autoscaling.v1.Instance.Endpoint
-	(*Instance_TimelineEntry)(nil),        // 23: autoscaling.v1.Instance.TimelineEntry
-	nil,                                   // 24: autoscaling.v1.Instance.ExternalNamesEntry
-	nil,                                   // 25: autoscaling.v1.Instance.LabelsEntry
-	(*timestamppb.Timestamp)(nil),         // 26: google.protobuf.Timestamp
-	(*ConfigurationVersion)(nil),          // 27: autoscaling.v1.ConfigurationVersion
-	(*Attachments)(nil),                   // 28: autoscaling.v1.Attachments
-	(Consistency)(0),                      // 29: autoscaling.v1.Consistency
-	(*durationpb.Duration)(nil),           // 30: google.protobuf.Duration
-	(LifecycleHook_Result)(0),             // 31: autoscaling.v1.LifecycleHook.Result
-	(*Activity)(nil),                      // 32: autoscaling.v1.Activity
+	(*ExecInstanceRequest)(nil),           // 21: autoscaling.v1.ExecInstanceRequest
+	(*ExecInstanceResponse)(nil),          // 22: autoscaling.v1.ExecInstanceResponse
+	(*Instance_Wait)(nil),                 // 23: autoscaling.v1.Instance.Wait
+	(*Instance_Endpoint)(nil),             // 24: autoscaling.v1.Instance.Endpoint
+	(*Instance_TimelineEntry)(nil),        // 25: autoscaling.v1.Instance.TimelineEntry
+	nil,                                   // 26: autoscaling.v1.Instance.ExternalNamesEntry
+	nil,                                   // 27: autoscaling.v1.Instance.LabelsEntry
+	(*timestamppb.Timestamp)(nil),         // 28: google.protobuf.Timestamp
+	(*ConfigurationVersion)(nil),          // 29: autoscaling.v1.ConfigurationVersion
+	(*Attachments)(nil),                   // 30: autoscaling.v1.Attachments
+	(Consistency)(0),                      // 31: autoscaling.v1.Consistency
+	(*durationpb.Duration)(nil),           // 32: google.protobuf.Duration
+	(LifecycleHook_Result)(0),             // 33: autoscaling.v1.LifecycleHook.Result
+	(*Activity)(nil),                      // 34: autoscaling.v1.Activity
 }
 var file_autoscaling_v1_instance_proto_depIdxs = []int32{
-	24, // 0: autoscaling.v1.Instance.external_names:type_name -> autoscaling.v1.Instance.ExternalNamesEntry
-	25, // 1: autoscaling.v1.Instance.labels:type_name -> autoscaling.v1.Instance.LabelsEntry
-	26, // 2: autoscaling.v1.Instance.create_time:type_name -> google.protobuf.Timestamp
-	26, // 3: autoscaling.v1.Instance.update_time:type_name -> google.protobuf.Timestamp
+	26, // 0: autoscaling.v1.Instance.external_names:type_name -> autoscaling.v1.Instance.ExternalNamesEntry
+	27, // 1: autoscaling.v1.Instance.labels:type_name -> autoscaling.v1.Instance.LabelsEntry
+	28, // 2: autoscaling.v1.Instance.create_time:type_name -> google.protobuf.Timestamp
+	28, // 3: autoscaling.v1.Instance.update_time:type_name -> google.protobuf.Timestamp
 	0,  // 4: autoscaling.v1.Instance.state:type_name -> autoscaling.v1.Instance.State
 	1,  // 5: autoscaling.v1.Instance.health:type_name -> autoscaling.v1.Instance.Health
 	2,  // 6: autoscaling.v1.Instance.pool:type_name -> autoscaling.v1.Instance.Pool
-	27, // 7: autoscaling.v1.Instance.configuration:type_name -> autoscaling.v1.ConfigurationVersion
-	26, // 8: autoscaling.v1.Instance.machine_create_time:type_name -> google.protobuf.Timestamp
+	29, // 7: autoscaling.v1.Instance.configuration:type_name -> autoscaling.v1.ConfigurationVersion
+	28, // 8: autoscaling.v1.Instance.machine_create_time:type_name -> google.protobuf.Timestamp
 	3,  // 9: autoscaling.v1.Instance.origin:type_name -> autoscaling.v1.Instance.Origin
-	23, // 10: autoscaling.v1.Instance.timeline:type_name -> autoscaling.v1.Instance.TimelineEntry
-	28, // 11: autoscaling.v1.Instance.attachments:type_name -> autoscaling.v1.Attachments
-	26, // 12: autoscaling.v1.Instance.warm_until:type_name -> google.protobuf.Timestamp
-	26, // 13: autoscaling.v1.Instance.deadline:type_name -> google.protobuf.Timestamp
-	21, // 14: autoscaling.v1.Instance.waits:type_name -> autoscaling.v1.Instance.Wait
-	26, // 15: autoscaling.v1.Instance.lifetime_end_time:type_name -> google.protobuf.Timestamp
-	26, // 16: autoscaling.v1.Instance.unhealthy_time:type_name -> google.protobuf.Timestamp
-	22, // 17: autoscaling.v1.Instance.endpoints:type_name -> autoscaling.v1.Instance.Endpoint
-	26, // 18: autoscaling.v1.Instance.protection_expire_time:type_name -> google.protobuf.Timestamp
-	26, // 19: autoscaling.v1.ReleasedMachine.release_time:type_name -> google.protobuf.Timestamp
-	26, // 20: autoscaling.v1.ReleasedMachine.missing_time:type_name -> google.protobuf.Timestamp
-	29, // 21: autoscaling.v1.ListInstancesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	25, // 10: autoscaling.v1.Instance.timeline:type_name -> autoscaling.v1.Instance.TimelineEntry
+	30, // 11: autoscaling.v1.Instance.attachments:type_name -> autoscaling.v1.Attachments
+	28, // 12: autoscaling.v1.Instance.warm_until:type_name -> google.protobuf.Timestamp
+	28, // 13: autoscaling.v1.Instance.deadline:type_name -> google.protobuf.Timestamp
+	23, // 14: autoscaling.v1.Instance.waits:type_name -> autoscaling.v1.Instance.Wait
+	28, // 15: autoscaling.v1.Instance.lifetime_end_time:type_name -> google.protobuf.Timestamp
+	28, // 16: autoscaling.v1.Instance.unhealthy_time:type_name -> google.protobuf.Timestamp
+	24, // 17: autoscaling.v1.Instance.endpoints:type_name -> autoscaling.v1.Instance.Endpoint
+	28, // 18: autoscaling.v1.Instance.protection_expire_time:type_name -> google.protobuf.Timestamp
+	28, // 19: autoscaling.v1.ReleasedMachine.release_time:type_name -> google.protobuf.Timestamp
+	28, // 20: autoscaling.v1.ReleasedMachine.missing_time:type_name -> google.protobuf.Timestamp
+	31, // 21: autoscaling.v1.ListInstancesRequest.consistency:type_name -> autoscaling.v1.Consistency
 	4,  // 22: autoscaling.v1.ListInstancesResponse.instances:type_name -> autoscaling.v1.Instance
-	29, // 23: autoscaling.v1.GetInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
-	29, // 24: autoscaling.v1.ListReleasedMachinesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	31, // 23: autoscaling.v1.GetInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
+	31, // 24: autoscaling.v1.ListReleasedMachinesRequest.consistency:type_name -> autoscaling.v1.Consistency
 	5,  // 25: autoscaling.v1.ListReleasedMachinesResponse.released_machines:type_name -> autoscaling.v1.ReleasedMachine
-	30, // 26: autoscaling.v1.SetInstanceProtectionRequest.expire_after:type_name -> google.protobuf.Duration
+	32, // 26: autoscaling.v1.SetInstanceProtectionRequest.expire_after:type_name -> google.protobuf.Duration
 	4,  // 27: autoscaling.v1.SetInstanceProtectionResponse.instances:type_name -> autoscaling.v1.Instance
 	1,  // 28: autoscaling.v1.SetInstanceHealthRequest.health:type_name -> autoscaling.v1.Instance.Health
-	26, // 29: autoscaling.v1.StreamInstanceLogsRequest.since_time:type_name -> google.protobuf.Timestamp
-	26, // 30: autoscaling.v1.Instance.Wait.start_time:type_name -> google.protobuf.Timestamp
-	26, // 31: autoscaling.v1.Instance.Wait.deadline:type_name -> google.protobuf.Timestamp
-	31, // 32: autoscaling.v1.Instance.Wait.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
-	31, // 33: autoscaling.v1.Instance.Wait.result:type_name -> autoscaling.v1.LifecycleHook.Result
-	26, // 34: autoscaling.v1.Instance.Wait.end_time:type_name -> google.protobuf.Timestamp
+	28, // 29: autoscaling.v1.StreamInstanceLogsRequest.since_time:type_name -> google.protobuf.Timestamp
+	28, // 30: autoscaling.v1.Instance.Wait.start_time:type_name -> google.protobuf.Timestamp
+	28, // 31: autoscaling.v1.Instance.Wait.deadline:type_name -> google.protobuf.Timestamp
+	33, // 32: autoscaling.v1.Instance.Wait.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
+	33, // 33: autoscaling.v1.Instance.Wait.result:type_name -> autoscaling.v1.LifecycleHook.Result
+	28, // 34: autoscaling.v1.Instance.Wait.end_time:type_name -> google.protobuf.Timestamp
 	0,  // 35: autoscaling.v1.Instance.TimelineEntry.state:type_name -> autoscaling.v1.Instance.State
-	26, // 36: autoscaling.v1.Instance.TimelineEntry.time:type_name -> google.protobuf.Timestamp
+	28, // 36: autoscaling.v1.Instance.TimelineEntry.time:type_name -> google.protobuf.Timestamp
 	6,  // 37: autoscaling.v1.InstanceService.ListInstances:input_type -> autoscaling.v1.ListInstancesRequest
 	8,  // 38: autoscaling.v1.InstanceService.GetInstance:input_type -> autoscaling.v1.GetInstanceRequest
 	9,  // 39: autoscaling.v1.InstanceService.AttachInstances:input_type -> autoscaling.v1.AttachInstancesRequest
@@ -2527,19 +2704,21 @@ var file_autoscaling_v1_instance_proto_depIdxs = []int32{
 	16, // 45: autoscaling.v1.InstanceService.SetInstanceProtection:input_type -> autoscaling.v1.SetInstanceProtectionRequest
 	18, // 46: autoscaling.v1.InstanceService.SetInstanceHealth:input_type -> autoscaling.v1.SetInstanceHealthRequest
 	19, // 47: autoscaling.v1.InstanceService.StreamInstanceLogs:input_type -> autoscaling.v1.StreamInstanceLogsRequest
-	7,  // 48: autoscaling.v1.InstanceService.ListInstances:output_type -> autoscaling.v1.ListInstancesResponse
-	4,  // 49: autoscaling.v1.InstanceService.GetInstance:output_type -> autoscaling.v1.Instance
-	32, // 50: autoscaling.v1.InstanceService.AttachInstances:output_type -> autoscaling.v1.Activity
-	32, // 51: autoscaling.v1.InstanceService.DetachInstances:output_type -> autoscaling.v1.Activity
-	32, // 52: autoscaling.v1.InstanceService.EnterStandby:output_type -> autoscaling.v1.Activity
-	32, // 53: autoscaling.v1.InstanceService.ExitStandby:output_type -> autoscaling.v1.Activity
-	14, // 54: autoscaling.v1.InstanceService.ListReleasedMachines:output_type -> autoscaling.v1.ListReleasedMachinesResponse
-	32, // 55: autoscaling.v1.InstanceService.RemoveInstances:output_type -> autoscaling.v1.Activity
-	17, // 56: autoscaling.v1.InstanceService.SetInstanceProtection:output_type -> autoscaling.v1.SetInstanceProtectionResponse
-	4,  // 57: autoscaling.v1.InstanceService.SetInstanceHealth:output_type -> autoscaling.v1.Instance
-	20, // 58: autoscaling.v1.InstanceService.StreamInstanceLogs:output_type -> autoscaling.v1.StreamInstanceLogsResponse
-	48, // [48:59] is the sub-list for method output_type
-	37, // [37:48] is the sub-list for method input_type
+	21, // 48: autoscaling.v1.InstanceService.ExecInstance:input_type -> autoscaling.v1.ExecInstanceRequest
+	7,  // 49: autoscaling.v1.InstanceService.ListInstances:output_type -> autoscaling.v1.ListInstancesResponse
+	4,  // 50: autoscaling.v1.InstanceService.GetInstance:output_type -> autoscaling.v1.Instance
+	34, // 51: autoscaling.v1.InstanceService.AttachInstances:output_type -> autoscaling.v1.Activity
+	34, // 52: autoscaling.v1.InstanceService.DetachInstances:output_type -> autoscaling.v1.Activity
+	34, // 53: autoscaling.v1.InstanceService.EnterStandby:output_type -> autoscaling.v1.Activity
+	34, // 54: autoscaling.v1.InstanceService.ExitStandby:output_type -> autoscaling.v1.Activity
+	14, // 55: autoscaling.v1.InstanceService.ListReleasedMachines:output_type -> autoscaling.v1.ListReleasedMachinesResponse
+	34, // 56: autoscaling.v1.InstanceService.RemoveInstances:output_type -> autoscaling.v1.Activity
+	17, // 57: autoscaling.v1.InstanceService.SetInstanceProtection:output_type -> autoscaling.v1.SetInstanceProtectionResponse
+	4,  // 58: autoscaling.v1.InstanceService.SetInstanceHealth:output_type -> autoscaling.v1.Instance
+	20, // 59: autoscaling.v1.InstanceService.StreamInstanceLogs:output_type -> autoscaling.v1.StreamInstanceLogsResponse
+	22, // 60: autoscaling.v1.InstanceService.ExecInstance:output_type -> autoscaling.v1.ExecInstanceResponse
+	49, // [49:61] is the sub-list for method output_type
+	37, // [37:49] is the sub-list for method input_type
 	37, // [37:37] is the sub-list for extension type_name
 	37, // [37:37] is the sub-list for extension extendee
 	0,  // [0:37] is the sub-list for field type_name
@@ -2560,7 +2739,8 @@ func file_autoscaling_v1_instance_proto_init() {
 	file_autoscaling_v1_instance_proto_msgTypes[3].OneofWrappers = []any{}
 	file_autoscaling_v1_instance_proto_msgTypes[10].OneofWrappers = []any{}
 	file_autoscaling_v1_instance_proto_msgTypes[15].OneofWrappers = []any{}
-	file_autoscaling_v1_instance_proto_msgTypes[19].OneofWrappers = []any{
+	file_autoscaling_v1_instance_proto_msgTypes[18].OneofWrappers = []any{}
+	file_autoscaling_v1_instance_proto_msgTypes[21].OneofWrappers = []any{
 		(*Instance_TimelineEntry_State)(nil),
 		(*Instance_TimelineEntry_Step)(nil),
 	}
@@ -2570,7 +2750,7 @@ func file_autoscaling_v1_instance_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_instance_proto_rawDesc), len(file_autoscaling_v1_instance_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   22,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -30,6 +30,7 @@ const (
 	InstanceService_SetInstanceProtection_FullMethodName = "/autoscaling.v1.InstanceService/SetInstanceProtection"
 	InstanceService_SetInstanceHealth_FullMethodName     = "/autoscaling.v1.InstanceService/SetInstanceHealth"
 	InstanceService_StreamInstanceLogs_FullMethodName    = "/autoscaling.v1.InstanceService/StreamInstanceLogs"
+	InstanceService_ExecInstance_FullMethodName          = "/autoscaling.v1.InstanceService/ExecInstance"
 )
 
 // InstanceServiceClient is the client API for InstanceService service.
@@ -93,6 +94,9 @@ type InstanceServiceClient interface {
 	// after the machine was removed. REST returns one JSON object per line: `{"result":{"text":"…"}}`. Errors: `NOT_FOUND`
 	// if no output is kept.
 	StreamInstanceLogs(ctx context.Context, in *StreamInstanceLogsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[StreamInstanceLogsResponse], error)
+	// Runs a command in the running machine of an instance, from any node; only over gRPC. Closing the requests closes the
+	// command's input. So does the end of the call, which does not kill the command.
+	ExecInstance(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ExecInstanceRequest, ExecInstanceResponse], error)
 }
 
 type instanceServiceClient struct {
@@ -222,6 +226,19 @@ func (c *instanceServiceClient) StreamInstanceLogs(ctx context.Context, in *Stre
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type InstanceService_StreamInstanceLogsClient = grpc.ServerStreamingClient[StreamInstanceLogsResponse]
 
+func (c *instanceServiceClient) ExecInstance(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ExecInstanceRequest, ExecInstanceResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &InstanceService_ServiceDesc.Streams[1], InstanceService_ExecInstance_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[ExecInstanceRequest, ExecInstanceResponse]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type InstanceService_ExecInstanceClient = grpc.BidiStreamingClient[ExecInstanceRequest, ExecInstanceResponse]
+
 // InstanceServiceServer is the server API for InstanceService service.
 // All implementations must embed UnimplementedInstanceServiceServer
 // for forward compatibility.
@@ -283,6 +300,9 @@ type InstanceServiceServer interface {
 	// after the machine was removed. REST returns one JSON object per line: `{"result":{"text":"…"}}`. Errors: `NOT_FOUND`
 	// if no output is kept.
 	StreamInstanceLogs(*StreamInstanceLogsRequest, grpc.ServerStreamingServer[StreamInstanceLogsResponse]) error
+	// Runs a command in the running machine of an instance, from any node; only over gRPC. Closing the requests closes the
+	// command's input. So does the end of the call, which does not kill the command.
+	ExecInstance(grpc.BidiStreamingServer[ExecInstanceRequest, ExecInstanceResponse]) error
 	mustEmbedUnimplementedInstanceServiceServer()
 }
 
@@ -325,6 +345,9 @@ func (UnimplementedInstanceServiceServer) SetInstanceHealth(context.Context, *Se
 }
 func (UnimplementedInstanceServiceServer) StreamInstanceLogs(*StreamInstanceLogsRequest, grpc.ServerStreamingServer[StreamInstanceLogsResponse]) error {
 	return status.Error(codes.Unimplemented, "method StreamInstanceLogs not implemented")
+}
+func (UnimplementedInstanceServiceServer) ExecInstance(grpc.BidiStreamingServer[ExecInstanceRequest, ExecInstanceResponse]) error {
+	return status.Error(codes.Unimplemented, "method ExecInstance not implemented")
 }
 func (UnimplementedInstanceServiceServer) mustEmbedUnimplementedInstanceServiceServer() {}
 func (UnimplementedInstanceServiceServer) testEmbeddedByValue()                         {}
@@ -538,6 +561,13 @@ func _InstanceService_StreamInstanceLogs_Handler(srv interface{}, stream grpc.Se
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type InstanceService_StreamInstanceLogsServer = grpc.ServerStreamingServer[StreamInstanceLogsResponse]
 
+func _InstanceService_ExecInstance_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(InstanceServiceServer).ExecInstance(&grpc.GenericServerStream[ExecInstanceRequest, ExecInstanceResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type InstanceService_ExecInstanceServer = grpc.BidiStreamingServer[ExecInstanceRequest, ExecInstanceResponse]
+
 // InstanceService_ServiceDesc is the grpc.ServiceDesc for InstanceService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -591,6 +621,12 @@ var InstanceService_ServiceDesc = grpc.ServiceDesc{
 			StreamName:    "StreamInstanceLogs",
 			Handler:       _InstanceService_StreamInstanceLogs_Handler,
 			ServerStreams: true,
+		},
+		{
+			StreamName:    "ExecInstance",
+			Handler:       _InstanceService_ExecInstance_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
 		},
 	},
 	Metadata: "autoscaling/v1/instance.proto",
