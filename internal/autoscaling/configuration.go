@@ -47,6 +47,7 @@ type Template struct {
 	SecretEnv      map[string]string `cbor:"17,keyasint,omitempty" level:"2"` // ids of secrets, by variable; needs state level 2
 	// ImagePullSecret is the id of the secret with USER:PASSWORD for the registry of Image.
 	ImagePullSecret string `cbor:"18,keyasint,omitempty" level:"3"`
+	Files           []File `cbor:"19,keyasint,omitempty" level:"3"`
 }
 
 // InstanceType is an acceptable machine type and the capacity that one machine

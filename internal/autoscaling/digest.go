@@ -13,7 +13,7 @@ func DigestTemplate(t *Template) string {
 	content, err := json.Marshal(digested{
 		t.Provider, t.InstanceTypes, t.Image, t.Command, t.Args, t.Env, t.CPUMillis, t.MemoryMiB, t.BandwidthMbps,
 		t.Disks, t.Ports, t.UserData, t.Labels, int64(t.StopTimeout), t.ProviderConfig, t.HostSelector, t.SecretEnv,
-		t.ImagePullSecret,
+		t.ImagePullSecret, t.Files,
 	})
 	if err != nil {
 		panic("autoscaling: a template of plain values cannot be encoded: " + err.Error())
@@ -43,4 +43,5 @@ type digested struct {
 	HostSelector   map[string]string `json:"host_selector,omitempty"`
 	SecretEnv      map[string]string `json:"secret_env,omitempty"`
 	PullSecret     string            `json:"image_pull_secret,omitempty"`
+	Files          []File            `json:"files,omitempty"`
 }

@@ -19,6 +19,7 @@ func ValidateTemplate(t *Template) error {
 		checkEnv(t.Env),
 		checkSecretEnv(t),
 		checkImagePullSecret(t),
+		checkFiles(t.Files),
 		checkRange("cpu_millis", t.CPUMillis, 0, 1<<30),
 		checkRange("memory_mib", t.MemoryMiB, 0, 1<<30),
 		checkRange("bandwidth_mbps", t.BandwidthMbps, 0, 1<<30),

@@ -63,6 +63,9 @@ func (o Operations) checkTemplate(r fsm.Reader, t *autoscaling.Template) error {
 	if err := autoscaling.ValidateTemplate(t); err != nil {
 		return err
 	}
+	if len(t.Files) > 0 && !r.HasLevel(3) {
+		return needLevel(r, 3, "files")
+	}
 	if err := checkEnvLevel(r, t); err != nil {
 		return err
 	}

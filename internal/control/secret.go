@@ -89,6 +89,9 @@ func (o Operations) DeleteSecret(tx *fsm.Tx, name SecretName) error {
 		if v != nil && v.Template.ImagePullSecret == s.ID {
 			return inUse("secret %s is the image_pull_secret of configuration %s", c.ID)
 		}
+		if v != nil && slices.ContainsFunc(v.Template.Files, func(f autoscaling.File) bool { return f.Secret == s.ID }) {
+			return inUse("secret %s is in files of configuration %s", c.ID)
+		}
 		if slices.Contains(secretsOf(v), s.ID) {
 			return inUse("secret %s is in secret_env of configuration %s", c.ID)
 		}
@@ -136,7 +139,7 @@ func secretsOf(v *autoscaling.ConfigurationVersion) []string {
 		return nil
 	}
 	var ids []string
-	for _, id := range v.Template.SecretEnv {
+	for _, id := range v.Template.Secrets() {
 		ids = append(ids, id)
 	}
 	if id := v.Template.ImagePullSecret; id != "" {
@@ -165,20 +168,26 @@ func checkSecrets(tx *fsm.Tx, namespace string, t *autoscaling.Template, was *au
 			return lifecycle.MissingDependency("secret_env", note.SecretMissing(id))
 		}
 	}
+	for _, f := range t.Files {
+		if f.Secret != "" && tx.Secret(namespace, f.Secret) == nil {
+			return lifecycle.MissingDependency("files", note.SecretMissing(f.Secret))
+		}
+	}
 	return nil
 }
 
-// checkAddedSecrets refuses a caller who is limited to groups an entry of secret_env that the version before does not
+// checkAddedSecrets refuses a caller who is limited to groups a secret variable or file that the version before does not
 // have. Whoever decides what an instance runs can read its secrets.
 func checkAddedSecrets(tx *fsm.Tx, t *autoscaling.Template, was *autoscaling.ConfigurationVersion) error {
 	if !tx.LimitedToGroups {
 		return nil
 	}
-	for _, variable := range slices.Sorted(maps.Keys(t.SecretEnv)) {
-		if was == nil || was.Template.SecretEnv[variable] != t.SecretEnv[variable] {
+	ids := t.Secrets()
+	for _, key := range slices.Sorted(maps.Keys(ids)) {
+		if was == nil || was.Template.Secrets()[key] != ids[key] {
 			return autoscaling.Errorf(autoscaling.PermissionDenied,
-				"%s is limited to groups and cannot add %s to secret_env: that needs the role editor in the whole namespace",
-				tx.Principal, variable)
+				"%s is limited to groups and cannot add %s to %s: that needs the role editor in the whole namespace",
+				tx.Principal, key, autoscaling.SecretField(key))
 		}
 	}
 	return checkPullSecretKept(tx, t, was)

@@ -49,7 +49,7 @@ func EnterRollback(f autoscaling.RefreshStatus, cause note.Note, now autoscaling
 // instance in service; "": there is none.
 func ChangedSecret(r fsm.Reader, g *autoscaling.Group, before autoscaling.Time) (found string) {
 	v := r.ConfigurationVersion(g.Refresh.Source.Configuration, g.Refresh.Source.Version)
-	if v == nil || len(v.Template.SecretEnv) == 0 {
+	if v == nil || len(v.Template.Secrets()) == 0 {
 		return ""
 	}
 	since := before
@@ -58,7 +58,7 @@ func ChangedSecret(r fsm.Reader, g *autoscaling.Group, before autoscaling.Time) 
 			since = min(since, i.CreateTime)
 		}
 	}
-	for _, id := range slices.Sorted(maps.Values(v.Template.SecretEnv)) {
+	for _, id := range slices.Sorted(maps.Values(v.Template.Secrets())) {
 		if s := r.Secret(g.Namespace, id); s != nil && since < s.UpdateTime && s.UpdateTime <= before {
 			found, since = id, s.UpdateTime
 		}

@@ -26,5 +26,5 @@ func (p Policy) CheckCommand(tx *fsm.Tx, v, was *autoscaling.ConfigurationVersio
 func runTheSame(a, b *autoscaling.Template) bool {
 	return a.Provider == b.Provider && bytes.Equal(a.ProviderConfig, b.ProviderConfig) &&
 		slices.Equal(a.Command, b.Command) && slices.Equal(a.Args, b.Args) &&
-		maps.Equal(a.Env, b.Env) && maps.Equal(a.SecretEnv, b.SecretEnv)
+		maps.Equal(a.Env, b.Env) && maps.Equal(a.SecretEnv, b.SecretEnv) && slices.Equal(a.Files, b.Files)
 }

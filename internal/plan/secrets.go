@@ -10,19 +10,19 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// Secrets returns the current secrets of an instance's version by variable, or why the instance cannot have all of them.
+// Secrets returns the current secrets of an instance's version by variable or path, or why it cannot have all of them.
 func Secrets(r fsm.Reader, i *autoscaling.Instance, open providers.OpenSecret) (map[string]providers.Secret, note.Note) {
 	g, v := r.Group(i.Group), r.ConfigurationVersion(i.Configuration, i.Version)
-	if g == nil || v == nil || len(v.Template.SecretEnv) == 0 {
+	if g == nil || v == nil || len(v.Template.Secrets()) == 0 {
 		return nil, ""
 	}
-	secrets := map[string]providers.Secret{}
-	for _, variable := range slices.Sorted(maps.Keys(v.Template.SecretEnv)) {
-		s, problem := openSecret(r, g.Namespace, v.Template.SecretEnv[variable], open)
+	ids, secrets := v.Template.Secrets(), map[string]providers.Secret{}
+	for _, key := range slices.Sorted(maps.Keys(ids)) {
+		s, problem := openSecret(r, g.Namespace, ids[key], open)
 		if problem != "" {
 			return nil, problem
 		}
-		secrets[variable] = *s
+		secrets[key] = *s
 	}
 	return secrets, ""
 }

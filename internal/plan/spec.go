@@ -76,7 +76,7 @@ func VersionSpec(v *autoscaling.ConfigurationVersion) providers.MachineSpec {
 // get it in ValidateSpec.
 func TemplateSpec(t *autoscaling.Template) providers.MachineSpec {
 	s := providers.MachineSpec{
-		Image: t.Image, Command: t.Command, Args: t.Args, Env: t.Env, Secrets: emptySecrets(t),
+		Image: t.Image, Command: t.Command, Args: t.Args, Env: t.Env, Secrets: emptySecrets(t), Files: t.Files,
 		CPUMillis: t.CPUMillis, MemoryMiB: t.MemoryMiB, BandwidthMbps: t.BandwidthMbps,
 		Ports: t.Ports, UserData: t.UserData, Labels: t.Labels, StopTimeout: t.StopTimeout, Config: t.ProviderConfig,
 	}

@@ -52,6 +52,8 @@ type MachineSpec struct {
 	Warm bool `json:",omitempty"`
 	// PullSecret has USER:PASSWORD for the registry of Image, in Ensure and Prepare. The machine must not get it.
 	PullSecret *Secret `field:"image_pull_secret" json:"-"`
+	// Files are in the machine before it starts. Secrets has the values of secret ones, by path.
+	Files []autoscaling.File `field:"files" json:"-"`
 	// Job is set if the machine runs one command to its end; see JobRunner.
 	Job *JobSpec `json:",omitempty"`
 }

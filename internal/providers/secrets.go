@@ -2,10 +2,11 @@ package providers
 
 import (
 	"maps"
+	"path"
 	"strings"
 )
 
-// Secret is the value of an environment variable that a provider gives to the machine alone. It may store the sealed form.
+// Secret is the value of a variable or a file that a provider gives to the machine alone. It may store the sealed form.
 type Secret struct {
 	Name   string `json:"name"` // full resource name
 	KeyID  string `json:"key_id"`
@@ -21,7 +22,9 @@ func (s MachineSpec) Variables() map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, s.Env)
 	for name, secret := range s.Secrets {
-		all[name] = secret.Value
+		if !path.IsAbs(name) { // else it is one of Files
+			all[name] = secret.Value
+		}
 	}
 	return all
 }

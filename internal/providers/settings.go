@@ -31,6 +31,9 @@ type Dependencies struct {
 	// AddedHosts returns the provider's hosts in this node's state, and SSHKey what logs in to them. Nil: there are none.
 	AddedHosts func(provider string) []Host
 	SSHKey     func() (ed25519.PrivateKey, error)
+	// ClusterAccess tells how machines reach the nodes, and HasLevel whether the state has a level. Both may be nil.
+	ClusterAccess func() ClusterAccess
+	HasLevel      func(level int32) bool
 
 	// For balancers whose pools the nodes serve themselves.
 	PoolConnections int // the most that one pool may have on this node

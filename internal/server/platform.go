@@ -2,6 +2,8 @@ package server
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -43,6 +45,11 @@ func (p *platform) ValidateTemplate(t *autoscaling.Template, upgraded bool) erro
 	compute, err := providers.Configured("compute provider", p.outside.compute, t.Provider)
 	if err != nil {
 		return err
+	}
+	user, ok := compute.(providers.FieldUser)
+	takesFiles := ok && slices.Contains(user.UsedFields(), "files")
+	if len(t.Files) > 0 && !takesFiles {
+		return fmt.Errorf("files: provider %q cannot give files to its machines; the type docker can", t.Provider)
 	}
 	spec := plan.TemplateSpec(t)
 	spec.Endpoints = upgraded

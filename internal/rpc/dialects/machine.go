@@ -38,7 +38,7 @@ func (c *Call) SetImage(ctx context.Context, to *pb.Configuration, id string) er
 		return Refuse("the image", "%.100q names no configuration, and the servers have no dialects.compute", id)
 	}
 	to.Provider, to.Image, to.Command, to.Args, to.Ports = from.Provider, from.Image, from.Command, from.Args, from.Ports
-	to.Env, to.SecretEnv, to.HostSelector = from.Env, from.SecretEnv, from.HostSelector
+	to.Env, to.SecretEnv, to.HostSelector, to.Files = from.Env, from.SecretEnv, from.HostSelector, from.Files
 	to.StopTimeout, to.ProviderConfig, to.ImagePullSecret = from.StopTimeout, from.ProviderConfig, from.ImagePullSecret
 	if to.CpuMillis == 0 && to.MemoryMib == 0 && len(to.InstanceTypes) == 0 {
 		to.CpuMillis, to.MemoryMib, to.InstanceTypes = from.CpuMillis, from.MemoryMib, from.InstanceTypes

@@ -49,6 +49,9 @@ func showTemplate(t *autoscaling.Template, m *pb.Configuration) {
 	m.Ports, m.UserData = t.Ports, t.UserData
 	m.StopTimeout = duration(t.StopTimeout)
 	m.HostSelector, m.SecretEnv, m.ImagePullSecret = t.HostSelector, t.SecretEnv, t.ImagePullSecret
+	m.Files = convertAll(t.Files, func(f autoscaling.File) *pb.File {
+		return &pb.File{Path: f.Path, Content: f.Content, Secret: f.Secret, Mode: f.Mode}
+	})
 	if len(t.ProviderConfig) > 0 {
 		var object map[string]any
 		if json.Unmarshal(t.ProviderConfig, &object) == nil {
@@ -82,6 +85,9 @@ func template(m *pb.Configuration) (autoscaling.Template, error) {
 		HostSelector: m.GetHostSelector(),
 
 		ImagePullSecret: m.GetImagePullSecret(),
+		Files: convertAll(m.GetFiles(), func(f *pb.File) autoscaling.File {
+			return autoscaling.File{Path: f.GetPath(), Content: f.GetContent(), Secret: f.GetSecret(), Mode: f.GetMode()}
+		}),
 	}
 	if len(m.GetProviderConfig().GetFields()) > 0 {
 		content, err := json.Marshal(m.GetProviderConfig().AsMap()) // keys are sorted: canonical

@@ -86,6 +86,8 @@ type Configuration struct {
 	// The id of a secret of the namespace with `USER:PASSWORD` for the registry of `image`. It wins over `registries` of
 	// the provider. Each pull reads the current value; instances do not get it.
 	ImagePullSecret string `protobuf:"bytes,26,opt,name=image_pull_secret,json=imagePullSecret,proto3" json:"image_pull_secret,omitempty"`
+	// Files that a container has before it starts; at most 32, with 256 KiB of `content` in all.
+	Files []*File `protobuf:"bytes,27,rep,name=files,proto3" json:"files,omitempty"`
 	// Counts from 1.
 	Version int32 `protobuf:"varint,30,opt,name=version,proto3" json:"version,omitempty"`
 	// SHA-256 of the content, in hex: equal content has equal digests.
@@ -309,6 +311,13 @@ func (x *Configuration) GetImagePullSecret() string {
 	return ""
 }
 
+func (x *Configuration) GetFiles() []*File {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
 func (x *Configuration) GetVersion() int32 {
 	if x != nil {
 		return x.Version
@@ -384,6 +393,79 @@ func (x *InstanceType) GetWeight() int32 {
 	return 0
 }
 
+// A file in a container. It belongs to the container's user.
+type File struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Absolute, and not on a volume. Missing directories are created.
+	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	// Text in UTF-8. Without `content` and `secret`, the file is empty.
+	Content string `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	// The id of a secret of the namespace, in the place of `content`. Each launch reads the current value.
+	Secret string `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`
+	// Permissions in octal; default `0444`.
+	Mode          string `protobuf:"bytes,4,opt,name=mode,proto3" json:"mode,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *File) Reset() {
+	*x = File{}
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *File) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*File) ProtoMessage() {}
+
+func (x *File) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use File.ProtoReflect.Descriptor instead.
+func (*File) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *File) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *File) GetContent() string {
+	if x != nil {
+		return x.Content
+	}
+	return ""
+}
+
+func (x *File) GetSecret() string {
+	if x != nil {
+		return x.Secret
+	}
+	return ""
+}
+
+func (x *File) GetMode() string {
+	if x != nil {
+		return x.Mode
+	}
+	return ""
+}
+
 // One disk of a machine.
 type Disk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -397,7 +479,7 @@ type Disk struct {
 
 func (x *Disk) Reset() {
 	*x = Disk{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -409,7 +491,7 @@ func (x *Disk) String() string {
 func (*Disk) ProtoMessage() {}
 
 func (x *Disk) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -422,7 +504,7 @@ func (x *Disk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Disk.ProtoReflect.Descriptor instead.
 func (*Disk) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Disk) GetSizeGib() int32 {
@@ -451,7 +533,7 @@ type ConfigurationVersion struct {
 
 func (x *ConfigurationVersion) Reset() {
 	*x = ConfigurationVersion{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -463,7 +545,7 @@ func (x *ConfigurationVersion) String() string {
 func (*ConfigurationVersion) ProtoMessage() {}
 
 func (x *ConfigurationVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -476,7 +558,7 @@ func (x *ConfigurationVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigurationVersion.ProtoReflect.Descriptor instead.
 func (*ConfigurationVersion) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ConfigurationVersion) GetName() string {
@@ -512,7 +594,7 @@ type CreateConfigurationRequest struct {
 
 func (x *CreateConfigurationRequest) Reset() {
 	*x = CreateConfigurationRequest{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +606,7 @@ func (x *CreateConfigurationRequest) String() string {
 func (*CreateConfigurationRequest) ProtoMessage() {}
 
 func (x *CreateConfigurationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +619,7 @@ func (x *CreateConfigurationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateConfigurationRequest.ProtoReflect.Descriptor instead.
 func (*CreateConfigurationRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CreateConfigurationRequest) GetParent() string {
@@ -587,7 +669,7 @@ type GetConfigurationRequest struct {
 
 func (x *GetConfigurationRequest) Reset() {
 	*x = GetConfigurationRequest{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -599,7 +681,7 @@ func (x *GetConfigurationRequest) String() string {
 func (*GetConfigurationRequest) ProtoMessage() {}
 
 func (x *GetConfigurationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -612,7 +694,7 @@ func (x *GetConfigurationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConfigurationRequest.ProtoReflect.Descriptor instead.
 func (*GetConfigurationRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetConfigurationRequest) GetName() string {
@@ -651,7 +733,7 @@ type ListConfigurationsRequest struct {
 
 func (x *ListConfigurationsRequest) Reset() {
 	*x = ListConfigurationsRequest{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -663,7 +745,7 @@ func (x *ListConfigurationsRequest) String() string {
 func (*ListConfigurationsRequest) ProtoMessage() {}
 
 func (x *ListConfigurationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -676,7 +758,7 @@ func (x *ListConfigurationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConfigurationsRequest.ProtoReflect.Descriptor instead.
 func (*ListConfigurationsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListConfigurationsRequest) GetParent() string {
@@ -741,7 +823,7 @@ type ListConfigurationsResponse struct {
 
 func (x *ListConfigurationsResponse) Reset() {
 	*x = ListConfigurationsResponse{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -753,7 +835,7 @@ func (x *ListConfigurationsResponse) String() string {
 func (*ListConfigurationsResponse) ProtoMessage() {}
 
 func (x *ListConfigurationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -766,7 +848,7 @@ func (x *ListConfigurationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConfigurationsResponse.ProtoReflect.Descriptor instead.
 func (*ListConfigurationsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{7}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListConfigurationsResponse) GetConfigurations() []*Configuration {
@@ -807,7 +889,7 @@ type UpdateConfigurationRequest struct {
 
 func (x *UpdateConfigurationRequest) Reset() {
 	*x = UpdateConfigurationRequest{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -819,7 +901,7 @@ func (x *UpdateConfigurationRequest) String() string {
 func (*UpdateConfigurationRequest) ProtoMessage() {}
 
 func (x *UpdateConfigurationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -832,7 +914,7 @@ func (x *UpdateConfigurationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateConfigurationRequest.ProtoReflect.Descriptor instead.
 func (*UpdateConfigurationRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{8}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UpdateConfigurationRequest) GetConfiguration() *Configuration {
@@ -882,7 +964,7 @@ type DeleteConfigurationRequest struct {
 
 func (x *DeleteConfigurationRequest) Reset() {
 	*x = DeleteConfigurationRequest{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -894,7 +976,7 @@ func (x *DeleteConfigurationRequest) String() string {
 func (*DeleteConfigurationRequest) ProtoMessage() {}
 
 func (x *DeleteConfigurationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -907,7 +989,7 @@ func (x *DeleteConfigurationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteConfigurationRequest.ProtoReflect.Descriptor instead.
 func (*DeleteConfigurationRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{9}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeleteConfigurationRequest) GetName() string {
@@ -960,7 +1042,7 @@ type ListConfigurationVersionsRequest struct {
 
 func (x *ListConfigurationVersionsRequest) Reset() {
 	*x = ListConfigurationVersionsRequest{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -972,7 +1054,7 @@ func (x *ListConfigurationVersionsRequest) String() string {
 func (*ListConfigurationVersionsRequest) ProtoMessage() {}
 
 func (x *ListConfigurationVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -985,7 +1067,7 @@ func (x *ListConfigurationVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListConfigurationVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListConfigurationVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{10}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListConfigurationVersionsRequest) GetParent() string {
@@ -1051,7 +1133,7 @@ type ListConfigurationVersionsResponse struct {
 
 func (x *ListConfigurationVersionsResponse) Reset() {
 	*x = ListConfigurationVersionsResponse{}
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1063,7 +1145,7 @@ func (x *ListConfigurationVersionsResponse) String() string {
 func (*ListConfigurationVersionsResponse) ProtoMessage() {}
 
 func (x *ListConfigurationVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_configuration_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1076,7 +1158,7 @@ func (x *ListConfigurationVersionsResponse) ProtoReflect() protoreflect.Message 
 
 // Deprecated: Use ListConfigurationVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListConfigurationVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{11}
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListConfigurationVersionsResponse) GetVersions() []*Configuration {
@@ -1104,7 +1186,7 @@ var File_autoscaling_v1_configuration_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\n" +
-	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8e\x10\n" +
+	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc4\x10\n" +
 	"\rConfiguration\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -1141,7 +1223,8 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\rhost_selector\x18\x18 \x03(\v2/.autoscaling.v1.Configuration.HostSelectorEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\fhostSelector\x12_\n" +
 	"\n" +
 	"secret_env\x18\x19 \x03(\v2,.autoscaling.v1.Configuration.SecretEnvEntryB\x12\xbaH\x0f\x9a\x01\f\x10\x80\x02\"\ar\x05\x10\x01\x18\xff\x01R\tsecretEnv\x12*\n" +
-	"\x11image_pull_secret\x18\x1a \x01(\tR\x0fimagePullSecret\x12\x1d\n" +
+	"\x11image_pull_secret\x18\x1a \x01(\tR\x0fimagePullSecret\x124\n" +
+	"\x05files\x18\x1b \x03(\v2\x14.autoscaling.v1.FileB\b\xbaH\x05\x92\x01\x02\x10 R\x05files\x12\x1d\n" +
 	"\aversion\x18\x1e \x01(\x05B\x03\xe0A\x03R\aversion\x12\x1b\n" +
 	"\x06digest\x18\x1f \x01(\tB\x03\xe0A\x03R\x06digest\x120\n" +
 	"\x0fdefault_version\x18  \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x0edefaultVersion\x1a@\n" +
@@ -1167,7 +1250,12 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\x04type\x18\x01 \x01(\tB\r\xe0A\x02\xbaH\ar\x05\x10\x01\x18\x80\x01R\x04type\x12'\n" +
 	"\x06weight\x18\x02 \x01(\x05B\n" +
 	"\xbaH\a\x1a\x05\x18\xe7\a(\x01H\x00R\x06weight\x88\x01\x01B\t\n" +
-	"\a_weight\"O\n" +
+	"\a_weight\"e\n" +
+	"\x04File\x12\x17\n" +
+	"\x04path\x18\x01 \x01(\tB\x03\xe0A\x02R\x04path\x12\x18\n" +
+	"\acontent\x18\x02 \x01(\tR\acontent\x12\x16\n" +
+	"\x06secret\x18\x03 \x01(\tR\x06secret\x12\x12\n" +
+	"\x04mode\x18\x04 \x01(\tR\x04mode\"O\n" +
 	"\x04Disk\x12)\n" +
 	"\bsize_gib\x18\x01 \x01(\x05B\x0e\xe0A\x02\xbaH\b\x1a\x06\x18\x80\x80\x04(\x01R\asizeGib\x12\x1c\n" +
 	"\x04type\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04type\"D\n" +
@@ -1248,71 +1336,73 @@ func file_autoscaling_v1_configuration_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_configuration_proto_rawDescData
 }
 
-var file_autoscaling_v1_configuration_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_autoscaling_v1_configuration_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_autoscaling_v1_configuration_proto_goTypes = []any{
 	(*Configuration)(nil),                     // 0: autoscaling.v1.Configuration
 	(*InstanceType)(nil),                      // 1: autoscaling.v1.InstanceType
-	(*Disk)(nil),                              // 2: autoscaling.v1.Disk
-	(*ConfigurationVersion)(nil),              // 3: autoscaling.v1.ConfigurationVersion
-	(*CreateConfigurationRequest)(nil),        // 4: autoscaling.v1.CreateConfigurationRequest
-	(*GetConfigurationRequest)(nil),           // 5: autoscaling.v1.GetConfigurationRequest
-	(*ListConfigurationsRequest)(nil),         // 6: autoscaling.v1.ListConfigurationsRequest
-	(*ListConfigurationsResponse)(nil),        // 7: autoscaling.v1.ListConfigurationsResponse
-	(*UpdateConfigurationRequest)(nil),        // 8: autoscaling.v1.UpdateConfigurationRequest
-	(*DeleteConfigurationRequest)(nil),        // 9: autoscaling.v1.DeleteConfigurationRequest
-	(*ListConfigurationVersionsRequest)(nil),  // 10: autoscaling.v1.ListConfigurationVersionsRequest
-	(*ListConfigurationVersionsResponse)(nil), // 11: autoscaling.v1.ListConfigurationVersionsResponse
-	nil,                           // 12: autoscaling.v1.Configuration.ExternalNamesEntry
-	nil,                           // 13: autoscaling.v1.Configuration.LabelsEntry
-	nil,                           // 14: autoscaling.v1.Configuration.DialectFieldsEntry
-	nil,                           // 15: autoscaling.v1.Configuration.EnvEntry
-	nil,                           // 16: autoscaling.v1.Configuration.HostSelectorEntry
-	nil,                           // 17: autoscaling.v1.Configuration.SecretEnvEntry
-	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 19: google.protobuf.Duration
-	(*structpb.Struct)(nil),       // 20: google.protobuf.Struct
-	(Consistency)(0),              // 21: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil), // 22: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),         // 23: google.protobuf.Empty
+	(*File)(nil),                              // 2: autoscaling.v1.File
+	(*Disk)(nil),                              // 3: autoscaling.v1.Disk
+	(*ConfigurationVersion)(nil),              // 4: autoscaling.v1.ConfigurationVersion
+	(*CreateConfigurationRequest)(nil),        // 5: autoscaling.v1.CreateConfigurationRequest
+	(*GetConfigurationRequest)(nil),           // 6: autoscaling.v1.GetConfigurationRequest
+	(*ListConfigurationsRequest)(nil),         // 7: autoscaling.v1.ListConfigurationsRequest
+	(*ListConfigurationsResponse)(nil),        // 8: autoscaling.v1.ListConfigurationsResponse
+	(*UpdateConfigurationRequest)(nil),        // 9: autoscaling.v1.UpdateConfigurationRequest
+	(*DeleteConfigurationRequest)(nil),        // 10: autoscaling.v1.DeleteConfigurationRequest
+	(*ListConfigurationVersionsRequest)(nil),  // 11: autoscaling.v1.ListConfigurationVersionsRequest
+	(*ListConfigurationVersionsResponse)(nil), // 12: autoscaling.v1.ListConfigurationVersionsResponse
+	nil,                           // 13: autoscaling.v1.Configuration.ExternalNamesEntry
+	nil,                           // 14: autoscaling.v1.Configuration.LabelsEntry
+	nil,                           // 15: autoscaling.v1.Configuration.DialectFieldsEntry
+	nil,                           // 16: autoscaling.v1.Configuration.EnvEntry
+	nil,                           // 17: autoscaling.v1.Configuration.HostSelectorEntry
+	nil,                           // 18: autoscaling.v1.Configuration.SecretEnvEntry
+	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 20: google.protobuf.Duration
+	(*structpb.Struct)(nil),       // 21: google.protobuf.Struct
+	(Consistency)(0),              // 22: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil), // 23: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),         // 24: google.protobuf.Empty
 }
 var file_autoscaling_v1_configuration_proto_depIdxs = []int32{
-	12, // 0: autoscaling.v1.Configuration.external_names:type_name -> autoscaling.v1.Configuration.ExternalNamesEntry
-	13, // 1: autoscaling.v1.Configuration.labels:type_name -> autoscaling.v1.Configuration.LabelsEntry
-	18, // 2: autoscaling.v1.Configuration.create_time:type_name -> google.protobuf.Timestamp
-	18, // 3: autoscaling.v1.Configuration.update_time:type_name -> google.protobuf.Timestamp
-	14, // 4: autoscaling.v1.Configuration.dialect_fields:type_name -> autoscaling.v1.Configuration.DialectFieldsEntry
+	13, // 0: autoscaling.v1.Configuration.external_names:type_name -> autoscaling.v1.Configuration.ExternalNamesEntry
+	14, // 1: autoscaling.v1.Configuration.labels:type_name -> autoscaling.v1.Configuration.LabelsEntry
+	19, // 2: autoscaling.v1.Configuration.create_time:type_name -> google.protobuf.Timestamp
+	19, // 3: autoscaling.v1.Configuration.update_time:type_name -> google.protobuf.Timestamp
+	15, // 4: autoscaling.v1.Configuration.dialect_fields:type_name -> autoscaling.v1.Configuration.DialectFieldsEntry
 	1,  // 5: autoscaling.v1.Configuration.instance_types:type_name -> autoscaling.v1.InstanceType
-	15, // 6: autoscaling.v1.Configuration.env:type_name -> autoscaling.v1.Configuration.EnvEntry
-	2,  // 7: autoscaling.v1.Configuration.disks:type_name -> autoscaling.v1.Disk
-	19, // 8: autoscaling.v1.Configuration.stop_timeout:type_name -> google.protobuf.Duration
-	20, // 9: autoscaling.v1.Configuration.provider_config:type_name -> google.protobuf.Struct
-	16, // 10: autoscaling.v1.Configuration.host_selector:type_name -> autoscaling.v1.Configuration.HostSelectorEntry
-	17, // 11: autoscaling.v1.Configuration.secret_env:type_name -> autoscaling.v1.Configuration.SecretEnvEntry
-	0,  // 12: autoscaling.v1.CreateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
-	21, // 13: autoscaling.v1.GetConfigurationRequest.consistency:type_name -> autoscaling.v1.Consistency
-	21, // 14: autoscaling.v1.ListConfigurationsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	0,  // 15: autoscaling.v1.ListConfigurationsResponse.configurations:type_name -> autoscaling.v1.Configuration
-	0,  // 16: autoscaling.v1.UpdateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
-	22, // 17: autoscaling.v1.UpdateConfigurationRequest.update_mask:type_name -> google.protobuf.FieldMask
-	21, // 18: autoscaling.v1.ListConfigurationVersionsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	0,  // 19: autoscaling.v1.ListConfigurationVersionsResponse.versions:type_name -> autoscaling.v1.Configuration
-	4,  // 20: autoscaling.v1.ConfigurationService.CreateConfiguration:input_type -> autoscaling.v1.CreateConfigurationRequest
-	5,  // 21: autoscaling.v1.ConfigurationService.GetConfiguration:input_type -> autoscaling.v1.GetConfigurationRequest
-	6,  // 22: autoscaling.v1.ConfigurationService.ListConfigurations:input_type -> autoscaling.v1.ListConfigurationsRequest
-	8,  // 23: autoscaling.v1.ConfigurationService.UpdateConfiguration:input_type -> autoscaling.v1.UpdateConfigurationRequest
-	9,  // 24: autoscaling.v1.ConfigurationService.DeleteConfiguration:input_type -> autoscaling.v1.DeleteConfigurationRequest
-	10, // 25: autoscaling.v1.ConfigurationService.ListConfigurationVersions:input_type -> autoscaling.v1.ListConfigurationVersionsRequest
-	0,  // 26: autoscaling.v1.ConfigurationService.CreateConfiguration:output_type -> autoscaling.v1.Configuration
-	0,  // 27: autoscaling.v1.ConfigurationService.GetConfiguration:output_type -> autoscaling.v1.Configuration
-	7,  // 28: autoscaling.v1.ConfigurationService.ListConfigurations:output_type -> autoscaling.v1.ListConfigurationsResponse
-	0,  // 29: autoscaling.v1.ConfigurationService.UpdateConfiguration:output_type -> autoscaling.v1.Configuration
-	23, // 30: autoscaling.v1.ConfigurationService.DeleteConfiguration:output_type -> google.protobuf.Empty
-	11, // 31: autoscaling.v1.ConfigurationService.ListConfigurationVersions:output_type -> autoscaling.v1.ListConfigurationVersionsResponse
-	26, // [26:32] is the sub-list for method output_type
-	20, // [20:26] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	16, // 6: autoscaling.v1.Configuration.env:type_name -> autoscaling.v1.Configuration.EnvEntry
+	3,  // 7: autoscaling.v1.Configuration.disks:type_name -> autoscaling.v1.Disk
+	20, // 8: autoscaling.v1.Configuration.stop_timeout:type_name -> google.protobuf.Duration
+	21, // 9: autoscaling.v1.Configuration.provider_config:type_name -> google.protobuf.Struct
+	17, // 10: autoscaling.v1.Configuration.host_selector:type_name -> autoscaling.v1.Configuration.HostSelectorEntry
+	18, // 11: autoscaling.v1.Configuration.secret_env:type_name -> autoscaling.v1.Configuration.SecretEnvEntry
+	2,  // 12: autoscaling.v1.Configuration.files:type_name -> autoscaling.v1.File
+	0,  // 13: autoscaling.v1.CreateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
+	22, // 14: autoscaling.v1.GetConfigurationRequest.consistency:type_name -> autoscaling.v1.Consistency
+	22, // 15: autoscaling.v1.ListConfigurationsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	0,  // 16: autoscaling.v1.ListConfigurationsResponse.configurations:type_name -> autoscaling.v1.Configuration
+	0,  // 17: autoscaling.v1.UpdateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
+	23, // 18: autoscaling.v1.UpdateConfigurationRequest.update_mask:type_name -> google.protobuf.FieldMask
+	22, // 19: autoscaling.v1.ListConfigurationVersionsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	0,  // 20: autoscaling.v1.ListConfigurationVersionsResponse.versions:type_name -> autoscaling.v1.Configuration
+	5,  // 21: autoscaling.v1.ConfigurationService.CreateConfiguration:input_type -> autoscaling.v1.CreateConfigurationRequest
+	6,  // 22: autoscaling.v1.ConfigurationService.GetConfiguration:input_type -> autoscaling.v1.GetConfigurationRequest
+	7,  // 23: autoscaling.v1.ConfigurationService.ListConfigurations:input_type -> autoscaling.v1.ListConfigurationsRequest
+	9,  // 24: autoscaling.v1.ConfigurationService.UpdateConfiguration:input_type -> autoscaling.v1.UpdateConfigurationRequest
+	10, // 25: autoscaling.v1.ConfigurationService.DeleteConfiguration:input_type -> autoscaling.v1.DeleteConfigurationRequest
+	11, // 26: autoscaling.v1.ConfigurationService.ListConfigurationVersions:input_type -> autoscaling.v1.ListConfigurationVersionsRequest
+	0,  // 27: autoscaling.v1.ConfigurationService.CreateConfiguration:output_type -> autoscaling.v1.Configuration
+	0,  // 28: autoscaling.v1.ConfigurationService.GetConfiguration:output_type -> autoscaling.v1.Configuration
+	8,  // 29: autoscaling.v1.ConfigurationService.ListConfigurations:output_type -> autoscaling.v1.ListConfigurationsResponse
+	0,  // 30: autoscaling.v1.ConfigurationService.UpdateConfiguration:output_type -> autoscaling.v1.Configuration
+	24, // 31: autoscaling.v1.ConfigurationService.DeleteConfiguration:output_type -> google.protobuf.Empty
+	12, // 32: autoscaling.v1.ConfigurationService.ListConfigurationVersions:output_type -> autoscaling.v1.ListConfigurationVersionsResponse
+	27, // [27:33] is the sub-list for method output_type
+	21, // [21:27] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_configuration_proto_init() }
@@ -1323,15 +1413,15 @@ func file_autoscaling_v1_configuration_proto_init() {
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_permission_proto_init()
 	file_autoscaling_v1_configuration_proto_msgTypes[1].OneofWrappers = []any{}
-	file_autoscaling_v1_configuration_proto_msgTypes[7].OneofWrappers = []any{}
-	file_autoscaling_v1_configuration_proto_msgTypes[11].OneofWrappers = []any{}
+	file_autoscaling_v1_configuration_proto_msgTypes[8].OneofWrappers = []any{}
+	file_autoscaling_v1_configuration_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_configuration_proto_rawDesc), len(file_autoscaling_v1_configuration_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
