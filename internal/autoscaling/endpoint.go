@@ -55,7 +55,7 @@ func (i *Instance) Reach(port int32) (ip string, at int32, ok bool) {
 // IPs returns the IP addresses at which the instance may be reached, each once. A machine that has ended has none: its
 // addresses may be another's already.
 func (i *Instance) IPs() []string {
-	if i.Stopped || i.State.Final() {
+	if i.Stopped || i.State.Final() || i.ID.IsJob() {
 		return nil
 	}
 	ips := slices.Clip(i.Addresses[:min(len(i.Addresses), 1)])

@@ -67,6 +67,8 @@ type GroupSpec struct {
 	Rollout     *Rollout      `cbor:"40,keyasint,omitempty" level:"2"`
 	WarmPool    *WarmPoolSpec `cbor:"41,keyasint,omitempty" level:"2"`
 	ScaleToZero *ScaleToZero  `cbor:"42,keyasint,omitempty" level:"2"`
+	// Exclusive never lets the group have two machines.
+	Exclusive bool `cbor:"43,keyasint,omitempty" level:"3"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.
@@ -123,6 +125,8 @@ type GroupStatus struct {
 	WarmRetryTime Time      `cbor:"92,keyasint,omitempty" time:"deadline" level:"2"`
 	// Kept has the versions whose settings differ from the spec. Read them with For.
 	Kept []KeptSettings `cbor:"85,keyasint,omitempty" level:"3"`
+	// PreDeploys is zero unless the group has had a Rollout.PreDeploy.
+	PreDeploys PreDeployStatus `cbor:"86,keyasint,omitempty" level:"3"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

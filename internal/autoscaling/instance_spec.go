@@ -24,6 +24,8 @@ type InstanceSpec struct {
 	// ParkMode is how the machine is, or was last, parked. It is empty unless the instance has belonged to the warm
 	// pool. State level 2.
 	ParkMode ParkMode `cbor:"80,keyasint,omitempty" level:"2"`
+	// Job is set if the id is that of a job.
+	Job *Job `cbor:"81,keyasint,omitempty" level:"3"`
 }
 
 // ChangeSpec gives the instance a changed copy of its spec.

@@ -39,6 +39,9 @@ type RefreshStatus struct {
 	Fast   bool         `cbor:"6,keyasint,omitempty"` // without canaries and waits
 	// Warmup is how long a new instance is in service before it takes the place of an old one. Until then it is a canary.
 	Warmup time.Duration `cbor:"26,keyasint,omitempty" level:"3"`
+	// PreDeployJob runs or ran with Target. With CancelAsked, the refresh is cancelled when the group's job ends.
+	PreDeployJob InstanceID `cbor:"27,keyasint,omitempty" level:"3"`
+	CancelAsked  bool       `cbor:"28,keyasint,omitempty" level:"3"`
 
 	// Promoted is set when the last wait before BAKING has ended: the group launches Target from then on.
 	Promoted bool `cbor:"7,keyasint,omitempty"`

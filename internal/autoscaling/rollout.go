@@ -14,6 +14,8 @@ type Rollout struct {
 	MaxErrorPercent  float64       `cbor:"7,keyasint"` // 100: errors are not compared
 	MaxLatencyFactor float64       `cbor:"8,keyasint"` // 0: latency is not compared
 	AutoRollback     bool          `cbor:"9,keyasint,omitempty"`
+	// PreDeploy has to succeed with each version before anything else of it starts.
+	PreDeploy *JobSpec `cbor:"10,keyasint,omitempty" level:"3"`
 }
 
 // DefaultRollout returns the settings of a group that has none.

@@ -95,6 +95,7 @@ type ScheduledTask struct {
 	LaunchWindow time.Duration `cbor:"16,keyasint,omitempty"`
 	Rule         string        `cbor:"17,keyasint,omitempty"` // id in the group, or
 	Capacity     *Capacity     `cbor:"18,keyasint,omitempty"`
+	Job          *JobSpec      `cbor:"19,keyasint,omitempty" level:"3"` // in place of both
 
 	// NextRun is the replicated cursor: the next run that is due. It is computed
 	// from the previous run and never from the current time. Never: there is no
@@ -104,6 +105,10 @@ type ScheduledTask struct {
 	// RetryTime is when a due run of a rule is tried again, after the group was
 	// busy or paused. Never: no run waits.
 	RetryTime Time `cbor:"32,keyasint,omitempty" time:"cursor"`
+	// LastJob is the newest job that the task has started. JobFailure is set if the last one that ended failed or is
+	// UNKNOWN.
+	LastJob    InstanceID `cbor:"33,keyasint,omitempty" level:"3"`
+	JobFailure note.Note  `cbor:"34,keyasint,omitempty" level:"3"`
 }
 
 // Capacity is a set of sizes to apply at once. A nil size stays as it is.

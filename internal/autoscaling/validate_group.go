@@ -11,6 +11,7 @@ import (
 // NormalizeGroup brings a spec into the form in which it is stored: sets are
 // sorted, and fields that must not be empty get their defaults.
 func NormalizeGroup(g *GroupSpec) {
+	g.KeepUnknown = g.KeepUnknown || g.Exclusive
 	g.Suspended = SortProcesses(g.Suspended)
 	g.Balancers = normalizeHostnames(g.Balancers)
 	if len(g.Zones) == 0 {
@@ -57,6 +58,8 @@ func ValidateGroup(g *GroupSpec) error {
 		checkOneOf("deletion_protection", g.DeletionProtection, ProtectionNone, ProtectionForceOnly, ProtectionAll),
 		checkCount("propagated_labels", len(g.PropagatedLabels), 64),
 		checkMaintenance(g.Maintenance),
+		ValidateExclusive(g),
+		checkPreDeploy(g),
 		checkLifetime(g.MaxInstanceLifetime),
 		checkUptime(g),
 		checkRebalanceDelay(g.RebalanceDelay),

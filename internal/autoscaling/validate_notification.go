@@ -106,7 +106,7 @@ var notifiable = slices.Sorted(slices.Values([]EventType{
 	EventTriggerFired, EventRequestRefused, EventActivityStarted, EventActivityEnded, EventCooldownStarted,
 	EventInstanceState, EventInstanceStep, EventInstanceHealth, EventInstanceProtection,
 	EventLaunchFailed, EventMachineAdopted, EventMachineLost, EventMachineReleased, EventRebalanceStarted,
-	EventReconcileRequested, EventDriftRepaired, EventRefreshChanged,
+	EventReconcileRequested, EventDriftRepaired, EventRefreshChanged, EventJobStarted, EventJobEnded,
 	EventHookCreated, EventHookUpdated, EventHookDeleted, EventHookWaiting, EventHookHeartbeat, EventHookEnded,
 	EventNotificationCreated, EventNotificationUpdated, EventNotificationDeleted, EventNotificationDead,
 }))

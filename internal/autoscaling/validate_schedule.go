@@ -27,9 +27,13 @@ func ValidateSchedule(t *ScheduledTask) error {
 			return FieldErrorf("end_time", "%s is before start_time %s", t.EndTime, t.StartTime)
 		}
 	}
-	switch {
-	case t.Rule == "" && t.Capacity == nil:
-		return FieldErrorf("rule", "is required, unless capacity is set")
+	switch scales := t.Rule != "" || t.Capacity != nil; {
+	case t.Job != nil && scales:
+		return FieldErrorf("job", "must be empty if rule or capacity is set")
+	case t.Job != nil:
+		return ValidateJob("job.", t.Job)
+	case !scales:
+		return FieldErrorf("rule", "is required, unless capacity or job is set")
 	case t.Rule != "" && t.Capacity != nil:
 		return FieldErrorf("capacity", "must be empty if rule is set")
 	case t.Capacity != nil:

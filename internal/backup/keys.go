@@ -40,7 +40,7 @@ func OpenKeys(saved fsm.View, master *secret.Keyring) (keys []*autoscaling.Insta
 		keys = append(keys, &autoscaling.InstanceKey{Number: k.Number, Secret: []byte(opened), CreateTime: k.CreateTime})
 	}
 	for g := range saved.LiveGroups() {
-		for i := range saved.Instances(g.UID) {
+		for i := range saved.InstancesAndJobs(g.UID) {
 			if i.TokenKey != 0 && saved.InstanceKey(i.TokenKey) == nil {
 				return keys, errNoKey
 			}

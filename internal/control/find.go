@@ -37,22 +37,32 @@ func FindGroup(r fsm.Reader, name GroupName) (*autoscaling.Group, error) {
 // FindInstance looks an instance up, with its group. It finds final instances and those
 // of deleted groups as well.
 func FindInstance(r fsm.Reader, name ChildName) (*autoscaling.Group, *autoscaling.Instance, error) {
-	id := instanceID(name.ID)
-	if g, err := FindGroup(r, GroupName{name.Namespace, name.Group}); err == nil {
-		if i := r.Instance(g.UID, id); i != nil {
-			return g, i, nil
-		}
-	}
-	for g := range r.DeletedGroups(name.Namespace, name.Group) {
-		if i := r.Instance(g.UID, id); i != nil {
-			return g, i, nil
-		}
+	if g, i := findInstanceRecord(r, name, instanceID(name.ID)); i != nil {
+		return g, i, nil
 	}
 	return nil, nil, notFound(autoscaling.InstanceResource(name.Namespace, name.Group, autoscaling.InstanceID(name.ID)))
 }
 
+// findInstanceRecord returns an instance or a job of the named group, or of a deleted one with that name.
+func findInstanceRecord(r fsm.Reader, name ChildName, id autoscaling.InstanceID) (*autoscaling.Group, *autoscaling.Instance) {
+	if g, err := FindGroup(r, GroupName{name.Namespace, name.Group}); err == nil {
+		if i := r.Instance(g.UID, id); i != nil {
+			return g, i
+		}
+	}
+	for g := range r.DeletedGroups(name.Namespace, name.Group) {
+		if i := r.Instance(g.UID, id); i != nil {
+			return g, i
+		}
+	}
+	return nil, nil
+}
+
 // instanceID returns the id of an instance that is named by id or uid.
 func instanceID(idOrUID string) autoscaling.InstanceID {
+	if autoscaling.InstanceID(idOrUID).IsJob() {
+		return "" // no request about instances reaches a job
+	}
 	if id, ok := autoscaling.InstanceOfUID(autoscaling.UID(idOrUID)); ok {
 		return id
 	}

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -149,6 +150,9 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 		} else {
 			v, _ = lifecycle.NamedVersion(tx.Reader, g)
 		}
+	}
+	if err := cmp.Or(checkBecomesExclusive(tx.Reader, g, old), o.checkGroupJobs(tx, g, old)); err != nil {
+		return err
 	}
 	if err := o.checkParkMode(g, old, v); err != nil {
 		return err

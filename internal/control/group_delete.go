@@ -71,6 +71,9 @@ func refuseDelete(tx *fsm.Tx, g *autoscaling.Group, force bool) *refusal {
 	if c := tx.Counts(g.UID); c.Live > c.Warm+c.WarmLeaving { // the warm pool goes with its group
 		return refuse(autoscaling.InUse, note.HasInstances(g.ID, c.Live))
 	}
+	if jobs := unfinishedJobs(tx.Reader, g); len(jobs) > 0 {
+		return refuse(autoscaling.InUse, note.JobsUnfinished(g.ID, jobs[0].ID))
+	}
 	for running := range tx.RunningActivities(g.UID) {
 		if running.Kind != autoscaling.ChangeWarmPool {
 			return refuse(autoscaling.InUse, note.ActivityRunning(running.ID, running.Kind, g.ID))
@@ -98,7 +101,7 @@ func (o Operations) deleteGroup(tx *fsm.Tx, g autoscaling.Group, req DeleteGroup
 	if req.SkipHooks {
 		lifecycle.EndTerminatingWaits(tx, &g, lifecycle.Portion-activity.Removals)
 	}
-	if tx.Counts(g.UID).Live == 0 {
+	if tx.Counts(g.UID).InstancesAndJobs() == 0 {
 		lifecycle.SettleActivity(tx, activity.ID)
 		lifecycle.FinishDeletion(tx, tx.Group(g.UID))
 	}

@@ -36,7 +36,8 @@ func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscal
 		if problem != nil {
 			return problem
 		}
-		if f := g.Refresh; f.Advances() && f.Target.Digest == named.Digest && f.All == req.All && f.Fast == req.Fast {
+		if f := g.Refresh; f.Advances() && !f.CancelAsked &&
+			f.Target.Digest == named.Digest && f.All == req.All && f.Fast == req.Fast {
 			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d to %s is running already", f.ID, f.Target)
 		}
 		if !startRefresh(tx, g, named, lifecycle.ConfigurationOf(tx.Reader, g), req.All, req.Fast) {
@@ -68,7 +69,9 @@ func (o Operations) CancelRefresh(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 		if !g.Refresh.Runs() {
 			return wrongRefreshState(g, "has ended")
 		}
-		cancelRefresh(tx, g, note.RefreshCancelledBy(req.name()), true)
+		if why := note.RefreshCancelledBy(req.name()); !deferCancel(tx, g, why) {
+			cancelRefresh(tx, g, why, true)
+		}
 		return nil
 	})
 }
@@ -88,6 +91,8 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d is going back to %s already", f.ID, f.Source)
 		case source == nil, !f.Governs() && tx.Configuration(source.Configuration).Deleted:
 			return autoscaling.Errorf(autoscaling.DependencyMissing, "%s, the source of refresh %d, was deleted", f.Source, f.ID)
+		case g.NeedsPreDeploy(source.Digest):
+			return autoscaling.Errorf(autoscaling.WrongState, "%s, the source of refresh %d, has not passed its preDeploy", f.Source, f.ID)
 		case launch == nil:
 			return lifecycle.MissingDependency("configuration", note.NoConfiguration(g.ID))
 		case !f.Runs() && launch.Digest == source.Digest && lifecycle.MostOutdated(tx.Reader, g, source) == nil:
@@ -150,7 +155,9 @@ func wrongRefreshState(g *autoscaling.Group, problem string) error {
 // what the group has launched until now.
 func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.ConfigurationVersion, all, fast bool) bool {
 	outdated := lifecycle.MostOutdated(tx.Reader, g, target)
-	if !all && outdated == nil && launch.Digest == target.Digest {
+	needsJob := g.NeedsPreDeploy(target.Digest)
+	g.PreDeploys.Failure = ""
+	if !all && !needsJob && outdated == nil && launch.Digest == target.Digest {
 		return false
 	}
 	f := autoscaling.RefreshStatus{
@@ -158,8 +165,10 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		Source: lifecycle.RefOf(tx.Reader, cmp.Or(outdated, launch)), Target: lifecycle.RefOf(tx.Reader, target),
 		Progress: note.RefreshStarts(), StartTime: tx.Now(), ProgressTime: tx.Now(),
 	}
-	// A group that scales to zero may be waking for the refresh before.
-	onDemand := servesOnDemand(tx.Reader, g) || g.ScalesToZero() && g.Refresh.Runs()
+	// A group that scales to zero may be waking for the refresh before, and an exclusive one be in its gap.
+	mayHaveGap := g.ScalesToZero() || g.Exclusive
+	inGap := mayHaveGap && g.Refresh.Runs()
+	onDemand := servesOnDemand(tx.Reader, g) || inGap
 	if before := g.Refresh; before != nil {
 		f.ID = before.ID + 1
 		if before.Governs() {
@@ -168,6 +177,8 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		cancelRefresh(tx, g, note.RefreshSuperseded(f.ID), false)
 	}
 	switch {
+	case needsJob: // the end of the job decides how it goes on
+		f.Promoted = false
 	case tx.Counts(g.UID).Serving == 0 && (fast || !onDemand):
 		f.State, f.Progress = autoscaling.RefreshSuccessful, note.RefreshNothingServes()
 	case fast:

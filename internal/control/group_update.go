@@ -85,6 +85,10 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	if g.Configuration != was.Configuration {
 		lifecycle.ResetLaunchFailures(tx, &g)
 	}
+	if !was.Exclusive {
+		lifecycle.RecordRunningVolumes(tx, &g)
+	}
+	followPreDeploy(tx.Reader, was, &g)
 	followNamedVersion(tx, &g, versionsOf(tx.Reader, was))
 	keepProgramSettings(tx, was, &g)
 	if !reflect.DeepEqual(g.WarmPool, was.WarmPool) {

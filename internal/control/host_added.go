@@ -90,7 +90,7 @@ func (o Operations) CreateHost(tx *fsm.Tx, req CreateHostRequest) (*autoscaling.
 	tx.PutHost(&h)
 	lifecycle.EmitHost(tx, &h, message(req.name(), h.ID, h.Added.SSHAddress))
 	if was != nil && hasOtherEngine(was, &h) && tx.Hold() == nil { // the end of a hold compares with the engine
-		for _, i := range slices.Collect(tx.InstancesOnHost(h.Provider, h.ID)) {
+		for _, i := range slices.AppendSeq(tx.JobsOnHost(h.Provider, h.ID), tx.InstancesOnHost(h.Provider, h.ID)) {
 			lifecycle.EndMachine(tx, i.Group, i.ID, true, "")
 		}
 	}

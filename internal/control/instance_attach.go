@@ -37,6 +37,7 @@ func (o Operations) AttachInstances(tx *fsm.Tx, req AttachInstancesRequest) (*au
 	to := g.Desired + int32(len(req.MachineIDs))
 	r := firstRefusal(
 		func() *refusal { return refuseRequest(tx, g, &a) },
+		func() *refusal { return refuseIfExclusive(g) },
 		func() *refusal { return refuseIfSuspended(g, autoscaling.ProcessLaunch) },
 		func() *refusal { return refuseWithoutProvider(tx.Reader, g) },
 	)
@@ -132,7 +133,7 @@ func wasReleasedIn(r fsm.Reader, g *autoscaling.Group, m lifecycle.MachineStatus
 // isUndecided reports whether the machine is one that a restored state does not know, and that no caller had removed.
 func isUndecided(r fsm.Reader, provider string, m lifecycle.MachineStatus) bool {
 	o := r.Orphan(provider, m.Instance)
-	return o != nil && o.RemoveAfter == 0
+	return o != nil && o.RemoveAfter == 0 && !o.Instance.IsJob()
 }
 
 // describeOwner returns which instance of which group has the machine.

@@ -33,6 +33,7 @@ func (o Operations) DetachInstances(tx *fsm.Tx, req DetachInstancesRequest) (*au
 	}
 	if r := firstRefusal(
 		func() *refusal { return refuseRequest(tx, g, &a) },
+		func() *refusal { return refuseIfExclusive(g) },
 		func() *refusal { return checkDetachable(instances) },
 		func() *refusal { return refuseOutOfBounds(g, to) },
 	); r != nil {

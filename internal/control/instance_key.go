@@ -15,7 +15,7 @@ type RotateInstanceKeyRequest struct {
 func (o Operations) RotateInstanceKey(tx *fsm.Tx, req RotateInstanceKeyRequest) error {
 	newest, used := tx.NewestInstanceKey(), map[uint32]bool{}
 	for g := range tx.LiveGroups() {
-		for i := range tx.Instances(g.UID) {
+		for i := range tx.InstancesAndJobs(g.UID) {
 			used[i.TokenKey] = true
 		}
 	}

@@ -31,6 +31,7 @@ func (o Operations) EnterStandby(tx *fsm.Tx, req EnterStandbyRequest) (*autoscal
 	}
 	if r := firstRefusal(
 		func() *refusal { return refuseRequest(tx, g, &a) },
+		func() *refusal { return refuseIfExclusive(g) },
 		func() *refusal { return checkStates(instances, autoscaling.InService) },
 		func() *refusal { return refuseOutOfBounds(g, to) },
 	); r != nil {

@@ -19,7 +19,7 @@ type ForgetMachinesRequest struct {
 func CountMachines(v fsm.View, provider string) int {
 	n := 0
 	for g := range v.LiveGroups() {
-		for i := range v.Instances(g.UID) {
+		for i := range v.InstancesAndJobs(g.UID) {
 			if i.Provider == provider && i.MachineID != "" {
 				n++
 			}

@@ -117,6 +117,10 @@ func (o Operations) runTask(tx *fsm.Tx, g *autoscaling.Group, t *autoscaling.Sch
 		recordRun(tx, g, t, autoscaling.LastRun{Time: run, Outcome: autoscaling.RunRefused, Reason: note.ProcessIsSuspended(autoscaling.ProcessScheduled)})
 		return nil
 	}
+	if t.Job != nil {
+		o.runTaskJob(tx, g, t, run)
+		return nil
+	}
 	o.Floor = o.Floor.once()
 	activity, err := o.executeTask(tx, g, t)
 	last := autoscaling.LastRun{Time: run, Outcome: autoscaling.RunRun}
@@ -180,6 +184,9 @@ func (o Operations) setSizes(tx *fsm.Tx, was *autoscaling.Group, c *autoscaling.
 	set(&g.Desired, c.Desired)
 	if equalSpecs(&g, was) {
 		return nil, nil
+	}
+	if err := autoscaling.ValidateExclusive(&g.GroupSpec); err != nil {
+		return nil, err
 	}
 	if g.Desired < was.Desired {
 		a.kind = autoscaling.ScaleIn

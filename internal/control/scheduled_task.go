@@ -26,14 +26,14 @@ func FindScheduledTask(r fsm.Reader, name ChildName) (*autoscaling.Group, *autos
 func (o Operations) CreateScheduledTask(
 	tx *fsm.Tx, req CreateChildRequest[autoscaling.ScheduledTask],
 ) (*autoscaling.ScheduledTask, error) {
-	return scheduledTasks.create(tx, req, checkScheduledTask)
+	return scheduledTasks.create(tx, req, o.checkScheduledTask)
 }
 
 // UpdateScheduledTask changes a scheduled task. Changed times plan its next run anew.
 func (o Operations) UpdateScheduledTask(
 	tx *fsm.Tx, req UpdateChildRequest[autoscaling.ScheduledTask],
 ) (*autoscaling.ScheduledTask, error) {
-	return scheduledTasks.update(tx, req, checkScheduledTask)
+	return scheduledTasks.update(tx, req, o.checkScheduledTask)
 }
 
 // DeleteScheduledTask deletes a scheduled task.
@@ -43,8 +43,11 @@ func (o Operations) DeleteScheduledTask(tx *fsm.Tx, req ChildRequest) error {
 
 // checkScheduledTask checks a task, with the rule that it names. It keeps the task's
 // next run, or plans it if the times changed.
-func checkScheduledTask(tx *fsm.Tx, g *autoscaling.Group, t, was *autoscaling.ScheduledTask) error {
+func (o Operations) checkScheduledTask(tx *fsm.Tx, g *autoscaling.Group, t, was *autoscaling.ScheduledTask) error {
 	if err := autoscaling.ValidateSchedule(t); err != nil {
+		return err
+	}
+	if err := o.checkTaskJob(tx, g, t, was); err != nil {
 		return err
 	}
 	if t.Rule != "" {

@@ -122,7 +122,7 @@ func SecretUsers(r fsm.Reader, namespace string) map[string][]string {
 		if g.Refresh.Advances() {
 			add(version{g.Refresh.Target.Configuration, g.Refresh.Target.Version})
 		}
-		for i := range r.Instances(g.UID) {
+		for i := range r.InstancesAndJobs(g.UID) {
 			add(version{i.Configuration, i.Version})
 		}
 		slices.Sort(ids)

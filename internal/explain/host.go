@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -31,12 +32,20 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 		if (i.State == autoscaling.Standby || i.State == autoscaling.InService) && !leaving[i.ID] {
 			why = cmp.Or(instanceBlocker(h, i, now), whyAll)
 		}
+		if home := lifecycle.VolumeHolding(r, g, i); home != nil && i.Counted() {
+			why = note.VolumeStays(home.Name, home.Host).String()
+		}
 		if why == "" {
 			continue
 		}
 		blockers = append(blockers, fmt.Sprintf("Instance %s/%s stays: %s.", g.ID, i.ID, why))
 		if len(blockers) == maxBlockers {
 			break
+		}
+	}
+	for _, j := range r.JobsOnHost(h.Provider, h.ID) {
+		if lifecycle.IsStaying(j) && len(blockers) < maxBlockers {
+			blockers = append(blockers, fmt.Sprintf("Job %s/%s stays until it ends or is cancelled.", r.Group(j.Group).ID, j.ID))
 		}
 	}
 	return blockers

@@ -28,6 +28,8 @@ type Counts struct {
 	// Warm instances are in the warm pool or on their way into it. Warming are those of them before PARKING.
 	// WarmLeaving instances were in it and are being deleted.
 	Warm, Warming, WarmLeaving int32
+	// Jobs are not final. Of the other numbers, only Existing includes them.
+	Jobs int32
 }
 
 // addActivity adds what the activity has still to do (by = 1) or subtracts it (by = -1).

@@ -12,6 +12,9 @@ import (
 // A notice of a lifecycle hook goes to the hook's own target, too (Details["target"]).
 // While the state is held, nothing is delivered.
 func (tx *Tx) Emit(e autoscaling.Event) {
+	if e.Instance.IsJob() {
+		return // programs would take it for an instance; jobs have events of their own
+	}
 	e.Index, e.Time = tx.LastEvent()+1, tx.b.now
 	e.Principal = tx.Principal
 	tx.put(kindEvent, &e)

@@ -114,9 +114,9 @@ func (st *state) recount(g *autoscaling.Group, before, after *Counts) {
 	st.countExisting(g.Namespace, after.Existing-before.Existing)
 	st.indexWarm(g.UID, before, after)
 	switch {
-	case before.Live == 0 && after.Live > 0:
+	case before.InstancesAndJobs() == 0 && after.InstancesAndJobs() > 0:
 		edit(&st.liveGroups, st.mutable).set(g.UID, struct{}{})
-	case before.Live > 0 && after.Live == 0:
+	case before.InstancesAndJobs() > 0 && after.InstancesAndJobs() == 0:
 		st.liveGroups.delete(st.mutable, g.UID)
 	}
 }
@@ -141,21 +141,21 @@ func (r Reader) Groups(namespace string) iter.Seq[*autoscaling.Group] {
 // GroupCount returns the number of groups that are not DELETED.
 func (r Reader) GroupCount() int { return r.st.groupNames.len() }
 
-// LiveGroups returns the groups with instances that are not final, by uid. It takes time in
+// LiveGroups returns the groups with instances or jobs that are not final, by uid. It takes time in
 // proportion to their number.
 func (r Reader) LiveGroups() iter.Seq[*autoscaling.Group] {
 	const stepsPerLookup = 8
 	return func(yield func(*autoscaling.Group) bool) {
 		if r.st.liveGroups.len()*stepsPerLookup < r.st.groups.len() {
 			for uid := range r.st.liveGroups.all(r.st.mutable) {
-				if s := r.shard(uid); s.counts.Live > 0 && !yield(s.record) {
+				if s := r.shard(uid); s.counts.InstancesAndJobs() > 0 && !yield(s.record) {
 					return
 				}
 			}
 			return
 		}
 		for _, s := range r.st.groups.all(r.st.mutable) {
-			if s.counts.Live > 0 && !yield(s.record) {
+			if s.counts.InstancesAndJobs() > 0 && !yield(s.record) {
 				return
 			}
 		}

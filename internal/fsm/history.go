@@ -39,7 +39,7 @@ func (r Reader) EndedActivities(group autoscaling.UID) iter.Seq[*autoscaling.Act
 	}
 }
 
-// OldestInstances returns the final instances of the group, oldest end first.
+// OldestInstances returns the final instances and jobs of the group, oldest end first.
 func (r Reader) OldestInstances(group autoscaling.UID) iter.Seq[*autoscaling.Instance] {
 	return mapped(values(r.shard(group).finalOrder.backward(r.st.mutable)), decodeInstance)
 }

@@ -102,12 +102,15 @@ func (r Reader) TakesHosts(provider string) bool {
 	return s != nil && s.TakesHosts
 }
 
-// HostUse returns what live instances take of a host: all of them, and those of the group.
+// HostUse returns what live instances take of a host: all of them with the jobs, and those of the group.
 func (r Reader) HostUse(group autoscaling.UID, provider, id string) (all, own autoscaling.Resources) {
 	all, _ = r.st.hostUse.get(name(provider, id))
 	shares := r.shard(group).hosts
 	if at, found := slices.BinarySearchFunc(shares, hostShare{provider: provider, host: id}, compareHosts); found {
 		own = shares[at].taken
+		for _, j := range r.shard(group).jobsOnHost(r.st.mutable, provider, id) {
+			own = own.Plus(j.Taken(), -1)
+		}
 	}
 	return all, own
 }

@@ -79,7 +79,7 @@ func (st *state) shareParts(i *autoscaling.Instance) {
 		i.ID = autoscaling.InstanceID(i.MachineID[len(derived):])
 	}
 	s := st.shard(i.Group)
-	if s == nil || i.State.Final() {
+	if s == nil || i.State.Final() || i.ID.IsJob() {
 		return
 	}
 	s = st.own(s)
@@ -132,6 +132,9 @@ func (s *shard) instance(id autoscaling.InstanceID) *autoscaling.Instance {
 	if i, ok := s.live.get(id); ok {
 		return i
 	}
+	if j, ok := s.jobs.get(id); ok {
+		return j
+	}
 	return s.finalInstance(id)
 }
 
@@ -146,11 +149,16 @@ func decodeInstance(past codec.Encoded) *autoscaling.Instance {
 	return instanceCodec.Decode(past).(*autoscaling.Instance)
 }
 
-// allInstances returns the instances that are not final, then the final ones.
+// allInstances returns the instances and jobs that are not final, then the final ones.
 func (s *shard) allInstances(mutable *epoch) iter.Seq2[autoscaling.InstanceID, kept[autoscaling.Instance]] {
 	return func(yield func(autoscaling.InstanceID, kept[autoscaling.Instance]) bool) {
 		for id, i := range s.live.all(mutable) {
 			if !yield(id, kept[autoscaling.Instance]{record: i}) {
+				return
+			}
+		}
+		for id, j := range s.jobs.all(mutable) {
+			if !yield(id, kept[autoscaling.Instance]{record: j}) {
 				return
 			}
 		}
@@ -172,6 +180,11 @@ func (st *state) putInstance(s *shard, next *autoscaling.Instance) (replaced *au
 		edit(&s.final, s.owner).set(next.ID, past)
 		edit(&s.finalOrder, s.owner).set(finalKey(next), past)
 		st.countHistory(&s.finalBytes, past, 1)
+	} else if next.ID.IsJob() {
+		if replaced = s.instance(next.ID); replaced != nil {
+			st.unlinkInstance(s, replaced)
+		}
+		edit(&s.jobs, s.owner).set(next.ID, next)
 	} else {
 		if st.instances.loading { // a snapshot has them in order
 			replaced, _ = edit(&s.live, s.owner).load(next.ID, next)
@@ -246,6 +259,8 @@ func (st *state) unlinkInstance(s *shard, i *autoscaling.Instance) {
 		st.countHistory(&s.finalBytes, past, -1)
 		s.final.delete(s.owner, i.ID)
 		s.finalOrder.delete(s.owner, finalKey(i))
+	} else if i.ID.IsJob() {
+		s.jobs.delete(s.owner, i.ID)
 	} else {
 		s.live.delete(s.owner, i.ID)
 		s.byCreation.delete(s.owner, creationKey(i))
@@ -253,7 +268,7 @@ func (st *state) unlinkInstance(s *shard, i *autoscaling.Instance) {
 	}
 }
 
-// Instance returns an instance of the group, final or not.
+// Instance returns an instance or a job of the group, final or not.
 func (r Reader) Instance(group autoscaling.UID, id autoscaling.InstanceID) *autoscaling.Instance {
 	return r.shard(group).instance(id)
 }
@@ -308,15 +323,19 @@ func (r Reader) ReplacingInstances(group autoscaling.UID) iter.Seq[*autoscaling.
 	}
 }
 
-// SameInstances reports whether the group has the same instances that are not final, all
+// SameInstances reports whether the group has the same instances and jobs that are not final, all
 // unchanged, in both states. It takes constant time and may miss that they are the same.
 func (r Reader) SameInstances(other Reader, group autoscaling.UID) bool {
-	return r.st == other.st || r.shard(group).live.owner == other.shard(group).live.owner
+	if r.st == other.st {
+		return true
+	}
+	a, b := r.shard(group), other.shard(group)
+	return a.live.owner == b.live.owner && a.jobs.owner == b.jobs.owner
 }
 
 // FinalInstances returns the final instances of the group, newest end first.
 func (r Reader) FinalInstances(group autoscaling.UID) iter.Seq[*autoscaling.Instance] {
-	return mapped(values(r.shard(group).finalOrder.all(r.st.mutable)), decodeInstance)
+	return r.finalRecords(group, false)
 }
 
 func (r Reader) Counts(group autoscaling.UID) Counts {

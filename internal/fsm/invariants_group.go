@@ -23,6 +23,7 @@ func (c *check) groups() {
 		c.groupCounts(s)
 		c.runawayBound(s)
 		c.warmPool(s)
+		c.jobs(s)
 		c.groupActivities(s)
 		c.groupInstances(s)
 	}

@@ -128,7 +128,7 @@ func (c *check) groupInstances(s *shard) {
 		c.must(found == past && key == finalKey(i), "the index by end time has another record of instance %s", i.ID)
 	}
 	_, indexed := c.st.liveGroups.get(s.record.UID)
-	c.must(indexed == (s.live.len() > 0), "%d live instances exist, the index of live groups disagrees", s.live.len())
+	c.must(indexed == (s.live.len()+s.jobs.len() > 0), "%d live instances exist, the index of live groups disagrees", s.live.len())
 	c.must(s.live.len() == s.byCreation.len(),
 		"%d live instances exist, the index by creation has %d", s.live.len(), s.byCreation.len())
 	for _, i := range s.live.all(c.st.mutable) {

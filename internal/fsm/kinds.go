@@ -44,6 +44,7 @@ const (
 	kindSecret
 	kindCertificate
 	kindACMEAccount
+	kindVolumeHome
 	kindCount
 )
 
@@ -58,6 +59,7 @@ var kinds = []*recordKind{
 	newKind(kindNode, "node", fromRunning, topicNodes, nodes),
 	newKind(kindStore, "provider store", fromRunning, topicStores, providerStores),
 	newKind(kindHost, "host", fromRunning, topicStores, hosts),
+	newKind(kindVolumeHome, "volume home", fromRunning, topicNone, volumeHomes),
 	newKind(kindNamespace, "namespace", fromSnapshot, topicNone, namespaces),
 	newKind(kindToken, "token", fromRunning, topicNone, tokens),
 	newKind(kindBootstrap, "bootstrap", fromRunning, topicNone, bootstraps),

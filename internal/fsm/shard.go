@@ -21,7 +21,8 @@ type shard struct {
 
 	childLists
 	live       table[autoscaling.InstanceID, *autoscaling.Instance]
-	byCreation table[string, struct{}] // the live ones, oldest first; the key ends with the id
+	jobs       table[autoscaling.InstanceID, *autoscaling.Instance] // not final, and not in live
+	byCreation table[string, struct{}]                              // the live ones, oldest first; the key ends with the id
 	replacing  table[autoscaling.InstanceID, struct{}]
 	final      table[autoscaling.InstanceID, codec.Encoded]
 	finalOrder table[string, codec.Encoded] // newest end first

@@ -16,6 +16,10 @@ type zoneCapacity struct {
 
 // count adds an instance to the shard's counts (by = 1) or subtracts it (by = -1).
 func (s *shard) count(i *autoscaling.Instance, by int32) {
+	if i.ID.IsJob() {
+		s.counts.addJob(i, by)
+		return
+	}
 	s.counts.add(i, by)
 	s.countVersion(i, by)
 	if !i.Counted() {

@@ -10,7 +10,7 @@ import (
 // Nothing outside is asked, so the machines must never count as the cluster's again.
 func AbandonMachines(tx *fsm.Tx, group autoscaling.UID, why note.Note) {
 	var live []autoscaling.InstanceID
-	for i := range tx.Instances(group) {
+	for i := range tx.InstancesAndJobs(group) {
 		live = append(live, i.ID)
 	}
 	if len(live) == 0 {
@@ -20,7 +20,9 @@ func AbandonMachines(tx *fsm.Tx, group autoscaling.UID, why note.Note) {
 		Kind: autoscaling.Remove, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: why,
 	})
 	for _, id := range live {
-		if i := LiveInstance(tx, group, id); i != nil {
+		if i := LiveInstance(tx, group, id); i != nil && id.IsJob() {
+			EndJob(tx, i, autoscaling.JobUnknown, why)
+		} else if i != nil {
 			BeginRemoval(tx, tx.Group(group), i, a, why)
 		}
 	}

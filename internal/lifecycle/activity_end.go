@@ -18,7 +18,7 @@ func SettleActivity(tx *fsm.Tx, id autoscaling.ActivityID) {
 		a.LaunchesDone+a.LaunchesFailed+a.LaunchesCancelled < a.Launches || a.RemovalsDone+a.RemovalsCancelled < a.Removals {
 		return
 	}
-	if g := tx.Group(a.Group); g != nil && g.DeleteActivity == id && tx.Counts(g.UID).Live > 0 {
+	if g := tx.Group(a.Group); g != nil && g.DeleteActivity == id && tx.Counts(g.UID).InstancesAndJobs() > 0 {
 		return // a deletion ends with the group's last instance
 	}
 	EndActivity(tx, a)

@@ -42,6 +42,9 @@ func FitLaunchPorts(r fsm.Reader, g *autoscaling.Group, c *autoscaling.Instance)
 // balancersWanted returns the group's balancers with the ports that they have for the
 // instance.
 func balancersWanted(r fsm.Reader, g *autoscaling.Group, c *autoscaling.Instance) []autoscaling.BalancerRef {
+	if c.ID.IsJob() {
+		return nil
+	}
 	v := r.ConfigurationVersion(c.Configuration, c.Version)
 	if v == nil { // attached: it keeps the port that it came with, else takes that of a launch
 		v, _ = ResolveConfiguration(r, g)

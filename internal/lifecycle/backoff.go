@@ -39,7 +39,7 @@ func LaunchesHeldUntil(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time)
 	if v == nil || len(openPlacements(r, g, v, now).zones) > 0 {
 		return 0, ""
 	}
-	for _, z := range WithZones(r, g).Zones {
+	for _, z := range zonesFor(r, g, v) {
 		for _, t := range typesOf(v) {
 			b := placement.FindBackoff(g.Backoffs, v.Template.Provider, z.Name, t.Type)
 			until, lastError = autoscaling.Earliest(until, b.Until), b.Error
@@ -80,7 +80,7 @@ func DescribeHeldZone(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 		return ""
 	}
 	open := openPlacements(r, g, v, now).zones
-	for _, z := range WithZones(r, g).Zones {
+	for _, z := range zonesFor(r, g, v) {
 		if slices.Contains(open, z.Name) {
 			continue
 		}

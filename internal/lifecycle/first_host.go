@@ -37,7 +37,12 @@ func AssignHost(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 		c.Host = p.Host
 		c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Zone = p.Zone })
 		tryHost(tx, i.Provider, p.Host)
+		RecordVolumes(tx, g, &c)
 		PutInstance(tx, &c)
+		return
+	}
+	if id.IsJob() {
+		EndJob(tx, i, autoscaling.JobFailed, DescribeFullHosts(tx.Reader, g, tx.Now()))
 		return
 	}
 	activity, why := launchedBy(i), DescribeFullHosts(tx.Reader, g, tx.Now())

@@ -13,7 +13,9 @@ import (
 func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*autoscaling.LifecycleHook {
 	transition := autoscaling.TransitionTerminating
 	switch {
-	case g == nil, i.State.Launching() && i.Resumed(): // the launch hooks ran before it was parked
+	case g == nil, i.ID.IsJob():
+		return nil
+	case i.State.Launching() && i.Resumed(): // the launch hooks ran before it was parked
 		return nil
 	case i.State.Launching():
 		transition = autoscaling.TransitionLaunching

@@ -32,6 +32,9 @@ func WaitsForFence(g *autoscaling.Group, h *autoscaling.Host) bool {
 
 // isMovable reports whether the instance's machine is being made and can be made on another host.
 func isMovable(r fsm.Reader, i *autoscaling.Instance) bool {
+	if i.ID.IsJob() || r.Group(i.Group).Exclusive {
+		return false // it may have started
+	}
 	if i.State != autoscaling.Pending || i.Origin != autoscaling.OriginCreated || i.MachineRunning {
 		return false
 	}

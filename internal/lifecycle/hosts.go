@@ -15,10 +15,11 @@ func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 	tried []autoscaling.Placement) *placement.Hosts {
 	found := placement.NewHosts(placement.DemandOf(&g.GroupSpec, &v.Template))
 	found.Failures = int(g.LaunchFailures)
-	hasHosts := len(v.Template.HostSelector) > 0 || r.TakesHosts(v.Template.Provider)
+	pin := pinOf(r, g, v)
+	hasHosts := len(v.Template.HostSelector)+len(pin.homes) > 0 || r.TakesHosts(v.Template.Provider)
 	for h := range r.Hosts(v.Template.Provider) {
 		hasHosts = hasHosts || !h.Missing
-		if !h.IsOpen() || h.Rests(now) || !h.HasLabels(v.Template.HostSelector) ||
+		if !pin.allows(h) || h.Rests(now) || !h.HasLabels(v.Template.HostSelector) ||
 			slices.ContainsFunc(tried, func(p autoscaling.Placement) bool { return p.Host == h.ID }) {
 			continue
 		}
@@ -41,7 +42,10 @@ const maxHostsNamed = 3
 // DescribeFullHosts returns why no host has room for an instance of the group, in the zones
 // that the next launch may use; "" if one has, or if the provider has no hosts.
 func DescribeFullHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
-	v := ConfigurationOf(r, g)
+	return describeFullHosts(r, g, ConfigurationOf(r, g), now)
+}
+
+func describeFullHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
 	if v == nil {
 		return ""
 	}
@@ -52,6 +56,9 @@ func DescribeFullHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time)
 	zones := launchPlacements(r, g, v, now).zones
 	if slices.ContainsFunc(zones, hosts.HaveRoom) {
 		return ""
+	}
+	if pinned := describePin(r, g, v, now); pinned != "" {
+		return pinned
 	}
 	var why []any
 	more := 0
@@ -127,7 +134,7 @@ func HasFullZone(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 // is gone.
 func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	h, v := r.Host(i.Provider, i.Host), ConfigurationOf(r, g)
-	if h == nil || v == nil || v.Template.Provider != i.Provider || !h.IsOpen() || h.Rests(now) ||
+	if h == nil || v == nil || v.Template.Provider != i.Provider || !pinOf(r, g, v).allows(h) || h.Rests(now) ||
 		!h.HasLabels(v.Template.HostSelector) || h.Zone != "" && !WithZones(r, g).HasZone(h.Zone) {
 		return false
 	}

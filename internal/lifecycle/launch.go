@@ -9,7 +9,7 @@ import (
 // Launch records INITIAL instances that add up to n of capacity as part of activity
 // a, and counts them in a.Launches. Their configuration, zone, type and attachments
 // are fixed here. Instances whose placement is in back-off are recorded as well and
-// wait. What exceeds a Portion is left to LaunchNext, in a.ToLaunch.
+// wait. What exceeds a Portion, or waits at a Barrier, is left to LaunchNext, in a.ToLaunch.
 //
 // Instances that other activities were to remove, and whose removal has not begun,
 // stay instead. Instances of the warm pool are resumed before any is created.
@@ -61,7 +61,7 @@ func LaunchNext(tx *fsm.Tx, id autoscaling.ActivityID, admit func(*autoscaling.I
 // launchPortion launches at most a Portion of a.ToLaunch, and returns how much. When no
 // more can be launched, it gives up the rest: convergence makes up for it.
 func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, admit func(*autoscaling.Instance) bool) (launched int32) {
-	if a.ToLaunch > 0 {
+	if a.ToLaunch > 0 && !stopsAtBarrier(tx.Reader, g, a) {
 		l := prepareLaunch(tx, g, a)
 		if l != nil {
 			l.admit = admit

@@ -21,6 +21,10 @@ func FailBlockedLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 }
 
 func failLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, blameVersion bool) {
+	if i.ID.IsJob() {
+		EndJob(tx, i, autoscaling.JobFailed, reason)
+		return
+	}
 	c := *i
 	activity := launchedBy(&c)
 	c.Moving = 0

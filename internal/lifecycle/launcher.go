@@ -34,9 +34,10 @@ func prepareLaunch(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) *l
 		AddNote(a, note.LaunchSuspended())
 		return nil
 	}
-	launching := g
-	if a.Kind == autoscaling.Refresh {
-		launching = AtRefreshGoal(g)
+	launching := launchingFor(g, a)
+	if b := BarrierOf(tx.Reader, launching); b != nil {
+		AddNote(a, b.Why)
+		return nil
 	}
 	v, problem := ResolveConfiguration(tx.Reader, launching)
 	if problem != nil {
@@ -58,6 +59,14 @@ func prepareLaunch(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) *l
 	l.placements.crowd = crowdOf(tx.Reader, g.UID, nil)
 	recordFirstUse(tx, g, v)
 	return l
+}
+
+// launchingFor returns the group as it is to be read for the launches of the activity.
+func launchingFor(g *autoscaling.Group, a *autoscaling.Activity) *autoscaling.Group {
+	if a.Kind == autoscaling.Refresh {
+		return AtRefreshGoal(g)
+	}
+	return g
 }
 
 // newAttachments returns the attachments of a new instance. They are there also
@@ -100,7 +109,7 @@ type placements struct {
 // caller fills in the crowd and the hosts.
 func openPlacements(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) placements {
 	p := placements{policy: g.ZonePolicy, types: map[string][]autoscaling.InstanceType{}}
-	for _, z := range WithZones(r, g).Zones {
+	for _, z := range zonesFor(r, g, v) {
 		for _, t := range typesOf(v) {
 			if !placement.BackoffHolds(g.Backoffs, v.Template.Provider, z.Name, t.Type, now) {
 				p.types[z.Name] = append(p.types[z.Name], t)
@@ -120,7 +129,7 @@ func launchPlacements(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configu
 	if len(p.zones) > 0 {
 		return p
 	}
-	for _, z := range WithZones(r, g).Zones {
+	for _, z := range zonesFor(r, g, v) {
 		p.zones = append(p.zones, z.Name)
 		p.types[z.Name] = typesOf(v)
 	}
@@ -200,18 +209,23 @@ func (l *launcher) spec(zone string, t autoscaling.InstanceType) *autoscaling.In
 			return s
 		}
 	}
-	template := &l.version.Template
-	s := &autoscaling.InstanceSpec{
-		Group: l.group.UID, Zone: zone, InstanceType: t.Type, Weight: t.Weight, Origin: autoscaling.OriginCreated,
-		Configuration: l.version.Configuration, Version: l.version.Version, Provider: template.Provider,
-		CPUMillis: template.CPUMillis, MemoryMiB: template.MemoryMiB, StopTimeout: template.StopTimeout,
-		TokenKey: l.tx.NewestInstanceKey(), HeedsCheck: l.version.HeedsCheck,
-	}
+	s := newSpec(l.tx, l.group, l.version)
+	s.Zone, s.InstanceType, s.Weight = zone, t.Type, t.Weight
 	if l.activity.Kind == autoscaling.ChangeWarmPool {
 		s.ParkMode = l.group.WarmPool.Mode
 	}
 	l.specs = append(l.specs, s)
 	return s
+}
+
+// newSpec returns the spec of a new machine of the version, without its zone and type.
+func newSpec(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.InstanceSpec {
+	t := &v.Template
+	return &autoscaling.InstanceSpec{
+		Group: g.UID, Origin: autoscaling.OriginCreated, Configuration: v.Configuration, Version: v.Version,
+		Provider: t.Provider, CPUMillis: t.CPUMillis, MemoryMiB: t.MemoryMiB, StopTimeout: t.StopTimeout,
+		TokenKey: tx.NewestInstanceKey(), HeedsCheck: v.HeedsCheck,
+	}
 }
 
 // maxFirstUse bounds how many versions a group remembers the first use of.

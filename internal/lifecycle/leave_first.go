@@ -8,7 +8,7 @@ import (
 
 // WhyLeavesFirst returns why no replacement can be launched beside the instance; "": one can.
 func WhyLeavesFirst(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) note.Note {
-	_, most := g.Maintenance.Percents()
+	_, most := g.HealthyPercents()
 	switch v, hold := ConfigurationOf(r, g), DescribeLaunchHold(g); {
 	case most <= 100:
 		return note.NoSurge()

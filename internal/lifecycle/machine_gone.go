@@ -21,6 +21,10 @@ func EndMachine(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, lo
 		reason = note.MachineLost()
 		tx.Emit(InstanceEvent(tx, i, autoscaling.EventMachineLost, reason))
 	}
+	if id.IsJob() { // see ExitJob for one with an exit code
+		EndJob(tx, &c, autoscaling.JobUnknown, reason)
+		return
+	}
 	switch c.State {
 	case autoscaling.Pending, autoscaling.PendingWait, autoscaling.PendingProceed:
 		FailLaunch(tx, &c, reason)

@@ -62,15 +62,15 @@ func isOutdated(r fsm.Reader, v *autoscaling.ConfigurationVersion, i *autoscalin
 		!r.SameVersion(v, i.Configuration, i.Version)
 }
 
-// HasInstancesOf reports whether a live instance of the group was launched from the
+// HasInstancesOf reports whether a live instance or job of the group was launched from the
 // configuration.
 func HasInstancesOf(r fsm.Reader, g *autoscaling.Group, configuration autoscaling.UID) bool {
 	used := len(g.FirstUse) == maxFirstUse || // older uses are forgotten
 		slices.ContainsFunc(g.FirstUse, func(u autoscaling.ConfigurationUse) bool { return u.Configuration == configuration })
-	if !used {
+	if !used && r.Counts(g.UID).Jobs == 0 {
 		return false
 	}
-	for i := range r.Instances(g.UID) {
+	for i := range r.InstancesAndJobs(g.UID) {
 		if i.Configuration == configuration {
 			return true
 		}

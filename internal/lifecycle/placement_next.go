@@ -16,7 +16,7 @@ import (
 func TryNextPlacement(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) bool {
 	g := tx.Group(i.Group)
 	v := tx.ConfigurationVersion(i.Configuration, i.Version)
-	if g == nil || v == nil {
+	if g == nil || v == nil || i.ID.IsJob() {
 		return false
 	}
 	here := autoscaling.Placement{Zone: i.Zone, InstanceType: i.InstanceType, Host: i.Host}

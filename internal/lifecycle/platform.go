@@ -20,6 +20,8 @@ type Platform interface {
 	UnusedField(*autoscaling.Template) (field string, ignored bool)
 	// HasCompute reports whether a compute provider of the name is configured.
 	HasCompute(provider string) bool
+	// RunsJobs reports whether the compute provider runs jobs.
+	RunsJobs(provider string) bool
 	// ParkModes returns the modes in which the compute provider parks machines.
 	ParkModes(provider string) []autoscaling.ParkMode
 	// Pool returns the last known state of a balancer's pool.

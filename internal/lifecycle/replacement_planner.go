@@ -44,6 +44,9 @@ func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 		HasCondition(g, autoscaling.ConditionProviderDown) {
 		return nil
 	}
+	if g.NeedsPreDeploy(v.Digest) && !g.Exclusive { // an exclusive group runs its job after the removal
+		return nil
+	}
 	p := &ReplacementPlanner{group: g, most: MaxReplacements, quota: RoomInQuota(r, g)}
 	if owesCapacity(g) {
 		p.most = 1 // further ones may have another version
@@ -97,7 +100,7 @@ func (p *ReplacementPlanner) TakeRoomOnHosts() {
 // the victim is gone. The replacement never counts for more than the victim. Plan
 // reports false when there is no such placement.
 func (p *ReplacementPlanner) Plan(victim *autoscaling.Instance, zone string, why note.Note) (Replacement, bool) {
-	if p.most == 0 || p.quota == 0 {
+	if p.most == 0 || p.quota == 0 || p.group.Exclusive {
 		return Replacement{}, false
 	}
 	zones, tied := p.placements.zones, zone != ""

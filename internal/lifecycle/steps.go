@@ -58,7 +58,7 @@ func isNeeded(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autos
 		return !Suspends(g, autoscaling.ProcessLoadBalancer) &&
 			HasBalancerIn(i, autoscaling.AttachmentPending, autoscaling.AttachmentAdding, autoscaling.AttachmentRemoved)
 	case autoscaling.StepCheck:
-		return !PassedHealthChecks(g, i)
+		return !i.ID.IsJob() && !PassedHealthChecks(g, i)
 	case autoscaling.StepHooks:
 		return isHeldByHooks(tx, g, i)
 	case autoscaling.StepDrain:

@@ -17,7 +17,7 @@ import (
 // i is the caller's own copy. Afterwards it has the instance's new state.
 func EnterState(tx *fsm.Tx, i *autoscaling.Instance, s autoscaling.InstanceState, message note.Note) {
 	passTo(tx, tx.Group(i.Group), i, s, message)
-	first := i.State == autoscaling.InService && !i.Served && i.Moving == 0
+	first := i.State == autoscaling.InService && !i.Served && i.Moving == 0 && !i.ID.IsJob()
 	i.Served = i.Served || first
 	if i.State == autoscaling.Warmed {
 		arriveInPool(tx, i)
@@ -150,6 +150,8 @@ func applyState(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	now := tx.Now()
 	i.Canary = i.Canary && i.State.Counted()
 	switch i.State {
+	case autoscaling.Initial, autoscaling.Pending:
+		RecordVolumes(tx, g, i)
 	case autoscaling.InService:
 		i.Health = autoscaling.HealthHealthy
 		i.ClearUnhealthy()

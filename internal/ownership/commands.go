@@ -22,6 +22,20 @@ func (p Policy) CheckCommand(tx *fsm.Tx, v, was *autoscaling.ConfigurationVersio
 		"the scope of its grant is limited to groups; an editor of the namespace may", v.Template.Provider)
 }
 
+// CheckJob refuses a caller that may not change what the group runs on the provider.
+func (p Policy) CheckJob(tx *fsm.Tx, g *autoscaling.Group, provider string) error {
+	borrows := g.BorrowsConfiguration && g.Configuration.ID != g.ID
+	switch {
+	case tx.Rights != nil && !tx.Rights.Edits(g):
+		return denied(tx, "run commands in group %s: that needs the role editor", g.ID)
+	case tx.LimitedToGroups && p.Locked[provider]:
+		return denied(tx, "run commands on provider %s, which has lock-commands: an editor of the namespace may", provider)
+	case tx.LimitedToGroups && borrows:
+		return denied(tx, "run commands with configuration %s, which is outside the scope of its grant", g.Configuration.ID)
+	}
+	return nil
+}
+
 // runTheSame includes the environment, since variables such as PATH and LD_PRELOAD choose code.
 func runTheSame(a, b *autoscaling.Template) bool {
 	return a.Provider == b.Provider && bytes.Equal(a.ProviderConfig, b.ProviderConfig) &&

@@ -62,7 +62,7 @@ func (p Policy) eachMount(r fsm.Reader, groups []*autoscaling.Group, visit func(
 				place(v, launchHosts(r, g, &v.Template)...)
 			}
 		}
-		for i := range r.Instances(g.UID) {
+		for i := range r.InstancesAndJobs(g.UID) {
 			if v := r.ConfigurationVersion(i.Configuration, i.Version); hasVolumes(v) {
 				place(v, i.Host)
 			}

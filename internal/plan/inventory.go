@@ -229,7 +229,7 @@ func (v *Inventory) disagree(now fsm.View, id autoscaling.InstanceID) {
 // and is listed as never started counts as missing: its host has forgotten the start.
 func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines int, agrees bool, facts []Fact) {
 	agrees = true
-	for i := range l.Now.Instances(group) {
+	for i := range l.Now.InstancesAndJobs(group) {
 		if i.Provider != v.Provider {
 			continue
 		}
@@ -286,7 +286,7 @@ func (v *Inventory) lost(id autoscaling.InstanceID, began time.Duration) bool {
 // live groups.
 func (v *Inventory) forget(live int) {
 	if len(v.agreeing) > live {
-		maps.DeleteFunc(v.agreeing, func(group autoscaling.UID, _ int) bool { return v.state.Counts(group).Live == 0 })
+		maps.DeleteFunc(v.agreeing, func(group autoscaling.UID, _ int) bool { return v.state.Counts(group).InstancesAndJobs() == 0 })
 	}
 	maps.DeleteFunc(v.Missing, func(id autoscaling.InstanceID, _ time.Duration) bool { return !isLive(v.state, id) })
 }

@@ -15,7 +15,7 @@ import (
 func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 	switch {
 	case ended(i, m) && i.MachineID != "" && !i.Stopped:
-		return gone(i, false, note.Text(m.Clean().Message))
+		return exited(i, m.Clean())
 	case i.Origin == autoscaling.OriginAttached && !i.Adopted && m.State == providers.MachineRunning:
 		return adopted(i, m.Clean())
 	case m.State == providers.MachineRunning && (reports.HasMoved(i, m.Addresses) ||

@@ -61,6 +61,8 @@ func (m Machine) Next(answer providers.Machine, err error) (next Machine, ok boo
 	switch {
 	case err != nil:
 		return Machine{}, false
+	case m.Action == Ensure && i.ID.IsJob(): // only a recorded machine starts, so that no second one is ever created
+		return Machine{}, false
 	case m.Action == Ensure && answer.State == providers.MachineCreated && len(i.AccessLists) == 0:
 		next.Action = Start
 	case m.Action == Stop && !lifecycle.IsAttached(i):

@@ -61,7 +61,7 @@ func (m Machine) succeeded(answer providers.Machine) Fact {
 		r := machineReport(i, answer)
 		return func(tx *fsm.Tx) { reports.RecordMachineRunning(tx, r) }
 	case ended(i, &answer):
-		return gone(i, false, note.Text(answer.Message))
+		return exited(i, answer)
 	}
 	return m.Failure(note.MachineStarting(), time.Second)
 }

@@ -76,6 +76,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 		}
 	}
 	l.decideInstances(1)
+	l.addJobs()
 	l.decideOverdue()
 	l.decideGroup(outside)
 	l.decideTasks()

@@ -179,7 +179,7 @@ func isUnhealthy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 func Shares(r fsm.Reader, group autoscaling.UID) []Share {
 	g := r.Group(group)
 	s := shares{group: group, g: g}
-	for i := range r.Instances(group) {
+	for i := range r.InstancesAndJobs(group) {
 		s.add(i)
 	}
 	s.addStandIns(g)

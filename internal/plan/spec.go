@@ -31,6 +31,9 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 	s.Group = "namespaces/" + g.Namespace + "/groups/" + g.ID
 	s.Zone, s.Host, s.InstanceType = i.Zone, i.Host, i.InstanceType
 	s.StopTimeout = i.StopTimeout
+	if i.ID.IsJob() {
+		specifyJob(&s, i)
+	}
 	if k := r.InstanceKey(i.TokenKey); k != nil {
 		s.Token = k.Token(i.ID)
 		s.UserData = strings.ReplaceAll(s.UserData, tokenVariable, s.Token)

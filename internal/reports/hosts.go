@@ -41,7 +41,7 @@ func placeOnOnlyHost(tx *fsm.Tx, h *autoscaling.Host) {
 	all := store != nil && store.Store != "" || h.Problem != ""
 	var placed []autoscaling.Instance
 	for g := range tx.LiveGroups() {
-		for i := range tx.Instances(g.UID) {
+		for i := range tx.InstancesAndJobs(g.UID) {
 			if i.Provider == h.Provider && i.Host == "" && (all || !lifecycle.AwaitsMachine(i)) {
 				placed = append(placed, *i)
 			}

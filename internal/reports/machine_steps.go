@@ -58,6 +58,12 @@ func recordRunning(tx *fsm.Tx, i, c *autoscaling.Instance, r Machine) {
 		lifecycle.ReaddressResumed(c, r.Addresses)
 	}
 	learnRunning(tx, c, r)
+	if c.ID.IsJob() { // it has no endpoints, and no min_uptime
+		c.MachineRunning, c.RunningSince, c.StatusReason = true, tx.Now(), ""
+		c.ChangeJob(func(job *autoscaling.Job) { job.EntryPoint = r.CheckMessage })
+		lifecycle.FinishStep(tx, c, "")
+		return
+	}
 	if !admitEndpoints(tx, c, r) {
 		return
 	}

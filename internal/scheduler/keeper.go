@@ -64,7 +64,7 @@ func neededImages(r fsm.Reader, provider string) []string {
 			add(r.ConfigurationVersion(f.Source.Configuration, f.Source.Version))
 			add(r.ConfigurationVersion(f.Target.Configuration, f.Target.Version))
 		}
-		for i := range r.Instances(g.UID) {
+		for i := range r.InstancesAndJobs(g.UID) {
 			add(r.ConfigurationVersion(i.Configuration, i.Version))
 		}
 	}

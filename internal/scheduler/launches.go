@@ -37,6 +37,10 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			l.finish(m, m.Failure(problem, time.Second)) // the instance waits for the key
 			continue
 		}
+		if why := l.findOtherWriter(ctx, v, m.Instance); why != "" {
+			l.finish(m, m.Failure(why, time.Second))
+			continue
+		}
 		making, specs = append(making, m), append(specs, spec)
 	}
 	if len(making) == 0 {

@@ -56,7 +56,7 @@ func (o *observer) rests(v fsm.View) bool {
 	}
 	for g := range v.LiveGroups() {
 		c := v.Counts(g.UID)
-		if c.Live != c.ByState[autoscaling.InService]+c.ByState[autoscaling.Standby]+c.ByState[autoscaling.Warmed] {
+		if c.InstancesAndJobs() != c.ByState[autoscaling.InService]+c.ByState[autoscaling.Standby]+c.ByState[autoscaling.Warmed] {
 			return false
 		}
 	}

@@ -73,6 +73,11 @@ func (p *platform) UnusedField(t *autoscaling.Template) (field string, ignored b
 
 func (p *platform) HasCompute(provider string) bool { return p.outside.compute[provider] != nil }
 
+func (p *platform) RunsJobs(provider string) bool {
+	_, runs := p.outside.compute[provider].(providers.JobRunner)
+	return runs
+}
+
 func (p *platform) ParkModes(provider string) []autoscaling.ParkMode {
 	return plan.ParkModes(p.outside.compute[provider])
 }

@@ -88,7 +88,7 @@ func (l *Listed) unknown(r fsm.Reader) map[string][]lifecycle.ListedMachine {
 	byGroup := map[string][]lifecycle.ListedMachine{}
 	for _, m := range l.Machines {
 		alive := m.Running || m.Parked
-		if alive && isAdoptable(r.Cluster(), m.Incarnation) && r.FindInstance(m.Instance) == nil {
+		if alive && !m.Instance.IsJob() && isAdoptable(r.Cluster(), m.Incarnation) && r.FindInstance(m.Instance) == nil {
 			byGroup[m.Group] = append(byGroup[m.Group], m)
 		}
 	}

@@ -54,11 +54,14 @@ func gapOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Survey) g
 		return w
 	}
 	counted := lifecycle.StandingCapacity(r, g.UID)
+	barrier, toLaunch := lifecycle.BarrierOf(r, g), r.Counts(g.UID).ToLaunch
 	switch {
 	case counted < wantedCapacity(r, g):
 		w.findShortage(r, g, now, wantedCapacity(r, g)-counted)
 	case counted > g.Desired:
 		w.findSurplus(r, g, now, counted-g.Desired, s)
+	case barrier.Waits() && toLaunch > 0:
+		w.add(autoscaling.ConditionBelowDesired, barrier.Reason, note.Missing(toLaunch, barrier.Why))
 	default:
 		w.explainEarlyFailures(s)
 	}
@@ -87,6 +90,10 @@ func (w *gap) findShortage(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 		return
 	case lifecycle.HasCondition(g, autoscaling.ConditionProviderDown):
 		held("PROVIDER_UNREACHABLE", note.ProviderDown())
+		return
+	}
+	if b := lifecycle.BarrierOf(r, g); b != nil {
+		held(b.Reason, b.Why)
 		return
 	}
 	if resumable := resumableCapacity(r, g, now, missing); resumable > 0 {

@@ -16,7 +16,7 @@ type drains map[hostKey]*autoscaling.Host
 
 func drainsOf(r fsm.Reader, group autoscaling.UID) (found drains) {
 	for h := range r.HostsOfGroup(group) {
-		if h.Drain == nil {
+		if h.Drain == nil || staysWithVolume(r, r.Group(group)) {
 			continue
 		}
 		if found == nil {
@@ -25,6 +25,13 @@ func drainsOf(r fsm.Reader, group autoscaling.UID) (found drains) {
 		found[hostKey{h.Provider, h.ID}] = h
 	}
 	return found
+}
+
+// staysWithVolume reports whether a volume holds the instance of an exclusive group.
+func staysWithVolume(r fsm.Reader, g *autoscaling.Group) bool {
+	return g.Exclusive && slices.ContainsFunc(slices.Collect(r.Instances(g.UID)), func(i *autoscaling.Instance) bool {
+		return lifecycle.VolumeHolding(r, g, i) != nil
+	})
 }
 
 // move reports whether the instance is to be replaced on another host now.

@@ -33,6 +33,7 @@ func holdRecords(d *fsm.Draft, why note.Note) {
 			if lifecycle.RaiseCondition(tx, &c, autoscaling.ConditionRestored, "HELD", why) {
 				tx.PutGroup(&c)
 			}
+			lifecycle.DoubtJobs(tx, g.UID)
 		}
 		for t := range tx.NotificationTargets("") {
 			dropDeliveries(tx, t.UID)

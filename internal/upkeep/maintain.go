@@ -203,7 +203,7 @@ func (p *Maintenance) planWorn(r fsm.Reader, g *autoscaling.Group, now autoscali
 		p.wakeAt(until)
 		return
 	}
-	least, most := g.Maintenance.Percents()
+	least, most := g.HealthyPercents()
 	if most > 100 && len(lifecycle.WarmToPreempt(r, g, now, 1)) > 0 {
 		p.wakeAt(now.Add(hostsPause)) // they give way, so that no instance has to leave first
 		return

@@ -11,7 +11,17 @@ import (
 // PortionsDue reports whether Portions has something to write.
 func PortionsDue(r fsm.Reader, group autoscaling.UID) bool {
 	c := r.Counts(group)
-	return c.ToLaunch+c.ToRemove > 0
+	return c.ToLaunch+c.ToRemove > 0 && oldestWithPortions(r, group) != nil
+}
+
+// oldestWithPortions returns the oldest activity that can launch or remove more now, or nil.
+func oldestWithPortions(r fsm.Reader, group autoscaling.UID) (oldest *autoscaling.Activity) {
+	for a := range r.RunningActivities(group) {
+		if a.ToLaunch+a.ToRemove > 0 && !lifecycle.WaitsAtBarrier(r, a) {
+			oldest = a
+		}
+	}
+	return oldest
 }
 
 // Portions returns what the group's oldest unfinished activity has still to launch or to
@@ -20,12 +30,7 @@ func PortionsDue(r fsm.Reader, group autoscaling.UID) bool {
 // writes the portions one after another and then calls Portions again, until there are none:
 // other activities may follow, and the state may have changed meanwhile.
 func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, now autoscaling.Time) (portions []func(*fsm.Tx)) {
-	var oldest *autoscaling.Activity
-	for a := range r.RunningActivities(group) {
-		if a.ToLaunch+a.ToRemove > 0 {
-			oldest = a
-		}
-	}
+	oldest := oldestWithPortions(r, group)
 	if oldest == nil {
 		return nil
 	}

@@ -70,6 +70,8 @@ func (d *refreshDecision) next() *RefreshStep {
 		return d.update(&RefreshStep{kind: stepFreeze, message: frozen})
 	case f.FrozenTime != 0:
 		return &RefreshStep{kind: stepResume, message: f.Progress}
+	case d.awaitsPreDeploy():
+		return d.update(&RefreshStep{kind: stepBlock, message: lifecycle.DescribePreDeployWait(d.r, d.g)})
 	case RefreshWakes(d.g):
 		return nil
 	case d.now < d.warmTime:
@@ -89,7 +91,8 @@ func (d *refreshDecision) next() *RefreshStep {
 
 // RefreshWakes reports whether the group has to be woken for its canary.
 func RefreshWakes(g *autoscaling.Group) bool {
-	return g.Refresh.Is(autoscaling.RefreshCanary) && g.IsAsleep() && describeFreeze(g) == ""
+	return g.Refresh.Is(autoscaling.RefreshCanary) && g.IsAsleep() && describeFreeze(g) == "" &&
+		!g.NeedsPreDeploy(g.Refresh.Target.Digest)
 }
 
 // describeFreeze returns why the refresh neither starts waves nor lets its time run; "": it does.

@@ -103,6 +103,8 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.HealthMessage())
 	case d.now < d.warmTime:
 		return note.RefreshWarmsUp(f.Warmup)
+	case g.Exclusive && d.r.Counts(g.UID).Counted == 0 && lifecycle.BarrierOf(d.r, g) != nil:
+		return lifecycle.BarrierOf(d.r, g).Why
 	case !d.steady && f.Advances() && !f.Promoted && f.Owed == 0:
 		return note.RefreshWaitsForSource(f.Source.String(), g.LastLaunchError)
 	case !d.steady:
@@ -123,6 +125,6 @@ func describeNoRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) no
 	if lifecycle.RoomInQuota(r, g) == 0 {
 		return lifecycle.DescribeInstanceQuota(r, g)
 	}
-	least, most := g.Maintenance.Percents()
+	least, most := g.HealthyPercents()
 	return cmp.Or(lifecycle.DescribeFullHosts(r, g, now), note.RefreshLacksSurge(least, most))
 }

@@ -129,6 +129,9 @@ func endHold(tx *fsm.Tx, hold *autoscaling.Hold, adopt bool, listed *Listed) err
 			tx.PutHost(&changed)
 		}
 	}
+	for g := range tx.LiveGroups() { // a backup may be older than the record of a volume
+		lifecycle.RecordRunningVolumes(tx, g)
+	}
 	tx.Emit(autoscaling.Event{Type: autoscaling.EventRestoreConfirmed, Subject: c.Name, Message: message})
 	return nil
 }

@@ -103,6 +103,9 @@ func takeRecords(tx *fsm.Tx, saved fsm.View, keys []*autoscaling.InstanceKey) {
 	for h := range saved.Hosts("") {
 		tx.PutHost(h)
 	}
+	for v := range saved.VolumeHomes() {
+		tx.PutVolumeHome(v)
+	}
 	for m := range saved.AllReleased() {
 		tx.PutReleased(m)
 	}

@@ -115,7 +115,7 @@ func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscali
 	}
 	room, _ := c.Usage.Room(&g.GroupSpec)
 	full := n <= 0 || room <= 0
-	busy := !isAtRest(r, g) || isReplacing(g) || lifecycle.CompletesWave(g)
+	busy := !isAtRest(r, g) || isReplacing(g) || lifecycle.CompletesWave(g) || lifecycle.BarrierOf(r, g) != nil
 	providerDown := lifecycle.HasCondition(g, autoscaling.ConditionProviderDown)
 	if full || busy || providerDown || lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
 		return

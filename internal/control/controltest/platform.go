@@ -59,6 +59,9 @@ func (p *Platform) HasCompute(provider string) bool {
 }
 
 // ParkModes implements lifecycle.Platform.
+// RunsJobs reports true unless the provider is called vms.
+func (p *Platform) RunsJobs(provider string) bool { return provider != "vms" }
+
 func (p *Platform) ParkModes(provider string) []autoscaling.ParkMode { return p.Parks[provider] }
 
 func (p *Platform) Pool(provider, pool string) lifecycle.PoolStatus {

@@ -99,6 +99,8 @@ func (s *Samples) LastQuery() metrics.Query {
 	return s.query
 }
 
+func (platform) RunsJobs(string) bool { return true }
+
 func (platform) ParkModes(string) []autoscaling.ParkMode {
 	return []autoscaling.ParkMode{autoscaling.ParkPaused, autoscaling.ParkStopped}
 }

@@ -1,0 +1,138 @@
+package autoscaling
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling/note"
+)
+
+// Bounds and defaults of jobs.
+const (
+	MaxUnfinishedJobs = 20 // of a group
+	DefaultJobTimeout = time.Hour
+	MaxJobTimeout     = 7 * 24 * time.Hour
+	maxCommandBytes   = 32 << 10
+)
+
+// JobSpec is a command that runs to its end in a new machine of a group's configuration.
+type JobSpec struct {
+	Command []string `cbor:"1,keyasint,omitempty" text:"verbatim"`
+	// Timeout counts from the start of the command. 0 is DefaultJobTimeout.
+	Timeout time.Duration `cbor:"2,keyasint,omitempty"`
+}
+
+// TimeoutOrDefault returns how long the command may run.
+func (s *JobSpec) TimeoutOrDefault() time.Duration { return cmp.Or(s.Timeout, DefaultJobTimeout) }
+
+// ValidateJob checks a job, which may be nil. Its fields have the prefix in errors.
+func ValidateJob(prefix string, s *JobSpec) error {
+	if s == nil {
+		return nil
+	}
+	if len(s.Command) == 0 || s.Command[0] == "" {
+		return FieldErrorf(prefix+"command", "is required")
+	}
+	return first(
+		checkArguments(prefix+"command", s.Command),
+		checkLength(prefix+"command", strings.Join(s.Command, " "), 1, maxCommandBytes),
+		checkRange(prefix+"timeout", s.Timeout, 0, MaxJobTimeout),
+	)
+}
+
+// Job makes an instance record that of a job. The record passes the states of an instance, and is IN_SERVICE while
+// the command runs, since RunningSince. The state keeps it apart from the group's instances.
+type Job struct {
+	Spec JobSpec `cbor:"1,keyasint,omitempty"`
+	// A job was started for a deploy, by the scheduled task with this id, or by this caller.
+	PreDeploy bool   `cbor:"2,keyasint,omitempty"`
+	Task      string `cbor:"3,keyasint,omitempty"`
+	Caller    string `cbor:"4,keyasint,omitempty"`
+	// Result is empty while the job is unfinished, and never changes afterwards. The machine is removed later.
+	Result   JobState  `cbor:"5,keyasint,omitempty"`
+	ExitCode *int32    `cbor:"6,keyasint,omitempty"` // nil unless the command has ended by itself
+	Reason   note.Note `cbor:"7,keyasint,omitempty"`
+	// EntryPoint is what the provider says about the program that got the command as its arguments.
+	EntryPoint note.Note `cbor:"8,keyasint,omitempty"`
+}
+
+// JobState is the state of a job.
+//
+//	PENDING ─► RUNNING ─► SUCCEEDED      from both: ─► FAILED, CANCELLED, UNKNOWN
+type JobState string
+
+// The states of a job.
+const (
+	JobPending   JobState = "PENDING"
+	JobRunning   JobState = "RUNNING"
+	JobSucceeded JobState = "SUCCEEDED"
+	JobFailed    JobState = "FAILED"
+	JobCancelled JobState = "CANCELLED"
+	JobUnknown   JobState = "UNKNOWN" // the command may have run, in part or whole
+)
+
+const jobPrefix = "j-"
+
+// JobID turns a new instance id into that of a job, whose machine is thus recognized without a record.
+func JobID(id InstanceID) InstanceID {
+	return InstanceID(jobPrefix + strings.TrimPrefix(string(id), "i-"))
+}
+
+// IsJob reports whether the id is that of a job.
+func (id InstanceID) IsJob() bool { return strings.HasPrefix(string(id), jobPrefix) }
+
+// JobResource returns the full name of a job.
+func JobResource(namespace, group string, id InstanceID) string {
+	return GroupResource(namespace, group) + "/jobs/" + string(id)
+}
+
+// JobState returns the state of a job.
+func (i *Instance) JobState() JobState {
+	if i.State == InService {
+		return cmp.Or(i.Job.Result, JobRunning)
+	}
+	return cmp.Or(i.Job.Result, JobPending)
+}
+
+// JobIsUnderWay reports whether the job's command is still to start, or its machine is not known to have stopped.
+// A job that was given up with its host is not.
+func (i *Instance) JobIsUnderWay() bool { return !i.State.Final() && !i.Stopped && !i.HostLost }
+
+// ChangeJob gives the record a changed copy of its job.
+func (i *Instance) ChangeJob(change func(*Job)) {
+	own := *i.Job
+	change(&own)
+	i.ChangeSpec(func(s *InstanceSpec) { s.Job = &own })
+}
+
+// PreDeployStatus is what a group knows of the jobs that ran before its deploys.
+type PreDeployStatus struct {
+	// Passed has the digests of the versions that need no job any more, the newest last.
+	Passed []string `cbor:"1,keyasint,omitempty"`
+	// Job is the newest job.
+	Job InstanceID `cbor:"2,keyasint,omitempty"`
+	// Failure is why the group's deploy has stopped at that job. No other one starts before the next refresh.
+	Failure note.Note `cbor:"3,keyasint,omitempty"`
+}
+
+// PreDeploy returns the job that runs before each deploy, or nil.
+func (g *GroupSpec) PreDeploy() *JobSpec {
+	if g.Rollout == nil {
+		return nil
+	}
+	return g.Rollout.PreDeploy
+}
+
+// NeedsPreDeploy reports whether nothing of the version with this digest may start before a job has succeeded.
+func (g *Group) NeedsPreDeploy(digest string) bool {
+	return g.PreDeploy() != nil && !slices.Contains(g.PreDeploys.Passed, digest)
+}
+
+func checkPreDeploy(g *GroupSpec) error {
+	if g.PreDeploy() != nil && !g.RefreshesOnChange() {
+		return FieldErrorf("rollout.pre_deploy", "needs rollout.on_change REFRESH")
+	}
+	return ValidateJob("rollout.pre_deploy.", g.PreDeploy())
+}

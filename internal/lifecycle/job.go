@@ -1,0 +1,140 @@
+package lifecycle
+
+import (
+	"cmp"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// StartJob records a job of the version, and begins its launch if there is a place for it.
+func StartJob(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, job autoscaling.Job) autoscaling.InstanceID {
+	j := autoscaling.Instance{InstanceSpec: newSpec(tx, g, v), ID: autoscaling.JobID(tx.NewInstanceID()), CreateTime: tx.Now()}
+	j.Job, j.InstanceType = &job, typesOf(v)[0].Type
+	EnterState(tx, &j, autoscaling.Initial, "")
+	emitJob(tx, &j, autoscaling.EventJobStarted)
+	PlaceJob(tx, &j)
+	return j.ID
+}
+
+// FindJobPlace returns where an INITIAL job can run, or why it has to wait. Backoffs and anti-affinity do not apply.
+func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autoscaling.Placement, note.Note) {
+	g, v := *r.Group(j.Group), r.ConfigurationVersion(j.Configuration, j.Version)
+	g.Backoffs, g.OnePerHost = nil, false
+	switch predecessor := DescribePredecessor(r, &g, j.ID); {
+	case predecessor != "":
+		return autoscaling.Placement{}, predecessor
+	case RoomInQuota(r, &g) == 0:
+		return autoscaling.Placement{}, DescribeInstanceQuota(r, &g)
+	case r.ProviderStore(j.Provider) == nil:
+		return autoscaling.Placement{}, note.ProviderDown() // its hosts are not known yet
+	}
+	p := launchPlacements(r, &g, v, now)
+	p.hosts = hostsFor(r, &g, v, now, nil)
+	zone, _, ok := p.find(p.zones, autoscaling.MaxSize)
+	if !ok {
+		return autoscaling.Placement{}, describeFullHosts(r, &g, v, now)
+	}
+	host, _ := p.hosts.Take(zone)
+	return autoscaling.Placement{Zone: zone, Host: host}, ""
+}
+
+// PlaceJob begins the launch of an INITIAL job, or records why it waits. A job never moves to another host.
+func PlaceJob(tx *fsm.Tx, j *autoscaling.Instance) {
+	c := *j
+	place, why := FindJobPlace(tx.Reader, j, tx.Now())
+	if c.StatusReason = why; why != "" {
+		PutInstance(tx, &c)
+		return
+	}
+	c.Host = place.Host
+	c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Zone = place.Zone })
+	_, c.AccessLists = newAttachments(tx.Group(j.Group), tx.ConfigurationVersion(j.Configuration, j.Version))
+	EnterState(tx, &c, autoscaling.Pending, "")
+}
+
+// JobMayHaveStarted reports whether the provider may have been asked to start the command of an unfinished job.
+func JobMayHaveStarted(j *autoscaling.Instance) bool {
+	return j.MachineRunning || j.Step == autoscaling.StepStart
+}
+
+// EndJob gives a live job its result, unless it has one, and has its machine stopped and removed.
+func EndJob(tx *fsm.Tx, j *autoscaling.Instance, result autoscaling.JobState, reason note.Note) {
+	c := *j
+	setJobResult(tx, &c, result, reason)
+	switch {
+	case IsStaying(&c):
+		EnterState(tx, &c, firstStateOfRemoval(c.State), reason)
+	case c.Stopped && c.Step == autoscaling.StepStop:
+		FinishStep(tx, &c, reason)
+	default:
+		PutInstance(tx, &c)
+	}
+}
+
+// ExitJob records that the command of a job has ended with the code.
+func ExitJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, code int32, message note.Note) {
+	j := LiveInstance(tx, group, id)
+	if j == nil || j.Stopped {
+		return
+	}
+	c := *j
+	c.MachineRunning, c.Stopped, c.RunningSince = false, true, cmp.Or(c.RunningSince, tx.Now())
+	if c.Job.Result == "" {
+		c.ChangeJob(func(job *autoscaling.Job) { job.ExitCode = &code })
+	}
+	if code == 0 {
+		EndJob(tx, &c, autoscaling.JobSucceeded, "")
+		return
+	}
+	EndJob(tx, &c, autoscaling.JobFailed, message)
+}
+
+// DoubtJobs makes the unfinished jobs of a restored group UNKNOWN. None starts any more. A command that was running
+// may go on until its timeout.
+func DoubtJobs(tx *fsm.Tx, group autoscaling.UID) {
+	for j := range tx.Jobs(group) {
+		if j.State != autoscaling.InService {
+			EndJob(tx, j, autoscaling.JobUnknown, note.JobRestored())
+			continue
+		}
+		c := *j
+		setJobResult(tx, &c, autoscaling.JobUnknown, note.JobRestored())
+		PutInstance(tx, &c)
+	}
+}
+
+// setJobResult tells the job's deploy or task, too. j is the caller's own copy.
+func setJobResult(tx *fsm.Tx, j *autoscaling.Instance, result autoscaling.JobState, reason note.Note) {
+	if j.Job.Result != "" {
+		return
+	}
+	j.ChangeJob(func(job *autoscaling.Job) { job.Result, job.Reason = result, reason })
+	emitJob(tx, j, autoscaling.EventJobEnded)
+	if j.Job.PreDeploy {
+		concludePreDeploy(tx, j)
+	}
+	if was := tx.ScheduledTask(j.Group, j.Job.Task); was != nil && was.LastJob == j.ID {
+		t := *was
+		t.JobFailure = ""
+		if result == autoscaling.JobFailed || result == autoscaling.JobUnknown {
+			t.JobFailure = describeJob(j)
+		}
+		tx.PutScheduledTask(&t)
+	}
+}
+
+func describeJob(j *autoscaling.Instance) note.Note {
+	return note.JobEntered(j.ID, string(j.JobState()), j.Job.Reason)
+}
+
+func emitJob(tx *fsm.Tx, j *autoscaling.Instance, t autoscaling.EventType) {
+	exitCode := ""
+	if j.Job.ExitCode != nil {
+		exitCode = decimal(*j.Job.ExitCode)
+	}
+	e := GroupEvent(tx.Group(j.Group), t, string(j.ID), describeJob(j))
+	e.Details = autoscaling.NewDetails("state", string(j.JobState()), "exit_code", exitCode, "task", j.Job.Task)
+	tx.Emit(e)
+}

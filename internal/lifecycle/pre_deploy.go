@@ -1,0 +1,118 @@
+package lifecycle
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// PendingPreDeploy returns the version that the group is deploying, if its preDeploy job is still to start or to end.
+func PendingPreDeploy(r fsm.Reader, g *autoscaling.Group) *autoscaling.ConfigurationVersion {
+	goesBack := g.Refresh.Governs() && !g.Refresh.Advances()
+	if g.PreDeploy() == nil || g.PreDeploys.Failure != "" || goesBack {
+		return nil
+	}
+	if v := ConfigurationOf(r, AtRefreshGoal(g)); v != nil && g.NeedsPreDeploy(v.Digest) {
+		return v
+	}
+	return nil
+}
+
+// RunningPreDeploy returns the group's preDeploy job if it is under way, whatever its version.
+func RunningPreDeploy(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
+	if r.Counts(g.UID).Jobs == 0 {
+		return nil
+	}
+	if j := r.Instance(g.UID, g.PreDeploys.Job); j != nil && j.JobIsUnderWay() {
+		return j
+	}
+	return nil
+}
+
+// DeployAwaits reports whether the preDeploy job has the version that the group is deploying.
+func DeployAwaits(r fsm.Reader, g *autoscaling.Group, j *autoscaling.Instance) bool {
+	v := PendingPreDeploy(r, g)
+	return v != nil && v.Digest == r.ConfigurationVersion(j.Configuration, j.Version).Digest
+}
+
+// DescribePreDeployWait names the job that a deploy waits for, and what delays its start.
+func DescribePreDeployWait(r fsm.Reader, g *autoscaling.Group) note.Note {
+	if j := RunningPreDeploy(r, g); j != nil {
+		return note.PreDeployAwaited(j.ID, j.StatusReason)
+	}
+	return note.PreDeployAwaited("", cmp.Or(DescribeLaunchHold(g), DescribePredecessor(r, g, "")))
+}
+
+// StartPreDeploy starts the group's preDeploy job with the version.
+func StartPreDeploy(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {
+	c := *g
+	c.PreDeploys.Job = StartJob(tx, g, v, autoscaling.Job{Spec: *g.PreDeploy(), PreDeploy: true})
+	if g.Refresh.Advances() {
+		f := *g.Refresh
+		f.PreDeployJob = c.PreDeploys.Job
+		c.Refresh = &f
+	}
+	tx.PutGroup(&c)
+}
+
+// PassPreDeploy lets versions with the digest launch without a job. g is the caller's own copy. The oldest digests
+// are forgotten, except that to which the group may roll back.
+func PassPreDeploy(g *autoscaling.Group, digest string) {
+	if slices.Contains(g.PreDeploys.Passed, digest) {
+		return
+	}
+	passed := append(slices.Clone(g.PreDeploys.Passed), digest)
+	if len(passed) > maxFirstUse {
+		oldest := slices.IndexFunc(passed, func(d string) bool { return g.Refresh == nil || d != g.Refresh.Source.Digest })
+		passed = slices.Delete(passed, oldest, oldest+1)
+	}
+	g.PreDeploys.Passed = passed
+}
+
+// concludePreDeploy lets the deploy go on, or stops it, when its job gets its result.
+func concludePreDeploy(tx *fsm.Tx, j *autoscaling.Instance) {
+	g := *tx.Group(j.Group)
+	awaited := DeployAwaits(tx.Reader, &g, j)
+	if j.Job.Result == autoscaling.JobSucceeded {
+		PassPreDeploy(&g, tx.ConfigurationVersion(j.Configuration, j.Version).Digest)
+	} else if awaited {
+		g.PreDeploys.Failure = note.PreDeployEnded(j.ID, string(j.Job.Result), j.Job.Reason)
+	}
+	if g.Refresh.Runs() {
+		f := *g.Refresh
+		f.ProgressTime = tx.Now()
+		switch {
+		case f.CancelAsked:
+			f.State, f.HoldsBack, f.Progress, f.CancelAsked = autoscaling.RefreshCancelled, true, "", false
+		case awaited:
+			f.PreDeployJob = j.ID
+			f = refreshAfterPreDeploy(tx, &g, f)
+		}
+		SetRefresh(tx, &g, f)
+	}
+	tx.PutGroup(&g)
+}
+
+// refreshAfterPreDeploy returns the refresh as it goes on from CANARY, in which it has waited for its job.
+func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.RefreshStatus) autoscaling.RefreshStatus {
+	failure := g.PreDeploys.Failure
+	hasSource := f.Source.Digest != f.Target.Digest && !g.NeedsPreDeploy(f.Source.Digest)
+	expectsGap := g.Exclusive || g.ScalesToZero()
+	nothingServes := tx.Counts(g.UID).Serving == 0
+	switch {
+	case failure != "" && hasSource && g.Rollout.AutoRollback:
+		return EnterRollback(f, failure, tx.Now())
+	case failure != "":
+		f.State, f.Cause, f.Progress, f.HoldsBack = autoscaling.RefreshFailed, failure, "", true
+	case nothingServes && !hasSource, nothingServes && !expectsGap:
+		f.State, f.Progress = autoscaling.RefreshSuccessful, note.RefreshNothingServes()
+	case f.Fast:
+		f.State, f.Promoted = autoscaling.RefreshReplacing, true
+	case g.Exclusive:
+		f.Promoted = true // the old version does not start on migrated data, unless the new one fails
+	}
+	return f
+}

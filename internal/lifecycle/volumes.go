@@ -1,0 +1,167 @@
+package lifecycle
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// VolumeHomes returns the records of the volumes that an exclusive group writes with the version, which may be nil.
+func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (homes []*autoscaling.VolumeHome) {
+	if !g.Exclusive {
+		return nil
+	}
+	for _, name := range v.WritableVolumes() {
+		if home := r.VolumeHome(v.Template.Provider, name); home != nil {
+			homes = append(homes, home)
+		}
+	}
+	return homes
+}
+
+// RecordVolumes records the host of an exclusive group's instance or job under the names of its volumes.
+func RecordVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
+	if g == nil || !g.Exclusive {
+		return
+	}
+	h := tx.Host(i.Provider, i.Host)
+	if h == nil {
+		return
+	}
+	for _, name := range tx.ConfigurationVersion(i.Configuration, i.Version).WritableVolumes() {
+		if was := tx.VolumeHome(i.Provider, name); was == nil || !IsVolumeTaken(tx.Reader, g, was) {
+			tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: i.Provider, Name: name, Host: h.ID, Store: h.Store, Group: g.UID})
+		}
+	}
+}
+
+// RecordRunningVolumes is RecordVolumes for the machines that a group has when it becomes exclusive or is restored.
+func RecordRunningVolumes(tx *fsm.Tx, g *autoscaling.Group) {
+	if !g.Exclusive {
+		return
+	}
+	for i := range tx.InstancesAndJobs(g.UID) {
+		if i.HasMachine() && !i.Stopped {
+			RecordVolumes(tx, g, i)
+		}
+	}
+}
+
+// VersionsInUse returns the versions that the group launches, is about to, or has machines of. Some may be nil.
+func VersionsInUse(r fsm.Reader, g *autoscaling.Group) []*autoscaling.ConfigurationVersion {
+	versions := []*autoscaling.ConfigurationVersion{ConfigurationOf(r, g), ConfigurationOf(r, AtRefreshGoal(g))}
+	for i := range r.InstancesAndJobs(g.UID) {
+		versions = append(versions, r.ConfigurationVersion(i.Configuration, i.Version))
+	}
+	return versions
+}
+
+// IsVolumeTaken reports whether another exclusive group still writes the volume, or will with its next launch.
+func IsVolumeTaken(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
+	owner := r.Group(home.Group)
+	if owner == nil || owner.UID == g.UID || owner.State == autoscaling.GroupDeleted {
+		return false
+	}
+	return slices.ContainsFunc(VersionsInUse(r, owner), func(v *autoscaling.ConfigurationVersion) bool {
+		return slices.Contains(VolumeHomes(r, owner, v), home)
+	})
+}
+
+// VolumeHolding returns a volume that keeps the instance on its host through any drain, or nil.
+func VolumeHolding(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.VolumeHome {
+	for _, home := range VolumeHomes(r, g, r.ConfigurationVersion(i.Configuration, i.Version)) {
+		if !home.Released && home.Host == i.Host {
+			return home
+		}
+	}
+	return nil
+}
+
+// volumePin is what the volumes of a version leave of the choice of a host. The zero value leaves all of it.
+type volumePin struct {
+	homes []*autoscaling.VolumeHome
+	taken *autoscaling.VolumeHome // by another group, so that no host is left
+}
+
+// pinOf keeps a released volume, too, as long as its host can take the launch: nobody wants to lose data for nothing.
+func pinOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (p volumePin) {
+	for _, home := range VolumeHomes(r, g, v) {
+		if IsVolumeTaken(r, g, home) {
+			p.taken = home
+		}
+		if !home.Released {
+			p.homes = append(p.homes, home)
+		}
+	}
+	for _, home := range VolumeHomes(r, g, v) {
+		if len(p.homes) == 0 && canStayWith(r, g, v, home) {
+			p.homes = append(p.homes, home)
+		}
+	}
+	return p
+}
+
+// canStayWith reports whether the volume's host can take the version once the group's instance is gone.
+func canStayWith(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, home *autoscaling.VolumeHome) bool {
+	h := r.Host(home.Provider, home.Host)
+	if h == nil || !home.IsOn(h) || !h.IsOpen() || h.IsDegraded() {
+		return false
+	}
+	all, own := r.HostUse(g.UID, h.Provider, h.ID)
+	fits := h.Allocatable().Hold(all.Plus(own, -1).Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, 1))
+	return fits && isInZones(r, g, h) && h.HasLabels(v.Template.HostSelector)
+}
+
+func isInZones(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bool {
+	return h.Zone == "" || WithZones(r, g).HasZone(h.Zone)
+}
+
+// allows reports whether a launch may go to the host. A cordon does not keep a group from its volume: where an
+// instance may stay, its successor may start.
+func (p volumePin) allows(h *autoscaling.Host) bool {
+	switch {
+	case p.taken != nil:
+		return false
+	case len(p.homes) == 0:
+		return h.IsOpen()
+	}
+	elsewhere := slices.ContainsFunc(p.homes, func(home *autoscaling.VolumeHome) bool { return !home.IsOn(h) })
+	return !elsewhere && !h.Missing && !h.IsSilent()
+}
+
+// zonesFor returns the zones in which the version can launch. With other zones than its volume's, a backoff there
+// would look like a lack of capacity.
+func zonesFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []autoscaling.Zone {
+	for _, home := range pinOf(r, g, v).homes {
+		if h := r.Host(home.Provider, home.Host); h != nil && h.Zone != "" && isInZones(r, g, h) {
+			return []autoscaling.Zone{{Name: h.Zone}}
+		}
+	}
+	return WithZones(r, g).Zones
+}
+
+// describePin returns why the volumes leave no host for the version, given that there is none; "": it has no volumes.
+func describePin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
+	p := pinOf(r, g, v)
+	switch {
+	case p.taken != nil:
+		return note.VolumeTaken(p.taken.Name)
+	case len(p.homes) == 0:
+		return ""
+	}
+	home := p.homes[0]
+	h := r.Host(home.Provider, home.Host)
+	apart := slices.ContainsFunc(p.homes, func(other *autoscaling.VolumeHome) bool { return other.Host != home.Host })
+	switch {
+	case h == nil || !home.IsOn(h):
+		return note.VolumeStays(home.Name, home.Host, note.VolumeHostChanged())
+	case apart || !isInZones(r, g, h):
+		return note.VolumeStays(home.Name, home.Host, note.VolumeHostExcluded())
+	}
+	uncordoned := *h
+	uncordoned.Cordoned = false
+	return note.VolumeStays(home.Name, home.Host, obstacleOnHost(r, &uncordoned, g, v, now))
+}

@@ -1,0 +1,87 @@
+package upkeep
+
+import (
+	"cmp"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// JobDue reports whether KeepJob has something to write about a live job, and when to check again; 0: when something
+// changes.
+func JobDue(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (bool, autoscaling.Time) {
+	if result, _ := jobEnd(r, j, now); result != "" || !followsHost(r, j) || HasLostMachine(r, j) {
+		return true, 0
+	}
+	wake := jobDeadline(j)
+	if j.State == autoscaling.Initial {
+		_, why := lifecycle.FindJobPlace(r, j, now)
+		return why == "" || why != j.StatusReason, min(wake, now.Add(hostsPause))
+	}
+	return now >= wake, wake
+}
+
+// KeepJob ends a job that must not go on, places one that waits, and lets the removal of an ended one get on.
+func KeepJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
+	j := lifecycle.LiveInstance(tx, group, id)
+	if j == nil {
+		return
+	}
+	if result, why := jobEnd(tx.Reader, j, tx.Now()); result != "" {
+		lifecycle.EndJob(tx, j, result, why)
+	} else if j.State == autoscaling.Initial {
+		lifecycle.PlaceJob(tx, j)
+	}
+	EndLostMachine(tx, group, id)
+	lifecycle.FollowHost(tx, group, id)
+	lifecycle.ExpireDeadline(tx, group, id)
+}
+
+func followsHost(r fsm.Reader, j *autoscaling.Instance) bool {
+	return lifecycle.FollowsHost(r, r.Host(j.Provider, j.Host), j)
+}
+
+// jobDeadline returns when the job's command times out, or else its present step.
+func jobDeadline(j *autoscaling.Instance) autoscaling.Time {
+	if j.State == autoscaling.InService {
+		return j.RunningSince.Add(j.Job.Spec.TimeoutOrDefault())
+	}
+	return j.Deadline
+}
+
+// jobEnd returns the result with which the service ends the job now, and why; "": it does not.
+func jobEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autoscaling.JobState, note.Note) {
+	g, h := r.Group(j.Group), cmp.Or(r.Host(j.Provider, j.Host), &autoscaling.Host{})
+	late, started := now >= jobDeadline(j), lifecycle.JobMayHaveStarted(j)
+	isUnwanted := j.Job.PreDeploy && !lifecycle.DeployAwaits(r, g, j)
+	switch {
+	case !lifecycle.IsStaying(j):
+		return "", ""
+	case h.LostSince != 0:
+		return autoscaling.JobUnknown, note.HostIsLost(h.ID)
+	case late && started && h.IsSilent():
+		return autoscaling.JobUnknown, note.HostIsSilent(h.ID)
+	case late && j.Step == autoscaling.StepStart:
+		return autoscaling.JobUnknown, note.StepTimedOut(j.Step, lifecycle.LaunchTimeout(g), j.StatusReason)
+	case late && j.State == autoscaling.InService:
+		return autoscaling.JobFailed, describeJobTimeout(j.Job)
+	case late && j.State == autoscaling.Initial:
+		return autoscaling.JobFailed, note.LaunchNotBegun(lifecycle.LaunchTimeout(g), j.StatusReason)
+	case g.State == autoscaling.GroupDeleting:
+		return autoscaling.JobCancelled, note.GroupIsDeleted()
+	case h.Drain != nil && h.Drain.Forces(now) && lifecycle.VolumeHolding(r, g, j) == nil:
+		return autoscaling.JobCancelled, note.JobDrained(h.ID)
+	case isUnwanted && !started:
+		return autoscaling.JobCancelled, note.PreDeployNotNeeded()
+	}
+	return "", ""
+}
+
+func describeJobTimeout(job *autoscaling.Job) note.Note {
+	if job.EntryPoint == "" {
+		return note.JobTimedOut(job.Spec.TimeoutOrDefault())
+	}
+	return note.JobTimedOut(job.Spec.TimeoutOrDefault(), note.JobEntryPoint(job.EntryPoint))
+}

@@ -1,0 +1,35 @@
+package upkeep
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// PreDeployDue reports whether the group's preDeploy job can start now. It starts as soon as the version is named,
+// also in a group of size 0, so that no wake has to wait for it.
+func PreDeployDue(r fsm.Reader, g *autoscaling.Group) bool {
+	if g.State != autoscaling.GroupActive || lifecycle.PendingPreDeploy(r, g) == nil {
+		return false
+	}
+	frozen := g.Refresh.Advances() && describeFreeze(g) != "" && r.Counts(g.UID).Live > 0
+	held := frozen || lifecycle.DescribeLaunchHold(g) != ""
+	return !held && lifecycle.RunningPreDeploy(r, g) == nil && lifecycle.DescribePredecessor(r, g, "") == ""
+}
+
+// StartPreDeploy starts the job if it is still due.
+func StartPreDeploy(tx *fsm.Tx, group autoscaling.UID) {
+	if g := tx.Group(group); g != nil && PreDeployDue(tx.Reader, g) {
+		lifecycle.StartPreDeploy(tx, g, lifecycle.PendingPreDeploy(tx.Reader, g))
+	}
+}
+
+// awaitsPreDeploy reports whether the refresh can do nothing before a preDeploy job has ended: its own, or that of an
+// earlier refresh. The job has its own deadlines. An exclusive group first removes its instance.
+func (t *RefreshTally) awaitsPreDeploy() bool {
+	if lifecycle.RunningPreDeploy(t.r, t.g) != nil {
+		return true
+	}
+	hasToRemove := t.g.Exclusive && t.remaining > 0
+	return !hasToRemove && lifecycle.PendingPreDeploy(t.r, t.g) != nil
+}
