@@ -3,6 +3,7 @@ package pki
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -32,9 +33,10 @@ type Certificates struct {
 type contents struct{ certificate, key, authority string }
 
 type material struct {
-	pair        tls.Certificate
-	authorities *x509.CertPool
-	end         time.Time
+	pair          tls.Certificate
+	authorities   *x509.CertPool
+	authorityFile string
+	end           time.Time
 }
 
 // Load reads the files of a node.
@@ -84,7 +86,7 @@ func (c *Certificates) parse(text contents) (*material, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s: %w", c.files.Certificate, c.files.Key, err)
 	}
-	m := &material{pair: pair, authorities: x509.NewCertPool()}
+	m := &material{pair: pair, authorities: x509.NewCertPool(), authorityFile: text.authority}
 	if !m.authorities.AppendCertsFromPEM(certs.Normalize([]byte(text.authority))) {
 		return nil, fmt.Errorf("%s has no certificate in PEM form", c.files.Authority)
 	}
@@ -109,6 +111,16 @@ func (c *Certificates) parse(text contents) (*material, error) {
 
 // End returns when the node's certificate, or an authority above it, expires.
 func (c *Certificates) End() time.Time { return c.current.Load().end }
+
+// Authorities returns the certificates of the authorities as PEM. It leaves out the rest of their file, such as a key.
+func (c *Certificates) Authorities() string {
+	var text []byte
+	found, _ := ReadCertificates([]byte(c.current.Load().authorityFile)) // parse has found some
+	for _, authority := range found {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: certificateBlock, Bytes: authority.Raw})...)
+	}
+	return string(text)
+}
 
 // Own returns the node's certificate.
 func (c *Certificates) Own() *tls.Certificate { return &c.current.Load().pair }

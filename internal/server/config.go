@@ -19,6 +19,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/backup"
 	"github.com/asctl/as/internal/oidc"
+	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/secret"
@@ -122,7 +123,7 @@ var hostPattern = regexp.MustCompile(`^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,251}[A-Za-z
 
 // httpHosts returns the names that requests to this node may have as their Host.
 func (c *Config) httpHosts() []string {
-	hosts := slices.Clone(c.HTTPHosts)
+	hosts := append(slices.Clone(c.HTTPHosts), providers.InternalName)
 	for _, address := range []string{c.HTTPAddr, c.AdvertiseHTTPAddr} {
 		if host, _, err := net.SplitHostPort(address); err == nil && host != "" {
 			hosts = append(hosts, host)

@@ -84,6 +84,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	reports := &peerReports{node: func() *cluster.Node { return n.cluster }, next: make(chan struct{})}
 	dependencies := providers.Dependencies{Logger: log, Metrics: n.registry, OpenSecret: n.keys.Open, SecretsOf: n.secretsOf}
 	dependencies.AddedHosts, dependencies.SSHKey = n.addedHosts, n.sshKey
+	dependencies.ClusterAccess, dependencies.HasLevel = n.clusterAccess, n.hasLevel
 	if n.outside, err = openProviders(config.Providers, n.webhookReach(), reports, dependencies); err != nil {
 		return nil, err
 	}

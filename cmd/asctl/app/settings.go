@@ -47,13 +47,30 @@ func (f *Flags) readSettings() {
 		if flag.Changed {
 			continue
 		}
-		value := cmp.Or(f.env(s.variable), context[s.flag], s.fallback)
+		value := cmp.Or(f.chosenEnv(s.variable, context), context[s.flag], s.fallback)
 		if list, ok := flag.Value.(pflag.SliceValue); ok {
 			_ = list.Replace(strings.Split(value, ",")) // never fails for texts
 		} else {
 			_ = flag.Value.Set(value)
 		}
 	}
+}
+
+// chosenEnv returns a variable, unless the docker provider has set it and the user has chosen another address.
+func (f *Flags) chosenEnv(variable string, context contexts.Context) string {
+	value, provided := f.env(variable), f.env("AS_DEFAULT_ADDR")
+	switch {
+	case provided == "":
+	case variable == "AS_ADDR" && value == provided && context["addr"] != "":
+		return ""
+	case variable == "AS_CACERT" && value == "/.as/ca.pem":
+		addresses, _ := f.registered.GetStringSlice("addr") // the first of settings
+		isOther := func(address string) bool { return !slices.Contains(strings.Split(provided, ","), address) }
+		if slices.ContainsFunc(addresses, isOther) {
+			return ""
+		}
+	}
+	return value
 }
 
 // context returns the context that is named by --context, AS_CONTEXT or the file itself. It may be nil.

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/providers"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -177,7 +178,7 @@ func (n *node) hasFiles(files map[string][]byte) bool {
 
 // namesOf returns what callers may reach a node by. The names of its certificate stay, since others may use them.
 func (u *up) namesOf(n *node) []string {
-	names := []string{n.address.String(), n.name()}
+	names := []string{n.address.String(), n.name(), providers.InternalName}
 	if chain, err := pki.ReadCertificates([]byte(n.facts["node.pem"])); err == nil {
 		names = append(names, chain[0].DNSNames...)
 		for _, ip := range chain[0].IPAddresses {
@@ -207,5 +208,5 @@ func (n *node) certificateIsDue() bool {
 		return true
 	}
 	uncovered := func(name string) bool { return chain[0].VerifyHostname(name) != nil }
-	return inLastThird(chain[0]) || uncovered(n.address.String()) || uncovered(n.name())
+	return inLastThird(chain[0]) || uncovered(n.address.String()) || uncovered(n.name()) || uncovered(providers.InternalName)
 }

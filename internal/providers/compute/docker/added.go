@@ -74,6 +74,7 @@ func (a *addedEngines) current() map[string]*engine {
 // open returns an engine without connecting to it.
 func (a *addedEngines) open(h providers.Host, isWanted func() bool) *engine {
 	e, err := newEngine(h.ID, Host{Zone: h.Zone, Endpoint: tunnelEndpoint, Address: h.Added.Address}, a.settings)
+	e.node = a.Dependencies
 	e.added, e.tunnel = true, &sshtunnel.Tunnel{Host: h.Added, Key: a.SSHKey, IsWanted: isWanted}
 	if err := cmp.Or(err, e.renewClient()); err != nil {
 		panic("docker: a client with constant options: " + err.Error())

@@ -41,7 +41,7 @@ func (e *engine) checkDisk(ctx context.Context) error {
 func (e *engine) importCheckImage(ctx context.Context) error {
 	var packed bytes.Buffer // small, so that it is sent before the engine fails and closes the connection
 	w := gzip.NewWriter(&packed)
-	_, _ = w.Write(fileArchive("check/data", strings.Repeat("x", checkBytes))) // memory does not fail
+	_, _ = w.Write(fileArchive(ownFile("data", strings.Repeat("x", checkBytes)))) // memory does not fail
 	_ = w.Close()
 	source := client.ImageImportSource{Source: &packed, SourceName: "-"}
 	response, err := e.client().ImageImport(ctx, source, checkImage, client.ImageImportOptions{})

@@ -23,6 +23,7 @@ import (
 // engine is one container engine. Nothing that it remembers is needed: all can be read again.
 type engine struct {
 	connection
+	node    providers.Dependencies
 	host    string
 	zone    string
 	added   bool       // the host is in the replicated state, not in the settings

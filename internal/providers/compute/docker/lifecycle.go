@@ -52,6 +52,9 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 	}
 	pulled := false
 	options := createOptions(fence, spec, e.network)
+	if err := e.addCluster(ctx, options, spec); err != nil {
+		return err
+	}
 	if spec.Endpoints {
 		if err := e.publish(ctx, options); err != nil {
 			return err

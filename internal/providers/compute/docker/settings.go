@@ -144,7 +144,7 @@ func (s *Settings) Open(d providers.Dependencies) (providers.Compute, error) {
 		if err != nil {
 			return nil, fmt.Errorf("hosts.%s: %w", id, err)
 		}
-		p.engines[id] = e
+		e.node, p.engines[id] = d, e
 	}
 	return p, nil
 }

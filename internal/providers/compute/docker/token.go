@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"bytes"
 	"context"
-	"path"
 	"slices"
 	"strconv"
 
@@ -29,7 +28,11 @@ func (e *engine) giveFiles(ctx context.Context, c *container.InspectResponse, sp
 	if err := e.tellWarm(ctx, c, spec.Instance, true); err != nil || spec.Token == "" {
 		return err
 	}
-	return e.giveFile(ctx, c, spec.Instance, tokenFile, spec.Token)
+	files := []file{ownDirectory, ownFile(tokenFile, spec.Token)}
+	if authority := e.cluster().authority; authority != "" {
+		files = append(files, ownFile(authorityFile, authority))
+	}
+	return e.copyFiles(ctx, c, spec.Instance, files...)
 }
 
 // tellWarm writes warmFile if the container has one. Call it while the program does not run.
@@ -37,30 +40,40 @@ func (e *engine) tellWarm(ctx context.Context, c *container.InspectResponse, ins
 	if !slices.Contains(c.Config.Env, envWarm+"=/"+warmFile) {
 		return nil
 	}
-	return e.giveFile(ctx, c, instance, warmFile, strconv.FormatBool(warm))
+	return e.copyFiles(ctx, c, instance, ownDirectory, ownFile(warmFile, strconv.FormatBool(warm)))
 }
 
-func (e *engine) giveFile(ctx context.Context, c *container.InspectResponse, instance, file, line string) error {
+func (e *engine) copyFiles(ctx context.Context, c *container.InspectResponse, instance string, files ...file) error {
 	return e.changes.Do(ctx, e.host, func() error {
 		_, err := e.client().CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{
-			DestinationPath: "/", Content: bytes.NewReader(fileArchive(file, line)),
+			DestinationPath: "/", Content: bytes.NewReader(fileArchive(files...)),
 		})
 		if err != nil {
-			return e.failed(err, "give %s its %s file", instance, path.Base(file))
+			return e.failed(err, "give %s its files", instance)
 		}
 		return nil
 	})
 }
 
-// fileArchive returns a tar archive with the file.
-func fileArchive(file, line string) []byte {
+// file is an entry of an archive.
+type file struct {
+	tar.Header
+	content string
+}
+
+var ownDirectory = file{Header: tar.Header{Typeflag: tar.TypeDir, Name: ".as/", Mode: 0o755}}
+
+func ownFile(name, line string) file { return file{tar.Header{Name: name, Mode: 0o444}, line + "\n"} }
+
+// fileArchive returns a tar archive with the files.
+func fileArchive(files ...file) []byte {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
-	content := []byte(line + "\n")
-	// Memory does not fail.
-	_ = w.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: path.Dir(file) + "/", Mode: 0o755})
-	_ = w.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: file, Mode: 0o444, Size: int64(len(content))})
-	_, _ = w.Write(content)
+	for _, f := range files { // memory does not fail
+		f.Size = int64(len(f.content))
+		_ = w.WriteHeader(&f.Header)
+		_, _ = w.Write([]byte(f.content))
+	}
 	_ = w.Close()
 	return archive.Bytes()
 }
