@@ -66,6 +66,18 @@ func (s *Service) callerCame(h hello) {
 	}
 }
 
+// callerStays considers a connection's hello again, which a node does not repeat. Since then the node may have ceased
+// to be a peer, or the end of its earlier connection may have removed it from the callers.
+func (s *Service) callerStays(h hello) {
+	s.mu.Lock()
+	c, known := s.callers[h.Record.ID]
+	s.mu.Unlock()
+	superseded := known && c.boot != h.Boot
+	if h.Record.ID != "" && !superseded {
+		s.callerCame(h)
+	}
+}
+
 func (s *Service) callerLeft(h hello) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -57,6 +57,7 @@ func (s *Service) answerAll(ctx context.Context, conn net.Conn, other string) {
 				s.callerCame(from)
 			}
 		case req.Ping != nil:
+			s.callerStays(from)
 			s.receive(from, req.Ping)
 			state := s.cfg.State()
 			res.Pong = &state
