@@ -32,6 +32,9 @@ func startForgetful(t *testing.T, but ...int) forgetful {
 	}
 	w := forgetful{t, c}
 	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(c.Describe())
+		}
 		c.Stop()
 		for _, n := range c.Nodes {
 			if b, err := os.ReadFile(n.LogFile()); err == nil && t.Failed() {

@@ -33,7 +33,12 @@ func TestFloodsOfUnfinishedRequestsAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := c.Nodes[0]
-	t.Cleanup(n.Kill)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(c.Describe())
+		}
+		n.Kill()
+	})
 	restart(t, n)
 	honest := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{
 		DisableKeepAlives: true, DialContext: (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP("127.0.0.9")}}).DialContext,

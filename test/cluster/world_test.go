@@ -141,6 +141,7 @@ func (w *world) restart() {
 // cleanUp ends everything that the test started, each process by its id, and
 // keeps the logs of a failed test.
 func (w *world) cleanUp() {
+	beforeKill := w.Describe()
 	if w.feed != nil {
 		w.feed.stop()
 	}
@@ -162,6 +163,7 @@ func (w *world) cleanUp() {
 		}
 	}
 	if w.Failed() {
+		w.Log(beforeKill)
 		w.keepLogs()
 	}
 }

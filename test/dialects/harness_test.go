@@ -126,6 +126,7 @@ func start(t *testing.T) *world {
 }
 
 func (w *world) cleanUp() {
+	beforeKill := w.Describe()
 	for _, n := range w.Nodes {
 		n.Kill()
 	}
@@ -138,6 +139,7 @@ func (w *world) cleanUp() {
 	if !w.Failed() {
 		return
 	}
+	w.Log(beforeKill)
 	if dir, err := os.MkdirTemp("", "as-failed-"); err == nil {
 		for _, n := range w.Nodes {
 			text, _ := os.ReadFile(n.LogFile())
