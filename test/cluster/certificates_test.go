@@ -55,7 +55,7 @@ func (w *world) callOverNewConnections() (end func()) {
 		wait.Go(func() {
 			for calls := 0; calls == 0 || !done.Load(); calls++ {
 				time.Sleep(10 * time.Millisecond)
-				if err := n.Get(w.Context(), "/v1/cluster", nil); err != nil {
+				if err := n.GetWithin(w.Context(), patience, "/v1/cluster", nil); err != nil {
 					w.Errorf("call %d of %s while certificates are replaced: %v", calls, n.ID, err)
 				}
 			}

@@ -89,10 +89,12 @@ func TestDjangoIsDeployedAndRolledBack(t *testing.T) {
 	run("hangs", steady, func(s *site) {
 		defer s.startLoad()()
 		s.deploy(9090, "VERSION: v2, HANG: forever", 1, "ROLLED_BACK", "requests to new instances")
+		s.awaitRemovals()
 		s.wantServed("200 v1")
 	})
 	run("wrong-database", steady, func(s *site) {
 		s.deploy(8080, "VERSION: v2, DB_NAME: missing", 1, "ROLLED_BACK", "500")
+		s.awaitRemovals()
 		s.wantServed("200 v1")
 	})
 	run("outage", failing, (*site).deployThroughOutage)
@@ -223,6 +225,14 @@ func (s *site) get(ctx context.Context) string {
 		return fmt.Sprint(response.StatusCode)
 	}
 	return "200 " + string(body)
+}
+
+// awaitRemovals waits for a failed canary, which may still be leaving the pool when the rollback ends.
+func (s *site) awaitRemovals() {
+	s.await("the removed instances are gone", func() bool {
+		out, code := s.world.asctl("instance", "list", s.group)
+		return code == 0 && !strings.Contains(out, "TERMINATING")
+	})
 }
 
 func (s *site) wantServed(want string) {

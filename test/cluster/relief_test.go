@@ -35,6 +35,13 @@ func TestALeaderThatCannotWorkHandsOver(t *testing.T) {
 			return nil
 		})
 	}
+	transfer := func(id string) { // is refused if the node takes over a second to catch up
+		t.Helper()
+		w.eventually(id+" takes over", func() error {
+			out, code := w.asctl("cluster", "transfer-leadership", id)
+			return errorIf(code != 0, out)
+		})
+	}
 	handsOver := func(id string) {
 		t.Helper()
 		w.eventually(id+" hands over", func() error {
@@ -47,7 +54,7 @@ func TestALeaderThatCannotWorkHandsOver(t *testing.T) {
 	set := []string{"secret", "set", "db", "--from-file", w.file("value", "password")}
 
 	// A key that only the leader has seals nothing, even if it is its first.
-	w.expectDone("cluster", "transfer-leadership", "n2")
+	transfer("n2")
 	w.expectDone(set...)
 	sealedBy, _ := w.asctl("secret", "get", "db", "--jq", ".keyId")
 	setKeys("n2", "only on n2 "+key+key)
@@ -59,10 +66,10 @@ func TestALeaderThatCannotWorkHandsOver(t *testing.T) {
 	handsOver("n2")
 
 	// n1 lacks the provider of a group.
-	w.expectDone("cluster", "transfer-leadership", "n3")
+	transfer("n3")
 	w.expectDone("configuration", "create", "web", "--provider", "sim")
 	w.expectDone("group", "create", "web", "--min", "0", "--max", "1", "--configuration", "web")
-	w.expectDone("cluster", "transfer-leadership", "n1")
+	transfer("n1")
 	handsOver("n1")
 
 	setKeys("n1", "another "+key)

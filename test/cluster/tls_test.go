@@ -75,9 +75,13 @@ func TestAClusterWithCertificates(t *testing.T) {
 		}
 	}
 	w.expectDone("cluster", "status", "--addr", leader.GRPC, "--tls-server-name", leader.ID+".node.main.as")
-	if out, code := w.asctl("cluster", "status", "--tls-server-name", "other", "--timeout", "300ms"); code == 0 || !strings.Contains(out, "not other") {
-		t.Errorf("a server without the expected name: exit code %d: %s", code, out)
-	}
+	w.eventually("a handshake ends in time, and asctl names the mismatch", func() error {
+		out, code := w.asctl("cluster", "status", "--tls-server-name", "other", "--timeout", "300ms")
+		if code == 0 {
+			t.Fatalf("a server without the expected name is accepted: %s", out)
+		}
+		return errorIf(!strings.Contains(out, "not other"), out)
+	})
 	w.keepsSecrets(dir, firstSecret)
 	w.replaceCertificates(dir, config)
 
