@@ -28,6 +28,8 @@ func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 		}
 	case i.State != autoscaling.Pending || i.Origin == autoscaling.OriginAttached:
 		return nil
+	case m.State == providers.MachineCreated && getsFiles(v, i):
+		return nil // Ensure writes them after the creation, so only its result ends the step
 	}
 	made, runs := i.Step == autoscaling.StepCreate, i.Step == autoscaling.StepStart && m.State == providers.MachineRunning
 	if !made && (!runs || i.MachineRunning && len(m.Addresses) == 0) {
@@ -39,6 +41,12 @@ func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 		return func(tx *fsm.Tx) { reports.RecordMachineCreated(tx, r) }
 	}
 	return func(tx *fsm.Tx) { reports.RecordMachineRunning(tx, r) }
+}
+
+func getsFiles(r fsm.Reader, i *autoscaling.Instance) bool {
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	isConfigured := v != nil && len(v.Template.Files) > 0
+	return isConfigured || i.TokenKey != 0 || i.Warm
 }
 
 // ended reports whether the machine never runs again. A parked machine counts as stopped unless the service has parked
