@@ -7,16 +7,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
+
+	"github.com/asctl/as/internal/autoscaling/text"
 )
 
 // MaxFilesSize is how many bytes of content the files of a template may have in all.
-const MaxFilesSize = 256 << 10
+const MaxFilesSize = text.MaxFile
 
 // File is a file that a machine has before it starts. The JSON names are part of digests.
 type File struct {
 	Path    string `cbor:"1,keyasint,omitempty" level:"3" json:"path"`
-	Content string `cbor:"2,keyasint,omitempty" level:"3" json:"content,omitempty" text:"verbatim"`
+	Content string `cbor:"2,keyasint,omitempty" level:"3" json:"content,omitempty" text:"file"`
 	Secret  string `cbor:"3,keyasint,omitempty" level:"3" json:"secret,omitempty"` // its id, in the place of Content
 	Mode    string `cbor:"4,keyasint,omitempty" level:"3" json:"mode,omitempty"`   // in octal, as it was given
 }
@@ -94,8 +95,6 @@ func checkFile(at string, f File) error {
 		return FieldErrorf(at+".path", "%q must be absolute, such as /etc/app.conf", f.Path)
 	case strings.HasSuffix(f.Path, "/"):
 		return FieldErrorf(at+".path", "%q must name a file, not a directory", f.Path)
-	case strings.ContainsFunc(f.Path, unicode.IsControl):
-		return FieldErrorf(at+".path", "%q must not contain control characters", f.Path)
 	case path.Clean(f.Path) != f.Path:
 		return FieldErrorf(at+".path", "%q must be written as %s", f.Path, path.Clean(f.Path))
 	case f.Mode != "" && !fileMode.MatchString(f.Mode):

@@ -31,6 +31,8 @@ func badTexts(record any) []string {
 			switch {
 			case tag == "verbatim", strings.HasSuffix(path, "[metadata]"):
 				check = text.CheckVerbatim
+			case tag == "file":
+				check = text.CheckFile
 			case tag == "lines":
 				check = text.CheckLines
 			}

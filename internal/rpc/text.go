@@ -32,6 +32,8 @@ var multiline = map[protoreflect.FullName]bool{
 	"autoscaling.v1.LifecycleHook.dialect_fields": true,
 }
 
+const fileContent = "autoscaling.v1.File.content"
+
 // isVerbatim reports whether a field is for the user's own programs, and reaches them byte for byte.
 func isVerbatim(f protoreflect.FieldDescriptor) bool {
 	return multiline[f.FullName()] && f.Name() != "query" || f.Name() == "labels" && f.ContainingMessage().Name() != "Host"
@@ -62,6 +64,8 @@ func (r textRules) checkText(f protoreflect.FieldDescriptor, s string) error {
 	switch {
 	case text.Plain(s) && len(s) <= text.MaxLine:
 		return nil
+	case f.FullName() == fileContent:
+		return text.CheckFile(s)
 	case r.verbatim && isVerbatim(f):
 		return text.CheckVerbatim(s)
 	case multiline[f.FullName()]:

@@ -67,7 +67,8 @@ func TestEveryStringOfEveryRequestIsChecked(t *testing.T) {
 			eachStringField(request.ProtoReflect().Type(), s, 6, func(path string, f protoreflect.FieldDescriptor, m protoreflect.Message) {
 				seen[f.FullName()] = true
 				err := checkTexts(m.Interface(), level2)
-				if multiline[f.FullName()] && text.CheckLines(s) == nil || isVerbatim(f) && text.CheckVerbatim(s) == nil {
+				isFile := f.FullName() == fileContent && text.CheckFile(s) == nil
+				if isFile || multiline[f.FullName()] && text.CheckLines(s) == nil || isVerbatim(f) && text.CheckVerbatim(s) == nil {
 					if err != nil {
 						t.Errorf("%s %s: %q is refused: %v", m.Descriptor().Name(), path, s, err)
 					}

@@ -16,6 +16,7 @@
 package text
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -27,6 +28,7 @@ import (
 const (
 	MaxLine  = 4 << 10
 	MaxLines = 64 << 10
+	MaxFile  = 256 << 10
 )
 
 // Plain reports whether s consists of printable ASCII characters only. It is
@@ -85,6 +87,25 @@ func CheckVerbatim(s string) error {
 // Verbatim returns s if it can be kept byte for byte, and Lines(s) otherwise.
 func Verbatim(s string) string {
 	if CheckVerbatim(s) == nil {
+		return s
+	}
+	return Lines(s)
+}
+
+// CheckFile is CheckVerbatim for the content of a file, which may be longer.
+func CheckFile(s string) error {
+	switch {
+	case len(s) > MaxFile:
+		return check(s, true, MaxFile)
+	case !utf8.ValidString(s), strings.Contains(s, "\x00"):
+		return errors.New("must be text in UTF-8 without NUL: put binary files into the image")
+	}
+	return nil
+}
+
+// File is Verbatim for the content of a file.
+func File(s string) string {
+	if CheckFile(s) == nil {
 		return s
 	}
 	return Lines(s)

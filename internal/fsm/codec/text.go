@@ -142,6 +142,8 @@ func repairOf(tag string) func(string) string {
 	switch tag {
 	case "lines":
 		return text.Lines
+	case "file":
+		return text.File
 	case "verbatim":
 		return text.Verbatim
 	}

@@ -143,6 +143,7 @@ func TestTemplatesComeBackAsTheyWere(t *testing.T) {
 			Provider: "sim", InstanceTypes: []autoscaling.InstanceType{{Type: "big", Weight: 4}, {Type: "small", Weight: 1}},
 			Image: "i", Command: []string{"c"}, Args: []string{"a"}, Env: map[string]string{"K": "v"},
 			CPUMillis: 1, MemoryMiB: 2, BandwidthMbps: 3, Disks: []autoscaling.Disk{{SizeGiB: 4, Type: "ssd"}}, Ports: []int32{80, 81},
+			Files:     []autoscaling.File{{Path: "/a", Content: "c", Secret: "s", Mode: "0400"}},
 			SecretEnv: map[string]string{"S": "s"}, ImagePullSecret: "r", HostSelector: map[string]string{"disk": "ssd"},
 			UserData: "u", Labels: labels, StopTimeout: 7 * time.Second, ProviderConfig: []byte(`{"a":{"b":[1,true,null]},"z":"y"}`),
 		},
