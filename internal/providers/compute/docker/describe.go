@@ -31,7 +31,7 @@ func (e *engine) describe(c *container.InspectResponse, owner entry) providers.M
 	} else if m.State == providers.MachineStopped {
 		m.Message = whyEnded(c)
 	} else if m.State == providers.MachineRunning {
-		m.Check, m.Message = checkOf(c)
+		m.Check, m.Message = e.checkOf(c)
 		if m.Check == providers.CheckStarting && owner.park != "" && passedBeforePause(c) {
 			m.Check = providers.CheckPassing
 		}

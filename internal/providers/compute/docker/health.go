@@ -14,7 +14,7 @@ import (
 const defaultRetries = 3
 
 // checkOf returns the health of a container that counts as running and, if it is failing, the reason.
-func checkOf(c *container.InspectResponse) (providers.MachineCheck, string) {
+func (e *engine) checkOf(c *container.InspectResponse) (providers.MachineCheck, string) {
 	health := c.State.Health
 	switch {
 	case c.State.Status == container.StatePaused:
@@ -39,7 +39,7 @@ func checkOf(c *container.InspectResponse) (providers.MachineCheck, string) {
 	if last.ExitCode > 0 { // else it could not run, or timed out
 		why += fmt.Sprintf(": exit status %d", last.ExitCode)
 	}
-	return providers.CheckFailing, why + lastOutput(maskOf(c).Apply(last.Output))
+	return providers.CheckFailing, why + lastOutput(e.maskOf(c).Apply(last.Output))
 }
 
 // listedCheck returns the health of a container that is listed as running. Before Docker 29, a listing has it only in

@@ -52,7 +52,7 @@ func (e *engine) keepOutput(ctx context.Context, instance string, c *container.I
 	if len(end.lines) == 0 {
 		return
 	}
-	mask := maskOf(c) // the copy outlives the container
+	mask := e.maskOf(c) // the copy outlives the container
 	for n := range end.lines {
 		end.lines[n].Text = mask.Apply(end.lines[n].Text)
 	}

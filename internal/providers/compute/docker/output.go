@@ -140,7 +140,7 @@ func (e *engine) lastWords(ctx context.Context, c *container.InspectResponse) st
 		defer e.mu.Unlock()
 		e.logsHung = time.Now()
 	}
-	return lastOutput(maskOf(c).Apply(end.text(-1, time.Time{})))
+	return lastOutput(e.maskOf(c).Apply(end.text(-1, time.Time{})))
 }
 
 // lastOutput returns the last line of the text as an addition to a reason, or "".

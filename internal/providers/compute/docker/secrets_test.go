@@ -18,7 +18,7 @@ func TestASecretIsOnlyInTheVariablesOfItsContainer(t *testing.T) {
 	if !slices.Contains(config.Env, "PASSWORD=correct=horse") || strings.Contains(fmt.Sprint(config.Labels), "horse") {
 		t.Errorf("variables %v, labels %v", config.Env, config.Labels)
 	}
-	_, why := checkOf(&container.InspectResponse{Config: config, State: &container.State{Health: &container.Health{
+	_, why := new(engine).checkOf(&container.InspectResponse{Config: config, State: &container.State{Health: &container.Health{
 		Status: container.Unhealthy, FailingStreak: defaultRetries, Log: []*container.HealthcheckResult{{Output: "shopkeeper:correct=horse"}},
 	}}})
 	if !strings.Contains(why, `"shopkeeper:***"`) {

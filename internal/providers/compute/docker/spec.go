@@ -3,6 +3,7 @@ package docker
 import (
 	"cmp"
 	"maps"
+	"net"
 	"path"
 	"regexp"
 	"slices"
@@ -21,7 +22,9 @@ import (
 
 // UsedFields implements providers.FieldUser.
 func (p *Provider) UsedFields() []string {
-	return []string{"image", "image_pull_secret", "command", "args", "env", "cpu_millis", "memory_mib", "ports", "user_data"}
+	return []string{
+		"image", "image_pull_secret", "command", "args", "env", "cpu_millis", "memory_mib", "ports", "user_data", "files",
+	}
 }
 
 // The engine refuses lower limits.
@@ -45,6 +48,10 @@ type extras struct {
 	User    string   `json:"user"`    // instead of the image's
 	// Healthcheck false turns the image's HEALTHCHECK off.
 	Healthcheck *bool `json:"healthcheck"`
+
+	Init       *bool    `json:"init"`       // the engine's init is process 1
+	ShmSizeMiB *int32   `json:"shmSizeMib"` // of /dev/shm
+	ExtraHosts []string `json:"extraHosts"` // NAME:ADDRESS, for /etc/hosts
 }
 
 // ValidateSpec checks what can be checked without the engines.
@@ -85,6 +92,28 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 			return providers.NeedsUpgrade("a volume with :rw")
 		}
 	}
+	return cmp.Or(p.checkRuntimeKeys(x), checkFilePaths(spec, path.Clean))
+}
+
+var hostName = regexp.MustCompile(`^[a-zA-Z0-9_][a-zA-Z0-9_.-]*$`)
+
+// checkRuntimeKeys checks init, shmSizeMib and extraHosts, which nodes below state level 3 do not know.
+func (p *Provider) checkRuntimeKeys(x extras) error {
+	isSet := x.Init != nil || x.ShmSizeMiB != nil || x.ExtraHosts != nil
+	if isSet && p.added.HasLevel != nil && !p.added.HasLevel(3) {
+		return invalid("provider_config: init, shmSizeMib and extraHosts need state level 3: " +
+			"run `asctl cluster finalize-upgrade`")
+	}
+	if x.ShmSizeMiB != nil && *x.ShmSizeMiB < 1 {
+		return invalid("provider_config: shmSizeMib %d must be at least 1", *x.ShmSizeMiB)
+	}
+	for _, entry := range x.ExtraHosts {
+		name, address, _ := strings.Cut(entry, ":")
+		isAddress := net.ParseIP(address) != nil || address == "host-gateway"
+		if !isAddress || !hostName.MatchString(name) {
+			return invalid("provider_config: extraHosts: %q must be NAME:IP or NAME:host-gateway", entry)
+		}
+	}
 	return nil
 }
 
@@ -93,7 +122,7 @@ func invalid(format string, args ...any) error {
 }
 
 func extrasOf(spec providers.MachineSpec) (x extras, err error) {
-	return x, spec.DecodeConfig(&x, "docker", "network, volumes, user and healthcheck")
+	return x, spec.DecodeConfig(&x, "docker", "network, volumes, user, healthcheck, init, shmSizeMib and extraHosts")
 }
 
 var volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]+$`)
@@ -136,6 +165,7 @@ func createOptions(fence providers.Fence, spec providers.MachineSpec, home strin
 		instance: spec.Instance, cluster: fence.Cluster, incarnation: fence.Incarnation, epoch: fence.Epoch,
 	}.labels())
 	config.Labels[labelGroup], config.Labels[labelPull] = spec.Group, pullKey(spec)
+	config.Labels[labelSecretFiles] = sealedFiles(spec)
 	if len(spec.Secrets) > 0 {
 		config.Labels[labelSecrets] = strings.Join(slices.Sorted(maps.Keys(spec.Secrets)), ",")
 	}
@@ -155,6 +185,10 @@ func createOptions(fence providers.Fence, spec providers.MachineSpec, home strin
 		NetworkMode: container.NetworkMode(cmp.Or(x.Network, home)),
 		// The same limit for memory and swap together leaves no swap.
 		Resources: container.Resources{NanoCPUs: int64(spec.CPUMillis) * 1e6, Memory: memory, MemorySwap: memory},
+		Init:      x.Init, ExtraHosts: x.ExtraHosts,
+	}
+	if x.ShmSizeMiB != nil {
+		host.ShmSize = int64(*x.ShmSizeMiB) << 20
 	}
 	for _, volume := range x.Volumes {
 		m, _ := mountOf(volume)

@@ -25,6 +25,9 @@ func (e *engine) giveFiles(ctx context.Context, c *container.InspectResponse, sp
 	if c.State.Status != container.StateCreated {
 		return nil
 	}
+	if err := e.giveSpecFiles(ctx, c, spec); err != nil {
+		return err
+	}
 	if err := e.tellWarm(ctx, c, spec.Instance, true); err != nil || spec.Token == "" {
 		return err
 	}
