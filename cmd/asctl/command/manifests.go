@@ -1,8 +1,6 @@
 package command
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -55,6 +53,7 @@ func loadManifests(c *call, files []string) ([]*manifest.Document, error) {
 	}
 	var documents []*manifest.Document
 	var problems manifest.Problems
+	var parsed []*manifestFile
 	for _, name := range files {
 		paths, err := manifestFiles(c, name)
 		if err != nil {
@@ -65,12 +64,12 @@ func loadManifests(c *call, files []string) ([]*manifest.Document, error) {
 			if err != nil {
 				return nil, err
 			}
-			found, err := manifest.Parse(cmp.Or(strings.TrimPrefix(path, "-"), "stdin"), content, manifestKinds)
-			var wrong manifest.Problems
-			if errors.As(err, &wrong) {
-				problems = append(problems, wrong...)
-			}
-			documents = append(documents, found...)
+			parsed = append(parsed, parseManifest(c, path, content))
+		}
+	}
+	for _, m := range parsed {
+		if slices.Contains(files, m.path) || !m.isSource(parsed) {
+			documents, problems = append(documents, m.documents...), append(problems, m.problems...)
 		}
 	}
 	problems = append(problems, setNamespaces(c, documents)...)

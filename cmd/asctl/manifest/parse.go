@@ -12,7 +12,12 @@ import (
 
 // Parse reads all documents of a file. The error is of type Problems and has all mistakes.
 func Parse(name string, content []byte, kinds []Kind) ([]*Document, error) {
-	f := &file{name: name, places: map[[2]int]bool{}}
+	return ParseWith(name, content, kinds, nil)
+}
+
+// ParseWith is Parse for a manifest that may take the content of files from others.
+func ParseWith(name string, content []byte, kinds []Kind, read ReadFrom) ([]*Document, error) {
+	f := &file{name: name, readFrom: read, places: map[[2]int]bool{}}
 	if !f.load(content) {
 		return nil, f.problems
 	}

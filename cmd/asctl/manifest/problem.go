@@ -71,6 +71,7 @@ const (
 // file collects the problems of one file.
 type file struct {
 	name, text string
+	readFrom   ReadFrom // nil: from is refused
 	problems   Problems
 	places     map[[2]int]bool // of the problems
 	found      int             // counts problems, including those that are not kept

@@ -67,6 +67,9 @@ func messageSchema(m protoreflect.MessageDescriptor, prefix string) object {
 			all = append(all, present)
 		}
 	}
+	if m.FullName() == fileType {
+		properties["from"] = typed("string")
+	}
 	schema := object{"type": "object", "properties": properties, "patternProperties": patterns, "additionalProperties": false}
 	if all != nil {
 		schema["allOf"] = all

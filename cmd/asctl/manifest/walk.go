@@ -159,6 +159,9 @@ func (w walker) value(
 		if wellKnown(as.Message()) { // {seconds: 30}
 			prefix = "-"
 		}
+		if messageType(as) == fileType {
+			node = w.withContent(node)
+		}
 		w.message(zero.Message(), node, prefix)
 		return zero, true
 	case node.Kind != yaml.ScalarNode:
