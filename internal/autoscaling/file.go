@@ -1,6 +1,7 @@
 package autoscaling
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"regexp"
@@ -10,9 +11,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling/text"
 )
-
-// MaxFilesSize is how many bytes of content the files of a template may have in all.
-const MaxFilesSize = text.MaxFile
 
 // File is a file that a machine has before it starts. The JSON names are part of digests.
 type File struct {
@@ -24,17 +22,12 @@ type File struct {
 
 // Permissions returns the mode of a valid file.
 func (f File) Permissions() int64 {
-	if mode, err := strconv.ParseInt(f.Mode, 8, 64); err == nil {
-		return mode
-	}
-	return 0o444
+	mode, _ := strconv.ParseInt(cmp.Or(f.Mode, "0444"), 8, 64)
+	return mode
 }
 
 // Secrets returns the ids of the secrets that a machine gets, by variable or by the absolute path of a file.
 func (t *Template) Secrets() map[string]string {
-	if len(t.Files) == 0 {
-		return t.SecretEnv
-	}
 	ids := map[string]string{}
 	maps.Copy(ids, t.SecretEnv)
 	for _, f := range t.Files {
@@ -43,14 +36,6 @@ func (t *Template) Secrets() map[string]string {
 		}
 	}
 	return ids
-}
-
-// SecretField returns the field that a key of Template.Secrets comes from.
-func SecretField(key string) string {
-	if path.IsAbs(key) {
-		return "files"
-	}
-	return "secret_env"
 }
 
 // PathsOverlap reports whether two clean paths are equal, or one is below the other.
@@ -78,7 +63,7 @@ func checkFiles(files []File) error {
 		}
 		size += len(f.Content)
 	}
-	if size > MaxFilesSize {
+	if size > text.MaxFile {
 		return FieldErrorf("files", "%d bytes of content are more than 256 KiB: put large files into the image", size)
 	}
 	return nil

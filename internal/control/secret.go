@@ -89,11 +89,8 @@ func (o Operations) DeleteSecret(tx *fsm.Tx, name SecretName) error {
 		if v != nil && v.Template.ImagePullSecret == s.ID {
 			return inUse("secret %s is the image_pull_secret of configuration %s", c.ID)
 		}
-		if v != nil && slices.ContainsFunc(v.Template.Files, func(f autoscaling.File) bool { return f.Secret == s.ID }) {
-			return inUse("secret %s is in files of configuration %s", c.ID)
-		}
 		if slices.Contains(secretsOf(v), s.ID) {
-			return inUse("secret %s is in secret_env of configuration %s", c.ID)
+			return inUse("secret %s is in secret_env or files of configuration %s", c.ID)
 		}
 	}
 	tx.DeleteSecret(s.Namespace, s.ID)
@@ -186,8 +183,9 @@ func checkAddedSecrets(tx *fsm.Tx, t *autoscaling.Template, was *autoscaling.Con
 	for _, key := range slices.Sorted(maps.Keys(ids)) {
 		if was == nil || was.Template.Secrets()[key] != ids[key] {
 			return autoscaling.Errorf(autoscaling.PermissionDenied,
-				"%s is limited to groups and cannot add %s to %s: that needs the role editor in the whole namespace",
-				tx.Principal, key, autoscaling.SecretField(key))
+				"%s is limited to groups and cannot add %s to secret_env or files: "+
+					"that needs the role editor in the whole namespace",
+				tx.Principal, key)
 		}
 	}
 	return checkPullSecretKept(tx, t, was)

@@ -33,7 +33,7 @@ func TestFilesAreCheckedAndKeptAsTheyAre(t *testing.T) {
 		}
 		return got
 	}
-	largest := &pb.File{Path: "/etc/a", Content: strings.Repeat("\x1b\r\n.", autoscaling.MaxFilesSize/4)}
+	largest := &pb.File{Path: "/etc/a", Content: strings.Repeat("\x1b\r\n.", 64<<10)}
 	update(editor, "finalize-upgrade", largest)
 	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	for range 2 {
@@ -58,7 +58,7 @@ func TestFilesAreCheckedAndKeptAsTheyAre(t *testing.T) {
 		update(editor, want, largest, f)
 	}
 	key := &pb.File{Path: "/key", Secret: "db"}
-	update(limited, "cannot add /key to files", key)
+	update(limited, "cannot add /key", key)
 	update(editor, accepted, key)
 	update(limited, accepted, key, &pb.File{Path: "/empty"})
 	_, err := api.DeleteSecret(editor, &pb.DeleteSecretRequest{Name: dbSecret})

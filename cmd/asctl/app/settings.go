@@ -64,9 +64,8 @@ func (f *Flags) chosenEnv(variable string, context contexts.Context) string {
 	case variable == "AS_ADDR" && value == provided && context["addr"] != "":
 		return ""
 	case variable == "AS_CACERT" && value == "/.as/ca.pem":
-		addresses, _ := f.registered.GetStringSlice("addr") // the first of settings
 		isOther := func(address string) bool { return !slices.Contains(strings.Split(provided, ","), address) }
-		if slices.ContainsFunc(addresses, isOther) {
+		if slices.ContainsFunc(f.Addresses, isOther) { // addr is the first of settings
 			return ""
 		}
 	}

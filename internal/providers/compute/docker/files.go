@@ -129,10 +129,7 @@ func ownerOf(owner string, read func(name string) string) (uid, gid int, _ error
 		}
 		return key, "0"
 	}
-	userID, groupID := "0", "0"
-	if user != "" {
-		userID, groupID = find("/etc/passwd", user)
-	}
+	userID, groupID := find("/etc/passwd", cmp.Or(user, "0"))
 	if group != "" {
 		groupID, _ = find("/etc/group", group)
 	}

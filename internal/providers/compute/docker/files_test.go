@@ -119,7 +119,7 @@ func TestBadPathsAndKeysAreRefused(t *testing.T) {
 		{3, "/data/a", `{"volumes": ["data:/data/:ro"]}`, "on volume data"},
 		{3, "/etc/hosts", "", "manages /etc/hosts"},
 		{3, "/dev/shm/a", "", "manages /dev"},
-		{3, "/a", `{"shmSizeMib": -1}`, "at least 1"},
+		{3, "/a", `{"shmSizeMib": -1}`, "number -1"},
 		{3, "/a", `{"extraHosts": ["db:example.com"]}`, "NAME:IP"},
 		{2, "/a", `{"init": false}`, "finalize-upgrade"},
 		{2, "/a", `{"extraHosts": []}`, "finalize-upgrade"},

@@ -50,7 +50,7 @@ type extras struct {
 	Healthcheck *bool `json:"healthcheck"`
 
 	Init       *bool    `json:"init"`       // the engine's init is process 1
-	ShmSizeMiB *int32   `json:"shmSizeMib"` // of /dev/shm
+	ShmSizeMiB *uint32  `json:"shmSizeMib"` // of /dev/shm
 	ExtraHosts []string `json:"extraHosts"` // NAME:ADDRESS, for /etc/hosts
 }
 
@@ -103,9 +103,6 @@ func (p *Provider) checkRuntimeKeys(x extras) error {
 	if isSet && p.added.HasLevel != nil && !p.added.HasLevel(3) {
 		return invalid("provider_config: init, shmSizeMib and extraHosts need state level 3: " +
 			"run `asctl cluster finalize-upgrade`")
-	}
-	if x.ShmSizeMiB != nil && *x.ShmSizeMiB < 1 {
-		return invalid("provider_config: shmSizeMib %d must be at least 1", *x.ShmSizeMiB)
 	}
 	for _, entry := range x.ExtraHosts {
 		name, address, _ := strings.Cut(entry, ":")
