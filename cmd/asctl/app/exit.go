@@ -22,6 +22,7 @@ const (
 	ExitAuth        = 5
 	ExitUnavailable = 6
 	ExitTimedOut    = 124
+	ExitOwnFailure  = 125 // in place of 1 to 6, where asctl exits with the code of a remote command
 	ExitInterrupted = 130
 )
 

@@ -54,7 +54,7 @@ func Run(ctx context.Context, a *app.App, args []string) int {
 	if err == nil {
 		a.NoteDryRun()
 	}
-	return app.ExitCode(err)
+	return exitStatus(c, err)
 }
 
 // New returns the command asctl with all commands below it.
