@@ -1,8 +1,13 @@
 package providers
 
+import "time"
+
+// ShortJob is how long Start may wait for the end of a job, so that a short one needs no listing.
+const ShortJob = 250 * time.Millisecond
+
 // JobSpec is what the machine of a job needs beside Command and Args, which have the job's command.
 type JobSpec struct {
-	// FreshImage makes Ensure pull the image's tag again, and fail if the pull does.
+	// FreshImage makes Ensure pull the image's tag again, and fail if the pull does. A local image needs no pull.
 	FreshImage bool
 }
 
@@ -15,9 +20,10 @@ type Exit struct {
 // JobRunner is implemented by compute providers that take MachineSpec.Job.
 //
 // The command of such a machine starts at most once, however often Ensure and Start are called, and by whichever node.
-// Start, Stop and List return a machine whose command has ended as STOPPED, with Exit and without an error. A command
+// Ensure, Start and List return a machine whose command has ended as STOPPED, with Exit and without an error. A command
 // that cannot start makes Ensure or Start return Failed. The machine publishes no port and has no health check.
 // While it runs, its Message names the entry point that got the command, if there is one.
+// From Ensure on, ReadLog with Follow waits for the start, and its log ends with the command.
 type JobRunner interface {
 	RunsJobs()
 }

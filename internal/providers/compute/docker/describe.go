@@ -36,6 +36,9 @@ func (e *engine) describe(c *container.InspectResponse, owner entry) providers.M
 			m.Check = providers.CheckPassing
 		}
 	}
+	if c.Config != nil && isJob(c.Config.Labels) {
+		describeJob(&m, c)
+	}
 	if c.NetworkSettings != nil {
 		m.Addresses = addresses(c.HostConfig.NetworkMode, c.NetworkSettings.Networks)
 		share(&m, c.Config.Labels, portsOf(c.NetworkSettings.Ports))

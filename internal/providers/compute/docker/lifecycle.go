@@ -60,6 +60,9 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 			return err
 		}
 	}
+	if spec.Job != nil {
+		configureJob(options)
+	}
 	for { // ends when the container exists, at the latest with the context
 		err := e.changes.Do(ctx, e.host, func() error {
 			_, err := e.client().ContainerCreate(ctx, options)
@@ -103,10 +106,7 @@ func (e *engine) start(ctx context.Context, fence providers.Fence, instance stri
 		return providers.Machine{}, err
 	}
 	if h.container.State.Status == container.StateCreated {
-		failure := e.changes.Do(ctx, e.host, func() error {
-			_, err := e.client().ContainerStart(ctx, h.container.ID, client.ContainerStartOptions{})
-			return err
-		})
+		failure := e.startContainer(ctx, h.container, instance)
 		// The container has its address now, unless a newer leader has removed it meanwhile.
 		if h, err = e.current(ctx, fence, instance); err != nil {
 			return providers.Machine{}, err
@@ -118,11 +118,23 @@ func (e *engine) start(ctx context.Context, fence providers.Fence, instance stri
 	return e.report(ctx, h.container, h.last()), nil
 }
 
+func (e *engine) startContainer(ctx context.Context, c *container.InspectResponse, instance string) error {
+	if isJob(c.Config.Labels) {
+		return e.startJob(ctx, c.ID, instance)
+	}
+	return e.changes.Do(ctx, e.host, func() error {
+		_, err := e.client().ContainerStart(ctx, c.ID, client.ContainerStartOptions{})
+		return err
+	})
+}
+
 // notStarted returns the error of a start. The engine reports a command that cannot be executed as an invalid argument,
 // or as an internal error if it does not know the runtime's words.
 func (e *engine) notStarted(err error, h holding) error {
 	instance, address := h.last().instance, h.container.Config.Labels[labelAddress]
 	switch {
+	case isJob(h.container.Config.Labels) && h.container.State.Error != "":
+		return cannotStart(h.container.State.Error)
 	case address != "" && strings.Contains(err.Error(), syscall.EADDRNOTAVAIL.Error()): // the engine has no code for it
 		return providers.Errorf(providers.Failed, "host %s does not have the address %s: correct hosts.%[1]s.address in the settings",
 			e.host, address)

@@ -22,12 +22,19 @@ func (e *engine) readLog(ctx context.Context, instance string, options providers
 	if err != nil && looking.Err() != nil && ctx.Err() == nil {
 		err = providers.Errorf(providers.Unavailable, "host %s does not respond within %s", e.host, outputTimeout)
 	}
+	followsJob := err == nil && options.Follow && h.container != nil && isJob(h.container.Config.Labels)
+	if followsJob {
+		h.container, err = e.awaitStart(ctx, h.container.ID)
+	}
 	if err != nil {
 		return providers.Log{}, err
 	}
 	if h.container != nil {
 		output, err := e.openOutput(ctx, h.container, options)
+		fromStart := options.Tail < 0 && options.Since.IsZero()
 		switch {
+		case err == nil && followsJob && fromStart && h.container.State.Running:
+			return providers.Log{ReadCloser: e.completeOutput(ctx, h.container, output)}, nil
 		case err == nil:
 			return providers.Log{ReadCloser: output}, nil
 		case errdefs.IsNotImplemented(err):

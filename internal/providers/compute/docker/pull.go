@@ -51,6 +51,7 @@ const (
 	imageMissing stock = iota
 	imageStale         // its tag may have moved since it was pulled
 	imageCurrent
+	imageUnusable // stale, and the machine must not run an old one
 )
 
 func (e *engine) stockOf(ctx context.Context, spec providers.MachineSpec) (stock, error) {
@@ -60,6 +61,8 @@ func (e *engine) stockOf(ctx context.Context, spec providers.MachineSpec) (stock
 		return imageMissing, nil
 	case err != nil:
 		return imageMissing, e.failed(err, "look for image %s", spec.Image)
+	case spec.Job != nil && spec.Job.FreshImage && isPulledTag(spec.Image, found.InspectResponse):
+		return imageUnusable, nil
 	case e.pull == pullAlways && spec.Version == "":
 		return imageStale, nil
 	case e.pull == pullNever, spec.Version == "", e.pull == pullMissing && !isPulledTag(spec.Image, found.InspectResponse):
@@ -114,6 +117,8 @@ func (e *engine) provideImage(ctx context.Context, spec providers.MachineSpec) e
 		return err
 	case has == imageMissing:
 		return e.pullVersion(ctx, spec, 0)
+	case has == imageUnusable:
+		return e.pullVersion(ctx, spec, prepareStall)
 	case has == imageCurrent && e.pull != pullAlways, e.backsOff(spec):
 		return nil
 	}

@@ -23,7 +23,7 @@ type inspection struct {
 
 // isPlain reports whether the summary says all about a container, so that a listing makes no call for it.
 func isPlain(c container.Summary) bool {
-	return c.State == container.StateRunning && listedCheck(c) != providers.CheckFailing
+	return c.State == container.StateRunning && listedCheck(c) != providers.CheckFailing && !isJob(c.Labels)
 }
 
 // holds reports whether the inspection is still valid. A container that is listed as created may run: the engine has

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/asctl/as/internal/providers"
 )
 
 // children are the processes that this node started and must reap: the parent of an instance is the process that forked
@@ -81,13 +83,19 @@ func recordExit(p *Provider, instance string, pid int, status syscall.WaitStatus
 	if err != nil || r == nil || r.PID != pid {
 		return
 	}
-	message := fmt.Sprintf("exit status %d", status.ExitStatus())
-	if status.Signaled() {
-		message = fmt.Sprintf("signal: %s", status.Signal())
-	} else if status.ExitStatus() != 0 {
-		message += p.lastOutput(instance)
+	ended := exitOf(pid, status)
+	if status.ExitStatus() > 0 {
+		ended.Message += p.lastOutput(instance)
 	}
-	_ = writeOnce(p.paths.instance(instance, exitFile), exit{PID: pid, Message: message, Time: time.Now().UTC()})
+	_ = writeOnce(p.paths.instance(instance, exitFile), ended)
+}
+
+func exitOf(pid int, status syscall.WaitStatus) exit {
+	code, message := status.ExitStatus(), fmt.Sprintf("exit status %d", status.ExitStatus())
+	if status.Signaled() {
+		code, message = 128+int(status.Signal()), fmt.Sprintf("signal: %s", status.Signal())
+	}
+	return exit{PID: pid, Message: message, Time: time.Now().UTC(), Status: providers.Exit{Known: true, Code: int32(code)}}
 }
 
 // lastOutput returns the last line of the instance's log as a clause of a message, or "" if there is none.

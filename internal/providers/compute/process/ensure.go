@@ -42,6 +42,11 @@ func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec provi
 	if err := p.runAs.giveToken(p.paths.instance(instance, tokenFile), spec.Token); err != nil {
 		return providers.Machine{}, asUnavailable(err, "make %s", instance)
 	}
+	if spec.Job != nil { // its log can be followed before the start
+		if err := os.WriteFile(p.paths.instance(instance, logFile), nil, 0o600); err != nil {
+			return providers.Machine{}, asUnavailable(err, "make %s", instance)
+		}
+	}
 	p.step("ensure made")
 	f = files{record: record{
 		mark:       markOf(fence),

@@ -28,7 +28,7 @@ func checkProviderConfig(spec providers.MachineSpec) error {
 		return err
 	case x.Port != "" && x.Port != portDynamic:
 		return invalid("provider_config: port must be %q, not %q", portDynamic, x.Port)
-	case x.Port != "" && len(spec.Ports) == 0:
+	case x.Port != "" && len(spec.Ports) == 0 && spec.Job == nil:
 		return invalid("provider_config: a dynamic port stands for the first of ports, and there are none")
 	case x.Port != "" && spec.Env["PORT"] != "":
 		return invalid("env: PORT is set by the provider, to a dynamic port")
@@ -42,7 +42,7 @@ func checkProviderConfig(spec providers.MachineSpec) error {
 		texts = append(texts, value)
 	}
 	usesPort := slices.ContainsFunc(texts, func(s string) bool { return strings.Contains(s, "${PORT}") })
-	if x.Expand && usesPort && len(spec.Ports) == 0 && spec.Env["PORT"] == "" {
+	if x.Expand && usesPort && portVariable(spec) == "" {
 		return invalid("ports: ${PORT} stands for the first port, and there is none")
 	}
 	return nil

@@ -97,7 +97,9 @@ func (f files) machine(p *Provider, alive bool) providers.Machine {
 		m.State = providers.MachineRunning
 	default:
 		m.State, m.Message = providers.MachineStopped, "not running"
-		if f.exit != nil {
+		if f.record.Spec.Job != nil {
+			p.describeEndedJob(&m)
+		} else if f.exit != nil {
 			m.Message = cmp.Or(f.exit.Message, m.Message)
 		} else if !f.record.Halted {
 			m.Message += p.lastOutput(f.record.home()) // only the node that started it could learn its exit status

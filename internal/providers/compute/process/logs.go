@@ -9,6 +9,8 @@ import (
 	"os"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -34,6 +36,13 @@ func (p *Provider) ReadLog(ctx context.Context, _, instance string, options prov
 		return log, asUnavailable(err, "read the log of %s", instance)
 	}
 	start, err := tailOffset(file, options.Tail)
+	reader := &logReader{File: file, ctx: ctx, follow: options.Follow, home: p.paths.instance(instance)}
+	if f, _, _ := p.read(instance); f.record.Spec.Job != nil {
+		reader.exit = p.paths.instance(instance, exitFile)
+		if options.Tail < 0 { // the job's own zeros are no hole
+			start, _ = file.Seek(0, unix.SEEK_DATA) // 0 in an empty file
+		}
+	}
 	if info, unknown := file.Stat(); unknown == nil && info.ModTime().Before(options.Since) {
 		start = info.Size()
 	}
@@ -44,7 +53,7 @@ func (p *Provider) ReadLog(ctx context.Context, _, instance string, options prov
 		_ = file.Close()
 		return log, asUnavailable(err, "read the log of %s", instance)
 	}
-	log.ReadCloser = &logReader{File: file, ctx: ctx, follow: options.Follow, home: p.paths.instance(instance)}
+	log.ReadCloser = reader
 	return log, nil
 }
 
@@ -87,6 +96,7 @@ type logReader struct {
 	ctx    context.Context // of the call that the output is for
 	follow bool
 	home   string // the instance's directory
+	exit   string // of a job: the file that ends the log when it appears
 }
 
 func (r *logReader) Read(p []byte) (int, error) {
@@ -96,8 +106,9 @@ func (r *logReader) Read(p []byte) (int, error) {
 		}
 		// Looked at before the read: the last output is read before the end is returned.
 		_, missing := os.Stat(r.home)
+		_, unfinished := os.Stat(r.exit)
 		n, err := r.File.Read(p)
-		if n > 0 || !errors.Is(err, io.EOF) || !r.follow || missing != nil {
+		if n > 0 || !errors.Is(err, io.EOF) || !r.follow || missing != nil || unfinished == nil {
 			return n, err
 		}
 		if err := r.followBound(); err != nil {

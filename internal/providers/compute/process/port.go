@@ -70,7 +70,7 @@ func (p *Provider) endpointsFor(spec providers.MachineSpec, address string) ([]p
 // ReportsEndpoints implements providers.EndpointReporter.
 func (p *Provider) ReportsEndpoints(spec providers.MachineSpec) bool {
 	x, _ := extrasOf(spec) // one that is not valid is rejected by ValidateSpec
-	return x.Port == portDynamic
+	return x.Port == portDynamic && spec.Job == nil
 }
 
 // dynamicPort returns the machine's own port, or 0.

@@ -113,4 +113,6 @@ type exit struct {
 	PID     int       `json:"pid"`
 	Message string    `json:"message"`
 	Time    time.Time `json:"time"`
+	// Status is unknown if the command did not start.
+	Status providers.Exit `json:"status,omitzero"`
 }

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"os"
@@ -41,7 +42,7 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 		err = checkAllowed(p.allowed, file)
 	}
 	if err != nil {
-		return invalid("command: %w", err)
+		return notRunnable(spec, invalid("command: %w", err))
 	}
 	return nil
 }
@@ -146,6 +147,9 @@ func environment(spec providers.MachineSpec, address, tokenFile string) []string
 
 // portVariable returns the value of PORT.
 func portVariable(spec providers.MachineSpec) string {
+	if spec.Job != nil {
+		return cmp.Or(spec.Env["PORT"], "0") // it has no port, but its settings must still parse
+	}
 	if len(spec.Ports) == 0 {
 		return spec.Env["PORT"]
 	}

@@ -97,7 +97,7 @@ func (s starter) become() error {
 		err = checkAllowed(r.Allowed, file)
 	}
 	if err != nil {
-		return invalid("start %s: %w", s.instance, err)
+		return notRunnable(r.Spec, invalid("start %s: %w", s.instance, err))
 	}
 	if err := s.settle(); err != nil {
 		return asFailed(err, "start %s", s.instance)
@@ -114,19 +114,28 @@ func (s starter) become() error {
 		return asFailed(err, "start %s", s.instance)
 	}
 	s.step("starter recorded")
-	// From here on the command holds the lock's descriptor.
-	_, err = unix.FcntlInt(lock.Fd(), unix.F_SETFD, 0)
-	if err == nil {
-		err = r.RunAs.become()
-	}
-	if err == nil {
-		spec := r.launchSpec()
-		err = unix.Exec(file, arguments(spec), environment(spec, r.Address, s.paths.instance(s.instance, tokenFile)))
-	}
+	err = s.execute(&r, lock, file)
 	runtime.KeepAlive(lock) // otherwise a finalizer could close it before exec
 	message := fmt.Sprintf("cannot execute %s: %v", file, err)
 	_ = writeOnce(s.paths.instance(s.instance, exitFile), exit{PID: self.PID, Message: message, Time: time.Now().UTC()})
-	return providers.Errorf(execClass(err), "start %s: cannot execute %s: %w", s.instance, file, err)
+	return notRunnable(r.Spec, providers.Errorf(execClass(err), "start %s: cannot execute %s: %w", s.instance, file, err))
+}
+
+// execute returns only if the command does not start.
+func (s starter) execute(r *record, lock *os.File, file string) error {
+	spec := r.launchSpec()
+	args, env := arguments(spec), environment(spec, r.Address, s.paths.instance(s.instance, tokenFile))
+	if spec.Job != nil {
+		return s.supervise(r.RunAs, lock, file, args, env)
+	}
+	// From here on the command holds the lock's descriptor.
+	if _, err := unix.FcntlInt(lock.Fd(), unix.F_SETFD, 0); err != nil {
+		return err
+	}
+	if err := r.RunAs.become(); err != nil {
+		return err
+	}
+	return unix.Exec(file, args, env)
 }
 
 // execClass tells a file that can never be executed from a host that cannot execute it now.

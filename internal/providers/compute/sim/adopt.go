@@ -66,7 +66,7 @@ func (t *table) adopt(now int64, fence providers.Fence, spec providers.AdoptSpec
 	}
 	ours := *m
 	ours.instance = spec.Instance
-	ours.tag = t.tag(tag{fence.Cluster, fence.Incarnation, spec.Group, m.zone, m.host, m.usage})
+	ours.tag = t.tag(tag{fence.Cluster, fence.Incarnation, spec.Group, m.zone, m.host, m.usage, job{}})
 	ours.last = t.caller(caller{fence.Incarnation, fence.Epoch})
 	t.takeIn(m.id)
 	t.put(&ours)

@@ -45,13 +45,17 @@ func (c *Cloud) ensure(t *table, now int64, fence providers.Fence, spec provider
 	if h, known := c.config.Hosts[spec.Host]; len(c.config.Hosts) > 0 && (!known || h.Zone != spec.Zone) {
 		return nil, providers.Errorf(providers.OutOfCapacity, "zone %s has no host %q", spec.Zone, spec.Host)
 	}
+	command, err := jobOf(spec)
+	if err != nil {
+		return nil, err
+	}
 	address, ok := t.addresses.take()
 	if !ok {
 		return nil, providers.Errorf(providers.QuotaExceeded, "all addresses of %s are in use", t.addresses.prefix)
 	}
 	m = &machine{
 		instance: spec.Instance,
-		tag:      t.tag(tag{fence.Cluster, fence.Incarnation, spec.Group, spec.Zone, spec.Host, use}),
+		tag:      t.tag(tag{fence.Cluster, fence.Incarnation, spec.Group, spec.Zone, spec.Host, use, command}),
 		last:     t.caller(caller{fence.Incarnation, fence.Epoch}),
 		address:  addressText(address),
 		created:  now,
@@ -83,6 +87,8 @@ func (c *Cloud) start(t *table, now int64, fence providers.Fence, instance strin
 		m.endAt(m.runsAt, endFailed)
 	case c.bornBroken.Load():
 		m.endAt(m.runsAt, endBroken)
+	case m.job.exit.Known:
+		m.endAt(m.runsAt+int64(m.job.lasts), endExited)
 	}
 	t.save(m)
 	return m, nil

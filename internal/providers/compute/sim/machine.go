@@ -18,6 +18,7 @@ const (
 	endCrashed        // by Kill
 	endFailed         // by the failure rate; it never ran
 	endBroken         // by BornBroken, as soon as it ran
+	endExited         // the command of a job has ended
 )
 
 var endingMessages = [...]string{
@@ -27,6 +28,7 @@ var endingMessages = [...]string{
 	endCrashed: "crashed: exit status 137",
 	endFailed:  "simulated launch failure",
 	endBroken:  "exit status 1 (born broken)",
+	endExited:  "exited",
 }
 
 // tag has the values that many machines share. Machines with equal values point to one tag.
@@ -37,6 +39,7 @@ type tag struct {
 	zone        string
 	host        string
 	usage       usage
+	job         job
 }
 
 // caller is a leader that has made calls.
@@ -108,6 +111,9 @@ func (m *machine) describe(now int64) providers.Machine {
 	switch d.State {
 	case providers.MachineStopped:
 		d.Message = endingMessages[m.end]
+		if m.job.exit.Known {
+			d.Exit = m.job.exitBy(m.end)
+		}
 	case providers.MachineParked:
 		d.Message = "parked"
 	}

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling/text"
 )
@@ -24,7 +25,7 @@ import (
 //
 // They mean: the machine was made or changed; it was removed; it vanished; a machine without an instance was made, changed
 // or released; such a machine is gone. New fields are only added at the end. An id that is derived from the instance is
-// empty. Empty fields at the end are left out.
+// empty. Empty fields at the end are left out. A job has "job", its exit code and its duration in place of parked.
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -40,14 +41,17 @@ func appendMachine(b []byte, m *machine) []byte {
 	if m.hasOwnID() {
 		own = m.id
 	}
-	if own != "" || m.host != "" || m.parked {
+	marked := m.parked || m.job.exit.Known
+	if own != "" || m.host != "" || marked {
 		b = appendText(b, own)
 	}
-	if m.host != "" || m.parked {
+	if m.host != "" || marked {
 		b = appendText(b, m.host)
 	}
 	if m.parked {
 		b = appendText(b, "parked")
+	} else if marked {
+		b = fmt.Appendf(b, " job %d %d", m.job.exit.Code, m.job.lasts)
 	}
 	return appendSum(b, start)
 }
@@ -199,6 +203,9 @@ func (f *fields) machine() *machine {
 	}
 	if f.rest != "" {
 		m.parked = f.text() == "parked"
+	}
+	if f.rest != "" {
+		g.job.exit.Known, g.job.exit.Code, g.job.lasts = true, int32(f.int()), time.Duration(f.int())
 	}
 	m.tag = f.table.tag(g)
 	return m

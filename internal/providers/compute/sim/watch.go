@@ -6,8 +6,8 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// Watch notices what the console of this process does to the machines of all hosts. Nothing else ends them without a
-// call.
+// Watch notices what the console of this process does to the machines of all hosts. Only listings show the end of a
+// job.
 func (c *Cloud) Watch(ctx context.Context, host string, changed func()) error {
 	if !c.hasHost(host) {
 		return providers.Errorf(providers.Unavailable, "sim: host %q does not exist", host)

@@ -3,6 +3,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/signal"
@@ -18,6 +19,10 @@ func main() {
 	}
 	ended := make(chan os.Signal, 1)
 	signal.Notify(ended, syscall.SIGTERM)
+	if len(os.Args) == 4 && os.Args[1] == "run" {
+		n, _ := strconv.Atoi(os.Args[3])
+		os.Exit(run(os.Args[2], n, ended))
+	}
 	token, _ := os.ReadFile(os.Getenv("AS_TOKEN_FILE"))
 	fmt.Print("instance ", os.Getenv("AS_INSTANCE"), " port ", os.Getenv("PORT"), " data ", os.Getenv("AS_USER_DATA"), " token ", string(token), "\n")
 	if len(os.Args) == 3 {
@@ -98,4 +103,24 @@ func listen(port int) {
 			}
 		}
 	}()
+}
+
+// run is a command that ends. It returns the exit code.
+func run(name string, n int, ended <-chan os.Signal) int {
+	switch name {
+	case "sleep":
+		<-ended
+		return 128 + int(syscall.SIGTERM)
+	case "seq":
+		var text []byte
+		for i := range n {
+			text = fmt.Appendln(text, i+1)
+		}
+		_, _ = os.Stdout.Write(text)
+		return 0
+	case "cat":
+		copied, _ := io.Copy(os.Stdout, os.Stdin)
+		fmt.Fprint(os.Stderr, copied)
+	}
+	return n
 }

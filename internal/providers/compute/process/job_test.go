@@ -1,0 +1,50 @@
+package process
+
+import (
+	"io"
+	"os"
+	"testing"
+
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/contracttest"
+)
+
+func TestJobContract(t *testing.T) {
+	contracttest.Jobs(t, func(t *testing.T) contracttest.ComputeFixture {
+		directory := newDirectory(t)
+		reopen := func() providers.Compute { return newNode(t, directory) }
+		return contracttest.ComputeFixture{Provider: reopen(), Spec: sleeper, Reopen: reopen}
+	}, func(name, n string) []string { return []string{"sh", "-c", name + " " + n} })
+}
+
+func TestJobOutlivesItsNode(t *testing.T) {
+	directory, leader := newDirectory(t), providers.Fence{Cluster: "c", Incarnation: "first", Epoch: 1}
+	first, second := newNode(t, directory), newNode(t, directory)
+	spec := specOf(testInstance, "sh", "-c", `printf 'a\0%s ' $BIND; until [ -e go ]; do sleep 0.01; done
+		if [ $(id -u) != 0 ]; then echo user; fi; exit 9`)
+	spec.Job, spec.Endpoints, spec.Config = &providers.JobSpec{}, true, []byte(`{"port": "dynamic", "expand": true}`)
+	spec.Env = map[string]string{"BIND": ":${PORT}"}
+	if os.Geteuid() == 0 {
+		first.runAs = &account{UID: 65534, GID: 65534}
+	}
+	check := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	check(first.Ensure(t.Context(), leader, spec))
+	check(first.Start(t.Context(), leader, "", testInstance))
+	check(nil, first.Close())
+	log, err := second.ReadLog(t.Context(), "", testInstance, providers.LogOptions{Tail: -1, Follow: true})
+	check(nil, err)
+	defer log.Close()
+	check(nil, os.WriteFile(second.paths.instance(testInstance, workFile, "go"), nil, 0o600))
+	if got, err := io.ReadAll(log); err != nil || string(got) != "a\x00:0 user\n" {
+		t.Errorf("output %q, %v", got, err)
+	}
+	check(nil, second.Stop(t.Context(), leader, "", testInstance, 0))
+	if m, err := second.Start(t.Context(), leader, "", testInstance); err != nil || m.Exit.Code != 9 {
+		t.Errorf("ended as %+v, %v", m, err)
+	}
+}
