@@ -1,10 +1,5 @@
 package providers
 
-import "time"
-
-// ShortJob is how long Start may wait for the end of a job, so that a short one needs no listing.
-const ShortJob = 250 * time.Millisecond
-
 // JobSpec is what the machine of a job needs beside Command and Args, which have the job's command.
 type JobSpec struct {
 	// FreshImage makes Ensure pull the image's tag again, and fail if the pull does. A local image needs no pull.

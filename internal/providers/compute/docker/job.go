@@ -20,6 +20,7 @@ const (
 	labelClaim = "as.claim" // identifies the one call that may start a job
 	// claimTimeout is how long a call waits for the start that another one has claimed.
 	claimTimeout = 20 * time.Second
+	shortJob     = 250 * time.Millisecond // Start waits so long for the exit, which then needs no listing
 )
 
 // RunsJobs implements providers.JobRunner.
@@ -68,7 +69,7 @@ func (e *engine) startJob(ctx context.Context, id, job string) error {
 	case c != nil && c.State.Error != "":
 		return errors.New(c.State.Error)
 	}
-	brief, cancel := context.WithTimeout(ctx, providers.ShortJob)
+	brief, cancel := context.WithTimeout(ctx, shortJob)
 	defer cancel()
 	e.awaitExit(brief, id)
 	return err

@@ -98,8 +98,10 @@ func (f files) machine(p *Provider, alive bool) providers.Machine {
 	default:
 		m.State, m.Message = providers.MachineStopped, "not running"
 		if f.record.Spec.Job != nil {
-			p.describeEndedJob(&m)
-		} else if f.exit != nil {
+			f.exit = cmp.Or(p.readExit(m.Instance), &exit{}) // it may have ended since its files were read
+			m.Exit = f.exit.Status
+		}
+		if f.exit != nil {
 			m.Message = cmp.Or(f.exit.Message, m.Message)
 		} else if !f.record.Halted {
 			m.Message += p.lastOutput(f.record.home()) // only the node that started it could learn its exit status

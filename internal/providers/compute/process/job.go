@@ -48,13 +48,3 @@ func notRunnable(spec providers.MachineSpec, err error) error {
 	}
 	return providers.Errorf(providers.Failed, "%w", err)
 }
-
-// describeEndedJob reads the exit again: the job may have ended since its files were read.
-func (p *Provider) describeEndedJob(m *providers.Machine) {
-	if ended := p.readExit(m.Instance); ended != nil {
-		m.Exit, m.Message = ended.Status, ended.Message
-	}
-	if m.Exit.Code != 0 {
-		m.Message += p.lastOutput(m.Instance)
-	}
-}

@@ -121,11 +121,6 @@ func (p *Provider) outcome(ctx context.Context, instance string, failure *report
 	if !found || !f.record.live() {
 		return providers.Machine{}, removedError(instance)
 	}
-	if f.record.Spec.Job != nil && f.run != nil {
-		brief, cancel := context.WithTimeout(ctx, providers.ShortJob)
-		defer cancel()
-		p.children.awaitReaped(brief, f.run.PID)
-	}
 	m := p.machine(f)
 	switch m.State {
 	case providers.MachineCreated:

@@ -38,8 +38,3 @@ func jobOf(spec providers.MachineSpec) (j job, err error) {
 	}
 	return j, nil
 }
-
-func (j job) exitBy(end ending) providers.Exit {
-	codes := [...]int32{endStopped: 143, endKilled: 137, endCrashed: 137, endBroken: 1, endExited: j.exit.Code}
-	return providers.Exit{Known: end != endFailed, Code: codes[end]}
-}

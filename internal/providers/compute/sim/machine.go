@@ -111,8 +111,9 @@ func (m *machine) describe(now int64) providers.Machine {
 	switch d.State {
 	case providers.MachineStopped:
 		d.Message = endingMessages[m.end]
-		if m.job.exit.Known {
-			d.Exit = m.job.exitBy(m.end)
+		if m.job.exit.Known && m.end != endFailed {
+			codes := [...]int32{endStopped: 143, endKilled: 137, endCrashed: 137, endBroken: 1, endExited: m.job.exit.Code}
+			d.Exit = providers.Exit{Known: true, Code: codes[m.end]}
 		}
 	case providers.MachineParked:
 		d.Message = "parked"
