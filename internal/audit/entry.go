@@ -16,7 +16,7 @@ const (
 	Failed  Decision = "FAILED" // it was allowed; Reason is why it failed
 )
 
-// Entry is a line of the audit log. It has names and codes only, never the content of a request.
+// Entry is a line of the audit log. Of the content of a request, it has only a command to run.
 type Entry struct {
 	Time      time.Time `json:"time"`
 	Node      string    `json:"node"` // that decided about the call
@@ -28,6 +28,7 @@ type Entry struct {
 	CallID    string    `json:"callId"` // also in the node's own log
 	Decision  Decision  `json:"decision"`
 	Reason    string    `json:"reason,omitempty"`
+	Command   []string  `json:"command,omitempty"`
 }
 
 // maxLine bounds the bytes of a line, so that room can be reserved for it before the entry is
@@ -46,6 +47,10 @@ func (e Entry) line() []byte {
 		if len(*text) > maxText {
 			*text = strings.ToValidUTF8((*text)[:maxText], "") + "…"
 		}
+	}
+	for command := strings.Join(e.Command, " "); command != "" && len(e.encode()) > maxLine; {
+		command = strings.ToValidUTF8(command[:min(len(command), maxLine)*7/8], "")
+		e.Command = []string{command + "…"}
 	}
 	return e.encode()
 }

@@ -180,3 +180,13 @@ func TestTailFollowsTheLogIntoTheNextFile(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestALongCommandIsCut(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "log")
+	log, stop := start(t, audit.Settings{File: file, MaxSizeMiB: 1, Keep: 1})
+	log.Write(audit.Entry{Command: []string{"sh", "-c", strings.Repeat("é\x01", 9000)}})
+	stop()
+	if got := entries(t, file)[0].Command[0]; !strings.HasPrefix(got, "sh -c é") || len(got) > 2000 {
+		t.Errorf("%d bytes: %.20q", len(got), got)
+	}
+}

@@ -96,7 +96,7 @@ type arrivals struct {
 func newArrivals() *arrivals {
 	l := &arrivals{streaming: map[string]bool{}}
 	for _, m := range Methods() {
-		if m.IsStreamingClient() {
+		if m.IsStreamingClient() && m.Name() != "ExecInstance" { // a shell may be idle for any time
 			l.streaming[fmt.Sprintf("/%s/%s", m.Parent().FullName(), m.Name())] = true
 		}
 	}

@@ -79,6 +79,7 @@ func isDenied(err error) bool {
 func (c *Call) entry(requestID string, answer any, err error) audit.Entry {
 	e := audit.Entry{
 		Principal: c.Principal, Method: c.Method, Resource: c.Resource, RequestID: requestID, CallID: c.ID, Decision: audit.Allowed,
+		Command: c.command,
 	}
 	if c.Source.IsValid() {
 		e.Source = c.Source.String()

@@ -33,6 +33,7 @@ type Call struct {
 	Resource string
 
 	route     *route
+	command   []string // that the request asks to run
 	forwarded bool     // by another node
 	isAudited bool     // the audit log has its line
 	prepared  *Encoded // is sent in place of the handler's response; nil: that is encoded

@@ -50,6 +50,9 @@ func (s *Server) admit(c *Call, message any) error {
 		return nil
 	}
 	c.Resource = c.route.resourceOf(m)
+	if r, ok := m.(interface{ GetCommand() []string }); ok {
+		c.command = r.GetCommand()
+	}
 	if err := s.authorize(c, m); err != nil {
 		return err
 	}
@@ -175,7 +178,11 @@ func (a *admittingStream) RecvMsg(m any) error {
 		return err
 	}
 	if a.ctx.Err() != nil { // the token has ended while nothing came
+		a.release() // the handler may have returned
 		return a.ctx.Err()
+	}
+	if a.call.command != nil { // input of an admitted command, received beside the handler, which owns the call
+		return a.server.validate(m.(proto.Message))
 	}
 	return a.server.admit(a.call, m)
 }

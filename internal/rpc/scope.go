@@ -118,6 +118,16 @@ func (c *Call) CheckTemplate(r fsm.Reader, t *autoscaling.Template) error {
 	return nil
 }
 
+// CheckExec refuses the editor of groups an instance whose configuration it may not change.
+func (c *Call) CheckExec(r fsm.Reader, i *autoscaling.Instance) error {
+	found, own, foreign := c.configuration(r, string(i.Configuration))
+	switch {
+	case !c.limitedToGroups(), own && !foreign, found != nil && !foreign && c.edits(found.ID):
+		return nil
+	}
+	return c.outOfScope("run commands with a configuration that it may not change")
+}
+
 // CheckGroupSpec refuses the editor of groups a new host name whose requests another group gets. Package ownership has
 // the rules for all callers.
 func (c *Call) CheckGroupSpec(r fsm.Reader, was *autoscaling.Group, spec *autoscaling.GroupSpec) error {

@@ -30,6 +30,7 @@ var multiline = map[protoreflect.FullName]bool{
 	"autoscaling.v1.AlarmTask.dialect_fields":     true,
 	"autoscaling.v1.ScheduledTask.dialect_fields": true,
 	"autoscaling.v1.LifecycleHook.dialect_fields": true,
+	"autoscaling.v1.ExecInstanceRequest.command":  true,
 }
 
 const fileContent = "autoscaling.v1.File.content"

@@ -25,3 +25,18 @@ func (o *outside) openLog(ctx context.Context, i *autoscaling.Instance, options 
 	}
 	return v1.Log(log), err
 }
+
+// exec runs a command at the instance's provider; see v1.Exec.
+func (o *outside) exec(ctx context.Context, i *autoscaling.Instance, options v1.ExecOptions) (int32, error) {
+	executor, ok := o.compute[i.Provider].(providers.Executor)
+	if !ok {
+		return 0, autoscaling.Errorf(autoscaling.WrongState, "provider %q has no exec: it needs type docker", i.Provider)
+	}
+	code, err := executor.Exec(ctx, i.Host, string(i.ID), providers.ExecOptions(options))
+	if providers.ClassOf(err) == providers.Failed {
+		return 0, autoscaling.Errorf(autoscaling.InvalidArgument, "%s", err)
+	} else if err != nil {
+		return 0, autoscaling.Errorf(autoscaling.DependencyMissing, "%s", err)
+	}
+	return code, nil
+}

@@ -25,6 +25,7 @@ func TestAnApplicationRunsOnTwoOrdinaryHosts(t *testing.T) {
 		t.Errorf("a container from before the change is now %+v", old)
 	}
 	w.asctl("group", "delete", "admin", "--force", "--yes")
+	w.execRunsCommands()
 	w.warmPoolServes("PAUSED", "paused")
 	w.warmPoolServes("STOPPED", "exited")
 	w.publishedPortsServe()

@@ -53,6 +53,9 @@ func showAuditEntry(c *call, e *pb.AuditEntry) error {
 			line += fmt.Sprintf("  %s=%q", part.name, part.value)
 		}
 	}
+	if len(e.Command) > 0 {
+		line += fmt.Sprintf("  command=%q", e.Command)
+	}
 	_, err := fmt.Fprintln(c.Out, line)
 	return err
 }

@@ -37,7 +37,7 @@ func instanceVerbs() []verb {
 			examples: []string{"instance remove web/i-0123456789abcdef0 --wait"},
 			method:   "RemoveInstances", args: instances, flags: decrement,
 		},
-		logsVerb(),
+		logsVerb(), execVerb(),
 		listAs("released", resource.ReleasedMachines,
 			"List the machines that were released and can be attached again", "instance released"),
 		{

@@ -27,6 +27,9 @@ func newConn(client *ssh.Client, channel net.Conn) *conn {
 
 func (c *conn) Read(p []byte) (int, error) { return c.received.Read(p) }
 
+// CloseWrite ends the input of the peer.
+func (c *conn) CloseWrite() error { return c.Conn.(ssh.Channel).CloseWrite() }
+
 func (c *conn) Close() error {
 	c.received.CloseWithError(net.ErrClosed)
 	return c.Conn.Close()

@@ -13,6 +13,7 @@ import (
 type instanceService struct {
 	pb.UnimplementedInstanceServiceServer
 	*api
+	exec Exec
 }
 
 func (s instanceService) ListInstances(

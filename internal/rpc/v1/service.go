@@ -47,6 +47,7 @@ type Config struct {
 	Uncovered, Awaited explain.UncoveredHostnames
 	// Logs opens the output of an instance's machine. Nil: none is kept.
 	Logs OpenLog
+	Exec Exec // required for ExecInstance
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
 	Diagnose   Diagnose
 	Registerer prometheus.Registerer // nil: none
@@ -118,7 +119,7 @@ func Register(server *rpc.Server, cfg Config) {
 		{pb.RuleService_ServiceDesc, newRuleService(a)},
 		{pb.AlarmTaskService_ServiceDesc, newAlarmTaskService(a)},
 		{pb.ScheduledTaskService_ServiceDesc, newScheduledTaskService(a)},
-		{pb.InstanceService_ServiceDesc, instanceService{api: a}},
+		{pb.InstanceService_ServiceDesc, instanceService{api: a, exec: cfg.Exec}},
 		{pb.LifecycleHookService_ServiceDesc, newLifecycleHookService(a)},
 		{pb.NotificationService_ServiceDesc, newNotificationService(a)},
 		{pb.ActivityService_ServiceDesc, activityService{api: a}},

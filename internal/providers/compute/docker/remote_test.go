@@ -219,6 +219,7 @@ func TestEnginesAreReachedWithMutualTLS(t *testing.T) {
 	if _, err := p.List(t.Context(), testHost, "test"); err != nil {
 		t.Error(err)
 	}
+	wantExec(t, p.(*Provider))
 	others := newCertificates(t)
 	others.CAFile = files.CAFile
 	if p, err = open(others); err != nil {

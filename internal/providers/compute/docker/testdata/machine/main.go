@@ -118,6 +118,15 @@ func run(name string, n int, ended <-chan os.Signal) int {
 		}
 		_, _ = os.Stdout.Write(text)
 		return 0
+	case "flood": // fills all buffers, and exits with the number of pages modulo 251
+		_ = syscall.SetNonblock(1, true)
+		for until := time.Now().Add(500 * time.Millisecond); time.Now().Before(until); {
+			if _, err := syscall.Write(1, make([]byte, 4096)); err == nil {
+				n = (n + 1) % 251
+			} else {
+				time.Sleep(time.Millisecond)
+			}
+		}
 	case "cat":
 		copied, _ := io.Copy(os.Stdout, os.Stdin)
 		fmt.Fprint(os.Stderr, copied)
