@@ -31,6 +31,7 @@ func TestARestoreReplacesTheStateOnEachNodeAlike(t *testing.T) {
 		tx.RaiseStateLevel(3, "v3")
 		tx.PutCertificate(&autoscaling.Certificate{ID: "own"})
 		tx.PutACMEAccount(&autoscaling.ACMEAccount{Directory: "d"})
+		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "data"})
 		tx.PutToken(&autoscaling.Token{ID: "12345678"})
 		tx.PutBootstrap(&autoscaling.Bootstrap{Time: 1})
 		tx.PutInstanceKey(&autoscaling.InstanceKey{Number: 1})
