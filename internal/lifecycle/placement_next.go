@@ -45,6 +45,7 @@ func TryNextPlacement(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) boo
 	c.RetryTime = 0
 	c.StatusReason = note.NextPlacement(describePlacement(here), describePlacement(next))
 	AddTimelineEntry(tx, &c, autoscaling.StepCreate, c.StatusReason)
+	RecordVolumes(tx, g, &c)
 	PutInstance(tx, &c)
 	tx.Emit(InstanceEvent(tx, &c, autoscaling.EventLaunchFailed, c.StatusReason))
 	return true

@@ -153,6 +153,7 @@ func applyState(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	case autoscaling.Initial, autoscaling.Pending:
 		RecordVolumes(tx, g, i)
 	case autoscaling.InService:
+		RecordVolumes(tx, g, i)
 		i.Health = autoscaling.HealthHealthy
 		i.ClearUnhealthy()
 		if g != nil {

@@ -22,7 +22,8 @@ func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 	return homes
 }
 
-// RecordVolumes records the host of an exclusive group's instance or job under the names of its volumes.
+// RecordVolumes records the host of an exclusive group's instance or job under the names of its volumes. A release
+// lasts until the group has moved, or serves again on a host that it need not leave.
 func RecordVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	if g == nil || !g.Exclusive {
 		return
@@ -32,20 +33,46 @@ func RecordVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 		return
 	}
 	for _, name := range tx.ConfigurationVersion(i.Configuration, i.Version).WritableVolumes() {
-		if was := tx.VolumeHome(i.Provider, name); was == nil || !IsVolumeTaken(tx.Reader, g, was) {
-			tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: i.Provider, Name: name, Host: h.ID, Store: h.Store, Group: g.UID})
+		home := autoscaling.VolumeHome{Provider: i.Provider, Name: name, Host: h.ID, Store: h.Store, Group: g.UID}
+		if was := tx.VolumeHome(i.Provider, name); was != nil {
+			hasSettled := i.State == autoscaling.InService && !h.Cordoned
+			home.Released = was.Released && was.IsOn(h) && !hasSettled
+			if home == *was || IsVolumeTaken(tx.Reader, g, was) {
+				continue
+			}
 		}
+		tx.PutVolumeHome(&home)
 	}
 }
 
-// RecordRunningVolumes is RecordVolumes for the machines that a group has when it becomes exclusive or is restored.
+// RecordRunningVolumes is RecordVolumes for the machines that a group has when it becomes exclusive.
 func RecordRunningVolumes(tx *fsm.Tx, g *autoscaling.Group) {
 	if !g.Exclusive {
 		return
 	}
 	for i := range tx.InstancesAndJobs(g.UID) {
-		if i.HasMachine() && !i.Stopped {
-			RecordVolumes(tx, g, i)
+		RecordVolumes(tx, g, i)
+	}
+}
+
+// RecordListedVolumes is RecordVolumes for a machine that is newer than the restored state.
+func RecordListedVolumes(tx *fsm.Tx, g *autoscaling.Group, m ListedMachine) {
+	if v := ConfigurationOf(tx.Reader, g); v != nil && v.Template.Provider == m.Provider {
+		RecordVolumes(tx, g, &autoscaling.Instance{InstanceSpec: newSpec(tx, g, v), Host: m.Host})
+	}
+}
+
+// FailLaunchWithoutVolume gives up a restored launch on a host that the group has left since. It would serve old data.
+func FailLaunchWithoutVolume(tx *fsm.Tx, g *autoscaling.Group) {
+	if !g.Exclusive {
+		return
+	}
+	for _, i := range slices.Collect(tx.Instances(g.UID)) {
+		for _, home := range VolumeHomes(tx.Reader, g, tx.ConfigurationVersion(i.Configuration, i.Version)) {
+			if IsFirstLaunch(i) && home.Host != i.Host {
+				FailBlockedLaunch(tx, i, note.VolumeStays(home.Name, home.Host))
+				break
+			}
 		}
 	}
 }

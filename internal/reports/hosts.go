@@ -49,6 +49,7 @@ func placeOnOnlyHost(tx *fsm.Tx, h *autoscaling.Host) {
 	}
 	for n := range placed {
 		placed[n].Host = h.ID
+		lifecycle.RecordVolumes(tx, tx.Group(placed[n].Group), &placed[n])
 		lifecycle.PutInstance(tx, &placed[n])
 	}
 }

@@ -86,6 +86,9 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 			}
 		})
 		for _, c := range listed.Compare(held.Reader) {
+			if c.Group != nil && len(c.Unknown) > 0 {
+				d.Do(func(tx *fsm.Tx) { lifecycle.RecordListedVolumes(tx, c.Group, c.Unknown[0]) })
+			}
 			if adopt && c.Group != nil {
 				d.Do(func(tx *fsm.Tx) { c.adopt(tx, hold) })
 			}
@@ -96,12 +99,19 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 					lifecycle.AbandonMachines(tx, g.UID, note.MachineAbandoned())
 					setStandIns(tx, g.UID, nil)
 				}
+				lifecycle.FailLaunchWithoutVolume(tx, g)
 				tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
 					return lifecycle.ClearCondition(tx, g, autoscaling.ConditionRestored)
 				})
 			})
 		}
-		return d.View(), func(tx *fsm.Tx) error { return endHold(tx, hold, adopt, &listed) }, nil
+		confirmed := d.View()
+		return confirmed, func(tx *fsm.Tx) error {
+			for home := range confirmed.VolumeHomes() { // a replacement keeps those of the running state
+				tx.PutVolumeHome(home)
+			}
+			return endHold(tx, hold, adopt, &listed)
+		}, nil
 	}
 }
 
@@ -128,9 +138,6 @@ func endHold(tx *fsm.Tx, hold *autoscaling.Hold, adopt bool, listed *Listed) err
 			changed.UpdateTime = tx.Now()
 			tx.PutHost(&changed)
 		}
-	}
-	for g := range tx.LiveGroups() { // a backup may be older than the record of a volume
-		lifecycle.RecordRunningVolumes(tx, g)
 	}
 	tx.Emit(autoscaling.Event{Type: autoscaling.EventRestoreConfirmed, Subject: c.Name, Message: message})
 	return nil

@@ -3,6 +3,7 @@ package v1
 import (
 	"context"
 	"io"
+	"slices"
 
 	"google.golang.org/grpc"
 
@@ -104,7 +105,8 @@ func (s clusterService) ConfirmRestore(ctx context.Context, req *pb.ConfirmResto
 		return nil, err
 	}
 	listed, compared := upkeep.Listed{}, false
-	if adopt {
+	hasVolumes := len(slices.Collect(held.VolumeHomes())) > 0 // a machine that is abandoned shows where its volume is, too
+	if adopt || hasVolumes {
 		listed, compared = s.held.listed(ctx, held)
 	}
 	if !req.GetValidateOnly() {
@@ -113,7 +115,7 @@ func (s clusterService) ConfirmRestore(ctx context.Context, req *pb.ConfirmResto
 		}
 	}
 	status := clusterMessage(s.node.Status())
-	if compared {
+	if adopt && compared {
 		addComparisons(status, held, listed)
 	}
 	return status, nil
