@@ -145,6 +145,14 @@ func (f *RefreshStatus) LaunchVersion() VersionRef {
 	return f.Source
 }
 
+// OldLaunchesUntil returns up to when a successful refresh takes back the launches of other versions.
+func (f *RefreshStatus) OldLaunchesUntil() Time {
+	if f.PreDeployJob != "" { // the group has launched Source while it ran
+		return f.EndTime
+	}
+	return f.StartTime
+}
+
 // Message returns what the refresh waits for, or why it has failed.
 func (f *RefreshStatus) Message() note.Note {
 	switch {

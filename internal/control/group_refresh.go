@@ -155,9 +155,9 @@ func wrongRefreshState(g *autoscaling.Group, problem string) error {
 // what the group has launched until now.
 func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.ConfigurationVersion, all, fast bool) bool {
 	outdated := lifecycle.MostOutdated(tx.Reader, g, target)
-	needsJob := g.NeedsPreDeploy(target.Digest)
+	needsJob, migrates := g.NeedsPreDeploy(target.Digest), lifecycle.RunningPreDeploy(tx.Reader, g) != nil
 	g.PreDeploys.Failure = ""
-	if !all && !needsJob && outdated == nil && launch.Digest == target.Digest {
+	if !all && !needsJob && !migrates && outdated == nil && launch.Digest == target.Digest {
 		return false
 	}
 	f := autoscaling.RefreshStatus{
@@ -168,7 +168,10 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	// A group that scales to zero may be waking for the refresh before, and an exclusive one be in its gap.
 	mayHaveGap := g.ScalesToZero() || g.Exclusive
 	inGap := mayHaveGap && g.Refresh.Runs()
-	onDemand := servesOnDemand(tx.Reader, g) || inGap
+	awaitsSuccessor := g.Exclusive && tx.Counts(g.UID).ToLaunch > 0
+	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor
+	needsNoCanary := fast || !onDemand
+	replacesNothing := tx.Counts(g.UID).Serving == 0 && needsNoCanary
 	if before := g.Refresh; before != nil {
 		f.ID = before.ID + 1
 		if before.Governs() {
@@ -179,7 +182,9 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	switch {
 	case needsJob: // the end of the job decides how it goes on
 		f.Promoted = false
-	case tx.Counts(g.UID).Serving == 0 && (fast || !onDemand):
+	case replacesNothing && migrates: // it only waits for the job of an earlier refresh
+		f.State, f.Fast, f.Promoted = autoscaling.RefreshReplacing, true, true
+	case replacesNothing:
 		f.State, f.Progress = autoscaling.RefreshSuccessful, note.RefreshNothingServes()
 	case fast:
 		f.State = autoscaling.RefreshReplacing

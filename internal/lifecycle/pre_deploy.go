@@ -47,7 +47,7 @@ func DescribePreDeployWait(r fsm.Reader, g *autoscaling.Group) note.Note {
 }
 
 // StartPreDeploy starts the group's preDeploy job with the version.
-func StartPreDeploy(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {
+func StartPreDeploy(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Instance {
 	c := *g
 	c.PreDeploys.Job = StartJob(tx, g, v, autoscaling.Job{Spec: *g.PreDeploy(), PreDeploy: true})
 	if g.Refresh.Advances() {
@@ -56,6 +56,7 @@ func StartPreDeploy(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configurati
 		c.Refresh = &f
 	}
 	tx.PutGroup(&c)
+	return tx.Instance(g.UID, c.PreDeploys.Job)
 }
 
 // PassPreDeploy lets versions with the digest launch without a job. g is the caller's own copy. The oldest digests
@@ -94,6 +95,7 @@ func concludePreDeploy(tx *fsm.Tx, j *autoscaling.Instance) {
 		SetRefresh(tx, &g, f)
 	}
 	tx.PutGroup(&g)
+	RemoveOldLaunches(tx, g.UID, Portion)
 }
 
 // refreshAfterPreDeploy returns the refresh as it goes on from CANARY, in which it has waited for its job.

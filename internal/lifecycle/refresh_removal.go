@@ -30,13 +30,13 @@ func IsFirstLaunch(i *autoscaling.Instance) bool {
 	return i.State.Launching() && !i.Served && !i.Warm && i.Origin != autoscaling.OriginAttached
 }
 
-// RemoveOldLaunches removes launches of other versions if the group's refresh has succeeded at its start, which is now.
+// RemoveOldLaunches removes launches of other versions if the group's refresh has just succeeded without a wave.
 // Until the next pass, one of them could enter service and stay. It removes at most limit, and returns how many. The
 // caller must have put the group.
 func RemoveOldLaunches(tx *fsm.Tx, group autoscaling.UID, limit int) int {
 	g := tx.Group(group)
 	f := g.Refresh
-	if !f.Is(autoscaling.RefreshSuccessful) || f.StartTime != tx.Now() || Suspends(g, autoscaling.ProcessTerminate) {
+	if !f.Is(autoscaling.RefreshSuccessful) || f.OldLaunchesUntil() != tx.Now() || Suspends(g, autoscaling.ProcessTerminate) {
 		return 0
 	}
 	goal := MatchVersion(tx.Reader, f.Target.Digest)

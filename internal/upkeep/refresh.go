@@ -70,6 +70,8 @@ func (d *refreshDecision) next() *RefreshStep {
 		return d.update(&RefreshStep{kind: stepFreeze, message: frozen})
 	case f.FrozenTime != 0:
 		return &RefreshStep{kind: stepResume, message: f.Progress}
+	case d.awaitsPreDeploy() && d.g.Exclusive && d.r.Counts(d.g.UID).Counted > 0: // it keeps its instance, so there is no gap
+		return d.blocked()
 	case d.awaitsPreDeploy():
 		return d.update(&RefreshStep{kind: stepBlock, message: lifecycle.DescribePreDeployWait(d.r, d.g)})
 	case RefreshWakes(d.g):
@@ -122,6 +124,8 @@ func (d *refreshDecision) canary() *RefreshStep {
 	switch {
 	case serving > 0 && d.launching == nil:
 		return d.wait()
+	case d.g.Exclusive && d.replaced > 0: // a wake or a replacement has filled the gap, and is judged like a wave
+		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshReplacing}
 	case isSettled && d.remaining == 0 && hasRoom:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.lacksSource(): // the canary fills a gap

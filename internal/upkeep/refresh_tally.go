@@ -102,10 +102,8 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 		return !f.HasCanaries() || i.CreateTime < max(f.StartTime, f.RollbackTime) || !t.goal.Matches(i)
 	case !lifecycle.IsFirstLaunch(i):
 		return false
-	case f.State == autoscaling.RefreshSuccessful && f.PreDeployJob != "":
-		return i.CreateTime <= f.EndTime && !t.goal.Matches(i)
 	case f.State == autoscaling.RefreshSuccessful:
-		return i.CreateTime <= f.StartTime && !t.goal.Matches(i)
+		return i.CreateTime <= f.OldLaunchesUntil() && !t.goal.Matches(i)
 	case !f.Runs(), t.goal.Matches(i):
 		return false
 	case t.g.NeedsPreDeploy(f.Goal().Digest): // the source is all that can start until the job has succeeded

@@ -103,6 +103,8 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.HealthMessage())
 	case d.now < d.warmTime:
 		return note.RefreshWarmsUp(f.Warmup)
+	case d.awaitsPreDeploy():
+		return lifecycle.DescribePreDeployWait(d.r, g)
 	case g.Exclusive && d.r.Counts(g.UID).Counted == 0 && lifecycle.BarrierOf(d.r, g) != nil:
 		return lifecycle.BarrierOf(d.r, g).Why
 	case !d.steady && f.Advances() && !f.Promoted && f.Owed == 0:
