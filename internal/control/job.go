@@ -76,7 +76,7 @@ func (o Operations) checkRunsJobs(provider string) error {
 	if provider == "" || o.Platform.RunsJobs(provider) {
 		return nil
 	}
-	return autoscaling.Errorf(autoscaling.WrongState, "provider %s runs no jobs: only the types docker and process do", provider)
+	return autoscaling.Refusal(autoscaling.WrongState, note.JobsUnsupported(provider))
 }
 
 func (o Operations) startJob(tx *fsm.Tx, g *autoscaling.Group, job autoscaling.Job) (autoscaling.InstanceID, error) {

@@ -10,8 +10,9 @@ import (
 
 // StartJob records a job of the version, and begins its launch if there is a place for it.
 func StartJob(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, job autoscaling.Job) autoscaling.InstanceID {
-	j := autoscaling.Instance{InstanceSpec: newSpec(tx, g, v), ID: autoscaling.JobID(tx.NewInstanceID()), CreateTime: tx.Now()}
-	j.Job, j.InstanceType = &job, typesOf(v)[0].Type
+	spec := newSpec(tx, g, v)
+	spec.Job, spec.InstanceType = &job, typesOf(v)[0].Type
+	j := autoscaling.Instance{InstanceSpec: spec, ID: autoscaling.JobID(tx.NewInstanceID()), CreateTime: tx.Now()}
 	EnterState(tx, &j, autoscaling.Initial, "")
 	emitJob(tx, &j, autoscaling.EventJobStarted)
 	PlaceJob(tx, &j)

@@ -21,7 +21,7 @@ func Glance(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, changed [
 	}
 	for _, id := range changed {
 		switch i := r.Instance(group, id); {
-		case i == nil:
+		case i == nil, id.IsJob():
 		case i.State == autoscaling.Initial:
 			l.admit(i)
 		default:

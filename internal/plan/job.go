@@ -3,20 +3,28 @@ package plan
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
 )
 
+// logGrace is how long after its start the machine of a caller's job is kept, so that the caller can open its whole log.
+const logGrace = 3 * time.Second
+
 // addJobs adds what the group's jobs need, and the start of its preDeploy job.
 func (l *look) addJobs() {
 	group := l.g.UID
 	if upkeep.PreDeployDue(l.r, l.g) {
-		l.decide("job", func(tx *fsm.Tx) { upkeep.StartPreDeploy(tx, group) })
+		l.try("job", func(tx *fsm.Tx, o control.Operations) error {
+			upkeep.StartPreDeploy(tx, o.Platform, group)
+			return nil
+		})
 	}
 	if l.r.Counts(group).Jobs == 0 {
 		return
@@ -30,7 +38,12 @@ func (l *look) addJobs() {
 		if l.fitting && upkeep.FitInstance(l.r, l.now, l.g, j) != nil {
 			l.unfit = append(l.unfit, j.ID)
 		}
-		l.addMachine(j)
+		hasReader := j.Job.ExitCode != nil && !j.Job.PreDeploy && j.Job.Task == ""
+		if until := j.RunningSince.Add(logGrace); hasReader && l.now < until {
+			l.wakeAt(until)
+		} else {
+			l.addMachine(j)
+		}
 		l.shares.add(j)
 	}
 }
@@ -55,4 +68,10 @@ func exited(i *autoscaling.Instance, m providers.Machine) Fact {
 		return gone(i, false, message)
 	}
 	return func(tx *fsm.Tx) { lifecycle.ExitJob(tx, i.Group, i.ID, m.Exit.Code, message) }
+}
+
+// mayHaveStartedJob reports whether a job's command may have started despite the error, by this call or an earlier one.
+func (m Machine) mayHaveStartedJob(err error) bool {
+	inconclusive := []providers.Class{providers.UnknownOutcome, providers.StaleEpoch, providers.Unauthorized}
+	return m.Action == Start && m.Instance.ID.IsJob() && slices.Contains(inconclusive, providers.ClassOf(err))
 }

@@ -136,6 +136,7 @@ func (m Machine) launchFailed(message note.Note, cause error) Fact {
 		Group: m.Instance.Group, Instance: m.Instance.ID, Message: message,
 		OutOfCapacity: providers.ClassOf(cause) == providers.OutOfCapacity,
 		Blocked:       errors.Is(cause, providers.ErrFrozen),
+		JobMayRun:     m.mayHaveStartedJob(cause),
 	}
 	return func(tx *fsm.Tx) { reports.RecordLaunchFailed(tx, r) }
 }

@@ -15,6 +15,7 @@ type LaunchFailure struct {
 	OutOfCapacity bool
 	Message       note.Note
 	Blocked       bool // by a frozen node
+	JobMayRun     bool // its command may have started
 }
 
 // RecordLaunchFailed gives the launch up, or continues it in the next placement if the
@@ -26,6 +27,10 @@ func RecordLaunchFailed(tx *fsm.Tx, r LaunchFailure) {
 	}
 	if r.OutOfCapacity && i.Origin != autoscaling.OriginAttached && i.Step == autoscaling.StepCreate &&
 		lifecycle.TryNextPlacement(tx, i, r.Message) {
+		return
+	}
+	if r.JobMayRun {
+		lifecycle.EndJob(tx, i, autoscaling.JobUnknown, r.Message)
 		return
 	}
 	if r.Blocked {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
 	"github.com/asctl/as/internal/autoscaling/scaling"
 	"github.com/asctl/as/internal/lifecycle"
@@ -61,11 +62,15 @@ func (c adaptClock) longestCooldown(g *autoscaling.Group) time.Duration {
 
 // adaptScheduledTask continues the schedule from now. A run that is due stays due, and
 // a task with a single run that has run does not run again. After a restore, missed runs
-// of a schedule are left out.
+// of a schedule are left out, and so is the single run of a job.
 func adaptScheduledTask(c adaptClock, was *autoscaling.ScheduledTask) *autoscaling.ScheduledTask {
 	t := *was
 	if t.RetryTime > c.now {
 		t.RetryTime = 0
+	}
+	if isDue := t.NextRun != 0 && t.NextRun <= c.now; isDue && c.late > 0 && t.Job != nil {
+		t.LastRun = &autoscaling.LastRun{Time: t.NextRun, Outcome: autoscaling.RunMissed, Reason: note.JobMayHaveRun()}
+		t.NextRun = 0
 	}
 	g := c.Group(t.Group)
 	if !t.Disabled && g != nil && g.State != autoscaling.GroupDeleting && g.State != autoscaling.GroupDeleted {

@@ -36,7 +36,7 @@ func Hurry(tx *fsm.Tx, group autoscaling.UID) {
 	if c := tx.Counts(group); g == nil || c.Counted > c.ByState[autoscaling.Initial] {
 		return // a launch has begun
 	}
-	for i := range tx.InstancesAndJobs(group) {
+	for i := range tx.Instances(group) {
 		if i.State == autoscaling.Initial && now >= i.CreateTime.Add(placement.BackoffBase) {
 			BeginLaunches(tx, group, []autoscaling.InstanceID{i.ID}, Survey{}) // without the delay after crashes
 			return

@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -17,10 +18,15 @@ func PreDeployDue(r fsm.Reader, g *autoscaling.Group) bool {
 	return !held && lifecycle.RunningPreDeploy(r, g) == nil && lifecycle.DescribePredecessor(r, g, "") == ""
 }
 
-// StartPreDeploy starts the job if it is still due.
-func StartPreDeploy(tx *fsm.Tx, group autoscaling.UID) {
-	if g := tx.Group(group); g != nil && PreDeployDue(tx.Reader, g) {
-		lifecycle.StartPreDeploy(tx, g, lifecycle.PendingPreDeploy(tx.Reader, g))
+// StartPreDeploy starts the job if it is still due. It fails if the configuration has moved to a provider without jobs.
+func StartPreDeploy(tx *fsm.Tx, platform lifecycle.Platform, group autoscaling.UID) {
+	g := tx.Group(group)
+	if g == nil || !PreDeployDue(tx.Reader, g) {
+		return
+	}
+	j := lifecycle.StartPreDeploy(tx, g, lifecycle.PendingPreDeploy(tx.Reader, g))
+	if !platform.RunsJobs(j.Provider) {
+		lifecycle.EndJob(tx, j, autoscaling.JobFailed, note.JobsUnsupported(j.Provider))
 	}
 }
 

@@ -9,6 +9,8 @@ var (
 	JobCancelledBy   = define("JOB_CANCELLED_BY", "{caller} cancelled it")
 	JobDrained       = define("JOB_DRAINED", "the drain of host {host} was forced")
 	JobRestored      = define("JOB_RESTORED", "it was unfinished in the state that was restored")
+	JobMayHaveRun    = define("JOB_MAY_HAVE_RUN", "skipped, because it may have run after the restored state was saved")
+	JobsUnsupported  = define("JOBS_UNSUPPORTED", "provider {provider} runs no jobs: only the types docker and process do")
 	JobStillRuns     = define("JOB_STILL_RUNS", "skipped, because the task's previous job {job} has not ended")
 	JobsUnfinished   = define("JOBS_UNFINISHED", "group {group} has the unfinished job {job}: wait for it, or cancel it")
 	PreDeployAwaited = define("PRE_DEPLOY_AWAITED", "waiting for the preDeploy job[ {job}][: {why}]")

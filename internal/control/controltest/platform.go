@@ -58,10 +58,10 @@ func (p *Platform) HasCompute(provider string) bool {
 	return known
 }
 
-// ParkModes implements lifecycle.Platform.
 // RunsJobs reports true unless the provider is called vms.
 func (p *Platform) RunsJobs(provider string) bool { return provider != "vms" }
 
+// ParkModes implements lifecycle.Platform.
 func (p *Platform) ParkModes(provider string) []autoscaling.ParkMode { return p.Parks[provider] }
 
 func (p *Platform) Pool(provider, pool string) lifecycle.PoolStatus {
