@@ -219,6 +219,9 @@ func (d *deploys) pass(g *autoscaling.Group) (wake autoscaling.Time) {
 		p.Wake = autoscaling.Earliest(p.Wake, d.leader.grace)
 	}
 	d.probe(p.Probes)
+	if p.Portions {
+		defer d.writePortions(g)
+	}
 	d.rng.Shuffle(len(p.Decisions), func(a, b int) { p.Decisions[a], p.Decisions[b] = p.Decisions[b], p.Decisions[a] })
 	idle := ""
 	index := d.index
@@ -233,9 +236,10 @@ func (d *deploys) pass(g *autoscaling.Group) (wake autoscaling.Time) {
 				continue
 			}
 		}
+		hasJobs := d.view().Counts(g.UID).Jobs > 0 // one may have taken the place of a wave, which then starts nothing
 		if !d.write(g, decision, "") {
 			idle = decision.Name
-		} else if decision.Name == "refresh" && d.write(g, decision, ", again") {
+		} else if decision.Name == "refresh" && d.write(g, decision, ", again") && !hasJobs {
 			d.fail("%s: a step of the refresh was taken twice", g.ID)
 		}
 	}
@@ -248,6 +252,12 @@ func (d *deploys) pass(g *autoscaling.Group) (wake autoscaling.Time) {
 		d.checkWake(g, p.Wake)
 	}
 	return p.Wake
+}
+
+func (d *deploys) writePortions(g *autoscaling.Group) {
+	for _, write := range upkeep.Portions(d.view().Reader, d.ops.Platform, g.UID, d.now) {
+		d.do(g.ID+": portion", func(tx *fsm.Tx) error { write(tx); return nil })
+	}
 }
 
 // write writes a decision, and reports whether that has changed anything.

@@ -206,6 +206,10 @@ func (s *simulation) machineCall(l *leader, m plan.Machine) *call {
 			return release
 		}
 		answer, err := s.callMachine(l, now)
+		if next, ok := now.Next(answer, err); ok && s.chains {
+			now = next
+			answer, err = s.callMachine(l, now)
+		}
 		fact, unknown := now.Outcome(answer, err)
 		report := func() { l.facts = append(l.facts, queued{fact: fact, then: release}) }
 		if unknown {

@@ -81,6 +81,7 @@ type simulation struct {
 	leader *leader
 	term   uint64
 	calm   bool // no more faults
+	chains bool // an effect follows the one before without waiting for its record
 	hosted bool // the provider has hosts
 	hosts  []autoscaling.Host
 	check  func()        // after every change

@@ -68,7 +68,7 @@ func (o *outdated) adopt() upkeep.Comparison {
 // loseAllData continues on an empty cluster with the same providers.
 func (o *outdated) loseAllData(t *testing.T) {
 	time.Sleep(time.Minute)
-	next := newFixture(t, options{cloud: o.sim})
+	next := newFixture(t, options{cloud: o.cloud})
 	next.ids = o.ids
 	next.must(func(tx *fsm.Tx) error {
 		tx.RaiseStateLevel(2, "test")
