@@ -129,6 +129,9 @@ func Stream[T any](
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= 0 {
+		<-ctx.Done() // the server's timer may have ended the stream before ours has fired
+	}
 	if ctx.Err() != nil {
 		err = ctx.Err()
 	}
