@@ -134,18 +134,6 @@ func mountOf(volume string) (mount.Mount, error) {
 	return mount.Mount{Type: mount.TypeVolume, Source: parts[0], Target: parts[1], ReadOnly: readOnly}, nil
 }
 
-// Volumes returns the names of the volumes that a valid provider_config mounts, and whether each is writable.
-func Volumes(providerConfig []byte) map[string]bool {
-	x, _ := extrasOf(providers.MachineSpec{Config: providerConfig}) // was validated
-	writable := map[string]bool{}
-	for _, volume := range x.Volumes {
-		if m, err := mountOf(volume); err == nil {
-			writable[m.Source] = writable[m.Source] || !m.ReadOnly
-		}
-	}
-	return writable
-}
-
 // createOptions returns the container of a valid specification.
 func createOptions(fence providers.Fence, spec providers.MachineSpec, home string) client.ContainerCreateOptions {
 	x, _ := extrasOf(spec) // was validated
