@@ -101,6 +101,9 @@ func (e *engine) addCluster(ctx context.Context, c client.ContainerCreateOptions
 	return nil
 }
 
+// clientVariables show that a container has set up its asctl itself.
+var clientVariables = []string{"AS_ADDR", "AS_CONTEXT", "AS_TOKEN", "AS_CLIENT_CERT", "AS_TLS_SERVER_NAME"}
+
 // variables returns what a container gets beside its own variables.
 func (v clusterView) variables(own []string) (list []string) {
 	add := func(name, value string) {
@@ -109,7 +112,7 @@ func (v clusterView) variables(own []string) (list []string) {
 		}
 	}
 	add("AS_URL", v.url)
-	if anyHasPrefix(own, "AS_ADDR=") || anyHasPrefix(own, "AS_CONTEXT=") {
+	if slices.ContainsFunc(clientVariables, func(name string) bool { return anyHasPrefix(own, name+"=") }) {
 		return list // its asctl may call a cluster with another authority, or with none
 	}
 	add("AS_ADDR", v.addr)

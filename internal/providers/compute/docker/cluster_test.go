@@ -44,6 +44,7 @@ func TestOwnVariablesWinOverThoseOfTheCluster(t *testing.T) {
 		"AS_CACERT=":   "AS_URL=u AS_ADDR=a AS_DEFAULT_ADDR=a",
 		"AS_ADDR=x":    "AS_URL=u",
 		"AS_CONTEXT=x": "AS_URL=u",
+		"AS_TOKEN=x":   "AS_URL=u",
 	} {
 		got := clusterView{addr: "a", url: "u", authority: "CA"}.variables([]string{own})
 		if strings.Join(got, " ") != want {
