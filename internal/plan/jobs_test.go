@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
@@ -87,11 +88,12 @@ func TestPreDeployInARefresh(t *testing.T) {
 }
 
 func TestNoOldLaunchOutlastsAPreDeploy(t *testing.T) {
-	scripts := map[string]string{}
-	for _, duration := range strings.Fields("0s 1s 2s 3s 4s") {
-		scripts[duration] = "last " + duration + "; deploy; 1s; desired 1; 4m; ? serving [v2]"
+	w := newJobWorld(t, 1, 3, nil)
+	w.play("deploy never-up; create migrating; 1m; last 0s; deploy")
+	w.settle(w.runningRefresh)
+	if old := lifecycle.FirstOutdated(w.view().Reader, w.group()); old != "" {
+		t.Errorf("%s can enter service before the next pass", old)
 	}
-	playAll(t, 3, "deploy; create migrating empty; 1m", scripts)
 }
 
 func TestExclusiveGroups(t *testing.T) {
@@ -124,6 +126,7 @@ func TestExclusiveGroups(t *testing.T) {
 	playAll(t, 3, "volume :ro; deploy", map[string]string{
 		"one group a volume":     "volume; deploy; create exclusive; twin exclusive; ! another exclusive group",
 		"the first one keeps it": "volume; deploy; create exclusive empty; twin exclusive; desired 1; 2m; ? starts [v2], another",
+		"a launch may run on":    "deploy never-up; create exclusive; 20s; silence; 10m; ? starts [v2], --fenced",
 		"while it launches":      "volume; deploy; create; 1s; set exclusive; 1m; release",
 		"finds its host full":    "volume; deploy; full a; create exclusive; release; drain; 1s; heal; 1m; ? serving [v2], records 1",
 		"moves without data":     "create exclusive; 1m; drain; 2m; ? serving [v1], moves 1",
