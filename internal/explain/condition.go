@@ -94,6 +94,10 @@ func wordsBelowDesired(reason string) conditionWords {
 		return conditionWords{
 			Error, "nothing is launched until the process LAUNCH is resumed", "group resume-processes GROUP LAUNCH",
 		}
+	case "EXCLUSIVE", "PRE_DEPLOY":
+		return conditionWords{Notice, "launches continue when that wait ends", ""}
+	case "PRE_DEPLOY_FAILED":
+		return conditionWords{Error, "nothing is launched until the job succeeds", "group refresh GROUP --wait"}
 	case "TOO_HEAVY":
 		return conditionWords{
 			Error, "nothing is launched until max_size leaves room for an instance, or a smaller type is available",

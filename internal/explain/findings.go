@@ -70,6 +70,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.serving(g)
 	f.outdated(g)
 	f.refresh(g)
+	f.failedJobs(g)
 	f.blindAlarms(g)
 	f.pausedOrSuspended(g)
 	f.deleting(g)

@@ -97,7 +97,8 @@ func whileBlind(rule *autoscaling.Rule) string {
 // replicated history, so any node knows it; the leader's statuses end the finding before the slot does.
 func (f *finder) heldAtMax(g *autoscaling.Group, statuses []autoscaling.RuleStatus) {
 	since := f.HeldAtMaxSince(g.UID, f.now)
-	if since == autoscaling.Never || f.now.Sub(since) < heldAtMaxAfter || g.Desired < g.Max || !lifecycle.HasActiveRule(f.Reader, g.UID) {
+	if since == autoscaling.Never || f.now.Sub(since) < heldAtMaxAfter || g.Desired < g.Max || g.Exclusive ||
+		!lifecycle.HasActiveRule(f.Reader, g.UID) {
 		return
 	}
 	var largest *autoscaling.RuleStatus

@@ -34,7 +34,7 @@ func (f *finder) serving(g *autoscaling.Group) {
 		}
 		starts = starts && i.State.Launching() && f.now < began.Add(startPatience)
 	}
-	if starts {
+	if starts || f.waitsAsPlanned(g) {
 		return
 	}
 	cause := g.LastLaunchError

@@ -43,6 +43,11 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 			break
 		}
 	}
+	for g := range r.Groups("") {
+		if why := VolumeBlocker(r, g, h.Provider, h.ID); why != "" && r.Counts(g.UID).Capacity == 0 {
+			blockers = append(blockers, fmt.Sprintf("Group %s stays: %s.", g.ID, why))
+		}
+	}
 	for _, j := range r.JobsOnHost(h.Provider, h.ID) {
 		if lifecycle.IsStaying(j) && len(blockers) < maxBlockers {
 			blockers = append(blockers, fmt.Sprintf("Job %s/%s stays until it ends or is cancelled.", r.Group(j.Group).ID, j.ID))
@@ -109,6 +114,16 @@ func groupBlocker(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now a
 	}
 	if full := lifecycle.DescribeFullHosts(r, g, now); full != "" {
 		return "there is no room elsewhere: " + full.String()
+	}
+	return ""
+}
+
+// VolumeBlocker returns which volume keeps the group on the host, even without an instance; "" if none does.
+func VolumeBlocker(r fsm.Reader, g *autoscaling.Group, provider, host string) string {
+	for _, home := range lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)) {
+		if !home.Released && home.Provider == provider && home.Host == host {
+			return note.VolumeStays(home.Name, host).String()
+		}
 	}
 	return ""
 }

@@ -28,7 +28,7 @@ func (t *explainer) refresh() {
 			topic = Problem
 		}
 		t.add(topic, withReason(describeRefresh(f), f.Message().String()), f.StartTime)
-		if f.Is(autoscaling.RefreshCanary) {
+		if f.Is(autoscaling.RefreshCanary) && !g.Exclusive {
 			t.add(Present, "canaries run beside the instances that they replace, in addition to the desired capacity", 0)
 		}
 		t.add(Present, fmt.Sprintf("launches that are not part of the refresh use %s", f.LaunchVersion()), 0)
@@ -54,6 +54,8 @@ func refreshNext(g *autoscaling.Group) (next, command string) {
 	switch f, end := g.Refresh, g.RefreshWaitEnd(); {
 	case f.FrozenTime != autoscaling.Never:
 		return "the refresh continues when the group is not paused and REFRESH, LAUNCH and TERMINATE are not suspended", ""
+	case f.Advances() && g.NeedsPreDeploy(f.Target.Digest):
+		return "the refresh waits until its preDeploy job has ended", ""
 	case end != autoscaling.Never && g.NeedsApproval():
 		return "the refresh fails at " + formatTime(end) + " unless it is approved", asctl(g.Namespace, "group", "continue-refresh", g.ID)
 	case end != autoscaling.Never:
@@ -111,6 +113,7 @@ func (f *finder) adviseByCause(g *autoscaling.Group, c autoscaling.Condition) co
 		if launchesFail {
 			w.command = ""
 		}
+	case heldBack && g.PreDeploys.Failure != "": // the job may succeed next time
 	case launchesFail && sourceFails:
 		w.command = "group refresh GROUP --wait"
 	case heldBack && !sourceFails && !r.Is(autoscaling.RefreshCancelled) && !slices.ContainsFunc(blameless, r.Cause.SameCode):

@@ -169,7 +169,7 @@ func hasEnabledTasks(r fsm.Reader, group autoscaling.UID) bool {
 		}
 	}
 	for task := range r.ScheduledTasks(group) {
-		if control.ScheduledTaskWake(task) != 0 {
+		if task.Job == nil && control.ScheduledTaskWake(task) != 0 {
 			return true
 		}
 	}

@@ -14,7 +14,9 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"pgregory.net/rapid"
 
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 const target = rpctest.Namespace + "/notificationTargets/n01"
@@ -32,6 +34,7 @@ var parents = map[protoreflect.Name][]string{
 	"ListGroups":                {rpctest.Namespace, "namespaces/other", "namespaces/-"},
 	"ListHosts":                 {"", "hosts/sim"},
 	"ListInstances":             {rpctest.Web},
+	"ListJobs":                  {rpctest.Web},
 	"ListLifecycleActions":      {rpctest.Web},
 	"ListLifecycleHooks":        {rpctest.Web},
 	"ListNamespaces":            {""},
@@ -50,6 +53,11 @@ var parents = map[protoreflect.Name][]string{
 func TestPagesAreThoseOfANaiveList(t *testing.T) {
 	c := rpctest.Start(t, 1)
 	rpctest.SetUp(t, c.Nodes[0])
+	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
+	for n := range 6 {
+		request := &pb.RunJobRequest{Parent: rpctest.Web, Command: []string{fmt.Sprint("job-", n)}}
+		rpctest.OK[*pb.Job](t)(pb.NewJobServiceClient(c.Nodes[0].Conn).RunJob(t.Context(), request))
+	}
 	putEveryKind(c)
 	protoregistry.GlobalFiles.RangeFilesByPackage("autoscaling.v1", func(f protoreflect.FileDescriptor) bool {
 		for s := range f.Services().Len() {

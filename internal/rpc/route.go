@@ -29,6 +29,7 @@ var handledAnywhere = map[string]bool{
 	pb.ClusterService_CollectDiagnostics_FullMethodName:  true,
 	pb.InstanceService_StreamInstanceLogs_FullMethodName: true,
 	pb.InstanceService_ExecInstance_FullMethodName:       true,
+	pb.JobService_StreamJobLogs_FullMethodName:           true,
 	pb.AuditService_TailAuditLog_FullMethodName:          true,
 	pb.TokenService_WhoAmI_FullMethodName:                true,
 }

@@ -30,7 +30,7 @@ func newGroup(w *Workload, c Candidate) *group {
 		}
 	}
 	for _, t := range c.Tasks {
-		if !t.Disabled {
+		if !t.Disabled && t.Job == nil {
 			g.tasks = append(g.tasks, newTask(w, c, t))
 		}
 	}

@@ -26,7 +26,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 	g.ZoneRebalance = m.GetZoneRebalance() == pb.Group_ON
 	g.Pack = m.GetPlacement() == pb.Group_PACK
 	g.OnePerHost = m.GetAntiAffinity() == pb.Group_AntiAffinity_HOST
-	g.KeepUnknown = !ValueOr(m.ReplaceUnknown, true)
+	g.KeepUnknown, g.Exclusive = !ValueOr(m.ReplaceUnknown, true), m.GetExclusive()
 	g.DefaultCooldown = DurationOr(m.GetDefaultCooldown(), g.DefaultCooldown)
 	g.CooldownScope = cmp.Or(EnumName[pb.Group_CooldownScope, autoscaling.CooldownScope](m.GetCooldownScope()), g.CooldownScope)
 	g.DefaultWarmup = PositiveOr(m.GetDefaultWarmup(), g.DefaultWarmup)

@@ -22,7 +22,15 @@ func readRollout(m *pb.Rollout) *autoscaling.Rollout {
 		MaxErrorPercent:  ValueOr(m.MaxErrorPercent, d.MaxErrorPercent),
 		MaxLatencyFactor: m.GetMaxLatencyFactor(),
 		AutoRollback:     ValueOr(m.AutoRollback, d.AutoRollback),
+		PreDeploy:        readJob(m.GetPreDeploy()),
 	}
+}
+
+func readJob(m *pb.JobSpec) *autoscaling.JobSpec {
+	if m == nil {
+		return nil
+	}
+	return &autoscaling.JobSpec{Command: m.GetCommand(), Timeout: m.GetTimeout().AsDuration()}
 }
 
 func readWarmPool(m *pb.WarmPool) *autoscaling.WarmPoolSpec {

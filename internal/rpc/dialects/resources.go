@@ -83,7 +83,8 @@ func FullName[M proto.Message](parent, id string) string {
 // Get returns a resource by its full name. A name that no resource can have is not found.
 func Get[M proto.Message](ctx context.Context, c *Call, name string) (M, error) {
 	reply, err := c.invoke(ctx, "Get"+kindOf[M](), fields{"name": name})
-	if Is(err, autoscaling.InvalidArgument) {
+	task, _ := reply.Interface().(*pb.ScheduledTask) // no cloud has tasks that run jobs
+	if Is(err, autoscaling.InvalidArgument) || task.GetJob() != nil {
 		err = &Error{Reason: autoscaling.NotFound, Resource: name, Message: fmt.Sprintf("%.300s was not found", name)}
 	}
 	return reply.Interface().(M), err

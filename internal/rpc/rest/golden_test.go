@@ -34,6 +34,13 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"POST /v1/hosts:ensureSshKey":                           true,
 		"POST /v1/cluster:confirmRestore":                       true, // refused: nothing was restored
 		"POST /v1/cluster:removeMachine":                        true, // refused: each machine has an instance
+		// See TestJobsOverREST and TestAVolumeHoldsOnlyAnExclusiveGroup.
+		"POST /v1/{parent=namespaces/*/groups/*}/jobs":        true,
+		"GET /v1/{parent=namespaces/*/groups/*}/jobs":         true,
+		"GET /v1/{name=namespaces/*/groups/*/jobs/*}":         true,
+		"GET /v1/{name=namespaces/*/groups/*/jobs/*}:logs":    true,
+		"POST /v1/{name=namespaces/*/groups/*/jobs/*}:cancel": true,
+		"POST /v1/{name=namespaces/*/groups/*}:releaseVolume": true,
 		// Their ids are random: see TestRESTHasTokens.
 		"POST /v1/tokens":                true,
 		"POST /v1/tokens:bootstrap":      true,

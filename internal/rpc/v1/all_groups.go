@@ -77,7 +77,7 @@ func locateInstance(ctx context.Context, r fsm.Reader, name control.ChildName) c
 	if !isUID {
 		id = autoscaling.InstanceID(name.ID)
 	}
-	if i := r.FindInstance(id); i != nil {
+	if i := r.FindInstance(id); i != nil && !id.IsJob() {
 		g := r.Group(i.Group)
 		if (g.Namespace == name.Namespace || name.Namespace == "-") && rpc.CallOf(ctx).Sees(autoscaling.GroupResource(g.Namespace, g.ID)) {
 			name.Namespace, name.Group = g.Namespace, g.ID

@@ -27,6 +27,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		Pack:            true,
 		OnePerHost:      true,
 		KeepUnknown:     true,
+		Exclusive:       true,
 		ZoneRebalance:   true,
 		DefaultCooldown: time.Minute, CooldownScope: autoscaling.CooldownAll, DefaultWarmup: 5 * time.Second,
 		HealthCheck: autoscaling.HealthCheck{
@@ -56,13 +57,14 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		Rollout: &autoscaling.Rollout{
 			OnChange: true, Canaries: 2, Checkpoints: []int32{10, 50}, CheckpointDelay: time.Second, RequireApproval: true,
 			BakeTime: time.Minute, MaxErrorPercent: 0.5, MaxLatencyFactor: 1.5,
+			PreDeploy: &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: time.Minute},
 		},
 		WarmPool:    &autoscaling.WarmPoolSpec{Size: 2, Mode: autoscaling.ParkSaved, Reuse: true},
 		ScaleToZero: &autoscaling.ScaleToZero{IdleTime: time.Hour, HoldTimeout: time.Second, QuietPaths: []string{"/up"}},
 	}
 	wantFull(t, groupSpecMessage(&autoscaling.Meta{Labels: labels, ExternalNames: labels, DialectFields: labels}, &full),
 		"name", "ari", "uid", "create_time", "update_time", "etag", "paused", "hooks", "state", "conditions", "counts", "cooldown_until", "generation",
-		"launch_configuration", "refresh", "health_check.probe.tcp")
+		"launch_configuration", "refresh", "pre_deploy_status", "volume_hosts", "health_check.probe.tcp")
 	tcp := autoscaling.DefaultGroupSpec()
 	tcp.HealthCheck.Probe = &autoscaling.Probe{Interval: time.Second, Timeout: time.Second, UnhealthyThreshold: 1, HealthyThreshold: 1}
 	tcp.Configuration = autoscaling.ConfigurationRef{ID: "web", UseDefault: true}
@@ -345,6 +347,7 @@ func TestEnumsOfRecordsAndMessagesAreTheSame(t *testing.T) {
 		autoscaling.EventNotificationDeleted, autoscaling.EventNotificationDead, autoscaling.EventNotificationTest,
 		autoscaling.EventMachineReleased, autoscaling.EventRebalanceStarted, autoscaling.EventMachinesForgotten, autoscaling.EventTimeSet,
 		autoscaling.EventRefreshChanged, autoscaling.EventStateRestored, autoscaling.EventRestoreConfirmed,
+		autoscaling.EventJobStarted, autoscaling.EventJobEnded,
 		autoscaling.EventHostChanged, autoscaling.EventDriftRepaired, autoscaling.EventReconcileRequested)
 	checkNames(t, pb.LifecycleHook_Transition(0).Descriptor(), autoscaling.TransitionLaunching, autoscaling.TransitionTerminating)
 	checkNames(t, pb.LifecycleHook_Result(0).Descriptor(), autoscaling.ResultContinue, autoscaling.ResultAbandon, autoscaling.ResultRollback)

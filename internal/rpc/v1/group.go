@@ -203,3 +203,8 @@ func (s groupService) RebalanceGroup(ctx context.Context, req *pb.RebalanceGroup
 		Caller: caller(ctx, req), Name: groupName(req.GetName()), HonorCooldown: req.GetHonorCooldown(),
 	})
 }
+
+func (s groupService) ReleaseVolume(ctx context.Context, req *pb.ReleaseVolumeRequest) (*pb.Group, error) {
+	asked := control.GroupRequest{Caller: caller(ctx, req), Name: groupName(req.GetName())}
+	return changeGroup(ctx, s.api, req, s.operations.ReleaseVolume, asked)
+}

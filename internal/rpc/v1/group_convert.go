@@ -1,6 +1,7 @@
 package v1
 
 import (
+	"cmp"
 	"slices"
 
 	"math"
@@ -27,12 +28,16 @@ type shownGroup struct {
 	outdated  int32
 	launch    autoscaling.VersionRef
 	coolsDown bool
+	// Groups that have one of these never hit the cache.
+	preDeploy *pb.Group_PreDeployStatus
+	volumes   *map[string]string
 }
 
 func showGroup(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group) shownGroup {
 	return shownGroup{
 		record: g, cluster: r.ClusterName(), counts: r.Counts(g.UID), outdated: lifecycle.OutdatedCount(r, g),
 		launch: lifecycle.RefOf(r, lifecycle.ConfigurationOf(r, g)), coolsDown: g.CooldownUntil > now,
+		preDeploy: preDeployMessage(r, g), volumes: volumeHosts(r, g),
 	}
 }
 
@@ -51,6 +56,7 @@ func (s shownGroup) message() *pb.Group {
 		m.CooldownUntil = timestamp(g.CooldownUntil)
 	}
 	m.LaunchConfiguration, m.Refresh = versionReference(s.launch), refreshMessage(g)
+	m.PreDeployStatus, m.VolumeHosts = s.preDeploy, valueOr(s.volumes, nil)
 	m.Generation = int32(min(g.Generation, math.MaxInt32))
 	return m
 }
@@ -88,6 +94,7 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		Rollout:                rolloutMessage(g.Rollout),
 		WarmPool:               warmPoolMessage(g.WarmPool),
 		ScaleToZero:            scaleToZeroMessage(g.ScaleToZero),
+		Exclusive:              g.Exclusive,
 	}
 	if g.MaxInstanceLifetime > 0 {
 		m.MaxInstanceLifetime = duration(g.MaxInstanceLifetime)
@@ -201,4 +208,13 @@ func groupCounts(c fsm.Counts, outdated int32) *pb.Group_Counts {
 		Warmed:      sum(autoscaling.Warmed),
 		Warming:     &warming,
 	}
+}
+
+func volumeHosts(r fsm.Reader, g *autoscaling.Group) (hosts *map[string]string) {
+	for _, home := range lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)) {
+		if hosts = cmp.Or(hosts, &map[string]string{}); !home.Released {
+			(*hosts)[home.Name] = home.Host
+		}
+	}
+	return hosts
 }

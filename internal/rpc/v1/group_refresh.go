@@ -43,6 +43,7 @@ func refreshMessage(g *autoscaling.Group) *pb.Refresh {
 		Source: versionReference(f.Source), Target: versionReference(f.Target),
 		Replaced: new(f.Replaced), Remaining: new(f.Remaining), Skipped: new(f.Skipped), Message: f.Message().String(),
 		StartTime: timestamp(f.StartTime), EndTime: timestamp(f.EndTime),
+		PreDeployJob: string(f.PreDeployJob), CancelRequested: f.CancelAsked,
 	}
 	if f.FrozenTime == 0 && !f.Approved {
 		m.WaitEndTime = timestamp(g.RefreshWaitEnd())

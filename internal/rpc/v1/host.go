@@ -82,6 +82,7 @@ func (s hostService) UncordonHost(ctx context.Context, req *pb.UncordonHostReque
 }
 
 func (s hostService) DrainHost(ctx context.Context, req *pb.DrainHostRequest) (*pb.Host, error) {
+	s.warnOfVolumesOnHost(ctx, hostName(req.GetName()))
 	return changeHost(ctx, s.api, req, s.operations.DrainHost, control.DrainHostRequest{
 		HostRequest: hostRequest(ctx, req), Deadline: instant(req.GetDeadline()), Force: req.GetForce(), Reason: req.GetReason(),
 		Parallel: req.GetParallel(),
@@ -126,6 +127,9 @@ func changeHost[Q any](ctx context.Context, a *api, req rpc.Mutation, op operati
 // hostMessage shows a host with what its instances take of it.
 func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Host {
 	taken, _ := r.HostUse("", h.Provider, h.ID)
+	if h.Drain == nil && taken.Instances > 0 { // clients wait for a drain by this number
+		taken.Instances -= int64(len(r.JobsOnHost(h.Provider, h.ID)))
+	}
 	m := &pb.Host{
 		Name: autoscaling.HostResource(h.Provider, h.ID), Provider: h.Provider, Zone: h.Zone, State: pb.Host_READY,
 		Schedulable: h.IsOpen(), Capacity: resourcesMessage(h.Capacity), Allocatable: resourcesMessage(h.Allocatable()),

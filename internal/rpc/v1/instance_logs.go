@@ -88,22 +88,28 @@ func (s instanceService) StreamInstanceLogs(
 	if err != nil {
 		return err
 	}
-	if s.logs.open == nil {
+	return s.streamLog(i, options, stream)
+}
+
+func (a *api) streamLog(
+	i *autoscaling.Instance, options LogOptions, stream pb.InstanceService_StreamInstanceLogsServer,
+) error {
+	if a.logs.open == nil {
 		return autoscaling.Errorf(autoscaling.NotFound, "no output of instances is kept")
 	}
-	release, err := s.logs.take()
+	release, err := a.logs.take()
 	if err != nil {
 		return err
 	}
 	defer release()
-	ctx, cancel := s.untilStopping(stream.Context())
+	ctx, cancel := a.untilStopping(stream.Context())
 	defer cancel()
-	log, err := s.logs.open(ctx, i, options)
+	log, err := a.logs.open(ctx, i, options)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = log.Close() }()
-	if err := stream.SendHeader(rpc.PositionHeader(s.node.Applied())); err != nil {
+	if err := stream.SendHeader(rpc.PositionHeader(a.node.Applied())); err != nil {
 		return err
 	}
 	err = sendLog(log, stream)

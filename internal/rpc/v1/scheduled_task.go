@@ -75,7 +75,7 @@ func scheduledTaskMessage(r fsm.Reader, g *autoscaling.Group, t *autoscaling.Sch
 	m.Uid = string(t.UID)
 	m.CreateTime, m.UpdateTime = timestamp(t.CreateTime), timestamp(t.UpdateTime)
 	m.Etag = t.Etag()
-	m.NextRunTime = timestamp(t.NextRun)
+	m.NextRunTime, m.LastJob, m.JobFailure = timestamp(t.NextRun), string(t.LastJob), t.JobFailure.String()
 	if l := t.LastRun; l != nil {
 		m.LastRun = &pb.ScheduledTask_Run{
 			Time:    timestamp(l.Time),
@@ -111,6 +111,8 @@ func scheduledTaskSpec(t *autoscaling.ScheduledTask) *pb.ScheduledTask {
 		}}
 	} else if t.Rule != "" {
 		m.Action = &pb.ScheduledTask_Rule{Rule: t.Rule}
+	} else if t.Job != nil {
+		m.Action = &pb.ScheduledTask_Job{Job: jobSpecMessage(t.Job)}
 	}
 	return m
 }

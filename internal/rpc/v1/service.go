@@ -120,6 +120,7 @@ func Register(server *rpc.Server, cfg Config) {
 		{pb.AlarmTaskService_ServiceDesc, newAlarmTaskService(a)},
 		{pb.ScheduledTaskService_ServiceDesc, newScheduledTaskService(a)},
 		{pb.InstanceService_ServiceDesc, instanceService{api: a, exec: cfg.Exec}},
+		{pb.JobService_ServiceDesc, jobService{api: a}},
 		{pb.LifecycleHookService_ServiceDesc, newLifecycleHookService(a)},
 		{pb.NotificationService_ServiceDesc, newNotificationService(a)},
 		{pb.ActivityService_ServiceDesc, activityService{api: a}},

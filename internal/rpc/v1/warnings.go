@@ -8,6 +8,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -25,6 +28,8 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 			for _, warning := range append(autoscaling.GroupWarnings(&spec), a.uncovered.Problems(spec.Balancers)...) {
 				rpc.Warn(ctx, "group "+groupName(m.GetName()).ID+": "+warning)
 			}
+			meta := autoscaling.Meta{Namespace: namespaceOf(m.GetName()), ID: groupName(m.GetName()).ID}
+			warnOfWriters(ctx, a.node.View().Reader, &autoscaling.Group{Meta: meta, GroupSpec: spec})
 		}
 		a.warnOfSleep(ctx, groupName(m.GetName()))
 	case *pb.Rule:
@@ -62,5 +67,33 @@ func (a *api) warnOfSleep(ctx context.Context, name control.GroupName) {
 				rpc.Warn(ctx, "group "+g.ID+": "+warning)
 			}
 		}
+	}
+}
+
+// warnOfVolumesOnHost names the groups that a drain cannot move, or moves without their data.
+func (a *api) warnOfVolumesOnHost(ctx context.Context, h control.HostName) {
+	r, warnings := a.node.View().Reader, []string{}
+	for g := range r.Groups("") {
+		if why := explain.VolumeBlocker(r, g, h.Provider, h.ID); why != "" {
+			warnings = append(warnings, fmt.Sprintf("group %s stays: %s", g.ID, why))
+		} else if _, own := r.HostUse(g.UID, h.Provider, h.ID); own.Instances > 0 && !g.Exclusive {
+			for _, name := range lifecycle.ConfigurationOf(r, g).WritableVolumes() {
+				warnings = append(warnings,
+					fmt.Sprintf("group %s is not exclusive, and moves without the data of volume %s", g.ID, name))
+			}
+		}
+	}
+	for _, warning := range warnings[:min(len(warnings), 20)] { // clients limit the size of headers
+		rpc.Warn(ctx, warning)
+	}
+}
+
+// warnOfWriters warns if the group mounts a writable volume, and is not exclusive.
+func warnOfWriters(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
+	v, _ := lifecycle.NamedVersion(r, g)
+	visible := rpc.CallOf(ctx).Sees(autoscaling.GroupResource(g.Namespace, g.ID))
+	if volumes := v.WritableVolumes(); len(volumes) > 0 && !g.Exclusive && visible {
+		rpc.Warn(ctx, fmt.Sprintf("group %s writes volume %s: without `exclusive: true`, a deploy runs two writers, "+
+			"and a drain leaves the data behind", g.ID, volumes[0]))
 	}
 }

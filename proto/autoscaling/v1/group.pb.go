@@ -729,12 +729,14 @@ type Group struct {
 	// min. It spares instances moves while hosts are maintained one after the other.
 	RebalanceDelay *durationpb.Duration `protobuf:"bytes,43,opt,name=rebalance_delay,json=rebalanceDelay,proto3" json:"rebalance_delay,omitempty"`
 	// Unset: the defaults.
-	Rollout     *Rollout      `protobuf:"bytes,44,opt,name=rollout,proto3" json:"rollout,omitempty"`
-	WarmPool    *WarmPool     `protobuf:"bytes,45,opt,name=warm_pool,json=warmPool,proto3" json:"warm_pool,omitempty"`
-	ScaleToZero *ScaleToZero  `protobuf:"bytes,46,opt,name=scale_to_zero,json=scaleToZero,proto3" json:"scale_to_zero,omitempty"`
-	State       Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
-	Conditions  []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
-	Counts      *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
+	Rollout     *Rollout     `protobuf:"bytes,44,opt,name=rollout,proto3" json:"rollout,omitempty"`
+	WarmPool    *WarmPool    `protobuf:"bytes,45,opt,name=warm_pool,json=warmPool,proto3" json:"warm_pool,omitempty"`
+	ScaleToZero *ScaleToZero `protobuf:"bytes,46,opt,name=scale_to_zero,json=scaleToZero,proto3" json:"scale_to_zero,omitempty"`
+	// Never two machines at a time. Needs `max_size` 1, and sets `replace_unknown` to false.
+	Exclusive  bool          `protobuf:"varint,47,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
+	State      Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
+	Conditions []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
+	Counts     *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
 	// Unset if there is no cooldown.
 	CooldownUntil *timestamppb.Timestamp `protobuf:"bytes,53,opt,name=cooldown_until,json=cooldownUntil,proto3" json:"cooldown_until,omitempty"`
 	// Number of changes of the fields that callers set.
@@ -742,7 +744,10 @@ type Group struct {
 	// What the group launches: the version that `configuration` names, unless a refresh holds it back.
 	LaunchConfiguration *VersionReference `protobuf:"bytes,55,opt,name=launch_configuration,json=launchConfiguration,proto3" json:"launch_configuration,omitempty"`
 	// The newest refresh.
-	Refresh       *Refresh `protobuf:"bytes,56,opt,name=refresh,proto3" json:"refresh,omitempty"`
+	Refresh         *Refresh               `protobuf:"bytes,56,opt,name=refresh,proto3" json:"refresh,omitempty"`
+	PreDeployStatus *Group_PreDeployStatus `protobuf:"bytes,57,opt,name=pre_deploy_status,json=preDeployStatus,proto3" json:"pre_deploy_status,omitempty"`
+	// The host that each writable volume keeps an exclusive group on.
+	VolumeHosts   map[string]string `protobuf:"bytes,58,rep,name=volume_hosts,json=volumeHosts,proto3" json:"volume_hosts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1085,6 +1090,13 @@ func (x *Group) GetScaleToZero() *ScaleToZero {
 	return nil
 }
 
+func (x *Group) GetExclusive() bool {
+	if x != nil {
+		return x.Exclusive
+	}
+	return false
+}
+
 func (x *Group) GetState() Group_State {
 	if x != nil {
 		return x.State
@@ -1130,6 +1142,20 @@ func (x *Group) GetLaunchConfiguration() *VersionReference {
 func (x *Group) GetRefresh() *Refresh {
 	if x != nil {
 		return x.Refresh
+	}
+	return nil
+}
+
+func (x *Group) GetPreDeployStatus() *Group_PreDeployStatus {
+	if x != nil {
+		return x.PreDeployStatus
+	}
+	return nil
+}
+
+func (x *Group) GetVolumeHosts() map[string]string {
+	if x != nil {
+		return x.VolumeHosts
 	}
 	return nil
 }
@@ -2658,6 +2684,67 @@ func (x *RollbackGroupRequest) GetValidateOnly() bool {
 	return false
 }
 
+type ReleaseVolumeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Makes a retry safe for 24 hours.
+	RequestId     string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	ValidateOnly  bool   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseVolumeRequest) Reset() {
+	*x = ReleaseVolumeRequest{}
+	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseVolumeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseVolumeRequest) ProtoMessage() {}
+
+func (x *ReleaseVolumeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseVolumeRequest.ProtoReflect.Descriptor instead.
+func (*ReleaseVolumeRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ReleaseVolumeRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ReleaseVolumeRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *ReleaseVolumeRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
 // Keeps instances of the group apart.
 type Group_AntiAffinity struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2667,7 +2754,7 @@ type Group_AntiAffinity struct {
 
 func (x *Group_AntiAffinity) Reset() {
 	*x = Group_AntiAffinity{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +2766,7 @@ func (x *Group_AntiAffinity) String() string {
 func (*Group_AntiAffinity) ProtoMessage() {}
 
 func (x *Group_AntiAffinity) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2704,7 +2791,7 @@ type Group_DeletionProtection struct {
 
 func (x *Group_DeletionProtection) Reset() {
 	*x = Group_DeletionProtection{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +2803,7 @@ func (x *Group_DeletionProtection) String() string {
 func (*Group_DeletionProtection) ProtoMessage() {}
 
 func (x *Group_DeletionProtection) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2745,7 +2832,7 @@ type Group_Zone struct {
 
 func (x *Group_Zone) Reset() {
 	*x = Group_Zone{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2757,7 +2844,7 @@ func (x *Group_Zone) String() string {
 func (*Group_Zone) ProtoMessage() {}
 
 func (x *Group_Zone) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2800,7 +2887,7 @@ type Group_ConfigurationReference struct {
 
 func (x *Group_ConfigurationReference) Reset() {
 	*x = Group_ConfigurationReference{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +2899,7 @@ func (x *Group_ConfigurationReference) String() string {
 func (*Group_ConfigurationReference) ProtoMessage() {}
 
 func (x *Group_ConfigurationReference) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2956,7 @@ type Group_Balancer struct {
 
 func (x *Group_Balancer) Reset() {
 	*x = Group_Balancer{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2881,7 +2968,7 @@ func (x *Group_Balancer) String() string {
 func (*Group_Balancer) ProtoMessage() {}
 
 func (x *Group_Balancer) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2965,7 +3052,7 @@ type Group_AccessList struct {
 
 func (x *Group_AccessList) Reset() {
 	*x = Group_AccessList{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2977,7 +3064,7 @@ func (x *Group_AccessList) String() string {
 func (*Group_AccessList) ProtoMessage() {}
 
 func (x *Group_AccessList) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3024,7 +3111,7 @@ type Group_Maintenance struct {
 
 func (x *Group_Maintenance) Reset() {
 	*x = Group_Maintenance{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3036,7 +3123,7 @@ func (x *Group_Maintenance) String() string {
 func (*Group_Maintenance) ProtoMessage() {}
 
 func (x *Group_Maintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,6 +3151,78 @@ func (x *Group_Maintenance) GetMaxHealthyPercent() int32 {
 		return *x.MaxHealthyPercent
 	}
 	return 0
+}
+
+type Group_PreDeployStatus struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the newest job.
+	Job string `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	// What the deploy waits for; empty if it waits for no job.
+	WaitReason string `protobuf:"bytes,2,opt,name=wait_reason,json=waitReason,proto3" json:"wait_reason,omitempty"`
+	// Why the deploy has stopped. RefreshGroup tries again.
+	Failure string `protobuf:"bytes,3,opt,name=failure,proto3" json:"failure,omitempty"`
+	// The group has no earlier version to launch instead.
+	BlocksLaunches bool `protobuf:"varint,4,opt,name=blocks_launches,json=blocksLaunches,proto3" json:"blocks_launches,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Group_PreDeployStatus) Reset() {
+	*x = Group_PreDeployStatus{}
+	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Group_PreDeployStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Group_PreDeployStatus) ProtoMessage() {}
+
+func (x *Group_PreDeployStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Group_PreDeployStatus.ProtoReflect.Descriptor instead.
+func (*Group_PreDeployStatus) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 7}
+}
+
+func (x *Group_PreDeployStatus) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *Group_PreDeployStatus) GetWaitReason() string {
+	if x != nil {
+		return x.WaitReason
+	}
+	return ""
+}
+
+func (x *Group_PreDeployStatus) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *Group_PreDeployStatus) GetBlocksLaunches() bool {
+	if x != nil {
+		return x.BlocksLaunches
+	}
+	return false
 }
 
 // Numbers of instances.
@@ -3099,7 +3258,7 @@ type Group_Counts struct {
 
 func (x *Group_Counts) Reset() {
 	*x = Group_Counts{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3270,7 @@ func (x *Group_Counts) String() string {
 func (*Group_Counts) ProtoMessage() {}
 
 func (x *Group_Counts) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3283,7 @@ func (x *Group_Counts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group_Counts.ProtoReflect.Descriptor instead.
 func (*Group_Counts) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 7}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 8}
 }
 
 func (x *Group_Counts) GetInitial() int32 {
@@ -3237,7 +3396,7 @@ type HealthCheck_Probe struct {
 
 func (x *HealthCheck_Probe) Reset() {
 	*x = HealthCheck_Probe{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3249,7 +3408,7 @@ func (x *HealthCheck_Probe) String() string {
 func (*HealthCheck_Probe) ProtoMessage() {}
 
 func (x *HealthCheck_Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3356,7 +3515,7 @@ type BatchSetDesiredCapacityResponse_Result struct {
 
 func (x *BatchSetDesiredCapacityResponse_Result) Reset() {
 	*x = BatchSetDesiredCapacityResponse_Result{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3368,7 +3527,7 @@ func (x *BatchSetDesiredCapacityResponse_Result) String() string {
 func (*BatchSetDesiredCapacityResponse_Result) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityResponse_Result) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3434,7 +3593,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xcf1\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xdf4\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3487,7 +3646,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x0frebalance_delay\x18+ \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\x0erebalanceDelay\x121\n" +
 	"\arollout\x18, \x01(\v2\x17.autoscaling.v1.RolloutR\arollout\x125\n" +
 	"\twarm_pool\x18- \x01(\v2\x18.autoscaling.v1.WarmPoolR\bwarmPool\x12?\n" +
-	"\rscale_to_zero\x18. \x01(\v2\x1b.autoscaling.v1.ScaleToZeroR\vscaleToZero\x126\n" +
+	"\rscale_to_zero\x18. \x01(\v2\x1b.autoscaling.v1.ScaleToZeroR\vscaleToZero\x12\x1c\n" +
+	"\texclusive\x18/ \x01(\bR\texclusive\x126\n" +
 	"\x05state\x182 \x01(\x0e2\x1b.autoscaling.v1.Group.StateB\x03\xe0A\x03R\x05state\x12>\n" +
 	"\n" +
 	"conditions\x183 \x03(\v2\x19.autoscaling.v1.ConditionB\x03\xe0A\x03R\n" +
@@ -3498,7 +3658,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"generation\x186 \x01(\x05B\x03\xe0A\x03R\n" +
 	"generation\x12X\n" +
 	"\x14launch_configuration\x187 \x01(\v2 .autoscaling.v1.VersionReferenceB\x03\xe0A\x03R\x13launchConfiguration\x126\n" +
-	"\arefresh\x188 \x01(\v2\x17.autoscaling.v1.RefreshB\x03\xe0A\x03R\arefresh\x1aB\n" +
+	"\arefresh\x188 \x01(\v2\x17.autoscaling.v1.RefreshB\x03\xe0A\x03R\arefresh\x12V\n" +
+	"\x11pre_deploy_status\x189 \x01(\v2%.autoscaling.v1.Group.PreDeployStatusB\x03\xe0A\x03R\x0fpreDeployStatus\x12N\n" +
+	"\fvolume_hosts\x18: \x03(\v2&.autoscaling.v1.Group.VolumeHostsEntryB\x03\xe0A\x03R\vvolumeHosts\x1aB\n" +
 	"\fAntiAffinity\"2\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
@@ -3541,7 +3703,13 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x13max_healthy_percent\x18\x02 \x01(\x05B\n" +
 	"\xbaH\a\x1a\x05\x18\xc8\x01(dH\x01R\x11maxHealthyPercent\x88\x01\x01B\x16\n" +
 	"\x14_min_healthy_percentB\x16\n" +
-	"\x14_max_healthy_percent\x1a\xa0\x04\n" +
+	"\x14_max_healthy_percent\x1a\x87\x01\n" +
+	"\x0fPreDeployStatus\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1f\n" +
+	"\vwait_reason\x18\x02 \x01(\tR\n" +
+	"waitReason\x12\x18\n" +
+	"\afailure\x18\x03 \x01(\tR\afailure\x12'\n" +
+	"\x0fblocks_launches\x18\x04 \x01(\bR\x0eblocksLaunches\x1a\xa0\x04\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\ainitial\x18\x01 \x01(\x05H\x00R\ainitial\x88\x01\x01\x12\x1d\n" +
 	"\apending\x18\x02 \x01(\x05H\x01R\apending\x88\x01\x01\x12\x1d\n" +
@@ -3584,6 +3752,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a@\n" +
 	"\x12DialectFieldsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a>\n" +
+	"\x10VolumeHostsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"D\n" +
 	"\x05State\x12\x15\n" +
@@ -3794,7 +3965,12 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\xe9\x13\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xb4\x01\n" +
+	"\x14ReleaseVolumeRequest\x12N\n" +
+	"\x04name\x18\x01 \x01(\tB:\xbaH7r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\xf7\x14\n" +
 	"\fGroupService\x12}\n" +
 	"\vCreateGroup\x12\".autoscaling.v1.CreateGroupRequest\x1a\x15.autoscaling.v1.Group\"3\x80\xce\x18\b\x82\xd3\xe4\x93\x02):\x05group\" /v1/{parent=namespaces/*}/groups\x12p\n" +
 	"\bGetGroup\x12\x1f.autoscaling.v1.GetGroupRequest\x1a\x15.autoscaling.v1.Group\",\x80\xce\x18\x03\x82\xd3\xe4\x93\x02\"\x12 /v1/{name=namespaces/*/groups/*}\x12\x81\x01\n" +
@@ -3814,7 +3990,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x0eReconcileGroup\x12%.autoscaling.v1.ReconcileGroupRequest\x1a\x15.autoscaling.v1.Group\"9\x80\xce\x18\a\x82\xd3\xe4\x93\x02/:\x01*\"*/v1/{name=namespaces/*/groups/*}:reconcile\x12\x83\x01\n" +
 	"\fRefreshGroup\x12#.autoscaling.v1.RefreshGroupRequest\x1a\x15.autoscaling.v1.Group\"7\x80\xce\x18\a\x82\xd3\xe4\x93\x02-:\x01*\"(/v1/{name=namespaces/*/groups/*}:refresh\x12\x91\x01\n" +
 	"\x0fContinueRefresh\x12&.autoscaling.v1.ContinueRefreshRequest\x1a\x15.autoscaling.v1.Group\"?\x80\xce\x18\a\x82\xd3\xe4\x93\x025:\x01*\"0/v1/{name=namespaces/*/groups/*}:continueRefresh\x12\x8b\x01\n" +
-	"\rCancelRefresh\x12$.autoscaling.v1.CancelRefreshRequest\x1a\x15.autoscaling.v1.Group\"=\x80\xce\x18\a\x82\xd3\xe4\x93\x023:\x01*\"./v1/{name=namespaces/*/groups/*}:cancelRefresh\x12\x86\x01\n" +
+	"\rCancelRefresh\x12$.autoscaling.v1.CancelRefreshRequest\x1a\x15.autoscaling.v1.Group\"=\x80\xce\x18\a\x82\xd3\xe4\x93\x023:\x01*\"./v1/{name=namespaces/*/groups/*}:cancelRefresh\x12\x8b\x01\n" +
+	"\rReleaseVolume\x12$.autoscaling.v1.ReleaseVolumeRequest\x1a\x15.autoscaling.v1.Group\"=\x80\xce\x18\b\x82\xd3\xe4\x93\x023:\x01*\"./v1/{name=namespaces/*/groups/*}:releaseVolume\x12\x86\x01\n" +
 	"\rRollbackGroup\x12$.autoscaling.v1.RollbackGroupRequest\x1a\x15.autoscaling.v1.Group\"8\x80\xce\x18\a\x82\xd3\xe4\x93\x02.:\x01*\")/v1/{name=namespaces/*/groups/*}:rollbackB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
 var (
@@ -3830,7 +4007,7 @@ func file_autoscaling_v1_group_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_group_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_autoscaling_v1_group_proto_goTypes = []any{
 	(Group_State)(0),                               // 0: autoscaling.v1.Group.State
 	(Group_DesiredMode)(0),                         // 1: autoscaling.v1.Group.DesiredMode
@@ -3865,135 +4042,142 @@ var file_autoscaling_v1_group_proto_goTypes = []any{
 	(*ContinueRefreshRequest)(nil),                 // 30: autoscaling.v1.ContinueRefreshRequest
 	(*CancelRefreshRequest)(nil),                   // 31: autoscaling.v1.CancelRefreshRequest
 	(*RollbackGroupRequest)(nil),                   // 32: autoscaling.v1.RollbackGroupRequest
-	(*Group_AntiAffinity)(nil),                     // 33: autoscaling.v1.Group.AntiAffinity
-	(*Group_DeletionProtection)(nil),               // 34: autoscaling.v1.Group.DeletionProtection
-	(*Group_Zone)(nil),                             // 35: autoscaling.v1.Group.Zone
-	(*Group_ConfigurationReference)(nil),           // 36: autoscaling.v1.Group.ConfigurationReference
-	(*Group_Balancer)(nil),                         // 37: autoscaling.v1.Group.Balancer
-	(*Group_AccessList)(nil),                       // 38: autoscaling.v1.Group.AccessList
-	(*Group_Maintenance)(nil),                      // 39: autoscaling.v1.Group.Maintenance
-	(*Group_Counts)(nil),                           // 40: autoscaling.v1.Group.Counts
-	nil,                                            // 41: autoscaling.v1.Group.ExternalNamesEntry
-	nil,                                            // 42: autoscaling.v1.Group.LabelsEntry
-	nil,                                            // 43: autoscaling.v1.Group.DialectFieldsEntry
-	(*HealthCheck_Probe)(nil),                      // 44: autoscaling.v1.HealthCheck.Probe
-	(*BatchSetDesiredCapacityResponse_Result)(nil), // 45: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	(*timestamppb.Timestamp)(nil),                  // 46: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                    // 47: google.protobuf.Duration
-	(*LifecycleHook)(nil),                          // 48: autoscaling.v1.LifecycleHook
-	(*Rollout)(nil),                                // 49: autoscaling.v1.Rollout
-	(*WarmPool)(nil),                               // 50: autoscaling.v1.WarmPool
-	(*ScaleToZero)(nil),                            // 51: autoscaling.v1.ScaleToZero
-	(*Condition)(nil),                              // 52: autoscaling.v1.Condition
-	(*VersionReference)(nil),                       // 53: autoscaling.v1.VersionReference
-	(*Refresh)(nil),                                // 54: autoscaling.v1.Refresh
-	(Consistency)(0),                               // 55: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                  // 56: google.protobuf.FieldMask
-	(Rule_AdjustmentType)(0),                       // 57: autoscaling.v1.Rule.AdjustmentType
-	(*structpb.Value)(nil),                         // 58: google.protobuf.Value
-	(*Activity)(nil),                               // 59: autoscaling.v1.Activity
-	(*status.Status)(nil),                          // 60: google.rpc.Status
+	(*ReleaseVolumeRequest)(nil),                   // 33: autoscaling.v1.ReleaseVolumeRequest
+	(*Group_AntiAffinity)(nil),                     // 34: autoscaling.v1.Group.AntiAffinity
+	(*Group_DeletionProtection)(nil),               // 35: autoscaling.v1.Group.DeletionProtection
+	(*Group_Zone)(nil),                             // 36: autoscaling.v1.Group.Zone
+	(*Group_ConfigurationReference)(nil),           // 37: autoscaling.v1.Group.ConfigurationReference
+	(*Group_Balancer)(nil),                         // 38: autoscaling.v1.Group.Balancer
+	(*Group_AccessList)(nil),                       // 39: autoscaling.v1.Group.AccessList
+	(*Group_Maintenance)(nil),                      // 40: autoscaling.v1.Group.Maintenance
+	(*Group_PreDeployStatus)(nil),                  // 41: autoscaling.v1.Group.PreDeployStatus
+	(*Group_Counts)(nil),                           // 42: autoscaling.v1.Group.Counts
+	nil,                                            // 43: autoscaling.v1.Group.ExternalNamesEntry
+	nil,                                            // 44: autoscaling.v1.Group.LabelsEntry
+	nil,                                            // 45: autoscaling.v1.Group.DialectFieldsEntry
+	nil,                                            // 46: autoscaling.v1.Group.VolumeHostsEntry
+	(*HealthCheck_Probe)(nil),                      // 47: autoscaling.v1.HealthCheck.Probe
+	(*BatchSetDesiredCapacityResponse_Result)(nil), // 48: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	(*timestamppb.Timestamp)(nil),                  // 49: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                    // 50: google.protobuf.Duration
+	(*LifecycleHook)(nil),                          // 51: autoscaling.v1.LifecycleHook
+	(*Rollout)(nil),                                // 52: autoscaling.v1.Rollout
+	(*WarmPool)(nil),                               // 53: autoscaling.v1.WarmPool
+	(*ScaleToZero)(nil),                            // 54: autoscaling.v1.ScaleToZero
+	(*Condition)(nil),                              // 55: autoscaling.v1.Condition
+	(*VersionReference)(nil),                       // 56: autoscaling.v1.VersionReference
+	(*Refresh)(nil),                                // 57: autoscaling.v1.Refresh
+	(Consistency)(0),                               // 58: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                  // 59: google.protobuf.FieldMask
+	(Rule_AdjustmentType)(0),                       // 60: autoscaling.v1.Rule.AdjustmentType
+	(*structpb.Value)(nil),                         // 61: google.protobuf.Value
+	(*Activity)(nil),                               // 62: autoscaling.v1.Activity
+	(*status.Status)(nil),                          // 63: google.rpc.Status
 }
 var file_autoscaling_v1_group_proto_depIdxs = []int32{
-	41, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
-	42, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
-	46, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
-	46, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
-	43, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
+	43, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
+	44, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
+	49, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
+	49, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
+	45, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
 	1,  // 5: autoscaling.v1.Group.desired_mode:type_name -> autoscaling.v1.Group.DesiredMode
-	36, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
-	35, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
+	37, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
+	36, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
 	2,  // 8: autoscaling.v1.Group.zone_policy:type_name -> autoscaling.v1.Group.ZonePolicy
 	3,  // 9: autoscaling.v1.Group.zone_rebalance:type_name -> autoscaling.v1.Group.ZoneRebalance
-	47, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
+	50, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
 	5,  // 11: autoscaling.v1.Group.cooldown_scope:type_name -> autoscaling.v1.Group.CooldownScope
-	47, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
+	50, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
 	12, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
 	6,  // 14: autoscaling.v1.Group.termination_policies:type_name -> autoscaling.v1.Group.TerminationPolicy
-	37, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
-	38, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
-	47, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
+	38, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
+	39, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
+	50, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
 	7,  // 18: autoscaling.v1.Group.suspended_processes:type_name -> autoscaling.v1.Group.Process
 	9,  // 19: autoscaling.v1.Group.deletion_protection:type_name -> autoscaling.v1.Group.DeletionProtection.Level
-	48, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
-	39, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
-	47, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
-	47, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
+	51, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
+	40, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
+	50, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
+	50, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
 	4,  // 24: autoscaling.v1.Group.placement:type_name -> autoscaling.v1.Group.Placement
 	8,  // 25: autoscaling.v1.Group.anti_affinity:type_name -> autoscaling.v1.Group.AntiAffinity.Scope
-	47, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
-	49, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
-	50, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
-	51, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
+	50, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
+	52, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
+	53, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
+	54, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
 	0,  // 30: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
-	52, // 31: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
-	40, // 32: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
-	46, // 33: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
-	53, // 34: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
-	54, // 35: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
-	10, // 36: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
-	44, // 37: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
-	47, // 38: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
-	11, // 39: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
-	55, // 40: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	55, // 41: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	11, // 42: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
-	11, // 43: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
-	56, // 44: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
-	21, // 45: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
-	45, // 46: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	57, // 47: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	7,  // 48: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	7,  // 49: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	47, // 50: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
-	58, // 51: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	47, // 52: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	47, // 53: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	47, // 54: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	47, // 55: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	59, // 56: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	60, // 57: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	13, // 58: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	14, // 59: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	15, // 60: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	17, // 61: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	18, // 62: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	21, // 63: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	22, // 64: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	24, // 65: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	25, // 66: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	26, // 67: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	27, // 68: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	28, // 69: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	20, // 70: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	19, // 71: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	29, // 72: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	30, // 73: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	31, // 74: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	32, // 75: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	11, // 76: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	11, // 77: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	16, // 78: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	11, // 79: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	59, // 80: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	59, // 81: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	23, // 82: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	59, // 83: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	11, // 84: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	11, // 85: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	11, // 86: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	11, // 87: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	59, // 88: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	11, // 89: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	11, // 90: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	11, // 91: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	11, // 92: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	11, // 93: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	76, // [76:94] is the sub-list for method output_type
-	58, // [58:76] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	55, // 31: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
+	42, // 32: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
+	49, // 33: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
+	56, // 34: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
+	57, // 35: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
+	41, // 36: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
+	46, // 37: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
+	10, // 38: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
+	47, // 39: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
+	50, // 40: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
+	11, // 41: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
+	58, // 42: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	58, // 43: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	11, // 44: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
+	11, // 45: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
+	59, // 46: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
+	21, // 47: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
+	48, // 48: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	60, // 49: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	7,  // 50: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	7,  // 51: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	50, // 52: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
+	61, // 53: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	50, // 54: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	50, // 55: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	50, // 56: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	50, // 57: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	62, // 58: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	63, // 59: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	13, // 60: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	14, // 61: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	15, // 62: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	17, // 63: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	18, // 64: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	21, // 65: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	22, // 66: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	24, // 67: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	25, // 68: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	26, // 69: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	27, // 70: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	28, // 71: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	20, // 72: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	19, // 73: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	29, // 74: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	30, // 75: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	31, // 76: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	33, // 77: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	32, // 78: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	11, // 79: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	11, // 80: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	16, // 81: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	11, // 82: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	62, // 83: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	62, // 84: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	23, // 85: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	62, // 86: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	11, // 87: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	11, // 88: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	11, // 89: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	11, // 90: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	62, // 91: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	11, // 92: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	11, // 93: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	11, // 94: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	11, // 95: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	11, // 96: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	11, // 97: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	79, // [79:98] is the sub-list for method output_type
+	60, // [60:79] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }
@@ -4014,14 +4198,14 @@ func file_autoscaling_v1_group_proto_init() {
 	file_autoscaling_v1_group_proto_msgTypes[5].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[10].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[13].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[26].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[28].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[27].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[29].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[33].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[31].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[36].OneofWrappers = []any{
 		(*HealthCheck_Probe_Http)(nil),
 		(*HealthCheck_Probe_Tcp)(nil),
 	}
-	file_autoscaling_v1_group_proto_msgTypes[34].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[37].OneofWrappers = []any{
 		(*BatchSetDesiredCapacityResponse_Result_Activity)(nil),
 		(*BatchSetDesiredCapacityResponse_Result_Error)(nil),
 	}
@@ -4031,7 +4215,7 @@ func file_autoscaling_v1_group_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_group_proto_rawDesc), len(file_autoscaling_v1_group_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   35,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

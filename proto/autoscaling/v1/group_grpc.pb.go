@@ -36,6 +36,7 @@ const (
 	GroupService_RefreshGroup_FullMethodName            = "/autoscaling.v1.GroupService/RefreshGroup"
 	GroupService_ContinueRefresh_FullMethodName         = "/autoscaling.v1.GroupService/ContinueRefresh"
 	GroupService_CancelRefresh_FullMethodName           = "/autoscaling.v1.GroupService/CancelRefresh"
+	GroupService_ReleaseVolume_FullMethodName           = "/autoscaling.v1.GroupService/ReleaseVolume"
 	GroupService_RollbackGroup_FullMethodName           = "/autoscaling.v1.GroupService/RollbackGroup"
 )
 
@@ -95,6 +96,8 @@ type GroupServiceClient interface {
 	// Cancels the refresh. Its canaries leave and all other instances stay. The group launches the refresh's source until
 	// it names another version. Errors: `WRONG_STATE` unless it runs.
 	CancelRefresh(ctx context.Context, in *CancelRefreshRequest, opts ...grpc.CallOption) (*Group, error)
+	// Lets an exclusive group start on another host than that of its volumes, without their data.
+	ReleaseVolume(ctx context.Context, in *ReleaseVolumeRequest, opts ...grpc.CallOption) (*Group, error)
 	// Takes the newest refresh back to its source, even if it has ended. Errors: `NO_CHANGE` if there is no refresh or
 	// everything is at its source, `DEPENDENCY_MISSING` if the source was deleted, `GROUP_DELETING`.
 	RollbackGroup(ctx context.Context, in *RollbackGroupRequest, opts ...grpc.CallOption) (*Group, error)
@@ -278,6 +281,16 @@ func (c *groupServiceClient) CancelRefresh(ctx context.Context, in *CancelRefres
 	return out, nil
 }
 
+func (c *groupServiceClient) ReleaseVolume(ctx context.Context, in *ReleaseVolumeRequest, opts ...grpc.CallOption) (*Group, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Group)
+	err := c.cc.Invoke(ctx, GroupService_ReleaseVolume_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *groupServiceClient) RollbackGroup(ctx context.Context, in *RollbackGroupRequest, opts ...grpc.CallOption) (*Group, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(Group)
@@ -344,6 +357,8 @@ type GroupServiceServer interface {
 	// Cancels the refresh. Its canaries leave and all other instances stay. The group launches the refresh's source until
 	// it names another version. Errors: `WRONG_STATE` unless it runs.
 	CancelRefresh(context.Context, *CancelRefreshRequest) (*Group, error)
+	// Lets an exclusive group start on another host than that of its volumes, without their data.
+	ReleaseVolume(context.Context, *ReleaseVolumeRequest) (*Group, error)
 	// Takes the newest refresh back to its source, even if it has ended. Errors: `NO_CHANGE` if there is no refresh or
 	// everything is at its source, `DEPENDENCY_MISSING` if the source was deleted, `GROUP_DELETING`.
 	RollbackGroup(context.Context, *RollbackGroupRequest) (*Group, error)
@@ -407,6 +422,9 @@ func (UnimplementedGroupServiceServer) ContinueRefresh(context.Context, *Continu
 }
 func (UnimplementedGroupServiceServer) CancelRefresh(context.Context, *CancelRefreshRequest) (*Group, error) {
 	return nil, status.Error(codes.Unimplemented, "method CancelRefresh not implemented")
+}
+func (UnimplementedGroupServiceServer) ReleaseVolume(context.Context, *ReleaseVolumeRequest) (*Group, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReleaseVolume not implemented")
 }
 func (UnimplementedGroupServiceServer) RollbackGroup(context.Context, *RollbackGroupRequest) (*Group, error) {
 	return nil, status.Error(codes.Unimplemented, "method RollbackGroup not implemented")
@@ -738,6 +756,24 @@ func _GroupService_CancelRefresh_Handler(srv interface{}, ctx context.Context, d
 	return interceptor(ctx, in, info, handler)
 }
 
+func _GroupService_ReleaseVolume_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReleaseVolumeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupServiceServer).ReleaseVolume(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: GroupService_ReleaseVolume_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupServiceServer).ReleaseVolume(ctx, req.(*ReleaseVolumeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _GroupService_RollbackGroup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(RollbackGroupRequest)
 	if err := dec(in); err != nil {
@@ -830,6 +866,10 @@ var GroupService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CancelRefresh",
 			Handler:    _GroupService_CancelRefresh_Handler,
+		},
+		{
+			MethodName: "ReleaseVolume",
+			Handler:    _GroupService_ReleaseVolume_Handler,
 		},
 		{
 			MethodName: "RollbackGroup",

@@ -148,7 +148,7 @@ func (x Refresh_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Refresh_State.Descriptor instead.
 func (Refresh_State) EnumDescriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{2, 0}
+	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{3, 0}
 }
 
 // How a refresh replaces the instances of a group. A running refresh follows changes of these settings.
@@ -173,7 +173,9 @@ type Rollout struct {
 	// above 1, or 0 (default): latency is not compared.
 	MaxLatencyFactor float64 `protobuf:"fixed64,8,opt,name=max_latency_factor,json=maxLatencyFactor,proto3" json:"max_latency_factor,omitempty"`
 	// A refresh that fails goes back to its source; default true. Otherwise it ends as FAILED.
-	AutoRollback  *bool `protobuf:"varint,9,opt,name=auto_rollback,json=autoRollback,proto3,oneof" json:"auto_rollback,omitempty"`
+	AutoRollback *bool `protobuf:"varint,9,opt,name=auto_rollback,json=autoRollback,proto3,oneof" json:"auto_rollback,omitempty"`
+	// Has to succeed once for each version, before its first instance starts. Needs `on_change` REFRESH.
+	PreDeploy     *JobSpec `protobuf:"bytes,10,opt,name=pre_deploy,json=preDeploy,proto3" json:"pre_deploy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -271,6 +273,67 @@ func (x *Rollout) GetAutoRollback() bool {
 	return false
 }
 
+func (x *Rollout) GetPreDeploy() *JobSpec {
+	if x != nil {
+		return x.PreDeploy
+	}
+	return nil
+}
+
+type JobSpec struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Replaces `command` and `args` of the configuration. If that has no `command`, the image's entry point stays.
+	Command []string `protobuf:"bytes,1,rep,name=command,proto3" json:"command,omitempty"`
+	// Time after which the command is stopped and has failed; up to 7 days, default 1 h.
+	Timeout       *durationpb.Duration `protobuf:"bytes,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobSpec) Reset() {
+	*x = JobSpec{}
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobSpec) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobSpec) ProtoMessage() {}
+
+func (x *JobSpec) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobSpec.ProtoReflect.Descriptor instead.
+func (*JobSpec) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *JobSpec) GetCommand() []string {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *JobSpec) GetTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.Timeout
+	}
+	return nil
+}
+
 // One version of a configuration.
 type VersionReference struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -283,7 +346,7 @@ type VersionReference struct {
 
 func (x *VersionReference) Reset() {
 	*x = VersionReference{}
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -295,7 +358,7 @@ func (x *VersionReference) String() string {
 func (*VersionReference) ProtoMessage() {}
 
 func (x *VersionReference) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -308,7 +371,7 @@ func (x *VersionReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionReference.ProtoReflect.Descriptor instead.
 func (*VersionReference) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{1}
+	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *VersionReference) GetName() string {
@@ -346,15 +409,19 @@ type Refresh struct {
 	Traffic   *Refresh_Traffic       `protobuf:"bytes,9,opt,name=traffic,proto3" json:"traffic,omitempty"`
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	// When the present wait ends; if it needs approval, when the refresh fails without it.
-	WaitEndTime   *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=wait_end_time,json=waitEndTime,proto3" json:"wait_end_time,omitempty"`
-	EndTime       *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	WaitEndTime *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=wait_end_time,json=waitEndTime,proto3" json:"wait_end_time,omitempty"`
+	EndTime     *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// Id of the target's job. The refresh is in CANARY while it runs.
+	PreDeployJob string `protobuf:"bytes,13,opt,name=pre_deploy_job,json=preDeployJob,proto3" json:"pre_deploy_job,omitempty"`
+	// The refresh is cancelled when the running job has ended.
+	CancelRequested bool `protobuf:"varint,14,opt,name=cancel_requested,json=cancelRequested,proto3" json:"cancel_requested,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Refresh) Reset() {
 	*x = Refresh{}
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -366,7 +433,7 @@ func (x *Refresh) String() string {
 func (*Refresh) ProtoMessage() {}
 
 func (x *Refresh) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -379,7 +446,7 @@ func (x *Refresh) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refresh.ProtoReflect.Descriptor instead.
 func (*Refresh) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Refresh) GetId() int32 {
@@ -466,6 +533,20 @@ func (x *Refresh) GetEndTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Refresh) GetPreDeployJob() string {
+	if x != nil {
+		return x.PreDeployJob
+	}
+	return ""
+}
+
+func (x *Refresh) GetCancelRequested() bool {
+	if x != nil {
+		return x.CancelRequested
+	}
+	return false
+}
+
 // What the built-in balancer has seen of new or of old instances in 60 s.
 type Refresh_Cohort struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -479,7 +560,7 @@ type Refresh_Cohort struct {
 
 func (x *Refresh_Cohort) Reset() {
 	*x = Refresh_Cohort{}
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -491,7 +572,7 @@ func (x *Refresh_Cohort) String() string {
 func (*Refresh_Cohort) ProtoMessage() {}
 
 func (x *Refresh_Cohort) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -504,7 +585,7 @@ func (x *Refresh_Cohort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refresh_Cohort.ProtoReflect.Descriptor instead.
 func (*Refresh_Cohort) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{2, 0}
+	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{3, 0}
 }
 
 func (x *Refresh_Cohort) GetRequests() int64 {
@@ -538,7 +619,7 @@ type Refresh_Traffic struct {
 
 func (x *Refresh_Traffic) Reset() {
 	*x = Refresh_Traffic{}
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +631,7 @@ func (x *Refresh_Traffic) String() string {
 func (*Refresh_Traffic) ProtoMessage() {}
 
 func (x *Refresh_Traffic) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,7 +644,7 @@ func (x *Refresh_Traffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refresh_Traffic.ProtoReflect.Descriptor instead.
 func (*Refresh_Traffic) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{2, 1}
+	return file_autoscaling_v1_rollout_proto_rawDescGZIP(), []int{3, 1}
 }
 
 func (x *Refresh_Traffic) GetNew() *Refresh_Cohort {
@@ -584,7 +665,7 @@ var File_autoscaling_v1_rollout_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\n" +
-	"\x1cautoscaling/v1/rollout.proto\x12\x0eautoscaling.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x91\x05\n" +
+	"\x1cautoscaling/v1/rollout.proto\x12\x0eautoscaling.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc9\x05\n" +
 	"\aRollout\x12G\n" +
 	"\ton_change\x18\x01 \x01(\x0e2 .autoscaling.v1.Rollout.OnChangeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bonChange\x12*\n" +
 	"\bcanaries\x18\x02 \x01(\x05B\t\xbaH\x06\x1a\x04\x18\x14(\x01H\x00R\bcanaries\x88\x01\x01\x12*\n" +
@@ -595,17 +676,23 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\tbake_time\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\bbakeTime\x12H\n" +
 	"\x11max_error_percent\x18\a \x01(\x01B\x17\xbaH\x14\x12\x12\x19\x00\x00\x00\x00\x00\x00Y@)\x00\x00\x00\x00\x00\x00\x00\x00H\x01R\x0fmaxErrorPercent\x88\x01\x01\x125\n" +
 	"\x12max_latency_factor\x18\b \x01(\x01B\a\xbaH\x04\x12\x02@\x01R\x10maxLatencyFactor\x12(\n" +
-	"\rauto_rollback\x18\t \x01(\bH\x02R\fautoRollback\x88\x01\x01\"<\n" +
+	"\rauto_rollback\x18\t \x01(\bH\x02R\fautoRollback\x88\x01\x01\x126\n" +
+	"\n" +
+	"pre_deploy\x18\n" +
+	" \x01(\v2\x17.autoscaling.v1.JobSpecR\tpreDeploy\"<\n" +
 	"\bOnChange\x12\x19\n" +
 	"\x15ON_CHANGE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04NONE\x10\x01\x12\v\n" +
 	"\aREFRESH\x10\x02B\v\n" +
 	"\t_canariesB\x14\n" +
 	"\x12_max_error_percentB\x10\n" +
-	"\x0e_auto_rollback\"@\n" +
+	"\x0e_auto_rollback\"b\n" +
+	"\aJobSpec\x12\x18\n" +
+	"\acommand\x18\x01 \x03(\tR\acommand\x12=\n" +
+	"\atimeout\x18\x02 \x01(\v2\x19.google.protobuf.DurationB\b\xbaH\x05\xaa\x01\x02*\x00R\atimeout\"@\n" +
 	"\x10VersionReference\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x05R\aversion\"\xe2\a\n" +
+	"\aversion\x18\x02 \x01(\x05R\aversion\"\xb3\b\n" +
 	"\aRefresh\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x123\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1d.autoscaling.v1.Refresh.StateR\x05state\x128\n" +
@@ -620,7 +707,9 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"start_time\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12>\n" +
 	"\rwait_end_time\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vwaitEndTime\x125\n" +
-	"\bend_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x1ax\n" +
+	"\bend_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12$\n" +
+	"\x0epre_deploy_job\x18\r \x01(\tR\fpreDeployJob\x12)\n" +
+	"\x10cancel_requested\x18\x0e \x01(\bR\x0fcancelRequested\x1ax\n" +
 	"\x06Cohort\x12\x1a\n" +
 	"\brequests\x18\x01 \x01(\x03R\brequests\x12\x16\n" +
 	"\x06errors\x18\x02 \x01(\x03R\x06errors\x12:\n" +
@@ -664,37 +753,40 @@ func file_autoscaling_v1_rollout_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_rollout_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_autoscaling_v1_rollout_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_autoscaling_v1_rollout_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_autoscaling_v1_rollout_proto_goTypes = []any{
 	(Rollout_OnChange)(0),         // 0: autoscaling.v1.Rollout.OnChange
 	(Refresh_State)(0),            // 1: autoscaling.v1.Refresh.State
 	(*Rollout)(nil),               // 2: autoscaling.v1.Rollout
-	(*VersionReference)(nil),      // 3: autoscaling.v1.VersionReference
-	(*Refresh)(nil),               // 4: autoscaling.v1.Refresh
-	(*Refresh_Cohort)(nil),        // 5: autoscaling.v1.Refresh.Cohort
-	(*Refresh_Traffic)(nil),       // 6: autoscaling.v1.Refresh.Traffic
-	(*durationpb.Duration)(nil),   // 7: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 8: google.protobuf.Timestamp
+	(*JobSpec)(nil),               // 3: autoscaling.v1.JobSpec
+	(*VersionReference)(nil),      // 4: autoscaling.v1.VersionReference
+	(*Refresh)(nil),               // 5: autoscaling.v1.Refresh
+	(*Refresh_Cohort)(nil),        // 6: autoscaling.v1.Refresh.Cohort
+	(*Refresh_Traffic)(nil),       // 7: autoscaling.v1.Refresh.Traffic
+	(*durationpb.Duration)(nil),   // 8: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
 }
 var file_autoscaling_v1_rollout_proto_depIdxs = []int32{
 	0,  // 0: autoscaling.v1.Rollout.on_change:type_name -> autoscaling.v1.Rollout.OnChange
-	7,  // 1: autoscaling.v1.Rollout.checkpoint_delay:type_name -> google.protobuf.Duration
-	7,  // 2: autoscaling.v1.Rollout.bake_time:type_name -> google.protobuf.Duration
-	1,  // 3: autoscaling.v1.Refresh.state:type_name -> autoscaling.v1.Refresh.State
-	3,  // 4: autoscaling.v1.Refresh.source:type_name -> autoscaling.v1.VersionReference
-	3,  // 5: autoscaling.v1.Refresh.target:type_name -> autoscaling.v1.VersionReference
-	6,  // 6: autoscaling.v1.Refresh.traffic:type_name -> autoscaling.v1.Refresh.Traffic
-	8,  // 7: autoscaling.v1.Refresh.start_time:type_name -> google.protobuf.Timestamp
-	8,  // 8: autoscaling.v1.Refresh.wait_end_time:type_name -> google.protobuf.Timestamp
-	8,  // 9: autoscaling.v1.Refresh.end_time:type_name -> google.protobuf.Timestamp
-	7,  // 10: autoscaling.v1.Refresh.Cohort.latency_p90:type_name -> google.protobuf.Duration
-	5,  // 11: autoscaling.v1.Refresh.Traffic.new:type_name -> autoscaling.v1.Refresh.Cohort
-	5,  // 12: autoscaling.v1.Refresh.Traffic.old:type_name -> autoscaling.v1.Refresh.Cohort
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	8,  // 1: autoscaling.v1.Rollout.checkpoint_delay:type_name -> google.protobuf.Duration
+	8,  // 2: autoscaling.v1.Rollout.bake_time:type_name -> google.protobuf.Duration
+	3,  // 3: autoscaling.v1.Rollout.pre_deploy:type_name -> autoscaling.v1.JobSpec
+	8,  // 4: autoscaling.v1.JobSpec.timeout:type_name -> google.protobuf.Duration
+	1,  // 5: autoscaling.v1.Refresh.state:type_name -> autoscaling.v1.Refresh.State
+	4,  // 6: autoscaling.v1.Refresh.source:type_name -> autoscaling.v1.VersionReference
+	4,  // 7: autoscaling.v1.Refresh.target:type_name -> autoscaling.v1.VersionReference
+	7,  // 8: autoscaling.v1.Refresh.traffic:type_name -> autoscaling.v1.Refresh.Traffic
+	9,  // 9: autoscaling.v1.Refresh.start_time:type_name -> google.protobuf.Timestamp
+	9,  // 10: autoscaling.v1.Refresh.wait_end_time:type_name -> google.protobuf.Timestamp
+	9,  // 11: autoscaling.v1.Refresh.end_time:type_name -> google.protobuf.Timestamp
+	8,  // 12: autoscaling.v1.Refresh.Cohort.latency_p90:type_name -> google.protobuf.Duration
+	6,  // 13: autoscaling.v1.Refresh.Traffic.new:type_name -> autoscaling.v1.Refresh.Cohort
+	6,  // 14: autoscaling.v1.Refresh.Traffic.old:type_name -> autoscaling.v1.Refresh.Cohort
+	15, // [15:15] is the sub-list for method output_type
+	15, // [15:15] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_rollout_proto_init() }
@@ -703,14 +795,14 @@ func file_autoscaling_v1_rollout_proto_init() {
 		return
 	}
 	file_autoscaling_v1_rollout_proto_msgTypes[0].OneofWrappers = []any{}
-	file_autoscaling_v1_rollout_proto_msgTypes[2].OneofWrappers = []any{}
+	file_autoscaling_v1_rollout_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_rollout_proto_rawDesc), len(file_autoscaling_v1_rollout_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -31,7 +31,7 @@ type ScheduledTask_Run_Outcome int32
 
 const (
 	ScheduledTask_Run_OUTCOME_UNSPECIFIED ScheduledTask_Run_Outcome = 0
-	// The rule was executed or the sizes were set.
+	// The rule was executed, the sizes were set or the job was created.
 	ScheduledTask_Run_RUN ScheduledTask_Run_Outcome = 1
 	// The service was down at the time and during the launch window.
 	ScheduledTask_Run_MISSED ScheduledTask_Run_Outcome = 2
@@ -128,12 +128,17 @@ type ScheduledTask struct {
 	//
 	//	*ScheduledTask_Rule
 	//	*ScheduledTask_Capacity_
+	//	*ScheduledTask_Job
 	Action isScheduledTask_Action `protobuf_oneof:"action"`
 	// Default true.
 	Enabled *bool `protobuf:"varint,17,opt,name=enabled,proto3,oneof" json:"enabled,omitempty"`
 	// Unset if there is none.
-	NextRunTime   *timestamppb.Timestamp `protobuf:"bytes,30,opt,name=next_run_time,json=nextRunTime,proto3" json:"next_run_time,omitempty"`
-	LastRun       *ScheduledTask_Run     `protobuf:"bytes,31,opt,name=last_run,json=lastRun,proto3" json:"last_run,omitempty"`
+	NextRunTime *timestamppb.Timestamp `protobuf:"bytes,30,opt,name=next_run_time,json=nextRunTime,proto3" json:"next_run_time,omitempty"`
+	LastRun     *ScheduledTask_Run     `protobuf:"bytes,31,opt,name=last_run,json=lastRun,proto3" json:"last_run,omitempty"`
+	// Id of the newest job.
+	LastJob string `protobuf:"bytes,32,opt,name=last_job,json=lastJob,proto3" json:"last_job,omitempty"`
+	// Set until a job succeeds again, or is cancelled.
+	JobFailure    string `protobuf:"bytes,33,opt,name=job_failure,json=jobFailure,proto3" json:"job_failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -300,6 +305,15 @@ func (x *ScheduledTask) GetCapacity() *ScheduledTask_Capacity {
 	return nil
 }
 
+func (x *ScheduledTask) GetJob() *JobSpec {
+	if x != nil {
+		if x, ok := x.Action.(*ScheduledTask_Job); ok {
+			return x.Job
+		}
+	}
+	return nil
+}
+
 func (x *ScheduledTask) GetEnabled() bool {
 	if x != nil && x.Enabled != nil {
 		return *x.Enabled
@@ -319,6 +333,20 @@ func (x *ScheduledTask) GetLastRun() *ScheduledTask_Run {
 		return x.LastRun
 	}
 	return nil
+}
+
+func (x *ScheduledTask) GetLastJob() string {
+	if x != nil {
+		return x.LastJob
+	}
+	return ""
+}
+
+func (x *ScheduledTask) GetJobFailure() string {
+	if x != nil {
+		return x.JobFailure
+	}
+	return ""
 }
 
 type isScheduledTask_Recurrence interface {
@@ -347,9 +375,16 @@ type ScheduledTask_Capacity_ struct {
 	Capacity *ScheduledTask_Capacity `protobuf:"bytes,16,opt,name=capacity,proto3,oneof"`
 }
 
+type ScheduledTask_Job struct {
+	// A run is skipped while the previous job has not ended.
+	Job *JobSpec `protobuf:"bytes,18,opt,name=job,proto3,oneof"`
+}
+
 func (*ScheduledTask_Rule) isScheduledTask_Action() {}
 
 func (*ScheduledTask_Capacity_) isScheduledTask_Action() {}
+
+func (*ScheduledTask_Job) isScheduledTask_Action() {}
 
 type CreateScheduledTaskRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -922,7 +957,7 @@ var File_autoscaling_v1_scheduled_task_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"\n" +
-	"#autoscaling/v1/scheduled_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8f\x0e\n" +
+	"#autoscaling/v1/scheduled_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\x0f\n" +
 	"\rScheduledTask\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -945,10 +980,14 @@ const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"\rlaunch_window\x18\x0e \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\flaunchWindow\x12 \n" +
 	"\x04rule\x18\x0f \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01\x18\xff\x01H\x01R\x04rule\x12D\n" +
-	"\bcapacity\x18\x10 \x01(\v2&.autoscaling.v1.ScheduledTask.CapacityH\x01R\bcapacity\x12\x1d\n" +
+	"\bcapacity\x18\x10 \x01(\v2&.autoscaling.v1.ScheduledTask.CapacityH\x01R\bcapacity\x12+\n" +
+	"\x03job\x18\x12 \x01(\v2\x17.autoscaling.v1.JobSpecH\x01R\x03job\x12\x1d\n" +
 	"\aenabled\x18\x11 \x01(\bH\x02R\aenabled\x88\x01\x01\x12C\n" +
 	"\rnext_run_time\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\vnextRunTime\x12A\n" +
-	"\blast_run\x18\x1f \x01(\v2!.autoscaling.v1.ScheduledTask.RunB\x03\xe0A\x03R\alastRun\x1a\xd0\x01\n" +
+	"\blast_run\x18\x1f \x01(\v2!.autoscaling.v1.ScheduledTask.RunB\x03\xe0A\x03R\alastRun\x12\x1e\n" +
+	"\blast_job\x18  \x01(\tB\x03\xe0A\x03R\alastJob\x12$\n" +
+	"\vjob_failure\x18! \x01(\tB\x03\xe0A\x03R\n" +
+	"jobFailure\x1a\xd0\x01\n" +
 	"\bCapacity\x12+\n" +
 	"\bmin_size\x18\x01 \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x00R\aminSize\x88\x01\x01\x12;\n" +
 	"\x10desired_capacity\x18\x02 \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x01R\x0fdesiredCapacity\x88\x01\x01\x12+\n" +
@@ -1057,9 +1096,10 @@ var file_autoscaling_v1_scheduled_task_proto_goTypes = []any{
 	nil,                                // 12: autoscaling.v1.ScheduledTask.DialectFieldsEntry
 	(*timestamppb.Timestamp)(nil),      // 13: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),        // 14: google.protobuf.Duration
-	(Consistency)(0),                   // 15: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),      // 16: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),              // 17: google.protobuf.Empty
+	(*JobSpec)(nil),                    // 15: autoscaling.v1.JobSpec
+	(Consistency)(0),                   // 16: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),      // 17: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),              // 18: google.protobuf.Empty
 }
 var file_autoscaling_v1_scheduled_task_proto_depIdxs = []int32{
 	10, // 0: autoscaling.v1.ScheduledTask.external_names:type_name -> autoscaling.v1.ScheduledTask.ExternalNamesEntry
@@ -1071,31 +1111,32 @@ var file_autoscaling_v1_scheduled_task_proto_depIdxs = []int32{
 	13, // 6: autoscaling.v1.ScheduledTask.end_time:type_name -> google.protobuf.Timestamp
 	14, // 7: autoscaling.v1.ScheduledTask.launch_window:type_name -> google.protobuf.Duration
 	8,  // 8: autoscaling.v1.ScheduledTask.capacity:type_name -> autoscaling.v1.ScheduledTask.Capacity
-	13, // 9: autoscaling.v1.ScheduledTask.next_run_time:type_name -> google.protobuf.Timestamp
-	9,  // 10: autoscaling.v1.ScheduledTask.last_run:type_name -> autoscaling.v1.ScheduledTask.Run
-	1,  // 11: autoscaling.v1.CreateScheduledTaskRequest.scheduled_task:type_name -> autoscaling.v1.ScheduledTask
-	15, // 12: autoscaling.v1.GetScheduledTaskRequest.consistency:type_name -> autoscaling.v1.Consistency
-	15, // 13: autoscaling.v1.ListScheduledTasksRequest.consistency:type_name -> autoscaling.v1.Consistency
-	1,  // 14: autoscaling.v1.ListScheduledTasksResponse.scheduled_tasks:type_name -> autoscaling.v1.ScheduledTask
-	1,  // 15: autoscaling.v1.UpdateScheduledTaskRequest.scheduled_task:type_name -> autoscaling.v1.ScheduledTask
-	16, // 16: autoscaling.v1.UpdateScheduledTaskRequest.update_mask:type_name -> google.protobuf.FieldMask
-	13, // 17: autoscaling.v1.ScheduledTask.Run.time:type_name -> google.protobuf.Timestamp
-	0,  // 18: autoscaling.v1.ScheduledTask.Run.outcome:type_name -> autoscaling.v1.ScheduledTask.Run.Outcome
-	2,  // 19: autoscaling.v1.ScheduledTaskService.CreateScheduledTask:input_type -> autoscaling.v1.CreateScheduledTaskRequest
-	3,  // 20: autoscaling.v1.ScheduledTaskService.GetScheduledTask:input_type -> autoscaling.v1.GetScheduledTaskRequest
-	4,  // 21: autoscaling.v1.ScheduledTaskService.ListScheduledTasks:input_type -> autoscaling.v1.ListScheduledTasksRequest
-	6,  // 22: autoscaling.v1.ScheduledTaskService.UpdateScheduledTask:input_type -> autoscaling.v1.UpdateScheduledTaskRequest
-	7,  // 23: autoscaling.v1.ScheduledTaskService.DeleteScheduledTask:input_type -> autoscaling.v1.DeleteScheduledTaskRequest
-	1,  // 24: autoscaling.v1.ScheduledTaskService.CreateScheduledTask:output_type -> autoscaling.v1.ScheduledTask
-	1,  // 25: autoscaling.v1.ScheduledTaskService.GetScheduledTask:output_type -> autoscaling.v1.ScheduledTask
-	5,  // 26: autoscaling.v1.ScheduledTaskService.ListScheduledTasks:output_type -> autoscaling.v1.ListScheduledTasksResponse
-	1,  // 27: autoscaling.v1.ScheduledTaskService.UpdateScheduledTask:output_type -> autoscaling.v1.ScheduledTask
-	17, // 28: autoscaling.v1.ScheduledTaskService.DeleteScheduledTask:output_type -> google.protobuf.Empty
-	24, // [24:29] is the sub-list for method output_type
-	19, // [19:24] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	15, // 9: autoscaling.v1.ScheduledTask.job:type_name -> autoscaling.v1.JobSpec
+	13, // 10: autoscaling.v1.ScheduledTask.next_run_time:type_name -> google.protobuf.Timestamp
+	9,  // 11: autoscaling.v1.ScheduledTask.last_run:type_name -> autoscaling.v1.ScheduledTask.Run
+	1,  // 12: autoscaling.v1.CreateScheduledTaskRequest.scheduled_task:type_name -> autoscaling.v1.ScheduledTask
+	16, // 13: autoscaling.v1.GetScheduledTaskRequest.consistency:type_name -> autoscaling.v1.Consistency
+	16, // 14: autoscaling.v1.ListScheduledTasksRequest.consistency:type_name -> autoscaling.v1.Consistency
+	1,  // 15: autoscaling.v1.ListScheduledTasksResponse.scheduled_tasks:type_name -> autoscaling.v1.ScheduledTask
+	1,  // 16: autoscaling.v1.UpdateScheduledTaskRequest.scheduled_task:type_name -> autoscaling.v1.ScheduledTask
+	17, // 17: autoscaling.v1.UpdateScheduledTaskRequest.update_mask:type_name -> google.protobuf.FieldMask
+	13, // 18: autoscaling.v1.ScheduledTask.Run.time:type_name -> google.protobuf.Timestamp
+	0,  // 19: autoscaling.v1.ScheduledTask.Run.outcome:type_name -> autoscaling.v1.ScheduledTask.Run.Outcome
+	2,  // 20: autoscaling.v1.ScheduledTaskService.CreateScheduledTask:input_type -> autoscaling.v1.CreateScheduledTaskRequest
+	3,  // 21: autoscaling.v1.ScheduledTaskService.GetScheduledTask:input_type -> autoscaling.v1.GetScheduledTaskRequest
+	4,  // 22: autoscaling.v1.ScheduledTaskService.ListScheduledTasks:input_type -> autoscaling.v1.ListScheduledTasksRequest
+	6,  // 23: autoscaling.v1.ScheduledTaskService.UpdateScheduledTask:input_type -> autoscaling.v1.UpdateScheduledTaskRequest
+	7,  // 24: autoscaling.v1.ScheduledTaskService.DeleteScheduledTask:input_type -> autoscaling.v1.DeleteScheduledTaskRequest
+	1,  // 25: autoscaling.v1.ScheduledTaskService.CreateScheduledTask:output_type -> autoscaling.v1.ScheduledTask
+	1,  // 26: autoscaling.v1.ScheduledTaskService.GetScheduledTask:output_type -> autoscaling.v1.ScheduledTask
+	5,  // 27: autoscaling.v1.ScheduledTaskService.ListScheduledTasks:output_type -> autoscaling.v1.ListScheduledTasksResponse
+	1,  // 28: autoscaling.v1.ScheduledTaskService.UpdateScheduledTask:output_type -> autoscaling.v1.ScheduledTask
+	18, // 29: autoscaling.v1.ScheduledTaskService.DeleteScheduledTask:output_type -> google.protobuf.Empty
+	25, // [25:30] is the sub-list for method output_type
+	20, // [20:25] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_scheduled_task_proto_init() }
@@ -1105,10 +1146,12 @@ func file_autoscaling_v1_scheduled_task_proto_init() {
 	}
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_permission_proto_init()
+	file_autoscaling_v1_rollout_proto_init()
 	file_autoscaling_v1_scheduled_task_proto_msgTypes[0].OneofWrappers = []any{
 		(*ScheduledTask_Cron)(nil),
 		(*ScheduledTask_Rule)(nil),
 		(*ScheduledTask_Capacity_)(nil),
+		(*ScheduledTask_Job)(nil),
 	}
 	file_autoscaling_v1_scheduled_task_proto_msgTypes[4].OneofWrappers = []any{}
 	file_autoscaling_v1_scheduled_task_proto_msgTypes[7].OneofWrappers = []any{}

@@ -81,10 +81,10 @@ func describeSchedules(ctx context.Context, c *call, in struct {
 }, _ error) {
 	page, _, err := policyList(ctx, c, in.AutoScalingGroupName, in.groupPaging, func(t *pb.ScheduledTask) bool {
 		if len(in.ScheduledActionNames) > 0 { // as in AWS, names win over times
-			return selects(in.ScheduledActionNames, c.NameOf(t))
+			return t.GetJob() == nil && selects(in.ScheduledActionNames, c.NameOf(t))
 		}
 		due := dialects.Time(cmp.Or(t.GetNextRunTime(), t.GetStartTime()))
-		return !due.Before(in.StartTime) && (in.EndTime.IsZero() || !due.After(in.EndTime))
+		return t.GetJob() == nil && !due.Before(in.StartTime) && (in.EndTime.IsZero() || !due.After(in.EndTime))
 	})
 	views := groupViews{}
 	for _, t := range page.Rows {

@@ -139,6 +139,9 @@ func modifyTask(ctx context.Context, c *call, in struct {
 }
 
 func deleteTask(ctx context.Context, c *call, in taskRef) (none, error) {
+	if t, err := dialects.Get[*pb.ScheduledTask](ctx, c, tasks.name(c, in.ScheduledTaskId)); t.GetJob() != nil {
+		return none{}, err
+	}
 	return none{}, dialects.Delete[*pb.ScheduledTask](ctx, c, tasks.name(c, in.ScheduledTaskId))
 }
 
@@ -167,6 +170,7 @@ func describeTasks(ctx context.Context, c *call, in struct {
 			t := taskOf(c, native)
 			return dialects.Passes(t.ScheduledTaskName, in.ScheduledTaskNames...) && strings.Contains(t.ScheduledTaskName, in.TaskName) &&
 				dialects.Passes(t.RecurrenceType, in.RecurrenceType) && dialects.Passes(t.RecurrenceValue, in.RecurrenceValue) &&
+				native.GetJob() == nil &&
 				dialects.Passes(ruleBeside(native.Name, native.GetRule()), wanted...) && (in.TaskEnabled == nil || *in.TaskEnabled == *t.TaskEnabled)
 		},
 	})
