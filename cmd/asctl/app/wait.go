@@ -85,6 +85,9 @@ func readActivity(ctx context.Context, conn grpc.ClientConnInterface, name strin
 func (a *App) WaitForGroup(ctx context.Context, asked *pb.Group) (*pb.Group, error) {
 	name := asked.Name
 	conn, err := a.Connect()
+	if err == nil {
+		_, err = a.awaitPreDeploy(ctx, asked)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ func (a *App) WaitForDrain(ctx context.Context, h *pb.Host) (*pb.Host, error) {
 	defer cancel()
 	name, reported := resource.ShortName(h.Name), ""
 	removes, removed := h.Drain.GetRemove(), &pb.Host{Name: h.Name}
-	for h.Allocated.GetInstances() > 0 || removes {
+	for h.Allocated.GetInstances() > 0 || len(h.Drain.GetBlockers()) > 0 || removes {
 		if h.Drain == nil {
 			return nil, fmt.Errorf("the drain of host %s was cancelled", name)
 		}

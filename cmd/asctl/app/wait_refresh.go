@@ -37,7 +37,7 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 	for {
 		v.show(g)
 		if !resource.RefreshRuns(g.Refresh) {
-			return g, v.outcome(g)
+			return g, a.withJobOutput(ctx, g, v.outcome(g))
 		}
 		next, err := pollGroup(waiting, conn, g.Name)
 		switch {

@@ -32,6 +32,9 @@ var launchBlockers = []string{
 // at the first activity that fails, or if nothing is launched. A paused group is not waited for.
 func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, error) {
 	conn, err := a.Connect()
+	if err == nil {
+		g, err = a.awaitPreDeploy(ctx, g)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +47,8 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, err
 		}
 		running = slices.DeleteFunc(running, func(m proto.Message) bool { return m.(*pb.Activity).Kind == pb.Activity_WARM_POOL })
 		reasons, limit := blockedBy(g)
-		if len(running) > 0 && !slices.ContainsFunc(g.Conditions, isLoop) {
+		launches := len(running) > 0 && !slices.ContainsFunc(g.Conditions, isLoop)
+		if launches || slices.ContainsFunc(g.Conditions, isWait) {
 			busy, reasons = time.Now(), nil
 			if err := a.followLaunches(ctx, g, running); err != nil {
 				return nil, err
@@ -109,6 +113,9 @@ func shortage(g *pb.Group) string {
 
 // isLoop reports whether the condition says that instances fail soon after they enter service.
 func isLoop(c *pb.Condition) bool { return c.Reason == "CRASH_LOOP" || c.Reason == "UNHEALTHY_LOOP" }
+
+// isWait reports whether the condition says that launches wait for a predecessor or a job.
+func isWait(c *pb.Condition) bool { return c.Reason == "EXCLUSIVE" || c.Reason == "PRE_DEPLOY" }
 
 // blockedBy returns why the group launches nothing, and how long that may last before it is a failure.
 func blockedBy(g *pb.Group) (reasons []string, limit time.Duration) {

@@ -34,7 +34,7 @@ of each group that has a document. It never resets the desired capacity, a pause
 
 --wait waits for each group that the manifests contain, or whose configuration they contain. The exit code is 1 unless its running
 refresh ends SUCCESSFUL and its desired capacity is in service, and also if it has the condition NOT_ROLLED_OUT. A version whose
-refresh has failed is not tried again by apply, but by asctl group refresh.
+refresh has failed is not tried again by apply, but by asctl group refresh. Only a failed preDeploy job runs again.
 
 The hooks of a group that does not exist yet, in its spec.hooks or in documents of kind LifecycleHook, are created together with
 the group, so that they hold its first instances, too. For a group that exists, spec.hooks and spec.paused are ignored.
@@ -87,6 +87,9 @@ func applyFiles(ctx context.Context, c *call, files []string, prune bool) error 
 	}
 	refreshes, err := newRollout(ctx, c, names...)
 	if err != nil {
+		return err
+	}
+	if err := a.prepareDeploys(ctx); err != nil {
 		return err
 	}
 	for i, s := range a.steps {
@@ -145,6 +148,9 @@ func (a *applier) apply(ctx context.Context, s *step) error {
 		return a.delete(ctx, s)
 	}
 	result, what, err := a.change(ctx, s)
+	if err == nil {
+		err = a.retryPreDeploy(ctx, s)
+	}
 	if err != nil {
 		return atDocument(d, err)
 	}
@@ -222,4 +228,32 @@ func (a *applier) delete(ctx context.Context, s *step) error {
 		a.Done(s.kind.Noun, s.name, "pruned")
 	}
 	return nil
+}
+
+// prepareDeploys sends the settings that govern a deploy, before the change of a group's configuration starts it.
+func (a *applier) prepareDeploys(ctx context.Context) error {
+	for _, s := range a.steps {
+		paths := deployPaths(s)
+		deploys := func(other *step) bool { return other.changes() && other.name == references(s.document, s.current)[0] }
+		if len(paths) > 0 && !a.Flags.DryRun && slices.ContainsFunc(a.steps, deploys) {
+			if _, err := send(ctx, a.conn, s, a.request(s), paths); err != nil {
+				return atDocument(s.document, err)
+			}
+		}
+	}
+	return nil
+}
+
+// retryPreDeploy refreshes a group whose preDeploy had failed, unless the changes have started another deploy.
+func (a *applier) retryPreDeploy(ctx context.Context, s *step) error {
+	was, _ := s.current.(*pb.Group)
+	failure, groups := was.GetPreDeployStatus().GetFailure(), pb.NewGroupServiceClient(a.conn)
+	if failure == "" || was.State != pb.Group_ACTIVE || a.Flags.DryRun {
+		return nil
+	}
+	g, err := groups.GetGroup(ctx, &pb.GetGroupRequest{Name: s.name})
+	if g.GetPreDeployStatus().GetFailure() == failure { // which names the job
+		_, err = groups.RefreshGroup(ctx, &pb.RefreshGroupRequest{Name: s.name})
+	}
+	return err
 }

@@ -169,3 +169,20 @@ func (a *applier) warnScheduledSizes(group *step, tasks []proto.Message) {
 		}
 	}
 }
+
+// deployPaths returns the paths by which the step changes preDeploy or makes a group exclusive, and those they need.
+func deployPaths(s *step) []string {
+	below := func(prefixes ...string) []string {
+		return slices.DeleteFunc(slices.Clone(s.paths), func(path string) bool {
+			return !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(path, prefix) })
+		})
+	}
+	paths := below("rollout.pre_deploy")
+	if len(paths) > 0 {
+		paths = append(paths, below("rollout.on_change")...)
+	}
+	if slices.Contains(s.paths, "exclusive") && s.document.Spec.(*pb.Group).Exclusive {
+		paths = append(paths, below("exclusive", "min_size", "max_size", "warm_pool", "maintenance")...)
+	}
+	return paths
+}

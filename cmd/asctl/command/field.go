@@ -64,7 +64,7 @@ func (c *call) paths() []string {
 func (c *call) pathOf(flag string) (string, error) {
 	for _, value := range c.values {
 		if value.Field.Flag == strings.TrimPrefix(flag, "--") {
-			return value.Field.Path, nil
+			return strings.TrimSuffix(value.Field.Path, ".command"), nil // a job goes with its command
 		}
 	}
 	return "", fmt.Errorf("--clear %s: this flag does not exist", flag)

@@ -15,7 +15,7 @@ import (
 
 func groupVerbs() []verb {
 	group := nameIn("name", resource.Groups)
-	return slices.Concat(capacityVerbs(group), stateVerbs(group), refreshVerbs(group))
+	return slices.Concat(capacityVerbs(group), stateVerbs(group), refreshVerbs(group), []verb{releaseVolumeVerb(group)})
 }
 
 func capacityVerbs(group argument) []verb {
@@ -145,4 +145,18 @@ func checkAdjustment(c *call) error {
 		r.AdjustmentType = pb.Rule_CHANGE_IN_CAPACITY
 	}
 	return nil
+}
+
+func releaseVolumeVerb(group argument) verb {
+	return verb{
+		name: "release-volume", short: "Let an exclusive group start on another host, without the data of its volumes",
+		long:     "The group moves only if its host cannot take it, as in a drain. No volume is deleted.",
+		examples: []string{"group release-volume redis"}, method: "ReleaseVolume", args: []argument{group},
+		run: func(ctx context.Context, c *call) error {
+			if err := c.Confirm(ctx, "The data stay behind, and do not move with the group. Release its volumes?"); err != nil {
+				return err
+			}
+			return verb{method: "ReleaseVolume", done: "released from its volumes"}.execute(ctx, c)
+		},
+	}
 }

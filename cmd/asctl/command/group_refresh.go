@@ -33,7 +33,7 @@ func refreshVerbs(group argument) []verb {
 			name: "cancel-refresh", short: "Cancel the refresh of a group",
 			long:     "Canaries leave and all other instances stay. The group launches the old version until it names another one.",
 			examples: []string{"group cancel-refresh web"},
-			method:   "CancelRefresh", args: []argument{group}, done: "refresh cancelled",
+			method:   "CancelRefresh", args: []argument{group}, show: showCancelled,
 		},
 		{
 			name: "rollback", short: "Take the newest refresh of a group back, even if it has ended",
@@ -49,6 +49,9 @@ func refreshVerbs(group argument) []verb {
 func showRefresh(done string, goal pb.Refresh_State) func(context.Context, *call, proto.Message) error {
 	return func(ctx context.Context, c *call, m proto.Message) error {
 		g, what := m.(*pb.Group), done
+		if r, _ := c.request.(*pb.RefreshGroupRequest); r.GetAll() && g.Rollout.GetPreDeploy() != nil {
+			c.Note("warning: preDeploy does not run again for a version that has served, even if its tag has a new image")
+		}
 		if c.Flags.Wait && !c.Flags.DryRun {
 			var err error
 			if g, err = c.WaitForRefresh(ctx, g, goal); err != nil {
@@ -79,4 +82,11 @@ func goalOf(f *pb.Refresh) pb.Refresh_State {
 		return pb.Refresh_ROLLED_BACK
 	}
 	return pb.Refresh_SUCCESSFUL
+}
+
+func showCancelled(ctx context.Context, c *call, m proto.Message) error {
+	if m.(*pb.Group).Refresh.GetCancelRequested() {
+		return showRefresh("is cancelled when its preDeploy job has ended", pb.Refresh_CANCELLED)(ctx, c, m)
+	}
+	return c.ShowChanged(ctx, resource.Groups, m, "refresh cancelled")
 }

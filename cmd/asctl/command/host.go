@@ -27,7 +27,7 @@ func hostVerbs() []verb {
 			name: "drain", short: "Cordon a host and replace its instances on other hosts",
 			long: "Each group replaces as many instances at a time as its maintenance settings allow.\n" +
 				"Protected instances and those on standby stay unless --force is given. Hooks hold instances even then.\n" +
-				"Volumes stay on the host: a replacement does not get their data.",
+				"Volumes stay on the host: a replacement does not get their data. An exclusive group stays with its volumes.",
 			examples: []string{"host drain sim/h1 --reason 'new disk' --wait"},
 			method:   "DrainHost", args: host,
 			flags: []resource.Field{

@@ -27,6 +27,7 @@ func ownVerbs() map[*resource.Kind][]verb {
 		resource.AlarmTasks:          alarmTaskVerbs(),
 		resource.Hooks:               hookVerbs(),
 		resource.Instances:           instanceVerbs(),
+		resource.Jobs:                jobVerbs(),
 		resource.Hosts:               append(hostVerbs(), hostAddVerb()),
 		resource.Notifications:       {testTargetVerb("notification")},
 		resource.NotificationTargets: notificationTargetVerbs(),

@@ -21,6 +21,9 @@ func canonicalGroupOptions(m *pb.Group) {
 		r.MaxErrorPercent = cmp.Or(r.MaxErrorPercent, &d.MaxErrorPercent)
 		r.AutoRollback = cmp.Or(r.AutoRollback, &d.AutoRollback)
 	}
+	if m.Exclusive {
+		m.ReplaceUnknown = new(false)
+	}
 	if p := m.WarmPool; p != nil {
 		p.Mode = cmp.Or(p.Mode, pb.WarmPool_PAUSED)
 	}

@@ -116,6 +116,12 @@ func describeGroup(d *output.Description, m proto.Message) {
 	d.Fact("Launches", VersionName(g.LaunchConfiguration))
 	describeRefresh(d, g)
 	describeIdle(d, g)
+	d.Fact("PreDeploy job", g.PreDeployStatus.GetJob())
+	d.Fact("  Failure", g.PreDeployStatus.GetFailure())
+	if g.Exclusive {
+		d.Fact("Exclusive", "true")
+		d.Fact("Volume hosts", labels(g.VolumeHosts))
+	}
 	d.Fact("Zones", join(g.Zones, (*pb.Group_Zone).GetZone))
 	d.Fact("Balancers", balancersOfGroup(g))
 	if names := hostnamesOfGroup(g); names != "" {

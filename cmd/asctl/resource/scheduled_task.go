@@ -18,7 +18,7 @@ var ScheduledTasks = &Kind{
 	Collection: "scheduledTasks",
 	Parent:     Groups,
 	Message:    &pb.ScheduledTask{},
-	Short:      "Tasks that execute a rule or set a group's sizes at given times",
+	Short:      "Tasks that execute a rule, run a job or set a group's sizes at given times",
 	Example:    Example{Name: "web/night", Create: "--cron '0 20 * * *' --time-zone Europe/Berlin --min 1 --max 2", Update: "--max 3"},
 	Fields: []Field{
 		{Flag: "cron", Path: "cron", Usage: "cron `expression`: minute, hour, day of month, month, day of week"},
@@ -31,12 +31,14 @@ var ScheduledTasks = &Kind{
 		{Flag: "min", Path: "capacity.min_size", Usage: "min size to set"},
 		{Flag: "desired", Path: "capacity.desired_capacity", Usage: "desired capacity to set"},
 		{Flag: "max", Path: "capacity.max_size", Usage: "max size to set"},
+		{Flag: "job", Path: "job.command", Verbatim: true, Words: true, Usage: "`command` to run as a job"},
+		{Flag: "job-timeout", Path: "job.timeout", Usage: "time that the job may take (default 1h)"},
 		{Flag: "enabled", Path: "enabled", Usage: "whether the task runs (default true)"},
 		labelsField,
 	},
 	Check: func(m proto.Message) error {
 		if m.(*pb.ScheduledTask).Action == nil {
-			return errors.New("say what to do: --rule, or one or more of --min, --desired and --max")
+			return errors.New("say what to do: --rule, --job, or one or more of --min, --desired and --max")
 		}
 		return nil
 	},
@@ -89,6 +91,9 @@ func schedule(t *pb.ScheduledTask) string {
 func scheduledAction(t *pb.ScheduledTask) string {
 	if t.GetRule() != "" {
 		return "rule " + output.Last(t.GetRule())
+	}
+	if t.GetJob() != nil {
+		return "job " + commandCell(t.GetJob().Command)
 	}
 	c := t.GetCapacity()
 	if c == nil {
