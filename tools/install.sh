@@ -73,6 +73,7 @@ for program; do
 	ps) package=procps ;;
 	qemu-img) package=qemu-utils ;;
 	qemu-system-x86_64) package=qemu-system-x86 ;;
+	redis-server) package=$program units="$units redis-server.service" ;;
 	ssh) package=openssh-client ;;
 	sshd) package=openssh-server units="$units ssh.service" ;;
 	systemctl) package=systemd ;;

@@ -1,14 +1,14 @@
 #!/bin/sh
-# Runs the tests of the HAProxy, PostgreSQL and Prometheus providers against the newest versions that conda-forge has.
-# Arguments select among haproxy, postgresql and prometheus. The programs are installed below /opt/as-newest.
+# Runs the tests of the HAProxy, PostgreSQL, Prometheus and Redis providers against the newest versions in conda-forge.
+# Arguments select among haproxy, postgresql, prometheus and valkey-server. They are installed below /opt/as-newest.
 set -eu
 cd "$(dirname "$0")/.."
 
 if ! command -v micromamba >/dev/null; then
-	echo "NOT TESTED: the newest HAProxy, PostgreSQL and Prometheus, because micromamba is not installed"
+	echo "NOT TESTED: the newest HAProxy, PostgreSQL, Prometheus and Valkey, because micromamba is not installed"
 	exit 0
 fi
-[ $# -gt 0 ] || set -- haproxy postgresql prometheus
+[ $# -gt 0 ] || set -- haproxy postgresql prometheus valkey-server
 
 status=0
 summary=
@@ -17,7 +17,8 @@ for package; do
 	haproxy) program=haproxy tests=./balancer/haproxy ;;
 	postgresql) program=postgres tests="./accesslist/postgres ./metricsource/sql" ;;
 	prometheus) program=prometheus tests=./metricsource/prometheus ;;
-	*) echo "$package is not one of haproxy, postgresql and prometheus" >&2 && exit 2 ;;
+	valkey-server) program=valkey-server tests=./metricsource/redis ;;
+	*) echo "$package is not one of haproxy, postgresql, prometheus and valkey-server" >&2 && exit 2 ;;
 	esac
 	if micromamba search --override-channels -c conda-forge "$package" 2>&1 | grep -q 'No entries matching'; then
 		summary="${summary}NOT TESTED: conda-forge has no $package\n"

@@ -135,6 +135,10 @@ func (o Operations) checkMetricSource(m autoscaling.Metric) error {
 		return autoscaling.FieldErrorf("metric.query", "is required for the metric source %q", m.Source)
 	case !source.TakesQueries && m.Query != "":
 		return autoscaling.FieldErrorf("metric.query", "must be empty: the metric source %q has one value", m.Source)
+	case source.CheckQuery != nil:
+		if err := source.CheckQuery(m.Query); err != nil {
+			return autoscaling.FieldErrorf("metric.query", "%v", err)
+		}
 	}
 	return nil
 }

@@ -79,4 +79,6 @@ type MachineStatus struct {
 type MetricSource struct {
 	Exists       bool
 	TakesQueries bool // otherwise, its configuration says what it measures
+	// CheckQuery checks the syntax of a query. It may be nil.
+	CheckQuery func(string) error
 }

@@ -474,6 +474,14 @@ type MetricSource interface {
 	Query(ctx context.Context, query string) (float64, error)
 }
 
+// KeySource is implemented by metric sources whose queries name keys.
+type KeySource interface {
+	// CheckQuery checks the syntax, without asking the source.
+	CheckQuery(query string) error
+	// QueryKeys is Query, and also returns the keys that do not exist.
+	QueryKeys(ctx context.Context, query string) (value float64, missing []string, err error)
+}
+
 // Entry is one line of an access list.
 type Entry struct {
 	Address  string

@@ -34,7 +34,8 @@ type query struct{ source, text string }
 type inquiry struct {
 	next    time.Time // when to ask again
 	asking  bool
-	failure string // of the last query
+	failure string   // of the last query
+	missing []string // the keys that it did not find
 }
 
 // wanted is a query that alarms or rules need.
@@ -127,7 +128,7 @@ func (q *queries) wanted(source string) map[query]*wanted {
 func (q *queries) ask(ctx context.Context, one query, w *wanted) {
 	calling, cancel := context.WithTimeout(ctx, q.t.Limits.CallTimeout)
 	defer cancel()
-	value, err := q.t.MetricSources[one.source].Query(calling, one.text)
+	value, missing, err := querySource(calling, q.t.MetricSources[one.source], one.text)
 	if ctx.Err() != nil {
 		return // says nothing about the source
 	}
@@ -140,10 +141,18 @@ func (q *queries) ask(ctx context.Context, one query, w *wanted) {
 			}
 		}
 	}
-	q.end(one, err)
+	q.end(one, missing, err)
 }
 
-func (q *queries) end(one query, err error) {
+func querySource(ctx context.Context, source providers.MetricSource, text string) (float64, []string, error) {
+	if keys, ok := source.(providers.KeySource); ok {
+		return keys.QueryKeys(ctx, text)
+	}
+	value, err := source.Query(ctx, text)
+	return value, nil, err
+}
+
+func (q *queries) end(one query, missing []string, err error) {
 	failure := ""
 	if err != nil {
 		failure = err.Error()
@@ -151,7 +160,7 @@ func (q *queries) end(one query, err error) {
 	q.mu.Lock()
 	a := q.known[one]
 	changed := a.failure != failure
-	a.asking, a.failure = false, failure
+	a.asking, a.failure, a.missing = false, failure, missing
 	q.mu.Unlock()
 	switch {
 	case !changed:
@@ -160,6 +169,18 @@ func (q *queries) end(one query, err error) {
 	default:
 		q.t.log.Info("metric source has values again", "source", one.source, "query", one.text)
 	}
+}
+
+// MissingKeys returns the keys that the last query for the metric did not find, if this node leads.
+func (s *Scheduler) MissingKeys(m autoscaling.Metric) []string {
+	if t := s.current.Load(); t != nil {
+		t.queries.mu.Lock()
+		defer t.queries.mu.Unlock()
+		if a := t.queries.known[query{m.Source, m.Query}]; a != nil {
+			return a.missing
+		}
+	}
+	return nil
 }
 
 // failure says why the metric's source had no value last; it is empty if it had one.

@@ -108,6 +108,9 @@ func (p *platform) AccessList(provider, list string) lifecycle.ListStatus {
 
 func (p *platform) MetricSource(name string) lifecycle.MetricSource {
 	source, ok := p.outside.metricSources[name]
+	if keys, ok := source.(providers.KeySource); ok {
+		return lifecycle.MetricSource{Exists: true, TakesQueries: true, CheckQuery: keys.CheckQuery}
+	}
 	return lifecycle.MetricSource{Exists: ok, TakesQueries: ok && source.TakesQueries()}
 }
 

@@ -29,6 +29,7 @@ import (
 	"github.com/asctl/as/internal/providers/configfile"
 	"github.com/asctl/as/internal/providers/metricsource/httpjson"
 	"github.com/asctl/as/internal/providers/metricsource/prometheus"
+	"github.com/asctl/as/internal/providers/metricsource/redis"
 	"github.com/asctl/as/internal/providers/metricsource/sql"
 )
 
@@ -55,6 +56,7 @@ var (
 	metricSourceTypes = types[providers.MetricSource]{
 		"http-json":  &httpjson.Settings{},
 		"prometheus": &prometheus.Settings{},
+		"redis":      &redis.Settings{},
 		"sql":        &sql.Settings{},
 	}
 )

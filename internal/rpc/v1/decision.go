@@ -19,8 +19,9 @@ import (
 type decisionService struct {
 	pb.UnimplementedDecisionServiceServer
 	*api
-	shortages explain.Shortages
-	objection func(fsm.Reader, *autoscaling.Group) note.Note
+	shortages   explain.Shortages
+	missingKeys func(autoscaling.Metric) []string
+	objection   func(fsm.Reader, *autoscaling.Group) note.Note
 }
 
 func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupRequest) (*pb.Explanation, error) {
@@ -35,6 +36,9 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 	now := s.node.Now()
 	e := explain.Group(v.Reader, g, now, s.ruleStatuses(g.UID)...)
 	e.AddFindings(g, s.groupFindings(ctx, v.Reader, g, now))
+	if s.missingKeys != nil {
+		e.AddMissingKeys(v.Reader, g, s.missingKeys)
+	}
 	if s.objection != nil {
 		e.AddObjection(g, s.objection(v.Reader, g))
 	}

@@ -33,6 +33,8 @@ type Config struct {
 	Rules explain.Evaluations
 	// Objection returns why a group's alarms forbid scale-in, on the leader. Nil: they never do.
 	Objection func(fsm.Reader, *autoscaling.Group) note.Note
+	// MissingKeys returns the keys of a query that its source does not have, on the leader. It may be nil.
+	MissingKeys func(autoscaling.Metric) []string
 	// Refresh looks at the dependencies of a request, so that Operations.Platform knows
 	// them when the request is decided. It is called on the leader, before the writer,
 	// and must end with ctx. Nil: Platform always knows enough.
@@ -124,7 +126,9 @@ func Register(server *rpc.Server, cfg Config) {
 		{pb.LifecycleHookService_ServiceDesc, newLifecycleHookService(a)},
 		{pb.NotificationService_ServiceDesc, newNotificationService(a)},
 		{pb.ActivityService_ServiceDesc, activityService{api: a}},
-		{pb.DecisionService_ServiceDesc, decisionService{api: a, shortages: cfg.Shortages, objection: cfg.Objection}},
+		{pb.DecisionService_ServiceDesc, decisionService{
+			api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys,
+		}},
 		{pb.MetricService_ServiceDesc, metricService{api: a, sizes: sizes}},
 		{pb.EventService_ServiceDesc, events},
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
