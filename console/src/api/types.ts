@@ -13,6 +13,7 @@ export type { EventJson as Event } from "../gen/autoscaling/v1/event_pb";
 export type { GroupJson as Group } from "../gen/autoscaling/v1/group_pb";
 export type { HostJson as Host } from "../gen/autoscaling/v1/host_pb";
 export type { InstanceJson as Instance } from "../gen/autoscaling/v1/instance_pb";
+export type { JobJson as Job } from "../gen/autoscaling/v1/job_pb";
 export type { LifecycleHookJson as Hook } from "../gen/autoscaling/v1/lifecycle_hook_pb";
 export type { MetricJson as Metric, QueryMetricsResponseJson as Points } from "../gen/autoscaling/v1/metric_pb";
 export type { PermissionJson as Permission } from "../gen/autoscaling/v1/permission_pb";

@@ -32,6 +32,8 @@ function settingsOf(g: Group) {
       rollout.checkpoints?.length && `checkpoints at ${rollout.checkpoints.join(", ")} %`,
       rollout.requireApproval && "with approval",
     ]),
+    "Before a deploy": rollout.preDeploy?.command?.join(" "),
+    Exclusive: g.exclusive && list(["never two at a time", pairs(g.volumeHosts)]),
     Lifetime: seconds(g.maxInstanceLifetime) > 0 && duration(g.maxInstanceLifetime),
     "Warm pool": warmPool?.size ? `${warmPool.size}, ${words(warmPool.mode)}` : "",
     "Scale to zero": idle && `after ${duration(scaleToZero?.idleTime)} without requests`,

@@ -144,7 +144,7 @@ function Waterfall({ of }: { of: Instance }) {
 }
 
 /** Log polls, because a second stream would take another of the browser's six connections. */
-function Log({ name }: { name: string }) {
+export function Log({ name }: { name: string }) {
   const log = useQuery({
     queryKey: [`${name}:logs`],
     queryFn: async ({ signal }) => {
@@ -178,7 +178,7 @@ function Log({ name }: { name: string }) {
             {text}
           </pre>
         ) : (
-          <p className="muted">The instance has written nothing.</p>
+          <p className="muted">There is no output.</p>
         )
       }
     </Data>

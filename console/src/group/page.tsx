@@ -9,12 +9,14 @@ import { pageOf, scopeOf } from "../routes";
 import { Activities } from "./activities";
 import { Definition } from "./definition";
 import { Instances } from "./instances";
+import { Jobs } from "./jobs";
 import { Overview } from "./overview";
 
 const tabs = [
   { path: "", title: "Overview", Content: Overview },
   { path: "instances", title: "Instances", Content: Instances },
   { path: "activities", title: "Activities", Content: Activities },
+  { path: "jobs", title: "Jobs", Content: Jobs },
   { path: "definition", title: "Definition", Content: Definition },
 ];
 

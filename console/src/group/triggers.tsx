@@ -89,12 +89,12 @@ const schedules: Column<ScheduledTask>[] = [
   {
     title: "What it does",
     width: 380,
-    cell: ({ cron, timeZone, rule, capacity: c = {} }) => {
+    cell: ({ cron, timeZone, rule, job, capacity: c = {} }) => {
       const sizes = Object.entries({ min: c.minSize, desired: c.desiredCapacity, max: c.maxSize });
       const action = rule
         ? `executes ${last(rule)}`
         : list(sizes.map(([name, n]) => n !== undefined && `${name} ${n}`));
-      return `${cron ? `${cron} ${timeZone ?? "UTC"}` : "once"}: ${action}`;
+      return `${cron ? `${cron} ${timeZone ?? "UTC"}` : "once"}: ${job ? `runs ${job.command?.join(" ")}` : action}`;
     },
   },
   {
@@ -126,7 +126,7 @@ const hooks: Column<Hook>[] = [
   { title: "Notifies", cell: (h) => last(h.notificationTarget) },
 ];
 
-function Children<T extends { name?: string }>({
+export function Children<T extends { name?: string }>({
   title,
   path,
   columns,
