@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -28,7 +29,7 @@ func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (
 		return autoscaling.Placement{}, predecessor
 	case RoomInQuota(r, &g) == 0:
 		return autoscaling.Placement{}, DescribeInstanceQuota(r, &g)
-	case r.ProviderStore(j.Provider) == nil:
+	case r.ProviderStore(j.Provider) == nil && len(slices.Collect(r.Hosts(j.Provider))) == 0:
 		return autoscaling.Placement{}, note.ProviderDown() // its hosts are not known yet
 	}
 	p := launchPlacements(r, &g, v, now)

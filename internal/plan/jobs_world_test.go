@@ -42,11 +42,7 @@ func newJobWorld(t judge, seed uint64, level int32, seen map[string]int) *jobWor
 		runs:     map[string]jobRun{}, migrated: map[string]bool{},
 	}
 	w.cloud.started, w.cloud.stopping, w.check, w.chains = w.onStart, w.onStop, w.checkSometimes, true
-	w.do("provider", func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(level, "test")
-		tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "sim", Time: tx.Now()})
-		return nil
-	})
+	w.do("level", func(tx *fsm.Tx) error { tx.RaiseStateLevel(level, "test"); return nil })
 	w.addHosts()
 	w.calm = true
 	return w

@@ -146,7 +146,10 @@ func TestNoJobStartsAgainAfterARestore(t *testing.T) {
 		})
 		o.saved = o.View()
 		o.lead()
-		o.eventually(2*time.Minute, "three jobs run", func() bool { return o.View().Counts(o.g).Jobs == 3 })
+		o.eventually(2*time.Minute, "three jobs run", func() bool {
+			jobs := slices.Collect(o.View().Jobs(o.g))
+			return len(jobs) == 3 && !slices.ContainsFunc(jobs, func(j *autoscaling.Instance) bool { return !j.MachineRunning })
+		})
 		time.Sleep(time.Minute)
 
 		o.goBack(t, way)
