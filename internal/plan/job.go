@@ -17,6 +17,14 @@ import (
 // logGrace is how long after its start the machine of a caller's job is kept, so that the caller can open its whole log.
 const logGrace = 3 * time.Second
 
+// keptUntil returns the end of the logGrace, or 0 if the machine has none.
+func keptUntil(i *autoscaling.Instance) autoscaling.Time {
+	if hasReader := i.ID.IsJob() && i.Job.ExitCode != nil && !i.Job.PreDeploy && i.Job.Task == ""; hasReader {
+		return i.RunningSince.Add(logGrace)
+	}
+	return 0
+}
+
 // addJobs adds what the group's jobs need, and the start of its preDeploy job.
 func (l *look) addJobs() {
 	group := l.g.UID
@@ -38,12 +46,7 @@ func (l *look) addJobs() {
 		if l.fitting && upkeep.FitInstance(l.r, l.now, l.g, j) != nil {
 			l.unfit = append(l.unfit, j.ID)
 		}
-		hasReader := j.Job.ExitCode != nil && !j.Job.PreDeploy && j.Job.Task == ""
-		if until := j.RunningSince.Add(logGrace); hasReader && l.now < until {
-			l.wakeAt(until)
-		} else {
-			l.addMachine(j)
-		}
+		l.addMachine(j)
 		l.shares.add(j)
 	}
 }

@@ -49,6 +49,8 @@ func MachineOf(i *autoscaling.Instance, now autoscaling.Time) (m Machine, ok boo
 		return m, false, 0
 	case now < i.RetryTime:
 		return m, false, i.RetryTime
+	case now < keptUntil(i):
+		return m, false, keptUntil(i)
 	}
 	return Machine{Action: action, Instance: i}, true, 0
 }
