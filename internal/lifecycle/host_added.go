@@ -12,7 +12,7 @@ func HostRemovalDue(r fsm.Reader, h *autoscaling.Host) bool {
 		return false
 	}
 	taken, _ := r.HostUse("", h.Provider, h.ID)
-	return taken.Instances == 0
+	return taken.Instances == 0 && len(VolumesKeeping(r, h)) == 0
 }
 
 // FinishHostRemoval deletes a host that is being removed, if it is empty.

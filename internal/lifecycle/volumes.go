@@ -88,8 +88,12 @@ func VersionsInUse(r fsm.Reader, g *autoscaling.Group) []*autoscaling.Configurat
 
 // IsVolumeTaken reports whether another exclusive group still writes the volume, or will with its next launch.
 func IsVolumeTaken(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
+	return home.Group != g.UID && isVolumeInUse(r, home)
+}
+
+func isVolumeInUse(r fsm.Reader, home *autoscaling.VolumeHome) bool {
 	owner := r.Group(home.Group)
-	if owner == nil || owner.UID == g.UID || owner.State == autoscaling.GroupDeleted {
+	if owner == nil || owner.State == autoscaling.GroupDeleted {
 		return false
 	}
 	return slices.ContainsFunc(VersionsInUse(r, owner), func(v *autoscaling.ConfigurationVersion) bool {
@@ -105,6 +109,17 @@ func VolumeHolding(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) 
 		}
 	}
 	return nil
+}
+
+// VolumesKeeping returns the volumes for which groups need the host, also without an instance. A fenced host has none.
+func VolumesKeeping(r fsm.Reader, h *autoscaling.Host) (homes []*autoscaling.VolumeHome) {
+	for home := range r.VolumeHomes() {
+		isHere := home.Provider == h.Provider && home.IsOn(h) && !h.Fenced
+		if isHere && !home.Released && isVolumeInUse(r, home) {
+			homes = append(homes, home)
+		}
+	}
+	return homes
 }
 
 // volumePin is what the volumes of a version leave of the choice of a host. The zero value leaves all of it.

@@ -196,3 +196,16 @@ func TestAWaitingJobIsNotLaunchedAsAnInstance(t *testing.T) {
 		t.Errorf("a held request has made it %s, on host %q", j.State, j.Host)
 	}
 }
+
+func TestTheRemovalOfAHostWaitsForTheVolumeOfAnIdleGroup(t *testing.T) {
+	for script, waits := range map[string]bool{"1s": true, "release": false, "delete": false, "silence; fence": false} {
+		w := newJobWorld(t, 1, 3, nil)
+		w.play("volume; deploy; create exclusive; 1m; desired 0; 1m;" + script)
+		r := w.view().Reader
+		h := *r.Host("sim", w.host())
+		h.Drain = &autoscaling.HostDrain{Remove: true}
+		if due := lifecycle.HostRemovalDue(r, &h); due == waits {
+			t.Errorf("after %q: due %v", script, due)
+		}
+	}
+}
