@@ -24,16 +24,33 @@ func (p Policy) CheckCommand(tx *fsm.Tx, v, was *autoscaling.ConfigurationVersio
 
 // CheckJob refuses a caller that may not change what the group runs on the provider.
 func (p Policy) CheckJob(tx *fsm.Tx, g *autoscaling.Group, provider string) error {
-	borrows := g.BorrowsConfiguration && g.Configuration.ID != g.ID
 	switch {
 	case tx.Rights != nil && !tx.Rights.Edits(g):
 		return denied(tx, "run commands in group %s: that needs the role editor", g.ID)
 	case tx.LimitedToGroups && p.Locked[provider]:
 		return denied(tx, "run commands on provider %s, which has lock-commands: an editor of the namespace may", provider)
-	case tx.LimitedToGroups && borrows:
+	case tx.LimitedToGroups && !ownsConfiguration(tx, g):
 		return denied(tx, "run commands with configuration %s, which is outside the scope of its grant", g.Configuration.ID)
 	}
 	return nil
+}
+
+// ownsConfiguration reports whether a caller that is limited to groups may change the configuration of its group.
+func ownsConfiguration(tx *fsm.Tx, g *autoscaling.Group) bool {
+	c := tx.ConfigurationByID(g.Namespace, g.Configuration.ID)
+	if c == nil {
+		return true
+	}
+	owns := !g.BorrowsConfiguration || c.ID == g.ID
+	for other := range tx.GroupsUsing(c.UID) {
+		if other.BorrowsConfiguration {
+			continue
+		}
+		if owns = tx.Rights == nil || tx.Rights.Edits(other); !owns {
+			break
+		}
+	}
+	return owns
 }
 
 // runTheSame includes the environment, since variables such as PATH and LD_PRELOAD choose code.

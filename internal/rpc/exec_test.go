@@ -26,12 +26,17 @@ func withEcho(cfg *rpctest.Config) {
 	}
 }
 
-func TestExecNeedsTheRightToChangeWhatRunsAndIsAudited(t *testing.T) {
+func TestCommandsNeedTheRightToChangeWhatRunsAndAreAudited(t *testing.T) {
 	c := rpctest.Start(t, 1, withAuth, withEcho, withAudit(t, t.TempDir()))
 	channel, admin, command := c.Nodes[0].Server.Channel(), as("admin@*"), []string{"sh", "-c", "a\nb"}
 	api := rpctest.NewClients(channel)
 	names, tokens := createInstances(t, c, api, admin)
 	try := func(who string, ctx context.Context, want pb.AuditEntry_Decision) {
+		job := &pb.RunJobRequest{Parent: rpctest.Namespace + "/groups/app", Command: command}
+		_, err := pb.NewJobServiceClient(channel).RunJob(ctx, job)
+		if denied := status.Code(err) == codes.PermissionDenied; denied != (want == pb.AuditEntry_DENIED) {
+			t.Fatalf("%s runs a job: %v", who, err)
+		}
 		stream, err := api.ExecInstance(ctx)
 		_ = stream.Send(&pb.ExecInstanceRequest{Name: names[0], Command: command})
 		for _ = stream.CloseSend(); err == nil; {

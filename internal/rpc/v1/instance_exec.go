@@ -97,7 +97,7 @@ func execTarget(r fsm.Reader, name control.ChildName) (*autoscaling.Group, *auto
 		return nil, nil, err
 	}
 	for i := range r.NewestInstances(g.UID) {
-		if i.State == autoscaling.InService {
+		if i.State == autoscaling.InService && i.MachineRunning && !i.HostLost {
 			return g, i, nil
 		}
 	}
