@@ -72,3 +72,6 @@ func sentence(err error) note.Note {
 	}
 	return note.Text(err.Error())
 }
+
+// RunsJobs holds for the only provider, a simulated one.
+func (platform) RunsJobs(string) bool { return true }
