@@ -73,13 +73,17 @@ func (f *finder) orphans(namespace string) {
 	}
 	for o := range f.Orphans() {
 		if o.RemoveAfter == 0 {
+			remove := asctl("default", "provider", "remove-machine", o.Provider, o.MachineID)
+			command := asctl("default", "instance", "attach", "GROUP", o.MachineID, "--entrusted")
+			if !f.canAttach(o) {
+				command = remove
+			}
 			f.add(Finding{
 				Kind: KindMachineUnrecorded, Severity: Warning, Resource: "namespaces/" + namespace,
 				Problem: fmt.Sprintf("machine %s of provider %s has this cluster's tag but is unknown to the restored state", o.MachineID, o.Provider),
 				Cause:   fmt.Sprintf("the machine was created for instance %s after the state had been saved", o.Instance),
-				Next: fmt.Sprintf("the machine is left alone until you attach it to a group, or remove it with `%s`",
-					asctl("default", "provider", "remove-machine", o.Provider, o.MachineID)),
-				Command: asctl("default", "instance", "attach", "GROUP", o.MachineID, "--entrusted"), Since: o.FirstSeen,
+				Next:    fmt.Sprintf("the machine is left alone until you attach it to a group, or remove it with `%s`", remove),
+				Command: command, Since: o.FirstSeen,
 			})
 			continue
 		}

@@ -1,6 +1,8 @@
 package explain
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -40,4 +42,15 @@ func (f *finder) waitsAsPlanned(g *autoscaling.Group) bool {
 		}
 	}
 	return len(g.StandIns) == 0 && g.LaunchFailures == 0
+}
+
+// canAttach reports false for the machine of a job, and for one that stands in for an exclusive group.
+func (f *finder) canAttach(o *autoscaling.Orphan) bool {
+	isIt := func(s autoscaling.StandIn) bool { return s.Instance == o.Instance }
+	for g := range f.Groups("") {
+		if g.Exclusive && slices.ContainsFunc(g.StandIns, isIt) {
+			return false
+		}
+	}
+	return !o.Instance.IsJob()
 }
