@@ -63,7 +63,7 @@ func asTyped(line, listen string) []string {
 	case strings.HasPrefix(line, "as-receiver "):
 		host, port, _ := strings.Cut(listen, ":")
 		return []string{
-			line + " --listen " + listen + " &", "trap 'kill $!' EXIT",
+			line + " --listen " + listen + " &", "trap 'kill $!; wait' EXIT",
 			"until (: < /dev/tcp/" + host + "/" + port + ") 2> /dev/null; do sleep 0.1; done",
 		}
 	case strings.HasPrefix(line, "asctl example hooks"):
