@@ -53,9 +53,7 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 			"group update GROUP --configuration CONFIGURATION@VERSION",
 		}
 	case autoscaling.ConditionNoCapacity:
-		return conditionWords{
-			Warning, "launches continue when a host has room", "host list",
-		}
+		return wordsNoCapacity(r, g)
 	case autoscaling.ConditionNoConfiguration:
 		return conditionWords{
 			Error, "nothing is launched until the group has a configuration", "group update GROUP --configuration CONFIGURATION",

@@ -58,6 +58,8 @@ func AdoptionOutcome(hold *autoscaling.Hold, c *upkeep.Comparison) string {
 		parts = append(parts, "unknown machines are left alone, in no pool or access list")
 	case hold.TakeOver:
 		parts = append(parts, "unknown machines become instances, up to max_size")
+	case c.Group.Exclusive:
+		parts = append(parts, "the group is exclusive, and starts nothing until you stop the unknown machines")
 	default:
 		parts = append(parts, "unknown machines serve until the group does, then are left alone")
 	}

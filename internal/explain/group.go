@@ -25,6 +25,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.sleep()
 	t.restraints()
 	t.brokenHosts()
+	t.exclusiveWait()
 	t.blindAlarms()
 	t.activitiesInProgress()
 	t.upcoming()

@@ -2,8 +2,10 @@ package explain
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -44,13 +46,43 @@ func (f *finder) waitsAsPlanned(g *autoscaling.Group) bool {
 	return len(g.StandIns) == 0 && g.LaunchFailures == 0
 }
 
-// canAttach reports false for the machine of a job, and for one that stands in for an exclusive group.
+// canAttach reports false for the machine of a job, and for one that an exclusive group waits for.
 func (f *finder) canAttach(o *autoscaling.Orphan) bool {
 	isIt := func(s autoscaling.StandIn) bool { return s.Instance == o.Instance }
 	for g := range f.Groups("") {
-		if g.Exclusive && slices.ContainsFunc(g.StandIns, isIt) {
+		if !g.Exclusive {
+			continue
+		}
+		if slices.ContainsFunc(g.StandIns, isIt) {
 			return false
+		}
+		for i := range f.InstancesAndJobs(g.UID) { // only groups with pools or access lists have stand-ins
+			if slices.Contains(strings.Fields(i.StatusReason.String()), o.MachineID) {
+				return false
+			}
 		}
 	}
 	return !o.Instance.IsJob()
+}
+
+// exclusiveWait says what holds up the only instance of an exclusive group.
+func (t *explainer) exclusiveWait() {
+	if !t.group.Exclusive {
+		return
+	}
+	for i := range t.Instances(t.group.UID) {
+		if h := t.Host(i.Provider, i.Host); h != nil && h.IsSilent() {
+			t.add(Problem, lifecycle.DescribePredecessor(t.Reader, t.group, "").String(), h.UnreachableSince)
+		} else if stepKeepsFailing(i) {
+			t.add(Problem, withReason("instance "+string(i.ID)+" waits", i.StatusReason.String()), i.StateTime)
+		}
+	}
+}
+
+// wordsNoCapacity does not promise that room on any host helps a group with volumes.
+func wordsNoCapacity(r fsm.Reader, g *autoscaling.Group) conditionWords {
+	if len(lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g))) > 0 {
+		return conditionWords{Warning, "launches continue when the group can use its volumes", "host list"}
+	}
+	return conditionWords{Warning, "launches continue when a host has room", "host list"}
 }

@@ -42,7 +42,10 @@ func refreshName(f *autoscaling.RefreshStatus) string {
 }
 
 func describeRefresh(f *autoscaling.RefreshStatus) string {
-	s := fmt.Sprintf("%s is in state %s, %d of %d replaced", refreshName(f), f.State, f.Replaced, f.Replaced+f.Remaining)
+	s := fmt.Sprintf("%s is in state %s", refreshName(f), f.State)
+	if total := f.Replaced + f.Remaining; total > 0 {
+		s += fmt.Sprintf(", %d of %d replaced", f.Replaced, total)
+	}
 	if f.Skipped > 0 {
 		s += fmt.Sprintf(", %d skipped", f.Skipped)
 	}
