@@ -180,7 +180,10 @@ func (a *App) token() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("the token cannot be read: %w", err)
 	}
-	return strings.TrimSpace(string(content)), nil
+	if token = strings.TrimSpace(string(content)); token == "" {
+		a.Note("warning: the token file %s is empty, so no token is sent", file)
+	}
+	return token, nil
 }
 
 // TLSFiles returns the files that the connection is secured with.
