@@ -216,7 +216,7 @@ func (w *world) command(env []string, program string, args ...string) (string, e
 	defer cancel()
 	c := exec.CommandContext(ctx, program, args...)
 	c.Env = append([]string{"HOME=" + w.Dir, "PATH=/usr/bin:/bin", "NO_COLOR=1"}, env...)
-	c.WaitDelay = time.Second
+	c.WaitDelay = 10 * time.Second
 	var stderr bytes.Buffer
 	c.Stderr = &stderr
 	out, err := c.Output()

@@ -79,7 +79,7 @@ func (m *Machine) Command(ctx context.Context, script string, args ...string) *e
 	enter := []string{"-t", m.PID, "-m", "-p", "-u", "-i", "-n", "-r", "-w", "/bin/sh", "-c", "cd; " + script, "sh"}
 	c := exec.CommandContext(ctx, "nsenter", append(enter, args...)...)
 	c.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin", "HOME=/root"}
-	c.WaitDelay = time.Second
+	c.WaitDelay = 10 * time.Second
 	c.Err = errors.Join(c.Err, m.process.Signal(syscall.Signal(0))) // the PID of a machine that is off may be reused
 	return c
 }
