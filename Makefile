@@ -192,7 +192,7 @@ bench-short: build ## Check in a few minutes that every measurement works; a par
 	tools/install.sh caddy haproxy $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --short --before bin/asserver
-	bin/as-bench --short --before bin/asserver --only POOL,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH
+	bin/as-bench --short --before bin/asserver --only POOL,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -211,10 +211,10 @@ bench-deploys: build ## Measure the first response of a sleeping group, warm poo
 	bin/as-bench --only WAKE,WAKE-CONTAINER,WARM,REFRESH
 
 .PHONY: bench-setup
-bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one, and a launch over SSH, beside TLS (root; installs what is missing).
+bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one; a launch over SSH, beside TLS; a job, beside "docker run" (root; installs what is missing).
 	tools/install.sh $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --only CLUSTER-UP,LAUNCH-SSH
+	bin/as-bench --only CLUSTER-UP,LAUNCH-SSH,JOB
 
 .PHONY: bench-quality
 bench-quality: ## Compare the predictive rule with models of other autoscalers on the *.csv of a directory (TRACES; QUICK=1).

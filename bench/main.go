@@ -132,6 +132,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{wakeGoal}, measureWake},
 		{[]string{wakeContainerGoal}, measureWakeContainer},
 		{[]string{launchSSHGoal}, measureLaunchSSH},
+		{[]string{jobGoal}, measureJob},
 		{[]string{warmGoal}, measureWarm},
 		{[]string{refreshGoal}, measureRefresh},
 		{[]string{dialectGoal}, measureDialect},
