@@ -5,5 +5,5 @@ import "embed"
 
 // Manifests are the files that "asctl example" prints.
 //
-//go:embed hooks.yaml scale-to-zero.yaml shop.yaml web.yaml worker.yaml
+//go:embed hooks.yaml scale-to-zero.yaml shop.yaml stack.yaml web.yaml worker.yaml
 var Manifests embed.FS

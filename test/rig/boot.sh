@@ -1,12 +1,15 @@
 #!/bin/sh
 # Boots systemd on a copy of this host's files in memory, below a directory. It runs as process 1 of new namespaces, and
 # all that it changes ends with it.
-# usage: boot.sh DIRECTORY NAME
+# usage: boot.sh DIRECTORY NAME [DISK]
+# DISK is /run/rig/disk of a machine that is off. This one then has its files.
 set -e
 mount --make-rprivate /
 mount -t tmpfs tmpfs "$1"
 cd "$1"
 mkdir upper work root groups docker
+[ -z "$3" ] || cp -a "$3/upper" "$3/docker" .
+exec 3<&-
 mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
 
 # Docker's overlays cannot be on an overlay. This keeps them on the same disk.
@@ -15,9 +18,9 @@ mount --bind docker root/var/lib/docker
 
 # It has neither the identity of this host, nor its timers, nor the files of its root.
 id=$(tr -d - </proc/sys/kernel/random/uuid)
-rm -rf root/etc/machine-id root/etc/hostname root/var/lib/dbus/machine-id root/etc/ssh/ssh_host_* \
+[ -n "$3" ] || rm -rf root/etc/machine-id root/etc/hostname root/var/lib/dbus/machine-id root/etc/ssh/ssh_host_* \
 	root/etc/docker/key.json root/etc/systemd/system/timers.target.wants
-echo "$id" >root/etc/machine-id
+[ -n "$3" ] || echo "$id" >root/etc/machine-id
 echo "$2" >root/etc/hostname
 mount -t tmpfs -o mode=700 tmpfs root/root
 
@@ -49,7 +52,8 @@ exec unshare --cgroup /bin/sh -ec '
 		touch dev/$device
 		[ $device = console ] || mount --bind /dev/$device dev/$device
 	done
-	mkdir run/host
+	mkdir -m 700 run/host run/rig run/rig/disk
+	mount --bind .. run/rig/disk
 	pivot_root . run/host
 	umount -l run/host
 	exec env -i container=test PATH="$PATH" /lib/systemd/systemd --unit=basic.target

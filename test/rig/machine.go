@@ -37,13 +37,19 @@ type Machine struct {
 }
 
 // Boot boots a machine without a network. The caller must power it off.
-func Boot(ctx context.Context, name string) (*Machine, error) {
+func Boot(ctx context.Context, name string) (*Machine, error) { return boot(ctx, name, nil) }
+
+// boot boots from the disk of an earlier machine, or from a new one if that is nil.
+func boot(ctx context.Context, name string, disk *os.File) (*Machine, error) {
 	directory, err := os.MkdirTemp("", "as-machine-")
 	if err != nil {
 		return nil, err
 	}
 	var console bytes.Buffer
 	c := exec.Command("/bin/sh", "-c", bootScript, "boot.sh", directory, name)
+	if disk != nil {
+		c.Args, c.ExtraFiles = append(c.Args, "/proc/self/fd/3"), []*os.File{disk}
+	}
 	c.Stdout, c.Stderr = &console, &console
 	c.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: unix.CLONE_NEWNS | unix.CLONE_NEWPID | unix.CLONE_NEWUTS | unix.CLONE_NEWIPC | unix.CLONE_NEWNET,

@@ -8,6 +8,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -80,7 +81,7 @@ func (r *Rig) prepare(ctx context.Context, binaries Binaries) error {
 	if _, err := r.Services.Run(ctx, servicesScript, RegistryLogin); err != nil {
 		return err
 	}
-	if r.You, err = r.connect(ctx, "you", 10); err != nil {
+	if r.You, err = r.connect(ctx, "you", 10, nil); err != nil {
 		return err
 	}
 	_, err = r.You.Run(ctx, "ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; cp "+TrustStore+" pebble-ca.pem")
@@ -98,8 +99,8 @@ func (r *Rig) Close() {
 }
 
 // connect boots a machine at 10.0.0.n, and powers off the one that had that address.
-func (r *Rig) connect(ctx context.Context, name string, n int) (*Machine, error) {
-	m, err := Boot(ctx, name)
+func (r *Rig) connect(ctx context.Context, name string, n int, disk *os.File) (*Machine, error) {
+	m, err := boot(ctx, name, disk)
 	if err != nil {
 		return nil, err
 	}
@@ -134,14 +135,28 @@ func (r *Rig) BootHosts(ctx context.Context, numbers ...int) ([]*Machine, error)
 	hosts, errs := make([]*Machine, len(numbers)), make([]error, len(numbers))
 	var booting sync.WaitGroup
 	for i, n := range numbers {
-		booting.Go(func() { hosts[i], errs[i] = r.bootHost(ctx, n) })
+		booting.Go(func() { hosts[i], errs[i] = r.bootHost(ctx, n, nil) })
 	}
 	booting.Wait()
 	return hosts, errors.Join(errs...)
 }
 
-func (r *Rig) bootHost(ctx context.Context, n int) (*Machine, error) {
-	m, err := r.connect(ctx, "h"+strconv.Itoa(n), 10+n)
+// Reboot cuts the power of a host, and boots it from the same disk. Writes that were not synced survive too.
+func (r *Rig) Reboot(ctx context.Context, n int) (*Machine, error) {
+	r.mu.Lock()
+	host := r.machines[10+n]
+	r.mu.Unlock()
+	disk, err := os.Open(host.Path("/run/rig/disk"))
+	if err != nil {
+		return nil, err
+	}
+	defer disk.Close()
+	host.PowerOff()
+	return r.bootHost(ctx, n, disk)
+}
+
+func (r *Rig) bootHost(ctx context.Context, n int, disk *os.File) (*Machine, error) {
+	m, err := r.connect(ctx, "h"+strconv.Itoa(n), 10+n, disk)
 	if err != nil {
 		return nil, err
 	}
@@ -149,8 +164,12 @@ func (r *Rig) bootHost(ctx context.Context, n int) (*Machine, error) {
 		return nil, err
 	}
 	if _, err := m.Run(ctx, `
-		for type in ecdsa ed25519; do ssh-keygen -q -t $type -N '' -f /etc/ssh/ssh_host_${type}_key; done
-		systemctl start systemd-user-sessions ssh docker`); err != nil {
+		for type in ecdsa ed25519; do
+			key=/etc/ssh/ssh_host_${type}_key
+			[ -e $key ] || ssh-keygen -q -t $type -N '' -f $key
+		done
+		if systemctl is-enabled asserver; then node=asserver; fi
+		systemctl start systemd-user-sessions ssh docker $node`); err != nil {
 		return nil, err
 	}
 	return m, r.TrustHostKey(ctx, m)
