@@ -99,7 +99,7 @@ type HostDrain struct {
 	Reason   string `cbor:"4,keyasint,omitempty"`
 	// Parallel is how many instances may leave the host at a time; 0: as many as their groups allow.
 	Parallel int32 `cbor:"5,keyasint,omitempty"`
-	// Blocked is set when the deadline has passed without Force, and instances are still there.
+	// Blocked is set when the deadline has passed and a volume holds a group there, or instances stay without Force.
 	Blocked bool `cbor:"6,keyasint,omitempty"`
 	// Remove has the host deleted once it is empty.
 	Remove bool `cbor:"7,keyasint,omitempty" level:"3"`

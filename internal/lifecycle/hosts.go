@@ -170,7 +170,7 @@ func HostConditions(r fsm.Reader, h *autoscaling.Host) (all []autoscaling.Condit
 	if h.IsOvercommitted(taken) {
 		all = append(all, autoscaling.Condition{Type: autoscaling.HostOvercommitted, Reason: "HOST_SHRANK", Message: note.HostHasShrunk()})
 	}
-	if taken.Instances > 0 && h.Drain != nil && h.Drain.Blocked {
+	if h.Drain != nil && h.Drain.Blocked && taken.Instances+int64(len(VolumesKeeping(r, h))) > 0 {
 		all = append(all, autoscaling.Condition{
 			Type: autoscaling.HostDrainBlocked, Reason: "DEADLINE_PASSED", Message: note.DrainBlocked(h.Drain.Deadline, taken.Instances),
 		})

@@ -83,7 +83,11 @@ func DrainBlockedDue(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) bo
 	}
 	taken, _ := r.HostUse("", h.Provider, h.ID)
 	d := h.Drain
-	return !d.Force && !d.Blocked && d.Deadline != 0 && now >= d.Deadline && taken.Instances > 0
+	if d.Blocked || d.Deadline == 0 || now < d.Deadline {
+		return false
+	}
+	instancesStay := !d.Force && taken.Instances > 0
+	return instancesStay || len(lifecycle.VolumesKeeping(r, h)) > 0
 }
 
 // BlockDrain records that a host still has instances at the deadline of its drain. What can leave later still does.
