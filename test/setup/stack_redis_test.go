@@ -72,13 +72,13 @@ func (s *site) counterNeverRepeats() {
 	awaitMore := s.startCounter()
 	awaitMore(s)
 	s.step("deploy", func(s *site) {
-		s.you(`sed -i 's/appendonly yes/&\\nmaxclients 500/; s/"0 3 /"* * /' stack.yaml; ` + applyStack)
+		s.you(`sed -i 's/appendonly yes/&\\nmaxclients 500/' stack.yaml; ` + applyStack)
 		s.you("asctl instance exec redis -- redis-cli config get maxclients", "\n500\n")
 		awaitMore(s)
 	})
 	s.step("drain", func(s *site) {
 		defer s.unchanged(instancesOf("redis"), s.You)()
-		s.exits("[14]", "asctl host drain --force --yes --wait --deadline $(date -u -d 5sec +%FT%TZ) "+host, "volume")
+		s.exits("124", "asctl host drain --force --yes --wait --deadline $(date -u -d 5sec +%FT%TZ) "+host, "volume")
 		awaitMore(s)
 		s.you("asctl host uncordon " + host)
 	})

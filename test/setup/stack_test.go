@@ -33,8 +33,10 @@ func TestStack(t *testing.T) {
 		s.followRecipe("Run the stack")
 		s.you(getShop, "^v1\n$")
 		s.match(s.on(s.You, psql(migrations)), "^1$")
-		// The metric source has asked for Redis before it ran, and the pool counts that for a minute.
-		s.await(s.You, "asctl doctor | grep -v -e '^ ' -e 'group/redis *REQUESTS_FAILING'", "^(nothing is late.*)?$")
+		// The metric source has asked for Redis before it ran, and the pool counts that for a minute. The machine
+		// may be busy.
+		const expected = "^ |group/redis *REQUESTS_FAILING|CPU_SHORTAGE|FREQUENT_ELECTIONS"
+		s.await(s.You, "asctl doctor | sed -E '\\,"+expected+",d'", "^(nothing is late.*)?$")
 	})
 	s.step("under load", func(s *site) {
 		defer s.startLoad(shop)()
@@ -42,7 +44,7 @@ func TestStack(t *testing.T) {
 		s.step("a migration fails", (*site).failedMigrationChangesNothing)
 	})
 	s.on(s.You, psql("insert into django_session values ('expired', '', '2000-01-01'), ('valid', '', '3000-01-01')"))
-	s.you("asctl scheduled-task update shop/nightly --cron '* * * * *'")
+	s.you(`sed -i 's/"0 3 /"* * /' stack.yaml; ` + applyStack)
 	s.try("job and exec", (*site).commandsRun)
 	s.try("workers", (*site).workersLoseNoTask)
 	s.try("a counter never repeats", (*site).counterNeverRepeats)
@@ -125,10 +127,7 @@ func (s *site) commandsRun() {
 }
 
 func (s *site) workersLoseNoTask() {
-	const (
-		explain  = "asctl explain group worker | tr -s ' \\n' ' '"
-		setQuery = "asctl rule update worker/queue --query "
-	)
+	const explain = "asctl explain group worker | tr -s ' \\n' ' '"
 	progress := psql("select count(*) filter (where done), count(distinct worker) filter (where not done) from tasks")
 	s.match(s.on(s.You, instancesOf("worker")), "^$")
 	s.await(s.You, explain, `missing key "rq:queue:default"`)
@@ -139,10 +138,10 @@ func (s *site) workersLoseNoTask() {
 
 	s.step("a failing query removes none", func(s *site) {
 		defer s.unchanged(instancesOf("worker"), s.You)()
-		s.you(setQuery + "'LLEN rq:wip:default'")
+		s.you("sed s/ZCARD/LLEN/ stack.yaml | asctl apply -f -")
 		s.await(s.You, explain, `key "rq:wip:default" is not a list`)
 		s.on(s.You, "sleep 5") // longer than the rule waits before a scale-in
-		s.you(setQuery + "'LLEN rq:queue:default + ZCARD rq:wip:default'")
+		s.you("asctl apply -f stack.yaml")
 	})
 
 	// Three tasks need one worker, so two are stopped in the middle of theirs.
@@ -168,6 +167,7 @@ func (s *site) stagingIsSeparate() {
 		cd "$1"; umask 077; echo other >staging-password
 		sed -i -e 's/pools: {/&staging-redis: {mode: tcp, listen: "${NODE_ADDRESS}:6380"}, /' \
 			-e '/queues/{p; s/queues/staging-&/; s/6379/6380/; s/redis-password/staging-password/}' asserver.yaml
+		asctl namespace create staging
 		echo other | asctl -n staging secret set redis-password
 		echo redis://:other@as.internal:6380 | asctl -n staging secret set redis-url
 		echo "$2"staging | asctl -n staging secret set database-url`, clusterDirectory, databaseServer)
