@@ -22,6 +22,9 @@ type clusterView struct {
 	internal  []netip.Addr // of providers.InternalName
 	addr, url string       // of gRPC and REST; "": no node can be reached
 	authority string
+	// onRequest withholds the variables that asctl reads until a container names authorityFile. Hosts from the
+	// settings may run a released asctl, in which they would override the context and the host's authorities.
+	onRequest bool
 }
 
 // cluster returns nothing below state level 3: an older leader that continues a launch would omit authorityFile.
@@ -50,7 +53,7 @@ func (e *engine) cluster() (v clusterView) {
 			v.internal = append(v.internal, ip)
 		}
 	}
-	v.addr, v.authority = strings.Join(grpc, ","), access.Authority
+	v.addr, v.authority, v.onRequest = strings.Join(grpc, ","), access.Authority, !e.added
 	if len(http) == 0 {
 		return v
 	}
@@ -112,6 +115,9 @@ func (v clusterView) variables(own []string) (list []string) {
 		}
 	}
 	add("AS_URL", v.url)
+	if v.onRequest && !slices.Contains(own, "AS_CACERT=/"+authorityFile) {
+		return list
+	}
 	if slices.ContainsFunc(clientVariables, func(name string) bool { return anyHasPrefix(own, name+"=") }) {
 		return list // its asctl may call a cluster with another authority, or with none
 	}

@@ -52,3 +52,16 @@ func TestOwnVariablesWinOverThoseOfTheCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestHostsFromTheSettingsChangeNoAsctlUnasked(t *testing.T) {
+	v := (&engine{node: nodeOf(3, "CA", false, "n")}).cluster()
+	for own, want := range map[string]string{
+		"PATH=/bin":             "AS_URL=https://n:2",
+		"AS_CACERT=/proxy.pem":  "AS_URL=https://n:2",
+		"AS_CACERT=/.as/ca.pem": "AS_URL=https://n:2 AS_ADDR=n:1 AS_DEFAULT_ADDR=n:1",
+	} {
+		if got := strings.Join(v.variables([]string{own}), " "); got != want {
+			t.Errorf("with %s: %s, want %s", own, got, want)
+		}
+	}
+}

@@ -27,7 +27,7 @@ func nodeSpec(t *testing.T, d *daemon) providers.MachineSpec {
 		file{Header: tar.Header{Typeflag: tar.TypeSymlink, Name: "var/run", Linkname: "/run"}},
 	)
 	source := client.ImageImportSource{Source: bytes.NewReader(archive), SourceName: "-"}
-	options := client.ImageImportOptions{Changes: []string{"USER node", "ENV AS_URL=own"}}
+	options := client.ImageImportOptions{Changes: []string{"USER node", "ENV AS_URL=own AS_CACERT=/.as/ca.pem"}}
 	response, err := d.Client.ImageImport(t.Context(), source, "node", options)
 	succeed(t, err)
 	_, err = io.Copy(io.Discard, response)
