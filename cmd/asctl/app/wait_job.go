@@ -40,7 +40,8 @@ func (a *App) WaitForJob(ctx context.Context, j *pb.Job) (*pb.Job, error) {
 		if broken != nil && hadEnded {
 			a.Note("warning: the output may be incomplete: %v", broken)
 		}
-		if read := broken == nil || hadEnded; read && j.EndTime != nil {
+		outputIsOver := broken == nil || hadEnded
+		if outputIsOver && j.EndTime != nil {
 			return j, nil
 		}
 	}

@@ -84,7 +84,8 @@ func describeSchedules(ctx context.Context, c *call, in struct {
 			return t.GetJob() == nil && selects(in.ScheduledActionNames, c.NameOf(t))
 		}
 		due := dialects.Time(cmp.Or(t.GetNextRunTime(), t.GetStartTime()))
-		return t.GetJob() == nil && !due.Before(in.StartTime) && (in.EndTime.IsZero() || !due.After(in.EndTime))
+		beforeEnd := in.EndTime.IsZero() || !due.After(in.EndTime)
+		return t.GetJob() == nil && !due.Before(in.StartTime) && beforeEnd
 	})
 	views := groupViews{}
 	for _, t := range page.Rows {
