@@ -3,6 +3,7 @@ package plugin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -182,10 +183,24 @@ func (s *machines) decide(fence *providerv1.Fence, instance string, change func(
 
 // find returns a machine of the platform, or nil if it does not exist.
 func (s *machines) find(ctx context.Context, host, name string) (*Machine, error) {
-	all, err := s.platform.List(ctx, host, name)
+	m, err := s.lookUp(ctx, host, name)
+	if e, ok := errors.AsType[*Error](err); ok && e.Class == Throttled {
+		return nil, err // each call can be repeated, and should wait for that
+	}
 	if err != nil {
 		// Its class is about the listing. What it means for the call is not known.
 		return nil, fmt.Errorf("list machines: %s", err)
+	}
+	return m, nil
+}
+
+func (s *machines) lookUp(ctx context.Context, host, name string) (*Machine, error) {
+	if finder, ok := s.platform.(Finder); ok {
+		return finder.FindMachine(ctx, host, name)
+	}
+	all, err := s.platform.List(ctx, host, name)
+	if err != nil {
+		return nil, err
 	}
 	i := slices.IndexFunc(all, func(m Machine) bool { return m.Name == name })
 	if i < 0 {

@@ -75,6 +75,12 @@ type Validator interface {
 	Validate(ctx context.Context, spec *providerv1.MachineSpec) error
 }
 
+// Finder is implemented by platforms that can be asked for one machine, without a listing. FindMachine returns nil
+// and no error if it does not exist. No machine is then replaced only because List has omitted it.
+type Finder interface {
+	FindMachine(ctx context.Context, host, name string) (*Machine, error)
+}
+
 // Host is a host on which asserver places machines. A capacity of 0 is no limit.
 type Host struct {
 	ID, Zone  string

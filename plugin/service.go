@@ -53,6 +53,8 @@ func (s service) Describe(_ context.Context, req *providerv1.DescribeRequest) (*
 	_, logs := s.platform.(LogReader)
 	parker, parks := s.platform.(Parker)
 	_, fences := s.platform.(HostFencer)
+	_, finds := s.platform.(Finder)
+	can(finds, providerv1.DescribeResponse_FIND)
 	can(hosts, providerv1.DescribeResponse_HOSTS)
 	can(fences, providerv1.DescribeResponse_FENCE_HOST)
 	can(offerings, providerv1.DescribeResponse_OFFERINGS)

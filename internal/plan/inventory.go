@@ -18,6 +18,8 @@ type Inventory struct {
 	Provider string
 	// Lag is for how long a machine that exists may be missing from listings.
 	Lag time.Duration
+	// Doubts makes Compare report no machine as lost; see Suspects.
+	Doubts bool
 	// Missing has the beginning of the first listing in which an instance's machine was missing.
 	Missing map[autoscaling.InstanceID]time.Duration
 
@@ -28,6 +30,7 @@ type Inventory struct {
 	// their machines in them.
 	agreeing map[autoscaling.UID]int
 	unknown  []providers.Machine // the strangers among the machines
+	suspects []Suspect
 }
 
 // hostMachines are the machines of a host as it listed them last.
@@ -94,6 +97,7 @@ func (l *Listing) Covering(host string) *HostListing {
 // state: machines that were made, started, adopted, ended or lost. Strangers are
 // machines that belong to no live instance.
 func (v *Inventory) Compare(l Listing) (facts []Fact, strangers []providers.Machine) {
+	v.suspects = nil
 	changed := v.take(&l) || l.Now != v.state
 	if v.state != (fsm.View{}) && v.state.HasLevel2() != l.Now.HasLevel2() {
 		clear(v.agreeing) // the state can hold more of what is listed
@@ -260,7 +264,7 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 			continue // it says nothing
 		}
 		was := host.Before.Instance(group, i.ID)
-		if was != nil && expected(was) && (m == nil || was.MachineRunning) && v.lost(i.ID, host.Began) {
+		if was != nil && expected(was) && (m == nil || was.MachineRunning) && v.lost(i, host.Began) {
 			facts = append(facts, gone(i, true, ""))
 		}
 	}
@@ -268,14 +272,19 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 }
 
 // lost reports whether an expected machine was missing in two listings that began at
-// least Lag apart.
-func (v *Inventory) lost(id autoscaling.InstanceID, began time.Duration) bool {
+// least Lag apart. With Doubts, it becomes a suspect instead.
+func (v *Inventory) lost(i *autoscaling.Instance, began time.Duration) bool {
+	id := i.ID
 	since, again := v.Missing[id]
 	if !again {
 		v.Missing[id] = began
 		return false
 	}
 	if began-since < v.Lag {
+		return false
+	}
+	if v.Doubts {
+		v.suspects = append(v.suspects, Suspect{i, began - since})
 		return false
 	}
 	delete(v.Missing, id)

@@ -91,6 +91,10 @@ func (m Machine) failed(class providers.Class, err error) (fact Fact, unknown bo
 		case Release:
 			return released(i), false
 		}
+	case providers.Throttled:
+		if failure := m.Failure(note.Text(err.Error()), RetryAfter(err)); errors.Is(err, providers.ErrBudgetSpent) {
+			return func(tx *fsm.Tx) { failure(tx); reports.RecordLaunchQueued(tx, i.Group, i.ID) }, false
+		}
 	case providers.UnknownOutcome:
 		if m.keepsFailing(err) {
 			return m.LaunchFailure(err), true

@@ -34,3 +34,16 @@ func RecordEffectFailed(tx *fsm.Tx, r EffectFailure) {
 		return true
 	})
 }
+
+// RecordLaunchQueued restarts the timeout of a launch that waits for its provider's budget. If it failed, its removal
+// and the next attempt would take the requests that launches need.
+func RecordLaunchQueued(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
+	tx.ChangeInstance(group, id, func(i *autoscaling.Instance) bool {
+		if i.State != autoscaling.Pending {
+			return false
+		}
+		i.LaunchDeadline = max(i.RetryTime, tx.Now()).Add(lifecycle.LaunchTimeout(tx.Group(group).For(i)))
+		i.Deadline = i.LaunchDeadline
+		return true
+	})
+}

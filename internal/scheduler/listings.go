@@ -15,16 +15,19 @@ import (
 
 // watchedHost is a host whose machines are listed repeatedly. The observer's goroutine owns it.
 type watchedHost struct {
-	id, zone string
-	busy     bool      // a listing is under way
-	next     time.Time // the earliest next listing
-	early    time.Time // the earliest next listing if something has changed
-	late     time.Time // the next listing if the host is watched and at rest
-	confirm  time.Time // the earliest next listing that can show that a machine is gone
-	unwatch  func()    // ends watch
-	listed   bool      // in this term
-	failures int       // in a row
-	silent   time.Time // the end of the first of them
+	id, zone  string
+	busy      bool      // a listing is under way
+	next      time.Time // the earliest next listing
+	early     time.Time // the earliest next listing if something has changed
+	late      time.Time // the next listing if the host is watched and at rest
+	confirm   time.Time // the earliest next listing that can show that a machine is gone
+	idle      time.Time // the next listing if the provider has a budget, and is idle
+	allowed   time.Time // the earliest next listing that the budget or the platform allows
+	throttled time.Time // since when listings are throttled
+	unwatch   func()    // ends watch
+	listed    bool      // in this term
+	failures  int       // in a row
+	silent    time.Time // the end of the first of them
 
 	added     autoscaling.AddedHost
 	lostAfter time.Duration
@@ -133,11 +136,11 @@ func (o *observer) begin(ctx context.Context) (n int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.forwardWaiting()
-	rests := o.rests(before)
+	rests, idle := o.rests(before), o.isIdle(before)
 	for id, h := range o.hosts {
 		due := h.next
 		switch {
-		case h.busy:
+		case h.busy, o.round.Before(h.allowed):
 			continue
 		case len(o.waiting[id]) > 0:
 			due = o.round
@@ -145,6 +148,8 @@ func (o *observer) begin(ctx context.Context) (n int) {
 			due = h.early
 		case len(o.inventory.Missing) > 0:
 			due = slices.MaxFunc([]time.Time{h.early, h.confirm}, time.Time.Compare)
+		case idle && h.responds():
+			due = h.idle
 		case rests && o.watched[id]:
 			due = h.late
 		}
@@ -195,6 +200,10 @@ func (o *observer) accept(ctx context.Context, answers []answer) (good []answer)
 	for _, a := range answers {
 		h := a.host
 		h.busy = false
+		if o.pace(a) {
+			o.repeat(a)
+			continue
+		}
 		if a.err == nil {
 			a.err = o.t.checkIncarnations(a.listing.Machines)
 		}
@@ -226,14 +235,19 @@ func (o *observer) accept(ctx context.Context, answers []answer) (good []answer)
 	return good
 }
 
-// failed keeps the functions that wait for the host's next listing.
+// failed counts a failed listing against its host.
 func (o *observer) failed(a answer) {
-	o.t.meter.observed.WithLabelValues(string(providers.ClassOf(a.err))).Inc()
 	if a.host.failures == 0 {
 		a.host.silent = a.ended
 	}
 	a.host.failures++
 	a.host.err = a.err
+	o.repeat(a)
+}
+
+// repeat keeps the functions that wait for the host's next listing.
+func (o *observer) repeat(a answer) {
+	o.t.meter.observed.WithLabelValues(string(providers.ClassOf(a.err))).Inc()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.waiting[a.host.id] = append(a.waiting, o.waiting[a.host.id]...)

@@ -62,10 +62,12 @@ const (
 )
 
 func newObserver(t *term, provider string, c providers.Compute) *observer {
+	_, doubts := c.(providers.Finder)
 	return &observer{
 		t: t, provider: provider, compute: c, kick: make(chan struct{}, 1), answers: make(chan answer),
 		waiting: map[string][]func(){}, changed: map[string]bool{}, watched: map[string]bool{}, hosts: map[string]*watchedHost{},
-		inventory: plan.Inventory{Provider: provider, Lag: t.Limits.VisibilityLag}, standIns: withStandIns(t.State.View()),
+		inventory: plan.Inventory{Provider: provider, Lag: t.Limits.VisibilityLag, Doubts: doubts},
+		standIns:  withStandIns(t.State.View()),
 	}
 }
 
@@ -130,6 +132,7 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	}
 	facts, strangers := o.inventory.Compare(listing)
 	o.t.reporter.all(facts)
+	o.t.reporter.all(o.confirmLosses(ctx))
 	o.orphans(&listing, strangers)
 	o.dropStandIns(&listing)
 	for _, a := range answers {

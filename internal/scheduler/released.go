@@ -22,7 +22,8 @@ const (
 // machine that bears a mark again, or does not run, no longer counts as released.
 func (o *observer) lookAtReleased(ctx context.Context, v fsm.View) {
 	adopter, ok := o.compute.(providers.Adopter)
-	if !ok || time.Since(o.lookedAtReleased) < releasedInterval {
+	interval := max(releasedInterval, 4*releasedPerLook*o.listPause()) // a quarter as many requests as listings
+	if !ok || time.Since(o.lookedAtReleased) < interval {
 		return
 	}
 	o.lookedAtReleased = time.Now()

@@ -3,7 +3,6 @@ package scheduler
 import (
 	"context"
 
-	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -55,8 +54,7 @@ func (o *observer) rests(v fsm.View) bool {
 		return false
 	}
 	for g := range v.LiveGroups() {
-		c := v.Counts(g.UID)
-		if c.InstancesAndJobs() != c.ByState[autoscaling.InService]+c.ByState[autoscaling.Standby]+c.ByState[autoscaling.Warmed] {
+		if !allRest(v.Counts(g.UID)) {
 			return false
 		}
 	}

@@ -182,6 +182,9 @@ const (
 	DescribeResponse_USAGE                  DescribeResponse_Capability = 6
 	DescribeResponse_LOGS                   DescribeResponse_Capability = 7
 	DescribeResponse_FENCE_HOST             DescribeResponse_Capability = 8
+	// `Inspect` asks the platform for the one machine, and does not depend on a listing. asserver calls it before it
+	// replaces a machine that is not listed. Without it, a loss of several machines, and over half, must last a minute.
+	DescribeResponse_FIND DescribeResponse_Capability = 9
 )
 
 // Enum value maps for DescribeResponse_Capability.
@@ -196,6 +199,7 @@ var (
 		6: "USAGE",
 		7: "LOGS",
 		8: "FENCE_HOST",
+		9: "FIND",
 	}
 	DescribeResponse_Capability_value = map[string]int32{
 		"CAPABILITY_UNSPECIFIED": 0,
@@ -207,6 +211,7 @@ var (
 		"USAGE":                  6,
 		"LOGS":                   7,
 		"FENCE_HOST":             8,
+		"FIND":                   9,
 	}
 )
 
@@ -3180,13 +3185,13 @@ const file_provider_v1_provider_proto_rawDesc = "" +
 	"\x0eoldest_version\x18\x01 \x01(\x05H\x00R\roldestVersion\x88\x01\x01\x12*\n" +
 	"\x0enewest_version\x18\x02 \x01(\x05H\x01R\rnewestVersion\x88\x01\x01B\x11\n" +
 	"\x0f_oldest_versionB\x11\n" +
-	"\x0f_newest_version\"\xfd\x02\n" +
+	"\x0f_newest_version\"\x87\x03\n" +
 	"\x10DescribeResponse\x12\x1d\n" +
 	"\aversion\x18\x01 \x01(\x05H\x00R\aversion\x88\x01\x01\x12L\n" +
 	"\fcapabilities\x18\x02 \x03(\x0e2(.provider.v1.DescribeResponse.CapabilityR\fcapabilities\x12<\n" +
 	"\n" +
 	"park_modes\x18\x03 \x03(\x0e2\x1d.provider.v1.ParkRequest.ModeR\tparkModes\x12(\n" +
-	"\x05error\x18\x04 \x01(\v2\x12.provider.v1.ErrorR\x05error\"\x87\x01\n" +
+	"\x05error\x18\x04 \x01(\v2\x12.provider.v1.ErrorR\x05error\"\x91\x01\n" +
 	"\n" +
 	"Capability\x12\x1a\n" +
 	"\x16CAPABILITY_UNSPECIFIED\x10\x00\x12\t\n" +
@@ -3198,7 +3203,8 @@ const file_provider_v1_provider_proto_rawDesc = "" +
 	"\x05USAGE\x10\x06\x12\b\n" +
 	"\x04LOGS\x10\a\x12\x0e\n" +
 	"\n" +
-	"FENCE_HOST\x10\bB\n" +
+	"FENCE_HOST\x10\b\x12\b\n" +
+	"\x04FIND\x10\tB\n" +
 	"\n" +
 	"\b_version\"?\n" +
 	"\x0fValidateRequest\x12,\n" +

@@ -1,7 +1,9 @@
 package plugin
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/proto/provider/v1"
@@ -12,6 +14,19 @@ func (p *Provider) Inspect(ctx context.Context, host, machineID string) (provide
 	if err := p.checkAdopts(ctx); err != nil {
 		return providers.Machine{}, err
 	}
+	return p.inspect(ctx, host, machineID)
+}
+
+// FindMachine implements providers.Finder.
+func (p *Provider) FindMachine(ctx context.Context, host, machineID string) (providers.Machine, error) {
+	if finds, err := p.has(ctx, providerv1.DescribeResponse_FIND); !finds {
+		return providers.Machine{}, cmp.Or(err, errors.ErrUnsupported)
+	}
+	m, err := p.inspect(ctx, host, machineID)
+	return p.maskedFor(m.Instance, m, err)
+}
+
+func (p *Provider) inspect(ctx context.Context, host, machineID string) (providers.Machine, error) {
 	response, err := ask(ctx, p, "inspect machine", p.timeout, p.client.Inspect,
 		&providerv1.InspectRequest{Host: given(host), Machine: &machineID})
 	return machineOf(response.GetMachine()), err

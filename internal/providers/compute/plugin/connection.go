@@ -135,11 +135,16 @@ func ask[Q any, R response](
 	if _, err := p.ready(ctx); err != nil {
 		return none, err
 	}
+	if err := p.spend(request); err != nil {
+		return none, err
+	}
 	r, err := method(ctx, request)
 	if err != nil {
 		return none, p.errorf(providers.UnknownOutcome, "%s: %s", what, reason(err))
 	}
-	return r, errorOf(r.GetError())
+	err = errorOf(r.GetError())
+	p.budget.Observe(err)
+	return r, err
 }
 
 // reason returns the message of a gRPC error. That of a connection error is in quotes after a prefix of its own.

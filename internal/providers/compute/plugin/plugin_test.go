@@ -37,6 +37,7 @@ func TestSettingsNameEachMistake(t *testing.T) {
 		{Settings{Address: "unix:///sock", TLS: incomplete, Timeout: time.Second}, "tls: cannot be used"},
 		{Settings{Address: "h:1", TLS: incomplete, Timeout: time.Second}, "tls: ca-file, cert-file and key-file are required"},
 		{Settings{Address: "unix:///sock"}, "timeout: 0s must be"},
+		{Settings{Address: "unix:///sock", Timeout: time.Second, RequestsPerHour: -1}, "requests-per-hour: -1 must be"},
 	} {
 		got := fmt.Sprint(errors.Join(test.settings.Validate(3)...))
 		if !strings.HasPrefix(got, cmp.Or(test.want, "<nil>")) {

@@ -19,6 +19,7 @@ import (
 type Provider struct {
 	*connection
 	timeout time.Duration
+	budget  *providers.Budget
 	checks  checks
 	// secretsOf returns the current secrets of an instance. It may be nil.
 	secretsOf func(instance string) map[string]providers.Secret
@@ -43,7 +44,7 @@ func New(s *Settings) (*Provider, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Provider{connection: c, timeout: s.Timeout}, nil
+	return &Provider{connection: c, timeout: s.Timeout, budget: providers.NewBudget(s.RequestsPerHour)}, nil
 }
 
 // Close implements io.Closer.

@@ -22,6 +22,8 @@ type Settings struct {
 	TLS secret.ClientFiles `json:"-" yaml:"tls"`
 	// How long a call may take, besides the time that a machine has to stop. At most 2m, which launches may take.
 	Timeout time.Duration `json:"-" yaml:"timeout"`
+	// Requests that the platform gets in any hour, at least 120. An idle one is then listed every 30 s. 0: no limit.
+	RequestsPerHour int `json:"-" yaml:"requests-per-hour"`
 }
 
 // SetDefaults implements the defaults of providers.Settings.
@@ -42,6 +44,9 @@ func (s *Settings) Validate(int) (errs []error) {
 	}
 	if s.Timeout < time.Millisecond || s.Timeout > 2*time.Minute {
 		errs = append(errs, fmt.Errorf("timeout: %s must be from 1ms to 2m", s.Timeout))
+	}
+	if n := s.RequestsPerHour; n != 0 && n < providers.MinRequestsPerHour {
+		errs = append(errs, fmt.Errorf("requests-per-hour: %d must be at least %d, or 0", n, providers.MinRequestsPerHour))
 	}
 	return errs
 }

@@ -1,0 +1,62 @@
+package scheduler
+
+import (
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers"
+)
+
+const (
+	// idleListPause is the time between the listings of a provider with a budget, while its machines do not change.
+	idleListPause = 30 * time.Second
+	// throttleTimeout is how long listings may be throttled before that counts as an outage, which users are shown.
+	throttleTimeout = 10 * time.Minute
+)
+
+// listPause returns the provider's ListPause; 0: it has no budget.
+func (o *observer) listPause() time.Duration {
+	if pacer, ok := o.compute.(providers.Pacer); ok {
+		return pacer.ListPause()
+	}
+	return 0
+}
+
+// isIdle reports whether the provider has a budget, and none of its machines is starting, leaving or missing.
+func (o *observer) isIdle(v fsm.View) bool {
+	if o.listPause() == 0 || len(o.inventory.Missing) > 0 {
+		return false
+	}
+	for g := range v.LiveGroups() {
+		if !allRest(v.Counts(g.UID)) && lifecycle.ProviderOf(v.Reader, g) == o.provider {
+			return false
+		}
+	}
+	return true
+}
+
+func allRest(c fsm.Counts) bool {
+	return c.InstancesAndJobs() == c.ByState[autoscaling.InService]+c.ByState[autoscaling.Standby]+c.ByState[autoscaling.Warmed]
+}
+
+// pace sets when the budget allows the host's next listing. It reports whether this one was throttled, and is to be
+// repeated without counting as a failure.
+func (o *observer) pace(a answer) (repeat bool) {
+	h := a.host
+	h.allowed = a.began.Add(o.listPause() * time.Duration(len(o.hosts)))
+	h.idle = a.began.Add(idleListPause)
+	if providers.ClassOf(a.err) != providers.Throttled {
+		h.throttled = time.Time{}
+		return false
+	}
+	if asked := a.ended.Add(providers.ThrottlePause(a.err)); asked.After(h.allowed) {
+		h.allowed = asked
+	}
+	if h.throttled.IsZero() {
+		h.throttled = a.ended
+		o.t.log.Warn("listings are throttled", "provider", o.provider, "error", a.err)
+	}
+	return a.ended.Sub(h.throttled) < throttleTimeout
+}
