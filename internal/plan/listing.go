@@ -14,6 +14,8 @@ import (
 // seen compares a listed machine with its instance. It returns nil if they agree.
 func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 	switch {
+	case m.State == providers.MachineBuilding:
+		return nil
 	case ended(i, m) && i.MachineID != "" && !i.Stopped:
 		return exited(i, m.Clean())
 	case i.Origin == autoscaling.OriginAttached && !i.Adopted && m.State == providers.MachineRunning:

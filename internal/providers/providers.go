@@ -54,6 +54,8 @@ type MachineSpec struct {
 	PullSecret *Secret `field:"image_pull_secret" json:"-"`
 	// Files are in the machine before it starts. Secrets has the values of secret ones, by path.
 	Files []autoscaling.File `field:"files" json:"-"`
+	// Network is that of the zone in the group; "": the provider chooses.
+	Network string `json:"-"`
 	// Job is set if the machine runs one command to its end; see JobRunner.
 	Job *JobSpec `json:",omitempty"`
 }
@@ -68,10 +70,12 @@ type Disk struct {
 type MachineState string
 
 const (
-	MachineCreated MachineState = "CREATED" // exists and was never started
-	MachineRunning MachineState = "RUNNING"
-	MachineParked  MachineState = "PARKED"  // by Parker, to run again
-	MachineStopped MachineState = "STOPPED" // exited, crashed or was stopped
+	// MachineBuilding is listed for a machine in transition, or one whose creation has failed. Nothing follows from it.
+	MachineBuilding MachineState = "BUILDING"
+	MachineCreated  MachineState = "CREATED" // exists and was never started
+	MachineRunning  MachineState = "RUNNING"
+	MachineParked   MachineState = "PARKED"  // by Parker, to run again
+	MachineStopped  MachineState = "STOPPED" // exited, crashed or was stopped
 )
 
 // Machine is a machine as the provider reports it.

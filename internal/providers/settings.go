@@ -28,6 +28,8 @@ type Dependencies struct {
 	// For compute providers. SecretsOf returns the current secrets of an instance; it may be nil.
 	OpenSecret OpenSecret
 	SecretsOf  func(instance string) map[string]Secret
+	// RecordedMachine returns the id of an instance's machine in this node's state, or "". It may be nil.
+	RecordedMachine func(instance string) string
 	// AddedHosts returns the provider's hosts in this node's state, and SSHKey what logs in to them. Nil: there are none.
 	AddedHosts func(provider string) []Host
 	SSHKey     func() (ed25519.PrivateKey, error)

@@ -1,0 +1,37 @@
+package autoscaling
+
+import (
+	"cmp"
+	"time"
+)
+
+// DefaultMachineType names the machines of a configuration without instance types.
+const DefaultMachineType = "default"
+
+// Catalog is what a provider that rents machines offers, and how it bills.
+type Catalog struct {
+	Currency string `cbor:"1,keyasint,omitempty"`
+	// BillingPeriod is paid in full once it has begun. 0: by the second.
+	BillingPeriod time.Duration `cbor:"2,keyasint,omitempty"`
+	Types         []MachineType `cbor:"3,keyasint,omitempty"`
+}
+
+// MachineType is an instance type of a catalog. A number that is 0 is unknown.
+type MachineType struct {
+	Name        string  `cbor:"1,keyasint,omitempty"`
+	Zone        string  `cbor:"2,keyasint,omitempty"` // "": all zones
+	CPUMillis   int32   `cbor:"3,keyasint,omitempty"`
+	MemoryMiB   int32   `cbor:"4,keyasint,omitempty"`
+	HourlyPrice float64 `cbor:"5,keyasint,omitempty"`
+}
+
+// Type returns the type as the zone offers it, or else as another one does. It is zero if none does.
+func (c Catalog) Type(name, zone string) (found MachineType) {
+	for _, t := range c.Types {
+		isBetter := found.Name == "" || t.Zone == zone
+		if t.Name == cmp.Or(name, DefaultMachineType) && isBetter {
+			found = t
+		}
+	}
+	return found
+}

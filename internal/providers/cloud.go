@@ -1,0 +1,20 @@
+package providers
+
+import (
+	"context"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+// Vendor is implemented by compute providers whose machines cost money.
+type Vendor interface {
+	// Catalog may ask the platform, so callers keep the result.
+	Catalog(ctx context.Context) (autoscaling.Catalog, error)
+}
+
+// ExtraRemover is implemented by compute providers that store no epochs and no removed instances. A late or repeated
+// Ensure may then create a second machine for an instance, or one for an instance that has ended.
+type ExtraRemover interface {
+	// RemoveExtra is Remove for the machine with that id alone.
+	RemoveExtra(ctx context.Context, fence Fence, machineID string) error
+}

@@ -1,0 +1,199 @@
+package cloud
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+// Provider is the compute provider of one project of a cloud. It keeps nothing that another node would miss.
+type Provider struct {
+	platform Platform
+	settings Common
+	budget   *providers.Budget
+	recorded func(instance string) (machineID string)
+	last     listings
+}
+
+// UsedFields implements providers.FieldUser.
+func (p *Provider) UsedFields() []string { return p.platform.UsedFields() }
+
+// ValidateSpec implements providers.Compute.
+func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
+	if spec.Image == "" {
+		return providers.Errorf(providers.InvalidConfiguration, "image: a cloud machine needs one")
+	}
+	for _, key := range slices.Sorted(maps.Keys(spec.Labels)) {
+		if strings.HasPrefix(key, labelPrefix) {
+			return providers.Errorf(providers.InvalidConfiguration, "labels: %s: the prefix %q is reserved", key, labelPrefix)
+		}
+	}
+	return p.platform.ValidateSpec(spec)
+}
+
+// Ensure implements providers.Compute. It waits for the end of the creation, since only that shows whether the zone had
+// room. It always looks first: an earlier leader may have sent the request.
+func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec providers.MachineSpec) (providers.Machine, error) {
+	s, err := p.find(withPriority(ctx, providers.PriorityNew), fence, spec.Instance)
+	if isGone(err) {
+		s, err = p.create(ctx, fence, spec)
+	}
+	if err == nil {
+		s, err = p.await(ctx, s, isSettled)
+	}
+	switch {
+	case isGone(err):
+		err = providers.Errorf(providers.Failed, "the server vanished while it was being created: %w", err)
+	case err == nil && s.State == Failed:
+		err = p.discard(ctx, s)
+	}
+	return s.machine(), err
+}
+
+func (p *Provider) create(ctx context.Context, fence providers.Fence, spec providers.MachineSpec) (Server, error) {
+	spec.Labels = labelsOf(fence, spec)
+	s, refusal := p.platform.Create(ctx, Name(spec.Instance), spec)
+	if providers.ClassOf(refusal) != providers.Conflict {
+		s.Labels = spec.Labels
+		return s, refusal
+	}
+	s, err := p.find(ctx, fence, spec.Instance)
+	if isGone(err) {
+		return s, providers.Errorf(providers.UnknownOutcome, "%w, but no such server is listed yet", refusal)
+	}
+	return s, err
+}
+
+// discard deletes a server that has failed, so that its name is free for another type or zone, and returns the cause.
+func (p *Provider) discard(ctx context.Context, s Server) (err error) {
+	if s.Err == nil {
+		if s, err = p.platform.Get(ctx, s.ID); err != nil {
+			return err
+		}
+	}
+	if err := p.delete(withPriority(ctx, providers.PriorityDelete), s); err != nil {
+		return err
+	}
+	return cmp.Or[error](s.Err, providers.Errorf(providers.Failed, "server %s has failed", s.ID))
+}
+
+// Start implements providers.Compute. It waits for the machine's address.
+func (p *Provider) Start(ctx context.Context, fence providers.Fence, _, instance string) (providers.Machine, error) {
+	s, err := p.find(ctx, fence, instance)
+	if err == nil && s.State == Off {
+		err = p.platform.Start(ctx, s)
+	}
+	if err == nil {
+		s, err = p.await(ctx, s, hasStarted)
+	}
+	if err == nil && s.State == Failed {
+		err = p.discard(ctx, s)
+	}
+	return s.machine(), err
+}
+
+// Stop implements providers.Compute.
+func (p *Provider) Stop(ctx context.Context, fence providers.Fence, _, instance string, timeout time.Duration) error {
+	ctx = withPriority(ctx, providers.PriorityDelete)
+	s, err := p.find(ctx, fence, instance)
+	if err != nil || isDown(s) {
+		return unlessGone(err)
+	}
+	if err := p.platform.Stop(ctx, s, false); err != nil {
+		return unlessGone(err)
+	}
+	graceful, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if s, err = p.await(graceful, s, isDown); err == nil || graceful.Err() == nil {
+		return unlessGone(err)
+	}
+	if err = p.platform.Stop(ctx, s, true); err == nil {
+		_, err = p.await(ctx, s, isDown)
+	}
+	return unlessGone(err)
+}
+
+// Remove implements providers.Compute, but does not prevent a later Ensure; see providers.ExtraRemover.
+func (p *Provider) Remove(ctx context.Context, fence providers.Fence, _, instance string) error {
+	ctx = withPriority(ctx, providers.PriorityDelete)
+	s, err := p.find(ctx, fence, instance)
+	if err != nil {
+		return unlessGone(err)
+	}
+	return p.delete(ctx, s)
+}
+
+// RemoveExtra implements providers.ExtraRemover.
+func (p *Provider) RemoveExtra(ctx context.Context, fence providers.Fence, machineID string) error {
+	ctx = withPriority(ctx, providers.PriorityDelete)
+	s, err := p.get(ctx, fence, machineID)
+	if err != nil {
+		return unlessGone(err)
+	}
+	return p.delete(ctx, s)
+}
+
+// delete returns when the server is gone: a deletion that was accepted may still fail.
+func (p *Provider) delete(ctx context.Context, s Server) (err error) {
+	if s.State != Deleting {
+		err = p.platform.Delete(ctx, s)
+	}
+	if err == nil {
+		_, err = p.await(ctx, s, func(Server) bool { return false })
+	}
+	return unlessGone(err)
+}
+
+// find returns the instance's server if the caller may change it: the recorded one, or else the oldest of its name.
+func (p *Provider) find(ctx context.Context, fence providers.Fence, instance string) (Server, error) {
+	if id := p.recorded(instance); id != "" {
+		return p.get(ctx, fence, id)
+	}
+	named, err := p.platform.Named(ctx, Name(instance))
+	if err != nil {
+		return Server{}, err
+	}
+	slices.SortFunc(named, func(a, b Server) int { return cmp.Or(a.CreateTime.Compare(b.CreateTime), cmp.Compare(a.ID, b.ID)) })
+	err = providers.Errorf(providers.NotFound, "no server is named %s", Name(instance))
+	for _, s := range named {
+		if err = s.checkOwner(fence); err == nil {
+			return s, nil
+		}
+	}
+	return Server{}, err
+}
+
+func (p *Provider) get(ctx context.Context, fence providers.Fence, id string) (Server, error) {
+	s, err := p.platform.Get(ctx, id)
+	if err != nil {
+		return s, err
+	}
+	return s, s.checkOwner(fence)
+}
+
+func isSettled(s Server) bool {
+	return s.State != Building && s.State != Starting && s.State != Deleting
+}
+
+func isDown(s Server) bool { return s.State != Running && s.State != Starting }
+
+func hasStarted(s Server) bool {
+	if s.State == Running {
+		return len(s.Addresses) > 0
+	}
+	return s.State == Stopped || s.State == Failed
+}
+
+func isGone(err error) bool { return providers.ClassOf(err) == providers.NotFound }
+
+func unlessGone(err error) error {
+	if isGone(err) {
+		return nil
+	}
+	return err
+}
