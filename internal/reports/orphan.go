@@ -4,6 +4,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // RecordOrphan records a machine with our tag that belongs to no live instance. It is
@@ -39,4 +40,13 @@ func RecordOrphanGone(tx *fsm.Tx, provider string, instance autoscaling.Instance
 			Message: note.OrphanRemoved(known.MachineID),
 		})
 	}
+}
+
+// RecordExtraRemoved records the removal of a machine that was created for the instance, but is not its own.
+func RecordExtraRemoved(tx *fsm.Tx, provider string, instance autoscaling.InstanceID, machineID string) {
+	e := autoscaling.Event{Type: autoscaling.EventOrphanRemoved, Instance: instance, Subject: provider, Message: note.ExtraRemoved(machineID)}
+	if i := tx.FindInstance(instance); i != nil {
+		e = lifecycle.InstanceEvent(tx, i, e.Type, e.Message)
+	}
+	tx.Emit(e)
 }

@@ -25,6 +25,7 @@ type observer struct {
 	compute  providers.Compute
 	kick     chan struct{}
 	answers  chan answer
+	extras   sync.Map // the ids of the extra machines that are being removed
 
 	mu      sync.Mutex
 	waiting map[string][]func()    // by host: called after its next listing is compared
@@ -130,6 +131,7 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 			Host: a.host.id, Machines: a.listing.Machines, Before: a.before, Began: a.began.Sub(o.t.began),
 		})
 	}
+	o.removeExtras(ctx, &listing)
 	facts, strangers := o.inventory.Compare(listing)
 	o.t.reporter.all(facts)
 	o.t.reporter.all(o.confirmLosses(ctx))

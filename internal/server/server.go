@@ -85,6 +85,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	dependencies := providers.Dependencies{Logger: log, Metrics: n.registry, OpenSecret: n.keys.Open, SecretsOf: n.secretsOf}
 	dependencies.AddedHosts, dependencies.SSHKey = n.addedHosts, n.sshKey
 	dependencies.ClusterAccess, dependencies.HasLevel = n.clusterAccess, n.hasLevel
+	dependencies.RecordedMachine = n.recordedMachine
 	if n.outside, err = openProviders(config.Providers, n.webhookReach(), reports, dependencies); err != nil {
 		return nil, err
 	}
