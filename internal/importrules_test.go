@@ -88,6 +88,7 @@ var rules = []rule{
 	{"test/cluster/virtual", []string{"internal"}, "it runs whole clusters in one process"},
 	{"test/cluster/nodes", []string{"internal/autoscaling", "internal/pki"}, "it runs binaries, and gives them certificates"},
 	{"test/cluster/register", nil, "it checks histories"},
+	{"test/clouds", nil, "it runs binaries against clouds, behind a faulty proxy"},
 	{"test/deploytest", []string{"test/cluster/nodes"}, "it deploys as a user does, with asctl"},
 	{"test/dialects", nil, "it calls nodes from outside, with the clouds' clients"},
 	{"test/nemesis", nil, "it attacks clusters from outside"},

@@ -1,0 +1,2 @@
+// Package clouds tests the cloud providers with three real nodes, behind a proxy that injects faults.
+package clouds
