@@ -2,6 +2,7 @@ package autoscaling
 
 import (
 	"cmp"
+	"slices"
 	"time"
 )
 
@@ -34,4 +35,22 @@ func (c Catalog) Type(name, zone string) (found MachineType) {
 		}
 	}
 	return found
+}
+
+// Equal reports whether the catalogs are the same, with their types in the same order.
+func (c Catalog) Equal(other Catalog) bool {
+	return c.Currency == other.Currency && c.BillingPeriod == other.BillingPeriod && slices.Equal(c.Types, other.Types)
+}
+
+// HourlyPrice returns the price of the instance's machine, or 0 if it is unknown.
+func (c Catalog) HourlyPrice(i *Instance) float64 { return c.Type(i.InstanceType, i.Zone).HourlyPrice }
+
+// PaidUntil returns when the running billing period of the instance's machine ends. Without a period or a machine,
+// that is now.
+func (c Catalog) PaidUntil(i *Instance, now Time) Time {
+	if c.BillingPeriod <= 0 || i.MachineCreateTime == 0 {
+		return now
+	}
+	age := max(0, now.Sub(i.MachineCreateTime)) // the platform's clock may be ahead
+	return now.Add(c.BillingPeriod - age%c.BillingPeriod)
 }

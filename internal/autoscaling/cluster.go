@@ -166,6 +166,8 @@ type ProviderStore struct {
 	Gone bool `cbor:"4,keyasint,omitempty"`
 	// TakesHosts is set if callers add hosts to the provider. Without any host it has no capacity.
 	TakesHosts bool `cbor:"5,keyasint,omitempty" level:"3"`
+	// Catalog is set if the provider rents machines.
+	Catalog *Catalog `cbor:"6,keyasint,omitempty" level:"3"`
 }
 
 // Orphan is a machine that has the cluster's tag but no record. It is deleted at
@@ -177,6 +179,9 @@ type Orphan struct {
 	MachineID   string     `cbor:"3,keyasint,omitempty"`
 	FirstSeen   Time       `cbor:"4,keyasint,omitempty" time:"since"`
 	RemoveAfter Time       `cbor:"5,keyasint,omitempty" time:"deadline"`
+	// InstanceType and Zone determine the machine's price.
+	InstanceType string `cbor:"6,keyasint,omitempty" level:"3"`
+	Zone         string `cbor:"7,keyasint,omitempty" level:"3"`
 }
 
 // StagedPart is a part of the state that a restore is about to put in place.

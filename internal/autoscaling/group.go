@@ -224,6 +224,7 @@ const (
 	TerminateOldestConfiguration TerminationRule = "OLDEST_CONFIGURATION"
 	TerminateLeastBusy           TerminationRule = "LEAST_BUSY"
 	TerminateRandomSeeded        TerminationRule = "RANDOM_SEEDED"
+	TerminateClosestToNextHour   TerminationRule = "CLOSEST_TO_NEXT_INSTANCE_HOUR" // state level 3
 )
 
 // BalancerRef is a pool of a load balancer with which the group's instances are

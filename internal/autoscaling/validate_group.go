@@ -71,7 +71,7 @@ func ValidateGroup(g *GroupSpec) error {
 	}
 	for n, p := range g.TerminationPolicies {
 		if err := checkOneOf(entry("termination_policies", n), p, TerminateDefault, TerminateOldestInstance, TerminateNewestInstance,
-			TerminateOldestConfiguration, TerminateLeastBusy, TerminateRandomSeeded); err != nil {
+			TerminateOldestConfiguration, TerminateLeastBusy, TerminateRandomSeeded, TerminateClosestToNextHour); err != nil {
 			return err
 		}
 	}
@@ -180,9 +180,6 @@ var zoneName = regexp.MustCompile(`^[\p{L}\p{N}]([\p{L}\p{M}\p{N}._: -]*[\p{L}\p
 func GroupWarnings(g *GroupSpec) (warnings []string) {
 	if h := g.HealthCheck; h.Probe != nil && !slices.Contains(h.Types, HealthProbe) {
 		warnings = append(warnings, "health_check.probe does not run unless health_check.types contains PROBE")
-	}
-	if slices.ContainsFunc(g.Zones, func(z Zone) bool { return z.Network != "" }) {
-		warnings = append(warnings, "the network of a zone has no effect: compute providers choose the network of their machines")
 	}
 	if n := slices.IndexFunc(g.Zones, func(z Zone) bool { return !zoneName.MatchString(z.Name) }); n >= 0 {
 		warnings = append(warnings, fmt.Sprintf("%q is taken as the name of one zone; names usually have only letters and digits, "+

@@ -67,9 +67,8 @@ func TestValidateGroup(t *testing.T) {
 
 func TestSettingsWithoutEffectGetAWarning(t *testing.T) {
 	for want, spec := range map[string]*GroupSpec{
-		`"a,b" is taken as`:     {Zones: []Zone{{Name: "a,b"}}},
-		"the network of a zone": {Zones: []Zone{{Name: "c"}, {Name: "b", Network: "back"}}},
-		"health_check.probe":    {HealthCheck: HealthCheck{Types: []HealthType{HealthProvider}, Probe: &Probe{}}},
+		`"a,b" is taken as`:  {Zones: []Zone{{Name: "a,b"}}},
+		"health_check.probe": {HealthCheck: HealthCheck{Types: []HealthType{HealthProvider}, Probe: &Probe{}}},
 	} {
 		if got := GroupWarnings(spec); len(got) != 1 || !strings.HasPrefix(got[0], want) {
 			t.Errorf("%q, want %s", got, want)

@@ -23,6 +23,8 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 	switch {
 	case slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.SlowStart != 0 }):
 		return needLevel(r, 3, "slow_start")
+	case slices.Contains(g.TerminationPolicies, autoscaling.TerminateClosestToNextHour):
+		return needLevel(r, 3, string(autoscaling.TerminateClosestToNextHour))
 	case g.Rollout != nil:
 		return needLevel2(r, "rollout")
 	case g.WarmPool != nil:

@@ -72,6 +72,14 @@ func (r Reader) ProviderStore(provider string) *autoscaling.ProviderStore {
 	return s
 }
 
+// Catalog returns what the provider last said that it offers. It is zero if that is unknown.
+func (r Reader) Catalog(provider string) autoscaling.Catalog {
+	if s := r.ProviderStore(provider); s != nil && s.Catalog != nil {
+		return *s.Catalog
+	}
+	return autoscaling.Catalog{}
+}
+
 // ProviderStores returns the stores by provider.
 func (r Reader) ProviderStores() iter.Seq[*autoscaling.ProviderStore] {
 	return providerStores.all(r.st)

@@ -17,6 +17,7 @@ type Rights interface {
 	Edits(*autoscaling.Group) bool
 	EditsAll() bool                 // the groups of every namespace
 	Operates(namespace string) bool // all of its groups
+	AdministersAll() bool           // it is admin@*
 }
 
 // Tx is the newest state as one function sees and changes it. All changes are committed

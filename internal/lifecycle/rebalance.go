@@ -71,7 +71,7 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	if p == nil {
 		return nil, obstacleToReplacements(r, g, now)
 	}
-	rules := placement.VictimRules{Group: WithZones(r, g), Load: load}
+	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Catalog: r.Catalog, Now: now}
 	z.spread.Hosts = p.placements.hosts
 	for _, m := range z.spread.Moves(rules, z.movable, p.placements.zones, MaxReplacementsPerActivity, p.room) {
 		if move, ok := p.Plan(m.Instance, m.To, m.Why); ok {

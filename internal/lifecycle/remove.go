@@ -38,7 +38,7 @@ func RemoveCapacity(tx *fsm.Tx, platform Platform, g *autoscaling.Group, a *auto
 	a.ToRemove = n - removed
 	a.ToLower = min(a.ToRemove, lowered)
 	if a.ToRemove > 0 && tx.Counts(g.UID).Live <= maxSurvey {
-		victims := PickVictims(tx.Reader, platform.Load, g, a)
+		victims := PickVictims(tx.Reader, platform.Load, g, a, tx.Now())
 		portion := victims[:min(len(victims), Portion)]
 		removed += removeVictims(tx, g, a, portion)
 		if len(portion) == len(victims) {
@@ -102,22 +102,19 @@ func RemoveNext(tx *fsm.Tx, id autoscaling.ActivityID, victims []placement.Choic
 // nil when only the capacity matters. If the service itself removes surplus, replacements
 // that are starting and the instances that they replace are spared.
 func PickVictims(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bool), g *autoscaling.Group,
-	a *autoscaling.Activity) []placement.Choice {
+	a *autoscaling.Activity, now autoscaling.Time) []placement.Choice {
+	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Staying: r.StayingOnHost}
+	rules.Catalog, rules.Now = r.Catalog, now
 	if a.Trigger.Kind == autoscaling.TriggerSystem {
-		return pickSurplus(r, load, g, a.ToRemove)
+		live, spared := removableSurplus(r, g)
+		rules.Spare = spared
+		return placement.PickVictims(rules, live, a.ToRemove)
 	}
-	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, NewestLaunchFirst: a.Trigger.Kind == autoscaling.TriggerRule}
-	rules.Staying, rules.Spare = r.StayingOnHost, map[autoscaling.InstanceID]bool{}
+	rules.NewestLaunchFirst, rules.Spare = a.Trigger.Kind == autoscaling.TriggerRule, map[autoscaling.InstanceID]bool{}
 	for _, i := range WarmingUp(r, g) {
 		rules.Spare[i.ID] = i.Protected && i.Served // it may have taken a job
 	}
 	return placement.PickVictims(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove)
-}
-
-func pickSurplus(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bool), g *autoscaling.Group, n int32) []placement.Choice {
-	live, spared := removableSurplus(r, g)
-	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Spare: spared, Staying: r.StayingOnHost}
-	return placement.PickVictims(rules, live, n)
 }
 
 // removableSurplus returns the instances that surplus is picked from, and those of them

@@ -23,6 +23,8 @@ type Policy struct {
 	// OnNodes has the compute providers that run commands on the nodes' hosts, and Locked those of them with
 	// lock-commands.
 	OnNodes, Locked map[string]bool
+	// Clouds has the compute providers that rent machines, with the namespaces that each serves.
+	Clouds map[string][]string
 }
 
 // Name names a pool, an access list or a volume.

@@ -86,6 +86,7 @@ type Machine struct {
 	Incarnation string
 	Group       string // as in the specification of Ensure; empty for an adopted machine
 	Zone        string
+	Type        string `json:",omitempty"` // the instance type, if the provider is a Vendor
 	Host        string // where it runs; empty if the provider has no hosts
 	State       MachineState
 	Addresses   []string // IP addresses, from Ensure on if the provider can

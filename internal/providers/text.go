@@ -1,8 +1,11 @@
 package providers
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
 )
 
@@ -12,11 +15,13 @@ import (
 const (
 	maxMessage   = 2 << 10 // bytes
 	maxAddresses = 64
+	maxTypes     = 2000
+	maxName      = 255 // bytes
 )
 
 // Clean returns the machine with its strings repaired and bounded.
 func (m Machine) Clean() Machine {
-	for _, s := range []*string{&m.ID, &m.Instance, &m.Cluster, &m.Incarnation, &m.Group, &m.Zone, &m.Host} {
+	for _, s := range []*string{&m.ID, &m.Instance, &m.Cluster, &m.Incarnation, &m.Group, &m.Zone, &m.Host, &m.Type} {
 		*s = text.Line(*s)
 	}
 	m.State = MachineState(text.Line(string(m.State)))
@@ -30,4 +35,21 @@ func (m Machine) Clean() Machine {
 	}
 	m.cleanEndpoints()
 	return m
+}
+
+// CleanCatalog returns the catalog repaired, bounded and sorted, so that the same offers give an equal one.
+func CleanCatalog(c autoscaling.Catalog) autoscaling.Catalog {
+	c.Currency, c.Types = text.Short(c.Currency, maxName), slices.Clone(c.Types)
+	for n := range c.Types {
+		t := &c.Types[n]
+		t.Name, t.Zone = text.Short(t.Name, maxName), text.Short(t.Zone, maxName)
+		if t.HourlyPrice <= 0 || math.IsNaN(t.HourlyPrice) || math.IsInf(t.HourlyPrice, 0) {
+			t.HourlyPrice = 0
+		}
+	}
+	slices.SortStableFunc(c.Types, func(a, b autoscaling.MachineType) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Zone, b.Zone))
+	})
+	c.Types = c.Types[:min(len(c.Types), maxTypes)]
+	return c
 }

@@ -20,6 +20,9 @@ func RecordOrphan(tx *fsm.Tx, orphan autoscaling.Orphan) {
 	if orphan.RemoveAfter != 0 {
 		message = note.OrphanFound(orphan.MachineID, orphan.RemoveAfter)
 	}
+	if !tx.HasLevel(3) {
+		orphan.InstanceType, orphan.Zone = "", ""
+	}
 	tx.PutOrphan(&orphan)
 	tx.Emit(autoscaling.Event{
 		Type: autoscaling.EventOrphanFound, Instance: orphan.Instance, Subject: orphan.Provider, Message: message,

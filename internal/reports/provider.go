@@ -16,6 +16,15 @@ func RecordProviderStore(tx *fsm.Tx, provider, store string) {
 	}
 }
 
+// RecordCatalog records what a provider offers, once its store is recorded. It needs state level 3.
+func RecordCatalog(tx *fsm.Tx, provider string, c autoscaling.Catalog) {
+	if was := tx.ProviderStore(provider); was != nil {
+		s := *was
+		s.Catalog = &c
+		tx.PutProviderStore(&s)
+	}
+}
+
 // RecordProviderDown records on a group that its provider cannot be reached or shows
 // another store. Nothing is launched or replaced meanwhile.
 func RecordProviderDown(tx *fsm.Tx, group autoscaling.UID, provider string, message note.Note) {

@@ -61,6 +61,9 @@ func (c *Call) Edits(g *autoscaling.Group) bool {
 	return c.May(pb.Permission_EDIT, autoscaling.GroupResource(g.Namespace, g.ID))
 }
 
+// AdministersAll implements fsm.Rights.
+func (c *Call) AdministersAll() bool { return c.May(pb.Permission_ADMINISTER, "") }
+
 // EditsAll implements fsm.Rights.
 func (c *Call) EditsAll() bool { return c.May(pb.Permission_EDIT, "") }
 

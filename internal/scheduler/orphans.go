@@ -51,7 +51,7 @@ func (o *observer) orphans(listing *plan.Listing, strangers []providers.Machine)
 func (o *observer) record(m providers.Machine, removeAfter autoscaling.Time) {
 	orphan := autoscaling.Orphan{
 		Provider: o.provider, Instance: autoscaling.InstanceID(m.Instance), MachineID: m.ID,
-		FirstSeen: o.t.Now(), RemoveAfter: removeAfter,
+		FirstSeen: o.t.Now(), RemoveAfter: removeAfter, InstanceType: m.Type, Zone: m.Zone,
 	}
 	o.t.log.Warn("machine without an instance", "provider", o.provider, "instance", m.Instance, "machine", m.ID)
 	o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordOrphan(tx, orphan) }})

@@ -17,6 +17,7 @@ func (p *Providers) ownership() ownership.Policy {
 	policy := ownership.Policy{
 		Pools: p.Balancer.namespaces("Pools"), Lists: p.AccessList.namespaces("Lists"),
 		Volumes: map[string]func([]byte) map[string]bool{}, OnNodes: map[string]bool{}, Locked: map[string]bool{},
+		Clouds: map[string][]string{},
 	}
 	for name, settings := range p.Compute {
 		switch s := settings.(type) {
@@ -24,6 +25,8 @@ func (p *Providers) ownership() ownership.Policy {
 			policy.Volumes[name] = autoscaling.Volumes
 		case *process.Settings:
 			policy.OnNodes[name], policy.Locked[name] = true, s.LockCommands
+		case interface{ ServedNamespaces() []string }:
+			policy.Clouds[name] = s.ServedNamespaces()
 		}
 	}
 	return policy

@@ -3,6 +3,7 @@ package placement
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -21,6 +22,9 @@ type VictimRules struct {
 	NewestLaunchFirst bool
 	// Staying returns how many instances of all groups stay on a host. If it is nil, hosts break no ties.
 	Staying func(provider, host string) int64
+	// Catalog and Now are for CLOSEST_TO_NEXT_INSTANCE_HOUR. If Catalog is nil, all periods are an hour.
+	Catalog func(provider string) autoscaling.Catalog
+	Now     autoscaling.Time
 }
 
 // Choice is an instance that was chosen to leave. Why explains the choice; it is
@@ -260,6 +264,8 @@ func (r VictimRules) victim(i *autoscaling.Instance) victim {
 			v.keys[n] = float64(r.firstUse(i))
 		case autoscaling.TerminateLeastBusy:
 			v.keys[n] = r.load(i)
+		case autoscaling.TerminateClosestToNextHour:
+			v.keys[n] = float64(r.paidTimeLeft(i))
 		case autoscaling.TerminateRandomSeeded:
 			v.keys[n] = float64(autoscaling.StableHash(string(r.Group.UID), string(i.ID)) >> 11) // exact in a float64
 		}
@@ -285,4 +291,13 @@ func (r VictimRules) load(i *autoscaling.Instance) float64 {
 		}
 	}
 	return 0
+}
+
+func (r VictimRules) paidTimeLeft(i *autoscaling.Instance) time.Duration {
+	var c autoscaling.Catalog
+	if r.Catalog != nil {
+		c = r.Catalog(i.Provider)
+	}
+	c.BillingPeriod = cmp.Or(c.BillingPeriod, time.Hour)
+	return c.PaidUntil(i, r.Now).Sub(r.Now)
 }

@@ -104,6 +104,8 @@ func (r VictimRules) describe(filter autoscaling.TerminationRule, v victim) note
 		return note.Newest(v.CreateTime)
 	case autoscaling.TerminateLeastBusy:
 		return note.LeastBusy(math.Round(10*r.load(v.Instance)) / 10)
+	case autoscaling.TerminateClosestToNextHour:
+		return note.Text("closest to the end of its paid period")
 	case autoscaling.TerminateRandomSeeded:
 		return note.DrawnByLot()
 	}

@@ -30,6 +30,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 			}
 			meta := autoscaling.Meta{Namespace: namespaceOf(m.GetName()), ID: groupName(m.GetName()).ID}
 			warnOfWriters(ctx, a.node.View().Reader, &autoscaling.Group{Meta: meta, GroupSpec: spec})
+			a.warnOfProvider(ctx, &autoscaling.Group{Meta: meta, GroupSpec: spec})
 		}
 		a.warnOfSleep(ctx, groupName(m.GetName()))
 	case *pb.Rule:

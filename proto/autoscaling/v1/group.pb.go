@@ -354,6 +354,8 @@ const (
 	// The least busy instance, by a metric.
 	Group_LEAST_BUSY    Group_TerminationPolicy = 5
 	Group_RANDOM_SEEDED Group_TerminationPolicy = 6
+	// The instance whose paid period ends first. The period is that of its provider, or an hour.
+	Group_CLOSEST_TO_NEXT_INSTANCE_HOUR Group_TerminationPolicy = 7
 )
 
 // Enum value maps for Group_TerminationPolicy.
@@ -366,6 +368,7 @@ var (
 		4: "OLDEST_CONFIGURATION",
 		5: "LEAST_BUSY",
 		6: "RANDOM_SEEDED",
+		7: "CLOSEST_TO_NEXT_INSTANCE_HOUR",
 	}
 	Group_TerminationPolicy_value = map[string]int32{
 		"TERMINATION_POLICY_UNSPECIFIED": 0,
@@ -375,6 +378,7 @@ var (
 		"OLDEST_CONFIGURATION":           4,
 		"LEAST_BUSY":                     5,
 		"RANDOM_SEEDED":                  6,
+		"CLOSEST_TO_NEXT_INSTANCE_HOUR":  7,
 	}
 )
 
@@ -641,7 +645,7 @@ func (x HealthCheck_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use HealthCheck_Type.Descriptor instead.
 func (HealthCheck_Type) EnumDescriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{1, 0}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{2, 0}
 }
 
 // Keeps `desired_capacity` instances made from a configuration, between `min_size` and `max_size`.
@@ -747,7 +751,9 @@ type Group struct {
 	Refresh         *Refresh               `protobuf:"bytes,56,opt,name=refresh,proto3" json:"refresh,omitempty"`
 	PreDeployStatus *Group_PreDeployStatus `protobuf:"bytes,57,opt,name=pre_deploy_status,json=preDeployStatus,proto3" json:"pre_deploy_status,omitempty"`
 	// The host that each writable volume keeps an exclusive group on.
-	VolumeHosts   map[string]string `protobuf:"bytes,58,rep,name=volume_hosts,json=volumeHosts,proto3" json:"volume_hosts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	VolumeHosts map[string]string `protobuf:"bytes,58,rep,name=volume_hosts,json=volumeHosts,proto3" json:"volume_hosts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Unset unless a machine of the group has a price.
+	Cost          *Cost `protobuf:"bytes,59,opt,name=cost,proto3" json:"cost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1160,6 +1166,77 @@ func (x *Group) GetVolumeHosts() map[string]string {
 	return nil
 }
 
+func (x *Group) GetCost() *Cost {
+	if x != nil {
+		return x.Cost
+	}
+	return nil
+}
+
+// What machines cost, including those that launch, wait or leave.
+type Cost struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The sum of their prices for an hour.
+	Hourly float64 `protobuf:"fixed64,1,opt,name=hourly,proto3" json:"hourly,omitempty"`
+	// Such as EUR. Empty if the provider names none.
+	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The machines that the sum omits, since they have no price in this currency.
+	UnpricedMachines int32 `protobuf:"varint,3,opt,name=unpriced_machines,json=unpricedMachines,proto3" json:"unpriced_machines,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *Cost) Reset() {
+	*x = Cost{}
+	mi := &file_autoscaling_v1_group_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Cost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Cost) ProtoMessage() {}
+
+func (x *Cost) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_group_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Cost.ProtoReflect.Descriptor instead.
+func (*Cost) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Cost) GetHourly() float64 {
+	if x != nil {
+		return x.Hourly
+	}
+	return 0
+}
+
+func (x *Cost) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *Cost) GetUnpricedMachines() int32 {
+	if x != nil {
+		return x.UnpricedMachines
+	}
+	return 0
+}
+
 // How unhealthy instances are detected.
 type HealthCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1179,7 +1256,7 @@ type HealthCheck struct {
 
 func (x *HealthCheck) Reset() {
 	*x = HealthCheck{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1191,7 +1268,7 @@ func (x *HealthCheck) String() string {
 func (*HealthCheck) ProtoMessage() {}
 
 func (x *HealthCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1204,7 +1281,7 @@ func (x *HealthCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthCheck.ProtoReflect.Descriptor instead.
 func (*HealthCheck) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{1}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *HealthCheck) GetTypes() []HealthCheck_Type {
@@ -1254,7 +1331,7 @@ type CreateGroupRequest struct {
 
 func (x *CreateGroupRequest) Reset() {
 	*x = CreateGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1266,7 +1343,7 @@ func (x *CreateGroupRequest) String() string {
 func (*CreateGroupRequest) ProtoMessage() {}
 
 func (x *CreateGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1279,7 +1356,7 @@ func (x *CreateGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateGroupRequest.ProtoReflect.Descriptor instead.
 func (*CreateGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateGroupRequest) GetParent() string {
@@ -1329,7 +1406,7 @@ type GetGroupRequest struct {
 
 func (x *GetGroupRequest) Reset() {
 	*x = GetGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1418,7 @@ func (x *GetGroupRequest) String() string {
 func (*GetGroupRequest) ProtoMessage() {}
 
 func (x *GetGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1431,7 @@ func (x *GetGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetGroupRequest.ProtoReflect.Descriptor instead.
 func (*GetGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetGroupRequest) GetName() string {
@@ -1393,7 +1470,7 @@ type ListGroupsRequest struct {
 
 func (x *ListGroupsRequest) Reset() {
 	*x = ListGroupsRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +1482,7 @@ func (x *ListGroupsRequest) String() string {
 func (*ListGroupsRequest) ProtoMessage() {}
 
 func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1418,7 +1495,7 @@ func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListGroupsRequest) GetParent() string {
@@ -1483,7 +1560,7 @@ type ListGroupsResponse struct {
 
 func (x *ListGroupsResponse) Reset() {
 	*x = ListGroupsResponse{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1495,7 +1572,7 @@ func (x *ListGroupsResponse) String() string {
 func (*ListGroupsResponse) ProtoMessage() {}
 
 func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1508,7 +1585,7 @@ func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListGroupsResponse) GetGroups() []*Group {
@@ -1549,7 +1626,7 @@ type UpdateGroupRequest struct {
 
 func (x *UpdateGroupRequest) Reset() {
 	*x = UpdateGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1561,7 +1638,7 @@ func (x *UpdateGroupRequest) String() string {
 func (*UpdateGroupRequest) ProtoMessage() {}
 
 func (x *UpdateGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1574,7 +1651,7 @@ func (x *UpdateGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGroupRequest.ProtoReflect.Descriptor instead.
 func (*UpdateGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *UpdateGroupRequest) GetGroup() *Group {
@@ -1626,7 +1703,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1715,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1728,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{7}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DeleteGroupRequest) GetName() string {
@@ -1704,7 +1781,7 @@ type ReconcileGroupRequest struct {
 
 func (x *ReconcileGroupRequest) Reset() {
 	*x = ReconcileGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1716,7 +1793,7 @@ func (x *ReconcileGroupRequest) String() string {
 func (*ReconcileGroupRequest) ProtoMessage() {}
 
 func (x *ReconcileGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1729,7 +1806,7 @@ func (x *ReconcileGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileGroupRequest.ProtoReflect.Descriptor instead.
 func (*ReconcileGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{8}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReconcileGroupRequest) GetName() string {
@@ -1770,7 +1847,7 @@ type RebalanceGroupRequest struct {
 
 func (x *RebalanceGroupRequest) Reset() {
 	*x = RebalanceGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1782,7 +1859,7 @@ func (x *RebalanceGroupRequest) String() string {
 func (*RebalanceGroupRequest) ProtoMessage() {}
 
 func (x *RebalanceGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1795,7 +1872,7 @@ func (x *RebalanceGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceGroupRequest.ProtoReflect.Descriptor instead.
 func (*RebalanceGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{9}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RebalanceGroupRequest) GetName() string {
@@ -1845,7 +1922,7 @@ type SetDesiredCapacityRequest struct {
 
 func (x *SetDesiredCapacityRequest) Reset() {
 	*x = SetDesiredCapacityRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1857,7 +1934,7 @@ func (x *SetDesiredCapacityRequest) String() string {
 func (*SetDesiredCapacityRequest) ProtoMessage() {}
 
 func (x *SetDesiredCapacityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1870,7 +1947,7 @@ func (x *SetDesiredCapacityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDesiredCapacityRequest.ProtoReflect.Descriptor instead.
 func (*SetDesiredCapacityRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{10}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetDesiredCapacityRequest) GetName() string {
@@ -1926,7 +2003,7 @@ type BatchSetDesiredCapacityRequest struct {
 
 func (x *BatchSetDesiredCapacityRequest) Reset() {
 	*x = BatchSetDesiredCapacityRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1938,7 +2015,7 @@ func (x *BatchSetDesiredCapacityRequest) String() string {
 func (*BatchSetDesiredCapacityRequest) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1951,7 +2028,7 @@ func (x *BatchSetDesiredCapacityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchSetDesiredCapacityRequest.ProtoReflect.Descriptor instead.
 func (*BatchSetDesiredCapacityRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{11}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *BatchSetDesiredCapacityRequest) GetParent() string {
@@ -1992,7 +2069,7 @@ type BatchSetDesiredCapacityResponse struct {
 
 func (x *BatchSetDesiredCapacityResponse) Reset() {
 	*x = BatchSetDesiredCapacityResponse{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2004,7 +2081,7 @@ func (x *BatchSetDesiredCapacityResponse) String() string {
 func (*BatchSetDesiredCapacityResponse) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2017,7 +2094,7 @@ func (x *BatchSetDesiredCapacityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchSetDesiredCapacityResponse.ProtoReflect.Descriptor instead.
 func (*BatchSetDesiredCapacityResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{12}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BatchSetDesiredCapacityResponse) GetResults() []*BatchSetDesiredCapacityResponse_Result {
@@ -2049,7 +2126,7 @@ type AdjustGroupRequest struct {
 
 func (x *AdjustGroupRequest) Reset() {
 	*x = AdjustGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2138,7 @@ func (x *AdjustGroupRequest) String() string {
 func (*AdjustGroupRequest) ProtoMessage() {}
 
 func (x *AdjustGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2151,7 @@ func (x *AdjustGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdjustGroupRequest.ProtoReflect.Descriptor instead.
 func (*AdjustGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{13}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AdjustGroupRequest) GetName() string {
@@ -2141,7 +2218,7 @@ type PauseGroupRequest struct {
 
 func (x *PauseGroupRequest) Reset() {
 	*x = PauseGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2230,7 @@ func (x *PauseGroupRequest) String() string {
 func (*PauseGroupRequest) ProtoMessage() {}
 
 func (x *PauseGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2243,7 @@ func (x *PauseGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseGroupRequest.ProtoReflect.Descriptor instead.
 func (*PauseGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{14}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PauseGroupRequest) GetName() string {
@@ -2205,7 +2282,7 @@ type ResumeGroupRequest struct {
 
 func (x *ResumeGroupRequest) Reset() {
 	*x = ResumeGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2217,7 +2294,7 @@ func (x *ResumeGroupRequest) String() string {
 func (*ResumeGroupRequest) ProtoMessage() {}
 
 func (x *ResumeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2230,7 +2307,7 @@ func (x *ResumeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeGroupRequest.ProtoReflect.Descriptor instead.
 func (*ResumeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{15}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ResumeGroupRequest) GetName() string {
@@ -2271,7 +2348,7 @@ type SuspendProcessesRequest struct {
 
 func (x *SuspendProcessesRequest) Reset() {
 	*x = SuspendProcessesRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2283,7 +2360,7 @@ func (x *SuspendProcessesRequest) String() string {
 func (*SuspendProcessesRequest) ProtoMessage() {}
 
 func (x *SuspendProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2296,7 +2373,7 @@ func (x *SuspendProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendProcessesRequest.ProtoReflect.Descriptor instead.
 func (*SuspendProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{16}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SuspendProcessesRequest) GetName() string {
@@ -2344,7 +2421,7 @@ type ResumeProcessesRequest struct {
 
 func (x *ResumeProcessesRequest) Reset() {
 	*x = ResumeProcessesRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2356,7 +2433,7 @@ func (x *ResumeProcessesRequest) String() string {
 func (*ResumeProcessesRequest) ProtoMessage() {}
 
 func (x *ResumeProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2369,7 +2446,7 @@ func (x *ResumeProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ResumeProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{17}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ResumeProcessesRequest) GetName() string {
@@ -2422,7 +2499,7 @@ type RefreshGroupRequest struct {
 
 func (x *RefreshGroupRequest) Reset() {
 	*x = RefreshGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2434,7 +2511,7 @@ func (x *RefreshGroupRequest) String() string {
 func (*RefreshGroupRequest) ProtoMessage() {}
 
 func (x *RefreshGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2447,7 +2524,7 @@ func (x *RefreshGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshGroupRequest.ProtoReflect.Descriptor instead.
 func (*RefreshGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{18}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RefreshGroupRequest) GetName() string {
@@ -2507,7 +2584,7 @@ type ContinueRefreshRequest struct {
 
 func (x *ContinueRefreshRequest) Reset() {
 	*x = ContinueRefreshRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2519,7 +2596,7 @@ func (x *ContinueRefreshRequest) String() string {
 func (*ContinueRefreshRequest) ProtoMessage() {}
 
 func (x *ContinueRefreshRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2532,7 +2609,7 @@ func (x *ContinueRefreshRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContinueRefreshRequest.ProtoReflect.Descriptor instead.
 func (*ContinueRefreshRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{19}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ContinueRefreshRequest) GetName() string {
@@ -2571,7 +2648,7 @@ type CancelRefreshRequest struct {
 
 func (x *CancelRefreshRequest) Reset() {
 	*x = CancelRefreshRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2660,7 @@ func (x *CancelRefreshRequest) String() string {
 func (*CancelRefreshRequest) ProtoMessage() {}
 
 func (x *CancelRefreshRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2673,7 @@ func (x *CancelRefreshRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRefreshRequest.ProtoReflect.Descriptor instead.
 func (*CancelRefreshRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{20}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CancelRefreshRequest) GetName() string {
@@ -2635,7 +2712,7 @@ type RollbackGroupRequest struct {
 
 func (x *RollbackGroupRequest) Reset() {
 	*x = RollbackGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2647,7 +2724,7 @@ func (x *RollbackGroupRequest) String() string {
 func (*RollbackGroupRequest) ProtoMessage() {}
 
 func (x *RollbackGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2660,7 +2737,7 @@ func (x *RollbackGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackGroupRequest.ProtoReflect.Descriptor instead.
 func (*RollbackGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{21}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RollbackGroupRequest) GetName() string {
@@ -2696,7 +2773,7 @@ type ReleaseVolumeRequest struct {
 
 func (x *ReleaseVolumeRequest) Reset() {
 	*x = ReleaseVolumeRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2708,7 +2785,7 @@ func (x *ReleaseVolumeRequest) String() string {
 func (*ReleaseVolumeRequest) ProtoMessage() {}
 
 func (x *ReleaseVolumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2721,7 +2798,7 @@ func (x *ReleaseVolumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseVolumeRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseVolumeRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{22}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReleaseVolumeRequest) GetName() string {
@@ -2754,7 +2831,7 @@ type Group_AntiAffinity struct {
 
 func (x *Group_AntiAffinity) Reset() {
 	*x = Group_AntiAffinity{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +2843,7 @@ func (x *Group_AntiAffinity) String() string {
 func (*Group_AntiAffinity) ProtoMessage() {}
 
 func (x *Group_AntiAffinity) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2791,7 +2868,7 @@ type Group_DeletionProtection struct {
 
 func (x *Group_DeletionProtection) Reset() {
 	*x = Group_DeletionProtection{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2803,7 +2880,7 @@ func (x *Group_DeletionProtection) String() string {
 func (*Group_DeletionProtection) ProtoMessage() {}
 
 func (x *Group_DeletionProtection) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2824,7 +2901,7 @@ type Group_Zone struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As the provider names it.
 	Zone string `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
-	// Has no effect: compute providers choose the network of their machines.
+	// The network of the zone's machines at a cloud provider. Default: that of the provider's settings.
 	Network       string `protobuf:"bytes,2,opt,name=network,proto3" json:"network,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2832,7 +2909,7 @@ type Group_Zone struct {
 
 func (x *Group_Zone) Reset() {
 	*x = Group_Zone{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2844,7 +2921,7 @@ func (x *Group_Zone) String() string {
 func (*Group_Zone) ProtoMessage() {}
 
 func (x *Group_Zone) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +2964,7 @@ type Group_ConfigurationReference struct {
 
 func (x *Group_ConfigurationReference) Reset() {
 	*x = Group_ConfigurationReference{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2899,7 +2976,7 @@ func (x *Group_ConfigurationReference) String() string {
 func (*Group_ConfigurationReference) ProtoMessage() {}
 
 func (x *Group_ConfigurationReference) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2956,7 +3033,7 @@ type Group_Balancer struct {
 
 func (x *Group_Balancer) Reset() {
 	*x = Group_Balancer{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3045,7 @@ func (x *Group_Balancer) String() string {
 func (*Group_Balancer) ProtoMessage() {}
 
 func (x *Group_Balancer) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3129,7 @@ type Group_AccessList struct {
 
 func (x *Group_AccessList) Reset() {
 	*x = Group_AccessList{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3064,7 +3141,7 @@ func (x *Group_AccessList) String() string {
 func (*Group_AccessList) ProtoMessage() {}
 
 func (x *Group_AccessList) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3111,7 +3188,7 @@ type Group_Maintenance struct {
 
 func (x *Group_Maintenance) Reset() {
 	*x = Group_Maintenance{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3123,7 +3200,7 @@ func (x *Group_Maintenance) String() string {
 func (*Group_Maintenance) ProtoMessage() {}
 
 func (x *Group_Maintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3246,7 @@ type Group_PreDeployStatus struct {
 
 func (x *Group_PreDeployStatus) Reset() {
 	*x = Group_PreDeployStatus{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3181,7 +3258,7 @@ func (x *Group_PreDeployStatus) String() string {
 func (*Group_PreDeployStatus) ProtoMessage() {}
 
 func (x *Group_PreDeployStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3258,7 +3335,7 @@ type Group_Counts struct {
 
 func (x *Group_Counts) Reset() {
 	*x = Group_Counts{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3270,7 +3347,7 @@ func (x *Group_Counts) String() string {
 func (*Group_Counts) ProtoMessage() {}
 
 func (x *Group_Counts) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3396,7 +3473,7 @@ type HealthCheck_Probe struct {
 
 func (x *HealthCheck_Probe) Reset() {
 	*x = HealthCheck_Probe{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[36]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3408,7 +3485,7 @@ func (x *HealthCheck_Probe) String() string {
 func (*HealthCheck_Probe) ProtoMessage() {}
 
 func (x *HealthCheck_Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[36]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3421,7 +3498,7 @@ func (x *HealthCheck_Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthCheck_Probe.ProtoReflect.Descriptor instead.
 func (*HealthCheck_Probe) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{1, 0}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{2, 0}
 }
 
 func (x *HealthCheck_Probe) GetCheck() isHealthCheck_Probe_Check {
@@ -3515,7 +3592,7 @@ type BatchSetDesiredCapacityResponse_Result struct {
 
 func (x *BatchSetDesiredCapacityResponse_Result) Reset() {
 	*x = BatchSetDesiredCapacityResponse_Result{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[37]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3527,7 +3604,7 @@ func (x *BatchSetDesiredCapacityResponse_Result) String() string {
 func (*BatchSetDesiredCapacityResponse_Result) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityResponse_Result) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[37]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3540,7 +3617,7 @@ func (x *BatchSetDesiredCapacityResponse_Result) ProtoReflect() protoreflect.Mes
 
 // Deprecated: Use BatchSetDesiredCapacityResponse_Result.ProtoReflect.Descriptor instead.
 func (*BatchSetDesiredCapacityResponse_Result) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{12, 0}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{13, 0}
 }
 
 func (x *BatchSetDesiredCapacityResponse_Result) GetOutcome() isBatchSetDesiredCapacityResponse_Result_Outcome {
@@ -3593,7 +3670,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xdf4\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xb15\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3660,7 +3737,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x14launch_configuration\x187 \x01(\v2 .autoscaling.v1.VersionReferenceB\x03\xe0A\x03R\x13launchConfiguration\x126\n" +
 	"\arefresh\x188 \x01(\v2\x17.autoscaling.v1.RefreshB\x03\xe0A\x03R\arefresh\x12V\n" +
 	"\x11pre_deploy_status\x189 \x01(\v2%.autoscaling.v1.Group.PreDeployStatusB\x03\xe0A\x03R\x0fpreDeployStatus\x12N\n" +
-	"\fvolume_hosts\x18: \x03(\v2&.autoscaling.v1.Group.VolumeHostsEntryB\x03\xe0A\x03R\vvolumeHosts\x1aB\n" +
+	"\fvolume_hosts\x18: \x03(\v2&.autoscaling.v1.Group.VolumeHostsEntryB\x03\xe0A\x03R\vvolumeHosts\x12-\n" +
+	"\x04cost\x18; \x01(\v2\x14.autoscaling.v1.CostB\x03\xe0A\x03R\x04cost\x1aB\n" +
 	"\fAntiAffinity\"2\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
@@ -3787,7 +3865,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x1aCOOLDOWN_SCOPE_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
 	"\x06ALARMS\x10\x01\x12\a\n" +
-	"\x03ALL\x10\x02\"\xab\x01\n" +
+	"\x03ALL\x10\x02\"\xce\x01\n" +
 	"\x11TerminationPolicy\x12\"\n" +
 	"\x1eTERMINATION_POLICY_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aDEFAULT\x10\x01\x12\x13\n" +
@@ -3796,7 +3874,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x14OLDEST_CONFIGURATION\x10\x04\x12\x0e\n" +
 	"\n" +
 	"LEAST_BUSY\x10\x05\x12\x11\n" +
-	"\rRANDOM_SEEDED\x10\x06\"\xb4\x01\n" +
+	"\rRANDOM_SEEDED\x10\x06\x12!\n" +
+	"\x1dCLOSEST_TO_NEXT_INSTANCE_HOUR\x10\a\"\xb4\x01\n" +
 	"\aProcess\x12\x17\n" +
 	"\x13PROCESS_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
@@ -3813,7 +3892,11 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\t_max_sizeB\x13\n" +
 	"\x11_desired_capacityB\x17\n" +
 	"\x15_launch_failure_limitB\x12\n" +
-	"\x10_replace_unknown\"\xa7\x06\n" +
+	"\x10_replace_unknown\"g\n" +
+	"\x04Cost\x12\x16\n" +
+	"\x06hourly\x18\x01 \x01(\x01R\x06hourly\x12\x1a\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12+\n" +
+	"\x11unpriced_machines\x18\x03 \x01(\x05R\x10unpricedMachines\"\xa7\x06\n" +
 	"\vHealthCheck\x12K\n" +
 	"\x05types\x18\x01 \x03(\x0e2 .autoscaling.v1.HealthCheck.TypeB\x13\xbaH\x10\x92\x01\r\x10\b\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\x05types\x127\n" +
 	"\x05probe\x18\x02 \x01(\v2!.autoscaling.v1.HealthCheck.ProbeR\x05probe\x12L\n" +
@@ -4007,7 +4090,7 @@ func file_autoscaling_v1_group_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_group_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_autoscaling_v1_group_proto_goTypes = []any{
 	(Group_State)(0),                               // 0: autoscaling.v1.Group.State
 	(Group_DesiredMode)(0),                         // 1: autoscaling.v1.Group.DesiredMode
@@ -4021,163 +4104,165 @@ var file_autoscaling_v1_group_proto_goTypes = []any{
 	(Group_DeletionProtection_Level)(0),            // 9: autoscaling.v1.Group.DeletionProtection.Level
 	(HealthCheck_Type)(0),                          // 10: autoscaling.v1.HealthCheck.Type
 	(*Group)(nil),                                  // 11: autoscaling.v1.Group
-	(*HealthCheck)(nil),                            // 12: autoscaling.v1.HealthCheck
-	(*CreateGroupRequest)(nil),                     // 13: autoscaling.v1.CreateGroupRequest
-	(*GetGroupRequest)(nil),                        // 14: autoscaling.v1.GetGroupRequest
-	(*ListGroupsRequest)(nil),                      // 15: autoscaling.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),                     // 16: autoscaling.v1.ListGroupsResponse
-	(*UpdateGroupRequest)(nil),                     // 17: autoscaling.v1.UpdateGroupRequest
-	(*DeleteGroupRequest)(nil),                     // 18: autoscaling.v1.DeleteGroupRequest
-	(*ReconcileGroupRequest)(nil),                  // 19: autoscaling.v1.ReconcileGroupRequest
-	(*RebalanceGroupRequest)(nil),                  // 20: autoscaling.v1.RebalanceGroupRequest
-	(*SetDesiredCapacityRequest)(nil),              // 21: autoscaling.v1.SetDesiredCapacityRequest
-	(*BatchSetDesiredCapacityRequest)(nil),         // 22: autoscaling.v1.BatchSetDesiredCapacityRequest
-	(*BatchSetDesiredCapacityResponse)(nil),        // 23: autoscaling.v1.BatchSetDesiredCapacityResponse
-	(*AdjustGroupRequest)(nil),                     // 24: autoscaling.v1.AdjustGroupRequest
-	(*PauseGroupRequest)(nil),                      // 25: autoscaling.v1.PauseGroupRequest
-	(*ResumeGroupRequest)(nil),                     // 26: autoscaling.v1.ResumeGroupRequest
-	(*SuspendProcessesRequest)(nil),                // 27: autoscaling.v1.SuspendProcessesRequest
-	(*ResumeProcessesRequest)(nil),                 // 28: autoscaling.v1.ResumeProcessesRequest
-	(*RefreshGroupRequest)(nil),                    // 29: autoscaling.v1.RefreshGroupRequest
-	(*ContinueRefreshRequest)(nil),                 // 30: autoscaling.v1.ContinueRefreshRequest
-	(*CancelRefreshRequest)(nil),                   // 31: autoscaling.v1.CancelRefreshRequest
-	(*RollbackGroupRequest)(nil),                   // 32: autoscaling.v1.RollbackGroupRequest
-	(*ReleaseVolumeRequest)(nil),                   // 33: autoscaling.v1.ReleaseVolumeRequest
-	(*Group_AntiAffinity)(nil),                     // 34: autoscaling.v1.Group.AntiAffinity
-	(*Group_DeletionProtection)(nil),               // 35: autoscaling.v1.Group.DeletionProtection
-	(*Group_Zone)(nil),                             // 36: autoscaling.v1.Group.Zone
-	(*Group_ConfigurationReference)(nil),           // 37: autoscaling.v1.Group.ConfigurationReference
-	(*Group_Balancer)(nil),                         // 38: autoscaling.v1.Group.Balancer
-	(*Group_AccessList)(nil),                       // 39: autoscaling.v1.Group.AccessList
-	(*Group_Maintenance)(nil),                      // 40: autoscaling.v1.Group.Maintenance
-	(*Group_PreDeployStatus)(nil),                  // 41: autoscaling.v1.Group.PreDeployStatus
-	(*Group_Counts)(nil),                           // 42: autoscaling.v1.Group.Counts
-	nil,                                            // 43: autoscaling.v1.Group.ExternalNamesEntry
-	nil,                                            // 44: autoscaling.v1.Group.LabelsEntry
-	nil,                                            // 45: autoscaling.v1.Group.DialectFieldsEntry
-	nil,                                            // 46: autoscaling.v1.Group.VolumeHostsEntry
-	(*HealthCheck_Probe)(nil),                      // 47: autoscaling.v1.HealthCheck.Probe
-	(*BatchSetDesiredCapacityResponse_Result)(nil), // 48: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	(*timestamppb.Timestamp)(nil),                  // 49: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                    // 50: google.protobuf.Duration
-	(*LifecycleHook)(nil),                          // 51: autoscaling.v1.LifecycleHook
-	(*Rollout)(nil),                                // 52: autoscaling.v1.Rollout
-	(*WarmPool)(nil),                               // 53: autoscaling.v1.WarmPool
-	(*ScaleToZero)(nil),                            // 54: autoscaling.v1.ScaleToZero
-	(*Condition)(nil),                              // 55: autoscaling.v1.Condition
-	(*VersionReference)(nil),                       // 56: autoscaling.v1.VersionReference
-	(*Refresh)(nil),                                // 57: autoscaling.v1.Refresh
-	(Consistency)(0),                               // 58: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                  // 59: google.protobuf.FieldMask
-	(Rule_AdjustmentType)(0),                       // 60: autoscaling.v1.Rule.AdjustmentType
-	(*structpb.Value)(nil),                         // 61: google.protobuf.Value
-	(*Activity)(nil),                               // 62: autoscaling.v1.Activity
-	(*status.Status)(nil),                          // 63: google.rpc.Status
+	(*Cost)(nil),                                   // 12: autoscaling.v1.Cost
+	(*HealthCheck)(nil),                            // 13: autoscaling.v1.HealthCheck
+	(*CreateGroupRequest)(nil),                     // 14: autoscaling.v1.CreateGroupRequest
+	(*GetGroupRequest)(nil),                        // 15: autoscaling.v1.GetGroupRequest
+	(*ListGroupsRequest)(nil),                      // 16: autoscaling.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),                     // 17: autoscaling.v1.ListGroupsResponse
+	(*UpdateGroupRequest)(nil),                     // 18: autoscaling.v1.UpdateGroupRequest
+	(*DeleteGroupRequest)(nil),                     // 19: autoscaling.v1.DeleteGroupRequest
+	(*ReconcileGroupRequest)(nil),                  // 20: autoscaling.v1.ReconcileGroupRequest
+	(*RebalanceGroupRequest)(nil),                  // 21: autoscaling.v1.RebalanceGroupRequest
+	(*SetDesiredCapacityRequest)(nil),              // 22: autoscaling.v1.SetDesiredCapacityRequest
+	(*BatchSetDesiredCapacityRequest)(nil),         // 23: autoscaling.v1.BatchSetDesiredCapacityRequest
+	(*BatchSetDesiredCapacityResponse)(nil),        // 24: autoscaling.v1.BatchSetDesiredCapacityResponse
+	(*AdjustGroupRequest)(nil),                     // 25: autoscaling.v1.AdjustGroupRequest
+	(*PauseGroupRequest)(nil),                      // 26: autoscaling.v1.PauseGroupRequest
+	(*ResumeGroupRequest)(nil),                     // 27: autoscaling.v1.ResumeGroupRequest
+	(*SuspendProcessesRequest)(nil),                // 28: autoscaling.v1.SuspendProcessesRequest
+	(*ResumeProcessesRequest)(nil),                 // 29: autoscaling.v1.ResumeProcessesRequest
+	(*RefreshGroupRequest)(nil),                    // 30: autoscaling.v1.RefreshGroupRequest
+	(*ContinueRefreshRequest)(nil),                 // 31: autoscaling.v1.ContinueRefreshRequest
+	(*CancelRefreshRequest)(nil),                   // 32: autoscaling.v1.CancelRefreshRequest
+	(*RollbackGroupRequest)(nil),                   // 33: autoscaling.v1.RollbackGroupRequest
+	(*ReleaseVolumeRequest)(nil),                   // 34: autoscaling.v1.ReleaseVolumeRequest
+	(*Group_AntiAffinity)(nil),                     // 35: autoscaling.v1.Group.AntiAffinity
+	(*Group_DeletionProtection)(nil),               // 36: autoscaling.v1.Group.DeletionProtection
+	(*Group_Zone)(nil),                             // 37: autoscaling.v1.Group.Zone
+	(*Group_ConfigurationReference)(nil),           // 38: autoscaling.v1.Group.ConfigurationReference
+	(*Group_Balancer)(nil),                         // 39: autoscaling.v1.Group.Balancer
+	(*Group_AccessList)(nil),                       // 40: autoscaling.v1.Group.AccessList
+	(*Group_Maintenance)(nil),                      // 41: autoscaling.v1.Group.Maintenance
+	(*Group_PreDeployStatus)(nil),                  // 42: autoscaling.v1.Group.PreDeployStatus
+	(*Group_Counts)(nil),                           // 43: autoscaling.v1.Group.Counts
+	nil,                                            // 44: autoscaling.v1.Group.ExternalNamesEntry
+	nil,                                            // 45: autoscaling.v1.Group.LabelsEntry
+	nil,                                            // 46: autoscaling.v1.Group.DialectFieldsEntry
+	nil,                                            // 47: autoscaling.v1.Group.VolumeHostsEntry
+	(*HealthCheck_Probe)(nil),                      // 48: autoscaling.v1.HealthCheck.Probe
+	(*BatchSetDesiredCapacityResponse_Result)(nil), // 49: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	(*timestamppb.Timestamp)(nil),                  // 50: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                    // 51: google.protobuf.Duration
+	(*LifecycleHook)(nil),                          // 52: autoscaling.v1.LifecycleHook
+	(*Rollout)(nil),                                // 53: autoscaling.v1.Rollout
+	(*WarmPool)(nil),                               // 54: autoscaling.v1.WarmPool
+	(*ScaleToZero)(nil),                            // 55: autoscaling.v1.ScaleToZero
+	(*Condition)(nil),                              // 56: autoscaling.v1.Condition
+	(*VersionReference)(nil),                       // 57: autoscaling.v1.VersionReference
+	(*Refresh)(nil),                                // 58: autoscaling.v1.Refresh
+	(Consistency)(0),                               // 59: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                  // 60: google.protobuf.FieldMask
+	(Rule_AdjustmentType)(0),                       // 61: autoscaling.v1.Rule.AdjustmentType
+	(*structpb.Value)(nil),                         // 62: google.protobuf.Value
+	(*Activity)(nil),                               // 63: autoscaling.v1.Activity
+	(*status.Status)(nil),                          // 64: google.rpc.Status
 }
 var file_autoscaling_v1_group_proto_depIdxs = []int32{
-	43, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
-	44, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
-	49, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
-	49, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
-	45, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
+	44, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
+	45, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
+	50, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
+	50, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
+	46, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
 	1,  // 5: autoscaling.v1.Group.desired_mode:type_name -> autoscaling.v1.Group.DesiredMode
-	37, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
-	36, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
+	38, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
+	37, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
 	2,  // 8: autoscaling.v1.Group.zone_policy:type_name -> autoscaling.v1.Group.ZonePolicy
 	3,  // 9: autoscaling.v1.Group.zone_rebalance:type_name -> autoscaling.v1.Group.ZoneRebalance
-	50, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
+	51, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
 	5,  // 11: autoscaling.v1.Group.cooldown_scope:type_name -> autoscaling.v1.Group.CooldownScope
-	50, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
-	12, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
+	51, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
+	13, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
 	6,  // 14: autoscaling.v1.Group.termination_policies:type_name -> autoscaling.v1.Group.TerminationPolicy
-	38, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
-	39, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
-	50, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
+	39, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
+	40, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
+	51, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
 	7,  // 18: autoscaling.v1.Group.suspended_processes:type_name -> autoscaling.v1.Group.Process
 	9,  // 19: autoscaling.v1.Group.deletion_protection:type_name -> autoscaling.v1.Group.DeletionProtection.Level
-	51, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
-	40, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
-	50, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
-	50, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
+	52, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
+	41, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
+	51, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
+	51, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
 	4,  // 24: autoscaling.v1.Group.placement:type_name -> autoscaling.v1.Group.Placement
 	8,  // 25: autoscaling.v1.Group.anti_affinity:type_name -> autoscaling.v1.Group.AntiAffinity.Scope
-	50, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
-	52, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
-	53, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
-	54, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
+	51, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
+	53, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
+	54, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
+	55, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
 	0,  // 30: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
-	55, // 31: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
-	42, // 32: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
-	49, // 33: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
-	56, // 34: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
-	57, // 35: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
-	41, // 36: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
-	46, // 37: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
-	10, // 38: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
-	47, // 39: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
-	50, // 40: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
-	11, // 41: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
-	58, // 42: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	58, // 43: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	11, // 44: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
-	11, // 45: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
-	59, // 46: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
-	21, // 47: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
-	48, // 48: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	60, // 49: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	7,  // 50: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	7,  // 51: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	50, // 52: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
-	61, // 53: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	50, // 54: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	50, // 55: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	50, // 56: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	50, // 57: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	62, // 58: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	63, // 59: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	13, // 60: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	14, // 61: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	15, // 62: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	17, // 63: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	18, // 64: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	21, // 65: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	22, // 66: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	24, // 67: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	25, // 68: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	26, // 69: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	27, // 70: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	28, // 71: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	20, // 72: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	19, // 73: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	29, // 74: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	30, // 75: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	31, // 76: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	33, // 77: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
-	32, // 78: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	11, // 79: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	11, // 80: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	16, // 81: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	11, // 82: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	62, // 83: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	62, // 84: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	23, // 85: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	62, // 86: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	11, // 87: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	11, // 88: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	11, // 89: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	11, // 90: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	62, // 91: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	11, // 92: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	11, // 93: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	11, // 94: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	11, // 95: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	11, // 96: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
-	11, // 97: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	79, // [79:98] is the sub-list for method output_type
-	60, // [60:79] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	56, // 31: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
+	43, // 32: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
+	50, // 33: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
+	57, // 34: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
+	58, // 35: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
+	42, // 36: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
+	47, // 37: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
+	12, // 38: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
+	10, // 39: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
+	48, // 40: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
+	51, // 41: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
+	11, // 42: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
+	59, // 43: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	59, // 44: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	11, // 45: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
+	11, // 46: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
+	60, // 47: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
+	22, // 48: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
+	49, // 49: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	61, // 50: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	7,  // 51: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	7,  // 52: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	51, // 53: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
+	62, // 54: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	51, // 55: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	51, // 56: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	51, // 57: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	51, // 58: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	63, // 59: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	64, // 60: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	14, // 61: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	15, // 62: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	16, // 63: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	18, // 64: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	19, // 65: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	22, // 66: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	23, // 67: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	25, // 68: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	26, // 69: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	27, // 70: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	28, // 71: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	29, // 72: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	21, // 73: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	20, // 74: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	30, // 75: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	31, // 76: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	32, // 77: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	34, // 78: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	33, // 79: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	11, // 80: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	11, // 81: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	17, // 82: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	11, // 83: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	63, // 84: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	63, // 85: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	24, // 86: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	63, // 87: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	11, // 88: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	11, // 89: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	11, // 90: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	11, // 91: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	63, // 92: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	11, // 93: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	11, // 94: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	11, // 95: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	11, // 96: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	11, // 97: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	11, // 98: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	80, // [80:99] is the sub-list for method output_type
+	61, // [61:80] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }
@@ -4194,18 +4279,18 @@ func file_autoscaling_v1_group_proto_init() {
 	file_autoscaling_v1_rollout_proto_init()
 	file_autoscaling_v1_rule_proto_init()
 	file_autoscaling_v1_group_proto_msgTypes[0].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[1].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[5].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[10].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[13].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[27].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[29].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[31].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[36].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[2].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[6].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[11].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[14].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[28].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[30].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[32].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[37].OneofWrappers = []any{
 		(*HealthCheck_Probe_Http)(nil),
 		(*HealthCheck_Probe_Tcp)(nil),
 	}
-	file_autoscaling_v1_group_proto_msgTypes[37].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[38].OneofWrappers = []any{
 		(*BatchSetDesiredCapacityResponse_Result_Activity)(nil),
 		(*BatchSetDesiredCapacityResponse_Result_Error)(nil),
 	}
@@ -4215,7 +4300,7 @@ func file_autoscaling_v1_group_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_group_proto_rawDesc), len(file_autoscaling_v1_group_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

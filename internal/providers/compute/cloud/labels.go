@@ -51,7 +51,7 @@ var machineStates = map[State]providers.MachineState{
 func (s Server) machine() providers.Machine {
 	return providers.Machine{
 		ID: s.ID, Instance: s.Labels[InstanceLabel], Cluster: s.Labels[ClusterLabel],
-		Incarnation: s.Labels[incarnationLabel], Zone: s.Labels[zoneLabel],
+		Incarnation: s.Labels[incarnationLabel], Zone: s.Labels[zoneLabel], Type: s.Type,
 		Group: autoscaling.GroupResource(s.Labels[namespaceLabel], s.Labels[groupLabel]),
 		State: machineStates[s.State], Addresses: s.Addresses, CreateTime: s.CreateTime, Message: s.Message,
 	}

@@ -39,11 +39,19 @@ func (c *Common) Check() (errs []error) {
 			errs = append(errs, fmt.Errorf("prices.%s: must be a number from 0", name))
 		}
 	}
+	for _, id := range c.Namespaces {
+		if !autoscaling.ValidID(id) {
+			errs = append(errs, fmt.Errorf("namespaces: %q must be %s", id, autoscaling.IDSyntax))
+		}
+	}
 	if c.BillingPeriod < 0 {
 		errs = append(errs, errors.New("billing-period: must not be negative"))
 	}
 	return errs
 }
+
+// ServedNamespaces marks the settings that embed Common as those of a cloud.
+func (c *Common) ServedNamespaces() []string { return c.Namespaces }
 
 // Open returns the provider of the platform that connect makes. The platform's requests go through base. Like
 // providers.Settings.Open, connect makes no request.
