@@ -22,6 +22,7 @@ import (
 	"github.com/asctl/as/internal/providers/balancer/haproxy"
 	"github.com/asctl/as/internal/providers/balancer/targetfiles"
 	"github.com/asctl/as/internal/providers/compute/docker"
+	"github.com/asctl/as/internal/providers/compute/hetzner"
 	"github.com/asctl/as/internal/providers/compute/libvirt"
 	"github.com/asctl/as/internal/providers/compute/plugin"
 	"github.com/asctl/as/internal/providers/compute/process"
@@ -37,6 +38,7 @@ import (
 var (
 	computeTypes = types[providers.Compute]{
 		"docker":  &docker.Settings{},
+		"hetzner": &hetzner.Settings{},
 		"libvirt": &libvirt.Settings{},
 		"plugin":  &plugin.Settings{},
 		"process": &process.Settings{},

@@ -1,0 +1,71 @@
+package hetzner_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+	"github.com/asctl/as/internal/providers/compute/hetzner"
+	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/internal/providers/hetznertest"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newSettings(t *testing.T) *hetzner.Settings {
+	s := &hetzner.Settings{Network: "private"}
+	s.SetDefaults()
+	s.Endpoint, s.Token.File = "http://127.0.0.1:1/v1", filepath.Join(t.TempDir(), "token")
+	check(t, os.WriteFile(s.Token.File, []byte(hetznertest.Token+"\n"), 0o600))
+	return s
+}
+
+func open(t *testing.T, s *hetzner.Settings, api *hetznertest.API) providers.Compute {
+	p, err := s.OpenWith(providers.Dependencies{}, api)
+	check(t, err)
+	return p
+}
+
+// newSpec has the longest names that labels must hold.
+func newSpec(instance string) providers.MachineSpec {
+	id := strings.Repeat("a-", 31) + "0"
+	return providers.MachineSpec{
+		Instance: instance, Group: "namespaces/" + id + "/groups/" + id, Zone: "fsn1",
+		InstanceType: "cx23", Image: "debian-13",
+	}
+}
+
+func TestContract(t *testing.T) {
+	contracttest.Cloud(t, func(t *testing.T) contracttest.ComputeFixture {
+		t.Parallel()
+		api, s := hetznertest.New(time.Millisecond), newSettings(t)
+		s.RequestsPerHour = 360000
+		return contracttest.ComputeFixture{
+			Provider: open(t, s, api), Spec: newSpec, Machines: 5, AddressAtEnsure: true,
+			Reopen: func() providers.Compute { return open(t, s, api) },
+			Invalid: []providers.MachineSpec{
+				{Image: "debian-13"},
+				{Image: "debian-13", InstanceType: "cx23", Labels: map[string]string{"team": "a b"}},
+				{Image: "debian-13", InstanceType: "cx23", Config: []byte(`{"vm": true}`)},
+			},
+			Crash: func(instance string) {
+				api.With(func(p *hetznertest.Project) {
+					for _, s := range p.Servers {
+						if s.Name == cloud.Name(instance) {
+							s.Status = "off"
+						}
+					}
+				})
+			},
+		}
+	})
+}
