@@ -24,6 +24,7 @@ import (
 	"github.com/asctl/as/internal/providers/compute/docker"
 	"github.com/asctl/as/internal/providers/compute/hetzner"
 	"github.com/asctl/as/internal/providers/compute/libvirt"
+	"github.com/asctl/as/internal/providers/compute/openstack"
 	"github.com/asctl/as/internal/providers/compute/plugin"
 	"github.com/asctl/as/internal/providers/compute/process"
 	"github.com/asctl/as/internal/providers/compute/sim"
@@ -37,12 +38,13 @@ import (
 // The types of providers, by their name in the configuration file. A new type is a package and one line here.
 var (
 	computeTypes = types[providers.Compute]{
-		"docker":  &docker.Settings{},
-		"hetzner": &hetzner.Settings{},
-		"libvirt": &libvirt.Settings{},
-		"plugin":  &plugin.Settings{},
-		"process": &process.Settings{},
-		"sim":     &sim.Settings{},
+		"docker":    &docker.Settings{},
+		"hetzner":   &hetzner.Settings{},
+		"libvirt":   &libvirt.Settings{},
+		"openstack": &openstack.Settings{},
+		"plugin":    &plugin.Settings{},
+		"process":   &process.Settings{},
+		"sim":       &sim.Settings{},
 	}
 	balancerTypes = types[providers.Balancer]{
 		"builtin":      &builtin.Settings{},

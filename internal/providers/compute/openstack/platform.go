@@ -1,0 +1,176 @@
+package openstack
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+const (
+	tagPrefix                   = cloud.ClusterLabel + "=" // users can filter by tags, not by metadata
+	maxUserData                 = 65535 / 4 * 3            // Nova bounds the base64
+	maxShutdown                 = 10 * time.Minute         // on a dead hypervisor a stop never ends, but a delete does
+	powerShutdown, powerCrashed = 4, 6
+)
+
+type platform struct {
+	settings Settings
+	client   *http.Client
+	sessions cache[session]
+	lookups  cache[[]resource]
+}
+
+func (p *platform) UsedFields() []string {
+	return []string{"image", "instance_types", "ports", "user_data"}
+}
+
+func (p *platform) ValidateSpec(spec providers.MachineSpec) error {
+	if spec.InstanceType == "" {
+		return invalid("instance_types: OpenStack needs a flavor")
+	}
+	if len(spec.UserData) > maxUserData {
+		return invalid("user_data: has %d bytes, and Nova accepts at most %d", len(spec.UserData), maxUserData)
+	}
+	return spec.DecodeConfig(&struct{}{}, "openstack", "an empty object")
+}
+
+func (p *platform) Store(ctx context.Context) (string, error) {
+	s, err := p.sessions.get(ctx, "", sessionAge, p.login)
+	return s.store, err
+}
+
+func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, error) {
+	return p.servers(ctx, "tags="+url.QueryEscape(tagPrefix+cluster))
+}
+
+func (p *platform) Named(ctx context.Context, name string) ([]cloud.Server, error) {
+	return p.servers(ctx, "name="+url.QueryEscape("^"+regexp.QuoteMeta(name)+"$"))
+}
+
+func (p *platform) servers(ctx context.Context, filter string) (all []cloud.Server, err error) {
+	found, err := list(ctx, p, "compute", "servers", "/detail?"+filter, func(s server) string { return s.ID })
+	for _, s := range slices.DeleteFunc(found, server.isDeleted) {
+		all = append(all, s.convert())
+	}
+	return all, err
+}
+
+func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {
+	var response struct{ Server server }
+	err := p.request(ctx, "compute", http.MethodGet, "servers/"+url.PathEscape(id), nil, &response)
+	if response.Server.isDeleted() {
+		err = providers.Errorf(providers.NotFound, "server %s is deleted", id)
+	}
+	return response.Server.convert(), err
+}
+
+func (p *platform) Create(ctx context.Context, name string, spec providers.MachineSpec) (cloud.Server, error) {
+	flavor, flavorErr := p.resolve(ctx, "flavor", spec.InstanceType)
+	image, imageErr := p.resolve(ctx, "image", spec.Image)
+	network, networkErr := p.resolve(ctx, "network", cmp.Or(spec.Network, p.settings.Network))
+	if err := cmp.Or(flavorErr, imageErr, networkErr); err != nil {
+		return cloud.Server{}, err
+	}
+	groups := []map[string]string{}
+	for _, group := range p.settings.SecurityGroups {
+		groups = append(groups, map[string]string{"name": group})
+	}
+	body := map[string]any{
+		"name": name, "metadata": spec.Labels, "tags": []string{tagPrefix + spec.Labels[cloud.ClusterLabel]},
+		"flavorRef": flavor, "imageRef": image, "networks": "auto", "security_groups": groups,
+		"user_data": []byte(spec.UserData),
+	}
+	if p.settings.KeyName != "" {
+		body["key_name"] = p.settings.KeyName
+	}
+	if cmp.Or(spec.Zone, "default") != "default" {
+		body["availability_zone"] = spec.Zone
+	}
+	if network != "" {
+		body["networks"] = []map[string]string{{"uuid": network}}
+	}
+	var response struct{ Server server }
+	err := p.request(ctx, "compute", http.MethodPost, "servers", map[string]any{"server": body}, &response)
+	return cloud.Server{ID: response.Server.ID, State: cloud.Building}, err
+}
+
+// Start has nothing to do: Nova boots on create, so no server is cloud.Off.
+func (p *platform) Start(context.Context, cloud.Server) error { return nil }
+
+// Stop cannot force. Nova cuts the power after its own timeout.
+func (p *platform) Stop(ctx context.Context, s cloud.Server, _ bool) error {
+	err := p.request(ctx, "compute", http.MethodPost, "servers/"+s.ID+"/action", map[string]any{"os-stop": nil}, nil)
+	if providers.ClassOf(err) == providers.Conflict { // it is under way or done
+		return nil
+	}
+	return err
+}
+
+func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
+	return p.request(ctx, "compute", http.MethodDelete, "servers/"+s.ID, nil, nil)
+}
+
+type server struct {
+	ID, Status       string
+	Created, Updated time.Time
+	Metadata         map[string]string
+	Task             string `json:"OS-EXT-STS:task_state"`
+	Power            int    `json:"OS-EXT-STS:power_state"`
+	Launched         string `json:"OS-SRV-USG:launched_at"`
+	Fault            struct{ Message string }
+	Addresses        map[string][]address // by network
+	Flavor           struct {
+		Name string `json:"original_name"`
+	}
+}
+
+type address struct {
+	Addr    string
+	Version int
+	Type    string `json:"OS-EXT-IPS:type"` // "fixed" sorts before "floating"
+}
+
+func (s server) isDeleted() bool { return s.Status == "DELETED" || s.Status == "SOFT_DELETED" }
+
+func (s server) state() cloud.State {
+	hasLostPower := s.Power == powerShutdown || s.Power == powerCrashed
+	switch {
+	case s.Task == "deleting":
+		return cloud.Deleting
+	case s.Status == "BUILD":
+		return cloud.Building
+	case s.Status == "ERROR" && s.Launched == "":
+		return cloud.Failed
+	case s.Status == "ERROR" && hasLostPower, // after a failed migration, the guest often runs on
+		s.Task == "powering-off" && time.Since(s.Updated) > maxShutdown,
+		slices.Contains([]string{"SHUTOFF", "PAUSED", "SUSPENDED", "RESCUE", "SHELVED", "SHELVED_OFFLOADED"}, s.Status):
+		return cloud.Stopped
+	}
+	return cloud.Running
+}
+
+func (s server) convert() cloud.Server {
+	c := cloud.Server{ID: s.ID, Labels: s.Metadata, State: s.state(), Type: s.Flavor.Name, CreateTime: s.Created}
+	if c.State == cloud.Stopped {
+		c.Message = cmp.Or(s.Fault.Message, s.Task, "Nova reports "+s.Status)
+	}
+	if c.State == cloud.Failed && s.Fault.Message != "" {
+		c.Err = classify(s.Fault.Message, providers.Errorf(providers.Failed, "%s", s.Fault.Message))
+	}
+	all := slices.Concat(slices.Collect(maps.Values(s.Addresses))...)
+	slices.SortFunc(all, func(a, b address) int {
+		return cmp.Or(cmp.Compare(a.Type, b.Type), a.Version-b.Version, cmp.Compare(a.Addr, b.Addr))
+	})
+	for _, a := range all {
+		c.Addresses = append(c.Addresses, a.Addr)
+	}
+	return c
+}
