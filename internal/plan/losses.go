@@ -33,9 +33,9 @@ func (v *Inventory) Confirm(s Suspect, m providers.Machine, err error) Fact {
 	switch {
 	case err != nil && providers.ClassOf(err) != providers.NotFound:
 		return nil
-	case err != nil, instanceOf(&m) != i.ID, startIsForgotten:
+	case err != nil, instanceOf(&m) != i.ID, startIsForgotten && m.Message == "":
 		return gone(i, true, "")
-	case m.State == providers.MachineStopped:
+	case m.State == providers.MachineStopped, startIsForgotten:
 		return exited(i, m.Clean())
 	}
 	return nil

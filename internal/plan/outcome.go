@@ -23,7 +23,7 @@ func (m Machine) Outcome(answer providers.Machine, err error) (fact Fact, unknow
 	if err == nil {
 		fact = m.succeeded(answer)
 	} else {
-		fact, unknown = m.failed(providers.ClassOf(err), err)
+		fact, unknown = m.failed(answer, providers.ClassOf(err), err)
 	}
 	if broken := HostBroken(m.Instance.Provider, m.Instance.Host, err); broken != nil {
 		failure := fact
@@ -67,7 +67,7 @@ func (m Machine) succeeded(answer providers.Machine) Fact {
 }
 
 // failed returns the fact that follows from an error of the class.
-func (m Machine) failed(class providers.Class, err error) (fact Fact, unknown bool) {
+func (m Machine) failed(answer providers.Machine, class providers.Class, err error) (fact Fact, unknown bool) {
 	i := m.Instance
 	switch class {
 	case providers.OutOfCapacity, providers.QuotaExceeded, providers.InvalidConfiguration, providers.Unauthorized,
@@ -92,9 +92,14 @@ func (m Machine) failed(class providers.Class, err error) (fact Fact, unknown bo
 			return released(i), false
 		}
 	case providers.Throttled:
-		if failure := m.Failure(note.Text(err.Error()), RetryAfter(err)); errors.Is(err, providers.ErrBudgetSpent) {
-			return func(tx *fsm.Tx) { failure(tx); reports.RecordLaunchQueued(tx, i.Group, i.ID) }, false
-		}
+		graceEnd := max(i.StateTime, autoscaling.TimeOf(answer.CreateTime)).Add(buildGrace)
+		return func(tx *fsm.Tx) {
+			m.Failure(note.Text(err.Error()), RetryAfter(err))(tx)
+			builds := answer.State == providers.MachineBuilding && tx.Now() < graceEnd
+			if builds || errors.Is(err, providers.ErrBudgetSpent) {
+				reports.RecordLaunchQueued(tx, i.Group, i.ID)
+			}
+		}, false
 	case providers.UnknownOutcome:
 		if m.keepsFailing(err) {
 			return m.LaunchFailure(err), true
@@ -103,6 +108,9 @@ func (m Machine) failed(class providers.Class, err error) (fact Fact, unknown bo
 	}
 	return m.Failure(note.Text(err.Error()), RetryAfter(err)), false
 }
+
+// buildGrace is for how long the creation of a machine does not count towards its launch timeout.
+const buildGrace = 10 * time.Minute
 
 // answeredRetries is how often a step of a launch is repeated after errors of the platform itself.
 const answeredRetries = 3

@@ -18,10 +18,12 @@ type Pacer interface {
 // Priority says which requests are still made when a budget runs low.
 type Priority int
 
-// The priorities, highest first. Each leaves a tenth of the burst to the one before.
+// The priorities, highest first. Each leaves a twentieth of the burst to the one before.
 const (
-	PriorityDelete   Priority = iota // machines cost money
-	PriorityProgress                 // listings, and calls that finish what has begun
+	PriorityList     Priority = iota // listings that calls wait for; their pace bounds them
+	PriorityAdmitted                 // later requests of a call, without which its earlier ones are wasted
+	PriorityDelete                   // machines cost money
+	PriorityProgress                 // other reads, and calls that continue a launch
 	PriorityNew
 )
 
@@ -70,7 +72,7 @@ func (b *Budget) Take(p Priority, requests int) error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	now, reserved := time.Now(), int(p)*b.bucket.Burst()/10
+	now, reserved := time.Now(), int(p)*b.bucket.Burst()/20
 	if now.Before(b.heldUntil) {
 		return &Error{Class: Throttled, Message: b.refusal, RetryAfter: b.heldUntil.Sub(now)}
 	}

@@ -35,7 +35,7 @@ func RecordEffectFailed(tx *fsm.Tx, r EffectFailure) {
 	})
 }
 
-// RecordLaunchQueued restarts the timeout of a launch that waits for its provider's budget. If it failed, its removal
+// RecordLaunchQueued restarts the timeout of a launch that waits for its provider. If it failed, its removal
 // and the next attempt would take the requests that launches need.
 func RecordLaunchQueued(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	tx.ChangeInstance(group, id, func(i *autoscaling.Instance) bool {

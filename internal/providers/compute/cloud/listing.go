@@ -55,6 +55,9 @@ func (p *Provider) List(ctx context.Context, _, cluster string) (providers.Listi
 // FindMachine implements providers.Finder.
 func (p *Provider) FindMachine(ctx context.Context, _, machineID string) (providers.Machine, error) {
 	s, err := p.platform.Get(ctx, machineID)
+	if s.State == Off {
+		s.Message = "it is powered off"
+	}
 	return s.machine(), err
 }
 
@@ -63,7 +66,7 @@ func (p *Provider) list(ctx context.Context, cluster string) (map[string]Server,
 	if err := p.last.begin(); err != nil {
 		return nil, err
 	}
-	ctx = withPriority(ctx, providers.PriorityProgress)
+	ctx = withPriority(ctx, providers.PriorityList)
 	found, err := p.platform.List(ctx, cluster)
 	servers := map[string]Server{} // pages may overlap
 	for _, s := range found {
@@ -113,8 +116,11 @@ func (p *Provider) poll(ctx context.Context, cluster string) (servers map[string
 // await returns the server once it is done, or NotFound once it is gone. If ctx ends before, the error has the call
 // repeated: all that it needs to go on is on the platform.
 func (p *Provider) await(ctx context.Context, s Server, done func(Server) bool) (Server, error) {
+	p.waiting.Add(1)
+	defer p.waiting.Add(-1)
+	var asked time.Time
 	for seen := time.Now(); !done(s); {
-		if providers.Pause(ctx, minPollPause/2) != nil {
+		if providers.Pause(ctx, min(max(p.ListPause()/10, minPollPause/2), time.Second)) != nil {
 			return s, tryLater(time.Second, "server %s is still %s", s.ID, s.State)
 		}
 		servers, began := p.poll(ctx, s.Labels[ClusterLabel])
@@ -123,6 +129,10 @@ func (p *Provider) await(ctx context.Context, s Server, done func(Server) bool) 
 		}
 		now, isListed := servers[s.ID]
 		if !isListed {
+			if time.Since(asked) < p.ListPause()*time.Duration(p.waiting.Load()) {
+				continue // while listings are wrong, all calls together ask as often as one
+			}
+			asked = time.Now()
 			var err error
 			if now, err = p.platform.Get(ctx, s.ID); err != nil {
 				return s, err

@@ -6,18 +6,22 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asctl/as/internal/providers"
 )
 
-// Provider is the compute provider of one project of a cloud. It keeps nothing that another node would miss.
+// Provider is the compute provider of one project of a cloud. Another node can continue without its memory.
 type Provider struct {
 	platform Platform
 	settings Common
 	budget   *providers.Budget
 	recorded func(instance string) (machineID string)
 	last     listings
+	launches sync.Map     // by instance
+	waiting  atomic.Int64 // calls in await
 }
 
 // UsedFields implements providers.FieldUser.
@@ -39,11 +43,13 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 // Ensure implements providers.Compute. It waits for the end of the creation, since only that shows whether the zone had
 // room. It always looks first: an earlier leader may have sent the request.
 func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec providers.MachineSpec) (providers.Machine, error) {
-	s, err := p.find(withPriority(ctx, providers.PriorityNew), fence, spec.Instance)
+	ctx = withPriority(ctx, providers.PriorityNew)
+	s, err := p.find(ctx, fence, spec.Instance)
 	if isGone(err) {
-		s, err = p.create(ctx, fence, spec)
+		s, err = p.createUnlessInDoubt(ctx, fence, spec)
 	}
 	if err == nil {
+		p.remember(spec.Instance, launch{server: s.ID})
 		s, err = p.await(ctx, s, isSettled)
 	}
 	switch {
@@ -51,6 +57,9 @@ func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec provi
 		err = providers.Errorf(providers.Failed, "the server vanished while it was being created: %w", err)
 	case err == nil && s.State == Failed:
 		err = p.discard(ctx, s)
+	}
+	if id := p.recorded(spec.Instance); id != "" && id != s.ID { // a listing has shown another one first
+		s, err = p.get(ctx, fence, id)
 	}
 	return s.machine(), err
 }
@@ -84,6 +93,7 @@ func (p *Provider) discard(ctx context.Context, s Server) (err error) {
 
 // Start implements providers.Compute. It waits for the machine's address.
 func (p *Provider) Start(ctx context.Context, fence providers.Fence, _, instance string) (providers.Machine, error) {
+	ctx = withPriority(ctx, providers.PriorityProgress)
 	s, err := p.find(ctx, fence, instance)
 	if err == nil && s.State == Off {
 		err = p.platform.Start(ctx, s)
@@ -149,10 +159,15 @@ func (p *Provider) delete(ctx context.Context, s Server) (err error) {
 	return unlessGone(err)
 }
 
-// find returns the instance's server if the caller may change it: the recorded one, or else the oldest of its name.
+// find returns the instance's server if the caller may change it: the one it knows, or else the oldest of its name.
 func (p *Provider) find(ctx context.Context, fence providers.Fence, instance string) (Server, error) {
 	if id := p.recorded(instance); id != "" {
 		return p.get(ctx, fence, id)
+	}
+	if id := p.launchOf(instance).server; id != "" {
+		if s, err := p.get(ctx, fence, id); !isGone(err) {
+			return s, err
+		}
 	}
 	named, err := p.platform.Named(ctx, Name(instance))
 	if err != nil {

@@ -22,13 +22,14 @@ const (
 // account is what the requests of a context are charged to.
 type account struct {
 	priority providers.Priority
+	changes  bool // the call may change a server
 	requests atomic.Int64
 }
 
 type accountKey struct{}
 
 func withPriority(ctx context.Context, p providers.Priority) context.Context {
-	return context.WithValue(ctx, accountKey{}, &account{priority: p})
+	return context.WithValue(ctx, accountKey{}, &account{priority: p, changes: p != providers.PriorityList})
 }
 
 func accountOf(ctx context.Context) *account {
@@ -77,8 +78,16 @@ func (t *transport) admit(a *account) error {
 	if pause := time.Until(time.Unix(0, t.scarceUntil.Load())); pause > 0 && a.priority != providers.PriorityDelete {
 		return tryLater(pause, "the project's rate limit is nearly used up")
 	}
-	a.requests.Add(1)
-	return t.budget.Take(a.priority, 1)
+	// A change follows a lookup. Both are paid for together, or lookups would use up a budget that is low.
+	switch n := a.requests.Add(1); {
+	case !a.changes:
+		return t.budget.Take(a.priority, 1)
+	case n == 1:
+		return t.budget.Take(a.priority, 2)
+	case n == 2:
+		return t.budget.Take(providers.PriorityList, 0) // the platform may have throttled meanwhile
+	}
+	return t.budget.Take(providers.PriorityAdmitted, 1)
 }
 
 // retryAfter reads seconds or a date. The result is not positive for anything else.

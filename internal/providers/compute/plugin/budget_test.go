@@ -52,7 +52,7 @@ func TestAFinderNeedsNoListing(t *testing.T) {
 }
 
 func TestDeletesOutlastListingsAndThoseLaunches(t *testing.T) {
-	p := connectTo(t, newCloud(), providers.MinRequestsPerHour)
+	p := connectTo(t, newCloud(), 2*providers.MinRequestsPerHour)
 	for n, call := range []func() error{
 		func() error { _, err := p.Ensure(t.Context(), leader, specOf(instance)); return err },
 		func() error { _, err := p.List(t.Context(), "", leader.Cluster); return err },
