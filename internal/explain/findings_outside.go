@@ -87,10 +87,14 @@ func (f *finder) orphans(namespace string) {
 			})
 			continue
 		}
+		why := "has no record"
+		if i := f.FindInstance(o.Instance); i != nil && !i.State.Final() {
+			why = "has another one; its events say why deleting this one has failed"
+		}
 		f.add(Finding{
 			Kind: KindOrphan, Severity: Warning, Resource: "namespaces/" + namespace,
 			Problem: fmt.Sprintf("machine %s of provider %s has this cluster's tag but belongs to no instance", o.MachineID, o.Provider),
-			Cause:   fmt.Sprintf("the machine was created for instance %s, which has no record", o.Instance),
+			Cause:   fmt.Sprintf("the machine was created for instance %s, which %s", o.Instance, why),
 			Next:    fmt.Sprintf("the service deletes the machine after %s", formatTime(o.RemoveAfter)),
 			Since:   o.FirstSeen, Deadline: o.RemoveAfter,
 		})

@@ -45,11 +45,23 @@ func RecordOrphanGone(tx *fsm.Tx, provider string, instance autoscaling.Instance
 	}
 }
 
-// RecordExtraRemoved records the removal of a machine that was created for the instance, but is not its own.
-func RecordExtraRemoved(tx *fsm.Tx, provider string, instance autoscaling.InstanceID, machineID string) {
-	e := autoscaling.Event{Type: autoscaling.EventOrphanRemoved, Instance: instance, Subject: provider, Message: note.ExtraRemoved(machineID)}
-	if i := tx.FindInstance(instance); i != nil {
+// RecordExtra records an attempt to remove a machine that was created for an instance, but is not its own. After a
+// failure it is an orphan, which users are shown.
+func RecordExtra(tx *fsm.Tx, extra autoscaling.Orphan, failure error) {
+	e := autoscaling.Event{Type: autoscaling.EventOrphanRemoved, Message: note.ExtraRemoved(extra.MachineID)}
+	switch known := tx.Orphan(extra.Provider, extra.Instance); {
+	case failure != nil && known != nil:
+		return
+	case failure != nil:
+		extra.FirstSeen, extra.RemoveAfter = tx.Now(), tx.Now()
+		tx.PutOrphan(&extra)
+		e.Type, e.Message = autoscaling.EventOrphanFound, note.ExtraRemains(extra.MachineID, failure)
+	case known != nil:
+		tx.DeleteOrphan(extra.Provider, extra.Instance)
+	}
+	if i := tx.FindInstance(extra.Instance); i != nil {
 		e = lifecycle.InstanceEvent(tx, i, e.Type, e.Message)
 	}
+	e.Instance, e.Subject = extra.Instance, extra.Provider
 	tx.Emit(e)
 }

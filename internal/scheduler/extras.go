@@ -11,8 +11,8 @@ import (
 	"github.com/asctl/as/internal/reports"
 )
 
-// extraRetryPause is the time between attempts to remove an extra machine.
-const extraRetryPause = 10 * time.Second
+// The time between attempts to remove an extra machine grows with its age, within these bounds.
+const minExtraPause, maxExtraPause = 10 * time.Second, 5 * time.Minute
 
 // removeExtras takes extra machines out of the listing, and removes them without a quarantine: they cost money.
 func (o *observer) removeExtras(ctx context.Context, listing *plan.Listing) {
@@ -33,12 +33,12 @@ func (o *observer) removeExtra(ctx context.Context, remover providers.ExtraRemov
 	defer o.extras.Delete(m.ID)
 	calling, cancel := context.WithTimeout(ctx, o.t.Limits.LaunchTimeout)
 	defer cancel()
-	if err := remover.RemoveExtra(calling, o.t.fence, m.ID); err != nil {
-		o.t.log.Warn("extra machine not removed", "provider", o.provider, "machine", m.ID, "error", err)
-	} else {
-		o.t.reporter.report(fact{apply: func(tx *fsm.Tx) {
-			reports.RecordExtraRemoved(tx, o.provider, autoscaling.InstanceID(m.Instance), m.ID)
-		}})
+	err := remover.RemoveExtra(calling, o.t.fence, m.ID)
+	if ctx.Err() != nil {
+		return
 	}
-	_ = providers.Pause(ctx, extraRetryPause) // also after a success: an older listing may still show the machine
+	extra := autoscaling.Orphan{Provider: o.provider, Instance: autoscaling.InstanceID(m.Instance), MachineID: m.ID}
+	o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordExtra(tx, extra, err) }})
+	// Also after a success: an older listing may still show the machine.
+	_ = providers.Pause(ctx, min(max(time.Since(m.CreateTime), minExtraPause), maxExtraPause))
 }

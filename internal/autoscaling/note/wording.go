@@ -364,6 +364,7 @@ var (
 	MachineUnrecorded = define("MACHINE_UNRECORDED", "machine {machine} is unknown to the restored state; it is left alone until it is attached or removed")
 	MachineCondemned  = define("MACHINE_CONDEMNED", "{caller} has machine {machine} removed")
 	OrphanRemoved     = define("ORPHAN_REMOVED", "machine {machine} removed")
+	ExtraRemains      = define("EXTRA_REMAINS", "extra machine {machine} was not removed: {error}")
 	ExtraRemoved      = define("EXTRA_REMOVED", "extra machine {machine} removed; a late or repeated request had created it")
 	ListRepaired      = define("LIST_REPAIRED", "access list {list} was changed by others and is written again[; it lacked {missing}][; it had {extra}]")
 	PoolRepaired      = define("POOL_REPAIRED", "pool {pool} was changed by others, or lost, and is written again[; it lacked {missing}][; it had {extra}]")
