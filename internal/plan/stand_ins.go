@@ -45,8 +45,8 @@ func (s *shares) addStandIns(g *autoscaling.Group) {
 	}
 }
 
-// EndedStandIns returns the facts that drop the group's stand-ins whose machines the provider no longer lists as running.
-func (l *Listing) EndedStandIns(provider string, g *autoscaling.Group) (facts []Fact) {
+// EndedStandIns returns the group's stand-ins whose machines the provider no longer lists as running.
+func (l *Listing) EndedStandIns(provider string, g *autoscaling.Group) (ended []autoscaling.StandIn) {
 	runs := map[string]bool{}
 	for _, h := range l.Hosts {
 		for n := range h.Machines {
@@ -57,10 +57,10 @@ func (l *Listing) EndedStandIns(provider string, g *autoscaling.Group) (facts []
 	}
 	for _, s := range g.StandIns {
 		if s.Provider == provider && l.Covering(s.Host) != nil && !runs[s.MachineID] {
-			facts = append(facts, func(tx *fsm.Tx) { upkeep.DropStandIn(tx, g.UID, s.Instance) })
+			ended = append(ended, s)
 		}
 	}
-	return facts
+	return ended
 }
 
 // ListedMachine converts a machine for the comparison with a held state.

@@ -32,7 +32,8 @@ func (l *lane) findOtherWriter(ctx context.Context, v fsm.View, i *autoscaling.I
 		}
 		for _, m := range listing.Machines {
 			isOther := m.Group == autoscaling.GroupResource(g.Namespace, g.ID) && m.Instance != string(i.ID)
-			if isOther && m.State == providers.MachineRunning {
+			mayRun := m.State == providers.MachineRunning || m.State == providers.MachineBuilding
+			if isOther && mayRun {
 				return note.ExclusiveUnrecorded(m.Clean().ID, host)
 			}
 		}

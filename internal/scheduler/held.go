@@ -32,7 +32,23 @@ func (s *Scheduler) ListHeld(ctx context.Context, held fsm.View) upkeep.Listed {
 	maps.Copy(first.Machines, second.Machines)
 	maps.DeleteFunc(first.Complete, func(h upkeep.ListedHost, _ bool) bool { return !second.Complete[h] })
 	first.Problems = slices.Compact(slices.Sorted(slices.Values(append(first.Problems, second.Problems...))))
+	s.confirmGone(ctx, held, &first)
 	return first
+}
+
+// confirmGone takes a listing as incomplete if a machine that it lacks may exist.
+func (s *Scheduler) confirmGone(ctx context.Context, held fsm.View, l *upkeep.Listed) {
+	ctx, cancel := context.WithTimeout(ctx, heldListingTimeout/2)
+	defer cancel()
+	for _, c := range l.Compare(held.Reader) {
+		for _, id := range c.Gone {
+			i := held.FindInstance(id)
+			at := upkeep.ListedHost{Provider: i.Provider, Host: i.Host}
+			if l.Machines[id].ID == "" && l.Complete[at] && mayExist(ctx, s.Compute[i.Provider], i.Host, i.MachineID, id) {
+				delete(l.Complete, at)
+			}
+		}
+	}
 }
 
 func (s *Scheduler) listAll(ctx context.Context, held fsm.View) upkeep.Listed {
@@ -103,12 +119,17 @@ func withStandIns(v fsm.View) (groups []autoscaling.UID) {
 }
 
 // dropStandIns takes stand-ins out of pools and access lists when their machines end.
-func (o *observer) dropStandIns(listing *plan.Listing) {
+func (o *observer) dropStandIns(ctx context.Context, listing *plan.Listing) {
 	o.standIns = slices.DeleteFunc(o.standIns, func(group autoscaling.UID) bool {
 		g := listing.Now.Group(group)
 		return g == nil || len(g.StandIns) == 0
 	})
 	for _, group := range o.standIns {
-		o.t.reporter.all(listing.EndedStandIns(o.provider, listing.Now.Group(group)))
+		for _, s := range listing.EndedStandIns(o.provider, listing.Now.Group(group)) {
+			if !o.inventory.Has(s.Instance) && mayExist(ctx, o.compute, s.Host, s.MachineID, s.Instance) {
+				break
+			}
+			o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { upkeep.DropStandIn(tx, group, s.Instance) }})
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
@@ -15,8 +16,6 @@ func (o *observer) confirmLosses(ctx context.Context) (facts []plan.Fact) {
 	if !ok {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
-	defer cancel()
 	for _, s := range o.inventory.Suspects() {
 		m, err := finder.FindMachine(ctx, s.Instance.Host, s.Instance.MachineID)
 		if errors.Is(err, errors.ErrUnsupported) {
@@ -30,4 +29,17 @@ func (o *observer) confirmLosses(ctx context.Context) (facts []plan.Fact) {
 		facts = append(facts, loss)
 	}
 	return facts
+}
+
+// mayExist asks for an instance's machine that a listing lacks. It reports false if the provider cannot be asked.
+func mayExist(ctx context.Context, c providers.Compute, host, machineID string, instance autoscaling.InstanceID) bool {
+	finder, ok := c.(providers.Finder)
+	if !ok {
+		return false
+	}
+	m, err := finder.FindMachine(ctx, host, machineID)
+	if err != nil {
+		return providers.ClassOf(err) != providers.NotFound && !errors.Is(err, errors.ErrUnsupported)
+	}
+	return m.Instance == string(instance)
 }

@@ -134,9 +134,11 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	o.removeExtras(ctx, &listing)
 	facts, strangers := o.inventory.Compare(listing)
 	o.t.reporter.all(facts)
-	o.t.reporter.all(o.confirmLosses(ctx))
-	o.orphans(&listing, strangers)
-	o.dropStandIns(&listing)
+	asking, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
+	defer cancel()
+	o.t.reporter.all(o.confirmLosses(asking))
+	o.orphans(asking, &listing, strangers)
+	o.dropStandIns(asking, &listing)
 	for _, a := range answers {
 		for _, fn := range a.waiting {
 			fn()

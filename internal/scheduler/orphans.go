@@ -16,17 +16,25 @@ import (
 // begins after TakeoverGrace.
 // Machines of another incarnation of the state are never touched: that state may be
 // the valid one. After a restore was adopted, they are recorded, and a caller decides.
-func (o *observer) orphans(listing *plan.Listing, strangers []providers.Machine) {
+func (o *observer) orphans(ctx context.Context, listing *plan.Listing, strangers []providers.Machine) {
 	known := map[autoscaling.InstanceID]autoscaling.Orphan{}
 	for orphan := range listing.Now.Orphans() {
 		if orphan.Provider == o.provider {
 			known[orphan.Instance] = *orphan
 		}
 	}
-	for id := range known {
-		if listing.Whole && !o.inventory.Has(id) {
-			o.gone(id, false)
+	_, isCloud := o.compute.(providers.ExtraRemover)
+	for id, orphan := range known {
+		_, isBeingRemoved := o.extras.Load(orphan.MachineID)
+		mayBeExtra := isCloud && listing.Now.FindInstance(id) != nil // the inventory has no extras
+		isListed := o.inventory.Has(id) && !mayBeExtra
+		if !listing.Whole || isListed || isBeingRemoved {
+			continue
 		}
+		if isCloud && mayExist(ctx, o.compute, "", orphan.MachineID, id) {
+			break // as in confirmLosses
+		}
+		o.gone(id, mayBeExtra)
 	}
 	share := max(1, o.inventory.Len()*o.t.Limits.OrphanShare/100)
 	for _, m := range strangers {
