@@ -67,6 +67,7 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 	case autoscaling.ConditionProviderDown:
 		return conditionWords{
 			Warning, "the service keeps trying; launches and removals continue when the provider responds. " +
+				"If it refuses the credentials, correct them and restart the nodes. " +
 				"If its machines are lost for good, forget them: their instances are then replaced", "provider forget-machines COMPUTE",
 		}
 	case autoscaling.ConditionRestored:
