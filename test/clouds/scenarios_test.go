@@ -83,7 +83,7 @@ func (r *rig) deleteUnderFaults(group string) {
 		"a lost delete":               r.Proxy.once(isDelete, func(func() *response) *response { return nil }),
 		"a lost response to a delete": r.Proxy.once(isDelete, loseResponse),
 	}
-	r.asctl("group", "delete", group, "--force")
+	r.asctl("group", "delete", group, "--force", "--yes")
 	r.awaitMachines(nil)
 	r.awaitFaults(faults)
 	if r.Leftovers != nil {
@@ -148,5 +148,5 @@ func (r *rig) explainsError(group, configuration, words string) {
 	if n, took := r.Proxy.requests.Load()-before, time.Since(began); float64(n) > 30+5*took.Seconds() {
 		r.Errorf("%s: %d requests in %s", group, n, took)
 	}
-	r.asctl("group", "delete", group, "--force")
+	r.asctl("group", "delete", group, "--force", "--yes")
 }
