@@ -50,6 +50,9 @@ func (o Operations) CreateConfiguration(tx *fsm.Tx, req CreateConfigurationReque
 	}
 	c.UID = tx.NewUID()
 	v := newVersion(tx, c.UID, 1, req.Template)
+	if err := o.Ownership.CheckCloud(tx, c.Namespace, v, "create configuration "+c.ID); err != nil {
+		return nil, nil, err
+	}
 	v.DialectFields, c.DialectFields = c.DialectFields, nil
 	tx.PutConfiguration(&c)
 	tx.PutConfigurationVersion(v)

@@ -114,6 +114,9 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 				return err
 			}
 		}
+		if err := o.Ownership.CheckCloud(tx, g.Namespace, source, "roll back"); err != nil && !f.Governs() {
+			return err
+		}
 		checkVolumes := o.Ownership.GuardVolumes(tx, g)
 		lifecycle.SetRefresh(tx, g, lifecycle.EnterRollback(*f, note.RefreshRolledBackBy(req.name()), tx.Now()))
 		return checkVolumes(g)

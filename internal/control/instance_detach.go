@@ -34,7 +34,7 @@ func (o Operations) DetachInstances(tx *fsm.Tx, req DetachInstancesRequest) (*au
 	if r := firstRefusal(
 		func() *refusal { return refuseRequest(tx, g, &a) },
 		func() *refusal { return refuseIfExclusive(g) },
-		func() *refusal { return checkDetachable(instances) },
+		func() *refusal { return o.checkDetachable(instances) },
 		func() *refusal { return refuseOutOfBounds(g, to) },
 	); r != nil {
 		return recordRefusal(tx, g, &a, r), nil
@@ -54,10 +54,13 @@ func (o Operations) DetachInstances(tx *fsm.Tx, req DetachInstancesRequest) (*au
 
 // checkDetachable refuses instances that are neither in service nor on standby, and
 // those whose machines do not run.
-func checkDetachable(instances []*autoscaling.Instance) *refusal {
+func (o Operations) checkDetachable(instances []*autoscaling.Instance) *refusal {
 	b := batch{field: "instances"}
 	for n, i := range instances {
 		switch {
+		case o.Ownership.IsCloud(i.Provider): // the machine would keep its labels, and its cost
+			b.refuse(n, autoscaling.WrongState,
+				note.Text("provider "+i.Provider+" cannot detach its machines: use standby, or remove the instance"))
 		case i.State != autoscaling.InService && i.State != autoscaling.Standby:
 			b.refuse(n, autoscaling.WrongState, describeWrongState(i))
 		case i.Stopped || !i.MachineRunning:

@@ -25,6 +25,9 @@ func (o Operations) EnterStandby(tx *fsm.Tx, req EnterStandbyRequest) (*autoscal
 	if err != nil {
 		return nil, err
 	}
+	if err := o.Ownership.CheckSpending(tx, g, "use standby, which max_size does not limit"); err != nil {
+		return nil, err
+	}
 	counted, to := capacityOf(instances), g.Desired
 	if req.Decrement {
 		to -= counted

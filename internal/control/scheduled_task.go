@@ -50,6 +50,9 @@ func (o Operations) checkScheduledTask(tx *fsm.Tx, g *autoscaling.Group, t, was 
 	if err := o.checkTaskJob(tx, g, t, was); err != nil {
 		return err
 	}
+	if err := o.Ownership.CheckSpending(tx, g, "schedule max_size"); err != nil && schedulesNewMax(t, was) {
+		return err
+	}
 	if t.Rule != "" {
 		_, r, err := FindRule(tx.Reader, ChildName{g.Namespace, g.ID, t.Rule})
 		if err != nil {
@@ -71,6 +74,15 @@ func (o Operations) checkScheduledTask(tx *fsm.Tx, g *autoscaling.Group, t, was 
 		}
 	}
 	return planNextRun(tx, t)
+}
+
+// schedulesNewMax reports whether the task sets max_size to another value, or at other times, than it did.
+func schedulesNewMax(t, was *autoscaling.ScheduledTask) bool {
+	if t.Capacity == nil || t.Capacity.Max == nil {
+		return false
+	}
+	hadMax := was != nil && was.Capacity != nil && was.Capacity.Max != nil
+	return !hadMax || *t.Capacity.Max != *was.Capacity.Max || timesChanged(t, was)
 }
 
 func timesChanged(a, b *autoscaling.ScheduledTask) bool {

@@ -45,7 +45,7 @@ func (p Policy) CheckGroup(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if err := p.checkRoutes(tx, g, was); err != nil {
 		return err
 	}
-	if err := p.checkLists(tx, g, was); err != nil {
+	if err := cmp.Or(p.checkLists(tx, g, was), p.checkClouds(tx, g, was)); err != nil {
 		return err
 	}
 	if g.Configuration == was.Configuration && slices.Equal(g.Zones, was.Zones) {
@@ -72,6 +72,7 @@ func (p Policy) GuardConfiguration(tx *fsm.Tx, c, was *autoscaling.Configuration
 			p.CheckCommand(tx, v, latest),
 			p.CheckCommand(tx, tx.ConfigurationVersion(c.UID, c.Default), tx.ConfigurationVersion(c.UID, was.Default)),
 			checkVolumes(groups...),
+			p.checkCloudVersions(tx, c, was),
 		)
 	}
 }

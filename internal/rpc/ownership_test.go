@@ -40,7 +40,7 @@ type tenants struct {
 func newTenants(t *testing.T, configure ...func(*rpctest.Config)) *tenants {
 	w := &tenants{T: t, policy: ownership.Policy{
 		Pools: map[ownership.Name][]string{}, Lists: map[ownership.Name][]string{},
-		OnNodes: map[string]bool{"sim": true}, Locked: map[string]bool{},
+		OnNodes: map[string]bool{"sim": true}, Locked: map[string]bool{}, Clouds: map[string][]string{},
 		Volumes: map[string]func([]byte) map[string]bool{"sim": func(config []byte) (writable map[string]bool) {
 			json.Unmarshal(config, &writable)
 			return writable
