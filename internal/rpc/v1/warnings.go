@@ -25,18 +25,19 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 	switch m := response.(type) {
 	case *pb.Group:
 		if spec, err := convert.GroupSpec(m, groupName(m.GetName()).Namespace); err == nil {
+			meta := autoscaling.Meta{Namespace: namespaceOf(m.GetName()), ID: groupName(m.GetName()).ID}
+			a.warnOfProvider(ctx, &autoscaling.Group{Meta: meta, GroupSpec: spec})
 			for _, warning := range append(autoscaling.GroupWarnings(&spec), a.uncovered.Problems(spec.Balancers)...) {
 				rpc.Warn(ctx, "group "+groupName(m.GetName()).ID+": "+warning)
 			}
-			meta := autoscaling.Meta{Namespace: namespaceOf(m.GetName()), ID: groupName(m.GetName()).ID}
 			warnOfWriters(ctx, a.node.View().Reader, &autoscaling.Group{Meta: meta, GroupSpec: spec})
-			a.warnOfProvider(ctx, &autoscaling.Group{Meta: meta, GroupSpec: spec})
 		}
 		a.warnOfSleep(ctx, groupName(m.GetName()))
 	case *pb.Rule:
 		a.warnOfMetric(ctx, m)
 		a.warnOfSleep(ctx, groupOf(childName(m.GetName())))
 	case *pb.Configuration:
+		a.warnOfCloudGroups(ctx, m)
 		if t, err := template(m); err == nil {
 			if field, _ := a.operations.Platform.UnusedField(&t); field != "" {
 				rpc.Warn(ctx, fmt.Sprintf("configuration %s: provider %q does not give %s to its machines",
@@ -44,6 +45,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 			}
 		}
 	case *pb.AlarmTask:
+		a.warnOfCloudMetric(ctx, m.GetName(), m.GetMetric())
 		a.warnOfNoBalancer(ctx, "alarm", m.GetName(), m.GetMetric())
 		name := childName(m.GetName())
 		task := autoscaling.AlarmTask{

@@ -15,6 +15,7 @@ func (a *api) warnOfMetric(ctx context.Context, rule *pb.Rule) {
 	tracking, name := rule.GetTargetTracking(), childName(rule.GetName())
 	metric, target := tracking.GetMetric(), tracking.GetTarget()
 	a.warnOfNoBalancer(ctx, "rule", rule.GetName(), cmp.Or(metric, rule.GetLoad().GetMetric()))
+	a.warnOfCloudMetric(ctx, rule.GetName(), cmp.Or(metric, rule.GetLoad().GetMetric()))
 	if metric.GetSource() != autoscaling.MetricSourceProvider {
 		return
 	}
