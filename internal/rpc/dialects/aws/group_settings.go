@@ -53,6 +53,7 @@ var (
 	groupTerminationPolicies = dialects.Enum[pb.Group_TerminationPolicy]{
 		"Default": pb.Group_DEFAULT, "OldestInstance": pb.Group_OLDEST_INSTANCE, "NewestInstance": pb.Group_NEWEST_INSTANCE,
 		"OldestLaunchConfiguration": pb.Group_OLDEST_CONFIGURATION, "OldestLaunchTemplate": pb.Group_OLDEST_CONFIGURATION,
+		"ClosestToNextInstanceHour": pb.Group_CLOSEST_TO_NEXT_INSTANCE_HOUR,
 	}
 	groupProtections = dialects.Enum[pb.Group_DeletionProtection_Level]{
 		"none": pb.Group_DeletionProtection_NONE, "prevent-force-deletion": pb.Group_DeletionProtection_FORCE_ONLY,

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -114,6 +115,9 @@ func TestGroupSettingsActAndAreReadBack(t *testing.T) {
 		{"TerminationPolicies.member.1=OldestLaunchTemplate TerminationPolicies.member.2=OldestLaunchConfiguration",
 			func(g *pb.Group) any { return g.TerminationPolicies }, "[OLDEST_CONFIGURATION]",
 			[]string{"<member>OldestLaunchTemplate</member><member>OldestLaunchConfiguration</member>"}},
+		{"TerminationPolicies.member.1=ClosestToNextInstanceHour",
+			func(g *pb.Group) any { return g.TerminationPolicies }, "[CLOSEST_TO_NEXT_INSTANCE_HOUR]",
+			[]string{"<member>ClosestToNextInstanceHour</member>"}},
 		{"DefaultCooldown=0 DefaultInstanceWarmup=0 MaxInstanceLifetime=86400",
 			func(g *pb.Group) any {
 				return []any{g.DefaultCooldown.Seconds, g.DefaultWarmup != nil, g.MaxInstanceLifetime.Seconds}
@@ -137,6 +141,9 @@ func TestGroupSettingsActAndAreReadBack(t *testing.T) {
 		for _, how := range []string{"create", "update"} {
 			t.Run(how+" "+tc.members, func(t *testing.T) {
 				f := newGroupFixture(t)
+				if strings.Contains(tc.members, "ClosestToNextInstanceHour") {
+					f.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
+				}
 				if members := strings.Fields(tc.members); how == "create" {
 					f.create("web", members...)
 				} else {
@@ -229,7 +236,7 @@ func TestGroupRefusalsChangeNothing(t *testing.T) {
 		update + "MinSize=2 DesiredCapacity=1":                                                               "DesiredCapacity 1 must be between",
 		update + "MinSize=6":                                                                                 "above max_size",
 		update + "DefaultInstanceWarmup=-2":                                                                  "default_warmup",
-		update + "TerminationPolicies.member.1=ClosestToNextInstanceHour":                                    "TerminationPolicies must be one of",
+		update + "TerminationPolicies.member.1=AllocationStrategy":                                           "TerminationPolicies must be one of",
 		update + "InstanceMaintenancePolicy.MinHealthyPercentage=50":                                         "MaxHealthyPercentage is required",
 		update + "AvailabilityZoneDistribution.CapacityDistributionStrategy=balanced-only":                   "must be balanced-best-effort",
 		update + "InstanceLifecyclePolicy.RetentionTriggers.TerminateHookAbandon=retain":                     "must be terminate",
