@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
@@ -72,17 +73,24 @@ func (f *finder) orphans(namespace string) {
 		namespace = "-"
 	}
 	for o := range f.Orphans() {
+		machine, catalog := o.MachineID+" of provider "+o.Provider, f.Catalog(o.Provider)
+		if price := catalog.Type(o.InstanceType, o.Zone).HourlyPrice; price > 0 {
+			machine += ", which costs " + strings.TrimSpace(fmt.Sprintf("%g %s", price, catalog.Currency)) + " an hour,"
+		}
 		if o.RemoveAfter == 0 {
 			remove := asctl("default", "provider", "remove-machine", o.Provider, o.MachineID)
 			command := asctl("default", "instance", "attach", "GROUP", o.MachineID, "--entrusted")
-			if !f.canAttach(o) {
+			choice := "attach it to a group, or remove it"
+			if s := f.ProviderStore(o.Provider); s != nil && s.Catalog != nil { // clouds adopt no machines
+				command, choice = remove, "remove it"
+			} else if !f.canAttach(o) {
 				command = remove
 			}
 			f.add(Finding{
 				Kind: KindMachineUnrecorded, Severity: Warning, Resource: "namespaces/" + namespace,
-				Problem: fmt.Sprintf("machine %s of provider %s has this cluster's tag but is unknown to the restored state", o.MachineID, o.Provider),
+				Problem: fmt.Sprintf("machine %s has this cluster's tag but is unknown to the restored state", machine),
 				Cause:   fmt.Sprintf("the machine was created for instance %s after the state had been saved", o.Instance),
-				Next:    fmt.Sprintf("the machine is left alone until you attach it to a group, or remove it with `%s`", remove),
+				Next:    fmt.Sprintf("the machine is left alone until you %s with `%s`", choice, remove),
 				Command: command, Since: o.FirstSeen,
 			})
 			continue
@@ -93,7 +101,7 @@ func (f *finder) orphans(namespace string) {
 		}
 		f.add(Finding{
 			Kind: KindOrphan, Severity: Warning, Resource: "namespaces/" + namespace,
-			Problem: fmt.Sprintf("machine %s of provider %s has this cluster's tag but belongs to no instance", o.MachineID, o.Provider),
+			Problem: fmt.Sprintf("machine %s has this cluster's tag but belongs to no instance", machine),
 			Cause:   fmt.Sprintf("the machine was created for instance %s, which %s", o.Instance, why),
 			Next:    fmt.Sprintf("the service deletes the machine after %s", formatTime(o.RemoveAfter)),
 			Since:   o.FirstSeen, Deadline: o.RemoveAfter,

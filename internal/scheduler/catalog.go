@@ -35,7 +35,11 @@ func (t *term) keepCatalog(ctx context.Context, provider string, vendor provider
 			}
 			known, due = new(providers.CleanCatalog(c)), time.Now().Add(catalogInterval)
 		}
-		if c := known; c != nil && !c.Equal(t.State.View().Catalog(provider)) {
+		c, s := known, t.State.View().ProviderStore(provider)
+		if c == nil || s == nil {
+			continue
+		}
+		if s.Catalog == nil || !c.Equal(*s.Catalog) {
 			_ = t.record(ctx, func(tx *fsm.Tx) { reports.RecordCatalog(tx, provider, *c) }) // the next round is the retry
 		}
 	}

@@ -100,6 +100,17 @@ func accessListsOfGroup(g *pb.Group) string {
 	return join(g.AccessLists, func(l *pb.Group_AccessList) string { return l.Provider + "/" + l.List })
 }
 
+func costOfGroup(g *pb.Group) string {
+	if g.Cost == nil {
+		return ""
+	}
+	cost := strings.TrimSpace(fmt.Sprintf("%g %s", g.Cost.Hourly, g.Cost.Currency)) + " an hour"
+	if n := g.Cost.UnpricedMachines; n > 0 {
+		cost += fmt.Sprintf(", and %d without a price", n)
+	}
+	return cost
+}
+
 func describeGroup(d *output.Description, m proto.Message) {
 	g := m.(*pb.Group)
 	c := g.GetCounts()
@@ -112,6 +123,7 @@ func describeGroup(d *output.Description, m proto.Message) {
 		"%d leaving, %d unhealthy, %d outdated, %d in all",
 		c.GetCounted(), c.GetInService(), c.GetInitial(), c.GetPending(), c.GetWaiting(), c.GetStandby(), c.GetTerminating(),
 		c.GetUnhealthy(), c.GetOutdated(), c.GetTotal()))
+	d.Fact("Cost", costOfGroup(g))
 	d.Fact("Configuration", configurationOfGroup(g))
 	d.Fact("Launches", VersionName(g.LaunchConfiguration))
 	describeRefresh(d, g)

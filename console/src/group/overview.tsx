@@ -18,7 +18,9 @@ const recent = 3_600_000;
 export function Overview({ group }: { group: Group }) {
   const explanation = useResource<Explanation>(`${group.name}:explain`, 5_000);
   const activities = useList<Activity>(`${group.name}/activities`, { pageSize: 10 });
-  const { refresh, minSize = 0, maxSize = 0 } = group;
+  const { refresh, minSize = 0, maxSize = 0, cost } = group;
+  const price = cost && list([cost.unpricedMachines && "at least", `${cost.hourly}`, cost.currency, "an hour"], " ");
+  const facts = list([`min ${minSize}`, `max ${maxSize}`, version(group.launchConfiguration), price]);
   const refreshIsNews =
     refresh &&
     (!refresh.endTime || refresh.state !== "SUCCESSFUL" || Date.now() - Date.parse(refresh.endTime) < recent);
@@ -28,12 +30,7 @@ export function Overview({ group }: { group: Group }) {
       <div className="capacity">
         <Strip of={group} large />
         <p className="muted">
-          <States
-            all={[
-              { tone: "resting", text: list([`min ${minSize}`, `max ${maxSize}`, version(group.launchConfiguration)]) },
-              ...groupStates(group),
-            ]}
-          />
+          <States all={[{ tone: "resting", text: facts }, ...groupStates(group)]} />
         </p>
         {group.balancers?.length ? <Traffic group={group.name ?? ""} /> : null}
       </div>

@@ -28,6 +28,7 @@ type shownGroup struct {
 	outdated  int32
 	launch    autoscaling.VersionRef
 	coolsDown bool
+	cost      groupCost
 	// Groups that have one of these never hit the cache.
 	preDeploy *pb.Group_PreDeployStatus
 	volumes   *map[string]string
@@ -37,7 +38,7 @@ func showGroup(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group) shownGr
 	return shownGroup{
 		record: g, cluster: r.ClusterName(), counts: r.Counts(g.UID), outdated: lifecycle.OutdatedCount(r, g),
 		launch: lifecycle.RefOf(r, lifecycle.ConfigurationOf(r, g)), coolsDown: g.CooldownUntil > now,
-		preDeploy: preDeployMessage(r, g), volumes: volumeHosts(r, g),
+		preDeploy: preDeployMessage(r, g), volumes: volumeHosts(r, g), cost: costOf(r, g),
 	}
 }
 
@@ -51,7 +52,7 @@ func (s shownGroup) message() *pb.Group {
 	m.Etag = g.Etag()
 	m.State = enum[pb.Group_State](pb.Group_State_value, string(g.State))
 	m.Conditions = convertAll(g.Conditions, conditionMessage)
-	m.Counts = groupCounts(s.counts, s.outdated)
+	m.Counts, m.Cost = groupCounts(s.counts, s.outdated), s.cost.message()
 	if s.coolsDown {
 		m.CooldownUntil = timestamp(g.CooldownUntil)
 	}
