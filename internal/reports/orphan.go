@@ -20,10 +20,7 @@ func RecordOrphan(tx *fsm.Tx, orphan autoscaling.Orphan) {
 	if orphan.RemoveAfter != 0 {
 		message = note.OrphanFound(orphan.MachineID, orphan.RemoveAfter)
 	}
-	if !tx.HasLevel(3) {
-		orphan.InstanceType, orphan.Zone = "", ""
-	}
-	tx.PutOrphan(&orphan)
+	putOrphan(tx, orphan)
 	tx.Emit(autoscaling.Event{
 		Type: autoscaling.EventOrphanFound, Instance: orphan.Instance, Subject: orphan.Provider, Message: message,
 	})
@@ -54,7 +51,7 @@ func RecordExtra(tx *fsm.Tx, extra autoscaling.Orphan, failure error) {
 		return
 	case failure != nil:
 		extra.FirstSeen, extra.RemoveAfter = tx.Now(), tx.Now()
-		tx.PutOrphan(&extra)
+		putOrphan(tx, extra)
 		e.Type, e.Message = autoscaling.EventOrphanFound, note.ExtraRemains(extra.MachineID, failure)
 	case known != nil:
 		tx.DeleteOrphan(extra.Provider, extra.Instance)
@@ -64,4 +61,11 @@ func RecordExtra(tx *fsm.Tx, extra autoscaling.Orphan, failure error) {
 	}
 	e.Instance, e.Subject = extra.Instance, extra.Provider
 	tx.Emit(e)
+}
+
+func putOrphan(tx *fsm.Tx, orphan autoscaling.Orphan) {
+	if !tx.HasLevel(3) {
+		orphan.InstanceType, orphan.Zone = "", ""
+	}
+	tx.PutOrphan(&orphan)
 }

@@ -38,6 +38,7 @@ func (o *observer) removeExtra(ctx context.Context, remover providers.ExtraRemov
 		return
 	}
 	extra := autoscaling.Orphan{Provider: o.provider, Instance: autoscaling.InstanceID(m.Instance), MachineID: m.ID}
+	extra.InstanceType, extra.Zone = m.Type, m.Zone
 	o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordExtra(tx, extra, err) }})
 	// Also after a success: an older listing may still show the machine.
 	_ = providers.Pause(ctx, min(max(time.Since(m.CreateTime), minExtraPause), maxExtraPause))
