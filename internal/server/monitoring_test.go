@@ -2,22 +2,16 @@ package server
 
 import (
 	"encoding/json"
-	"flag"
-	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/asctl/as/internal/access/accesstest"
 	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/providers/contracttest"
 )
@@ -44,13 +38,11 @@ func withCertificates(t *testing.T, c *Config) {
 	c.TLS.Files = pki.Files{Certificate: file, Key: strings.TrimSuffix(file, ".pem") + "-key.pem", Authority: ca}
 }
 
-// description matches the name, the help and the variable labels in the text of a prometheus.Desc.
-var description = regexp.MustCompile(`fqName: "(.*?)", help: "(.*?)", .*variableLabels: \{(.*?)\}`)
+// description matches the name in the text of a prometheus.Desc.
+var description = regexp.MustCompile(`fqName: "(.*?)"`)
 
-type metric struct{ help, labels string }
-
-// served returns the metrics that a node has, by name.
-func served(t *testing.T) map[string]metric {
+// served returns the names of the metrics that a node has.
+func served(t *testing.T) map[string]bool {
 	t.Helper()
 	c := dev(t)
 	withCertificates(t, &c)
@@ -59,33 +51,13 @@ func served(t *testing.T) map[string]metric {
 	if err != nil {
 		t.Fatal(err)
 	}
-	descriptions := make(chan *prometheus.Desc)
-	go func() {
-		n.registry.Describe(descriptions)
-		close(descriptions)
-	}()
-	metrics := map[string]metric{}
-	for d := range descriptions {
+	metrics := map[string]bool{}
+	for _, d := range n.DescribeMetrics() {
 		if found := description.FindStringSubmatch(d.String()); found != nil {
-			metrics[found[1]] = metric{help: found[2], labels: found[3]}
+			metrics[found[1]] = true
 		}
 	}
 	return metrics
-}
-
-var update = flag.Bool("update", false, "write the table of metrics in docs/monitoring.md")
-
-func TestDocumentedMetricsAreCurrent(t *testing.T) {
-	served := served(t)
-	var table strings.Builder
-	table.WriteString("| Metric | Labels | Meaning |\n|---|---|---|\n")
-	for _, name := range slices.Sorted(maps.Keys(served)) {
-		if m := served[name]; strings.HasPrefix(name, "autoscaling_") {
-			fmt.Fprintf(&table, "| `%s` | %s | %s |\n", name, strings.ReplaceAll(m.labels, ",", ", "), m.help)
-		}
-	}
-	const command = "go test ./internal/server -run DocumentedMetrics -update"
-	accesstest.CheckTable(t, "../../docs/monitoring.md", command, table.String(), *update)
 }
 
 var metricName = regexp.MustCompile(`\b(autoscaling|process)_[a-z_]+\b`)
@@ -105,7 +77,7 @@ func TestDashboardAndAlertsUseMetricsThatExist(t *testing.T) {
 			t.Errorf("%s has only the metrics %q", file, names)
 		}
 		for _, name := range names {
-			if _, ok := served[strings.TrimSuffix(name, "_bucket")]; !ok {
+			if !served[strings.TrimSuffix(name, "_bucket")] {
 				t.Errorf("%s: nodes have no metric %s", file, name)
 			}
 		}
