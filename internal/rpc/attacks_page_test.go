@@ -63,7 +63,7 @@ var testedElsewhere = []struct{ over, attack, response, file, test string }{
 	{"manifests", "YAML aliases, which can expand to gigabytes", "refused by asctl", "cmd/asctl/script_test.go", "TestScripts"},
 }
 
-var update = flag.Bool("update", false, "write the table of attacks in docs/threat-model.md")
+var update = flag.Bool("update", false, "write the table of attacks in ATTACKS.md")
 
 func TestTheDocumentedAttacksAreCurrent(t *testing.T) {
 	var table strings.Builder
@@ -81,5 +81,5 @@ func TestTheDocumentedAttacksAreCurrent(t *testing.T) {
 			t.Errorf("%s: there is no %s in %s: %v", a.attack, a.test, a.file, err)
 		}
 	}
-	accesstest.CheckTable(t, "../../docs/threat-model.md", "go test ./internal/rpc -run Documented -update", table.String(), *update)
+	accesstest.CheckTable(t, "ATTACKS.md", "go test ./internal/rpc -run Documented -update", table.String(), *update)
 }
