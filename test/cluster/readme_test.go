@@ -56,8 +56,8 @@ func TestReadmeAndTourWork(t *testing.T) {
 	}
 }
 
-// asTyped returns the commands for a line of the quick start. They wait for results, as a
-// person would, and run the receiver in the background instead of another terminal.
+// asTyped returns the commands for a line of the quick start. They run the receiver on a free port, and in the
+// background instead of another terminal.
 func asTyped(line, listen string) []string {
 	switch {
 	case strings.HasPrefix(line, "as-receiver "):
@@ -68,8 +68,6 @@ func asTyped(line, listen string) []string {
 		}
 	case strings.HasPrefix(line, "asctl example hooks"):
 		return []string{line, "sed -i s/127.0.0.1:9090/" + listen + "/ hooks.yaml"}
-	case strings.HasPrefix(line, "asctl hook pending hooked"):
-		return []string{"until [ $(asctl hook pending hooked -o name | wc -l) = 2 ]; do sleep 0.2; done", line}
 	}
 	return []string{line}
 }
@@ -90,10 +88,14 @@ func quickStart(t *testing.T) (commands []string) {
 	return commands
 }
 
-// tour returns all lines in the code blocks of the tour.
+// tour returns all lines in the code blocks of the tour, and of the section that it links to for a receiver of hooks.
 func tour(t *testing.T) (commands []string) {
 	t.Helper()
-	for n, part := range strings.Split(page(t, "docs/tour.md"), "```\n") {
+	_, receiving, found := strings.Cut(page(t, "docs/hooks.md"), "\n## Be notified\n")
+	if !found {
+		t.Fatal("docs/hooks.md has no section Be notified")
+	}
+	for n, part := range strings.Split(page(t, "docs/tour.md")+receiving, "```\n") {
 		if n%2 == 0 {
 			continue
 		}
