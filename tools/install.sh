@@ -5,6 +5,7 @@ set -eu
 
 missing=
 kernel=
+cloudinit=
 units=
 for program; do
 	case $program in
@@ -13,6 +14,7 @@ for program; do
 		ls /boot/vmlinuz-*-cloud-* >/dev/null 2>&1 || kernel=linux-image-cloud-$(dpkg --print-architecture)
 		continue
 		;;
+	guest-cloud-init) [ -d /opt/cloud-init ] && continue ;;
 	docker-compose) # Debian 12 has only its predecessor
 		docker compose version >/dev/null 2>&1 && continue
 		if command -v micromamba >/dev/null; then
@@ -59,8 +61,13 @@ for program; do
 	docker-registry) package=$program units="$units docker-registry.service" ;;
 	dockerd) package=docker.io ;;
 	gcc) package="gcc libc6-dev" ;;
+	guest-cloud-init)
+		cloudinit=/opt/cloud-init
+		package=$(printf 'python3-%s ' configobj jinja2 jsonpatch jsonschema netifaces oauthlib requests serial yaml)
+		;;
 	ip) package=iproute2 ;;
 	libvirtd) package="libvirt-daemon libvirt-daemon-driver-qemu" ;;
+	lxd) package="lxd lxd-client" units="$units lxd.service lxd.socket lxd-containers.service lxcfs.service" ;;
 	mariadbd) package=mariadb-server ;;
 	man) package=man-db ;;
 	mcopy) package=mtools ;;
@@ -97,6 +104,15 @@ apt-get update -q
 for unit in $units; do
 	! command -v systemctl >/dev/null || systemctl disable "$unit"
 done
+
+# Guests of tests run cloud-init. It is only unpacked, because it would configure this machine at its next boot.
+if [ -n "$cloudinit" ]; then
+	cd "$(mktemp -d)"
+	apt-get download cloud-init
+	dpkg-deb --extract ./*.deb $cloudinit
+	/usr/bin/python3 -m compileall -q $cloudinit/usr/lib/python3
+	rm -r "$PWD"
+fi
 
 # Guests of tests boot this kernel. It is only unpacked, because this machine does not boot it.
 if [ -n "$kernel" ]; then
