@@ -23,6 +23,7 @@ import (
 	"github.com/asctl/as/internal/providers/balancer/targetfiles"
 	"github.com/asctl/as/internal/providers/compute/docker"
 	"github.com/asctl/as/internal/providers/compute/hetzner"
+	"github.com/asctl/as/internal/providers/compute/incus"
 	"github.com/asctl/as/internal/providers/compute/libvirt"
 	"github.com/asctl/as/internal/providers/compute/openstack"
 	"github.com/asctl/as/internal/providers/compute/plugin"
@@ -40,6 +41,7 @@ var (
 	computeTypes = types[providers.Compute]{
 		"docker":    &docker.Settings{},
 		"hetzner":   &hetzner.Settings{},
+		"incus":     &incus.Settings{},
 		"libvirt":   &libvirt.Settings{},
 		"openstack": &openstack.Settings{},
 		"plugin":    &plugin.Settings{},

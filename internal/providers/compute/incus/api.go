@@ -1,0 +1,123 @@
+package incus
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+// classes go by the message: an operation's error has no code, and most others have 500. The first match counts.
+var classes = []struct {
+	class providers.Class
+	words *regexp.Regexp
+}{
+	{providers.NotFound, regexp.MustCompile(`Instance not found`)},
+	{providers.Conflict, regexp.MustCompile(`(?i)(entry|instance( "[^"]*")?) already exists`)},
+	{providers.Throttled, regexp.MustCompile(`is busy running`)},
+	{providers.QuotaExceeded, regexp.MustCompile(`Reached maximum`)},
+	{providers.OutOfCapacity, regexp.MustCompile(`(?i)no space left|out of space|no suitable cluster|is evacuated`)},
+	{providers.InvalidConfiguration, regexp.MustCompile(
+		`(?i)(image|profile|project|network|group)[^:]* (not found|not provided|doesn't)|invalid devices`)},
+}
+
+func classify(message string, otherwise error) error {
+	for _, c := range classes {
+		if c.words.MatchString(message) {
+			err := providers.Errorf(c.class, "%s", message)
+			err.RetryAfter = time.Second
+			return err
+		}
+	}
+	return otherwise
+}
+
+// call sends a request in the project, and decodes the metadata of the response.
+func (p *platform) call(ctx context.Context, method, path string, body, result any) error {
+	var encoded []byte
+	if body != nil {
+		encoded, _ = json.Marshal(body) // plain data always encodes
+	}
+	r, err := http.NewRequestWithContext(ctx, method, p.base+"/1.0"+path, bytes.NewReader(encoded))
+	if err != nil {
+		return err
+	}
+	query := r.URL.Query()
+	query.Set("project", p.settings.Project)
+	r.URL.RawQuery = query.Encode()
+	r.Header.Set("Content-Type", "application/json")
+	response, err := p.client.Do(r)
+	if err != nil {
+		return errors.Unwrap(err) // without the URL
+	}
+	defer response.Body.Close()
+	var answer struct {
+		Error    string
+		Code     int `json:"error_code"` // a wait sends its HTTP status before it knows the outcome
+		Metadata json.RawMessage
+	}
+	err = json.NewDecoder(response.Body).Decode(&answer)
+	switch {
+	case answer.Error != "":
+		return classify(answer.Error, cloud.StatusError(answer.Code, answer.Error))
+	case response.StatusCode >= http.StatusBadRequest:
+		return cloud.StatusError(response.StatusCode, "")
+	case err != nil:
+		return providers.Errorf(providers.UnknownOutcome, "%s %s: %w", method, r.URL.Path, err)
+	}
+	return json.Unmarshal(answer.Metadata, result)
+}
+
+// operation is a change in the background. The server forgets it five seconds after its end.
+type operation struct {
+	ID, Description, Err string
+	Resources            struct{ Instances []string }
+}
+
+func failure(message string) error {
+	return classify(message, providers.Errorf(providers.Failed, "%s", message))
+}
+
+// operations are those of the project, on all members.
+type operations struct{ Pending, Running, Success, Failure []operation }
+
+func (o operations) runs(verb, name string) bool {
+	return find(o.Pending, verb, name).ID != "" || find(o.Running, verb, name).ID != ""
+}
+
+func find(all []operation, verb, name string) operation {
+	isNamed := func(url string) bool { return strings.Contains(url+"?", "/instances/"+name+"?") }
+	for _, o := range all {
+		if o.Description == verb+" instance" && slices.ContainsFunc(o.Resources.Instances, isNamed) {
+			return o
+		}
+	}
+	return operation{}
+}
+
+// harmless are the errors of a change that is done already, and of a wait that ends before its operation.
+var harmless = regexp.MustCompile(`is already (running|stopped)|^context deadline exceeded`)
+
+// change starts an operation, and waits a little for its error.
+func (p *platform) change(ctx context.Context, method, url string, body any) error {
+	var o operation
+	err := p.call(ctx, method, url, body, &o)
+	if err == nil {
+		err = p.call(ctx, http.MethodGet, "/operations/"+o.ID+"/wait?timeout=10", nil, &o)
+	}
+	if o.Err != "" {
+		err = failure(o.Err)
+	}
+	if err != nil && harmless.MatchString(err.Error()) {
+		return nil
+	}
+	return err
+}
