@@ -80,7 +80,7 @@ SLOWEST  := ./test/cluster/virtual ./internal/cluster ./internal/rpc ./internal/
 # Packages with a test that needs root or runs an outside program.
 ROOT     := internal/audit internal/providers/compute/process
 OUTSIDE   = $(addprefix ./,$(sort $(LISTS) $(ROOT) $(patsubst %/,%,$(dir $(shell grep -rlE --include='*_test.go' \
-	'Need(Outside|Program|Guests)|(libvirt|prometheus)test\.' bench cmd internal plugin)))))
+	'Need(Outside|Program|Guests)|(libvirt|lxd|prometheus)test\.' bench cmd internal plugin)))))
 # The programs of test/rig.
 RIG      := curl dnsmasq docker-registry dockerd ip iptables pebble ssh sshd sudo systemctl
 # Packages that take longest to compile or to run are left to `make test-long`.
@@ -138,11 +138,11 @@ test-real-steps:
 	tools/install.sh gcc curl ip nft mkfs.ext4 haproxy socat nginx caddy postgres mariadbd prometheus systemctl rpm man ps mmdebstrap \
 		dockerd iptables docker-compose libvirtd virsh qemu-system-x86_64 qemu-img dnsmasq tini \
 		guest-kernel busybox syslinux mcopy mkfs.vfat chromium node podman gunicorn python3-django python3-psycopg2 \
-		ssh sshd sudo docker-registry pebble redis-server python3-rq
+		ssh sshd sudo docker-registry pebble redis-server python3-rq lxd guest-cloud-init
 	@status=0; \
 	$(TEST) -race -count=1 -p 2 -parallel 2 $(OUTSIDE) || status=1; \
 	tools/test-newest.sh || status=1; \
-	$(TEST) -race -count=1 -p 2 -parallel 2 ./test/cluster ./test/containers ./test/packages ./test/setup || status=1; \
+	$(TEST) -race -count=1 -p 2 -parallel 2 ./test/cluster ./test/clouds ./test/containers ./test/packages ./test/setup || status=1; \
 	$(TEST) -count=1 -p 1 ./examples/demo ./test/vms || status=1; \
 	$(MAKE) --no-print-directory test-console || status=1; \
 	$(MAKE) --no-print-directory test-dialects || status=1; \

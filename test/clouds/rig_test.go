@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asctl/as/internal/providers/hosttest"
+	"github.com/asctl/as/internal/providers/lxdtest"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -58,6 +60,11 @@ var build = sync.OnceValue(func() (err error) {
 })
 
 func TestMain(m *testing.M) {
+	// The services of OpenStack are in the present network namespace, which is their own.
+	if lxdtest.IsWanted() && os.Getenv("OPENSTACK_TEST_URL") == "" {
+		hosttest.EnterOwnNetwork()
+		_ = exec.Command("ip", "link", "set", "lo", "up").Run() // without root, it is up already
+	}
 	m.Run()
 	if os.Getenv("AS_BINARIES") == "" {
 		_ = os.RemoveAll(binaries)
