@@ -3,6 +3,7 @@ package hetzner
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -12,9 +13,6 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
-
-// networkLabel tells any leader that the server is to get a private network.
-const networkLabel = "as.network"
 
 func (*platform) UsedFields() []string {
 	return []string{"image", "instance_types", "ports", "user_data"}
@@ -40,13 +38,10 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 	if spec.Zone != autoscaling.DefaultZone {
 		o.Location = &hcloud.Location{Name: spec.Zone}
 	}
-	if o.ServerType, err = p.serverType(ctx, spec.InstanceType, spec.Zone); err != nil {
-		return s, err
+	if o.ServerType, err = p.serverType(ctx, spec.InstanceType, o.Location); err == nil {
+		o.Image, err = p.image(ctx, spec.Image, o.ServerType.Architecture)
 	}
-	if o.Image, err = p.image(ctx, spec.Image, o.ServerType.Architecture); err != nil {
-		return s, err
-	}
-	if network := cmp.Or(spec.Network, p.settings.Network); network != "" {
+	if network := cmp.Or(spec.Network, p.settings.Network); network != "" && err == nil {
 		o.Labels[networkLabel] = "private"
 		o.Networks, err = resolve(ctx, p, "network", p.api.Network.Get, network)
 	}
@@ -63,23 +58,20 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 	if err == nil {
 		s, err = p.describe(ctx, created.Server)
 		p.launching.Store(s.ID, s)
-		p.launching.Store(name, s)
 	}
 	return s, translate(err)
 }
 
 // serverType returns OutOfCapacity also for an unknown type: Hetzner retires types, and the next one may work.
-func (p *platform) serverType(ctx context.Context, name, zone string) (*hcloud.ServerType, error) {
+func (p *platform) serverType(ctx context.Context, name string, at *hcloud.Location) (*hcloud.ServerType, error) {
 	t, err := cached(ctx, p, "type "+name, lookupAge, func() (*hcloud.ServerType, error) {
 		return plain(p.api.ServerType.GetByName(ctx, name))
 	})
-	isHere := func(o hcloud.ServerTypeLocationPricing) bool {
-		return zone == o.Location.Name || zone == autoscaling.DefaultZone
-	}
+	isHere := func(o hcloud.ServerTypeLocationPricing) bool { return at == nil || at.Name == o.Location.Name }
 	if isOffered := t != nil && slices.ContainsFunc(t.Pricings, isHere); isOffered || err != nil {
 		return t, err
 	}
-	return nil, providers.Errorf(providers.OutOfCapacity, "Hetzner offers no server type %s in zone %s", name, zone)
+	return nil, providers.Errorf(providers.OutOfCapacity, "Hetzner offers no server type %s in this zone", name)
 }
 
 // image returns the image with that name or id, or the newest snapshot with that description.
@@ -102,15 +94,14 @@ func (p *platform) image(ctx context.Context, name string, arch hcloud.Architect
 
 func resolve[T any](ctx context.Context, p *platform, kind string,
 	get func(context.Context, string) (*T, *hcloud.Response, error), names ...string) (all []*T, err error) {
-	all = make([]*T, len(names))
-	for n := 0; n < len(names) && err == nil; n++ {
-		all[n], err = cached(ctx, p, kind+" "+names[n], lookupAge, func() (*T, error) {
-			found, _, err := get(ctx, names[n])
-			if err == nil && found == nil {
-				err = providers.Errorf(providers.InvalidConfiguration, "the project has no %s %q", kind, names[n])
+	return cached(ctx, p, fmt.Sprint(kind, names), lookupAge, func() ([]*T, error) {
+		for _, name := range names {
+			found, _, err := get(ctx, name)
+			if found == nil {
+				return nil, cmp.Or[error](err, providers.Errorf(providers.InvalidConfiguration, "no %s %q exists", kind, name))
 			}
-			return found, err
-		})
-	}
-	return all, err
+			all = append(all, found)
+		}
+		return all, nil
+	})
 }

@@ -11,19 +11,13 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
-const lockedPause = 3 * time.Second
-
+// classes are by error code. Only translateChange knows that not_found means the server.
 var classes = map[hcloud.ErrorCode]providers.Class{
-	hcloud.ErrorCodeResourceUnavailable:   providers.OutOfCapacity,
-	hcloud.ErrorCodePlacementError:        providers.OutOfCapacity,
-	hcloud.ErrorCodeMaintenance:           providers.OutOfCapacity,
-	hcloud.ErrorCodeNoSubnetAvailable:     providers.OutOfCapacity,
-	hcloud.ErrorCodeInvalidServerType:     providers.OutOfCapacity,
-	hcloud.ErrorCodeResourceLimitExceeded: providers.QuotaExceeded,
-	hcloud.ErrorCodeUniquenessError:       providers.Conflict,
-	hcloud.ErrorCodeLocked:                providers.Throttled,
-	hcloud.ErrorCodeConflict:              providers.Throttled,
-	hcloud.ErrorCodeNotFound:              providers.InvalidConfiguration, // but see translateChange
+	"resource_unavailable": providers.OutOfCapacity, "placement_error": providers.OutOfCapacity,
+	"no_subnet_available": providers.OutOfCapacity, "invalid_server_type": providers.OutOfCapacity,
+	"maintenance": providers.OutOfCapacity, "resource_limit_exceeded": providers.QuotaExceeded,
+	"locked": providers.Throttled, "conflict": providers.Throttled,
+	"uniqueness_error": providers.Conflict, "not_found": providers.InvalidConfiguration,
 }
 
 func translate(err error) error {
@@ -34,23 +28,19 @@ func translate(err error) error {
 	if !ok {
 		return err
 	}
-	words := []string{refusal.Message}
 	details, _ := refusal.Details.(hcloud.ErrorDetailsInvalidInput)
 	for _, field := range details.Fields {
-		words = append(words, field.Messages...)
+		refusal.Message += ": " + strings.Join(field.Messages, ", ")
 	}
 	if classes[refusal.Code] == "" {
-		return cloud.StatusError(refusal.Response().StatusCode, strings.Join(words, ": "))
+		return cloud.StatusError(refusal.Response().StatusCode, refusal.Message)
 	}
 	classified := providers.Errorf(classes[refusal.Code], "%s (%s)", refusal.Message, refusal.Code)
-	if classified.Class == providers.Throttled {
-		classified.RetryAfter = lockedPause
-	}
+	classified.RetryAfter = 3 * time.Second // locks are brief; only Throttled has a pause
 	return classified
 }
 
-// translateChange takes the results of a request that changes a server.
-func translateChange(_, _ any, err error) error {
+func translateChange(_ any, _ *hcloud.Response, err error) error {
 	if hcloud.IsError(err, hcloud.ErrorCodeNotFound) {
 		return providers.Errorf(providers.NotFound, "%w", err)
 	}

@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	lookupAge  = 5 * time.Minute
-	markerName = "as-project"
+	lookupAge    = 5 * time.Minute
+	markerName   = "as-project"
+	networkLabel = "as.network" // tells any leader that the server is to get a private network
 )
 
 type lookup struct {
@@ -45,9 +46,8 @@ func cached[T any](ctx context.Context, p *platform, key string, maxAge time.Dur
 
 func plain[T any](value T, _ *hcloud.Response, err error) (T, error) { return value, err }
 
-// number returns 0 for a name.
 func number(id string) int64 {
-	n, _ := strconv.ParseInt(id, 10, 64)
+	n, _ := strconv.ParseInt(id, 10, 64) // 0 for a name
 	return n
 }
 
@@ -69,10 +69,7 @@ func (p *platform) Store(ctx context.Context) (string, error) {
 
 func (p *platform) Catalog(ctx context.Context) (autoscaling.Catalog, error) {
 	types, err := p.api.ServerType.All(ctx)
-	if err != nil {
-		return autoscaling.Catalog{}, translate(err)
-	}
-	pricing, _, err := p.api.Pricing.Get(ctx)
+	pricing, _, pricingErr := p.api.Pricing.Get(ctx)
 	c := autoscaling.Catalog{Currency: pricing.Currency, BillingPeriod: time.Hour}
 	for _, t := range types {
 		for _, offer := range t.Pricings {
@@ -83,5 +80,5 @@ func (p *platform) Catalog(ctx context.Context) (autoscaling.Catalog, error) {
 			})
 		}
 	}
-	return c, translate(err)
+	return c, translate(cmp.Or(err, pricingErr))
 }

@@ -15,18 +15,14 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
-// maxLaunch is the age from which a server that is off is no longer taken for an unfinished launch.
-const maxLaunch = time.Hour
-
 type platform struct {
 	settings  Settings
 	api       *hcloud.Client
-	launching sync.Map // cloud.Server by id and by name: Hetzner removes a server whose creation fails
+	launching sync.Map // cloud.Server by id, from Create or Start until it runs
 
-	turn    chan struct{} // guards the rest
-	token   string        // that the rest belongs to
-	lookups map[string]lookup
-	store   string
+	turn         chan struct{} // guards the rest
+	token, store string        // that the lookups belong to
+	lookups      map[string]lookup
 }
 
 var states = map[hcloud.ServerStatus]cloud.State{
@@ -34,45 +30,37 @@ var states = map[hcloud.ServerStatus]cloud.State{
 	hcloud.ServerStatusStarting: cloud.Starting, hcloud.ServerStatusDeleting: cloud.Deleting,
 }
 
-func (p *platform) List(ctx context.Context, cluster string) (servers []cloud.Server, err error) {
-	filter := hcloud.ListOpts{LabelSelector: cloud.ClusterLabel + "=" + cluster}
-	found, err := p.api.Server.AllWithOpts(ctx, hcloud.ServerListOpts{ListOpts: filter, Sort: []string{"id:asc"}})
-	servers = make([]cloud.Server, len(found))
+func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, error) {
+	ours := hcloud.ListOpts{LabelSelector: cloud.ClusterLabel + "=" + cluster}
+	return p.list(ctx, hcloud.ServerListOpts{ListOpts: ours, Sort: []string{"id:asc"}})
+}
+
+func (p *platform) Named(ctx context.Context, name string) ([]cloud.Server, error) {
+	return p.list(ctx, hcloud.ServerListOpts{Name: name})
+}
+
+func (p *platform) list(ctx context.Context, filter hcloud.ServerListOpts) ([]cloud.Server, error) {
+	found, err := p.api.Server.AllWithOpts(ctx, filter)
+	servers := make([]cloud.Server, len(found))
 	for n := 0; n < len(found) && err == nil; n++ {
 		servers[n], err = p.describe(ctx, found[n])
 	}
 	return servers, translate(err)
 }
 
-func (p *platform) Named(ctx context.Context, name string) ([]cloud.Server, error) {
-	found, _, err := p.api.Server.GetByName(ctx, name)
-	s, err := p.result(ctx, name, found, err)
-	if providers.ClassOf(err) == providers.NotFound {
-		return nil, nil
-	}
-	return []cloud.Server{s}, err
-}
-
+// Get reports a server that Hetzner has removed after a failed creation as Failed, until Delete is called.
 func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {
 	found, _, err := p.api.Server.GetByID(ctx, number(id))
-	return p.result(ctx, id, found, err)
-}
-
-// result reports a server that has vanished in a failed creation as Failed, until Delete is called.
-func (p *platform) result(ctx context.Context, key string, found *hcloud.Server, err error) (cloud.Server, error) {
-	if err != nil {
-		return cloud.Server{}, translate(err)
-	}
 	if found != nil {
 		return p.describe(ctx, found)
 	}
-	if launched, ok := p.launching.Load(key); ok {
+	if launched, ok := p.launching.Load(id); ok && err == nil {
 		if s, err := p.diagnose(ctx, launched.(cloud.Server), 0); err != nil || s.Err != nil {
 			return s, err
 		}
-		p.forget(launched.(cloud.Server))
+		p.launching.Delete(id)
 	}
-	return cloud.Server{}, providers.Errorf(providers.NotFound, "server %s does not exist", key)
+	return cloud.Server{}, cmp.Or[error](translate(err), providers.Errorf(providers.NotFound, "server %s is gone", id))
 }
 
 func (p *platform) describe(ctx context.Context, from *hcloud.Server) (cloud.Server, error) {
@@ -89,13 +77,13 @@ func (p *platform) describe(ctx context.Context, from *hcloud.Server) (cloud.Ser
 		s.Addresses = append(s.Addresses, append(public.IPv6.IP[:net.IPv6len-1], 1).String())
 	}
 	if s.State == cloud.Running {
-		p.forget(s)
+		p.launching.Delete(s.ID)
 	}
-	if s.State != cloud.Off || time.Since(s.CreateTime) > maxLaunch {
-		return s, nil
-	}
-	if s.Labels[networkLabel] != "" && len(from.PrivateNet) == 0 {
+	awaitsNetwork := s.Labels[networkLabel] != "" && len(from.PrivateNet) == 0 && time.Since(s.CreateTime) < time.Hour
+	if s.State == cloud.Off && awaitsNetwork {
 		s.State = cloud.Building // it would boot without the interface
+	} else if _, isNew := p.launching.Load(s.ID); !isNew || s.State != cloud.Off {
+		return s, nil
 	}
 	return p.diagnose(ctx, s, time.Minute)
 }
@@ -121,12 +109,8 @@ func (p *platform) diagnose(ctx context.Context, s cloud.Server, maxAge time.Dur
 	return s, err
 }
 
-func (p *platform) forget(s cloud.Server) {
-	p.launching.Delete(s.ID)
-	p.launching.Delete(cloud.Name(s.Labels[cloud.InstanceLabel]))
-}
-
 func (p *platform) Start(ctx context.Context, s cloud.Server) error {
+	p.launching.Store(s.ID, s)
 	return translateChange(p.api.Server.Poweron(ctx, &hcloud.Server{ID: number(s.ID)}))
 }
 
@@ -139,6 +123,6 @@ func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 
 // Delete leaves the primary IPs to Hetzner, which deletes those that it has created with the server.
 func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
-	p.forget(s)
+	p.launching.Delete(s.ID)
 	return translateChange(p.api.Server.DeleteWithResult(ctx, &hcloud.Server{ID: number(s.ID)}))
 }

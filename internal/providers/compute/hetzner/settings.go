@@ -15,9 +15,11 @@ import (
 )
 
 // Settings configure a provider that rents servers in one project of Hetzner Cloud.
+//
+//	cloud: {type: hetzner, token: {file: hetzner-token}, network: private}
 type Settings struct {
 	cloud.Common
-	// An API token that may read and write. It is read for each request.
+	// An API token that may read and write.
 	Token secret.Source `json:"-" yaml:"token"`
 	// The private network of new servers, by name or id, unless the group's zone has one.
 	Network string `json:"network,omitempty"`
@@ -31,8 +33,6 @@ type Settings struct {
 	Endpoint string `json:"endpoint"`
 }
 
-var endpointPattern = regexp.MustCompile(`^https?://[^/@\s][^@\s]*$`)
-
 // SetDefaults takes a third of the project's requests.
 func (s *Settings) SetDefaults() {
 	s.RequestsPerHour, s.PublicIPv4, s.Endpoint = 1200, true, hcloud.Endpoint
@@ -44,7 +44,7 @@ func (s *Settings) Validate(int) []error {
 	if err := s.Token.Validate(); err != nil {
 		errs = append(errs, fmt.Errorf("token: %w", err))
 	}
-	if !endpointPattern.MatchString(s.Endpoint) {
+	if isURL, _ := regexp.MatchString(`^https?://[^/@\s][^@\s]*$`, s.Endpoint); !isURL {
 		errs = append(errs, errors.New("endpoint: must be http[s]://HOST[:PORT]/PATH"))
 	}
 	return errs
