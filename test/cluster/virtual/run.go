@@ -66,7 +66,7 @@ func (r *run) built() {
 		r.scheduler, r.err = scheduler.New(scheduler.Config{
 			Operations: r.w.Ops, Writer: writer{r}, State: state{r.state}, Now: r.state.Now,
 			Index:       func() uint64 { _, sequence := r.state.View().LogPosition(); return sequence },
-			Compute:     map[string]providers.Compute{CloudName: compute{r}},
+			Compute:     map[string]providers.Compute{CloudName: r.openCompute()},
 			Balancers:   map[string]providers.Balancer{BalancerName: balancer{r}},
 			AccessLists: map[string]providers.AccessList{ListsName: accessList{r}},
 			Notifier:    notifier{r},
@@ -74,6 +74,18 @@ func (r *run) built() {
 			Measured: r.shipper.PutMeasured, Replaced: r.state.MeetIncarnation,
 		})
 	})
+}
+
+func (r *run) openCompute() providers.Compute {
+	if r.w.opts.Compute == nil {
+		return compute{r}
+	}
+	return r.w.opts.Compute(providers.Dependencies{RecordedMachine: func(instance string) string {
+		if i := r.state.View().FindInstance(autoscaling.InstanceID(instance)); i != nil {
+			return i.MachineID
+		}
+		return ""
+	}})
 }
 
 // state is the node's applied state.

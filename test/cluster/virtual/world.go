@@ -29,6 +29,8 @@ const (
 type Options struct {
 	Cloud  sim.Settings
 	Limits scheduler.Limits
+	// Compute, if set, opens each node's provider in place of Cloud. The ledger and the faults do not see it.
+	Compute func(providers.Dependencies) providers.Compute
 	// Latency is the duration of each call to a provider, half before its effect and half
 	// after; default 4 ms.
 	Latency time.Duration
