@@ -162,6 +162,7 @@ test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own client
 .PHONY: soak
 soak: ## Attack clusters for half an hour with faults of a new seed, flood one, kill leaders at every moment, upgrade in every order, and simulate more seeds (root; SOAK_TIME, SOAK_SEED).
 	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy|Job)?Simulation$$' -sim.seeds=10 -sim.deploys=1000 -sim.jobs=1000
+	SOAK=1 $(TEST) -count=1 -run TestCloud ./internal/scheduler
 	@$(MAKE) --no-print-directory bench-short
 	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
