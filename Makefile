@@ -159,6 +159,12 @@ test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own client
 	tools/install.sh aws-clients python3-boto3 prometheus ip
 	test/dialects/run.sh $(TEST) -count=1 -parallel 10 .
 
+.PHONY: test-openstack
+test-openstack: ## Test the provider against real OpenStack services (root, Debian 12; downloads them to ~/.cache/as-openstack).
+	tools/install.sh curl ip
+	$(GO) list -deps -test ./test/clouds ./cmd/... >/dev/null # downloads modules: the tests have no network
+	tools/openstack/run.sh $(GO) test -vet=off -count=1 -timeout 40m -v -run OpenStack ./test/clouds
+
 .PHONY: soak
 soak: ## Attack clusters for half an hour with faults of a new seed, flood one, kill leaders at every moment, upgrade in every order, and simulate more seeds (root; SOAK_TIME, SOAK_SEED).
 	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy|Job)?Simulation$$' -sim.seeds=10 -sim.deploys=1000 -sim.jobs=1000
@@ -169,6 +175,7 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
 	SOAK=1 $(TEST) -count=1 -parallel 2 ./test/setup
 	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH' ./test/containers ./internal/providers/compute/docker
+	@$(MAKE) --no-print-directory test-openstack
 	$(NEMESIS) -v -timeout 2h -nemesis.time=$(or $(SOAK_TIME),30m) -nemesis.seed=$(or $(SOAK_SEED),0)
 
 .PHONY: explore
