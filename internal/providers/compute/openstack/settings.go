@@ -18,6 +18,8 @@ import (
 )
 
 // Settings describe one project in one region of an OpenStack cloud.
+//
+//	cloud: {type: openstack, cloud: openstack, clouds-file: clouds.yaml, network: private}
 type Settings struct {
 	// The name of the cloud in clouds-file.
 	Cloud string `json:"cloud"`
