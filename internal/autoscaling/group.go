@@ -69,6 +69,8 @@ type GroupSpec struct {
 	ScaleToZero *ScaleToZero  `cbor:"42,keyasint,omitempty" level:"2"`
 	// Exclusive never lets the group have two machines.
 	Exclusive bool `cbor:"43,keyasint,omitempty" level:"3"`
+	// HostGroup is set from its creation on if the instances are hosts.
+	HostGroup *HostGroup `cbor:"45,keyasint,omitempty" level:"3"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.

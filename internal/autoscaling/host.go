@@ -62,6 +62,8 @@ type Host struct {
 	SharedAddress bool   `cbor:"24,keyasint,omitempty" level:"2"`
 	// Added is zero unless a caller added the host.
 	Added AddedHost `cbor:"30,keyasint,omitempty" level:"3"`
+	// Bought is zero unless the host belongs to a host group.
+	Bought BoughtHost `cbor:"31,keyasint,omitempty" level:"3"`
 }
 
 // Conditions of hosts.

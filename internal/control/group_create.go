@@ -42,6 +42,9 @@ func (o Operations) CreateGroup(tx *fsm.Tx, req CreateGroupRequest) (*autoscalin
 	g.Desired = 0
 	g.Generation = 1
 	lifecycle.PutGroup(tx, &g)
+	if g.HostGroup != nil {
+		lifecycle.RegisterHostGroup(tx, &g)
+	}
 	tx.Emit(lifecycle.GroupEvent(&g, autoscaling.EventGroupCreated, "", note.Sizes(g.Min, desired, g.Max)))
 	if err := createHooks(tx, &g, req.Hooks); err != nil {
 		return nil, err

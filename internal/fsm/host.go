@@ -151,3 +151,13 @@ func (r Reader) InstancesOnHost(provider, id string) iter.Seq[*autoscaling.Insta
 
 func (tx *Tx) PutHost(h *autoscaling.Host)    { tx.put(kindHost, h) }
 func (tx *Tx) DeleteHost(provider, id string) { tx.delete(kindHost, key{a: provider, b: id}) }
+
+// HostGroup returns the group whose instances are hosts of the provider, or nil.
+func (r Reader) HostGroup(provider string) *autoscaling.Group {
+	if c := r.Cluster(); c != nil && len(c.HostGroups) > 0 {
+		if g := r.Group(c.HostGroups[provider]); g != nil && g.State != autoscaling.GroupDeleted {
+			return g
+		}
+	}
+	return nil
+}

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -54,8 +55,9 @@ func stopsAtBarrier(r fsm.Reader, g *autoscaling.Group, a *autoscaling.Activity)
 }
 
 // WaitsAtBarrier reports whether the running activity can launch nothing now.
-func WaitsAtBarrier(r fsm.Reader, a *autoscaling.Activity) bool {
-	return a.ToLaunch > 0 && BarrierOf(r, launchingFor(r.Group(a.Group), a)).Waits()
+func WaitsAtBarrier(r fsm.Reader, a *autoscaling.Activity, now autoscaling.Time) bool {
+	g := launchingFor(r.Group(a.Group), a)
+	return a.ToLaunch > 0 && cmp.Or(BarrierOf(r, g), HostBarrier(r, g, now)).Waits()
 }
 
 // DescribePredecessor returns which machine an exclusive group may still have; "" if none, or if it is not exclusive.

@@ -39,7 +39,7 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 		FailLaunch(tx, i, describeTimeout(g, i))
 	case i.State == autoscaling.Parking && i.Step != autoscaling.StepDrain:
 		FailWarm(tx, i, describeParkingTimeout(i))
-	case i.State == autoscaling.TerminatingProceed, i.State == autoscaling.Detaching && i.Step != autoscaling.StepDrain:
+	case DrainsHost(i), i.State == autoscaling.TerminatingProceed, i.State == autoscaling.Detaching && i.Step != autoscaling.StepDrain:
 		retryRemoval(tx, &c)
 	case wouldFreezeClients(i):
 		setBalancers(&c, autoscaling.AttachmentRemoving, autoscaling.AttachmentDraining)

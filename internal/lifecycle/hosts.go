@@ -17,6 +17,7 @@ func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 	found.Failures = int(g.LaunchFailures)
 	pin := pinOf(r, g, v)
 	hasHosts := len(v.Template.HostSelector)+len(pin.homes) > 0 || r.TakesHosts(v.Template.Provider)
+	hasHosts = hasHosts || r.HostGroup(v.Template.Provider) != nil
 	for h := range r.Hosts(v.Template.Provider) {
 		hasHosts = hasHosts || !h.Missing
 		if !pin.allows(h) || h.Rests(now) || !h.HasLabels(v.Template.HostSelector) ||
@@ -24,7 +25,7 @@ func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 			continue
 		}
 		all, own := r.HostUse(g.UID, h.Provider, h.ID)
-		host := placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: all, Own: own.Instances}
+		host := placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: all, Own: own.Instances, Tier: tierOf(h)}
 		if h.IsDegraded() {
 			host.Most = 1
 		}
@@ -72,12 +73,12 @@ func describeFullHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Config
 		}
 	}
 	if len(why) == 0 {
-		return note.NoHostInZones(v.Template.Provider)
+		return withHostProspect(r, g, v, now, note.NoHostInZones(v.Template.Provider))
 	}
 	if more > 0 {
 		why = append(why, note.OtherHosts(more))
 	}
-	return note.HostsFull(note.All(why...), v.Template.MemoryMiB, v.Template.CPUMillis)
+	return withHostProspect(r, g, v, now, note.HostsFull(note.All(why...), v.Template.MemoryMiB, v.Template.CPUMillis))
 }
 
 // obstacleOnHost returns why the host takes no instance of the group.
@@ -92,6 +93,8 @@ func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *
 		return note.HostIsSilent(h.ID)
 	case h.Cordoned:
 		return note.HostIsCordoned(h.ID)
+	case h.IsBought() && len(v.WritableVolumes()) > 0:
+		return note.NeedsFixedHost()
 	case h.IsBroken():
 		return h.LaunchError
 	case now < h.RetryTime:

@@ -74,6 +74,9 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 				break
 			}
 			zone, t, ok := l.placements.find(l.placements.zones, l.room)
+			if !ok && HostBarrier(tx.Reader, launchingFor(g, a), tx.Now()) != nil {
+				break // the rest stays in ToLaunch
+			}
 			if !ok { // each type counts for more than the room that is left, or no host has room
 				if full := DescribeFullHosts(tx.Reader, g, tx.Now()); full != "" {
 					AddNote(a, full)

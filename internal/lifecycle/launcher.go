@@ -25,6 +25,8 @@ type launcher struct {
 	room       int32                            // capacity that the runaway bound leaves
 	quota      int32                            // instances that the namespace's quota leaves
 	placements placements
+	// unsuitable are the placements that the next launch must not fall back to.
+	unsuitable []autoscaling.Placement
 }
 
 // prepareLaunch returns nil, and notes why on the activity, when nothing can be
@@ -182,6 +184,9 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 		InstanceSpec: l.spec(zone, t), ID: l.tx.NewInstanceID(), Host: host,
 		Activity: l.activity.ID, Protected: l.group.NewInstancesProtected,
 		Balancers: l.balancers, AccessLists: l.accessLists, CreateTime: l.tx.Now(), Replaces: replaces, Canary: l.canaries,
+	}
+	if len(l.unsuitable) > 0 {
+		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Tried = l.unsuitable })
 	}
 	payRefresh(l.group, i.Capacity())
 	message := note.Note("")

@@ -104,7 +104,7 @@ func RemoveNext(tx *fsm.Tx, id autoscaling.ActivityID, victims []placement.Choic
 func PickVictims(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bool), g *autoscaling.Group,
 	a *autoscaling.Activity, now autoscaling.Time) []placement.Choice {
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Staying: r.StayingOnHost}
-	rules.Catalog, rules.Now = r.Catalog, now
+	rules.Catalog, rules.Now, rules.BoughtUse = r.Catalog, now, boughtHostUse(r, g)
 	if a.Trigger.Kind == autoscaling.TriggerSystem {
 		live, spared := removableSurplus(r, g)
 		rules.Spare = spared
@@ -143,6 +143,7 @@ func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32) int32 {
 	}
 	live, spared := removableSurplus(r, g)
 	rules := placement.VictimRules{Group: WithZones(r, g), Spare: spared, Staying: r.StayingOnHost}
+	rules.BoughtUse = boughtHostUse(r, g)
 	if some, known := rules.Removable(live, n); known {
 		return found + some
 	}

@@ -62,7 +62,7 @@ func isNeeded(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autos
 	case autoscaling.StepHooks:
 		return isHeldByHooks(tx, g, i)
 	case autoscaling.StepDrain:
-		return HasBalancerIn(i, autoscaling.AttachmentAdding, autoscaling.AttachmentActive,
+		return i.Joined || HasBalancerIn(i, autoscaling.AttachmentAdding, autoscaling.AttachmentActive,
 			autoscaling.AttachmentDraining, autoscaling.AttachmentRemoving)
 	case autoscaling.StepStop:
 		return i.MachineID != "" && !i.Stopped && !i.HostLost && !leavesAlive(i)
@@ -100,6 +100,9 @@ func beginStep(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s auto
 		i.Deadline = i.LaunchDeadline
 	case autoscaling.StepDrain:
 		i.Deadline = now.Add(beginDrain(i))
+		if i.Joined {
+			beginHostDrain(tx, i)
+		}
 	case autoscaling.StepStop, autoscaling.StepPark:
 		i.Deadline = now.Add(StopTimeout(i) + StopPatience)
 	case autoscaling.StepRevoke:
@@ -142,6 +145,9 @@ func beginDrain(i *autoscaling.Instance) time.Duration {
 // PassedHealthChecks reports whether the pools that the instance is registered with,
 // the platform, and the group's own probe, found it healthy.
 func PassedHealthChecks(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	if lacksHost(g, i) {
+		return false
+	}
 	for _, b := range i.Balancers {
 		if b.State == autoscaling.AttachmentActive && !b.Healthy {
 			return false

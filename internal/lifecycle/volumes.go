@@ -124,12 +124,14 @@ func VolumesKeeping(r fsm.Reader, h *autoscaling.Host) (homes []*autoscaling.Vol
 
 // volumePin is what the volumes of a version leave of the choice of a host. The zero value leaves all of it.
 type volumePin struct {
-	homes []*autoscaling.VolumeHome
-	taken *autoscaling.VolumeHome // by another group, so that no host is left
+	homes     []*autoscaling.VolumeHome
+	taken     *autoscaling.VolumeHome // by another group, so that no host is left
+	fixedOnly bool                    // a bought host would take the volume with it
 }
 
 // pinOf keeps a released volume, too, as long as its host can take the launch: nobody wants to lose data for nothing.
 func pinOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (p volumePin) {
+	p.fixedOnly = r.HostGroup(v.Template.Provider) != nil && len(v.WritableVolumes()) > 0
 	for _, home := range VolumeHomes(r, g, v) {
 		if IsVolumeTaken(r, g, home) {
 			p.taken = home
@@ -165,7 +167,7 @@ func isInZones(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bool {
 // instance may stay, its successor may start.
 func (p volumePin) allows(h *autoscaling.Host) bool {
 	switch {
-	case p.taken != nil:
+	case p.taken != nil, p.fixedOnly && h.IsBought():
 		return false
 	case len(p.homes) == 0:
 		return h.IsOpen()

@@ -29,6 +29,6 @@ func Glance(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, changed [
 		}
 	}
 	l.decideInstances(1)
-	p.Portions = upkeep.PortionsDue(r, group)
+	p.Portions = upkeep.PortionsDue(r, group, now)
 	return p
 }

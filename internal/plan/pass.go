@@ -23,6 +23,8 @@ type Outside struct {
 	Totals func(cohort string) autoscaling.CohortTraffic
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.
 	ParkModes upkeep.ParkModes
+	// Forecast lets host groups buy ahead. It may be nil. The writer calls it, too, so it must not wait.
+	Forecast upkeep.Forecast
 }
 
 // Pass is the result of one look at a group.
@@ -78,9 +80,10 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	l.decideInstances(1)
 	l.addJobs()
 	l.decideOverdue()
+	l.decideHosts(outside)
 	l.decideGroup(outside)
 	l.decideTasks()
-	p.Portions = upkeep.PortionsDue(r, group)
+	p.Portions = upkeep.PortionsDue(r, group, now)
 	l.shares.addStandIns(g)
 	p.Shares = l.shares.all()
 	return p

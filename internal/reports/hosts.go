@@ -78,6 +78,9 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 			next.Store, next.Capacity, next.Unlimited = h.Store, h.Capacity, h.Unlimited
 			next.Networks, next.SharedAddress = h.Networks, h.SharedAddress
 			next.Respond(now)
+			if was.IsBought() {
+				next.Capacity = was.Capacity // the one that it was bought for
+			}
 		case h.Problem != "" && was.IsAdded(): // one that was installed anew is first silent, and then has another key
 			next.Problem, next.StoreChanged = h.Problem, h.StoreChanged
 		case h.Problem != "" && (!was.IsSilent() || h.StoreChanged != was.StoreChanged):
@@ -108,7 +111,8 @@ func isOutdated(reported, recorded *autoscaling.Host) bool {
 	if recorded == nil {
 		return reported.IsAdded()
 	}
-	return reported.Added != recorded.Added
+	isGone := recorded.Bought.Leaving && recorded.Fenced
+	return isGone || reported.Added != recorded.Added
 }
 
 // RecordTakesHosts records whether callers add hosts to the provider. It needs state level 3.

@@ -37,6 +37,9 @@ func (w *gap) add(t autoscaling.ConditionType, reason string, message note.Note)
 // desired follows the actual capacity it is at most min_size while an activity runs, since
 // desired is lowered by what has failed when the last one ends.
 func wantedCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
+	if g.HostGroup != nil {
+		return g.Min // above it, TendHosts chooses zone and type by what needs the host
+	}
 	if lifecycle.DesiredFollows(r, g) && lifecycle.HasRunningActivity(r, g.UID) {
 		return min(g.Min, g.Desired)
 	}
@@ -55,6 +58,11 @@ func gapOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Survey) g
 	}
 	counted := lifecycle.StandingCapacity(r, g.UID)
 	barrier, toLaunch := lifecycle.BarrierOf(r, g), r.Counts(g.UID).ToLaunch
+	if barrier == nil && toLaunch > 0 {
+		if barrier = lifecycle.HostBarrier(r, g, now); barrier != nil {
+			w.wake = now.Add(HostsInterval)
+		}
+	}
 	switch {
 	case counted < wantedCapacity(r, g):
 		w.findShortage(r, g, now, wantedCapacity(r, g)-counted)
@@ -122,6 +130,11 @@ func (w *gap) findLaunches(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 	if lifecycle.RoomInQuota(r, g) == 0 {
 		held("QUOTA_REACHED", lifecycle.DescribeInstanceQuota(r, g))
 		w.wake = now.Add(hostsPause)
+		return
+	}
+	if b := lifecycle.HostBarrier(r, g, now); b != nil {
+		held(b.Reason, b.Why)
+		w.wake = now.Add(HostsInterval)
 		return
 	}
 	if full := lifecycle.DescribeFullHosts(r, g, now); full != "" {

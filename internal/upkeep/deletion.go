@@ -26,7 +26,7 @@ func Deletion(r fsm.Reader, g *autoscaling.Group) (steps []func(*fsm.Tx)) {
 			steps = append(steps, func(tx *fsm.Tx) { removeForDeletion(tx, group, some) })
 		}
 	}
-	if c.InstancesAndJobs() == 0 {
+	if c.InstancesAndJobs() == 0 && !hasBoughtHosts(r, g) {
 		steps = append(steps, func(tx *fsm.Tx) { finishDeletion(tx, group) })
 	}
 	return steps
@@ -83,7 +83,7 @@ func removeForDeletion(tx *fsm.Tx, group autoscaling.UID, instances []autoscalin
 // finishDeletion ends the deletion if no instance is left.
 func finishDeletion(tx *fsm.Tx, group autoscaling.UID) {
 	g := tx.Group(group)
-	if g == nil || g.State != autoscaling.GroupDeleting || tx.Counts(group).InstancesAndJobs() > 0 {
+	if g == nil || g.State != autoscaling.GroupDeleting || tx.Counts(group).InstancesAndJobs() > 0 || hasBoughtHosts(tx.Reader, g) {
 		return
 	}
 	lifecycle.SettleActivity(tx, g.DeleteActivity)

@@ -53,6 +53,9 @@ func (d drains) forces(g *autoscaling.Group, i *autoscaling.Instance, now autosc
 	if h != nil && h.Fenced && h.Drain.Remove {
 		return true // its machine is gone, and there may be no host left for a replacement
 	}
+	if h != nil && h.Bought.Leaving {
+		return h.Fenced || h.Drain.Forces(now) // even without capacity
+	}
 	return h != nil && h.Drain.Forces(now) && (i.State == autoscaling.Standby || g.State == autoscaling.GroupPaused ||
 		g.Refresh.HasCanaries() ||
 		lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessTerminate))

@@ -193,6 +193,10 @@ func (p *Maintenance) planWorn(r fsm.Reader, g *autoscaling.Group, now autoscali
 	if len(w.instances) == 0 || lifecycle.Suspends(g, autoscaling.ProcessTerminate) || lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
 		return
 	}
+	if waitsForHosts(r, g, now) {
+		p.wakeAt(now.Add(HostsInterval))
+		return
+	}
 	newPlanner := lifecycle.NewReplacementPlanner
 	if w.kind == wornByRefresh {
 		newPlanner = lifecycle.NewWavePlanner
@@ -267,7 +271,8 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 	load func(autoscaling.InstanceID) (float64, bool)) {
 	z := lifecycle.ZoneBalanceOf(r, g)
 	uneven := z.Uneven()
-	if uneven == "" {
+	isPacked := g.NamesNoZone() && r.HostGroup(lifecycle.ProviderOf(r, g)) != nil
+	if uneven == "" || isPacked {
 		p.endsRequest = g.RebalanceAsked
 		return
 	}

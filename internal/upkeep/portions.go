@@ -9,15 +9,15 @@ import (
 )
 
 // PortionsDue reports whether Portions has something to write.
-func PortionsDue(r fsm.Reader, group autoscaling.UID) bool {
+func PortionsDue(r fsm.Reader, group autoscaling.UID, now autoscaling.Time) bool {
 	c := r.Counts(group)
-	return c.ToLaunch+c.ToRemove > 0 && oldestWithPortions(r, group) != nil
+	return c.ToLaunch+c.ToRemove > 0 && oldestWithPortions(r, group, now) != nil
 }
 
 // oldestWithPortions returns the oldest activity that can launch or remove more now, or nil.
-func oldestWithPortions(r fsm.Reader, group autoscaling.UID) (oldest *autoscaling.Activity) {
+func oldestWithPortions(r fsm.Reader, group autoscaling.UID, now autoscaling.Time) (oldest *autoscaling.Activity) {
 	for a := range r.RunningActivities(group) {
-		if a.ToLaunch+a.ToRemove > 0 && !lifecycle.WaitsAtBarrier(r, a) {
+		if a.ToLaunch+a.ToRemove > 0 && !lifecycle.WaitsAtBarrier(r, a, now) {
 			oldest = a
 		}
 	}
@@ -30,7 +30,7 @@ func oldestWithPortions(r fsm.Reader, group autoscaling.UID) (oldest *autoscalin
 // writes the portions one after another and then calls Portions again, until there are none:
 // other activities may follow, and the state may have changed meanwhile.
 func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, now autoscaling.Time) (portions []func(*fsm.Tx)) {
-	oldest := oldestWithPortions(r, group)
+	oldest := oldestWithPortions(r, group, now)
 	if oldest == nil {
 		return nil
 	}

@@ -59,6 +59,9 @@ func isOutOfRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 	if g.State != autoscaling.GroupActive || lifecycle.LaunchingCount(by)+by.ToLaunch+by.ToRemove+leaving > 0 {
 		return false
 	}
+	if lifecycle.DescribeHostWait(r, g, now) != "" {
+		return false
+	}
 	return lifecycle.RoomInQuota(r, g) == 0 || lifecycle.DescribeFullHosts(r, g, now) != ""
 }
 

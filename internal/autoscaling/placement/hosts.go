@@ -14,6 +14,7 @@ type Host struct {
 	Taken    autoscaling.Resources // by the instances of all groups
 	Own      int64                 // instances of the group
 	Most     int64                 // takes so many further instances at most; 0: as many as fit
+	Tier     Tier
 
 	share    float64               // the largest used share after the next placement
 	staying  int64                 // instances after the next placement, without the replaced ones; 0 when packing
@@ -25,12 +26,13 @@ type Demand struct {
 	Size       autoscaling.Resources // of one instance
 	Pack       bool                  // see GroupSpec
 	OnePerHost bool                  // see GroupSpec
+	AnyZone    bool                  // the group names none
 }
 
 // DemandOf returns what instances of the group ask for that are made from the template.
 func DemandOf(g *autoscaling.GroupSpec, t *autoscaling.Template) Demand {
 	size := autoscaling.Resources{CPUMillis: int64(t.CPUMillis), MemoryMiB: int64(t.MemoryMiB), Instances: 1}
-	return Demand{Size: size, Pack: g.Pack, OnePerHost: g.OnePerHost}
+	return Demand{Size: size, Pack: g.Pack, OnePerHost: g.OnePerHost, AnyZone: g.NamesNoZone()}
 }
 
 // Hosts are the hosts with room for instances that are all of one size. Nil stands for a
@@ -43,6 +45,8 @@ type Hosts struct {
 	demand Demand
 	byZone map[string][]Host // each with room for one more; "": in every zone
 	next   map[string]*Host  // by zone, the results of peek that still hold
+
+	hasBought bool
 }
 
 // NewHosts returns no hosts.
@@ -54,6 +58,7 @@ func NewHosts(d Demand) *Hosts {
 func (h *Hosts) Add(zone string, host Host) {
 	if host.prepare(&h.demand) {
 		h.byZone[zone] = append(h.byZone[zone], host)
+		h.hasBought = h.hasBought || host.Tier != TierFixed
 		delete(h.next, zone)
 	}
 }
@@ -154,6 +159,7 @@ func (h *Hosts) source(zone string) string {
 	takesShared := own == 0
 	if own > 0 && shared > 0 {
 		takesShared = !h.demand.Pack && h.peek("").Own < h.peek(zone).Own // other zones need them, too
+		takesShared = takesShared || h.peek("").Tier < h.peek(zone).Tier
 		if h.Failures%2 == 1 {
 			takesShared = !takesShared
 		}
@@ -211,7 +217,10 @@ func (h *Hosts) best(hosts []Host) int {
 }
 
 func (h *Host) before(other *Host, pack bool) bool {
+	pack = pack || h.Tier != TierFixed
 	switch {
+	case h.Tier != other.Tier:
+		return h.Tier < other.Tier
 	case h.Own != other.Own && !pack:
 		return h.Own < other.Own
 	case h.share != other.share:

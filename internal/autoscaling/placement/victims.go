@@ -22,6 +22,8 @@ type VictimRules struct {
 	NewestLaunchFirst bool
 	// Staying returns how many instances of all groups stay on a host. If it is nil, hosts break no ties.
 	Staying func(provider, host string) int64
+	// BoughtUse returns how much the instance's host is used, if it is a bought one. It may be nil.
+	BoughtUse func(*autoscaling.Instance) (use int64, isBought bool)
 	// Catalog and Now are for CLOSEST_TO_NEXT_INSTANCE_HOUR. If Catalog is nil, all periods are an hour.
 	Catalog func(provider string) autoscaling.Catalog
 	Now     autoscaling.Time
@@ -40,7 +42,8 @@ type Choice struct {
 // Canaries leave first, then instances without a machine, launching ones, and those in
 // service. Within each of these stages the order is: unhealthy instances;
 // instances that were not attached, if the group keeps attached ones longest;
-// instances in zones that the group does not have; instances in the fullest zone
+// instances in zones that the group does not have; instances on the emptiest bought host;
+// instances in the fullest zone
 // or, with PRIORITY, the last one; then the termination policies, each as a
 // filter; then the fullest host; then the lowest id.
 //
@@ -82,7 +85,7 @@ func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice 
 	for s := range victimStages {
 		if len(stages[s]) > 0 && p.left > 0 {
 			p.rules = rulesOf(s)
-			p.pickStage(stages[s])
+			p.pickStage(p.pickOnBought(stages[s]))
 		}
 	}
 	return p.picked

@@ -17,6 +17,7 @@ func (h *Hosts) PickZone(policy autoscaling.ZonePolicy, open []string, crowd Cro
 	if len(open) == 0 {
 		return ""
 	}
+	open = h.cheapestZones(open)
 	zone := open[0]
 	if policy == autoscaling.ZonePriority {
 		return zone

@@ -71,6 +71,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 	g.Suspended = All(m.GetSuspendedProcesses(), EnumName[pb.Group_Process, autoscaling.Process])
 	readHealthCheck(m.GetHealthCheck(), &g.HealthCheck)
 	g.Rollout, g.WarmPool, g.ScaleToZero = readRollout(m.GetRollout()), readWarmPool(m.GetWarmPool()), readScaleToZero(m.GetScaleToZero())
+	g.HostGroup = readHostGroup(m.GetHostGroup())
 	var err error
 	g.Configuration, err = readConfigurationReference(m.GetConfiguration(), namespace)
 	return g, err

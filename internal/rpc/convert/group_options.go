@@ -53,3 +53,19 @@ func readScaleToZero(m *pb.ScaleToZero) *autoscaling.ScaleToZero {
 		QuietPaths:  append([]string(nil), m.GetQuietPaths()...),
 	}
 }
+
+func readHostGroup(m *pb.HostGroup) *autoscaling.HostGroup {
+	if m == nil {
+		return nil
+	}
+	size := func(m *pb.Host_Reserved) autoscaling.Reserved {
+		return autoscaling.Reserved{CPUMillis: int64(m.GetCpuMillis()), MemoryMiB: int64(m.GetMemoryMib())}
+	}
+	g := autoscaling.DefaultHostGroup()
+	g.Provider, g.Labels, g.Spare, g.AllowPublicAddress = m.Provider, m.Labels, size(m.Spare), m.AllowPublicAddress
+	g.ScaleInAfter = DurationOr(m.ScaleInAfter, g.ScaleInAfter)
+	if m.Reserved != nil {
+		g.Reserved = size(m.Reserved)
+	}
+	return &g
+}

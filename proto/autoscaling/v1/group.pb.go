@@ -737,7 +737,10 @@ type Group struct {
 	WarmPool    *WarmPool    `protobuf:"bytes,45,opt,name=warm_pool,json=warmPool,proto3" json:"warm_pool,omitempty"`
 	ScaleToZero *ScaleToZero `protobuf:"bytes,46,opt,name=scale_to_zero,json=scaleToZero,proto3" json:"scale_to_zero,omitempty"`
 	// Never two machines at a time. Needs `max_size` 1, and sets `replace_unknown` to false.
-	Exclusive  bool          `protobuf:"varint,47,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
+	Exclusive bool `protobuf:"varint,47,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
+	// Makes the instances hosts of a provider, and lets the service set the desired capacity. Needs `admin@*`. It cannot
+	// be added to a group or taken from it.
+	HostGroup  *HostGroup    `protobuf:"bytes,48,opt,name=host_group,json=hostGroup,proto3" json:"host_group,omitempty"`
 	State      Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
 	Conditions []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
 	Counts     *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
@@ -1101,6 +1104,13 @@ func (x *Group) GetExclusive() bool {
 		return x.Exclusive
 	}
 	return false
+}
+
+func (x *Group) GetHostGroup() *HostGroup {
+	if x != nil {
+		return x.HostGroup
+	}
+	return nil
 }
 
 func (x *Group) GetState() Group_State {
@@ -3670,7 +3680,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xb15\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xeb5\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3724,7 +3734,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\arollout\x18, \x01(\v2\x17.autoscaling.v1.RolloutR\arollout\x125\n" +
 	"\twarm_pool\x18- \x01(\v2\x18.autoscaling.v1.WarmPoolR\bwarmPool\x12?\n" +
 	"\rscale_to_zero\x18. \x01(\v2\x1b.autoscaling.v1.ScaleToZeroR\vscaleToZero\x12\x1c\n" +
-	"\texclusive\x18/ \x01(\bR\texclusive\x126\n" +
+	"\texclusive\x18/ \x01(\bR\texclusive\x128\n" +
+	"\n" +
+	"host_group\x180 \x01(\v2\x19.autoscaling.v1.HostGroupR\thostGroup\x126\n" +
 	"\x05state\x182 \x01(\x0e2\x1b.autoscaling.v1.Group.StateB\x03\xe0A\x03R\x05state\x12>\n" +
 	"\n" +
 	"conditions\x183 \x03(\v2\x19.autoscaling.v1.ConditionB\x03\xe0A\x03R\n" +
@@ -4148,15 +4160,16 @@ var file_autoscaling_v1_group_proto_goTypes = []any{
 	(*Rollout)(nil),                                // 53: autoscaling.v1.Rollout
 	(*WarmPool)(nil),                               // 54: autoscaling.v1.WarmPool
 	(*ScaleToZero)(nil),                            // 55: autoscaling.v1.ScaleToZero
-	(*Condition)(nil),                              // 56: autoscaling.v1.Condition
-	(*VersionReference)(nil),                       // 57: autoscaling.v1.VersionReference
-	(*Refresh)(nil),                                // 58: autoscaling.v1.Refresh
-	(Consistency)(0),                               // 59: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                  // 60: google.protobuf.FieldMask
-	(Rule_AdjustmentType)(0),                       // 61: autoscaling.v1.Rule.AdjustmentType
-	(*structpb.Value)(nil),                         // 62: google.protobuf.Value
-	(*Activity)(nil),                               // 63: autoscaling.v1.Activity
-	(*status.Status)(nil),                          // 64: google.rpc.Status
+	(*HostGroup)(nil),                              // 56: autoscaling.v1.HostGroup
+	(*Condition)(nil),                              // 57: autoscaling.v1.Condition
+	(*VersionReference)(nil),                       // 58: autoscaling.v1.VersionReference
+	(*Refresh)(nil),                                // 59: autoscaling.v1.Refresh
+	(Consistency)(0),                               // 60: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                  // 61: google.protobuf.FieldMask
+	(Rule_AdjustmentType)(0),                       // 62: autoscaling.v1.Rule.AdjustmentType
+	(*structpb.Value)(nil),                         // 63: google.protobuf.Value
+	(*Activity)(nil),                               // 64: autoscaling.v1.Activity
+	(*status.Status)(nil),                          // 65: google.rpc.Status
 }
 var file_autoscaling_v1_group_proto_depIdxs = []int32{
 	44, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
@@ -4189,80 +4202,81 @@ var file_autoscaling_v1_group_proto_depIdxs = []int32{
 	53, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
 	54, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
 	55, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
-	0,  // 30: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
-	56, // 31: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
-	43, // 32: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
-	50, // 33: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
-	57, // 34: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
-	58, // 35: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
-	42, // 36: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
-	47, // 37: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
-	12, // 38: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
-	10, // 39: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
-	48, // 40: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
-	51, // 41: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
-	11, // 42: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
-	59, // 43: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	59, // 44: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	11, // 45: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
-	11, // 46: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
-	60, // 47: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
-	22, // 48: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
-	49, // 49: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	61, // 50: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	7,  // 51: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	7,  // 52: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	51, // 53: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
-	62, // 54: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	51, // 55: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	51, // 56: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	51, // 57: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	51, // 58: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	63, // 59: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	64, // 60: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	14, // 61: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	15, // 62: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	16, // 63: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	18, // 64: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	19, // 65: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	22, // 66: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	23, // 67: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	25, // 68: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	26, // 69: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	27, // 70: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	28, // 71: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	29, // 72: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	21, // 73: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	20, // 74: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	30, // 75: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	31, // 76: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	32, // 77: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	34, // 78: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
-	33, // 79: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	11, // 80: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	11, // 81: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	17, // 82: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	11, // 83: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	63, // 84: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	63, // 85: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	24, // 86: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	63, // 87: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	11, // 88: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	11, // 89: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	11, // 90: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	11, // 91: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	63, // 92: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	11, // 93: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	11, // 94: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	11, // 95: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	11, // 96: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	11, // 97: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
-	11, // 98: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	80, // [80:99] is the sub-list for method output_type
-	61, // [61:80] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	56, // 30: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
+	0,  // 31: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
+	57, // 32: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
+	43, // 33: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
+	50, // 34: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
+	58, // 35: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
+	59, // 36: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
+	42, // 37: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
+	47, // 38: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
+	12, // 39: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
+	10, // 40: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
+	48, // 41: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
+	51, // 42: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
+	11, // 43: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
+	60, // 44: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	60, // 45: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	11, // 46: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
+	11, // 47: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
+	61, // 48: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
+	22, // 49: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
+	49, // 50: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	62, // 51: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	7,  // 52: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	7,  // 53: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	51, // 54: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
+	63, // 55: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	51, // 56: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	51, // 57: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	51, // 58: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	51, // 59: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	64, // 60: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	65, // 61: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	14, // 62: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	15, // 63: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	16, // 64: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	18, // 65: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	19, // 66: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	22, // 67: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	23, // 68: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	25, // 69: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	26, // 70: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	27, // 71: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	28, // 72: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	29, // 73: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	21, // 74: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	20, // 75: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	30, // 76: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	31, // 77: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	32, // 78: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	34, // 79: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	33, // 80: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	11, // 81: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	11, // 82: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	17, // 83: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	11, // 84: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	64, // 85: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	64, // 86: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	24, // 87: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	64, // 88: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	11, // 89: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	11, // 90: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	11, // 91: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	11, // 92: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	64, // 93: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	11, // 94: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	11, // 95: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	11, // 96: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	11, // 97: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	11, // 98: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	11, // 99: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	81, // [81:100] is the sub-list for method output_type
+	62, // [62:81] is the sub-list for method input_type
+	62, // [62:62] is the sub-list for extension type_name
+	62, // [62:62] is the sub-list for extension extendee
+	0,  // [0:62] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }
@@ -4273,6 +4287,7 @@ func file_autoscaling_v1_group_proto_init() {
 	file_autoscaling_v1_activity_proto_init()
 	file_autoscaling_v1_condition_proto_init()
 	file_autoscaling_v1_consistency_proto_init()
+	file_autoscaling_v1_host_proto_init()
 	file_autoscaling_v1_idle_proto_init()
 	file_autoscaling_v1_lifecycle_hook_proto_init()
 	file_autoscaling_v1_permission_proto_init()

@@ -11,6 +11,7 @@ import (
 	_ "google.golang.org/genproto/googleapis/api/annotations"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	fieldmaskpb "google.golang.org/protobuf/types/known/fieldmaskpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
@@ -126,7 +127,9 @@ type Host struct {
 	// one in `ssh.address`.
 	Address string `protobuf:"bytes,18,opt,name=address,proto3" json:"address,omitempty"`
 	// Set for added hosts. Only CreateHost sets it, and requires it.
-	Ssh           *Host_Ssh `protobuf:"bytes,19,opt,name=ssh,proto3" json:"ssh,omitempty"`
+	Ssh *Host_Ssh `protobuf:"bytes,19,opt,name=ssh,proto3" json:"ssh,omitempty"`
+	// Unset for a fixed host.
+	Bought        *BoughtHost `protobuf:"bytes,20,opt,name=bought,proto3" json:"bought,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -294,6 +297,185 @@ func (x *Host) GetSsh() *Host_Ssh {
 	return nil
 }
 
+func (x *Host) GetBought() *BoughtHost {
+	if x != nil {
+		return x.Bought
+	}
+	return nil
+}
+
+// A host that is an instance of a host group.
+type BoughtHost struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the instance.
+	Instance string `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+	// Why it was bought.
+	Cause string `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	// Why it is not given back now.
+	Stays string `protobuf:"bytes,3,opt,name=stays,proto3" json:"stays,omitempty"`
+	// 0 if it is unknown.
+	HourlyPrice   float64 `protobuf:"fixed64,4,opt,name=hourly_price,json=hourlyPrice,proto3" json:"hourly_price,omitempty"`
+	Currency      string  `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BoughtHost) Reset() {
+	*x = BoughtHost{}
+	mi := &file_autoscaling_v1_host_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BoughtHost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BoughtHost) ProtoMessage() {}
+
+func (x *BoughtHost) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_host_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BoughtHost.ProtoReflect.Descriptor instead.
+func (*BoughtHost) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *BoughtHost) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *BoughtHost) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *BoughtHost) GetStays() string {
+	if x != nil {
+		return x.Stays
+	}
+	return ""
+}
+
+func (x *BoughtHost) GetHourlyPrice() float64 {
+	if x != nil {
+		return x.HourlyPrice
+	}
+	return 0
+}
+
+func (x *BoughtHost) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+// The settings of a group whose instances are hosts.
+type HostGroup struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The compute provider whose hosts these are. It cannot be changed.
+	Provider string `protobuf:"bytes,1,opt,name=provider,proto3" json:"provider,omitempty"`
+	// The labels of each host.
+	Labels map[string]string `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// What instances may not take of each host. Default: 256 MiB.
+	Reserved *Host_Reserved `protobuf:"bytes,3,opt,name=reserved,proto3" json:"reserved,omitempty"`
+	// What stays free on all of the provider's hosts together.
+	Spare *Host_Reserved `protobuf:"bytes,4,opt,name=spare,proto3" json:"spare,omitempty"`
+	// How long a host must have been needless before it is given back. Default: 10 minutes.
+	ScaleInAfter *durationpb.Duration `protobuf:"bytes,5,opt,name=scale_in_after,json=scaleInAfter,proto3" json:"scale_in_after,omitempty"`
+	// Accepts machines without a private address, whose published ports the internet may reach.
+	AllowPublicAddress bool `protobuf:"varint,6,opt,name=allow_public_address,json=allowPublicAddress,proto3" json:"allow_public_address,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *HostGroup) Reset() {
+	*x = HostGroup{}
+	mi := &file_autoscaling_v1_host_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostGroup) ProtoMessage() {}
+
+func (x *HostGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_host_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostGroup.ProtoReflect.Descriptor instead.
+func (*HostGroup) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *HostGroup) GetProvider() string {
+	if x != nil {
+		return x.Provider
+	}
+	return ""
+}
+
+func (x *HostGroup) GetLabels() map[string]string {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *HostGroup) GetReserved() *Host_Reserved {
+	if x != nil {
+		return x.Reserved
+	}
+	return nil
+}
+
+func (x *HostGroup) GetSpare() *Host_Reserved {
+	if x != nil {
+		return x.Spare
+	}
+	return nil
+}
+
+func (x *HostGroup) GetScaleInAfter() *durationpb.Duration {
+	if x != nil {
+		return x.ScaleInAfter
+	}
+	return nil
+}
+
+func (x *HostGroup) GetAllowPublicAddress() bool {
+	if x != nil {
+		return x.AllowPublicAddress
+	}
+	return false
+}
+
 // The public part of the cluster's SSH key.
 type HostSshKey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -309,7 +491,7 @@ type HostSshKey struct {
 
 func (x *HostSshKey) Reset() {
 	*x = HostSshKey{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -321,7 +503,7 @@ func (x *HostSshKey) String() string {
 func (*HostSshKey) ProtoMessage() {}
 
 func (x *HostSshKey) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -334,7 +516,7 @@ func (x *HostSshKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostSshKey.ProtoReflect.Descriptor instead.
 func (*HostSshKey) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{1}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *HostSshKey) GetPublicKey() string {
@@ -370,7 +552,7 @@ type GetHostRequest struct {
 
 func (x *GetHostRequest) Reset() {
 	*x = GetHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +564,7 @@ func (x *GetHostRequest) String() string {
 func (*GetHostRequest) ProtoMessage() {}
 
 func (x *GetHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +577,7 @@ func (x *GetHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHostRequest.ProtoReflect.Descriptor instead.
 func (*GetHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetHostRequest) GetName() string {
@@ -434,7 +616,7 @@ type ListHostsRequest struct {
 
 func (x *ListHostsRequest) Reset() {
 	*x = ListHostsRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -446,7 +628,7 @@ func (x *ListHostsRequest) String() string {
 func (*ListHostsRequest) ProtoMessage() {}
 
 func (x *ListHostsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -459,7 +641,7 @@ func (x *ListHostsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHostsRequest.ProtoReflect.Descriptor instead.
 func (*ListHostsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListHostsRequest) GetParent() string {
@@ -524,7 +706,7 @@ type ListHostsResponse struct {
 
 func (x *ListHostsResponse) Reset() {
 	*x = ListHostsResponse{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -536,7 +718,7 @@ func (x *ListHostsResponse) String() string {
 func (*ListHostsResponse) ProtoMessage() {}
 
 func (x *ListHostsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -549,7 +731,7 @@ func (x *ListHostsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHostsResponse.ProtoReflect.Descriptor instead.
 func (*ListHostsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListHostsResponse) GetHosts() []*Host {
@@ -591,7 +773,7 @@ type Offering struct {
 
 func (x *Offering) Reset() {
 	*x = Offering{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -603,7 +785,7 @@ func (x *Offering) String() string {
 func (*Offering) ProtoMessage() {}
 
 func (x *Offering) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -616,7 +798,7 @@ func (x *Offering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offering.ProtoReflect.Descriptor instead.
 func (*Offering) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Offering) GetProvider() string {
@@ -676,7 +858,7 @@ type ListOfferingsRequest struct {
 
 func (x *ListOfferingsRequest) Reset() {
 	*x = ListOfferingsRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +870,7 @@ func (x *ListOfferingsRequest) String() string {
 func (*ListOfferingsRequest) ProtoMessage() {}
 
 func (x *ListOfferingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +883,7 @@ func (x *ListOfferingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOfferingsRequest.ProtoReflect.Descriptor instead.
 func (*ListOfferingsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListOfferingsRequest) GetParent() string {
@@ -766,7 +948,7 @@ type ListOfferingsResponse struct {
 
 func (x *ListOfferingsResponse) Reset() {
 	*x = ListOfferingsResponse{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -778,7 +960,7 @@ func (x *ListOfferingsResponse) String() string {
 func (*ListOfferingsResponse) ProtoMessage() {}
 
 func (x *ListOfferingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -791,7 +973,7 @@ func (x *ListOfferingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOfferingsResponse.ProtoReflect.Descriptor instead.
 func (*ListOfferingsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{7}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListOfferingsResponse) GetOfferings() []*Offering {
@@ -839,7 +1021,7 @@ type CreateHostRequest struct {
 
 func (x *CreateHostRequest) Reset() {
 	*x = CreateHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -851,7 +1033,7 @@ func (x *CreateHostRequest) String() string {
 func (*CreateHostRequest) ProtoMessage() {}
 
 func (x *CreateHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -864,7 +1046,7 @@ func (x *CreateHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateHostRequest.ProtoReflect.Descriptor instead.
 func (*CreateHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{8}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CreateHostRequest) GetParent() string {
@@ -931,7 +1113,7 @@ type DeleteHostRequest struct {
 
 func (x *DeleteHostRequest) Reset() {
 	*x = DeleteHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -943,7 +1125,7 @@ func (x *DeleteHostRequest) String() string {
 func (*DeleteHostRequest) ProtoMessage() {}
 
 func (x *DeleteHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -956,7 +1138,7 @@ func (x *DeleteHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteHostRequest.ProtoReflect.Descriptor instead.
 func (*DeleteHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{9}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DeleteHostRequest) GetName() string {
@@ -993,7 +1175,7 @@ type EnsureHostSshKeyRequest struct {
 
 func (x *EnsureHostSshKeyRequest) Reset() {
 	*x = EnsureHostSshKeyRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1005,7 +1187,7 @@ func (x *EnsureHostSshKeyRequest) String() string {
 func (*EnsureHostSshKeyRequest) ProtoMessage() {}
 
 func (x *EnsureHostSshKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1018,7 +1200,7 @@ func (x *EnsureHostSshKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnsureHostSshKeyRequest.ProtoReflect.Descriptor instead.
 func (*EnsureHostSshKeyRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{10}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *EnsureHostSshKeyRequest) GetRequestId() string {
@@ -1052,7 +1234,7 @@ type UpdateHostRequest struct {
 
 func (x *UpdateHostRequest) Reset() {
 	*x = UpdateHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1064,7 +1246,7 @@ func (x *UpdateHostRequest) String() string {
 func (*UpdateHostRequest) ProtoMessage() {}
 
 func (x *UpdateHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1077,7 +1259,7 @@ func (x *UpdateHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHostRequest.ProtoReflect.Descriptor instead.
 func (*UpdateHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{11}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UpdateHostRequest) GetHost() *Host {
@@ -1123,7 +1305,7 @@ type CordonHostRequest struct {
 
 func (x *CordonHostRequest) Reset() {
 	*x = CordonHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1135,7 +1317,7 @@ func (x *CordonHostRequest) String() string {
 func (*CordonHostRequest) ProtoMessage() {}
 
 func (x *CordonHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1148,7 +1330,7 @@ func (x *CordonHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonHostRequest.ProtoReflect.Descriptor instead.
 func (*CordonHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{12}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CordonHostRequest) GetName() string {
@@ -1187,7 +1369,7 @@ type UncordonHostRequest struct {
 
 func (x *UncordonHostRequest) Reset() {
 	*x = UncordonHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1381,7 @@ func (x *UncordonHostRequest) String() string {
 func (*UncordonHostRequest) ProtoMessage() {}
 
 func (x *UncordonHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1394,7 @@ func (x *UncordonHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncordonHostRequest.ProtoReflect.Descriptor instead.
 func (*UncordonHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{13}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UncordonHostRequest) GetName() string {
@@ -1262,7 +1444,7 @@ type DrainHostRequest struct {
 
 func (x *DrainHostRequest) Reset() {
 	*x = DrainHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1274,7 +1456,7 @@ func (x *DrainHostRequest) String() string {
 func (*DrainHostRequest) ProtoMessage() {}
 
 func (x *DrainHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1287,7 +1469,7 @@ func (x *DrainHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainHostRequest.ProtoReflect.Descriptor instead.
 func (*DrainHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{14}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DrainHostRequest) GetName() string {
@@ -1354,7 +1536,7 @@ type CancelHostDrainRequest struct {
 
 func (x *CancelHostDrainRequest) Reset() {
 	*x = CancelHostDrainRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1366,7 +1548,7 @@ func (x *CancelHostDrainRequest) String() string {
 func (*CancelHostDrainRequest) ProtoMessage() {}
 
 func (x *CancelHostDrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1379,7 +1561,7 @@ func (x *CancelHostDrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelHostDrainRequest.ProtoReflect.Descriptor instead.
 func (*CancelHostDrainRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{15}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CancelHostDrainRequest) GetName() string {
@@ -1421,7 +1603,7 @@ type LoseHostRequest struct {
 
 func (x *LoseHostRequest) Reset() {
 	*x = LoseHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1615,7 @@ func (x *LoseHostRequest) String() string {
 func (*LoseHostRequest) ProtoMessage() {}
 
 func (x *LoseHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1628,7 @@ func (x *LoseHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoseHostRequest.ProtoReflect.Descriptor instead.
 func (*LoseHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{16}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *LoseHostRequest) GetName() string {
@@ -1492,7 +1674,7 @@ type ForgetHostRequest struct {
 
 func (x *ForgetHostRequest) Reset() {
 	*x = ForgetHostRequest{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1504,7 +1686,7 @@ func (x *ForgetHostRequest) String() string {
 func (*ForgetHostRequest) ProtoMessage() {}
 
 func (x *ForgetHostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1517,7 +1699,7 @@ func (x *ForgetHostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetHostRequest.ProtoReflect.Descriptor instead.
 func (*ForgetHostRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{17}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ForgetHostRequest) GetName() string {
@@ -1555,7 +1737,7 @@ type Host_Resources struct {
 
 func (x *Host_Resources) Reset() {
 	*x = Host_Resources{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1567,7 +1749,7 @@ func (x *Host_Resources) String() string {
 func (*Host_Resources) ProtoMessage() {}
 
 func (x *Host_Resources) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1616,7 +1798,7 @@ type Host_Reserved struct {
 
 func (x *Host_Reserved) Reset() {
 	*x = Host_Reserved{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1628,7 +1810,7 @@ func (x *Host_Reserved) String() string {
 func (*Host_Reserved) ProtoMessage() {}
 
 func (x *Host_Reserved) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1671,7 +1853,7 @@ type Host_Overcommit struct {
 
 func (x *Host_Overcommit) Reset() {
 	*x = Host_Overcommit{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1683,7 +1865,7 @@ func (x *Host_Overcommit) String() string {
 func (*Host_Overcommit) ProtoMessage() {}
 
 func (x *Host_Overcommit) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1735,7 +1917,7 @@ type Host_Drain struct {
 
 func (x *Host_Drain) Reset() {
 	*x = Host_Drain{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1747,7 +1929,7 @@ func (x *Host_Drain) String() string {
 func (*Host_Drain) ProtoMessage() {}
 
 func (x *Host_Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1827,7 +2009,7 @@ type Host_Ssh struct {
 
 func (x *Host_Ssh) Reset() {
 	*x = Host_Ssh{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1839,7 +2021,7 @@ func (x *Host_Ssh) String() string {
 func (*Host_Ssh) ProtoMessage() {}
 
 func (x *Host_Ssh) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +2062,7 @@ var File_autoscaling_v1_host_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8f\x0e\n" +
+	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc8\x0e\n" +
 	"\x04Host\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -1907,7 +2089,8 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\vallocatable\x18\x11 \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x03\xe0A\x03R\vallocatable\x12$\n" +
 	"\aaddress\x18\x12 \x01(\tB\n" +
 	"\xe0A\x05\xbaH\x04r\x02\x18@R\aaddress\x12/\n" +
-	"\x03ssh\x18\x13 \x01(\v2\x18.autoscaling.v1.Host.SshB\x03\xe0A\x05R\x03ssh\x1ag\n" +
+	"\x03ssh\x18\x13 \x01(\v2\x18.autoscaling.v1.Host.SshB\x03\xe0A\x05R\x03ssh\x127\n" +
+	"\x06bought\x18\x14 \x01(\v2\x1a.autoscaling.v1.BoughtHostB\x03\xe0A\x03R\x06bought\x1ag\n" +
 	"\tResources\x12\x1d\n" +
 	"\n" +
 	"cpu_millis\x18\x01 \x01(\x05R\tcpuMillis\x12\x1d\n" +
@@ -1944,7 +2127,24 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x05READY\x10\x01\x12\v\n" +
 	"\aUNKNOWN\x10\x02\x12\x0f\n" +
 	"\vUNREACHABLE\x10\x03\x12\b\n" +
-	"\x04LOST\x10\x04\"{\n" +
+	"\x04LOST\x10\x04\"\x93\x01\n" +
+	"\n" +
+	"BoughtHost\x12\x1a\n" +
+	"\binstance\x18\x01 \x01(\tR\binstance\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x14\n" +
+	"\x05stays\x18\x03 \x01(\tR\x05stays\x12!\n" +
+	"\fhourly_price\x18\x04 \x01(\x01R\vhourlyPrice\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xa6\x03\n" +
+	"\tHostGroup\x12#\n" +
+	"\bprovider\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18?R\bprovider\x12V\n" +
+	"\x06labels\x18\x02 \x03(\v2%.autoscaling.v1.HostGroup.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x129\n" +
+	"\breserved\x18\x03 \x01(\v2\x1d.autoscaling.v1.Host.ReservedR\breserved\x123\n" +
+	"\x05spare\x18\x04 \x01(\v2\x1d.autoscaling.v1.Host.ReservedR\x05spare\x12?\n" +
+	"\x0escale_in_after\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\fscaleInAfter\x120\n" +
+	"\x14allow_public_address\x18\x06 \x01(\bR\x12allowPublicAddress\x1a9\n" +
+	"\vLabelsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"{\n" +
 	"\n" +
 	"HostSshKey\x12\x1d\n" +
 	"\n" +
@@ -2086,93 +2286,102 @@ func file_autoscaling_v1_host_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_host_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_autoscaling_v1_host_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_autoscaling_v1_host_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_autoscaling_v1_host_proto_goTypes = []any{
 	(Host_State)(0),                 // 0: autoscaling.v1.Host.State
 	(*Host)(nil),                    // 1: autoscaling.v1.Host
-	(*HostSshKey)(nil),              // 2: autoscaling.v1.HostSshKey
-	(*GetHostRequest)(nil),          // 3: autoscaling.v1.GetHostRequest
-	(*ListHostsRequest)(nil),        // 4: autoscaling.v1.ListHostsRequest
-	(*ListHostsResponse)(nil),       // 5: autoscaling.v1.ListHostsResponse
-	(*Offering)(nil),                // 6: autoscaling.v1.Offering
-	(*ListOfferingsRequest)(nil),    // 7: autoscaling.v1.ListOfferingsRequest
-	(*ListOfferingsResponse)(nil),   // 8: autoscaling.v1.ListOfferingsResponse
-	(*CreateHostRequest)(nil),       // 9: autoscaling.v1.CreateHostRequest
-	(*DeleteHostRequest)(nil),       // 10: autoscaling.v1.DeleteHostRequest
-	(*EnsureHostSshKeyRequest)(nil), // 11: autoscaling.v1.EnsureHostSshKeyRequest
-	(*UpdateHostRequest)(nil),       // 12: autoscaling.v1.UpdateHostRequest
-	(*CordonHostRequest)(nil),       // 13: autoscaling.v1.CordonHostRequest
-	(*UncordonHostRequest)(nil),     // 14: autoscaling.v1.UncordonHostRequest
-	(*DrainHostRequest)(nil),        // 15: autoscaling.v1.DrainHostRequest
-	(*CancelHostDrainRequest)(nil),  // 16: autoscaling.v1.CancelHostDrainRequest
-	(*LoseHostRequest)(nil),         // 17: autoscaling.v1.LoseHostRequest
-	(*ForgetHostRequest)(nil),       // 18: autoscaling.v1.ForgetHostRequest
-	(*Host_Resources)(nil),          // 19: autoscaling.v1.Host.Resources
-	(*Host_Reserved)(nil),           // 20: autoscaling.v1.Host.Reserved
-	(*Host_Overcommit)(nil),         // 21: autoscaling.v1.Host.Overcommit
-	(*Host_Drain)(nil),              // 22: autoscaling.v1.Host.Drain
-	(*Host_Ssh)(nil),                // 23: autoscaling.v1.Host.Ssh
-	nil,                             // 24: autoscaling.v1.Host.LabelsEntry
-	(*timestamppb.Timestamp)(nil),   // 25: google.protobuf.Timestamp
-	(*Condition)(nil),               // 26: autoscaling.v1.Condition
-	(Consistency)(0),                // 27: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),   // 28: google.protobuf.FieldMask
+	(*BoughtHost)(nil),              // 2: autoscaling.v1.BoughtHost
+	(*HostGroup)(nil),               // 3: autoscaling.v1.HostGroup
+	(*HostSshKey)(nil),              // 4: autoscaling.v1.HostSshKey
+	(*GetHostRequest)(nil),          // 5: autoscaling.v1.GetHostRequest
+	(*ListHostsRequest)(nil),        // 6: autoscaling.v1.ListHostsRequest
+	(*ListHostsResponse)(nil),       // 7: autoscaling.v1.ListHostsResponse
+	(*Offering)(nil),                // 8: autoscaling.v1.Offering
+	(*ListOfferingsRequest)(nil),    // 9: autoscaling.v1.ListOfferingsRequest
+	(*ListOfferingsResponse)(nil),   // 10: autoscaling.v1.ListOfferingsResponse
+	(*CreateHostRequest)(nil),       // 11: autoscaling.v1.CreateHostRequest
+	(*DeleteHostRequest)(nil),       // 12: autoscaling.v1.DeleteHostRequest
+	(*EnsureHostSshKeyRequest)(nil), // 13: autoscaling.v1.EnsureHostSshKeyRequest
+	(*UpdateHostRequest)(nil),       // 14: autoscaling.v1.UpdateHostRequest
+	(*CordonHostRequest)(nil),       // 15: autoscaling.v1.CordonHostRequest
+	(*UncordonHostRequest)(nil),     // 16: autoscaling.v1.UncordonHostRequest
+	(*DrainHostRequest)(nil),        // 17: autoscaling.v1.DrainHostRequest
+	(*CancelHostDrainRequest)(nil),  // 18: autoscaling.v1.CancelHostDrainRequest
+	(*LoseHostRequest)(nil),         // 19: autoscaling.v1.LoseHostRequest
+	(*ForgetHostRequest)(nil),       // 20: autoscaling.v1.ForgetHostRequest
+	(*Host_Resources)(nil),          // 21: autoscaling.v1.Host.Resources
+	(*Host_Reserved)(nil),           // 22: autoscaling.v1.Host.Reserved
+	(*Host_Overcommit)(nil),         // 23: autoscaling.v1.Host.Overcommit
+	(*Host_Drain)(nil),              // 24: autoscaling.v1.Host.Drain
+	(*Host_Ssh)(nil),                // 25: autoscaling.v1.Host.Ssh
+	nil,                             // 26: autoscaling.v1.Host.LabelsEntry
+	nil,                             // 27: autoscaling.v1.HostGroup.LabelsEntry
+	(*timestamppb.Timestamp)(nil),   // 28: google.protobuf.Timestamp
+	(*Condition)(nil),               // 29: autoscaling.v1.Condition
+	(*durationpb.Duration)(nil),     // 30: google.protobuf.Duration
+	(Consistency)(0),                // 31: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),   // 32: google.protobuf.FieldMask
 }
 var file_autoscaling_v1_host_proto_depIdxs = []int32{
 	0,  // 0: autoscaling.v1.Host.state:type_name -> autoscaling.v1.Host.State
-	19, // 1: autoscaling.v1.Host.capacity:type_name -> autoscaling.v1.Host.Resources
-	19, // 2: autoscaling.v1.Host.allocated:type_name -> autoscaling.v1.Host.Resources
-	22, // 3: autoscaling.v1.Host.drain:type_name -> autoscaling.v1.Host.Drain
-	25, // 4: autoscaling.v1.Host.update_time:type_name -> google.protobuf.Timestamp
-	25, // 5: autoscaling.v1.Host.unreachable_time:type_name -> google.protobuf.Timestamp
-	24, // 6: autoscaling.v1.Host.labels:type_name -> autoscaling.v1.Host.LabelsEntry
-	20, // 7: autoscaling.v1.Host.reserved:type_name -> autoscaling.v1.Host.Reserved
-	21, // 8: autoscaling.v1.Host.overcommit:type_name -> autoscaling.v1.Host.Overcommit
-	26, // 9: autoscaling.v1.Host.conditions:type_name -> autoscaling.v1.Condition
-	19, // 10: autoscaling.v1.Host.allocatable:type_name -> autoscaling.v1.Host.Resources
-	23, // 11: autoscaling.v1.Host.ssh:type_name -> autoscaling.v1.Host.Ssh
-	27, // 12: autoscaling.v1.GetHostRequest.consistency:type_name -> autoscaling.v1.Consistency
-	27, // 13: autoscaling.v1.ListHostsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	1,  // 14: autoscaling.v1.ListHostsResponse.hosts:type_name -> autoscaling.v1.Host
-	27, // 15: autoscaling.v1.ListOfferingsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	6,  // 16: autoscaling.v1.ListOfferingsResponse.offerings:type_name -> autoscaling.v1.Offering
-	1,  // 17: autoscaling.v1.CreateHostRequest.host:type_name -> autoscaling.v1.Host
-	1,  // 18: autoscaling.v1.UpdateHostRequest.host:type_name -> autoscaling.v1.Host
-	28, // 19: autoscaling.v1.UpdateHostRequest.update_mask:type_name -> google.protobuf.FieldMask
-	25, // 20: autoscaling.v1.DrainHostRequest.deadline:type_name -> google.protobuf.Timestamp
-	25, // 21: autoscaling.v1.Host.Drain.start_time:type_name -> google.protobuf.Timestamp
-	25, // 22: autoscaling.v1.Host.Drain.deadline:type_name -> google.protobuf.Timestamp
-	3,  // 23: autoscaling.v1.HostService.GetHost:input_type -> autoscaling.v1.GetHostRequest
-	4,  // 24: autoscaling.v1.HostService.ListHosts:input_type -> autoscaling.v1.ListHostsRequest
-	7,  // 25: autoscaling.v1.HostService.ListOfferings:input_type -> autoscaling.v1.ListOfferingsRequest
-	9,  // 26: autoscaling.v1.HostService.CreateHost:input_type -> autoscaling.v1.CreateHostRequest
-	10, // 27: autoscaling.v1.HostService.DeleteHost:input_type -> autoscaling.v1.DeleteHostRequest
-	11, // 28: autoscaling.v1.HostService.EnsureHostSshKey:input_type -> autoscaling.v1.EnsureHostSshKeyRequest
-	12, // 29: autoscaling.v1.HostService.UpdateHost:input_type -> autoscaling.v1.UpdateHostRequest
-	13, // 30: autoscaling.v1.HostService.CordonHost:input_type -> autoscaling.v1.CordonHostRequest
-	14, // 31: autoscaling.v1.HostService.UncordonHost:input_type -> autoscaling.v1.UncordonHostRequest
-	15, // 32: autoscaling.v1.HostService.DrainHost:input_type -> autoscaling.v1.DrainHostRequest
-	16, // 33: autoscaling.v1.HostService.CancelHostDrain:input_type -> autoscaling.v1.CancelHostDrainRequest
-	17, // 34: autoscaling.v1.HostService.LoseHost:input_type -> autoscaling.v1.LoseHostRequest
-	18, // 35: autoscaling.v1.HostService.ForgetHost:input_type -> autoscaling.v1.ForgetHostRequest
-	1,  // 36: autoscaling.v1.HostService.GetHost:output_type -> autoscaling.v1.Host
-	5,  // 37: autoscaling.v1.HostService.ListHosts:output_type -> autoscaling.v1.ListHostsResponse
-	8,  // 38: autoscaling.v1.HostService.ListOfferings:output_type -> autoscaling.v1.ListOfferingsResponse
-	1,  // 39: autoscaling.v1.HostService.CreateHost:output_type -> autoscaling.v1.Host
-	1,  // 40: autoscaling.v1.HostService.DeleteHost:output_type -> autoscaling.v1.Host
-	2,  // 41: autoscaling.v1.HostService.EnsureHostSshKey:output_type -> autoscaling.v1.HostSshKey
-	1,  // 42: autoscaling.v1.HostService.UpdateHost:output_type -> autoscaling.v1.Host
-	1,  // 43: autoscaling.v1.HostService.CordonHost:output_type -> autoscaling.v1.Host
-	1,  // 44: autoscaling.v1.HostService.UncordonHost:output_type -> autoscaling.v1.Host
-	1,  // 45: autoscaling.v1.HostService.DrainHost:output_type -> autoscaling.v1.Host
-	1,  // 46: autoscaling.v1.HostService.CancelHostDrain:output_type -> autoscaling.v1.Host
-	1,  // 47: autoscaling.v1.HostService.LoseHost:output_type -> autoscaling.v1.Host
-	1,  // 48: autoscaling.v1.HostService.ForgetHost:output_type -> autoscaling.v1.Host
-	36, // [36:49] is the sub-list for method output_type
-	23, // [23:36] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	21, // 1: autoscaling.v1.Host.capacity:type_name -> autoscaling.v1.Host.Resources
+	21, // 2: autoscaling.v1.Host.allocated:type_name -> autoscaling.v1.Host.Resources
+	24, // 3: autoscaling.v1.Host.drain:type_name -> autoscaling.v1.Host.Drain
+	28, // 4: autoscaling.v1.Host.update_time:type_name -> google.protobuf.Timestamp
+	28, // 5: autoscaling.v1.Host.unreachable_time:type_name -> google.protobuf.Timestamp
+	26, // 6: autoscaling.v1.Host.labels:type_name -> autoscaling.v1.Host.LabelsEntry
+	22, // 7: autoscaling.v1.Host.reserved:type_name -> autoscaling.v1.Host.Reserved
+	23, // 8: autoscaling.v1.Host.overcommit:type_name -> autoscaling.v1.Host.Overcommit
+	29, // 9: autoscaling.v1.Host.conditions:type_name -> autoscaling.v1.Condition
+	21, // 10: autoscaling.v1.Host.allocatable:type_name -> autoscaling.v1.Host.Resources
+	25, // 11: autoscaling.v1.Host.ssh:type_name -> autoscaling.v1.Host.Ssh
+	2,  // 12: autoscaling.v1.Host.bought:type_name -> autoscaling.v1.BoughtHost
+	27, // 13: autoscaling.v1.HostGroup.labels:type_name -> autoscaling.v1.HostGroup.LabelsEntry
+	22, // 14: autoscaling.v1.HostGroup.reserved:type_name -> autoscaling.v1.Host.Reserved
+	22, // 15: autoscaling.v1.HostGroup.spare:type_name -> autoscaling.v1.Host.Reserved
+	30, // 16: autoscaling.v1.HostGroup.scale_in_after:type_name -> google.protobuf.Duration
+	31, // 17: autoscaling.v1.GetHostRequest.consistency:type_name -> autoscaling.v1.Consistency
+	31, // 18: autoscaling.v1.ListHostsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	1,  // 19: autoscaling.v1.ListHostsResponse.hosts:type_name -> autoscaling.v1.Host
+	31, // 20: autoscaling.v1.ListOfferingsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	8,  // 21: autoscaling.v1.ListOfferingsResponse.offerings:type_name -> autoscaling.v1.Offering
+	1,  // 22: autoscaling.v1.CreateHostRequest.host:type_name -> autoscaling.v1.Host
+	1,  // 23: autoscaling.v1.UpdateHostRequest.host:type_name -> autoscaling.v1.Host
+	32, // 24: autoscaling.v1.UpdateHostRequest.update_mask:type_name -> google.protobuf.FieldMask
+	28, // 25: autoscaling.v1.DrainHostRequest.deadline:type_name -> google.protobuf.Timestamp
+	28, // 26: autoscaling.v1.Host.Drain.start_time:type_name -> google.protobuf.Timestamp
+	28, // 27: autoscaling.v1.Host.Drain.deadline:type_name -> google.protobuf.Timestamp
+	5,  // 28: autoscaling.v1.HostService.GetHost:input_type -> autoscaling.v1.GetHostRequest
+	6,  // 29: autoscaling.v1.HostService.ListHosts:input_type -> autoscaling.v1.ListHostsRequest
+	9,  // 30: autoscaling.v1.HostService.ListOfferings:input_type -> autoscaling.v1.ListOfferingsRequest
+	11, // 31: autoscaling.v1.HostService.CreateHost:input_type -> autoscaling.v1.CreateHostRequest
+	12, // 32: autoscaling.v1.HostService.DeleteHost:input_type -> autoscaling.v1.DeleteHostRequest
+	13, // 33: autoscaling.v1.HostService.EnsureHostSshKey:input_type -> autoscaling.v1.EnsureHostSshKeyRequest
+	14, // 34: autoscaling.v1.HostService.UpdateHost:input_type -> autoscaling.v1.UpdateHostRequest
+	15, // 35: autoscaling.v1.HostService.CordonHost:input_type -> autoscaling.v1.CordonHostRequest
+	16, // 36: autoscaling.v1.HostService.UncordonHost:input_type -> autoscaling.v1.UncordonHostRequest
+	17, // 37: autoscaling.v1.HostService.DrainHost:input_type -> autoscaling.v1.DrainHostRequest
+	18, // 38: autoscaling.v1.HostService.CancelHostDrain:input_type -> autoscaling.v1.CancelHostDrainRequest
+	19, // 39: autoscaling.v1.HostService.LoseHost:input_type -> autoscaling.v1.LoseHostRequest
+	20, // 40: autoscaling.v1.HostService.ForgetHost:input_type -> autoscaling.v1.ForgetHostRequest
+	1,  // 41: autoscaling.v1.HostService.GetHost:output_type -> autoscaling.v1.Host
+	7,  // 42: autoscaling.v1.HostService.ListHosts:output_type -> autoscaling.v1.ListHostsResponse
+	10, // 43: autoscaling.v1.HostService.ListOfferings:output_type -> autoscaling.v1.ListOfferingsResponse
+	1,  // 44: autoscaling.v1.HostService.CreateHost:output_type -> autoscaling.v1.Host
+	1,  // 45: autoscaling.v1.HostService.DeleteHost:output_type -> autoscaling.v1.Host
+	4,  // 46: autoscaling.v1.HostService.EnsureHostSshKey:output_type -> autoscaling.v1.HostSshKey
+	1,  // 47: autoscaling.v1.HostService.UpdateHost:output_type -> autoscaling.v1.Host
+	1,  // 48: autoscaling.v1.HostService.CordonHost:output_type -> autoscaling.v1.Host
+	1,  // 49: autoscaling.v1.HostService.UncordonHost:output_type -> autoscaling.v1.Host
+	1,  // 50: autoscaling.v1.HostService.DrainHost:output_type -> autoscaling.v1.Host
+	1,  // 51: autoscaling.v1.HostService.CancelHostDrain:output_type -> autoscaling.v1.Host
+	1,  // 52: autoscaling.v1.HostService.LoseHost:output_type -> autoscaling.v1.Host
+	1,  // 53: autoscaling.v1.HostService.ForgetHost:output_type -> autoscaling.v1.Host
+	41, // [41:54] is the sub-list for method output_type
+	28, // [28:41] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_host_proto_init() }
@@ -2183,16 +2392,16 @@ func file_autoscaling_v1_host_proto_init() {
 	file_autoscaling_v1_condition_proto_init()
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_permission_proto_init()
-	file_autoscaling_v1_host_proto_msgTypes[4].OneofWrappers = []any{}
-	file_autoscaling_v1_host_proto_msgTypes[5].OneofWrappers = []any{}
+	file_autoscaling_v1_host_proto_msgTypes[6].OneofWrappers = []any{}
 	file_autoscaling_v1_host_proto_msgTypes[7].OneofWrappers = []any{}
+	file_autoscaling_v1_host_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_host_proto_rawDesc), len(file_autoscaling_v1_host_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   24,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

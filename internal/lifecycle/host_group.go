@@ -1,0 +1,130 @@
+package lifecycle
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/hostplan"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// HostDrainTimeout is when the drain of a leaving host is forced, or else reported as blocked.
+const HostDrainTimeout = 10 * time.Minute
+
+// RegisterHostGroup makes a new group that of its provider.
+func RegisterHostGroup(tx *fsm.Tx, g *autoscaling.Group) {
+	c := *tx.Cluster()
+	c.HostGroups = maps.Collect(maps.All(c.HostGroups))
+	c.HostGroups[g.HostGroup.Provider] = g.UID
+	tx.PutCluster(&c)
+}
+
+// HostOf returns the host that the instance is, or nil.
+func HostOf(r fsm.Reader, i *autoscaling.Instance) *autoscaling.Host {
+	if !i.Joined {
+		return nil
+	}
+	return r.Host(r.Group(i.Group).HostGroup.Provider, string(i.ID))
+}
+
+// AwaitsJoin reports whether the instance's launch waits until its engine has answered.
+func AwaitsJoin(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return lacksHost(g, i) && i.Step == autoscaling.StepCheck
+}
+
+func lacksHost(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return g != nil && g.HostGroup != nil && !i.Joined
+}
+
+// SetHostCount sets the desired capacity of a host group, within its bounds. g is the caller's own copy.
+func SetHostCount(tx *fsm.Tx, g *autoscaling.Group, n int32, why note.Note, by autoscaling.ActivityID) {
+	if n = min(max(n, g.Min), g.Max); n != g.Desired {
+		MoveDesired(tx, g, n, why, by)
+	}
+}
+
+// OpenHostActivity opens an activity in which the host group gains or loses hosts. g is the caller's own copy.
+func OpenHostActivity(tx *fsm.Tx, g *autoscaling.Group, change int, cause note.Note) *autoscaling.Activity {
+	from, kind := StandingCapacity(tx.Reader, g.UID), autoscaling.ScaleOut
+	if change < 0 {
+		kind = autoscaling.Remove // SCALE_IN is left to a lower max_size, which forces drains
+	}
+	a := OpenActivity(tx, g, autoscaling.Activity{
+		Kind: kind, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, From: from, To: from + int32(change), Cause: cause,
+	})
+	PutGroup(tx, g)
+	SetHostCount(tx, g, a.To, cause, a.ID)
+	return a
+}
+
+// BuyHosts launches the hosts in one activity.
+func BuyHosts(tx *fsm.Tx, g autoscaling.Group, purchases []hostplan.Purchase) {
+	var reasons []any
+	for _, p := range purchases {
+		if len(reasons) < maxHostsNamed && !slices.Contains(reasons, any(p.Why)) {
+			reasons = append(reasons, p.Why)
+		}
+	}
+	offers := MarketOf(tx.Reader, &g, tx.Now()).all
+	a := OpenHostActivity(tx, &g, len(purchases), note.BuysHosts(append([]any{len(purchases)}, reasons...)...))
+	if l := prepareLaunch(tx, &g, a); l != nil {
+		for _, p := range purchases {
+			l.unsuitable = nil
+			for _, o := range offers {
+				if !p.For.Suits(o.Shape) {
+					l.unsuitable = append(l.unsuitable, autoscaling.Placement{Zone: o.Zone, InstanceType: o.Type})
+				}
+			}
+			l.launch(p.Zone, autoscaling.InstanceType{Type: p.Type, Weight: 1}, "")
+		}
+	}
+	PutGroup(tx, &g)
+	PutActivity(tx, a)
+	SettleActivity(tx, a.ID)
+}
+
+// beginHostDrain closes the host of an instance that begins to leave. upkeep.TendHosts ends the step.
+func beginHostDrain(tx *fsm.Tx, i *autoscaling.Instance) {
+	i.Deadline = tx.Now().Add(HostDrainTimeout)
+	h := *HostOf(tx.Reader, i)
+	h.Cordoned, h.UpdateTime = true, tx.Now()
+	h.Drain = &autoscaling.HostDrain{StartTime: tx.Now(), Deadline: i.Deadline, Reason: "its machine is given back"}
+	h.Bought = autoscaling.BoughtHost{Group: i.Group, Leaving: true, Stays: note.HostEmpties()}
+	tx.PutHost(&h)
+}
+
+// DrainsHost reports whether the instance's removal waits until its host is empty.
+func DrainsHost(i *autoscaling.Instance) bool { return i.Joined && i.Step == autoscaling.StepDrain }
+
+// tierOf returns when instances go to the host.
+func tierOf(h *autoscaling.Host) placement.Tier {
+	switch {
+	case !h.IsBought():
+		return placement.TierFixed
+	case h.Bought.NeedlessSince == 0:
+		return placement.TierBought
+	}
+	return placement.TierNeedless
+}
+
+// boughtHostUse returns VictimRules.BoughtUse for the group.
+func boughtHostUse(r fsm.Reader, g *autoscaling.Group) func(*autoscaling.Instance) (int64, bool) {
+	if g.HostGroup == nil && r.HostGroup(ProviderOf(r, g)) == nil {
+		return nil
+	}
+	return func(i *autoscaling.Instance) (int64, bool) {
+		h := cmp.Or(HostOf(r, i), r.Host(i.Provider, i.Host))
+		switch {
+		case !h.IsBought():
+			return 0, false
+		case h.Drain != nil:
+			return 0, true
+		}
+		return r.StayingOnHost(h.Provider, h.ID), true
+	}
+}

@@ -1,0 +1,192 @@
+package lifecycle
+
+import (
+	"cmp"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/hostplan"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// WorkloadOf returns what instances of the version need of a host.
+func WorkloadOf(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
+	w := &hostplan.Workload{
+		Group: g.Namespace + "/" + g.ID, Size: placement.DemandOf(&g.GroupSpec, &v.Template).Size,
+		Selector: v.Template.HostSelector, OnePerHost: g.OnePerHost, FixedOnly: len(v.WritableVolumes()) > 0,
+	}
+	if !g.NamesNoZone() {
+		for _, z := range g.Zones {
+			w.Zones = append(w.Zones, z.Name)
+		}
+	}
+	return w
+}
+
+// ShapeOf returns the shape of a host.
+func ShapeOf(h *autoscaling.Host) hostplan.Shape {
+	return hostplan.Shape{Zone: h.Zone, Labels: cmp.Or(h.Settings, &autoscaling.HostSettings{}).Labels, Capacity: h.Allocatable()}
+}
+
+// hostOfType returns the host that a machine of the host group would be. Its size is from the catalog, or else from the
+// version.
+func hostOfType(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, zone, instanceType string) *autoscaling.Host {
+	t := r.Catalog(v.Template.Provider).Type(instanceType, zone)
+	h := g.HostGroup.NewHost(cmp.Or(t.CPUMillis, v.Template.CPUMillis), cmp.Or(t.MemoryMiB, v.Template.MemoryMiB))
+	h.Zone, h.Bought.Group = zone, g.UID
+	return h
+}
+
+// FutureHost returns the host that an instance of a host group becomes when it joins.
+func FutureHost(r fsm.Reader, i *autoscaling.Instance) *autoscaling.Host {
+	h := hostOfType(r, r.Group(i.Group), r.ConfigurationVersion(i.Configuration, i.Version), i.Zone, i.InstanceType)
+	h.ID = string(i.ID)
+	return h
+}
+
+// HasKnownSize reports whether a bought host has a limit for both CPU and memory.
+func HasKnownSize(h *autoscaling.Host) bool {
+	return h.Capacity.CPUMillis > 0 && h.Capacity.MemoryMiB > 0
+}
+
+// Market is what a host group can buy now.
+type Market struct {
+	Offers   []hostplan.Offer
+	Room     int32            // hosts
+	Obstacle note.Note        // why there is no room
+	all      []hostplan.Offer // also those in a backoff
+}
+
+// maxDegradedHosts is the number of hosts with failing launches from which their image is the likely cause.
+const maxDegradedHosts = 2
+
+// MarketOf returns the market of a host group.
+func MarketOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (m Market) {
+	v, problem := ResolveConfiguration(r, g)
+	if problem != nil {
+		return Market{Obstacle: problem.Note}
+	}
+	ground := hostsFor(r, g, v, now, nil) // virtual machines have hosts, too
+	for _, z := range zonesFor(r, g, v) {
+		for _, t := range typesOf(v) {
+			h := hostOfType(r, g, v, z.Name, t.Type)
+			if !HasKnownSize(h) {
+				continue
+			}
+			offer := hostplan.Offer{Shape: ShapeOf(h), Type: t.Type}
+			m.all = append(m.all, offer)
+			if ground.HaveRoom(z.Name) && !placement.BackoffHolds(g.Backoffs, v.Template.Provider, z.Name, t.Type, now) {
+				m.Offers = append(m.Offers, offer)
+			}
+		}
+	}
+	if len(m.all) == 0 {
+		return Market{Obstacle: note.HostSizeUnknown()}
+	}
+	m.Room, m.Obstacle = roomForHosts(r, g)
+	return m
+}
+
+// roomForHosts returns how many hosts the group may buy, or why none. After a failed launch it buys one at a time: each
+// attempt may cost a billing period.
+func roomForHosts(r fsm.Reader, g *autoscaling.Group) (int32, note.Note) {
+	counts, belowMax := r.Counts(g.UID), g.Max-StandingCapacity(r, g.UID)
+	bound, _ := counts.Usage.Room(&g.GroupSpec)
+	degraded := 0
+	for h := range r.Hosts(g.HostGroup.Provider) {
+		if h.IsBought() && h.IsDegraded() {
+			degraded++
+		}
+	}
+	switch hold := DescribeLaunchHold(g); {
+	case hold != "":
+		return 0, hold
+	case g.State != autoscaling.GroupActive:
+		return 0, note.GroupIsDeleted()
+	case HasCondition(g, autoscaling.ConditionProviderDown):
+		return 0, note.ProviderDown()
+	case belowMax <= 0:
+		return 0, note.HostsAtMax(g.Max)
+	case bound <= 0:
+		return 0, note.WaitsForRemovals()
+	case degraded >= maxDegradedHosts:
+		return 0, note.BoughtHostsFail(degraded)
+	case g.LaunchFailures > 0 && LaunchingCount(counts) > 0:
+		return 0, note.HeldAfterFailures(g.LastLaunchError)
+	case g.LaunchFailures > 0:
+		return 1, ""
+	}
+	return min(belowMax, bound, Portion), ""
+}
+
+// hostProspect returns the host group of the version's provider, if any, and why it will provide no room for an
+// instance; "": it will.
+func hostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) (*autoscaling.Group, note.Note) {
+	hosts := r.HostGroup(v.Template.Provider)
+	if hosts == nil {
+		return nil, ""
+	}
+	w, m := WorkloadOf(g, v), MarketOf(r, hosts, now)
+	switch never := w.Obstacle(m.all); {
+	case never != "" && len(m.all) > 0:
+		return hosts, never
+	case isRoomComing(r, hosts, w):
+		return hosts, ""
+	case m.Obstacle == "" && w.Obstacle(m.Offers) != "":
+		return hosts, cmp.Or(DescribeFullHosts(r, hosts, now), note.HeldAfterFailures(hosts.LastLaunchError))
+	}
+	return hosts, m.Obstacle
+}
+
+// isRoomComing reports whether a suitable host is launching, or is being emptied, which demand cancels.
+func isRoomComing(r fsm.Reader, hosts *autoscaling.Group, w *hostplan.Workload) bool {
+	for i := range r.Instances(hosts.UID) {
+		h := HostOf(r, i)
+		isLaunching, isEmptying := h == nil && i.State.Launching(), h != nil && h.Bought.Emptying
+		if opensSoon := isLaunching || isEmptying; !opensSoon {
+			continue
+		}
+		if w.Suits(ShapeOf(FutureHost(r, i))) {
+			return true
+		}
+	}
+	return false
+}
+
+// DescribeHostWait says that no host has room for the group's next instance, and that one is on its way; else "".
+func DescribeHostWait(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
+	if r.HostGroup(ProviderOf(r, g)) == nil || g.State != autoscaling.GroupActive {
+		return ""
+	}
+	if why := DescribeFullHosts(r, g, now); why.SameCode(note.HostIsComing("")) {
+		return why
+	}
+	return ""
+}
+
+// withHostProspect adds to the reason why all hosts are full what their host group does about it.
+func withHostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time, full note.Note) note.Note {
+	switch hosts, obstacle := hostProspect(r, g, v, now); {
+	case hosts == nil:
+		return full
+	case obstacle == "":
+		return note.HostIsComing(hosts.ID)
+	default:
+		return note.NoHostBought(full, hosts.ID, obstacle)
+	}
+}
+
+// HostBarrier holds launches while a host is on its way, unless a warm pool can help at once.
+func HostBarrier(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Barrier {
+	why := DescribeHostWait(r, g, now)
+	if why == "" || RoomInQuota(r, g) == 0 || len(WarmToPreempt(r, g, now, 1)) > 0 {
+		return nil
+	}
+	return &Barrier{Reason: "HOST_ON_ITS_WAY", Why: why}
+}
+
+// InstancesFor returns the most instances that the group launches for the capacity.
+func InstancesFor(r fsm.Reader, g *autoscaling.Group, capacity int32) int32 {
+	return instancesFor(r, g, capacity)
+}

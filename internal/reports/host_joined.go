@@ -1,0 +1,45 @@
+package reports
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// HostJoin is the result of an attempt to reach the engine on an instance of a host group.
+type HostJoin struct {
+	Group    autoscaling.UID
+	Instance autoscaling.InstanceID
+	// Problem is why it has not joined. Final says that it never will.
+	Problem note.Note
+	Final   bool
+	Added   autoscaling.AddedHost
+	Store   string
+}
+
+// RecordHostJoin records the instance's host, or why its launch waits or fails.
+func RecordHostJoin(tx *fsm.Tx, r HostJoin) {
+	g, i := tx.Group(r.Group), lifecycle.LiveInstance(tx, r.Group, r.Instance)
+	if i == nil || !lifecycle.AwaitsJoin(g, i) {
+		return
+	}
+	if r.Final {
+		lifecycle.FailLaunch(tx, i, r.Problem)
+		return
+	}
+	c, h := *i, lifecycle.FutureHost(tx.Reader, i)
+	if !lifecycle.HasKnownSize(h) {
+		r.Problem = note.HostSizeUnknown()
+	}
+	if r.Problem != "" && r.Problem == i.HealthMessage() {
+		return
+	}
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = r.Problem })
+	if c.Joined = r.Problem == ""; c.Joined {
+		h.Added, h.Store, h.OpenSince, h.UpdateTime = r.Added, r.Store, tx.Now(), tx.Now()
+		tx.PutHost(h)
+		lifecycle.EmitHost(tx, h, note.HostJoined(h.ID, g.ID))
+	}
+	putChecked(tx, &c)
+}

@@ -1,0 +1,254 @@
+package upkeep
+
+import (
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/hostplan"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// Forecast returns the capacity that the group's predictive rules will ask for within the lead time; 0: unknown.
+type Forecast func(group autoscaling.UID, lead time.Duration) int32
+
+// leavePatience is how long the room of a leaving instance counts as free. No host is bought for so short a time.
+const leavePatience = 2 * time.Minute
+
+// census translates the state into the input of a host group's decision.
+type census struct {
+	hostplan.Input
+	r    fsm.Reader
+	byID map[string]*hostplan.Host
+}
+
+func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecast Forecast) hostplan.Input {
+	market := lifecycle.MarketOf(r, g, now)
+	c := census{r: r, byID: map[string]*hostplan.Host{}, Input: hostplan.Input{
+		Now: now, Settings: g.HostGroup, Offers: market.Offers, Balanced: g.ZonePolicy != autoscaling.ZonePriority,
+		MayBuy: int(market.Room), MayRelease: int(r.Counts(g.UID).Serving - g.Min),
+	}}
+	c.addHosts(g)
+	lead := lifecycle.LaunchTime(r, g)
+	for tenant := range r.Groups("") {
+		if w := c.addGroup(tenant); w != nil && forecast != nil && mayLaunch(tenant) {
+			w.Expected = c.instancesFor(tenant, min(forecast(tenant.UID, lead), tenant.Max)-tenant.Desired)
+		}
+	}
+	return c.Input
+}
+
+func (c *census) addHosts(g *autoscaling.Group) {
+	for h := range c.r.Hosts(g.HostGroup.Provider) {
+		if !h.IsBought() {
+			c.Hosts = append(c.Hosts, hostplan.Host{Shape: lifecycle.ShapeOf(h), ID: h.ID, Closed: c.closure(h) != ""})
+		}
+	}
+	for i := range c.r.Instances(g.UID) {
+		switch h := lifecycle.HostOf(c.r, i); {
+		case !lifecycle.IsStaying(i):
+		case h != nil:
+			c.Hosts = append(c.Hosts, c.boughtHost(g, i, h))
+		case !i.Replacing(): // the room of a replacement is for the tenants of another host
+			c.Hosts = append(c.Hosts, hostplan.Host{Shape: lifecycle.ShapeOf(lifecycle.FutureHost(c.r, i)), Kind: hostplan.Coming})
+		}
+	}
+	for n := range c.Hosts {
+		if h := &c.Hosts[n]; h.Kind != hostplan.Coming {
+			c.byID[h.ID] = h
+		}
+	}
+}
+
+func (c *census) boughtHost(g *autoscaling.Group, i *autoscaling.Instance, h *autoscaling.Host) hostplan.Host {
+	closure := c.closure(h)
+	host := hostplan.Host{
+		Shape: lifecycle.ShapeOf(h), ID: h.ID, Kind: hostplan.Bought, Closed: closure != "",
+		PaidUntil: c.r.Catalog(i.Provider).PaidUntil(i, c.Now), Verdict: verdictOf(h),
+	}
+	isOccupied := c.r.StayingOnHost(h.Provider, h.ID) > 0
+	switch {
+	case i.Protected:
+		host.Keeper = note.IsProtected()
+	case host.Closed && isOccupied && !h.Rests(c.Now):
+		host.Keeper = closure
+	case g.State != autoscaling.GroupActive:
+		host.Keeper = note.GroupPaused(g.ID)
+	case lifecycle.Suspends(g, autoscaling.ProcessTerminate):
+		host.Keeper = note.TheProcessIsSuspended(autoscaling.ProcessTerminate)
+	case g.Refresh.Runs() || c.r.Counts(g.UID).Replacing > 0:
+		host.Busy = note.HostsAreReplaced()
+	}
+	return host
+}
+
+// closure returns why the host would take no instances even if its host group wanted that.
+func (c *census) closure(h *autoscaling.Host) note.Note {
+	switch {
+	case h.Missing || h.IsSilent():
+		return note.HostIsSilent(h.ID)
+	case h.Cordoned && !h.Bought.Emptying:
+		return note.HostIsCordoned(h.ID)
+	case h.Rests(c.Now):
+		return note.HostRests(h.ID, h.RetryTime)
+	}
+	return ""
+}
+
+// addGroup adds the group's instances and jobs. It returns the workload of its launches; nil: they go to another provider.
+func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
+	w := c.addWorkload(g, lifecycle.ConfigurationOf(c.r, g))
+	if w == nil && !c.hasTenants(g) && !g.Refresh.Runs() {
+		return nil
+	}
+	replaced, immobile := lifecycle.BeingReplaced(c.r, g.UID), whyImmobile(c.r, g)
+	displaced, expired := 0, 0
+	for i := range c.r.Instances(g.UID) {
+		moves := lifecycle.IsStaying(i) && !i.Warm && !replaced[i.ID]
+		if i.Provider == c.Settings.Provider {
+			c.addInstance(g, i, w, moves, immobile)
+		}
+		if moves && c.isDisplaced(i) {
+			displaced++
+		} else if moves && isExpired(i, c.Now) {
+			expired = 1 // they can take turns
+		}
+	}
+	c.addJobs(g)
+	for _, s := range g.StandIns {
+		if h := c.byID[s.Host]; h != nil {
+			h.Keeper = note.MachineUnrecorded(s.MachineID)
+		}
+	}
+	if mayLaunch(g) {
+		c.addSurge(g)
+	}
+	if w != nil && mayLaunch(g) {
+		missing := g.Desired - lifecycle.StandingCapacity(c.r, g.UID) + c.r.Counts(g.UID).ToLaunch
+		w.Pending = c.instancesFor(g, missing) + displaced + min(expired, int(surgeLeft(c.r, g)))
+	}
+	return w
+}
+
+func (c *census) hasTenants(g *autoscaling.Group) bool {
+	for h := range c.r.HostsOfGroup(g.UID) {
+		if h.Provider == c.Settings.Provider {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *census) addWorkload(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
+	if v == nil || v.Template.Provider != c.Settings.Provider || g.State == autoscaling.GroupDeleted {
+		return nil
+	}
+	w := lifecycle.WorkloadOf(g, v)
+	c.Workloads = append(c.Workloads, w)
+	return w
+}
+
+// addInstance adds an instance to its host. With moves, a drain would launch a replacement of the workload, or nil.
+func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *hostplan.Workload, moves bool, immobile note.Note) {
+	h := c.byID[i.Host]
+	yields := i.Warm && mayLaunch(g)
+	if h == nil || yields || c.leavesSoon(i) {
+		return
+	}
+	h.Taken = h.Taken.Plus(i.Taken(), 1)
+	if moves && w != nil {
+		h.Tenants = append(h.Tenants, w)
+	}
+	if i.Protected {
+		immobile = note.IsProtected()
+	} else if i.State == autoscaling.Standby {
+		immobile = note.IsOnStandby()
+	}
+	if immobile != "" && h.Keeper == "" && lifecycle.IsStaying(i) {
+		h.Keeper = note.HostKeptBy(i.ID, g.ID, immobile)
+	}
+}
+
+func (c *census) leavesSoon(i *autoscaling.Instance) bool {
+	return i.State.LeavingForGood() && c.Now.Sub(i.StateTime) < leavePatience
+}
+
+// isDisplaced reports whether the instance needs another host. Those on a needless one do not: they can stay.
+func (c *census) isDisplaced(i *autoscaling.Instance) bool {
+	h := c.r.Host(i.Provider, i.Host)
+	isDrained := h != nil && h.Drains(i, c.Now) && !h.Bought.Emptying && i.State != autoscaling.Standby
+	return isDrained || i.HostLost
+}
+
+func (c *census) addJobs(g *autoscaling.Group) {
+	for j := range c.r.Jobs(g.UID) {
+		h := c.byID[j.Host]
+		if h != nil && j.Provider == c.Settings.Provider {
+			h.Busy = note.HostRunsJob(j.ID)
+			if !c.leavesSoon(j) {
+				h.Taken = h.Taken.Plus(j.Taken(), 1)
+			}
+		}
+		if j.State != autoscaling.Initial || lifecycle.RoomInQuota(c.r, g) == 0 {
+			continue
+		}
+		if w := c.addWorkload(g, c.r.ConfigurationVersion(j.Configuration, j.Version)); w != nil {
+			w.Group, w.OnePerHost, w.Pending = w.Group+" (job)", false, 1
+		}
+	}
+}
+
+// addSurge adds the next wave of a refresh, whose version may have another size.
+func (c *census) addSurge(g *autoscaling.Group) {
+	if !g.Refresh.Runs() || g.Refresh.Is(autoscaling.RefreshBaking) || describeFreeze(g) != "" {
+		return
+	}
+	if w := c.addWorkload(g, lifecycle.ConfigurationOf(c.r, lifecycle.AtRefreshGoal(g))); w != nil {
+		left := g.Refresh.Remaining - c.r.Counts(g.UID).Replacing
+		w.Pending = c.instancesFor(g, min(surgeLeft(c.r, g), left))
+	}
+}
+
+func surgeLeft(r fsm.Reader, g *autoscaling.Group) int32 {
+	if _, most := g.HealthyPercents(); most <= 100 {
+		return 0
+	}
+	return max(0, g.Surge()-r.Counts(g.UID).Replacing)
+}
+
+// instancesFor returns how many instances the group would launch for the capacity.
+func (c *census) instancesFor(g *autoscaling.Group, capacity int32) int {
+	n := min(lifecycle.InstancesFor(c.r, g, max(0, capacity)), lifecycle.RoomInQuota(c.r, g))
+	if lifecycle.HasCondition(g, autoscaling.ConditionLaunchSuspended) { // it tries one at a time
+		n = min(n, max(0, 1-lifecycle.LaunchingCount(c.r.Counts(g.UID))))
+	}
+	if b := lifecycle.BarrierOf(c.r, g); b != nil && b.Failed {
+		return 0
+	}
+	return int(n)
+}
+
+func mayLaunch(g *autoscaling.Group) bool {
+	return g.State == autoscaling.GroupActive && !lifecycle.Suspends(g, autoscaling.ProcessLaunch)
+}
+
+// whyImmobile returns why no replacement would serve before an instance of the group leaves, or "".
+func whyImmobile(r fsm.Reader, g *autoscaling.Group) note.Note {
+	_, most := g.HealthyPercents()
+	switch hold := lifecycle.DescribeLaunchHold(g); {
+	case hold != "":
+		return hold
+	case lifecycle.Suspends(g, autoscaling.ProcessTerminate):
+		return note.TheProcessIsSuspended(autoscaling.ProcessTerminate)
+	case most <= 100:
+		return note.NoSurge()
+	case g.Refresh.Runs():
+		return note.IsDeploying()
+	case g.LaunchFailures > 0:
+		return note.HeldAfterFailures(g.LastLaunchError)
+	case lifecycle.RoomInQuota(r, g) == 0:
+		return lifecycle.DescribeInstanceQuota(r, g)
+	}
+	return ""
+}

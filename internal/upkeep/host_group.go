@@ -1,0 +1,89 @@
+package upkeep
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/hostplan"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// HostsInterval is how often a host group decides, and groups that wait for it look: neither wakes the other.
+const HostsInterval = time.Second
+
+// TendHosts returns the changes that a host group needs now. They hold only for that state, so the writer calls it again.
+// With hold, no host begins to leave for being needless: a new leader has no forecast yet.
+func TendHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecast Forecast, hold bool) (changes []func(*fsm.Tx)) {
+	if changes = followInstances(r, g, now); len(changes) > 0 || g.State == autoscaling.GroupDeleting {
+		return changes
+	}
+	d := hostplan.Decide(takeCensus(r, g, now, forecast))
+	var needless []*autoscaling.Host
+	for _, id := range slices.Sorted(maps.Keys(d.Verdicts)) {
+		switch h, v := r.Host(g.HostGroup.Provider, id), d.Verdicts[id]; {
+		case hold && v.NeedlessSince != 0:
+		case v.Stays == "":
+			needless = append(needless, h)
+		case v != verdictOf(h):
+			changes = append(changes, func(tx *fsm.Tx) { recordVerdict(tx, *h, v) })
+		}
+	}
+	standing := lifecycle.StandingCapacity(r, g.UID)
+	switch {
+	case len(d.Buy) > 0:
+		changes = append(changes, func(tx *fsm.Tx) { lifecycle.BuyHosts(tx, *g, d.Buy) })
+	case len(needless) > 0:
+		changes = append(changes, func(tx *fsm.Tx) { giveBack(tx, *g, needless[:min(len(needless), lifecycle.Portion)]) })
+	case g.Desired != min(max(standing, g.Min), g.Max):
+		changes = append(changes, func(tx *fsm.Tx) { lifecycle.SetHostCount(tx, new(*g), standing, note.HostsFollowNeed(), 0) })
+	}
+	return changes
+}
+
+func verdictOf(h *autoscaling.Host) hostplan.Verdict {
+	return hostplan.Verdict{NeedlessSince: h.Bought.NeedlessSince, Emptying: h.Bought.Emptying, Stays: h.Bought.Stays}
+}
+
+func recordVerdict(tx *fsm.Tx, h autoscaling.Host, v hostplan.Verdict) {
+	switch {
+	case v.Emptying == h.Bought.Emptying:
+	case v.Emptying:
+		h.Cordoned, h.Drain = true, &autoscaling.HostDrain{StartTime: tx.Now(), Reason: "all on it fits elsewhere"}
+		lifecycle.EmitHost(tx, &h, note.HostDrainBegins(h.ID, h.Drain.Reason))
+	default:
+		h.Cordoned, h.Drain = false, nil
+		lifecycle.EmitHost(tx, &h, note.HostDrainEnds(h.ID, v.Stays))
+	}
+	h.Bought.NeedlessSince, h.Bought.Emptying, h.Bought.Stays, h.UpdateTime = v.NeedlessSince, v.Emptying, v.Stays, tx.Now()
+	tx.PutHost(&h)
+}
+
+func giveBack(tx *fsm.Tx, g autoscaling.Group, hosts []*autoscaling.Host) {
+	removeHosts(tx, g, hosts, note.GivesHostsBack(len(hosts)), func(h *autoscaling.Host) note.Note {
+		return note.HostIsNeedless(cmp.Or(h.Bought.NeedlessSince, tx.Now()))
+	})
+}
+
+func removeHosts(tx *fsm.Tx, g autoscaling.Group, hosts []*autoscaling.Host, cause note.Note, why func(*autoscaling.Host) note.Note) {
+	a := lifecycle.OpenHostActivity(tx, &g, -len(hosts), cause)
+	for _, h := range hosts {
+		lifecycle.BeginRemoval(tx, &g, tx.Instance(g.UID, autoscaling.InstanceID(h.ID)), a, why(h))
+	}
+	lifecycle.PutActivity(tx, a)
+	lifecycle.SettleActivity(tx, a.ID)
+}
+
+// waitsForHosts reports whether the group begins no replacement now. One with a surge waits for the host that is on its
+// way, and takes no instance down for room. A host group replaces its next host when the last one is gone.
+func waitsForHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
+	if g.HostGroup != nil {
+		return lifecycle.FreesRoom(r, g)
+	}
+	_, most := g.HealthyPercents()
+	return most > 100 && lifecycle.DescribeHostWait(r, g, now) != ""
+}
