@@ -23,8 +23,8 @@ type Cluster struct {
 	Autopilot *Autopilot `cbor:"21,keyasint,omitempty"`
 	// SSHKey logs in to added hosts. It is nil until it is needed.
 	SSHKey *SSHKey `cbor:"22,keyasint,omitempty" level:"3"`
-	// HostGroups has the latest host group of each provider, which may be deleted.
-	HostGroups map[string]UID `cbor:"23,keyasint,omitempty" level:"3"`
+	// HostGroups has the uid of the latest host group of each provider, which may be deleted.
+	HostGroups map[string]string `cbor:"23,keyasint,omitempty" level:"3"`
 }
 
 // Autopilot has the settings for what the leader decides about nodes by itself.

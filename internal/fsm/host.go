@@ -155,7 +155,7 @@ func (tx *Tx) DeleteHost(provider, id string) { tx.delete(kindHost, key{a: provi
 // HostGroup returns the group whose instances are hosts of the provider, or nil.
 func (r Reader) HostGroup(provider string) *autoscaling.Group {
 	if c := r.Cluster(); c != nil && len(c.HostGroups) > 0 {
-		if g := r.Group(c.HostGroups[provider]); g != nil && g.State != autoscaling.GroupDeleted {
+		if g := r.Group(autoscaling.UID(c.HostGroups[provider])); g != nil && g.State != autoscaling.GroupDeleted {
 			return g
 		}
 	}

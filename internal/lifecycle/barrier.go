@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"cmp"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"

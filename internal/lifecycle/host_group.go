@@ -20,7 +20,7 @@ const HostDrainTimeout = 10 * time.Minute
 func RegisterHostGroup(tx *fsm.Tx, g *autoscaling.Group) {
 	c := *tx.Cluster()
 	c.HostGroups = maps.Collect(maps.All(c.HostGroups))
-	c.HostGroups[g.HostGroup.Provider] = g.UID
+	c.HostGroups[g.HostGroup.Provider] = string(g.UID)
 	tx.PutCluster(&c)
 }
 
