@@ -23,6 +23,9 @@ func NormalizeGroup(g *GroupSpec) {
 	if g.Maintenance == (Maintenance{}) {
 		g.Maintenance = DefaultGroupSpec().Maintenance
 	}
+	if g.HostGroup != nil {
+		g.Maintenance = HostMaintenance()
+	}
 }
 
 // SortProcesses returns the set in the order in which it is stored, without
@@ -58,6 +61,7 @@ func ValidateGroup(g *GroupSpec) error {
 		checkOneOf("deletion_protection", g.DeletionProtection, ProtectionNone, ProtectionForceOnly, ProtectionAll),
 		checkCount("propagated_labels", len(g.PropagatedLabels), 64),
 		checkMaintenance(g.Maintenance),
+		checkHostGroup(g),
 		ValidateExclusive(g),
 		checkPreDeploy(g),
 		checkLifetime(g.MaxInstanceLifetime),

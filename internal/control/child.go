@@ -94,6 +94,10 @@ func (k *childKind[T]) create(tx *fsm.Tx, req CreateChildRequest[T], check check
 	if err != nil {
 		return nil, err
 	}
+	scales := k.quota == autoscaling.QuotaRules || k.quota == autoscaling.QuotaTasks
+	if scales && g.HostGroup != nil {
+		return nil, checkNoHostGroup(g, k.plural, followsNeed)
+	}
 	return k.createIn(tx, g, req.NewMeta, req.Record, check)
 }
 

@@ -22,6 +22,9 @@ func (o Operations) SetDesiredCapacity(tx *fsm.Tx, req SetDesiredCapacityRequest
 	if err != nil {
 		return nil, err
 	}
+	if err := checkNoHostGroup(g, "set-desired", followsNeed); err != nil {
+		return nil, err
+	}
 	if req.Desired < 0 || req.Desired > autoscaling.MaxSize {
 		return nil, autoscaling.FieldErrorf("desired_capacity", "%d is not between 0 and %d", req.Desired, autoscaling.MaxSize)
 	}
@@ -72,6 +75,9 @@ type AdjustGroupRequest struct {
 func (o Operations) AdjustGroup(tx *fsm.Tx, req AdjustGroupRequest) (*autoscaling.Activity, error) {
 	g, err := FindGroup(tx.Reader, req.Name)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkNoHostGroup(g, "adjustments", followsNeed); err != nil {
 		return nil, err
 	}
 	rule := &autoscaling.SimpleRule{

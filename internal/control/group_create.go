@@ -88,7 +88,7 @@ func (o Operations) checkNewGroup(tx *fsm.Tx, g *autoscaling.Group) error {
 	if tx.GroupCount() >= MaxGroups {
 		return autoscaling.Errorf(autoscaling.LimitExceeded, "limit reached: at most %d groups", MaxGroups)
 	}
-	if err := checkQuota(tx.Reader, g.Namespace, autoscaling.QuotaGroups); err != nil {
+	if err := checkQuota(tx.Reader, g.Namespace, autoscaling.QuotaGroups); err != nil && g.HostGroup == nil {
 		return err
 	}
 	if err := o.checkSpec(tx, g, nil); err != nil {
@@ -113,7 +113,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if err := autoscaling.ValidateGroup(&g.GroupSpec); err != nil {
 		return err
 	}
-	if err := checkGroupLevel(tx.Reader, &g.GroupSpec); err != nil {
+	if err := cmp.Or(checkGroupLevel(tx.Reader, &g.GroupSpec), o.checkHostGroup(tx, g, was)); err != nil {
 		return err
 	}
 	old := &autoscaling.GroupSpec{}
@@ -157,7 +157,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if err := cmp.Or(checkBecomesExclusive(tx.Reader, g, old), o.checkGroupJobs(tx, g, old)); err != nil {
 		return err
 	}
-	if err := o.checkParkMode(g, old, v); err != nil {
+	if err := cmp.Or(o.checkParkMode(g, old, v), o.checkHostVersion(tx.Reader, g, v)); err != nil {
 		return err
 	}
 	if was == nil || attachmentsChanged(g, was) {

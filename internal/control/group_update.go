@@ -36,6 +36,9 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 	if err := checkEtag(groupResource(was), req.Etag, &was.Meta); err != nil {
 		return nil, err
 	}
+	if was.HostGroup != nil && req.DesiredNamed && req.Spec.Desired != was.Desired {
+		return nil, checkNoHostGroup(was, "desired_capacity", followsNeed)
+	}
 	g := *was
 	g.Labels, g.ExternalNames, g.DialectFields, g.GroupSpec = req.Labels, req.ExternalNames, req.DialectFields, req.Spec
 	if err := checkMeta(tx.Reader, "group_id", &g.Meta); err != nil {
@@ -53,7 +56,7 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 	}
 	a := newManualRequest(req.Caller, note.GroupUpdated(req.name(), g.ID))
 	a.cooldown = g.DefaultCooldown
-	if _, r := o.applySpec(tx, was, g, req.DesiredNamed, &a); r != nil {
+	if _, r := o.applySpec(tx, was, g, req.DesiredNamed && g.HostGroup == nil, &a); r != nil {
 		return nil, withBoundsField(r.err(tx, was), "desired_capacity")
 	}
 	return tx.Group(g.UID), nil

@@ -56,6 +56,7 @@ func (o Operations) UpdateHost(tx *fsm.Tx, req UpdateHostRequest) (*autoscaling.
 // CordonHost keeps new instances away from a host.
 func (o Operations) CordonHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, error) {
 	return changeHost(tx, req, note.HostCordoned(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
+		takeOverHost(h)
 		h.Cordoned = true
 		return nil
 	})
@@ -64,6 +65,7 @@ func (o Operations) CordonHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, 
 // UncordonHost lets new instances be placed on a host again, and ends its drain.
 func (o Operations) UncordonHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, error) {
 	return changeHost(tx, req, note.HostUncordoned(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
+		takeOverHost(h)
 		if h.Cordoned {
 			h.OpenSince = tx.Now()
 		}
@@ -84,12 +86,16 @@ type DrainHostRequest struct {
 // DrainHost cordons a host. The passes over the groups then replace its instances.
 func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Host, error) {
 	return changeHost(tx, req.HostRequest, note.HostDrained(req.name(), req.Name.ID, req.Reason), func(h *autoscaling.Host) error {
+		takeOverHost(h)
 		drain := autoscaling.HostDrain{
 			StartTime: tx.Now(), Deadline: req.Deadline, Force: req.Force, Reason: req.Reason, Parallel: req.Parallel,
 		}
 		if h.Drain != nil {
 			drain.StartTime, drain.Remove = h.Drain.StartTime, h.Drain.Remove
 			drain.Blocked = h.Drain.Blocked && drain.Deadline == h.Drain.Deadline && !drain.Force
+		}
+		if h.Bought.Leaving && drain.Deadline == 0 {
+			drain.Deadline = h.Drain.Deadline // by which a forced deletion ends
 		}
 		if h.Drain == nil || *h.Drain != drain {
 			h.Drain = &drain
@@ -105,6 +111,7 @@ func (o Operations) CancelHostDrain(tx *fsm.Tx, req HostRequest) (*autoscaling.H
 		if h.Drain == nil {
 			return hostRefusal(autoscaling.WrongState, h, "host %s is not being drained", h.ID)
 		}
+		takeOverHost(h)
 		h.Drain = nil
 		return nil
 	})
@@ -118,6 +125,8 @@ func (o Operations) ForgetHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, 
 	}
 	taken, _ := tx.HostUse("", h.Provider, h.ID)
 	switch {
+	case h.IsBought():
+		return nil, boughtHostRefusal(tx.Reader, h)
 	case !h.Missing:
 		return nil, hostRefusal(autoscaling.WrongState, h, "provider %s still reports host %s", h.Provider, h.ID)
 	case taken.Instances > 0:
@@ -143,6 +152,9 @@ func changeHost(tx *fsm.Tx, req HostRequest, message note.Note, change func(*aut
 	}
 	h := *was
 	if err := change(&h); err != nil {
+		return nil, err
+	}
+	if err := checkBoughtHost(tx.Reader, &h, was); err != nil {
 		return nil, err
 	}
 	if h == *was {

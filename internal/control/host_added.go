@@ -55,6 +55,8 @@ func checkHostReplacement(r fsm.Reader, was *autoscaling.Host, req CreateHostReq
 	isOtherMachine := hasOtherEngine(was, h) && h.Added.SSHAddress != was.Added.SSHAddress
 	changesZone := h.Zone != "" && h.Zone != was.Zone
 	switch {
+	case was.IsBought():
+		return boughtHostRefusal(r, was)
 	case !was.IsAdded() && !was.Missing:
 		return hostRefusal(autoscaling.AlreadyExists, was, "host %s is in the nodes' files: choose another name", h.ID)
 	case !req.Replace:
@@ -122,6 +124,8 @@ func replacedHost(was, given *autoscaling.Host, now autoscaling.Time) autoscalin
 func (o Operations) DeleteHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, error) {
 	h, err := changeHost(tx, req, note.HostRemoving(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
 		switch taken, _ := tx.HostUse("", h.Provider, h.ID); {
+		case h.IsBought():
+			return boughtHostRefusal(tx.Reader, h)
 		case !h.IsAdded():
 			return hostRefusal(autoscaling.WrongState, h, "host %s comes from its provider's settings: drain it, "+
 				"take it out of the nodes' files, and run `asctl host forget %s/%s`", h.ID, h.Provider, h.ID)

@@ -27,6 +27,9 @@ func (o Operations) AttachInstances(tx *fsm.Tx, req AttachInstancesRequest) (*au
 	if err != nil {
 		return nil, err
 	}
+	if err := checkNoHostGroup(g, "attach", ownsMachines); err != nil {
+		return nil, err
+	}
 	if err := checkNumber("machine_ids", "machine", len(req.MachineIDs), MaxBatch); err != nil {
 		return nil, err
 	}

@@ -26,6 +26,9 @@ func (o Operations) DetachInstances(tx *fsm.Tx, req DetachInstancesRequest) (*au
 	if err != nil {
 		return nil, err
 	}
+	if err := checkNoHostGroup(g, "detach", ownsMachines); err != nil {
+		return nil, err
+	}
 	a.cooldown = g.DefaultCooldown
 	counted, to := capacityOf(instances), g.Desired
 	if req.Decrement {

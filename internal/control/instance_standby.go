@@ -25,6 +25,9 @@ func (o Operations) EnterStandby(tx *fsm.Tx, req EnterStandbyRequest) (*autoscal
 	if err != nil {
 		return nil, err
 	}
+	if err := checkNoHostGroup(g, "standby", "use `asctl host cordon` or `asctl host drain`"); err != nil {
+		return nil, err
+	}
 	if err := o.Ownership.CheckSpending(tx, g, "use standby, which max_size does not limit"); err != nil {
 		return nil, err
 	}

@@ -42,6 +42,9 @@ func (o Operations) RunJob(tx *fsm.Tx, req RunJobRequest) (*autoscaling.Instance
 	if err != nil {
 		return nil, err
 	}
+	if err := checkNoHostGroup(g, "jobs", "run them in a group on its hosts"); err != nil {
+		return nil, err
+	}
 	if err := cmp.Or(autoscaling.ValidateJob("", &req.Spec), o.checkJobsAllowed(tx, g)); err != nil {
 		return nil, err
 	}

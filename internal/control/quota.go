@@ -15,7 +15,7 @@ import (
 func QuotaUse(r fsm.Reader, namespace string, quota autoscaling.QuotaName) (use int32, ok bool) {
 	switch quota {
 	case autoscaling.QuotaGroups:
-		return int32(r.GroupList(namespace).Len), true
+		return int32(r.GroupList(namespace).Len - len(r.HostGroups(namespace))), true
 	case autoscaling.QuotaInstances:
 		return r.ExistingInstances(namespace), true
 	case autoscaling.QuotaConfigurations:
@@ -39,7 +39,7 @@ func checkQuota(r fsm.Reader, namespace string, quota autoscaling.QuotaName) err
 // checkQuotaOfGroup refuses one more resource of the group.
 func checkQuotaOfGroup(r fsm.Reader, g *autoscaling.Group, quota autoscaling.QuotaName) error {
 	limit, limited := r.Namespace(g.Namespace).Quota(quota)
-	if !limited {
+	if !limited || g.HostGroup != nil {
 		return nil
 	}
 	use := int32(0)

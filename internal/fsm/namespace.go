@@ -37,10 +37,25 @@ func (r Reader) Namespace(id string) *autoscaling.Namespace {
 func (r Reader) Namespaces() iter.Seq[*autoscaling.Namespace] { return namespaces.all(r.st) }
 
 // ExistingInstances returns how many instances of all groups of a namespace exist: those that are
-// not final, without those on lost hosts.
+// not final, without those on lost hosts and those of host groups.
 func (r Reader) ExistingInstances(namespace string) int32 {
 	n, _ := r.st.existing.get(namespace)
+	for _, g := range r.HostGroups(namespace) {
+		n -= r.Counts(g.UID).Existing
+	}
 	return n
+}
+
+// HostGroups returns the host groups of a namespace, by provider.
+func (r Reader) HostGroups(namespace string) (groups []*autoscaling.Group) {
+	if c := r.Cluster(); c != nil && len(c.HostGroups) > 0 {
+		for _, provider := range slices.Sorted(maps.Keys(c.HostGroups)) {
+			if g := r.HostGroup(provider); g != nil && g.Namespace == namespace {
+				groups = append(groups, g)
+			}
+		}
+	}
+	return groups
 }
 
 // UsesNamespace reports whether a group, configuration, secret or notification target is in the namespace.

@@ -11,7 +11,7 @@ import (
 // RoomInQuota returns how many more instances the quota of the group's namespace allows.
 func RoomInQuota(r fsm.Reader, g *autoscaling.Group) int32 {
 	limit, limited := r.Namespace(g.Namespace).Quota(autoscaling.QuotaInstances)
-	if !limited {
+	if !limited || g.HostGroup != nil {
 		return math.MaxInt32
 	}
 	return max(0, limit-r.ExistingInstances(g.Namespace))

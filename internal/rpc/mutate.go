@@ -98,6 +98,9 @@ func (m *mutation[A]) run(tx *fsm.Tx) (err error) {
 	if m.call.limited {
 		tx.Rights = m.call
 	}
+	if err := m.call.checkHostGroups(tx.Reader, m.resource()); err != nil {
+		return err
+	}
 	answer, err := m.Run(tx)
 	var recorded *Recorded
 	switch {
@@ -120,6 +123,15 @@ func (m *mutation[A]) run(tx *fsm.Tx) (err error) {
 		return m.remember(tx)
 	}
 	return nil
+}
+
+// resource returns the name of what the request changes. Each request of a batch has its own.
+func (m *mutation[A]) resource() string {
+	if r := m.call.route; r != nil && r.items != nil {
+		name, _ := r.itemResource.in(m.Request.ProtoReflect())
+		return name.String()
+	}
+	return m.call.Resource
 }
 
 // unrecorded returns a refusal without the name of its record, which a dry run undid.

@@ -64,6 +64,14 @@ func (c *Call) Edits(g *autoscaling.Group) bool {
 // AdministersAll implements fsm.Rights.
 func (c *Call) AdministersAll() bool { return c.May(pb.Permission_ADMINISTER, "") }
 
+// checkHostGroups refuses callers below admin@* every change of what belongs to a host group.
+func (c *Call) checkHostGroups(r fsm.Reader, resource string) error {
+	if c.AdministersAll() || !control.BelongsToHostGroup(r, resource) {
+		return nil
+	}
+	return control.HostGroupDenial(c.Principal, "change "+resource+", which is part of a host group")
+}
+
 // EditsAll implements fsm.Rights.
 func (c *Call) EditsAll() bool { return c.May(pb.Permission_EDIT, "") }
 
@@ -126,7 +134,7 @@ func (c *Call) CheckExec(r fsm.Reader, i *autoscaling.Instance) error {
 	found, own, foreign := c.configuration(r, string(i.Configuration))
 	switch {
 	case !c.limitedToGroups(), own && !foreign, found != nil && !foreign && c.edits(found.ID):
-		return nil
+		return c.checkHostGroups(r, autoscaling.GroupResource(c.Namespace(), string(i.Group)))
 	}
 	return c.outOfScope("run commands with a configuration that it may not change")
 }

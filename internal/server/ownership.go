@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/ownership"
 	"github.com/asctl/as/internal/providers/compute/docker"
 	"github.com/asctl/as/internal/providers/compute/process"
+	"github.com/asctl/as/internal/providers/compute/sim"
 )
 
 // ownership returns what the settings say about the things that groups share.
@@ -30,6 +31,15 @@ func (p *Providers) ownership() ownership.Policy {
 		}
 	}
 	return policy
+}
+
+// takesBoughtHosts reports whether the compute provider can have a host group.
+func (p *Providers) takesBoughtHosts(provider string) bool {
+	if s, isSim := p.Compute[provider].(*sim.Settings); isSim {
+		return len(s.Hosts) > 0
+	}
+	_, isDocker := p.Compute[provider].(*docker.Settings)
+	return isDocker
 }
 
 // namespaces returns the key namespaces of each pool or list. Every type of provider has these in a map in that field

@@ -146,6 +146,7 @@ func (n *Node) build() error {
 	})
 	n.platform = newPlatform(n.outside, store)
 	operations := control.Operations{Platform: n.platform, CheckKey: n.keys.Check, Ownership: c.Providers.ownership()}
+	operations.TakesHosts = c.Providers.takesBoughtHosts
 	if err := cmp.Or(n.openACMEPools(), n.openTraces()); err != nil {
 		return err
 	}

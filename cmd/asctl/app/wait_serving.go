@@ -114,8 +114,10 @@ func shortage(g *pb.Group) string {
 // isLoop reports whether the condition says that instances fail soon after they enter service.
 func isLoop(c *pb.Condition) bool { return c.Reason == "CRASH_LOOP" || c.Reason == "UNHEALTHY_LOOP" }
 
-// isWait reports whether the condition says that launches wait for a predecessor or a job.
-func isWait(c *pb.Condition) bool { return c.Reason == "EXCLUSIVE" || c.Reason == "PRE_DEPLOY" }
+// isWait reports whether the condition says that launches wait for a predecessor, a job or a host.
+func isWait(c *pb.Condition) bool {
+	return c.Reason == "EXCLUSIVE" || c.Reason == "PRE_DEPLOY" || c.Reason == "HOST_ON_ITS_WAY"
+}
 
 // blockedBy returns why the group launches nothing, and how long that may last before it is a failure.
 func blockedBy(g *pb.Group) (reasons []string, limit time.Duration) {

@@ -24,6 +24,10 @@ func canonicalGroupOptions(m *pb.Group) {
 	if m.Exclusive {
 		m.ReplaceUnknown = new(false)
 	}
+	if m.HostGroup != nil {
+		least, most := autoscaling.HostMaintenance().Percents()
+		m.Maintenance = &pb.Group_Maintenance{MinHealthyPercent: &least, MaxHealthyPercent: &most}
+	}
 	if p := m.WarmPool; p != nil {
 		p.Mode = cmp.Or(p.Mode, pb.WarmPool_PAUSED)
 	}

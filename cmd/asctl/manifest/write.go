@@ -30,6 +30,9 @@ func Write(kind Kind, m proto.Message) ([]byte, error) {
 		metadata.Content = append(metadata.Content, text("labels"), child(node, "labels"))
 	}
 	shortenReferences(spec)
+	if g, ok := spec.(*pb.Group); ok && g.HostGroup != nil {
+		g.DesiredCapacity, g.Maintenance = nil, nil // the service sets them
+	}
 	strip(r)
 	body, err := output.YAMLNode(spec)
 	if err != nil {

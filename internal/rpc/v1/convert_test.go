@@ -61,6 +61,10 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		},
 		WarmPool:    &autoscaling.WarmPoolSpec{Size: 2, Mode: autoscaling.ParkSaved, Reuse: true},
 		ScaleToZero: &autoscaling.ScaleToZero{IdleTime: time.Hour, HoldTimeout: time.Second, QuietPaths: []string{"/up"}},
+		HostGroup: &autoscaling.HostGroup{
+			Provider: "containers", Labels: labels, Reserved: autoscaling.Reserved{CPUMillis: 1, MemoryMiB: 2},
+			Spare: autoscaling.Reserved{CPUMillis: 3, MemoryMiB: 4}, ScaleInAfter: time.Minute, AllowPublicAddress: true,
+		},
 	}
 	wantFull(t, groupSpecMessage(&autoscaling.Meta{Labels: labels, ExternalNames: labels, DialectFields: labels}, &full),
 		"name", "ari", "uid", "create_time", "update_time", "etag", "paused", "hooks", "state", "conditions", "counts", "cooldown_until", "generation",

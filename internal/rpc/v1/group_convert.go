@@ -96,6 +96,7 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		WarmPool:               warmPoolMessage(g.WarmPool),
 		ScaleToZero:            scaleToZeroMessage(g.ScaleToZero),
 		Exclusive:              g.Exclusive,
+		HostGroup:              hostGroupMessage(g.HostGroup),
 	}
 	if g.MaxInstanceLifetime > 0 {
 		m.MaxInstanceLifetime = duration(g.MaxInstanceLifetime)

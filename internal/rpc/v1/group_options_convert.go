@@ -34,3 +34,17 @@ func scaleToZeroMessage(z *autoscaling.ScaleToZero) *pb.ScaleToZero {
 	}
 	return &pb.ScaleToZero{IdleTime: duration(z.IdleTime), HoldTimeout: duration(z.HoldTimeout), QuietPaths: z.QuietPaths}
 }
+
+func hostGroupMessage(g *autoscaling.HostGroup) *pb.HostGroup {
+	if g == nil {
+		return nil
+	}
+	return &pb.HostGroup{
+		Provider: g.Provider, Labels: g.Labels, Reserved: reservedMessage(g.Reserved), Spare: reservedMessage(g.Spare),
+		ScaleInAfter: duration(g.ScaleInAfter), AllowPublicAddress: g.AllowPublicAddress,
+	}
+}
+
+func reservedMessage(r autoscaling.Reserved) *pb.Host_Reserved {
+	return &pb.Host_Reserved{CpuMillis: int32(r.CPUMillis), MemoryMib: int32(r.MemoryMiB)}
+}

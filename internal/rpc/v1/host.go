@@ -164,7 +164,7 @@ func showHostSettings(s *autoscaling.HostSettings, m *pb.Host) {
 	}
 	m.Labels = s.Labels
 	if s.Reserved != (autoscaling.Reserved{}) {
-		m.Reserved = &pb.Host_Reserved{CpuMillis: int32(s.Reserved.CPUMillis), MemoryMib: int32(s.Reserved.MemoryMiB)}
+		m.Reserved = reservedMessage(s.Reserved)
 	}
 	if s.Overcommit != (autoscaling.Overcommit{}) {
 		m.Overcommit = &pb.Host_Overcommit{Cpu: s.Overcommit.CPU, Memory: s.Overcommit.Memory}
