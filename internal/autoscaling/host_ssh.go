@@ -67,6 +67,13 @@ type SSHKey struct {
 // GetSSHKey returns the key or nil, also when there is no record yet.
 func (c *Cluster) GetSSHKey() *SSHKey { return cmp.Or(c, &Cluster{}).SSHKey }
 
+// AuthorizedKeysLine allows only connections to the socket. OpenSSH has no option for that alone: port-forwarding
+// allows them, and permitopen and permitlisten take TCP away again.
+func (c *Cluster) AuthorizedKeysLine() string {
+	return `restrict,port-forwarding,command="/bin/false",permitopen="[` + EngineSocket + `]:*",permitlisten="1" ` +
+		c.SSHKey.Public + " as:" + string(c.ID)
+}
+
 // sharedAddresses is the range of RFC 6598, which Tailscale and similar networks use.
 var sharedAddresses = netip.MustParsePrefix("100.64.0.0/10")
 

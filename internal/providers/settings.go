@@ -1,6 +1,7 @@
 package providers
 
 import (
+	"context"
 	"crypto/ed25519"
 	"time"
 
@@ -33,6 +34,8 @@ type Dependencies struct {
 	// AddedHosts returns the provider's hosts in this node's state, and SSHKey what logs in to them. Nil: there are none.
 	AddedHosts func(provider string) []Host
 	SSHKey     func() (ed25519.PrivateKey, error)
+	// EnsureSSHKey creates the key if there is none, which only the leader can. It returns the line for authorized_keys.
+	EnsureSSHKey func(context.Context) (line string, err error)
 	// ClusterAccess tells how machines reach the nodes, and HasLevel whether the state has a level. Both may be nil.
 	ClusterAccess func() ClusterAccess
 	HasLevel      func(level int32) bool

@@ -25,6 +25,9 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			continue
 		}
 		spec, err := plan.Spec(v.Reader, m.Instance)
+		if err == nil {
+			err = l.addHostUserData(ctx, v.Group(m.Instance.Group), &spec)
+		}
 		if err != nil {
 			l.finish(m, m.LaunchFailure(err))
 			continue

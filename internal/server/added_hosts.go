@@ -10,7 +10,10 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	v1 "github.com/asctl/as/internal/rpc/v1"
 )
 
 func (n *Node) addedHosts(provider string) (hosts []providers.Host) {
@@ -32,6 +35,24 @@ func (n *Node) sshKey() (ed25519.PrivateKey, error) {
 		return nil, fmt.Errorf("the cluster's SSH key cannot be opened: %w", err)
 	}
 	return ed25519.NewKeyFromSeed([]byte(seed)), nil
+}
+
+func (n *Node) ensureSSHKey(ctx context.Context) (line string, _ error) {
+	if c := n.cluster.View().Cluster(); c.SSHKey != nil {
+		return c.AuthorizedKeysLine(), nil
+	}
+	key, err := v1.NewSSHKey(n.cluster.View().Reader, &n.keys.Keyring, n.cluster.MajorityHasKey)
+	if err != nil {
+		return "", fmt.Errorf("the leader cannot seal the SSH key for hosts: %w", err)
+	}
+	err = n.cluster.Do(ctx, func(tx *fsm.Tx) error {
+		_, err := control.Operations{}.SetSSHKey(tx, control.SetSSHKeyRequest{Key: key})
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
+	return n.cluster.View().Cluster().AuthorizedKeysLine(), nil
 }
 
 func (n *Node) hostProviders() (names []string) {

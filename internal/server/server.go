@@ -83,7 +83,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	var err error
 	reports := &peerReports{node: func() *cluster.Node { return n.cluster }, next: make(chan struct{})}
 	dependencies := providers.Dependencies{Logger: log, Metrics: n.registry, OpenSecret: n.keys.Open, SecretsOf: n.secretsOf}
-	dependencies.AddedHosts, dependencies.SSHKey = n.addedHosts, n.sshKey
+	dependencies.AddedHosts, dependencies.SSHKey, dependencies.EnsureSSHKey = n.addedHosts, n.sshKey, n.ensureSSHKey
 	dependencies.ClusterAccess, dependencies.HasLevel = n.clusterAccess, n.hasLevel
 	dependencies.RecordedMachine = n.recordedMachine
 	if n.outside, err = openProviders(config.Providers, n.webhookReach(), reports, dependencies); err != nil {

@@ -12,11 +12,12 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/providers/hostinit"
 )
 
 const (
 	// engineUser is the user as whom the nodes log in. On a node, "as" is asserver's own user.
-	engineUser     = "as-engine"
+	engineUser     = hostinit.User
 	authorizedKeys = "/var/lib/as-engine/.ssh/authorized_keys"
 )
 

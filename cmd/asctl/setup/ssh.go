@@ -16,12 +16,14 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/asctl/as/internal/providers/hostinit"
 )
 
 //go:embed scripts
 var scripts embed.FS
 
-// script is one run of a file in scripts.
+// script is one run of a file in scripts, or of a script of hostinit.
 type script struct {
 	name string
 	// variables are the only way by which text gets into a script.
@@ -162,12 +164,14 @@ func (s script) runIn(c *exec.Cmd) (facts, error) {
 
 // text returns the whole script. The parentheses keep a script that arrives in part from running.
 func (s script) text() []byte {
-	prelude, _ := scripts.ReadFile("scripts/prelude.sh")
-	body, err := scripts.ReadFile("scripts/" + s.name + ".sh")
-	if err != nil {
+	prelude, _ := hostinit.Script("prelude")
+	body, err := hostinit.Script(s.name)
+	if own, _ := scripts.ReadFile("scripts/" + s.name + ".sh"); own != nil {
+		body = string(own)
+	} else if err != nil {
 		panic(err)
 	}
-	text := prelude
+	text := []byte(prelude)
 	for name, value := range s.variables {
 		text = fmt.Appendf(text, "%s='%s'\n", name, strings.ReplaceAll(value, "'", `'\''`))
 	}

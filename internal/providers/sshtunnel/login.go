@@ -24,8 +24,8 @@ func (t *Tunnel) login(ctx context.Context) (*ssh.Client, error) {
 		return nil, err
 	}
 	signer, _ := ssh.NewSignerFromKey(key) // fails only for other types
-	pinned, _, _, _, err := ssh.ParseAuthorizedKey([]byte(t.Host.HostKey))
-	if err != nil {
+	pinned, _, _, _, err := ssh.ParseAuthorizedKey([]byte(t.HostKey()))
+	if err != nil && !t.PinsFirstKey {
 		return nil, fmt.Errorf("read the pinned host key: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
@@ -40,6 +40,9 @@ func (t *Tunnel) login(ctx context.Context) (*ssh.Client, error) {
 	conn, channels, requests, err := ssh.NewClientConn(greeted, t.Host.SSHAddress, &ssh.ClientConfig{
 		User: t.Host.User, Auth: []ssh.AuthMethod{ssh.PublicKeys(signer)}, HostKeyAlgorithms: algorithmsOf(pinned),
 		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
+			if pinned == nil {
+				pinned = key
+			}
 			if !bytes.Equal(key.Marshal(), pinned.Marshal()) {
 				return otherKey(ssh.FingerprintSHA256(key), pinned)
 			}
@@ -48,12 +51,15 @@ func (t *Tunnel) login(ctx context.Context) (*ssh.Client, error) {
 		},
 	})
 	if err == nil {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.firstKey = string(bytes.TrimSpace(ssh.MarshalAuthorizedKey(pinned)))
 		return ssh.NewClient(conn, channels, requests), nil
 	}
 	if refused, ok := errors.AsType[refusedError](err); ok {
 		return nil, refused
 	}
-	if differ, ok := errors.AsType[*ssh.AlgorithmNegotiationError](err); ok && differ.What == "host key" {
+	if differ, ok := errors.AsType[*ssh.AlgorithmNegotiationError](err); ok && differ.What == "host key" && pinned != nil {
 		return nil, otherKey("none of type "+pinned.Type(), pinned)
 	}
 	if isTrusted.Load() && ctx.Err() == nil {
@@ -65,6 +71,9 @@ func (t *Tunnel) login(ctx context.Context) (*ssh.Client, error) {
 
 // algorithmsOf makes a server with several keys show the pinned one.
 func algorithmsOf(key ssh.PublicKey) []string {
+	if key == nil {
+		return nil
+	}
 	if key.Type() == ssh.KeyAlgoRSA {
 		return []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256}
 	}

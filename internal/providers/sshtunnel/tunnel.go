@@ -2,6 +2,7 @@
 package sshtunnel
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -32,11 +33,21 @@ type Tunnel struct {
 	Key  func() (ed25519.PrivateKey, error)
 	// IsWanted is asked while the tunnel is logged in. False closes it.
 	IsWanted func() bool
+	// PinsFirstKey lets the first login set the host key. The caller must find out by other means which machine it is.
+	PinsFirstKey bool
 
 	backoff time.Duration // owned by the current session
 
-	mu   sync.Mutex
-	last *session
+	mu       sync.Mutex
+	last     *session
+	firstKey string
+}
+
+// HostKey returns the pinned key. With PinsFirstKey, it is empty until a login has succeeded.
+func (t *Tunnel) HostKey() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return cmp.Or(t.Host.HostKey, t.firstKey)
 }
 
 // session is one login, from its attempt to the end of the pause that follows it.

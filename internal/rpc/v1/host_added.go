@@ -15,6 +15,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -81,10 +82,6 @@ func (s hostService) DeleteHost(ctx context.Context, req *pb.DeleteHostRequest) 
 	return changeHost(ctx, s.api, req, s.operations.DeleteHost, hostRequest(ctx, req))
 }
 
-// authorizedKeysLine allows only connections to the socket. OpenSSH has no option for that alone: port-forwarding
-// allows them, and permitopen and permitlisten take TCP away again.
-const authorizedKeysLine = `restrict,port-forwarding,command="/bin/false",permitopen="[%s]:*",permitlisten="1" %s as:%s`
-
 // EnsureHostSshKey seals the key before the writer, which never sees it.
 func (s hostService) EnsureHostSshKey(ctx context.Context, req *pb.EnsureHostSshKeyRequest) (*pb.HostSshKey, error) {
 	v, err := s.server.View(ctx, pb.Consistency_LINEARIZABLE)
@@ -97,10 +94,15 @@ func (s hostService) EnsureHostSshKey(ctx context.Context, req *pb.EnsureHostSsh
 	}
 	return change(ctx, s.api, req, s.operations.SetSSHKey, request, answer[*autoscaling.Cluster, *pb.HostSshKey]{
 		of: func(_ *fsm.Tx, c *autoscaling.Cluster) (*pb.HostSshKey, error) {
-			line := fmt.Sprintf(authorizedKeysLine, autoscaling.EngineSocket, c.SSHKey.Public, c.ID)
+			line := c.AuthorizedKeysLine()
 			return &pb.HostSshKey{PublicKey: c.SSHKey.Public, AuthorizedKeysLine: line, Providers: s.takers}, nil
 		},
 	})
+}
+
+// NewSSHKey returns a new key, sealed as by EnsureHostSshKey.
+func NewSSHKey(r fsm.Reader, keys *secret.Keyring, isShared func(keyID string) bool) (autoscaling.SSHKey, error) {
+	return hostService{api: &api{keys: keys, isShared: isShared}}.sealSSHKey(r, autoscaling.SSHKey{})
 }
 
 // sealSSHKey seals the key with the current master key, which completes a rotation. It creates a key if there is none,

@@ -1,0 +1,12 @@
+# Tells the leader how cloud-init has ended. The argument is the command that blocks the metadata service.
+sh -c "$1"
+result=as.proof=$proof
+status=$(cloud-init status --wait --long 2>&1) || [ $? = 2 ] || # 2: it has only warned
+	result="as.failure=$(echo "$status" | sed '1,/^detail:/{/^detail: ./!d}' | head -c 400)"
+# The image may be a snapshot of another host.
+docker ps -aq --filter label=as.instance | xargs -r docker rm -fv
+for label in as.ledger as.host; do docker volume ls -q --filter label=$label | xargs -r docker volume rm; done
+# "docker volume prune" spares a volume that has options.
+docker volume create -o type=tmpfs -o device=tmpfs --label "as.host=$instance" --label "$result" as-join
+echo "$instance" >/var/lib/as-engine/joined
+sync /var/lib/as-engine/joined
