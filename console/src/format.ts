@@ -64,3 +64,5 @@ export function list(parts: (string | false | 0 | undefined)[], separator = ", "
 export function pairs(map: Record<string, string> = {}): string {
   return list(Object.entries(map).map(([key, value]) => `${key}=${value}`));
 }
+
+export const hourly = (price?: number, currency?: string) => price && list([`${price}`, currency, "an hour"], " ");

@@ -9,3 +9,7 @@ test.for<[string, string, Values, string]>([
   const action = groupActions({ name: `namespaces/${namespace}/groups/web` }).find((a) => a.label === label);
   expect(action && commandOf(action, values)).toBe(command);
 });
+
+test("a host group offers no desired capacity", () => {
+  expect(groupActions({ hostGroup: {} }).map((a) => a.label)).toEqual(["Pause", "Start refresh"]);
+});

@@ -73,7 +73,7 @@ export function groupActions(g: Group): Action[] {
           effect: "Running activities finish. Nothing new starts, not even a replacement.",
         }),
     ofGroup(g, "Start refresh", "refresh", "refresh", { title: `Start a refresh of ${id}`, inputs: refresh }),
-  ];
+  ].filter((action) => !g.hostGroup || !action.inputs?.includes(desired));
 }
 
 export function refreshActions(g: Group): Action[] {
@@ -167,7 +167,7 @@ export function hookActions({ name = "", state }: Instance, hook: string): Actio
   }));
 }
 
-export function hostActions({ name = "", drain, state, schedulable }: Host): Action[] {
+export function hostActions({ name = "", drain, state, schedulable, bought }: Host): Action[] {
   const id = name.slice("hosts/".length);
   const action = (label: string, verb: string, command: string, effect: string, inputs?: Input[]): Action => {
     const path = `${name.split("/").map(encodeURIComponent).join("/")}:${verb}`;
@@ -175,7 +175,7 @@ export function hostActions({ name = "", drain, state, schedulable }: Host): Act
       label,
       title: `${label}: ${id}`,
       path,
-      permission: "OPERATE",
+      permission: bought ? "ADMINISTER" : "OPERATE",
       resource: name,
       command: `host ${command} ${id}`,
       effect,

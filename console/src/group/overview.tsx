@@ -1,7 +1,7 @@
 import { Link } from "wouter";
 import { useList, useResource } from "../api/queries";
 import type { Activity, Explanation, Group } from "../api/types";
-import { last, list, version } from "../format";
+import { hourly, last, list, version } from "../format";
 import { Data, Headline, Section, States } from "../parts/basics";
 import { Statements } from "../parts/explanation";
 import { Strip } from "../parts/strip";
@@ -19,7 +19,7 @@ export function Overview({ group }: { group: Group }) {
   const explanation = useResource<Explanation>(`${group.name}:explain`, 5_000);
   const activities = useList<Activity>(`${group.name}/activities`, { pageSize: 10 });
   const { refresh, minSize = 0, maxSize = 0, cost } = group;
-  const price = cost && list([cost.unpricedMachines && "at least", `${cost.hourly}`, cost.currency, "an hour"], " ");
+  const price = cost && list([cost.unpricedMachines && "at least", hourly(cost.hourly, cost.currency)], " ");
   const facts = list([`min ${minSize}`, `max ${maxSize}`, version(group.launchConfiguration), price]);
   const refreshIsNews =
     refresh &&

@@ -1,8 +1,8 @@
 import { hostActions } from "../actions/actions";
 import { Buttons } from "../actions/dialog";
 import { type Page, useList, useResource } from "../api/queries";
-import type { Host } from "../api/types";
-import { capital, count, list, number, pairs, words } from "../format";
+import type { Group, Host } from "../api/types";
+import { capital, count, hourly, last, list, number, pairs, words } from "../format";
 import { Conditions, Data, Facts, Headline, Section, States, Time } from "../parts/basics";
 import { Panel } from "../parts/panel";
 import { type Column, Pager, Table } from "../parts/table";
@@ -33,16 +33,18 @@ function Meter({ used = 0, of = 0, per, unit }: { used?: number; of?: number; pe
 
 const cpu = (h: Host) => <Meter used={h.allocated?.cpuMillis} of={h.allocatable?.cpuMillis} per={1000} unit="cores" />;
 const memory = (h: Host) => <Meter used={h.allocated?.memoryMib} of={h.allocatable?.memoryMib} per={1024} unit="GiB" />;
+const kind = ({ bought: b }: Host) => (b ? list(["bought", hourly(b.hourlyPrice, b.currency)]) : "fixed");
 const instances = (h: Host) =>
   list([String(h.allocated?.instances ?? 0), h.allocatable?.instances && String(h.allocatable.instances)], " of ");
 
 const columns: Column<Host>[] = [
-  { title: "Host", main: true, width: 200, order: "name", cell: idOf },
+  { title: "Host", main: true, width: 270, order: "name", cell: idOf },
   { title: "State", main: true, order: "state", cell: (h) => <States all={statesOf(h)} /> },
+  { title: "Kind", width: 210, cell: kind },
   { title: "Zone", width: 100, order: "zone", cell: (h) => h.zone },
   { title: "Instances", numeric: true, width: 100, order: "allocated.instances", cell: instances },
-  { title: "CPU allocated", numeric: true, width: 260, cell: cpu },
-  { title: "Memory allocated", numeric: true, width: 260, cell: memory },
+  { title: "CPU allocated", numeric: true, width: 230, cell: cpu },
+  { title: "Memory allocated", numeric: true, width: 230, cell: memory },
 ];
 
 function sentence(all = 0, troubled?: Page<Host>): string {
@@ -52,15 +54,23 @@ function sentence(all = 0, troubled?: Page<Host>): string {
   return all === 0 ? "No provider has hosts" : all === 1 ? "The host is ready" : `All ${all} hosts are ready`;
 }
 
+function purchases({ name, counts = {}, maxSize, cost }: Group): string {
+  const coming = (counts.initial ?? 0) + (counts.pending ?? 0);
+  const has = `Group ${last(name)} has ${counts.inService ?? 0} of at most ${count(maxSize ?? 0, "host")}`;
+  return `${list([has, coming && `${coming} on the way`, hourly(cost?.hourly, cost?.currency)])}.`;
+}
+
 export function HostsPage() {
   const params = useParams();
   const hosts = useList<Host>("hosts", { orderBy: params.get("order"), pageToken: params.get("page") }, 5_000);
   const down = useList<Host>("hosts", { filter: "state != READY", pageSize: 10 }, 5_000).data;
+  const buyers = useList<Group>("namespaces/-/groups", { filter: "host_group:*" }, 5_000).data?.rows ?? [];
   const drains = hosts.data?.rows.filter((h) => h.drain && h.allocated?.instances) ?? [];
   const opened = params.get("host");
   return (
     <>
       <Headline title="Hosts">{hosts.data && sentence(hosts.data.total, down)}</Headline>
+      {buyers.length > 0 && <p className="prose">{buyers.map(purchases).join(" ")}</p>}
       {down?.rows.map((h) => (
         <p key={h.name} className="prose">
           {idOf(h)} is {words(h.state)}
@@ -131,6 +141,9 @@ function HostPanel({ id }: { id: string }) {
               of={{
                 State: <States all={statesOf(h)} />,
                 "Silent since": h.unreachableTime && <Time at={h.unreachableTime} />,
+                Kind: kind(h),
+                Cause: h.bought?.cause,
+                "Stays because": h.bought?.stays,
                 Zone: h.zone,
                 Instances: instances(h),
                 CPU: cpu(h),
