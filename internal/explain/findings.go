@@ -68,6 +68,7 @@ func (f *finder) sorted() []Finding {
 func (f *finder) inGroup(g *autoscaling.Group) {
 	f.conditions(g)
 	f.serving(g)
+	f.hostGroup(g)
 	f.outdated(g)
 	f.refresh(g)
 	f.failedJobs(g)

@@ -38,7 +38,7 @@ const (
 func (f *finder) conditions(g *autoscaling.Group) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	for _, c := range g.Conditions {
-		if c.Type == autoscaling.ConditionInstanceOverdue || c.Type == autoscaling.ConditionRestored {
+		if c.Type == autoscaling.ConditionInstanceOverdue || c.Type == autoscaling.ConditionRestored || c.Reason == "HOST_ON_ITS_WAY" {
 			continue
 		}
 		w := f.adviseByCause(g, c)

@@ -122,6 +122,8 @@ func (f *finder) helpfulCommand(g *autoscaling.Group, i *autoscaling.Instance) s
 				return completeCommand(g, i, w)
 			}
 		}
+	case lifecycle.DrainsHost(i):
+		return asctl("default", "host describe", g.HostGroup.Provider+"/"+string(i.ID))
 	case i.State.Launching():
 		return asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(i.ID))
 	case i.Attempts > 0: // the leader does its part

@@ -117,6 +117,8 @@ func (f *finder) hosts() {
 			next := ""
 			if c.Type == autoscaling.HostDegraded && h.IsBroken() {
 				next = brokenHostAdvice
+			} else if c.Type == autoscaling.HostDrainBlocked && h.IsBought() {
+				next = "it is paid for until it is empty: free what stays, or run `asctl host drain " + name + " --force`"
 			}
 			f.add(Finding{
 				Kind: "HOST_" + string(c.Type), Severity: Warning, Resource: autoscaling.HostResource(h.Provider, h.ID),

@@ -18,6 +18,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.desired()
 	t.recentActivities()
 	t.capacity()
+	t.boughtHosts()
 	t.continuousRules(statuses)
 	t.outdated()
 	t.refresh()
@@ -69,7 +70,7 @@ const maxSearched = 1000
 // desired names the activity that set the desired capacity.
 func (t *explainer) desired() {
 	g, n := t.group, 0
-	if g.State == autoscaling.GroupDeleted {
+	if g.State == autoscaling.GroupDeleted || g.HostGroup != nil {
 		return
 	}
 	bounds := fmt.Sprintf("desired capacity is %d (min %d, max %d)", g.Desired, g.Min, g.Max)
@@ -211,6 +212,10 @@ var suspendedEffects = map[autoscaling.Process]string{
 func (t *explainer) restraints() {
 	g := t.group
 	for _, c := range g.Conditions {
+		if c.Reason == "HOST_ON_ITS_WAY" {
+			t.add(Next, c.Message.String(), c.Time)
+			continue
+		}
 		t.add(Problem, withReason(fmt.Sprintf("%s since %s", c.Type, formatTime(c.Time)), c.Message.String()), c.Time)
 		if w := wordsOfCondition(t.Reader, g, c); w.next != "" {
 			t.add(Next, fmt.Sprintf("%s: %s", c.Type, w.next), 0)

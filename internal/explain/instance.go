@@ -15,6 +15,7 @@ func Instance(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) Expla
 	t.history(i)
 	t.leaving(i)
 	t.currentState(i)
+	t.boughtHost(i)
 	t.problems(i)
 	t.next(i)
 	return Explanation{

@@ -30,8 +30,11 @@ func (f *finder) failedJobs(g *autoscaling.Group) {
 	}
 }
 
-// waitsAsPlanned reports whether launches wait for a job or a predecessor that needs nobody's help.
+// waitsAsPlanned reports whether launches wait for a job, a predecessor or a host that needs nobody's help.
 func (f *finder) waitsAsPlanned(g *autoscaling.Group) bool {
+	if g.HostGroup != nil || lifecycle.DescribeHostWait(f.Reader, g, f.now) != "" {
+		return g.LaunchFailures == 0
+	}
 	if !lifecycle.BarrierOf(f.Reader, g).Waits() || lifecycle.DescribeLaunchHold(g) != "" {
 		return false
 	}

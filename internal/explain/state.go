@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ func (t *explainer) currentState(i *autoscaling.Instance) {
 		return
 	}
 	if i.Step != autoscaling.StepNone {
-		s := "its current step is " + i.Step.String() + ": " + stepWork[i.Step]
+		s := "its current step is " + i.Step.String() + ": " + cmp.Or(t.hostStep(i), stepWork[i.Step])
 		if i.StatusReason != "" {
 			s += "; latest status: " + i.StatusReason.String()
 		}
@@ -218,7 +219,7 @@ func (t *explainer) next(i *autoscaling.Instance) {
 			t.add(Next, "the service replaces it as soon as the group's maintenance settings allow", 0)
 		}
 	} else {
-		t.add(Next, fmt.Sprintf("%s (responsible: %s)", strings.TrimPrefix(i.NextStep(), "none: "), row.Owner), 0)
+		t.add(Next, fmt.Sprintf("%s (responsible: %s)", strings.TrimPrefix(cmp.Or(t.hostStep(i), i.NextStep()), "none: "), row.Owner), 0)
 	}
 	if t.now < i.RetryTime {
 		t.add(Next, fmt.Sprintf("%s is attempted again at %s", i.Step, formatTime(i.RetryTime)), i.RetryTime)
@@ -251,7 +252,7 @@ func (t *explainer) requestableExits(row *autoscaling.Row) {
 		}
 		ways = append(ways, fmt.Sprintf("%s (%s)", e.To, strings.Join(when, "; ")))
 	}
-	if len(ways) > 0 {
+	if len(ways) > 0 && t.group.HostGroup == nil {
 		t.add(Next, "on request it can become "+joinWords(ways), 0)
 	}
 }

@@ -41,6 +41,9 @@ func isGoing(g *autoscaling.Group) bool {
 func (t *explainer) size(statuses []autoscaling.RuleStatus) {
 	if !isGoing(t.group) {
 		why := cmp.Or(t.sizeByRule(statuses), t.sizeByActivity())
+		if g := t.group; g.HostGroup != nil {
+			why = fmt.Sprintf("it follows the need for hosts of provider %s (min %d, max %d)", g.HostGroup.Provider, g.Min, g.Max)
+		}
 		t.add(Origin, fmt.Sprintf("the desired size is %d because %s", t.group.Desired, why), 0)
 	}
 }

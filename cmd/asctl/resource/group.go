@@ -123,6 +123,7 @@ func describeGroup(d *output.Description, m proto.Message) {
 		"%d leaving, %d unhealthy, %d outdated, %d in all",
 		c.GetCounted(), c.GetInService(), c.GetInitial(), c.GetPending(), c.GetWaiting(), c.GetStandby(), c.GetTerminating(),
 		c.GetUnhealthy(), c.GetOutdated(), c.GetTotal()))
+	d.Fact("Hosts of", g.HostGroup.GetProvider())
 	d.Fact("Cost", costOfGroup(g))
 	d.Fact("Configuration", configurationOfGroup(g))
 	d.Fact("Launches", VersionName(g.LaunchConfiguration))

@@ -3,6 +3,7 @@ package resource
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +30,7 @@ var Hosts = &Kind{
 		{Flag: "overcommit-memory", Path: "overcommit.memory", Usage: "how much of its memory instances may take in all (default 1)"},
 		labelsField,
 	},
-	Columns: append([]output.Column{
+	Columns: slices.Concat([]output.Column{
 		output.Col("NAME", func(h *pb.Host) string { return ShortName(h.Name) }),
 		output.Col("STATE", hostState),
 		output.Col("ZONE", func(h *pb.Host) string { return h.Zone }),
@@ -42,7 +43,17 @@ var Hosts = &Kind{
 		output.Col("LABELS", func(h *pb.Host) string { return labels(h.Labels) }),
 		output.Col("ADDRESS", (*pb.Host).GetAddress),
 		output.Col("SSH", func(h *pb.Host) string { return h.GetSsh().GetAddress() }),
-	)...),
+	), []output.Column{
+		output.ColIfSet("COST", costOfHost),
+		output.ColIfSet("STAYS", func(h *pb.Host) string { return h.Bought.GetStays() }),
+	}),
+}
+
+func costOfHost(h *pb.Host) string {
+	if h.Bought.GetHourlyPrice() == 0 {
+		return ""
+	}
+	return strings.TrimSpace(fmt.Sprintf("%g %s", h.Bought.HourlyPrice, h.Bought.Currency)) + " an hour"
 }
 
 // hostState returns the state with what callers did to the host, and its conditions: READY,DRAINING.
@@ -78,6 +89,10 @@ func describeHost(d *output.Description, m proto.Message) {
 	d.Fact("Name", h.Name)
 	d.Fact("State", hostState(h))
 	d.Fact("Zone", h.Zone)
+	d.Fact("Bought as", h.Bought.GetInstance())
+	d.Fact("  Cause", h.Bought.GetCause())
+	d.Fact("  Stays", h.Bought.GetStays())
+	d.Fact("  Cost", costOfHost(h))
 	if s := h.Ssh; s != nil {
 		d.Fact("Address", h.Address)
 		d.Fact("SSH", s.User+"@"+s.Address+", host key "+s.HostKey)

@@ -56,7 +56,7 @@ func changeConfiguration[Q any](ctx context.Context, a *api, req rpc.Mutation,
 	r, name := a.node.View().Reader, configurationName(m.GetName())
 	for g := range r.Groups(name.Namespace) { // not in a dry run: the same apply may make the group exclusive
 		if err == nil && g.Configuration.ID == name.ID && !req.GetValidateOnly() {
-			warnOfWriters(ctx, r, g)
+			warnOfVersion(ctx, r, g)
 		}
 	}
 	return m, err

@@ -1,6 +1,7 @@
 package v1
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -135,7 +136,7 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Ho
 		Schedulable: h.IsOpen(), Capacity: resourcesMessage(h.Capacity), Allocatable: resourcesMessage(h.Allocatable()),
 		Allocated:  resourcesMessage(taken),
 		UpdateTime: timestamp(h.UpdateTime), UnreachableTime: timestamp(h.UnreachableSince), Problem: explain.HostProblem(h),
-		Conditions: convertAll(lifecycle.HostConditions(r, h), conditionMessage), Etag: h.Etag(),
+		Conditions: convertAll(lifecycle.HostConditions(r, h), conditionMessage), Etag: h.Etag(), Bought: boughtMessage(r, h),
 	}
 	showHostSettings(h.Settings, m)
 	if a := h.Added; h.IsAdded() {
@@ -156,6 +157,18 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Ho
 		}
 	}
 	return m
+}
+
+func boughtMessage(r fsm.Reader, h *autoscaling.Host) *pb.BoughtHost {
+	g, i := r.Group(h.Bought.Group), r.Instance(h.Bought.Group, autoscaling.InstanceID(h.ID))
+	if i == nil {
+		return nil
+	}
+	catalog, launch := r.Catalog(i.Provider), cmp.Or(r.Activity(i.Activity), &autoscaling.Activity{})
+	return &pb.BoughtHost{
+		Instance: autoscaling.InstanceResource(g.Namespace, g.ID, i.ID), Cause: launch.Cause.String(),
+		Stays: h.Bought.Stays.String(), HourlyPrice: catalog.HourlyPrice(i), Currency: catalog.Currency,
+	}
 }
 
 func showHostSettings(s *autoscaling.HostSettings, m *pb.Host) {

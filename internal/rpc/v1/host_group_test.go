@@ -104,3 +104,11 @@ func TestCallersTakeOverAnEmptyingHostButNoLeavingOne(t *testing.T) {
 		}
 	}
 }
+
+func TestABoughtHostShowsItsInstanceAndCause(t *testing.T) {
+	_, expect, id := startHostGroup(t)
+	expect("GET /v1/hosts/box/"+id, "", "groups/hosts/instances/"+id, `"cause":`)
+	expect("POST ~/groups?groupId=web", `{"maxSize": 2}`, "<200>")
+	expect("GET /v1/namespaces/-/groups?filter=host_group:*", "", "groups/hosts", "!groups/web")
+	expect("PATCH ~/configurations/host", `{"cpuMillis": 0}`, "group hosts: it buys no host")
+}

@@ -30,7 +30,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 			for _, warning := range append(autoscaling.GroupWarnings(&spec), a.uncovered.Problems(spec.Balancers)...) {
 				rpc.Warn(ctx, "group "+groupName(m.GetName()).ID+": "+warning)
 			}
-			warnOfWriters(ctx, a.node.View().Reader, &autoscaling.Group{Meta: meta, GroupSpec: spec})
+			warnOfVersion(ctx, a.node.View().Reader, &autoscaling.Group{Meta: meta, GroupSpec: spec})
 		}
 		a.warnOfSleep(ctx, groupName(m.GetName()))
 	case *pb.Rule:
@@ -91,10 +91,13 @@ func (a *api) warnOfVolumesOnHost(ctx context.Context, h control.HostName) {
 	}
 }
 
-// warnOfWriters warns if the group mounts a writable volume, and is not exclusive.
-func warnOfWriters(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
+// warnOfVersion warns if the group gets no suitable hosts, or mounts a writable volume and is not exclusive.
+func warnOfVersion(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
 	v, _ := lifecycle.NamedVersion(r, g)
 	visible := rpc.CallOf(ctx).Sees(autoscaling.GroupResource(g.Namespace, g.ID))
+	if warning := explain.HostWarning(r, g); warning != "" && visible {
+		rpc.Warn(ctx, "group "+g.ID+": "+warning)
+	}
 	if volumes := v.WritableVolumes(); len(volumes) > 0 && !g.Exclusive && visible {
 		rpc.Warn(ctx, fmt.Sprintf("group %s writes volume %s: without `exclusive: true`, a deploy runs two writers, "+
 			"and a drain leaves the data behind", g.ID, volumes[0]))

@@ -1,0 +1,139 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// Kinds of findings about host groups.
+const (
+	KindHostsAtMax      = "HOST_GROUP_AT_MAX"
+	KindHostsNotJoining = "HOSTS_NOT_JOINING"
+)
+
+// ordinaryJoinTime is enough to boot a machine and install Docker.
+const ordinaryJoinTime = 4 * time.Minute
+
+// hostStepWork replaces stepWork and the next step for the instances of host groups.
+var hostStepWork = map[autoscaling.Step]string{
+	autoscaling.StepCheck: "it joins as a host when cloud-init has succeeded and its engine responds over SSH",
+	autoscaling.StepDrain: "the instances on its host move to other hosts, and then its machine is deleted",
+}
+
+func (t *explainer) hostStep(i *autoscaling.Instance) string {
+	if lifecycle.AwaitsJoin(t.group, i) || lifecycle.DrainsHost(i) {
+		return hostStepWork[i.Step]
+	}
+	return ""
+}
+
+// boughtHosts describes each instance of a host group.
+func (t *explainer) boughtHosts() {
+	if t.group.HostGroup == nil {
+		return
+	}
+	for i := range t.Instances(t.group.UID) {
+		bought := fmt.Sprintf("host %s was ordered at %s", i.ID, formatTime(i.CreateTime))
+		t.add(Origin, withReason(bought, t.causeOf(i.Activity)), i.CreateTime, t.instanceLink(i.ID))
+		t.boughtHost(i)
+	}
+}
+
+// boughtHost says what an instance of a host group costs, and why it stays.
+func (t *explainer) boughtHost(i *autoscaling.Instance) {
+	if t.group.HostGroup == nil || i.State.Final() {
+		return
+	}
+	name := "host " + string(i.ID)
+	if c := t.Catalog(i.Provider); c.HourlyPrice(i) > 0 {
+		name += " (" + strings.TrimSpace(fmt.Sprintf("%g %s", c.HourlyPrice(i), c.Currency)) + " an hour)"
+	}
+	switch h := lifecycle.HostOf(t.Reader, i); {
+	case i.State.Launching():
+		t.add(Next, withReason(name+" is on its way", i.HealthMessage().String()), 0)
+	case h == nil:
+		t.add(Next, name+" is being given back", 0)
+	case h.Drain != nil:
+		t.add(Next, withReason(name+" is being drained", h.Drain.Reason), 0)
+		t.add(Problem, strings.Join(DrainBlockers(t.Reader, h, t.now), " "), 0)
+	default:
+		t.add(Present, withReason(name+" stays", h.Bought.Stays.String()), 0)
+	}
+}
+
+// hostGroup adds the hosts that do not join, and a max_size that leaves other groups short.
+func (f *finder) hostGroup(g *autoscaling.Group) {
+	if g.HostGroup == nil || isGoing(g) {
+		return
+	}
+	name, failure := autoscaling.GroupResource(g.Namespace, g.ID), note.Note("")
+	if g.LaunchFailures > 0 {
+		failure = g.LastLaunchError
+	}
+	for i := range f.Instances(g.UID) {
+		if lifecycle.AwaitsJoin(g, i) && f.now.Sub(i.CreateTime) > ordinaryJoinTime {
+			failure = cmp.Or(i.HealthMessage(), failure)
+		}
+	}
+	if failure != "" {
+		f.add(Finding{
+			Kind: KindHostsNotJoining, Severity: Warning, Resource: name, Group: name,
+			Problem: "new machines of group " + g.ID + " do not become hosts", Cause: failure.String(),
+			Next:    "each is deleted by its launch timeout; the image needs cloud-init, and the nodes must reach its SSH port",
+			Command: asctl(g.Namespace, "activity list", g.ID),
+		})
+	}
+	if lifecycle.StandingCapacity(f.Reader, g.UID) >= g.Max && f.lacksHosts(g.HostGroup.Provider) {
+		f.add(Finding{
+			Kind: KindHostsAtMax, Severity: Warning, Resource: name, Group: name,
+			Problem: "instances fit on no host, and group " + g.ID + " buys none", Cause: note.HostsAtMax(g.Max).String(),
+			Next:    "they wait until capacity is free",
+			Command: asctl(g.Namespace, "group update", g.ID, "--max", strconv.Itoa(int(g.Max)+1)),
+		})
+	}
+}
+
+// lacksHosts reports whether another bought host would help a group of the provider.
+func (f *finder) lacksHosts(provider string) bool {
+	for g := range f.Groups("") {
+		v := lifecycle.ConfigurationOf(f.Reader, g)
+		waits := v != nil && v.Template.Provider == provider && lifecycle.HasCondition(g, autoscaling.ConditionNoCapacity)
+		if waits && whyBuysNoHost(f.Reader, g, v) == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// whyBuysNoHost returns why no host that the provider's host group can buy would take an instance of the version.
+func whyBuysNoHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) note.Note {
+	hosts := *r.HostGroup(v.Template.Provider)
+	hosts.Backoffs = nil
+	if offers := lifecycle.MarketOf(r, &hosts, 0).Offers; len(offers) > 0 {
+		return lifecycle.WorkloadOf(g, v).Obstacle(offers)
+	}
+	return ""
+}
+
+// HostWarning returns what keeps a host group from buying hosts, or another group from getting the right ones.
+func HostWarning(r fsm.Reader, g *autoscaling.Group) string {
+	switch v, _ := lifecycle.NamedVersion(r, g); {
+	case g.HostGroup != nil && lifecycle.MarketOf(r, g, 0).Obstacle == note.HostSizeUnknown():
+		return "it buys no host while " + note.HostSizeUnknown().String() +
+			": check instanceTypes, or state cpuMillis and memoryMib"
+	case v == nil, r.HostGroup(v.Template.Provider) == nil:
+	case whyBuysNoHost(r, g, v) != "":
+		return "the host group buys no host for it: " + whyBuysNoHost(r, g, v).String()
+	case v.Template.CPUMillis == 0, v.Template.MemoryMiB == 0:
+		return "state both cpuMillis and memoryMib in its configuration: hosts are bought and packed by them"
+	}
+	return ""
+}
