@@ -1,6 +1,7 @@
 package hostplan
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -38,10 +39,10 @@ func (p *packing) placeDemand() []Purchase {
 }
 
 func (b *buyer) placeAll(g guest, n int, why func(...any) note.Note) {
-	for n > 0 {
-		b.skipFull(g.Workload)
-		if b.place(g) != nil {
-			n--
+	for from := 0; n > 0; {
+		if to := b.place(g, from); to != nil {
+			to.wanted = cmp.Or(to.wanted, g.describeNeed())
+			from, n = to.position, n-1
 		} else if g.Obstacle(b.Offers) != "" || !b.buy(g.Workload, why(g.Group)) {
 			return
 		}

@@ -71,7 +71,7 @@ type Verdict struct {
 type Input struct {
 	Now       autoscaling.Time
 	Settings  *autoscaling.HostGroup
-	Hosts     []Host
+	Hosts     []Host // in the order of their purchase
 	Workloads []*Workload
 	// Offers are in the order of preference. With Balanced, zones with fewer bought hosts come first.
 	Offers   []Offer
@@ -91,6 +91,7 @@ type Purchase struct {
 type Decision struct {
 	Buy      []Purchase
 	Verdicts map[string]Verdict // by id
+	Next     autoscaling.Time   // when the passing of time alone changes a verdict; 0: never
 }
 
 // Decide places what is pending and expected, buys hosts for the rest, and finds the hosts that are left over. It does
@@ -98,7 +99,8 @@ type Decision struct {
 func Decide(in Input) Decision {
 	p := newPacking(&in)
 	purchases := p.placeDemand()
-	return Decision{Buy: purchases, Verdicts: p.judge()}
+	verdicts := p.judge()
+	return Decision{Buy: purchases, Verdicts: verdicts, Next: p.next}
 }
 
 // Obstacle returns why none of the offers is bought for the workload, or "".

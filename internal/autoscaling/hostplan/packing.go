@@ -2,19 +2,22 @@ package hostplan
 
 import (
 	"cmp"
-	"fmt"
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 )
 
 // bin is a host with what a decision has put there.
 type bin struct {
 	*Host
-	taken  autoscaling.Resources
-	guests []guest
-	leaves bool // it is needless, or being tried for that
+	taken    autoscaling.Resources
+	guests   []guest
+	leaves   bool      // it is needless, or being tried for that
+	wanted   note.Note // why demand needs it
+	position int       // in the packing
 }
 
 // guest is an instance that is on a host only in the decision.
@@ -26,60 +29,70 @@ type guest struct {
 // packing puts each instance into the first bin in which it fits.
 type packing struct {
 	*Input
-	bins []*bin                // in the order in which they fill
-	free autoscaling.Resources // in the bins that are open and stay
-
-	byWorkload map[*Workload]*shelf
-	byNeeds    map[string]*shelf
-}
-
-// shelf has the bins that may have room for workloads with equal needs, so that full ones are not searched again.
-type shelf struct {
-	bins []*bin
-	seen int // of the packing's bins
+	bins  []*bin                // in the order in which they fill
+	free  autoscaling.Resources // in the bins that are open and stay
+	next  autoscaling.Time      // see Decision
+	index index
 }
 
 func newPacking(in *Input) *packing {
-	p := &packing{Input: in, byWorkload: map[*Workload]*shelf{}, byNeeds: map[string]*shelf{}}
-	for n := range in.Hosts {
+	order := make([]int, len(in.Hosts))
+	for n := range order {
+		order[n] = n
+	}
+	slices.SortFunc(order, func(m, n int) int {
+		a, b := &in.Hosts[m], &in.Hosts[n]
+		return cmp.Or(a.rank()-b.rank(), cmp.Compare(b.share(), a.share()), m-n)
+	})
+	p := &packing{Input: in}
+	for _, n := range order {
 		p.add(&in.Hosts[n])
 	}
-	slices.SortFunc(p.bins, func(a, b *bin) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.share(), a.share()),
-			cmp.Compare(b.NeedlessSince, a.NeedlessSince), cmp.Compare(a.ID, b.ID))
-	})
 	return p
 }
 
-func (p *packing) add(h *Host) *bin {
-	b := &bin{Host: h, taken: h.Taken}
-	p.bins, p.free = append(p.bins, b), p.free.Plus(b.free(), 1)
-	return b
+func (p *packing) add(h *Host) {
+	if len(p.bins) == p.index.leaves() {
+		p.index = make(index, 2<<bits.Len(uint(max(len(p.bins), len(p.Hosts)))))
+		for _, b := range p.bins {
+			p.index.set(b.position, b.free())
+		}
+	}
+	b := &bin{Host: h, leaves: true, position: len(p.bins)}
+	p.bins = append(p.bins, b)
+	p.update(b, h.Taken, false)
 }
 
-// rank is higher for hosts that are closer to leaving, so that a decision continues the one before.
+// update is the only way in which the free capacity of a bin changes.
+func (p *packing) update(b *bin, taken autoscaling.Resources, leaves bool) {
+	before := b.free()
+	b.taken, b.leaves = taken, leaves
+	after := b.free()
+	p.free = p.free.Plus(before, -1).Plus(after, 1)
+	p.index.set(b.position, after)
+}
+
+// rank is lower for hosts that fill first. It ignores verdicts, or recording one would change the next decision.
 func (h *Host) rank() int {
 	switch {
-	case h.Keeper != "", h.Busy != "" && h.NeedlessSince == 0:
+	case h.Kind == Fixed:
 		return 0
-	case h.isEmpty() && h.NeedlessSince != 0:
-		return 5
-	case h.isEmpty():
+	case h.Kind == Coming:
 		return 4
-	case h.Emptying:
+	case h.Keeper != "", h.Busy != "":
+		return 1
+	case h.isEmpty():
 		return 3
-	case h.NeedlessSince != 0:
-		return 2
 	}
-	return 1
+	return 2
 }
 
 func (h *Host) isEmpty() bool { return len(h.Tenants) == 0 }
 
 // share is the used part of the scarcer resource.
-func (b *bin) share() float64 {
-	return max(float64(b.taken.CPUMillis)/float64(limit(b.Capacity.CPUMillis)),
-		float64(b.taken.MemoryMiB)/float64(limit(b.Capacity.MemoryMiB)))
+func (h *Host) share() float64 {
+	return max(float64(h.Taken.CPUMillis)/float64(limit(h.Capacity.CPUMillis)),
+		float64(h.Taken.MemoryMiB)/float64(limit(h.Capacity.MemoryMiB)))
 }
 
 func (b *bin) free() autoscaling.Resources {
@@ -95,8 +108,9 @@ func (b *bin) free() autoscaling.Resources {
 // limit turns 0, which is no limit, into a number.
 func limit(capacity int64) int64 { return cmp.Or(capacity, math.MaxInt32) }
 
-func (b *bin) hasRoom(w *Workload) bool {
-	if b.leaves || !b.Capacity.Hold(b.taken.Plus(w.Size, 1)) {
+func (b *bin) accepts(w *Workload) bool {
+	isAllowed := b.Kind == Fixed || !w.FixedOnly
+	if b.leaves || b.Closed || !isAllowed || !w.Suits(b.Shape) || !b.Capacity.Hold(b.taken.Plus(w.Size, 1)) {
 		return false
 	}
 	return !w.OnePerHost || !slices.ContainsFunc(b.occupants(), func(g guest) bool { return g.Group == w.Group })
@@ -110,38 +124,13 @@ func (b *bin) occupants() []guest {
 	return append(all, b.guests...)
 }
 
-func (p *packing) shelfOf(w *Workload) *shelf {
-	s := p.byWorkload[w]
-	if s == nil {
-		needs := fmt.Sprintf("%v %q %q %t", w.Size, w.Zones, w.Selector, w.FixedOnly)
-		if w.OnePerHost {
-			needs += w.Group
-		}
-		s = cmp.Or(p.byNeeds[needs], &shelf{})
-		p.byWorkload[w], p.byNeeds[needs] = s, s
-	}
-	for _, b := range p.bins[s.seen:] {
-		isAllowed := b.Kind == Fixed || !w.FixedOnly
-		if isAllowed && !b.Closed && w.Suits(b.Shape) {
-			s.bins = append(s.bins, b)
-		}
-	}
-	s.seen = len(p.bins)
-	return s
-}
-
-// skipFull drops the full bins at the front of the workload's shelf. What has filled them must not be taken back.
-func (p *packing) skipFull(w *Workload) {
-	for s := p.shelfOf(w); len(s.bins) > 0 && !s.bins[0].hasRoom(w); {
-		s.bins = s.bins[1:]
-	}
-}
-
-// place returns the bin that the guest is now in, or nil if none has room.
-func (p *packing) place(g guest) *bin {
-	for _, b := range p.shelfOf(g.Workload).bins {
-		if b.hasRoom(g.Workload) {
-			b.guests, b.taken, p.free = append(b.guests, g), b.taken.Plus(g.Size, 1), p.free.Plus(g.Size, -1)
+// place returns the bin that the guest is now in, or nil if none from that position on accepts it.
+func (p *packing) place(g guest, from int) *bin {
+	need := spaceOf(g.Size)
+	for n := p.index.find(from, need); n < len(p.bins); n = p.index.find(n+1, need) {
+		if b := p.bins[n]; b.accepts(g.Workload) {
+			b.guests = append(b.guests, g)
+			p.update(b, b.taken.Plus(g.Size, 1), false)
 			return b
 		}
 	}
@@ -151,8 +140,8 @@ func (p *packing) place(g guest) *bin {
 // takeBack undoes the last placement in the bin.
 func (p *packing) takeBack(b *bin) {
 	last := len(b.guests) - 1
-	size := b.guests[last].Size
-	b.guests, b.taken, p.free = b.guests[:last], b.taken.Plus(size, -1), p.free.Plus(size, 1)
+	p.update(b, b.taken.Plus(b.guests[last].Size, -1), false)
+	b.guests = b.guests[:last]
 }
 
 func (p *packing) lacksSpare() bool {

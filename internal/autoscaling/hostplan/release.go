@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 )
 
@@ -18,15 +19,12 @@ const (
 func (p *packing) judge() map[string]Verdict {
 	for _, b := range p.bins {
 		if b.Kind == Coming { // it may never come
-			p.takeOut(b)
+			p.update(b, b.taken, true)
 		}
 	}
 	verdicts, needless := map[string]Verdict{}, []*bin{}
-	for _, b := range slices.Backward(p.bins) {
-		if b.Kind != Bought {
-			continue
-		}
-		why := b.Keeper
+	for _, b := range p.leavingOrder() {
+		why := cmp.Or(b.Keeper, b.wanted)
 		if why == "" {
 			why = p.evacuate(b, len(needless) < p.MayRelease)
 		}
@@ -49,25 +47,31 @@ func (p *packing) judge() map[string]Verdict {
 	return verdicts
 }
 
+// leavingOrder returns the bought hosts: the empty ones, those that have been needless for longest, then the emptiest.
+// A decision thus repeats the moves of the one before.
+func (p *packing) leavingOrder() []*bin {
+	since := func(b *bin) autoscaling.Time {
+		if b.isVacant() {
+			return 0
+		}
+		return cmp.Or(b.NeedlessSince, p.Now+1)
+	}
+	bought := slices.DeleteFunc(slices.Clone(p.bins), func(b *bin) bool { return b.Kind != Bought })
+	slices.SortFunc(bought, func(a, b *bin) int { return cmp.Or(cmp.Compare(since(a), since(b)), b.position-a.position) })
+	return bought
+}
+
 // isVacant reports whether the host has nothing that a drain waits for.
 func (h *Host) isVacant() bool { return h.isEmpty() && h.Taken.Instances == 0 }
-
-func (p *packing) takeOut(b *bin) {
-	p.free = p.free.Plus(b.free(), -1)
-	b.leaves = true
-}
 
 // evacuate moves all on the host to others. If that fails, it changes nothing and returns why.
 func (p *packing) evacuate(b *bin, mayLeave bool) (why note.Note) {
 	moving := b.occupants()
 	slices.SortStableFunc(moving, func(x, y guest) int { return largestFirst(x.Workload, y.Workload) })
-	for _, g := range moving {
-		p.skipFull(g.Workload)
-	}
-	p.takeOut(b)
+	p.update(b, b.taken, true)
 	var used []*bin
 	for _, g := range moving {
-		to := p.place(g)
+		to := p.place(g, 0)
 		if to == nil {
 			break
 		}
@@ -76,7 +80,6 @@ func (p *packing) evacuate(b *bin, mayLeave bool) (why note.Note) {
 	switch left := moving[len(used):]; {
 	case len(left) > 0:
 		why = left[0].describeNeed()
-		defer p.dropFull(left[0].Workload) // or each further host would search them all
 	case p.lacksSpare() && !b.Closed:
 		why = note.HostKeptSpare()
 	case !mayLeave:
@@ -87,14 +90,8 @@ func (p *packing) evacuate(b *bin, mayLeave bool) (why note.Note) {
 	for _, to := range used {
 		p.takeBack(to)
 	}
-	b.leaves = false
-	p.free = p.free.Plus(b.free(), 1)
+	p.update(b, b.taken, false)
 	return why
-}
-
-func (p *packing) dropFull(w *Workload) {
-	s := p.shelfOf(w)
-	s.bins = slices.DeleteFunc(s.bins, func(b *bin) bool { return !b.hasRoom(w) })
 }
 
 func (g guest) describeNeed() note.Note {
@@ -107,14 +104,17 @@ func (g guest) describeNeed() note.Note {
 // schedule returns the verdict on a needless host. emptying is the one host that is being drained, if any.
 func (p *packing) schedule(h *Host, emptying string) Verdict {
 	v := Verdict{NeedlessSince: cmp.Or(h.NeedlessSince, p.Now)}
-	due, paid := v.NeedlessSince.Add(p.Settings.ScaleInAfter), h.PaidUntil.Sub(p.Now)
+	due, periodEnds := v.NeedlessSince.Add(p.Settings.ScaleInAfter), h.PaidUntil.Add(-drainLead)
+	if h.isVacant() {
+		periodEnds = h.PaidUntil.Add(-releaseLead)
+	}
 	switch {
 	case h.ID == emptying:
 		v.Emptying, v.Stays = true, note.HostEmpties()
 	case p.Now < due:
-		v.Stays = note.HostNotDueYet(due)
-	case paid > drainLead, paid > releaseLead && h.isVacant():
-		v.Stays = note.HostIsPaid(h.PaidUntil)
+		v.Stays, p.next = note.HostNotDueYet(due), autoscaling.Earliest(p.next, due)
+	case p.Now < periodEnds:
+		v.Stays, p.next = note.HostIsPaid(h.PaidUntil), autoscaling.Earliest(p.next, periodEnds)
 	case h.Busy != "":
 		v.Stays = h.Busy
 	case h.isVacant():
