@@ -58,6 +58,9 @@ func (s *Rules) Next() autoscaling.Time {
 // Statuses returns a new slice with the latest evaluation of each rule, by id.
 func (s *Rules) Statuses() []autoscaling.RuleStatus { return s.scaler.Statuses() }
 
+// Expected returns the capacity that the rules may ask for within the lead time; 0: unknown.
+func (s *Rules) Expected(lead time.Duration) int32 { return s.scaler.Expected(lead) }
+
 // Evaluate evaluates the rules that are due. If none is, it only raises desired to what load rules recommend now.
 func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, in RuleInputs) (outcome RuleOutcome) {
 	if s.setRules(r, g, now); len(s.rules) == 0 {

@@ -212,6 +212,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		HoldReplacements: t.grace(), Load: t.Operations.Platform.Load, Traffic: t.cohorts.compare,
 		Totals:    t.cohorts.totals,
 		ParkModes: t.Operations.Platform.ParkModes,
+		Forecast:  t.rules.forecast,
 	})
 	if p.Held {
 		p.Wake = autoscaling.Earliest(p.Wake, now.Add(t.Limits.TakeoverGrace-time.Since(t.began)))

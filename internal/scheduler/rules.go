@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -42,6 +43,9 @@ type ruleGroup struct {
 	uid   autoscaling.UID
 	noted []*autoscaling.Rule // guarded by rules.mu; empty once the group is no longer watched
 	wake  autoscaling.Time    // owned by run; 0: none
+
+	lead     atomic.Int64 // how far a host group looks ahead; 0: none has asked
+	expected atomic.Int32 // the capacity by then, as of the last evaluation
 
 	mu   sync.Mutex
 	plan *plan.Rules // nil before the first evaluation
@@ -196,6 +200,7 @@ func (r *rules) evaluate(g *ruleGroup, in plan.RuleInputs) (outcome plan.RuleOut
 		if err != nil {
 			r.t.complain("rules not evaluated", err)
 			g.plan, next = nil, now.Add(quarantine)
+			g.expected.Store(0)
 		}
 	}()
 	defer recovered(&err)
@@ -207,7 +212,20 @@ func (r *rules) evaluate(g *ruleGroup, in plan.RuleInputs) (outcome plan.RuleOut
 		g.plan = plan.NewRules(r.t.samplesSince(group))
 	}
 	outcome = g.plan.Evaluate(view.Reader, group, now, in)
+	g.expected.Store(g.plan.Expected(time.Duration(g.lead.Load())))
 	return outcome, g.plan.Next()
+}
+
+// forecast is the term's upkeep.Forecast. It waits for no evaluation, so a new lead time counts from the next one.
+func (r *rules) forecast(uid autoscaling.UID, lead time.Duration) int32 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	g := r.groups[uid]
+	if g == nil {
+		return 0
+	}
+	g.lead.Store(int64(lead))
+	return g.expected.Load()
 }
 
 // writeSlots writes the slots that have ended until ctx ends.

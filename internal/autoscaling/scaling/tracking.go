@@ -48,6 +48,7 @@ type tracking struct {
 
 	brake      brake   // of the last evaluation, as the next fields
 	needs      int32   // out without the brake
+	shortfall  float64 // of the forecast
 	margin     float64 // the load that scale-in keeps room for
 	withMargin int32
 	forDip     int32 // what the rule keeps in a dip
@@ -88,7 +89,7 @@ func (r *ruleState) stepTracking(at autoscaling.Time, period time.Duration, f *F
 	}
 	t.brake, r.out = r.limitGrowth(period, f)
 
-	t.margin = max(shortfall, marginShare*need) + marginCapacity*rule.Target
+	t.shortfall, t.margin = shortfall, max(shortfall, marginShare*need)+marginCapacity*rule.Target
 	t.withMargin, t.forDip = r.withSpare((need+t.margin)/rule.Target), 0
 	if at < t.dip.until && rule.ScaleInWindow >= autoscaling.DefaultScaleInWindow {
 		t.forDip = r.withSpare((t.dip.from + rule.Headroom*shortfall + t.margin) / rule.Target)
