@@ -14,11 +14,17 @@ type Candidate struct {
 	Rules  []*autoscaling.Rule
 	Alarms []*autoscaling.AlarmTask
 	Tasks  []*autoscaling.ScheduledTask
+	// Hosts is the host group under the group, or nil. Template then says what an instance needs of a host.
+	Hosts    *autoscaling.GroupSpec
+	Template autoscaling.Template
 }
 
 // workload checks the candidate, and returns the trace in the steps that it needs.
 func (c Candidate) workload(t Trace, o Options) (*Workload, error) {
 	if err := c.validate(); err != nil {
+		return nil, err
+	}
+	if err := c.validateHosts(o.Hosts); err != nil {
 		return nil, err
 	}
 	return NewWorkload(t, o, c.step())

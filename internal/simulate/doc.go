@@ -10,6 +10,7 @@
 //  4. The scheduled tasks that are due run.
 //  5. The continuous rules decide.
 //  6. The alarms execute their rules, those that scale in last.
+//  7. With a host group, instances leave and get their hosts, and the host group decides.
 //
 // Each decision sees the desired capacity that the one before has left. An instance that is ordered at the end of step k
 // is billed from step k+1, and serves one launch time later. Scale-in acts from step k+1, on the newest instances first.

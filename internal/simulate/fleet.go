@@ -18,6 +18,10 @@ type Fleet struct {
 	// batches has the instances that were launched and are still there, the oldest first. Those of the start are in none.
 	batches []batch
 	served  int // how many of the batches serve
+
+	needsHosts       bool
+	waiting          int32         // pending instances that have no host yet
+	cooldown, warmup time.Duration // of the latest scale-out
 }
 
 // batch is the instances of one scale-out.
@@ -33,9 +37,10 @@ func (f *Fleet) Pending() int32 { return f.Desired - f.Serving }
 func (f *Fleet) Resize(to int32, cooldown, warmup time.Duration) {
 	switch {
 	case to > f.Desired:
-		serves := f.Now.Add(f.launchTime)
-		f.batches = append(f.batches, batch{to - f.Desired, serves, serves.Add(warmup), serves.Add(cooldown)})
-		f.launched += int(to - f.Desired)
+		f.waiting, f.cooldown, f.warmup = f.waiting+to-f.Desired, cooldown, warmup
+		if !f.needsHosts {
+			f.launch(f.waiting)
+		}
 	case to < f.Desired:
 		f.removeNewest(f.Desired - to)
 		f.Serving = min(f.Serving, to)
@@ -44,7 +49,16 @@ func (f *Fleet) Resize(to int32, cooldown, warmup time.Duration) {
 	f.Desired = to
 }
 
+// launch starts some of the waiting instances.
+func (f *Fleet) launch(count int32) {
+	if serves := f.Now.Add(f.launchTime); count > 0 {
+		f.batches = append(f.batches, batch{count, serves, serves.Add(f.warmup), serves.Add(f.cooldown)})
+		f.waiting, f.launched = f.waiting-count, f.launched+int(count)
+	}
+}
+
 func (f *Fleet) removeNewest(count int32) {
+	f.waiting, count = max(0, f.waiting-count), count-f.waiting
 	for count > 0 && len(f.batches) > 0 {
 		newest := &f.batches[len(f.batches)-1]
 		removed := min(count, newest.size)

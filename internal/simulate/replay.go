@@ -14,6 +14,10 @@ type Policy interface {
 
 // Replay runs the policy on a fleet that starts with size serving instances, and scores it.
 func (w *Workload) Replay(size int32, p Policy) Result {
+	return w.replay(&Fleet{Desired: size, Serving: size}, p)
+}
+
+func (w *Workload) replay(f *Fleet, p Policy) Result {
 	var r Result
 	if w.options.Series {
 		r.Series = &Series{
@@ -23,11 +27,11 @@ func (w *Workload) Replay(size int32, p Policy) Result {
 	}
 	var billed, overloaded int64 // in steps
 	var total, unserved float64
-	f := &Fleet{Now: w.Start, Desired: size, Serving: size, launchTime: time.Duration(w.LaunchSteps) * w.Step}
+	f.Now, f.launchTime = w.Start, time.Duration(w.LaunchSteps)*w.Step
 	step := w.Start.Add(w.Step) - w.Start
 	for k, load := range w.Load {
 		f.finishLaunches()
-		desired, serving := f.Desired, f.Serving
+		desired, serving := f.Desired-f.waiting, f.Serving
 		if k == w.SkipSteps {
 			f.launched = 0
 		}

@@ -22,6 +22,7 @@ type Options struct {
 	LaunchTime time.Duration // from the order of an instance until it serves; rounded up to whole steps
 	Skip       time.Duration // a lead-in that is not scored
 	Series     bool          // keep the values of each step
+	Hosts      HostOptions   // for a candidate with a host group
 }
 
 // Result has the scores of a run. They leave out the lead-in.
@@ -35,7 +36,8 @@ type Result struct {
 	// Target and Headroom are the settings that Sweep varies. Target is the per_instance of a load rule, and nil without
 	// an active rule that has a metric. Headroom is nil unless that rule is predictive.
 	Target, Headroom *float64
-	Series           *Series // nil unless Options ask for it
+	Series           *Series     // nil unless Options ask for it
+	Hosts            *HostResult // nil without a host group
 }
 
 // Series has the values of each step, those of the lead-in included. Step k begins at Start + k × Step.
@@ -65,7 +67,12 @@ func (w *Workload) run(c Candidate) Result {
 	if slices.ContainsFunc(c.Rules, func(r *autoscaling.Rule) bool { return r.IsActive() && r.TargetTracking != nil }) {
 		size = max(size, 1) // such a rule keeps the last instance, without which it has no metric
 	}
-	r := w.Replay(max(c.Group.Min, min(size, c.Group.Max)), newGroup(w, c))
+	var r Result
+	if size = max(c.Group.Min, min(size, c.Group.Max)); c.Hosts != nil {
+		r = w.runHosted(c, size)
+	} else {
+		r = w.Replay(size, newGroup(w, c))
+	}
 	r.Name = c.Name
 	if n := c.sweptRule(); n >= 0 {
 		r.Target, r.Headroom = settingsOf(c.Rules[n])

@@ -13,6 +13,7 @@ const DefaultStep = autoscaling.DefaultRulePeriod
 
 const (
 	maxSteps      = 10_000_000 // bounds time and memory
+	maxHostPrice  = 1e9
 	maxNoise      = 100
 	maxLaunchTime = 24 * time.Hour
 	// maxLoad, in instances, keeps all sums finite.

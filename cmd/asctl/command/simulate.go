@@ -24,6 +24,7 @@ func simulateVerb() verb {
 		examples: []string{
 			"simulate -f web.yaml -f other.yaml --trace load.csv --peak 50 --launch-time 3m --out report.html",
 			"simulate -f web.yaml --group web --since 7d --capacity 100 --sweep 0.1%",
+			"simulate -f web-and-hosts.yaml --trace load.csv --peak 50 --host-size 4cpu,8GiB --host-price 0.02",
 			"simulate -f web.yaml --prometheus http://127.0.0.1:9090 --query 'sum(rate(requests_total[1m]))' --since 7d --capacity 200",
 		},
 		setup: s.addFlags,
@@ -46,6 +47,10 @@ func (s *simulation) run(ctx context.Context, c *call) error {
 	}
 	if s.sweep.given && !slices.ContainsFunc(candidates, simulate.Candidate.CanSweep) {
 		return app.Usagef("--sweep needs a candidate with an active targetTracking or load rule")
+	}
+	hasHosts := slices.ContainsFunc(candidates, func(c simulate.Candidate) bool { return c.Hosts != nil })
+	if s.model.Hosts != defaultHosts && !hasHosts {
+		return app.Usagef("the --host flags need a candidate with a host group: a second Group, with hostGroup")
 	}
 	load, err := s.readLoad(ctx, c)
 	if err != nil {

@@ -19,12 +19,16 @@ import (
 // ignores the kinds that do not scale.
 func loadCandidate(c *call, file string) (simulate.Candidate, error) {
 	candidate := simulate.Candidate{Name: cmp.Or(strings.TrimPrefix(file, "-"), "stdin")}
-	documents, err := loadManifests(c, []string{file})
+	all, err := loadManifests(c, []string{file})
 	if err != nil {
 		return candidate, err
 	}
+	documents := slices.DeleteFunc(slices.Clone(all), isHostGroup)
+	hasHosts := len(documents) < len(all)
 	first := slices.IndexFunc(documents, func(d *manifest.Document) bool { return d.Kind.Name == resource.Groups.Manifest })
-	if first < 0 {
+	if first < 0 && hasHosts {
+		return candidate, fmt.Errorf("%s has only a host group: give it and its group in one -f", candidate.Name)
+	} else if first < 0 {
 		return candidate, fmt.Errorf("%s has no Group: each -f is a candidate, and needs a group with its rules", candidate.Name)
 	}
 	group := documents[first]
@@ -44,8 +48,12 @@ func loadCandidate(c *call, file string) (simulate.Candidate, error) {
 			return candidate, fmt.Errorf("%s: %s: %w", d.Position(field), d, err)
 		}
 	}
-	for _, d := range documents {
-		warnOfUnmodelled(c, d)
+	for _, d := range all {
+		if warnOfUnmodelled(c, d, hasHosts); isHostGroup(d) {
+			if err := addHostGroup(&candidate, d, group.Namespace, all); err != nil {
+				return candidate, fmt.Errorf("%s: %s: %w", d.Position(""), d, err)
+			}
+		}
 	}
 	return candidate, nil
 }

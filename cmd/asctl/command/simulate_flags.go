@@ -64,6 +64,7 @@ func (s *simulation) addFlags(c *call) {
 	f.Var(&s.sweep, "sweep", "find the cheapest headroom, or else target, that leaves at most this unserved, such as 0.1%")
 	f.Var(&s.maxUnserved, "max-unserved", "exit with 1 if a candidate leaves more than this unserved, such as 0.1%")
 	f.StringVar(&s.out, "out", "", "write a report to `file`: "+strings.Join(report.Extensions, ", "))
+	s.addHostFlags(c)
 	_ = c.command.MarkFlagFilename("trace", "csv", "tsv", "txt")
 }
 

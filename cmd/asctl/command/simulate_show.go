@@ -112,7 +112,7 @@ func resultRows(results []simulate.Result) [][]string {
 			strconv.Itoa(r.Launches), strconv.Itoa(int(r.MaxSize)), setting(r.Target), setting(r.Headroom),
 		})
 	}
-	return rows
+	return withHostColumns(rows, results)
 }
 
 // resultDocument returns the results with all their digits.
@@ -125,11 +125,18 @@ func resultDocument(results []simulate.Result) (*structpb.Struct, error) {
 	}
 	var candidates []any
 	for _, r := range results {
-		candidates = append(candidates, map[string]any{
+		fields := map[string]any{
 			"name":          strings.ToValidUTF8(r.Name, "\ufffd"),
 			"instanceHours": r.InstanceHours, "unservedPercent": r.UnservedPercent, "overloadedMinutes": r.OverloadedMinutes,
 			"launches": r.Launches, "maxSize": r.MaxSize, "target": setting(r.Target), "headroom": setting(r.Headroom),
-		})
+		}
+		if h := r.Hosts; h != nil {
+			fields["hosts"] = map[string]any{
+				"hostHours": h.HostHours, "waitingMinutes": h.WaitingMinutes, "bill": h.Bill,
+				"fixedHosts": h.FixedHosts, "fixedBill": h.FixedBill,
+			}
+		}
+		candidates = append(candidates, fields)
 	}
 	return structpb.NewStruct(map[string]any{"candidates": candidates})
 }

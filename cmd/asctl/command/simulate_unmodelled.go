@@ -14,7 +14,7 @@ import (
 // warning, and so does a new one until it is listed here.
 var modelled = map[protoreflect.Name]string{
 	"Group": `minSize maxSize desiredCapacity defaultCooldown cooldownScope defaultWarmup suspendedProcesses
-		configuration balancers accessLists deletionProtection propagatedLabels`,
+		configuration balancers accessLists deletionProtection propagatedLabels hostGroup`,
 	"Balancer":           "provider pool port hostnames healthPath",
 	"Rule":               "enabled spare maxScaleIn whenBlind mode simple step targetTracking load window",
 	"MaxScaleIn":         "count percent window",
@@ -30,9 +30,11 @@ var modelled = map[protoreflect.Name]string{
 }
 
 // warnOfUnmodelled names the settings of a document that the result does not reflect.
-func warnOfUnmodelled(c *call, d *manifest.Document) {
+func warnOfUnmodelled(c *call, d *manifest.Document, hasHosts bool) {
 	settings := unmodelledFields(d.Spec.ProtoReflect(), "")
 	switch m := d.Spec.(type) {
+	case *pb.Group:
+		settings = slices.DeleteFunc(settings, func(name string) bool { return hasHosts && name == "antiAffinity" })
 	case *pb.LifecycleHook:
 		settings = append(settings, "hooks")
 	case *pb.Configuration:
