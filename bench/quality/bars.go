@@ -20,9 +20,10 @@ var referenceHours = map[string]float64{
 
 // bars returns the bars that the measurements decide.
 func (m *measurements) bars() []bar {
-	var bars []bar
+	bars := m.hostBars()
 	if !m.quick {
-		bars = m.ratioBars()
+		bars = append(bars, bar{"hosts: deciding for 10,000 / 1,000", float64(m.decisions[1]) / float64(m.decisions[0]), 15})
+		bars = append(bars, m.ratioBars()...)
 	}
 	misses := 0.0
 	for _, o := range m.outcomes {

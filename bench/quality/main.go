@@ -94,13 +94,15 @@ func readTrace(path string) (simulate.Trace, error) {
 
 // measurements are all results, in an order that does not depend on the number of cores.
 type measurements struct {
-	quick    bool
-	traces   []namedTrace
-	outcomes []outcome
-	sizes    []sizeOutcome
-	singles  [][]simulate.Result // of each trace: simple, HPA, the rule
-	step     []simulate.Result   // the rule's is last
-	events   []event
+	quick     bool
+	traces    []namedTrace
+	outcomes  []outcome
+	sizes     []sizeOutcome
+	singles   [][]simulate.Result // of each trace: simple, HPA, the rule
+	step      []simulate.Result   // the rule's is last
+	events    []event
+	hosts     []hostOutcome    // of each trace
+	decisions [2]time.Duration // of a host group, for 1,000 and 10,000 containers
 }
 
 func measure(traces []namedTrace, quick bool) (*measurements, error) {
@@ -119,7 +121,12 @@ func measure(traces []namedTrace, quick bool) (*measurements, error) {
 			return err
 		})
 	}
+	m.hosts = make([]hostOutcome, len(traces))
 	for n, t := range traces {
+		workers.Go(func() (err error) {
+			m.hosts[n], err = measureHosts(t.Trace)
+			return err
+		})
 		workers.Go(func() (err error) {
 			m.singles[n], err = singleRuns(t.Trace, modelOptions(usualLaunchTime), 90, "simple", "HPA")
 			return err
@@ -140,6 +147,9 @@ func measure(traces []namedTrace, quick bool) (*measurements, error) {
 	})
 	workers.Go(m.measureEvents)
 	err := workers.Wait()
+	if !quick {
+		m.decisions = [2]time.Duration{timeDecision(1000), timeDecision(10_000)}
+	}
 	m.outcomes = slices.Concat(outcomes...)
 	return m, err
 }

@@ -15,9 +15,11 @@ func (m *measurements) print(out io.Writer) error {
 	if !m.quick {
 		m.printSizes(w)
 		m.printRatios(w)
+		fmt.Fprintln(w, "\nA decision of a host group for 1,000 and 10,000 containers:", m.decisions)
 	}
 	m.printHours(w)
 	m.printSingleRuns(w)
+	m.printHosts(w)
 	fmt.Fprintln(w, "\nThe worst case of each event\twithout it\twith it")
 	for _, e := range m.events {
 		fmt.Fprintf(w, "%s\t%.4g\t%.4g\n", e.name, e.without, e.measured)
