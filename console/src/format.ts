@@ -65,4 +65,5 @@ export function pairs(map: Record<string, string> = {}): string {
   return list(Object.entries(map).map(([key, value]) => `${key}=${value}`));
 }
 
-export const hourly = (price?: number, currency?: string) => price && list([`${price}`, currency, "an hour"], " ");
+export const hourly = (price?: number | string, currency?: string) =>
+  price && list([`${price}`, currency, "an hour"], " ");
