@@ -56,7 +56,7 @@ func AdoptionOutcome(hold *autoscaling.Hold, c *upkeep.Comparison) string {
 	case len(c.Unknown) == 0:
 	case c.Group == nil:
 		parts = append(parts, "unknown machines are left alone, in no pool or access list")
-	case hold.TakeOver:
+	case hold.TakeOver, c.Group.HostGroup != nil:
 		parts = append(parts, "unknown machines become instances, up to max_size")
 	case c.Group.Exclusive:
 		parts = append(parts, "the group is exclusive, and starts nothing until you stop the unknown machines")

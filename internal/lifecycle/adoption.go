@@ -10,12 +10,12 @@ import (
 // ListedMachine is a machine with the cluster's tag, as its provider lists it while the state is held.
 type ListedMachine struct {
 	MachineStatus
-	Provider      string
-	Group         string // full name; "" if the provider does not tell, or the machine was attached
-	Incarnation   autoscaling.UID
-	Ended, Parked bool
-	Published     *autoscaling.Published
-	Check         autoscaling.MachineCheck
+	Provider, Type string
+	Group          string // full name; "" if the provider does not tell, or the machine was attached
+	Incarnation    autoscaling.UID
+	Ended, Parked  bool
+	Published      *autoscaling.Published
+	Check          autoscaling.MachineCheck
 }
 
 // RemoveGone begins the removal of instances whose machines have ended. Unlike a replacement, it launches nothing.
@@ -72,6 +72,9 @@ func RecordInService(tx *fsm.Tx, group autoscaling.UID, machines []ListedMachine
 	l := launcher{tx: tx, group: &g, activity: a, version: v}
 	for _, m := range taken {
 		i := l.instanceOf(m)
+		if i.Joined = g.HostGroup != nil; i.Joined && m.Type != "" {
+			i.InstanceSpec = l.spec(i.Zone, autoscaling.InstanceType{Type: m.Type, Weight: 1})
+		}
 		i.Protected, i.MachineRunning, i.Served = g.NewInstancesProtected, true, true
 		EnterStateUncounted(tx, &g, i, autoscaling.InService, note.MachineNewer())
 		a.Launches++

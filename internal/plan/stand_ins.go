@@ -69,6 +69,6 @@ func ListedMachine(provider string, m providers.Machine) lifecycle.ListedMachine
 	return lifecycle.ListedMachine{
 		MachineStatus: Inspected(provider, m.ID, m, nil), Provider: provider, Group: m.Group, Incarnation: autoscaling.UID(m.Incarnation),
 		Ended: m.State == providers.MachineStopped, Parked: m.State == providers.MachineParked,
-		Published: publishedOf(&m), Check: machineChecks[m.Check],
+		Published: publishedOf(&m), Check: machineChecks[m.Check], Type: m.Type,
 	}
 }

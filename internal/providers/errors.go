@@ -75,3 +75,6 @@ var ErrFrozen = errors.New("it seems frozen; resume or kill it")
 
 // ErrHostBroken is the cause of a HostKeeper's error if the host can create no machine at all, as with a full disk.
 var ErrHostBroken = errors.New("the host cannot create machines")
+
+// ErrBootFailed says that a machine will never join.
+var ErrBootFailed = errors.New("cloud-init has failed")

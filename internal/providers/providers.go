@@ -209,6 +209,15 @@ type HostProber interface {
 	ProbeHost(ctx context.Context, h Host, dryRun bool) (Listing, error)
 }
 
+// HostJoiner is implemented by compute providers whose hosts can be the machines of a host group.
+type HostJoiner interface {
+	// HostUserData returns the configuration's own user data together with what makes the machine a host.
+	HostUserData(ctx context.Context, instance, own string) (string, error)
+	// JoinHost completes h.Added, which has the address, and lists the host. It fails, and changes nothing there,
+	// unless the machine proves to be that of the instance h.ID.
+	JoinHost(ctx context.Context, h *Host, cluster string) (Listing, error)
+}
+
 // HostFencer is implemented by compute providers that can make sure that nothing runs on a host, for example by switching
 // its power off. The service fences hosts that are lost.
 //

@@ -30,6 +30,7 @@ func (s *Scheduler) ListHeld(ctx context.Context, held fsm.View) upkeep.Listed {
 	_ = providers.Pause(ctx, s.Limits.VisibilityLag) // the second listing fails with the same error
 	second := s.listAll(ctx, held)
 	maps.Copy(first.Machines, second.Machines)
+	first.Joined = append(first.Joined, second.Joined...)
 	maps.DeleteFunc(first.Complete, func(h upkeep.ListedHost, _ bool) bool { return !second.Complete[h] })
 	first.Problems = slices.Compact(slices.Sorted(slices.Values(append(first.Problems, second.Problems...))))
 	s.confirmGone(ctx, held, &first)
@@ -46,6 +47,8 @@ func (s *Scheduler) confirmGone(ctx context.Context, held fsm.View, l *upkeep.Li
 			at := upkeep.ListedHost{Provider: i.Provider, Host: i.Host}
 			if l.Machines[id].ID == "" && l.Complete[at] && mayExist(ctx, s.Compute[i.Provider], i.Host, i.MachineID, id) {
 				delete(l.Complete, at)
+			} else if hosts := c.Group.HostGroup; hosts != nil && l.Complete[at] { // all that ran on it is gone, too
+				l.Complete[upkeep.ListedHost{Provider: hosts.Provider, Host: string(id)}] = true
 			}
 		}
 	}
@@ -78,6 +81,20 @@ func (s *Scheduler) listAll(ctx context.Context, held fsm.View) upkeep.Listed {
 			}
 		}
 	}
+	hostGroups := map[string]*autoscaling.Group{}
+	for name := range s.Compute {
+		if g := held.HostGroup(name); g != nil {
+			hostGroups[autoscaling.GroupResource(g.Namespace, g.ID)] = g
+		}
+	}
+	join := func(g *autoscaling.Group, m providers.Machine) {
+		h, machines, err := s.tryJoin(ctx, g, m)
+		if add(upkeep.ListedHost{Provider: h.Provider, Host: m.Instance}, machines, err); err == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			all.Joined = append(all.Joined, h)
+		}
+	}
 	var listing sync.WaitGroup
 	for name, compute := range s.Compute {
 		listing.Go(func() {
@@ -91,6 +108,11 @@ func (s *Scheduler) listAll(ctx context.Context, held fsm.View) upkeep.Listed {
 				listing.Go(func() {
 					machines, err := listHost(ctx, compute, held, at)
 					add(at, machines, err)
+					for _, m := range machines {
+						if g := hostGroups[m.Group]; g != nil && held.Host(g.HostGroup.Provider, m.Instance) == nil {
+							listing.Go(func() { join(g, m.Clean()) })
+						}
+					}
 				})
 			}
 		})

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -40,58 +39,60 @@ func (l *lane) addHostUserData(ctx context.Context, g *autoscaling.Group, spec *
 }
 
 // joinHosts runs joinHost for each instance that is to become a host of the provider.
-func (t *term) joinHosts(ctx context.Context, provider string, joiner providers.HostJoiner) {
-	var joining sync.Map
-	for providers.Pause(ctx, t.Limits.ObserveInterval) == nil {
-		v := t.State.View()
-		g := v.HostGroup(provider)
-		if g == nil {
-			continue
-		}
-		for i := range v.Instances(g.UID) {
-			if _, busy := joining.Load(i.ID); !busy && lifecycle.AwaitsJoin(g, i) {
-				joining.Store(i.ID, true)
-				t.calls.Go(func() { t.joinHost(ctx, joiner, g.UID, i.ID); joining.Delete(i.ID) })
-			}
+func (o *observer) joinHosts(ctx context.Context) {
+	v := o.t.State.View()
+	g := v.HostGroup(o.provider)
+	if g == nil {
+		return
+	}
+	for i := range v.Instances(g.UID) {
+		if _, busy := o.joining.Load(i.ID); !busy && lifecycle.AwaitsJoin(g, i) {
+			o.joining.Store(i.ID, true)
+			o.t.calls.Go(func() { o.t.joinHost(ctx, g.UID, i.ID); o.joining.Delete(i.ID) })
 		}
 	}
 }
 
 // joinHost tries until the instance has joined or its launch has ended.
-func (t *term) joinHost(ctx context.Context, by providers.HostJoiner, group autoscaling.UID, id autoscaling.InstanceID) {
+func (t *term) joinHost(ctx context.Context, group autoscaling.UID, id autoscaling.InstanceID) {
 	for interval := minJoinInterval; ctx.Err() == nil; interval = min(2*interval, maxJoinInterval) {
 		v, began := t.State.View(), time.Now()
 		g, i := v.Group(group), v.Instance(group, id)
 		if i == nil || !lifecycle.AwaitsJoin(g, i) {
 			return
 		}
-		result := tryJoin(ctx, by, g, id, i.Addresses)
-		if t.record(ctx, func(tx *fsm.Tx) { reports.RecordHostJoin(tx, result) }) == nil && result.Problem == "" {
+		h, _, err := t.tryJoin(ctx, g, providers.Machine{Instance: string(id), Addresses: i.Addresses})
+		result := reports.HostJoin{Group: group, Instance: id, Added: h.Added, Store: h.Store}
+		if err != nil {
+			result.Problem = note.Text(err.Error())
+			result.Final = errors.Is(err, providers.ErrBootFailed) || errors.Is(err, errPublicAddress)
+		}
+		if t.record(ctx, func(tx *fsm.Tx) { reports.RecordHostJoin(tx, result) }) == nil && err == nil {
 			t.observed[g.HostGroup.Provider].listSoon()
 		}
 		_ = providers.Pause(ctx, interval-time.Since(began))
 	}
 }
 
-func tryJoin(
-	ctx context.Context, by providers.HostJoiner, g *autoscaling.Group, id autoscaling.InstanceID, addresses []string,
-) reports.HostJoin {
-	r := reports.HostJoin{Group: g.UID, Instance: id}
-	if len(addresses) == 0 {
-		r.Problem = note.Text("the machine has no address")
-		return r
+var errPublicAddress = errors.New("is public, and the ports that Docker publishes bypass ufw: " +
+	"give the zone a private network, or set hostGroup.allowPublicAddress")
+
+// tryJoin makes one attempt. It returns the record of the host, without its capacity, and the machines on it.
+func (s *Scheduler) tryJoin(
+	ctx context.Context, g *autoscaling.Group, m providers.Machine,
+) (*autoscaling.Host, []providers.Machine, error) {
+	h := g.HostGroup.NewHost(0, 0)
+	joiner, ok := s.Compute[h.Provider].(providers.HostJoiner)
+	if !ok || len(m.Addresses) == 0 {
+		return h, nil, fmt.Errorf("the machine has no address at which provider %s can reach it", h.Provider)
 	}
-	h := providers.Host{ID: string(id), Added: autoscaling.AddedHost{Address: addresses[0]}}
-	if h.Added.HasPublicAddress() && !g.HostGroup.AllowPublicAddress {
-		r.Final, r.Problem = true, note.Text(addresses[0]+" is public, and the ports that Docker publishes bypass ufw: "+
-			"give the zone a private network, or set hostGroup.allowPublicAddress")
-		return r
+	found := providers.Host{ID: m.Instance, Zone: m.Zone, Added: autoscaling.AddedHost{Address: m.Addresses[0]}}
+	if found.Added.HasPublicAddress() && !g.HostGroup.AllowPublicAddress {
+		return h, nil, fmt.Errorf("%s %w", found.Added.Address, errPublicAddress)
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	store, err := by.JoinHost(ctx, &h)
-	if r.Added, r.Store = h.Added, text.Line(store); err != nil {
-		r.Final, r.Problem = errors.Is(err, providers.ErrBootFailed), note.Text(err.Error())
-	}
-	return r
+	listing, err := joiner.JoinHost(ctx, &found, string(s.State.View().Cluster().ID))
+	h.ID, h.Zone, h.Bought.Group, h.Added, h.Store = found.ID, found.Zone, g.UID, found.Added, text.Line(listing.Store)
+	return h, listing.Machines, err
 }

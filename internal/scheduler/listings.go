@@ -136,6 +136,9 @@ func (o *observer) begin(ctx context.Context) (n int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.forwardWaiting()
+	isGone := func(id string, _ bool) bool { return o.hosts[id] == nil }
+	maps.DeleteFunc(o.watched, isGone)
+	maps.DeleteFunc(o.changed, isGone)
 	rests, idle := o.rests(before), o.isIdle(before)
 	for id, h := range o.hosts {
 		due := h.next

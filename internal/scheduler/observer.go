@@ -26,6 +26,7 @@ type observer struct {
 	kick     chan struct{}
 	answers  chan answer
 	extras   sync.Map // the ids of the extra machines that are being removed
+	joining  sync.Map // the ids of the instances for which joinHost runs
 
 	mu      sync.Mutex
 	waiting map[string][]func()    // by host: called after its next listing is compared
@@ -120,6 +121,7 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	o.fenceHosts(ctx)
 	o.blockDrains()
 	o.removeHosts()
+	o.joinHosts(ctx)
 	if len(answers) == 0 {
 		o.show()
 		return

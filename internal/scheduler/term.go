@@ -93,9 +93,6 @@ func (t *term) run(ctx context.Context) error {
 		if keeper, ok := compute.(providers.HostKeeper); ok {
 			start(func(ctx context.Context) { t.keepHosts(ctx, name, keeper) })
 		}
-		if joiner, ok := compute.(providers.HostJoiner); ok {
-			start(func(ctx context.Context) { t.joinHosts(ctx, name, joiner) })
-		}
 		if vendor, ok := compute.(providers.Vendor); ok {
 			start(func(ctx context.Context) { t.keepCatalog(ctx, name, vendor) })
 		}

@@ -16,6 +16,8 @@ type Listed struct {
 	// Complete has the hosts that were listed. The empty host stands for all hosts of its provider.
 	Complete map[ListedHost]bool
 	Problems []string // why the others were not
+	// Joined are the bought hosts that have no record, and have proved themselves.
+	Joined []*autoscaling.Host
 }
 
 // ListedHost names a host of a compute provider.
@@ -40,6 +42,9 @@ func (l *Listed) Compare(r fsm.Reader) (all []Comparison) {
 		name := autoscaling.GroupResource(g.Namespace, g.ID)
 		c := Comparison{Group: g, Unknown: unknown[name]}
 		delete(unknown, name)
+		if g.HostGroup != nil {
+			c.Unknown, unknown[name] = l.splitHosts(r, g, c.Unknown)
+		}
 		for i := range r.Instances(g.UID) {
 			l.compareInstance(&c, i)
 		}
@@ -133,7 +138,7 @@ func (c *Comparison) adopt(tx *fsm.Tx, hold *autoscaling.Hold) {
 	lifecycle.RecordResumed(tx, group, c.Resumed, hold.TakeOver)
 	unknown := slices.DeleteFunc(slices.Clone(c.Unknown), func(m lifecycle.ListedMachine) bool { return m.Parked })
 	parked := slices.DeleteFunc(slices.Clone(c.Unknown), func(m lifecycle.ListedMachine) bool { return !m.Parked })
-	if hold.TakeOver {
+	if hold.TakeOver || c.Group.HostGroup != nil {
 		unknown = lifecycle.RecordInService(tx, group, unknown)
 		lifecycle.RecordWarmed(tx, group, parked)
 	}

@@ -29,7 +29,11 @@ func Restore(saved fsm.View) fsm.Replacement {
 		}
 		d := saved.Draft(now, ids)
 		holdRecords(d, hold.Why)
+		d.Do(func(tx *fsm.Tx) { unjoinRemovedHosts(tx, running) })
 		return d.View(), func(tx *fsm.Tx) error {
+			own := *tx.Cluster()
+			own.HostGroups = c.HostGroups
+			tx.PutCluster(&own)
 			HoldCluster(tx, hold, former...)
 			if !hold.Foreign {
 				fenceRemovedHosts(tx, saved)
@@ -110,6 +114,7 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 			for home := range confirmed.VolumeHomes() { // a replacement keeps those of the running state
 				tx.PutVolumeHome(home)
 			}
+			listed.adoptHosts(tx, confirmed)
 			return endHold(tx, hold, adopt, &listed)
 		}, nil
 	}

@@ -37,10 +37,7 @@ type Boothook struct{ Instance, Line, Proof string }
 // UserData returns a MIME message for cloud-init with the user's own data, if any, and the boothook. A cloud-config
 // would not do: its keys and the user's would replace each other.
 func (b Boothook) UserData(own string) (string, error) {
-	hook, err := template.New("boothook.sh").Funcs(template.FuncMap{"script": Script}).ParseFS(scripts, "*/boothook.sh")
-	if err != nil {
-		return "", err
-	}
+	hook := template.Must(template.New("").Funcs(template.FuncMap{"script": Script}).ParseFS(scripts, "*/boothook.sh"))
 	var m strings.Builder
 	m.WriteString("MIME-Version: 1.0\nContent-Type: multipart/mixed; boundary=as-" + b.Instance + "\n")
 	boundary := "\n--as-" + b.Instance
@@ -48,7 +45,7 @@ func (b Boothook) UserData(own string) (string, error) {
 		m.WriteString(boundary + "\n" + partOf(own))
 	}
 	m.WriteString(boundary + "\nContent-Type: text/cloud-boothook\nContent-Disposition: attachment; filename=as-host\n\n")
-	err = hook.Execute(&m, b)
+	err := hook.ExecuteTemplate(&m, "boothook.sh", b)
 	return m.String() + boundary + "--\n", err
 }
 

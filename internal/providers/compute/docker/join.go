@@ -24,10 +24,10 @@ func (p *Provider) HostUserData(ctx context.Context, instance, own string) (stri
 }
 
 // JoinHost implements providers.HostJoiner. Once logged in, it waits for the proof until ctx ends, which saves logins.
-func (p *Provider) JoinHost(ctx context.Context, h *providers.Host) (store string, _ error) {
+func (p *Provider) JoinHost(ctx context.Context, h *providers.Host, cluster string) (none providers.Listing, _ error) {
 	key, err := p.added.SSHKey()
 	if err != nil {
-		return "", err
+		return none, err
 	}
 	h.Added.SSHAddress, h.Added.User = net.JoinHostPort(h.Added.Address, "22"), hostinit.User
 	e := p.added.open(*h, func() bool { return true })
@@ -36,10 +36,10 @@ func (p *Provider) JoinHost(ctx context.Context, h *providers.Host) (store strin
 	for { // ends with ctx
 		err := e.checkProof(ctx, hostinit.Proof(key, h.ID))
 		if h.Added.HostKey = e.tunnel.HostKey(); err == nil {
-			return e.newStore(ctx)
+			return e.list(ctx, cluster)
 		}
 		if h.Added.HostKey == "" || errors.Is(err, providers.ErrBootFailed) || providers.Pause(ctx, time.Second) != nil {
-			return "", err
+			return none, err
 		}
 	}
 }

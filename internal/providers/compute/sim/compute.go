@@ -42,7 +42,8 @@ func (c *Cloud) ensure(t *table, now int64, fence providers.Fence, spec provider
 	if capacity, limited := c.config.ZoneCapacity[spec.Zone]; limited && t.zones[spec.Zone] >= capacity {
 		return nil, providers.Errorf(providers.OutOfCapacity, "zone %s is full: it holds at most %d machines", spec.Zone, capacity)
 	}
-	if h, known := c.config.Hosts[spec.Host]; len(c.config.Hosts) > 0 && (!known || h.Zone != spec.Zone) {
+	h, known := c.config.Hosts[spec.Host]
+	if isInZone := known && h.Zone == spec.Zone; len(c.hosts) > 0 && !isInZone && !c.isBought(spec.Host) {
 		return nil, providers.Errorf(providers.OutOfCapacity, "zone %s has no host %q", spec.Zone, spec.Host)
 	}
 	command, err := jobOf(spec)
@@ -185,7 +186,11 @@ func (c *Cloud) List(ctx context.Context, host, cluster string) (providers.Listi
 		if cluster != t.listed.cluster || now >= t.listed.until {
 			t.listed = c.list(t, now, cluster)
 		}
-		return providers.Listing{Store: t.store, Capacity: c.capacity(host), Machines: t.listed.machines[host]}, nil
+		store := t.store
+		if c.isBought(host) {
+			store += "/" + host
+		}
+		return providers.Listing{Store: store, Capacity: c.capacity(host), Machines: t.listed.machines[host]}, nil
 	})
 }
 

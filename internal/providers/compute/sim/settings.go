@@ -109,4 +109,10 @@ func (s *Settings) Validate(nodes int) (errs []error) {
 }
 
 // Open implements providers.Settings.
-func (s *Settings) Open(providers.Dependencies) (providers.Compute, error) { return NewCloud(*s) }
+func (s *Settings) Open(node providers.Dependencies) (providers.Compute, error) {
+	c, err := NewCloud(*s)
+	if err == nil {
+		c.node = node
+	}
+	return c, err
+}

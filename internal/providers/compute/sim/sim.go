@@ -31,6 +31,8 @@ type Cloud struct {
 	hosts   []string      // of the settings, sorted
 	limiter *rate.Limiter // nil: unlimited
 
+	node providers.Dependencies
+
 	bornBroken atomic.Bool // set by the console
 
 	// turn is held by the goroutine that uses table and journal. It is a channel and not a mutex so that virtual time
