@@ -186,6 +186,16 @@ func TestALaunchAtAnotherInstancesEndpointFails(t *testing.T) {
 	}
 }
 
+func TestAContainerMayPublishPortsAtItsBoughtHost(t *testing.T) {
+	s := newSite(t, 3, "configuration app ports=80", "configuration host",
+		"group hosts max=1 desired=1 configuration=host", webGroupOfTwo)
+	s.start("i1", "", at("10.0.0.11"))
+	s.start("i2", string(s.InstanceNamed("i1").ID), published("10.0.0.11", 32001))
+	s.start("i3", "another", published("10.0.0.11", 32002))
+	s.wantFailure("i2", "")
+	s.wantFailure("i3", "10.0.0.11:32002 is also where")
+}
+
 func TestALaunchWaitsForTheEndOfTheMachineWhoseAddressItGot(t *testing.T) {
 	for _, ends := range []bool{true, false} {
 		s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web")
