@@ -38,9 +38,9 @@ const instances = (h: Host) =>
   list([String(h.allocated?.instances ?? 0), h.allocatable?.instances && String(h.allocatable.instances)], " of ");
 
 const columns: Column<Host>[] = [
-  { title: "Host", main: true, width: 270, order: "name", cell: idOf },
+  { title: "Host", main: true, width: 240, order: "name", cell: idOf },
   { title: "State", main: true, order: "state", cell: (h) => <States all={statesOf(h)} /> },
-  { title: "Kind", width: 210, cell: kind },
+  { title: "Kind", cell: kind },
   { title: "Zone", width: 100, order: "zone", cell: (h) => h.zone },
   { title: "Instances", numeric: true, width: 100, order: "allocated.instances", cell: instances },
   { title: "CPU allocated", numeric: true, width: 230, cell: cpu },
@@ -85,7 +85,7 @@ export function HostsPage() {
             <section>
               <Table
                 label="Hosts"
-                columns={columns}
+                columns={columns.filter((c) => c.cell !== kind || buyers.length > 0)}
                 rows={page.rows}
                 name={idOf}
                 href={(h) => params.to({ host: idOf(h) })}
