@@ -42,7 +42,7 @@ func (o Operations) checkHostGroup(tx *fsm.Tx, g, was *autoscaling.Group) error 
 func (o Operations) checkNewHostGroup(r fsm.Reader, g *autoscaling.Group) error {
 	provider := g.HostGroup.Provider
 	switch other := r.HostGroup(provider); {
-	case o.TakesHosts != nil && !o.TakesHosts(provider):
+	case o.TakesHosts != nil && !o.TakesHosts(provider, ""):
 		return autoscaling.FieldErrorf("host_group.provider", "%q takes no hosts: name a provider of type docker", provider)
 	case other != nil:
 		return autoscaling.Errorf(autoscaling.InUse, "provider %s can have only one host group, and has %s in namespace %s",
@@ -59,10 +59,10 @@ func (o Operations) checkHostVersion(r fsm.Reader, g *autoscaling.Group, v *auto
 		return nil
 	}
 	provider := v.Template.Provider
-	runsContainers := o.Ownership.Volumes[provider] != nil || r.HostGroup(provider) != nil
-	if runsContainers || o.Ownership.OnNodes[provider] {
-		return autoscaling.Errorf(autoscaling.InvalidArgument,
-			"host group %s needs the machines of a cloud, libvirt or a plugin, not those of provider %s", g.ID, provider)
+	suits := o.TakesHosts == nil || o.TakesHosts(g.HostGroup.Provider, provider)
+	if !suits || r.HostGroup(provider) != nil {
+		return autoscaling.Errorf(autoscaling.InvalidArgument, "host group %s cannot use the machines of provider %s: "+
+			"docker needs those of a cloud, libvirt or a plugin, and sim those of another sim", g.ID, provider)
 	}
 	return autoscaling.ValidateHostTemplate(g, &v.Template)
 }
@@ -80,6 +80,9 @@ func (o Operations) checkHostVersions(r fsm.Reader, c *autoscaling.Configuration
 // boughtHostRefusal refuses to remove or replace a bought host as an added one is.
 func boughtHostRefusal(r fsm.Reader, h *autoscaling.Host) error {
 	g := r.Group(h.Bought.Group)
+	if g == nil { // after a restore
+		return hostRefusal(autoscaling.WrongState, h, "host %s belongs to a host group that the state lacks", h.ID)
+	}
 	return hostRefusal(autoscaling.WrongState, h,
 		"host %[1]s belongs to host group %[2]s: run `asctl instance remove %[2]s/%[1]s -n %[3]s`", h.ID, g.ID, g.Namespace)
 }
@@ -88,8 +91,8 @@ func boughtHostRefusal(r fsm.Reader, h *autoscaling.Host) error {
 func checkBoughtHost(r fsm.Reader, h, was *autoscaling.Host) error {
 	switch {
 	case h.IsBought() && h.Settings != was.Settings:
-		return hostRefusal(autoscaling.WrongState, h, "host %s has the settings of host group %s: "+
-			"change hostGroup in its manifest, and run `asctl apply`", h.ID, r.Group(h.Bought.Group).ID)
+		return hostRefusal(autoscaling.WrongState, h, "host %s has the settings of its host group: "+
+			"change hostGroup in the manifest, and run `asctl apply`", h.ID)
 	case h.Bought.Leaving && h.Drain == nil:
 		return hostRefusal(autoscaling.WrongState, h, "the drain of host %s cannot be ended: its machine is given back", h.ID)
 	}

@@ -14,8 +14,8 @@ type Operations struct {
 	CheckKey func(keyID string) error
 	// Ownership guards what groups share.
 	Ownership ownership.Policy
-	// TakesHosts reports whether the compute provider can have a host group. Nil: all can.
-	TakesHosts func(provider string) bool
+	// TakesHosts reports whether the compute provider takes machines of the other as hosts; "": of any. Nil: all do.
+	TakesHosts func(provider, machines string) bool
 }
 
 // Caller identifies the caller of a request. Both fields may be empty.

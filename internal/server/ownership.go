@@ -33,12 +33,19 @@ func (p *Providers) ownership() ownership.Policy {
 	return policy
 }
 
-// takesBoughtHosts reports whether the compute provider can have a host group.
-func (p *Providers) takesBoughtHosts(provider string) bool {
-	if s, isSim := p.Compute[provider].(*sim.Settings); isSim {
-		return len(s.Hosts) > 0
-	}
+// takesBoughtHosts implements control.Operations.TakesHosts. Nothing may log in to a simulated machine's address.
+func (p *Providers) takesBoughtHosts(provider, machines string) bool {
+	s, isSim := p.Compute[provider].(*sim.Settings)
 	_, isDocker := p.Compute[provider].(*docker.Settings)
+	simulatesHosts := isSim && len(s.Hosts) > 0
+	switch p.Compute[machines].(type) {
+	case nil:
+		return isDocker || simulatesHosts
+	case *sim.Settings:
+		return simulatesHosts
+	case *docker.Settings, *process.Settings:
+		return false
+	}
 	return isDocker
 }
 

@@ -14,7 +14,7 @@ const hostGroupBody = `{"minSize": 1, "maxSize": 3, "configuration": {"name": "h
 // startHostGroup creates the group hosts of the provider box. It returns the id of its instance, which has a host.
 func startHostGroup(t *testing.T) (c *rpctest.Cluster, expect func(string, string, ...string) string, id string) {
 	c = rpctest.Start(t, 1, func(cfg *rpctest.Config) {
-		cfg.V1.Operations.TakesHosts = func(provider string) bool { return provider != "local" }
+		cfg.V1.Operations.TakesHosts = func(provider, _ string) bool { return provider != "local" }
 	})
 	expect = restChecker(t, c.Nodes[0])
 	expect("POST ~/configurations?configurationId=host", `{"provider": "sim", "cpuMillis": 2000, "memoryMib": 4096}`, "<200>")
