@@ -112,6 +112,15 @@ func tierOf(h *autoscaling.Host) placement.Tier {
 	return placement.TierNeedless
 }
 
+func needlessHosts(r fsm.Reader, provider string) (found []autoscaling.Placement) {
+	for h := range r.Hosts(provider) {
+		if tierOf(h) == placement.TierNeedless {
+			found = append(found, autoscaling.Placement{Host: h.ID})
+		}
+	}
+	return found
+}
+
 // boughtHostUse returns VictimRules.BoughtUse for the group.
 func boughtHostUse(r fsm.Reader, g *autoscaling.Group) func(*autoscaling.Instance) (int64, bool) {
 	if g.HostGroup == nil && r.HostGroup(ProviderOf(r, g)) == nil {

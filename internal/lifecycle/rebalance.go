@@ -47,6 +47,10 @@ type ZoneBalance struct {
 // replaced.
 func ZoneBalanceOf(r fsm.Reader, g *autoscaling.Group) ZoneBalance {
 	z := ZoneBalance{spread: placement.Spread{Group: &WithZones(r, g).GroupSpec}}
+	if g.HostGroup != nil { // hosts are where they are needed, and leave only zones that the group has given up
+		z.spread.Group = new(*z.spread.Group)
+		z.spread.Group.ZonePolicy = autoscaling.ZonePriority
+	}
 	replaced := BeingReplaced(r, g.UID)
 	for i := range r.Instances(g.UID) {
 		if i.Counted() && !replaced[i.ID] {
@@ -72,6 +76,9 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		return nil, obstacleToReplacements(r, g, now)
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Catalog: r.Catalog, Now: now}
+	if needless := needlessHosts(r, ProviderOf(r, g)); len(needless) > 0 {
+		p.placements.hosts = hostsFor(r, g, ConfigurationOf(r, g), now, needless)
+	}
 	z.spread.Hosts = p.placements.hosts
 	for _, m := range z.spread.Moves(rules, z.movable, p.placements.zones, MaxReplacementsPerActivity, p.room) {
 		if move, ok := p.Plan(m.Instance, m.To, m.Why); ok {

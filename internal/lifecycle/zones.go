@@ -35,7 +35,7 @@ func zonesOfHosts(r fsm.Reader, provider string) []string {
 	var reported, added []string
 	for h := range r.Hosts(provider) {
 		zones := &reported
-		if h.IsAdded() {
+		if h.IsAdded() || h.IsBought() {
 			zones = &added
 		}
 		if !h.Missing && !slices.Contains(*zones, h.Zone) {

@@ -280,6 +280,8 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 	switch {
 	case !shouldRebalance(g):
 		p.wakeAt(lifecycle.NextBackoffEnd(g, now))
+	case g.HostGroup != nil && waitsForHosts(r, g, now):
+		why = note.WaitsForRemovals()
 	case now < g.RebalanceTime:
 		p.wakeAt(g.RebalanceTime)
 	case now < settled && !g.RebalanceAsked:
