@@ -88,6 +88,25 @@ func BuyHosts(tx *fsm.Tx, g autoscaling.Group, purchases []hostplan.Purchase) {
 	SettleActivity(tx, a.ID)
 }
 
+// placeSuccessor returns a zone and type that can take all on the host, if there is one. It prefers the planned zone.
+func (l *launcher) placeSuccessor(host, plannedZone, plannedType string) (zone, instanceType string) {
+	r, provider := l.tx.Reader, l.group.HostGroup.Provider
+	taken, _ := r.HostUse("", provider, host)
+	offers := MarketOf(r, launchingFor(l.group, l.activity), l.tx.Now()).Offers
+	for i := range r.InstancesOnHost(provider, host) {
+		if v := ConfigurationOf(r, r.Group(i.Group)); v != nil {
+			all := WorkloadOf(r.Group(i.Group), v)
+			all.Size = taken
+			offers = slices.DeleteFunc(offers, func(o hostplan.Offer) bool { return !all.Suits(o.Shape) })
+		}
+	}
+	if len(offers) == 0 {
+		return plannedZone, plannedType
+	}
+	best := offers[max(0, slices.IndexFunc(offers, func(o hostplan.Offer) bool { return o.Zone == plannedZone }))]
+	return best.Zone, best.Type
+}
+
 // beginHostDrain closes the host of an instance that begins to leave. upkeep.TendHosts ends the step.
 func beginHostDrain(tx *fsm.Tx, i *autoscaling.Instance) {
 	i.Deadline = tx.Now().Add(HostDrainTimeout)

@@ -174,6 +174,9 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 	if l.quota == 0 {
 		return 0
 	}
+	if l.group.HostGroup != nil && replaces != "" {
+		zone, t.Type = l.placeSuccessor(string(replaces), zone, t.Type)
+	}
 	host, ok := l.placements.hosts.Take(zone)
 	if !ok {
 		return 0

@@ -112,6 +112,9 @@ func removeAndLaunch(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Instan
 	lifecycle.PutActivity(tx, &opened)
 	group = *tx.Group(g.UID)
 	missing := group.Desired - lifecycle.StandingCapacity(tx.Reader, g.UID)
+	if g.HostGroup != nil {
+		missing -= group.Desired - group.Min // TendHosts buys what the tenants need
+	}
 	if n := min(gone, missing); n > 0 && group.State == autoscaling.GroupActive && !lifecycle.Suspends(&group, autoscaling.ProcessLaunch) {
 		lifecycle.Launch(tx, &group, &opened, n)
 	}
