@@ -91,6 +91,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	if !was.Exclusive {
 		lifecycle.RecordRunningVolumes(tx, &g)
 	}
+	lifecycle.EnforceLowerMax(tx, &g, was.Max)
 	followPreDeploy(tx.Reader, was, &g)
 	followNamedVersion(tx, &g, versionsOf(tx.Reader, was))
 	keepProgramSettings(tx, was, &g)

@@ -117,6 +117,26 @@ func beginHostDrain(tx *fsm.Tx, i *autoscaling.Instance) {
 	tx.PutHost(&h)
 }
 
+// ForceHostDrain gives what is on a leaving host HostDrainTimeout from now, however long it has been drained.
+func ForceHostDrain(tx *fsm.Tx, h autoscaling.Host) {
+	drain := *h.Drain
+	drain.Force, drain.Blocked, drain.Deadline = true, false, tx.Now().Add(HostDrainTimeout)
+	h.Drain, h.UpdateTime = &drain, tx.Now()
+	tx.PutHost(&h)
+}
+
+// EnforceLowerMax forces the drains that are under way if a host group's max_size has fallen below its machines.
+func EnforceLowerMax(tx *fsm.Tx, g *autoscaling.Group, oldMax int32) {
+	if g.HostGroup == nil || g.Max >= min(oldMax, tx.Counts(g.UID).Live) {
+		return
+	}
+	for _, h := range slices.Collect(tx.Hosts(g.HostGroup.Provider)) {
+		if h.Bought.Leaving && !h.Drain.Force {
+			ForceHostDrain(tx, *h)
+		}
+	}
+}
+
 // DrainsHost reports whether the instance's removal waits until its host is empty.
 func DrainsHost(i *autoscaling.Instance) bool { return i.Joined && i.Step == autoscaling.StepDrain }
 

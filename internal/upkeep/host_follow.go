@@ -62,19 +62,17 @@ func mayRemoveLost(g *autoscaling.Group, i *autoscaling.Instance) bool {
 // followDrain ends or forces the drain of a host whose instance is leaving.
 func followDrain(r fsm.Reader, g *autoscaling.Group, i autoscaling.Instance, h autoscaling.Host, isEmpty bool, now autoscaling.Time) func(*fsm.Tx) {
 	a := r.Activity(i.Leaving)
-	exceedsMax := a != nil && a.Kind == autoscaling.ScaleIn
+	exceedsMax := a != nil && a.Kind == autoscaling.ScaleIn && r.Counts(g.UID).Live > g.Max
 	mustForce := g.ForceDelete || exceedsMax
+	isOverdue := h.Drain.Force && now.Sub(max(h.Drain.Deadline, h.UpdateTime)) >= forcedDrainPatience
 	switch {
 	case isEmpty:
 		i.Joined = false
 		return func(tx *fsm.Tx) { deleteHost(tx, &h); lifecycle.FinishStep(tx, &i, "") }
-	case h.LostSince != 0, h.Drain.Forces(now.Add(-forcedDrainPatience)):
+	case h.LostSince != 0, isOverdue:
 		return func(tx *fsm.Tx) { lifecycle.FinishStep(tx, &i, note.HostIsLost(h.ID)) }
 	case mustForce && !h.Drain.Force:
-		drain := *h.Drain
-		drain.Force, drain.Blocked = true, false
-		h.Drain, h.UpdateTime = &drain, now
-		return func(tx *fsm.Tx) { tx.PutHost(&h) }
+		return func(tx *fsm.Tx) { lifecycle.ForceHostDrain(tx, h) }
 	}
 	return nil
 }
