@@ -14,6 +14,10 @@ import (
 func backOff(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, reason note.Note) {
 	if !placement.BackoffHolds(g.Backoffs, i.Provider, i.Zone, i.InstanceType, tx.Now()) {
 		g.Backoffs = placement.FailBackoff(g.Backoffs, i.Group, i.Provider, i.Zone, i.InstanceType, reason, tx.Now())
+		if g.HostGroup != nil && i.MachineID != "" {
+			b := placement.FindBackoff(g.Backoffs, i.Provider, i.Zone, i.InstanceType)
+			b.Until = b.Until.Add(pauseAfterWaste(tx.Reader, i, b.Failures))
+		}
 	}
 }
 

@@ -84,21 +84,16 @@ func MarketOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (m Marke
 	if len(m.all) == 0 {
 		return Market{Obstacle: note.HostSizeUnknown()}
 	}
-	m.Room, m.Obstacle = roomForHosts(r, g)
+	m.Room, m.Obstacle = roomForHosts(r, g, now)
 	return m
 }
 
 // roomForHosts returns how many hosts the group may buy, or why none. After a failed launch it buys one at a time: each
 // attempt may cost a billing period.
-func roomForHosts(r fsm.Reader, g *autoscaling.Group) (int32, note.Note) {
+func roomForHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (int32, note.Note) {
 	counts, belowMax := r.Counts(g.UID), g.Max-StandingCapacity(r, g.UID)
 	bound, _ := counts.Usage.Room(&g.GroupSpec)
-	degraded := 0
-	for h := range r.Hosts(g.HostGroup.Provider) {
-		if h.IsBought() && h.IsDegraded() {
-			degraded++
-		}
-	}
+	degraded := len(FailingHosts(r, g, now))
 	switch hold := DescribeLaunchHold(g); {
 	case hold != "":
 		return 0, hold

@@ -73,6 +73,8 @@ func (c *census) boughtHost(g *autoscaling.Group, i *autoscaling.Instance, h *au
 		host.Keeper = note.IsProtected()
 	case host.Closed && isOccupied && !h.Rests(c.Now):
 		host.Keeper = closure
+	case c.Now < h.RetryTime: // launches still try it, and would try each host that is bought in its place
+		host.Keeper = closure
 	case g.State != autoscaling.GroupActive:
 		host.Keeper = note.GroupPaused(g.ID)
 	case lifecycle.Suspends(g, autoscaling.ProcessTerminate):

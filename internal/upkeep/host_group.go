@@ -82,7 +82,8 @@ func removeHosts(tx *fsm.Tx, g autoscaling.Group, hosts []*autoscaling.Host, cau
 // way, and takes no instance down for room. A host group replaces its next host when the last one is gone.
 func waitsForHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	if g.HostGroup != nil {
-		return lifecycle.FreesRoom(r, g)
+		mendsHosts := g.Refresh.Runs() && len(lifecycle.FailingHosts(r, g, now)) > 0 // the drain may depend on that
+		return lifecycle.FreesRoom(r, g) && !mendsHosts
 	}
 	_, most := g.HealthyPercents()
 	return most > 100 && lifecycle.DescribeHostWait(r, g, now) != ""

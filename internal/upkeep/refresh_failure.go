@@ -21,6 +21,12 @@ func (t *RefreshTally) failure() note.Note {
 	if cause := t.describeFailed(t.f.Failures); cause != "" {
 		return cause
 	}
+	for _, h := range lifecycle.FailingHosts(t.r, t.g, t.now) {
+		i, goal := t.r.Instance(t.g.UID, autoscaling.InstanceID(h.ID)), lifecycle.MatchRefreshGoal(t.r, t.f)
+		if i != nil && i.CreateTime >= t.f.StartTime && goal.Matches(i) {
+			return note.HostDegraded(h.ID, h.LaunchFailures, h.LaunchError)
+		}
+	}
 	for a := range t.r.AlarmTasks(t.g.UID) {
 		if a.FailsRefresh && a.State == autoscaling.AlarmAlarm && a.StateTime > t.f.StartTime {
 			return note.RefreshAlarmed(a.ID, a.StateReason)

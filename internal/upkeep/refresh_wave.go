@@ -127,6 +127,9 @@ func describeNoRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) no
 	if lifecycle.RoomInQuota(r, g) == 0 {
 		return lifecycle.DescribeInstanceQuota(r, g)
 	}
+	if g.HostGroup != nil && waitsForHosts(r, g, now) {
+		return note.WaitsForRemovals()
+	}
 	least, most := g.HealthyPercents()
 	return cmp.Or(lifecycle.DescribeFullHosts(r, g, now), note.RefreshLacksSurge(least, most))
 }
