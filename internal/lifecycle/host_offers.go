@@ -160,6 +160,11 @@ func DescribeHostWait(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 	return ""
 }
 
+// AwaitsHost reports whether the job waits for the room that a host group provides.
+func AwaitsHost(j *autoscaling.Instance) bool {
+	return j.State == autoscaling.Initial && j.StatusReason.SameCode(note.HostIsComing(""))
+}
+
 // withHostProspect adds to the reason why all hosts are full what their host group does about it.
 func withHostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time, full note.Note) note.Note {
 	switch hosts, obstacle := hostProspect(r, g, v, now); {

@@ -47,6 +47,15 @@ func DescribeFullHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time)
 }
 
 func describeFullHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
+	if full := DescribeLackOfRoom(r, g, v, now); full != "" {
+		return withHostProspect(r, g, v, now, full)
+	}
+	return ""
+}
+
+// DescribeLackOfRoom is DescribeFullHosts for a launch for which no host is bought.
+func DescribeLackOfRoom(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
+	now autoscaling.Time) note.Note {
 	if v == nil {
 		return ""
 	}
@@ -73,12 +82,12 @@ func describeFullHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Config
 		}
 	}
 	if len(why) == 0 {
-		return withHostProspect(r, g, v, now, note.NoHostInZones(v.Template.Provider))
+		return note.NoHostInZones(v.Template.Provider)
 	}
 	if more > 0 {
 		why = append(why, note.OtherHosts(more))
 	}
-	return withHostProspect(r, g, v, now, note.HostsFull(note.All(why...), v.Template.MemoryMiB, v.Template.CPUMillis))
+	return note.HostsFull(note.All(why...), v.Template.MemoryMiB, v.Template.CPUMillis)
 }
 
 // obstacleOnHost returns why the host takes no instance of the group.

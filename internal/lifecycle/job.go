@@ -47,6 +47,9 @@ func PlaceJob(tx *fsm.Tx, j *autoscaling.Instance) {
 	c := *j
 	place, why := FindJobPlace(tx.Reader, j, tx.Now())
 	if c.StatusReason = why; why != "" {
+		if AwaitsHost(&c) {
+			c.Deadline = j.CreateTime.Add(LaunchTimeout(tx.Group(j.Group)) + LaunchTimeout(tx.HostGroup(j.Provider)))
+		}
 		PutInstance(tx, &c)
 		return
 	}

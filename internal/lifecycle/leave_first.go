@@ -19,7 +19,7 @@ func WhyLeavesFirst(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
 	case RoomInQuota(r, g) == 0:
 		return DescribeInstanceQuota(r, g)
 	}
-	return DescribeFullHosts(r, g, now)
+	return DescribeLackOfRoom(r, g, ConfigurationOf(r, g), now)
 }
 
 // NoteLeaveFirst notes why instances do not wait for their replacements although min_healthy_percent is 100. a is the

@@ -154,13 +154,15 @@ func (c *census) addWorkload(g *autoscaling.Group, v *autoscaling.ConfigurationV
 // addInstance adds an instance to its host. With moves, a drain would launch a replacement of the workload, or nil.
 func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *hostplan.Workload, moves bool, immobile note.Note) {
 	h := c.byID[i.Host]
-	yields := i.Warm && mayLaunch(g)
+	yields := i.Warm && g.State == autoscaling.GroupActive && !lifecycle.Suspends(g, autoscaling.ProcessTerminate)
 	if h == nil || yields || c.leavesSoon(i) {
 		return
 	}
 	h.Taken = h.Taken.Plus(i.Taken(), 1)
 	if moves && w != nil {
 		h.Tenants = append(h.Tenants, w)
+	} else if w != nil && w.OnePerHost { // it needs no other place, but keeps its group out of this one
+		h.Tenants = append(h.Tenants, &hostplan.Workload{Group: w.Group})
 	}
 	if i.Protected {
 		immobile = note.IsProtected()

@@ -124,7 +124,7 @@ func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscali
 		p.hold("QUOTA_REACHED", lifecycle.DescribeInstanceQuota(r, g), now.Add(hostsPause))
 		return
 	}
-	if full := lifecycle.DescribeFullHosts(r, g, now); full != "" {
+	if full := lifecycle.DescribeLackOfRoom(r, g, lifecycle.ConfigurationOf(r, g), now); full != "" {
 		p.hold("HOSTS_FULL", full, now.Add(hostsPause))
 		return
 	}

@@ -35,6 +35,13 @@ func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 			g = lifecycle.AtRefreshGoal(g)
 		}
 	}
+	for j := range r.Jobs(g.UID) {
+		if lifecycle.AwaitsHost(j) { // none is bought while warm instances take the room
+			n, g = 1, new(*g)
+			g.Configuration = autoscaling.ConfigurationRef{ID: r.Configuration(j.Configuration).ID, Version: j.Version}
+			g.Refresh, g.Backoffs, g.OnePerHost = nil, nil, false
+		}
+	}
 	if n <= 0 {
 		return nil
 	}
