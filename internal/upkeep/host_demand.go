@@ -32,8 +32,15 @@ func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, foreca
 	c.addHosts(g)
 	lead := lifecycle.LaunchTime(r, g)
 	for tenant := range r.Groups("") {
-		if w := c.addGroup(tenant); w != nil && forecast != nil && mayLaunch(tenant) {
-			w.Expected = c.instancesFor(tenant, min(forecast(tenant.UID, lead), tenant.Max)-tenant.Desired)
+		expected := int32(0)
+		if forecast != nil && mayLaunch(tenant) {
+			expected = min(forecast(tenant.UID, lead), tenant.Max)
+		}
+		if expected+tenant.Desired+r.Counts(tenant.UID).InstancesAndJobs() == 0 {
+			continue
+		}
+		if w := c.addGroup(tenant); w != nil {
+			w.Expected = c.instancesFor(tenant, expected-tenant.Desired)
 		}
 	}
 	return c.Input
@@ -223,7 +230,10 @@ func surgeLeft(r fsm.Reader, g *autoscaling.Group) int32 {
 
 // instancesFor returns how many instances the group would launch for the capacity.
 func (c *census) instancesFor(g *autoscaling.Group, capacity int32) int {
-	n := min(lifecycle.InstancesFor(c.r, g, max(0, capacity)), lifecycle.RoomInQuota(c.r, g))
+	if capacity <= 0 {
+		return 0
+	}
+	n := min(lifecycle.InstancesFor(c.r, g, capacity), lifecycle.RoomInQuota(c.r, g))
 	if lifecycle.HasCondition(g, autoscaling.ConditionLaunchSuspended) { // it tries one at a time
 		n = min(n, max(0, 1-lifecycle.LaunchingCount(c.r.Counts(g.UID))))
 	}
