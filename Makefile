@@ -167,7 +167,7 @@ test-openstack: ## Test the provider against real OpenStack services (root, Debi
 
 .PHONY: soak
 soak: ## Attack clusters for half an hour with faults of a new seed, flood one, kill leaders at every moment, upgrade in every order, and simulate more seeds (root; SOAK_TIME, SOAK_SEED).
-	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy|Job)?Simulation$$' -sim.seeds=10 -sim.deploys=1000 -sim.jobs=1000
+	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy|Job|Host)?Simulation$$' -sim.seeds=10 -sim.deploys=1000 -sim.jobs=1000 -sim.hosts=1000
 	SOAK=1 $(TEST) -count=1 -run TestCloud ./internal/scheduler
 	@$(MAKE) --no-print-directory bench-short
 	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual

@@ -1,0 +1,248 @@
+package plan_test
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/reports"
+)
+
+// play runs steps that are separated by semicolons. A duration waits, and "? A, B" expects words in the description.
+// "GROUP KEY=VALUE ..." creates or changes a group and its configuration.
+func (w *hostWorld) play(script string) {
+	w.t.Helper()
+	for step := range strings.SplitSeq(script, ";") {
+		wants, isQuestion := strings.CutPrefix(strings.TrimSpace(step), "? ")
+		if !isQuestion {
+			if err := w.act(step); err != nil {
+				w.t.Fatalf("%s: %v", step, err)
+			}
+			continue
+		}
+		w.checkInvariants()
+		for want := range strings.SplitSeq(wants, ", ") {
+			if !strings.Contains(w.describe(), want+" ") {
+				w.t.Fatalf("after %s, want %q in: %s", w.now.Sub(controltest.Start), want, w.describe())
+			}
+		}
+	}
+}
+
+// act changes the world, or makes a request and returns its refusal.
+func (w *hostWorld) act(step string) (refusal error) {
+	verb, arg, _ := strings.Cut(strings.TrimSpace(step), " ")
+	w.note("> %s", step)
+	switch d, err := time.ParseDuration(verb); {
+	case err == nil:
+		w.wait(d)
+	case verb == "leader":
+		w.lead()
+		clear(w.passes)
+	case verb == "hourly":
+		w.bill(time.Hour)
+	case verb == "expect":
+		w.forecast = numberOf(arg)
+	case verb == "sold-out":
+		w.soldOut[arg] = true
+	case verb == "restock":
+		clear(w.soldOut)
+	default:
+		w.do(step, func(tx *fsm.Tx) error { refusal = w.request(tx, verb, arg); return refusal })
+	}
+	return refusal
+}
+
+func groupNamed(id string) control.GroupName { return control.GroupName{Namespace: "default", ID: id} }
+
+func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
+	id, option, _ := strings.Cut(arg, " ")
+	o, name := w.ops, groupNamed(id)
+	switch verb {
+	case "hosts", "web", "api", "db":
+		return w.configure(tx, verb, arg)
+	case "fixed":
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "own", Zone: arg, Capacity: autoscaling.Resources{CPUMillis: 4000}})
+		return nil
+	case "scale":
+		return errorOf(o.SetDesiredCapacity(tx, control.SetDesiredCapacityRequest{Name: name, Desired: numberOf(option)}))
+	case "run":
+		job := autoscaling.JobSpec{Command: []string{option}}
+		return errorOf(o.RunJob(tx, control.RunJobRequest{Group: name, Spec: job}))
+	case "delete":
+		return errorOf(o.DeleteGroup(tx, control.DeleteGroupRequest{Name: name, Force: option == "force"}))
+	case "pause":
+		return errorOf(o.PauseGroup(tx, control.GroupRequest{Name: name}))
+	case "wake":
+		o.Wake(tx, w.named(id).UID)
+		return nil
+	}
+	all := slices.DeleteFunc(w.instances(id), func(i *autoscaling.Instance) bool { return !i.Served })
+	switch {
+	case len(all) == 0:
+		return autoscaling.Errorf(autoscaling.NotFound, "group %s has no instance", id)
+	case w.calm:
+		return w.requestAbout(tx, all[len(all)-1], verb, option)
+	}
+	return w.requestAbout(tx, all[w.rng.IntN(len(all))], verb, option)
+}
+
+func (w *hostWorld) requestAbout(tx *fsm.Tx, i *autoscaling.Instance, verb, option string) error {
+	o, name, id := w.ops, groupNamed(tx.Group(i.Group).ID), string(i.ID)
+	switch verb {
+	case "remove":
+		req := control.RemoveInstancesRequest{Group: name, Instances: []string{id}, Decrement: option == "decrement"}
+		return errorOf(o.RemoveInstances(tx, req))
+	case "protect":
+		req := control.SetInstanceProtectionRequest{Group: name, Instances: []string{id}, Protected: true}
+		return errorOf(o.SetInstanceProtection(tx, req))
+	case "roll-back":
+		req := control.CompleteLifecycleActionRequest{Group: name, Instance: id, Hook: "save"}
+		req.Result = autoscaling.ResultRollback
+		return errorOf(o.CompleteLifecycleAction(tx, req))
+	case "sicken":
+		req := control.SetInstanceHealthRequest{Group: name, Instance: id, Health: autoscaling.HealthUnhealthy}
+		return errorOf(o.SetInstanceHealth(tx, req))
+	case "stand-in":
+		g := *tx.Group(i.Group)
+		g.StandIns = []autoscaling.StandIn{
+			{Instance: tx.NewInstanceID(), Provider: "sim", Host: i.Host, MachineID: "m", DrainUntil: w.now.Add(time.Hour)},
+		}
+		tx.PutGroup(&g)
+	case "kill":
+		w.cloud.off[id] = true
+		reports.RecordMachineGone(tx, reports.MachineGone{Group: i.Group, Instance: i.ID, Lost: true})
+	case "silence", "lose":
+		if h := tx.Host("sim", id); h != nil {
+			reports.RecordHosts(tx, "sim", append(w.fixedHosts(), autoscaling.Host{ID: id, Added: h.Added, Problem: "no route"}))
+		}
+		if verb == "lose" {
+			w.cloud.off[id] = true
+			return errorOf(o.LoseHost(tx, control.LoseHostRequest{HostRequest: hostRequest(id)}))
+		}
+	default:
+		panic("unknown step " + verb)
+	}
+	return nil
+}
+
+func (w *hostWorld) fixedHosts() []autoscaling.Host {
+	if h := w.view().Host("sim", "own"); h != nil {
+		return []autoscaling.Host{*h}
+	}
+	return nil
+}
+
+func (w *hostWorld) configure(tx *fsm.Tx, id, settings string) error {
+	g := tx.GroupByID("default", id)
+	if g == nil {
+		return w.create(tx, id, settings)
+	}
+	name, spec, changed := control.ConfigurationName{Namespace: "default", ID: id}, g.GroupSpec, false
+	req := controltest.EditConfiguration(tx.Reader, name, func(t *autoscaling.Template) {
+		was := *t
+		applySettings(&spec, t, settings)
+		changed = !reflect.DeepEqual(was, *t)
+	})
+	if changed {
+		_, _, err := w.ops.UpdateConfiguration(tx, req)
+		return err
+	}
+	edit := func(s *autoscaling.GroupSpec) { *s = spec }
+	return errorOf(w.ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, groupNamed(id), edit)))
+}
+
+func (w *hostWorld) create(tx *fsm.Tx, id, settings string) error {
+	spec, meta := autoscaling.DefaultGroupSpec(), control.NewMeta{ID: id}
+	spec.Max, spec.Configuration.ID, spec.Rollout = 40, id, new(spec.RolloutOrDefault())
+	spec.Rollout.OnChange, spec.Rollout.CheckpointDelay, spec.Rollout.BakeTime = true, 10*time.Second, 30*time.Second
+	t := autoscaling.Template{Provider: "sim", Ports: []int32{80}, CPUMillis: 1000, MemoryMiB: 500}
+	if id == "hosts" {
+		t, spec.HostGroup = autoscaling.Template{Provider: "cloud"}, new(autoscaling.DefaultHostGroup())
+		spec.HostGroup.Provider, settings = "sim", "types=medium zones=a healthy=100,101 "+settings
+	}
+	applySettings(&spec, &t, settings)
+	configuration := control.CreateConfigurationRequest{Namespace: "default", NewMeta: meta, Template: t}
+	if _, _, err := w.ops.CreateConfiguration(tx, configuration); err != nil {
+		return err
+	}
+	req := control.CreateGroupRequest{Namespace: "default", NewMeta: meta, Spec: spec, DesiredNamed: id != "hosts"}
+	if strings.Contains(settings, "hook") {
+		req.Hooks = []control.NewHook{{NewMeta: control.NewMeta{ID: "save"}, Hook: w.hook("save")}}
+		req.Hooks[0].Hook.HeartbeatTimeout = 5 * time.Minute
+	}
+	return errorOf(w.ops.CreateGroup(tx, req))
+}
+
+func applySettings(g *autoscaling.GroupSpec, t *autoscaling.Template, settings string) {
+	for setting := range strings.FieldsSeq(settings) {
+		switch key, value, _ := strings.Cut(setting, "="); key {
+		case "image":
+			t.Image = value
+		case "cpu":
+			t.CPUMillis = numberOf(value)
+		case "memory":
+			t.MemoryMiB = numberOf(value)
+		case "selector":
+			t.HostSelector = map[string]string{"disk": value}
+		case "volume":
+			t.ProviderConfig = []byte(`{"volumes":["data:/data"]}`)
+		case "types":
+			t.InstanceTypes = nil
+			for name := range strings.SplitSeq(value, ",") {
+				t.InstanceTypes = append(t.InstanceTypes, autoscaling.InstanceType{Type: name, Weight: 1})
+			}
+		default:
+			applyGroupSetting(g, key, value)
+		}
+	}
+}
+
+func applyGroupSetting(g *autoscaling.GroupSpec, key, value string) {
+	if g.HostGroup != nil {
+		g.HostGroup = new(*g.HostGroup)
+	}
+	switch key {
+	case "n":
+		g.Desired = numberOf(value)
+	case "min":
+		g.Min = numberOf(value)
+	case "max":
+		g.Max = numberOf(value)
+	case "zones":
+		g.Zones = nil
+		for name := range strings.SplitSeq(value, ",") {
+			g.Zones = append(g.Zones, autoscaling.Zone{Name: name})
+		}
+	case "healthy":
+		least, most, _ := strings.Cut(value, ",")
+		g.Maintenance = autoscaling.Maintenance{MinHealthyPercent: numberOf(least), MaxHealthyPercent: numberOf(most)}
+	case "apart":
+		g.OnePerHost = true
+	case "rebalance":
+		g.ZoneRebalance = true
+	case "lifetime":
+		g.MaxInstanceLifetime, _ = time.ParseDuration(value)
+	case "timeout":
+		g.LaunchTimeout, _ = time.ParseDuration(value)
+	case "warm":
+		g.WarmPool = &autoscaling.WarmPoolSpec{Size: numberOf(value), Mode: autoscaling.ParkPaused}
+	case "sleepy":
+		g.Balancers = thePools
+		setTraits(g, key)
+	case "migrating", "exclusive":
+		setTraits(g, key)
+	case "spare":
+		g.HostGroup.Spare.CPUMillis = int64(numberOf(value))
+	case "label":
+		g.HostGroup.Labels = map[string]string{"disk": value}
+	case "hook":
+	default:
+		panic("unknown setting " + key)
+	}
+}
