@@ -96,8 +96,6 @@ type Instance struct {
 	ProbeChecked bool `cbor:"46,keyasint,omitempty"`
 	// ProbeRedirected is set if that result was a redirect.
 	ProbeRedirected bool `cbor:"75,keyasint,omitempty" level:"3"`
-	// Joined is set while an instance of a host group has a host's record.
-	Joined bool `cbor:"85,keyasint,omitempty" level:"3"`
 	// RunHooks makes hooks hold an attached or detached instance too.
 	RunHooks bool `cbor:"50,keyasint,omitempty"`
 	// Released is set when the machine has lost the cluster's tag and lives on.

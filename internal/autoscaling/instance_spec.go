@@ -21,6 +21,8 @@ type InstanceSpec struct {
 	TokenKey uint32 `cbor:"60,keyasint,omitempty"`
 	// HeedsCheck makes the platform's own check count for the instance's health. State level 2.
 	HeedsCheck bool `cbor:"64,keyasint,omitempty" level:"2"`
+	// Joined is set while an instance of a host group has a host's record.
+	Joined bool `cbor:"85,keyasint,omitempty" level:"3"`
 	// ParkMode is how the machine is, or was last, parked. It is empty unless the instance has belonged to the warm
 	// pool. State level 2.
 	ParkMode ParkMode `cbor:"80,keyasint,omitempty" level:"2"`

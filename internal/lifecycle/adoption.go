@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"cmp"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
@@ -72,8 +74,8 @@ func RecordInService(tx *fsm.Tx, group autoscaling.UID, machines []ListedMachine
 	l := launcher{tx: tx, group: &g, activity: a, version: v}
 	for _, m := range taken {
 		i := l.instanceOf(m)
-		if i.Joined = g.HostGroup != nil; i.Joined && m.Type != "" {
-			i.InstanceSpec = l.spec(i.Zone, autoscaling.InstanceType{Type: m.Type, Weight: 1})
+		if g.HostGroup != nil {
+			i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined, s.InstanceType = true, cmp.Or(m.Type, s.InstanceType) })
 		}
 		i.Protected, i.MachineRunning, i.Served = g.NewInstancesProtected, true, true
 		EnterStateUncounted(tx, &g, i, autoscaling.InService, note.MachineNewer())

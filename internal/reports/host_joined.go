@@ -36,7 +36,8 @@ func RecordHostJoin(tx *fsm.Tx, r HostJoin) {
 		return
 	}
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = r.Problem })
-	if c.Joined = r.Problem == ""; c.Joined {
+	if r.Problem == "" {
+		c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined = true })
 		h.Added, h.Store, h.OpenSince, h.UpdateTime = r.Added, r.Store, tx.Now(), tx.Now()
 		tx.PutHost(h)
 		lifecycle.EmitHost(tx, h, note.HostJoined(h.ID, g.ID))

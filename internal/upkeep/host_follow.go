@@ -67,7 +67,7 @@ func followDrain(r fsm.Reader, g *autoscaling.Group, i autoscaling.Instance, h a
 	isOverdue := h.Drain.Force && now.Sub(max(h.Drain.Deadline, h.UpdateTime)) >= forcedDrainPatience
 	switch {
 	case isEmpty:
-		i.Joined = false
+		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined = false })
 		return func(tx *fsm.Tx) { deleteHost(tx, &h); lifecycle.FinishStep(tx, &i, "") }
 	case h.LostSince != 0, isOverdue:
 		return func(tx *fsm.Tx) { lifecycle.FinishStep(tx, &i, note.HostIsLost(h.ID)) }

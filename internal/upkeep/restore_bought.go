@@ -14,7 +14,7 @@ func unjoinRemovedHosts(tx *fsm.Tx, running fsm.View) {
 		i := lifecycle.LiveInstance(tx, h.Bought.Group, autoscaling.InstanceID(h.ID))
 		if i != nil && !running.Host(h.Provider, h.ID).IsBought() {
 			c := *i
-			c.Joined = false
+			c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined = false })
 			tx.PutInstance(&c)
 		}
 	}
