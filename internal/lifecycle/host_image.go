@@ -8,13 +8,18 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// FailingHosts returns the staying hosts of a host group on which launches have failed lately, and work elsewhere.
+// FailsLately reports whether the host is broken, or launches that work elsewhere have just failed on it.
+func FailsLately(h *autoscaling.Host, now autoscaling.Time) bool {
+	return h.Rests(now.Add(-placement.BackoffMax))
+}
+
+// FailingHosts returns the staying hosts of a host group that fail lately.
 func FailingHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (found []*autoscaling.Host) {
 	if g.HostGroup == nil {
 		return nil
 	}
 	for h := range r.Hosts(g.HostGroup.Provider) {
-		if h.IsBought() && !h.Bought.Leaving && h.Rests(now.Add(-placement.BackoffMax)) {
+		if h.IsBought() && !h.Bought.Leaving && FailsLately(h, now) {
 			found = append(found, h)
 		}
 	}

@@ -239,6 +239,8 @@ func applyGroupSetting(g *autoscaling.GroupSpec, key, value string) {
 		setTraits(g, key)
 	case "spare":
 		g.HostGroup.Spare.CPUMillis = int64(numberOf(value))
+	case "hasty":
+		g.HostGroup.ScaleInAfter = 5 * time.Second
 	case "label":
 		g.HostGroup.Labels = map[string]string{"disk": value}
 	case "hook":

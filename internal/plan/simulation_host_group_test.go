@@ -11,7 +11,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-var hostSeedsFlag = flag.Uint64("sim.hosts", 6, "how many seeds TestHostSimulation runs")
+var hostSeedsFlag = flag.Uint64("sim.hosts", 10, "how many seeds TestHostSimulation runs")
 
 var tenantGroups = []string{"web", "api", "db"}
 
@@ -38,6 +38,8 @@ func TestHostSimulation(t *testing.T) {
 			w.play("restock; expect 0; hosts max=40; hosts image=good; web image=good; api image=good; db image=good")
 			w.checkComesToRest()
 			w.checkBuysOnce()
+			w.act("remove hosts decrement")
+			w.checkComesToRest()
 			w.checkFailuresBuyFew()
 			w.play("delete web force; delete api force; delete db force; hosts spare=0; 80m; ? machines [], hosts []")
 		})
@@ -51,7 +53,7 @@ func (w *hostWorld) oneOf(choices string) string {
 
 func (w *hostWorld) drawGroups() {
 	w.play(w.oneOf("0s|fixed|fixed a|fixed c") + ";" + w.oneOf("0s|0s|hourly"))
-	w.play("hosts zones=a,b " + w.oneOf("types=medium,small|types=small,large|") + w.oneOf("|| spare=1500| rebalance"))
+	w.play("hosts zones=a,b " + w.oneOf("types=medium,small|types=small,large|") + w.oneOf("|| spare=1500| rebalance| hasty"))
 	for _, id := range tenantGroups {
 		w.play(strings.Join([]string{
 			id, "n=2", w.oneOf("cpu=500|cpu=1000|cpu=1500|cpu=3000|memory=3000"), w.oneOf("||zones=b|zones=a,b rebalance"),

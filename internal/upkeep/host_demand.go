@@ -16,6 +16,9 @@ type Forecast func(group autoscaling.UID, lead time.Duration) int32
 // leavePatience is how long the room of a leaving instance counts as free. No host is bought for so short a time.
 const leavePatience = 2 * time.Minute
 
+// failingHostAge is until which age a host stays while launches fail on it. Another one would have the same image.
+const failingHostAge = 6 * time.Hour
+
 // census translates the state into the input of a host group's decision.
 type census struct {
 	hostplan.Input
@@ -80,8 +83,8 @@ func (c *census) boughtHost(g *autoscaling.Group, i *autoscaling.Instance, h *au
 		host.Keeper = note.IsProtected()
 	case host.Closed && isOccupied && !h.Rests(c.Now):
 		host.Keeper = closure
-	case c.Now < h.RetryTime: // launches still try it, and would try each host that is bought in its place
-		host.Keeper = closure
+	case lifecycle.FailsLately(h, c.Now) && c.Now.Sub(i.CreateTime) < failingHostAge:
+		host.Keeper = note.HostDegraded(h.ID, h.LaunchFailures, h.LaunchError)
 	case g.State != autoscaling.GroupActive:
 		host.Keeper = note.GroupPaused(g.ID)
 	case lifecycle.Suspends(g, autoscaling.ProcessTerminate):
