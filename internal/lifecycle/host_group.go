@@ -88,7 +88,7 @@ func BuyHosts(tx *fsm.Tx, g autoscaling.Group, purchases []hostplan.Purchase) {
 	SettleActivity(tx, a.ID)
 }
 
-// placeSuccessor returns a zone and type that can take all on the host, if there is one. It prefers the planned zone.
+// placeSuccessor returns a zone and type that can take all on the host, if there is one. It prefers the same zone.
 func (l *launcher) placeSuccessor(host, plannedZone, plannedType string) (zone, instanceType string) {
 	r, provider := l.tx.Reader, l.group.HostGroup.Provider
 	taken, _ := r.HostUse("", provider, host)
@@ -103,7 +103,8 @@ func (l *launcher) placeSuccessor(host, plannedZone, plannedType string) (zone, 
 	if len(offers) == 0 {
 		return plannedZone, plannedType
 	}
-	best := offers[max(0, slices.IndexFunc(offers, func(o hostplan.Offer) bool { return o.Zone == plannedZone }))]
+	zone = r.Instance(l.group.UID, autoscaling.InstanceID(host)).Zone
+	best := offers[max(0, slices.IndexFunc(offers, func(o hostplan.Offer) bool { return o.Zone == zone }))]
 	return best.Zone, best.Type
 }
 

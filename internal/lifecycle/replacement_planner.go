@@ -106,8 +106,6 @@ func (p *ReplacementPlanner) Plan(victim *autoscaling.Instance, zone string, why
 	zones, tied := p.placements.zones, zone != ""
 	if tied {
 		zones = []string{zone}
-	} else if victim.Joined && slices.Contains(zones, victim.Zone) { // its tenants may need the zone
-		zones = []string{victim.Zone}
 	}
 	crowd := p.placements.crowd
 	crowd[victim.Zone] -= victim.Capacity()

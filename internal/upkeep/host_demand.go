@@ -1,6 +1,7 @@
 package upkeep
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -111,7 +112,8 @@ func (c *census) closure(h *autoscaling.Host) note.Note {
 // addGroup adds the group's instances and jobs. It returns the workload of its launches; nil: they go to another provider.
 func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	w := c.addWorkload(g, lifecycle.ConfigurationOf(c.r, g))
-	if w == nil && !c.hasTenants(g) && !g.Refresh.Runs() {
+	isKnown := func(h *autoscaling.Host) bool { return h.Provider == c.Settings.Provider }
+	if w == nil && !g.Refresh.Runs() && !slices.ContainsFunc(slices.Collect(c.r.HostsOfGroup(g.UID)), isKnown) {
 		return nil
 	}
 	replaced, immobile := lifecycle.BeingReplaced(c.r, g.UID), whyImmobile(c.r, g)
@@ -141,15 +143,6 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		w.Pending = c.instancesFor(g, missing) + displaced + min(expired, int(surgeLeft(c.r, g)))
 	}
 	return w
-}
-
-func (c *census) hasTenants(g *autoscaling.Group) bool {
-	for h := range c.r.HostsOfGroup(g.UID) {
-		if h.Provider == c.Settings.Provider {
-			return true
-		}
-	}
-	return false
 }
 
 func (c *census) addWorkload(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
@@ -233,10 +226,7 @@ func surgeLeft(r fsm.Reader, g *autoscaling.Group) int32 {
 
 // instancesFor returns how many instances the group would launch for the capacity.
 func (c *census) instancesFor(g *autoscaling.Group, capacity int32) int {
-	if capacity <= 0 {
-		return 0
-	}
-	n := min(lifecycle.InstancesFor(c.r, g, capacity), lifecycle.RoomInQuota(c.r, g))
+	n := min(lifecycle.InstancesFor(c.r, g, max(0, capacity)), lifecycle.RoomInQuota(c.r, g))
 	if lifecycle.HasCondition(g, autoscaling.ConditionLaunchSuspended) { // it tries one at a time
 		n = min(n, max(0, 1-lifecycle.LaunchingCount(c.r.Counts(g.UID))))
 	}
