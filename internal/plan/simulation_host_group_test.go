@@ -18,11 +18,14 @@ var tenantGroups = []string{"web", "api", "db"}
 // TestHostSimulation disturbs a hostWorld at random. Even seeds have no faults, so no group may lose capacity in them.
 // Replay one with -sim.seed.
 func TestHostSimulation(t *testing.T) {
-	first, last := uint64(1), *hostSeedsFlag
-	if *seedFlag != 0 {
-		first, last = *seedFlag, *seedFlag
+	seeds := []uint64{80} // a small container takes the room that a drain had found for a large one
+	for n := range *hostSeedsFlag {
+		seeds = append(seeds, n+1)
 	}
-	for seed := first; seed <= last; seed++ {
+	if *seedFlag != 0 {
+		seeds = []uint64{*seedFlag}
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w, hasFaults := newHostWorld(t, seed), seed%2 == 1
 			w.drawGroups()

@@ -171,10 +171,23 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 		immobile = note.IsProtected()
 	} else if i.State == autoscaling.Standby {
 		immobile = note.IsOnStandby()
+	} else if c.movedInVain(i) {
+		h.Keeper = note.HostNeededBy(g.Namespace + "/" + g.ID)
 	}
 	if immobile != "" && h.Keeper == "" && lifecycle.IsStaying(i) {
 		h.Keeper = note.HostKeptBy(i.ID, g.ID, immobile)
 	}
+}
+
+// movedInVain reports whether the instance has left a host within a day whose drain was then given up. It may have
+// taken the room that another one needed, and would do so again on its way back.
+func (c *census) movedInVain(i *autoscaling.Instance) bool {
+	old := c.r.Instance(i.Group, i.Replaces)
+	if old == nil || c.Now.Sub(i.CreateTime) > 24*time.Hour {
+		return false
+	}
+	h := c.r.Host(old.Provider, old.Host)
+	return h.IsBought() && h.OpenSince >= i.CreateTime
 }
 
 func (c *census) leavesSoon(i *autoscaling.Instance) bool {

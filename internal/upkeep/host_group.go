@@ -56,7 +56,7 @@ func recordVerdict(tx *fsm.Tx, h autoscaling.Host, v hostplan.Verdict) {
 		h.Cordoned, h.Drain = true, &autoscaling.HostDrain{StartTime: tx.Now(), Reason: "all on it fits elsewhere"}
 		lifecycle.EmitHost(tx, &h, note.HostDrainBegins(h.ID, h.Drain.Reason))
 	default:
-		h.Cordoned, h.Drain = false, nil
+		h.Cordoned, h.Drain, h.OpenSince = false, nil, tx.Now()
 		lifecycle.EmitHost(tx, &h, note.HostDrainEnds(h.ID, v.Stays))
 	}
 	h.Bought.NeedlessSince, h.Bought.Emptying, h.Bought.Stays, h.UpdateTime = v.NeedlessSince, v.Emptying, v.Stays, tx.Now()
