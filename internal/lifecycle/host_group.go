@@ -120,9 +120,8 @@ func beginHostDrain(tx *fsm.Tx, i *autoscaling.Instance) {
 
 // ForceHostDrain gives what is on a leaving host HostDrainTimeout from now, however long it has been drained.
 func ForceHostDrain(tx *fsm.Tx, h autoscaling.Host) {
-	drain := *h.Drain
-	drain.Force, drain.Blocked, drain.Deadline = true, false, tx.Now().Add(HostDrainTimeout)
-	h.Drain, h.UpdateTime = &drain, tx.Now()
+	h.Drain, h.UpdateTime = new(*h.Drain), tx.Now()
+	h.Drain.Force, h.Drain.Blocked, h.Drain.Deadline = true, false, tx.Now().Add(HostDrainTimeout)
 	tx.PutHost(&h)
 }
 

@@ -140,10 +140,8 @@ func isRoomComing(r fsm.Reader, hosts *autoscaling.Group, w *hostplan.Workload) 
 	for i := range r.Instances(hosts.UID) {
 		h := HostOf(r, i)
 		isLaunching, isEmptying := h == nil && i.State.Launching(), h != nil && h.Bought.Emptying
-		if opensSoon := isLaunching || isEmptying; !opensSoon {
-			continue
-		}
-		if w.Suits(ShapeOf(FutureHost(r, i))) {
+		opensSoon := isLaunching || isEmptying
+		if opensSoon && w.Suits(ShapeOf(FutureHost(r, i))) {
 			return true
 		}
 	}

@@ -80,6 +80,10 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 			if !ok { // each type counts for more than the room that is left, or no host has room
 				if full := DescribeFullHosts(tx.Reader, g, tx.Now()); full != "" {
 					AddNote(a, full)
+					if hasWaited := a.StartTime < tx.Now(); hasWaited && full.SameCode(note.NoHostBought("", "", "")) {
+						n := instancesFor(tx.Reader, g, a.ToLaunch-launched)
+						a.Launches, a.LaunchesFailed, a.Message = a.Launches+n, a.LaunchesFailed+n, full
+					}
 				}
 				l = nil
 				break

@@ -18,6 +18,7 @@ func TestHostsAreBought(t *testing.T) {
 			? machines [], hosts [], hosts 0/0, bought 2; delete hosts; 0s`,
 		"counting those on their way": "web n=1; 10s; scale web 3; leader; 20s; scale web 5; 2m; ? hosts [1 4], bought 2",
 		"for less after all":          "web n=8; 10s; scale web 1; 2m; ? hosts [0 1], started 1",
+		"in vain":                     "hosts image=never-joins; web n=3; 11m; ? web SCALE_OUT FAILED",
 		"for a surge":                 "web n=4; 2m; web image=2; 5m; ? web refresh SUCCESSFUL, bought 2, dips 0",
 		"for a larger version":        "web n=3; 2m; web cpu=3000; 9m; ? web refresh SUCCESSFUL, dips 0",
 		"for old age":                 "web n=4 lifetime=10m; 15m; ? web REPLACE SUCCESSFUL, bought 2, dips 0",
@@ -44,7 +45,7 @@ func TestHostsAreBought(t *testing.T) {
 		"of a type in stock":  "hosts types=medium,small; sold-out medium; web n=4; 3m; ? hosts [2 2], bought 2",
 		"not of one too small": `hosts types=medium,small; sold-out medium; web n=1 cpu=3000; 5m; ? bought 0;
 			restock; 9m; ? web 1/1`,
-		"up to the maximum":          "hosts max=1; web n=5; 3m; ? web 4/5, max_size of 1",
+		"up to the maximum":          "hosts max=1; web n=5; 3m; ? web 4/5, max_size of 1, web SCALE_OUT PARTIAL",
 		"not if none fits":           "web n=1 cpu=5000; 2m; ? bought 0, none of its types",
 		"by one figure":              "web n=1 memory=7145; api n=1 memory=7144; 5m; ? bought 1, web 0/1, api 1/1",
 		"not without a size":         "web n=1 cpu=0 memory=0; 2m; ? bought 0, neither CPU nor memory",
