@@ -95,7 +95,7 @@ func endpointsOf(r fsm.Reader, i *autoscaling.Instance) (endpoints []netip.AddrP
 func EndpointConflict(r fsm.Reader, i *autoscaling.Instance) (*autoscaling.Instance, note.Note) {
 	for _, ip := range i.IPs() {
 		for _, other := range r.InstancesAt(ip) {
-			if other.ID == i.ID || isHostAndTenant(i, other) || !holdsAgainst(other, i) {
+			if other.ID == i.ID || mayHost(r, i, other) || mayHost(r, other, i) || !holdsAgainst(other, i) {
 				continue
 			}
 			ours, theirs := endpointsOf(r, i), endpointsOf(r, other)
@@ -111,9 +111,9 @@ func EndpointConflict(r fsm.Reader, i *autoscaling.Instance) (*autoscaling.Insta
 	return nil, ""
 }
 
-// isHostAndTenant reports whether one instance is the bought host of the other, which publishes its ports there.
-func isHostAndTenant(a, b *autoscaling.Instance) bool {
-	return a.Host == string(b.ID) || b.Host == string(a.ID)
+// mayHost reports whether a is a bought host of b's provider. Its tenants, or a former host's, have its address.
+func mayHost(r fsm.Reader, a, b *autoscaling.Instance) bool {
+	return r.HostGroup(b.Provider) != nil && r.HostGroup(b.Provider).UID == a.Group
 }
 
 // holdsAgainst reports whether the other instance's claim to its endpoints counts against i. Of two machines that have

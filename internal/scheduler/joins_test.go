@@ -55,6 +55,9 @@ func testElastic(t *testing.T, name string, test func(*testing.T, *elastic)) {
 			}
 			e.containers = &faultyJoiner{Cloud: containers.(*sim.Cloud)}
 			e.connect()
+			e.lead()
+			e.eventually(time.Minute, "a listing", func() bool { return e.View().Host("containers", "fixed") != nil })
+			e.resign()
 			e.createGroups()
 			test(t, e)
 		})
@@ -133,10 +136,14 @@ func TestHostsJoin(t *testing.T) {
 	testElastic(t, "under the next leader", func(t *testing.T, e *elastic) {
 		e.containers.joinErr = errors.New("the port is closed")
 		e.lead()
+		e.scale(1) // this instance has the address that the first bought host gets
 		e.setDesired("web", 3)
 		time.Sleep(time.Minute)
 		e.resign()
 		bought := e.machines()
+		if len(bought) != 2 {
+			t.Fatalf("bought %v, want two:\n%s", bought, e.dump())
+		}
 		if n := e.containers.logins.Load(); n > 2*11 || len(e.pool()) != 1 {
 			t.Errorf("%d logins in a minute, and %v serve", n, e.pool())
 		}
