@@ -97,6 +97,11 @@ func (w *hostWorld) checkComesToRest() {
 			w.fail("a constant load keeps moving: %s", w.describe())
 		}
 		moves = w.bought + w.started
+		for _, g := range w.groups() {
+			if b := lifecycle.BarrierOf(w.view().Reader, g); rounds == 1 && b != nil && b.Failed {
+				w.play(g.ID + " image=again") // its preDeploy ran on a broken host, and only a person repeats it
+			}
+		}
 		w.wait(75 * time.Minute) // longer than a billing period
 	}
 	for _, g := range w.groups() {
