@@ -10,6 +10,7 @@ spec:
   provider: containers
   image: registry.example.com/shop:2
   ports: [8080]
+  cpuMillis: 500
   memoryMib: 512Mi
   secretEnv: {DB_PASSWORD: shop-db}
 ---

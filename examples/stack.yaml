@@ -35,6 +35,8 @@ spec:
   image: registry.example.com/shop:1
   args: [gunicorn, --bind, ":8080", shop.wsgi]
   ports: [8080]
+  cpuMillis: 500
+  memoryMib: 512Mi
   secretEnv: {DATABASE_URL: database-url, RQ_REDIS_URL: redis-url}
 ---
 kind: Group
@@ -56,6 +58,8 @@ spec:
   provider: containers
   image: registry.example.com/shop:1
   args: [rq, worker]
+  cpuMillis: 250
+  memoryMib: 256Mi
   stopTimeout: 5m # longer than a task: a worker finishes its task after SIGTERM
   secretEnv: {DATABASE_URL: database-url, RQ_REDIS_URL: redis-url}
 ---

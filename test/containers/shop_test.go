@@ -101,6 +101,7 @@ func (s site) launch() {
 func (s site) apply(version string) {
 	text := strings.NewReplacer("registry.example.com/shop:2", "app:"+version, "shop.example.com", s.name+".test", "shop", s.name).
 		Replace(s.offline("example", "shop"))
+	text = strings.Replace(text, "  cpuMillis: 500\n", "", 1) // all must fit on any computer
 	file := filepath.Join(s.TempDir(), "app.yaml")
 	s.must(os.WriteFile(file, []byte(text), 0o600))
 	s.asctl("apply", "-f", file, "--wait")

@@ -40,6 +40,7 @@ func (s *site) followPage() {
 	s.must(err)
 	text := strings.NewReplacer(
 		"$EMAIL", "ops@example.com "+rig.ACMEFlags,
+		"  cpuMillis: 500\n", "", // the rig's engines cannot limit CPU
 		"onChange: refresh", "onChange: refresh, checkpointDelay: 1s, bakeTime: 1s",
 	).Replace(string(page))
 	s.boot(4)

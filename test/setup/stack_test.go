@@ -13,8 +13,8 @@ const (
 	getShop        = "curl -fsS https://" + shop + "/"
 	databaseServer = "postgres://postgres@10.0.0.1/"
 	migrations     = "select string_agg(version::text, ' ' order by version) from commands where name = 'migrate'"
-	// adaptStack takes Redis from the rig's registry, and shortens the waits.
-	adaptStack = `sed -e 's|image: redis|image: registry.example.com/redis|' ` +
+	// adaptStack takes Redis from the rig's registry, and shortens the waits. The rig's engines cannot limit CPU.
+	adaptStack = `sed -e 's|image: redis|image: registry.example.com/redis|' -e /cpuMillis/d ` +
 		`-e 's/onChange: refresh/&, checkpointDelay: 1s, bakeTime: 1s/' ` +
 		`-e 's/perInstance: 10/&, period: 2s, scaleInWindow: 2s, idleAfter: 2s/'`
 )
@@ -80,14 +80,19 @@ func (s *site) prepareStack() {
 }
 
 // followRecipe runs the commands of a section of docs/recipes.md, and returns their output.
-func (s *site) followRecipe(heading string) (output string) {
+func (s *site) followRecipe(heading string) string {
 	s.Helper()
-	page, err := os.ReadFile("../../docs/recipes.md")
+	adapt := strings.NewReplacer("$DATABASE_URL", databaseServer+"shop", "example stack", "example stack | "+adaptStack)
+	return s.followSection("recipes.md", heading, adapt)
+}
+
+func (s *site) followSection(file, heading string, adapt *strings.Replacer) (output string) {
+	s.Helper()
+	page, err := os.ReadFile("../../docs/" + file)
 	s.must(err)
 	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	s.match(section, pageCommand.String())
-	adapt := strings.NewReplacer("$DATABASE_URL", databaseServer+"shop", "example stack", "example stack | "+adaptStack)
 	for _, found := range pageCommand.FindAllStringSubmatch(section, -1) {
 		text, err := s.terminal(adapt.Replace(found[1]), func(string) {})
 		s.must(err)
