@@ -48,6 +48,12 @@ demo-hosts: build ## Spread containers and virtual machines over three hosts, sw
 	$(BUILD) -o bin/as-demo ./examples/demo
 	@PATH="$(CURDIR)/bin:$$PATH" bin/as-demo --hosts
 
+.PHONY: demo-elastic
+demo-elastic: build ## Buy hosts for containers as load rises, lose the leader, and give them back (root; installs Docker and LXD).
+	tools/install.sh lxd guest-cloud-init busybox dnsmasq dockerd iptables sshd systemctl tini ip
+	$(BUILD) -o bin/as-demo ./examples/demo
+	@PATH="$(CURDIR)/bin:$$PATH" bin/as-demo --elastic
+
 .PHONY: run
 run: build ## Run three nodes on loopback and a group under a varying load, to watch in the console, until Ctrl-C.
 	$(BUILD) -o bin/as-demo ./examples/demo

@@ -78,7 +78,7 @@ var rules = []rule{
 	{"cmd/asctl", []string{"deploy", "internal/secret", "internal/certs", "examples", "internal/autoscaling", "internal/simulate", "internal/rpc/convert", "internal/backup/archive", "internal/pki", "internal/units", "internal/version", "internal/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins that it tests; certificates and their grants are made without a server"},
 	{"deploy", nil, "it embeds files of the package"},
 	{"examples", nil, "it embeds manifests"},
-	{"examples/demo", []string{"proto", "internal/console", "test/cluster/nodes", "internal/providers/dockertest", "internal/providers/libvirttest", "internal/providers/postgrestest"}, "it runs binaries and calls the API"},
+	{"examples/demo", []string{"proto", "internal/console", "test/cluster/nodes", "internal/providers/dockertest", "internal/providers/libvirttest", "internal/providers/lxdtest", "internal/providers/postgrestest"}, "it runs binaries and calls the API"},
 	{"examples/provider-shell", []string{"plugin", "proto/provider"}, "it is what a user writes, with the public package"},
 	{"examples/receiver", nil, "it is what a user writes, with nothing of ours"},
 	{"examples/trace", nil, "it writes a trace from a seed, with nothing of ours"},

@@ -5,6 +5,7 @@
 // and a load that rises and falls until Ctrl-C. With --real the instances are
 // containers, and HAProxy, PostgreSQL and Prometheus take part. With --hosts
 // containers and virtual machines run on three hosts, one of which loses power.
+// With --elastic a host group buys hosts from LXD, and gives them back.
 package main
 
 import (
@@ -28,12 +29,14 @@ func main() {
 	manifest := flag.String("manifest", "examples/web.yaml", "what to apply")
 	real := flag.Bool("real", false, "use containers, HAProxy, PostgreSQL and Prometheus (needs root)")
 	hosts := flag.Bool("hosts", false, "use hosts with containers and virtual machines (needs root)")
+	elastic := flag.Bool("elastic", false, "buy hosts for containers from LXD (needs root)")
 	flag.Parse()
 	// However the demo ends, it stops what it has started, also when its terminal closes or after `make demo | head`.
 	signal.Ignore(syscall.SIGPIPE)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	if (*real || *hosts) && os.Getenv(isolated) == "" {
+	needsNetwork := *real || *hosts || *elastic
+	if needsNetwork && os.Getenv(isolated) == "" {
 		if err := isolate(ctx); err != nil {
 			fmt.Fprintln(os.Stderr, "as-demo:", err)
 			os.Exit(1)
@@ -46,6 +49,8 @@ func main() {
 		demo = runReal
 	case *hosts:
 		demo = runHosts
+	case *elastic:
+		demo = runElastic
 	}
 	if err := run(ctx, demo); err != nil {
 		fmt.Fprintln(os.Stderr, "as-demo:", err)

@@ -25,6 +25,8 @@ type observer struct {
 	cluster *nodes.Cluster
 	conns   map[string]*grpc.ClientConn // by node id
 
+	hasHostGroup bool
+
 	mu     sync.Mutex
 	events []*pb.Event
 	last   int64
@@ -67,6 +69,7 @@ func (o *observer) each(try func(*grpc.ClientConn) error) error {
 // picture is the state of the cluster at one moment.
 type picture struct {
 	group     *pb.Group
+	hosts     *pb.Group // nil: the story has no host group
 	instances []*pb.Instance
 	leader    string
 	term      int64
@@ -87,6 +90,12 @@ func (o *observer) look(ctx context.Context) (picture, error) {
 			return err
 		}
 		p.instances = list.Instances
+		if o.hasHostGroup {
+			request := &pb.GetGroupRequest{Name: hostGroupName, Consistency: pb.Consistency_STALE}
+			if p.hosts, err = pb.NewGroupServiceClient(conn).GetGroup(ctx, request); err != nil {
+				return err
+			}
+		}
 		status, err := pb.NewClusterServiceClient(conn).GetClusterStatus(ctx, &pb.GetClusterStatusRequest{})
 		if err != nil {
 			return err

@@ -35,7 +35,7 @@ const isolated = "AS_DEMO_ISOLATED"
 // the host's firewall.
 func isolate(ctx context.Context) error {
 	if os.Geteuid() != 0 {
-		return errors.New("containers need root: sudo make demo-real")
+		return errors.New("containers need root: run it with sudo")
 	}
 	again := exec.CommandContext(ctx, "/proc/self/exe", os.Args[1:]...)
 	again.Stdin, again.Stdout, again.Stderr = os.Stdin, os.Stdout, os.Stderr

@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/libvirttest"
+	"github.com/asctl/as/internal/providers/lxdtest"
 )
 
 // No request may fail and no instance may be refused by the database, although the leader is killed during the scale-out.
@@ -24,6 +25,15 @@ func TestHostsAreLostAndDrainedWithoutOtherFailures(t *testing.T) {
 	needPrograms(t, nil)
 	libvirttest.NeedGuests(t)
 	if failed := failures(t, "demo-hosts"); failed > 2 {
+		t.Errorf("%d requests failed", failed)
+	}
+}
+
+// The demo itself fails if it leaves a machine in the cloud.
+func TestHostsAreBoughtAndGivenBackWithoutAFailure(t *testing.T) {
+	needPrograms(t, map[string]string{"sshd": "openssh-server"})
+	lxdtest.Need(t)
+	if failed := failures(t, "demo-elastic"); failed > 0 {
 		t.Errorf("%d requests failed", failed)
 	}
 }

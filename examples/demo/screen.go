@@ -73,6 +73,9 @@ func (s *screen) show(p picture, o *observer, l *load) {
 		fmt.Sprintf("  load       %3.0f requests/s   %d sent   %d failed   %s",
 			rate, sent, l.failed.Load(), l.latency().Round(time.Millisecond/10)),
 	}
+	if p.hosts != nil {
+		head = append(head, "  hosts      "+describeHosts(p.hosts))
+	}
 	if s.console != "" {
 		head = append(head, "  console    "+s.console)
 	}
@@ -128,6 +131,9 @@ func (s *screen) plain(p picture, o *observer, l *load) {
 	}
 	line := fmt.Sprintf("leader %-3s desired %d  in service %d  pending %d  leaving %d", p.leader, p.group.GetDesiredCapacity(), p.group.GetCounts().GetInService(),
 		p.group.GetCounts().GetInitial()+p.group.GetCounts().GetPending(), p.group.GetCounts().GetTerminating())
+	if p.hosts != nil {
+		line += "   hosts: " + describeHosts(p.hosts)
+	}
 	if line == s.lastLine {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -63,14 +64,20 @@ func IsWanted() bool {
 	return err == nil && os.Getenv("AS_TEST_OUTSIDE") != "skip"
 }
 
-// New starts a server for the time of a test, or skips the test.
-func New(t testing.TB, number int) *Server {
+// Need skips the test if no server can start.
+func Need(t testing.TB) {
 	t.Helper()
 	contracttest.NeedProgram(t, "lxd", "lxd")
 	contracttest.NeedProgram(t, "/opt/cloud-init/usr/bin/cloud-init", "cloud-init, by tools/install.sh guest-cloud-init")
 	if os.Geteuid() != 0 {
 		t.Skip("LXD needs root")
 	}
+}
+
+// New starts a server for the time of a test, or skips the test.
+func New(t testing.TB, number int) *Server {
+	t.Helper()
+	Need(t)
 	s, err := Start(t.Context(), number)
 	if err != nil {
 		t.Fatal(err)
@@ -90,6 +97,20 @@ func (s *Server) LXC(args ...string) (string, error) {
 	command := s.Command(append([]string{"lxc"}, args...)...)
 	command.Env = append(os.Environ(), "LXD_DIR="+s.Path("lxd"), "LXD_CONF="+s.Path("client"))
 	return output(command)
+}
+
+// Share gives each machine a read-only file.
+func (s *Server) Share(path string, content []byte) error {
+	name := "shared-" + filepath.Base(path)
+	if err := os.WriteFile(s.Path(name), content, 0o644); err != nil {
+		return err
+	}
+	if err := os.Chmod(s.Path(name), 0o644); err != nil { // whatever the umask: a machine's root is not ours
+		return err
+	}
+	_, err := s.LXC("profile", "device", "add", "default", name, "disk",
+		"source="+s.Path(name), "path="+path, "readonly=true")
+	return err
 }
 
 // Names returns the names of the machines of the default project.
