@@ -111,21 +111,30 @@ func (m *Machine) Copy(from, to string) error {
 }
 
 // Dial opens a TCP connection from the machine to an IP address and port.
-func (m *Machine) Dial(ctx context.Context, address string) (net.Conn, error) {
+func (m *Machine) Dial(ctx context.Context, address string) (conn net.Conn, err error) {
+	err = m.InNetwork(func() error {
+		conn, err = new(net.Dialer).DialContext(ctx, "tcp", address)
+		return err
+	})
+	return conn, err
+}
+
+// InNetwork calls f on a thread in the machine's network namespace. Processes that f starts inherit it.
+func (m *Machine) InNetwork(f func() error) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	outside, err := os.Open("/proc/thread-self/ns/net")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer outside.Close()
 	inside, err := os.Open(filepath.Join("/proc", m.PID, "ns/net"))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer inside.Close()
 	if err := unix.Setns(int(inside.Fd()), unix.CLONE_NEWNET); err != nil {
-		return nil, err
+		return err
 	}
 	defer func() {
 		// The thread cannot be discarded: that would kill the machines that it started.
@@ -133,7 +142,7 @@ func (m *Machine) Dial(ctx context.Context, address string) (net.Conn, error) {
 			panic(err)
 		}
 	}()
-	return new(net.Dialer).DialContext(ctx, "tcp", address)
+	return f()
 }
 
 // Retry calls check until it succeeds. After Timeout, it returns the last error.
