@@ -129,6 +129,8 @@ type GroupStatus struct {
 	Kept []KeptSettings `cbor:"85,keyasint,omitempty" level:"3"`
 	// PreDeploys is zero unless the group has had a Rollout.PreDeploy.
 	PreDeploys PreDeployStatus `cbor:"86,keyasint,omitempty" level:"3"`
+	// Latency is set once a latency rule has been evaluated. A group has at most one.
+	Latency *LatencyStatus `cbor:"87,keyasint,omitempty" level:"3"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -45,4 +45,6 @@ type RuleStatus struct {
 	LaunchTime time.Duration
 	Reason     note.Note // the arithmetic, or why the rule is blind or held
 	Wins       bool      // its recommendation sets the capacity
+	Belief     note.Note // of a latency rule, with its grounds
+	Target     float64   // that a latency rule has learned
 }

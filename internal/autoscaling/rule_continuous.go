@@ -27,6 +27,8 @@ type TrackingRule struct {
 	DisableScaleIn bool          `cbor:"8,keyasint,omitempty"`
 	// TimeZone is that of the clocks which the load follows. "": UTC.
 	TimeZone string `cbor:"9,keyasint,omitempty" level:"3"`
+	// Latency is set in place of Target.
+	Latency *LatencyObjective `cbor:"10,keyasint,omitempty" level:"3"`
 }
 
 // LoadRule keeps one instance for each PerInstance of a total, such as the length of a queue.

@@ -21,6 +21,8 @@ func ValidateRule(r *Rule) error {
 		return first(ValidateSimpleRule("simple.", r.Simple), checkTriggered(r))
 	case r.Step != nil:
 		return first(ValidateStepRule("step.", r.Step), checkTriggered(r))
+	case r.Latency() != nil:
+		return first(Within("latency", checkLatency(r.TargetTracking)), checkContinuous(r))
 	case r.TargetTracking != nil:
 		return first(Within("target_tracking", checkTracking(r.TargetTracking)), checkContinuous(r))
 	case r.Load != nil:

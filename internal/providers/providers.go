@@ -458,6 +458,7 @@ type Traffic struct {
 	// Latencies of the requests that have ended since the process began; nil: not measured.
 	Latencies Latencies
 	Cohorts   map[string]CohortCounts // by Target.Cohort
+	Responses map[string]Responses    // by the uid of each group with a latency objective
 	// Groups has the part of each group with host names by its uid, and that of all other groups under "". It is nil if
 	// the pool has no host names.
 	Groups map[string]GroupTraffic

@@ -37,5 +37,5 @@ func (r *ruleState) expected(launchTime, lead time.Duration) int32 {
 	if f.scored >= guessFor {
 		need += aheadShortfalls * r.tracking.shortfall
 	}
-	return r.withSpare(need / r.rule.TargetTracking.Target)
+	return r.withSpare(need / r.settings().Target)
 }

@@ -25,6 +25,8 @@ type Observation struct {
 	// Requests is what the group's balancers count each second, if CountsRequests. Only rules on CPU get it.
 	Requests       float64
 	CountsRequests bool
+	// Responses are only for a latency rule.
+	Responses Responses
 }
 
 // Fleet is what continuous rules need to know about their group.
@@ -36,6 +38,11 @@ type Fleet struct {
 	Asleep            bool      // the group has scaled to zero, so a rule is expected to have no data
 	Objection         note.Note // why the group must not shrink now
 	Hold              note.Note // why desired must not change at all
+
+	// These are only for a latency rule.
+	Version    string // the digest of what the group launches
+	Launching  bool   // capacity is on its way
+	Refreshing bool   // there is no witness then
 }
 
 // Scaler turns the continuous rules of one group into its desired capacity. The leader and the simulator call it in

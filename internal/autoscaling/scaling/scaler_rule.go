@@ -60,6 +60,7 @@ type ruleState struct {
 	since    autoscaling.Time
 
 	tracking  tracking
+	objective objective
 	zeroSince autoscaling.Time // of the metric of a load rule
 	window    window
 }
@@ -81,6 +82,9 @@ func fingerprintOf(rule *autoscaling.Rule) uint64 {
 }
 
 func (r *ruleState) set(rule *autoscaling.Rule) {
+	if r.rule != nil && !reflect.DeepEqual(r.rule.Latency(), rule.Latency()) {
+		r.objective = objective{}
+	}
 	same := r.rule == rule || reflect.DeepEqual(r.rule, rule)
 	if r.rule = rule; !same {
 		r.metric, r.next, r.changed, r.sight = fingerprintOf(rule), autoscaling.Never, true, sightUnevaluated
@@ -125,6 +129,9 @@ func (r *ruleState) stepMetric(now autoscaling.Time, f *Fleet, o Observation) {
 		r.stepBlind(at, period, f)
 	case r.rule.Load != nil:
 		keep = r.stepLoad(at)
+	case r.rule.Latency() != nil:
+		r.objective.step(at, period, r.rule.Latency(), &r.seen, f)
+		keep = r.stepTracking(at, period, f)
 	default:
 		keep = r.stepTracking(at, period, f)
 	}
@@ -240,5 +247,5 @@ func (r *ruleState) scaleInWindow() time.Duration {
 func (r *ruleState) withSpare(need float64) int32 {
 	// 0.07 / 0.01 is a little more than 7 in floating point.
 	const roundoff = 1e-12
-	return int32(min(math.Ceil(need*(1-roundoff))+float64(r.rule.Spare), largestCapacity))
+	return int32(min(math.Ceil(need*(1-roundoff))+float64(r.rule.Spare+r.witnesses()), largestCapacity))
 }

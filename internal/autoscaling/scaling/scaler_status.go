@@ -30,6 +30,7 @@ func (s *Scaler) Statuses() []autoscaling.RuleStatus {
 		if r.sight != sightUnevaluated {
 			statuses = append(statuses, autoscaling.RuleStatus{
 				Recommendation: r.recommendation(), Time: r.time, State: r.state, Since: r.since,
+				Belief: r.describeBelief(), Target: r.objective.belief.Capacity,
 				LaunchTime: s.fleet.LaunchTime, Reason: s.reason(r), Wins: r == s.winner && (r.capacity > 0 || r.scalesIn()),
 			})
 		}
@@ -92,8 +93,8 @@ func (s *Scaler) reason(r *ruleState) note.Note {
 
 // arithmetic says how the rule came to the capacity that it asks for.
 func (r *ruleState) arithmetic() (why note.Note) {
-	needs := max(r.out, r.tracking.needs) - r.rule.Spare
-	switch t := r.rule.TargetTracking; {
+	needs := max(r.out, r.tracking.needs) - r.rule.Spare - r.witnesses()
+	switch t := r.settings(); {
 	case r.rule.Window != nil && !r.window.isOpen && r.window.until == autoscaling.Never:
 		return note.RecommendsNoWindow()
 	case r.rule.Window != nil && !r.window.isOpen:
@@ -112,6 +113,9 @@ func (r *ruleState) arithmetic() (why note.Note) {
 	}
 	if r.rule.Spare > 0 {
 		why = note.RecommendsSpare(why, r.rule.Spare)
+	}
+	if r.witnesses() > 0 {
+		why = note.RecommendsWitness(why)
 	}
 	switch t := &r.tracking; {
 	case r.out >= t.needs:

@@ -64,7 +64,7 @@ func (t *tracking) skip(at autoscaling.Time, period time.Duration) {
 
 // stepTracking evaluates a tracking rule that has a value, and returns the capacity that it would keep.
 func (r *ruleState) stepTracking(at autoscaling.Time, period time.Duration, f *Fleet) (keep int32) {
-	rule, t := r.rule.TargetTracking, &r.tracking
+	rule, t := r.settings(), &r.tracking
 	ceiling := CeilingOf(rule, f.HasAllotment)
 	total := r.measure(at, period, ceiling)
 	isBelowTarget := r.seen.Value <= rule.Target && t.saturatedFor == 0
@@ -99,7 +99,7 @@ func (r *ruleState) stepTracking(at autoscaling.Time, period time.Duration, f *F
 
 // measure sets the load, and returns the total that the metric shows.
 func (r *ruleState) measure(at autoscaling.Time, period time.Duration, ceiling float64) (total float64) {
-	rule, t := r.rule.TargetTracking, &r.tracking
+	rule, t := r.settings(), &r.tracking
 	total = r.seen.Value * r.seen.Serving
 	if ceiling > 0 && r.seen.Value >= max(saturatedShare*ceiling, rule.Target) {
 		r.load, t.saturatedFor = saturatedLoad*total, t.saturatedFor+period
@@ -120,7 +120,7 @@ func (r *ruleState) saturatedNeed(at autoscaling.Time, total float64, f *Fleet) 
 	switch {
 	case t.saturatedFor < saturatedLong:
 		t.doubled = 0
-	case at > t.doubledUntil || r.seen.Serving*r.rule.TargetTracking.Target >= t.doubled:
+	case at > t.doubledUntil || r.seen.Serving*r.settings().Target >= t.doubled:
 		t.doubled, t.doubledUntil = saturatedLongLoad*total, at.Add(f.LaunchTime)
 	}
 	return t.doubled
@@ -151,7 +151,7 @@ func (r *ruleState) predict(s sample, f *Fleet) (shortfall float64) {
 
 // limitGrowth returns what the rule asks for: what it needs, unless its own instances may cause that need.
 func (r *ruleState) limitGrowth(period time.Duration, f *Fleet) (brake, int32) {
-	rule, t := r.rule.TargetTracking, &r.tracking
+	rule, t := r.settings(), &r.tracking
 	isGuess := rule.Predictive && t.forecaster.scored < guessFor
 	isUnproven := isGuess && t.response.serving > 0 && !t.response.isProven
 	serving := int32(min(math.Ceil(r.seen.Serving), largestCapacity))

@@ -42,6 +42,8 @@ func Rule(m *pb.Rule, rule *autoscaling.Rule) error {
 		rule.Step, err = stepRule(m.GetStep())
 	case m.GetTargetTracking() != nil:
 		rule.TargetTracking, err = trackingRule(m.GetTargetTracking())
+	case m.GetLatency() != nil:
+		rule.TargetTracking = latencyRule(m.GetLatency())
 	case m.GetLoad() != nil:
 		rule.Load, err = loadRule(m.GetLoad())
 	case m.GetWindow() != nil:
@@ -81,6 +83,13 @@ func stepRule(m *pb.StepRule) (*autoscaling.StepRule, error) {
 		})
 	}
 	return r, nil
+}
+
+func latencyRule(m *pb.LatencyRule) *autoscaling.TrackingRule {
+	t := autoscaling.NewLatencyRule(m.GetObjective().AsDuration())
+	t.Latency.Percentile = ValueOr(m.Percentile, t.Latency.Percentile)
+	t.Headroom, t.TimeZone = ValueOr(m.Headroom, t.Headroom), m.GetTimeZone()
+	return t
 }
 
 func trackingRule(m *pb.TargetTrackingRule) (*autoscaling.TrackingRule, error) {

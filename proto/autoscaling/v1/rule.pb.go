@@ -300,7 +300,7 @@ func (x SimpleRule_Rounding) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SimpleRule_Rounding.Descriptor instead.
 func (SimpleRule_Rounding) EnumDescriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{5, 0}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{6, 0}
 }
 
 // A way to change capacity. A triggered rule (`simple`, `step`) does nothing until a task or a caller executes it. A
@@ -347,6 +347,7 @@ type Rule struct {
 	//	*Rule_TargetTracking
 	//	*Rule_Load
 	//	*Rule_Window
+	//	*Rule_Latency
 	Kind          isRule_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -539,6 +540,15 @@ func (x *Rule) GetWindow() *WindowRule {
 	return nil
 }
 
+func (x *Rule) GetLatency() *LatencyRule {
+	if x != nil {
+		if x, ok := x.Kind.(*Rule_Latency); ok {
+			return x.Latency
+		}
+	}
+	return nil
+}
+
 type isRule_Kind interface {
 	isRule_Kind()
 }
@@ -563,6 +573,10 @@ type Rule_Window struct {
 	Window *WindowRule `protobuf:"bytes,24,opt,name=window,proto3,oneof"`
 }
 
+type Rule_Latency struct {
+	Latency *LatencyRule `protobuf:"bytes,25,opt,name=latency,proto3,oneof"`
+}
+
 func (*Rule_Simple) isRule_Kind() {}
 
 func (*Rule_Step) isRule_Kind() {}
@@ -572,6 +586,8 @@ func (*Rule_TargetTracking) isRule_Kind() {}
 func (*Rule_Load) isRule_Kind() {}
 
 func (*Rule_Window) isRule_Kind() {}
+
+func (*Rule_Latency) isRule_Kind() {}
 
 // Makes the adjustment of the step that the metric is in. It starts no cooldown, and may overlap a running activity.
 type StepRule struct {
@@ -765,6 +781,80 @@ func (x *TargetTrackingRule) GetTimeZone() string {
 	return ""
 }
 
+// Keeps requests within a time, and learns how many an instance can carry. It needs the built-in balancer in mode
+// `http`. A group has at most one.
+type LatencyRule struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required. From 1 ms to 1 minute.
+	Objective *durationpb.Duration `protobuf:"bytes,1,opt,name=objective,proto3" json:"objective,omitempty"`
+	// The percentage of requests that must meet it; 50 to 99, default 95.
+	Percentile *float64 `protobuf:"fixed64,2,opt,name=percentile,proto3,oneof" json:"percentile,omitempty"`
+	// As in a tracking rule.
+	Headroom *float64 `protobuf:"fixed64,3,opt,name=headroom,proto3,oneof" json:"headroom,omitempty"`
+	// As in a tracking rule.
+	TimeZone      string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LatencyRule) Reset() {
+	*x = LatencyRule{}
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LatencyRule) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LatencyRule) ProtoMessage() {}
+
+func (x *LatencyRule) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LatencyRule.ProtoReflect.Descriptor instead.
+func (*LatencyRule) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *LatencyRule) GetObjective() *durationpb.Duration {
+	if x != nil {
+		return x.Objective
+	}
+	return nil
+}
+
+func (x *LatencyRule) GetPercentile() float64 {
+	if x != nil && x.Percentile != nil {
+		return *x.Percentile
+	}
+	return 0
+}
+
+func (x *LatencyRule) GetHeadroom() float64 {
+	if x != nil && x.Headroom != nil {
+		return *x.Headroom
+	}
+	return 0
+}
+
+func (x *LatencyRule) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
 // Keeps one instance for each `per_instance` of a total, such as the length of a queue.
 type LoadRule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -784,7 +874,7 @@ type LoadRule struct {
 
 func (x *LoadRule) Reset() {
 	*x = LoadRule{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -796,7 +886,7 @@ func (x *LoadRule) String() string {
 func (*LoadRule) ProtoMessage() {}
 
 func (x *LoadRule) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -809,7 +899,7 @@ func (x *LoadRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadRule.ProtoReflect.Descriptor instead.
 func (*LoadRule) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LoadRule) GetMetric() *Metric {
@@ -864,7 +954,7 @@ type WindowRule struct {
 
 func (x *WindowRule) Reset() {
 	*x = WindowRule{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +966,7 @@ func (x *WindowRule) String() string {
 func (*WindowRule) ProtoMessage() {}
 
 func (x *WindowRule) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +979,7 @@ func (x *WindowRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowRule.ProtoReflect.Descriptor instead.
 func (*WindowRule) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WindowRule) GetCron() string {
@@ -940,7 +1030,7 @@ type SimpleRule struct {
 
 func (x *SimpleRule) Reset() {
 	*x = SimpleRule{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -952,7 +1042,7 @@ func (x *SimpleRule) String() string {
 func (*SimpleRule) ProtoMessage() {}
 
 func (x *SimpleRule) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -965,7 +1055,7 @@ func (x *SimpleRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SimpleRule.ProtoReflect.Descriptor instead.
 func (*SimpleRule) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SimpleRule) GetAdjustmentType() Rule_AdjustmentType {
@@ -1022,7 +1112,7 @@ type CreateRuleRequest struct {
 
 func (x *CreateRuleRequest) Reset() {
 	*x = CreateRuleRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1034,7 +1124,7 @@ func (x *CreateRuleRequest) String() string {
 func (*CreateRuleRequest) ProtoMessage() {}
 
 func (x *CreateRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1047,7 +1137,7 @@ func (x *CreateRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRuleRequest.ProtoReflect.Descriptor instead.
 func (*CreateRuleRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateRuleRequest) GetParent() string {
@@ -1097,7 +1187,7 @@ type GetRuleRequest struct {
 
 func (x *GetRuleRequest) Reset() {
 	*x = GetRuleRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1109,7 +1199,7 @@ func (x *GetRuleRequest) String() string {
 func (*GetRuleRequest) ProtoMessage() {}
 
 func (x *GetRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1122,7 +1212,7 @@ func (x *GetRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRuleRequest.ProtoReflect.Descriptor instead.
 func (*GetRuleRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{7}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetRuleRequest) GetName() string {
@@ -1161,7 +1251,7 @@ type ListRulesRequest struct {
 
 func (x *ListRulesRequest) Reset() {
 	*x = ListRulesRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1173,7 +1263,7 @@ func (x *ListRulesRequest) String() string {
 func (*ListRulesRequest) ProtoMessage() {}
 
 func (x *ListRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1186,7 +1276,7 @@ func (x *ListRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRulesRequest.ProtoReflect.Descriptor instead.
 func (*ListRulesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{8}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListRulesRequest) GetParent() string {
@@ -1251,7 +1341,7 @@ type ListRulesResponse struct {
 
 func (x *ListRulesResponse) Reset() {
 	*x = ListRulesResponse{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1263,7 +1353,7 @@ func (x *ListRulesResponse) String() string {
 func (*ListRulesResponse) ProtoMessage() {}
 
 func (x *ListRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1276,7 +1366,7 @@ func (x *ListRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRulesResponse.ProtoReflect.Descriptor instead.
 func (*ListRulesResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{9}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListRulesResponse) GetRules() []*Rule {
@@ -1317,7 +1407,7 @@ type UpdateRuleRequest struct {
 
 func (x *UpdateRuleRequest) Reset() {
 	*x = UpdateRuleRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1329,7 +1419,7 @@ func (x *UpdateRuleRequest) String() string {
 func (*UpdateRuleRequest) ProtoMessage() {}
 
 func (x *UpdateRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1342,7 +1432,7 @@ func (x *UpdateRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRuleRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRuleRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{10}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UpdateRuleRequest) GetRule() *Rule {
@@ -1388,7 +1478,7 @@ type DeleteRuleRequest struct {
 
 func (x *DeleteRuleRequest) Reset() {
 	*x = DeleteRuleRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1490,7 @@ func (x *DeleteRuleRequest) String() string {
 func (*DeleteRuleRequest) ProtoMessage() {}
 
 func (x *DeleteRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1503,7 @@ func (x *DeleteRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRuleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRuleRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{11}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeleteRuleRequest) GetName() string {
@@ -1452,7 +1542,7 @@ type ResetRuleRequest struct {
 
 func (x *ResetRuleRequest) Reset() {
 	*x = ResetRuleRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1464,7 +1554,7 @@ func (x *ResetRuleRequest) String() string {
 func (*ResetRuleRequest) ProtoMessage() {}
 
 func (x *ResetRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1477,7 +1567,7 @@ func (x *ResetRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetRuleRequest.ProtoReflect.Descriptor instead.
 func (*ResetRuleRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{12}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ResetRuleRequest) GetName() string {
@@ -1525,7 +1615,7 @@ type ExecuteRuleRequest struct {
 
 func (x *ExecuteRuleRequest) Reset() {
 	*x = ExecuteRuleRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1537,7 +1627,7 @@ func (x *ExecuteRuleRequest) String() string {
 func (*ExecuteRuleRequest) ProtoMessage() {}
 
 func (x *ExecuteRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1550,7 +1640,7 @@ func (x *ExecuteRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRuleRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRuleRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{13}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ExecuteRuleRequest) GetName() string {
@@ -1614,7 +1704,7 @@ type ForecastRuleRequest struct {
 
 func (x *ForecastRuleRequest) Reset() {
 	*x = ForecastRuleRequest{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1626,7 +1716,7 @@ func (x *ForecastRuleRequest) String() string {
 func (*ForecastRuleRequest) ProtoMessage() {}
 
 func (x *ForecastRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1639,7 +1729,7 @@ func (x *ForecastRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForecastRuleRequest.ProtoReflect.Descriptor instead.
 func (*ForecastRuleRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{14}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ForecastRuleRequest) GetName() string {
@@ -1668,7 +1758,7 @@ type ForecastRuleResponse struct {
 
 func (x *ForecastRuleResponse) Reset() {
 	*x = ForecastRuleResponse{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1770,7 @@ func (x *ForecastRuleResponse) String() string {
 func (*ForecastRuleResponse) ProtoMessage() {}
 
 func (x *ForecastRuleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1783,7 @@ func (x *ForecastRuleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForecastRuleResponse.ProtoReflect.Descriptor instead.
 func (*ForecastRuleResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{15}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ForecastRuleResponse) GetSlots() []*ForecastRuleResponse_Slot {
@@ -1725,7 +1815,7 @@ type Rule_MaxScaleIn struct {
 
 func (x *Rule_MaxScaleIn) Reset() {
 	*x = Rule_MaxScaleIn{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1737,7 +1827,7 @@ func (x *Rule_MaxScaleIn) String() string {
 func (*Rule_MaxScaleIn) ProtoMessage() {}
 
 func (x *Rule_MaxScaleIn) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1878,7 @@ type Rule_WhenBlind struct {
 
 func (x *Rule_WhenBlind) Reset() {
 	*x = Rule_WhenBlind{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1800,7 +1890,7 @@ func (x *Rule_WhenBlind) String() string {
 func (*Rule_WhenBlind) ProtoMessage() {}
 
 func (x *Rule_WhenBlind) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1855,14 +1945,18 @@ type Rule_Status struct {
 	// The 90th percentile of the group's last 20 launches.
 	LaunchTime *durationpb.Duration `protobuf:"bytes,8,opt,name=launch_time,json=launchTime,proto3" json:"launch_time,omitempty"`
 	// The arithmetic, or why the rule is blind or held, in one sentence.
-	Reason        string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The requests per second that a latency rule believes one instance to carry.
+	LearnedTarget *float64 `protobuf:"fixed64,10,opt,name=learned_target,json=learnedTarget,proto3,oneof" json:"learned_target,omitempty"`
+	// That belief and its grounds, in one sentence.
+	Belief        string `protobuf:"bytes,11,opt,name=belief,proto3" json:"belief,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Rule_Status) Reset() {
 	*x = Rule_Status{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +1968,7 @@ func (x *Rule_Status) String() string {
 func (*Rule_Status) ProtoMessage() {}
 
 func (x *Rule_Status) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,6 +2047,20 @@ func (x *Rule_Status) GetReason() string {
 	return ""
 }
 
+func (x *Rule_Status) GetLearnedTarget() float64 {
+	if x != nil && x.LearnedTarget != nil {
+		return *x.LearnedTarget
+	}
+	return 0
+}
+
+func (x *Rule_Status) GetBelief() string {
+	if x != nil {
+		return x.Belief
+	}
+	return ""
+}
+
 // Bounds are relative to the alarm's threshold, with d = value - threshold. At or above the threshold a step holds for
 // lower <= d < upper, below it for lower < d <= upper.
 type StepRule_Step struct {
@@ -1969,7 +2077,7 @@ type StepRule_Step struct {
 
 func (x *StepRule_Step) Reset() {
 	*x = StepRule_Step{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1981,7 +2089,7 @@ func (x *StepRule_Step) String() string {
 func (*StepRule_Step) ProtoMessage() {}
 
 func (x *StepRule_Step) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2143,7 @@ type ForecastRuleResponse_Slot struct {
 
 func (x *ForecastRuleResponse_Slot) Reset() {
 	*x = ForecastRuleResponse_Slot{}
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2155,7 @@ func (x *ForecastRuleResponse_Slot) String() string {
 func (*ForecastRuleResponse_Slot) ProtoMessage() {}
 
 func (x *ForecastRuleResponse_Slot) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rule_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_rule_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2168,7 @@ func (x *ForecastRuleResponse_Slot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForecastRuleResponse_Slot.ProtoReflect.Descriptor instead.
 func (*ForecastRuleResponse_Slot) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{15, 0}
+	return file_autoscaling_v1_rule_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *ForecastRuleResponse_Slot) GetTime() *timestamppb.Timestamp {
@@ -2095,7 +2203,7 @@ var File_autoscaling_v1_rule_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/rule.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcc\x12\n" +
+	"\x19autoscaling/v1/rule.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdc\x13\n" +
 	"\x04Rule\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -2121,7 +2229,8 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x04step\x18\x15 \x01(\v2\x18.autoscaling.v1.StepRuleH\x00R\x04step\x12M\n" +
 	"\x0ftarget_tracking\x18\x16 \x01(\v2\".autoscaling.v1.TargetTrackingRuleH\x00R\x0etargetTracking\x12.\n" +
 	"\x04load\x18\x17 \x01(\v2\x18.autoscaling.v1.LoadRuleH\x00R\x04load\x124\n" +
-	"\x06window\x18\x18 \x01(\v2\x1a.autoscaling.v1.WindowRuleH\x00R\x06window\x1ao\n" +
+	"\x06window\x18\x18 \x01(\v2\x1a.autoscaling.v1.WindowRuleH\x00R\x06window\x127\n" +
+	"\alatency\x18\x19 \x01(\v2\x1b.autoscaling.v1.LatencyRuleH\x00R\alatency\x1ao\n" +
 	"\n" +
 	"MaxScaleIn\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x05R\x05count\x12\x18\n" +
@@ -2135,7 +2244,7 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x12POLICY_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04HOLD\x10\x01\x12\f\n" +
 	"\bFALLBACK\x10\x02\x12\a\n" +
-	"\x03MAX\x10\x03\x1a\xf7\x03\n" +
+	"\x03MAX\x10\x03\x1a\xce\x04\n" +
 	"\x06Status\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x127\n" +
 	"\x05state\x18\x02 \x01(\x0e2!.autoscaling.v1.Rule.Status.StateR\x05state\x12\x19\n" +
@@ -2146,7 +2255,10 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x0erecommendation\x18\a \x01(\x05H\x04R\x0erecommendation\x88\x01\x01\x12:\n" +
 	"\vlaunch_time\x18\b \x01(\v2\x19.google.protobuf.DurationR\n" +
 	"launchTime\x12\x16\n" +
-	"\x06reason\x18\t \x01(\tR\x06reason\"P\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\x12*\n" +
+	"\x0elearned_target\x18\n" +
+	" \x01(\x01H\x05R\rlearnedTarget\x88\x01\x01\x12\x16\n" +
+	"\x06belief\x18\v \x01(\tR\x06belief\"P\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bTRACKING\x10\x01\x12\t\n" +
@@ -2158,7 +2270,8 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\t_forecastB\n" +
 	"\n" +
 	"\b_reserveB\x11\n" +
-	"\x0f_recommendation\x1a@\n" +
+	"\x0f_recommendationB\x11\n" +
+	"\x0f_learned_target\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -2214,7 +2327,16 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\v_predictiveB\v\n" +
 	"\t_headroomB\n" +
 	"\n" +
-	"\b_ceiling\"\xa3\x02\n" +
+	"\b_ceiling\"\xcf\x01\n" +
+	"\vLatencyRule\x127\n" +
+	"\tobjective\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\tobjective\x12#\n" +
+	"\n" +
+	"percentile\x18\x02 \x01(\x01H\x00R\n" +
+	"percentile\x88\x01\x01\x12\x1f\n" +
+	"\bheadroom\x18\x03 \x01(\x01H\x01R\bheadroom\x88\x01\x01\x12%\n" +
+	"\ttime_zone\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\btimeZoneB\r\n" +
+	"\v_percentileB\v\n" +
+	"\t_headroom\"\xa3\x02\n" +
 	"\bLoadRule\x12.\n" +
 	"\x06metric\x18\x01 \x01(\v2\x16.autoscaling.v1.MetricR\x06metric\x12&\n" +
 	"\fper_instance\x18\x02 \x01(\x01H\x00R\vperInstance\x88\x01\x01\x121\n" +
@@ -2342,7 +2464,7 @@ func file_autoscaling_v1_rule_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_rule_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_autoscaling_v1_rule_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_autoscaling_v1_rule_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_autoscaling_v1_rule_proto_goTypes = []any{
 	(Rule_Mode)(0),                    // 0: autoscaling.v1.Rule.Mode
 	(Rule_AdjustmentType)(0),          // 1: autoscaling.v1.Rule.AdjustmentType
@@ -2352,100 +2474,103 @@ var file_autoscaling_v1_rule_proto_goTypes = []any{
 	(*Rule)(nil),                      // 5: autoscaling.v1.Rule
 	(*StepRule)(nil),                  // 6: autoscaling.v1.StepRule
 	(*TargetTrackingRule)(nil),        // 7: autoscaling.v1.TargetTrackingRule
-	(*LoadRule)(nil),                  // 8: autoscaling.v1.LoadRule
-	(*WindowRule)(nil),                // 9: autoscaling.v1.WindowRule
-	(*SimpleRule)(nil),                // 10: autoscaling.v1.SimpleRule
-	(*CreateRuleRequest)(nil),         // 11: autoscaling.v1.CreateRuleRequest
-	(*GetRuleRequest)(nil),            // 12: autoscaling.v1.GetRuleRequest
-	(*ListRulesRequest)(nil),          // 13: autoscaling.v1.ListRulesRequest
-	(*ListRulesResponse)(nil),         // 14: autoscaling.v1.ListRulesResponse
-	(*UpdateRuleRequest)(nil),         // 15: autoscaling.v1.UpdateRuleRequest
-	(*DeleteRuleRequest)(nil),         // 16: autoscaling.v1.DeleteRuleRequest
-	(*ResetRuleRequest)(nil),          // 17: autoscaling.v1.ResetRuleRequest
-	(*ExecuteRuleRequest)(nil),        // 18: autoscaling.v1.ExecuteRuleRequest
-	(*ForecastRuleRequest)(nil),       // 19: autoscaling.v1.ForecastRuleRequest
-	(*ForecastRuleResponse)(nil),      // 20: autoscaling.v1.ForecastRuleResponse
-	(*Rule_MaxScaleIn)(nil),           // 21: autoscaling.v1.Rule.MaxScaleIn
-	(*Rule_WhenBlind)(nil),            // 22: autoscaling.v1.Rule.WhenBlind
-	(*Rule_Status)(nil),               // 23: autoscaling.v1.Rule.Status
-	nil,                               // 24: autoscaling.v1.Rule.ExternalNamesEntry
-	nil,                               // 25: autoscaling.v1.Rule.LabelsEntry
-	nil,                               // 26: autoscaling.v1.Rule.DialectFieldsEntry
-	(*StepRule_Step)(nil),             // 27: autoscaling.v1.StepRule.Step
-	(*ForecastRuleResponse_Slot)(nil), // 28: autoscaling.v1.ForecastRuleResponse.Slot
-	(*timestamppb.Timestamp)(nil),     // 29: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),       // 30: google.protobuf.Duration
-	(*Metric)(nil),                    // 31: autoscaling.v1.Metric
-	(Consistency)(0),                  // 32: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),     // 33: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),             // 34: google.protobuf.Empty
-	(*Activity)(nil),                  // 35: autoscaling.v1.Activity
+	(*LatencyRule)(nil),               // 8: autoscaling.v1.LatencyRule
+	(*LoadRule)(nil),                  // 9: autoscaling.v1.LoadRule
+	(*WindowRule)(nil),                // 10: autoscaling.v1.WindowRule
+	(*SimpleRule)(nil),                // 11: autoscaling.v1.SimpleRule
+	(*CreateRuleRequest)(nil),         // 12: autoscaling.v1.CreateRuleRequest
+	(*GetRuleRequest)(nil),            // 13: autoscaling.v1.GetRuleRequest
+	(*ListRulesRequest)(nil),          // 14: autoscaling.v1.ListRulesRequest
+	(*ListRulesResponse)(nil),         // 15: autoscaling.v1.ListRulesResponse
+	(*UpdateRuleRequest)(nil),         // 16: autoscaling.v1.UpdateRuleRequest
+	(*DeleteRuleRequest)(nil),         // 17: autoscaling.v1.DeleteRuleRequest
+	(*ResetRuleRequest)(nil),          // 18: autoscaling.v1.ResetRuleRequest
+	(*ExecuteRuleRequest)(nil),        // 19: autoscaling.v1.ExecuteRuleRequest
+	(*ForecastRuleRequest)(nil),       // 20: autoscaling.v1.ForecastRuleRequest
+	(*ForecastRuleResponse)(nil),      // 21: autoscaling.v1.ForecastRuleResponse
+	(*Rule_MaxScaleIn)(nil),           // 22: autoscaling.v1.Rule.MaxScaleIn
+	(*Rule_WhenBlind)(nil),            // 23: autoscaling.v1.Rule.WhenBlind
+	(*Rule_Status)(nil),               // 24: autoscaling.v1.Rule.Status
+	nil,                               // 25: autoscaling.v1.Rule.ExternalNamesEntry
+	nil,                               // 26: autoscaling.v1.Rule.LabelsEntry
+	nil,                               // 27: autoscaling.v1.Rule.DialectFieldsEntry
+	(*StepRule_Step)(nil),             // 28: autoscaling.v1.StepRule.Step
+	(*ForecastRuleResponse_Slot)(nil), // 29: autoscaling.v1.ForecastRuleResponse.Slot
+	(*timestamppb.Timestamp)(nil),     // 30: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),       // 31: google.protobuf.Duration
+	(*Metric)(nil),                    // 32: autoscaling.v1.Metric
+	(Consistency)(0),                  // 33: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),     // 34: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),             // 35: google.protobuf.Empty
+	(*Activity)(nil),                  // 36: autoscaling.v1.Activity
 }
 var file_autoscaling_v1_rule_proto_depIdxs = []int32{
-	24, // 0: autoscaling.v1.Rule.external_names:type_name -> autoscaling.v1.Rule.ExternalNamesEntry
-	25, // 1: autoscaling.v1.Rule.labels:type_name -> autoscaling.v1.Rule.LabelsEntry
-	29, // 2: autoscaling.v1.Rule.create_time:type_name -> google.protobuf.Timestamp
-	29, // 3: autoscaling.v1.Rule.update_time:type_name -> google.protobuf.Timestamp
-	26, // 4: autoscaling.v1.Rule.dialect_fields:type_name -> autoscaling.v1.Rule.DialectFieldsEntry
-	21, // 5: autoscaling.v1.Rule.max_scale_in:type_name -> autoscaling.v1.Rule.MaxScaleIn
-	22, // 6: autoscaling.v1.Rule.when_blind:type_name -> autoscaling.v1.Rule.WhenBlind
+	25, // 0: autoscaling.v1.Rule.external_names:type_name -> autoscaling.v1.Rule.ExternalNamesEntry
+	26, // 1: autoscaling.v1.Rule.labels:type_name -> autoscaling.v1.Rule.LabelsEntry
+	30, // 2: autoscaling.v1.Rule.create_time:type_name -> google.protobuf.Timestamp
+	30, // 3: autoscaling.v1.Rule.update_time:type_name -> google.protobuf.Timestamp
+	27, // 4: autoscaling.v1.Rule.dialect_fields:type_name -> autoscaling.v1.Rule.DialectFieldsEntry
+	22, // 5: autoscaling.v1.Rule.max_scale_in:type_name -> autoscaling.v1.Rule.MaxScaleIn
+	23, // 6: autoscaling.v1.Rule.when_blind:type_name -> autoscaling.v1.Rule.WhenBlind
 	0,  // 7: autoscaling.v1.Rule.mode:type_name -> autoscaling.v1.Rule.Mode
-	23, // 8: autoscaling.v1.Rule.status:type_name -> autoscaling.v1.Rule.Status
-	10, // 9: autoscaling.v1.Rule.simple:type_name -> autoscaling.v1.SimpleRule
+	24, // 8: autoscaling.v1.Rule.status:type_name -> autoscaling.v1.Rule.Status
+	11, // 9: autoscaling.v1.Rule.simple:type_name -> autoscaling.v1.SimpleRule
 	6,  // 10: autoscaling.v1.Rule.step:type_name -> autoscaling.v1.StepRule
 	7,  // 11: autoscaling.v1.Rule.target_tracking:type_name -> autoscaling.v1.TargetTrackingRule
-	8,  // 12: autoscaling.v1.Rule.load:type_name -> autoscaling.v1.LoadRule
-	9,  // 13: autoscaling.v1.Rule.window:type_name -> autoscaling.v1.WindowRule
-	1,  // 14: autoscaling.v1.StepRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	27, // 15: autoscaling.v1.StepRule.steps:type_name -> autoscaling.v1.StepRule.Step
-	30, // 16: autoscaling.v1.StepRule.warmup:type_name -> google.protobuf.Duration
-	31, // 17: autoscaling.v1.TargetTrackingRule.metric:type_name -> autoscaling.v1.Metric
-	30, // 18: autoscaling.v1.TargetTrackingRule.period:type_name -> google.protobuf.Duration
-	30, // 19: autoscaling.v1.TargetTrackingRule.scale_in_window:type_name -> google.protobuf.Duration
-	31, // 20: autoscaling.v1.LoadRule.metric:type_name -> autoscaling.v1.Metric
-	30, // 21: autoscaling.v1.LoadRule.period:type_name -> google.protobuf.Duration
-	30, // 22: autoscaling.v1.LoadRule.scale_in_window:type_name -> google.protobuf.Duration
-	30, // 23: autoscaling.v1.LoadRule.idle_after:type_name -> google.protobuf.Duration
-	30, // 24: autoscaling.v1.WindowRule.duration:type_name -> google.protobuf.Duration
-	1,  // 25: autoscaling.v1.SimpleRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	30, // 26: autoscaling.v1.SimpleRule.cooldown:type_name -> google.protobuf.Duration
-	4,  // 27: autoscaling.v1.SimpleRule.rounding:type_name -> autoscaling.v1.SimpleRule.Rounding
-	5,  // 28: autoscaling.v1.CreateRuleRequest.rule:type_name -> autoscaling.v1.Rule
-	32, // 29: autoscaling.v1.GetRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
-	32, // 30: autoscaling.v1.ListRulesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	5,  // 31: autoscaling.v1.ListRulesResponse.rules:type_name -> autoscaling.v1.Rule
-	5,  // 32: autoscaling.v1.UpdateRuleRequest.rule:type_name -> autoscaling.v1.Rule
-	33, // 33: autoscaling.v1.UpdateRuleRequest.update_mask:type_name -> google.protobuf.FieldMask
-	32, // 34: autoscaling.v1.ForecastRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
-	28, // 35: autoscaling.v1.ForecastRuleResponse.slots:type_name -> autoscaling.v1.ForecastRuleResponse.Slot
-	30, // 36: autoscaling.v1.Rule.MaxScaleIn.window:type_name -> google.protobuf.Duration
-	2,  // 37: autoscaling.v1.Rule.WhenBlind.policy:type_name -> autoscaling.v1.Rule.WhenBlind.Policy
-	30, // 38: autoscaling.v1.Rule.WhenBlind.after:type_name -> google.protobuf.Duration
-	29, // 39: autoscaling.v1.Rule.Status.time:type_name -> google.protobuf.Timestamp
-	3,  // 40: autoscaling.v1.Rule.Status.state:type_name -> autoscaling.v1.Rule.Status.State
-	30, // 41: autoscaling.v1.Rule.Status.launch_time:type_name -> google.protobuf.Duration
-	29, // 42: autoscaling.v1.ForecastRuleResponse.Slot.time:type_name -> google.protobuf.Timestamp
-	11, // 43: autoscaling.v1.RuleService.CreateRule:input_type -> autoscaling.v1.CreateRuleRequest
-	12, // 44: autoscaling.v1.RuleService.GetRule:input_type -> autoscaling.v1.GetRuleRequest
-	13, // 45: autoscaling.v1.RuleService.ListRules:input_type -> autoscaling.v1.ListRulesRequest
-	15, // 46: autoscaling.v1.RuleService.UpdateRule:input_type -> autoscaling.v1.UpdateRuleRequest
-	19, // 47: autoscaling.v1.RuleService.ForecastRule:input_type -> autoscaling.v1.ForecastRuleRequest
-	17, // 48: autoscaling.v1.RuleService.ResetRule:input_type -> autoscaling.v1.ResetRuleRequest
-	16, // 49: autoscaling.v1.RuleService.DeleteRule:input_type -> autoscaling.v1.DeleteRuleRequest
-	18, // 50: autoscaling.v1.RuleService.ExecuteRule:input_type -> autoscaling.v1.ExecuteRuleRequest
-	5,  // 51: autoscaling.v1.RuleService.CreateRule:output_type -> autoscaling.v1.Rule
-	5,  // 52: autoscaling.v1.RuleService.GetRule:output_type -> autoscaling.v1.Rule
-	14, // 53: autoscaling.v1.RuleService.ListRules:output_type -> autoscaling.v1.ListRulesResponse
-	5,  // 54: autoscaling.v1.RuleService.UpdateRule:output_type -> autoscaling.v1.Rule
-	20, // 55: autoscaling.v1.RuleService.ForecastRule:output_type -> autoscaling.v1.ForecastRuleResponse
-	5,  // 56: autoscaling.v1.RuleService.ResetRule:output_type -> autoscaling.v1.Rule
-	34, // 57: autoscaling.v1.RuleService.DeleteRule:output_type -> google.protobuf.Empty
-	35, // 58: autoscaling.v1.RuleService.ExecuteRule:output_type -> autoscaling.v1.Activity
-	51, // [51:59] is the sub-list for method output_type
-	43, // [43:51] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	9,  // 12: autoscaling.v1.Rule.load:type_name -> autoscaling.v1.LoadRule
+	10, // 13: autoscaling.v1.Rule.window:type_name -> autoscaling.v1.WindowRule
+	8,  // 14: autoscaling.v1.Rule.latency:type_name -> autoscaling.v1.LatencyRule
+	1,  // 15: autoscaling.v1.StepRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	28, // 16: autoscaling.v1.StepRule.steps:type_name -> autoscaling.v1.StepRule.Step
+	31, // 17: autoscaling.v1.StepRule.warmup:type_name -> google.protobuf.Duration
+	32, // 18: autoscaling.v1.TargetTrackingRule.metric:type_name -> autoscaling.v1.Metric
+	31, // 19: autoscaling.v1.TargetTrackingRule.period:type_name -> google.protobuf.Duration
+	31, // 20: autoscaling.v1.TargetTrackingRule.scale_in_window:type_name -> google.protobuf.Duration
+	31, // 21: autoscaling.v1.LatencyRule.objective:type_name -> google.protobuf.Duration
+	32, // 22: autoscaling.v1.LoadRule.metric:type_name -> autoscaling.v1.Metric
+	31, // 23: autoscaling.v1.LoadRule.period:type_name -> google.protobuf.Duration
+	31, // 24: autoscaling.v1.LoadRule.scale_in_window:type_name -> google.protobuf.Duration
+	31, // 25: autoscaling.v1.LoadRule.idle_after:type_name -> google.protobuf.Duration
+	31, // 26: autoscaling.v1.WindowRule.duration:type_name -> google.protobuf.Duration
+	1,  // 27: autoscaling.v1.SimpleRule.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	31, // 28: autoscaling.v1.SimpleRule.cooldown:type_name -> google.protobuf.Duration
+	4,  // 29: autoscaling.v1.SimpleRule.rounding:type_name -> autoscaling.v1.SimpleRule.Rounding
+	5,  // 30: autoscaling.v1.CreateRuleRequest.rule:type_name -> autoscaling.v1.Rule
+	33, // 31: autoscaling.v1.GetRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
+	33, // 32: autoscaling.v1.ListRulesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	5,  // 33: autoscaling.v1.ListRulesResponse.rules:type_name -> autoscaling.v1.Rule
+	5,  // 34: autoscaling.v1.UpdateRuleRequest.rule:type_name -> autoscaling.v1.Rule
+	34, // 35: autoscaling.v1.UpdateRuleRequest.update_mask:type_name -> google.protobuf.FieldMask
+	33, // 36: autoscaling.v1.ForecastRuleRequest.consistency:type_name -> autoscaling.v1.Consistency
+	29, // 37: autoscaling.v1.ForecastRuleResponse.slots:type_name -> autoscaling.v1.ForecastRuleResponse.Slot
+	31, // 38: autoscaling.v1.Rule.MaxScaleIn.window:type_name -> google.protobuf.Duration
+	2,  // 39: autoscaling.v1.Rule.WhenBlind.policy:type_name -> autoscaling.v1.Rule.WhenBlind.Policy
+	31, // 40: autoscaling.v1.Rule.WhenBlind.after:type_name -> google.protobuf.Duration
+	30, // 41: autoscaling.v1.Rule.Status.time:type_name -> google.protobuf.Timestamp
+	3,  // 42: autoscaling.v1.Rule.Status.state:type_name -> autoscaling.v1.Rule.Status.State
+	31, // 43: autoscaling.v1.Rule.Status.launch_time:type_name -> google.protobuf.Duration
+	30, // 44: autoscaling.v1.ForecastRuleResponse.Slot.time:type_name -> google.protobuf.Timestamp
+	12, // 45: autoscaling.v1.RuleService.CreateRule:input_type -> autoscaling.v1.CreateRuleRequest
+	13, // 46: autoscaling.v1.RuleService.GetRule:input_type -> autoscaling.v1.GetRuleRequest
+	14, // 47: autoscaling.v1.RuleService.ListRules:input_type -> autoscaling.v1.ListRulesRequest
+	16, // 48: autoscaling.v1.RuleService.UpdateRule:input_type -> autoscaling.v1.UpdateRuleRequest
+	20, // 49: autoscaling.v1.RuleService.ForecastRule:input_type -> autoscaling.v1.ForecastRuleRequest
+	18, // 50: autoscaling.v1.RuleService.ResetRule:input_type -> autoscaling.v1.ResetRuleRequest
+	17, // 51: autoscaling.v1.RuleService.DeleteRule:input_type -> autoscaling.v1.DeleteRuleRequest
+	19, // 52: autoscaling.v1.RuleService.ExecuteRule:input_type -> autoscaling.v1.ExecuteRuleRequest
+	5,  // 53: autoscaling.v1.RuleService.CreateRule:output_type -> autoscaling.v1.Rule
+	5,  // 54: autoscaling.v1.RuleService.GetRule:output_type -> autoscaling.v1.Rule
+	15, // 55: autoscaling.v1.RuleService.ListRules:output_type -> autoscaling.v1.ListRulesResponse
+	5,  // 56: autoscaling.v1.RuleService.UpdateRule:output_type -> autoscaling.v1.Rule
+	21, // 57: autoscaling.v1.RuleService.ForecastRule:output_type -> autoscaling.v1.ForecastRuleResponse
+	5,  // 58: autoscaling.v1.RuleService.ResetRule:output_type -> autoscaling.v1.Rule
+	35, // 59: autoscaling.v1.RuleService.DeleteRule:output_type -> google.protobuf.Empty
+	36, // 60: autoscaling.v1.RuleService.ExecuteRule:output_type -> autoscaling.v1.Activity
+	53, // [53:61] is the sub-list for method output_type
+	45, // [45:53] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_rule_proto_init() }
@@ -2463,24 +2588,26 @@ func file_autoscaling_v1_rule_proto_init() {
 		(*Rule_TargetTracking)(nil),
 		(*Rule_Load)(nil),
 		(*Rule_Window)(nil),
+		(*Rule_Latency)(nil),
 	}
 	file_autoscaling_v1_rule_proto_msgTypes[2].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[3].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[4].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[5].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[9].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[13].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[15].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[18].OneofWrappers = []any{}
-	file_autoscaling_v1_rule_proto_msgTypes[22].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[6].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[10].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[14].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[16].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[19].OneofWrappers = []any{}
 	file_autoscaling_v1_rule_proto_msgTypes[23].OneofWrappers = []any{}
+	file_autoscaling_v1_rule_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_rule_proto_rawDesc), len(file_autoscaling_v1_rule_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
