@@ -265,6 +265,7 @@ func (l *look) decideGroup(outside Outside) {
 		l.decideFits()
 	}
 	l.decideStandIns()
+	l.decideLatency()
 	if upkeep.ProviderDownIsOver(l.r, l.g) {
 		l.decide("provider", func(tx *fsm.Tx) { upkeep.EndProviderDown(tx, group) })
 	}

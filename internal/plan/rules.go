@@ -17,6 +17,8 @@ import (
 type RuleInputs struct {
 	AlarmInputs
 	Operations control.Operations
+	// TakeResponses is called once for each period of a latency rule. It may be nil.
+	TakeResponses func(group autoscaling.UID) Responses
 }
 
 // RuleOutcome is the result of an evaluation. Change, Slots and Statuses may be nil.
@@ -25,6 +27,8 @@ type RuleOutcome struct {
 	Change *control.RuleChange
 	// Slots writes the history and what the rules have learned, after a slot has ended.
 	Slots Fact
+	// Latency writes what a latency rule has learned, and its witness. It may be nil.
+	Latency Fact
 	// Statuses are set if a period has ended or desired is to change.
 	Statuses []autoscaling.RuleStatus
 	// WasDue is set if a period has ended. Load rules that were not due have then not read their newest sample.
@@ -40,6 +44,8 @@ type Rules struct {
 
 	launchTime time.Duration
 	timedAt    *fsm.Counts // the group's when launchTime was measured; it takes a launch to change that
+
+	requestsByNode map[string]float64 // in the last period of a latency rule
 }
 
 // NewRules returns Rules that have evaluated nothing. The group's samples are complete from samplesSince on.
@@ -81,6 +87,7 @@ func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 	}
 	if outcome.WasDue {
 		s.slot.addLoad(lifecycle.HistoryRule(r, g.UID), outcome.Statuses, now)
+		outcome.Latency = s.latencyStatus(r, g, to)
 	}
 	outcome.Slots = s.endSlots(r, g, to, now)
 	return outcome
@@ -95,6 +102,7 @@ func (s *Rules) setRules(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 	isFirst := s.rules == nil
 	s.rules = rules
 	s.scaler.SetRules(rules)
+	s.scaler.RestoreBelief(g.Latency)
 	if isFirst {
 		s.recallScaleIns(r, g, now)
 	}
@@ -134,7 +142,14 @@ func (s *Rules) decide(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	if isDue {
 		step = s.scaler.Step
 	}
-	observe := func(rule *autoscaling.Rule) scaling.Observation { return Observe(r, g, rule, now, in.AlarmInputs) }
+	observe := func(rule *autoscaling.Rule) scaling.Observation {
+		o := Observe(r, g, rule, now, in.AlarmInputs)
+		if rule.Latency() != nil && in.TakeResponses != nil {
+			counted := in.TakeResponses(g.UID)
+			o.Responses, s.requestsByNode = counted.Responses, counted.ByNode
+		}
+		return o
+	}
 	f := s.fleet(r, g, now, in)
 	if f.Hold == "" && s.floor > g.Desired { // the rules are held already, and stay so without an interruption
 		f.Hold = in.Operations.RuleChangeObstacle(r, g, s.floor)
@@ -155,7 +170,12 @@ func (s *Rules) fleet(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, 
 		s.launchTime, s.timedAt = lifecycle.LaunchTime(r, g), new(counts)
 	}
 	v := lifecycle.ConfigurationOf(r, g)
+	version := ""
+	if v != nil {
+		version = v.Digest
+	}
 	return scaling.Fleet{
+		Version: version, Launching: r.Counts(g.UID).Serving < g.Desired, Refreshing: g.Refresh.Runs(),
 		Desired: g.Desired, Min: g.AutomaticMin(), Max: g.Max, LaunchTime: s.launchTime, Asleep: g.IsAsleep(),
 		HasAllotment: v != nil && v.Template.CPUMillis > 0,
 		HasTasks:     hasEnabledTasks(r, g.UID),

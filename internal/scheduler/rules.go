@@ -157,7 +157,7 @@ func (r *rules) run(ctx context.Context) {
 
 // turn evaluates the urgent groups, and then those that are due for turnBudget at most. It returns what they decided.
 func (r *rules) turn() (changes []control.RuleChange) {
-	in := plan.RuleInputs{AlarmInputs: r.t.alarmInputs(), Operations: r.t.Operations}
+	in := plan.RuleInputs{AlarmInputs: r.t.alarmInputs(), Operations: r.t.Operations, TakeResponses: r.t.responses.take}
 	evaluate := func(g *ruleGroup) (wasDue bool) {
 		outcome, next := r.evaluate(g, in)
 		r.wakes.set(g, next)
@@ -166,6 +166,9 @@ func (r *rules) turn() (changes []control.RuleChange) {
 		}
 		if outcome.Slots != nil {
 			r.slots.put(outcome.Slots)
+		}
+		if outcome.Latency != nil {
+			r.slots.put(outcome.Latency)
 		}
 		if outcome.Statuses != nil {
 			r.t.recordStatuses(g.uid, outcome.Statuses)

@@ -31,7 +31,9 @@ type term struct {
 	queries  *queries
 	preparer *preparer
 	cohorts  cohorts
-	calls    sync.WaitGroup // calls to providers
+
+	responses responses
+	calls     sync.WaitGroup // calls to providers
 
 	groups   map[autoscaling.UID]*groupState
 	wakes    wakes
