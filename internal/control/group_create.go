@@ -120,7 +120,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if was != nil {
 		old = &was.GroupSpec
 	}
-	if err := o.checkCanHold(&g.GroupSpec, old); err != nil {
+	if err := cmp.Or(o.checkCanHold(&g.GroupSpec, old), o.checkKeepsLatencyRule(tx.Reader, g, old)); err != nil {
 		return err
 	}
 	if err := o.checkRouting(tx, g, old); err != nil {

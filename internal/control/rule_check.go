@@ -13,6 +13,12 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 	if err := autoscaling.ValidateRule(rule); err != nil {
 		return err
 	}
+	hadObjective := was != nil && was.Latency() != nil
+	if rule.Latency() != nil && !hadObjective {
+		if err := o.checkNewLatencyRule(tx.Reader, g); err != nil {
+			return err
+		}
+	}
 	if rule.Simple == nil {
 		if err := needLevel2(tx.Reader, "a "+kindField(rule)+" rule"); err != nil {
 			return err
@@ -50,6 +56,8 @@ func kindField(r *autoscaling.Rule) string {
 	switch {
 	case r.Step != nil:
 		return "step"
+	case r.Latency() != nil:
+		return "latency"
 	case r.TargetTracking != nil:
 		return "target_tracking"
 	case r.Load != nil:

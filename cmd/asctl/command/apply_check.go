@@ -92,6 +92,9 @@ func (a *applier) checkStep(ctx context.Context, s *step, earlier map[string]*st
 	// A task limits the kinds of the rule that it names, and a configuration limits targets above 100.
 	r, isRule := spec.(*pb.Rule)
 	freed := isRule && (s.current != nil && waits(group+"/pruned") || r.GetTargetTracking().GetTarget() > 100 && len(earlier) > 0)
+	if r.GetLatency() != nil { // it depends on the group's balancers and its other rules
+		freed = freed || changesAround(group, earlier)
+	}
 	if !refusal || !freed && !slices.ContainsFunc(needed, waits) {
 		return err
 	}
@@ -105,6 +108,16 @@ func (a *applier) checkStep(ctx context.Context, s *step, earlier map[string]*st
 	}), "configuration")
 	_, err = send(ctx, dryRun{a.conn}, s, g, paths)
 	return err
+}
+
+// changesAround reports whether a step changes the group or something in it.
+func changesAround(group string, steps map[string]*step) bool {
+	for name := range steps {
+		if parent, _ := resource.SplitName(name); name == group || parent == group {
+			return true
+		}
+	}
+	return false
 }
 
 // checkLocally makes those checks of a rule or a task that need no other resource.

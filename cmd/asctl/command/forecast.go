@@ -57,7 +57,8 @@ func predictiveRuleOf(ctx context.Context, c *call, group string) (string, error
 	}
 	var names, short []string
 	for _, m := range rules {
-		if rule := m.(*pb.Rule); rule.GetEnabled() && rule.GetTargetTracking().GetPredictive() {
+		rule := m.(*pb.Rule)
+		if predicts := rule.GetTargetTracking().GetPredictive() || rule.GetLatency() != nil; rule.GetEnabled() && predicts {
 			names, short = append(names, rule.Name), append(short, resource.ShortName(rule.Name))
 		}
 	}

@@ -28,7 +28,7 @@ func ruleVerbs() []verb {
 			{Flag: "breach-threshold", Path: "breach_threshold", Usage: "threshold that the value crossed; required for a step rule"},
 		},
 	}, {
-		name: "reset", short: "Make a target tracking rule forget the load that it has seen",
+		name: "reset", short: "Make a target tracking or latency rule forget what it has learned",
 		examples: []string{"rule reset web/cpu"},
 		method:   "ResetRule", args: []argument{nameIn("name", resource.Rules)}, done: "reset",
 	}}

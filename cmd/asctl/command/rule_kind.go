@@ -13,14 +13,16 @@ import (
 
 const ruleKindsHelp = `The flags determine the kind of rule:
   --target        target_tracking: keeps a metric of each instance below the target
+  --latency       latency: keeps requests within a time, and learns how many an instance carries
   --per-instance  load: keeps one instance for each share of a total, such as the length of a queue
   --cron          window: keeps at least --capacity for --duration from each start
   --adjustment    simple: makes one change when it is executed
   --step          step: makes the change of the step that an alarm's metric is in
-The first three are continuous: they need no task, and take --spare, --max-scale-in, --when-blind and --mode.`
+The first four are continuous: they need no task, and take --spare, --max-scale-in, --when-blind and --mode.`
 
 var ruleExamples = []string{
 	"rule create web/cpu --source provider --metric cpu_utilization --target 80",
+	"rule create shop/fast --latency 300ms",
 	"rule create worker/queue --metric jobs --per-instance 20",
 	"rule create web/office --cron '0 8 * * 1-5' --duration 10h --capacity 6",
 	"rule create web/surge --step 0:10=1 --step 10:=3",

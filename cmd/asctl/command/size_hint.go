@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -53,6 +55,9 @@ func (c *call) noteSizeIsTemporary(ctx context.Context, group string) {
 	for _, m := range rules {
 		r := m.(*pb.Rule)
 		window := cmp.Or(r.GetTargetTracking().GetScaleInWindow(), r.GetLoad().GetScaleInWindow())
+		if r.GetLatency() != nil {
+			window = durationpb.New(autoscaling.DefaultScaleInWindow)
+		}
 		if window == nil || !r.GetEnabled() || r.GetMode() == pb.Rule_OBSERVE || r.GetTargetTracking().GetDisableScaleIn() {
 			continue
 		}

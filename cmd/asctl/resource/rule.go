@@ -36,6 +36,9 @@ var Rules = &Kind{
 		output.Col("WANTS", func(r *pb.Rule) string { return count(ruleStatus(r).Recommendation) }),
 	}, output.InWide(
 		output.Col("METRIC", func(r *pb.Rule) string {
+			if r.GetLatency() != nil {
+				return "requests_per_target"
+			}
 			m := cmp.Or(r.GetTargetTracking().GetMetric(), r.GetLoad().GetMetric())
 			return cmp.Or(m.GetName(), m.GetQuery(), m.GetSource())
 		}),
@@ -45,7 +48,7 @@ var Rules = &Kind{
 }
 
 // adjustmentOfRule returns what a rule does in one word: +2, +1,+3 for steps, <80 for a target, 1/20 for one instance
-// for each 20, and >=6 for a window.
+// for each 20, p95<300ms for an objective, and >=6 for a window.
 func adjustmentOfRule(r *pb.Rule) string {
 	switch kind := r.Kind.(type) {
 	case *pb.Rule_Simple:
@@ -54,6 +57,8 @@ func adjustmentOfRule(r *pb.Rule) string {
 		return join(kind.Step.GetSteps(), func(s *pb.StepRule_Step) string { return adjustment(kind.Step.AdjustmentType, s.GetAdjustment()) })
 	case *pb.Rule_TargetTracking:
 		return "<" + measure(kind.TargetTracking.Target)
+	case *pb.Rule_Latency:
+		return "p" + measure(kind.Latency.Percentile) + "<" + kind.Latency.Objective.AsDuration().String()
 	case *pb.Rule_Load:
 		return "1/" + measure(kind.Load.PerInstance)
 	case *pb.Rule_Window:
@@ -108,6 +113,7 @@ func describeRule(d *output.Description, m proto.Message) {
 	s := ruleStatus(r)
 	d.Fact("State", ruleState(r))
 	d.When("Evaluated", s.Time)
+	d.Fact("Belief", s.Belief)
 	d.Fact("Value", measure(s.Value))
 	d.Fact("Total load", measure(s.Load))
 	d.Fact("Forecast", measure(s.Forecast))

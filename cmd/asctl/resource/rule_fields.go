@@ -18,10 +18,13 @@ var ruleFields = []Field{
 	{Flag: "predictive", Path: "target_tracking.predictive",
 		Usage: "with --target: plan for the load that is forecast one launch time ahead (default true)"},
 	{Flag: "headroom", Path: "target_tracking.headroom",
-		Usage: "with --target: how many measured shortfalls of the forecast are kept in reserve (default 3)"},
+		Usage: "with --target or --latency: how many measured shortfalls of the forecast are kept in reserve (default 3)"},
 	{Flag: "ceiling", Path: "target_tracking.ceiling",
 		Usage: "with --target: value at which the metric saturates (default: 100 for CPU with an allotment, else none)"},
 	{Flag: "disable-scale-in", Path: "target_tracking.disable_scale_in", Usage: "with --target: never make the group smaller"},
+	{Flag: "latency", Path: "latency.objective", Usage: "time within which requests should be answered, such as 300ms"},
+	{Flag: "percentile", Path: "latency.percentile",
+		Usage: "with --latency: percentage of requests that must meet it, from 50 to 99 (default 95)"},
 	{Flag: "per-instance", Path: "load.per_instance", Usage: "how much of a total, such as the length of a queue, one instance takes"},
 	{Flag: "idle-after", Path: "load.idle_after",
 		Usage: "with --per-instance: how long the metric must be 0 before the last instance leaves (default 5m)"},
@@ -35,7 +38,7 @@ var ruleFields = []Field{
 
 	{Flag: "cron", Path: "window.cron", Usage: "cron `expression` for the starts of a window"},
 	{Flag: "time-zone", Path: "window.time_zone",
-		Usage: "IANA `name` of the time zone of --cron or, with --target, of the daily pattern of the load (default UTC)"},
+		Usage: "IANA `name` of the time zone of --cron or of the daily pattern of the load (default UTC)"},
 	{Flag: "duration", Path: "window.duration", Usage: "with --cron: how long the window lasts"},
 	{Flag: "capacity", Path: "window.capacity", Usage: "with --cron: least capacity during the window"},
 

@@ -22,6 +22,12 @@ func ruleSpec(rule *autoscaling.Rule) *pb.Rule {
 		m.Kind = &pb.Rule_Simple{Simple: simpleRuleMessage(rule.Simple)}
 	case rule.Step != nil:
 		m.Kind = &pb.Rule_Step{Step: stepRuleMessage(rule.Step)}
+	case rule.Latency() != nil:
+		t := rule.TargetTracking
+		m.Kind = &pb.Rule_Latency{Latency: &pb.LatencyRule{
+			Objective: duration(t.Latency.Objective), Percentile: new(t.Latency.Percentile),
+			Headroom: new(t.Headroom), TimeZone: t.TimeZone,
+		}}
 	case rule.TargetTracking != nil:
 		m.Kind = &pb.Rule_TargetTracking{TargetTracking: trackingRuleMessage(rule.TargetTracking)}
 	case rule.Load != nil:

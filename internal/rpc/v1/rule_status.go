@@ -30,6 +30,9 @@ func ruleStatusMessage(rule *autoscaling.Rule, s autoscaling.RuleStatus) *pb.Rul
 		Time: timestamp(s.Time), State: enum[pb.Rule_Status_State](pb.Rule_Status_State_value, string(s.State)),
 		Recommendation: &s.Capacity, LaunchTime: duration(s.LaunchTime), Reason: s.Reason.String(),
 	}
+	if s.Target > 0 {
+		m.LearnedTarget, m.Belief = &s.Target, s.Belief.String()
+	}
 	if !s.HasLoad(rule) {
 		return m
 	}
