@@ -51,19 +51,22 @@ type Belief struct {
 	Version    string `cbor:"7,keyasint,omitempty"`
 	DeployTime Time   `cbor:"8,keyasint,omitempty" time:"since"`
 
+	// HadEpisode is set once an episode has lowered Capacity, which is a guess until then.
 	HadEpisode bool    `cbor:"9,keyasint,omitempty"`
 	Episode    Episode `cbor:"10,keyasint,omitempty"`
 }
 
 // Episode is a time in which the objective is missed. It is zero outside of one.
 type Episode struct {
-	Before     float64 `cbor:"1,keyasint,omitempty"` // the capacity when it began
+	Before     float64 `cbor:"1,keyasint,omitempty"` // the capacity to return to if load is not the cause
 	GoodInARow int32   `cbor:"2,keyasint,omitempty"`
 	// HasWitness is set while one instance is to get one request at a time. Its counts decay.
 	HasWitness      bool    `cbor:"3,keyasint,omitempty"`
 	WitnessRequests float64 `cbor:"4,keyasint,omitempty"`
 	WitnessSlow     float64 `cbor:"5,keyasint,omitempty"`
 	NotFromLoad     bool    `cbor:"6,keyasint,omitempty"`
+	// Size is what the group desired when it began. The rule keeps that, since clients that wait send less.
+	Size int32 `cbor:"7,keyasint,omitempty"`
 }
 
 // LatencyCase is how a latency rule reads a minute of requests.

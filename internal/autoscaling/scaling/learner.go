@@ -1,7 +1,6 @@
 package scaling
 
 import (
-	"cmp"
 	"math"
 	"time"
 
@@ -13,7 +12,8 @@ const (
 	optimism = 1.5  // the capacity grows to at most this many times a rate that was seen
 	retreat  = 0.9  // the share of a rate that was too high which becomes the capacity
 	// Below lowLoad of the capacity, slow requests are unlikely to come from load.
-	lowLoad = 0.7
+	lowLoad       = 0.7
+	leastCapacity = 0.01
 
 	goodToEnd    = 5   // minutes in a row that end an episode
 	witnessDecay = 0.8 // for each minute
@@ -45,8 +45,12 @@ type evidence struct {
 	instances           int
 	offered             float64 // the highest rate lately
 	completed           float64
-	launching           bool
+	fleet               *Fleet
+	isSettling          bool // the group has just grown, or works off a backlog
+	observes            bool // the rule must not change the traffic, so it gets no witness
 }
+
+func (e *evidence) isAtMax() bool { return e.fleet.Desired >= e.fleet.Max && !e.fleet.Launching }
 
 // learn returns the belief after a judgment.
 func learn(b autoscaling.Belief, e evidence) autoscaling.Belief {
@@ -59,6 +63,10 @@ func learn(b autoscaling.Belief, e evidence) autoscaling.Belief {
 	if b.Case != autoscaling.CaseMet && b.Case != autoscaling.CaseChance {
 		b.Exceeded, episode.GoodInARow = e.now, 0
 	}
+	opensEpisode := b.Case == autoscaling.CaseLimit || b.Case == autoscaling.CaseAsksWitness
+	if opensEpisode && episode.Before == 0 {
+		episode.Before, episode.Size = b.Capacity, e.fleet.Desired
+	}
 	switch b.Case {
 	case autoscaling.CaseMet:
 		return afterGoodMinute(b, e)
@@ -67,20 +75,31 @@ func learn(b autoscaling.Belief, e evidence) autoscaling.Belief {
 		if b.Wait = min(2*b.Wait, longestWait); !isSame {
 			b.Wait = shortestWait
 		}
-		b.HadEpisode, episode.Before = true, b.Capacity
-		b.Capacity, b.Limit, b.WaitUntil = retreat*e.offered, e.offered, e.now.Add(b.Wait)
+		retreatFrom(&b, e.offered)
+		b.Limit, b.WaitUntil = e.offered, e.now.Add(b.Wait)
 	case autoscaling.CaseAsksWitness:
-		b.HadEpisode, episode.Before, episode.HasWitness = true, cmp.Or(episode.Before, b.Capacity), true
-	case autoscaling.CaseQueue:
-		b.Capacity, b.WaitUntil = retreat*min(e.offered, e.completed), e.now.Add(shortestWait)
-		episode.NotFromLoad = false
-	case autoscaling.CaseDearerDeploy:
-		b.Capacity = min(b.Capacity, retreat*e.completed)
-		episode.Before = b.Capacity
+		episode.HasWitness = true
+	case autoscaling.CaseQueue, autoscaling.CaseDearerDeploy:
+		if episode.HasWitness {
+			retreatFrom(&b, min(e.offered, e.completed))
+		}
+		episode.Before, episode.NotFromLoad, b.WaitUntil = b.Capacity, false, e.now.Add(shortestWait)
+		if e.isAtMax() { // it has answered, and no spare does its work
+			dismissWitness(episode)
+		}
 	case autoscaling.CaseNotFromLoad:
-		b.Capacity, episode.NotFromLoad = episode.Before, true
+		b.Capacity, b.Limit, b.WaitUntil, episode.NotFromLoad = max(b.Capacity, episode.Before), 0, 0, true
 	}
 	return b
+}
+
+// retreatFrom lowers the capacity below a rate that was too high.
+func retreatFrom(b *autoscaling.Belief, rate float64) {
+	b.Capacity, b.HadEpisode = max(min(b.Capacity, retreat*rate), leastCapacity), true
+}
+
+func dismissWitness(e *autoscaling.Episode) {
+	e.HasWitness, e.WitnessRequests, e.WitnessSlow = false, 0, 0
 }
 
 func afterGoodMinute(b autoscaling.Belief, e evidence) autoscaling.Belief {
@@ -99,18 +118,21 @@ func caseOf(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 	slow, allowed := e.all.slowShare(), e.allowance*e.all.Requests
 	others := Tally{Requests: e.all.Requests - e.worst.Requests, Slow: e.all.Slow - e.worst.Slow}.slowShare()
 	isInEpisode := b.Episode.Before > 0
+	blamesLoad := b.Case == autoscaling.CaseQueue || b.Case == autoscaling.CaseDearerDeploy
 	switch {
 	case slow <= e.allowance:
 		return autoscaling.CaseMet
 	case e.all.Slow < allowed+math.Sqrt(allowed):
 		return autoscaling.CaseChance
-	case retreat*e.offered >= b.Capacity:
+	case blamesLoad && e.isAtMax() && e.offered >= b.Capacity:
+		return b.Case
+	case retreat*e.offered >= b.Capacity && !e.isAtMax():
 		return autoscaling.CaseSurge
 	case e.instances >= 3 && others <= e.allowance && others < slow/4:
 		return autoscaling.CaseOneInstance
-	case !isInEpisode && e.offered >= lowLoad*b.Capacity:
+	case !isInEpisode && e.offered >= lowLoad*b.Capacity, e.observes:
 		return autoscaling.CaseLimit
-	case isInEpisode && e.launching:
+	case isInEpisode && e.fleet.Launching, e.fleet.Refreshing:
 		return autoscaling.CaseLaunching
 	case !b.Episode.HasWitness:
 		return autoscaling.CaseAsksWitness
@@ -121,13 +143,22 @@ func caseOf(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 // testimony returns what the witness shows.
 func testimony(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 	requests, slow := b.Episode.WitnessRequests, b.Episode.WitnessSlow
-	isFast := slow+math.Sqrt(slow+1) <= min(e.all.slowShare()/2, e.allowance)*requests
+	atMost, others := slow+math.Sqrt(slow+1), e.all.slowShare()
 	isSlow := slow > e.allowance*requests+math.Sqrt(e.allowance*requests)
+	// A witness near the allowance would never decide, however long the others' queues are.
+	isFarBetter := !isSlow && atMost <= min(others/4, 2*e.allowance)*requests
+	isFast := isFarBetter || atMost <= min(others/2, e.allowance)*requests
 	followsDeploy := b.DeployTime != 0 && e.now.Sub(b.DeployTime) < deployMemory
+	// A version that fails on the witness too is broken.
+	failsFromLoad := e.all.Failed > failingShare*e.all.Requests && e.witness.Failed < failingShare*e.witness.Requests/2
+	isDearer := followsDeploy && failsFromLoad
+	wouldRetreat := isFast || isDearer
 	switch {
+	case wouldRetreat && b.HadEpisode && e.isSettling:
+		return autoscaling.CaseLaunching
 	case isFast:
 		return autoscaling.CaseQueue
-	case followsDeploy && e.all.Failed > failingShare*e.all.Requests:
+	case isDearer:
 		return autoscaling.CaseDearerDeploy
 	case isSlow:
 		return autoscaling.CaseNotFromLoad

@@ -10,8 +10,13 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 )
 
-// A judgment needs both a minute and leastJudged requests.
-const leastJudged = 100
+const (
+	// A judgment needs both a minute and leastJudged requests. If they take longestGathering, an episode ends.
+	leastJudged      = 100
+	longestGathering = 10 * time.Minute
+	// A backlog drains while this many times more requests end than arrive.
+	drainFactor = 1.1
+)
 
 // Responses are the requests that have ended since a latency rule was last evaluated.
 type Responses struct {
@@ -35,6 +40,8 @@ type gathered struct {
 	time            time.Duration
 	instanceSeconds float64
 	highest         float64 // rate
+	arrived         float64
+	sawLaunch       bool
 }
 
 // settings returns those of a tracking rule, with the target that it has learned if it has none.
@@ -55,23 +62,44 @@ func (r *ruleState) witnesses() int32 {
 	return 0
 }
 
-func (o *objective) step(at autoscaling.Time, period time.Duration, goal *autoscaling.LatencyObjective, seen *Observation, f *Fleet) {
+// stepLatency evaluates a latency rule that has a value, and returns the capacity that it would keep.
+func (r *ruleState) stepLatency(at autoscaling.Time, period time.Duration, f *Fleet) (keep int32) {
+	o := &r.objective
 	b, g := &o.belief, &o.gathered
 	if b.Version != "" && b.Version != f.Version {
 		b.DeployTime, b.WaitUntil, b.Limit = at, 0, 0
 	}
-	b.Version = f.Version
-	g.add(period, seen)
-	if !b.HadEpisode { // or a rule that starts at night would send the morning to max size
-		b.Capacity = max(b.Capacity, optimism*g.highest, 1/goal.Objective.Seconds())
+	b.Version, g.sawLaunch = f.Version, g.sawLaunch || f.Launching
+	if r.sight == sightWhole {
+		g.add(period, &r.seen)
 	}
-	switch {
-	case g.time < time.Minute:
-	case g.all.Requests < leastJudged:
-		b.Case = autoscaling.CaseTooFew
-	default:
-		*b = learn(*b, o.evidence(at, goal, f))
+	mayBeAtLimit := b.Episode.Before > 0 && !b.Episode.NotFromLoad
+	if !b.HadEpisode && !mayBeAtLimit { // or a rule that starts at night would send the morning to max size
+		b.Capacity = max(b.Capacity, optimism*max(g.highest, r.seen.Value), 1/r.rule.Latency().Objective.Seconds())
+	}
+	if f.Refreshing || r.rule.Observes {
+		dismissWitness(&b.Episode)
+	}
+	if o.pass(period); g.time >= time.Minute && g.all.Requests >= leastJudged {
+		*b = learn(*b, o.evidence(at, r.rule, f))
 		o.previous, *g = g.highest, gathered{}
+	}
+	keep, held := r.stepTracking(at, period, f), b.Episode.Size+r.witnesses()
+	if b.Episode.NotFromLoad && !b.HadEpisode { // a guess is no reason to grow
+		r.out = min(r.out, held)
+	}
+	return max(keep, held)
+}
+
+// pass counts a period, with or without a value.
+func (o *objective) pass(period time.Duration) {
+	b, g := &o.belief, &o.gathered
+	switch g.time += period; {
+	case g.all.Requests >= leastJudged && g.time <= longestGathering+period:
+	case g.time >= longestGathering:
+		b.Case, b.Episode, o.previous, *g = autoscaling.CaseTooFew, autoscaling.Episode{}, 0, gathered{}
+	case g.time >= time.Minute && b.Episode.Before == 0:
+		b.Case = autoscaling.CaseTooFew
 	}
 }
 
@@ -87,15 +115,18 @@ func (g *gathered) add(period time.Duration, seen *Observation) {
 		rate, serving = (rate*serving-w.Requests/period.Seconds())/(serving-1), serving-1
 		g.Witness = g.Witness.Plus(w)
 	}
-	g.time, g.highest = g.time+period, max(g.highest, rate)
+	g.arrived, g.highest = g.arrived+rate*serving*period.Seconds(), max(g.highest, rate)
 	g.instanceSeconds += serving * period.Seconds()
 }
 
-func (o *objective) evidence(at autoscaling.Time, goal *autoscaling.LatencyObjective, f *Fleet) evidence {
+func (o *objective) evidence(at autoscaling.Time, rule *autoscaling.Rule, f *Fleet) evidence {
 	g := &o.gathered
 	e := evidence{
-		now: at, allowance: goal.Allowance(), all: g.all, witness: g.Witness, launching: f.Launching,
-		offered: max(g.highest, o.previous), completed: (g.all.Requests - g.all.Failed) / g.instanceSeconds,
+		now: at, allowance: rule.Latency().Allowance(), observes: rule.Observes, fleet: f,
+		all: g.all, witness: g.Witness, offered: max(g.highest, o.previous),
+		// If most requests fail, the instances work for clients that have given up, and could complete more.
+		completed:  max(g.all.Requests-g.all.Failed, g.all.Requests/2) / g.instanceSeconds,
+		isSettling: g.sawLaunch || g.all.Requests > drainFactor*g.arrived,
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.ByInstance)) {
 		if id == "" {
@@ -138,7 +169,7 @@ func (s *Scaler) Belief() (*autoscaling.Rule, autoscaling.Belief) {
 	return nil, autoscaling.Belief{}
 }
 
-// RestoreBelief gives the latency rule of SetRules what it has learned under another Scaler, unless it has learned since.
+// RestoreBelief gives the latency rule of SetRules what it learned under another Scaler, unless it has learned since.
 func (s *Scaler) RestoreBelief(status *autoscaling.LatencyStatus) {
 	for _, r := range s.rules {
 		if status.IsOf(r.rule) && r.objective.belief.Capacity == 0 {

@@ -130,8 +130,7 @@ func (r *ruleState) stepMetric(now autoscaling.Time, f *Fleet, o Observation) {
 	case r.rule.Load != nil:
 		keep = r.stepLoad(at)
 	case r.rule.Latency() != nil:
-		r.objective.step(at, period, r.rule.Latency(), &r.seen, f)
-		keep = r.stepTracking(at, period, f)
+		keep = r.stepLatency(at, period, f)
 	default:
 		keep = r.stepTracking(at, period, f)
 	}
@@ -173,6 +172,7 @@ func (r *ruleState) isBlind() bool { return r.sight == sightBlind || r.sight == 
 func (r *ruleState) stepBlind(at autoscaling.Time, period time.Duration, f *Fleet) {
 	r.load, r.forecast, r.reserve, r.out, r.zeroSince = 0, 0, 0, 0, autoscaling.Never
 	r.tracking.skip(at, period)
+	r.objective.pass(period)
 	r.blindAction = autoscaling.BlindHold
 	if f.Asleep {
 		r.blindSince = at // when_blind counts from the wake
