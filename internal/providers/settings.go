@@ -58,6 +58,7 @@ type NodeReport struct {
 	Latencies  Latencies
 	Cohorts    map[string]CohortCounts // see Traffic
 	Groups     map[string]GroupTraffic // see Traffic
+	Responses  map[string]Responses    // see Traffic
 	Age        time.Duration           // see Traffic
 	Demand     map[string]Demand       // by the uid of each group that holds requests
 }

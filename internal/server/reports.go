@@ -27,6 +27,10 @@ func poolReports(edges map[string]*builtin.Edge) []peer.Report {
 				Pool: name + "/" + r.Pool, Index: r.Index, Open: open, Unanswered: r.Unanswered,
 				Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies, Cohorts: cohorts,
 				Demand: convertValues(r.Demand, func(d providers.Demand) peer.Demand { return peer.Demand(d) }),
+				Responses: convertValues(r.Responses, func(g providers.Responses) peer.Responses {
+					convert := func(c providers.ResponseCounts) peer.ResponseCounts { return peer.ResponseCounts(c) }
+					return peer.Responses{ByInstance: convertValues(g.ByInstance, convert), Witness: convert(g.Witness)}
+				}),
 				Groups: convertValues(r.Groups, func(g providers.GroupTraffic) peer.GroupTraffic {
 					return peer.GroupTraffic{
 						Requests: g.Requests, Errors: g.Errors, Rejected: g.Rejected, Unanswered: g.Unanswered,
@@ -123,6 +127,10 @@ func (r balancerReports) Reports(pool string) []providers.NodeReport {
 			Node: n.Node, Reachable: n.Reachable, Index: n.Index, Open: n.Open, Age: n.Age, Unanswered: n.Unanswered,
 			Requests: n.Requests, Errors: n.Errors, Rejected: n.Rejected, Latencies: n.Latencies, Cohorts: cohorts,
 			Demand: convertValues(n.Demand, func(d peer.Demand) providers.Demand { return providers.Demand(d) }),
+			Responses: convertValues(n.Responses, func(g peer.Responses) providers.Responses {
+				convert := func(c peer.ResponseCounts) providers.ResponseCounts { return providers.ResponseCounts(c) }
+				return providers.Responses{ByInstance: convertValues(g.ByInstance, convert), Witness: convert(g.Witness)}
+			}),
 			Groups: convertValues(n.Groups, func(g peer.GroupTraffic) providers.GroupTraffic {
 				return providers.GroupTraffic{
 					Requests: g.Requests, Errors: g.Errors, Rejected: g.Rejected, Unanswered: g.Unanswered,

@@ -138,6 +138,7 @@ func (n *Node) build() error {
 	n.outside.shareNode(n.cluster)
 	n.traffic = newTraffic(n.cluster.Machine(), n.outside.edges)
 	n.traffic.node, n.traffic.file = n.cluster, newTargetFile(c.DataDir, n.log)
+	n.traffic.groups.node = c.NodeID
 	n.traffic.certificates.keys = &n.keys.Keyring
 
 	store := metrics.NewStore(n.cluster.Now, n.alarmTasks)

@@ -15,6 +15,7 @@ import (
 
 // poolGroups has the settings of the groups that name each built-in pool, also of those without instances.
 type poolGroups struct {
+	node    string // the id of this one
 	byPool  map[plan.SetKey]map[autoscaling.UID]builtin.Group
 	changed map[plan.SetKey]bool // since the pools were told
 }
@@ -53,19 +54,24 @@ func (p poolGroups) read(uid autoscaling.UID, g *autoscaling.Group) {
 				delete(groups, uid)
 				p.changed[key] = true
 			}
-		} else if is := poolSettings(g, namesPool); !was.Equal(is) {
+		} else if is := p.settings(g, namesPool); !was.Equal(is) {
 			groups[uid], p.changed[key] = is, true
 		}
 	}
 }
 
-func poolSettings(g *autoscaling.Group, namesPool func(autoscaling.BalancerRef) bool) builtin.Group {
+func (p poolGroups) settings(g *autoscaling.Group, namesPool func(autoscaling.BalancerRef) bool) builtin.Group {
 	settings := builtin.Group{UID: string(g.UID)}
 	if slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return namesPool(b) && len(b.Hostnames) > 0 }) {
 		for _, b := range g.Balancers {
 			if namesPool(b) {
 				settings.Ports = append(settings.Ports, builtin.GroupPort{Port: b.Port, Hostnames: b.Hostnames})
 			}
+		}
+	}
+	if l := g.Latency; l != nil {
+		settings.Objective = builtin.Objective{
+			Latency: l.Objective.Objective, Witness: string(l.Witness), SendsToWitness: l.WitnessNode == p.node,
 		}
 	}
 	if g.HoldsRequests() {

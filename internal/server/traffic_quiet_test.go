@@ -14,7 +14,7 @@ func TestAPoolAnswersQuietPathsOnlyForAGroupThatCanWake(t *testing.T) {
 		g := &autoscaling.Group{}
 		g.State, g.Max, g.Suspended = autoscaling.GroupActive, 1, []autoscaling.Process{suspended}
 		g.ScaleToZero = &autoscaling.ScaleToZero{IdleTime: time.Minute, HoldTimeout: time.Minute}
-		if got := poolSettings(g, nil).Asleep; got != want {
+		if got := newPoolGroups().settings(g, nil).Asleep; got != want {
 			t.Errorf("with %s suspended: %t, want %t", suspended, got, want)
 		}
 	}

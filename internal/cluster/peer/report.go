@@ -22,6 +22,21 @@ type Report struct {
 	Groups map[string]GroupTraffic `cbor:"10,keyasint,omitempty"`
 	// Unanswered counts the requests whose clients gave up.
 	Unanswered uint64 `cbor:"11,keyasint,omitempty"`
+	// Responses has the groups with a latency objective, by uid.
+	Responses map[string]Responses `cbor:"12,keyasint,omitempty"`
+}
+
+// Responses is providers.Responses on one node.
+type Responses struct {
+	ByInstance map[string]ResponseCounts `cbor:"1,keyasint,omitempty"`
+	Witness    ResponseCounts            `cbor:"2,keyasint,omitempty"`
+}
+
+// ResponseCounts is providers.ResponseCounts.
+type ResponseCounts struct {
+	Requests uint64 `cbor:"1,keyasint,omitempty"`
+	Slow     uint64 `cbor:"2,keyasint,omitempty"`
+	Failed   uint64 `cbor:"3,keyasint,omitempty"`
 }
 
 // Cohort counts the attempts on some of a pool's targets, see providers.CohortCounts.

@@ -33,7 +33,11 @@ func sameReport(a, b Report) bool {
 		a.Unanswered == b.Unanswered &&
 		a.Rejected == b.Rejected && maps.Equal(a.Open, b.Open) && slices.Equal(a.Latencies, b.Latencies) &&
 		maps.EqualFunc(a.Cohorts, b.Cohorts, sameCohort) && maps.Equal(a.Demand, b.Demand) &&
-		maps.EqualFunc(a.Groups, b.Groups, sameGroupTraffic)
+		maps.EqualFunc(a.Groups, b.Groups, sameGroupTraffic) && maps.EqualFunc(a.Responses, b.Responses, sameResponses)
+}
+
+func sameResponses(a, b Responses) bool {
+	return a.Witness == b.Witness && maps.Equal(a.ByInstance, b.ByInstance)
 }
 
 func sameGroupTraffic(a, b GroupTraffic) bool {

@@ -161,7 +161,7 @@ func (b *Balancer) Traffic(_ context.Context, pool string) ([]providers.Traffic,
 			continue
 		}
 		t := providers.Traffic{Process: r.Node, Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies}
-		t.Unanswered = r.Unanswered
+		t.Unanswered, t.Responses = r.Unanswered, r.Responses
 		t.Age, t.Cohorts, t.Groups = r.Age, r.Cohorts, r.Groups
 		for _, open := range r.Open {
 			t.Open += int64(open)

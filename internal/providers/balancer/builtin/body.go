@@ -29,8 +29,10 @@ type upload struct {
 	done    chan struct{}
 	err     error // valid after done
 
-	mu    sync.Mutex
-	pause time.Duration
+	mu      sync.Mutex
+	pause   time.Duration
+	waited  time.Duration // for the client, in reads that have ended
+	reading time.Time     // since when; zero: it is not
 }
 
 func newUpload(request *http.Request, client *http.ResponseController, conn *targetConn) *upload {
@@ -77,13 +79,37 @@ func (u *upload) Read(p []byte) (int, error) {
 		defer u.stall.Reset(hangTime)
 	}
 	u.renewDeadlines()
+	u.setReading(time.Now())
 	n, err := u.request.Body.Read(p)
+	u.setReading(time.Time{})
 	if errors.Is(err, io.EOF) { // the server has cleared the deadline
 		u.read.Store(true)
 	} else if err != nil {
 		u.broken.Store(true)
 	}
 	return n, err
+}
+
+func (u *upload) setReading(since time.Time) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if !u.reading.IsZero() {
+		u.waited += time.Since(u.reading)
+	}
+	u.reading = since
+}
+
+// clientTime returns how long the upload, which may be nil, has waited for the client.
+func (u *upload) clientTime() time.Duration {
+	if u == nil {
+		return 0
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.reading.IsZero() {
+		return u.waited
+	}
+	return u.waited + time.Since(u.reading)
 }
 
 func (u *upload) renewDeadlines() {

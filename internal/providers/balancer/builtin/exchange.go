@@ -24,6 +24,7 @@ type exchange struct {
 	conn    *targetConn
 	upload  *upload
 	attempt *attempt
+	stay    stay
 	unwatch func() bool // stops watching the client; false: it has left
 }
 
@@ -52,6 +53,7 @@ func (x *exchange) send() (*http.Response, error) {
 		}
 		x.target, tried = t, append(tried, t)
 		begin, cohort := time.Now(), t.cohort.Load()
+		x.stay = t.scoring.Load().beginStay(begin)
 		if err := x.sendHead(last == nil, chance); err != nil {
 			if last = err; !x.reusedConn() {
 				t.failed(time.Now())
@@ -67,6 +69,7 @@ func (x *exchange) send() (*http.Response, error) {
 		x.attempt.head(response, err)
 		if err == nil {
 			t.worked()
+			x.scoreHead(response)
 			return response, nil
 		}
 		last = fmt.Errorf("%w: %w", errBrokenOff, err)
@@ -155,6 +158,7 @@ func (x *exchange) bodyUnread() bool {
 // release ends the current attempt, and keeps its connection if that is reusable.
 func (x *exchange) release(reusable bool) {
 	x.attempt.end(false)
+	x.stay.end()
 	if x.conn != nil {
 		watched := x.unwatch != nil && x.unwatch()
 		if !reusable || !watched || x.conn.in.Buffered() > 0 || x.target.draining.Load() || !x.target.idle.put(x.conn) {

@@ -17,7 +17,8 @@ const maxHeld = 1000
 type Group struct {
 	UID string
 	// Ports is empty if the group has no host names in the pool.
-	Ports []GroupPort `json:",omitempty"`
+	Ports     []GroupPort `json:",omitempty"`
+	Objective Objective   `json:"-"`
 	// HoldTimeout is how long a request waits for an instance. 0: none is held, and the fields below are zero.
 	HoldTimeout time.Duration `json:",omitempty"`
 	QuietPaths  []string      `json:",omitempty"`
@@ -27,7 +28,7 @@ type Group struct {
 // Equal reports whether both have the same settings.
 func (g Group) Equal(other Group) bool {
 	return g.UID == other.UID && g.HoldTimeout == other.HoldTimeout && g.Asleep == other.Asleep &&
-		slices.Equal(g.QuietPaths, other.QuietPaths) &&
+		slices.Equal(g.QuietPaths, other.QuietPaths) && g.Objective == other.Objective &&
 		slices.EqualFunc(g.Ports, other.Ports, func(a, b GroupPort) bool { return a.Port == b.Port && slices.Equal(a.Hostnames, b.Hostnames) })
 }
 

@@ -61,6 +61,9 @@ func (p *pool) setGroups(groups []Group) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer p.holder.changed.ring()
+	defer p.wakeQueues()
+	p.groups = groups
+	p.assignScores()
 	old := p.table.Load()
 	if old.groups == nil && !slices.ContainsFunc(groups, func(g Group) bool { return len(g.Ports) > 0 }) {
 		p.rest.setGroups(groups)
@@ -76,7 +79,6 @@ func (p *pool) setGroups(groups []Group) {
 			r.wakeQueue()
 		}
 	}
-	p.wakeQueues()
 }
 
 // newTable returns the table of these groups, with the routes and tallies of the old one that remain. It tells the routes

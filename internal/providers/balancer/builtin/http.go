@@ -64,6 +64,7 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 		defer f.streams.Add(-1)
 		if f.streams.Add(1) > int64(f.pool.config.MaxConnections) { // each takes a connection to a target
 			f.pool.rejected.Add(1)
+			f.pool.scoreUnserved(f.pool.table.Load().find(r.Host), outcome{failed: true})
 			f.pool.metrics.rejected.Inc()
 			w.Header().Set("Retry-After", "1")
 			http.Error(w, fmt.Sprintf("pool %s: %s", f.pool.name, errBusy), http.StatusServiceUnavailable)
@@ -161,6 +162,7 @@ func (f *httpFront) fail(x *exchange, err error) {
 		f.logger.Debug("request failed", "pool", f.pool.name, "error", err)
 	}
 	outcome.Inc()
+	x.score(false)
 	if !x.clientLeft() { // a client that has gone is no fault of the targets
 		x.visit.countError()
 	} else {

@@ -22,8 +22,9 @@ type pool struct {
 	bell    *bell
 	node    *node
 	trusted trustedProxies
-	rest    *route                     // of the groups without host names
-	table   atomic.Pointer[routeTable] // replaced under mu
+	rest    *route                                 // of the groups without host names
+	table   atomic.Pointer[routeTable]             // replaced under mu
+	boards  atomic.Pointer[map[string]*scoreboard] // by group; replaced under mu
 	holder  holder
 
 	certificates certificates
@@ -43,6 +44,7 @@ type pool struct {
 	mu      sync.Mutex
 	given   []providers.Target // the last set as it was given
 	targets map[targetKey]*target
+	groups  []Group
 	cohorts map[string]*cohort
 	address string // that the pool listens on; empty: none yet
 	problem string // why the pool does not listen
@@ -54,6 +56,7 @@ func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *p
 	p.node = newNode(math.MaxInt64, func() bool { return true }) // until ShareNode
 	p.rest = newRoute(config.MaxRequestsPerTarget)
 	p.table.Store(&routeTable{rest: p.rest, all: []*route{p.rest}})
+	p.boards.Store(new(map[string]*scoreboard))
 	p.stored.Store(&Stored{})
 	p.known = make(chan struct{})
 	p.setKnown = sync.OnceFunc(func() { close(p.known) })
@@ -97,6 +100,7 @@ func (p *pool) replace(given []providers.Target) {
 		}
 	}
 	p.assignCohorts(given)
+	p.assignScores()
 	p.distribute(p.table.Load())
 	for key, t := range p.targets {
 		if !takes[t] {
@@ -170,7 +174,7 @@ func (p *pool) checkSilent(ctx context.Context, key targetKey, check HealthCheck
 func (p *pool) report() PoolReport {
 	r := PoolReport{Pool: p.name, Index: p.index.Load()} // before open, see set
 	r.Requests, r.Errors, r.Rejected = p.requests.Load(), p.errors.Load(), p.rejected.Load()
-	r.Unanswered = p.unanswered.Load()
+	r.Unanswered, r.Responses = p.unanswered.Load(), p.responses()
 	if p.config.Mode != ModeTCP {
 		r.Latencies = make(providers.Latencies, len(p.latency))
 		for i := range p.latency {

@@ -19,6 +19,7 @@ type PoolReport struct {
 	Unanswered                 uint64
 	Latencies                  providers.Latencies
 	Cohorts                    map[string]providers.CohortCounts
+	Responses                  map[string]providers.Responses
 	Problem                    string // why the node does not listen; empty: it does, or soon will
 
 	Demand map[string]providers.Demand       // by the uid of each group that holds requests
@@ -39,7 +40,7 @@ func sortReports(targets []TargetReport) {
 func (r PoolReport) By(node string, reachable bool) providers.NodeReport {
 	n := providers.NodeReport{Node: node, Reachable: reachable, Index: r.Index, Open: make(map[string]int32, len(r.Targets)),
 		Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies, Cohorts: r.Cohorts, Demand: r.Demand}
-	n.Groups, n.Unanswered = r.Groups, r.Unanswered
+	n.Groups, n.Unanswered, n.Responses = r.Groups, r.Unanswered, r.Responses
 	for _, t := range r.Targets {
 		n.Open[t.Instance] += t.Open
 	}

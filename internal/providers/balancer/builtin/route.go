@@ -16,8 +16,8 @@ type route struct {
 	size    atomic.Int32             // their number
 	cursor  atomic.Uint64
 	policy  atomic.Pointer[holdPolicy] // nil: nothing is held
-	group   atomic.Pointer[string]     // see payer
-	tallies atomic.Pointer[[]*tally]   // that count its requests; none in a pool without host names
+	groups  atomic.Pointer[[]Group]
+	tallies atomic.Pointer[[]*tally] // that count its requests; none in a pool without host names
 }
 
 func newRoute(limit int) *route {
@@ -32,11 +32,7 @@ func newRoute(limit int) *route {
 }
 
 func (r *route) setGroups(groups []Group) {
-	var first string
-	if len(groups) > 0 {
-		first = groups[0].UID
-	}
-	r.group.Store(&first)
+	r.groups.Store(&groups)
 	r.policy.Store(newHoldPolicy(groups))
 }
 
@@ -45,7 +41,10 @@ func (r *route) payer() string {
 	if r == nil {
 		return ""
 	}
-	return *r.group.Load()
+	if groups := *r.groups.Load(); len(groups) > 0 {
+		return groups[0].UID
+	}
+	return ""
 }
 
 // acquire returns a target that was not tried and counts the request as open until pool.release. It fails with
@@ -71,7 +70,13 @@ func (r *route) take(tried []*target) (*target, bool) {
 		if passed > 0 {
 			r.cursor.Add(uint64(passed)) // or the target would also get the turns of those before it
 		}
-		if t.slow.takesTurn() && t.begin(r.limit) {
+		if !t.slow.takesTurn() {
+			continue
+		}
+		if other, busy := r.spareWitness(t, tried); other != nil || busy {
+			return other, busy
+		}
+		if t.begin(r.limit) {
 			return t, false
 		}
 	}
