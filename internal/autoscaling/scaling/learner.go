@@ -118,6 +118,7 @@ func caseOf(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 	slow, allowed := e.all.slowShare(), e.allowance*e.all.Requests
 	others := Tally{Requests: e.all.Requests - e.worst.Requests, Slow: e.all.Slow - e.worst.Slow}.slowShare()
 	isInEpisode := b.Episode.Before > 0
+	isProbing := e.offered >= lowLoad*b.Capacity && e.now >= b.WaitUntil
 	blamesLoad := b.Case == autoscaling.CaseQueue || b.Case == autoscaling.CaseDearerDeploy
 	switch {
 	case slow <= e.allowance:
@@ -130,7 +131,7 @@ func caseOf(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 		return autoscaling.CaseSurge
 	case e.instances >= 3 && others <= e.allowance && others < slow/4:
 		return autoscaling.CaseOneInstance
-	case !isInEpisode && e.offered >= lowLoad*b.Capacity, e.observes:
+	case !isInEpisode && isProbing, e.observes:
 		return autoscaling.CaseLimit
 	case isInEpisode && e.fleet.Launching, e.fleet.Refreshing:
 		return autoscaling.CaseLaunching

@@ -37,6 +37,7 @@ func TestTheLearnerNamesEachCase(t *testing.T) {
 		"surge at max":   {calm, func(e *evidence) { e.offered, e.fleet.Max = 80, 4 }, "LIMIT_FOUND", 50},
 		"one instance":   {calm, func(e *evidence) { e.worst.Slow = 190 }, "ONE_SLOW_INSTANCE", 50},
 		"limit":          {calm, func(*evidence) {}, "LIMIT_FOUND", 36},
+		"bad in a wait":  {waiting, func(*evidence) {}, "ASKS_WITNESS", 50},
 		"low load":       {calm, func(e *evidence) { e.offered = 30 }, "ASKS_WITNESS", 50},
 		"observing":      {calm, func(e *evidence) { e.offered, e.observes = 30, true }, "LIMIT_FOUND", 27},
 		"refresh":        {calm, func(e *evidence) { e.offered, e.fleet.Refreshing = 30, true }, "LAUNCHING", 50},
@@ -61,7 +62,7 @@ func TestTheLearnerNamesEachCase(t *testing.T) {
 func TestTheWaitDoublesAtTheSameLimit(t *testing.T) {
 	var b autoscaling.Belief
 	for _, hours := range []float64{0.5, 1, 2, 4, 8, 8} {
-		b.Capacity, b.Episode = 50, autoscaling.Episode{}
+		b.Capacity, b.WaitUntil, b.Episode = 50, 0, autoscaling.Episode{}
 		if b = learn(b, badMinute()); b.WaitUntil.Sub(midnight).Hours() != hours {
 			t.Fatalf("waits %v, want %v h", b.Wait, hours)
 		}

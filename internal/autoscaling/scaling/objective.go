@@ -87,6 +87,8 @@ func (r *ruleState) stepLatency(at autoscaling.Time, period time.Duration, f *Fl
 	keep, held := r.stepTracking(at, period, f), b.Episode.Size+r.witnesses()
 	if b.Episode.NotFromLoad && !b.HadEpisode { // a guess is no reason to grow
 		r.out = min(r.out, held)
+	} else if b.Case == autoscaling.CaseSurge { // slow requests prove the load, so no brake applies
+		r.out = r.tracking.needs
 	}
 	return max(keep, held)
 }
