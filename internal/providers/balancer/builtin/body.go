@@ -24,15 +24,15 @@ type upload struct {
 	stall   *time.Timer // the timer of the attempt, or nil
 
 	started atomic.Bool
-	read    atomic.Bool // the client's body was read to its end
-	broken  atomic.Bool // the client's body is incomplete or malformed
+	read    atomic.Bool  // the client's body was read to its end
+	broken  atomic.Bool  // the client's body is incomplete or malformed
+	waits   atomic.Bool  // for the client
+	waited  atomic.Int64 // nanoseconds, without the current wait
 	done    chan struct{}
 	err     error // valid after done
 
-	mu      sync.Mutex
-	pause   time.Duration
-	waited  time.Duration // for the client, in reads that have ended
-	reading time.Time     // since when; zero: it is not
+	mu    sync.Mutex
+	pause time.Duration
 }
 
 func newUpload(request *http.Request, client *http.ResponseController, conn *targetConn) *upload {
@@ -79,37 +79,17 @@ func (u *upload) Read(p []byte) (int, error) {
 		defer u.stall.Reset(hangTime)
 	}
 	u.renewDeadlines()
-	u.setReading(time.Now())
+	u.waits.Store(true)
+	began := time.Now()
 	n, err := u.request.Body.Read(p)
-	u.setReading(time.Time{})
+	u.waited.Add(int64(time.Since(began)))
+	u.waits.Store(false)
 	if errors.Is(err, io.EOF) { // the server has cleared the deadline
 		u.read.Store(true)
 	} else if err != nil {
 		u.broken.Store(true)
 	}
 	return n, err
-}
-
-func (u *upload) setReading(since time.Time) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if !u.reading.IsZero() {
-		u.waited += time.Since(u.reading)
-	}
-	u.reading = since
-}
-
-// clientTime returns how long the upload, which may be nil, has waited for the client.
-func (u *upload) clientTime() time.Duration {
-	if u == nil {
-		return 0
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if u.reading.IsZero() {
-		return u.waited
-	}
-	return u.waited + time.Since(u.reading)
 }
 
 func (u *upload) renewDeadlines() {

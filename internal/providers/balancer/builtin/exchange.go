@@ -53,7 +53,9 @@ func (x *exchange) send() (*http.Response, error) {
 		}
 		x.target, tried = t, append(tried, t)
 		begin, cohort := time.Now(), t.cohort.Load()
-		x.stay = t.scoring.Load().beginStay(begin)
+		if x.stay = (stay{board: t.board.Load(), begin: begin}); x.stay.board != nil {
+			x.stay.number, x.stay.alone = t.seat.enter(begin)
+		}
 		if err := x.sendHead(last == nil, chance); err != nil {
 			if last = err; !x.reusedConn() {
 				t.failed(time.Now())
@@ -158,7 +160,7 @@ func (x *exchange) bodyUnread() bool {
 // release ends the current attempt, and keeps its connection if that is reusable.
 func (x *exchange) release(reusable bool) {
 	x.attempt.end(false)
-	x.stay.end()
+	x.endStay()
 	if x.conn != nil {
 		watched := x.unwatch != nil && x.unwatch()
 		if !reusable || !watched || x.conn.in.Buffered() > 0 || x.target.draining.Load() || !x.target.idle.put(x.conn) {

@@ -10,7 +10,6 @@ import (
 
 // node is what all pools of a node share.
 type node struct {
-	seats     seats
 	requests  budget // all open ones
 	waiting   budget // those of them that are held or queued
 	refusals  budget // streams of HTTP/2 that only wait to be told

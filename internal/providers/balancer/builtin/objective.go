@@ -56,13 +56,6 @@ type scoreboard struct {
 	witness    *score
 }
 
-// scoring ties a target to its group's scoreboard.
-type scoring struct {
-	*scoreboard
-	own  *score
-	seat *seat
-}
-
 // assignScores follows a change of the groups or the targets, and keeps the scores that remain. p.mu is held.
 func (p *pool) assignScores() {
 	old, boards := *p.boards.Load(), map[string]*scoreboard{}
@@ -73,25 +66,19 @@ func (p *pool) assignScores() {
 		}
 	}
 	for _, g := range p.given {
-		var s *scoring
 		if board := boards[g.Group]; board != nil {
-			own := cmp.Or(board.byInstance[g.Instance], cmp.Or(old[g.Group], board).byInstance[g.Instance], &score{})
-			board.byInstance[g.Instance] = own
-			s = &scoring{board, own, p.node.seats.of(g.Instance)}
+			board.byInstance[g.Instance] = cmp.Or(cmp.Or(old[g.Group], board).byInstance[g.Instance], &score{})
 		}
-		p.targets[keyOf(g)].scoring.Store(s)
+	}
+	for _, g := range p.given { // only now, because requests read the boards without a lock
+		p.targets[keyOf(g)].board.Store(boards[g.Group])
 	}
 	p.boards.Store(&boards)
-	p.node.seats.prune()
 }
 
 func (p *pool) responses() map[string]providers.Responses {
-	boards := *p.boards.Load()
-	if len(boards) == 0 {
-		return nil
-	}
-	all := make(map[string]providers.Responses, len(boards))
-	for group, board := range boards {
+	all := map[string]providers.Responses{}
+	for group, board := range *p.boards.Load() {
 		counts := make(map[string]providers.ResponseCounts, len(board.byInstance))
 		for instance, s := range board.byInstance {
 			counts[instance] = s.read()
@@ -116,31 +103,34 @@ func (p *pool) scoreUnserved(r *route, o outcome) {
 // scoreHead counts a request when the head of its response has come.
 func (x *exchange) scoreHead(response *http.Response) {
 	switch {
-	case x.stay.scoring == nil:
+	case x.stay.board == nil:
 	case response.StatusCode == http.StatusSwitchingProtocols, isEventStream(response):
-		x.stay.end()
+		x.endStay()
 	default:
 		x.score(response.StatusCode < http.StatusInternalServerError)
 	}
 }
 
 func (x *exchange) score(served bool) {
-	badUpload := x.upload != nil && x.upload.broken.Load()
-	if badUpload || x.visit.heldFor > 0 { // held requests reach a cold instance all together
-		return
+	o := outcome{took: time.Since(x.begin)}
+	if u := x.upload; u != nil {
+		if u.waits.Load() || u.broken.Load() {
+			return
+		}
+		o.took -= time.Duration(u.waited.Load())
 	}
-	o := outcome{took: time.Since(x.begin) - x.upload.clientTime()}
 	if !served {
 		o.abandoned = x.clientLeft()
 		o.failed = !o.abandoned
 	}
 	switch s := x.stay; {
+	case x.visit.heldFor > 0: // held requests reach a cold instance all together
 	case x.target == nil:
 		x.pool.scoreUnserved(x.visit.route, o)
-	case s.isWitnessed():
+	case s.alone:
 		o.took -= s.begin.Sub(x.begin)
-		s.witness.add(o, s.Latency)
-	case s.scoring != nil:
-		s.own.add(o, s.Latency)
+		s.board.witness.add(o, s.board.Latency)
+	case s.board != nil:
+		s.board.byInstance[x.target.key.instance].add(o, s.board.Latency)
 	}
 }

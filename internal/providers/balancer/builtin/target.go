@@ -49,7 +49,8 @@ type target struct {
 	down     atomic.Bool // it fails this node's check
 	marked   atomic.Bool // see providers.Target.Unhealthy
 	cohort   atomic.Pointer[cohort]
-	scoring  atomic.Pointer[scoring] // nil: its group has no objective
+	seat     seat
+	board    atomic.Pointer[scoreboard] // nil: its group has no objective
 	slow     slowStart
 
 	routes atomic.Pointer[[]*route] // nil: it has never taken traffic

@@ -1,10 +1,8 @@
 package builtin
 
 import (
-	"maps"
 	"sync"
 	"time"
-	"weak"
 )
 
 const (
@@ -14,33 +12,7 @@ const (
 	passEvery = 8
 )
 
-// seats has one seat for each instance, whatever its pools and ports, as long as a target or a request refers to it.
-type seats struct {
-	mu  sync.Mutex
-	all map[string]weak.Pointer[seat]
-}
-
-func (s *seats) of(instance string) *seat {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	found := s.all[instance].Value()
-	if found == nil {
-		if s.all == nil {
-			s.all = map[string]weak.Pointer[seat]{}
-		}
-		found = &seat{}
-		s.all[instance] = weak.Make(found)
-	}
-	return found
-}
-
-func (s *seats) prune() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	maps.DeleteFunc(s.all, func(_ string, p weak.Pointer[seat]) bool { return p.Value() == nil })
-}
-
-// seat follows this node's requests on an instance, which may become the witness while it has some.
+// seat follows this node's requests on a target, which may become the witness while it has some.
 type seat struct {
 	mu        sync.Mutex
 	last      uint64 // the number of the newest request
@@ -65,53 +37,42 @@ func (s *seat) reserve(objective time.Duration) bool {
 	return s.reserved
 }
 
-// stay is an attempt on an instance of a group with an objective, or zero.
+// enter returns the number with which a request leaves, and whether it has the witness to itself.
+func (s *seat) enter(now time.Time) (number uint64, alone bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last++
+	s.open++
+	alone, s.reserved, s.changed = s.reserved, false, now
+	return s.last, alone
+}
+
+func (s *seat) leave(number uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if number > s.forgotten {
+		s.open, s.changed = s.open-1, time.Now()
+	}
+}
+
+// stay is an attempt on a target of a group with an objective, or zero.
 type stay struct {
-	*scoring
-	number   uint64
-	begin    time.Time
-	reserved bool
+	board  *scoreboard
+	begin  time.Time
+	number uint64
+	alone  bool
 }
 
-func (s *scoring) beginStay(now time.Time) stay {
-	if s == nil {
-		return stay{}
+func (x *exchange) endStay() {
+	if x.stay.board != nil {
+		x.target.seat.leave(x.stay.number)
+		x.stay = stay{}
 	}
-	s.seat.mu.Lock()
-	defer s.seat.mu.Unlock()
-	s.seat.last++
-	s.seat.open++
-	begun := stay{s, s.seat.last, now, s.seat.reserved}
-	s.seat.reserved, s.seat.changed = false, now
-	return begun
-}
-
-// isWitnessed reports whether the request has had the witness to itself, or for so long that it was forgotten.
-func (s *stay) isWitnessed() bool {
-	if !s.reserved {
-		return false
-	}
-	s.seat.mu.Lock()
-	defer s.seat.mu.Unlock()
-	return s.number == s.seat.last || s.number <= s.seat.forgotten
-}
-
-func (s *stay) end() {
-	if s.scoring == nil {
-		return
-	}
-	s.seat.mu.Lock()
-	defer s.seat.mu.Unlock()
-	if s.number > s.seat.forgotten {
-		s.seat.open--
-		s.seat.changed = time.Now()
-	}
-	*s = stay{}
 }
 
 // spareWitness is take without t, if t is a witness that passes its turn. With nil and false, the request is t's.
 func (r *route) spareWitness(t *target, tried []*target) (other *target, busy bool) {
-	s := t.scoring.Load()
+	s := t.board.Load()
 	if s == nil || s.Witness != t.key.instance {
 		return nil, false
 	}
@@ -119,7 +80,7 @@ func (r *route) spareWitness(t *target, tried []*target) (other *target, busy bo
 	if peer := r.live.Load().from(0, without); peer == nil || peer.rank() > t.rank() {
 		return nil, false // other nodes may need it too, so it proves nothing
 	}
-	if s.SendsToWitness && s.seat.reserve(s.Latency) {
+	if s.SendsToWitness && t.seat.reserve(s.Latency) {
 		return nil, false
 	}
 	return r.take(without)
