@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
@@ -83,6 +84,15 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 		defer stop()
 		sides = append(sides, side)
 	}
+	ruledAddresses := strings.Replace(nodes.DefaultProviders, "127.77.", "127.69.", 1)
+	ruled, err := startPool(ctx, o.asserver, filepath.Join(dir, "ruled"), ruledAddresses)
+	if err != nil {
+		return err
+	}
+	defer ruled.stop()
+	if err := ruled.addLatencyRule(ctx); err != nil {
+		return err
+	}
 	if o.before != "" {
 		otherAddresses := strings.Replace(nodes.DefaultProviders, "127.77.", "127.78.", 1)
 		earlier, err := startPool(ctx, o.before, filepath.Join(dir, "before"), otherAddresses)
@@ -97,7 +107,7 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 			return err
 		}
 	}
-	if err := alternate(ctx, o, poolClients, sides...); err != nil {
+	if err := alternate(ctx, o, poolClients, append(sides, ruled.load)...); err != nil {
 		return err
 	}
 	for i, peer := range peers {
@@ -106,6 +116,8 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 			OurRuns: ours.load.cpu, Peers: sides[i+1].cpu,
 		})
 	}
+	const what = "CPU time for a request with a latency rule, beside none (at most 1.10)"
+	r.add(row{Goal: poolGoal, What: what, Unit: "µs", OurRuns: ruled.load.cpu, Peers: ours.load.cpu})
 	return nil
 }
 
@@ -113,7 +125,28 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 type runningPool struct {
 	load   *series
 	target string // the address of the instance
+	api    string
 	stop   func()
+}
+
+// addLatencyRule returns when the rule has learned a target, since the pool counts for it only from then on.
+func (p *runningPool) addLatencyRule(ctx context.Context) error {
+	conns, err := dial(p.api, 1)
+	if err != nil {
+		return err
+	}
+	defer closeAll(conns)
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
+	defer cancel()
+	rules, latency := pb.NewRuleServiceClient(conns[0]), &pb.LatencyRule{Objective: durationpb.New(time.Second)}
+	rule, err := rules.CreateRule(ctx, &pb.CreateRuleRequest{
+		Parent: parent + "/groups/g0", RuleId: "fast", Rule: &pb.Rule{Kind: &pb.Rule_Latency{Latency: latency}},
+	})
+	for err == nil && rule.GetStatus().GetLearnedTarget() == 0 {
+		closedLoop(ctx, 1, time.Second, p.load.do)
+		rule, err = rules.GetRule(ctx, &pb.GetRuleRequest{Name: rule.Name})
+	}
+	return err
 }
 
 func startPool(ctx context.Context, binary, dir, providers string) (*runningPool, error) {
@@ -135,7 +168,7 @@ func startPool(ctx context.Context, binary, dir, providers string) (*runningPool
 		return nil, err
 	}
 	load := &series{do: getFrom(node.Balancer), pids: []int{node.Pid()}}
-	return &runningPool{load: load, target: target, stop: stop}, nil
+	return &runningPool{load: load, target: target, api: node.GRPC, stop: stop}, nil
 }
 
 // launchTarget puts one instance into the node's pool and returns its address. remove ends it, also after an error.
@@ -165,7 +198,7 @@ func launchTarget(ctx context.Context, node *nodes.Node) (address string, remove
 		return "", remove, err
 	}
 	group := simGroup(1)
-	group.Configuration.Name, group.DesiredCapacity = "target", proto.Int32(1)
+	group.Configuration.Name, group.MinSize, group.DesiredCapacity = "target", proto.Int32(1), proto.Int32(1)
 	group.Balancers = []*pb.Group_Balancer{{Provider: "edge", Pool: "web"}}
 	if err := createGroups(ctx, conns[0], 1, group); err != nil {
 		return "", remove, err
