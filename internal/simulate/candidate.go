@@ -27,7 +27,14 @@ func (c Candidate) workload(t Trace, o Options) (*Workload, error) {
 	if err := c.validateHosts(o.Hosts); err != nil {
 		return nil, err
 	}
-	return NewWorkload(t, o, c.step())
+	if err := o.Queue.validate(); err != nil {
+		return nil, err
+	}
+	w, err := NewWorkload(t, o, c.step())
+	if err != nil {
+		return nil, err
+	}
+	return w, c.validateQueue(w)
 }
 
 // validate refuses what a server would refuse. Its errors have no field, since that is for options.

@@ -1,6 +1,7 @@
 // Package simulate replays a trace of load against the rules, alarms and schedules of one group. The decisions are those
 // of package scaling, which the leader calls too. Instances and metrics are a model: load is spread evenly, what exceeds
-// the serving instances is lost, and every launch succeeds after the same time.
+// the serving instances is lost, and every launch succeeds after the same time. With QueueOptions, single requests
+// wait for workers too, and the metrics show the load that has arrived by chance.
 //
 // Time passes in steps. Step k begins at the time of the first row plus k steps, and has this order:
 //

@@ -42,6 +42,8 @@ func gaugeOfRule(r *autoscaling.Rule, o Options) gauge {
 	switch {
 	case r.Load != nil:
 		return gauge{full: gaugeOfMetric(&r.Load.Metric, o).full, total: true}
+	case r.Latency() != nil:
+		return gauge{full: o.Queue.Throughput()}
 	case r.TargetTracking.Ceiling > 0:
 		return gauge{full: r.TargetTracking.Ceiling, saturates: true}
 	}

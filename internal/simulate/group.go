@@ -15,6 +15,7 @@ type group struct {
 	spec       autoscaling.GroupSpec // schedules change its bounds
 	launchTime time.Duration
 	continuous *continuous // nil without continuous rules
+	queue      *queue      // nil without a service time
 	alarms     []*alarm
 	tasks      []*task
 
@@ -24,6 +25,9 @@ type group struct {
 func newGroup(w *Workload, c Candidate) *group {
 	g := &group{spec: c.Group, launchTime: w.options.LaunchTime, continuous: newContinuous(w, c.Rules)}
 	g.hasActiveRule = slices.ContainsFunc(c.Rules, (*autoscaling.Rule).IsActive)
+	if w.options.Queue.ServiceTime > 0 {
+		g.queue = newQueue(w, c)
+	}
 	for _, a := range c.Alarms {
 		if !a.Disabled {
 			g.alarms = append(g.alarms, newAlarm(w, c, a))
@@ -38,7 +42,10 @@ func newGroup(w *Workload, c Candidate) *group {
 }
 
 // Decide has the order of the package's documentation.
-func (g *group) Decide(_ int, load float64, f *Fleet) {
+func (g *group) Decide(k int, load float64, f *Fleet) {
+	if g.queue != nil {
+		load = g.queue.serve(k, load, int(f.Serving))
+	}
 	for _, a := range g.alarms {
 		a.evaluate(load, f.Serving)
 	}
@@ -66,7 +73,7 @@ var held = note.Text("held")
 func (g *group) followRules(f *Fleet) {
 	c := g.continuous
 	in := scaling.Fleet{
-		Desired: f.Desired, Min: g.spec.Min, Max: g.spec.Max,
+		Desired: f.Desired, Min: g.spec.Min, Max: g.spec.Max, Launching: f.Pending() > 0,
 		LaunchTime: g.launchTime, HasAllotment: true, HasTasks: len(g.alarms) > 0 || slices.ContainsFunc(g.tasks, (*task).hasRuns),
 	}
 	if g.alarmsObject(f, true) {
@@ -75,11 +82,23 @@ func (g *group) followRules(f *Fleet) {
 	if g.coolsDownForAll(f) {
 		in.Hold = held
 	}
-	g.resize(f, c.scaler.Step(f.Now, in, c.observe), 0, nil)
+	g.resize(f, c.scaler.Step(f.Now, in, g.observe), 0, nil)
+	if g.queue != nil {
+		_, belief := c.scaler.Belief()
+		g.queue.hasWitness = belief.Episode.HasWitness
+	}
 	if c.raises {
 		in.Desired = f.Desired
 		g.resize(f, c.scaler.Raise(f.Now, in, c.observe), 0, nil)
 	}
+}
+
+func (g *group) observe(rule *autoscaling.Rule) scaling.Observation {
+	o := g.continuous.observe(rule)
+	if rule.Latency() != nil {
+		o.Responses, g.queue.responses = g.queue.responses, scaling.Responses{}
+	}
+	return o
 }
 
 // propose returns what a triggered rule asks for. value and threshold are those of an alarm, or nil.

@@ -47,7 +47,7 @@ func newHosted(w *Workload, c Candidate) *hosted {
 }
 
 // runHosted starts with the hosts that the first instances need.
-func (w *Workload) runHosted(c Candidate, size int32) Result {
+func (w *Workload) runHosted(c Candidate, size int32) (Result, *group) {
 	h := newHosted(w, c)
 	h.buy(int(c.Hosts.Min), w.Start, w.Start)
 	h.tenant.Pending = int(size)
@@ -56,7 +56,7 @@ func (w *Workload) runHosted(c Candidate, size int32) Result {
 
 	r := w.replay(&Fleet{Desired: size, Serving: serving, waiting: size - serving, needsHosts: true}, h)
 	r.Hosts = h.result(r)
-	return r
+	return r, h.group
 }
 
 // Decide scores the step, lets the group decide, and then the host group.

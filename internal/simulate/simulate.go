@@ -23,6 +23,7 @@ type Options struct {
 	Skip       time.Duration // a lead-in that is not scored
 	Series     bool          // keep the values of each step
 	Hosts      HostOptions   // for a candidate with a host group
+	Queue      QueueOptions
 }
 
 // Result has the scores of a run. They leave out the lead-in.
@@ -38,6 +39,8 @@ type Result struct {
 	Target, Headroom *float64
 	Series           *Series     // nil unless Options ask for it
 	Hosts            *HostResult // nil without a host group
+	// SlowMinutesPercent is the share of minutes above the latency of QueueOptions; nil without a queue.
+	SlowMinutesPercent *float64
 }
 
 // Series has the values of each step, those of the lead-in included. Step k begins at Start + k × Step.
@@ -68,14 +71,23 @@ func (w *Workload) run(c Candidate) Result {
 		size = max(size, 1) // such a rule keeps the last instance, without which it has no metric
 	}
 	var r Result
+	var g *group
 	if size = max(c.Group.Min, min(size, c.Group.Max)); c.Hosts != nil {
-		r = w.runHosted(c, size)
+		r, g = w.runHosted(c, size)
 	} else {
-		r = w.Replay(size, newGroup(w, c))
+		g = newGroup(w, c)
+		r = w.Replay(size, g)
+	}
+	if g.queue != nil {
+		r.SlowMinutesPercent = new(g.queue.score.percent())
 	}
 	r.Name = c.Name
 	if n := c.sweptRule(); n >= 0 {
 		r.Target, r.Headroom = settingsOf(c.Rules[n])
+		if c.Rules[n].Latency() != nil {
+			_, belief := g.continuous.scaler.Belief()
+			r.Target = &belief.Capacity
+		}
 	}
 	return r
 }

@@ -65,6 +65,7 @@ func (s *simulation) addFlags(c *call) {
 	f.Var(&s.maxUnserved, "max-unserved", "exit with 1 if a candidate leaves more than this unserved, such as 0.1%")
 	f.StringVar(&s.out, "out", "", "write a report to `file`: "+strings.Join(report.Extensions, ", "))
 	s.addHostFlags(c)
+	s.addQueueFlags(c)
 	_ = c.command.MarkFlagFilename("trace", "csv", "tsv", "txt")
 }
 
@@ -79,8 +80,10 @@ func (s *simulation) checkFlags(c *call) error {
 	if err := checkSourceFlags(c); err != nil {
 		return err
 	}
-	switch {
-	case given("peak") == given("capacity"):
+	switch hasCapacity, err := s.checkQueueFlags(c); {
+	case err != nil:
+		return err
+	case given("peak") == given("capacity") && !hasCapacity:
 		return errors.New("give either --peak, the instances that the highest load needs, or --capacity, the load that one carries")
 	case given("peak") && s.model.Peak == 0:
 		return errors.New("--peak must be above 0")

@@ -142,7 +142,8 @@ func (s *simulation) measuringRule(ctx context.Context, c *call, group string) (
 	for _, m := range all {
 		r := m.(*pb.Rule)
 		wanted := output.Last(r.Name) == s.rule || s.rule == "" && (r.Enabled == nil || *r.Enabled)
-		if wanted && (r.GetTargetTracking() != nil || r.GetLoad() != nil) {
+		recordsLoad := r.GetTargetTracking() != nil || r.GetLoad() != nil || r.GetLatency() != nil
+		if wanted && recordsLoad {
 			found, ids = r, append(ids, output.Last(r.Name))
 		}
 	}

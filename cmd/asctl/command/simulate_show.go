@@ -88,6 +88,9 @@ func (s *simulation) describe(load recordedLoad) []string {
 	if s.model.Noise > 0 {
 		model += fmt.Sprintf(" The noise is %g.", s.model.Noise)
 	}
+	if q := s.model.Queue; q.ServiceTime > 0 {
+		model += fmt.Sprintf(" An instance completes at most %s requests/s.", numberText(q.Throughput()))
+	}
 	if s.sweep.given {
 		model += fmt.Sprintf(" Swept for %s unserved.", &s.sweep)
 	}
@@ -112,7 +115,7 @@ func resultRows(results []simulate.Result) [][]string {
 			strconv.Itoa(r.Launches), strconv.Itoa(int(r.MaxSize)), setting(r.Target), setting(r.Headroom),
 		})
 	}
-	return withHostColumns(rows, results)
+	return withHostColumns(withQueueColumn(rows, results), results)
 }
 
 // resultDocument returns the results with all their digits.
@@ -129,6 +132,9 @@ func resultDocument(results []simulate.Result) (*structpb.Struct, error) {
 			"name":          strings.ToValidUTF8(r.Name, "\ufffd"),
 			"instanceHours": r.InstanceHours, "unservedPercent": r.UnservedPercent, "overloadedMinutes": r.OverloadedMinutes,
 			"launches": r.Launches, "maxSize": r.MaxSize, "target": setting(r.Target), "headroom": setting(r.Headroom),
+		}
+		if r.SlowMinutesPercent != nil {
+			fields["slowMinutesPercent"] = *r.SlowMinutesPercent
 		}
 		if h := r.Hosts; h != nil {
 			fields["hosts"] = map[string]any{

@@ -16,7 +16,8 @@ var modelled = map[protoreflect.Name]string{
 	"Group": `minSize maxSize desiredCapacity defaultCooldown cooldownScope defaultWarmup suspendedProcesses
 		configuration balancers accessLists deletionProtection propagatedLabels hostGroup`,
 	"Balancer":           "provider pool port hostnames healthPath",
-	"Rule":               "enabled spare maxScaleIn whenBlind mode simple step targetTracking load window",
+	"Rule":               "enabled spare maxScaleIn whenBlind mode simple step targetTracking load window latency",
+	"LatencyRule":        "objective percentile headroom timeZone",
 	"MaxScaleIn":         "count percent window",
 	"WhenBlind":          "policy capacity after",
 	"SimpleRule":         "adjustmentType adjustment minAdjustmentMagnitude cooldown rounding",

@@ -1,0 +1,40 @@
+package command
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/simulate"
+)
+
+func (s *simulation) addQueueFlags(c *call) {
+	f, o := c.command.Flags(), &s.model.Queue
+	f.Var((*daysFlag)(&o.ServiceTime), "service-time", "model a queue: mean time of a request at a worker, such as 50ms")
+	f.IntVar(&o.Workers, "workers", 1, "requests that an instance works on at once")
+	f.Var((*daysFlag)(&o.Latency), "latency", "count the minutes in which requests take longer, such as 300ms")
+	f.Float64Var(&o.Percentile, "percentile", autoscaling.DefaultPercentile, "percentile that must meet --latency")
+}
+
+// checkQueueFlags takes the load as requests per second, unless a flag scales it.
+func (s *simulation) checkQueueFlags(c *call) (setsCapacity bool, err error) {
+	given, o := c.command.Flags().Changed, &s.model.Queue
+	if o.ServiceTime == 0 && slices.ContainsFunc([]string{"service-time", "workers", "latency", "percentile"}, given) {
+		return false, errors.New("the model with a queue needs a --service-time above 0, such as 50ms")
+	}
+	if setsCapacity = o.ServiceTime > 0 && !given("peak") && !given("capacity"); setsCapacity {
+		s.model.Capacity = o.Throughput()
+	}
+	return setsCapacity, nil
+}
+
+func withQueueColumn(rows [][]string, results []simulate.Result) [][]string {
+	if results[0].SlowMinutesPercent == nil {
+		return rows
+	}
+	rows[0] = append(rows[0], "SLOW-MINUTES")
+	for n, r := range results {
+		rows[n+1] = append(rows[n+1], percentText(*r.SlowMinutesPercent))
+	}
+	return rows
+}
