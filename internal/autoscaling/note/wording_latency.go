@@ -5,7 +5,7 @@ var (
 	Believes            = define("BELIEVES", "an instance carries about {rate} requests/s within {objective}[; last exceeded at {time:time}][; {why}]")
 	LimitNotFound       = define("LIMIT_NOT_FOUND", "that is a guess, since the limit has not been reached yet")
 	LatencyTooFew       = define("LATENCY_TOO_FEW", "there are too few requests to judge, so the target stays")
-	LatencySurge        = define("LATENCY_SURGE", "the load has risen above that")
+	LatencySurge        = define("LATENCY_SURGE", "the instances have lately had more than that")
 	LatencyOneInstance  = define("LATENCY_ONE_INSTANCE", "only one instance is slow")
 	LatencyLaunching    = define("LATENCY_LAUNCHING", "waiting for the instances that are launching")
 	LatencyAsksWitness  = define("LATENCY_ASKS_WITNESS", "an extra instance gets one request at a time, to see whether load is the cause")

@@ -125,7 +125,7 @@ func caseOf(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 		return autoscaling.CaseMet
 	case e.all.Slow < allowed+math.Sqrt(allowed):
 		return autoscaling.CaseChance
-	case blamesLoad && e.isAtMax() && e.offered >= b.Capacity:
+	case blamesLoad && e.isAtMax() && e.offered >= b.Capacity/2: // the former witness takes up to half
 		return b.Case
 	case retreat*e.offered >= b.Capacity && !e.isAtMax():
 		return autoscaling.CaseSurge

@@ -158,7 +158,11 @@ func (r *ruleState) describeBelief() note.Note {
 	case !b.HadEpisode:
 		why = note.LimitNotFound()
 	}
-	return note.Believes(math.Round(10*b.Capacity)/10, r.rule.Latency().Objective, b.Exceeded, why)
+	var exceeded any = ""
+	if b.Exceeded != autoscaling.Never {
+		exceeded = b.Exceeded
+	}
+	return note.Believes(math.Round(10*b.Capacity)/10, r.rule.Latency().Objective, exceeded, why)
 }
 
 // Belief returns the latency rule and what it has learned, or nil if none has been evaluated.

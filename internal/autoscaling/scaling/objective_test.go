@@ -66,7 +66,7 @@ func TestALatencyRuleWithAlmostNoTrafficStaysAtOne(t *testing.T) {
 	s := newShop(1)
 	s.isSlow = true
 	s.serve(600, 0.05)
-	s.expectBelief(t, 1, 1, "too few requests")
+	s.expectBelief(t, 1, 1, "within 300ms; there are too few requests")
 }
 
 func TestAnObjectiveOutOfReachHoldsTheSize(t *testing.T) {
@@ -102,8 +102,10 @@ func TestALatencyRuleAtMaxSizeKeepsItsTargetAndFreesTheWitness(t *testing.T) {
 	s := newShop(4)
 	s.Max = 4
 	first := s.serve(5, 180)
-	if b := s.serve(60, 180); b.Capacity < 36 || b.Episode.HasWitness || b.Case != autoscaling.CaseQueue {
-		t.Errorf("from %+v to %+v", first, b)
+	for range 60 {
+		if b := s.serve(1, 180); b.Capacity != first.Capacity || b.Episode.HasWitness {
+			t.Fatalf("from %+v to %+v", first, b)
+		}
 	}
 }
 
@@ -113,4 +115,23 @@ func TestALowerBoundTeachesNoLimit(t *testing.T) {
 	if b := s.serve(20, 200); b.HadEpisode || s.Desired < 4 {
 		t.Errorf("size %d with %+v", s.Desired, b)
 	}
+}
+
+func TestALatencyRuleGrowsForClientsThatWait(t *testing.T) {
+	s := newShop(1)
+	for range 40 { // they send what the instances complete, and queue at fewer than 7
+		n, witness := float64(s.Desired), Tally{}
+		if _, b := s.Belief(); b.Episode.HasWitness {
+			witness.Requests = 40 * tick.Seconds()
+		}
+		o := seenEach(min(40, 250/n), n)
+		all := Tally{Requests: o.Value*n*tick.Seconds() - witness.Requests}
+		if n < 7 {
+			all.Slow = all.Requests
+		}
+		o.Responses = Responses{map[string]Tally{"": all}, witness}
+		s.seen["fast"] = o
+		s.largest = max(s.largest, s.steps(1)[0])
+	}
+	s.expectBelief(t, 7, 11, "about 36 requests/s")
 }
