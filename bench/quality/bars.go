@@ -24,6 +24,7 @@ func (m *measurements) bars() []bar {
 	if !m.quick {
 		bars = append(bars, bar{"hosts: deciding for 10,000 / 1,000", float64(m.decisions[1]) / float64(m.decisions[0]), 15})
 		bars = append(bars, m.ratioBars()...)
+		bars = append(bars, m.latencyBars()...)
 	}
 	misses := 0.0
 	for _, o := range m.outcomes {

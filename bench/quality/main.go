@@ -100,6 +100,8 @@ type measurements struct {
 	sizes     []sizeOutcome
 	singles   [][]simulate.Result // of each trace: simple, HPA, the rule
 	step      []simulate.Result   // the rule's is last
+	latency   []*latencyOutcome
+	database  slowDatabase
 	events    []event
 	hosts     []hostOutcome    // of each trace
 	decisions [2]time.Duration // of a host group, for 1,000 and 10,000 containers
@@ -134,6 +136,7 @@ func measure(traces []namedTrace, quick bool) (*measurements, error) {
 	}
 	if !quick {
 		m.sizes = make([]sizeOutcome, len(peaks))
+		m.measureLatency(&workers)
 	}
 	for n := range m.sizes {
 		workers.Go(func() (err error) {

@@ -15,6 +15,7 @@ func (m *measurements) print(out io.Writer) error {
 	if !m.quick {
 		m.printSizes(w)
 		m.printRatios(w)
+		m.printLatency(w)
 		fmt.Fprintln(w, "\nA decision of a host group for 1,000 and 10,000 containers:", m.decisions)
 	}
 	m.printHours(w)
