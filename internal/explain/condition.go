@@ -47,6 +47,11 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		}
 	case autoscaling.ConditionInstanceOverdue:
 		return conditionWords{Error, "the service repeats the overdue steps until they succeed", "explain instance GROUP/INSTANCE"}
+	case autoscaling.ConditionLatencyNotFromLoad:
+		return conditionWords{
+			Warning, "the latency rule adds instances only for more requests; " +
+				"look at the program's dependencies, such as its database, or raise the objective", "rule list GROUP",
+		}
 	case autoscaling.ConditionLaunchSuspended:
 		return conditionWords{
 			Warning, "one launch at a time is attempted; the first success ends the suspension",

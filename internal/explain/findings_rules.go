@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"time"
@@ -138,7 +139,7 @@ func (f *finder) heldAtMax(g *autoscaling.Group, statuses []autoscaling.RuleStat
 func (f *finder) blameReserve(found *Finding, g *autoscaling.Group, s *autoscaling.RuleStatus) {
 	rule := f.Rule(g.UID, s.Rule)
 	t := rule.TargetTracking
-	if t == nil || !t.Predictive || s.Load > t.Target*float64(g.Max-rule.Spare) {
+	if t == nil || !t.Predictive || s.Load > cmp.Or(t.Target, s.Target)*float64(g.Max-rule.Spare) {
 		return
 	}
 	found.Cause = "the load fits max_size, but the reserve does not; " + found.Cause

@@ -26,6 +26,9 @@ func (t *explainer) continuousRules(statuses []autoscaling.RuleStatus) {
 		if s := rule.StatusIn(statuses); rule.IsContinuous() && (s == nil || s != winner) {
 			t.otherRule(rule, s, winner)
 		}
+		if s := rule.StatusIn(statuses); s != nil && s.Belief != "" {
+			t.add(Present, fmt.Sprintf("rule %s believes that %s", rule.ID, s.Belief.String()), 0, t.ruleLink(rule.ID))
+		}
 	}
 }
 
