@@ -50,15 +50,15 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
   };
   for (const rule of rules) {
     const kind = rule.targetTracking ?? rule.load;
-    if (!kind) continue;
+    if (!kind && !rule.latency) continue;
     const id = last(rule.name);
     const lines: Line[] = [{ label: "load", source: "rule", metric: `${id}/load`, color: "--ink" }];
-    if (rule.targetTracking)
+    if (!rule.load)
       lines.push({ label: "forecast", source: "rule", metric: `${id}/forecast`, color: "--muted", dashed: true });
     views.set(`rule/${id}`, {
       title: `load of rule ${id}`,
       lines,
-      period: seconds(kind.period ?? "15s"),
+      period: seconds(kind?.period ?? "15s"),
       thresholds: [],
     });
   }
@@ -67,7 +67,11 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
     const view = add(metric, Math.ceil(Math.min(60, seconds(period))));
     view.thresholds.push({ label: last(name), value: Number(threshold), sumOver });
   }
-  for (const { targetTracking: t } of rules) {
+  for (const { targetTracking: t, status } of rules) {
+    if (status?.learnedTarget) {
+      const view = add({ source: "balancer", name: "requests_per_target" }, 15);
+      view.thresholds.push({ label: "learned target", value: Number(status.learnedTarget) });
+    }
     if (t?.metric) add(t.metric, 15).thresholds.push({ label: "target", value: Number(t.target) });
   }
   if (group.balancers?.length) add({ source: "balancer", name: "requests" }, 15);

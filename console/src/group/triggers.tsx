@@ -16,7 +16,8 @@ const named = (title: string): Column<{ name?: string }> => ({
   cell: (r) => last(r.name),
 });
 
-function describe({ simple, step, targetTracking: tracking, load, window }: Rule): string {
+function describe({ simple, step, targetTracking: tracking, latency, load, window }: Rule): string {
+  if (latency) return `keeps ${latency.percentile} % of requests within ${duration(latency.objective)}`;
   if (tracking)
     return `keeps ${metricOf(tracking.metric)} below ${number(tracking.target)}${tracking.predictive === false ? "" : ", by a forecast"}`;
   if (load) return `one instance for each ${number(load.perInstance)} of ${metricOf(load.metric)}`;
@@ -31,13 +32,14 @@ function statusOf(rule: Rule) {
   if (rule.enabled === false) return disabled;
   if (rule.simple || rule.step)
     return rule.simple ? <Buttons of={[executeAction(rule)]} /> : <span className="muted">executed by alarms</span>;
-  const { state, recommendation, reason } = rule.status ?? {};
+  const { state, recommendation, reason, belief } = rule.status ?? {};
   const tones: Record<string, Tone> = { TRACKING: "serving", BLIND: "failing", HELD: "waiting" };
   return (
     <>
       <State tone={tones[state ?? ""] ?? "resting"} text={words(state) || "not evaluated yet"} />
       {recommendation !== undefined && `, asks for ${recommendation}`}
       {reason && <span className="muted">. {capital(reason)}</span>}
+      {belief && <span>. {capital(belief)}</span>}
     </>
   );
 }
