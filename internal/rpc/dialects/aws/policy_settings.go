@@ -94,6 +94,9 @@ func (s policySettings) write(c *call, r *pb.Rule, group string) error {
 	if err := cmp.Or(kindErr, err, s.check(kind)); err != nil {
 		return err
 	}
+	if r.GetLatency() != nil { // DescribePolicies does not list it, so the caller takes the name for unused
+		return dialects.Refuse("PolicyName", "is the name of a latency rule: choose another, or delete that rule")
+	}
 	c.Forget(r)
 	c.Remember(r, s)
 	r.Enabled = cmp.Or(s.Enabled, new(true))
