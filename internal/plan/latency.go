@@ -30,6 +30,9 @@ func (s *Rules) latencyStatus(r fsm.Reader, g *autoscaling.Group, desired int32)
 	if belief.Episode.HasWitness && hasSpare && mayHaveWitness(g, rule) {
 		status.Witness, status.WitnessNode = chooseWitness(r, g, was.Witness), chooseNode(s.requestsByNode, was.WitnessNode)
 	}
+	if rule.Observes || desired == 0 { // no witness could take it back
+		status.Belief.Episode.NotFromLoad = false
+	}
 	if status == was {
 		return nil
 	}

@@ -145,8 +145,9 @@ func (s *Rules) decide(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	observe := func(rule *autoscaling.Rule) scaling.Observation {
 		o := Observe(r, g, rule, now, in.AlarmInputs)
 		if rule.Latency() != nil && in.TakeResponses != nil {
-			counted := in.TakeResponses(g.UID)
-			o.Responses, s.requestsByNode = counted.Responses, counted.ByNode
+			if counted := in.TakeResponses(g.UID); g.Latency.IsOf(rule) { // or they may be of another objective
+				o.Responses, s.requestsByNode = counted.Responses, counted.ByNode
+			}
 		}
 		return o
 	}
