@@ -50,7 +50,7 @@ func Rule(m *pb.Rule, rule *autoscaling.Rule) error {
 		rule.Window, err = windowRule(m.GetWindow())
 	default:
 		err = autoscaling.FieldErrorf("simple", `is required, such as {"adjustmentType": "CHANGE_IN_CAPACITY", "adjustment": 2}, `+
-			"unless the rule has step, target_tracking, load or window")
+			"unless the rule has step, target_tracking, latency, load or window")
 	}
 	return err
 }
