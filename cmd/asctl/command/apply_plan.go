@@ -63,7 +63,9 @@ func (a *applier) plan(ctx context.Context) error {
 		}
 		for _, other := range others {
 			// Tasks go before the rules change, and rules after the tasks that stay no longer name them.
-			if other.kind == resource.ScheduledTasks || other.kind == resource.AlarmTasks {
+			// A latency rule goes before its successor, since a group has only one.
+			rule, _ := other.current.(*pb.Rule)
+			if other.kind == resource.ScheduledTasks || other.kind == resource.AlarmTasks || rule.GetLatency() != nil {
 				a.steps = append(a.steps, other)
 			} else {
 				last = append(last, other)
