@@ -211,8 +211,9 @@ var Lifecycle = [...]Row{
 		Meaning:  "the instance is leaving traffic, and will be deleted",
 		Steps:    []Step{StepDrain},
 		Owner:    byBalancers,
-		Next:     "the instance gets no new traffic, is drained and deregistered; a bought host is emptied",
-		Deadline: "the longest drain_timeout plus 30 s for the load balancer; then all but a host go on regardless",
+		Next:     "the instance gets no new traffic, is drained and deregistered",
+		Deadline: "the longest drain_timeout plus 30 s for the load balancer; " +
+			"then the instance goes on, unless it is a bought host",
 		Exits: []Exit{
 			{To: TerminatingWait, Auto: true, When: "deregistered or the deadline passes, and terminate hooks hold the instance"},
 			{To: TerminatingProceed, Auto: true, When: "deregistered or the deadline passes, and no terminate hook holds the instance"},
