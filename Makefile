@@ -235,6 +235,10 @@ bench-quality: ## Compare the predictive rule with models of other autoscalers o
 	$(BUILD) -o bin/as-bench-quality ./bench/quality
 	bin/as-bench-quality --traces "$(TRACES)" $(if $(QUICK),--quick)
 
+.PHONY: bench-latency
+bench-latency: build ## Run the latency rule on three nodes with gunicorn. Takes a quarter of an hour.
+	BENCH_LATENCY_BIN=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v -run TestLatencyRule ./bench
+
 .PHONY: bench-console
 bench-console: ## Measure the web console's size, speed and growth of memory. Takes over an hour (MINUTES; ONLY=speed or memory).
 	$(BUILD) -o bin/ ./cmd/asserver ./cmd/asctl
