@@ -67,6 +67,8 @@ type Episode struct {
 	NotFromLoad     bool    `cbor:"6,keyasint,omitempty"`
 	// Size is what the group desired when it began. The rule keeps that, since clients that wait send less.
 	Size int32 `cbor:"7,keyasint,omitempty"`
+	// IsSwamped is set while most requests fail. The instances may then have backlogs that no balancer sees.
+	IsSwamped bool `cbor:"8,keyasint,omitempty"`
 }
 
 // LatencyCase is how a latency rule reads a minute of requests.

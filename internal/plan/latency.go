@@ -28,7 +28,8 @@ func (s *Rules) latencyStatus(r fsm.Reader, g *autoscaling.Group, desired int32)
 	status := autoscaling.LatencyStatus{Rule: rule.UID, Resets: rule.Resets, Objective: *rule.Latency(), Belief: belief}
 	hasSpare := r.Counts(g.UID).Serving >= desired || was.Witness != ""
 	if belief.Episode.HasWitness && hasSpare && mayHaveWitness(g, rule) {
-		status.Witness, status.WitnessNode = chooseWitness(r, g, was.Witness), chooseNode(s.requestsByNode, was.WitnessNode)
+		status.Witness = chooseWitness(r, g, was.Witness, belief.Episode.IsSwamped)
+		status.WitnessNode = chooseNode(s.requestsByNode, was.WitnessNode)
 	}
 	if rule.Observes || desired == 0 { // no witness could take it back
 		status.Belief.Episode.NotFromLoad = false
@@ -49,17 +50,20 @@ func mayHaveWitness(g *autoscaling.Group, rule *autoscaling.Rule) bool {
 
 // chooseWitness keeps the witness while it is healthy. A new one is the oldest instance, whose caches are warm. The only
 // healthy instance is none.
-func chooseWitness(r fsm.Reader, g *autoscaling.Group, was autoscaling.InstanceID) autoscaling.InstanceID {
+func chooseWitness(r fsm.Reader, g *autoscaling.Group, was autoscaling.InstanceID, swamped bool) autoscaling.InstanceID {
 	healthy := slices.DeleteFunc(slices.Collect(r.Instances(g.UID)), func(i *autoscaling.Instance) bool {
 		return i.State != autoscaling.InService || i.Health == autoscaling.HealthUnhealthy
 	})
+	byAge := func(a, b *autoscaling.Instance) int { return cmp.Compare(a.CreateTime, b.CreateTime) }
 	switch {
 	case len(healthy) < 2:
 		return ""
 	case slices.ContainsFunc(healthy, func(i *autoscaling.Instance) bool { return i.ID == was }):
 		return was
+	case swamped: // the newest has the shortest backlog
+		return slices.MaxFunc(healthy, byAge).ID
 	}
-	return slices.MinFunc(healthy, func(a, b *autoscaling.Instance) int { return cmp.Compare(a.CreateTime, b.CreateTime) }).ID
+	return slices.MinFunc(healthy, byAge).ID
 }
 
 // chooseNode keeps the node that sends to the witness, unless another has over twice its requests.

@@ -72,6 +72,7 @@ func (p poolGroups) settings(g *autoscaling.Group, namesPool func(autoscaling.Ba
 	if l := g.Latency; l != nil {
 		settings.Objective = builtin.Objective{
 			Latency: l.Objective.Objective, Witness: string(l.Witness), SendsToWitness: l.WitnessNode == p.node,
+			IsSwamped: l.Belief.Episode.IsSwamped,
 		}
 	}
 	if g.HoldsRequests() {

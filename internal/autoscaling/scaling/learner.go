@@ -67,6 +67,7 @@ func learn(b autoscaling.Belief, e evidence) autoscaling.Belief {
 	if opensEpisode && episode.Before == 0 {
 		episode.Before, episode.Size = b.Capacity, e.fleet.Desired
 	}
+	episode.IsSwamped = episode.Before > 0 && e.all.Failed > e.all.Requests/2
 	switch b.Case {
 	case autoscaling.CaseMet:
 		return afterGoodMinute(b, e)

@@ -14,6 +14,7 @@ type Objective struct {
 	Latency        time.Duration
 	Witness        string // an instance, or empty
 	SendsToWitness bool
+	IsSwamped      bool // most requests fail, so the witness stands in for no other target: it would drown too
 }
 
 // score counts responses. The lock keeps a report from seeing a part of one.
@@ -32,7 +33,7 @@ func (s *score) add(o outcome, objective time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
-	case o.failed:
+	case o.failed, o.abandoned && o.took > objective:
 		s.counts.Failed++
 		s.counts.Slow++
 	case o.took > objective:

@@ -35,11 +35,11 @@ func serveShop(t *testing.T, config PoolConfig, o Objective, handler http.Handle
 }
 
 func TestWitnessIsCountedApartAndCountsEndWithTheirTargets(t *testing.T) {
-	s := serveShop(t, PoolConfig{}, Objective{time.Minute, "w", true}, named("any"), "a", "w")
+	s := serveShop(t, PoolConfig{}, Objective{time.Minute, "w", true, false}, named("any"), "a", "w")
 	for range 4 {
 		ask(t, s, http.MethodGet, "")
 	}
-	setObjective(s, Objective{time.Nanosecond, "w", false})
+	setObjective(s, Objective{time.Nanosecond, "w", false, false})
 	for range 4 {
 		ask(t, s, http.MethodGet, "")
 	}
@@ -106,7 +106,7 @@ func TestWhichRequestsMissTheObjective(t *testing.T) {
 		"slow":            {path: "/slow", objective: short, want: counts{Requests: 1, Slow: 1}},
 		"failed":          {path: "/fail", objective: long, want: counts{Requests: 1, Slow: 1, Failed: 1}},
 		"abandoned early": {path: "/hang", objective: long},
-		"abandoned late":  {path: "/hang", objective: short, pause: 2 * short, want: counts{Requests: 1, Slow: 1}},
+		"abandoned late":  {path: "/hang", objective: short, pause: 2 * short, want: counts{Requests: 1, Slow: 1, Failed: 1}},
 		"chunked":         {path: "/chunks", objective: long, want: counts{Requests: 1}},
 		"events":          {path: "/events", objective: long},
 		"upgrade":         {path: "/upgrade", fields: upgradeFields, objective: long},
@@ -149,7 +149,7 @@ func TestShedRequestMissesTheObjectiveOnNoInstance(t *testing.T) {
 
 func TestStreamsAndUpgradesLeaveTheWitnessFree(t *testing.T) {
 	for path, want := range map[string]int32{"/events": 3, "/upgrade": 3, "/chunks": 1} {
-		s := serveShop(t, PoolConfig{}, Objective{time.Minute, "w", true}, byPath(0), "a", "w")
+		s := serveShop(t, PoolConfig{}, Objective{time.Minute, "w", true, false}, byPath(0), "a", "w")
 		for range 6 {
 			_, _ = sendHeadTo(t, s, path, upgradeFields).Read(make([]byte, 1))
 		}
@@ -160,7 +160,7 @@ func TestStreamsAndUpgradesLeaveTheWitnessFree(t *testing.T) {
 }
 
 func TestRetryReachesTheWitnessOfAnotherNode(t *testing.T) {
-	s := serveShop(t, PoolConfig{}, Objective{time.Minute, "w", false}, named("w"), "w")
+	s := serveShop(t, PoolConfig{}, Objective{time.Minute, "w", false, false}, named("w"), "w")
 	other := startBackend(t, "a", named("a"))
 	s.SetTargets(web, 2, append(s.Targets(web), other.target()))
 	soon(t, "both are admitted", func() bool { return admitted(s) == 2 })
@@ -172,7 +172,7 @@ func TestRetryReachesTheWitnessOfAnotherNode(t *testing.T) {
 
 func poolWithWitness() (*pool, *target) {
 	p := newPool(web, PoolConfig{}, poolMetrics{}, &bell{})
-	p.setGroups([]Group{{UID: shopUID, Objective: Objective{time.Second, "0", true}}})
+	p.setGroups([]Group{{UID: shopUID, Objective: Objective{time.Second, "0", true, false}}})
 	setHealthy(p, providers.Target{Group: shopUID}, providers.Target{Group: shopUID})
 	return p, p.find(targetKey{instance: "0"})
 }
@@ -222,5 +222,19 @@ func TestWitnessGetsEachPathOfACycleWithoutAllocations(t *testing.T) {
 	})
 	if allocations > 0 || min(seen[0], seen[1]) < 200 {
 		t.Errorf("%v allocations, and the witness got %v", allocations, seen)
+	}
+}
+
+func TestWitnessOfASwampedGroupStandsInForNobody(t *testing.T) {
+	for _, swamped := range []bool{false, true} {
+		p, witness := poolWithWitness()
+		p.setGroups([]Group{{UID: shopUID, Objective: Objective{Latency: time.Second, Witness: "0", IsSwamped: swamped}}})
+		drowned := p.find(targetKey{instance: "1"})
+		drowned.down.Store(true)
+		for _, tried := range [][]*target{nil, {drowned}} {
+			if got, _ := p.rest.take(tried); (got == witness) == swamped {
+				t.Errorf("swamped %t, after %d attempts: the witness is taken: %t", swamped, len(tried), swamped)
+			}
+		}
 	}
 }

@@ -77,11 +77,17 @@ func (r *route) spareWitness(t *target, tried []*target) (other *target, busy bo
 		return nil, false
 	}
 	without := append(append(make([]*target, 0, maxAttempts), tried...), t)
-	if peer := r.live.Load().from(0, without); peer == nil || peer.rank() > t.rank() {
+	peer := r.live.Load().from(0, without)
+	isNeeded := peer == nil || peer.rank() > t.rank()
+	isShielded := s.IsSwamped && r.size.Load() > 1
+	if isNeeded && !isShielded {
 		return nil, false // other nodes may need it too, so it proves nothing
 	}
 	if s.SendsToWitness && t.seat.reserve(s.Latency) {
 		return nil, false
+	}
+	if peer == nil {
+		return nil, true
 	}
 	return r.take(without)
 }
