@@ -56,8 +56,7 @@ func (e *evidence) isAtMax() bool { return e.fleet.Desired >= e.fleet.Max && !e.
 func learn(b autoscaling.Belief, e evidence) autoscaling.Belief {
 	episode := &b.Episode
 	if episode.HasWitness {
-		episode.WitnessRequests = witnessDecay*episode.WitnessRequests + e.witness.Requests
-		episode.WitnessSlow = witnessDecay*episode.WitnessSlow + e.witness.Slow
+		hearWitness(episode, b.Case, e.witness)
 	}
 	b.Case = caseOf(b, e)
 	if b.Case != autoscaling.CaseMet && b.Case != autoscaling.CaseChance {
@@ -92,6 +91,19 @@ func learn(b autoscaling.Belief, e evidence) autoscaling.Belief {
 		b.Capacity, b.Limit, b.WaitUntil, episode.NotFromLoad = max(b.Capacity, episode.Before), 0, 0, true
 	}
 	return b
+}
+
+// hearWitness adds a minute to the testimony. That the witness was fast earlier says nothing about a new cause.
+func hearWitness(e *autoscaling.Episode, previous autoscaling.LatencyCase, minute Tally) {
+	switch previous {
+	case autoscaling.CaseMet: // a part of this minute was good too
+		e.WitnessRequests, e.WitnessSlow = 0, 0
+	case autoscaling.CaseQueue:
+		e.WitnessRequests, e.WitnessSlow = minute.Requests, minute.Slow
+	default:
+		e.WitnessRequests = witnessDecay*e.WitnessRequests + minute.Requests
+		e.WitnessSlow = witnessDecay*e.WitnessSlow + minute.Slow
+	}
 }
 
 // retreatFrom lowers the capacity below a rate that was too high.

@@ -59,6 +59,18 @@ func TestTheLearnerNamesEachCase(t *testing.T) {
 	}
 }
 
+func TestAWitnessThatWasFastDoesNotHideASlowDependency(t *testing.T) {
+	for _, previous := range []autoscaling.LatencyCase{autoscaling.CaseMet, autoscaling.CaseQueue} {
+		episode := autoscaling.Episode{Before: 50, HasWitness: true, WitnessRequests: 1000}
+		e := badMinute()
+		e.all, e.witness = Tally{1000, 1000, 900}, Tally{30, 30, 0}
+		b := learn(learn(autoscaling.Belief{Capacity: 50, Case: previous, Episode: episode}, e), e)
+		if b.Capacity != 50 || !b.Episode.NotFromLoad || !b.Episode.IsSwamped {
+			t.Errorf("after %s: %+v", previous, b)
+		}
+	}
+}
+
 func TestTheWaitDoublesAtTheSameLimit(t *testing.T) {
 	var b autoscaling.Belief
 	for _, hours := range []float64{0.5, 1, 2, 4, 8, 8} {
