@@ -17,6 +17,7 @@ const (
 
 	goodToEnd    = 5   // minutes in a row that end an episode
 	witnessDecay = 0.8 // for each minute
+	leastHeard   = 30  // requests of a fast witness; fewer may all have missed a slow path
 
 	// The wait doubles while limits differ by less than sameLimit.
 	shortestWait, longestWait = 30 * time.Minute, 8 * time.Hour
@@ -170,7 +171,7 @@ func testimony(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 	switch {
 	case wouldRetreat && b.HadEpisode && e.isSettling:
 		return autoscaling.CaseLaunching
-	case isFast:
+	case isFast && requests >= leastHeard:
 		return autoscaling.CaseQueue
 	case isDearer:
 		return autoscaling.CaseDearerDeploy

@@ -43,6 +43,7 @@ func TestTheLearnerNamesEachCase(t *testing.T) {
 		"refresh":        {calm, func(e *evidence) { e.offered, e.fleet.Refreshing = 30, true }, "LAUNCHING", 50},
 		"launch":         {asking, func(e *evidence) { e.fleet.Launching = true }, "LAUNCHING", 50},
 		"silent witness": {asking, func(*evidence) {}, "ASKS_WITNESS", 50},
+		"lucky witness":  {asking, func(e *evidence) { e.witness = Tally{22, 0, 0} }, "ASKS_WITNESS", 50},
 		"queue":          {asking, func(e *evidence) { e.witness = fast }, "QUEUE", 27},
 		"no arrivals":    {asking, func(e *evidence) { e.witness, e.offered = fast, 0 }, "QUEUE", leastCapacity},
 		"close witness":  {asking, func(e *evidence) { e.witness, e.all = Tally{200, 9, 0}, failing }, "QUEUE", 27},
