@@ -58,7 +58,8 @@ func predictiveRuleOf(ctx context.Context, c *call, group string) (string, error
 	var names, short []string
 	for _, m := range rules {
 		rule := m.(*pb.Rule)
-		if predicts := rule.GetTargetTracking().GetPredictive() || rule.GetLatency() != nil; rule.GetEnabled() && predicts {
+		predicts := rule.GetTargetTracking().GetPredictive() || rule.GetLatency() != nil
+		if rule.GetEnabled() && predicts {
 			names, short = append(names, rule.Name), append(short, resource.ShortName(rule.Name))
 		}
 	}

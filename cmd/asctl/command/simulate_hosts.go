@@ -29,7 +29,8 @@ func (s *simulation) addHostFlags(c *call) {
 func (s *simulation) setHostSize(text string) error {
 	var cpus, gib float64
 	_, err := fmt.Sscanf(strings.ToLower(text), "%fcpu,%fgib\n", &cpus, &gib)
-	if isInRange := min(cpus, gib) >= 0.01 && max(cpus, gib) <= 1e6; err != nil || !isInRange {
+	isInRange := min(cpus, gib) >= 0.01 && max(cpus, gib) <= 1e6
+	if err != nil || !isInRange {
 		return fmt.Errorf("%q is not the CPUs and the memory of a machine, such as 4cpu,8GiB", text)
 	}
 	s.model.Hosts.CPUMillis, s.model.Hosts.MemoryMiB = int32(cpus*1000), int32(gib*1024)

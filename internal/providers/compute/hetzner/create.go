@@ -68,7 +68,8 @@ func (p *platform) serverType(ctx context.Context, name string, at *hcloud.Locat
 		return plain(p.api.ServerType.GetByName(ctx, name))
 	})
 	isHere := func(o hcloud.ServerTypeLocationPricing) bool { return at == nil || at.Name == o.Location.Name }
-	if isOffered := t != nil && slices.ContainsFunc(t.Pricings, isHere); isOffered || err != nil {
+	isOffered := t != nil && slices.ContainsFunc(t.Pricings, isHere)
+	if isOffered || err != nil {
 		return t, err
 	}
 	return nil, providers.Errorf(providers.OutOfCapacity, "Hetzner offers no server type %s in this zone", name)
