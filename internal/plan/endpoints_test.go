@@ -13,6 +13,7 @@ import (
 	script "github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
@@ -189,11 +190,14 @@ func TestALaunchAtAnotherInstancesEndpointFails(t *testing.T) {
 func TestAContainerMayPublishPortsAtItsBoughtHost(t *testing.T) {
 	s := newSite(t, 3, "configuration app ports=80", "configuration host",
 		"group hosts max=1 desired=1 configuration=host", webGroupOfTwo)
+	hosts := *s.World.Group("hosts")
+	hosts.HostGroup = &autoscaling.HostGroup{Provider: "sim"}
+	s.Write(func(tx *fsm.Tx) { tx.PutGroup(&hosts); lifecycle.RegisterHostGroup(tx, &hosts) })
 	s.start("i1", "", at("10.0.0.11"))
 	s.start("i2", string(s.InstanceNamed("i1").ID), published("10.0.0.11", 32001))
-	s.start("i3", "another", published("10.0.0.11", 32002))
+	s.start("i3", "another", published("10.0.0.11", 32001))
 	s.wantFailure("i2", "")
-	s.wantFailure("i3", "10.0.0.11:32002 is also where")
+	s.wantFailure("i3", "10.0.0.11:32001 is also where")
 }
 
 func TestALaunchWaitsForTheEndOfTheMachineWhoseAddressItGot(t *testing.T) {
