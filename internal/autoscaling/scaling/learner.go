@@ -134,6 +134,7 @@ func caseOf(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 	isInEpisode := b.Episode.Before > 0
 	isProbing := e.offered >= lowLoad*b.Capacity && e.now >= b.WaitUntil
 	blamesLoad := b.Case == autoscaling.CaseQueue || b.Case == autoscaling.CaseDearerDeploy
+	awaitsLaunch := isInEpisode && e.fleet.Launching && !b.Episode.IsSwamped // a new instance may drown at once
 	switch {
 	case slow <= e.allowance:
 		return autoscaling.CaseMet
@@ -147,7 +148,7 @@ func caseOf(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 		return autoscaling.CaseOneInstance
 	case !isInEpisode && isProbing, e.observes:
 		return autoscaling.CaseLimit
-	case isInEpisode && e.fleet.Launching, e.fleet.Refreshing:
+	case awaitsLaunch, e.fleet.Refreshing:
 		return autoscaling.CaseLaunching
 	case !b.Episode.HasWitness:
 		return autoscaling.CaseAsksWitness

@@ -20,7 +20,8 @@ func TestTheLearnerNamesEachCase(t *testing.T) {
 	calm := autoscaling.Belief{Capacity: 50, HadEpisode: true}
 	waiting, asking := calm, calm
 	waiting.WaitUntil, asking.Episode = midnight.Add(time.Minute), autoscaling.Episode{Before: 60, HasWitness: true}
-	deployed := asking
+	deployed, swamped := asking, asking
+	swamped.Episode.IsSwamped = true
 	deployed.DeployTime = midnight.Add(-time.Minute)
 	fast, slow, failing := Tally{200, 0, 0}, Tally{200, 100, 0}, Tally{1000, 900, 300}
 	for name, c := range map[string]struct {
@@ -45,6 +46,7 @@ func TestTheLearnerNamesEachCase(t *testing.T) {
 		"silent witness": {asking, func(*evidence) {}, "ASKS_WITNESS", 50},
 		"lucky witness":  {asking, func(e *evidence) { e.witness = Tally{22, 0, 0} }, "ASKS_WITNESS", 50},
 		"queue":          {asking, func(e *evidence) { e.witness = fast }, "QUEUE", 27},
+		"swamped launch": {swamped, func(e *evidence) { e.witness, e.fleet.Launching = fast, true }, "QUEUE", 27},
 		"no arrivals":    {asking, func(e *evidence) { e.witness, e.offered = fast, 0 }, "QUEUE", leastCapacity},
 		"close witness":  {asking, func(e *evidence) { e.witness, e.all = Tally{200, 9, 0}, failing }, "QUEUE", 27},
 		"backlog":        {asking, func(e *evidence) { e.witness, e.isSettling = fast, true }, "LAUNCHING", 50},
