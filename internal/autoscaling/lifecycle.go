@@ -207,11 +207,11 @@ var Lifecycle = [...]Row{
 	},
 	{
 		State: Terminating, Phase: Dying,
-		Is:       Attributes{Counted: no, Launching: no, LeavingForGood: yes, Resting: no},
-		Meaning:  "the instance is leaving traffic, and will be deleted",
-		Steps:    []Step{StepDrain},
-		Owner:    byBalancers,
-		Next:     "the instance gets no new traffic, is drained and deregistered",
+		Is:      Attributes{Counted: no, Launching: no, LeavingForGood: yes, Resting: no},
+		Meaning: "the instance is leaving traffic, and will be deleted",
+		Steps:   []Step{StepDrain},
+		Owner:   byBalancers,
+		Next:    "the instance gets no new traffic, is drained and deregistered",
 		Deadline: "the longest drain_timeout plus 30 s for the load balancer; " +
 			"then the instance goes on, unless it is a bought host",
 		Exits: []Exit{

@@ -118,7 +118,8 @@ func roomForHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (int
 
 // hostProspect returns the host group of the version's provider, if any, and why it will provide no room for an
 // instance; "": it will.
-func hostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) (*autoscaling.Group, note.Note) {
+func hostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
+	now autoscaling.Time) (*autoscaling.Group, note.Note) {
 	hosts := r.HostGroup(v.Template.Provider)
 	if hosts == nil {
 		return nil, ""
@@ -165,7 +166,8 @@ func AwaitsHost(j *autoscaling.Instance) bool {
 }
 
 // withHostProspect adds to the reason why all hosts are full what their host group does about it.
-func withHostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time, full note.Note) note.Note {
+func withHostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
+	full note.Note) note.Note {
 	switch hosts, obstacle := hostProspect(r, g, v, now); {
 	case hosts == nil:
 		return full

@@ -222,6 +222,7 @@ func (w *hostWorld) answerForHost(tx *fsm.Tx, i *autoscaling.Instance) {
 		return
 	case autoscaling.StepStop, autoscaling.StepDelete:
 		w.checkNothingRunsOn(i)
+	default:
 	}
 	controltest.Answer(tx, w.ops, i)
 }

@@ -81,12 +81,6 @@ func (s *Scheduler) listAll(ctx context.Context, held fsm.View) upkeep.Listed {
 			}
 		}
 	}
-	hostGroups := map[string]*autoscaling.Group{}
-	for name := range s.Compute {
-		if g := held.HostGroup(name); g != nil {
-			hostGroups[autoscaling.GroupResource(g.Namespace, g.ID)] = g
-		}
-	}
 	join := func(g *autoscaling.Group, m providers.Machine) {
 		h, machines, err := s.tryJoin(ctx, g, m)
 		if add(upkeep.ListedHost{Provider: h.Provider, Host: m.Instance}, machines, err); err == nil {
@@ -109,7 +103,7 @@ func (s *Scheduler) listAll(ctx context.Context, held fsm.View) upkeep.Listed {
 					machines, err := listHost(ctx, compute, held, at)
 					add(at, machines, err)
 					for _, m := range machines {
-						if g := hostGroups[m.Group]; g != nil && held.Host(g.HostGroup.Provider, m.Instance) == nil {
+						if g := groupOfUnknownHost(held, m); g != nil {
 							listing.Go(func() { join(g, m.Clean()) })
 						}
 					}
@@ -120,6 +114,17 @@ func (s *Scheduler) listAll(ctx context.Context, held fsm.View) upkeep.Listed {
 	listing.Wait()
 	slices.Sort(all.Problems)
 	return all
+}
+
+// groupOfUnknownHost returns the machine's host group if the state has no host for the machine, or else nil.
+func groupOfUnknownHost(held fsm.View, m providers.Machine) *autoscaling.Group {
+	for provider := range held.Cluster().HostGroups {
+		g := held.HostGroup(provider)
+		if g != nil && autoscaling.GroupResource(g.Namespace, g.ID) == m.Group && held.Host(provider, m.Instance) == nil {
+			return g
+		}
+	}
+	return nil
 }
 
 func listHost(ctx context.Context, compute providers.Compute, held fsm.View, at upkeep.ListedHost) (_ []providers.Machine, err error) {

@@ -60,7 +60,8 @@ func mayRemoveLost(g *autoscaling.Group, i *autoscaling.Instance) bool {
 }
 
 // followDrain ends or forces the drain of a host whose instance is leaving.
-func followDrain(r fsm.Reader, g *autoscaling.Group, i autoscaling.Instance, h autoscaling.Host, isEmpty bool, now autoscaling.Time) func(*fsm.Tx) {
+func followDrain(r fsm.Reader, g *autoscaling.Group, i autoscaling.Instance, h autoscaling.Host, isEmpty bool,
+	now autoscaling.Time) func(*fsm.Tx) {
 	a := r.Activity(i.Leaving)
 	exceedsMax := a != nil && a.Kind == autoscaling.ScaleIn && r.Counts(g.UID).Live > g.Max
 	mustForce := g.ForceDelete || exceedsMax

@@ -2,7 +2,8 @@ package note
 
 // What a latency rule believes, and why.
 var (
-	Believes            = define("BELIEVES", "an instance carries about {rate} requests/s within {objective}[; last exceeded at {time:time}][; {why}]")
+	Believes = define("BELIEVES",
+		"an instance carries about {rate} requests/s within {objective}[; last exceeded at {time:time}][; {why}]")
 	LimitNotFound       = define("LIMIT_NOT_FOUND", "that is a guess, since the limit has not been reached yet")
 	LatencyTooFew       = define("LATENCY_TOO_FEW", "there are too few requests to judge, so the target stays")
 	LatencySurge        = define("LATENCY_SURGE", "the instances have lately had more than that")
