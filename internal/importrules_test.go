@@ -122,9 +122,12 @@ var pure = []string{
 // impure are the imports that pure packages do not have; "pkg.Name" forbids one
 // name of a package.
 var impure = []string{
-	"context", "os", "os/exec", "net", "net/http", "log", "log/slog", "math/rand", "math/rand/v2", "crypto/rand", "sync/errgroup",
+	"context", "os", "os/exec", "net", "net/http", "log", "log/slog", "math/rand", "crypto/rand", "sync/errgroup",
 	"github.com/hashicorp/go-hclog", "time.Now", "time.Since", "time.Until", "time.Sleep", "time.After", "time.AfterFunc", "time.NewTimer", "time.NewTicker", "time.Tick",
 }
+
+// seeded are the names of math/rand/v2 that pure packages may use: their numbers follow from a seed.
+var seeded = []string{"New", "NewPCG", "Rand"}
 
 func TestImportsPointDownward(t *testing.T) {
 	for _, f := range sources(t) {
@@ -158,6 +161,9 @@ func TestPurePackagesHaveNoClockRandomIOOrGoroutine(t *testing.T) {
 			case *ast.GoStmt:
 				t.Errorf("%s: a goroutine in %s, which is pure", f.fset.Position(n.Pos()), f.pkg)
 			case *ast.SelectorExpr:
+				if pkg, ok := n.X.(*ast.Ident); ok && pkg.Name == "rand" && !slices.Contains(seeded, n.Sel.Name) {
+					t.Errorf("%s: rand.%s in %s, which is pure", f.fset.Position(n.Pos()), n.Sel.Name, f.pkg)
+				}
 				if x, ok := n.X.(*ast.Ident); ok && slices.Contains(impure, x.Name+"."+n.Sel.Name) {
 					t.Errorf("%s: %s.%s in %s, which is pure: pass the time in", f.fset.Position(n.Pos()), x.Name, n.Sel.Name, f.pkg)
 				}
