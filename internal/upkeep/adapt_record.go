@@ -42,6 +42,10 @@ func adaptGroup(c adaptClock, was *autoscaling.Group) *autoscaling.Group {
 	for n := range g.StandIns {
 		changed = c.limit(&g.StandIns[n].DrainUntil, longestDrain(was)) || changed
 	}
+	if g.Latency != nil {
+		g.Latency = new(*g.Latency)
+		changed = c.limit(&g.Latency.Belief.WaitUntil, g.Latency.Belief.Wait) || changed
+	}
 	if !changed {
 		return was
 	}
