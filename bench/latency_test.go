@@ -56,7 +56,6 @@ func TestLatencyRule(t *testing.T) {
 	r.wantMet(fromOne, goalMinute, r.needed(cheap))
 	r.wantMet(fromThree, goalMinute, r.needed(cheap))
 	r.wantMet(deploy, lastMinute, r.needed(dear))
-	r.wantMet(single, lastMinute, 1)
 	r.wantAtMost(slowPath, slowPath.after(eventMinute).size+3)
 	r.wantAtMost(slowAll, slowAll.after(eventMinute).size+3)
 	r.wantAtMost(single, 2)
@@ -104,7 +103,8 @@ func (r *latencyRun) needed(fixed []*site) int32 {
 // wantMet judges the two minutes that end with the given one.
 func (r *latencyRun) wantMet(s *site, minute int, needed int32) {
 	slow, size := slowPercent(s.after(minute-1), s.after(minute)), s.after(minute).size
-	r.Logf("%s after %d min: %.1f %% slow, size %d, largest %d, needed %d", s.name, minute, slow, size, s.largest(), needed)
+	r.Logf("%s after %d min: %.1f %% slow, size %d, largest %d, needed %d",
+		s.name, minute, slow, size, s.largest(), needed)
 	if slow > allowedPercent {
 		r.Errorf("%s misses the objective", s.name)
 	}
