@@ -2,7 +2,9 @@ package autoscaling
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -53,4 +55,9 @@ func (c Catalog) PaidUntil(i *Instance, now Time) Time {
 	}
 	age := max(0, now.Sub(i.MachineCreateTime)) // the platform's clock may be ahead
 	return now.Add(c.BillingPeriod - age%c.BillingPeriod)
+}
+
+// DescribePrice returns words such as "0.05 EUR an hour". The currency may be empty.
+func DescribePrice(hourly float64, currency string) string {
+	return strings.TrimSpace(fmt.Sprintf("%g %s", hourly, currency)) + " an hour"
 }

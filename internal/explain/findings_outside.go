@@ -2,7 +2,6 @@ package explain
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
@@ -75,7 +74,7 @@ func (f *finder) orphans(namespace string) {
 	for o := range f.Orphans() {
 		machine, catalog := o.MachineID+" of provider "+o.Provider, f.Catalog(o.Provider)
 		if price := catalog.Type(o.InstanceType, o.Zone).HourlyPrice; price > 0 {
-			machine += ", which costs " + strings.TrimSpace(fmt.Sprintf("%g %s", price, catalog.Currency)) + " an hour,"
+			machine += ", which costs " + autoscaling.DescribePrice(price, catalog.Currency) + ","
 		}
 		if o.RemoveAfter == 0 {
 			remove := asctl("default", "provider", "remove-machine", o.Provider, o.MachineID)

@@ -54,7 +54,7 @@ func (t *explainer) boughtHost(i *autoscaling.Instance) {
 	}
 	name := "host " + string(i.ID)
 	if c := t.Catalog(i.Provider); c.HourlyPrice(i) > 0 {
-		name += " (" + strings.TrimSpace(fmt.Sprintf("%g %s", c.HourlyPrice(i), c.Currency)) + " an hour)"
+		name += " (" + autoscaling.DescribePrice(c.HourlyPrice(i), c.Currency) + ")"
 	}
 	switch h := lifecycle.HostOf(t.Reader, i); {
 	case i.State.Launching():

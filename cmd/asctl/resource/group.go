@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -104,7 +105,7 @@ func costOfGroup(g *pb.Group) string {
 	if g.Cost == nil {
 		return ""
 	}
-	cost := strings.TrimSpace(fmt.Sprintf("%g %s", g.Cost.Hourly, g.Cost.Currency)) + " an hour"
+	cost := autoscaling.DescribePrice(g.Cost.Hourly, g.Cost.Currency)
 	if n := g.Cost.UnpricedMachines; n > 0 {
 		cost += fmt.Sprintf(", and %d without a price", n)
 	}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -53,7 +54,7 @@ func costOfHost(h *pb.Host) string {
 	if h.Bought.GetHourlyPrice() == 0 {
 		return ""
 	}
-	return strings.TrimSpace(fmt.Sprintf("%g %s", h.Bought.HourlyPrice, h.Bought.Currency)) + " an hour"
+	return autoscaling.DescribePrice(h.Bought.HourlyPrice, h.Bought.Currency)
 }
 
 // hostState returns the state with what callers did to the host, and its conditions: READY,DRAINING.
