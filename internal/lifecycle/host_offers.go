@@ -13,10 +13,7 @@ import (
 
 // WorkloadOf returns what instances of the version need of a host.
 func WorkloadOf(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
-	w := &hostplan.Workload{
-		Group: g.Namespace + "/" + g.ID, Size: placement.DemandOf(&g.GroupSpec, &v.Template).Size,
-		Selector: v.Template.HostSelector, OnePerHost: g.OnePerHost, FixedOnly: len(v.WritableVolumes()) > 0,
-	}
+	w := hostplan.NewWorkload(g.Namespace+"/"+g.ID, &g.GroupSpec, v)
 	if !g.NamesNoZone() {
 		for _, z := range g.Zones {
 			w.Zones = append(w.Zones, z.Name)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/hostplan"
-	"github.com/asctl/as/internal/autoscaling/placement"
 )
 
 // HostOptions describe the machines that a host group buys.
@@ -37,11 +36,7 @@ func (c Candidate) hostOffer(o HostOptions) hostplan.Offer {
 
 // tenant returns what the candidate's instances need of a host.
 func (c Candidate) tenant() *hostplan.Workload {
-	version := autoscaling.ConfigurationVersion{Template: c.Template}
-	return &hostplan.Workload{
-		Group: c.Name, Size: placement.DemandOf(&c.Group, &c.Template).Size, Selector: c.Template.HostSelector,
-		OnePerHost: c.Group.OnePerHost, FixedOnly: len(version.WritableVolumes()) > 0,
-	}
+	return hostplan.NewWorkload(c.Name, &c.Group, &autoscaling.ConfigurationVersion{Template: c.Template})
 }
 
 // validateHosts refuses bad options, and a host group that would buy nothing for the group.

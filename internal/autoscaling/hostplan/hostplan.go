@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
 )
 
 // Workload is the instances of a group that have one size, or its jobs.
@@ -19,6 +20,14 @@ type Workload struct {
 
 	Pending  int // instances that need a place now
 	Expected int // further ones, by the time that a new host could be ready
+}
+
+// NewWorkload returns the workload of a group's instances of that version, in any zone.
+func NewWorkload(name string, g *autoscaling.GroupSpec, v *autoscaling.ConfigurationVersion) *Workload {
+	return &Workload{
+		Group: name, Size: placement.DemandOf(g, &v.Template).Size, Selector: v.Template.HostSelector,
+		OnePerHost: g.OnePerHost, FixedOnly: len(v.WritableVolumes()) > 0,
+	}
 }
 
 // Shape is what decides whether instances may run on a host.
