@@ -48,8 +48,13 @@ func ValidateHostTemplate(g *Group, t *Template) error {
 		return Errorf(InvalidArgument, refused, g.ID, "the provider of host_group: name the one that creates the machines")
 	case strings.Contains(t.UserData, "${AS_TOKEN}"):
 		return Errorf(InvalidArgument, refused, g.ID, "${AS_TOKEN} in user_data: a host may not act on its instance")
-	case slices.ContainsFunc(t.InstanceTypes, func(t InstanceType) bool { return t.Weight > 1 }):
+	case t.HasWeights():
 		return Errorf(InvalidArgument, refused, g.ID, "weights: its sizes count hosts")
 	}
 	return nil
+}
+
+// HasWeights reports whether an instance may count for more than one.
+func (t *Template) HasWeights() bool {
+	return slices.ContainsFunc(t.InstanceTypes, func(t InstanceType) bool { return t.Weight > 1 })
 }

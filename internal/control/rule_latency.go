@@ -21,7 +21,7 @@ func (o Operations) checkNewLatencyRule(r fsm.Reader, g *autoscaling.Group) erro
 	if lack := o.lackOfBalancer(g); lack != "" {
 		return autoscaling.FieldErrorf("latency", "%s", lack)
 	}
-	if v, missing := lifecycle.NamedVersion(r, g); missing == nil && hasWeights(&v.Template) {
+	if v, missing := lifecycle.NamedVersion(r, g); missing == nil && v.Template.HasWeights() {
 		return autoscaling.FieldErrorf("latency", "%s", needsNoWeights)
 	}
 	return nil
@@ -38,7 +38,7 @@ func (o Operations) checkKeepsLatencyRule(r fsm.Reader, g *autoscaling.Group, ol
 		return autoscaling.FieldErrorf("balancers", "latency rule %s %s: delete the rule first", rule.ID, lack)
 	}
 	v, missing := lifecycle.NamedVersion(r, g)
-	if missing == nil && hasWeights(&v.Template) && g.Configuration != old.Configuration {
+	if missing == nil && v.Template.HasWeights() && g.Configuration != old.Configuration {
 		return autoscaling.FieldErrorf("configuration", "latency rule %s %s", rule.ID, needsNoWeights)
 	}
 	return nil
@@ -71,7 +71,3 @@ func (o Operations) lackOfBalancer(g *autoscaling.Group) string {
 }
 
 const needsNoWeights = "needs instance types of weight 1, since the balancer gives all instances the same load"
-
-func hasWeights(t *autoscaling.Template) bool {
-	return slices.ContainsFunc(t.InstanceTypes, func(t autoscaling.InstanceType) bool { return t.Weight > 1 })
-}
