@@ -41,7 +41,7 @@ With --stale, the node that receives the request saves its own state, also while
 		{
 			name: "restore", short: "Replace the cluster's state by a saved one",
 			long: `All groups, configurations and what belongs to them are replaced at once. The file is checked first, and any failure
-leaves the present state. Nodes, hosts, events and request ids stay as they are.
+leaves the present state. Nodes, hosts, tokens, certificates, events and request ids stay as they are.
 
 With --take-over, a cluster without groups continues the saved one, which has lost all its nodes' data: it gets that
 cluster's identity and tokens, and can adopt its machines. Never use it while the saved cluster is meant to work on.

@@ -81,7 +81,7 @@ func (c *Config) Register(flags *pflag.FlagSet) {
 	flags.StringVar(&c.clusterSecret, "cluster-secret", "",
 		"read the secrets that the nodes share from `source`, file:PATH or env:NAME, one a line; a node presents the first and accepts all")
 	flags.StringVar(&c.masterKey, "master-key", "",
-		"read the keys that seal secrets from `source`, file:PATH or env:NAME, one a line; the first seals and all open")
+		"read the keys that seal secrets from `source`, file:PATH or env:NAME, one a line; all open, and the first that most voters have seals")
 	flags.StringVar(&s.TLS.Files.Certificate, "tls-cert-file", "",
 		"prove with the certificate in `file` which node this is, to the other nodes and to callers of gRPC and REST")
 	flags.StringVar(&s.TLS.Files.Key, "tls-key-file", "", "read the certificate's key from `file`, which only its owner and group may read")

@@ -14,7 +14,7 @@ import (
 	"github.com/asctl/as/internal/secret"
 )
 
-// Settings configure a provider that rents servers in one project of Hetzner Cloud.
+// Settings are the keys of a provider of type "hetzner". The instances are servers in one project of Hetzner Cloud.
 //
 //	cloud: {type: hetzner, token: {file: hetzner-token}, network: private}
 type Settings struct {

@@ -18,7 +18,7 @@ import (
 	"github.com/asctl/as/internal/secret"
 )
 
-// Settings are those of a project of Incus or LXD.
+// Settings are the keys of a provider of type "incus". The instances are containers or virtual machines of Incus or LXD.
 //
 //	cloud: {type: incus, url: "unix:///var/lib/incus/unix.socket"}
 type Settings struct {

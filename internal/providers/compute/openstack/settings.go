@@ -17,7 +17,7 @@ import (
 	"github.com/asctl/as/internal/secret"
 )
 
-// Settings describe one project in one region of an OpenStack cloud.
+// Settings are the keys of a provider of type "openstack". The instances are servers of one project, in one region.
 //
 //	cloud: {type: openstack, cloud: openstack, clouds-file: clouds.yaml, network: private}
 type Settings struct {

@@ -27,7 +27,7 @@ type Settings struct {
 	// Patterns of the files that instances may execute, such as `/usr/bin/*`; `*` matches no slash. Empty: any file.
 	AllowedCommands []string `json:"allowed-commands,omitempty"`
 	// Whether callers whose grants are limited to groups are refused any change of what instances run: of the command,
-	// its arguments and its environment.
+	// its arguments and its environment. They cannot run jobs either.
 	LockCommands bool `json:"lock-commands,omitempty"`
 }
 
