@@ -2,7 +2,7 @@ package main
 
 import "cmp"
 
-// aliases maps the ids that --only accepts, and that files in bench/results have, to the names of the measurements.
+// aliases maps the ids that --only accepts, and that files of earlier results have, to the names of the measurements.
 var aliases = map[string]string{
 	"F1": "FSYNC", "F2": "EMPTY-CALLS",
 	"G1": "WRITES", "G2": "WRITES-FEW-CLIENTS", "G3": "WRITE-LATENCY", "G4": "BATCHES", "G5": "CPU", "G6": "FAILOVER",
