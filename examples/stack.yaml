@@ -15,6 +15,7 @@ spec:
   command: [sh, -c, 'exec docker-entrypoint.sh redis-server /etc/redis.conf --requirepass "$REDISCLI_AUTH"']
   files: [{path: /etc/redis.conf, content: "dir /data\nappendonly yes\nappendfsync always\n"}]
   ports: [6379]
+  memoryMib: 512Mi
   secretEnv: {REDISCLI_AUTH: redis-password}
   providerConfig: {volumes: ["redis:/data"]}
 ---
@@ -47,6 +48,11 @@ spec:
   configuration: shop
   balancers: [{provider: edge, pool: web, hostnames: [shop.example.com], healthPath: /up}]
   rollout: {onChange: refresh, preDeploy: {command: [./manage.py, migrate], timeout: 10m}}
+---
+kind: Rule
+metadata: {name: cpu, group: shop}
+spec:
+  targetTracking: {metric: {source: provider, name: cpu_utilization}, target: 80}
 ---
 kind: ScheduledTask
 metadata: {name: nightly, group: shop}

@@ -20,10 +20,9 @@ func TestGoodVersionsRollAndBadOnesAreRolledBack(t *testing.T) {
 	deploytest.Run(t, w.Cluster, asctl(), fmt.Sprintf("provider: local, command: [%q]", webapp()))
 }
 
-// TestThePageOnDeploysWorks runs the shell blocks of docs/deploys.md. A line's comment may name its exit code, or the
-// version that answers.
-func TestThePageOnDeploysWorks(t *testing.T) {
-	t.Parallel()
+// deploysShell starts a node, and returns a function that runs a line of docs/deploys.md there, with shorter waits.
+func deploysShell(t *testing.T) func(line string) (out string, code int) {
+	t.Helper()
 	contracttest.NeedProgram(t, "curl", "curl")
 	tools := t.TempDir()
 	if err := os.Symlink(asctl(), filepath.Join(tools, "asctl")); err != nil {
@@ -33,15 +32,25 @@ func TestThePageOnDeploysWorks(t *testing.T) {
 	w.env = []string{"PATH=" + tools + ":" + os.Getenv("PATH")}
 	here := strings.NewReplacer("127.0.0.1:7500", w.Nodes[0].Balancer,
 		"asctl example web >", "asctl example web | sed -E 's/(bakeTime|Delay): 5s/\\1: 1s/' >")
+	return func(line string) (string, int) {
+		out, code := w.command("bash", "-c", fmt.Sprintf("cd %q && %s", w.Dir, here.Replace(line)))
+		t.Logf("$ %s\n%s", strings.TrimSpace(line), out)
+		return out, code
+	}
+}
 
+// TestThePageOnDeploysWorks runs the shell blocks of docs/deploys.md. A line's comment may name its exit code, or the
+// version that answers.
+func TestThePageOnDeploysWorks(t *testing.T) {
+	t.Parallel()
+	shell := deploysShell(t)
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(page(t, "docs/deploys.md"), -1)
 	if len(blocks) == 0 {
 		t.Fatal("docs/deploys.md has no shell blocks")
 	}
 	for _, block := range blocks {
-		for line := range strings.Lines(here.Replace(block[1])) {
-			out, code := w.command("bash", "-c", fmt.Sprintf("cd %q && %s", w.Dir, line))
-			t.Logf("$ %s%s", line, out)
+		for line := range strings.Lines(block[1]) {
+			out, code := shell(line)
 			want := 0
 			if strings.Contains(line, "# exit code 1") {
 				want = 1
@@ -53,6 +62,53 @@ func TestThePageOnDeploysWorks(t *testing.T) {
 			if strings.Contains(line, "continue-refresh") && strings.Contains(out, "waits for approval") {
 				t.Error("asctl asks for the approval that it has given")
 			}
+		}
+	}
+}
+
+// commandsOfDeploys uses each row of the page's table of commands. Each line must succeed.
+const commandsOfDeploys = `asctl example web > web.yaml; asctl apply -f web.yaml --wait
+asctl group update web --on-change NONE --require-approval
+asctl configuration update web --env VERSION=v2
+asctl group refresh web
+asctl group cancel-refresh web
+asctl group get web --jq .refresh.state | grep CANCELLED
+asctl group refresh web --fast
+asctl group get web --wait
+curl http://127.0.0.1:7500/ | grep v2
+asctl group rollback web
+asctl group get web --wait; [ $? = 1 ]
+asctl group refresh web
+until asctl group describe web | grep 'waiting for approval'; do sleep 0.2; done
+asctl group continue-refresh web --wait
+asctl group update web --on-change REFRESH --require-approval=false
+asctl instance list web -o name > before
+asctl group suspend-processes web REFRESH
+asctl group refresh web --all
+asctl group get web --wait --timeout 5s; [ $? = 124 ]
+asctl group get web --jq .refresh.state | grep CANARY
+asctl group resume-processes web REFRESH
+asctl group get web --wait
+asctl instance list web --filter 'state = IN_SERVICE' -o name > after && [ -s after ] && ! grep -f before after
+asctl group update web --configuration web@1 --wait
+curl http://127.0.0.1:7500/ | grep -v v2
+asctl group delete web --force --yes --wait`
+
+func TestTheTableOfCommandsForDeploysHolds(t *testing.T) {
+	t.Parallel()
+	rows := regexp.MustCompile("(?m)^\\| `(\\S+ web.*?)`").FindAllStringSubmatch(page(t, "docs/deploys.md"), -1)
+	if len(rows) == 0 {
+		t.Fatal("docs/deploys.md has no table of commands")
+	}
+	for _, row := range rows {
+		if !strings.Contains(commandsOfDeploys, "asctl group "+row[1]) {
+			t.Errorf("no line runs %q", row[1])
+		}
+	}
+	shell := deploysShell(t)
+	for line := range strings.Lines(commandsOfDeploys) {
+		if _, code := shell(line); code != 0 {
+			t.Fatalf("the exit code is %d", code)
 		}
 	}
 }

@@ -66,6 +66,8 @@ func asTyped(line, listen string) []string {
 			line + " --listen " + listen + " &", "trap 'kill $!; wait' EXIT",
 			"until (: < /dev/tcp/" + host + "/" + port + ") 2> /dev/null; do sleep 0.1; done",
 		}
+	case strings.HasPrefix(line, "asctl activity list web"): // the text below it has the watch, which a later event ends
+		return []string{line, "grep -q add-two <(asctl event watch web --after 0 2>&1)"}
 	case strings.HasPrefix(line, "asctl example hooks"):
 		return []string{line, "sed -i s/127.0.0.1:9090/" + listen + "/ hooks.yaml"}
 	}

@@ -1,8 +1,6 @@
 package setup_test
 
 import (
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -31,24 +29,20 @@ func TestThreeHosts(t *testing.T) {
 	s.try("take-over", func(s *site) { s.takeOver(fourth) })
 }
 
-// pageCommand matches a command of a page, with its input until END.
-var pageCommand = regexp.MustCompile(`(?m)^you\$ (.*<<END\n(?s:.*?)\nEND|.*)$`)
-
 // followPage runs each command of docs/production.md once, with pebble as the authority, and a shorter deploy.
 func (s *site) followPage() {
-	page, err := os.ReadFile("../../docs/production.md")
-	s.must(err)
 	text := strings.NewReplacer(
 		"$EMAIL", "ops@example.com "+rig.ACMEFlags,
 		"  cpuMillis: 500\n", "", // the rig's engines cannot limit CPU
 		"onChange: refresh", "onChange: refresh, checkpointDelay: 1s, bakeTime: 1s",
-	).Replace(string(page))
+	).Replace(s.page("docs/production.md"))
 	s.boot(4)
 	s.on(s.You, `printf 'fail\nno-progress-meter\n' >.curlrc`)
-	for _, found := range pageCommand.FindAllStringSubmatch(text, -1) {
-		s.you(found[1])
-	}
-	s.you("curl https://"+shop+"/", `^i-\w+ v2\n$`)
+	checkUntouched := s.unchanged(installation, s.nodes...)
+	s.you(s.up()+" --dry-run", "upload asserver")
+	checkUntouched()
+	s.match(s.runCommands(text), `(?ms)^i-\w+ v1$.*^i-\w+ v2$`)
+	s.you("curl https://"+shop+"/", `^i-\w+ v1\n$`)
 	s.awaitHealthy()
 	s.on(s.You, "asctl rule delete --yes shop/cpu") // from here on, the test sets the size
 }

@@ -3,11 +3,11 @@ package setup_test
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/lxdtest"
 	"github.com/asctl/as/test/rig"
 )
@@ -23,10 +23,12 @@ func TestElasticHosts(t *testing.T) {
 	s := elasticSite{site: newSite(t, 1, 2, 3)}
 	s.must(s.Services.InNetwork(func() error { s.cloud = lxdtest.New(t, 1); return nil }))
 	s.step("cloud and cluster", func(s elasticSite) {
-		s.connectCloud()
 		s.you(s.up())
-		s.follow("Add a cloud")
-		s.deploySmallShop()
+		s.followRecipe("Prepare the cluster")
+		s.follow("Prepare the cloud")
+		s.connectCloud()
+		s.follow("Add the provider")
+		s.deploySizedShop()
 		s.follow("Create the host group")
 		s.awaitMachines(0)
 	})
@@ -73,20 +75,17 @@ func (s elasticSite) connectCloud() {
 	s.lxc("image alias create docker-1 " + image)
 	s.lxc("image alias create docker-2 " + image)
 
-	cert, key := contracttest.Certificate(s.T)
 	s.lxc("config set core.https_address 10.0.1.1:8443")
+	cert := filepath.Join(s.TempDir(), "as.crt")
+	s.must(os.WriteFile(cert, []byte(s.on(s.You, "cat "+clusterDirectory+"/as.crt")), 0o600))
 	s.lxc("config trust add " + cert)
-	s.must(os.MkdirAll(s.You.Path(clusterDirectory), 0o700))
-	files := map[string]string{"server.crt": s.cloud.Path("lxd/server.crt"), "as.crt": cert, "as.key": key}
-	for name, from := range files {
-		s.must(s.You.Copy(from, clusterDirectory+"/"+name))
-	}
+	s.must(s.You.Copy(s.cloud.Path("lxd/server.crt"), clusterDirectory+"/server.crt"))
 }
 
-// deploySmallShop runs containers of which one fits on each fixed host, and three on a bought one.
-func (s elasticSite) deploySmallShop() {
+// deploySizedShop runs containers of which three fit on each host, as on the page.
+func (s elasticSite) deploySizedShop() {
 	s.awaitHealthy()
-	s.on(s.You, `reserved=$(awk '/MemTotal/ {print int($2 / 1024) - 768}' /proc/meminfo)
+	s.on(s.You, `reserved=$(awk '/MemTotal/ {print int($2 / 1024) - 1792}' /proc/meminfo)
 		for host in h1 h2 h3; do asctl host update containers/$host --reserved-memory-mib $reserved; done`)
 	s.writeManifest("shop", "image: "+rig.Image+":1")
 	s.you("sed -i 's/memoryMib: 64/memoryMib: 512/' shop.yaml; asctl apply -f shop.yaml --wait")
@@ -115,20 +114,20 @@ func (s elasticSite) awaitMachines(count int, unwanted ...string) (names []strin
 // awaitShop waits until so many different containers respond.
 func (s elasticSite) awaitShop(count int) {
 	s.Helper()
-	const responders = "curl -fs -m 5 --fail-early 'https://" + shop + "/?[1-80]' | sort -u | wc -l"
+	const responders = "curl -fs -m 5 --fail-early 'https://" + shop + "/?[1-140]' | sort -u | wc -l"
 	s.await(s.You, responders, fmt.Sprintf("^%d$", count))
 }
 
 func (s elasticSite) newImageFailsNoRequest() {
 	defer s.startLoad(shop)()
 	s.match(s.follow("Scale out"), `containers/i-\w+ +READY`, `fit\s+on\s+no\s+host`, "EUR")
-	s.you(hostsOf("shop"), `^(\S+\s){8}$`)
+	s.you(hostsOf("shop"), `^(\S+\s){14}$`)
 	old := s.awaitMachines(2)
 	s.follow("Replace hosts")
 	s.awaitMachines(2, old...)
-	s.awaitShop(8)
-	// The certificate for LXD lasts an hour, and the machine may be busy.
-	const expected = "^ |CERTIFICATE_EXPIRING|CPU_SHORTAGE|FREQUENT_ELECTIONS"
+	s.awaitShop(14)
+	// The machine may be busy.
+	const expected = "^ |CPU_SHORTAGE|FREQUENT_ELECTIONS"
 	s.await(s.You, "asctl doctor | sed -E '/"+expected+"/d'", "^(nothing is late.*)?$")
 }
 
@@ -136,24 +135,24 @@ func (s elasticSite) deletedHostIsReplaced() {
 	victim := s.awaitMachines(2)[0]
 	s.lxc("delete --force " + victim)
 	s.awaitMachines(2, victim)
-	s.awaitShop(8)
+	s.awaitShop(14)
 	s.await(s.You, listHosts, `^(\S+ READY(, )?){5}$`)
 }
 
 func (s elasticSite) rebootedHostServesAgain() {
 	needSoak(s.T)
 	s.lxc("restart " + s.awaitMachines(2)[0])
-	s.awaitShop(8)
+	s.awaitShop(14)
 	s.await(s.You, listHosts, `^(\S+ READY(, )?)+$`)
 }
 
 func (s elasticSite) deployAndJobBuyHosts() {
 	needSoak(s.T)
 	defer s.startLoad(shop)()
-	s.you("asctl group update shop --min 9 --wait")
+	s.you("asctl group update shop --min 15 --max 18 --wait")
 	s.you("asctl configuration update shop --image " + rig.Image + ":2 && asctl group refresh shop --fast --wait")
 	s.you(getShop, " v2\n$")
-	s.you("asctl group update shop --min 12 --wait")
+	s.you("asctl group update shop --min 18 --wait")
 	s.you("asctl job run shop --detach -- serve")
 	s.await(s.You, "asctl job list shop", "RUNNING")
 	s.awaitMachines(4)

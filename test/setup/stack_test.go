@@ -13,9 +13,14 @@ const (
 	getShop        = "curl -fsS https://" + shop + "/"
 	databaseServer = "postgres://postgres@10.0.0.1/"
 	migrations     = "select string_agg(version::text, ' ' order by version) from commands where name = 'migrate'"
+	// asCI gives the next command only a token with the grant that the page names.
+	asCI = "AS_TOKEN=$(asctl token create --description ci --grant editor@default/shop+worker+redis --jq .token) " +
+		"AS_ADDR=10.0.0.11:7400 AS_CACERT=" + clusterDirectory + "/ca.pem HOME=/tmp "
 	// adaptStack takes Redis from the rig's registry, and shortens the waits. The rig's engines cannot limit CPU.
+	// The rule on CPU only observes, since the test compares the shop's instances.
 	adaptStack = `sed -e 's|image: redis|image: registry.example.com/redis|' -e /cpuMillis/d ` +
 		`-e 's/onChange: refresh/&, checkpointDelay: 1s, bakeTime: 1s/' ` +
+		`-e 's/  targetTracking/  mode: observe\n&/' ` +
 		`-e 's/perInstance: 10/&, period: 2s, scaleInWindow: 2s, idleAfter: 2s/'`
 )
 
@@ -29,9 +34,13 @@ func TestStack(t *testing.T) {
 	}
 	s := newSite(t, 1, 2, 3)
 	s.step("images, database and cluster", (*site).prepareStack)
+	s.step("the shop of the README", (*site).deployReadme)
 	s.step("the stack starts", func(s *site) {
-		s.followRecipe("Run the stack")
-		s.you(getShop, "^v1\n$")
+		s.followRecipe("Prepare the cluster")
+		if output := s.followRecipe("Run the stack"); strings.Contains(output, "--prune") {
+			s.Error("the stack lacks a part of the shop that it updates")
+		}
+		s.await(s.You, getShop, "^v1$")
 		s.match(s.on(s.You, psql(migrations)), "^1$")
 		// The metric source has asked for Redis before it ran, and the pool counts that for a minute. The machine
 		// may be busy.
@@ -79,26 +88,20 @@ func (s *site) prepareStack() {
 	s.must(<-built)
 }
 
+// deployReadme leaves the cluster as the page before the recipes does.
+func (s *site) deployReadme() {
+	manifest := between(s.page("README.md"), "```yaml\n", "```")
+	s.must(os.WriteFile(s.You.Path("/root/shop.yaml"), []byte(manifest), 0o644))
+	s.you("asctl apply -f shop.yaml --dry-run")
+	s.you(`sed 's/cpuMillis: 500, //' shop.yaml | ` + adaptStack + " | asctl apply -f - --wait")
+	s.you(getShop + "up")
+}
+
 // followRecipe runs the commands of a section of docs/recipes.md, and returns their output.
 func (s *site) followRecipe(heading string) string {
 	s.Helper()
 	adapt := strings.NewReplacer("$DATABASE_URL", databaseServer+"shop", "example stack", "example stack | "+adaptStack)
 	return s.followSection("recipes.md", heading, adapt)
-}
-
-func (s *site) followSection(file, heading string, adapt *strings.Replacer) (output string) {
-	s.Helper()
-	page, err := os.ReadFile("../../docs/" + file)
-	s.must(err)
-	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	s.match(section, pageCommand.String())
-	for _, found := range pageCommand.FindAllStringSubmatch(section, -1) {
-		text, err := s.terminal(adapt.Replace(found[1]), func(string) {})
-		s.must(err)
-		output += text
-	}
-	return output
 }
 
 // exits runs a command in the terminal that must end with that exit code.
@@ -122,13 +125,14 @@ func (s *site) failedMigrationChangesNothing() {
 	defer s.unchanged(instancesOf("shop"), s.You)()
 	s.exits("1", "perl -0pe s/shop:2/shop:3/ stack.yaml | asctl apply -f - --wait", `relation "odrers" does not exist`)
 	s.you(getShop, "^v2\n$")
-	s.you(applyStack)
+	s.you(asCI + applyStack)
 }
 
 func (s *site) commandsRun() {
 	s.match(s.followRecipe("Run a command"), `\[X\] 0002_column`, "SUCCEEDED", "FAILED", "appendfsync\nalways")
 	s.exits("7", "asctl job run worker -- sh -c 'echo version $VERSION; exit 7'", "version 2")
 	s.exits("9", "echo 'echo version $VERSION; exit 9' | asctl instance exec shop -i -- sh", "version 2")
+	s.you(`script -qec "asctl instance exec shop -it -- sh -c 'test -t 0 && echo a terminal'" /dev/null`, "a terminal")
 }
 
 func (s *site) workersLoseNoTask() {

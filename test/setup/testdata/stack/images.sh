@@ -31,7 +31,8 @@ push() {
 }
 push redis:7 'FROM base' 'COPY docker-entrypoint.sh /usr/local/bin/' 'VOLUME /data' 'WORKDIR /data' \
 	'ENTRYPOINT ["docker-entrypoint.sh"]' 'CMD ["redis-server"]'
-push shop:1 'FROM base' 'COPY app /app' 'WORKDIR /app' 'ENV VERSION=1'
+push shop:1 'FROM base' 'COPY app /app' 'WORKDIR /app' 'ENV VERSION=1 DATABASE_URL=unset RQ_REDIS_URL=redis://unset' \
+	'CMD ["gunicorn", "--bind", ":8080", "shop.wsgi"]'
 for n in 2 3; do
 	push shop:$n "FROM registry.example.com/shop:$((n - 1))" "COPY 000${n}_*.py shop/migrations/" "ENV VERSION=$n"
 done
