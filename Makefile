@@ -236,7 +236,7 @@ bench-quality: ## Compare the predictive rule with models of other autoscalers o
 	bin/as-bench-quality --traces "$(TRACES)" $(if $(QUICK),--quick)
 
 .PHONY: bench-latency
-bench-latency: build ## Run the latency rule on three nodes with gunicorn. Takes a quarter of an hour.
+bench-latency: build ## Run the latency rule on three nodes with gunicorn. Takes 25 minutes.
 	BENCH_LATENCY_BIN=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v -run TestLatencyRule ./bench
 
 .PHONY: bench-console

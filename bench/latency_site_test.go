@@ -106,8 +106,8 @@ func (s *site) startLoad(ctx context.Context, through []*nodes.Node) {
 			if rand.N(5) == 0 {
 				path = "/slow"
 			}
-			if minute := next.Sub(began).Minutes(); minute >= eventMinute && minute < recoveryMinute {
-				path += fmt.Sprint("?", s.outage[path])
+			if next.Sub(began) >= eventMinute*time.Minute {
+				path += fmt.Sprintf("?%g,%d", s.outage[path], began.Add(recoveryMinute*time.Minute).Unix())
 			}
 			requests.Go(func() { s.visit(ctx, through, path) })
 		}

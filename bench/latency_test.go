@@ -25,14 +25,14 @@ const (
 	goalMinute     = 10
 	killMinute     = 10
 	recoveryMinute = 11
-	lastMinute     = 15
+	lastMinute     = 23
 )
 
 // TestLatencyRule runs all its cases at the same time, as groups of one cluster of three real nodes.
 func TestLatencyRule(t *testing.T) {
 	bin := os.Getenv("BENCH_LATENCY_BIN")
 	if bin == "" {
-		t.Skip("takes a quarter of an hour: make bench-latency")
+		t.Skip("takes 25 minutes: make bench-latency")
 	}
 	busy := func(name string, start int32, outage map[string]float64) *site {
 		return &site{name: name, start: start, rate: busyRate, cost: 1, outage: outage}
@@ -56,6 +56,7 @@ func TestLatencyRule(t *testing.T) {
 	r.wantMet(fromOne, goalMinute, r.needed(cheap))
 	r.wantMet(fromThree, goalMinute, r.needed(cheap))
 	r.wantMet(deploy, lastMinute, r.needed(dear))
+	r.wantRecovered(slowPath, slowAll)
 	r.wantAtMost(slowPath, slowPath.after(eventMinute).size+3)
 	r.wantAtMost(slowAll, slowAll.after(eventMinute).size+3)
 	r.wantAtMost(single, 2)
@@ -110,6 +111,17 @@ func (r *latencyRun) wantMet(s *site, minute int, needed int32) {
 	}
 	if float64(size) > 1.5*float64(needed) {
 		r.Errorf("%s has over 1.5 times the instances needed", s.name)
+	}
+}
+
+func (r *latencyRun) wantRecovered(sites ...*site) {
+	for _, s := range sites {
+		if slowPercent(s.after(lastMinute-1), s.after(lastMinute)) > allowedPercent {
+			r.Errorf("%s misses the objective after its dependency has recovered", s.name)
+		}
+		if s.after(lastMinute).notFromLoad {
+			r.Errorf("%s still has the condition %s", s.name, notFromLoad)
+		}
 	}
 }
 
