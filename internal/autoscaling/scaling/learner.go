@@ -38,6 +38,11 @@ func (t Tally) Plus(other Tally) Tally {
 
 func (t Tally) slowShare() float64 { return t.Slow / max(t.Requests, 1) }
 
+// exceeds reports whether more requests were slow than the allowance and chance explain.
+func (t Tally) exceeds(allowance float64) bool {
+	return t.Slow > allowance*t.Requests+math.Sqrt(allowance*t.Requests)
+}
+
 // evidence is what one judgment rests on. Rates are per second and instance.
 type evidence struct {
 	now                 autoscaling.Time
@@ -53,11 +58,13 @@ type evidence struct {
 
 func (e *evidence) isAtMax() bool { return e.fleet.Desired >= e.fleet.Max && !e.fleet.Launching }
 
+func (e *evidence) isSwamped() bool { return e.all.Failed > e.all.Requests/2 }
+
 // learn returns the belief after a judgment.
 func learn(b autoscaling.Belief, e evidence) autoscaling.Belief {
 	episode := &b.Episode
 	if episode.HasWitness {
-		hearWitness(episode, b.Case, e.witness)
+		hearWitness(episode, b.Case, e)
 	}
 	b.Case = caseOf(b, e)
 	if b.Case != autoscaling.CaseMet && b.Case != autoscaling.CaseChance {
@@ -67,7 +74,7 @@ func learn(b autoscaling.Belief, e evidence) autoscaling.Belief {
 	if opensEpisode && episode.Before == 0 {
 		episode.Before, episode.Size = b.Capacity, e.fleet.Desired
 	}
-	episode.IsSwamped = episode.Before > 0 && e.all.Failed > e.all.Requests/2
+	episode.IsSwamped = episode.Before > 0 && e.isSwamped()
 	switch b.Case {
 	case autoscaling.CaseMet:
 		return afterGoodMinute(b, e)
@@ -95,15 +102,16 @@ func learn(b autoscaling.Belief, e evidence) autoscaling.Belief {
 }
 
 // hearWitness adds a minute to the testimony. That the witness was fast earlier says nothing about a new cause.
-func hearWitness(e *autoscaling.Episode, previous autoscaling.LatencyCase, minute Tally) {
-	switch previous {
-	case autoscaling.CaseMet: // a part of this minute was good too
-		e.WitnessRequests, e.WitnessSlow = 0, 0
-	case autoscaling.CaseQueue:
-		e.WitnessRequests, e.WitnessSlow = minute.Requests, minute.Slow
+func hearWitness(episode *autoscaling.Episode, previous autoscaling.LatencyCase, e evidence) {
+	minute, hasJustCollapsed := e.witness, e.isSwamped() && !episode.IsSwamped
+	switch {
+	case previous == autoscaling.CaseMet, hasJustCollapsed: // a part of this minute was before the cause
+		episode.WitnessRequests, episode.WitnessSlow = 0, 0
+	case previous == autoscaling.CaseQueue:
+		episode.WitnessRequests, episode.WitnessSlow = minute.Requests, minute.Slow
 	default:
-		e.WitnessRequests = witnessDecay*e.WitnessRequests + minute.Requests
-		e.WitnessSlow = witnessDecay*e.WitnessSlow + minute.Slow
+		episode.WitnessRequests = witnessDecay*episode.WitnessRequests + minute.Requests
+		episode.WitnessSlow = witnessDecay*episode.WitnessSlow + minute.Slow
 	}
 }
 
@@ -134,13 +142,14 @@ func caseOf(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 	isInEpisode := b.Episode.Before > 0
 	isProbing := e.offered >= lowLoad*b.Capacity && e.now >= b.WaitUntil
 	blamesLoad := b.Case == autoscaling.CaseQueue || b.Case == autoscaling.CaseDearerDeploy
+	isSettledAtMax := blamesLoad && e.isAtMax() && !b.Episode.HasWitness
 	awaitsLaunch := isInEpisode && e.fleet.Launching && !b.Episode.IsSwamped // a new instance may drown at once
 	switch {
 	case slow <= e.allowance:
 		return autoscaling.CaseMet
 	case e.all.Slow < allowed+math.Sqrt(allowed):
 		return autoscaling.CaseChance
-	case blamesLoad && e.isAtMax() && e.offered >= b.Capacity/2: // the former witness takes up to half
+	case isSettledAtMax && e.offered >= b.Capacity/2: // the former witness takes up to half
 		return b.Case
 	case retreat*e.offered >= b.Capacity && !e.isAtMax():
 		return autoscaling.CaseSurge
@@ -160,10 +169,11 @@ func caseOf(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 func testimony(b autoscaling.Belief, e evidence) autoscaling.LatencyCase {
 	requests, slow := b.Episode.WitnessRequests, b.Episode.WitnessSlow
 	atMost, others := slow+math.Sqrt(slow+1), e.all.slowShare()
-	isSlow := slow > e.allowance*requests+math.Sqrt(e.allowance*requests)
+	isSlow := Tally{Requests: requests, Slow: slow}.exceeds(e.allowance)
 	// A witness near the allowance would never decide, however long the others' queues are.
 	isFarBetter := !isSlow && atMost <= min(others/4, 2*e.allowance)*requests
-	isFast := isFarBetter || atMost <= min(others/2, e.allowance)*requests
+	hasBeenFast := isFarBetter || atMost <= min(others/2, e.allowance)*requests
+	isFast := hasBeenFast && !e.witness.exceeds(e.allowance)
 	followsDeploy := b.DeployTime != 0 && e.now.Sub(b.DeployTime) < deployMemory
 	// A version that fails on the witness too is broken.
 	failsFromLoad := e.all.Failed > failingShare*e.all.Requests && e.witness.Failed < failingShare*e.witness.Requests/2

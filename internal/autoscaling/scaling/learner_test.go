@@ -74,6 +74,36 @@ func TestAWitnessThatWasFastDoesNotHideASlowDependency(t *testing.T) {
 	}
 }
 
+// The dependency becomes slow within a minute, so the witness has fast requests from that minute and from earlier ones.
+func TestADependencyThatSlowsDuringAnEpisodeKeepsTheTarget(t *testing.T) {
+	for name, minute := range map[string]struct{ all, witness Tally }{
+		"slow":    {Tally{1000, 800, 0}, Tally{100, 30, 0}},
+		"swamped": {Tally{1000, 800, 700}, Tally{100, 30, 0}},
+		"hanging": {Tally{1000, 800, 800}, Tally{75, 4, 4}},
+	} {
+		for _, previous := range []autoscaling.LatencyCase{"SURGE", "CHANCE", "LAUNCHING", "ONE_SLOW_INSTANCE", "QUEUE"} {
+			episode := autoscaling.Episode{Before: 50, HasWitness: true, WitnessRequests: 1000}
+			e := badMinute()
+			e.all, e.witness = minute.all, minute.witness
+			b := learn(autoscaling.Belief{Capacity: 50, Case: previous, Episode: episode}, e)
+			e.witness.Requests = e.witness.Slow
+			if b = learn(learn(b, e), e); b.Capacity != 50 || !b.Episode.NotFromLoad {
+				t.Errorf("%s after %s: %s with %v", name, previous, b.Case, b.Capacity)
+			}
+		}
+	}
+}
+
+func TestAWitnessIsStillHeardAtMaxSize(t *testing.T) {
+	e := badMinute()
+	e.fleet.Max, e.witness = e.fleet.Desired, Tally{30, 30, 0}
+	episode := autoscaling.Episode{Before: 50, HasWitness: true}
+	b := learn(autoscaling.Belief{Capacity: 50, Case: autoscaling.CaseQueue, Episode: episode}, e)
+	if b.Capacity != 50 || !b.Episode.NotFromLoad {
+		t.Errorf("%s with %v", b.Case, b.Capacity)
+	}
+}
+
 func TestTheWaitDoublesAtTheSameLimit(t *testing.T) {
 	var b autoscaling.Belief
 	for _, hours := range []float64{0.5, 1, 2, 4, 8, 8} {
