@@ -91,7 +91,7 @@ asctl group resume-processes web REFRESH
 asctl group get web --wait
 asctl instance list web --filter 'state = IN_SERVICE' -o name > after && [ -s after ] && ! grep -f before after
 asctl group update web --configuration web@1 --wait
-curl http://127.0.0.1:7500/ | grep -v v2
+curl http://127.0.0.1:7500/ | grep -x 'i-[0-9a-f]*'
 asctl group delete web --force --yes --wait`
 
 func TestTheTableOfCommandsForDeploysHolds(t *testing.T) {
