@@ -62,6 +62,7 @@ func TestCommittedResultsAreComparedUnderPlainNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	last.add(&report{Rows: []row{{Goal: "G6", What: "from a file with ids"}}})
 	id := regexp.MustCompile(`^[FG][0-9]`)
 	for key := range last {
 		if id.MatchString(key) {
