@@ -96,6 +96,7 @@ type Traffic struct {
 	Latencies Latencies
 	Cohorts   map[string]CohortCounts // by Target.Cohort
 	Responses map[string]Responses    // by the uid of each group with a latency objective
+	Queues    map[string]Queue        // by the uid of each group that has had a request; nil: there is no queue
 	// Groups has the part of each group with host names by its uid, and that of all other groups under "". It is nil if
 	// the pool has no host names.
 	Groups map[string]GroupTraffic

@@ -59,6 +59,8 @@ type NodeReport struct {
 	Cohorts    map[string]CohortCounts // see Traffic
 	Groups     map[string]GroupTraffic // see Traffic
 	Responses  map[string]Responses    // see Traffic
+	Queues     map[string]Queue        // see Traffic
+	Busy       []string                // instances whose checks may time out: they are at their limit, and respond
 	Age        time.Duration           // see Traffic
 	Demand     map[string]Demand       // by the uid of each group that holds requests
 }

@@ -26,6 +26,7 @@ func poolReports(edges map[string]*builtin.Edge) []peer.Report {
 			reports = append(reports, peer.Report{
 				Pool: name + "/" + r.Pool, Index: r.Index, Open: open, Unanswered: r.Unanswered,
 				Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies, Cohorts: cohorts,
+				Queues: convertValues(r.Queues, func(q providers.Queue) peer.Queue { return peer.Queue(q) }), Busy: r.Busy,
 				Demand: convertValues(r.Demand, func(d providers.Demand) peer.Demand { return peer.Demand(d) }),
 				Responses: convertValues(r.Responses, func(g providers.Responses) peer.Responses {
 					convert := func(c providers.ResponseCounts) peer.ResponseCounts { return peer.ResponseCounts(c) }
@@ -126,6 +127,7 @@ func (r balancerReports) Reports(pool string) []providers.NodeReport {
 		reports = append(reports, providers.NodeReport{
 			Node: n.Node, Reachable: n.Reachable, Index: n.Index, Open: n.Open, Age: n.Age, Unanswered: n.Unanswered,
 			Requests: n.Requests, Errors: n.Errors, Rejected: n.Rejected, Latencies: n.Latencies, Cohorts: cohorts,
+			Queues: convertValues(n.Queues, func(q peer.Queue) providers.Queue { return providers.Queue(q) }), Busy: n.Busy,
 			Demand: convertValues(n.Demand, func(d peer.Demand) providers.Demand { return providers.Demand(d) }),
 			Responses: convertValues(n.Responses, func(g peer.Responses) providers.Responses {
 				convert := func(c peer.ResponseCounts) providers.ResponseCounts { return providers.ResponseCounts(c) }

@@ -24,6 +24,23 @@ type Report struct {
 	Unanswered uint64 `cbor:"11,keyasint,omitempty"`
 	// Responses has the groups with a latency objective, by uid.
 	Responses map[string]Responses `cbor:"12,keyasint,omitempty"`
+	// Queues has the groups that have had requests, by uid.
+	Queues map[string]Queue `cbor:"13,keyasint,omitempty"`
+	// Busy has the instances that are at their concurrency limit, and respond.
+	Busy []string `cbor:"14,keyasint,omitempty"`
+}
+
+// Queue is providers.Queue on one node.
+type Queue struct {
+	Arrivals  float64       `cbor:"1,keyasint,omitempty"`
+	Completed float64       `cbor:"2,keyasint,omitempty"`
+	LongWaits float64       `cbor:"3,keyasint,omitempty"`
+	Waits     []uint64      `cbor:"4,keyasint,omitempty"`
+	Queued    float64       `cbor:"5,keyasint,omitempty"`
+	Oldest    time.Duration `cbor:"6,keyasint,omitempty"`
+	GivingUp  bool          `cbor:"7,keyasint,omitempty"`
+	Hidden    int32         `cbor:"8,keyasint,omitempty"`
+	Parallel  int32         `cbor:"9,keyasint,omitempty"`
 }
 
 // Responses is providers.Responses on one node.

@@ -163,6 +163,7 @@ func (b *Balancer) Traffic(_ context.Context, pool string) ([]providers.Traffic,
 		t := providers.Traffic{Process: r.Node, Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies}
 		t.Unanswered, t.Responses = r.Unanswered, r.Responses
 		t.Age, t.Cohorts, t.Groups = r.Age, r.Cohorts, r.Groups
+		t.Queues = r.Queues
 		for _, open := range r.Open {
 			t.Open += int64(open)
 		}

@@ -24,6 +24,8 @@ type PoolReport struct {
 
 	Demand map[string]providers.Demand       // by the uid of each group that holds requests
 	Groups map[string]providers.GroupTraffic // see providers.Traffic
+	Queues map[string]providers.Queue        // see providers.Traffic
+	Busy   []string                          // see providers.NodeReport
 }
 
 // TargetReport has the number of a target's open requests, or connections in mode tcp.
@@ -41,6 +43,8 @@ func (r PoolReport) By(node string, reachable bool) providers.NodeReport {
 	n := providers.NodeReport{Node: node, Reachable: reachable, Index: r.Index, Open: make(map[string]int32, len(r.Targets)),
 		Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies, Cohorts: r.Cohorts, Demand: r.Demand}
 	n.Groups, n.Unanswered, n.Responses = r.Groups, r.Unanswered, r.Responses
+	n.Queues = r.Queues
+	n.Busy = r.Busy
 	for _, t := range r.Targets {
 		n.Open[t.Instance] += t.Open
 	}

@@ -1,0 +1,30 @@
+package providers
+
+import "time"
+
+// LongWait is the wait in a balancer's queue from which a group counts as too small.
+const LongWait = 3 * time.Second
+
+// Queue is what one process of the built-in balancer has counted for one group, in mode http. A request waits in the
+// queue only while all targets are at their concurrency limit, so not while a group wakes. Requests for a host name
+// that groups share are split by the weights of their targets, which is why these counts have fractions.
+type Queue struct {
+	// These count since the process began, and may start from 0 again.
+
+	Arrivals  float64  // requests that came
+	Completed float64  // responses of the group's targets with a status below 500, also if their clients had left
+	LongWaits float64  // requests that left the queue after LongWait, because their clients gave up, or with status 503
+	Waits     []uint64 // the Latencies of all waits that have ended; a request that did not wait is in the first bucket
+
+	// These describe the moment of the report.
+
+	Queued float64       // requests that wait
+	Oldest time.Duration // how long the first of them has waited
+	// GivingUp is set if clients have recently given up waiting, in the queue or on a target.
+	GivingUp bool
+	// Hidden is the number of requests that a target has at a time while clients give up and nothing is queued: they
+	// wait inside the instances, where no wait test sees them. It is 0 otherwise.
+	Hidden int32
+	// Parallel estimates how many requests a target worked on at a time before that. 0: not known.
+	Parallel int32
+}
