@@ -1,52 +1,28 @@
 package main
 
 import (
-	"context"
 	"fmt"
-	"math/rand/v2"
-	"os"
-	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"syscall"
 	"testing"
-	"time"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // latencyRun is a cluster that serves sites.
 type latencyRun struct {
-	*testing.T
-	bed         *testbed
-	bin         string // the directory of asserver and asctl
-	sites       []*site
-	interrupted <-chan struct{}
-	// These ask a node that began as a follower.
-	groups pb.GroupServiceClient
-	rules  pb.RuleServiceClient
+	*clusterRun
+	sites []*site
 }
 
 func startLatencyRun(t *testing.T, bin string, sites []*site) *latencyRun {
-	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM) // instances outlive their nodes
-	t.Cleanup(stop)
-	provider := fmt.Sprintf(`{type: process, directory: "{{.Shared}}/instances", address-pool: 127.79.%d.0/24}`,
-		rand.N(256))
-	o := options{asserver: filepath.Join(bin, "asserver"), providers: fmt.Sprintf(webProviders, provider)}
-	r := &latencyRun{T: t, bin: bin, sites: sites, interrupted: ctx.Done()}
-	var err error
-	r.bed, err = openTestbed(ctx, o, t.TempDir())
-	r.must(err)
-	t.Cleanup(r.bed.close)
-	conns, err := dial(r.bed.Followers(r.bed.leader)[0].GRPC, 1)
-	r.must(err)
-	t.Cleanup(func() { closeAll(conns) })
-	r.groups, r.rules = pb.NewGroupServiceClient(conns[0]), pb.NewRuleServiceClient(conns[0])
-	t.Cleanup(r.deleteSites)
-	t.Log("AS_ADDR=" + strings.Join(r.bed.GRPCAddresses(), ","))
+	var names []string
+	for _, s := range sites {
+		names = append(names, s.name)
+	}
+	ctx, cluster := startClusterRun(t, bin, "auto", names)
+	r := &latencyRun{clusterRun: cluster, sites: sites}
 
 	var groups, rules strings.Builder
 	for _, s := range sites {
@@ -65,50 +41,10 @@ func startLatencyRun(t *testing.T, bin string, sites []*site) *latencyRun {
 	return r
 }
 
-func (r *latencyRun) must(err error) {
-	r.Helper()
-	if err != nil {
-		r.Fatal(err)
-	}
-}
-
-func (r *latencyRun) deleteSites() {
-	var deletions sync.WaitGroup
-	for _, s := range r.sites {
-		deletions.Go(func() { deleteGroup(context.Background(), r.groups, parent+"/groups/"+s.name) })
-	}
-	deletions.Wait()
-}
-
 func (r *latencyRun) configuration(name string, cost float64) string {
 	source, err := filepath.Abs("testdata")
 	r.must(err)
 	return fmt.Sprintf(siteConfiguration, name, source, cost)
-}
-
-func (r *latencyRun) asctl(args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(r.Context(), filepath.Join(r.bin, "asctl"), args...)
-	cmd.Env = append(os.Environ(), "AS_ADDR="+strings.Join(r.bed.GRPCAddresses(), ","))
-	return cmd
-}
-
-func (r *latencyRun) apply(manifest string, flags ...string) {
-	r.must(retryFor(r.Context(), func() error { // until the cluster has the state level
-		cmd := r.asctl(append([]string{"apply", "-f", "-"}, flags...)...)
-		cmd.Stdin = strings.NewReader(manifest)
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("%w: %s", err, out)
-		}
-		return nil
-	}))
-}
-
-func (r *latencyRun) sleep(d time.Duration) {
-	select {
-	case <-r.interrupted:
-		r.Fatal("interrupted")
-	case <-time.After(d):
-	}
 }
 
 func (r *latencyRun) ruleStatus(s *site) *pb.Rule_Status {

@@ -135,12 +135,17 @@ func (s *site) visit(ctx context.Context, through []*nodes.Node, path string) {
 var siteClient = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 100}}
 
 func (s *site) get(ctx context.Context, n *nodes.Node, path string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.Balancer+path, nil)
+	return getOK(ctx, siteClient, "http://"+n.Balancer+path, s.name+".test")
+}
+
+// getOK fails unless the response has the status 200.
+func getOK(ctx context.Context, client *http.Client, url, host string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
 	}
-	request.Host = s.name + ".test"
-	response, err := siteClient.Do(request)
+	request.Host = host
+	response, err := client.Do(request)
 	if err != nil {
 		return err
 	}

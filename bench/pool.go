@@ -77,12 +77,12 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 	for _, peer := range []struct{ config, command string }{
 		{caddyfile, "caddy run --adapter caddyfile --config"}, {haproxyConfig, "haproxy -db -f"},
 	} {
-		side, stop, err := startProxy(dir, peer.config, strings.Fields(peer.command), ours.target)
+		proxy, err := startProxy(dir, peer.config, strings.Fields(peer.command), ours.target)
 		if err != nil {
 			return err
 		}
-		defer stop()
-		sides = append(sides, side)
+		defer proxy.stop()
+		sides = append(sides, &series{do: getFrom(proxy.address), pids: []int{proxy.cmd.Process.Pid}})
 	}
 	ruledAddresses := strings.Replace(nodes.DefaultProviders, "127.77.", "127.69.", 1)
 	ruled, err := startPool(ctx, o.asserver, filepath.Join(dir, "ruled"), ruledAddresses)
@@ -231,26 +231,34 @@ func deleteGroup(ctx context.Context, groups pb.GroupServiceClient, name string)
 	})
 }
 
+// runningProxy is a balancer that AS is compared with.
+type runningProxy struct {
+	address string
+	cmd     *exec.Cmd
+}
+
 // startProxy runs the command with a configuration file as its last argument.
-func startProxy(dir, config string, command []string, target string) (side *series, stop func(), err error) {
+func startProxy(dir, config string, command []string, target string) (*runningProxy, error) {
 	addresses, err := nodes.FreePorts(1)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	host, port, _ := strings.Cut(addresses[0], ":")
 	file := filepath.Join(dir, command[0]+".conf")
 	if err := os.WriteFile(file, fmt.Appendf(nil, config, host, port, target), 0o600); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	cmd := exec.Command(command[0], append(command[1:], file)...)
 	cmd.Env = append(os.Environ(), "XDG_CONFIG_HOME="+dir, "XDG_DATA_HOME="+dir)
 	if err := cmd.Start(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return &series{do: getFrom(addresses[0]), pids: []int{cmd.Process.Pid}}, func() {
-		_ = cmd.Process.Kill() // it may have ended
-		_ = cmd.Wait()
-	}, nil
+	return &runningProxy{address: addresses[0], cmd: cmd}, nil
+}
+
+func (p *runningProxy) stop() {
+	_ = p.cmd.Process.Kill() // it may have ended
+	_ = p.cmd.Wait()
 }
 
 // getFrom returns a call that fails unless it gets the target's whole answer.
