@@ -1,0 +1,55 @@
+package overload
+
+import "time"
+
+const (
+	// Tolerance is the wait inside an instance that a limit aims at. It keeps workers from idling between requests.
+	Tolerance = 100 * time.Millisecond
+	// SlowTest is the time within which a target must once have ended a wait test, since some servers never do.
+	SlowTest = time.Second
+	// TestPause is the time before the next wait test if the limit did not grow.
+	TestPause = 250 * time.Millisecond
+)
+
+// WaitTest is the result of opening a connection, closing its sending side, and waiting until the server closes too.
+type WaitTest struct {
+	Open      int // requests that the target had from this balancer when the test began
+	StillOpen int // those of them that it still had when the test ended
+	Took      time.Duration
+}
+
+// Limit is the concurrency limit of one target on one balancer. The zero value is that of an untested target.
+type Limit struct {
+	Requests int           // 0: no test has ended within SlowTest, so the tests say nothing about this target
+	Lowest   time.Duration // the time of the fastest test: what the network and the server take without any wait
+}
+
+// After returns the limit that follows from a test. Requests that outlasted the test did not keep it from a worker, so
+// they keep their places. The others show how fast the target works, and it gets as many more as it ends in Tolerance.
+func (l Limit) After(test WaitTest) Limit {
+	if l.Requests == 0 {
+		if test.Took > SlowTest {
+			return l
+		}
+		return Limit{Requests: max(test.StillOpen, 1), Lowest: test.Took}
+	}
+	l.Lowest = min(l.Lowest, test.Took)
+	if test.Open == 0 {
+		return l
+	}
+	wait := max(test.Took-l.Lowest, time.Millisecond)
+	ended := max(test.Open-test.StillOpen, 1)
+	inTolerance := int(time.Duration(ended) * Tolerance / wait)
+	l.Requests = min(2*max(test.Open, l.Requests), test.StillOpen+1+inTolerance)
+	return l
+}
+
+// Stalled returns the limit while a test has waited for SlowTest and has not ended. More requests would only lengthen
+// the wait inside the instance.
+func (l Limit) Stalled() Limit {
+	l.Requests = min(l.Requests, 1)
+	return l
+}
+
+// Load is what a balancer compares among targets: the one with the lowest load gets the request.
+func Load(open, weight int32) float64 { return float64(open+1) / float64(max(weight, 1)) }

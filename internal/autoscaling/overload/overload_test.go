@@ -1,0 +1,92 @@
+package overload
+
+import (
+	"testing"
+	"time"
+)
+
+const ms = time.Millisecond
+
+func TestTheLimitFollowsTheWaitInsideTheInstance(t *testing.T) {
+	for name, c := range map[string]struct {
+		before Limit
+		test   WaitTest
+		want   Limit
+	}{
+		"the first test starts at 1":      {Limit{}, WaitTest{Took: ms}, Limit{1, ms}},
+		"the first test keeps long polls": {Limit{}, WaitTest{500, 500, ms}, Limit{500, ms}},
+		"a server that never closes":      {Limit{}, WaitTest{Took: 2 * time.Second}, Limit{}},
+		"an asynchronous server":          {Limit{8, ms}, WaitTest{8, 8, ms}, Limit{16, ms}},
+		"one that takes 120 ms to close":  {Limit{8, 120 * ms}, WaitTest{8, 8, 121 * ms}, Limit{16, 120 * ms}},
+		"one worker":                      {Limit{2, ms}, WaitTest{2, 0, 400 * ms}, Limit{1, ms}},
+		"four workers":                    {Limit{8, ms}, WaitTest{8, 3, 1001 * ms}, Limit{4, ms}},
+		"four fast workers":               {Limit{64, ms}, WaitTest{64, 3, 151 * ms}, Limit{44, ms}},
+		"an idle target":                  {Limit{4, 9 * ms}, WaitTest{Took: ms}, Limit{4, ms}},
+		"requests that ended meanwhile":   {Limit{8, ms}, WaitTest{1, 0, ms}, Limit{16, ms}},
+	} {
+		if got := c.before.After(c.test); got != c.want {
+			t.Errorf("%s: %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+func TestAStalledTestLowersOnlyALimitThatExists(t *testing.T) {
+	if got := (Limit{40, ms}).Stalled(); got != (Limit{1, ms}) {
+		t.Errorf("a limit of 40 became %+v", got)
+	}
+	if got := (Limit{}).Stalled(); got != (Limit{}) {
+		t.Errorf("no limit became %+v", got)
+	}
+}
+
+func orderAfter(now time.Time, served, left int, wait time.Duration) *Order {
+	o := &Order{}
+	for range served + left {
+		o.Waited(now, wait)
+	}
+	for range left {
+		o.Left(now, wait)
+	}
+	return o
+}
+
+func TestClientsGiveUpIfManyLeaveAfterALongWait(t *testing.T) {
+	now := time.Unix(1000, 0)
+	for name, c := range map[string]struct {
+		served, left int
+		wait, later  time.Duration
+		want         bool
+	}{
+		"five of fifty":       {45, 5, 5 * time.Second, 0, true},
+		"four":                {0, 4, 5 * time.Second, 0, false},
+		"five of a hundred":   {95, 5, 5 * time.Second, 0, false},
+		"beacons":             {0, 50, 1010 * ms, 0, false},
+		"nine seconds ago":    {0, 5, 5 * time.Second, 9 * time.Second, true},
+		"ten seconds ago":     {0, 5, 5 * time.Second, 10 * time.Second, false},
+		"a clock that is set": {0, 5, 5 * time.Second, -time.Hour, false},
+	} {
+		if got := orderAfter(now, c.served, c.left, c.wait).ClientsGiveUp(now.Add(c.later)); got != c.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
+func TestTheNewestGoesFirstAndNoneStarves(t *testing.T) {
+	now := time.Unix(1000, 0)
+	for oldest, want := range map[time.Duration]int{900 * ms: 0, 2 * time.Second: 8, time.Minute: 6} {
+		o := orderAfter(now, 0, 5, 5*time.Second)
+		newest := 0
+		for range 8 {
+			if o.NewestIsNext(now, oldest) {
+				newest++
+			}
+			o.Served()
+		}
+		if newest != want {
+			t.Errorf("the oldest has waited %s: the newest got %d of 8 turns, want %d", oldest, newest, want)
+		}
+	}
+	if orderAfter(now, 50, 0, time.Minute).NewestIsNext(now, time.Minute) {
+		t.Error("patient clients are not served in order")
+	}
+}
