@@ -206,7 +206,7 @@ bench-short: build ## Check in a few minutes that every measurement works; a par
 	tools/install.sh caddy haproxy $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --short --before bin/asserver
-	bin/as-bench --short --before bin/asserver --only POOL,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB
+	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -214,10 +214,17 @@ bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an 
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --peers bin/as-bench-etcd $(if $(BEFORE),--before $(BEFORE))
 
+RELEASED        := $(shell sed -n 's/^released=//p' tools/lint.sh)
+RELEASED_SERVER := bin/$(RELEASED)/asserver
+
+$(RELEASED_SERVER):
+	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive $(RELEASED) | tar -x -C "$$source" && \
+		cd "$$source" && $(BUILD) -o $(CURDIR)/$@ ./cmd/asserver
+
 .PHONY: bench-pool
-bench-pool: build ## Measure the built-in balancer's CPU time for a request, beside caddy and haproxy (BEFORE: an earlier asserver, too).
+bench-pool: build $(if $(BEFORE),,$(RELEASED_SERVER)) ## Measure the built-in balancer's CPU time for a request, beside caddy, haproxy and the previous release (BEFORE: another asserver).
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --only POOL $(if $(BEFORE),--before $(BEFORE))
+	bin/as-bench --only POOL,POOL-TARGETS --repeat 31 --duration 500ms --before $(or $(BEFORE),$(RELEASED_SERVER))
 
 .PHONY: bench-deploys
 bench-deploys: build ## Measure the first response of a sleeping group, warm pools and a refresh. The container needs root and dockerd.

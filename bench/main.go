@@ -129,6 +129,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{"IDLE-ALARMS", "IDLE-CPU", "PAGES"}, measureIdle},
 		{[]string{"SCALE", "LARGE-LAUNCH", "MEMORY", "SNAPSHOT", "FOLLOWER-RESTART", "IDLE-CPU", "PAGES", "LONGEST-CHANGE"}, measureScale},
 		{[]string{poolGoal}, measurePool},
+		{[]string{poolTargetsGoal}, measurePoolTargets},
 		{[]string{wakeGoal}, measureWake},
 		{[]string{wakeContainerGoal}, measureWakeContainer},
 		{[]string{launchSSHGoal}, measureLaunchSSH},

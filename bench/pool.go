@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -68,7 +67,7 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 	if !o.only[poolGoal] {
 		return nil
 	}
-	ours, err := startPool(ctx, o.asserver, filepath.Join(dir, "ours"), nodes.DefaultProviders)
+	ours, err := startPool(ctx, o.asserver, filepath.Join(dir, "ours"), nodes.DefaultProviders, 1)
 	if err != nil {
 		return err
 	}
@@ -85,7 +84,7 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 		sides = append(sides, &series{do: getFrom(proxy.address), pids: []int{proxy.cmd.Process.Pid}})
 	}
 	ruledAddresses := strings.Replace(nodes.DefaultProviders, "127.77.", "127.69.", 1)
-	ruled, err := startPool(ctx, o.asserver, filepath.Join(dir, "ruled"), ruledAddresses)
+	ruled, err := startPool(ctx, o.asserver, filepath.Join(dir, "ruled"), ruledAddresses, 1)
 	if err != nil {
 		return err
 	}
@@ -95,7 +94,7 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 	}
 	if o.before != "" {
 		otherAddresses := strings.Replace(nodes.DefaultProviders, "127.77.", "127.78.", 1)
-		earlier, err := startPool(ctx, o.before, filepath.Join(dir, "before"), otherAddresses)
+		earlier, err := startPool(ctx, o.before, filepath.Join(dir, "before"), otherAddresses, 1)
 		if err != nil {
 			return err
 		}
@@ -121,10 +120,10 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 	return nil
 }
 
-// runningPool is a single node with one instance in its pool.
+// runningPool is a single node with instances in its pool.
 type runningPool struct {
 	load   *series
-	target string // the address of the instance
+	target string // the address of the first instance
 	api    string
 	stop   func()
 }
@@ -149,7 +148,7 @@ func (p *runningPool) addLatencyRule(ctx context.Context) error {
 	return err
 }
 
-func startPool(ctx context.Context, binary, dir, providers string) (*runningPool, error) {
+func startPool(ctx context.Context, binary, dir, providers string, targets int32) (*runningPool, error) {
 	c, err := nodes.New(nodes.Options{Binary: binary, Dir: dir, Size: 1, Providers: providers, LogLevel: "warn"})
 	if err != nil {
 		return nil, err
@@ -158,7 +157,7 @@ func startPool(ctx context.Context, binary, dir, providers string) (*runningPool
 		return nil, err
 	}
 	node := c.Nodes[0]
-	target, remove, err := launchTarget(ctx, node)
+	target, remove, err := launchTargets(ctx, node, targets)
 	stop := func() {
 		remove()
 		c.Stop()
@@ -171,8 +170,8 @@ func startPool(ctx context.Context, binary, dir, providers string) (*runningPool
 	return &runningPool{load: load, target: target, api: node.GRPC, stop: stop}, nil
 }
 
-// launchTarget puts one instance into the node's pool and returns its address. remove ends it, also after an error.
-func launchTarget(ctx context.Context, node *nodes.Node) (address string, remove func(), err error) {
+// launchTargets fills the node's pool and returns the first instance's address. remove ends them, also after an error.
+func launchTargets(ctx context.Context, node *nodes.Node, count int32) (address string, remove func(), err error) {
 	self, err := os.Executable()
 	if err != nil {
 		return "", func() {}, err
@@ -197,24 +196,27 @@ func launchTarget(ctx context.Context, node *nodes.Node) (address string, remove
 	if err != nil {
 		return "", remove, err
 	}
-	group := simGroup(1)
-	group.Configuration.Name, group.MinSize, group.DesiredCapacity = "target", proto.Int32(1), proto.Int32(1)
+	group := simGroup(count)
+	group.Configuration.Name, group.MinSize, group.DesiredCapacity = "target", &count, &count
 	group.Balancers = []*pb.Group_Balancer{{Provider: "edge", Pool: "web"}}
 	if err := createGroups(ctx, conns[0], 1, group); err != nil {
 		return "", remove, err
 	}
 	err = retryFor(ctx, func() error {
-		list, err := pb.NewInstanceServiceClient(conns[0]).ListInstances(ctx, &pb.ListInstancesRequest{Parent: name})
-		if err != nil {
-			return err
+		group, err := groups.GetGroup(ctx, &pb.GetGroupRequest{Name: name})
+		if err == nil && group.GetCounts().GetInService() < count {
+			return fmt.Errorf("not all of %d targets are in service: %v", count, group.GetCounts())
 		}
-		if len(list.Instances) == 0 || list.Instances[0].State != pb.Instance_IN_SERVICE {
-			return fmt.Errorf("the target is not in service: %v", list)
-		}
-		address = net.JoinHostPort(list.Instances[0].Addresses[0], targetPort)
-		return nil
+		return err
 	})
-	return address, remove, err
+	if err != nil {
+		return "", remove, err
+	}
+	list, err := pb.NewInstanceServiceClient(conns[0]).ListInstances(ctx, &pb.ListInstancesRequest{Parent: name})
+	if err != nil {
+		return "", remove, err
+	}
+	return net.JoinHostPort(list.Instances[0].Addresses[0], targetPort), remove, nil
 }
 
 // deleteGroup returns when the group is gone, even if ctx has ended: the nodes must run until its processes have ended.
