@@ -38,7 +38,7 @@ func (w *world) manifestFile(text string) string {
 }
 
 func TestANewFollowerForwardsOnlyWhatAnOldLeaderKnows(t *testing.T) {
-	withEach(t, callThroughNewFollower, secondRelease, released)
+	withEach(t, callThroughNewFollower, secondRelease, thirdRelease, released)
 }
 
 func callThroughNewFollower(t *testing.T, r *release) {

@@ -34,7 +34,7 @@ spec: {load: {metric: {source: push, name: jobs}, perInstance: 5}, mode: OBSERVE
 // TestDataOfEachReleaseOpens lets a release write a data directory and a backup, and opens both with this version. With
 // SOAK=1 the directory has a snapshot of Raft, too.
 func TestDataOfEachReleaseOpens(t *testing.T) {
-	withEach(t, openReleasedData, firstRelease, secondRelease, released)
+	withEach(t, openReleasedData, firstRelease, secondRelease, thirdRelease, released)
 }
 
 func openReleasedData(t *testing.T, r *release) {

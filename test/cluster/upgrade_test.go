@@ -18,7 +18,7 @@ import (
 // time in another order, while clients write and desired moves about. With SOAK=1 it does so in every order. Then it
 // finalizes the upgrade.
 func TestNodesAreExchangedOneByOne(t *testing.T) {
-	withEach(t, exchangeOneByOne, secondRelease, released)
+	withEach(t, exchangeOneByOne, secondRelease, thirdRelease, released)
 }
 
 func exchangeOneByOne(t *testing.T, from *release) {
