@@ -244,6 +244,10 @@ type BalancerRef struct {
 	HealthPath string   `cbor:"7,keyasint,omitempty" level:"2"` // "": the pool's
 	// SlowStart is the time in which a new instance's share rises to its weight.
 	SlowStart time.Duration `cbor:"8,keyasint,omitempty" level:"3"`
+	// Concurrency limits the requests that each node gives an instance at a time. The others wait in the balancer, and
+	// get 503 after QueueTimeout, unless that is 0.
+	Concurrency  Concurrency   `cbor:"9,keyasint,omitempty" level:"4"`
+	QueueTimeout time.Duration `cbor:"10,keyasint,omitempty" level:"4"`
 }
 
 // AccessListRef is an access list that contains the addresses of the group's

@@ -31,7 +31,8 @@ func HostnamesOverlap(a, b string) bool {
 // Equal reports whether both have the same settings.
 func (b BalancerRef) Equal(other BalancerRef) bool {
 	return b.SamePool(other) && b.Port == other.Port && b.Weight == other.Weight && b.DrainTimeout == other.DrainTimeout &&
-		b.HealthPath == other.HealthPath && b.SlowStart == other.SlowStart && slices.Equal(b.Hostnames, other.Hostnames)
+		b.HealthPath == other.HealthPath && b.SlowStart == other.SlowStart && slices.Equal(b.Hostnames, other.Hostnames) &&
+		b.Concurrency == other.Concurrency && b.QueueTimeout == other.QueueTimeout
 }
 
 // SamePool reports whether both name the same pool of the same balancer.
@@ -49,7 +50,7 @@ func (b BalancerRef) RoutingField() string {
 	case b.SlowStart != 0:
 		return "slow_start"
 	}
-	return ""
+	return b.QueueField()
 }
 
 // CheckHost returns the Host of health checks: the first name that is no wildcard, or else a name that the first
@@ -114,7 +115,7 @@ func checkRouting(at string, b BalancerRef, all []BalancerRef) error {
 		return b.SamePool(other) && other.Port != 0 && b.RoutingField()+other.RoutingField() != ""
 	}) {
 		return FieldErrorf(at+".port", "is required, because the group names pool %s more than once with "+
-			"hostnames, health_path or slow_start", b.Pool)
+			"hostnames, health_path, slow_start, concurrency or queue_timeout", b.Pool)
 	}
 	return nil
 }

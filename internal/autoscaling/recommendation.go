@@ -47,4 +47,5 @@ type RuleStatus struct {
 	Wins       bool      // its recommendation sets the capacity
 	Belief     note.Note // of a latency rule, with its grounds
 	Target     float64   // that a latency rule has learned
+	DemandSize int32     // the capacity that the balancers' queue asks for; 0: none
 }

@@ -26,6 +26,8 @@ type Rule struct {
 
 	// Resets counts how often the rule was told to forget. What it has learned under a lower count is void.
 	Resets int64 `cbor:"21,keyasint,omitempty" level:"3"`
+	// IgnoresQueue is from_queue: false. See ScalesFromQueue.
+	IgnoresQueue bool `cbor:"22,keyasint,omitempty" level:"4"`
 }
 
 // AdjustmentType is the meaning of a rule's number.

@@ -247,6 +247,7 @@ func checkBalancers(balancers []BalancerRef) error {
 			checkRange(at+".weight", b.Weight, 0, 256),
 			checkRange(at+".drain_timeout", b.DrainTimeout, 0, time.Hour),
 			checkRange(at+".slow_start", b.SlowStart, 0, time.Hour),
+			checkQueue(at, b),
 			checkRouting(at, b, balancers),
 		); err != nil {
 			return err

@@ -16,6 +16,9 @@ const (
 
 // ValidateRule checks the settings of a rule.
 func ValidateRule(r *Rule) error {
+	if r.IgnoresQueue && r.TargetTracking == nil {
+		return FieldErrorf("from_queue", "must not be set: only target_tracking and latency rules have it")
+	}
 	switch {
 	case r.Simple != nil:
 		return first(ValidateSimpleRule("simple.", r.Simple), checkTriggered(r))

@@ -24,6 +24,9 @@ func (o Operations) checkRouting(tx *fsm.Tx, g *autoscaling.Group, old *autoscal
 			return autoscaling.FieldErrorf(field, "needs a balancer of type builtin, and %s has another type", b.Provider)
 		case pool.TCP && len(b.Hostnames) > 0:
 			return autoscaling.FieldErrorf(field, "needs a pool in mode http, and pool %s of %s has mode tcp", b.Pool, b.Provider)
+		case pool.TCP && b.QueueField() != "":
+			return autoscaling.FieldErrorf(fmt.Sprintf("balancers[%d].%s", n, b.QueueField()),
+				"needs a pool in mode http, and pool %s of %s has mode tcp", b.Pool, b.Provider)
 		}
 		if name := refusedHostname(tx, g.Namespace, b, old); name != "" {
 			// The caller may have no right to know the other namespace or its names.

@@ -20,6 +20,11 @@ func needLevel(r fsm.Reader, level int32, feature string) error {
 func needLevel2(r fsm.Reader, feature string) error { return needLevel(r, 2, feature) }
 
 func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
+	for _, b := range g.Balancers {
+		if field := b.QueueField(); field != "" {
+			return needLevel(r, 4, field)
+		}
+	}
 	switch {
 	case slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.SlowStart != 0 }):
 		return needLevel(r, 3, "slow_start")

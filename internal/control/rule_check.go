@@ -29,6 +29,11 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 			return err
 		}
 	}
+	if rule.IgnoresQueue {
+		if err := needLevel(tx.Reader, 4, "from_queue"); err != nil {
+			return err
+		}
+	}
 	if was == nil {
 		was = &autoscaling.Rule{}
 	} else if err := checkTasksCanExecute(tx, g, rule); err != nil {

@@ -38,6 +38,7 @@ func (d *Document) canonical(m proto.Message) proto.Message {
 			if b.SlowStart.AsDuration() == 0 {
 				b.SlowStart = nil
 			}
+			canonicalQueue(b)
 			for n, name := range b.Hostnames {
 				if !strings.HasSuffix(name, "..") { // which the server rejects
 					b.Hostnames[n] = strings.ToLower(strings.TrimSuffix(name, "."))

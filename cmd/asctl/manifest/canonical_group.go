@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -34,5 +35,15 @@ func canonicalGroupOptions(m *pb.Group) {
 	if z := m.ScaleToZero; z != nil {
 		z.IdleTime = cmp.Or(z.IdleTime, durationpb.New(0))
 		z.HoldTimeout = cmp.Or(z.HoldTimeout, durationpb.New(autoscaling.DefaultHoldTimeout))
+	}
+}
+
+// canonicalQueue spells the settings of the queue as the server does. Mistakes are left to the server.
+func canonicalQueue(b *pb.Group_Balancer) {
+	if c, err := convert.Concurrency(b.Concurrency); err == nil {
+		b.Concurrency = convert.ConcurrencyValue(c)
+	}
+	if b.QueueTimeout.AsDuration() == 0 {
+		b.QueueTimeout = nil
 	}
 }

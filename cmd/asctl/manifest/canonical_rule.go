@@ -23,6 +23,9 @@ func canonicalRule(m *pb.Rule) {
 	if b := m.WhenBlind; b != nil {
 		b.Policy, b.After = cmp.Or(b.Policy, pb.Rule_WhenBlind_HOLD), cmp.Or(b.After, durationpb.New(convert.DefaultBlindAfter))
 	}
+	if m.GetFromQueue() {
+		m.FromQueue = nil
+	}
 	switch {
 	case !isTriggered(m):
 		m.Mode = cmp.Or(m.Mode, pb.Rule_ACTIVE)

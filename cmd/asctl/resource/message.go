@@ -10,6 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/structpb"
 
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/convert"
 	"github.com/asctl/as/internal/units"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -72,12 +74,24 @@ func parseBalancer(s string) (proto.Message, error) {
 			if b.SlowStart, err = parseDuration(value); err != nil {
 				return nil, fmt.Errorf("slow-start: %w", err)
 			}
+		case "concurrency":
+			c, err := autoscaling.ParseConcurrency(value)
+			if err != nil {
+				return nil, err
+			}
+			b.Concurrency = convert.ConcurrencyValue(c)
+		case "queue-timeout":
+			var err error
+			if b.QueueTimeout, err = parseDuration(value); err != nil {
+				return nil, fmt.Errorf("queue-timeout: %w", err)
+			}
 		case "hostname":
 			b.Hostnames = append(b.Hostnames, value)
 		case "health-path":
 			b.HealthPath = value
 		default:
-			return nil, fmt.Errorf("unknown option %q: expected weight, drain, slow-start, hostname (once for each name) or health-path", key)
+			return nil, fmt.Errorf("unknown option %q: expected weight, drain, slow-start, concurrency, queue-timeout, "+
+				"hostname (once for each name) or health-path", key)
 		}
 	}
 	return b, nil

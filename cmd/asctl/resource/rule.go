@@ -119,6 +119,7 @@ func describeRule(d *output.Description, m proto.Message) {
 	d.Fact("Forecast", measure(s.Forecast))
 	d.Fact("Reserve", measure(s.Reserve))
 	d.Fact("Launch time", output.Span(s.LaunchTime))
+	d.Fact("Demand size", count(s.DemandSize))
 	d.Fact("Recommendation", count(s.Recommendation))
 	d.Fact("Reason", s.Reason)
 }

@@ -47,6 +47,8 @@ var ruleFields = []Field{
 		Usage: "most that leaves within a window (default 60s), as `N[%][,window=DURATION]`"},
 	{Flag: "when-blind", Path: "when_blind", Parse: parseWhenBlind,
 		Usage: "recommendation after a time (default 5m) without data, as `POLICY[,capacity=N][,after=DURATION]`: HOLD, FALLBACK, MAX"},
+	{Flag: "from-queue", Path: "from_queue",
+		Usage: "with --target or --latency: also grow to the size that the built-in balancer's queue asks for (default true)"},
 	{Flag: "mode", Path: "mode", Usage: "whether the recommendation counts, or is only shown (default ACTIVE)"},
 
 	{Flag: "adjustment-type", Path: "simple.adjustment_type", Preset: "CHANGE_IN_CAPACITY",

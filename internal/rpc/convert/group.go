@@ -2,6 +2,7 @@ package convert
 
 import (
 	"cmp"
+	"fmt"
 	"strconv"
 
 	"google.golang.org/protobuf/types/known/structpb"
@@ -63,6 +64,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 			Weight:       ValueOr(b.Weight, autoscaling.DefaultBalancerWeight),
 			DrainTimeout: PositiveOr(b.GetDrainTimeout(), autoscaling.DefaultDrainTimeout),
 			Hostnames:    b.GetHostnames(), HealthPath: b.GetHealthPath(), SlowStart: b.GetSlowStart().AsDuration(),
+			QueueTimeout: b.GetQueueTimeout().AsDuration(),
 		}
 	})
 	g.AccessLists = All(m.GetAccessLists(), func(l *pb.Group_AccessList) autoscaling.AccessListRef {
@@ -73,6 +75,12 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 	g.Rollout, g.WarmPool, g.ScaleToZero = readRollout(m.GetRollout()), readWarmPool(m.GetWarmPool()), readScaleToZero(m.GetScaleToZero())
 	g.HostGroup = readHostGroup(m.GetHostGroup())
 	var err error
+	for n, b := range m.GetBalancers() {
+		g.Balancers[n].Concurrency, err = Concurrency(b.GetConcurrency())
+		if err != nil {
+			return g, autoscaling.Within(fmt.Sprintf("balancers[%d]", n), err)
+		}
+	}
 	g.Configuration, err = readConfigurationReference(m.GetConfiguration(), namespace)
 	return g, err
 }

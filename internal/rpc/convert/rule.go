@@ -20,7 +20,7 @@ const (
 func Rule(m *pb.Rule, rule *autoscaling.Rule) error {
 	*rule = autoscaling.Rule{
 		Meta: rule.Meta, Group: rule.Group, Resets: rule.Resets, Disabled: !ValueOr(m.Enabled, true),
-		Spare: m.GetSpare(), Observes: m.GetMode() == pb.Rule_OBSERVE,
+		Spare: m.GetSpare(), Observes: m.GetMode() == pb.Rule_OBSERVE, IgnoresQueue: !ValueOr(m.FromQueue, true),
 	}
 	rule.Labels, rule.ExternalNames, rule.DialectFields = m.GetLabels(), m.GetExternalNames(), m.GetDialectFields()
 	if l := m.GetMaxScaleIn(); l != nil {

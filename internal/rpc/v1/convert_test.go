@@ -42,6 +42,9 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		AttachedLast: true,
 		Balancers: []autoscaling.BalancerRef{
 			{Provider: "edge", Pool: "web", Port: 80, Weight: 0, DrainTimeout: time.Second, SlowStart: time.Minute},
+			{Provider: "edge", Pool: "a", DrainTimeout: time.Second, Concurrency: 8, QueueTimeout: time.Second},
+			{Provider: "edge", Pool: "b", DrainTimeout: time.Second, Concurrency: autoscaling.ConcurrencyAuto},
+			{Provider: "edge", Pool: "c", DrainTimeout: time.Second, Concurrency: autoscaling.ConcurrencyUnlimited},
 			{Provider: "edge", Pool: "api", Port: 81, Weight: 2, DrainTimeout: time.Minute, Hostnames: []string{"api.test"}, HealthPath: "/up"},
 		},
 		AccessLists:           []autoscaling.AccessListRef{{Provider: "files", List: "web"}},

@@ -129,7 +129,10 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		weight := b.Weight
 		entry := &pb.Group_Balancer{
 			Provider: b.Provider, Pool: b.Pool, Port: b.Port, Weight: &weight, DrainTimeout: duration(b.DrainTimeout),
-			Hostnames: slices.Clone(b.Hostnames), HealthPath: b.HealthPath,
+			Hostnames: slices.Clone(b.Hostnames), HealthPath: b.HealthPath, Concurrency: convert.ConcurrencyValue(b.Concurrency),
+		}
+		if b.QueueTimeout > 0 {
+			entry.QueueTimeout = duration(b.QueueTimeout)
 		}
 		if b.SlowStart > 0 {
 			entry.SlowStart = duration(b.SlowStart)

@@ -48,6 +48,9 @@ func ruleSpec(rule *autoscaling.Rule) *pb.Rule {
 	case rule.IsContinuous():
 		m.Mode = pb.Rule_ACTIVE
 	}
+	if rule.IgnoresQueue {
+		m.FromQueue = new(false)
+	}
 	if l := rule.MaxScaleIn; l != nil {
 		m.MaxScaleIn = &pb.Rule_MaxScaleIn{Count: l.Count, Percent: l.Percent, Window: duration(l.Window)}
 	}

@@ -33,6 +33,9 @@ func ruleStatusMessage(rule *autoscaling.Rule, s autoscaling.RuleStatus) *pb.Rul
 	if s.Target > 0 {
 		m.LearnedTarget, m.Belief = &s.Target, s.Belief.String()
 	}
+	if s.DemandSize > 0 {
+		m.DemandSize = &s.DemandSize
+	}
 	if !s.HasLoad(rule) {
 		return m
 	}

@@ -3036,7 +3036,14 @@ type Group_Balancer struct {
 	HealthPath string `protobuf:"bytes,7,opt,name=health_path,json=healthPath,proto3" json:"health_path,omitempty"`
 	// Time in which the share of an instance that enters service rises from a tenth of its weight to all of it; 0 to
 	// 3600 s, default 0: off. Only for the built-in balancer.
-	SlowStart     *durationpb.Duration `protobuf:"bytes,8,opt,name=slow_start,json=slowStart,proto3" json:"slow_start,omitempty"`
+	SlowStart *durationpb.Duration `protobuf:"bytes,8,opt,name=slow_start,json=slowStart,proto3" json:"slow_start,omitempty"`
+	// How many requests each node gives an instance at a time, while the others wait in the balancer: `"auto"`, which
+	// measures it, `"unlimited"`, or a number up to 1,000,000. Unset: `"auto"`, unless the pool has
+	// `max-requests-per-target`. Only for the built-in balancer in mode http. Needs state level 4.
+	Concurrency *structpb.Value `protobuf:"bytes,9,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	// Time after which a request that waits in the balancer gets status 503; 0 to 3600 s, default 0: it waits as long as
+	// its client. Only for the built-in balancer in mode http. Needs state level 4.
+	QueueTimeout  *durationpb.Duration `protobuf:"bytes,10,opt,name=queue_timeout,json=queueTimeout,proto3" json:"queue_timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3123,6 +3130,20 @@ func (x *Group_Balancer) GetHealthPath() string {
 func (x *Group_Balancer) GetSlowStart() *durationpb.Duration {
 	if x != nil {
 		return x.SlowStart
+	}
+	return nil
+}
+
+func (x *Group_Balancer) GetConcurrency() *structpb.Value {
+	if x != nil {
+		return x.Concurrency
+	}
+	return nil
+}
+
+func (x *Group_Balancer) GetQueueTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.QueueTimeout
 	}
 	return nil
 }
@@ -3680,7 +3701,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xeb5\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xe56\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3769,7 +3790,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x16ConfigurationReference\x12\x1c\n" +
 	"\x04name\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04name\x12\xb6\x02\n" +
 	"\aversion\x18\x02 \x01(\v2\x16.google.protobuf.ValueB\x83\x02\xbaH\xff\x01\xba\x01\xfb\x01\n" +
-	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\x88\x03\n" +
+	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\x82\x04\n" +
 	"\bBalancer\x12(\n" +
 	"\bprovider\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\bprovider\x12!\n" +
 	"\x04pool\x18\x02 \x01(\tB\r\xe0A\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x04pool\x12\x1f\n" +
@@ -3782,7 +3803,10 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\vhealth_path\x18\a \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\n" +
 	"healthPath\x128\n" +
 	"\n" +
-	"slow_start\x18\b \x01(\v2\x19.google.protobuf.DurationR\tslowStartB\t\n" +
+	"slow_start\x18\b \x01(\v2\x19.google.protobuf.DurationR\tslowStart\x128\n" +
+	"\vconcurrency\x18\t \x01(\v2\x16.google.protobuf.ValueR\vconcurrency\x12>\n" +
+	"\rqueue_timeout\x18\n" +
+	" \x01(\v2\x19.google.protobuf.DurationR\fqueueTimeoutB\t\n" +
 	"\a_weight\x1aY\n" +
 	"\n" +
 	"AccessList\x12(\n" +
@@ -4230,53 +4254,55 @@ var file_autoscaling_v1_group_proto_depIdxs = []int32{
 	63, // 55: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
 	51, // 56: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
 	51, // 57: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	51, // 58: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	51, // 59: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	64, // 60: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	65, // 61: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	14, // 62: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	15, // 63: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	16, // 64: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	18, // 65: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	19, // 66: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	22, // 67: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	23, // 68: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	25, // 69: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	26, // 70: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	27, // 71: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	28, // 72: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	29, // 73: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	21, // 74: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	20, // 75: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	30, // 76: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	31, // 77: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	32, // 78: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	34, // 79: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
-	33, // 80: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	11, // 81: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	11, // 82: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	17, // 83: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	11, // 84: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	64, // 85: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	64, // 86: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	24, // 87: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	64, // 88: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	11, // 89: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	11, // 90: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	11, // 91: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	11, // 92: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	64, // 93: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	11, // 94: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	11, // 95: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	11, // 96: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	11, // 97: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	11, // 98: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
-	11, // 99: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	81, // [81:100] is the sub-list for method output_type
-	62, // [62:81] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	63, // 58: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
+	51, // 59: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
+	51, // 60: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	51, // 61: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	64, // 62: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	65, // 63: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	14, // 64: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	15, // 65: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	16, // 66: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	18, // 67: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	19, // 68: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	22, // 69: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	23, // 70: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	25, // 71: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	26, // 72: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	27, // 73: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	28, // 74: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	29, // 75: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	21, // 76: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	20, // 77: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	30, // 78: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	31, // 79: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	32, // 80: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	34, // 81: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	33, // 82: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	11, // 83: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	11, // 84: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	17, // 85: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	11, // 86: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	64, // 87: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	64, // 88: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	24, // 89: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	64, // 90: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	11, // 91: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	11, // 92: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	11, // 93: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	11, // 94: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	64, // 95: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	11, // 96: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	11, // 97: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	11, // 98: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	11, // 99: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	11, // 100: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	11, // 101: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	83, // [83:102] is the sub-list for method output_type
+	64, // [64:83] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }

@@ -338,6 +338,9 @@ type Rule struct {
 	Mode Rule_Mode `protobuf:"varint,14,opt,name=mode,proto3,enum=autoscaling.v1.Rule_Mode" json:"mode,omitempty"`
 	// Of an enabled continuous rule, once the leader has evaluated it.
 	Status *Rule_Status `protobuf:"bytes,15,opt,name=status,proto3" json:"status,omitempty"`
+	// For target tracking and latency rules: whether the group also grows to the size that the queue in the built-in
+	// balancer asks for. Default true, which is shown as unset. False needs state level 4.
+	FromQueue *bool `protobuf:"varint,16,opt,name=from_queue,json=fromQueue,proto3,oneof" json:"from_queue,omitempty"`
 	// Required.
 	//
 	// Types that are valid to be assigned to Kind:
@@ -486,6 +489,13 @@ func (x *Rule) GetStatus() *Rule_Status {
 		return x.Status
 	}
 	return nil
+}
+
+func (x *Rule) GetFromQueue() bool {
+	if x != nil && x.FromQueue != nil {
+		return *x.FromQueue
+	}
+	return false
 }
 
 func (x *Rule) GetKind() isRule_Kind {
@@ -1949,7 +1959,9 @@ type Rule_Status struct {
 	// The requests per second that a latency rule believes one instance to carry.
 	LearnedTarget *float64 `protobuf:"fixed64,10,opt,name=learned_target,json=learnedTarget,proto3,oneof" json:"learned_target,omitempty"`
 	// That belief and its grounds, in one sentence.
-	Belief        string `protobuf:"bytes,11,opt,name=belief,proto3" json:"belief,omitempty"`
+	Belief string `protobuf:"bytes,11,opt,name=belief,proto3" json:"belief,omitempty"`
+	// The capacity that the queue in the built-in balancer asks for. Unset while it asks for none.
+	DemandSize    *int32 `protobuf:"varint,12,opt,name=demand_size,json=demandSize,proto3,oneof" json:"demand_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2059,6 +2071,13 @@ func (x *Rule_Status) GetBelief() string {
 		return x.Belief
 	}
 	return ""
+}
+
+func (x *Rule_Status) GetDemandSize() int32 {
+	if x != nil && x.DemandSize != nil {
+		return *x.DemandSize
+	}
+	return 0
 }
 
 // Bounds are relative to the alarm's threshold, with d = value - threshold. At or above the threshold a step holds for
@@ -2203,7 +2222,7 @@ var File_autoscaling_v1_rule_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/rule.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdc\x13\n" +
+	"\x19autoscaling/v1/rule.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc5\x14\n" +
 	"\x04Rule\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -2224,7 +2243,9 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\n" +
 	"when_blind\x18\r \x01(\v2\x1e.autoscaling.v1.Rule.WhenBlindR\twhenBlind\x127\n" +
 	"\x04mode\x18\x0e \x01(\x0e2\x19.autoscaling.v1.Rule.ModeB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04mode\x128\n" +
-	"\x06status\x18\x0f \x01(\v2\x1b.autoscaling.v1.Rule.StatusB\x03\xe0A\x03R\x06status\x124\n" +
+	"\x06status\x18\x0f \x01(\v2\x1b.autoscaling.v1.Rule.StatusB\x03\xe0A\x03R\x06status\x12\"\n" +
+	"\n" +
+	"from_queue\x18\x10 \x01(\bH\x02R\tfromQueue\x88\x01\x01\x124\n" +
 	"\x06simple\x18\x14 \x01(\v2\x1a.autoscaling.v1.SimpleRuleH\x00R\x06simple\x12.\n" +
 	"\x04step\x18\x15 \x01(\v2\x18.autoscaling.v1.StepRuleH\x00R\x04step\x12M\n" +
 	"\x0ftarget_tracking\x18\x16 \x01(\v2\".autoscaling.v1.TargetTrackingRuleH\x00R\x0etargetTracking\x12.\n" +
@@ -2244,7 +2265,7 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x12POLICY_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04HOLD\x10\x01\x12\f\n" +
 	"\bFALLBACK\x10\x02\x12\a\n" +
-	"\x03MAX\x10\x03\x1a\xce\x04\n" +
+	"\x03MAX\x10\x03\x1a\x84\x05\n" +
 	"\x06Status\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x127\n" +
 	"\x05state\x18\x02 \x01(\x0e2!.autoscaling.v1.Rule.Status.StateR\x05state\x12\x19\n" +
@@ -2258,7 +2279,9 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x06reason\x18\t \x01(\tR\x06reason\x12*\n" +
 	"\x0elearned_target\x18\n" +
 	" \x01(\x01H\x05R\rlearnedTarget\x88\x01\x01\x12\x16\n" +
-	"\x06belief\x18\v \x01(\tR\x06belief\"P\n" +
+	"\x06belief\x18\v \x01(\tR\x06belief\x12$\n" +
+	"\vdemand_size\x18\f \x01(\x05H\x06R\n" +
+	"demandSize\x88\x01\x01\"P\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bTRACKING\x10\x01\x12\t\n" +
@@ -2271,7 +2294,8 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\n" +
 	"\b_reserveB\x11\n" +
 	"\x0f_recommendationB\x11\n" +
-	"\x0f_learned_target\x1a@\n" +
+	"\x0f_learned_targetB\x0e\n" +
+	"\f_demand_size\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -2294,7 +2318,8 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\rEXACT_PERCENT\x10\x04B\x06\n" +
 	"\x04kindB\n" +
 	"\n" +
-	"\b_enabled\"\xad\x03\n" +
+	"\b_enabledB\r\n" +
+	"\v_from_queue\"\xad\x03\n" +
 	"\bStepRule\x12V\n" +
 	"\x0fadjustment_type\x18\x01 \x01(\x0e2#.autoscaling.v1.Rule.AdjustmentTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\x0eadjustmentType\x123\n" +
 	"\x05steps\x18\x02 \x03(\v2\x1d.autoscaling.v1.StepRule.StepR\x05steps\x128\n" +
