@@ -23,6 +23,8 @@ type Decision struct {
 	Recommendations []Recommendation `cbor:"1,keyasint,omitempty"`
 	Winner          string           `cbor:"2,keyasint,omitempty"` // id of the rule
 	Clamp           string           `cbor:"3,keyasint,omitempty"` // the bound that limited it, such as MAX_SIZE
+	// IsOverloaded is set if requests were queueing in the balancers.
+	IsOverloaded bool `cbor:"4,keyasint,omitempty" level:"4"`
 }
 
 // RuleState is what a continuous rule does.
@@ -48,4 +50,7 @@ type RuleStatus struct {
 	Belief     note.Note // of a latency rule, with its grounds
 	Target     float64   // that a latency rule has learned
 	DemandSize int32     // the capacity that the balancers' queue asks for; 0: none
+	// RequestTarget is set if requests have queued while the rule's CPU was low. It is a target for
+	// requests_per_target that would see that load.
+	RequestTarget float64
 }

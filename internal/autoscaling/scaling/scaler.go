@@ -50,6 +50,7 @@ type Fleet struct {
 type Scaler struct {
 	rules        []*ruleState // by id
 	samplesSince autoscaling.Time
+	demand       demand
 
 	// The other fields are of the last Step or Raise.
 
@@ -76,6 +77,9 @@ func (s *Scaler) SetRules(rules []*autoscaling.Rule) {
 			continue
 		}
 		r := s.stateOf(rule)
+		if r != nil && r.rule.Resets != rule.Resets {
+			s.demand = demand{gauge: s.demand.gauge}
+		}
 		if r == nil || !r.continuesAs(rule) {
 			r = &ruleState{}
 		}
@@ -140,8 +144,8 @@ func (s *Scaler) Step(now autoscaling.Time, f Fleet, observe func(*autoscaling.R
 	return s.decide(true)
 }
 
-// Raise is for a sample that arrives between two periods. It evaluates only load rules, and never returns less than
-// f.Desired.
+// Raise is for a sample that arrives between two periods. It evaluates only load rules and the demand size, and never
+// returns less than f.Desired.
 func (s *Scaler) Raise(now autoscaling.Time, f Fleet, observe func(*autoscaling.Rule) Observation) (desired int32) {
 	s.begin(now, &f)
 	for _, r := range s.rules {
@@ -163,6 +167,7 @@ func (s *Scaler) begin(now autoscaling.Time, f *Fleet) (wasSet bool) {
 		r.seeDesired(now, f.Desired, outside)
 	}
 	s.now, s.fleet = now, *f
+	s.stepDemand()
 	return wasSet
 }
 
@@ -224,7 +229,7 @@ func (s *Scaler) follow(mayScaleIn bool) {
 func (s *Scaler) largestOut() (largest int32) {
 	for _, r := range s.rules {
 		if !r.rule.Observes {
-			largest = max(largest, r.out)
+			largest = max(largest, r.needed())
 		}
 	}
 	return largest

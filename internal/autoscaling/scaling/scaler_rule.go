@@ -47,6 +47,9 @@ type ruleState struct {
 	forecast    float64
 	reserve     float64
 	out         int32 // the rule raises desired to this; it includes spare
+	missesLoad  bool  // requests queue, and the metric does not show it
+
+	queue queueView // as of the last Step or Raise
 
 	// Below desired, the rule recommends the highest of out and these.
 
@@ -193,8 +196,11 @@ func (r *ruleState) recommend(desired int32) {
 	if r.sight != sightWhole && r.rule.Window == nil {
 		keep = desired
 	}
-	r.capacity = max(r.out, min(desired, keep))
+	r.capacity = max(r.needed(), min(desired, keep))
 }
+
+// needed returns the capacity to which the rule raises desired.
+func (r *ruleState) needed() int32 { return max(r.out, r.queue.capacity) }
 
 // leastAllowed returns the capacity that max_scale_in keeps.
 func (r *ruleState) leastAllowed() int32 {
@@ -213,7 +219,7 @@ func (r *ruleState) leastAllowed() int32 {
 // beats reports whether r and not the other rule sets the capacity. A rule that needs a capacity comes before one that
 // only keeps it.
 func (r *ruleState) beats(other *ruleState) bool {
-	return r.capacity > other.capacity || r.capacity == other.capacity && r.out > other.out
+	return r.capacity > other.capacity || r.capacity == other.capacity && r.needed() > other.needed()
 }
 
 // scalesIn reports whether the rule lowers desired. Any other only raises it and holds it up.
@@ -245,7 +251,12 @@ func (r *ruleState) scaleInWindow() time.Duration {
 
 // withSpare rounds a need up to whole capacity and adds the rule's spare.
 func (r *ruleState) withSpare(need float64) int32 {
+	return min(wholeCapacity(need)+r.rule.Spare+r.witnesses(), largestCapacity)
+}
+
+// wholeCapacity rounds a need up.
+func wholeCapacity(need float64) int32 {
 	// 0.07 / 0.01 is a little more than 7 in floating point.
 	const roundoff = 1e-12
-	return int32(min(math.Ceil(need*(1-roundoff))+float64(r.rule.Spare+r.witnesses()), largestCapacity))
+	return int32(min(math.Ceil(need*(1-roundoff)), largestCapacity))
 }

@@ -14,6 +14,7 @@ func (s *Scaler) Decision() *autoscaling.Decision {
 		return nil
 	}
 	d := &autoscaling.Decision{Winner: s.winner.rule.ID, Clamp: string(s.clamp)}
+	d.IsOverloaded = s.demand.stoodWithin(goneAfter, s.now)
 	for _, r := range s.rules {
 		if !r.rule.Observes && r.sight != sightUnevaluated {
 			d.Recommendations = append(d.Recommendations, r.recommendation())
@@ -31,6 +32,7 @@ func (s *Scaler) Statuses() []autoscaling.RuleStatus {
 			statuses = append(statuses, autoscaling.RuleStatus{
 				Recommendation: r.recommendation(), Time: r.time, State: r.state, Since: r.since,
 				Belief: r.describeBelief(), Target: r.objective.belief.Capacity,
+				DemandSize: wholeCapacity(r.queue.size), RequestTarget: s.requestTarget(r),
 				LaunchTime: s.fleet.LaunchTime, Reason: s.reason(r), Wins: r == s.winner && (r.capacity > 0 || r.scalesIn()),
 			})
 		}
@@ -72,10 +74,16 @@ func (s *Scaler) scaleInIsHeld(r *ruleState) bool {
 
 // reason returns the rule's arithmetic, and what keeps desired from following it.
 func (s *Scaler) reason(r *ruleState) note.Note {
-	if r.isBlind() {
+	f, why := &s.fleet, note.Note("")
+	switch {
+	case r.followsQueue():
+		why = r.withExtras(s.demand.describe(s.now))
+	case r.isBlind():
 		return note.RecommendsBlind(r.whyBlind(), r.blindAction, r.capacity)
+	default:
+		why = r.arithmetic()
 	}
-	f, why := &s.fleet, r.withWhatItKeeps(r.arithmetic(), s.fleet.Min)
+	why = r.withWhatItKeeps(why, f.Min)
 	switch held := r.state == autoscaling.RuleHeld; {
 	case held && f.Hold != "":
 		return note.RecommendationHeld(why, s.desired, f.Hold)
@@ -111,12 +119,7 @@ func (r *ruleState) arithmetic() (why note.Note) {
 	if r.tracking.saturatedFor > 0 {
 		why = note.RecommendsSaturated(rounded(r.seen.Value), why)
 	}
-	if r.rule.Spare > 0 {
-		why = note.RecommendsSpare(why, r.rule.Spare)
-	}
-	if r.witnesses() > 0 {
-		why = note.RecommendsWitness(why)
-	}
+	why = r.withExtras(why)
 	switch t := &r.tracking; {
 	case r.out >= t.needs:
 	case t.brake == brakeStartup:
@@ -129,10 +132,26 @@ func (r *ruleState) arithmetic() (why note.Note) {
 	return why
 }
 
+// followsQueue reports whether the demand size sets what the rule needs.
+func (r *ruleState) followsQueue() bool { return r.queue.capacity > 0 && r.queue.capacity >= r.out }
+
+// withExtras adds the capacity that the rule asks for beyond its need.
+func (r *ruleState) withExtras(why note.Note) note.Note {
+	if r.rule.Spare > 0 {
+		why = note.RecommendsSpare(why, r.rule.Spare)
+	}
+	if r.witnesses() > 0 {
+		why = note.RecommendsWitness(why)
+	}
+	return why
+}
+
 // withWhatItKeeps adds why the rule recommends more than it needs.
 func (r *ruleState) withWhatItKeeps(why note.Note, minSize int32) note.Note {
 	switch {
-	case r.sight == sightPartial:
+	case r.followsQueue() && r.capacity == r.queue.capacity:
+		return why
+	case r.sight == sightPartial || r.isBlind():
 		return note.RecommendsPartial(why, r.capacity, r.seen.Why)
 	case r.capacity == r.out:
 		return why

@@ -39,6 +39,7 @@ type tracking struct {
 	saturatedFor time.Duration
 	doubled      float64          // the need that saturation has led to
 	doubledUntil autoscaling.Time // when the instances for it should serve
+	isFromQueue  bool             // the metric is saturated, and the queue has told the load
 	forecaster   *forecaster      // nil until the rule is predictive
 	zone         *time.Location
 	lag          lag
@@ -88,6 +89,10 @@ func (r *ruleState) stepTracking(at autoscaling.Time, period time.Duration, f *F
 		t.response.value, t.response.serving = r.seen.Value, r.seen.Serving
 	}
 	t.brake, r.out = r.limitGrowth(period, f)
+	if t.isFromQueue { // a reserve can wait until the metric shows the load
+		r.out = min(r.out, r.queue.capacity)
+	}
+	r.checkSight(period)
 
 	t.shortfall, t.margin = shortfall, max(shortfall, marginShare*need)+marginCapacity*rule.Target
 	t.withMargin, t.forDip = r.withSpare((need+t.margin)/rule.Target), 0
@@ -101,8 +106,14 @@ func (r *ruleState) stepTracking(at autoscaling.Time, period time.Duration, f *F
 func (r *ruleState) measure(at autoscaling.Time, period time.Duration, ceiling float64) (total float64) {
 	rule, t := r.settings(), &r.tracking
 	total = r.seen.Value * r.seen.Serving
+	t.isFromQueue = false
 	if ceiling > 0 && r.seen.Value >= max(saturatedShare*ceiling, rule.Target) {
 		r.load, t.saturatedFor = saturatedLoad*total, t.saturatedFor+period
+		if queued := r.queuedLoad(r.load); queued > 0 {
+			t.isFromQueue = true
+			r.load = queued
+			total = queued
+		}
 		t.lag.load, t.lag.serving = r.load, r.seen.Serving
 		return total
 	}
@@ -118,7 +129,7 @@ func (r *ruleState) measure(at autoscaling.Time, period time.Duration, ceiling f
 func (r *ruleState) saturatedNeed(at autoscaling.Time, total float64, f *Fleet) float64 {
 	t := &r.tracking
 	switch {
-	case t.saturatedFor < saturatedLong:
+	case t.saturatedFor < saturatedLong || t.isFromQueue:
 		t.doubled = 0
 	case at > t.doubledUntil || r.seen.Serving*r.settings().Target >= t.doubled:
 		t.doubled, t.doubledUntil = saturatedLongLoad*total, at.Add(f.LaunchTime)
@@ -139,7 +150,8 @@ func (r *ruleState) predict(s sample, f *Fleet) (shortfall float64) {
 	if t.response.isStalled(&r.seen) && !t.response.isProven {
 		s.load = min(s.load, r.seen.Value*t.response.serving)
 	}
-	isSound := r.sight == sightWhole && learner.screen(s, s.unit*r.seen.Serving, t.saturatedFor > 0, f)
+	isEstimate := t.saturatedFor > 0 && !t.isFromQueue
+	isSound := r.sight == sightWhole && learner.screen(s, s.unit*r.seen.Serving, isEstimate, f)
 	if !isSound || t.dip.see(s, learner) {
 		learner.skip(s.end, s.period)
 		return learner.shortfall(s.load, s.unit, s.end.Add(min(f.LaunchTime, longestHorizon)))

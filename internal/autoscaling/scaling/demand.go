@@ -1,0 +1,201 @@
+package scaling
+
+import (
+	"math"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+const (
+	// demandUtilization is how busy the instances are at the demand size.
+	demandUtilization = 0.8
+	// One step multiplies the capacity by at most boundFactor, or by boundRise times the rise of the arrivals.
+	boundFactor = 2
+	boundRise   = 1.25
+	// leastGrowth tells growth from noise: in a new size, and in the capacity that serves.
+	leastGrowth = 1.2
+
+	// Growth has paid if the responses rose by paidShare of it. That is judged once the queue has stood for trialFrom.
+	// It has failed only after trialUntil, since new instances may have cold caches.
+	paidShare  = 0.5
+	trialFrom  = 10 * time.Second
+	trialUntil = time.Minute
+	// After growth that has not paid, nothing is added for futileFor, or until the queue has been gone for goneAfter.
+	futileFor = 10 * time.Minute
+	goneAfter = 30 * time.Second
+
+	// A demand size holds for between shortestHold and longestHold. After that, each minute leaves keptEachMinute of it.
+	shortestHold   = 10 * time.Minute
+	longestHold    = 8 * time.Hour
+	keptEachMinute = 0.9
+)
+
+// demand sizes a group from the queue in its balancers. While requests wait because all instances are full, each one is
+// busy. So the responses a second, divided by the instances, are what one carries, whatever limits it.
+//
+//	none ── grant ──▶ on trial ── paid, or the queue is gone ──▶ held ── decayed ──▶ none
+//	                     └── not paid ──▶ did not help ── futileFor, or the queue is gone ──▶ held
+type demand struct {
+	gauge
+	record autoscaling.DemandSize
+	// rate is record.Rate, measured again while the instances launch.
+	rate float64
+	// isSlower is set if the group completed less than usually arrives, so that rate is not its normal one.
+	isSlower bool
+}
+
+// restore continues from the decision of another leader, as if its queue had stood until now.
+func (d *demand) restore(now autoscaling.Time, record autoscaling.DemandSize) {
+	d.record = record
+	d.rate = record.Rate
+	d.recent = record.Arrivals
+	if record.IsOnTrial || record.DidNotHelp() {
+		d.stoodAt = now
+	}
+}
+
+// step decides from the newest sample, if there is one, and lets time pass.
+func (d *demand) step(now autoscaling.Time, f *Fleet) {
+	d.expire(now)
+	if !d.isFresh {
+		return
+	}
+	d.isFresh = false
+	m := d.measure()
+	if !m.isEnough || d.record.DidNotHelp() {
+		return
+	}
+	if d.hasGrown(m) {
+		d.judge(now, m, f)
+	} else if d.record.IsOnTrial {
+		d.rate = m.completed / m.serving
+	}
+	mayGrow := !d.hasGrown(m) && !d.record.DidNotHelp()
+	if mayGrow && m.isShort && d.hasLongWait() {
+		d.grant(now, m, f)
+	}
+}
+
+// expire ends what the queue or the time no longer supports.
+func (d *demand) expire(now autoscaling.Time) {
+	r := &d.record
+	age := now.Sub(r.Time)
+	isGone := !d.stoodWithin(goneAfter, now)
+	if r.IsOnTrial && isGone {
+		d.endTrial()
+	}
+	if isGone || age >= futileFor {
+		r.GrownTo = 0
+		r.GrownCompleted = 0
+	}
+	if r.Size > 0 && age > 2*r.Hold && d.ceiling(now) < 1 {
+		*r = autoscaling.DemandSize{}
+	}
+}
+
+// hasGrown reports whether instances serve that must prove their use before more are added.
+func (d *demand) hasGrown(m measurement) bool {
+	return d.record.IsOnTrial && m.serving >= leastGrowth*d.record.Serving
+}
+
+// judge ends the trial if the responses have risen with the capacity, or have had time to. It then keeps what helped.
+func (d *demand) judge(now autoscaling.Time, m measurement, f *Fleet) {
+	r := &d.record
+	before := d.rate * r.Serving
+	hasPaid := m.completed > before*(1+paidShare*(m.serving/r.Serving-1))
+	isComplete := m.serving >= min(r.Size, float64(f.Desired))
+	isDue := isComplete && d.stoodFor >= trialFrom
+	isOver := d.stoodFor >= trialUntil
+	switch {
+	case !isDue && !isOver:
+	case hasPaid:
+		d.endTrial()
+	case isOver && !d.last.Partial: // a silent node may have the missing responses
+		d.endTrial()
+		helped := r.Serving
+		if m.completed > before {
+			helped = m.completed / d.rate
+		}
+		r.Size = min(r.Size, helped)
+		r.Time = now
+		r.GrownTo = m.serving
+		r.GrownCompleted = m.completed
+	}
+}
+
+// endTrial makes the arrivals that were granted the usual ones, or each further step would count their rise again.
+func (d *demand) endTrial() {
+	d.record.IsOnTrial = false
+	d.record.Rate = d.rate
+	d.usual = max(d.usual, d.record.Arrivals)
+	d.known = max(d.known, leastUsual)
+}
+
+// grant sets the size that the measurement asks for, if that is clearly more. It does not wait for launches: the size is
+// computed from the capacity that serves, so asking again adds nothing.
+func (d *demand) grant(now autoscaling.Time, m measurement, f *Fleet) {
+	size := m.serving * d.growth(m)
+	if size < leastGrowth*d.size(now) {
+		return
+	}
+	was := d.record
+	d.record = autoscaling.DemandSize{
+		Size: min(size, largestCapacity), Time: now, Hold: nextHold(&was, now),
+		Arrivals: m.arrivals, Serving: m.serving, Rate: m.completed / m.serving, IsOnTrial: true,
+		RaisedFrom: was.RaisedFrom, RaiseTime: was.RaiseTime,
+	}
+	if size > float64(f.Desired) && !was.IsYoung(now) {
+		d.record.RaisedFrom = f.Desired
+		d.record.RaiseTime = now
+	}
+	d.rate = d.record.Rate
+	d.recent = m.arrivals
+	d.isSlower = d.known >= leastUsual && m.completed < demandUtilization*d.usual
+}
+
+// growth returns by how much to multiply the capacity. More requests are granted at once. Slower requests get a doubling
+// at most, since their cause may be a dependency that more instances would burden.
+func (d *demand) growth(m measurement) float64 {
+	if m.completed == 0 {
+		return boundFactor
+	}
+	bound := float64(boundFactor)
+	if d.known >= leastUsual {
+		bound = max(bound, boundRise*m.arrivals/d.usual) // infinite after an idle time
+	}
+	return min(m.arrivals/m.completed/demandUtilization, bound)
+}
+
+// nextHold doubles the hold if its end has brought the overload back.
+func nextHold(was *autoscaling.DemandSize, now autoscaling.Time) time.Duration {
+	switch age := now.Sub(was.Time); {
+	case was.Size == 0 || age > 2*was.Hold:
+		return shortestHold
+	case age > was.Hold:
+		return min(2*was.Hold, longestHold)
+	}
+	return was.Hold
+}
+
+// size returns the demand size before rounding; 0: there is none.
+func (d *demand) size(now autoscaling.Time) float64 {
+	return min(d.ceiling(now), d.busy()/demandUtilization)
+}
+
+// ceiling returns what is left of the size that was granted.
+func (d *demand) ceiling(now autoscaling.Time) float64 {
+	overdue := now.Sub(d.record.Time) - d.record.Hold
+	if d.record.Size == 0 || overdue <= 0 {
+		return d.record.Size
+	}
+	return d.record.Size * math.Pow(keptEachMinute, overdue.Minutes())
+}
+
+// busy returns the capacity that the recent arrivals would keep busy all the time.
+func (d *demand) busy() float64 {
+	if d.recent == 0 {
+		return 0
+	}
+	return d.recent / d.rate // infinite if nothing was completed
+}

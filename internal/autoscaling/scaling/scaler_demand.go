@@ -1,0 +1,151 @@
+package scaling
+
+import (
+	"math"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+)
+
+const (
+	// keptDemand times the size for the recent arrivals is kept for scale_in_window, so that noise removes no instance.
+	keptDemand = 1.1
+	// A rule on CPU cannot see a load that queues while its metric is below unseenShare of the target.
+	unseenShare = 0.5
+)
+
+// queueView is what a rule takes from the demand size. It is zero for a rule that does not scale from the queue.
+type queueView struct {
+	size     float64 // before rounding
+	capacity int32   // rounded, with the rule's spare
+	// busy is the capacity that the arrivals would keep busy, if the queue has stood in the rule's last period.
+	busy     float64
+	stoodFor time.Duration
+}
+
+// SeeTraffic takes a sample of the group's traffic, also while nothing is queued. The next Step or Raise decides from it.
+// It reports whether that should be now.
+func (s *Scaler) SeeTraffic(now autoscaling.Time, t Traffic) (isUrgent bool) {
+	if !t.isValid() {
+		return false
+	}
+	s.demand.see(now, t)
+	isAbove := min(s.demand.size(now), float64(s.fleet.Max)) > float64(s.fleet.Desired)
+	return s.demand.isFresh || isAbove
+}
+
+// DemandSize returns what a successor needs of the demand size. It is zero unless an active rule follows one.
+func (s *Scaler) DemandSize() autoscaling.DemandSize {
+	for _, r := range s.rules {
+		if r.rule.ScalesFromQueue() && !r.rule.Observes {
+			return s.demand.record
+		}
+	}
+	return autoscaling.DemandSize{}
+}
+
+// RestoreDemandSize continues from the DemandSize of another Scaler, which may be nil. Call it before the first Step.
+func (s *Scaler) RestoreDemandSize(now autoscaling.Time, d *autoscaling.DemandSize) {
+	if d != nil {
+		s.demand.restore(now, *d)
+	}
+}
+
+// GrowthDidNotHelp returns the message of that condition, or "".
+func (s *Scaler) GrowthDidNotHelp() note.Note {
+	d := s.DemandSize()
+	return WhyGrowthDidNotHelp(&d)
+}
+
+// WhyGrowthDidNotHelp returns the message of that condition for a demand size, which may be nil, or "".
+func WhyGrowthDidNotHelp(d *autoscaling.DemandSize) note.Note {
+	if !d.DidNotHelp() {
+		return ""
+	}
+	return note.GrowthDidNotHelp(d.Serving, d.GrownTo, roundedRate(d.Rate*d.Serving), roundedRate(d.GrownCompleted))
+}
+
+// stepDemand decides the demand size, and passes it to the rules.
+func (s *Scaler) stepDemand() {
+	d := &s.demand
+	d.step(s.now, &s.fleet)
+	size := d.size(s.now)
+	isStopped := s.fleet.Desired == 0 || s.fleet.Asleep
+	for _, r := range s.rules {
+		r.queue = queueView{}
+		if size == 0 || isStopped || !r.rule.ScalesFromQueue() {
+			continue
+		}
+		r.queue = queueView{size: size, capacity: r.withSpare(size), stoodFor: d.stoodFor}
+		if d.stoodWithin(r.rule.TargetTracking.Period, s.now) && !d.record.DidNotHelp() {
+			r.queue.busy = d.busy()
+		}
+		if !d.record.IsYoung(s.now) { // or a burst would be kept for long enough to rent hosts
+			r.kept.add(s.now, r.withSpare(min(keptDemand*size, d.ceiling(s.now))))
+		}
+	}
+}
+
+// queuedLoad returns the load of a saturated metric, as far as the queue tells it better than the rule's own estimate:
+// while it asks for more, and while a group that is large enough works off the backlog. Otherwise it returns 0.
+func (r *ruleState) queuedLoad(estimate float64) float64 {
+	q := &r.queue
+	asksForMore := q.size*r.settings().Target > estimate
+	isDraining := q.busy <= r.seen.Serving
+	if !asksForMore && !isDraining {
+		return 0
+	}
+	return r.seen.Value * min(q.busy, max(demandUtilization*q.size, r.seen.Serving))
+}
+
+// checkSight notes whether the rule's CPU shows the load, after a period throughout which the queue stood.
+func (r *ruleState) checkSight(period time.Duration) {
+	rule := r.rule.TargetTracking
+	switch {
+	case r.queue.size == 0:
+		r.missesLoad = false
+	case r.queue.stoodFor >= period:
+		r.missesLoad = rule.Metric.Name == autoscaling.MetricCPU && r.seen.Value < unseenShare*rule.Target
+	}
+}
+
+// requestTarget returns a target for requests_per_target that would see the load which the rule misses, or 0.
+func (s *Scaler) requestTarget(r *ruleState) float64 {
+	if !r.missesLoad || s.demand.isSlower || s.demand.record.DidNotHelp() {
+		return 0
+	}
+	return roundedRate(demandUtilization * s.demand.rate)
+}
+
+// describe says how the demand size came about.
+func (d *demand) describe(now autoscaling.Time) note.Note {
+	r := &d.record
+	capacity := wholeCapacity(d.size(now))
+	isAsGranted := r.IsOnTrial && capacity == wholeCapacity(r.Size)
+	isBounded := r.Size*r.Rate*demandUtilization < 0.99*r.Arrivals
+	arrivals := roundedRate(r.Arrivals)
+	completed := roundedRate(r.Rate * r.Serving)
+	switch {
+	case r.DidNotHelp():
+		return note.DemandWaits(WhyGrowthDidNotHelp(r), capacity, r.Time.Add(futileFor))
+	case isAsGranted && isBounded:
+		return note.DemandBounded(arrivals, r.Serving, completed, capacity)
+	case isAsGranted && r.Serving == 1:
+		return note.DemandMeasuredOnOne(arrivals, completed, capacity)
+	case isAsGranted:
+		return note.DemandMeasured(arrivals, r.Serving, completed, capacity)
+	case capacity < wholeCapacity(d.busy()/demandUtilization):
+		return note.DemandKept(capacity, r.Time, r.Time.Add(r.Hold))
+	}
+	return note.DemandFollows(roundedRate(d.recent), roundedRate(d.rate), capacity)
+}
+
+// roundedRate returns a rate with two significant digits, or as a whole number if that has more.
+func roundedRate(v float64) float64 {
+	if v >= 10 || v < 1e-9 {
+		return math.Round(v)
+	}
+	scale := math.Pow(10, 1-math.Floor(math.Log10(v)))
+	return math.Round(v*scale) / scale
+}
