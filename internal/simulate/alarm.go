@@ -36,7 +36,7 @@ func newAlarm(w *Workload, c Candidate, task *autoscaling.AlarmTask) *alarm {
 }
 
 // evaluate takes the sample of a step. A gap in the trace is a failed measurement, unless the samples are pushed.
-func (a *alarm) evaluate(load float64, serving int32) {
+func (a *alarm) evaluate(load, serving float64) {
 	sample := a.gauge.read(load, serving)
 	a.evaluation = scaling.EvaluateAlarm(a.task, a.points.add(sample))
 	if a.evaluation.State == autoscaling.AlarmOK {

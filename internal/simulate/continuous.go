@@ -40,14 +40,14 @@ func newContinuous(w *Workload, rules []*autoscaling.Rule) *continuous {
 }
 
 // measure gives each metric the sample of a step.
-func (c *continuous) measure(load float64, serving int32) {
+func (c *continuous) measure(load, serving float64) {
 	for n := range c.sensors {
 		s := &c.sensors[n]
 		s.newest = s.gauge.read(load, serving)
 		s.steps++
 		if !math.IsNaN(s.newest) {
-			s.total += float64(s.newest * float64(serving))
-			s.serving += float64(serving)
+			s.total += float64(s.newest * serving)
+			s.serving += serving
 			s.samples++
 		}
 	}

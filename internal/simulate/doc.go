@@ -1,7 +1,9 @@
 // Package simulate replays a trace of load against the rules, alarms and schedules of one group. The decisions are those
 // of package scaling, which the leader calls too. Instances and metrics are a model: load is spread evenly, what exceeds
 // the serving instances is lost, and every launch succeeds after the same time. With QueueOptions, single requests
-// wait for workers too, and the metrics show the load that has arrived by chance.
+// wait for workers too, and the metrics show the load that has arrived by chance. If they pass through balancers, which
+// decide with package overload, the rules also get a sample of the queue every 2 s. The group can grow at each sample,
+// and launches can end.
 //
 // Time passes in steps. Step k begins at the time of the first row plus k steps, and has this order:
 //

@@ -15,16 +15,16 @@ type gauge struct {
 }
 
 // read returns the metric's value, or NaN if it has none.
-func (g gauge) read(load float64, serving int32) float64 {
+func (g gauge) read(load, serving float64) float64 {
 	switch {
 	case g.total:
 		return g.full * load
 	case serving == 0:
 		return math.NaN()
-	case g.saturates && load >= float64(serving):
+	case g.saturates && load >= serving:
 		return g.full
 	}
-	return g.full * load / float64(serving)
+	return g.full * load / serving
 }
 
 // gaugeOfMetric returns the gauge of a metric about which no rule says more. Simulated instances have an allotment of CPU.

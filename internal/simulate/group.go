@@ -13,9 +13,10 @@ import (
 // group is the policy of a candidate. It admits changes of desired as package control does, without records.
 type group struct {
 	spec       autoscaling.GroupSpec // schedules change its bounds
-	launchTime time.Duration
-	continuous *continuous // nil without continuous rules
-	queue      *queue      // nil without a service time
+	workload   *Workload
+	continuous *continuous    // nil without continuous rules
+	queue      *queue         // nil without a service time, or with balancers
+	balanced   *balancedQueue // nil without balancers
 	alarms     []*alarm
 	tasks      []*task
 
@@ -23,9 +24,13 @@ type group struct {
 }
 
 func newGroup(w *Workload, c Candidate) *group {
-	g := &group{spec: c.Group, launchTime: w.options.LaunchTime, continuous: newContinuous(w, c.Rules)}
+	g := &group{spec: c.Group, workload: w, continuous: newContinuous(w, c.Rules)}
 	g.hasActiveRule = slices.ContainsFunc(c.Rules, (*autoscaling.Rule).IsActive)
-	if w.options.Queue.ServiceTime > 0 {
+	switch o := w.options.Queue; {
+	case o.ServiceTime == 0:
+	case o.Balanced:
+		g.balanced = newBalancedQueue(w, c)
+	default:
 		g.queue = newQueue(w, c)
 	}
 	for _, a := range c.Alarms {
@@ -43,14 +48,18 @@ func newGroup(w *Workload, c Candidate) *group {
 
 // Decide has the order of the package's documentation.
 func (g *group) Decide(k int, load float64, f *Fleet) {
+	serving := float64(f.Serving)
 	if g.queue != nil {
 		load = g.queue.serve(k, load, int(f.Serving))
 	}
+	if g.balanced != nil {
+		load, serving = g.serveRequests(k, load, f)
+	}
 	for _, a := range g.alarms {
-		a.evaluate(load, f.Serving)
+		a.evaluate(load, serving)
 	}
 	if g.continuous != nil {
-		g.continuous.measure(load, f.Serving)
+		g.continuous.measure(load, serving)
 	}
 	if len(g.tasks) > 0 && !g.suspends(autoscaling.ProcessScheduled) {
 		g.runTasks(f)
@@ -69,12 +78,11 @@ func (g *group) Decide(k int, load float64, f *Fleet) {
 // held stands for every reason of a hold or an objection. A run shows no reasons.
 var held = note.Text("held")
 
-// followRules lets the continuous rules set desired.
-func (g *group) followRules(f *Fleet) {
-	c := g.continuous
+func (g *group) fleetForRules(f *Fleet) scaling.Fleet {
 	in := scaling.Fleet{
 		Desired: f.Desired, Min: g.spec.Min, Max: g.spec.Max, Launching: f.Pending() > 0,
-		LaunchTime: g.launchTime, HasAllotment: true, HasTasks: len(g.alarms) > 0 || slices.ContainsFunc(g.tasks, (*task).hasRuns),
+		LaunchTime: g.workload.options.LaunchTime, HasAllotment: true,
+		HasTasks: len(g.alarms) > 0 || slices.ContainsFunc(g.tasks, (*task).hasRuns),
 	}
 	if g.alarmsObject(f, true) {
 		in.Objection = held
@@ -82,10 +90,21 @@ func (g *group) followRules(f *Fleet) {
 	if g.coolsDownForAll(f) {
 		in.Hold = held
 	}
+	return in
+}
+
+// followRules lets the continuous rules set desired.
+func (g *group) followRules(f *Fleet) {
+	c := g.continuous
+	in := g.fleetForRules(f)
 	g.resize(f, c.scaler.Step(f.Now, in, g.observe), 0, nil)
 	if g.queue != nil {
 		_, belief := c.scaler.Belief()
 		g.queue.hasWitness = belief.Episode.HasWitness
+	}
+	if g.balanced != nil {
+		_, belief := c.scaler.Belief()
+		g.balanced.hasWitness = belief.Episode.HasWitness
 	}
 	if c.raises {
 		in.Desired = f.Desired
@@ -95,7 +114,11 @@ func (g *group) followRules(f *Fleet) {
 
 func (g *group) observe(rule *autoscaling.Rule) scaling.Observation {
 	o := g.continuous.observe(rule)
-	if rule.Latency() != nil {
+	switch {
+	case rule.Latency() == nil:
+	case g.balanced != nil:
+		o.Responses = g.balanced.score.takeResponses()
+	default:
 		o.Responses, g.queue.responses = g.queue.responses, scaling.Responses{}
 	}
 	return o

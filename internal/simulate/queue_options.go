@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -13,6 +14,9 @@ const (
 	maxRequests = 2e9
 )
 
+// leastClientTimeout is the default, unless the latency that is asked for is above half of it.
+const leastClientTimeout = 10 * time.Second
+
 // QueueOptions describe the program of an instance. Without a ServiceTime the model has no queue.
 type QueueOptions struct {
 	ServiceTime time.Duration // the mean time for which a request needs a worker
@@ -21,13 +25,27 @@ type QueueOptions struct {
 	Latency    time.Duration
 	Percentile float64
 	Slowdown   Slowdown
+	// Balanced sends requests through three built-in balancers. Otherwise they go to the instances in turn, and wait
+	// there: that model is several times faster, for the hundreds of runs of bench/quality, and has no demand size.
+	Balanced bool
+	// ClientTimeout is how long a client of the balancers waits for its response. 0 is the default.
+	ClientTimeout time.Duration
+}
+
+func (o *QueueOptions) clientTimeout(objective time.Duration) time.Duration {
+	return cmp.Or(o.ClientTimeout, max(leastClientTimeout, 2*o.Latency, 2*objective))
 }
 
 // Throughput returns the requests per second of an instance at 100 %.
 func (o *QueueOptions) Throughput() float64 { return float64(o.Workers) / o.ServiceTime.Seconds() }
 
 // Slowdown is a time, counted from the start, in which a dependency holds the worker of each request for Delay.
-type Slowdown struct{ From, Until, Delay time.Duration }
+type Slowdown struct {
+	From, Until, Delay time.Duration
+	// Throughput is how many requests a second the dependency answers at most, for all instances together. 0 is any
+	// number. Only a Balanced model has it.
+	Throughput float64
+}
 
 func (s Slowdown) delayAt(seconds float64) float64 {
 	if seconds < s.From.Seconds() || seconds >= s.Until.Seconds() {
@@ -35,6 +53,8 @@ func (s Slowdown) delayAt(seconds float64) float64 {
 	}
 	return s.Delay.Seconds()
 }
+
+func (s Slowdown) lastsAt(t time.Duration) bool { return t >= s.From && t < s.Until }
 
 func (c Candidate) latencyRules() []*autoscaling.Rule {
 	isOther := func(r *autoscaling.Rule) bool { return r.Disabled || r.Latency() == nil }
@@ -70,6 +90,8 @@ func (o *QueueOptions) validate() error {
 		return autoscaling.FieldErrorf("workers", "%d is not between 1 and %d", o.Workers, maxWorkers)
 	case o.Latency <= 0:
 		return autoscaling.FieldErrorf("latency", "is required with --service-time, and above 0, such as 300ms")
+	case o.ClientTimeout < 0:
+		return autoscaling.FieldErrorf("client-timeout", "%s must be above 0", o.ClientTimeout)
 	case !(o.Percentile >= 50 && o.Percentile <= 99):
 		return autoscaling.FieldErrorf("percentile", "%g is not between 50 and 99", o.Percentile)
 	}

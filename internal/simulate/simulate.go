@@ -41,6 +41,8 @@ type Result struct {
 	Hosts            *HostResult // nil without a host group
 	// SlowMinutesPercent is the share of minutes above the latency of QueueOptions; nil without a queue.
 	SlowMinutesPercent *float64
+	// FailedPercent is the share of requests whose clients got no response in time; nil without balancers.
+	FailedPercent *float64
 }
 
 // Series has the values of each step, those of the lead-in included. Step k begins at Start + k × Step.
@@ -80,6 +82,10 @@ func (w *Workload) run(c Candidate) Result {
 	}
 	if g.queue != nil {
 		r.SlowMinutesPercent = new(g.queue.score.percent())
+	}
+	if g.balanced != nil {
+		r.SlowMinutesPercent = new(g.balanced.score.minutes.percent())
+		r.FailedPercent = new(g.balanced.score.failedPercent())
 	}
 	r.Name = c.Name
 	if n := c.sweptRule(); n >= 0 {

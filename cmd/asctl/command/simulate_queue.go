@@ -13,15 +13,22 @@ func (s *simulation) addQueueFlags(c *call) {
 	f.Var((*daysFlag)(&o.ServiceTime), "service-time", "model a queue: mean time of a request at a worker, such as 50ms")
 	f.IntVar(&o.Workers, "workers", 1, "requests that an instance works on at once")
 	f.Var((*daysFlag)(&o.Latency), "latency", "count the minutes in which requests take longer, such as 300ms")
+	f.Var((*daysFlag)(&o.ClientTimeout), "client-timeout",
+		"time after which a client gives up; adds the column FAILED (default 10s, or twice --latency if that is more)")
 	f.Float64Var(&o.Percentile, "percentile", autoscaling.DefaultPercentile, "percentile that must meet --latency")
 }
 
 // checkQueueFlags takes the load as requests per second, unless a flag scales it.
 func (s *simulation) checkQueueFlags(c *call) (setsCapacity bool, err error) {
 	given, o := c.command.Flags().Changed, &s.model.Queue
-	if o.ServiceTime == 0 && slices.ContainsFunc([]string{"service-time", "workers", "latency", "percentile"}, given) {
+	flags := []string{"service-time", "workers", "latency", "percentile", "client-timeout"}
+	if o.ServiceTime == 0 && slices.ContainsFunc(flags, given) {
 		return false, errors.New("the model with a queue needs a --service-time above 0, such as 50ms")
 	}
+	if given("client-timeout") && o.ClientTimeout == 0 {
+		return false, errors.New("--client-timeout must be above 0")
+	}
+	o.Balanced = o.ServiceTime > 0
 	if setsCapacity = o.ServiceTime > 0 && !given("peak") && !given("capacity"); setsCapacity {
 		s.model.Capacity = o.Throughput()
 	}
@@ -35,6 +42,18 @@ func withQueueColumn(rows [][]string, results []simulate.Result) [][]string {
 	rows[0] = append(rows[0], "SLOW-MINUTES")
 	for n, r := range results {
 		rows[n+1] = append(rows[n+1], percentText(*r.SlowMinutesPercent))
+	}
+	return rows
+}
+
+// withFailedColumn leaves the table as it is without --client-timeout, since programs may read it.
+func (s *simulation) withFailedColumn(rows [][]string, results []simulate.Result) [][]string {
+	if s.model.Queue.ClientTimeout == 0 {
+		return rows
+	}
+	rows[0] = append(rows[0], "FAILED")
+	for n, r := range results {
+		rows[n+1] = append(rows[n+1], percentText(*r.FailedPercent))
 	}
 	return rows
 }

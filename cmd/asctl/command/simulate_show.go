@@ -30,7 +30,7 @@ func (s *simulation) show(c *call, load recordedLoad, results []simulate.Result)
 	c.Note("%s", strings.Join(s.describe(load), "\n"))
 	style := c.Style()
 	style.Width = 0 // a number that is cut is wrong
-	if err := output.WriteTable(c.Out, resultRows(results), style); err != nil || !showsPlots(c) {
+	if err := output.WriteTable(c.Out, s.resultRows(results), style); err != nil || !showsPlots(c) {
 		return err
 	}
 	for _, r := range results {
@@ -52,7 +52,7 @@ func (s *simulation) writeReport(c *call, load recordedLoad, results []simulate.
 		return nil
 	}
 	var content bytes.Buffer
-	r := report.Report{Notes: s.describe(load), Table: resultRows(results), Results: results, Skip: s.model.Skip}
+	r := report.Report{Notes: s.describe(load), Table: s.resultRows(results), Results: results, Skip: s.model.Skip}
 	if err := r.Write(&content, s.out); err != nil {
 		return app.FileError(s.out, err)
 	}
@@ -100,7 +100,7 @@ func (s *simulation) describe(load recordedLoad) []string {
 	return []string{rows + ".", model}
 }
 
-func resultRows(results []simulate.Result) [][]string {
+func (s *simulation) resultRows(results []simulate.Result) [][]string {
 	setting := func(value *float64) string {
 		if value == nil {
 			return ""
@@ -115,7 +115,7 @@ func resultRows(results []simulate.Result) [][]string {
 			strconv.Itoa(r.Launches), strconv.Itoa(int(r.MaxSize)), setting(r.Target), setting(r.Headroom),
 		})
 	}
-	return withHostColumns(withQueueColumn(rows, results), results)
+	return withHostColumns(s.withFailedColumn(withQueueColumn(rows, results), results), results)
 }
 
 // resultDocument returns the results with all their digits.
@@ -135,6 +135,7 @@ func resultDocument(results []simulate.Result) (*structpb.Struct, error) {
 		}
 		if r.SlowMinutesPercent != nil {
 			fields["slowMinutesPercent"] = *r.SlowMinutesPercent
+			fields["failedPercent"] = *r.FailedPercent
 		}
 		if h := r.Hosts; h != nil {
 			fields["hosts"] = map[string]any{
