@@ -138,6 +138,7 @@ func (s *shares) pool(i *autoscaling.Instance, b *autoscaling.BalancerAttachment
 		Drain: b.State == autoscaling.AttachmentDraining, Unhealthy: isUnhealthy(own, i), Cohort: s.cohort,
 		Group: string(s.group), GroupPort: cmp.Or(s.g.SpecPort(i, ref), b.Port),
 		CheckPath: ref.HealthPath, CheckHost: ref.CheckHost(), SlowStart: ref.SlowStart,
+		Concurrency: ref.Concurrency, QueueTimeout: ref.QueueTimeout,
 	})
 	if ref.SlowStart > 0 && i.State == autoscaling.InService {
 		sh.Targets[len(sh.Targets)-1].ServingSince = i.StateTime.Std().UnixNano()

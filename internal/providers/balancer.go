@@ -3,6 +3,8 @@ package providers
 import (
 	"context"
 	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 // Target is one member of a balancer's pool.
@@ -27,6 +29,9 @@ type Target struct {
 	// The built-in balancer raises the target's share for SlowStart from ServingSince, in Unix nanoseconds; 0: not yet.
 	SlowStart    time.Duration `json:",omitempty"`
 	ServingSince int64         `json:",omitempty"`
+	// Concurrency and QueueTimeout are the group's settings for the queue of the built-in balancer.
+	Concurrency  autoscaling.Concurrency `json:",omitempty"`
+	QueueTimeout time.Duration           `json:",omitempty"`
 }
 
 // TargetSet is the whole membership of a pool. Index is the index of the applied state that the set was read from. A

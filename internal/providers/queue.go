@@ -25,6 +25,13 @@ type Queue struct {
 	// Hidden is the number of requests that a target has at a time while clients give up and nothing is queued: they
 	// wait inside the instances, where no wait test sees them. It is 0 otherwise.
 	Hidden int32
-	// Parallel estimates how many requests a target worked on at a time before that. 0: not known.
+	// Parallel estimates how many of this process's requests that target works on at a time. 0: Hidden is 0.
 	Parallel int32
+}
+
+// BusyReporter is implemented by balancers that limit the requests of a target.
+type BusyReporter interface {
+	// IsBusy reports whether a node has the instance at its concurrency limit, and gets good responses from it. A check
+	// that times out has then waited behind requests.
+	IsBusy(pool, instance string) bool
 }

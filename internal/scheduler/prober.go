@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -156,8 +157,13 @@ func (p *prober) check(ctx context.Context, w *probed) {
 	if ctx.Err() != nil {
 		return
 	}
+	isExcused := errors.Is(err, probe.ErrTimeout) && p.isBusy(w)
 	p.mu.Lock()
 	w.running = false
+	if isExcused {
+		p.mu.Unlock()
+		return
+	}
 	redirected := errors.Is(err, probe.ErrRedirected)
 	if err == nil || redirected {
 		w.passes, w.failures = w.passes+1, 0
@@ -180,4 +186,13 @@ func (p *prober) check(ctx context.Context, w *probed) {
 		return
 	}
 	p.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordProbe(tx, r) }})
+}
+
+// isBusy reports whether the instance serves all that a balancer gives it, so that a probe waits behind requests.
+func (p *prober) isBusy(w *probed) bool {
+	i := p.t.State.View().Instance(w.group, w.id)
+	return i != nil && slices.ContainsFunc(i.Balancers, func(b autoscaling.BalancerAttachment) bool {
+		reporter, ok := p.t.Balancers[b.Provider].(providers.BusyReporter)
+		return ok && reporter.IsBusy(b.Pool, string(i.ID))
+	})
 }

@@ -53,6 +53,20 @@ func Check(ctx context.Context, address string, r Request, timeout time.Duration
 // Responds returns nil if the HTTP server at address reacts to a request in any way, even
 // by closing the connection. The request is OPTIONS *, which concerns no resource.
 func Responds(ctx context.Context, address string, timeout time.Duration) error {
+	return reacts(ctx, address, timeout, func(conn *net.TCPConn) {
+		fmt.Fprintf(conn, "OPTIONS * HTTP/1.1\r\nHost: %s\r\nUser-Agent: %s\r\nConnection: close\r\n\r\n", address, userAgent)
+	})
+}
+
+// Closes returns nil once the server at address reacts to a connection without data whose sending side is closed.
+func Closes(ctx context.Context, address string, timeout time.Duration) error {
+	return reacts(ctx, address, timeout, func(conn *net.TCPConn) {
+		_ = conn.CloseWrite() // the read reports a broken connection
+	})
+}
+
+// reacts connects, calls send, and returns nil when the server writes, closes or resets.
+func reacts(ctx context.Context, address string, timeout time.Duration, send func(*net.TCPConn)) error {
 	return within(ctx, address, timeout, func(ctx context.Context) error {
 		var dialer net.Dialer
 		conn, err := dialer.DialContext(ctx, "tcp", address)
@@ -62,7 +76,7 @@ func Responds(ctx context.Context, address string, timeout time.Duration) error 
 		defer conn.Close()
 		stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })
 		defer stop()
-		fmt.Fprintf(conn, "OPTIONS * HTTP/1.1\r\nHost: %s\r\nUser-Agent: %s\r\nConnection: close\r\n\r\n", address, userAgent)
+		send(conn.(*net.TCPConn))
 		if _, err := conn.Read(make([]byte, maxBodyBytes)); errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		}
@@ -70,10 +84,13 @@ func Responds(ctx context.Context, address string, timeout time.Duration) error 
 	})
 }
 
+// ErrTimeout is in the error of a check that took longer than its timeout.
+var ErrTimeout = errors.New("no answer")
+
 const userAgent = "as-health-check"
 
 func within(ctx context.Context, address string, timeout time.Duration, check func(context.Context) error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %s", timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("%w within %s", ErrTimeout, timeout))
 	defer cancel()
 	err := check(ctx)
 	if err != nil && !errors.Is(err, ErrRedirected) && ctx.Err() != nil {

@@ -55,6 +55,9 @@ func (p *pool) admit(host string, cost int64, fields int) (claim, error) {
 
 // takeTurn is route.acquire, but waits in the queue only if the budget allows it.
 func (v *visit) takeTurn(ctx context.Context, tried []*target) (*target, error) {
+	if v.route.usesClients.Load() {
+		return v.waitWithClient(ctx, tried)
+	}
 	if v.route.queue == nil {
 		return v.route.acquire(ctx, tried)
 	}

@@ -3,6 +3,7 @@ package builtin
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 
@@ -30,6 +31,7 @@ var (
 	_ providers.Balancer       = (*Balancer)(nil)
 	_ providers.StatusWatcher  = (*Balancer)(nil)
 	_ providers.DemandReporter = (*Balancer)(nil)
+	_ providers.BusyReporter   = (*Balancer)(nil)
 )
 
 // NewBalancer returns the balancer of these pools. The checker has the same pools and runs while this node leads.
@@ -38,7 +40,17 @@ func NewBalancer(pools map[string]PoolConfig, reports providers.ReportSource, ch
 	for name := range pools {
 		b.sets[name] = &poolSet{}
 	}
+	if checker != nil {
+		checker.isBusy = func(pool string, key targetKey) bool { return b.IsBusy(pool, key.instance) }
+	}
 	return b
+}
+
+// IsBusy implements providers.BusyReporter.
+func (b *Balancer) IsBusy(pool, instance string) bool {
+	return slices.ContainsFunc(b.reports.Reports(pool), func(r providers.NodeReport) bool {
+		return r.Reachable && slices.Contains(r.Busy, instance)
+	})
 }
 
 func (b *Balancer) find(pool string) (*poolSet, error) {
@@ -167,6 +179,11 @@ func (b *Balancer) Traffic(_ context.Context, pool string) ([]providers.Traffic,
 		for _, open := range r.Open {
 			t.Open += int64(open)
 		}
+		var queued float64
+		for _, q := range r.Queues {
+			queued += q.Queued
+		}
+		t.Open += int64(math.Round(queued))
 		all = append(all, t)
 	}
 	return all, nil

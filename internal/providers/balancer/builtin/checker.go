@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/heap"
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -20,6 +21,8 @@ type Checker struct {
 	pools  map[string]PoolConfig
 	probe  func(ctx context.Context, check HealthCheck, hostPort string) error
 	routed map[string]*pool // the pools whose routing follows the results; nil on the leader
+	// isBusy reports whether a target serves at its concurrency limit, so that a check waits behind requests.
+	isBusy func(pool string, key targetKey) bool
 	bell   bell
 	wake   chan struct{} // signals that a check is due earlier than Run expects
 
@@ -49,13 +52,17 @@ func NewChecker(pools map[string]PoolConfig) (*Checker, error) {
 	return newChecker(pools), nil
 }
 
+func (h HealthCheck) request() probe.Request {
+	return probe.Request{Path: h.HTTP, Host: h.Host, DirectHost: h.Host, Scheme: h.scheme}
+}
+
 func newChecker(pools map[string]PoolConfig) *Checker {
 	c := &Checker{
 		pools: pools,
 		probe: func(ctx context.Context, check HealthCheck, hostPort string) error {
-			request := probe.Request{Path: check.HTTP, Host: check.Host, DirectHost: check.Host, Scheme: check.scheme}
-			return probe.Check(ctx, hostPort, request, check.Timeout)
+			return probe.Check(ctx, hostPort, check.request(), check.Timeout)
 		},
+		isBusy:  func(string, targetKey) bool { return false },
 		wake:    make(chan struct{}, 1),
 		targets: make(map[string]map[targetKey]*checked, len(pools)),
 	}
@@ -153,8 +160,14 @@ func (c *Checker) check(ctx context.Context, k *checked) {
 	c.mu.Unlock()
 	begin := time.Now()
 	err := c.probe(ctx, config, k.key.hostPort())
-	if p := c.routed[k.pool]; p != nil && err == nil {
-		err = p.checkSilent(ctx, k.key, config)
+	if p := c.routed[k.pool]; p != nil {
+		p.testAfterCheck(ctx, k.key, config, time.Since(begin), err)
+		if err == nil {
+			err = p.checkSilent(ctx, k.key, config)
+		}
+	}
+	if errors.Is(err, probe.ErrTimeout) && c.isBusy(k.pool, k.key) {
+		err = nil
 	}
 	if ctx.Err() != nil {
 		return // the check was cancelled

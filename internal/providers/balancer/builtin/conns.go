@@ -31,6 +31,7 @@ type targetConn struct {
 	budget    int64 // bytes that may still be read
 	idleSince time.Time
 	abandoned atomic.Bool // the client has closed its side, or broken off its request
+	untold    atomic.Bool // of that, because requests queue: see exchange.orphan
 }
 
 func newTargetConn(tcp *net.TCPConn) *targetConn {

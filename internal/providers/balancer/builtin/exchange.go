@@ -21,6 +21,7 @@ type exchange struct {
 
 	// The current attempt. Each field is nil until the attempt has come that far.
 	target  *target // counts the request as open
+	place   place
 	conn    *targetConn
 	upload  *upload
 	attempt *attempt
@@ -46,12 +47,16 @@ func (x *exchange) send() (*http.Response, error) {
 		if errors.Is(err, errNoTarget) {
 			break
 		} else if err != nil {
+			if x.clientLeft() {
+				x.noteLostClient()
+			}
 			return nil, err
 		}
 		if last != nil {
 			x.pool.metrics.retries.Inc()
 		}
 		x.target, tried = t, append(tried, t)
+		x.place.target = t
 		begin, cohort := time.Now(), t.cohort.Load()
 		if x.stay = (stay{board: t.board.Load(), begin: begin}); x.stay.board != nil {
 			x.stay.number, x.stay.alone = t.seat.enter(begin)
@@ -69,13 +74,18 @@ func (x *exchange) send() (*http.Response, error) {
 		x.attempt = x.startAttempt(cohort, begin)
 		response, err := x.readHead()
 		x.attempt.head(response, err)
+		if x.clientLeft() {
+			x.noteLostClient()
+		}
 		if err == nil {
 			t.worked()
+			x.vacate(x.statusOfWork(response))
 			x.scoreHead(response)
 			return response, nil
 		}
 		last = fmt.Errorf("%w: %w", errBrokenOff, err)
 		if x.clientLeft() {
+			x.orphan()
 			return nil, last // the target is not at fault
 		}
 		t.failed(time.Now())
@@ -126,7 +136,9 @@ func (x *exchange) sendHead(reuse bool, chance secondChance) error {
 	if err := writeHead(x.conn.out, x.request, x.target.hostPort, x.pool.trusted); err != nil {
 		return err
 	}
-	x.target.asked(time.Now())
+	now := time.Now()
+	x.target.asked(now)
+	x.place.ticket = x.target.gate.send(now)
 	if x.request.ContentLength != 0 {
 		_ = x.client.EnableFullDuplex() // the server supports it
 		x.upload = newUpload(x.request, x.client, x.conn)
@@ -136,11 +148,17 @@ func (x *exchange) sendHead(reuse bool, chance secondChance) error {
 }
 
 // watchClient passes the end of the client's data on to the target. A client that has left cannot be told from one that
-// has only closed its sending side, so the target decides, as it would without a balancer.
+// has only closed its sending side, so the target decides, as it would without a balancer. While requests queue, the
+// target is not told: see orphan.
 func (x *exchange) watchClient() {
 	conn, upload := x.conn, x.upload
+	queue := &x.visit.route.clients
 	x.unwatch = context.AfterFunc(x.request.Context(), func() {
+		conn.untold.Store(queue.length.Load() > 0)
 		conn.abandon()
+		if conn.untold.Load() {
+			return
+		}
 		if upload != nil {
 			<-upload.done // the server may have the body, although the client has closed its side
 		}
@@ -149,6 +167,9 @@ func (x *exchange) watchClient() {
 }
 
 func (x *exchange) clientLeft() bool {
+	if !x.visit.leftAt.IsZero() {
+		return true
+	}
 	return x.request.Context().Err() != nil || x.conn != nil && x.conn.abandoned.Load()
 }
 
@@ -171,7 +192,9 @@ func (x *exchange) release(reusable bool) {
 		}
 	}
 	if x.target != nil {
-		x.visit.release(x.target)
+		x.vacate(0)
+		x.visit.countOpen(-1)
+		x.pool.finish(x.target)
 	}
 	x.target, x.conn, x.unwatch, x.attempt = nil, nil, nil, nil
 }
@@ -193,6 +216,9 @@ func (x *exchange) measure() {
 	}
 	x.measured = true
 	latency := time.Since(x.begin) - x.visit.heldFor // a wake does not show that the targets are slow
+	if !x.visit.leftAt.IsZero() {
+		latency -= max(time.Since(x.visit.leftAt)-lingerTimeout, 0) // a beacon waits on without its client
+	}
 	x.visit.countLatency(latency)
 	x.pool.metrics.duration.Observe(latency.Seconds())
 }

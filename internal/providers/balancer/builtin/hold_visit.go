@@ -26,6 +26,12 @@ type visit struct {
 	client   net.Conn
 	deadline time.Time     // of holding; zero: it has not been held
 	heldFor  time.Duration // so far
+
+	// For the clientQueue.
+	arrived   time.Time
+	queuedFor time.Duration   // so far
+	leftAt    time.Time       // when its client left the queue; zero: it did not
+	aborted   <-chan struct{} // closed when the node waits for no request any more
 }
 
 // arrive counts a visit until its end. Host and path are empty in mode tcp.
@@ -40,6 +46,7 @@ func (v *visit) enter(r *route) {
 		return
 	}
 	policy := r.policy.Load()
+	r.counts.arrivals.Add(1)
 	v.tallies, v.quiet = *r.tallies.Load(), policy != nil && policy.isQuiet(v.path)
 	for _, c := range v.tallies {
 		c.requests.Add(1)
@@ -97,9 +104,7 @@ func (v *visit) acquire(ctx context.Context, tried []*target) (*target, error) {
 		failedUnheld := len(tried) > 0 && v.deadline.IsZero()
 		switch {
 		case err == nil:
-			for _, c := range v.tallies {
-				c.onTargets.Add(1)
-			}
+			v.countOpen(1)
 			return t, nil
 		case !errors.Is(err, errNoTarget):
 			return nil, err
@@ -115,10 +120,14 @@ func (v *visit) acquire(ctx context.Context, tried []*target) (*target, error) {
 
 // release ends what acquire began.
 func (v *visit) release(t *target) {
-	for _, c := range v.tallies {
-		c.onTargets.Add(-1)
-	}
+	v.countOpen(-1)
 	v.pool.release(t)
+}
+
+func (v *visit) countOpen(n int64) {
+	for _, c := range v.tallies {
+		c.onTargets.Add(n)
+	}
 }
 
 // hold returns nil when the route has an admitted target, holds no more requests or has lost the host. It returns

@@ -62,6 +62,7 @@ func (p *pool) setGroups(groups []Group) {
 	defer p.mu.Unlock()
 	defer p.holder.changed.ring()
 	defer p.wakeQueues()
+	p.collectCounts()
 	p.groups = groups
 	p.assignScores()
 	old := p.table.Load()
@@ -176,12 +177,14 @@ func (p *pool) distribute(table *routeTable) {
 	}
 	targets, weights := map[*route][]*target{}, map[*route][]int32{}
 	seen := make(map[*target]bool, len(p.given))
+	var serving []providers.Target
 	for _, g := range p.given {
 		t := p.targets[keyOf(g)]
 		if g.Drain || seen[t] {
 			continue
 		}
 		seen[t] = true
+		serving = append(serving, g)
 		routes := table.routesOf(g, t, served)
 		if was := t.routes.Load(); was == nil || !slices.Equal(*was, routes) {
 			t.routes.Store(new(routes))
@@ -190,7 +193,10 @@ func (p *pool) distribute(table *routeTable) {
 			targets[r], weights[r] = append(targets[r], t), append(weights[r], g.Weight)
 		}
 	}
+	p.assignConcurrency(table, serving)
+	p.assignPeers(serving)
 	for _, r := range table.all {
+		r.counts.shares = groupShares(targets[r], weights[r])
 		r.live.Store(new(newRotation(targets[r], weights[r])))
 		r.size.Store(int32(len(targets[r])))
 	}

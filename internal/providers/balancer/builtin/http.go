@@ -32,13 +32,14 @@ type httpFront struct {
 	pool     *pool
 	logger   hclog.Logger
 	stopping chan struct{} // closed when clients should go elsewhere
+	aborted  chan struct{} // closed when no request is waited for any more
 	serving  gauge         // requests
 	conns    gauge         // of clients, until they are closed or upgraded
 	streams  atomic.Int64  // requests of HTTP/2
 }
 
 func newHTTPFront(p *pool, logger hclog.Logger) *httpFront {
-	return &httpFront{pool: p, logger: logger, stopping: make(chan struct{})}
+	return &httpFront{pool: p, logger: logger, stopping: make(chan struct{}), aborted: make(chan struct{})}
 }
 
 func debugLog(logger hclog.Logger) *log.Logger {
@@ -74,6 +75,8 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 	x := &exchange{pool: f.pool, request: r, w: w, client: http.NewResponseController(w), stopping: f.stopping, begin: time.Now()}
 	x.visit = f.pool.arrive(r.Host, r.URL.Path, unwatchedClient(r))
 	x.visit.cost = cost
+	x.visit.arrived = x.begin
+	x.visit.aborted = f.aborted
 	defer x.end()
 	defer f.recover(r)
 	if refusal != nil {
@@ -142,7 +145,7 @@ func (f *httpFront) recover(r *http.Request) {
 func (f *httpFront) fail(x *exchange, err error) {
 	status, text, outcome := http.StatusBadGateway, errBrokenOff.Error(), f.pool.metrics.failed
 	switch {
-	case errors.Is(err, errBusy), errors.Is(err, errNoMemory):
+	case errors.Is(err, errBusy), errors.Is(err, errNoMemory), errors.Is(err, errQueueTimeout):
 		status, text, outcome = http.StatusServiceUnavailable, err.Error(), f.pool.metrics.rejected
 		x.visit.countRejected()
 		x.measured = true // quick rejections would make an overloaded pool look fast
@@ -179,6 +182,7 @@ func (f *httpFront) fail(x *exchange, err error) {
 func (f *httpFront) serve(ctx context.Context, listener net.Listener, grace time.Duration) error {
 	base, abort := context.WithCancel(context.WithoutCancel(ctx))
 	defer abort()
+	context.AfterFunc(base, func() { close(f.aborted) })
 	server := &http.Server{
 		Handler:           f,
 		BaseContext:       func(net.Listener) context.Context { return base },

@@ -27,6 +27,8 @@ type pool struct {
 	boards  atomic.Pointer[map[string]*scoreboard] // by group; replaced under mu
 	holder  holder
 
+	background background
+
 	certificates certificates
 	stored       atomic.Pointer[Stored]
 
@@ -46,8 +48,10 @@ type pool struct {
 	targets map[targetKey]*target
 	groups  []Group
 	cohorts map[string]*cohort
-	address string // that the pool listens on; empty: none yet
-	problem string // why the pool does not listen
+	queues  map[string]*providers.Queue // by group
+	limits  bool                        // see Server.SetLimits
+	address string                      // that the pool listens on; empty: none yet
+	problem string                      // why the pool does not listen
 }
 
 func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *pool {
@@ -58,6 +62,8 @@ func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *p
 	p.table.Store(&routeTable{rest: p.rest, all: []*route{p.rest}})
 	p.boards.Store(new(map[string]*scoreboard))
 	p.stored.Store(&Stored{})
+	p.background = make(background, maxUnstarted)
+	p.queues = map[string]*providers.Queue{}
 	p.known = make(chan struct{})
 	p.setKnown = sync.OnceFunc(func() { close(p.known) })
 	return p
@@ -82,15 +88,18 @@ func (p *pool) set(index uint64, targets []providers.Target) (changed bool) {
 }
 
 func (p *pool) replace(given []providers.Target) {
+	p.collectCounts()
 	takes := make(map[*target]bool, len(given))
 	member := make(map[*target]bool, len(given))
 	for _, g := range given {
 		t := p.targets[keyOf(g)]
 		if t == nil {
 			t = newTarget(keyOf(g), p.config.IdleTimeout, p.bell.ring)
+			t.gate.startTest = func() { p.startTest(t) }
 			p.targets[t.key] = t
 		}
 		member[t] = true
+		t.group = g.Group
 		if !g.Drain && !takes[t] {
 			takes[t] = true
 			t.marked.Store(g.Unhealthy)
@@ -112,7 +121,14 @@ func (p *pool) replace(given []providers.Target) {
 	}
 }
 
+// release ends what route.acquire began.
 func (p *pool) release(t *target) {
+	t.gate.places.Add(-1)
+	p.finish(t)
+}
+
+// finish is release for a request that has vacated its place.
+func (p *pool) finish(t *target) {
 	t.end()
 	p.wakeQueuesOf(t)
 }
@@ -120,7 +136,7 @@ func (p *pool) release(t *target) {
 // wakeQueuesOf wakes the queues that may wait for the target. They take turns at being first, so that none starves.
 func (p *pool) wakeQueuesOf(t *target) {
 	routes := t.routes.Load()
-	if p.config.MaxRequestsPerTarget == 0 || routes == nil {
+	if routes == nil {
 		return
 	}
 	var first uint64
@@ -185,6 +201,7 @@ func (p *pool) report() PoolReport {
 	defer p.mu.Unlock()
 	table := p.table.Load()
 	r.Problem, r.Cohorts, r.Demand, r.Groups = p.problem, p.cohortCounts(), p.holder.demand(table), table.traffic()
+	r.Queues, r.Busy = p.reportQueues()
 	for key, t := range p.targets {
 		if open := t.open.Load(); open > 0 {
 			r.Targets = append(r.Targets, TargetReport{Instance: key.instance, Open: open})

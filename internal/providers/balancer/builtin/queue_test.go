@@ -25,9 +25,9 @@ func limitedPool(limit int, targets ...providers.Target) *pool {
 	return p
 }
 
-// overload offers 100 requests a second for a minute to three targets that serve 20 each, one after the other and also
+// offerTooMuch offers 100 requests a second for a minute to three targets that serve 20 each, one after the other and also
 // for clients that have left. A client waits for 5 s. It returns the shares that were served and rejected immediately.
-func overload(t *testing.T, limit int) (served, immediate float64) {
+func offerTooMuch(t *testing.T, limit int) (served, immediate float64) {
 	const requests = 6000
 	var good, quick atomic.Int32
 	bubble.Test(t, func(t *testing.T) {
@@ -68,10 +68,10 @@ func overload(t *testing.T, limit int) (served, immediate float64) {
 }
 
 func TestOverloadedTargetsServeWhatTheyCan(t *testing.T) {
-	if served, _ := overload(t, 0); served > 0.2 {
+	if served, _ := offerTooMuch(t, 0); served > 0.2 {
 		t.Errorf("without a limit %.2f are served: the load is no overload", served)
 	}
-	served, immediate := overload(t, 4)
+	served, immediate := offerTooMuch(t, 4)
 	t.Logf("%.3f served, %.3f rejected immediately", served, immediate)
 	if served < 0.59 || immediate < 0.3 {
 		t.Error("want 0.6 served, and most of the others rejected immediately")

@@ -61,9 +61,12 @@ func gcd(a, b int) int {
 	return a
 }
 
-// pick returns the first target at or after the cursor that has the best rank of those not tried and fewer than limit
-// open requests, and the number of slots before it. Unhealthy targets have a rank too, because this node's view of the
-// targets must not stop all traffic. busy means that there would be a target without the limit; 0 is no limit.
+// noLimits, as the limit of a pick, also ignores the targets' own limits.
+const noLimits = -1
+
+// pick returns the first target at or after the cursor that has the best rank of those not tried and is below its limit,
+// and the number of slots before it. Unhealthy targets have a rank too, because this node's view of the targets must not
+// stop all traffic. busy means that there would be a target without the limits. limit is the pool's; 0: it has none.
 func (r rotation) pick(cursor uint64, tried []*target, limit int) (found *target, passed int, busy bool) {
 	best := rankUnreachable + 1
 	for i := range r {
@@ -75,7 +78,7 @@ func (r rotation) pick(cursor uint64, tried []*target, limit int) (found *target
 		if rank < best {
 			best, found = rank, nil
 		}
-		if rank == best && found == nil && (limit == 0 || int(t.open.Load()) < limit) {
+		if rank == best && found == nil && (limit == noLimits || t.hasPlace(limit)) {
 			if found, passed = t, i; rank == rankHealthy {
 				break
 			}
@@ -86,6 +89,6 @@ func (r rotation) pick(cursor uint64, tried []*target, limit int) (found *target
 
 // from is pick without a limit.
 func (r rotation) from(cursor uint64, tried []*target) *target {
-	t, _, _ := r.pick(cursor, tried, 0)
+	t, _, _ := r.pick(cursor, tried, noLimits)
 	return t
 }

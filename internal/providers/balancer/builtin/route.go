@@ -12,6 +12,10 @@ type route struct {
 	limit int    // of open requests on a target; 0: none
 	queue *queue // nil without a limit
 
+	clients     clientQueue
+	usesClients atomic.Bool // a target has a concurrency, so requests wait in clients and not in queue
+	counts      routeCounts
+
 	live    atomic.Pointer[rotation] // the targets that get new traffic
 	size    atomic.Int32             // their number
 	cursor  atomic.Uint64
@@ -25,6 +29,8 @@ func newRoute(limit int) *route {
 	if limit > 0 {
 		r.queue = &queue{take: r.take}
 	}
+	r.clients.take = r.take
+	r.clients.takeBeyondLimit = r.takeBeyondLimit
 	r.live.Store(&rotation{})
 	r.setGroups(nil)
 	r.tallies.Store(new([]*tally))
@@ -63,7 +69,8 @@ func (r *route) acquire(ctx context.Context, tried []*target) (*target, error) {
 // because a round fails only if its target passes its turn or drains, or another request has begun or ended on it.
 func (r *route) take(tried []*target) (*target, bool) {
 	for {
-		t, passed, busy := r.live.Load().pick(r.cursor.Add(1), tried, r.limit)
+		cursor := r.cursor.Add(1)
+		t, passed, busy := r.live.Load().pick(cursor, tried, r.limit)
 		if t == nil {
 			return nil, busy
 		}
@@ -76,13 +83,29 @@ func (r *route) take(tried []*target) (*target, bool) {
 		if other, busy := r.spareWitness(t, tried); other != nil || busy {
 			return other, busy
 		}
-		if t.begin(r.limit) {
+		t = t.leastLoaded(cursor, tried, r.limit)
+		if t.enter(r.limit) {
 			return t, false
 		}
 	}
 }
 
+// takeBeyondLimit is take as if no target had a limit. The loop ends, because a round fails only if its target drains.
+func (r *route) takeBeyondLimit(tried []*target) *target {
+	for {
+		t := r.live.Load().from(r.cursor.Add(1), tried)
+		if t == nil {
+			return nil
+		}
+		if t.begin(0) {
+			t.gate.places.Add(1)
+			return t
+		}
+	}
+}
+
 func (r *route) wakeQueue() {
+	r.clients.wake()
 	if r.queue != nil {
 		r.queue.wake()
 	}

@@ -104,7 +104,7 @@ func TestAllTargetsAreTriedIfAllFail(t *testing.T) {
 	marked.Unhealthy = true
 	s.SetTargets(web, 1, []providers.Target{a.target(), marked})
 	awaitRank(t, s, a.target(), rankUnhealthy)
-	wantShares(t, s, map[string]int{"a": 3, "b": 3})
+	wantShares(t, s, map[string]int{"a": 1, "b": 1}) // then the status of a counts against it
 }
 
 func TestMarkedTargetKeepsItsCountsAndChecks(t *testing.T) {

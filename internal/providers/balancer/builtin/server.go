@@ -70,6 +70,10 @@ func NewServer(config Config) (*Server, error) {
 	}
 	s.checker = newChecker(pools)
 	s.checker.routed = s.pools
+	s.checker.isBusy = func(pool string, key targetKey) bool {
+		t := s.pools[pool].find(key)
+		return t != nil && t.isBusy(time.Now())
+	}
 	return s, nil
 }
 
@@ -91,6 +95,7 @@ func (s *Server) Run(ctx context.Context) error {
 
 func (s *Server) serve(ctx context.Context, p *pool) {
 	context.AfterFunc(ctx, p.holder.stop)
+	defer p.background.begin(ctx)() // requests need it until the last one has ended
 	if s.config.AwaitTargets {
 		s.awaitTargets(ctx, p)
 	}

@@ -16,6 +16,15 @@ type slowStart struct {
 	credit atomic.Int64 // the sum of the shares of all turns
 }
 
+func (s *slowStart) isUnderWay() bool {
+	window := s.window.Load()
+	if window == 0 {
+		return false
+	}
+	since := s.since.Load()
+	return since == 0 || time.Now().UnixNano()-since < window
+}
+
 // takesTurn is true at least once in fullShare/firstShare calls.
 func (s *slowStart) takesTurn() bool {
 	window, share := s.window.Load(), int64(firstShare)

@@ -52,6 +52,10 @@ type target struct {
 	seat     seat
 	board    atomic.Pointer[scoreboard] // nil: its group has no objective
 	slow     slowStart
+	gate     gate
+	peers    atomic.Pointer[peers] // nil in mode tcp
+	weight   atomic.Int32
+	group    string // guarded by pool.mu
 
 	routes atomic.Pointer[[]*route] // nil: it has never taken traffic
 	turn   atomic.Uint64            // which of them is woken first
@@ -112,6 +116,37 @@ func (t *target) begin(limit int) bool {
 	}
 	return true
 }
+
+// enter is begin for a request that also takes a place in the gate.
+func (t *target) enter(poolLimit int) bool {
+	if !t.gate.enter() {
+		return false
+	}
+	if !t.begin(t.limitOfOpen(poolLimit)) {
+		t.gate.places.Add(-1)
+		return false
+	}
+	return true
+}
+
+// limitOfOpen returns the pool's limit of open requests, or 0 if the target's group has its own concurrency.
+func (t *target) limitOfOpen(poolLimit int) int {
+	if t.gate.setting.Load() != 0 {
+		return 0
+	}
+	return poolLimit
+}
+
+// hasPlace reports whether the target is below its limit.
+func (t *target) hasPlace(poolLimit int) bool {
+	if limit := t.limitOfOpen(poolLimit); limit > 0 {
+		return int(t.open.Load()) < limit
+	}
+	return t.gate.hasPlace()
+}
+
+// isBusy reports whether a check that times out is to pass. A new target has to pass a real one.
+func (t *target) isBusy(now time.Time) bool { return t.admitted.Load() && t.gate.isBusy(now) }
 
 func (t *target) end() {
 	if t.open.Add(-1) == 0 && t.draining.Load() {

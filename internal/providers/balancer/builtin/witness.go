@@ -70,6 +70,11 @@ func (x *exchange) endStay() {
 	}
 }
 
+func (t *target) isWitness() bool {
+	s := t.board.Load()
+	return s != nil && s.Witness == t.key.instance
+}
+
 // spareWitness is take without t, if t is a witness that passes its turn. With nil and false, the request is t's.
 func (r *route) spareWitness(t *target, tried []*target) (other *target, busy bool) {
 	s := t.board.Load()
@@ -87,7 +92,7 @@ func (r *route) spareWitness(t *target, tried []*target) (other *target, busy bo
 		return nil, false
 	}
 	if peer == nil {
-		return nil, true
+		return nil, !r.usesClients.Load() // there the request would wait in vain, and a limit shields the witness
 	}
 	return r.take(without)
 }

@@ -1,0 +1,172 @@
+package builtin
+
+import (
+	"container/list"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling/overload"
+)
+
+var errQueueTimeout = errors.New("the request has waited for the group's queue timeout")
+
+// clientQueue has the requests of a route that wait because all targets are at their concurrency limit. They wait for as
+// long as their clients do, and overload.Order says which goes next.
+type clientQueue struct {
+	take            func(tried []*target) (t *target, busy bool)
+	takeBeyondLimit func(tried []*target) *target
+
+	length  atomic.Int32 // of waiting; read without mu, so that a request that need not wait takes no lock
+	timeout atomic.Int64 // nanoseconds; 0: none
+
+	mu      sync.Mutex
+	waiting list.List // of *queued, oldest first
+	order   overload.Order
+	wanted  int // waiting requests that show demand and have a client
+}
+
+// queued is a request in a clientQueue.
+type queued struct {
+	tried       []*target
+	since       time.Time
+	showsDemand bool  // it waits for any target of a group that is awake
+	isBeacon    bool  // its client has left without waiting, so it is still delivered
+	memory      claim // released by the queue
+	place       *list.Element
+	done        chan struct{} // closed when place is nil and the result is set
+
+	target *target
+	err    error
+}
+
+// enter adds a request. Without memory it takes that of the oldest request, which has to go: with status 503 if clients
+// give up, and otherwise to a target, beyond the limit.
+func (q *clientQueue) enter(r *queued, hasMemory bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	r.place = q.waiting.PushBack(r)
+	q.length.Add(1)
+	if r.showsDemand {
+		q.wanted++
+	}
+	if !hasMemory {
+		oldest := q.waiting.Front().Value.(*queued)
+		r.memory = oldest.memory
+		oldest.memory = claim{}
+		q.evict(oldest)
+	}
+	q.serve()
+}
+
+func (q *clientQueue) evict(r *queued) {
+	if q.order.ClientsGiveUp(time.Now()) {
+		q.remove(r, nil, errNoMemory)
+		return
+	}
+	t := q.takeBeyondLimit(r.tried)
+	if t == nil {
+		q.remove(r, nil, errNoTarget)
+		return
+	}
+	q.remove(r, t, nil)
+}
+
+// leave ends the wait with err, unless it has just ended.
+func (q *clientQueue) leave(r *queued, err error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if r.place != nil {
+		q.remove(r, nil, err)
+	}
+}
+
+// keepAsBeacon lets a request wait on without its client.
+func (q *clientQueue) keepAsBeacon(r *queued) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if r.place != nil && r.showsDemand {
+		q.wanted--
+	}
+	r.isBeacon = true
+}
+
+// clientLeft records that a request has lost its client, after this wait in the queue.
+func (q *clientQueue) clientLeft(wait time.Duration) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.order.Left(time.Now(), wait)
+}
+
+// wake is called when a target may have become available.
+func (q *clientQueue) wake() {
+	if q.length.Load() == 0 {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.serve()
+}
+
+// serve gives targets to requests until all are full. The loop ends, because each round but the last removes a request.
+func (q *clientQueue) serve() {
+	for q.waiting.Len() > 0 && q.serveNext() {
+	}
+}
+
+// serveNext reports whether a request has left the queue. Those that wait for a target that they have not tried are
+// passed over.
+func (q *clientQueue) serveNext() bool {
+	now := time.Now()
+	next := q.waiting.Front()
+	step := (*list.Element).Next
+	if q.order.NewestIsNext(now, now.Sub(next.Value.(*queued).since)) {
+		next = q.waiting.Back()
+		step = (*list.Element).Prev
+	}
+	for ; next != nil; next = step(next) {
+		r := next.Value.(*queued)
+		t, busy := q.take(r.tried)
+		switch {
+		case t != nil:
+			q.order.Served()
+			q.remove(r, t, nil)
+			return true
+		case !busy:
+			q.remove(r, nil, errNoTarget)
+			return true
+		case len(r.tried) == 0:
+			return false
+		}
+	}
+	return false
+}
+
+func (q *clientQueue) remove(r *queued, t *target, err error) {
+	q.waiting.Remove(r.place)
+	q.length.Add(-1)
+	if r.showsDemand && !r.isBeacon {
+		q.wanted--
+	}
+	now := time.Now()
+	q.order.Waited(now, now.Sub(r.since))
+	r.memory.release()
+	r.place = nil
+	r.target = t
+	r.err = err
+	close(r.done)
+}
+
+// state returns the requests that show demand, the wait of the oldest one, and whether clients give up.
+func (q *clientQueue) state(now time.Time) (requests int, oldest time.Duration, givingUp bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for e := q.waiting.Front(); e != nil; e = e.Next() {
+		if r := e.Value.(*queued); r.showsDemand {
+			oldest = now.Sub(r.since)
+			break
+		}
+	}
+	return q.wanted, oldest, q.order.ClientsGiveUp(now)
+}

@@ -1,0 +1,83 @@
+package builtin
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling/overload"
+)
+
+// waitWithClient returns a target that counts the request as open. While all are full, the request waits until its client
+// leaves or the group's queue timeout ends.
+func (v *visit) waitWithClient(ctx context.Context, tried []*target) (*target, error) {
+	q := &v.route.clients
+	showsDemand := len(tried) == 0 && v.heldFor == 0
+	if q.length.Load() == 0 {
+		t, busy := v.route.take(tried)
+		if t != nil {
+			v.route.counts.addWait(showsDemand, 0, false)
+			return t, nil
+		}
+		if !busy {
+			return nil, errNoTarget
+		}
+	}
+	r := &queued{tried: tried, since: time.Now(), showsDemand: showsDemand, done: make(chan struct{})}
+	var hasMemory bool
+	r.memory, hasMemory = v.pool.node.waiting.take(v.route.payer(), v.cost)
+	q.enter(r, hasMemory)
+	v.awaitTurn(ctx, r)
+	wait := time.Since(r.since)
+	v.queuedFor += wait
+	v.route.counts.addWait(showsDemand, wait, r.err != nil && !errors.Is(r.err, errNoTarget))
+	return r.target, r.err
+}
+
+// awaitTurn returns when the request has left the queue.
+func (v *visit) awaitTurn(ctx context.Context, r *queued) {
+	select {
+	case <-r.done:
+		return
+	default:
+	}
+	q := &v.route.clients
+	if timeout := time.Duration(q.timeout.Load()); timeout > 0 {
+		timer := time.AfterFunc(timeout-v.queuedFor, func() { q.leave(r, errQueueTimeout) })
+		defer timer.Stop()
+	}
+	if !v.awaitHangUp(ctx, r) {
+		return
+	}
+	v.leftAt = time.Now()
+	if !v.wasBeacon() {
+		q.leave(r, context.Canceled)
+		return
+	}
+	q.keepAsBeacon(r)
+	select {
+	case <-r.done:
+	case <-v.aborted:
+		q.leave(r, context.Canceled)
+	}
+}
+
+// awaitHangUp reports whether the client has left before the request's turn. Until then the request counts as open.
+func (v *visit) awaitHangUp(ctx context.Context, r *queued) bool {
+	v.countOpen(1)
+	defer v.countOpen(-1)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer watchHangUp(v.client, ModeHTTP, cancel)()
+	select {
+	case <-r.done:
+		return false
+	case <-ctx.Done():
+		return true
+	}
+}
+
+// wasBeacon reports whether the client left the queue without waiting for a response.
+func (v *visit) wasBeacon() bool {
+	return !v.leftAt.IsZero() && v.leftAt.Sub(v.arrived) <= overload.BeaconTime
+}

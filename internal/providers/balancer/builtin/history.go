@@ -1,0 +1,124 @@
+package builtin
+
+import (
+	"math"
+	"net/http"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling/overload"
+)
+
+const (
+	// fullMemory is how long a target counts as full after a request has found it so.
+	fullMemory = 5 * time.Second
+	// A target loses its clients if at least fewestLost have left in lossSpan, and more than it has served.
+	fewestLost = 3
+	lossSpan   = 3 * time.Second
+	// paceSpan is the time over which a target's pace is sampled, and paceDrift how much an old record fades with each.
+	paceSpan  = 2 * time.Second
+	paceDrift = 1.01
+)
+
+// history is what became of this node's last requests to a target. The gate's mutex guards it.
+type history struct {
+	good, bad overload.Recent // responses with a status below 500, and the others
+	lost      overload.Recent // clients that waited for the target and left
+	fullAt    time.Time       // when a request last found the gate full
+	completed int64           // good responses since the last report
+	pace      pace
+}
+
+func (h *history) add(now time.Time, status int, took time.Duration) {
+	switch {
+	case status == 0:
+	case status >= http.StatusInternalServerError:
+		h.bad.Add(now, 1)
+	default:
+		h.good.Add(now, 1)
+		h.completed++
+		h.pace.add(now, took)
+	}
+}
+
+func (h *history) losesClients(now time.Time) bool {
+	lost := h.lost.Sum(now, lossSpan)
+	return lost >= fewestLost && lost > h.good.Sum(now, lossSpan)
+}
+
+// pace estimates how many requests a target works on at a time, by Little's law: its highest rate of responses, times
+// what a response takes when it does not wait.
+type pace struct {
+	since     time.Time // of the current sample
+	responses int
+	took      time.Duration // by all of them
+
+	highestRate float64 // responses a second
+	lowestTime  float64 // seconds
+}
+
+func (p *pace) add(now time.Time, took time.Duration) {
+	span := now.Sub(p.since)
+	if span >= paceSpan {
+		p.endSample(span)
+		p.since = now
+	}
+	p.responses++
+	p.took += took
+}
+
+func (p *pace) endSample(span time.Duration) {
+	if p.responses == 0 {
+		return
+	}
+	mean := p.took.Seconds() / float64(p.responses)
+	if p.lowestTime == 0 {
+		p.lowestTime = mean
+	}
+	p.lowestTime = min(mean, p.lowestTime*paceDrift)
+	p.highestRate = max(float64(p.responses)/span.Seconds(), p.highestRate/paceDrift)
+	p.responses = 0
+	p.took = 0
+}
+
+func (p *pace) parallel() int32 { return int32(math.Ceil(p.highestRate * p.lowestTime)) }
+
+// loseClient records that a client has left while it waited for the target.
+func (g *gate) loseClient() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.history.lost.Add(time.Now(), 1)
+}
+
+// isBusy reports whether the target is at its limit and serves what it gets. A check that times out has then waited
+// behind requests, and says nothing against it.
+func (g *gate) isBusy(now time.Time) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	h := &g.history
+	isAtLimit := g.isFull() || now.Sub(h.fullAt) < fullMemory
+	return isAtLimit && h.good.Sum(now, overload.Memory) > h.bad.Sum(now, overload.Memory)
+}
+
+// hiddenQueue returns the requests that the target has while it loses its clients although its gate lets all in, and the
+// number that it probably works on. Both are 0 otherwise.
+func (g *gate) hiddenQueue(now time.Time) (requests, parallel int32) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	h := &g.history
+	requests = g.places.Load()
+	parallel = h.pace.parallel()
+	// Long polls lose their clients too, but a target that has never responded within a second shows no queue.
+	wasFast := parallel > 0 && h.pace.lowestTime < hangTime.Seconds()
+	if !g.isAuto() || !wasFast || !h.losesClients(now) || requests <= 2*parallel {
+		return 0, 0
+	}
+	return requests, parallel
+}
+
+func (g *gate) takeCompleted() int64 {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	completed := g.history.completed
+	g.history.completed = 0
+	return completed
+}
