@@ -146,8 +146,7 @@ func (p *Provider) outsider(all []files, stat procStat, id identity, address net
 // mayControl returns an error if the process must not become an instance: the host or asserver depends on it, or this
 // node could not end it.
 func (p *Provider) mayControl(stat procStat, id identity) error {
-	line, _ := os.ReadFile("/proc/" + strconv.Itoa(id.PID) + "/cmdline")
-	if id.PID == 1 || id.PID == os.Getppid() || len(line) == 0 || runsAsserver(id.PID) {
+	if id.PID == 1 || id.PID == os.Getppid() || stat.kernel || runsAsserver(id.PID) {
 		return providers.Errorf(providers.Unauthorized, "process %d cannot be an instance: it is part of the host or of asserver", id.PID)
 	}
 	handle, err := p.openProcess(id)

@@ -84,6 +84,9 @@ func TestParseStat(t *testing.T) {
 	if s != want {
 		t.Errorf("parsed %+v, want %+v", s, want)
 	}
+	if s, _ := parseStat(2, []byte("2 (kthreadd) S 0 0 0 0 -1 2129984 0 0 0 0 0 3 0 0 20 0 1 0 5 0 0 0")); !s.kernel {
+		t.Errorf("parsed a thread of the kernel as %+v", s)
+	}
 	for _, bad := range []string{"", "42 (a", "42 (a) R 1 2"} {
 		if _, err := parseStat(42, []byte(bad)); err == nil {
 			t.Errorf("%q was parsed", bad)

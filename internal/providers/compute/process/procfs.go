@@ -20,7 +20,11 @@ type procStat struct {
 	threads int64
 	start   uint64 // clock ticks since boot
 	rss     int64  // pages
+	kernel  bool   // it is a thread of the kernel
 }
+
+// kernelThreadFlag is PF_KTHREAD in the flags of a process.
+const kernelThreadFlag = 0x00200000
 
 // dead reports whether the process has ended, reaped or not. The first thread of a process may end before the others and
 // looks like a zombie; the number of threads tells them apart.
@@ -68,6 +72,7 @@ func parseStat(pid int, line []byte) (procStat, error) {
 		session: int(number(6)),
 		cpu:     uint64(number(14) + number(15) + number(16) + number(17)),
 		threads: number(20),
+		kernel:  number(9)&kernelThreadFlag != 0,
 		start:   uint64(number(22)),
 		rss:     number(24),
 	}, nil
