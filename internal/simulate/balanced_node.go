@@ -114,8 +114,8 @@ func (b *balancer) dropAbandoned() {
 	}
 }
 
-// pick returns the target with the fewest open requests, or nil if all are full. Ties go in turn. It tests the full
-// targets that it would have preferred.
+// pick returns the target with the fewest open requests, or nil if all are full. The next target in turn wins a tie. It
+// tests the full targets that it would have preferred.
 func (b *balancer) pick() (best *target) {
 	n := b.turn
 	for range b.targets {
@@ -124,23 +124,26 @@ func (b *balancer) pick() (best *target) {
 			n = 0
 		}
 		t := b.targets[n]
+		takesOwnTurn := b.sendsToWitness && t.open == 0 && best == nil
 		switch {
-		case b.isWitness(t) && !b.sendsToWitness, b.isWitness(t) && t.open > 0:
-		case best != nil && overload.Load(int32(t.open), 1) >= overload.Load(int32(best.open), 1):
+		case b.isWitness(t) && !takesOwnTurn:
+		case best != nil && t.load() >= best.load():
 		case t.open >= t.limit.Requests:
 			b.beginTest(t)
-		case t.open == 0:
-			b.turn = n
-			return t
 		default:
+			if best == nil {
+				b.turn = n
+			}
 			best = t
+			if t.open == 0 {
+				return best
+			}
 		}
-	}
-	if best != nil {
-		b.turn = best.instance.index
 	}
 	return best
 }
+
+func (t *target) load() float64 { return overload.Load(int32(t.open), 1) }
 
 // isWitness reports whether the target gets one request at a time, from one balancer.
 func (b *balancer) isWitness(t *target) bool {
