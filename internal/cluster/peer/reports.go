@@ -33,7 +33,14 @@ func sameReport(a, b Report) bool {
 		a.Unanswered == b.Unanswered &&
 		a.Rejected == b.Rejected && maps.Equal(a.Open, b.Open) && slices.Equal(a.Latencies, b.Latencies) &&
 		maps.EqualFunc(a.Cohorts, b.Cohorts, sameCohort) && maps.Equal(a.Demand, b.Demand) &&
-		maps.EqualFunc(a.Groups, b.Groups, sameGroupTraffic) && maps.EqualFunc(a.Responses, b.Responses, sameResponses)
+		maps.EqualFunc(a.Groups, b.Groups, sameGroupTraffic) && maps.EqualFunc(a.Responses, b.Responses, sameResponses) &&
+		maps.EqualFunc(a.Queues, b.Queues, sameQueue) && slices.Equal(a.Busy, b.Busy)
+}
+
+func sameQueue(a, b Queue) bool {
+	return a.Arrivals == b.Arrivals && a.Completed == b.Completed && a.LongWaits == b.LongWaits &&
+		slices.Equal(a.Waits, b.Waits) && a.Queued == b.Queued && a.Oldest == b.Oldest &&
+		a.GivingUp == b.GivingUp && a.Hidden == b.Hidden && a.Parallel == b.Parallel
 }
 
 func sameResponses(a, b Responses) bool {

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/fxamacker/cbor/v2"
@@ -26,7 +27,10 @@ func TestReportsWakeOnlyTheirOwnWatchers(t *testing.T) {
 
 func TestNodesThatKnowNoGroupsReadAReport(t *testing.T) {
 	report := Report{Pool: "edge/web", Requests: 3, Groups: map[string]GroupTraffic{"g": {Requests: 2}}}
-	body, err := cbor.Marshal(report)
+	withQueues := report
+	withQueues.Queues = map[string]Queue{"g": {Arrivals: 2.5}}
+	withQueues.Busy = []string{"i"}
+	body, err := cbor.Marshal(withQueues)
 	var older struct {
 		Requests uint64 `cbor:"4,keyasint"`
 	}
@@ -35,5 +39,24 @@ func TestNodesThatKnowNoGroupsReadAReport(t *testing.T) {
 	}
 	if sameReport(report, Report{Pool: "edge/web", Requests: 3, Groups: map[string]GroupTraffic{"g": {Requests: 2, Open: 1}}}) {
 		t.Error("a change of a group's counts is not shipped")
+	}
+}
+
+func TestEachChangeOfAQueueIsShipped(t *testing.T) {
+	report := func(q Queue) Report { return Report{Queues: map[string]Queue{"g": q}} }
+	changes := []Queue{
+		{Arrivals: 1}, {Completed: 1}, {LongWaits: 1}, {Waits: []uint64{1}}, {Queued: 1}, {Oldest: 1}, {GivingUp: true},
+		{Hidden: 1}, {Parallel: 1},
+	}
+	if fields := reflect.TypeFor[Queue]().NumField(); fields != len(changes) {
+		t.Errorf("a Queue has %d fields, of which %d are tested", fields, len(changes))
+	}
+	for _, q := range changes {
+		if sameReport(report(Queue{}), report(q)) || !sameReport(report(q), report(q)) {
+			t.Errorf("%+v is not compared", q)
+		}
+	}
+	if sameReport(Report{}, Report{Busy: []string{"i"}}) {
+		t.Error("a busy instance is not shipped")
 	}
 }
