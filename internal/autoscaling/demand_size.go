@@ -27,6 +27,9 @@ type DemandSize struct {
 	// The queue began to raise the desired capacity from RaisedFrom at RaiseTime.
 	RaisedFrom int32 `cbor:"10,keyasint,omitempty"`
 	RaiseTime  Time  `cbor:"11,keyasint,omitempty" time:"since"`
+
+	// IsSlower is set if the group completed less than usually arrives, so that Rate is not its normal one.
+	IsSlower bool `cbor:"12,keyasint,omitempty"`
 }
 
 // IsYoung reports whether the demand size, which may be nil, has raised the desired capacity within YoungDemand.

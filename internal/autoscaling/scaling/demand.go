@@ -41,8 +41,10 @@ type demand struct {
 	record autoscaling.DemandSize
 	// rate is record.Rate, measured again while the instances launch.
 	rate float64
-	// isSlower is set if the group completed less than usually arrives, so that rate is not its normal one.
-	isSlower bool
+	// granted are the arrivals that earlier steps of this overload were for. A further step must not count their rise again.
+	granted float64
+	// ignoresSlower is set if requests that have become slower are left to a latency rule's witness.
+	ignoresSlower bool
 }
 
 // restore continues from the decision of another leader, as if its queue had stood until now.
@@ -85,6 +87,10 @@ func (d *demand) expire(now autoscaling.Time) {
 	if r.IsOnTrial && isGone {
 		d.endTrial()
 	}
+	if isGone {
+		d.usual = max(d.usual, min(d.granted, d.recent))
+		d.granted = 0
+	}
 	if isGone || age >= futileFor {
 		r.GrownTo = 0
 		r.GrownCompleted = 0
@@ -124,26 +130,29 @@ func (d *demand) judge(now autoscaling.Time, m measurement, f *Fleet) {
 	}
 }
 
-// endTrial makes the arrivals that were granted the usual ones, or each further step would count their rise again.
 func (d *demand) endTrial() {
 	d.record.IsOnTrial = false
 	d.record.Rate = d.rate
-	d.usual = max(d.usual, d.record.Arrivals)
-	d.known = max(d.known, leastUsual)
+	d.granted = d.record.Arrivals
 }
 
 // grant sets the size that the measurement asks for, if that is clearly more. It does not wait for launches: the size is
 // computed from the capacity that serves, so asking again adds nothing.
 func (d *demand) grant(now autoscaling.Time, m measurement, f *Fleet) {
 	size := m.serving * d.growth(m)
-	if size < leastGrowth*d.size(now) {
+	was := d.record
+	isSlower := was.IsSlower
+	if d.known >= leastUsual {
+		isSlower = m.completed < demandUtilization*d.usual
+	}
+	isIgnored := isSlower && d.ignoresSlower
+	if isIgnored || size < leastGrowth*d.size(now) {
 		return
 	}
-	was := d.record
 	d.record = autoscaling.DemandSize{
 		Size: min(size, largestCapacity), Time: now, Hold: nextHold(&was, now),
 		Arrivals: m.arrivals, Serving: m.serving, Rate: m.completed / m.serving, IsOnTrial: true,
-		RaisedFrom: was.RaisedFrom, RaiseTime: was.RaiseTime,
+		RaisedFrom: was.RaisedFrom, RaiseTime: was.RaiseTime, IsSlower: isSlower,
 	}
 	if size > float64(f.Desired) && !was.IsYoung(now) {
 		d.record.RaisedFrom = f.Desired
@@ -151,7 +160,6 @@ func (d *demand) grant(now autoscaling.Time, m measurement, f *Fleet) {
 	}
 	d.rate = d.record.Rate
 	d.recent = m.arrivals
-	d.isSlower = d.known >= leastUsual && m.completed < demandUtilization*d.usual
 }
 
 // growth returns by how much to multiply the capacity. More requests are granted at once. Slower requests get a doubling
@@ -161,8 +169,8 @@ func (d *demand) growth(m measurement) float64 {
 		return boundFactor
 	}
 	bound := float64(boundFactor)
-	if d.known >= leastUsual {
-		bound = max(bound, boundRise*m.arrivals/d.usual) // infinite after an idle time
+	if d.known >= leastUsual || d.granted > 0 {
+		bound = max(bound, boundRise*m.arrivals/max(d.usual, d.granted)) // infinite after an idle time
 	}
 	return min(m.arrivals/m.completed/demandUtilization, bound)
 }

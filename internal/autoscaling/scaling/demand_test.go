@@ -381,3 +381,28 @@ func TestSenselessTrafficIsIgnored(t *testing.T) {
 	s.run(8 * time.Second)
 	s.want(t, "after 8 s", 13, 13)
 }
+
+func latencySite() *site {
+	s := newSite(4, &autoscaling.Rule{Meta: autoscaling.Meta{ID: "cpu"}, TargetTracking: autoscaling.NewLatencyRule(time.Second)})
+	s.cpuShare = 5 // so that the metric is the requests that an instance completes
+	s.Min = 4
+	return s.settled()
+}
+
+func TestALatencyRuleLeavesSlowerRequestsToItsWitness(t *testing.T) {
+	s := latencySite()
+	s.each = 1
+	s.run(3 * time.Minute)
+	if got := s.DemandSize(); got.Size > 0 {
+		t.Errorf("the demand size is %+v", got)
+	}
+}
+
+func TestALatencyRuleLearnsWhatAnInstanceCompleted(t *testing.T) {
+	s := latencySite()
+	s.arrivals = 50
+	s.run(3 * time.Minute)
+	if _, belief := s.Belief(); belief.Capacity > s.each || s.Desired < 13 {
+		t.Errorf("desired is %d, and the belief %+v", s.Desired, belief)
+	}
+}

@@ -69,6 +69,7 @@ func WhyGrowthDidNotHelp(d *autoscaling.DemandSize) note.Note {
 // stepDemand decides the demand size, and passes it to the rules.
 func (s *Scaler) stepDemand() {
 	d := &s.demand
+	d.ignoresSlower = s.hasOnlyWitness()
 	d.step(s.now, &s.fleet)
 	size := d.size(s.now)
 	isStopped := s.fleet.Desired == 0 || s.fleet.Asleep
@@ -81,10 +82,35 @@ func (s *Scaler) stepDemand() {
 		if d.stoodWithin(r.rule.TargetTracking.Period, s.now) && !d.record.DidNotHelp() {
 			r.queue.busy = d.busy()
 		}
+		// The demand size ends an overload before a latency rule has learned from it. Its guess would bring the next.
+		if r.objective.belief.Capacity > 0 && d.knowsNormalRate() {
+			retreatFrom(&r.objective.belief, d.rate)
+		}
 		if !d.record.IsYoung(s.now) { // or a burst would be kept for long enough to rent hosts
 			r.kept.add(s.now, r.withSpare(min(keptDemand*size, d.ceiling(s.now))))
 		}
 	}
+}
+
+// hasOnlyWitness reports whether a latency rule is the only active one that scales from the queue.
+func (s *Scaler) hasOnlyWitness() bool {
+	found := false
+	for _, r := range s.rules {
+		switch {
+		case r.rule.Observes || !r.rule.ScalesFromQueue():
+		case r.rule.Latency() == nil:
+			return false
+		default:
+			found = true
+		}
+	}
+	return found
+}
+
+// knowsNormalRate reports whether rate is what an instance completes when nothing else is wrong.
+func (d *demand) knowsNormalRate() bool {
+	r := &d.record
+	return d.rate > 0 && !r.IsOnTrial && !r.DidNotHelp() && !r.IsSlower
 }
 
 // queuedLoad returns the load of a saturated metric, as far as the queue tells it better than the rule's own estimate:
@@ -112,7 +138,7 @@ func (r *ruleState) checkSight(period time.Duration) {
 
 // requestTarget returns a target for requests_per_target that would see the load which the rule misses, or 0.
 func (s *Scaler) requestTarget(r *ruleState) float64 {
-	if !r.missesLoad || s.demand.isSlower || s.demand.record.DidNotHelp() {
+	if !r.missesLoad || s.demand.record.IsSlower || s.demand.record.DidNotHelp() {
 		return 0
 	}
 	return roundedRate(demandUtilization * s.demand.rate)
