@@ -71,6 +71,9 @@ const (
 	MetricOpenRequests      = "open_requests"
 	MetricLatencyP50        = "latency_p50"
 	MetricLatencyP99        = "latency_p99"
+	MetricQueued            = "queued" // requests that wait in the built-in balancer
+	MetricQueueTimeP99      = "queue_time_p99"
+	MetricCompleted         = "completed" // responses with a status below 500
 )
 
 // measuredMetrics are the metrics that the service measures by itself, by source.
@@ -78,7 +81,7 @@ var measuredMetrics = map[string][]string{
 	MetricSourceProvider: {MetricCPU, MetricMemory, MetricNetworkIn, MetricNetworkOut, MetricCPUPressure, MetricCPUThrottled},
 	MetricSourceBalancer: {
 		MetricRequestsPerTarget, MetricRequests, MetricOpenRequests, MetricErrors, MetricLatencyP50, MetricLatencyP99,
-		MetricRejected,
+		MetricRejected, MetricQueued, MetricQueueTimeP99, MetricCompleted,
 	},
 }
 

@@ -131,6 +131,8 @@ type GroupStatus struct {
 	PreDeploys PreDeployStatus `cbor:"86,keyasint,omitempty" level:"3"`
 	// Latency is set once a latency rule has been evaluated. A group has at most one.
 	Latency *LatencyStatus `cbor:"87,keyasint,omitempty" level:"3"`
+	// DemandSize is set from when a queue asks for capacity until that has decayed.
+	DemandSize *DemandSize `cbor:"88,keyasint,omitempty" level:"4"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -151,7 +151,7 @@ func checkRuleMetric(m Metric) error {
 		return FieldErrorf("metric.statistic", "must be AVERAGE or unset, not %s: a target_tracking rule reads the mean, "+
 			"and a load rule the newest sample", m.Statistic)
 	}
-	if m.Source == MetricSourceBalancer && (m.Name == MetricLatencyP50 || m.Name == MetricLatencyP99) {
+	if m.Source == MetricSourceBalancer && slices.Contains(balancerTimes, m.Name) {
 		return FieldErrorf("metric.name", "%q is not proportional to load, so no capacity follows from it: use %q, or an alarm",
 			m.Name, MetricRequestsPerTarget)
 	}
@@ -159,7 +159,10 @@ func checkRuleMetric(m Metric) error {
 }
 
 // balancerTotals are measured for a whole group.
-var balancerTotals = []string{MetricRequests, MetricOpenRequests, MetricErrors, MetricRejected}
+var balancerTotals = []string{MetricRequests, MetricOpenRequests, MetricErrors, MetricRejected, MetricQueued, MetricCompleted}
+
+// balancerTimes are percentiles of a duration.
+var balancerTimes = []string{MetricLatencyP50, MetricLatencyP99, MetricQueueTimeP99}
 
 // checkPerInstance refuses a total. It does not fall when instances are added, so a rule would run away.
 func checkPerInstance(m Metric) error {

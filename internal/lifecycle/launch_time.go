@@ -22,6 +22,14 @@ type timedLaunch struct {
 	took  time.Duration
 }
 
+// isTimed reports whether the instance's launch tells how long the next one takes. One that began in an overload may have
+// waited for busy hosts, for a rented one, or for a dependency.
+func isTimed(r fsm.Reader, i *autoscaling.Instance) bool {
+	a := r.Activity(i.Activity)
+	beganInOverload := a != nil && a.Decision != nil && a.Decision.IsOverloaded
+	return i.Origin != autoscaling.OriginAttached && !beganInOverload
+}
+
 // LaunchTime returns the 90th percentile of the time from INITIAL to IN_SERVICE of the group's last 20 launches, or
 // DefaultLaunchTime if there was none.
 func LaunchTime(r fsm.Reader, g *autoscaling.Group) time.Duration {
@@ -30,7 +38,7 @@ func LaunchTime(r fsm.Reader, g *autoscaling.Group) time.Duration {
 		return len(newest) == timedLaunches && before <= newest[timedLaunches-1].start
 	}
 	add := func(i *autoscaling.Instance) {
-		if served, ok := firstReady(i.Timeline); ok && i.Origin != autoscaling.OriginAttached {
+		if served, ok := firstReady(i.Timeline); ok && isTimed(r, i) {
 			at, _ := slices.BinarySearchFunc(newest, i.CreateTime, func(l timedLaunch, t autoscaling.Time) int {
 				return cmp.Compare(t, l.start)
 			})

@@ -71,6 +71,17 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 		return nil
 	case "scale":
 		return errorOf(o.SetDesiredCapacity(tx, control.SetDesiredCapacityRequest{Name: name, Desired: numberOf(option)}))
+	case "queue": // its demand size raises desired
+		tx.RaiseStateLevel(4, "test")
+		tx.PutRule(&autoscaling.Rule{
+			Meta: autoscaling.Meta{UID: "rule", Namespace: "default", ID: "fast"}, Group: w.named(id).UID,
+			TargetTracking: autoscaling.NewLatencyRule(time.Second),
+		})
+		tx.ChangeGroup(w.named(id).UID, func(g *autoscaling.Group) bool {
+			g.DemandSize = &autoscaling.DemandSize{Size: float64(numberOf(option)), RaisedFrom: g.Desired, RaiseTime: tx.Now()}
+			return true
+		})
+		return w.request(tx, "scale", arg)
 	case "run":
 		job := autoscaling.JobSpec{Command: []string{option}}
 		return errorOf(o.RunJob(tx, control.RunJobRequest{Group: name, Spec: job}))

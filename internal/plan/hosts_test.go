@@ -41,6 +41,9 @@ func TestHostsAreBought(t *testing.T) {
 		"for spare":              "hosts spare=2000; web n=3; 15m; ? hosts [0 3], provides spare capacity",
 		"ahead": `web n=4; expect 7; 15m; ? hosts [0 4], expected to need it; scale web 7; 10s;
 			? web 7/7`,
+		"for a queue after 30 s": `web n=2; 2m; queue web 8; 25s; ? web 4/8, bought 1; 10s; ? bought 2; 2m;
+			? web 8/8, web SCALE_OUT SUCCESSFUL`,
+		"not for a burst":     "web n=2; 2m; queue web 8; expect 12; 25s; scale web 2; expect 0; 2m; ? bought 1",
 		"of a type that fits": "hosts types=small,large; web n=1 cpu=3000; 2m; ? machines [a/large]",
 		"of a type in stock":  "hosts types=medium,small; sold-out medium; web n=4; 3m; ? hosts [2 2], bought 2",
 		"not of one too small": `hosts types=medium,small; sold-out medium; web n=1 cpu=3000; 5m; ? bought 0;

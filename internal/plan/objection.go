@@ -97,7 +97,10 @@ func evaluateWindow(g *autoscaling.Group, a *autoscaling.AlarmTask, now autoscal
 	return scaling.EvaluateAlarm(a, s.Datapoints(g.UID, w))
 }
 
-var sporadicMetrics = []string{autoscaling.MetricLatencyP50, autoscaling.MetricLatencyP99, autoscaling.MetricRequestsPerTarget}
+var sporadicMetrics = []string{
+	autoscaling.MetricLatencyP50, autoscaling.MetricLatencyP99, autoscaling.MetricRequestsPerTarget,
+	autoscaling.MetricQueued, autoscaling.MetricQueueTimeP99, autoscaling.MetricCompleted,
+}
 
 // isMeasured reports whether the leader reads samples for the group's alarms from the source, unless something fails.
 func isMeasured(r fsm.Reader, g *autoscaling.Group, source string, now autoscaling.Time) bool {

@@ -266,6 +266,7 @@ func (l *look) decideGroup(outside Outside) {
 	}
 	l.decideStandIns()
 	l.decideLatency()
+	l.decideDemandSize()
 	if upkeep.ProviderDownIsOver(l.r, l.g) {
 		l.decide("provider", func(tx *fsm.Tx) { upkeep.EndProviderDown(tx, group) })
 	}

@@ -29,6 +29,8 @@ type RuleOutcome struct {
 	Slots Fact
 	// Latency writes what a latency rule has learned, and its witness. It may be nil.
 	Latency Fact
+	// DemandSize writes the demand size. It may be nil, and is to be written before Change, which could rent hosts.
+	DemandSize Fact
 	// Statuses are set if a period has ended or desired is to change.
 	Statuses []autoscaling.RuleStatus
 	// WasDue is set if a period has ended. Load rules that were not due have then not read their newest sample.
@@ -67,7 +69,8 @@ func (s *Rules) Statuses() []autoscaling.RuleStatus { return s.scaler.Statuses()
 // Expected returns the capacity that the rules may ask for within the lead time; 0: unknown.
 func (s *Rules) Expected(lead time.Duration) int32 { return s.scaler.Expected(lead) }
 
-// Evaluate evaluates the rules that are due. If none is, it only raises desired to what load rules recommend now.
+// Evaluate evaluates the rules that are due. If none is, it only raises desired to what load rules and the demand size
+// recommend now.
 func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, in RuleInputs) (outcome RuleOutcome) {
 	if s.setRules(r, g, now); len(s.rules) == 0 {
 		return outcome
@@ -89,6 +92,7 @@ func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 		s.slot.addLoad(lifecycle.HistoryRule(r, g.UID), outcome.Statuses, now)
 		outcome.Latency = s.latencyStatus(r, g, to)
 	}
+	outcome.DemandSize = s.demandSize(g)
 	outcome.Slots = s.endSlots(r, g, to, now)
 	return outcome
 }
@@ -105,6 +109,7 @@ func (s *Rules) setRules(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 	s.scaler.RestoreBelief(g.Latency)
 	if isFirst {
 		s.recallScaleIns(r, g, now)
+		s.scaler.RestoreDemandSize(now, g.DemandSize)
 	}
 	for _, rule := range rules {
 		s.scaler.Restore(rule, r.Learned(g.UID, rule.ID), r.LearnedSlots(g.UID, rule.ID))

@@ -25,10 +25,11 @@ const (
 )
 
 // rules evaluates the continuous rules of all groups: when they are due, and when samples of a load rule arrive. It
-// writes only changes of desired, and slots that have ended.
+// writes only changes of desired and of the demand size, and slots that have ended.
 type rules struct {
 	t       *term
 	changes *batcher[control.RuleChange] // written by run itself, so that the next evaluation sees them
+	demands *batcher[plan.Fact]          // likewise
 	slots   *batcher[plan.Fact]
 	ready   chan struct{} // has a value when urgent has groups
 	wakes   ruleWakes     // owned by run
@@ -57,6 +58,8 @@ func newRules(t *term) *rules {
 		groups: map[autoscaling.UID]*ruleGroup{}, urgent: map[*ruleGroup]struct{}{},
 		changes: newBatcher(t, "decision of rules not written", someOf(t.Operations.ApplyRuleChange),
 			func([]control.RuleChange, error) {}),
+		demands: newBatcher(t, "demand size not written", someOf(func(tx *fsm.Tx, write plan.Fact) { write(tx) }),
+			func([]plan.Fact, error) {}),
 		slots: newBatcher(t, "slot not written", someOf(func(tx *fsm.Tx, write plan.Fact) { write(tx) }),
 			func([]plan.Fact, error) {}),
 	}
@@ -145,7 +148,9 @@ func (r *rules) run(ctx context.Context) {
 		case <-timer.C:
 		case <-r.ready:
 		}
-		r.changes.write(ctx, r.turn())
+		demands, changes := r.turn()
+		r.demands.write(ctx, demands)
+		r.changes.write(ctx, changes)
 		pause := maxPause
 		if next := r.wakes.next(); next != 0 {
 			// If the wall clock runs ahead of replicated time, run wakes too early and sleeps again.
@@ -156,13 +161,16 @@ func (r *rules) run(ctx context.Context) {
 }
 
 // turn evaluates the urgent groups, and then those that are due for turnBudget at most. It returns what they decided.
-func (r *rules) turn() (changes []control.RuleChange) {
+func (r *rules) turn() (demands []plan.Fact, changes []control.RuleChange) {
 	in := plan.RuleInputs{AlarmInputs: r.t.alarmInputs(), Operations: r.t.Operations, TakeResponses: r.t.responses.take}
 	evaluate := func(g *ruleGroup) (wasDue bool) {
 		outcome, next := r.evaluate(g, in)
 		r.wakes.set(g, next)
 		if outcome.Change != nil {
 			changes = append(changes, *outcome.Change)
+		}
+		if outcome.DemandSize != nil {
+			demands = append(demands, outcome.DemandSize)
 		}
 		if outcome.Slots != nil {
 			r.slots.put(outcome.Slots)
@@ -189,7 +197,7 @@ func (r *rules) turn() (changes []control.RuleChange) {
 		}
 		evaluate(g)
 	}
-	return changes
+	return demands, changes
 }
 
 // evaluate evaluates a group's rules, and returns when to do so again; 0: when they change. After a panic the rules

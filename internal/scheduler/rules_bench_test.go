@@ -77,7 +77,8 @@ func (f *ruleBench) pushSamples() {
 func (f *ruleBench) evaluate() {
 	r := f.term.rules
 	for ok := true; ok; ok = r.wakes.next() <= f.now {
-		r.changes.write(context.Background(), r.turn())
+		_, changes := r.turn()
+		r.changes.write(context.Background(), changes)
 	}
 	for batch := r.slots.take(); len(batch) > 0; batch = r.slots.take() {
 		r.slots.write(context.Background(), batch)

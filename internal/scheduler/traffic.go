@@ -177,6 +177,10 @@ func (t *term) storeTraffic(before, now map[poolKey]reading, pace *usagePace) {
 			autoscaling.MetricRequests: sum.requests, autoscaling.MetricErrors: sum.errors, autoscaling.MetricOpenRequests: sum.open,
 			autoscaling.MetricRejected: sum.rejected,
 		}
+		queue := queueBetween(before, now, g)
+		queue.Partial = sum.partial
+		queue.addMetrics(values)
+		t.rules.seeTraffic(g.UID, queue.Traffic)
 		if sum.unanswered > 0 {
 			values[metrics.Unanswered] = sum.unanswered
 		}

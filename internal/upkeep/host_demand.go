@@ -37,7 +37,7 @@ func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, foreca
 	lead := lifecycle.LaunchTime(r, g)
 	for tenant := range r.Groups("") {
 		expected := int32(0)
-		if forecast != nil && mayLaunch(tenant) {
+		if forecast != nil && mayLaunch(tenant) && !tenant.DemandSize.IsYoung(now) {
 			expected = min(forecast(tenant.UID, lead), tenant.Max)
 		}
 		if expected+tenant.Desired+r.Counts(tenant.UID).InstancesAndJobs() == 0 {
@@ -139,10 +139,19 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		c.addSurge(g)
 	}
 	if w != nil && mayLaunch(g) {
-		missing := g.Desired - lifecycle.StandingCapacity(c.r, g.UID) + c.r.Counts(g.UID).ToLaunch
+		missing := rentedCapacity(g, c.Now) - lifecycle.StandingCapacity(c.r, g.UID) + c.r.Counts(g.UID).ToLaunch
 		w.Pending = c.instancesFor(g, missing) + displaced + min(expired, int(surgeLeft(c.r, g)))
 	}
 	return w
+}
+
+// rentedCapacity returns the desired capacity that hosts are rented for. A young demand size may be a burst, which would
+// be over before its host arrives.
+func rentedCapacity(g *autoscaling.Group, now autoscaling.Time) int32 {
+	if g.DemandSize.IsYoung(now) {
+		return min(g.Desired, max(g.DemandSize.RaisedFrom, g.Min))
+	}
+	return g.Desired
 }
 
 func (c *census) addWorkload(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
