@@ -167,7 +167,7 @@ func (c *Checker) check(ctx context.Context, k *checked) {
 		}
 	}
 	if errors.Is(err, probe.ErrTimeout) && c.isBusy(k.pool, k.key) {
-		err = nil
+		err = errExcused
 	}
 	if ctx.Err() != nil {
 		return // the check was cancelled

@@ -49,7 +49,9 @@ func (v *visit) awaitTurn(ctx context.Context, r *queued) {
 	if !v.awaitHangUp(ctx, r) {
 		return
 	}
-	v.leftAt = time.Now()
+	if v.leftAt.IsZero() { // a beacon may wait a second time
+		v.leftAt = time.Now()
+	}
 	if !v.wasBeacon() {
 		q.leave(r, context.Canceled)
 		return

@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,7 @@ type gate struct {
 	places    atomic.Int32
 	limit     atomic.Int32 // of places; 0: none
 	failing   atomic.Int32 // responses with a status 5xx in the last failureWeight
+	isBroken  atomic.Bool  // see failsMost
 	setting   atomic.Int32 // the group's autoscaling.Concurrency; 0 only where max-requests-per-target decides
 	wanted    atomic.Bool  // a request has found the gate full, and no wait test has begun since
 	startTest func()       // runs a wait test in the background; called without mu
@@ -94,7 +96,7 @@ func (g *gate) leave(t ticket, status int) {
 	if t.sent.IsZero() {
 		return
 	}
-	if status >= 500 {
+	if status >= http.StatusInternalServerError {
 		g.failing.Add(1)
 		time.AfterFunc(failureWeight, func() { g.failing.Add(-1) })
 	}
@@ -104,7 +106,22 @@ func (g *gate) leave(t ticket, status int) {
 	g.sent--
 	g.test.requestEnded(t, status != 0)
 	g.history.add(now, status, now.Sub(t.sent))
+	if status >= http.StatusInternalServerError || g.isBroken.Load() {
+		g.isBroken.Store(g.history.failsMost(now))
+	}
 }
+
+// free gives a place back. The caller wakes the queues, whose requests ask for a test again if they need one.
+func (g *gate) free() {
+	g.places.Add(-1)
+	if g.wanted.Load() {
+		g.wanted.Store(false)
+	}
+}
+
+// failsMost reports whether most of the target's last responses had a status 5xx. That holds until it responds better, which
+// its own turns let it do.
+func (g *gate) failsMost() bool { return g.isBroken.Load() }
 
 // configure follows the group's setting.
 func (g *gate) configure(setting autoscaling.Concurrency) {

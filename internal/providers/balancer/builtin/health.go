@@ -17,6 +17,9 @@ const firstPause = 50 * time.Millisecond
 // program has started to listen.
 const heldPause = 5 * time.Millisecond
 
+// errExcused is the result of a check that timed out behind the requests of a busy target.
+var errExcused = errors.New("the target is busy")
+
 // health is the result of one target's checks.
 type health struct {
 	state   providers.TargetHealth
@@ -32,6 +35,12 @@ type health struct {
 // note records the result of a check and reports whether the state changed.
 func (h *health) note(err error, check HealthCheck) bool {
 	before := h.state
+	if errors.Is(err, errExcused) {
+		if h.ever {
+			return false
+		}
+		err = nil // a node has seen it pass, and keeps it too busy for the leader's first check
+	}
 	if h.redirected = errors.Is(err, probe.ErrRedirected); err != nil && !h.redirected {
 		h.good, h.message = 0, text.Line(err.Error())
 		if h.bad++; h.bad >= check.UnhealthyThreshold {

@@ -14,6 +14,8 @@ const (
 	// A target loses its clients if at least fewestLost have left in lossSpan, and more than it has served.
 	fewestLost = 3
 	lossSpan   = 3 * time.Second
+	// Likewise, it fails most requests if it has failed at least fewestFailures.
+	fewestFailures = 3
 	// paceSpan is the time over which a target's pace is sampled, and paceDrift how much an old record fades with each.
 	paceSpan  = 2 * time.Second
 	paceDrift = 1.01
@@ -43,6 +45,11 @@ func (h *history) add(now time.Time, status int, took time.Duration) {
 func (h *history) losesClients(now time.Time) bool {
 	lost := h.lost.Sum(now, lossSpan)
 	return lost >= fewestLost && lost > h.good.Sum(now, lossSpan)
+}
+
+func (h *history) failsMost(now time.Time) bool {
+	bad := h.bad.Sum(now, lossSpan)
+	return bad >= fewestFailures && bad > h.good.Sum(now, lossSpan)
 }
 
 // pace estimates how many requests a target works on at a time, by Little's law: its highest rate of responses, times

@@ -386,9 +386,10 @@ func TestABusyTargetIsHealthyUntilItServesNothing(t *testing.T) {
 	s, w, stile := occupied(t, PoolConfig{HealthCheck: check}, nil)
 	busy := s.pools[web].find(keyOf(w.target()))
 	soon(t, "a target that has served nothing is down", busy.down.Load)
-	enqueue(t, s, "/second", "")
 	stile.pass(1)
-	soon(t, "it is up", func() bool { return w.seen() == "/first /second" && !busy.down.Load() })
+	soon(t, "it is up", func() bool { return !busy.down.Load() })
+	visitWith(t, s, "/second", "")
+	soon(t, "the worker is held again", func() bool { return w.seen() == "/first /second" })
 	time.Sleep(time.Second)
 	if report := s.Report()[0]; busy.down.Load() || len(report.Busy) != 1 {
 		t.Errorf("down: %t, busy: %v", busy.down.Load(), report.Busy)
@@ -428,6 +429,9 @@ func TestAQueueBehindAProxyIsFoundByTheHealthCheck(t *testing.T) {
 	soon(t, "the limit is 1", func() bool { return gate.limit.Load() == 1 })
 	visitWith(t, s, "/y", "")
 	enqueue(t, s, "/z", "")
+	joining := startBackend(t, "b", named("b"))
+	s.SetTargets(web, 2, []providers.Target{b.target(), joining.target()})
+	soon(t, "a new target is tested by its check", s.pools[web].find(keyOf(joining.target())).isTestedByCheck)
 }
 
 func TestAPoolWithItsOwnLimitKeepsItUnlessTheGroupHasAConcurrency(t *testing.T) {

@@ -11,7 +11,8 @@ import (
 // versions the rotation alone decides, so that a canary gets its share however fast it is.
 type peers struct {
 	targets  []*target
-	heaviest int32 // the highest weight
+	heaviest int32     // the highest weight
+	group    []*target // with those of the other cohorts
 }
 
 // assignPeers follows a change of the targets. Connections in mode tcp keep to the rotation. p.mu is held.
@@ -25,6 +26,7 @@ func (p *pool) assignPeers(serving []providers.Target) {
 		named  bool
 	}
 	kinds := map[kind]*peers{}
+	groups := map[member][]*target{}
 	for _, given := range serving {
 		t := p.targets[keyOf(given)]
 		t.weight.Store(given.Weight)
@@ -34,23 +36,28 @@ func (p *pool) assignPeers(serving []providers.Target) {
 		}
 		kinds[k].targets = append(kinds[k].targets, t)
 		kinds[k].heaviest = max(kinds[k].heaviest, given.Weight)
+		groups[k.member] = append(groups[k.member], t)
 	}
-	for _, all := range kinds {
-		inheritLimits(all.targets)
+	for _, group := range groups {
+		inheritLimits(group)
+	}
+	for k, all := range kinds {
+		all.group = groups[k.member]
 		for _, t := range all.targets {
 			t.peers.Store(all)
 		}
 	}
 }
 
-func (t *target) peerList() []*target {
+// siblings returns the targets of the same group and port.
+func (t *target) siblings() []*target {
 	if all := t.peers.Load(); all != nil {
-		return all.targets
+		return all.group
 	}
 	return nil
 }
 
-// inheritLimits gives targets without a measured limit the highest one of their peers, which run the same program. The
+// inheritLimits gives targets without a measured limit the highest one of their siblings, which run the same program. The
 // first test of a new instance may wait behind another node's requests, and without a limit it would get the whole queue.
 func inheritLimits(targets []*target) {
 	var highest int32

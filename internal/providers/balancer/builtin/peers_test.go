@@ -79,3 +79,63 @@ func TestGroupsThatShareAHostNameShareItsArrivals(t *testing.T) {
 		t.Errorf("%+v", q)
 	}
 }
+
+// limitedTo returns a pool whose targets take one request each.
+func limitedTo(targets ...providers.Target) *pool {
+	for n := range targets {
+		targets[n].Concurrency = 1
+	}
+	p := poolOf(PoolConfig{}, targets...)
+	p.setLimits(true)
+	return p
+}
+
+// fail ends a request with status 500.
+func fail(p *pool, t *target) {
+	p.vacate(place{t, t.gate.send(time.Now())}, http.StatusInternalServerError)
+	p.finish(t)
+}
+
+func TestATargetThatFailsFastGetsNoOverflow(t *testing.T) {
+	for name, broken := range map[string]providers.Target{
+		"a peer": {}, "a canary": {Cohort: "new"}, "another group": {Group: "green"},
+	} {
+		broken.Instance = "broken"
+		p := limitedTo(broken, providers.Target{Instance: "a"}, providers.Target{Instance: "b"})
+		failed := 0
+		for range 100 {
+			if got, _ := p.rest.take(nil); got != nil && got.key.instance == "broken" {
+				fail(p, got)
+				failed++
+			}
+		}
+		if failed > 2*fewestFailures {
+			t.Errorf("%s failed %d of 100 requests while the others were full", name, failed)
+		}
+	}
+}
+
+func TestTargetsThatAllFailAreNotThrottled(t *testing.T) {
+	p := limitedTo(providers.Target{Instance: "a"}, providers.Target{Instance: "b"})
+	for n := range 100 {
+		got, _ := p.rest.take(nil)
+		if got == nil {
+			t.Fatalf("request %d has to wait", n)
+		}
+		if n != 50 { // one target stays full from then on
+			fail(p, got)
+		}
+	}
+}
+
+func TestACanaryWithoutATestHasTheOldVersionsLimit(t *testing.T) {
+	old := providers.Target{Instance: "old", Cohort: "old"}
+	canary := providers.Target{Instance: "canary", Cohort: "new"}
+	p := poolOf(PoolConfig{}, old)
+	p.setLimits(true)
+	p.find(keyOf(old)).gate.measured.Requests = 3
+	p.set(2, []providers.Target{old, canary})
+	if limit := p.find(keyOf(canary)).gate.limit.Load(); limit != 3 {
+		t.Errorf("its limit is %d", limit)
+	}
+}

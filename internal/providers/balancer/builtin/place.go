@@ -25,7 +25,7 @@ func (p *pool) vacate(at place, status int) {
 		return
 	}
 	at.target.gate.leave(at.ticket, status)
-	at.target.gate.places.Add(-1)
+	at.target.gate.free()
 	p.wakeQueuesOf(at.target)
 }
 

@@ -123,7 +123,7 @@ func (p *pool) replace(given []providers.Target) {
 
 // release ends what route.acquire began.
 func (p *pool) release(t *target) {
-	t.gate.places.Add(-1)
+	t.gate.free()
 	p.finish(t)
 }
 

@@ -72,6 +72,7 @@ func (r *route) take(tried []*target) (*target, bool) {
 		cursor := r.cursor.Add(1)
 		t, passed, busy := r.live.Load().pick(cursor, tried, r.limit)
 		if t == nil {
+			r.cursor.CompareAndSwap(cursor, cursor-1) // or requests that wait would use up the turns of full targets
 			return nil, busy
 		}
 		if passed > 0 {

@@ -123,7 +123,7 @@ func (t *target) enter(poolLimit int) bool {
 		return false
 	}
 	if !t.begin(t.limitOfOpen(poolLimit)) {
-		t.gate.places.Add(-1)
+		t.gate.free()
 		return false
 	}
 	return true

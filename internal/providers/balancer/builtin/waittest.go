@@ -3,6 +3,7 @@ package builtin
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/overload"
@@ -24,6 +25,8 @@ const (
 	firstTestWait = 50 * time.Millisecond
 	// checkTestMemory is how long the health check stays a target's test after a request last found the target full.
 	checkTestMemory = 5 * time.Minute
+	// checkTestTimeouts in a row show that the health path hangs, since a backlog would have been worked off.
+	checkTestTimeouts = 12
 	// checkTestShare is the inverse of the share of one worker's time that tests by the health check may take.
 	checkTestShare = 10
 )
@@ -39,6 +42,7 @@ type waitTest struct {
 	// check replaces the empty connection while the queue is behind a proxy in the instance, which closes immediately.
 	check        *HealthCheck
 	fastestCheck time.Duration // 0: none has passed
+	timeouts     int           // of the tests by the check, in a row
 }
 
 func (w *waitTest) requestEnded(t ticket, responded bool) {
@@ -92,9 +96,16 @@ func (g *gate) endTest(open int, check *HealthCheck, err error) time.Duration {
 	timedOut := errors.Is(err, probe.ErrTimeout)
 	ignoresTests := check == nil && g.test.overtaken && timedOut
 	result := overload.WaitTest{Open: open, StillOpen: g.test.stillOpen, Took: time.Since(g.test.began)}
+	g.test.timeouts++
+	if check == nil || !timedOut {
+		g.test.timeouts = 0
+	}
 	switch {
 	case check != g.test.check: // the result is one of the other kind of test
 		return 0
+	case g.test.timeouts >= checkTestTimeouts:
+		g.test.check = nil
+		g.test.fastestCheck = 0 // it can become the test again once it has passed
 	case ignoresTests:
 		g.measured = overload.Limit{}
 	case err == nil:
@@ -121,8 +132,9 @@ func (g *gate) allowTest() {
 }
 
 // noteCheck follows a health check of this node, and reports whether the caller is to start a test. A check that times
-// out while clients leave has met a queue that the empty connection does not see, so it becomes the test.
-func (g *gate) noteCheck(check HealthCheck, took time.Duration, err error) (starts bool) {
+// out while clients leave has met a queue that the empty connection does not see, so it becomes the test. So does
+// that of a new target whose siblings have such a queue.
+func (g *gate) noteCheck(check HealthCheck, took time.Duration, err error, joinsHiddenQueue bool) (starts bool) {
 	now := time.Now()
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -132,11 +144,13 @@ func (g *gate) noteCheck(check HealthCheck, took time.Duration, err error) (star
 	if passed && isFastest {
 		test.fastestCheck = took
 	}
-	metQueue := check.HTTP != "" && errors.Is(err, probe.ErrTimeout) && g.history.losesClients(now)
+	metQueue := errors.Is(err, probe.ErrTimeout) && g.history.losesClients(now) && !g.isFull()
+	hidesQueue := metQueue || joinsHiddenQueue
+	canBecomeTest := test.check == nil && check.HTTP != "" && test.fastestCheck > 0
 	switch {
 	case !g.isAuto():
 		return false
-	case test.check == nil && metQueue && test.fastestCheck > 0 && !g.isFull():
+	case hidesQueue && canBecomeTest:
 		test.check = &check
 		g.history.fullAt = now
 		g.measured = overload.Limit{Requests: 1, Lowest: test.fastestCheck}
@@ -149,6 +163,12 @@ func (g *gate) noteCheck(check HealthCheck, took time.Duration, err error) (star
 		return passed && sinceTest > unmeasuredRetest && g.claimTest()
 	}
 	return passed && sinceTest > idleRetest && g.places.Load() == 0 && g.claimTest()
+}
+
+func (t *target) isTestedByCheck() bool {
+	t.gate.mu.Lock()
+	defer t.gate.mu.Unlock()
+	return t.gate.test.check != nil
 }
 
 // startTest runs a test that was claimed. The channel is closed when the target has its new limit.
@@ -193,7 +213,7 @@ func (p *pool) runTest(ctx context.Context, t *target) (pause time.Duration) {
 	}
 	pause = t.gate.endTest(open, check, err)
 	if !hadLimit || t.gate.measuredLimit() == 0 {
-		inheritLimits(t.peerList())
+		inheritLimits(t.siblings())
 	}
 	return pause
 }
@@ -202,11 +222,16 @@ func (p *pool) runTest(ctx context.Context, t *target) (pause time.Duration) {
 // requests that wait would all be sent to it.
 func (p *pool) testAfterCheck(ctx context.Context, key targetKey, check HealthCheck, took time.Duration, err error) {
 	t := p.find(key)
-	if t == nil || !t.gate.noteCheck(check, took, err) {
+	if t == nil {
+		return
+	}
+	isNew := !t.admitted.Load()
+	joinsHiddenQueue := isNew && err == nil && slices.ContainsFunc(t.siblings(), (*target).isTestedByCheck)
+	if !t.gate.noteCheck(check, took, err, joinsHiddenQueue) {
 		return
 	}
 	ended := p.startTest(t)
-	if t.admitted.Load() {
+	if !isNew {
 		return
 	}
 	select {
