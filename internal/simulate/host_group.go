@@ -14,15 +14,18 @@ type HostOptions struct {
 	LaunchTime           time.Duration // from the order of a host until it takes instances
 	HourlyPrice          float64
 	BillingPeriod        time.Duration // paid in full once it has begun; 0: by the second
+	MonthlyCap           float64       // the most that a host costs in a month; 0: no limit
+	Fixed                int           // hosts of the same size and price that are always there, as nodes of the cluster
 	IgnoresForecast      bool          // buy only for pending instances, to measure what buying ahead gains
 }
 
 // HostResult has the scores of a host group.
 type HostResult struct {
-	HostHours      float64 // launching hosts included
+	HostHours      float64 // launching and fixed hosts included
 	Bill           float64 // also for the rest of the period in which a host is given back
 	WaitingMinutes float64 // of all instances, for a host
-	// FixedHosts is the fewest hosts that, always full of instances, leave no more load unserved.
+	// FixedHosts is the fewest hosts that, always full of instances, leave no more load unserved. It includes
+	// HostOptions.Fixed.
 	FixedHosts int
 	FixedBill  float64
 }
@@ -55,6 +58,11 @@ func (c Candidate) validateHosts(o HostOptions) error {
 		return autoscaling.FieldErrorf("host-launch-time", "%s is not between 0 and %s", o.LaunchTime, maxLaunchTime)
 	case !(o.HourlyPrice > 0 && o.HourlyPrice <= maxHostPrice):
 		return autoscaling.FieldErrorf("host-price", "%g must be above 0 and at most %g", o.HourlyPrice, maxHostPrice)
+	case o.Fixed < 0 || o.Fixed > maxFixedHosts:
+		return autoscaling.FieldErrorf("fixed-hosts", "%d is not between 0 and %d", o.Fixed, maxFixedHosts)
+	case o.MonthlyCap != 0 && o.MonthlyCap < o.HourlyPrice:
+		return autoscaling.FieldErrorf("host-monthly-cap", "%g is less than the %g of one hour: give the price of a month",
+			o.MonthlyCap, o.HourlyPrice)
 	case obstacle != "":
 		return autoscaling.Errorf(autoscaling.InvalidArgument, "the host group buys no host: %s", obstacle)
 	}
@@ -63,19 +71,18 @@ func (c Candidate) validateHosts(o HostOptions) error {
 
 // result returns the host group's scores in the run.
 func (h *hosted) result(r Result) *HostResult {
-	perHost, _ := h.demand.Fit(h.offer.Capacity, autoscaling.Resources{})
-	if h.demand.OnePerHost {
-		perHost = 1
-	}
+	perHost := h.instancesOn(h.offer.Shape)
+	onFixed := int64(h.options.Fixed) * h.instancesOn(h.fixed)
 	w, price := h.workload, h.options.HourlyPrice
 	hours := func(steps int) float64 { return float64(steps) * w.Step.Seconds() / 3600 }
-	fixed := sort.Search(int(r.MaxSize), func(hosts int) bool {
-		size := min(int64(hosts)*perHost, int64(r.MaxSize))
+	fixed := h.options.Fixed + sort.Search(int(r.MaxSize), func(hosts int) bool {
+		size := min(onFixed+int64(hosts)*perHost, int64(r.MaxSize))
 		return w.Replay(int32(size), &group{}).UnservedPercent <= r.UnservedPercent
 	})
+	fixedHours := hours(fixed * (len(w.Load) - w.SkipSteps))
 	return &HostResult{
-		HostHours: hours(h.score.hostSteps), Bill: price * (hours(h.score.hostSteps) + h.score.unusedHours),
+		HostHours: hours(h.score.hostSteps), Bill: price*(hours(h.score.hostSteps)+h.score.unusedHours) - h.rebate(),
 		WaitingMinutes: float64(h.score.waitingSteps) * w.Step.Seconds() / 60,
-		FixedHosts:     fixed, FixedBill: price * hours(fixed*(len(w.Load)-w.SkipSteps)),
+		FixedHosts:     fixed, FixedBill: price*fixedHours - h.options.lastingRebate(fixedHours),
 	}
 }

@@ -16,6 +16,7 @@ type hosted struct {
 	options  HostOptions
 	spec     *autoscaling.GroupSpec // of the host group
 	offer    hostplan.Offer
+	fixed    hostplan.Shape
 	tenant   *hostplan.Workload
 	demand   placement.Demand
 
@@ -31,24 +32,27 @@ type hosted struct {
 type host struct {
 	hostplan.Host
 	ordered, joins autoscaling.Time
+	isFixed        bool
 }
 
 type hostScore struct {
 	hostSteps, waitingSteps int
 	unusedHours             float64 // paid for hosts that were given back
+	rebate                  float64 // of the monthly cap, for those hosts
 }
 
 func newHosted(w *Workload, c Candidate) *hosted {
 	return &hosted{
 		group: newGroup(w, c), workload: w, options: w.options.Hosts, spec: c.Hosts, offer: c.hostOffer(w.options.Hosts),
 		tenant: c.tenant(), demand: placement.DemandOf(&c.Group, &c.Template), byID: map[string]*host{},
-		next: w.Start.Add(w.Step),
+		next: w.Start.Add(w.Step), fixed: c.fixedShape(w.options.Hosts),
 	}
 }
 
 // runHosted starts with the hosts that the first instances need.
 func (w *Workload) runHosted(c Candidate, size int32) (Result, *group) {
 	h := newHosted(w, c)
+	h.addFixedHosts()
 	h.buy(int(c.Hosts.Min), w.Start, w.Start)
 	h.tenant.Pending = int(size)
 	h.buy(len(hostplan.Decide(h.census(w.Start)).Buy), w.Start, w.Start)
@@ -87,9 +91,15 @@ func (h *hosted) census(now autoscaling.Time) hostplan.Input {
 		Now: now, Settings: h.spec.HostGroup, Workloads: []*hostplan.Workload{h.tenant}, Offers: []hostplan.Offer{h.offer},
 		Hosts: make([]hostplan.Host, len(h.hosts)), MayBuy: int(h.spec.Max) - len(h.hosts), MayRelease: -int(h.spec.Min),
 	}
+	in.MayBuy += h.options.Fixed
 	billing := autoscaling.Catalog{BillingPeriod: h.options.BillingPeriod}
 	for n, host := range h.hosts {
-		if host.Kind = hostplan.Coming; host.joins <= now {
+		switch {
+		case host.isFixed:
+			host.Kind = hostplan.Fixed
+		case host.joins > now:
+			host.Kind = hostplan.Coming
+		default:
 			host.Kind = hostplan.Bought
 			in.MayRelease++
 		}
@@ -107,10 +117,12 @@ func (h *hosted) carryOut(d hostplan.Decision, f *Fleet) {
 	var moving int32
 	for _, host := range h.hosts {
 		switch host.Verdict = d.Verdicts[host.ID]; {
+		case host.isFixed:
 		case host.Kind != hostplan.Bought:
 			h.next = autoscaling.Earliest(h.next, host.joins)
 		case host.Stays == "":
 			h.score.unusedHours += host.PaidUntil.Sub(f.Now).Hours()
+			h.score.rebate += h.options.passingRebate(h.scoredHours(host, host.PaidUntil))
 			delete(h.byID, host.ID)
 		case host.Emptying:
 			moving, host.Taken, h.next = int32(host.Taken.Instances), autoscaling.Resources{}, f.Now
@@ -124,7 +136,7 @@ func (h *hosted) carryOut(d hostplan.Decision, f *Fleet) {
 func (h *hosted) buy(count int, now, joins autoscaling.Time) {
 	for range count {
 		h.lastID++
-		bought := &host{hostplan.Host{Shape: h.offer.Shape, ID: fmt.Sprintf("%09d", h.lastID)}, now, joins}
+		bought := &host{Host: hostplan.Host{Shape: h.offer.Shape, ID: fmt.Sprintf("%09d", h.lastID)}, ordered: now, joins: joins}
 		h.hosts, h.byID[bought.ID] = append(h.hosts, bought), bought
 	}
 }
@@ -137,6 +149,9 @@ func (h *hosted) place(count int32, now, serves autoscaling.Time) int32 {
 		taken, tier := host.Taken, placement.TierBought
 		if host.NeedlessSince != 0 {
 			tier = placement.TierNeedless
+		}
+		if host.isFixed {
+			tier = placement.TierFixed
 		}
 		if host.joins <= now && !host.Emptying {
 			open.Add("", placement.Host{ID: host.ID, Capacity: host.Capacity, Taken: taken, Own: taken.Instances, Tier: tier})
@@ -166,7 +181,9 @@ func (h *hosted) remove(count int32, now autoscaling.Time) {
 	}
 	rules := placement.VictimRules{
 		Group: &autoscaling.Group{GroupSpec: h.group.spec}, Now: now, NewestLaunchFirst: true,
-		BoughtUse: func(i *autoscaling.Instance) (int64, bool) { return h.byID[i.Host].Taken.Instances, true },
+		BoughtUse: func(i *autoscaling.Instance) (int64, bool) {
+			return h.byID[i.Host].Taken.Instances, !h.byID[i.Host].isFixed
+		},
 	}
 	for _, victim := range placement.PickVictims(rules, h.instances, count) {
 		h.byID[victim.Host].Taken = h.byID[victim.Host].Taken.Plus(h.demand.Size, -1)

@@ -49,6 +49,9 @@ func (s *simulation) run(ctx context.Context, c *call) error {
 		return app.Usagef("--sweep needs a candidate with an active targetTracking or load rule")
 	}
 	hasHosts := slices.ContainsFunc(candidates, func(c simulate.Candidate) bool { return c.Hosts != nil })
+	if s.model.Hosts.Fixed != 0 && !hasHosts {
+		return app.Usagef("--fixed-hosts needs a candidate with a host group: a second Group, with hostGroup")
+	}
 	if s.model.Hosts != defaultHosts && !hasHosts {
 		return app.Usagef("the --host flags need a candidate with a host group: a second Group, with hostGroup")
 	}

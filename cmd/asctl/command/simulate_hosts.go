@@ -24,6 +24,8 @@ func (s *simulation) addHostFlags(c *call) {
 	f.Var((*daysFlag)(&o.LaunchTime), "host-launch-time", "time until a new host takes instances")
 	f.Var((*numberFlag)(&o.HourlyPrice), "host-price", "price of a host for an hour")
 	f.Var((*daysFlag)(&o.BillingPeriod), "host-billing-period", "time that is paid in full once begun; 0: by the second")
+	f.Var((*numberFlag)(&o.MonthlyCap), "host-monthly-cap", "most that a host costs in a month; 0: no limit")
+	f.IntVar(&o.Fixed, "fixed-hosts", 0, "`number` of nodes of that size and price that are always there, and fill first")
 }
 
 func (s *simulation) setHostSize(text string) error {
