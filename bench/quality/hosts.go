@@ -33,7 +33,7 @@ func measureHosts(t simulate.Trace) (h hostOutcome, err error) {
 // hostBars needs the three daily cycles. Waiting is added up, or a trace with almost none would decide the mean.
 func (m *measurements) hostBars() []bar {
 	bill, extra, waiting, waitingLate := 1.0, 1.0, 0.0, 0.0
-	for _, name := range []string{"choppy", "smooth", "taxi"} {
+	for _, name := range dailyCycles {
 		n := slices.IndexFunc(m.traces, func(t namedTrace) bool { return t.name == name })
 		if n < 0 {
 			return nil

@@ -103,8 +103,9 @@ type measurements struct {
 	latency   []*latencyOutcome
 	database  slowDatabase
 	events    []event
-	hosts     []hostOutcome    // of each trace
-	decisions [2]time.Duration // of a host group, for 1,000 and 10,000 containers
+	hosts     []hostOutcome      // of each trace
+	renting   [][]rentingOutcome // of each trace, for each of rentingPeaks
+	decisions [2]time.Duration   // of a host group, for 1,000 and 10,000 containers
 }
 
 func measure(traces []namedTrace, quick bool) (*measurements, error) {
@@ -137,6 +138,7 @@ func measure(traces []namedTrace, quick bool) (*measurements, error) {
 	if !quick {
 		m.sizes = make([]sizeOutcome, len(peaks))
 		m.measureLatency(&workers)
+		m.measureRenting(&workers)
 	}
 	for n := range m.sizes {
 		workers.Go(func() (err error) {

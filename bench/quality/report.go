@@ -16,6 +16,7 @@ func (m *measurements) print(out io.Writer) error {
 		m.printSizes(w)
 		m.printRatios(w)
 		m.printLatency(w)
+		m.printRenting(w)
 		fmt.Fprintln(w, "\nA decision of a host group for 1,000 and 10,000 containers:", m.decisions)
 	}
 	m.printHours(w)
