@@ -3,11 +3,12 @@
 # all that it changes ends with it.
 # usage: boot.sh DIRECTORY NAME [DISK]
 # DISK is /run/rig/disk of a machine that is off. This one then has its files.
+# CGROUPS has a line for each cgroup of the machine: its directory, its mount point, and the arguments of mount.
 set -e
 mount --make-rprivate /
 mount -t tmpfs tmpfs "$1"
 cd "$1"
-mkdir upper work root groups docker
+mkdir upper work root docker
 [ -z "$3" ] || cp -a "$3/upper" "$3/docker" .
 exec 3<&-
 mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
@@ -24,25 +25,17 @@ id=$(tr -d - </proc/sys/kernel/random/uuid)
 echo "$2" >root/etc/hostname
 mount -t tmpfs -o mode=700 tmpfs root/root
 
-# Its cgroups are below one of its own. Those of machines that are off are removed.
-mount -t cgroup2 cgroup2 groups
-mkdir -p groups/as-test-machines
-(
-	flock 9
-	cd groups/as-test-machines
-	for group in */; do
-		! grep -qs 'populated 0' "$group/cgroup.events" || find "$group" -type d -delete || true
-	done
-	mkdir "$id"
-	echo $$ >"$id/cgroup.procs"
-) 9<groups/as-test-machines
+# It sees only its own cgroups, mounted where this host has all of them.
+printf %s "$CGROUPS" | while read -r directory _; do echo $$ >"$directory/cgroup.procs"; done
 exec unshare --cgroup /bin/sh -ec '
-	umount groups
 	cd root
 	mount -t proc proc proc
 	mount -t sysfs -o ro sysfs sys
-	mount -t tmpfs tmpfs sys/fs/cgroup
-	mount -t cgroup2 cgroup2 sys/fs/cgroup
+	mount -t tmpfs -o mode=755 tmpfs sys/fs/cgroup
+	printf %s "$CGROUPS" | while read -r _ place arguments; do
+		mkdir -p ".$place"
+		mount $arguments cgroup ".$place"
+	done
 	for directory in run tmp dev; do mount -t tmpfs tmpfs $directory; done
 	mkdir dev/shm dev/pts
 	mount -t devpts -o newinstance,ptmxmode=666,mode=620 devpts dev/pts
@@ -52,6 +45,9 @@ exec unshare --cgroup /bin/sh -ec '
 		touch dev/$device
 		[ $device = console ] || mount --bind /dev/$device dev/$device
 	done
+	# It reports the 4 GB of the hosts in the guide, whatever this host has.
+	sed -E "s/^(MemTotal:).*/\1 4000000 kB/; s/^(MemFree:|MemAvailable:).*/\1 3000000 kB/" proc/meminfo >run/meminfo
+	mount --bind run/meminfo proc/meminfo
 	mkdir -m 700 run/host run/rig run/rig/disk
 	mount --bind .. run/rig/disk
 	pivot_root . run/host

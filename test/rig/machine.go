@@ -30,7 +30,7 @@ type Machine struct {
 	Name    string
 	Address string // in the network of a Rig
 	PID     string // of its systemd, outside the machine
-	// PowerOff kills all processes and discards the disk.
+	// PowerOff kills all processes, and discards the disk and the cgroups.
 	PowerOff func()
 
 	process *os.Process
@@ -45,8 +45,13 @@ func boot(ctx context.Context, name string, disk *os.File) (*Machine, error) {
 	if err != nil {
 		return nil, err
 	}
+	groups, err := createCgroups()
+	if err != nil {
+		return nil, errors.Join(err, os.Remove(directory))
+	}
 	var console bytes.Buffer
 	c := exec.Command("/bin/sh", "-c", bootScript, "boot.sh", directory, name)
+	c.Env = append(os.Environ(), "CGROUPS="+groups.table)
 	if disk != nil {
 		c.Args, c.ExtraFiles = append(c.Args, "/proc/self/fd/3"), []*os.File{disk}
 	}
@@ -56,13 +61,16 @@ func boot(ctx context.Context, name string, disk *os.File) (*Machine, error) {
 		Pdeathsig:  syscall.SIGKILL,
 	}
 	if err := c.Start(); err != nil {
-		return nil, errors.Join(err, os.Remove(directory))
+		return nil, errors.Join(err, os.Remove(directory), groups.remove())
 	}
 	m := &Machine{Name: name, PID: strconv.Itoa(c.Process.Pid), process: c.Process}
 	m.PowerOff = sync.OnceFunc(func() {
 		_ = c.Process.Kill()
 		_ = c.Wait()
 		_ = os.Remove(directory)
+		if err := groups.remove(); err != nil {
+			fmt.Fprintf(os.Stderr, "the cgroups of %s stay: %v\n", name, err)
+		}
 	})
 	if err := Retry(ctx, func() error { return m.checkBooted(ctx) }); err != nil {
 		m.PowerOff()

@@ -1,6 +1,9 @@
 // Package rig boots what a new user has: hosts with systemd, OpenSSH and Docker, a computer that manages them, DNS,
 // registries and an ACME authority. All are real programs in namespaces, with no route to anything else, so that
 // several rigs can run concurrently. It needs root.
+//
+// The hosts limit the CPU and memory of their containers if this computer has those controllers in cgroup v1. In v2, a
+// cgroup that has processes, as that of a test does, cannot pass controllers on.
 package rig
 
 import (

@@ -11,6 +11,7 @@ import (
 // TestThreeHosts follows a cluster through its life. With -v, it prints the terminal's transcript.
 func TestThreeHosts(t *testing.T) {
 	s := newSite(t, 1, 2, 3)
+	s.needLimits()
 	s.recordSSH()
 	s.step("the production page", (*site).followPage)
 	s.try("a second run changes nothing", (*site).secondRunChangesNothing)
@@ -33,7 +34,6 @@ func TestThreeHosts(t *testing.T) {
 func (s *site) followPage() {
 	text := strings.NewReplacer(
 		"$EMAIL", "ops@example.com "+rig.ACMEFlags,
-		"  cpuMillis: 500\n", "", // the rig's engines cannot limit CPU
 		"onChange: refresh", "onChange: refresh, checkpointDelay: 1s, bakeTime: 1s",
 	).Replace(s.page("docs/production.md"))
 	s.boot(4)

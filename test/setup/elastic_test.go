@@ -21,6 +21,7 @@ type elasticSite struct {
 // TestElasticHosts runs the commands of docs/elastic-hosts.md, and disturbs the hosts that they buy.
 func TestElasticHosts(t *testing.T) {
 	s := elasticSite{site: newSite(t, 1, 2, 3)}
+	s.needLimits()
 	s.must(s.Services.InNetwork(func() error { s.cloud = lxdtest.New(t, 1); return nil }))
 	s.step("cloud and cluster", func(s elasticSite) {
 		s.you(s.up())
@@ -88,7 +89,7 @@ func (s elasticSite) deploySizedShop() {
 	s.on(s.You, `reserved=$(awk '/MemTotal/ {print int($2 / 1024) - 1792}' /proc/meminfo)
 		for host in h1 h2 h3; do asctl host update containers/$host --reserved-memory-mib $reserved; done`)
 	s.writeManifest("shop", "image: "+rig.Image+":1")
-	s.you("sed -i 's/memoryMib: 64/memoryMib: 512/' shop.yaml; asctl apply -f shop.yaml --wait")
+	s.you("sed -i 's/memoryMib: 64/cpuMillis: 500, memoryMib: 512/' shop.yaml; asctl apply -f shop.yaml --wait")
 }
 
 func (s elasticSite) follow(heading string) string {

@@ -16,9 +16,9 @@ const (
 	// asCI gives the next command only a token with the grant that the page names.
 	asCI = "AS_TOKEN=$(asctl token create --description ci --grant editor@default/shop+worker+redis --jq .token) " +
 		"AS_ADDR=10.0.0.11:7400 AS_CACERT=" + clusterDirectory + "/ca.pem HOME=/tmp "
-	// adaptStack takes Redis from the rig's registry, and shortens the waits. The rig's engines cannot limit CPU.
+	// adaptStack takes Redis from the rig's registry, and shortens the waits.
 	// The rule on CPU only observes, since the test compares the shop's instances.
-	adaptStack = `sed -e 's|image: redis|image: registry.example.com/redis|' -e /cpuMillis/d ` +
+	adaptStack = `sed -e 's|image: redis|image: registry.example.com/redis|' ` +
 		`-e 's/onChange: refresh/&, checkpointDelay: 1s, bakeTime: 1s/' ` +
 		`-e 's/  targetTracking/  mode: observe\n&/' ` +
 		`-e 's/perInstance: 10/&, period: 2s, scaleInWindow: 2s, idleAfter: 2s/'`
@@ -33,8 +33,10 @@ func TestStack(t *testing.T) {
 		contracttest.NeedProgram(t, program, debian)
 	}
 	s := newSite(t, 1, 2, 3)
+	s.needLimits()
 	s.step("images, database and cluster", (*site).prepareStack)
 	s.step("the shop of the README", (*site).deployReadme)
+	s.try("its limits hold", (*site).limitsHold)
 	s.step("the stack starts", func(s *site) {
 		s.followRecipe("Prepare the cluster")
 		if output := s.followRecipe("Run the stack"); strings.Contains(output, "--prune") {
@@ -93,7 +95,7 @@ func (s *site) deployReadme() {
 	manifest := between(s.page("README.md"), "```yaml\n", "```")
 	s.must(os.WriteFile(s.You.Path("/root/shop.yaml"), []byte(manifest), 0o644))
 	s.you("asctl apply -f shop.yaml --dry-run")
-	s.you(`sed 's/cpuMillis: 500, //' shop.yaml | ` + adaptStack + " | asctl apply -f - --wait")
+	s.you(adaptStack + " shop.yaml | asctl apply -f - --wait")
 	s.you(getShop + "up")
 }
 
