@@ -34,7 +34,7 @@ metadata: {name: shop}
 spec:
   provider: containers
   image: registry.example.com/shop:1
-  args: [gunicorn, --bind, ":8080", shop.wsgi]
+  args: [gunicorn, --threads, "8", --bind, ":8080", shop.wsgi] # without threads, one slow upload blocks it
   ports: [8080]
   cpuMillis: 500
   memoryMib: 512Mi

@@ -49,6 +49,7 @@ func TestStack(t *testing.T) {
 		const expected = "^ |group/redis *REQUESTS_FAILING|CPU_SHORTAGE|FREQUENT_ELECTIONS"
 		s.await(s.You, "asctl doctor | sed -E '\\,"+expected+",d'", "^(nothing is late.*)?$")
 	})
+	s.try("a slow upload", (*site).slowUploadsBlockNobody)
 	s.step("under load", func(s *site) {
 		defer s.startLoad(shop)()
 		s.step("a deploy migrates once", (*site).deployMigratesOnce)

@@ -1,4 +1,5 @@
 import os
+import socket
 
 from django.core.wsgi import get_wsgi_application
 from django.db import connection
@@ -24,5 +25,15 @@ def enqueue(request, count):
     return HttpResponse()
 
 
-urlpatterns = [path("", order), path("up", lambda request: HttpResponse()), path("enqueue/<int:count>", enqueue)]
+def upload(request):
+    redis.sadd("receivers", socket.gethostname())
+    return HttpResponse(f"{len(request.read())} bytes")
+
+
+urlpatterns = [
+    path("", order),
+    path("up", lambda request: HttpResponse()),
+    path("enqueue/<int:count>", enqueue),
+    path("upload", upload),
+]
 application = get_wsgi_application()
