@@ -82,6 +82,7 @@ func (g *gate) askForTest() {
 func (g *gate) send(now time.Time) ticket {
 	g.mu.Lock()
 	g.sent++
+	g.history.sent.Add(now, 1)
 	t := ticket{sent: now, test: g.test.number}
 	starts := g.wanted.Load() && g.claimTest()
 	g.mu.Unlock()

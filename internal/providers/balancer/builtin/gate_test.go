@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"errors"
+	"net/http"
 	"testing"
 	"time"
 
@@ -57,5 +58,35 @@ func TestAnExcusedCheckNeitherPassesNorFails(t *testing.T) {
 	}
 	if h.state != providers.TargetUnhealthy {
 		t.Errorf("after two bad statuses it is %v", h.state)
+	}
+}
+
+func TestOnlyMoreRequestsOutrunATarget(t *testing.T) {
+	for name, c := range map[string]struct {
+		sent, good int64 // a second, after 20 of each
+		want       bool
+	}{
+		"twice its capacity":        {50, 25, true},
+		"more, and it keeps up":     {50, 48, false},
+		"a slow dependency":         {20, 2, false},
+		"a quarter of it hangs":     {20, 15, false},
+		"retries of a slow request": {60, 5, false},
+	} {
+		var h history
+		now := time.Unix(1000, 0)
+		pass := func(seconds int, sent, good int64) {
+			for range seconds {
+				h.sent.Add(now, sent)
+				for range good {
+					h.add(now, http.StatusOK, time.Millisecond)
+				}
+				now = now.Add(time.Second)
+			}
+		}
+		pass(7, 20, 20)
+		pass(3, c.sent, c.good)
+		if got := h.isOutrun(now.Add(-time.Millisecond)); got != c.want {
+			t.Errorf("%s: %t", name, got)
+		}
 	}
 }

@@ -16,6 +16,9 @@ const (
 	lossSpan   = 3 * time.Second
 	// Likewise, it fails most requests if it has failed at least fewestFailures.
 	fewestFailures = 3
+	// A target is outrun if it responds at topSpeed of its highest rate, and gets outrunBy times that rate.
+	topSpeed = 0.8
+	outrunBy = 1.25
 	// paceSpan is the time over which a target's pace is sampled, and paceDrift how much an old record fades with each.
 	paceSpan  = 2 * time.Second
 	paceDrift = 1.01
@@ -23,6 +26,7 @@ const (
 
 // history is what became of this node's last requests to a target. The gate's mutex guards it.
 type history struct {
+	sent      overload.Recent
 	good, bad overload.Recent // responses with a status below 500, and the others
 	lost      overload.Recent // clients that waited for the target and left
 	fullAt    time.Time       // when a request last found the gate full
@@ -45,6 +49,17 @@ func (h *history) add(now time.Time, status int, took time.Duration) {
 func (h *history) losesClients(now time.Time) bool {
 	lost := h.lost.Sum(now, lossSpan)
 	return lost >= fewestLost && lost > h.good.Sum(now, lossSpan)
+}
+
+// isOutrun reports whether the target works as fast as it ever has, and gets clearly more. A dependency that slows down
+// does not look like that: it lowers the responses and adds no requests.
+func (h *history) isOutrun(now time.Time) bool {
+	thisSecond := time.Duration(now.Nanosecond())
+	highest := h.pace.highestRate * (lossSpan - time.Second + thisSecond).Seconds()
+	sent := float64(h.sent.Sum(now, lossSpan))
+	good := float64(h.good.Sum(now, lossSpan))
+	getsMore := sent > outrunBy*max(highest, good) && sent > good+2*math.Sqrt(good)
+	return highest > 0 && good >= topSpeed*highest && getsMore
 }
 
 func (h *history) failsMost(now time.Time) bool {

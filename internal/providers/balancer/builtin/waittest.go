@@ -132,8 +132,8 @@ func (g *gate) allowTest() {
 }
 
 // noteCheck follows a health check of this node, and reports whether the caller is to start a test. A check that times
-// out while clients leave has met a queue that the empty connection does not see, so it becomes the test. So does
-// that of a new target whose siblings have such a queue.
+// out while the target falls behind has met a queue that the empty connection does not see, so it becomes the test. So
+// does that of a new target whose siblings have such a queue.
 func (g *gate) noteCheck(check HealthCheck, took time.Duration, err error, joinsHiddenQueue bool) (starts bool) {
 	now := time.Now()
 	g.mu.Lock()
@@ -144,7 +144,8 @@ func (g *gate) noteCheck(check HealthCheck, took time.Duration, err error, joins
 	if passed && isFastest {
 		test.fastestCheck = took
 	}
-	metQueue := errors.Is(err, probe.ErrTimeout) && g.history.losesClients(now) && !g.isFull()
+	isBehind := g.history.losesClients(now) || g.history.isOutrun(now)
+	metQueue := errors.Is(err, probe.ErrTimeout) && isBehind && !g.isFull()
 	hidesQueue := metQueue || joinsHiddenQueue
 	canBecomeTest := test.check == nil && check.HTTP != "" && test.fastestCheck > 0
 	switch {
