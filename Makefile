@@ -77,7 +77,7 @@ MODULE   := github.com/asctl/as
 listed    = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1) | grep -Ev '^$(MODULE)/($(2))$$')
 # Packages whose tests all need real processes, root or outside programs.
 LISTS    := $(addprefix internal/providers/accesslist/,mariadb nftables postgres)
-HEAVY    := test/(clouds|cluster|containers|nemesis|packages|setup|vms)|$(shell echo $(LISTS) | tr ' ' '|')
+HEAVY    := test/(clouds|cluster|containers|nemesis|packages|programs|setup|vms)|$(shell echo $(LISTS) | tr ' ' '|')
 # Packages whose tests run on one goroutine.
 SERIAL   := internal|internal/(access|autoscaling.*|control.*|explain|lifecycle|plan|reports|simulate|upkeep)|cmd/asctl/(command|manifest|resource)|proto/.*|tools/.*
 # The slowest packages start first. Those that mostly wait come next, while the cores have other work.
@@ -164,6 +164,15 @@ test-console: ## Test the web console in a browser, against three nodes; a part 
 test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own clients; a part of test-real (root; installs the clients).
 	tools/install.sh aws-clients python3-boto3 prometheus ip
 	test/dialects/run.sh $(TEST) -count=1 -parallel 10 .
+
+# -v shows the grid also if the tests pass.
+PROGRAMS := $(TEST) -count=1 -v ./test/programs
+SERVERS  := dockerd iptables ip tini gunicorn puma uvicorn python3-websockets node tomcat nginx php-fpm
+
+.PHONY: test-programs
+test-programs: ## Take real servers through overload, and print what visitors got; a part of soak (root; installs the servers; ONLY).
+	tools/install.sh $(SERVERS)
+	CI=true SOAK=1 $(PROGRAMS) -run '$(or $(ONLY),TestPrograms)'
 
 .PHONY: test-openstack
 test-openstack: ## Test the provider against real OpenStack services (root, Debian 12; downloads them to ~/.cache/as-openstack).

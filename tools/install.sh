@@ -51,6 +51,8 @@ for program; do
 			GOBIN=/usr/local/bin GOFLAGS='' go install github.com/letsencrypt/pebble/v2/cmd/pebble@$release
 		continue
 		;;
+	php-fpm) ls /usr/sbin/php-fpm[0-9]* >/dev/null 2>&1 && continue ;;
+	tomcat) [ -d /usr/share/tomcat10/etc ] && continue ;;
 	python3-*) [ -d "/usr/lib/python3/dist-packages/${program#python3-}" ] && continue ;;
 	chromium) command -v "${CHROMIUM:-chromium}" >/dev/null && continue ;;
 	*) command -v "$program" >/dev/null && continue ;;
@@ -84,6 +86,7 @@ for program; do
 	ssh) package=openssh-client ;;
 	sshd) package=openssh-server units="$units ssh.service" ;;
 	systemctl) package=systemd ;;
+	tomcat) package=tomcat10 units="$units tomcat10.service" ;;
 	virsh) package=libvirt-clients ;;
 	*) package=$program ;;
 	esac

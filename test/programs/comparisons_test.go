@@ -1,0 +1,169 @@
+package programs
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+)
+
+// habit is a use of a site that a concurrency limit could harm. Its visitors are patient.
+type habit struct {
+	name     string
+	programs []program
+	do       visitor
+	count    int           // of its visitors
+	within   time.Duration // in which they arrive
+	beside   float64       // ordinary visitors a second, meanwhile
+}
+
+var habits = []habit{
+	{name: "a burst", programs: []program{gunicorn}, do: get("/"), count: 250, within: time.Second},
+	{name: "a burst", programs: []program{puma, php}, do: get("/"), count: 600, within: 2 * time.Second},
+	{name: "long polls", programs: []program{idle(node), idle(uvicorn)}, do: get("/?takes=20s"), count: 300, within: 3 * time.Second, beside: 5},
+	{name: "long polls", programs: []program{tomcat}, do: get("/?takes=20s"), count: 150, within: 3 * time.Second, beside: 5},
+	{name: "WebSockets", programs: []program{idle(uvicorn)}, do: chat, count: 200, within: 3 * time.Second, beside: 5},
+	{name: "event streams", programs: []program{idle(node)}, do: listen, count: 100, within: 3 * time.Second, beside: 5},
+	{name: "event streams", programs: []program{gunicornThreads, puma}, do: listen, count: 3, within: time.Second, beside: 3},
+	{name: "slow uploads", programs: []program{idle(node), puma, php}, do: upload, count: 30, within: 3 * time.Second, beside: 5},
+	{name: "slow uploads", programs: []program{gunicornThreads}, do: upload, count: 3, within: time.Second, beside: 3},
+	{name: "requests of a minute", programs: []program{gunicornThreads, puma}, do: get("/?takes=1m"), count: 3, within: time.Second, beside: 3},
+	{name: "beacons", programs: []program{gunicorn, gunicornThreads, idle(node)}, do: beacon, count: 100, within: 2 * time.Second},
+	{name: "a steady load", programs: []program{lingering("closes-late", "0.3"), lingering("never-closes", "86400")}, do: get("/"), count: 400, within: 20 * time.Second},
+}
+
+// idle returns a program that does not compute, and so has no limit of CPU.
+func idle(p program) program {
+	p.cpu = 0
+	return p
+}
+
+// lingering returns a server that closes an empty connection after some seconds.
+func lingering(name, seconds string) program {
+	return program{
+		name: name, needs: map[string]string{"python3": "python3"},
+		command: `python3 "$APP/lingering.py"`, env: map[string]string{"LINGER": seconds},
+		instances: 2, query: time.Second,
+	}
+}
+
+var comparisons = &table{title: "Served of all, and the time within which 95 % of those were served"}
+
+// TestNothingGetsWorse gives two clusters the same visitors at the same time.
+func TestNothingGetsWorse(t *testing.T) {
+	if !soak {
+		t.Skip("set SOAK=1")
+	}
+	needMachine(t)
+	both := builds{
+		released: startCluster(t, buildRelease(t, unlimitedRelease)),
+		current:  startCluster(t, buildCurrent(t)),
+		lanes:    newLanes(),
+	}
+	defer both.lanes.wait()
+	for _, h := range habits {
+		for _, p := range h.programs {
+			both.compare(t, h.name, p, "", h.play)
+		}
+	}
+	for _, h := range hangs {
+		both.compare(t, h.name, h.program, h.settings(), h.play)
+	}
+}
+
+type builds struct {
+	released, current *cluster
+	lanes             *lanes
+}
+
+// result is what one kind of visitors got.
+type result struct {
+	who    string
+	visits visits
+	slack  time.Duration // by which they may wait longer than with the release, beyond noise
+	lossy  bool          // the release fails some of them
+}
+
+// compare runs a subtest that plays something on a site of each build.
+func (b builds) compare(t *testing.T, name string, p program, settings string, play func(*site) []result) {
+	before := comparisons.cell(name+", "+p.name, unlimitedRelease)
+	after := comparisons.cell(name+", "+p.name, "this build")
+	b.lanes.run(t, name+"/"+p.name, p, func(t *testing.T) {
+		before.ran = true
+		after.follow(t)
+		released := b.released.deploy(t, p, settings)
+		current := b.current.deploy(t, p, settings)
+
+		var playing sync.WaitGroup
+		var old []result
+		playing.Go(func() { old = play(released) })
+		results := play(current)
+		playing.Wait()
+
+		before.text = describe(old)
+		after.text = describe(results)
+		for i, r := range results {
+			r.compareWith(t, old[i])
+		}
+	})
+}
+
+func (h habit) play(s *site) []result {
+	visitors := s.crowd(90*time.Second, h.do)
+	ordinary := s.crowd(patience, get("/"))
+	ended := make(chan visits, 1)
+	go func() {
+		visitors.arrive(h.count, h.within)
+		ended <- visitors.wait()
+	}()
+	for len(ended) == 0 {
+		ordinary.arriveAt(h.beside, time.Second)
+	}
+	results := []result{{visits: <-ended}}
+	if h.beside > 0 {
+		results = append(results, result{who: "others ", visits: ordinary.wait()})
+	}
+	return results
+}
+
+// compareWith fails the test if fewer visitors were served than by the release, or if they waited clearly longer.
+func (r result) compareWith(t *testing.T, old result) {
+	minShare := max(old.share(), 0.9) // two builds that fail alike prove nothing
+	if r.lossy {
+		minShare = old.share() - 0.1
+	}
+	if r.share() < minShare {
+		t.Errorf("too few are served: %s, and with the release %s; failures: %v", r, old, r.visits.failures())
+	}
+	waitsLonger := r.p95() > old.p95()*5/4+time.Second+r.slack
+	if waitsLonger && old.share() > 0 {
+		t.Errorf("visitors wait longer: %s, and with the release %s", r, old)
+	}
+}
+
+func (r result) share() float64 { return float64(len(r.visits.served())) / float64(len(r.visits)) }
+
+func (r result) p95() time.Duration {
+	var times []time.Duration
+	for _, v := range r.visits.served() {
+		times = append(times, v.end.Sub(v.start))
+	}
+	if len(times) == 0 {
+		return 0
+	}
+	slices.Sort(times)
+	return times[len(times)*95/100]
+}
+
+func (r result) String() string {
+	return fmt.Sprintf("%s%d/%d, %.1f s", r.who, len(r.visits.served()), len(r.visits), r.p95().Seconds())
+}
+
+func describe(results []result) string {
+	text := results[0].String()
+	for _, r := range results[1:] {
+		text += "; " + r.String()
+	}
+	return text
+}

@@ -1,0 +1,17 @@
+// Package programs takes real servers through ordinary events, behind the built-in balancer of three real nodes. Only
+// what visitors get decides whether a test passes. The tests need root, and have a network of their own.
+//
+// The grid has a row for each entry of programs, and a column for each entry of events. With SOAK=1 all of its cells
+// run, and so do the comparisons with a release that has no concurrency limit. Otherwise a sample of the cells runs.
+//
+// Each server has its default settings and a small application from testdata:
+//
+//   - /up responds immediately.
+//   - /events streams the results of ten queries, where a comparison needs that.
+//   - Any other path reads the request's body, computes for CPU_MS if the server has no workers, and makes one query.
+//     The response is the instance's id, a space, and the query's result.
+//
+// A query is a TCP connection to DATABASE_HOST and DATABASE_PORT with one line in each direction. The application sends
+// the request's query string and "&bytes=" with the size of the body. The test plays the database, so it decides how
+// long a request takes.
+package programs

@@ -1,0 +1,86 @@
+package programs
+
+import (
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+)
+
+// hang stops all processes of one instance with SIGSTOP. The kernel goes on accepting its connections.
+type hang struct {
+	name    string
+	program program
+	check   string  // the type of health check that replaces instances
+	rate    float64 // visitors a second
+}
+
+var hangs = []hang{
+	{name: "a hang while idle", program: gunicorn, check: "BALANCER"},
+	{name: "a hang under load", program: gunicorn, check: "BALANCER", rate: 3},
+	{name: "a hang under load", program: idle(node), check: "BALANCER", rate: 20},
+	{name: "a hang under overload", program: gunicorn, check: "BALANCER", rate: 20},
+	{name: "a hang under load, with a probe", program: gunicornThreads, check: "PROBE", rate: 6},
+}
+
+// busyTime is how long an instance that has responded counts as busy, and not as dead, plus one more probe.
+const busyTime = 10*time.Second + 10*time.Second
+
+func (h hang) settings() string {
+	if h.check == "PROBE" {
+		return "healthCheck: {types: [PROBE], probe: {http: /up}}"
+	}
+	return "healthCheck: {types: [" + h.check + "]}"
+}
+
+func (h hang) play(s *site) []result {
+	visitors := s.crowd(patience, get("/"))
+	visitors.arriveAt(h.rate, 5*time.Second)
+	replaced := make(chan visit, 1)
+	go func() {
+		v := visit{start: time.Now()}
+		v.err = s.hangUntilReplaced()
+		v.end = time.Now()
+		replaced <- v
+	}()
+	// Both builds get as many visitors, however soon they replace the instance.
+	visitors.arriveAt(h.rate, time.Minute)
+	results := []result{{who: "replaced ", visits: visits{<-replaced}, slack: busyTime}}
+	if all := visitors.wait(); len(all) > 0 {
+		results = append(results, result{who: "visitors ", visits: all, lossy: true})
+	}
+	return results
+}
+
+// hangUntilReplaced stops an instance, and returns when others are in service in its place.
+func (s *site) hangUntilReplaced() error {
+	before, err := s.instances()
+	if err != nil {
+		return err
+	}
+	hung := before[0]
+	log, err := s.try("", "instance", "logs", s.name+"/"+hung.id())
+	if err != nil {
+		return err
+	}
+	var pid int
+	if _, err := fmt.Sscanf(log, "pid %d", &pid); err != nil {
+		return fmt.Errorf("the log %.80q: %w", log, err)
+	}
+	if err := syscall.Kill(-pid, syscall.SIGSTOP); err != nil {
+		return err
+	}
+	return eventually(2*time.Minute, func() error {
+		now, err := s.instances()
+		others := 0
+		for _, i := range now {
+			if i.Name != hung.Name && i.State == "IN_SERVICE" {
+				others++
+			}
+		}
+		if others < len(before) {
+			return errors.Join(err, fmt.Errorf("%s is not replaced: %v", hung.id(), now))
+		}
+		return nil
+	})
+}

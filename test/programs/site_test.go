@@ -1,0 +1,143 @@
+package programs
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+const manifest = `
+kind: Configuration
+metadata: {name: %[1]s}
+spec: %[2]s
+---
+kind: Group
+metadata: {name: %[1]s}
+spec:
+  minSize: %[3]d
+  maxSize: %[3]d
+  configuration: %[1]s
+  launchTimeout: 150s
+  balancers: [{provider: edge, pool: web, hostnames: [%[1]s], healthPath: /up, %[4]s}]
+  %[5]s
+`
+
+// site is a group of a fixed size that runs a program, and its database.
+type site struct {
+	*cluster
+	program  program
+	name     string // of the group, and its host name
+	settings string // a further line of the group's spec
+	database *database
+}
+
+var sites atomic.Int32
+
+// deploy returns when each node serves the program from all of its instances.
+func (c *cluster) deploy(t *testing.T, p program, settings string) *site {
+	need(t, p.needs)
+	s := &site{
+		cluster:  c,
+		program:  p,
+		name:     fmt.Sprintf("%s-%d", p.name, sites.Add(1)),
+		settings: settings,
+		database: startDatabase(t, c.gateway, p.query),
+	}
+	t.Cleanup(func() { s.remove(t) })
+	s.apply(t, "")
+	must(t, eventually(time.Minute, s.checkAllServe))
+	return s
+}
+
+// apply writes the site's manifest, with further fields in its entry of balancers.
+func (s *site) apply(t *testing.T, balancer string) {
+	text := fmt.Sprintf(manifest, s.name, s.configuration(t), s.program.instances, balancer, s.settings)
+	_, err := s.try(text, "apply", "-f", "-", "--wait")
+	must(t, err)
+}
+
+func (s *site) configuration(t *testing.T) []byte {
+	app, err := filepath.Abs("testdata")
+	must(t, err)
+	env := map[string]string{
+		"APP":                     app,
+		"CPU_MS":                  strconv.FormatInt(s.program.cpu.Milliseconds(), 10),
+		"DATABASE_HOST":           s.gateway,
+		"DATABASE_PORT":           strconv.Itoa(s.database.port),
+		"PYTHONDONTWRITEBYTECODE": "1",
+	}
+	maps.Copy(env, s.program.env)
+	spec := map[string]any{
+		"provider":    "local",
+		"command":     []string{"/bin/sh", "-c", "echo pid $$; exec " + s.program.command},
+		"env":         env,
+		"ports":       []int{8080},
+		"stopTimeout": "1s",
+	}
+	if s.program.cpu > 0 {
+		spec["cpuMillis"] = cpuMillis
+	}
+	if s.program.container {
+		env["APP"] = "/app"
+		env["AS_ADDRESS"] = "0.0.0.0"
+		spec["provider"] = "containers"
+		spec["image"] = "programs"
+		spec["providerConfig"] = map[string]any{"volumes": []string{"usr:/usr:ro"}}
+	}
+	text, err := json.Marshal(spec)
+	must(t, err)
+	return text
+}
+
+// checkAllServe sends requests one after another, which the instances get in turn.
+func (s *site) checkAllServe() error {
+	for _, n := range s.Nodes {
+		var all visits
+		for range s.program.instances {
+			all = append(all, s.visit(n.Balancer, patience, get("/?takes=0s")))
+		}
+		if len(all.instances()) != s.program.instances {
+			return fmt.Errorf("%s serves %s from %v; failures: %v", n.ID, s.name, all.instances(), all.failures())
+		}
+	}
+	return nil
+}
+
+type instance struct {
+	Name, State string
+	Endpoints   []struct{ Address string }
+}
+
+func (i instance) id() string { return path.Base(i.Name) }
+
+func (s *site) instances() ([]instance, error) {
+	out, err := s.try("", "instance", "list", s.name, "-o", "json")
+	if err != nil {
+		return nil, err
+	}
+	var list struct{ Instances []instance }
+	err = json.Unmarshal([]byte(out), &list)
+	return list.Instances, err
+}
+
+// remove deletes the group, whose processes would outlive the nodes. After a failure it first logs what a user would
+// look at.
+func (s *site) remove(t *testing.T) {
+	if t.Failed() {
+		out, _ := s.try("", "explain", "group", s.name)
+		t.Log(out)
+		instances, _ := s.instances()
+		for _, i := range instances {
+			out, _ := s.try("", "instance", "logs", s.name+"/"+i.id(), "--tail", "5")
+			t.Logf("the log of %s:\n%s", i.id(), out)
+		}
+	}
+	_, err := s.try("", "group", "delete", s.name, "--yes", "--force", "--wait")
+	must(t, err)
+}

@@ -1,0 +1,10 @@
+#!/bin/sh
+# Starts Tomcat in the instance's directory, with Debian's settings and the instance's address.
+set -eu
+export CATALINA_HOME=/usr/share/tomcat10 CATALINA_BASE="$PWD"
+mkdir -p logs temp webapps/ROOT/WEB-INF
+cp -r $CATALINA_HOME/etc conf
+sed -i "s/<Connector port=\"8080\"/<Connector address=\"$AS_ADDRESS\" port=\"$PORT\"/" conf/server.xml
+cp "$APP/tomcat/index.jsp" webapps/ROOT
+cp "$APP/tomcat/web.xml" webapps/ROOT/WEB-INF
+exec $CATALINA_HOME/bin/catalina.sh run
