@@ -111,10 +111,19 @@ func (s *site) checkAllServe() error {
 
 type instance struct {
 	Name, State string
+	Addresses   []string
 	Endpoints   []struct{ Address string }
 }
 
 func (i instance) id() string { return path.Base(i.Name) }
+
+// address returns the published port of a container, or the port of a process.
+func (i instance) address() string {
+	if len(i.Endpoints) > 0 {
+		return i.Endpoints[0].Address
+	}
+	return i.Addresses[0] + ":8080"
+}
 
 func (s *site) instances() ([]instance, error) {
 	out, err := s.try("", "instance", "list", s.name, "-o", "json")

@@ -20,7 +20,7 @@ func (c *cluster) deployTwin(t *testing.T, p program) *twin {
 	s := c.deploy(t, p, "")
 	instances, err := s.instances()
 	must(t, err)
-	return &twin{site: s, address: instances[0].Endpoints[0].Address}
+	return &twin{site: s, address: instances[0].address()}
 }
 
 // measure returns the responses a second, while queries take longer by a delay. Each of its clients sends the next
