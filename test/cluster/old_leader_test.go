@@ -28,6 +28,15 @@ metadata: {name: drain, group: web}
 spec: {transition: TERMINATING, heartbeatTimeout: 30s}
 `
 
+const builtinPool = `  balancer: {edge: {type: builtin, pools: {web: {listen: "{{.Balancer}}", mode: http}}}}` + "\n"
+
+// linesOfLevel4 has a command line for each field of that state level. They need releasedManifest and builtinPool.
+var linesOfLevel4 = map[string]string{
+	"concurrency":   "group create limited --max 1 --configuration web --balancer edge/web:80,concurrency=8",
+	"queue_timeout": "group create timed --max 1 --configuration web --balancer edge/web:80,queue-timeout=2s",
+	"from_queue":    "rule create web/calm --metric load --target 5 --mode OBSERVE --from-queue=false",
+}
+
 func (w *world) manifestFile(text string) string {
 	w.Helper()
 	path := filepath.Join(w.TempDir(), "manifest.yaml")
@@ -42,8 +51,7 @@ func TestANewFollowerForwardsOnlyWhatAnOldLeaderKnows(t *testing.T) {
 }
 
 func callThroughNewFollower(t *testing.T, r *release) {
-	providers := simProviders(0) + `  balancer: {edge: {type: builtin, pools: {web: {listen: "{{.Balancer}}", mode: http}}}}` + "\n"
-	w := start(t, nodes.Options{Binary: r.binary(t, "asserver"), Size: 2, Providers: providers})
+	w := start(t, nodes.Options{Binary: r.binary(t, "asserver"), Size: 2, Providers: simProviders(0) + builtinPool})
 	follower := w.Followers(w.leader())[0]
 	w.eventually("only the old node can lead", func() error {
 		if out, code := w.asctl("cluster", "demote", follower.ID); code != 0 {
@@ -99,6 +107,15 @@ func callThroughNewFollower(t *testing.T, r *release) {
 	for _, form := range []string{"Action=DescribeAutoScalingGroups", "Action=SetDesiredCapacity&AutoScalingGroupName=web&DesiredCapacity=4"} {
 		if code, out := w.callAWS(follower, form); code != http.StatusOK {
 			t.Errorf("%s: status %d: %s", form, code, out)
+		}
+	}
+
+	for field, line := range linesOfLevel4 {
+		out, code := w.asctl(strings.Fields(line)...)
+		isRefused := strings.Contains(out, " needs a newer version than the leader")
+		namesField := strings.Contains(out, field) || r.level < 2 // which lacks the kind of rule, too
+		if code == 0 || !isRefused || !namesField {
+			t.Errorf("%s: exit code %d: %s", field, code, out)
 		}
 	}
 

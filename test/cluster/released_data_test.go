@@ -31,6 +31,16 @@ metadata: {name: queue, group: keyed}
 spec: {load: {metric: {source: push, name: jobs}, perInstance: 5}, mode: OBSERVE}
 `
 
+const manifestOfLevel3 = `---
+kind: Group
+metadata: {name: shop}
+spec: {maxSize: 2, configuration: {name: web}, balancers: [{provider: edge, pool: web, port: 80, slowStart: 60s}]}
+---
+kind: Rule
+metadata: {name: fast, group: shop}
+spec: {latency: {objective: 0.3s, timeZone: Europe/Berlin}, mode: OBSERVE}
+`
+
 // TestDataOfEachReleaseOpens lets a release write a data directory and a backup, and opens both with this version. With
 // SOAK=1 the directory has a snapshot of Raft, too.
 func TestDataOfEachReleaseOpens(t *testing.T) {
@@ -39,6 +49,9 @@ func TestDataOfEachReleaseOpens(t *testing.T) {
 
 func openReleasedData(t *testing.T, r *release) {
 	o := nodes.Options{Binary: r.binary(t, "asserver"), Size: 1, Providers: simProviders(0), NoSecret: r == firstRelease}
+	if r.level >= 3 {
+		o.Providers += builtinPool
+	}
 	w := start(t, o)
 	run := func(line string) string {
 		t.Helper()
@@ -52,6 +65,10 @@ func openReleasedData(t *testing.T, r *release) {
 	if r.level >= 2 {
 		run("secret set key --from-file " + w.manifestFile("value"))
 		text, groups = text+manifestOfLevel2, append(groups, "keyed")
+	}
+	if r.level >= 3 {
+		text += manifestOfLevel3
+		groups = append(groups, "shop")
 	}
 	run("apply -f " + w.manifestFile(text))
 	w.awaitSettled("web", 1)
@@ -82,15 +99,46 @@ func openReleasedData(t *testing.T, r *release) {
 
 	w.exchange(n, serverFor(t))
 	wantWritten("after the upgrade")
+	if r.level == 3 {
+		w.wantLevel4Refused()
+	}
 	w.expectDone("cluster", "finalize-upgrade")
 	w.exchange(n, serverFor(t))
 	wantWritten("after finalizing and a restart")
+	if r.level == 3 {
+		w.wantLevel4Stored(n)
+	}
 	if hasBackups {
 		run("group update web --max 20")
 		w.restore(backup, "--adopt")
 		wantWritten("after the restore")
 	}
 	w.statusHas(n, fmt.Sprintf("state level %d (", fsm.StateLevel))
+}
+
+func (w *world) wantLevel4Refused() {
+	w.Helper()
+	for field, line := range linesOfLevel4 {
+		out, code := w.asctl(strings.Fields(line)...)
+		if code == 0 || !strings.Contains(out, field+" needs state level 4") {
+			w.Errorf("%s before the upgrade is finalized: exit code %d: %s", field, code, out)
+		}
+	}
+}
+
+// wantLevel4Stored sets the fields of that level, and reads them after a restart of the node.
+func (w *world) wantLevel4Stored(n *nodes.Node) {
+	w.Helper()
+	for _, line := range linesOfLevel4 {
+		w.expectDone(strings.Fields(line)...)
+	}
+	w.exchange(n, serverFor(w.T))
+	exported := map[string]string{"limited": "concurrency: 8", "timed": "queueTimeout: 2s", "web": "fromQueue: false"}
+	for group, want := range exported {
+		if out, _ := w.asctl("export", "group", group); !strings.Contains(out, want) {
+			w.Errorf("group %s lacks %q: %s", group, want, out)
+		}
+	}
 }
 
 // awaitRaftSnapshot writes enough entries for a snapshot, and waits for it.

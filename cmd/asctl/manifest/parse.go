@@ -153,6 +153,9 @@ func (d *Document) completePaths() {
 			add(path)
 		}
 	}
+	if r, ok := d.Spec.(*pb.Rule); ok && lacksFromQueue(r) {
+		add("from_queue")
+	}
 	if d.Kind.Name == "ScheduledTask" {
 		for _, path := range []string{"start_time", "cron", "time_zone", "end_time"} {
 			add(path)

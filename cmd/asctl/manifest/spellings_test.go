@@ -207,7 +207,7 @@ func TestAStepRuleKeepsItsTypeOrGetsTheDefault(t *testing.T) {
 // The .txt files are what the released version reads from the manifests beside them. They never change.
 func TestManifestsOfTheReleasedVersionKeepTheirMeaning(t *testing.T) {
 	// That version has no continuous rules.
-	newer := strings.NewReplacer(" spare max_scale_in when_blind mode]", "]")
+	newer := strings.NewReplacer(" spare max_scale_in when_blind mode from_queue]", "]")
 	for _, path := range glob(t, "testdata/released/*.yaml") {
 		got, _ := meaning(t, read(t, path))
 		if diff := cmp.Diff(read(t, strings.TrimSuffix(path, "yaml")+"txt"), newer.Replace(got)); diff != "" {

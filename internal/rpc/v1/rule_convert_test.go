@@ -30,7 +30,7 @@ func TestRulesAreShownWithTheirDefaultsAndWithWhatWasGiven(t *testing.T) {
 			`{"enabled": true, "mode": "ACTIVE", "targetTracking": {` + jobs + `, "target": 80, "predictive": true, "headroom": 3, "period": "15s", "scaleInWindow": "60s"}}`},
 		{`{"latency": {"objective": "0.3s"}}`,
 			`{"enabled": true, "mode": "ACTIVE", "latency": {"objective": "0.3s", "percentile": 95, "headroom": 3}}`},
-		{`{"enabled": true, "mode": "OBSERVE",
+		{`{"enabled": true, "mode": "OBSERVE", "fromQueue": false,
 			"latency": {"objective": "2s", "percentile": 99, "headroom": 0, "timeZone": "Europe/Berlin"}}`, ""},
 		{`{"load": {"metric": {"name": "jobs"}, "perInstance": 2}}`,
 			`{"enabled": true, "mode": "ACTIVE", "load": {` + jobs + `, "perInstance": 2, "period": "15s", "scaleInWindow": "60s", "idleAfter": "300s"}}`},

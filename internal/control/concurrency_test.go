@@ -1,0 +1,54 @@
+package control_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+func TestSettingsOfTheQueueNeedLevel4AndABuiltInPoolInModeHTTP(t *testing.T) {
+	type ref = autoscaling.BalancerRef
+	type pool = lifecycle.PoolStatus
+	for _, c := range []struct {
+		level int32
+		ref   ref
+		pool  pool
+		want  string
+	}{
+		{3, ref{}, pool{}, "<nil>"},
+		{4, ref{Concurrency: 8, QueueTimeout: time.Hour}, pool{}, "<nil>"},
+		{3, ref{Concurrency: autoscaling.ConcurrencyAuto}, pool{}, "concurrency needs state level 4"},
+		{3, ref{QueueTimeout: time.Second, SlowStart: time.Second}, pool{}, "queue_timeout needs state level 4"},
+		{4, ref{Concurrency: 8}, pool{CannotHold: true}, "concurrency: needs a balancer of type builtin"},
+		{4, ref{Concurrency: 8, SlowStart: time.Second}, pool{TCP: true}, "concurrency: needs a pool in mode http"},
+		{4, ref{QueueTimeout: time.Second}, pool{TCP: true}, "queue_timeout: needs a pool in mode http"},
+		{4, ref{QueueTimeout: -time.Second}, pool{}, "queue_timeout: must be between"},
+		{4, ref{Concurrency: -3}, pool{}, "concurrency: must be auto, unlimited or"},
+	} {
+		s := story.Run()
+		s.World = controltest.NewAtLevel(c.level)
+		s.Platform.Pools["edge/web"] = c.pool
+		s.ExecAll("group web min=0 max=1")
+		c.ref.Provider = "edge"
+		c.ref.Pool = "web"
+		c.ref.Port = 80
+		err := s.Do(func(tx *fsm.Tx) error {
+			name := control.GroupName{Namespace: "default", ID: "web"}
+			_, err := s.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, name, func(g *autoscaling.GroupSpec) {
+				g.Balancers = []ref{c.ref}
+			}))
+			return err
+		})
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
