@@ -41,6 +41,11 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		return conditionWords{
 			Warning, "each wait ends when its hook is completed, or at its deadline", "group delete GROUP --force --skip-hooks",
 		}
+	case autoscaling.ConditionGrowthDidNotHelp:
+		return conditionWords{
+			Warning, "the queue adds no instances for 10 minutes, or until it is gone; " +
+				"look for a bottleneck that the instances share, such as their database or their hosts", "instance logs GROUP",
+		}
 	case autoscaling.ConditionHealthStorm:
 		return conditionWords{
 			Warning, "replacements continue when enough health checks pass again", "group update GROUP --storm-threshold 100",

@@ -28,15 +28,21 @@ type Requests struct {
 	Errors     float64 // 5xx of an instance or of the pool
 	Rejected   float64 // those of the errors that the pool has shed
 	Unanswered float64 // the client gave up
+
+	Queue    Queue
+	Statuses []autoscaling.RuleStatus // of the group's rules, for the size that the queue asks for
 }
 
-// RequestFindings returns a finding for each of the groups whose requests fail.
+// RequestFindings returns the findings of the groups whose requests fail or queue.
 func RequestFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], of func(autoscaling.UID) Requests) []Finding {
 	f := &finder{Reader: r}
 	for g := range groups {
 		shouldServe := g.Desired > 0 || g.ScalesToZero()
 		if shouldServe && len(g.Balancers) > 0 && !isGoing(g) {
-			f.requests(g, of(g.UID))
+			seen := of(g.UID)
+			f.requests(g, seen)
+			f.queued(g, seen.Queue, seen.Statuses)
+			f.hiddenQueue(g, seen.Queue)
 		}
 	}
 	return f.sorted()
@@ -56,14 +62,19 @@ func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 		Next:    "an instance is replaced only if it also fails a health check",
 		Command: asctl(g.Namespace, "instance", "logs", g.ID),
 	}
+	isOverloaded := seen.Queue.stands() && seen.Queue.Completed > 0 // instances that hang complete nothing
 	switch {
 	case f.Counts(g.UID).ByState[autoscaling.InService] == 0:
 		found.Cause, found.Next = "no instance is in service", "requests fail until one is"
 		found.Command = asctl(g.Namespace, "activity", "list", g.ID)
 	case seen.Rejected > failed/2:
-		found.Cause = "the pool is at a limit, such as max-requests-per-target, and sheds them"
+		found.Cause = "the pool is at a limit, such as queue_timeout or max-requests-per-target, and sheds them"
 		found.Next = "requests fail until the load falls or the group grows"
 		found.Command = asctl(g.Namespace, "group", "describe", g.ID)
+	case seen.Unanswered > failed/2 && isOverloaded:
+		found.Cause = "all instances are busy, and clients gave up while their requests waited in the balancer"
+		found.Next = "requests fail until the load falls or the group grows"
+		found.Command = asctl(g.Namespace, "explain", "group", g.ID)
 	case seen.Unanswered > failed/2:
 		found.Cause = "clients gave up before a response came, so instances hang or are overloaded"
 	}

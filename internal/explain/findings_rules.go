@@ -39,6 +39,7 @@ func RuleFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], evaluations
 		}
 		f.blindRules(g, statuses)
 		f.heldAtMax(g, statuses)
+		f.missedLoad(g, statuses)
 	}
 	return f.sorted()
 }

@@ -13,20 +13,24 @@ import (
 // toldByGroup are the kinds of findings, besides conditions, for which Group has statements of its own.
 var toldByGroup = []string{KindAlarmBlind, KindRuleBlind, KindRefreshRunning}
 
-// AddFindings adds the group's warnings and errors to its explanation, after the first statement.
+// AddFindings adds the group's warnings, errors and queue to its explanation, after the first statement.
 func (e *Explanation) AddFindings(g *autoscaling.Group, findings []Finding) {
 	var problems []Statement
 	told := slices.Clone(toldByGroup)
 	for _, f := range (&finder{found: findings}).sorted() {
 		isCondition := lifecycle.HasCondition(g, autoscaling.ConditionType(f.Kind))
-		if f.Severity == Notice || isCondition || slices.Contains(told, f.Kind) {
+		isMinor := f.Severity == Notice && f.Kind != KindRequestsQueued
+		if isMinor || isCondition || slices.Contains(told, f.Kind) {
 			continue
 		}
 		if strings.HasPrefix(f.Resource, f.Group+"/instances/") {
 			told = append(told, f.Kind) // one instance stands for all
 		}
 		problems = append(problems, Statement{Topic: Problem, Text: strings.TrimSpace(f.Problem + " " + f.Cause)})
-		if f.Kind == KindRequestsFailing || f.Kind == KindNoHealthyInstance {
+		if f.Kind == KindRequestsQueued || f.Kind == KindQueueHidden || f.Kind == KindRuleMissesLoad {
+			problems = append(problems, Statement{Topic: Problem, Text: f.Next})
+		}
+		if f.Kind == KindRequestsFailing || f.Kind == KindNoHealthyInstance || f.Kind == KindRequestsQueued {
 			e.Summary += " " + f.Problem // its count of instances in service would mislead
 		}
 	}
@@ -58,6 +62,8 @@ func (t *explainer) sizeByRule(statuses []autoscaling.RuleStatus) string {
 			return fmt.Sprintf("that is the maximum, although rule %s asks for %d", rule.ID, s.Capacity)
 		case s.Capacity <= g.Min && g.Desired == g.Min:
 			return "that is the minimum, and no rule asks for more"
+		case s.Capacity == g.Desired && s.DemandSize > 0 && s.DemandSize+rule.Spare >= s.Capacity:
+			return "requests have queued in the balancer, so rule " + rule.ID + " asks for that many"
 		case s.Capacity == g.Desired:
 			return "rule " + rule.ID + " asks for that many"
 		}

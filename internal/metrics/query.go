@@ -10,6 +10,10 @@ import (
 // not for rules: it has samples only while it is above 0, so most groups need no series for it.
 const Unanswered = "unanswered"
 
+// HiddenQueue is likewise for findings. It has samples only while requests pile up inside the instances: the highest
+// providers.Queue.Parallel of the nodes.
+const HiddenQueue = "hidden_queue"
+
 // Query selects the points of one metric in [From, To).
 type Query struct {
 	Source    string

@@ -184,6 +184,7 @@ func (t *term) storeTraffic(before, now map[poolKey]reading, pace *usagePace) {
 		if sum.unanswered > 0 {
 			values[metrics.Unanswered] = sum.unanswered
 		}
+		addHiddenQueue(values, now, g)
 		// The store multiplies this by the capacity that it finds, so the view must be as new as its own.
 		if serving := t.State.View().Counts(g.UID).ByState[autoscaling.InService]; serving > 0 {
 			values[autoscaling.MetricRequestsPerTarget] = sum.requests / float64(serving)

@@ -38,6 +38,9 @@ func TestEveryCommandThatExplainBuildsCanBeTyped(t *testing.T) {
 				if takesDuration := slices.Contains(words, "--warmup"); takesDuration {
 					word = "3s"
 				}
+				if takesPool := slices.Contains(words, "--balancer"); takesPool {
+					word = "edge/web"
+				}
 				if literal, is := arg.(*ast.BasicLit); is && literal.Value != `"MAX"` {
 					word = strings.Trim(literal.Value, `"`)
 				}

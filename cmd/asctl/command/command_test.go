@@ -31,7 +31,11 @@ func TestAdviceOfTheDoctorCanBeTyped(t *testing.T) {
 			seen++
 			// The reader replaces these words by numbers.
 			command = strings.NewReplacer("@VERSION", "@3", " MAX", " 3").Replace(command)
-			if err := typed(New(&app.App{Env: func(string) string { return "" }}), strings.Fields(command)); err != nil {
+			words, err := resource.SplitWords(command)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := typed(New(&app.App{Env: func(string) string { return "" }}), words); err != nil {
 				t.Errorf("asctl %s: %v", command, err)
 			}
 		}

@@ -182,9 +182,19 @@ func (m *model) groupTable() []string {
 		name := m.paint(plain, m.title(g.Name))
 		return []string{
 			strings.TrimRight(m.fit(name, m.width/4), " "), ratio(g), m.strip(g, m.stripSize()), m.from(60, m.sparkline(g, m.trends[g.Name])),
-			m.from(wideScreen, m.paint(plain, resource.VersionName(g.LaunchConfiguration))), m.groupStates(g),
+			m.from(wideScreen, m.paint(plain, resource.VersionName(g.LaunchConfiguration))), m.statesWithQueue(g),
 		}
 	})
+}
+
+// statesWithQueue puts the group's queue before its states, which the strip shows too.
+func (m *model) statesWithQueue(g *pb.Group) string {
+	for _, f := range m.findings {
+		if f.Kind == "REQUESTS_QUEUED" && f.Group == g.Name {
+			return strings.TrimSuffix(m.paint(waiting, strings.TrimSuffix(f.Problem, "."))+", "+m.groupStates(g), ", ")
+		}
+	}
+	return m.groupStates(g)
 }
 
 func (m *model) instanceTable() []string {

@@ -8,6 +8,9 @@ const figures = [
   { metric: "errors", label: "errors/s", format: number },
   { metric: "latency_p50", label: "median latency", format: span },
   { metric: "latency_p99", label: "p99 latency", format: span },
+  // Only the built-in balancer has a queue.
+  { metric: "queued", label: "queued", format: number, optional: true },
+  { metric: "queue_time_p99", label: "p99 in the queue", format: span, optional: true },
 ];
 
 /** mean returns the mean of a metric of the balancer over the last minute, as findings judge it. */
@@ -20,7 +23,7 @@ async function mean(group: string, metric: string, signal: AbortSignal): Promise
     : undefined;
 }
 
-/** Traffic shows what the pools of a group have measured. A figure that is unknown is a dash. */
+/** Traffic shows what the pools of a group have measured. A figure that is unknown is a dash, unless it is optional. */
 export function Traffic({ group }: { group: string }) {
   const { data, isError } = useQuery({
     queryKey: [`${group}/metrics:query`, "traffic"],
@@ -33,8 +36,9 @@ export function Traffic({ group }: { group: string }) {
   });
   return (
     <p className="traffic">
-      {figures.map(({ label, format }, n) => {
+      {figures.map(({ label, format, optional }, n) => {
         const value = isError ? undefined : data?.[n];
+        if (optional && value === undefined) return null;
         return (
           <span key={label}>
             <strong>{value === undefined ? "–" : format(value)}</strong> {label}

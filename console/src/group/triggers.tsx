@@ -32,12 +32,13 @@ function statusOf(rule: Rule) {
   if (rule.enabled === false) return disabled;
   if (rule.simple || rule.step)
     return rule.simple ? <Buttons of={[executeAction(rule)]} /> : <span className="muted">executed by alarms</span>;
-  const { state, recommendation, reason, belief } = rule.status ?? {};
+  const { state, recommendation, demandSize, reason, belief } = rule.status ?? {};
   const tones: Record<string, Tone> = { TRACKING: "serving", BLIND: "failing", HELD: "waiting" };
   return (
     <>
       <State tone={tones[state ?? ""] ?? "resting"} text={words(state) || "not evaluated yet"} />
       {recommendation !== undefined && `, asks for ${recommendation}`}
+      {demandSize !== undefined && `, and the queue for ${demandSize}`}
       {reason && <span className="muted">. {capital(reason)}</span>}
       {belief && <span>. {capital(belief)}</span>}
     </>

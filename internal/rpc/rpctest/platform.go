@@ -82,6 +82,9 @@ func (s *Samples) Query(_ autoscaling.UID, q metrics.Query) ([]metrics.Point, er
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.query = q
+	if q.Metric == autoscaling.MetricQueued { // or each group would have a finding
+		return nil, s.Err
+	}
 	return []metrics.Point{{Time: q.From, Value: 1.5, Samples: 2}}, s.Err
 }
 

@@ -60,5 +60,9 @@ func (s decisionService) requests(group autoscaling.UID, now autoscaling.Time) (
 		seen.Rejected, _ = count(autoscaling.MetricRejected)
 		seen.Unanswered, _ = count(metrics.Unanswered)
 	}
+	seen.Queue = s.queue(group, now)
+	if seen.Queue.Queued > 0 {
+		seen.Statuses = s.ruleStatuses(group)
+	}
 	return seen
 }
