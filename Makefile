@@ -256,7 +256,7 @@ bench-latency: build ## Run the latency rule on three nodes with gunicorn. Takes
 	BENCH_LATENCY_BIN=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v -run TestLatencyRule ./bench
 
 .PHONY: bench-surge
-bench-surge: $(if $(BIN),,build) ## Overload gunicorn on three nodes, beside HAProxy. Takes 6 minutes (CASES; TIMELINE=1; SERIES: a CSV file to write; BIN: a directory with another asserver and asctl).
+bench-surge: $(if $(BIN),,build) ## Overload gunicorn on three nodes, beside HAProxy. Takes 7 minutes (CASES; TIMELINE=1; SERIES: a CSV file to write; BIN: a directory with another asserver and asctl).
 	tools/install.sh gunicorn haproxy
 	BENCH_SURGE_BIN=$(abspath $(or $(BIN),bin)) BENCH_SURGE_CASES=$(CASES) BENCH_SURGE_TIMELINE=$(TIMELINE) \
 		BENCH_SURGE_SERIES=$(abspath $(SERIES)) $(GO) test -count=1 -timeout 15m -v -run TestSurge ./bench

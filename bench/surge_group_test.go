@@ -18,13 +18,22 @@ type surgeGroup struct {
 	hasRule   bool
 	usesCPU   bool
 	hasOutage bool
-	maxconn   int // above 0: clients reach it through HAProxy
+	// With a database, which is a file to lock, the group starts larger, its rate does not change, and its case is longer.
+	database string
+	maxconn  int // above 0: clients reach it through HAProxy
 
 	balancers []string // their addresses
 	sizes     []surgeSize
 
 	mu     sync.Mutex
 	visits []surgeVisit
+}
+
+func (g *surgeGroup) length() time.Duration {
+	if g.database != "" {
+		return databaseLength
+	}
+	return surgeLength
 }
 
 type surgeSize struct {
@@ -45,7 +54,7 @@ func (g *surgeGroup) sendLoad(ctx context.Context, start time.Time, seed uint64)
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	gaps := rand.New(rand.NewPCG(seed, uint64(g.rate)))
-	for due := -surgeLead; due < surgeLength; {
+	for due := -surgeLead; due < g.length(); {
 		select {
 		case <-ctx.Done():
 			return
@@ -54,6 +63,9 @@ func (g *surgeGroup) sendLoad(ctx context.Context, start time.Time, seed uint64)
 		url := "http://" + g.balancers[rand.N(len(g.balancers))] + "/"
 		if g.hasOutage && due >= 0 {
 			url += fmt.Sprintf("?%g,%.3f", outageDelay.Seconds(), float64(start.Add(outageLength).UnixMilli())/1000)
+		}
+		if g.database != "" && due >= 0 {
+			url += "database"
 		}
 		visit := surgeVisit{due: due}
 		requests.Go(func() {
@@ -64,7 +76,7 @@ func (g *surgeGroup) sendLoad(ctx context.Context, start time.Time, seed uint64)
 			g.visits = append(g.visits, visit)
 		})
 		rate := g.rate
-		if due < 0 {
+		if due < 0 && g.database == "" {
 			rate = usualRate
 		}
 		due += time.Duration(gaps.ExpFloat64() / rate * float64(time.Second))
@@ -90,7 +102,7 @@ func (g *surgeGroup) count(from, to time.Duration) (c visitCounts) {
 }
 
 func (g *surgeGroup) servedPercent() float64 {
-	c := g.count(0, surgeLength)
+	c := g.count(0, g.length())
 	return 100 * float64(c.served) / float64(c.offered)
 }
 
@@ -136,7 +148,9 @@ func (g *surgeGroup) firstScaleOut() time.Duration {
 func (g *surgeGroup) largestSize() float64 {
 	var largest int32
 	for _, s := range g.sizes {
-		largest = max(largest, s.desired)
+		if s.at <= g.length() {
+			largest = max(largest, s.desired)
+		}
 	}
 	return float64(largest)
 }

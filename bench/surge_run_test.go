@@ -27,13 +27,13 @@ spec:
   ports: [8080]
   cpuMillis: %[3]d
   stopTimeout: 2s
-  env: {PYTHONDONTWRITEBYTECODE: "1", CPU_SECONDS: "%[4]g"}
+  env: {PYTHONDONTWRITEBYTECODE: "1", CPU_SECONDS: "%[4]g", DATABASE: %[6]q}
 ---
 kind: Group
 metadata: {name: %[1]s}
 spec:
   minSize: %[5]d
-  maxSize: 40
+  maxSize: 40%[7]s
   configuration: %[1]s
   balancers: [{provider: edge, pool: web, hostnames: [%[1]s.test], healthPath: /up}]
   rollout: {onChange: refresh}
@@ -89,10 +89,12 @@ func runSurge(t *testing.T, bin string, groups []*surgeGroup) *surgeRun {
 	defer loads.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	var length time.Duration
 	for _, g := range groups {
+		length = max(length, g.length())
 		loads.Go(func() { g.sendLoad(ctx, r.start, seed) })
 	}
-	for time.Since(r.start) < surgeLength {
+	for time.Since(r.start) < length {
 		for _, g := range groups {
 			r.readSize(g)
 		}
@@ -111,7 +113,13 @@ func (r *surgeRun) manifest(g *surgeGroup) string {
 		cpuMillis = 25
 		cpuSeconds = 0.005 // all that the instance has in 200 ms
 	}
-	manifest := fmt.Sprintf(surgeManifest, g.name, source, cpuMillis, cpuSeconds, surgeStartSize)
+	size := surgeStartSize
+	var warmup string
+	if g.database != "" {
+		size = databaseSize
+		warmup = "\n  defaultWarmup: 30s" // a group whose instances all warm up does not shrink
+	}
+	manifest := fmt.Sprintf(surgeManifest, g.name, source, cpuMillis, cpuSeconds, size, g.database, warmup)
 	if g.hasRule {
 		manifest += fmt.Sprintf(surgeRule, g.name)
 	}
@@ -165,7 +173,7 @@ func (r *surgeRun) printTimeline(g *surgeGroup) {
 	queued := r.metric(g, "balancer", "queued")
 	cpu := r.metric(g, "provider", "cpu_utilization")
 	fmt.Fprintf(r.Output(), "%s:\n   s  offered/s  served/s  desired  in service  queued  CPU %%\n", g.name)
-	for at := -5 * timelineStep; at < surgeLength; at += timelineStep {
+	for at := -5 * timelineStep; at < g.length(); at += timelineStep {
 		counts := g.count(at, at+timelineStep)
 		size := g.sizeAt(at + timelineStep)
 		fmt.Fprintf(r.Output(), "%4.0f  %9.1f  %8.1f  %7d  %10d  %6s  %5s\n", at.Seconds(),

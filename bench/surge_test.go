@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +18,10 @@ const (
 	surgeTimeout = 5 * time.Second // of the clients
 	outageLength = 90 * time.Second
 	outageDelay  = 2 * time.Second
+
+	databaseSize   = 9
+	databaseRate   = 30 // of which it completes 15
+	databaseLength = 5 * time.Minute
 )
 
 // surgeCase is a row of the table. Its first group is the one that is judged.
@@ -25,13 +30,15 @@ type surgeCase struct {
 	goals  func(g *surgeGroup) []surgeGoal
 }
 
-func surgeCases() []surgeCase {
+func surgeCases(t *testing.T) []surgeCase {
 	peers := []*surgeGroup{behindHAProxy(1), behindHAProxy(2), behindHAProxy(4)}
 	fixed := &surgeGroup{name: "fixed", rate: 4 * usualRate}
+	database := &surgeGroup{name: "database", rate: databaseRate, hasRule: true, database: filepath.Join(t.TempDir(), "lock")}
 	return []surgeCase{
 		{[]*surgeGroup{{name: "tenfold", rate: 10 * usualRate, hasRule: true, usesCPU: true}}, tenfoldGoals},
 		{[]*surgeGroup{{name: "no-cpu", rate: 3 * usualRate, hasRule: true}}, noCPUGoals},
 		{[]*surgeGroup{{name: "dependency", rate: usualRate, hasRule: true, usesCPU: true, hasOutage: true}}, outageGoals},
+		{[]*surgeGroup{database}, databaseGoals},
 		{append([]*surgeGroup{fixed}, peers...), func(g *surgeGroup) []surgeGoal { return fixedGoals(g, peers) }},
 	}
 }
@@ -79,6 +86,13 @@ func outageGoals(g *surgeGroup) []surgeGoal {
 	}
 }
 
+func databaseGoals(g *surgeGroup) []surgeGoal {
+	return []surgeGoal{
+		{what: "largest size, from 9", value: g.largestSize(), limit: 18},
+		{what: "size after five minutes", value: float64(g.sizeAt(databaseLength).desired), limit: 10},
+	}
+}
+
 func fixedGoals(g *surgeGroup, peers []*surgeGroup) []surgeGoal {
 	best := peers[0]
 	for _, peer := range peers {
@@ -96,7 +110,7 @@ func fixedGoals(g *surgeGroup, peers []*surgeGroup) []surgeGoal {
 func TestSurge(t *testing.T) {
 	bin := os.Getenv("BENCH_SURGE_BIN")
 	if bin == "" {
-		t.Skip("takes 6 minutes: make bench-surge")
+		t.Skip("takes 7 minutes: make bench-surge")
 	}
 	cases := chooseSurgeCases(t, os.Getenv("BENCH_SURGE_CASES"))
 	var groups []*surgeGroup
@@ -127,7 +141,7 @@ func TestSurge(t *testing.T) {
 func surgeSeries(groups []*surgeGroup) []byte {
 	series := []byte("group,second,offered,served,desired,in_service\n")
 	for _, g := range groups {
-		for at := -surgeLead; at < surgeLength; at += time.Second {
+		for at := -surgeLead; at < g.length(); at += time.Second {
 			counts := g.count(at, at+time.Second)
 			size := g.sizeAt(at + time.Second)
 			series = fmt.Appendf(series, "%s,%.0f,%d,%d,%d,%d\n",
@@ -139,7 +153,7 @@ func surgeSeries(groups []*surgeGroup) []byte {
 
 // chooseSurgeCases takes names that commas separate. Without any, it returns all cases.
 func chooseSurgeCases(t *testing.T, names string) (chosen []surgeCase) {
-	all := surgeCases()
+	all := surgeCases(t)
 	if names == "" {
 		return all
 	}

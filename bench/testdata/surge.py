@@ -1,10 +1,12 @@
 """A WSGI application for one sync worker, which holds it for 200 ms and uses a set part of that time on the CPU."""
 
+import fcntl
 import os
 import time
 
 SERVICE_SECONDS = 0.2
 LAUNCH_SECONDS = 30
+QUERY_SECONDS = 1 / 15
 CPU_SECONDS = float(os.environ["CPU_SECONDS"])
 
 charged = 0.0  # the CPU time of the worker that earlier requests account for
@@ -30,10 +32,19 @@ def dependency(query: str) -> float:
     return seconds if time.time() < until else 0
 
 
+def query_database():
+    """All instances share a database that runs one query at a time."""
+    with open(os.environ["DATABASE"], "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        time.sleep(QUERY_SECONDS)
+
+
 def application(environ, start_response):
     if environ["PATH_INFO"] != "/up":
         end = time.monotonic() + SERVICE_SECONDS + dependency(environ["QUERY_STRING"])
         use_cpu()
+        if environ["PATH_INFO"] == "/database":
+            query_database()
         time.sleep(max(end - time.monotonic(), 0))
     start_response("200 OK", [("Content-Length", "0")])
     return []
