@@ -21,6 +21,19 @@ func (s *Rules) SeeTraffic(r fsm.Reader, group autoscaling.UID, now autoscaling.
 	return s.scaler.SeeTraffic(now, t)
 }
 
+// continueDemandSize gives the rules of a new term what the one before knew. An overload may well cause a failover, and
+// without the usual arrivals the group would only double.
+func (s *Rules) continueDemandSize(g *autoscaling.Group, now autoscaling.Time, samples Samples) {
+	s.scaler.RestoreDemandSize(now, g.DemandSize)
+	if len(g.Balancers) == 0 {
+		return
+	}
+	requests := autoscaling.Metric{Source: autoscaling.MetricSourceBalancer, Name: autoscaling.MetricRequests}
+	if level := ruleLevel(g, &requests, scaling.UsualOver, now, samples); level.Present {
+		s.scaler.RecallArrivals(level.Mean)
+	}
+}
+
 // demandSize returns what to write about the group's demand size, or nil.
 func (s *Rules) demandSize(g *autoscaling.Group) Fact {
 	decided := s.scaler.DemandSize()

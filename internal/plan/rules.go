@@ -72,6 +72,9 @@ func (s *Rules) Expected(lead time.Duration) int32 { return s.scaler.Expected(le
 // Evaluate evaluates the rules that are due. If none is, it only raises desired to what load rules and the demand size
 // recommend now.
 func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, in RuleInputs) (outcome RuleOutcome) {
+	if s.rules == nil {
+		s.continueDemandSize(g, now, in.Samples)
+	}
 	if s.setRules(r, g, now); len(s.rules) == 0 {
 		return outcome
 	}
@@ -109,7 +112,6 @@ func (s *Rules) setRules(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 	s.scaler.RestoreBelief(g.Latency)
 	if isFirst {
 		s.recallScaleIns(r, g, now)
-		s.scaler.RestoreDemandSize(now, g.DemandSize)
 	}
 	for _, rule := range rules {
 		s.scaler.Restore(rule, r.Learned(g.UID, rule.ID), r.LearnedSlots(g.UID, rule.ID))

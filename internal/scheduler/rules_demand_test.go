@@ -130,6 +130,19 @@ func TestAQueueSizesItsGroupAndOutlastsTheLeader(t *testing.T) {
 	})
 }
 
+func TestAFailoverAtTheStartOfASurgeStillTakesOneStep(t *testing.T) {
+	withQueueingShop(t, 4, func(t *testing.T, s *queueingShop) {
+		s.offer(50, math.Inf(1))
+		time.Sleep(3 * time.Second)
+		s.f.lead()
+		before := s.f.desired()
+		s.run(15 * time.Second)
+		if before != 2 || s.f.desired() != 13 {
+			t.Errorf("desired went from %d to %d: %s", before, s.f.desired(), s.f.status("idle").Reason)
+		}
+	})
+}
+
 func TestBeforeItsStateLevelAQueueIsOnlyMeasured(t *testing.T) {
 	withQueueingShop(t, 3, func(t *testing.T, s *queueingShop) {
 		s.offer(50, math.Inf(1))

@@ -406,3 +406,19 @@ func TestALatencyRuleLearnsWhatAnInstanceCompleted(t *testing.T) {
 		t.Errorf("desired is %d, and the belief %+v", s.Desired, belief)
 	}
 }
+
+// Nodes that share their hosts with overloaded instances stall, and count the requests of one sample in the next.
+func TestOneStalledSampleDoesNotHideTheArrivals(t *testing.T) {
+	s := newSite(2).settled()
+	s.each = 0.45
+	s.run(14 * time.Second)
+	for _, arrivals := range []float64{0, 10} {
+		s.arrivals = arrivals
+		s.run(trafficSpan)
+	}
+	s.arrivals = 5
+	s.run(10 * time.Second)
+	if got := s.DemandSize().Arrivals; got != 5 {
+		t.Errorf("the demand size is for %v requests a second, want 5", got)
+	}
+}

@@ -52,6 +52,12 @@ func (s *Scaler) RestoreDemandSize(now autoscaling.Time, d *autoscaling.DemandSi
 	}
 }
 
+// RecallArrivals tells a new Scaler the group's mean requests a second before it, in place of the usual arrivals.
+func (s *Scaler) RecallArrivals(rate float64) {
+	s.demand.usual = rate
+	s.demand.known = leastUsual
+}
+
 // GrowthDidNotHelp returns the message of that condition, or "".
 func (s *Scaler) GrowthDidNotHelp() note.Note {
 	d := s.DemandSize()

@@ -2,6 +2,7 @@ package scaling
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -22,6 +23,9 @@ type Traffic struct {
 	Partial bool    // a node is silent, so the counts are lower bounds
 }
 
+// UsualOver is the time whose mean are a group's usual arrivals.
+const UsualOver = 5 * time.Minute
+
 const (
 	// longWait is providers.LongWait.
 	longWait = 3 * time.Second
@@ -29,13 +33,12 @@ const (
 	mostSamples    = 10
 	leastSamples   = 2
 	leastResponses = 30
-	// A measurement takes the arrivals as at most burstFactor times its lowest sample, plus burstSlack requests in each
-	// sample: at a low rate, some sample is empty by chance.
+	// A measurement takes the arrivals as at most burstFactor times its median sample, plus burstSlack requests in each
+	// sample: at a low rate, most samples are empty.
 	burstFactor = 1.5
 	burstSlack  = 3
 
-	// The usual arrivals are the mean of usualOver, once leastUsual is known. Samples with a wait of calmWait are left out.
-	usualOver  = 5 * time.Minute
+	// The usual arrivals count once leastUsual is known. Samples with a wait of calmWait are left out.
 	leastUsual = 10 * time.Second
 	calmWait   = time.Second
 	// recentOver is the time constant of the arrivals that the demand size follows.
@@ -53,7 +56,7 @@ type gauge struct {
 	last   Traffic
 	recent float64       // arrivals a second
 	usual  float64       // likewise
-	known  time.Duration // for how long usual has been measured, at most usualOver
+	known  time.Duration // for how long usual has been measured, at most UsualOver
 
 	stoodAt autoscaling.Time // the end of the last sample throughout which requests waited
 	// samples has such samples since the queue was last empty or the capacity changed. The newest of count is at
@@ -102,7 +105,7 @@ func (g *gauge) average(t *Traffic) {
 		g.recent += (rate - g.recent) * gain(t.Span, recentOver)
 	}
 	if isCalm := t.Oldest < calmWait && t.LongWaits == 0; isCalm {
-		g.known = min(g.known+t.Span, usualOver)
+		g.known = min(g.known+t.Span, UsualOver)
 		g.usual += (rate - g.usual) * gain(t.Span, g.known)
 	}
 }
@@ -119,14 +122,15 @@ func (g *gauge) stoodWithin(d time.Duration, now autoscaling.Time) bool {
 func (g *gauge) measure() measurement {
 	samples := g.samples[:min(g.count, mostSamples)]
 	var seconds, arrivals, completed float64
-	most := math.Inf(1)
-	for _, t := range samples {
+	var limits [mostSamples]float64
+	for n, t := range samples {
 		seconds += t.Span.Seconds()
 		arrivals += t.Arrivals
 		completed += t.Completed
-		most = min(most, (burstFactor*t.Arrivals+burstSlack)/t.Span.Seconds())
+		limits[n] = (burstFactor*t.Arrivals + burstSlack) / t.Span.Seconds()
 	}
-	arrivals = min(arrivals, most*seconds)
+	slices.Sort(limits[:len(samples)])
+	arrivals = min(arrivals, limits[(len(samples)-1)/2]*seconds)
 	hasResponses := len(samples) >= leastSamples && completed >= leastResponses
 	return measurement{
 		arrivals: arrivals / seconds, completed: completed / seconds, serving: g.last.Serving,
