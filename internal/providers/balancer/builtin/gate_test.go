@@ -90,3 +90,28 @@ func TestOnlyMoreRequestsOutrunATarget(t *testing.T) {
 		}
 	}
 }
+
+// puma serves its open connections first, so a check can time out although the gate has let every request in.
+func TestACheckThatWaitsHasATargetBelowItsLimitTested(t *testing.T) {
+	var g gate
+	g.configure(autoscaling.ConcurrencyAuto)
+	g.measured.Requests = 16
+	check := HealthCheck{HTTP: "/up"}
+	for range 12 {
+		g.enter()
+		g.send(time.Now())
+	}
+	g.leave(g.send(time.Now()), http.StatusOK)
+	if g.noteCheck(check, time.Millisecond, nil, false) || g.isBusy(time.Now()) {
+		t.Fatal("a quick check starts a test, or the target is busy")
+	}
+	if !g.noteCheck(check, time.Second, probe.ErrTimeout, false) {
+		t.Fatal("a check that has timed out starts no test")
+	}
+	open, _, _ := g.beginTest()
+	g.test.began = g.test.began.Add(-500 * time.Millisecond)
+	g.endTest(open, nil, nil)
+	if !g.isBusy(time.Now()) {
+		t.Error("the test has waited, and the target is not busy")
+	}
+}

@@ -29,7 +29,7 @@ type history struct {
 	sent      overload.Recent
 	good, bad overload.Recent // responses with a status below 500, and the others
 	lost      overload.Recent // clients that waited for the target and left
-	fullAt    time.Time       // when a request last found the gate full
+	fullAt    time.Time       // when a request last found the gate full, or a test all workers held
 	completed int64           // good responses since the last report
 	pace      pace
 }

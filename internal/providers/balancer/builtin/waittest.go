@@ -96,6 +96,10 @@ func (g *gate) endTest(open int, check *HealthCheck, err error) time.Duration {
 	timedOut := errors.Is(err, probe.ErrTimeout)
 	ignoresTests := check == nil && g.test.overtaken && timedOut
 	result := overload.WaitTest{Open: open, StillOpen: g.test.stillOpen, Took: time.Since(g.test.began)}
+	hasWaited := before > 0 && open > 0 && result.Took > g.measured.Lowest+overload.Tolerance
+	if hasWaited {
+		g.history.fullAt = time.Now()
+	}
 	g.test.timeouts++
 	if check == nil || !timedOut {
 		g.test.timeouts = 0
@@ -163,7 +167,12 @@ func (g *gate) noteCheck(check HealthCheck, took time.Duration, err error, joins
 	if g.measured.Requests == 0 {
 		return passed && sinceTest > unmeasuredRetest && g.claimTest()
 	}
-	return passed && sinceTest > idleRetest && g.places.Load() == 0 && g.claimTest()
+	if g.places.Load() == 0 {
+		return passed && sinceTest > idleRetest && g.claimTest()
+	}
+	// Requests below the limit ask for no test, but they may have begun to wait inside the instance.
+	checkHasWaited := took > test.fastestCheck+overload.Tolerance
+	return checkHasWaited && g.claimTest()
 }
 
 func (t *target) isTestedByCheck() bool {
