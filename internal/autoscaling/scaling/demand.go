@@ -15,6 +15,8 @@ const (
 	boundRise   = 1.25
 	// leastGrowth tells growth from noise: in a new size, and in the capacity that serves.
 	leastGrowth = 1.2
+	// A backlog shrinks if the responses are drainingBy times the arrivals.
+	drainingBy = 1.1
 
 	// Growth has paid if the responses rose by paidShare of it. That is judged once the queue has stood for trialFrom.
 	// It has failed only after trialUntil, since new instances may have cold caches.
@@ -35,7 +37,7 @@ const (
 // busy. So the responses a second, divided by the instances, are what one carries, whatever limits it.
 //
 //	none ── grant ──▶ on trial ── paid, or the queue is gone ──▶ held ── decayed ──▶ none
-//	                     └── not paid ──▶ did not help ── futileFor, or the queue is gone ──▶ held
+//	                     └── not paid ──▶ did not help ── mayRetry, or the queue is gone ──▶ held
 type demand struct {
 	gauge
 	record autoscaling.DemandSize
@@ -43,6 +45,8 @@ type demand struct {
 	rate float64
 	// granted are the arrivals that earlier steps of this overload were for. A further step must not count their rise again.
 	granted float64
+	// draining is the capacity that the arrivals keep busy while the group works off a backlog. 0: it does not.
+	draining float64
 	// ignoresSlower is set if requests that have become slower are left to a latency rule's witness.
 	ignoresSlower bool
 }
@@ -65,9 +69,17 @@ func (d *demand) step(now autoscaling.Time, f *Fleet) {
 	}
 	d.isFresh = false
 	m := d.measure()
-	if !m.isEnough || d.record.DidNotHelp() {
+	if !m.isEnough {
 		return
 	}
+	d.draining = 0
+	if m.completed > drainingBy*m.arrivals {
+		d.draining = m.serving * m.arrivals / m.completed
+	}
+	if d.record.DidNotHelp() && !d.mayRetry(now, m, f) {
+		return
+	}
+	d.forgetFailure()
 	if d.hasGrown(m) {
 		d.judge(now, m, f)
 	} else if d.record.IsOnTrial {
@@ -90,14 +102,29 @@ func (d *demand) expire(now autoscaling.Time) {
 	if isGone {
 		d.usual = max(d.usual, min(d.granted, d.recent))
 		d.granted = 0
+		d.draining = 0
+		d.forgetFailure()
 	}
-	if isGone || age >= futileFor {
-		r.GrownTo = 0
-		r.GrownCompleted = 0
-	}
-	if r.Size > 0 && age > 2*r.Hold && d.ceiling(now) < 1 {
+	hasDecayed := age > 2*r.Hold && d.ceiling(now) < 1 && !r.DidNotHelp()
+	wasForHang := isGone && d.rate == 0 // it says nothing about what an instance carries
+	if hasDecayed || wasForHang {
 		*r = autoscaling.DemandSize{}
 	}
+}
+
+// mayRetry reports whether growth that has not paid gets another trial. A group that has kept those instances would
+// double again each time, so it needs a sign that the cause has changed.
+func (d *demand) mayRetry(now autoscaling.Time, m measurement, f *Fleet) bool {
+	r := &d.record
+	hasShrunk := m.serving <= max(leastGrowth*r.Size, float64(f.Min))
+	completesMore := m.completed > leastGrowth*r.GrownCompleted
+	hasChanged := hasShrunk || completesMore
+	return now.Sub(r.Time) >= futileFor && hasChanged
+}
+
+func (d *demand) forgetFailure() {
+	d.record.GrownTo = 0
+	d.record.GrownCompleted = 0
 }
 
 // hasGrown reports whether instances serve that must prove their use before more are added.
@@ -206,4 +233,13 @@ func (d *demand) busy() float64 {
 		return 0
 	}
 	return d.recent / d.rate // infinite if nothing was completed
+}
+
+// explainedLoad returns the capacity that the arrivals keep busy, if the queue tells that better than a saturated metric:
+// while its size is on trial, and while the backlog shrinks. Otherwise it is 0, because the recorded rate may be outdated.
+func (d *demand) explainedLoad() float64 {
+	if d.record.IsOnTrial {
+		return d.busy()
+	}
+	return d.draining
 }

@@ -422,3 +422,44 @@ func TestOneStalledSampleDoesNotHideTheArrivals(t *testing.T) {
 		t.Errorf("the demand size is for %v requests a second, want 5", got)
 	}
 }
+
+func TestGrowthThatStaysIsNotRepeated(t *testing.T) {
+	s := withSaturatedDatabase()
+	s.rules[0].rule.TargetTracking.DisableScaleIn = true
+	s.run(time.Hour)
+	if s.largest != 18 || s.GrowthDidNotHelp() == "" {
+		t.Fatalf("the group grew to %d, and the condition is %q", s.largest, s.GrowthDidNotHelp())
+	}
+	s.database = 0
+	s.arrivals = 150
+	s.run(2 * time.Minute)
+	s.want(t, "once the database has recovered", 30, 40)
+}
+
+func TestAnOldRateDoesNotHideSaturation(t *testing.T) {
+	s := newSite(2).settled()
+	s.cpuShare = 100
+	s.arrivals = 50
+	s.run(4 * time.Minute)
+	before := s.Desired
+	s.each = 1.5
+	s.patience = time.Hour
+	for range 90 { // clients that wait for each response send what is completed
+		s.arrivals = s.each * float64(s.serving)
+		s.queued = 3 * s.arrivals
+		s.run(trafficSpan)
+	}
+	if s.Desired < 2*before {
+		t.Errorf("desired went from %d to %d at 100 %% CPU: %s", before, s.Desired, s.Statuses()[0].Reason)
+	}
+}
+
+func TestASizeForAHangEndsWithIt(t *testing.T) {
+	s := newSite(2).settled()
+	s.each = 0
+	s.run(30 * time.Second)
+	s.want(t, "while it hangs", 4, 4)
+	s.each = 50
+	s.run(4 * time.Minute)
+	s.want(t, "afterwards", 2, 2)
+}

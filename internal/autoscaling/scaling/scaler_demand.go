@@ -86,7 +86,7 @@ func (s *Scaler) stepDemand() {
 		}
 		r.queue = queueView{size: size, capacity: r.withSpare(size), stoodFor: d.stoodFor}
 		if d.stoodWithin(r.rule.TargetTracking.Period, s.now) && !d.record.DidNotHelp() {
-			r.queue.busy = d.busy()
+			r.queue.busy = d.explainedLoad()
 		}
 		// The demand size ends an overload before a latency rule has learned from it. Its guess would bring the next.
 		if r.objective.belief.Capacity > 0 && d.knowsNormalRate() {
@@ -160,7 +160,7 @@ func (d *demand) describe(now autoscaling.Time) note.Note {
 	completed := roundedRate(r.Rate * r.Serving)
 	switch {
 	case r.DidNotHelp():
-		return note.DemandWaits(WhyGrowthDidNotHelp(r), capacity, r.Time.Add(futileFor))
+		return note.DemandWaits(WhyGrowthDidNotHelp(r), capacity, max(now, r.Time.Add(futileFor)))
 	case isAsGranted && isBounded:
 		return note.DemandBounded(arrivals, r.Serving, completed, capacity)
 	case isAsGranted && r.Serving == 1:
