@@ -43,7 +43,7 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		}
 	case autoscaling.ConditionGrowthDidNotHelp:
 		return conditionWords{
-			Warning, "the queue adds no instances for 10 minutes, or until it is gone; " +
+			Warning, "the queue adds no instances for at least 10 minutes, or until it is gone; " +
 				"look for a bottleneck that the instances share, such as their database or their hosts", "instance logs GROUP",
 		}
 	case autoscaling.ConditionHealthStorm:
