@@ -135,6 +135,10 @@ test-race-steps:
 # so the clusters are attacked side by side.
 NEMESIS := $(GO) test -vet=off -count=1 -parallel 10 ./test/nemesis
 
+# -v shows the grid also if the tests pass.
+PROGRAMS := $(TEST) -count=1 -v ./test/programs
+SERVERS  := dockerd iptables ip tini gunicorn puma uvicorn python3-websockets node tomcat nginx php-fpm
+
 # CI=true fails a test whose program is missing. More tests at a time would overload two cores. The virtual
 # machines need both, and so do the demos, whose requests have five seconds.
 .PHONY: test-real-steps
@@ -144,12 +148,13 @@ test-real-steps:
 	tools/install.sh gcc curl ip nft mkfs.ext4 haproxy socat nginx caddy postgres mariadbd prometheus systemctl rpm man ps mmdebstrap \
 		dockerd iptables docker-compose libvirtd virsh qemu-system-x86_64 qemu-img dnsmasq tini \
 		guest-kernel busybox syslinux mcopy mkfs.vfat chromium node podman gunicorn python3-django python3-psycopg2 \
-		ssh sshd sudo docker-registry pebble redis-server python3-rq lxd guest-cloud-init
+		ssh sshd sudo docker-registry pebble redis-server python3-rq lxd guest-cloud-init $(SERVERS)
 	@status=0; \
 	$(TEST) -race -count=1 -p 2 -parallel 2 $(OUTSIDE) || status=1; \
 	tools/test-newest.sh || status=1; \
 	$(TEST) -race -count=1 -p 2 -parallel 2 ./test/cluster ./test/clouds ./test/containers ./test/packages ./test/setup || status=1; \
 	$(TEST) -count=1 -p 1 ./examples/demo ./test/vms || status=1; \
+	$(PROGRAMS) || status=1; \
 	$(MAKE) --no-print-directory test-console || status=1; \
 	$(MAKE) --no-print-directory test-dialects || status=1; \
 	$(NEMESIS) -timeout 20m || status=1; \
@@ -164,10 +169,6 @@ test-console: ## Test the web console in a browser, against three nodes; a part 
 test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own clients; a part of test-real (root; installs the clients).
 	tools/install.sh aws-clients python3-boto3 prometheus ip
 	test/dialects/run.sh $(TEST) -count=1 -parallel 10 .
-
-# -v shows the grid also if the tests pass.
-PROGRAMS := $(TEST) -count=1 -v ./test/programs
-SERVERS  := dockerd iptables ip tini gunicorn puma uvicorn python3-websockets node tomcat nginx php-fpm
 
 .PHONY: test-programs
 test-programs: ## Take real servers through overload, and print what visitors got; a part of soak (root; installs the servers; ONLY).
@@ -190,6 +191,7 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
 	SOAK=1 $(TEST) -count=1 -parallel 2 ./test/setup ./test/clouds
 	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH' ./test/containers ./internal/providers/compute/docker
+	@$(MAKE) --no-print-directory test-programs ONLY=.
 	@$(MAKE) --no-print-directory test-openstack
 	$(NEMESIS) -v -timeout 2h -nemesis.time=$(or $(SOAK_TIME),30m) -nemesis.seed=$(or $(SOAK_SEED),0)
 

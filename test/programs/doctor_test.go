@@ -13,6 +13,7 @@ var proposedConcurrency = regexp.MustCompile(`concurrency: \d+`)
 // proposes. It returns the setting, or "" if doctor proposes none, once the site has worked off its requests.
 func (s *site) followDoctor(t *testing.T) string {
 	visitors := s.crowd(patience, get("/"))
+	visitors.arriveAt(usualLoad*s.program.capacity(0), 8*time.Second)
 	visitors.arriveAt(2*s.program.capacity(0), 25*time.Second)
 	visitors.wait()
 

@@ -15,11 +15,18 @@ type event struct {
 	delay    time.Duration // added to each query
 	settings string        // a further line of the group's spec
 	sample   []string      // the programs whose cells run without SOAK=1
+
+	// weakSpots has a lower share than minShare for programs whose limits docs/surges.md names.
+	weakSpots map[string]float64
 }
 
 var events = []event{
-	{name: "twice its capacity", load: 2, sample: []string{"gunicorn", "gunicorn-threads", "node"}},
-	{name: "a slow database", load: usualLoad, delay: time.Second, sample: []string{"puma"}},
+	{name: "twice its capacity", load: 2, sample: []string{"gunicorn", "puma", "node"}},
+	{
+		name: "a slow database", load: usualLoad, delay: time.Second, sample: []string{"gunicorn-threads"},
+		// Each node gives the only worker a request, so a visitor waits for three slow queries.
+		weakSpots: map[string]float64{"gunicorn": 0.3},
+	},
 	{name: "twice, with checks that replace", load: 2, settings: "healthCheck: {types: [BALANCER, PROBE], probe: {http: /up}}"},
 }
 
@@ -57,16 +64,20 @@ func TestProgramsServeThroughEvents(t *testing.T) {
 // run takes a program through the event, and returns the text of the cell.
 func (e event) run(t *testing.T, c *cluster, p program) string {
 	s := c.deploy(t, p, e.settings)
-	advice := ""
+	remarks := ""
 	if p.pooled {
-		advice = " (" + cmp.Or(s.followDoctor(t), "no advice") + ")"
+		remarks = " (" + cmp.Or(s.followDoctor(t), "no advice") + ")"
 	}
 	capacity := func() float64 { return p.capacity(e.delay) }
 	if !p.heavy {
 		w := c.deployTwin(t, p)
 		capacity = func() float64 { return float64(p.instances) * w.measure(e.delay, p.eventTime()) }
 	}
-	return e.happen(t, s, capacity).judge(t) + advice
+	share, isWeak := e.weakSpots[p.name]
+	if isWeak {
+		remarks += " (weak spot)"
+	}
+	return e.happen(t, s, capacity).judge(t, cmp.Or(share, minShare)) + remarks
 }
 
 // outcome is what the visitors of a site got before, during and after an event.
@@ -104,11 +115,11 @@ func (e event) happen(t *testing.T, s *site, capacity func() float64) outcome {
 }
 
 // judge fails the test unless the visitors got enough, and returns the text of the cell.
-func (o outcome) judge(t *testing.T) string {
+func (o outcome) judge(t *testing.T, wantShare float64) string {
 	t.Logf("served:failed in each 5 s from the event's start: %s; failures: %v", o.visits.timeline(o.start), o.visits.failures())
 	served := len(o.visits.served().endedBetween(o.start, o.end))
 	share := float64(served) / o.possible
-	if share < minShare {
+	if share < wantShare {
 		t.Errorf("%d requests were served during the event, of %.0f that the program can serve", served, o.possible)
 	}
 

@@ -6,7 +6,7 @@ import (
 )
 
 // cpuMillis limits an instance whose requests compute, so that it is saturated while the machine is not.
-const cpuMillis = 200
+const cpuMillis = 120
 
 // program is a row of the grid. Its requests are slow enough that tens of them a second overload it.
 type program struct {
@@ -46,12 +46,12 @@ var (
 	uvicorn = program{
 		name: "uvicorn", needs: map[string]string{"uvicorn": "uvicorn"},
 		command:   `uvicorn --app-dir "$APP" --host $AS_ADDRESS --port $PORT asgi:app`,
-		instances: 2, cpu: 40 * time.Millisecond,
+		instances: 2, cpu: 30 * time.Millisecond,
 	}
 	node = program{
 		name: "node", needs: map[string]string{"node": "nodejs"},
 		command:   `node "$APP/server.js"`,
-		instances: 2, cpu: 40 * time.Millisecond,
+		instances: 2, cpu: 30 * time.Millisecond,
 	}
 	// Tomcat has 200 threads. One instance and a long query keep the load that fills them low.
 	tomcat = program{
@@ -80,8 +80,8 @@ func (p program) capacity(delay time.Duration) float64 {
 	return float64(p.instances*p.workers) / (p.query + delay).Seconds()
 }
 
-// eventTime returns how long an event lasts. A queue behind a proxy shows only when its clients give up, and the
-// program then has ten seconds of work that nobody waits for.
+// eventTime returns how long an event lasts. A queue behind a proxy shows only when a health check times out, and the
+// program first works off some seconds of requests that nobody waits for.
 func (p program) eventTime() time.Duration {
 	if p.proxied {
 		return 90 * time.Second
