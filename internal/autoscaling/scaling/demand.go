@@ -172,7 +172,8 @@ func (d *demand) grant(now autoscaling.Time, m measurement, f *Fleet) {
 	if d.known >= leastUsual {
 		isSlower = m.completed < demandUtilization*d.usual
 	}
-	isIgnored := isSlower && d.ignoresSlower
+	mayBeSlower := isSlower || d.known < leastUsual
+	isIgnored := mayBeSlower && d.ignoresSlower
 	if isIgnored || size < leastGrowth*d.size(now) {
 		return
 	}

@@ -398,6 +398,17 @@ func TestALatencyRuleLeavesSlowerRequestsToItsWitness(t *testing.T) {
 	}
 }
 
+func TestANewLeaderWithoutTheUsualArrivalsLeavesThemToTheWitnessToo(t *testing.T) {
+	s := latencySite()
+	s.each = 1
+	s.run(6 * time.Second)
+	s.failOver()
+	s.run(3 * time.Minute)
+	if got := s.DemandSize(); got.Size > 0 {
+		t.Errorf("the demand size is %+v", got)
+	}
+}
+
 func TestALatencyRuleLearnsWhatAnInstanceCompleted(t *testing.T) {
 	s := latencySite()
 	s.arrivals = 50
