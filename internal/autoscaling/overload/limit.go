@@ -16,6 +16,8 @@ type WaitTest struct {
 	Open      int // requests that the target had from this balancer when the test began
 	StillOpen int // those of them that it still had when the test ended
 	Took      time.Duration
+	// Overtaking are the requests that came after the test began, and got their responses before it ended.
+	Overtaking int
 }
 
 // Limit is the concurrency limit of one target on one balancer. The zero value is that of an untested target.
@@ -38,7 +40,7 @@ func (l Limit) After(test WaitTest) Limit {
 		return l
 	}
 	wait := max(test.Took-l.Lowest, time.Millisecond)
-	ended := max(test.Open-test.StillOpen, 1)
+	ended := max(test.Open-test.StillOpen+test.Overtaking, 1)
 	inTolerance := int(time.Duration(ended) * Tolerance / wait)
 	l.Requests = min(2*max(test.Open, l.Requests), test.StillOpen+1+inTolerance)
 	return l

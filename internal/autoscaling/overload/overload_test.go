@@ -13,16 +13,17 @@ func TestTheLimitFollowsTheWaitInsideTheInstance(t *testing.T) {
 		test   WaitTest
 		want   Limit
 	}{
-		"the first test starts at 1":      {Limit{}, WaitTest{Took: ms}, Limit{1, ms}},
-		"the first test keeps long polls": {Limit{}, WaitTest{500, 500, ms}, Limit{500, ms}},
-		"a server that never closes":      {Limit{}, WaitTest{Took: 2 * time.Second}, Limit{}},
-		"an asynchronous server":          {Limit{8, ms}, WaitTest{8, 8, ms}, Limit{16, ms}},
-		"one that takes 120 ms to close":  {Limit{8, 120 * ms}, WaitTest{8, 8, 121 * ms}, Limit{16, 120 * ms}},
-		"one worker":                      {Limit{2, ms}, WaitTest{2, 0, 400 * ms}, Limit{1, ms}},
-		"four workers":                    {Limit{8, ms}, WaitTest{8, 3, 1001 * ms}, Limit{4, ms}},
-		"four fast workers":               {Limit{64, ms}, WaitTest{64, 3, 151 * ms}, Limit{44, ms}},
-		"an idle target":                  {Limit{4, 9 * ms}, WaitTest{Took: ms}, Limit{4, ms}},
-		"requests that ended meanwhile":   {Limit{8, ms}, WaitTest{1, 0, ms}, Limit{16, ms}},
+		"the first test starts at 1":        {Limit{}, WaitTest{Took: ms}, Limit{1, ms}},
+		"the first test keeps long polls":   {Limit{}, WaitTest{500, 500, ms, 0}, Limit{500, ms}},
+		"a server that never closes":        {Limit{}, WaitTest{Took: 2 * time.Second}, Limit{}},
+		"an asynchronous server":            {Limit{8, ms}, WaitTest{8, 8, ms, 0}, Limit{16, ms}},
+		"one that takes 120 ms to close":    {Limit{8, 120 * ms}, WaitTest{8, 8, 121 * ms, 0}, Limit{16, 120 * ms}},
+		"one worker":                        {Limit{2, ms}, WaitTest{2, 0, 400 * ms, 0}, Limit{1, ms}},
+		"four workers":                      {Limit{8, ms}, WaitTest{8, 3, 1001 * ms, 0}, Limit{4, ms}},
+		"four fast workers":                 {Limit{64, ms}, WaitTest{64, 3, 151 * ms, 0}, Limit{44, ms}},
+		"one that prefers open connections": {Limit{12, ms}, WaitTest{12, 0, 1001 * ms, 68}, Limit{9, ms}},
+		"an idle target":                    {Limit{4, 9 * ms}, WaitTest{Took: ms}, Limit{4, ms}},
+		"requests that ended meanwhile":     {Limit{8, ms}, WaitTest{1, 0, ms, 0}, Limit{16, ms}},
 	} {
 		if got := c.before.After(c.test); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)

@@ -120,8 +120,8 @@ func (g *gate) free() {
 	}
 }
 
-// failsMost reports whether most of the target's last responses had a status 5xx. That holds until it responds better, which
-// its own turns let it do.
+// failsMost reports whether most of the target's last responses had a status 5xx. That holds until it responds
+// better, which its own turns let it do.
 func (g *gate) failsMost() bool { return g.isBroken.Load() }
 
 // configure follows the group's setting.

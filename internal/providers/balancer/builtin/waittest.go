@@ -33,11 +33,11 @@ const (
 
 // waitTest is the state of a target's tests. The gate's mutex guards it.
 type waitTest struct {
-	running   bool // or pausing after its end
-	number    uint64
-	began     time.Time
-	stillOpen int  // requests that were sent before it began
-	overtaken bool // a request that was sent after it began has got a response
+	running    bool // or pausing after its end
+	number     uint64
+	began      time.Time
+	stillOpen  int // requests that were sent before it began
+	overtaking int // requests that were sent after it began, and have got a response
 
 	// check replaces the empty connection while the queue is behind a proxy in the instance, which closes immediately.
 	check        *HealthCheck
@@ -48,8 +48,8 @@ type waitTest struct {
 func (w *waitTest) requestEnded(t ticket, responded bool) {
 	if t.test != w.number {
 		w.stillOpen--
-	} else if responded {
-		w.overtaken = true
+	} else if responded && w.check == nil { // a proxy may serve files by itself, which says nothing about the program
+		w.overtaking++
 	}
 }
 
@@ -73,18 +73,21 @@ func (g *gate) beginTest() (open int, check *HealthCheck, timeout time.Duration)
 	g.test.number++
 	g.test.began = time.Now()
 	g.test.stillOpen = g.sent
-	g.test.overtaken = false
+	g.test.overtaking = 0
 	if g.measured.Requests == 0 {
 		return g.sent, nil, overload.SlowTest
 	}
 	return g.sent, g.test.check, testTimeout
 }
 
+// testStalls stops the requests, unless they get past the test.
 func (g *gate) testStalls() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.measured = g.measured.Stalled()
-	g.publishLimit()
+	if g.test.overtaking == 0 {
+		g.measured = g.measured.Stalled()
+		g.publishLimit()
+	}
 }
 
 // endTest sets the limit by the result of a test, and returns the pause before the next one.
@@ -94,8 +97,9 @@ func (g *gate) endTest(open int, check *HealthCheck, err error) time.Duration {
 	defer g.publishLimit()
 	before := g.measured.Requests
 	timedOut := errors.Is(err, probe.ErrTimeout)
-	ignoresTests := check == nil && g.test.overtaken && timedOut
+	ignoresTests := g.test.overtaking > 0 && timedOut
 	result := overload.WaitTest{Open: open, StillOpen: g.test.stillOpen, Took: time.Since(g.test.began)}
+	result.Overtaking = g.test.overtaking
 	hasWaited := before > 0 && open > 0 && result.Took > g.measured.Lowest+overload.Tolerance
 	if hasWaited {
 		g.history.fullAt = time.Now()
