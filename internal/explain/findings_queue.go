@@ -25,9 +25,6 @@ const (
 
 	// noticeableWait tells a queue that stands from requests that wait for the next free worker.
 	noticeableWait = time.Second
-	// parallelMargin multiplies the estimate of an instance's parallel requests, which comes from its fastest responses.
-	// A limit that is too low leaves workers idle, while twice their number adds one service time to the latency.
-	parallelMargin = 2
 )
 
 // Queue is what the built-in balancers have measured of a group's queue in the last QueueWindow.
@@ -114,7 +111,7 @@ func (f *finder) hiddenQueue(g *autoscaling.Group, q Queue) {
 		f.add(found)
 		return
 	}
-	limit := fmt.Sprintf("%.0f", min(parallelMargin*q.Parallel, autoscaling.MaxConcurrency))
+	limit := fmt.Sprintf("%.0f", min(q.Parallel, autoscaling.MaxConcurrency))
 	found.Next = "set concurrency: " + limit + " in the group's entry in balancers, so that requests wait in the " +
 		"balancer; it is each node's limit for an instance, so raise it if fewer nodes get the traffic"
 	// The flag replaces all entries, and ends a value at a comma.

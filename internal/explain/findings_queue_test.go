@@ -53,7 +53,7 @@ func TestAQueueIsShownWithTheSizeThatItAsksFor(t *testing.T) {
 	addRule("requests", autoscaling.MetricSourceBalancer, autoscaling.MetricRequestsPerTarget)
 	judge("a rule follows the requests", Requests{Statuses: asking(4, 3.5)})
 
-	hidden := Requests{Queue: Queue{IsHidden: true, Parallel: 4}}
+	hidden := Requests{Queue: Queue{IsHidden: true, Parallel: 8}}
 	judge("hidden", hidden)
 	judge("hidden, without an estimate", Requests{Queue: Queue{IsHidden: true}})
 	setBalancers(autoscaling.BalancerRef{

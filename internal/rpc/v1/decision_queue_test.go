@@ -35,7 +35,7 @@ func TestTheExplanationHasTheQueue(t *testing.T) {
 	for _, s := range e.GetStatements() {
 		text.WriteString(s.GetText())
 	}
-	for _, want := range []string{"complete 10 requests a second", "wait up to 5", "concurrency: 8"} {
+	for _, want := range []string{"complete 10 requests a second", "wait up to 5", "concurrency: 4"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("%q lacks %q", text.String(), want)
 		}

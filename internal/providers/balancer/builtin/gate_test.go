@@ -115,3 +115,17 @@ func TestACheckThatWaitsHasATargetBelowItsLimitTested(t *testing.T) {
 		t.Error("the test has waited, and the target is not busy")
 	}
 }
+
+func TestOneLuckySampleHardlyRaisesTheEstimateOfParallelRequests(t *testing.T) {
+	var p pace
+	now := time.Unix(1000, 0)
+	for _, responses := range []int{13, 13, 13, 13, 13, 13, 22, 13, 13} {
+		for range responses {
+			p.add(now, 400*time.Millisecond)
+		}
+		now = now.Add(paceSpan)
+	}
+	if got := p.parallel(); got != 3 {
+		t.Errorf("%d for a true 2.6", got)
+	}
+}

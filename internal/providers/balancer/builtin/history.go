@@ -22,6 +22,8 @@ const (
 	// paceSpan is the time over which a target's pace is sampled, and paceDrift how much an old record fades with each.
 	paceSpan  = 2 * time.Second
 	paceDrift = 1.01
+	// paceGain is the weight of one sample in the mean rate.
+	paceGain = 0.3
 )
 
 // history is what became of this node's last requests to a target. The gate's mutex guards it.
@@ -67,14 +69,16 @@ func (h *history) failsMost(now time.Time) bool {
 	return bad >= fewestFailures && bad > h.good.Sum(now, lossSpan)
 }
 
-// pace estimates how many requests a target works on at a time, by Little's law: its highest rate of responses, times
-// what a response takes when it does not wait.
+// pace estimates how many requests a target works on at a time, by Little's law: its highest lasting rate of
+// responses, times what a response takes when it does not wait.
 type pace struct {
 	since     time.Time // of the current sample
 	responses int
 	took      time.Duration // by all of them
 
-	highestRate float64 // responses a second
+	highestRate float64 // responses a second, in one sample
+	meanRate    float64 // of the last samples
+	highestMean float64
 	lowestTime  float64 // seconds
 }
 
@@ -97,12 +101,15 @@ func (p *pace) endSample(span time.Duration) {
 		p.lowestTime = mean
 	}
 	p.lowestTime = min(mean, p.lowestTime*paceDrift)
-	p.highestRate = max(float64(p.responses)/span.Seconds(), p.highestRate/paceDrift)
+	rate := float64(p.responses) / span.Seconds()
+	p.highestRate = max(rate, p.highestRate/paceDrift)
+	p.meanRate += (rate - p.meanRate) * paceGain
+	p.highestMean = max(p.meanRate, p.highestMean/paceDrift)
 	p.responses = 0
 	p.took = 0
 }
 
-func (p *pace) parallel() int32 { return int32(math.Ceil(p.highestRate * p.lowestTime)) }
+func (p *pace) parallel() int32 { return int32(math.Ceil(p.highestMean * p.lowestTime)) }
 
 // loseClient records that a client has left while it waited for the target.
 func (g *gate) loseClient() {
