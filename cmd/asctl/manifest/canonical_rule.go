@@ -36,7 +36,9 @@ func canonicalRule(m *pb.Rule) {
 
 func isTriggered(m *pb.Rule) bool { return m.GetSimple() != nil || m.GetStep() != nil }
 
-func lacksFromQueue(m *pb.Rule) bool { return isTriggered(m) || m.GetLoad() != nil || m.GetWindow() != nil }
+func lacksFromQueue(m *pb.Rule) bool {
+	return isTriggered(m) || m.GetLoad() != nil || m.GetWindow() != nil
+}
 
 func canonicalMetric(m *pb.Metric) {
 	if m != nil {
