@@ -146,6 +146,7 @@ func killLeaderAt(w *world, point int) (killed bool) {
 			return nil
 		}
 	}})
+	close(built)
 	leader, follower, requests := c.Leader(), c.Followers()[0], 0
 	w.with(func() {
 		w.answers = func(name, token string) bool { return answers(follower.View(), name, token) }
@@ -155,8 +156,7 @@ func killLeaderAt(w *world, point int) (killed bool) {
 			}
 		}
 	})
-	c.Write(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return putGroup(shop)(tx) })
-	close(built) // only now, or the leader could be killed before it has acknowledged the write
+	c.Write(func(tx *fsm.Tx) error { tx.RaiseStateLevel(fsm.StateLevel, "test"); return putGroup(shop)(tx) })
 	time.Sleep(15 * time.Second)
 	synctest.Wait()
 	if killed = requests >= point; killed {
