@@ -129,3 +129,20 @@ func TestOneLuckySampleHardlyRaisesTheEstimateOfParallelRequests(t *testing.T) {
 		t.Errorf("%d for a true 2.6", got)
 	}
 }
+
+func TestOnlyAServerThatKeepsIgnoringTestsLosesItsLimit(t *testing.T) {
+	var g gate
+	g.configure(autoscaling.ConcurrencyAuto)
+	g.measured.Requests = 5
+	for n := range ignoredTests {
+		if g.measuredLimit() != 5 {
+			t.Fatalf("the limit is %d after %d timeouts", g.measuredLimit(), n)
+		}
+		open, check, _ := g.beginTest()
+		g.leave(g.send(time.Now()), http.StatusOK)
+		g.endTest(open, check, probe.ErrTimeout)
+	}
+	if limit := g.limit.Load(); limit != 0 {
+		t.Errorf("the limit is still %d", limit)
+	}
+}

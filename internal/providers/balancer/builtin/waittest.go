@@ -21,6 +21,9 @@ const (
 	// An idle target is tested again after idleRetest, for its lowest time, and an unmeasured one after unmeasuredRetest.
 	idleRetest       = time.Minute
 	unmeasuredRetest = 10 * time.Second
+	// A server that lets ignoredTests in a row time out while it serves requests never closes an empty connection. One
+	// timeout proves nothing: a server may prefer its open connections for that long.
+	ignoredTests = 3
 	// firstTestWait is how long a new target's admission waits for its first test.
 	firstTestWait = 50 * time.Millisecond
 	// checkTestMemory is how long the health check stays a target's test after a request last found the target full.
@@ -42,7 +45,7 @@ type waitTest struct {
 	// check replaces the empty connection while the queue is behind a proxy in the instance, which closes immediately.
 	check        *HealthCheck
 	fastestCheck time.Duration // 0: none has passed
-	timeouts     int           // of the tests by the check, in a row
+	timeouts     int           // in a row
 }
 
 func (w *waitTest) requestEnded(t ticket, responded bool) {
@@ -97,21 +100,21 @@ func (g *gate) endTest(open int, check *HealthCheck, err error) time.Duration {
 	defer g.publishLimit()
 	before := g.measured.Requests
 	timedOut := errors.Is(err, probe.ErrTimeout)
-	ignoresTests := g.test.overtaking > 0 && timedOut
+	g.test.timeouts++
+	if !timedOut {
+		g.test.timeouts = 0
+	}
+	ignoresTests := g.test.overtaking > 0 && g.test.timeouts >= ignoredTests
 	result := overload.WaitTest{Open: open, StillOpen: g.test.stillOpen, Took: time.Since(g.test.began)}
 	result.Overtaking = g.test.overtaking
 	hasWaited := before > 0 && open > 0 && result.Took > g.measured.Lowest+overload.Tolerance
 	if hasWaited {
 		g.history.fullAt = time.Now()
 	}
-	g.test.timeouts++
-	if check == nil || !timedOut {
-		g.test.timeouts = 0
-	}
 	switch {
 	case check != g.test.check: // the result is one of the other kind of test
 		return 0
-	case g.test.timeouts >= checkTestTimeouts:
+	case check != nil && g.test.timeouts >= checkTestTimeouts:
 		g.test.check = nil
 		g.test.fastestCheck = 0 // it can become the test again once it has passed
 	case ignoresTests:
@@ -161,6 +164,7 @@ func (g *gate) noteCheck(check HealthCheck, took time.Duration, err error, joins
 		return false
 	case hidesQueue && canBecomeTest:
 		test.check = &check
+		test.timeouts = 0
 		g.history.fullAt = now
 		g.measured = overload.Limit{Requests: 1, Lowest: test.fastestCheck}
 		g.publishLimit()
