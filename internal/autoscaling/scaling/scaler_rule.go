@@ -219,7 +219,10 @@ func (r *ruleState) leastAllowed() int32 {
 // beats reports whether r and not the other rule sets the capacity. A rule that needs a capacity comes before one that
 // only keeps it.
 func (r *ruleState) beats(other *ruleState) bool {
-	return r.capacity > other.capacity || r.capacity == other.capacity && r.needed() > other.needed()
+	if r.capacity != other.capacity {
+		return r.capacity > other.capacity
+	}
+	return r.needed() > other.needed()
 }
 
 // scalesIn reports whether the rule lowers desired. Any other only raises it and holds it up.
