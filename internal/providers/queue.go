@@ -22,8 +22,8 @@ type Queue struct {
 	Oldest time.Duration // how long the first of them has waited
 	// GivingUp is set if clients have recently given up waiting, in the queue or on a target.
 	GivingUp bool
-	// Hidden is the number of requests that a target has at a time while clients give up and nothing is queued: they
-	// wait inside the instances, where no wait test sees them. It is 0 otherwise.
+	// Hidden is the number of requests that a target has at a time while clients give up and most of those requests
+	// wait inside the instance, where no wait test sees them. It is 0 otherwise.
 	Hidden int32
 	// Parallel estimates how many of this process's requests that target works on at a time. 0: Hidden is 0.
 	Parallel int32

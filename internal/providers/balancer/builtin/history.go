@@ -56,12 +56,17 @@ func (h *history) losesClients(now time.Time) bool {
 // isOutrun reports whether the target works as fast as it ever has, and gets clearly more. A dependency that slows down
 // does not look like that: it lowers the responses and adds no requests.
 func (h *history) isOutrun(now time.Time) bool {
-	thisSecond := time.Duration(now.Nanosecond())
-	highest := h.pace.highestRate * (lossSpan - time.Second + thisSecond).Seconds()
+	highest := h.pace.highestRate * secondsOfLossSpan(now)
 	sent := float64(h.sent.Sum(now, lossSpan))
 	good := float64(h.good.Sum(now, lossSpan))
 	getsMore := sent > outrunBy*max(highest, good) && sent > good+2*math.Sqrt(good)
 	return highest > 0 && good >= topSpeed*highest && getsMore
+}
+
+// secondsOfLossSpan returns the time that a sum over lossSpan covers, whose last second has not ended.
+func secondsOfLossSpan(now time.Time) float64 {
+	thisSecond := time.Duration(now.Nanosecond())
+	return (lossSpan - time.Second + thisSecond).Seconds()
 }
 
 func (h *history) failsMost(now time.Time) bool {
@@ -126,22 +131,6 @@ func (g *gate) isBusy(now time.Time) bool {
 	h := &g.history
 	isAtLimit := g.isFull() || now.Sub(h.fullAt) < fullMemory
 	return isAtLimit && h.good.Sum(now, overload.Memory) > h.bad.Sum(now, overload.Memory)
-}
-
-// hiddenQueue returns the requests that the target has while it loses its clients although its gate lets all in, and the
-// number that it probably works on. Both are 0 otherwise.
-func (g *gate) hiddenQueue(now time.Time) (requests, parallel int32) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	h := &g.history
-	requests = g.places.Load()
-	parallel = h.pace.parallel()
-	// Long polls lose their clients too, but a target that has never responded within a second shows no queue.
-	wasFast := parallel > 0 && h.pace.lowestTime < hangTime.Seconds()
-	if !g.isAuto() || !wasFast || !h.losesClients(now) || requests <= 2*parallel {
-		return 0, 0
-	}
-	return requests, parallel
 }
 
 func (g *gate) takeCompleted() int64 {

@@ -123,8 +123,9 @@ func (p *pool) reportQueues() (queues map[string]providers.Queue, busy []string)
 		if t.isBusy(now) {
 			busy = append(busy, key.instance)
 		}
-		hidden, parallel := t.gate.hiddenQueue(now)
-		if q := queues[t.group]; hidden > q.Hidden && q.Oldest < hangTime {
+		q := queues[t.group]
+		hidden, parallel := t.gate.hiddenQueue(now, q)
+		if hidden > q.Hidden {
 			q.Hidden = hidden
 			q.Parallel = parallel
 			q.GivingUp = true
