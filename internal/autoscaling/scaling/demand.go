@@ -51,11 +51,11 @@ type demand struct {
 	ignoresSlower bool
 }
 
-// restore continues from the decision of another leader, as if its queue had stood until now.
+// restore continues from the decision of another leader, as if its queue had stood until now. The record's arrivals
+// may be long past, so there is no size before the first sample.
 func (d *demand) restore(now autoscaling.Time, record autoscaling.DemandSize) {
 	d.record = record
 	d.rate = record.Rate
-	d.recent = record.Arrivals
 	if record.IsOnTrial || record.DidNotHelp() {
 		d.stoodAt = now
 	}

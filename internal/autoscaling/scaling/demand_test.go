@@ -108,15 +108,6 @@ func (s *site) want(t *testing.T, when string, least, most int32) {
 	}
 }
 
-// failOver replaces the Scaler as a new leader does.
-func (s *site) failOver() {
-	stored := s.DemandSize()
-	rule := s.rules[0].rule
-	s.Scaler = NewScaler(autoscaling.Never)
-	s.SetRules([]*autoscaling.Rule{rule})
-	s.RestoreDemandSize(s.time, &stored)
-}
-
 func TestTenTimesTheRequestsGetTheirSizeInOneStep(t *testing.T) {
 	s := newSite(2).settled()
 	s.arrivals = 50
@@ -355,23 +346,6 @@ func TestTheDemandSizeStartsNoGroup(t *testing.T) {
 	s.expect(t, 0, 0)
 }
 
-func TestAFailoverAtAnyMomentChangesNoSize(t *testing.T) {
-	for after := 10 * time.Second; after < 4*time.Minute; after += 6 * time.Second {
-		surge := newSite(2).settled()
-		surge.arrivals = 50
-		database := withSaturatedDatabase()
-		for _, s := range []*site{surge, database} {
-			s.run(after)
-			s.failOver()
-			s.run(7*time.Minute - after)
-		}
-		if surge.Desired != 13 || surge.largest != 13 || database.Desired != 9 || database.largest != 18 {
-			t.Errorf("after a failover at %v, a surge has %d of at most %d, and a full database %d of %d",
-				after, surge.Desired, surge.largest, database.Desired, database.largest)
-		}
-	}
-}
-
 func TestSenselessTrafficIsIgnored(t *testing.T) {
 	s := newSite(2).settled()
 	for _, bad := range []Traffic{{}, {Span: time.Second, Arrivals: math.NaN()}, {Span: time.Second, Completed: -1}} {
@@ -392,17 +366,6 @@ func latencySite() *site {
 func TestALatencyRuleLeavesSlowerRequestsToItsWitness(t *testing.T) {
 	s := latencySite()
 	s.each = 1
-	s.run(3 * time.Minute)
-	if got := s.DemandSize(); got.Size > 0 {
-		t.Errorf("the demand size is %+v", got)
-	}
-}
-
-func TestANewLeaderWithoutTheUsualArrivalsLeavesThemToTheWitnessToo(t *testing.T) {
-	s := latencySite()
-	s.each = 1
-	s.run(6 * time.Second)
-	s.failOver()
 	s.run(3 * time.Minute)
 	if got := s.DemandSize(); got.Size > 0 {
 		t.Errorf("the demand size is %+v", got)

@@ -78,6 +78,9 @@ type measurement struct {
 func (g *gauge) see(now autoscaling.Time, t Traffic) {
 	was := g.last
 	g.last = t
+	if isFirst := was.Span == 0; isFirst {
+		g.recent = t.Arrivals / t.Span.Seconds()
+	}
 	g.average(&t)
 
 	isSteady := t.Serving == was.Serving && t.Partial == was.Partial
