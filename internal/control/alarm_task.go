@@ -104,7 +104,7 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 	if err := o.checkMetricSource(a.Metric); err != nil {
 		return err
 	}
-	if err := checkQueryLevel(tx.Reader, a.Metric.Query); err != nil {
+	if err := checkMetricLevel(tx.Reader, a.Metric); err != nil {
 		return err
 	}
 	switch {

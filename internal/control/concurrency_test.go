@@ -52,3 +52,18 @@ func TestSettingsOfTheQueueNeedLevel4AndABuiltInPoolInModeHTTP(t *testing.T) {
 		}
 	}
 }
+
+func TestMetricsOfTheQueueNeedLevel4(t *testing.T) {
+	for _, name := range []string{autoscaling.MetricQueued, autoscaling.MetricCompleted} {
+		metric := autoscaling.Metric{Source: autoscaling.MetricSourceBalancer, Name: name}
+		metric.Statistic = autoscaling.StatisticAverage
+		rule := autoscaling.Rule{Load: &autoscaling.LoadRule{Metric: metric, PerInstance: 5, Period: time.Second}}
+		for level, want := range map[int32]string{3: name + " needs state level 4", 4: "<nil>"} {
+			for _, err := range []error{newRuleBook(level, 100).putAlarm(metric), newRuleBook(level, 100).put("load", rule)} {
+				if !strings.Contains(fmt.Sprint(err), want) {
+					t.Errorf("%s at level %d: %v", name, level, err)
+				}
+			}
+		}
+	}
+}

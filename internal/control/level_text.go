@@ -10,9 +10,13 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// checkQueryLevel refuses a query that older nodes would join into one line, where a comment hides all that follows it.
-func checkQueryLevel(r fsm.Reader, query string) error {
-	if strings.ContainsAny(query, "\n\r\t") {
+// checkMetricLevel refuses a metric that older nodes do not measure, and a query that they would join into one line,
+// where a comment hides all that follows it.
+func checkMetricLevel(r fsm.Reader, m autoscaling.Metric) error {
+	if m.IsOfQueue() {
+		return needLevel(r, 4, "the metric "+m.Name)
+	}
+	if strings.ContainsAny(m.Query, "\n\r\t") {
 		return needLevel2(r, "a query with line breaks or tabs")
 	}
 	return nil

@@ -46,7 +46,7 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 		if err := o.checkMetricSource(*metric); err != nil {
 			return autoscaling.Within(kindField(rule), err)
 		}
-		if err := checkQueryLevel(tx.Reader, metric.Query); err != nil {
+		if err := checkMetricLevel(tx.Reader, *metric); err != nil {
 			return err
 		}
 	}
