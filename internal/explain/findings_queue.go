@@ -65,6 +65,9 @@ func (f *finder) queued(g *autoscaling.Group, q Queue, statuses []autoscaling.Ru
 	}
 	size, scales := f.demandSize(g, statuses)
 	switch {
+	case g.Exclusive:
+		found.Next = "an exclusive group has one instance, so give the program more workers or make its responses faster"
+		found.Command = asctl(g.Namespace, "configuration", "describe", g.Configuration.ID)
 	case !scales:
 		found.Next = "the queue does not grow the group, which has no active tracking or latency rule with from_queue"
 	case size > g.Max:
@@ -161,7 +164,8 @@ func (f *finder) missedLoad(g *autoscaling.Group, statuses []autoscaling.RuleSta
 			blind = s
 		}
 	}
-	if blind == nil {
+	canGrow := g.Max > g.Min
+	if blind == nil || !canGrow {
 		return
 	}
 	target := formatNumber(blind.RequestTarget)

@@ -66,5 +66,9 @@ func TestAQueueIsShownWithTheSizeThatItAsksFor(t *testing.T) {
 	edge.Concurrency = 8
 	setBalancers(edge)
 	judge("hidden, and cured", hidden)
+	g.Exclusive = true
+	g.Max = 1
+	setBalancers(edge)
+	judge("exclusive", Requests{Queue: long, Statuses: asking(2, 0)})
 	golden(t, "queue.txt", b.String())
 }
