@@ -65,6 +65,19 @@ func (q *clientQueue) evict(r *queued) {
 		q.remove(r, nil, errNoMemory)
 		return
 	}
+	q.sendBeyondLimit(r)
+}
+
+// sendOn gives all waiting requests to the targets, whatever their limits.
+func (q *clientQueue) sendOn() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for q.waiting.Len() > 0 {
+		q.sendBeyondLimit(q.waiting.Front().Value.(*queued))
+	}
+}
+
+func (q *clientQueue) sendBeyondLimit(r *queued) {
 	t := q.takeBeyondLimit(r.tried)
 	if t == nil {
 		q.remove(r, nil, errNoTarget)

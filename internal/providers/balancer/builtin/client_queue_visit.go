@@ -30,7 +30,11 @@ func (v *visit) waitWithClient(ctx context.Context, tried []*target) (*target, e
 	v.awaitTurn(ctx, r)
 	wait := time.Since(r.since)
 	v.queuedFor += wait
-	v.route.counts.addWait(showsDemand, wait, r.err != nil && !errors.Is(r.err, errNoTarget))
+	isUnserved := r.err != nil && !errors.Is(r.err, errNoTarget)
+	v.route.counts.addWait(showsDemand, wait, isUnserved)
+	if isUnserved {
+		v.route.countUnserved(r.since)
+	}
 	return r.target, r.err
 }
 

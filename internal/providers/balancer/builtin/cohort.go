@@ -43,6 +43,14 @@ func (c *cohort) count(begin time.Time, failed bool) {
 	}
 }
 
+// countUnserved counts a request that has failed in the queue as an error of the targets, which take turns at that. A
+// version that is too slow for its load fails no request itself, but it completes fewer for each of these errors.
+func (r *route) countUnserved(queuedAt time.Time) {
+	if t := r.live.Load().from(r.unserved.Add(1), nil); t != nil {
+		t.cohort.Load().count(queuedAt, true)
+	}
+}
+
 // cohortCounts returns the counts of all cohorts. p.mu is held.
 func (p *pool) cohortCounts() map[string]providers.CohortCounts {
 	if len(p.cohorts) == 0 {

@@ -196,6 +196,9 @@ func (p *pool) distribute(table *routeTable) {
 	p.assignConcurrency(table, serving)
 	p.assignPeers(serving)
 	for _, r := range table.all {
+		if len(targets[r]) == 0 {
+			r.clients.sendOn() // to the last targets, whose drain waits for these requests
+		}
 		r.counts.shares = groupShares(targets[r], weights[r])
 		r.live.Store(new(newRotation(targets[r], weights[r])))
 		r.size.Store(int32(len(targets[r])))

@@ -10,6 +10,7 @@ import (
 // peers are the targets that may take each other's turns: those of one group, port and cohort. Between groups and
 // versions the rotation alone decides, so that a canary gets its share however fast it is.
 type peers struct {
+	member   member
 	targets  []*target
 	heaviest int32     // the highest weight
 	group    []*target // with those of the other cohorts
@@ -32,7 +33,7 @@ func (p *pool) assignPeers(serving []providers.Target) {
 		t.weight.Store(given.Weight)
 		k := kind{member{given.Group, given.GroupPort}, given.Cohort, t.named}
 		if kinds[k] == nil {
-			kinds[k] = &peers{}
+			kinds[k] = &peers{member: k.member}
 		}
 		kinds[k].targets = append(kinds[k].targets, t)
 		kinds[k].heaviest = max(kinds[k].heaviest, given.Weight)
@@ -108,4 +109,19 @@ func (t *target) leastLoaded(from uint64, tried []*target, poolLimit int) *targe
 // have few requests on purpose.
 func (t *target) takesOthersTurns(of rank) bool {
 	return t.rank() <= of && !t.draining.Load() && !t.isWitness() && !t.slow.isUnderWay()
+}
+
+// takesOverflowOf reports whether the target may have the turn of one that is full. A target that fails fast is never
+// full, and would fail the whole queue. A group with a low weight, such as a trial, would get many times its share
+// even at a low load, since a concurrency limit is often reached for a moment.
+func (t *target) takesOverflowOf(full *target) bool {
+	if t.gate.failsMost() {
+		return false
+	}
+	if t.weight.Load() >= full.weight.Load() || !full.gate.isFull() {
+		return true
+	}
+	own := t.peers.Load()
+	other := full.peers.Load()
+	return own != nil && other != nil && own.member == other.member
 }

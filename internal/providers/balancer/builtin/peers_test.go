@@ -139,3 +139,28 @@ func TestACanaryWithoutATestHasTheOldVersionsLimit(t *testing.T) {
 		t.Errorf("its limit is %d", limit)
 	}
 }
+
+func TestOnlyALighterGroupGetsNoOverflow(t *testing.T) {
+	for name, c := range map[string]struct {
+		other providers.Target
+		want  int // of 20 requests, while a request holds the only place of the target with the weight 99
+	}{
+		"a trial":           {providers.Target{Group: "trial", Weight: 1}, 0},
+		"an equal group":    {providers.Target{Group: "green", Weight: 99}, 20},
+		"a smaller sibling": {providers.Target{Weight: 1}, 20},
+	} {
+		c.other.Instance = "other"
+		p := limitedTo(providers.Target{Instance: "stable", Weight: 99}, c.other)
+		p.find(keyOf(providers.Target{Instance: "stable"})).gate.enter()
+		taken := 0
+		for range 20 {
+			if got, _ := p.rest.take(nil); got != nil {
+				p.release(got)
+				taken++
+			}
+		}
+		if taken != c.want {
+			t.Errorf("%s took %d requests, want %d", name, taken, c.want)
+		}
+	}
+}

@@ -69,7 +69,7 @@ const noLimits = -1
 // stop all traffic. busy means that there would be a target without the limits. limit is the pool's; 0: it has none.
 func (r rotation) pick(cursor uint64, tried []*target, limit int) (found *target, passed int, busy bool) {
 	best := rankUnreachable + 1
-	overflows := false // a target of the best rank that serves its requests is full
+	var full *target // the first of the best rank that serves its requests and has no place
 	for i := range r {
 		t := r[(cursor+uint64(i))%uint64(len(r))]
 		if slices.Contains(tried, t) {
@@ -78,17 +78,18 @@ func (r rotation) pick(cursor uint64, tried []*target, limit int) (found *target
 		rank := t.rank()
 		if rank < best {
 			best, found = rank, nil
-			overflows = false
+			full = nil
 		}
 		if rank != best || found != nil {
 			continue
 		}
-		failsMost := t.gate.failsMost()
-		if overflows && failsMost {
-			continue // it is never full, and would fail the whole queue
+		if full != nil && !t.takesOverflowOf(full) {
+			continue
 		}
 		if limit != noLimits && !t.hasPlace(limit) {
-			overflows = overflows || !failsMost
+			if full == nil && !t.gate.failsMost() {
+				full = t
+			}
 			continue
 		}
 		if found, passed = t, i; rank == rankHealthy {

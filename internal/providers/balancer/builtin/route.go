@@ -15,6 +15,7 @@ type route struct {
 	clients     clientQueue
 	usesClients atomic.Bool // a target has a concurrency, so requests wait in clients and not in queue
 	counts      routeCounts
+	unserved    atomic.Uint64 // a cursor, see countUnserved
 
 	live    atomic.Pointer[rotation] // the targets that get new traffic
 	size    atomic.Int32             // their number
