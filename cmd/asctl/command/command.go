@@ -33,10 +33,12 @@ const examples = `  asctl apply -f web.yaml            create or update what the
   asctl example                      list manifests to start from
   asctl group list
   asctl instance list web
+  asctl instance logs web --since 10m
   asctl rule execute web/add-two --wait
   asctl event watch web
   asctl explain instance i-0123456789abcdef0
-  asctl doctor                       list what is late or wrong, and what to do about it`
+  asctl doctor                       list what is late or wrong, and what to do about it
+  asctl cluster up root@10.0.0.11 root@10.0.0.12 root@10.0.0.13`
 
 // Run executes a command line and returns the exit code.
 func Run(ctx context.Context, a *app.App, args []string) int {
@@ -95,6 +97,7 @@ func New(a *app.App) *cobra.Command {
 	for _, v := range verbsWithoutNoun() {
 		root.AddCommand(v.build(a))
 	}
+	divideHelp(root)
 	return root
 }
 
