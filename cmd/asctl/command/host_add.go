@@ -22,7 +22,8 @@ none. It lets the cluster's key reach the engine, without a shell, and waits unt
 		flags: []resource.Field{
 			{Flag: "name", Path: "host_id", Usage: "name of the host (default: its own)"},
 			{Flag: "zone", Path: "host.zone", Usage: "zone of the host (default: every zone)"},
-			{Flag: "address", Path: "host.address", Usage: "IP address for published ports (default: that by which it reaches the nodes)"},
+			{Flag: "address", Path: "host.address",
+				Usage: "IP address for published ports (default: the host's own address on its route to the nodes)"},
 			{Flag: "label", Path: "host.labels", Usage: "label to choose the host by"},
 			{Flag: "replace", Path: "replace", Usage: "the host was installed anew: fence the old one, and pin the new key and engine"},
 			{Flag: "allow-public-address", Path: "allow_public_address", Usage: publicAddressUsage},
