@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 )
@@ -23,6 +25,9 @@ func listVerb(k *resource.Kind) verb {
 	}
 	v := listAs("list", k, short, example)
 	v.aliases = []string{"ls"}
+	if k == resource.Groups {
+		v.long = groupListHelp
+	}
 	return v
 }
 
@@ -147,7 +152,7 @@ func showList(ctx context.Context, c *call, k *resource.Kind, query resource.Que
 	if query.Parent == resource.NamespaceName(resource.AllNamespaces) {
 		columns = append([]output.Column{resource.NamespaceColumn}, columns...)
 	}
-	if err := c.Printer().List(response, items, columns); err != nil {
+	if err := c.printList(ctx, conn, k, response, items, columns); err != nil {
 		return err
 	}
 	if k == resource.Groups {
@@ -161,6 +166,36 @@ func showList(ctx context.Context, c *call, k *resource.Kind, query resource.Que
 		c.Note("%d of %d; --limit 0 shows all", len(items), total)
 	default:
 		c.Note("the first %d; --limit 0 shows all", len(items))
+	}
+	return nil
+}
+
+// printList prints a list, with the overviews of groups. It tells a person, but no script, what a table lacks.
+func (c *call) printList(
+	ctx context.Context, conn *client.Cluster, k *resource.Kind,
+	response proto.Message, items []proto.Message, columns []output.Column,
+) error {
+	p := c.Printer()
+	if c.AsDocument() || p.Format == output.Name {
+		return p.List(response, items, columns)
+	}
+	var notes []string
+	if k == resource.Groups {
+		var more []output.Column
+		more, notes = c.overviewColumns(ctx, conn, items)
+		columns = slices.Concat(columns, more)
+	}
+	if err := p.List(response, items, columns); err != nil {
+		return err
+	}
+	_, omitted := output.Fit(items, columns, p.Style.Width, p.Now)
+	if len(omitted) > 0 && p.Format != output.Wide {
+		notes = append(notes, "a wider terminal or -o wide also shows "+strings.Join(omitted, ", "))
+	}
+	if c.ErrTerminal {
+		for _, note := range notes {
+			c.Note("%s", note)
+		}
 	}
 	return nil
 }

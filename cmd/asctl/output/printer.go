@@ -90,6 +90,7 @@ func (p Printer) rows(items []proto.Message, columns []Column) error {
 	if p.Format == Wide {
 		style.Width = 0 // -o wide shows everything
 	}
+	columns, _ = Fit(items, columns, style.Width, p.Now)
 	return WriteTable(p.Out, Rows(items, columns, p.Format == Wide, p.Now), style)
 }
 

@@ -18,6 +18,8 @@ type Column struct {
 	// IfSet columns are shown if a row has a value, with or without -o wide. They come last, so that the others keep their
 	// positions.
 	IfSet bool
+	// Extra columns are wide ones that Fit may add to the normal table.
+	Extra bool
 	Value func(m proto.Message, now time.Time) string
 }
 
@@ -40,7 +42,11 @@ func ColIfSet[M proto.Message](title string, value func(M) string) Column {
 
 // Fixed returns the columns that do not depend on the rows, for a table that is written a few rows at a time.
 func Fixed(columns []Column) []Column {
-	return slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return c.IfSet })
+	fixed := slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return c.IfSet })
+	for i := range fixed {
+		fixed[i].Extra = false
+	}
+	return fixed
 }
 
 // InWide marks columns as shown in the wide table only.
@@ -58,7 +64,7 @@ func Rows(items []proto.Message, columns []Column, wide bool, now time.Time) [][
 	for _, c := range columns {
 		show := wide || !c.Wide
 		if c.IfSet {
-			show = slices.ContainsFunc(items, func(m proto.Message) bool { return c.Value(m, now) != "" })
+			show = c.hasValue(items, now)
 		}
 		if show {
 			shown = append(shown, c)

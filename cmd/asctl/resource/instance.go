@@ -38,7 +38,7 @@ var Instances = &Kind{
 		}),
 		output.Col("PROTECTED", func(i *pb.Instance) string { return YesNo(i.Protected) }),
 		output.Col("PROVIDER", func(i *pb.Instance) string { return i.Provider }),
-		output.Col("HOST", func(i *pb.Instance) string { return i.Host }),
+		output.ExtraCol("HOST", func(i *pb.Instance) string { return i.Host }),
 		output.Col("MACHINE", func(i *pb.Instance) string { return i.MachineId }),
 		output.Col("TYPE", func(i *pb.Instance) string { return i.InstanceType }),
 		output.Col("WEIGHT", func(i *pb.Instance) string { return count(i.Weight) }),

@@ -54,7 +54,7 @@ type result struct {
 }
 
 func newModel(ctx context.Context, conn *client.Cluster, o Options, height int) *model {
-	s := &source{conn: conn, namespace: o.Namespace, now: o.Now, trends: map[string]trend{}}
+	s := &source{conn: conn, namespace: o.Namespace, now: o.Now, trends: map[string]trend{}, overviews: map[string]overview{}}
 	return &model{
 		style: styleOf(o.Color, o.Env), namespace: o.Namespace, now: o.Now, width: o.Width, height: height,
 		read: func(q query) (snapshot, error) { return s.read(ctx, q) },
@@ -117,6 +117,7 @@ func (m *model) press(key string) tea.Cmd {
 			m.list = m.page
 			m.page = page{group: g.Name, snapshot: snapshot{
 				at: m.at, leader: m.leader, leaderless: m.leaderless, groups: []*pb.Group{g}, trends: m.trends,
+				overviews: m.overviews,
 			}}
 		}
 	case "esc", "left":

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"pgregory.net/rapid"
 
+	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -59,6 +60,10 @@ func newScreen(t *testing.T) *screen {
 	mailer.Conditions = []*pb.Condition{{Type: "BELOW_DESIRED"}}
 	docs.ScaleToZero, docs.Counts.Warmed = &pb.ScaleToZero{IdleTime: durationpb.New(time.Minute)}, new(int32(1))
 	before := timestamppb.New(noon.Add(-time.Minute))
+	overviews := resource.Overviews{
+		web.Name:   {Image: "shop:2", Hostnames: "shop.example.com,+1", Requests: "120", Errors: "0.4", Latency: "85ms"},
+		batch.Name: {Image: "batch:7"}, mailer.Name: {}, docs.Name: {Requests: "0", Errors: "0", Latency: "-"},
+	}
 	s := &screen{clock: noon, data: snapshot{
 		leader: "n1", groups: []*pb.Group{web, batch, mailer, docs}, summary: "web is ACTIVE: 4 instances in service, 6 desired.",
 		findings: []*pb.Finding{{
@@ -74,6 +79,7 @@ func newScreen(t *testing.T) *screen {
 		},
 		activities: []*pb.Activity{{Kind: pb.Activity_REPLACE, Status: pb.Activity_FAILED, StartTime: before, Message: "no capacity"}},
 		trends:     map[string]trend{web.Name: {serving: map[int]float64{2: 0, 3: 1, 4: 2, 6: 8, 7: 6, 8: 4, 9: 4}}},
+		overviews:  overviews,
 	}}
 	o := options()
 	o.Now = func() time.Time { return s.clock }
@@ -135,6 +141,7 @@ func TestFrames(t *testing.T) {
 	for name, act := range map[string]func(*screen){
 		"groups":    func(*screen) {},
 		"wide":      func(s *screen) { s.resize(120, 20) },
+		"widest":    func(s *screen) { s.resize(170, 20) },
 		"tiny":      func(s *screen) { s.resize(36, 6) },
 		"ascii":     func(s *screen) { s.style = styleOf(false, func(string) string { return "C" }) },
 		"instances": func(s *screen) { s.key(tea.KeyEnter) },
@@ -234,6 +241,7 @@ func TestAnyTextFitsAnyScreenAndSendsNoCommands(t *testing.T) {
 		s.data.leader, s.data.summary, s.data.instances[1].StatusReason, s.data.activities[0].Message = text, text, text, text
 		s.data.groups[1].Name, s.data.groups[2].Conditions[0].Type = groups+text, text
 		s.data.findings[0] = &pb.Finding{Severity: pb.Finding_ERROR, Problem: text, Cause: text, Command: text}
+		s.data.overviews[groups+"web"] = resource.Overview{Image: text, Hostnames: text}
 		_ = s.feed.add(&pb.Event{Type: pb.Event_REQUEST_REFUSED, Group: text, Message: text})
 		s.feed.fail(errors.New(text))
 		s.resize(rapid.IntRange(1, 200).Draw(r, "width"), rapid.IntRange(1, 50).Draw(r, "height"))

@@ -44,6 +44,7 @@ type snapshot struct {
 	findings     []*pb.Finding
 	moreFindings bool
 	trends       map[string]trend // by the name of the group
+	overviews    resource.Overviews
 }
 
 // trend has the most instances that served in each of the last minutes. A minute without a value is missing.
@@ -58,6 +59,7 @@ type source struct {
 	namespace string
 	now       func() time.Time
 	trends    map[string]trend
+	overviews map[string]overview
 }
 
 func (s *source) read(ctx context.Context, q query) (snapshot, error) {
@@ -93,7 +95,9 @@ func (s *source) read(ctx context.Context, q query) (snapshot, error) {
 		Parent: s.parent(q), Skip: int32(d.skip), PageSize: int32(3 * q.rows), Consistency: consistency,
 	})
 	d.groups, d.total = list.GetGroups(), int(list.GetTotalSize())
-	s.readTrends(ctx, window(d.groups, q.top-d.skip, q.rows), &d)
+	visible := window(d.groups, q.top-d.skip, q.rows)
+	s.readTrends(ctx, visible, &d)
+	s.readOverviews(ctx, visible, consistency, &d)
 	return d, err
 }
 
@@ -125,6 +129,7 @@ func (s *source) readGroup(ctx context.Context, q query, c pb.Consistency, d *sn
 	d.groups, d.summary, d.activities = []*pb.Group{g}, explanation.Summary, activities.GetActivities()
 	d.instances, d.total = instances.Instances, int(instances.GetTotalSize())
 	s.readTrends(ctx, d.groups, d)
+	s.readOverviews(ctx, d.groups, c, d)
 	return err
 }
 

@@ -30,7 +30,7 @@ type Options struct {
 }
 
 const (
-	// printedHeight bounds a printed frame, since each group in it costs a request.
+	// printedHeight bounds a printed frame, since each group in it costs requests.
 	printedHeight = 60
 	// backlogWait is how long a printed frame waits for past events. The stream does not mark their end.
 	backlogWait = 500 * time.Millisecond

@@ -27,9 +27,11 @@ type node struct {
 	pb.UnimplementedGroupServiceServer
 	pb.UnimplementedMetricServiceServer
 	pb.UnimplementedEventServiceServer
+	pb.UnimplementedConfigurationServiceServer
 	leader          string
 	events          chan *pb.Event
 	listed, queried atomic.Int32
+	images          atomic.Int32
 	server          *grpc.Server
 	address         string
 }
@@ -45,6 +47,7 @@ func startNode(t *testing.T, leader string) *node {
 	pb.RegisterGroupServiceServer(n.server, n)
 	pb.RegisterMetricServiceServer(n.server, n)
 	pb.RegisterEventServiceServer(n.server, n)
+	pb.RegisterConfigurationServiceServer(n.server, n)
 	go func() { _ = n.server.Serve(listener) }()
 	t.Cleanup(n.server.Stop)
 	return n
@@ -73,6 +76,11 @@ func (n *node) ListGroups(_ context.Context, r *pb.ListGroupsRequest) (*pb.ListG
 func (n *node) QueryMetrics(_ context.Context, r *pb.QueryMetricsRequest) (*pb.QueryMetricsResponse, error) {
 	n.queried.Add(1)
 	return &pb.QueryMetricsResponse{Points: []*pb.QueryMetricsResponse_Point{{Time: r.StartTime, Value: new(2.0)}}}, nil
+}
+
+func (n *node) ListConfigurationVersions(context.Context, *pb.ListConfigurationVersionsRequest) (*pb.ListConfigurationVersionsResponse, error) {
+	n.images.Add(1)
+	return &pb.ListConfigurationVersionsResponse{Versions: []*pb.Configuration{{Image: "app:3"}}}, nil
 }
 
 func (n *node) WatchEvents(r *pb.WatchEventsRequest, stream grpc.ServerStreamingServer[pb.Event]) error {
@@ -122,7 +130,10 @@ func TestOnlyTheRowsAroundTheScreenAreRead(t *testing.T) {
 	if rows := int32(m.rows()); n.queried.Load() != rows || n.listed.Load() != 2*3*rows {
 		t.Errorf("two reads of %d rows listed %d groups and %d trends", rows, n.listed.Load(), n.queried.Load())
 	}
-	contains(t, m.frame(), "All 1000 groups are as wanted", "■■│··     ▄")
+	if n.images.Load() != int32(m.rows()) {
+		t.Errorf("two reads of %d rows read %d images", m.rows(), n.images.Load())
+	}
+	contains(t, m.frame(), "All 1000 groups are as wanted", "■■│··     ▄", "app:3")
 }
 
 func TestANodeWithoutALeaderIsReadStaleAndLeft(t *testing.T) {

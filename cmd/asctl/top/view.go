@@ -76,6 +76,9 @@ func (m *model) head() []string {
 			ratio(g), m.strip(g, m.stripSize()), m.from(60, m.sparkline(g, m.trends[g.Name])),
 			m.paint(resting, fmt.Sprintf("min %d, max %d", g.GetMinSize(), g.GetMaxSize())), m.groupStates(g),
 		}}, m.width)...)
+		if m.height >= shortScreen {
+			lines = append(lines, m.overviewLine(g)...)
+		}
 	}
 	if m.height < shortScreen {
 		return lines
@@ -235,6 +238,9 @@ func list[T any](m *model, titles []string, items []T, cells func(T) []string) [
 			mark = m.paint(strong, "> ")
 		}
 		lines[i] = mark + lines[i]
+	}
+	if m.group == "" {
+		lines = m.withOverviews(lines)
 	}
 	if m.height-len(m.head()) < 3 {
 		return lines[1:] // a row says more than the titles

@@ -1,0 +1,45 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// maxOverviews bounds the requests of a list, because the API gives images and traffic only group by group.
+const maxOverviews = 25
+
+const groupListHelp = `IMAGE is the image that the group launches. HOSTNAMES has its first host name, and the number of the others.
+REQ/S, ERR/S (status 5xx) and P99 (latency) are averages of the last minute at the group's balancers. Each of these
+columns appears if it applies to a listed group and fits the terminal; -o wide shows them all, and --watch none.
+
+Images and traffic are read for the first 25 groups, and traffic is not read with --stale. "?" marks a value that was
+not read. To see other groups, select them with --filter or --selector, or scroll in asctl top.`
+
+// overviewColumns reads the images and the traffic of groups. The list is of use without them, so it returns no error,
+// but notes that say what is missing.
+func (c *call) overviewColumns(
+	ctx context.Context, conn *client.Cluster, items []proto.Message,
+) (columns []output.Column, notes []string) {
+	var groups []*pb.Group
+	for _, m := range items[:min(len(items), maxOverviews)] {
+		groups = append(groups, m.(*pb.Group))
+	}
+	overviews, err := resource.ReadOverviews(ctx, conn, groups, c.consistency(), c.Now())
+	if err != nil {
+		first, _, _ := strings.Cut(err.Error(), "\n")
+		notes = append(notes, "some images or traffic could not be read: "+first)
+	}
+	if len(items) > len(groups) {
+		notes = append(notes, fmt.Sprintf("images and traffic are read for the first %d groups; "+
+			"--filter or --selector selects others", maxOverviews))
+	}
+	return overviews.Columns(), notes
+}

@@ -1,0 +1,86 @@
+package top
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// overview is a group's image and traffic, and when they were read.
+type overview struct {
+	resource.Overview
+	read time.Time
+}
+
+// readOverviews reads the overviews that are missing or old. The rest of the screen is of use without them.
+func (s *source) readOverviews(ctx context.Context, groups []*pb.Group, c pb.Consistency, d *snapshot) {
+	now := s.now()
+	maps.DeleteFunc(s.overviews, func(_ string, o overview) bool { return now.Sub(o.read) > time.Minute })
+	due := slices.DeleteFunc(slices.Clone(groups), func(g *pb.Group) bool {
+		return now.Sub(s.overviews[g.Name].read) < trendMaxAge
+	})
+	fresh, _ := resource.ReadOverviews(ctx, s.conn, due, c, now) // its cells show what is missing
+	for name, o := range fresh {
+		s.overviews[name] = overview{Overview: o, read: now}
+	}
+	d.overviews = resource.Overviews{}
+	for name, o := range s.overviews {
+		d.overviews[name] = o.Overview
+	}
+}
+
+// overviewColumns follow the state of a group. Traffic comes first, because it changes.
+var overviewColumns = []struct {
+	title string
+	cell  func(resource.Overview) string
+}{
+	{"Req/s", func(o resource.Overview) string { return o.Requests }},
+	{"Err/s", func(o resource.Overview) string { return o.Errors }},
+	{"P99", func(o resource.Overview) string { return o.Latency }},
+	{"Image", func(o resource.Overview) string { return o.Image }},
+	{"Host names", func(o resource.Overview) string { return o.Hostnames }},
+}
+
+// withOverviews extends the lines of the list of groups, titles first, by each column that has a value and fits the
+// screen. So no state is cut for them.
+func (m *model) withOverviews(lines []string) []string {
+	for _, column := range overviewColumns {
+		rows := [][]string{{lines[0], m.paint(resting, column.title)}}
+		hasValue := false
+		for i, line := range lines[1:] {
+			cell := ""
+			for _, g := range window(m.groups, m.top+i-m.skip, 1) {
+				cell = m.paint(plain, column.cell(m.overviews.Of(g)))
+				hasValue = hasValue || cell != ""
+			}
+			rows = append(rows, []string{line, cell})
+		}
+		extended := m.table(rows, m.width)
+		tooWide := slices.ContainsFunc(extended, func(line string) bool { return ansi.StringWidth(line) > m.width })
+		if hasValue && !tooWide {
+			lines = extended
+		}
+	}
+	return lines
+}
+
+// overviewLine returns the line with the overview of the open group, or none if nothing applies to it.
+func (m *model) overviewLine(g *pb.Group) []string {
+	var parts []string
+	for _, column := range overviewColumns {
+		if cell := column.cell(m.overviews.Of(g)); cell != "" {
+			parts = append(parts, m.paint(resting, column.title)+" "+m.paint(plain, cell))
+		}
+	}
+	if len(parts) == 0 {
+		return nil
+	}
+	return []string{strings.Join(parts, "  ")}
+}
