@@ -2,8 +2,6 @@ package cluster_test
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -20,50 +18,12 @@ func TestGoodVersionsRollAndBadOnesAreRolledBack(t *testing.T) {
 	deploytest.Run(t, w.Cluster, asctl(), fmt.Sprintf("provider: local, command: [%q]", webapp()))
 }
 
-// deploysShell starts a node, and returns a function that runs a line of docs/deploys.md there, with shorter waits.
-func deploysShell(t *testing.T) func(line string) (out string, code int) {
-	t.Helper()
-	contracttest.NeedProgram(t, "curl", "curl")
-	tools := t.TempDir()
-	if err := os.Symlink(asctl(), filepath.Join(tools, "asctl")); err != nil {
-		t.Fatal(err)
-	}
-	w := start(t, nodes.Options{Size: 1, Providers: processProviders()})
-	w.env = []string{"PATH=" + tools + ":" + os.Getenv("PATH")}
-	here := strings.NewReplacer("127.0.0.1:7500", w.Nodes[0].Balancer,
-		"asctl example web >", "asctl example web | sed -E 's/(bakeTime|Delay): 5s/\\1: 1s/' >")
-	return func(line string) (string, int) {
-		out, code := w.command("bash", "-c", fmt.Sprintf("cd %q && %s", w.Dir, here.Replace(line)))
-		t.Logf("$ %s\n%s", strings.TrimSpace(line), out)
-		return out, code
-	}
-}
-
-// TestThePageOnDeploysWorks runs the shell blocks of docs/deploys.md. A line's comment may name its exit code, or the
-// version that answers.
 func TestThePageOnDeploysWorks(t *testing.T) {
 	t.Parallel()
-	shell := deploysShell(t)
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(page(t, "docs/deploys.md"), -1)
-	if len(blocks) == 0 {
-		t.Fatal("docs/deploys.md has no shell blocks")
-	}
-	for _, block := range blocks {
-		for line := range strings.Lines(block[1]) {
-			out, code := shell(line)
-			want := 0
-			if strings.Contains(line, "# exit code 1") {
-				want = 1
-			}
-			_, version, _ := strings.Cut(line, "# the instance, and ")
-			if code != want || !strings.HasSuffix(out, version) || want == 1 && !strings.Contains(out, "this version cannot start") {
-				t.Fatalf("that is not what the page says; the exit code is %d", code)
-			}
-			if strings.Contains(line, "continue-refresh") && strings.Contains(out, "waits for approval") {
-				t.Error("asctl asks for the approval that it has given")
-			}
-		}
-	}
+	contracttest.NeedProgram(t, "curl", "curl")
+	r := newReader(t)
+	r.follow("docs/deploys.md")
+	r.checkNoGroupIsLeft()
 }
 
 // commandsOfDeploys uses each row of the page's table of commands. Each line must succeed.
@@ -105,9 +65,10 @@ func TestTheTableOfCommandsForDeploysHolds(t *testing.T) {
 			t.Errorf("no line runs %q", row[1])
 		}
 	}
-	shell := deploysShell(t)
+	contracttest.NeedProgram(t, "curl", "curl")
+	r := newReader(t)
 	for line := range strings.Lines(commandsOfDeploys) {
-		if _, code := shell(line); code != 0 {
+		if _, code := r.shell(line); code != 0 {
 			t.Fatalf("the exit code is %d", code)
 		}
 	}

@@ -1,114 +1,157 @@
 package cluster_test
 
 import (
-	"context"
+	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
-// TestReadmeAndTourWork runs the commands of the README's quick start and of the
-// tour in a shell, line by line.
+// TestReadmeAndTourWork follows the README's quick start, the tour, and the pages that the tour leads to.
 func TestReadmeAndTourWork(t *testing.T) {
 	t.Parallel()
-	tools := t.TempDir()
-	for name, binary := range map[string]string{"asctl": asctl(), "as-receiver": receiver()} {
-		if err := os.Symlink(binary, filepath.Join(tools, name)); err != nil {
-			t.Fatal(err)
-		}
+	for name, pages := range map[string][]string{
+		"quick start and tour": {"README.md", "docs/tour.md"},
+		"instances and hooks":  {"docs/instances.md", "docs/hooks.md"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newReader(t)
+			for _, file := range pages {
+				r.follow(file)
+			}
+			r.checkNoGroupIsLeft()
+		})
 	}
-	path := "PATH=" + tools + ":" + os.Getenv("PATH")
-	w := start(t, nodes.Options{
-		// The simulated cloud is one more compute provider.
-		Providers: strings.Replace(processProviders(), "  balancer:\n", "    sim: {type: sim, directory: {{.Shared}}/sim}\n  balancer:\n", 1),
-	})
+}
+
+// reader types the commands of the manual into a shell, beside one node that stands for asserver --dev.
+type reader struct {
+	*world
+	adapt   *strings.Replacer // gives a command the test's ports, and shorter waits
+	webhook string            // the address of the receiver of hooks
+}
+
+// quickAndSteady edits the example web. Its waits get shorter, and a slow machine cannot start an activity that the
+// pages do not show: health checks use too little of the CPU for a scale-out, and a late one replaces no instance.
+const quickAndSteady = `s/(bakeTime|Delay): 5s/\1: 1s/; s/Window: 10s/Window: 2s/; ` +
+	`s/cpuMillis: 150/cpuMillis: 2000/; s/, BALANCER//`
+
+func newReader(t *testing.T) *reader {
+	t.Helper()
+	tools := t.TempDir()
+	if err := os.Symlink(asctl(), filepath.Join(tools, "asctl")); err != nil {
+		t.Fatal(err)
+	}
+	const sim = "    sim: {type: sim, directory: {{.Shared}}/sim}\n"
+	providers := strings.Replace(processProviders(), "  balancer:\n", sim+"  balancer:\n", 1)
+	w := start(t, nodes.Options{Size: 1, Providers: providers})
+	w.env = []string{"PATH=" + tools + ":" + os.Getenv("PATH")}
 	ports, err := nodes.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	addresses := strings.NewReplacer("127.0.0.1:9090", ports[0], "127.0.0.1:7480", w.Nodes[0].HTTP, "127.0.0.1:7500", w.Nodes[0].Balancer)
-
-	script := []string{"set -eux"}
-	for _, line := range append(quickStart(t), tour(t)...) {
-		script = append(script, asTyped(addresses.Replace(line), ports[0])...)
-	}
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Log("NOT TESTED: the lines with curl, which make test-real installs")
-		script = append([]string{"curl() { :; }"}, script...)
-	}
-	// Notices that found no receiver are repeated with growing pauses, and those of an
-	// instance are sent in order.
-	ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
-	defer cancel()
-	c := exec.CommandContext(ctx, "bash", "-c", strings.Join(script, "\n"))
-	c.Dir, c.WaitDelay = w.Dir, time.Second
-	c.Env = append(os.Environ(), path, "AS_ADDR="+strings.Join(w.GRPCAddresses(), ","), "NO_COLOR=1")
-	if text, err := c.CombinedOutput(); err != nil {
-		t.Fatalf("%v:\n%s", err, text)
-	}
-	if out, _ := w.asctl("group", "list", "-o", "name"); out != "" {
-		t.Errorf("groups are left: %s", out)
-	}
+	return &reader{world: w, webhook: ports[0], adapt: strings.NewReplacer(
+		"127.0.0.1:7480", w.Nodes[0].HTTP,
+		"127.0.0.1:7500", w.Nodes[0].Balancer,
+		"asctl example web", "asctl example web | sed -E '"+quickAndSteady+"'",
+		"asctl example hooks", "asctl example hooks | sed s/127.0.0.1:9090/"+ports[0]+"/",
+	)}
 }
 
-// asTyped returns the commands for a line of the quick start. They run the receiver on a free port, and in the
-// background instead of another terminal.
-func asTyped(line, listen string) []string {
-	switch {
-	case strings.HasPrefix(line, "as-receiver "):
-		host, port, _ := strings.Cut(listen, ":")
-		return []string{
-			line + " --listen " + listen + " &", "trap 'kill $!; wait' EXIT",
-			"until (: < /dev/tcp/" + host + "/" + port + ") 2> /dev/null; do sleep 0.1; done",
-		}
-	case strings.HasPrefix(line, "asctl activity list web"): // the text below it has the watch, which a later event ends
-		return []string{line, "grep -q add-two <(asctl event watch web --after 0 2>&1)"}
-	case strings.HasPrefix(line, "asctl example hooks"):
-		return []string{line, "sed -i s/127.0.0.1:9090/" + listen + "/ hooks.yaml"}
-	}
-	return []string{line}
+// shell runs a line. Variables that it sets are kept for the next lines.
+func (r *reader) shell(line string) (out string, code int) {
+	r.Helper()
+	const script = "cd %q; touch variables; . ./variables; trap 'export -p > variables' EXIT; set -a\n%s"
+	out, code = r.command("bash", "-c", fmt.Sprintf(script, r.Dir, r.adapt.Replace(line)))
+	r.Logf("$ %s\n%s", strings.TrimSpace(line), out)
+	return out, code
 }
 
-// quickStart returns the commands of the README's quick start that have a prompt.
-func quickStart(t *testing.T) (commands []string) {
-	t.Helper()
-	_, section, _ := strings.Cut(page(t, "README.md"), "\n## Quick start\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	for line := range strings.Lines(section) {
-		if command, ok := strings.CutPrefix(line, "$ "); ok {
-			commands = append(commands, strings.TrimSpace(command))
-		}
-	}
+// onlyReads matches the commands that can be repeated until the group has settled.
+var onlyReads = regexp.MustCompile(`^asctl (explain|doctor|\w+ (list|describe|pending))\b`)
+
+// follow runs the transcripts of a page, and compares their output.
+func (r *reader) follow(name string) {
+	r.Helper()
+	commands := shownCommands(page(r.T, name))
 	if len(commands) == 0 {
-		t.Fatal("README.md has no commands in its section Quick start")
+		r.Fatalf("%s has no transcript", name)
 	}
-	return commands
+	_, noCurl := exec.LookPath("curl")
+	for _, c := range commands {
+		switch {
+		case strings.HasPrefix(c.line, "curl ") && noCurl != nil:
+			r.Log("NOT TESTED: a line with curl, which make test-real installs")
+		case strings.HasPrefix(c.line, "as-receiver "):
+			r.startReceiver(c.line)
+		case strings.HasPrefix(c.line, "asctl event watch "): // it runs until Ctrl-C, or until its output is closed
+			c.line = "grep -m 1 add-two <(exec 2>&1; " + c.line + "\n)"
+			r.checkOnce(c)
+		case onlyReads.MatchString(c.line):
+			r.eventually(c.line, func() error { return r.check(c) })
+		default:
+			r.checkOnce(c)
+		}
+	}
 }
 
-// tour returns all lines in the code blocks of the tour, and of the section that it links to for a receiver of hooks.
-func tour(t *testing.T) (commands []string) {
-	t.Helper()
-	_, receiving, found := strings.Cut(page(t, "docs/hooks.md"), "\n## Be notified\n")
-	if !found {
-		t.Fatal("docs/hooks.md has no section Be notified")
+// check runs a command. It must succeed, unless its comment says "exit code 1".
+func (r *reader) check(c shownCommand) error {
+	r.Helper()
+	want := 0
+	if strings.Contains(c.line, "# exit code 1") {
+		want = 1
 	}
-	for n, part := range strings.Split(page(t, "docs/tour.md")+receiving, "```\n") {
-		if n%2 == 0 {
-			continue
+	out, code := r.shell(c.line)
+	if code != want {
+		return fmt.Errorf("the exit code is %d, want %d", code, want)
+	}
+	if strings.Contains(c.line, "apply -f bad.yaml") && !strings.Contains(out, "this version cannot start") {
+		r.Error("asctl does not say why the version has failed")
+	}
+	if strings.Contains(c.line, "continue-refresh") && strings.Contains(out, "waits for approval") {
+		r.Error("asctl asks for the approval that it has given")
+	}
+	return compareOutput(c.output, out)
+}
+
+func (r *reader) checkOnce(c shownCommand) {
+	r.Helper()
+	if err := r.check(c); err != nil {
+		r.Fatalf("%s: %v", c.line, err)
+	}
+}
+
+// startReceiver runs the line in the background instead of another terminal.
+func (r *reader) startReceiver(line string) {
+	r.Helper()
+	args := strings.Fields(r.adapt.Replace(line))[1:]
+	process := exec.CommandContext(r.Context(), receiver(), append(args, "--listen", r.webhook)...)
+	if err := process.Start(); err != nil {
+		r.Fatal(err)
+	}
+	r.Cleanup(func() { _ = process.Wait() }) // the end of the test's context kills it
+	r.eventually("the receiver listens", func() error {
+		conn, err := new(net.Dialer).DialContext(r.Context(), "tcp", r.webhook)
+		if err != nil {
+			return err
 		}
-		for line := range strings.Lines(part) {
-			commands = append(commands, strings.TrimSpace(line))
-		}
+		return conn.Close()
+	})
+}
+
+func (r *reader) checkNoGroupIsLeft() {
+	r.Helper()
+	if out, _ := r.asctl("group", "list", "-o", "name"); out != "" {
+		r.Errorf("groups are left: %s", out)
 	}
-	if len(commands) == 0 {
-		t.Fatal("docs/tour.md has no code blocks")
-	}
-	return commands
 }
 
 func page(t *testing.T, name string) string {
