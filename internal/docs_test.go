@@ -78,6 +78,7 @@ func TestWrittenPagesAreShort(t *testing.T) {
 	const limit = 13_000
 	generated := []string{
 		"docs/asctl.md", "docs/configuration.md", "docs/dialect-operations.md", "docs/findings.md", "docs/lifecycle.md",
+		"docs/manifest-reference.md",
 	}
 	for name, text := range markdownFiles(t) {
 		if strings.HasPrefix(name, "docs/") && !slices.Contains(generated, name) && len(text) > limit {
