@@ -7,13 +7,14 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
 )
 
 // Cohorts returns the names under which balancers count the new and the old instances of the group's refresh.
 func Cohorts(g *autoscaling.Group) (newer, older string) {
 	name := refreshName(g)
-	return name + "/new", name + "/old"
+	return name + providers.NewCohortSuffix, name + "/old"
 }
 
 // refreshName identifies the group's refresh in the cluster.

@@ -1,5 +1,8 @@
 package providers
 
+// NewCohortSuffix ends the name of the cohort that a refresh judges.
+const NewCohortSuffix = "/new"
+
 // CohortCounts counts the attempts that one process of a balancer has made on the targets of a cohort, since it has
 // had any.
 type CohortCounts struct {

@@ -2,7 +2,8 @@
 // what visitors get decides whether a test passes. The tests need root, and have a network of their own.
 //
 // The grid has a row for each entry of programs, and a column for each entry of events. With SOAK=1 all of its cells
-// run, and so do the comparisons with a release that has no concurrency limit. Otherwise a sample of the cells runs.
+// run, and so do deploys under load and the comparisons with a release that has no concurrency limit. Otherwise a sample
+// of the cells runs.
 //
 // Each server has its default settings and a small application from testdata:
 //

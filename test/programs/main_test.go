@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 		defer os.RemoveAll(binaries)
 	}
 	m.Run()
-	fmt.Print(grid, comparisons)
+	fmt.Print(grid, comparisons, deploys)
 }
 
 // needMachine skips a test that this machine cannot run, and prepares the network.

@@ -14,7 +14,7 @@ func (v *visit) waitWithClient(ctx context.Context, tried []*target) (*target, e
 	q := &v.route.clients
 	showsDemand := len(tried) == 0 && v.heldFor == 0
 	if q.length.Load() == 0 {
-		t, busy := v.route.take(tried)
+		t, busy := v.route.takeImmediately(tried)
 		if t != nil {
 			v.route.counts.addWait(showsDemand, 0, false)
 			return t, nil

@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +13,8 @@ type cohort struct {
 	requests, errors, clientErrors atomic.Uint64
 	stalled, resumed, abandoned    atomic.Uint64
 	latency                        [providers.LatencyBuckets]atomic.Uint64
+
+	isNew bool // a refresh judges it
 }
 
 // assignCohorts gives the targets their cohorts, and forgets cohorts without a target. p.mu is held.
@@ -23,7 +26,7 @@ func (p *pool) assignCohorts(given []providers.Target) {
 				kept = map[string]*cohort{}
 			}
 			if kept[g.Cohort] = p.cohorts[g.Cohort]; kept[g.Cohort] == nil {
-				kept[g.Cohort] = &cohort{}
+				kept[g.Cohort] = &cohort{isNew: strings.HasSuffix(g.Cohort, providers.NewCohortSuffix)}
 			}
 		}
 		p.targets[keyOf(g)].cohort.Store(kept[g.Cohort])
@@ -40,14 +43,6 @@ func (c *cohort) count(begin time.Time, failed bool) {
 	c.latency[providers.LatencyBucket(time.Since(begin))].Add(1)
 	if failed {
 		c.errors.Add(1)
-	}
-}
-
-// countUnserved counts a request that has failed in the queue as an error of the targets, which take turns at that. A
-// version that is too slow for its load fails no request itself, but it completes fewer for each of these errors.
-func (r *route) countUnserved(queuedAt time.Time) {
-	if t := r.live.Load().from(r.unserved.Add(1), nil); t != nil {
-		t.cohort.Load().count(queuedAt, true)
 	}
 }
 

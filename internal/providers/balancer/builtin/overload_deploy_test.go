@@ -57,3 +57,42 @@ func TestTheLastTargetServesTheQueueWhileItDrains(t *testing.T) {
 		}
 	}
 }
+
+func TestANewVersionGetsItsShareWhileTheOldOneHasRoom(t *testing.T) {
+	const newer, older = "g/1" + providers.NewCohortSuffix, "g/1/old"
+	for name, c := range map[string]struct {
+		slow, other providers.Target // no request on the slow one ends
+		isOtherFull bool
+		want        int32 // requests on the slow one, of 20
+	}{
+		"a slow canary":      {slow: providers.Target{Cohort: newer}, other: providers.Target{Cohort: older}, want: 10},
+		"a slow old version": {slow: providers.Target{Cohort: older}, other: providers.Target{Cohort: newer}, want: 1},
+		"its own version has room": {
+			slow: providers.Target{Cohort: newer}, other: providers.Target{Cohort: newer}, want: 1,
+		},
+		"a fixed concurrency": {
+			slow: providers.Target{Cohort: newer, Concurrency: 1}, other: providers.Target{Cohort: older}, want: 1,
+		},
+		"an overload": {
+			slow: providers.Target{Cohort: newer}, other: providers.Target{Cohort: older}, isOtherFull: true, want: 1,
+		},
+	} {
+		c.slow.Instance = "slow"
+		c.other.Instance = "other"
+		p := poolOf(PoolConfig{}, c.slow, c.other)
+		p.setLimits(true)
+		for _, each := range p.targets {
+			each.gate.inherit(1)
+			each.gate.test.running = true // so that none starts
+		}
+		for range 20 {
+			got, _ := p.rest.takeImmediately(nil)
+			if got != nil && got.key.instance == "other" && !c.isOtherFull {
+				p.release(got)
+			}
+		}
+		if got := p.find(keyOf(c.slow)).open.Load(); got != c.want {
+			t.Errorf("%s: the slow target has %d requests, want %d", name, got, c.want)
+		}
+	}
+}

@@ -92,6 +92,14 @@ func (r *route) take(tried []*target) (*target, bool) {
 	}
 }
 
+// takeImmediately is take for a request that finds no queue.
+func (r *route) takeImmediately(tried []*target) (*target, bool) {
+	if t := r.takeForNewVersion(tried); t != nil {
+		return t, false
+	}
+	return r.take(tried)
+}
+
 // takeBeyondLimit is take as if no target had a limit. The loop ends, because a round fails only if its target drains.
 func (r *route) takeBeyondLimit(tried []*target) *target {
 	for {
