@@ -214,6 +214,20 @@ func TestGrowthThatDoesNotPayIsRemoved(t *testing.T) {
 	s.want(t, "after them", 18, 18)
 }
 
+func TestTheLaunchOfAGroupDoesNotLowerItsUsualArrivals(t *testing.T) {
+	s := newSite(9)
+	s.Min = 9
+	for range 30 {
+		s.time = s.time.Add(trafficSpan)
+		s.SeeTraffic(s.time, Traffic{Span: trafficSpan})
+	}
+	s.arrivals = 36
+	s.run(40 * time.Second)
+	s.database = 15
+	s.run(20 * time.Second)
+	s.want(t, "with slower requests", 18, 18)
+}
+
 func TestTheConditionEndsWithTheQueue(t *testing.T) {
 	s := withSaturatedDatabase()
 	s.run(4 * time.Minute)

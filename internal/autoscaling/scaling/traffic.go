@@ -38,7 +38,8 @@ const (
 	burstFactor = 1.5
 	burstSlack  = 3
 
-	// The usual arrivals count once leastUsual is known. Samples with a wait of calmWait are left out.
+	// The usual arrivals count once leastUsual is known. Samples with a wait of calmWait are left out, and so are
+	// those in which nothing serves.
 	leastUsual = 10 * time.Second
 	calmWait   = time.Second
 	// recentOver is the time constant of the arrivals that the demand size follows.
@@ -107,7 +108,8 @@ func (g *gauge) average(t *Traffic) {
 	if rate > g.recent || !t.Partial {
 		g.recent += (rate - g.recent) * gain(t.Span, recentOver)
 	}
-	if isCalm := t.Oldest < calmWait && t.LongWaits == 0; isCalm {
+	isCalm := t.Oldest < calmWait && t.LongWaits == 0
+	if isCalm && t.Serving > 0 {
 		g.known = min(g.known+t.Span, UsualOver)
 		g.usual += (rate - g.usual) * gain(t.Span, g.known)
 	}
