@@ -23,6 +23,7 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	// What is computed from measurements.
 	`(recommendation,|would recommend) \d.*`,
 	`; too little traffic .*`,
+	`REQ/S .*|[\d.]+ +[\d.]+ +\d+ms$`,
 	// The states of a refresh that may pass before asctl sees them. It prints a failure in the first that it sees.
 	`^web refresh \d+ (CANARY|REPLACING|BAKING),.*`,
 	`: i-[0-9a-f]{17} failed: .*`,
