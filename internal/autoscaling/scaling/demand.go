@@ -19,7 +19,8 @@ const (
 	drainingBy = 1.1
 
 	// Growth has paid if the responses rose by paidShare of it. That is judged once the queue has stood for trialFrom.
-	// It has failed only after trialUntil, since new instances may have cold caches.
+	// It has failed only after trialUntil, since new instances may have cold caches. Slower requests wait for that
+	// long in any case: a dependency often recovers before the instances of another doubling would serve.
 	paidShare  = 0.5
 	trialFrom  = 10 * time.Second
 	trialUntil = time.Minute
@@ -138,7 +139,7 @@ func (d *demand) judge(now autoscaling.Time, m measurement, f *Fleet) {
 	before := d.rate * r.Serving
 	hasPaid := m.completed > before*(1+paidShare*(m.serving/r.Serving-1))
 	isComplete := m.serving >= min(r.Size, float64(f.Desired))
-	isDue := isComplete && d.stoodFor >= trialFrom
+	isDue := isComplete && d.stoodFor >= trialFrom && !r.IsSlower
 	isOver := d.stoodFor >= trialUntil
 	switch {
 	case !isDue && !isOver:

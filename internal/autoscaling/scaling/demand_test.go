@@ -168,6 +168,8 @@ func TestSlowerRequestsGetADoublingAtATime(t *testing.T) {
 	s.run(50 * time.Second)
 	s.want(t, "at first", 4, 4)
 	s.run(40 * time.Second)
+	s.want(t, "while the dependency may still recover", 4, 4)
+	s.run(30 * time.Second)
 	s.want(t, "once that has paid", 8, 8)
 	if status := s.Statuses()[0]; !strings.Contains(s.reasons[0], "asks for 4 first") || status.RequestTarget != 0 {
 		t.Errorf("the reasons are %q, and the status %+v", s.reasons, status)
