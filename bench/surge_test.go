@@ -33,7 +33,8 @@ type surgeCase struct {
 func surgeCases(t *testing.T) []surgeCase {
 	peers := []*surgeGroup{behindHAProxy(1), behindHAProxy(2), behindHAProxy(4)}
 	fixed := &surgeGroup{name: "fixed", rate: 4 * usualRate}
-	database := &surgeGroup{name: "database", rate: databaseRate, hasRule: true, database: filepath.Join(t.TempDir(), "lock")}
+	database := &surgeGroup{name: "database", rate: databaseRate, hasRule: true}
+	database.database = filepath.Join(t.TempDir(), "lock")
 	return []surgeCase{
 		{[]*surgeGroup{{name: "tenfold", rate: 10 * usualRate, hasRule: true, usesCPU: true}}, tenfoldGoals},
 		{[]*surgeGroup{{name: "no-cpu", rate: 3 * usualRate, hasRule: true}}, noCPUGoals},

@@ -69,7 +69,8 @@ func checkQueue(at string, b BalancerRef) error {
 		return invalidConcurrency(at+".concurrency", b.Concurrency.String())
 	}
 	if b.Concurrency == ConcurrencyUnlimited && b.QueueTimeout != 0 {
-		return FieldErrorf(at+".queue_timeout", "must not be set with concurrency unlimited, with which no request is queued")
+		return FieldErrorf(at+".queue_timeout",
+			"must not be set with concurrency unlimited, with which no request is queued")
 	}
 	return checkRange(at+".queue_timeout", b.QueueTimeout, 0, time.Hour)
 }

@@ -59,7 +59,9 @@ func TestMetricsOfTheQueueNeedLevel4(t *testing.T) {
 		metric.Statistic = autoscaling.StatisticAverage
 		rule := autoscaling.Rule{Load: &autoscaling.LoadRule{Metric: metric, PerInstance: 5, Period: time.Second}}
 		for level, want := range map[int32]string{3: name + " needs state level 4", 4: "<nil>"} {
-			for _, err := range []error{newRuleBook(level, 100).putAlarm(metric), newRuleBook(level, 100).put("load", rule)} {
+			ofAlarm := newRuleBook(level, 100).putAlarm(metric)
+			ofRule := newRuleBook(level, 100).put("load", rule)
+			for _, err := range []error{ofAlarm, ofRule} {
 				if !strings.Contains(fmt.Sprint(err), want) {
 					t.Errorf("%s at level %d: %v", name, level, err)
 				}

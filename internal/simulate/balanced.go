@@ -10,8 +10,8 @@ import (
 // balancerCount is the number of nodes of a usual cluster.
 const balancerCount = 3
 
-// balancedQueue serves single requests. They arrive at random, each at any of the balancers, and need a worker of an instance
-// for an exponentially distributed time. All times count from the start of the run.
+// balancedQueue serves single requests. They arrive at random, each at any of the balancers, and need a worker of
+// an instance for an exponentially distributed time. All times count from the start of the run.
 type balancedQueue struct {
 	options QueueOptions
 	random  *rand.Rand

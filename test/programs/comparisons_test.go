@@ -21,16 +21,40 @@ type habit struct {
 var habits = []habit{
 	{name: "a burst", programs: []program{gunicorn}, do: get("/"), count: 250, within: time.Second},
 	{name: "a burst", programs: []program{puma, php}, do: get("/"), count: 600, within: 2 * time.Second},
-	{name: "long polls", programs: []program{idle(node), idle(uvicorn)}, do: get("/?takes=20s"), count: 300, within: 3 * time.Second, beside: 5},
-	{name: "long polls", programs: []program{tomcat}, do: get("/?takes=20s"), count: 150, within: 3 * time.Second, beside: 5},
+	{
+		name: "long polls", programs: []program{idle(node), idle(uvicorn)},
+		do: get("/?takes=20s"), count: 300, within: 3 * time.Second, beside: 5,
+	},
+	{
+		name: "long polls", programs: []program{tomcat},
+		do: get("/?takes=20s"), count: 150, within: 3 * time.Second, beside: 5,
+	},
 	{name: "WebSockets", programs: []program{idle(uvicorn)}, do: chat, count: 200, within: 3 * time.Second, beside: 5},
-	{name: "event streams", programs: []program{idle(node)}, do: listen, count: 100, within: 3 * time.Second, beside: 5},
-	{name: "event streams", programs: []program{gunicornThreads, puma}, do: listen, count: 3, within: time.Second, beside: 3},
-	{name: "slow uploads", programs: []program{idle(node), puma, php}, do: upload, count: 30, within: 3 * time.Second, beside: 5},
+	{
+		name: "event streams", programs: []program{idle(node)},
+		do: listen, count: 100, within: 3 * time.Second, beside: 5,
+	},
+	{
+		name: "event streams", programs: []program{gunicornThreads, puma},
+		do: listen, count: 3, within: time.Second, beside: 3,
+	},
+	{
+		name: "slow uploads", programs: []program{idle(node), puma, php},
+		do: upload, count: 30, within: 3 * time.Second, beside: 5,
+	},
 	{name: "slow uploads", programs: []program{gunicornThreads}, do: upload, count: 3, within: time.Second, beside: 3},
-	{name: "requests of a minute", programs: []program{gunicornThreads, puma}, do: get("/?takes=1m"), count: 3, within: time.Second, beside: 3},
-	{name: "beacons", programs: []program{gunicorn, gunicornThreads, idle(node)}, do: beacon, count: 100, within: 2 * time.Second},
-	{name: "a steady load", programs: []program{lingering("closes-late", "0.3"), lingering("never-closes", "86400")}, do: get("/"), count: 400, within: 20 * time.Second},
+	{
+		name: "requests of a minute", programs: []program{gunicornThreads, puma},
+		do: get("/?takes=1m"), count: 3, within: time.Second, beside: 3,
+	},
+	{
+		name: "beacons", programs: []program{gunicorn, gunicornThreads, idle(node)},
+		do: beacon, count: 100, within: 2 * time.Second,
+	},
+	{
+		name: "a steady load", programs: []program{lingering("closes-late", "0.3"), lingering("never-closes", "86400")},
+		do: get("/"), count: 400, within: 20 * time.Second,
+	},
 }
 
 // idle returns a program that does not compute, and so has no limit of CPU.

@@ -27,7 +27,10 @@ var events = []event{
 		// Each node gives the only worker a request, so a visitor waits for three slow queries.
 		weakSpots: map[string]float64{"gunicorn": 0.3},
 	},
-	{name: "twice, with checks that replace", load: 2, settings: "healthCheck: {types: [BALANCER, PROBE], probe: {http: /up}}"},
+	{
+		name: "twice, with checks that replace", load: 2,
+		settings: "healthCheck: {types: [BALANCER, PROBE], probe: {http: /up}}",
+	},
 }
 
 const (
@@ -106,7 +109,8 @@ func (e event) happen(t *testing.T, s *site, capacity func() float64) outcome {
 	o.visits = visitors.wait()
 	rate := <-measured
 	ideal := s.program.capacity(e.delay)
-	t.Logf("the program can serve %.1f requests/s, ideally %.1f; the test fell behind by up to %.1f s", rate, ideal, visitors.late.Seconds())
+	t.Logf("the program can serve %.1f requests/s, ideally %.1f; the test fell behind by up to %.1f s",
+		rate, ideal, visitors.late.Seconds())
 	if rate < ideal/2 {
 		t.Error("the machine is too busy for this test, or the program is broken")
 	}
@@ -116,7 +120,8 @@ func (e event) happen(t *testing.T, s *site, capacity func() float64) outcome {
 
 // judge fails the test unless the visitors got enough, and returns the text of the cell.
 func (o outcome) judge(t *testing.T, wantShare float64) string {
-	t.Logf("served:failed in each 5 s from the event's start: %s; failures: %v", o.visits.timeline(o.start), o.visits.failures())
+	t.Logf("served:failed in each 5 s from the event's start: %s; failures: %v",
+		o.visits.timeline(o.start), o.visits.failures())
 	served := len(o.visits.served().endedBetween(o.start, o.end))
 	share := float64(served) / o.possible
 	if share < wantShare {

@@ -44,7 +44,8 @@ type demand struct {
 	record autoscaling.DemandSize
 	// rate is record.Rate, measured again while the instances launch.
 	rate float64
-	// granted are the arrivals that earlier steps of this overload were for. A further step must not count their rise again.
+	// granted are the arrivals that earlier steps of this overload were for. A further step must not count their
+	// rise again.
 	granted float64
 	// draining is the capacity that the arrivals keep busy while the group works off a backlog. 0: it does not.
 	draining float64

@@ -23,7 +23,8 @@ func TestAQueueInsideAnInstanceIsToldFromOtherOverload(t *testing.T) {
 			usualRate: 7, usualTime: 400 * time.Millisecond, lost: 13, places: 65, limit: 128, wantParallel: 3,
 		},
 		"a pool behind threads that are all taken": {
-			usualRate: 7, usualTime: 400 * time.Millisecond, rate: 7, places: 64, limit: 64, queue: standing, wantParallel: 3,
+			usualRate: 7, usualTime: 400 * time.Millisecond, rate: 7, places: 64, limit: 64,
+			queue: standing, wantParallel: 3,
 		},
 		"the same with patient clients": {
 			usualRate: 7, usualTime: 400 * time.Millisecond, rate: 7, places: 64, limit: 64,
