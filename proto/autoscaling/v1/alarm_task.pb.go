@@ -157,22 +157,22 @@ type AlarmTask struct {
 	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB. It has no
 	// effect. Needs state level 2.
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Required.
+	// Required. The metric that is compared with the threshold.
 	Metric *Metric `protobuf:"bytes,10,opt,name=metric,proto3" json:"metric,omitempty"`
 	// Length of the period that each point covers; 1 to 86400 s, default 60 s.
 	Period *durationpb.Duration `protobuf:"bytes,11,opt,name=period,proto3" json:"period,omitempty"`
 	// Required. How a point compares with the threshold when it breaches it.
 	Comparison AlarmTask_Comparison `protobuf:"varint,12,opt,name=comparison,proto3,enum=autoscaling.v1.AlarmTask_Comparison" json:"comparison,omitempty"`
-	// Required. In the unit of the metric.
+	// Required. The value that each point is compared with, in the unit of the metric.
 	Threshold *float64 `protobuf:"fixed64,13,opt,name=threshold,proto3,oneof" json:"threshold,omitempty"`
 	// Number of the latest points that are evaluated; 1 to 100, default 1.
 	EvaluationPeriods *int32 `protobuf:"varint,14,opt,name=evaluation_periods,json=evaluationPeriods,proto3,oneof" json:"evaluation_periods,omitempty"`
-	// Number of these points that must breach the threshold; 1 to `evaluation_periods`, which is the default.
+	// Number of these points that must breach the threshold; 1 to `evaluation_periods`, default `evaluation_periods`.
 	DatapointsToAlarm *int32 `protobuf:"varint,15,opt,name=datapoints_to_alarm,json=datapointsToAlarm,proto3,oneof" json:"datapoints_to_alarm,omitempty"`
 	// Ids or full names of rules of the same group; at most 20. A task without rules is evaluated and executes nothing;
 	// it needs state level 2.
 	Rules []string `protobuf:"bytes,16,rep,name=rules,proto3" json:"rules,omitempty"`
-	// Default true.
+	// A disabled task executes no rules. Default true.
 	Enabled *bool `protobuf:"varint,17,opt,name=enabled,proto3,oneof" json:"enabled,omitempty"`
 	// A refresh of the group fails if the task enters ALARM while it runs.
 	FailsRefresh bool            `protobuf:"varint,18,opt,name=fails_refresh,json=failsRefresh,proto3" json:"fails_refresh,omitempty"`

@@ -52,9 +52,9 @@ type Configuration struct {
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Required. Name of the compute provider in the servers' configuration file.
 	Provider string `protobuf:"bytes,10,opt,name=provider,proto3" json:"provider,omitempty"`
-	// In order of preference: if one type is out of capacity, the next one is tried.
+	// The types of machine, in order of preference: if one type is out of capacity, the next one is tried.
 	InstanceTypes []*InstanceType `protobuf:"bytes,11,rep,name=instance_types,json=instanceTypes,proto3" json:"instance_types,omitempty"`
-	// As the provider names it.
+	// The image that instances start from, as the provider names it.
 	Image string `protobuf:"bytes,12,opt,name=image,proto3" json:"image,omitempty"`
 	// The program and its first arguments; no shell is involved.
 	Command []string `protobuf:"bytes,13,rep,name=command,proto3" json:"command,omitempty"`
@@ -62,21 +62,23 @@ type Configuration struct {
 	Args []string `protobuf:"bytes,14,rep,name=args,proto3" json:"args,omitempty"`
 	// Environment variables. Names may have dots and dashes, but a shell does not pass those on.
 	Env map[string]string `protobuf:"bytes,15,rep,name=env,proto3" json:"env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Thousandths of a core. 0: no limit.
+	// The CPU of an instance in thousandths of a core; 0 to 1073741824, default 0: no limit.
 	CpuMillis int32 `protobuf:"varint,16,opt,name=cpu_millis,json=cpuMillis,proto3" json:"cpu_millis,omitempty"`
-	// 0: no limit.
+	// The memory of an instance in MiB; 0 to 1073741824, default 0: no limit.
 	MemoryMib int32 `protobuf:"varint,17,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
-	// Megabits per second. 0: no limit.
-	BandwidthMbps int32   `protobuf:"varint,18,opt,name=bandwidth_mbps,json=bandwidthMbps,proto3" json:"bandwidth_mbps,omitempty"`
-	Disks         []*Disk `protobuf:"bytes,19,rep,name=disks,proto3" json:"disks,omitempty"`
-	// Ports that an instance listens on, the main one first.
+	// The bandwidth of an instance in megabits per second; 0 to 1073741824, default 0: no limit.
+	BandwidthMbps int32 `protobuf:"varint,18,opt,name=bandwidth_mbps,json=bandwidthMbps,proto3" json:"bandwidth_mbps,omitempty"`
+	// The disks of a machine.
+	Disks []*Disk `protobuf:"bytes,19,rep,name=disks,proto3" json:"disks,omitempty"`
+	// Ports that an instance listens on, the main one first; at most 64, each from 1 to 65535.
 	Ports []int32 `protobuf:"varint,20,rep,packed,name=ports,proto3" json:"ports,omitempty"`
 	// Data for the machine at its first start; at most 64 KiB. With access control, `${AS_TOKEN}` in it becomes the token of
 	// the instance.
 	UserData string `protobuf:"bytes,21,opt,name=user_data,json=userData,proto3" json:"user_data,omitempty"`
 	// Time that an instance may take to stop before it is killed; 0 to 3600 s, default 30 s.
 	StopTimeout *durationpb.Duration `protobuf:"bytes,22,opt,name=stop_timeout,json=stopTimeout,proto3" json:"stop_timeout,omitempty"`
-	// Checked against the schema of the provider.
+	// Settings that only this type of provider has; at most 64 KiB as JSON. They are checked against the schema of the
+	// provider.
 	ProviderConfig *structpb.Struct `protobuf:"bytes,23,opt,name=provider_config,json=providerConfig,proto3" json:"provider_config,omitempty"`
 	// Instances are placed only on hosts that have all of these labels; at most 64. See `labels` of hosts.
 	HostSelector map[string]string `protobuf:"bytes,24,rep,name=host_selector,json=hostSelector,proto3" json:"host_selector,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -342,7 +344,8 @@ func (x *Configuration) GetDefaultVersion() int32 {
 // A type of machine, as the provider names it.
 type InstanceType struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Type  string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	// The type's name, as the provider has it.
+	Type string `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	// Share of one instance in the group's capacity; 1 to 999, default 1.
 	Weight        *int32 `protobuf:"varint,2,opt,name=weight,proto3,oneof" json:"weight,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -396,7 +399,7 @@ func (x *InstanceType) GetWeight() int32 {
 // A file in a container. It belongs to the container's user.
 type File struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Absolute, and not on a volume. Missing directories are created.
+	// The file's path, which is absolute and not on a volume; at most 255 bytes. Missing directories are created.
 	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
 	// Text in UTF-8. Without `content` and `secret`, the file is empty.
 	Content string `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
@@ -469,9 +472,9 @@ func (x *File) GetMode() string {
 // One disk of a machine.
 type Disk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 65536.
+	// Size in GiB; 1 to 65536.
 	SizeGib int32 `protobuf:"varint,1,opt,name=size_gib,json=sizeGib,proto3" json:"size_gib,omitempty"`
-	// As the provider names it. If it is empty, the provider's default is used.
+	// The type of disk, as the provider names it. If it is empty, the provider's default is used.
 	Type          string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

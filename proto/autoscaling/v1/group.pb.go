@@ -347,12 +347,14 @@ type Group_TerminationPolicy int32
 const (
 	Group_TERMINATION_POLICY_UNSPECIFIED Group_TerminationPolicy = 0
 	// The instance with the oldest configuration, then the oldest instance.
-	Group_DEFAULT              Group_TerminationPolicy = 1
-	Group_OLDEST_INSTANCE      Group_TerminationPolicy = 2
-	Group_NEWEST_INSTANCE      Group_TerminationPolicy = 3
+	Group_DEFAULT         Group_TerminationPolicy = 1
+	Group_OLDEST_INSTANCE Group_TerminationPolicy = 2
+	Group_NEWEST_INSTANCE Group_TerminationPolicy = 3
+	// The instances of the configuration version that the group started to use earliest.
 	Group_OLDEST_CONFIGURATION Group_TerminationPolicy = 4
-	// The least busy instance, by a metric.
-	Group_LEAST_BUSY    Group_TerminationPolicy = 5
+	// The instance with the lowest CPU utilization.
+	Group_LEAST_BUSY Group_TerminationPolicy = 5
+	// An arbitrary order that is the same on every node.
 	Group_RANDOM_SEEDED Group_TerminationPolicy = 6
 	// The instance whose paid period ends first. The period is that of its provider, or an hour.
 	Group_CLOSEST_TO_NEXT_INSTANCE_HOUR Group_TerminationPolicy = 7
@@ -427,7 +429,8 @@ const (
 	// Scheduled tasks do not run. Missed runs are not made up for.
 	Group_SCHEDULED Group_Process = 6
 	// Instances enter service without being registered, and are not registered later.
-	Group_LOAD_BALANCER  Group_Process = 7
+	Group_LOAD_BALANCER Group_Process = 7
+	// Instances are not moved between zones.
 	Group_ZONE_REBALANCE Group_Process = 8
 	// A refresh starts no wave, and its waits do not run.
 	Group_REFRESH Group_Process = 9
@@ -547,7 +550,8 @@ const (
 	Group_DeletionProtection_NONE              Group_DeletionProtection_Level = 1
 	// Forced deletion is refused.
 	Group_DeletionProtection_FORCE_ONLY Group_DeletionProtection_Level = 2
-	Group_DeletionProtection_ALL        Group_DeletionProtection_Level = 3
+	// Every deletion is refused.
+	Group_DeletionProtection_ALL Group_DeletionProtection_Level = 3
 )
 
 // Enum value maps for Group_DeletionProtection_Level.
@@ -669,74 +673,89 @@ type Group struct {
 	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB. It has no
 	// effect. Needs state level 2.
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// 0 to 1000000, default 0.
+	// The lowest desired capacity; 0 to 1000000, default 0.
 	MinSize *int32 `protobuf:"varint,10,opt,name=min_size,json=minSize,proto3,oneof" json:"min_size,omitempty"`
-	// Required; 0 to 1000000.
+	// Required. The highest desired capacity; 0 to 1000000.
 	MaxSize *int32 `protobuf:"varint,11,opt,name=max_size,json=maxSize,proto3,oneof" json:"max_size,omitempty"`
-	// `min_size` to `max_size`, default `min_size`.
-	DesiredCapacity *int32                        `protobuf:"varint,12,opt,name=desired_capacity,json=desiredCapacity,proto3,oneof" json:"desired_capacity,omitempty"`
-	DesiredMode     Group_DesiredMode             `protobuf:"varint,13,opt,name=desired_mode,json=desiredMode,proto3,enum=autoscaling.v1.Group_DesiredMode" json:"desired_mode,omitempty"`
-	Configuration   *Group_ConfigurationReference `protobuf:"bytes,14,opt,name=configuration,proto3" json:"configuration,omitempty"`
-	// In order of preference for the zone policy PRIORITY. If there are none, the group has one zone, `default`.
-	Zones         []*Group_Zone       `protobuf:"bytes,15,rep,name=zones,proto3" json:"zones,omitempty"`
-	ZonePolicy    Group_ZonePolicy    `protobuf:"varint,16,opt,name=zone_policy,json=zonePolicy,proto3,enum=autoscaling.v1.Group_ZonePolicy" json:"zone_policy,omitempty"`
+	// The capacity that the group keeps, between `min_size` and `max_size`; default `min_size`.
+	DesiredCapacity *int32 `protobuf:"varint,12,opt,name=desired_capacity,json=desiredCapacity,proto3,oneof" json:"desired_capacity,omitempty"`
+	// What happens to the desired capacity when launches fail.
+	DesiredMode Group_DesiredMode `protobuf:"varint,13,opt,name=desired_mode,json=desiredMode,proto3,enum=autoscaling.v1.Group_DesiredMode" json:"desired_mode,omitempty"`
+	// The configuration that instances are launched from.
+	Configuration *Group_ConfigurationReference `protobuf:"bytes,14,opt,name=configuration,proto3" json:"configuration,omitempty"`
+	// The zones that instances are launched in, in order of preference for the zone policy PRIORITY. If there are none,
+	// the group has one zone, `default`.
+	Zones []*Group_Zone `protobuf:"bytes,15,rep,name=zones,proto3" json:"zones,omitempty"`
+	// How instances are distributed over the zones.
+	ZonePolicy Group_ZonePolicy `protobuf:"varint,16,opt,name=zone_policy,json=zonePolicy,proto3,enum=autoscaling.v1.Group_ZonePolicy" json:"zone_policy,omitempty"`
+	// Whether instances move between zones to restore the balance.
 	ZoneRebalance Group_ZoneRebalance `protobuf:"varint,17,opt,name=zone_rebalance,json=zoneRebalance,proto3,enum=autoscaling.v1.Group_ZoneRebalance" json:"zone_rebalance,omitempty"`
 	// Time after an activity in which further requests are refused. It begins when the last instance is in service or
 	// drained; 0 to 86400 s, default 300 s.
 	DefaultCooldown *durationpb.Duration `protobuf:"bytes,18,opt,name=default_cooldown,json=defaultCooldown,proto3" json:"default_cooldown,omitempty"`
-	CooldownScope   Group_CooldownScope  `protobuf:"varint,19,opt,name=cooldown_scope,json=cooldownScope,proto3,enum=autoscaling.v1.Group_CooldownScope" json:"cooldown_scope,omitempty"`
+	// Which requests the cooldown refuses.
+	CooldownScope Group_CooldownScope `protobuf:"varint,19,opt,name=cooldown_scope,json=cooldownScope,proto3,enum=autoscaling.v1.Group_CooldownScope" json:"cooldown_scope,omitempty"`
 	// Time that an instance in service does not count for metrics; 0 to 86400 s. Unset: the cooldown.
 	DefaultWarmup *durationpb.Duration `protobuf:"bytes,20,opt,name=default_warmup,json=defaultWarmup,proto3" json:"default_warmup,omitempty"`
-	HealthCheck   *HealthCheck         `protobuf:"bytes,21,opt,name=health_check,json=healthCheck,proto3" json:"health_check,omitempty"`
-	// Each policy chooses among the instances that the previous one left. If there are none, DEFAULT is used.
+	// How unhealthy instances are detected.
+	HealthCheck *HealthCheck `protobuf:"bytes,21,opt,name=health_check,json=healthCheck,proto3" json:"health_check,omitempty"`
+	// Which instances leave first in a scale-in. Each policy chooses among the instances that the previous one left. If
+	// there are none, DEFAULT is used.
 	TerminationPolicies []Group_TerminationPolicy `protobuf:"varint,22,rep,packed,name=termination_policies,json=terminationPolicies,proto3,enum=autoscaling.v1.Group_TerminationPolicy" json:"termination_policies,omitempty"`
 	// Attached instances are removed last.
-	AttachedLast bool                `protobuf:"varint,23,opt,name=attached_last,json=attachedLast,proto3" json:"attached_last,omitempty"`
-	Balancers    []*Group_Balancer   `protobuf:"bytes,24,rep,name=balancers,proto3" json:"balancers,omitempty"`
-	AccessLists  []*Group_AccessList `protobuf:"bytes,25,rep,name=access_lists,json=accessLists,proto3" json:"access_lists,omitempty"`
+	AttachedLast bool `protobuf:"varint,23,opt,name=attached_last,json=attachedLast,proto3" json:"attached_last,omitempty"`
+	// The pools of load balancers that instances are registered with.
+	Balancers []*Group_Balancer `protobuf:"bytes,24,rep,name=balancers,proto3" json:"balancers,omitempty"`
+	// The access lists, such as that of a database, that get the addresses of the instances.
+	AccessLists []*Group_AccessList `protobuf:"bytes,25,rep,name=access_lists,json=accessLists,proto3" json:"access_lists,omitempty"`
 	// New instances are protected from scale-in.
 	NewInstancesProtected bool `protobuf:"varint,26,opt,name=new_instances_protected,json=newInstancesProtected,proto3" json:"new_instances_protected,omitempty"`
 	// Protected instances are kept even if they are unhealthy.
 	KeepProtectedUnhealthy bool `protobuf:"varint,27,opt,name=keep_protected_unhealthy,json=keepProtectedUnhealthy,proto3" json:"keep_protected_unhealthy,omitempty"`
-	// Time from registration until an instance must be healthy; 1 to 86400 s, default 600 s.
+	// Time in which a new instance must start and become healthy, or its launch fails; 1 to 86400 s, default 600 s.
 	LaunchTimeout *durationpb.Duration `protobuf:"bytes,30,opt,name=launch_timeout,json=launchTimeout,proto3" json:"launch_timeout,omitempty"`
 	// After this number of failed launches in a row, instances are launched one at a time (condition `LAUNCH_SUSPENDED`);
 	// 1 to 1000, default 10.
 	LaunchFailureLimit *int32 `protobuf:"varint,31,opt,name=launch_failure_limit,json=launchFailureLimit,proto3,oneof" json:"launch_failure_limit,omitempty"`
-	// SuspendProcesses and ResumeProcesses change it, too.
+	// What the service stops doing for the group. SuspendProcesses and ResumeProcesses change it, too.
 	SuspendedProcesses []Group_Process `protobuf:"varint,32,rep,packed,name=suspended_processes,json=suspendedProcesses,proto3,enum=autoscaling.v1.Group_Process" json:"suspended_processes,omitempty"`
-	// Default NONE.
+	// Which deletions of the group are refused. Default NONE.
 	DeletionProtection Group_DeletionProtection_Level `protobuf:"varint,33,opt,name=deletion_protection,json=deletionProtection,proto3,enum=autoscaling.v1.Group_DeletionProtection_Level" json:"deletion_protection,omitempty"`
-	// Only for a new group: it begins in state PAUSED. Later, see `state`.
+	// Only for a new group: it begins in state PAUSED. Later, use PauseGroup and ResumeGroup.
 	Paused bool `protobuf:"varint,34,opt,name=paused,proto3" json:"paused,omitempty"`
 	// Keys of `labels` that are copied to the machines of new instances; at most 64.
 	PropagatedLabels []string `protobuf:"bytes,35,rep,name=propagated_labels,json=propagatedLabels,proto3" json:"propagated_labels,omitempty"`
 	// Only for a new group: its lifecycle hooks, with their ids as `name`; at most 50. They hold even the first
 	// instances. Later, use LifecycleHookService; an Update that names this field is refused.
-	Hooks       []*LifecycleHook   `protobuf:"bytes,36,rep,name=hooks,proto3" json:"hooks,omitempty"`
+	Hooks []*LifecycleHook `protobuf:"bytes,36,rep,name=hooks,proto3" json:"hooks,omitempty"`
+	// How many instances are replaced at a time because of their health, their lifetime, rebalancing or a refresh, in
+	// percent of desired. One instance may always be replaced.
 	Maintenance *Group_Maintenance `protobuf:"bytes,37,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
-	// Age at which instances are replaced, a few at a time, including protected ones; 60 s to 365 days, or 0 (default)
-	// for no limit. Each instance leaves up to 10 % earlier, so that instances that were launched together do not leave
+	// Age at which instances are replaced, a few at a time, including protected ones; 60 s to 365 days, default 0: no
+	// limit. Each instance leaves up to 10 % earlier, so that instances that were launched together do not leave
 	// together.
 	MaxInstanceLifetime *durationpb.Duration `protobuf:"bytes,38,opt,name=max_instance_lifetime,json=maxInstanceLifetime,proto3" json:"max_instance_lifetime,omitempty"`
-	// Time that a new machine has to run before its instance may enter service; below `launch_timeout`, at most 1 h. If
-	// the machine ends earlier, the launch has failed. Default: that of the provider, which is 1 s unless it is a
-	// plugin.
+	// Time that a new machine has to run before its instance may enter service; 0 to 1 h, and below `launch_timeout`. If
+	// the machine ends earlier, the launch has failed. Default: that of the provider, which is 1 s for containers of
+	// Docker, processes and libvirt, and 0 for clouds.
 	MinUptime *durationpb.Duration `protobuf:"bytes,39,opt,name=min_uptime,json=minUptime,proto3" json:"min_uptime,omitempty"`
-	Placement Group_Placement      `protobuf:"varint,40,opt,name=placement,proto3,enum=autoscaling.v1.Group_Placement" json:"placement,omitempty"`
-	// Default NONE.
+	// How a launch chooses its host in a zone.
+	Placement Group_Placement `protobuf:"varint,40,opt,name=placement,proto3,enum=autoscaling.v1.Group_Placement" json:"placement,omitempty"`
+	// Whether instances of the group are kept on different hosts. Default NONE.
 	AntiAffinity Group_AntiAffinity_Scope `protobuf:"varint,41,opt,name=anti_affinity,json=antiAffinity,proto3,enum=autoscaling.v1.Group_AntiAffinity_Scope" json:"anti_affinity,omitempty"`
 	// Instances of lost hosts are replaced although it is unknown whether their machines still run; default true. If it is
 	// false, they wait until LoseHost is called with `fenced`.
 	ReplaceUnknown *bool `protobuf:"varint,42,opt,name=replace_unknown,json=replaceUnknown,proto3,oneof" json:"replace_unknown,omitempty"`
 	// With `zone_rebalance`, how long no instances move between zones after a host has come back; up to 24 h, default 5
-	// min. It spares instances moves while hosts are maintained one after the other.
+	// min. This avoids moves while hosts are maintained one after the other.
 	RebalanceDelay *durationpb.Duration `protobuf:"bytes,43,opt,name=rebalance_delay,json=rebalanceDelay,proto3" json:"rebalance_delay,omitempty"`
-	// Unset: the defaults.
-	Rollout     *Rollout     `protobuf:"bytes,44,opt,name=rollout,proto3" json:"rollout,omitempty"`
-	WarmPool    *WarmPool    `protobuf:"bytes,45,opt,name=warm_pool,json=warmPool,proto3" json:"warm_pool,omitempty"`
+	// How a refresh replaces the instances. Without it, the defaults of its fields apply.
+	Rollout *Rollout `protobuf:"bytes,44,opt,name=rollout,proto3" json:"rollout,omitempty"`
+	// Instances that are started ahead of time and parked. A scale-out takes them first.
+	WarmPool *WarmPool `protobuf:"bytes,45,opt,name=warm_pool,json=warmPool,proto3" json:"warm_pool,omitempty"`
+	// Lets the group have no instances while it gets no requests. All its balancers must be built in.
 	ScaleToZero *ScaleToZero `protobuf:"bytes,46,opt,name=scale_to_zero,json=scaleToZero,proto3" json:"scale_to_zero,omitempty"`
-	// Never two machines at a time. Needs `max_size` 1, and sets `replace_unknown` to false.
+	// The group never runs two machines at a time. Needs `max_size` 1, and sets `replace_unknown` to false.
 	Exclusive bool `protobuf:"varint,47,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
 	// Makes the instances hosts of a provider, and lets the service set the desired capacity. Needs `admin@*`. It cannot
 	// be added to a group or taken from it.
@@ -1250,9 +1269,9 @@ func (x *Cost) GetUnpricedMachines() int32 {
 // How unhealthy instances are detected.
 type HealthCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Default PROVIDER.
+	// The checks that can find an instance unhealthy. Default PROVIDER.
 	Types []HealthCheck_Type `protobuf:"varint,1,rep,packed,name=types,proto3,enum=autoscaling.v1.HealthCheck_Type" json:"types,omitempty"`
-	// Required with type PROBE.
+	// A check by the service itself. It is required with the type PROBE.
 	Probe *HealthCheck_Probe `protobuf:"bytes,2,opt,name=probe,proto3" json:"probe,omitempty"`
 	// Time after an instance enters service in which failures of balancer checks and probes do not count; 0 to 86400 s,
 	// default 0 s.
@@ -2909,7 +2928,7 @@ func (*Group_DeletionProtection) Descriptor() ([]byte, []int) {
 // A zone that instances are launched in.
 type Group_Zone struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As the provider names it.
+	// The zone's name, as the provider has it.
 	Zone string `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
 	// The network of the zone's machines at a cloud provider. Default: that of the provider's settings.
 	Network       string `protobuf:"bytes,2,opt,name=network,proto3" json:"network,omitempty"`
@@ -2964,9 +2983,9 @@ func (x *Group_Zone) GetNetwork() string {
 // The configuration that instances are launched from.
 type Group_ConfigurationReference struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Id or full name. If it is empty, nothing is launched (condition `NO_CONFIGURATION`).
+	// Id or full name of the configuration. If it is empty, nothing is launched (condition `NO_CONFIGURATION`).
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Number of a version, `"LATEST"` (the default) or `"DEFAULT"`.
+	// Number of a version, `"LATEST"` or `"DEFAULT"`; default `"LATEST"`.
 	Version       *structpb.Value `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3021,8 +3040,9 @@ type Group_Balancer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the balancer provider in the servers' configuration file.
 	Provider string `protobuf:"bytes,1,opt,name=provider,proto3" json:"provider,omitempty"`
-	Pool     string `protobuf:"bytes,2,opt,name=pool,proto3" json:"pool,omitempty"`
-	// Port that requests are sent to. 0: the first port of the configuration.
+	// Name of the pool at that provider.
+	Pool string `protobuf:"bytes,2,opt,name=pool,proto3" json:"pool,omitempty"`
+	// Port that requests are sent to; default 0: the first port of the configuration.
 	Port int32 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
 	// Share of the requests relative to other targets; 0 to 256, default 1.
 	Weight *int32 `protobuf:"varint,4,opt,name=weight,proto3,oneof" json:"weight,omitempty"`
@@ -3152,7 +3172,8 @@ func (x *Group_Balancer) GetQueueTimeout() *durationpb.Duration {
 type Group_AccessList struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the access list provider in the servers' configuration file.
-	Provider      string `protobuf:"bytes,1,opt,name=provider,proto3" json:"provider,omitempty"`
+	Provider string `protobuf:"bytes,1,opt,name=provider,proto3" json:"provider,omitempty"`
+	// Name of the list at that provider.
 	List          string `protobuf:"bytes,2,opt,name=list,proto3" json:"list,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3488,11 +3509,11 @@ type HealthCheck_Probe struct {
 	//	*HealthCheck_Probe_Http
 	//	*HealthCheck_Probe_Tcp
 	Check isHealthCheck_Probe_Check `protobuf_oneof:"check"`
-	// 0: the first port of the configuration.
+	// Port that is probed; default 0: the first port of the configuration.
 	Port int32 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
-	// Time between two probes of an instance; 0.1 to 3600 s, default 10 s.
+	// Time between two probes of an instance; 1 to 3600 s, default 10 s.
 	Interval *durationpb.Duration `protobuf:"bytes,4,opt,name=interval,proto3" json:"interval,omitempty"`
-	// 0.1 to 300 s, default 5 s.
+	// Time limit of one probe; 0.1 to 300 s, default 5 s.
 	Timeout *durationpb.Duration `protobuf:"bytes,5,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Number of failures in a row that make an instance unhealthy; 1 to 100, default 3.
 	UnhealthyThreshold *int32 `protobuf:"varint,6,opt,name=unhealthy_threshold,json=unhealthyThreshold,proto3,oneof" json:"unhealthy_threshold,omitempty"`

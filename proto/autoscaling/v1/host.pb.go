@@ -388,15 +388,16 @@ func (x *BoughtHost) GetCurrency() string {
 // The settings of a group whose instances are hosts.
 type HostGroup struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The compute provider whose hosts these are. It cannot be changed.
+	// Required. The compute provider whose hosts these are. It cannot be changed.
 	Provider string `protobuf:"bytes,1,opt,name=provider,proto3" json:"provider,omitempty"`
 	// The labels of each host.
 	Labels map[string]string `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// What instances may not take of each host. Default: 256 MiB.
+	// What instances may not take of each host. Default: 256 MiB of memory.
 	Reserved *Host_Reserved `protobuf:"bytes,3,opt,name=reserved,proto3" json:"reserved,omitempty"`
 	// What stays free on all of the provider's hosts together.
 	Spare *Host_Reserved `protobuf:"bytes,4,opt,name=spare,proto3" json:"spare,omitempty"`
-	// How long a host must have been needless before it is given back. Default: 10 minutes.
+	// How long a host must have been unused before it is deleted; 0 to 24 h, default 10 min. A host is unused while its
+	// instances would fit on the others.
 	ScaleInAfter *durationpb.Duration `protobuf:"bytes,5,opt,name=scale_in_after,json=scaleInAfter,proto3" json:"scale_in_after,omitempty"`
 	// Accepts machines without a private address, whose published ports the internet may reach.
 	AllowPublicAddress bool `protobuf:"varint,6,opt,name=allow_public_address,json=allowPublicAddress,proto3" json:"allow_public_address,omitempty"`
@@ -1790,7 +1791,8 @@ func (x *Host_Resources) GetInstances() int32 {
 type Host_Reserved struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Thousandths of a core.
-	CpuMillis     int32 `protobuf:"varint,1,opt,name=cpu_millis,json=cpuMillis,proto3" json:"cpu_millis,omitempty"`
+	CpuMillis int32 `protobuf:"varint,1,opt,name=cpu_millis,json=cpuMillis,proto3" json:"cpu_millis,omitempty"`
+	// Memory in MiB.
 	MemoryMib     int32 `protobuf:"varint,2,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -84,7 +84,7 @@ type WarmPool struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Number of parked instances, as far as `max_size` is above desired; 0: no warm pool.
 	Size int32 `protobuf:"varint,1,opt,name=size,proto3" json:"size,omitempty"`
-	// The compute provider must have the mode.
+	// How instances are parked. The compute provider must have the mode.
 	Mode WarmPool_Mode `protobuf:"varint,2,opt,name=mode,proto3,enum=autoscaling.v1.WarmPool_Mode" json:"mode,omitempty"`
 	// Instances that a scale-in removes are parked while the pool has room.
 	Reuse         bool `protobuf:"varint,3,opt,name=reuse,proto3" json:"reuse,omitempty"`
@@ -146,9 +146,9 @@ func (x *WarmPool) GetReuse() bool {
 // Lets a group without requests have no instances. All its balancers must be built in.
 type ScaleToZero struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Time without requests after which desired becomes 0; 1 s to 24 h, or 0: never.
+	// Time without requests after which desired becomes 0; 1 s to 24 h, default 0: never.
 	IdleTime *durationpb.Duration `protobuf:"bytes,1,opt,name=idle_time,json=idleTime,proto3" json:"idle_time,omitempty"`
-	// Time that a request waits for an instance; up to 10 min, default 30 s.
+	// Time that a request waits for an instance; 1 ms to 10 min, default 30 s.
 	HoldTimeout *durationpb.Duration `protobuf:"bytes,2,opt,name=hold_timeout,json=holdTimeout,proto3" json:"hold_timeout,omitempty"`
 	// Paths for monitors; at most 10. Their requests neither wake the group nor keep it awake. While desired is 0,
 	// the balancer responds with 200. A path is exact, or like `/status/*` covers all below it.

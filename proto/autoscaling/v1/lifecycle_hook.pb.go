@@ -161,8 +161,9 @@ type LifecycleHook struct {
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
 	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB. It has no
 	// effect. Needs state level 2.
-	DialectFields map[string]string        `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Transition    LifecycleHook_Transition `protobuf:"varint,10,opt,name=transition,proto3,enum=autoscaling.v1.LifecycleHook_Transition" json:"transition,omitempty"`
+	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The point in the life of an instance at which the hook holds it.
+	Transition LifecycleHook_Transition `protobuf:"varint,10,opt,name=transition,proto3,enum=autoscaling.v1.LifecycleHook_Transition" json:"transition,omitempty"`
 	// Time that an instance waits without a heartbeat; 30 to 86400 s, default 3600 s. With heartbeats, a wait ends at the
 	// latest after 100 times this value, and after 48 h.
 	HeartbeatTimeout *durationpb.Duration `protobuf:"bytes,11,opt,name=heartbeat_timeout,json=heartbeatTimeout,proto3" json:"heartbeat_timeout,omitempty"`

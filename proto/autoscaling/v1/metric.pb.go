@@ -93,20 +93,22 @@ func (Metric_Statistic) EnumDescriptor() ([]byte, []int) {
 // A metric, as alarms name it.
 type Metric struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Name of the source: `push` (default) for samples of PutMetrics, `provider` for those of the compute provider,
-	// averaged over the instances in service whose warm-up has ended, `balancer` for the requests of the group's pools, or
-	// a metric source of the nodes' configuration.
+	// Name of the source: `push` for samples of PutMetrics, `provider` for those of the compute provider, averaged over
+	// the instances in service whose warm-up has ended, `balancer` for the requests of the group's pools, or a metric
+	// source of the nodes' configuration. Default `push`.
 	Source string `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
-	// As the source names it.
+	// Must be empty: no source has namespaces.
 	Namespace string `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// Required for `push`, `provider`: `cpu_utilization` or `memory_utilization` (percent of the instance's allotment),
-	// `network_in` or `network_out` (bytes per second), `cpu_pressure` or `cpu_throttled` (percent of the time), and
-	// `balancer`: `requests_per_target`, `requests`, `errors`, `rejected` (each per second) or `open_requests`.
-	// Empty for other sources.
+	// The metric's name, which `push`, `provider` and `balancer` require. `provider` has `cpu_utilization` and
+	// `memory_utilization` (percent of the instance's allotment), `network_in` and `network_out` (bytes per second), and
+	// `cpu_pressure` and `cpu_throttled` (percent of the time). `balancer` has `requests_per_target`, `requests`,
+	// `completed`, `errors` and `rejected` (each per second), `open_requests` and `queued`, and for alarms `latency_p50`,
+	// `latency_p99` and `queue_time_p99` (seconds). It is empty for other sources.
 	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	// As the source names it.
+	// Must be empty: no source has dimensions.
 	Dimensions map[string]string `protobuf:"bytes,4,rep,name=dimensions,proto3" json:"dimensions,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Statistic  Metric_Statistic  `protobuf:"varint,5,opt,name=statistic,proto3,enum=autoscaling.v1.Metric_Statistic" json:"statistic,omitempty"`
+	// How an alarm combines the samples of a period. A rule takes only AVERAGE.
+	Statistic Metric_Statistic `protobuf:"varint,5,opt,name=statistic,proto3,enum=autoscaling.v1.Metric_Statistic" json:"statistic,omitempty"`
 	// Required for sources that take queries, in their own language, e.g. PromQL for those of type `prometheus`.
 	Query         string `protobuf:"bytes,6,opt,name=query,proto3" json:"query,omitempty"`
 	unknownFields protoimpl.UnknownFields

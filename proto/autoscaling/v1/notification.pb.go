@@ -230,6 +230,7 @@ type isNotificationTarget_Kind interface {
 }
 
 type NotificationTarget_Webhook struct {
+	// Required. The HTTP endpoint that receives the events.
 	Webhook *Webhook `protobuf:"bytes,20,opt,name=webhook,proto3,oneof"`
 }
 
@@ -241,7 +242,8 @@ func (*NotificationTarget_Webhook) isNotificationTarget_Kind() {}
 // the event. Redirects are not followed.
 type Webhook struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required. `https://` or `http://`, at most 2048 characters, without user name, password or fragment.
+	// Required. The endpoint's URL, with `https://` or `http://`, and without user name, password or fragment; at most
+	// 2048 characters.
 	Url string `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
 	// The signing secret: `whsec_` and the base64 of 24 to 64 bytes. If it is empty, one is created. Only
 	// CreateNotificationTarget and RotateNotificationTargetSecret return it, also to a repeated request with the same

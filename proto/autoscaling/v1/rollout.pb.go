@@ -162,7 +162,7 @@ type Rollout struct {
 	Checkpoints []int32 `protobuf:"varint,3,rep,packed,name=checkpoints,proto3" json:"checkpoints,omitempty"`
 	// The wait when the canaries serve, and at each checkpoint; up to 24 h, default 30 s.
 	CheckpointDelay *durationpb.Duration `protobuf:"bytes,4,opt,name=checkpoint_delay,json=checkpointDelay,proto3" json:"checkpoint_delay,omitempty"`
-	// These waits end only by ContinueRefresh. After 24 h the refresh fails.
+	// The waits at the canaries and the checkpoints end only by ContinueRefresh. After 24 h the refresh fails.
 	RequireApproval bool `protobuf:"varint,5,opt,name=require_approval,json=requireApproval,proto3" json:"require_approval,omitempty"`
 	// The wait after the last replacement; up to 24 h, default 30 s.
 	BakeTime *durationpb.Duration `protobuf:"bytes,6,opt,name=bake_time,json=bakeTime,proto3" json:"bake_time,omitempty"`
@@ -170,11 +170,11 @@ type Rollout struct {
 	// ones; 0 to 100, default 5. 100: errors are not compared. Only the built-in balancer is compared.
 	MaxErrorPercent *float64 `protobuf:"fixed64,7,opt,name=max_error_percent,json=maxErrorPercent,proto3,oneof" json:"max_error_percent,omitempty"`
 	// The refresh fails if the p90 latency of new instances is this many times that of old ones, and 50 ms above it;
-	// above 1, or 0 (default): latency is not compared.
+	// above 1 and up to 1000, default 0: latency is not compared.
 	MaxLatencyFactor float64 `protobuf:"fixed64,8,opt,name=max_latency_factor,json=maxLatencyFactor,proto3" json:"max_latency_factor,omitempty"`
 	// A refresh that fails goes back to its source; default true. Otherwise it ends as FAILED.
 	AutoRollback *bool `protobuf:"varint,9,opt,name=auto_rollback,json=autoRollback,proto3,oneof" json:"auto_rollback,omitempty"`
-	// Has to succeed once for each version, before its first instance starts. Needs `on_change` REFRESH.
+	// A job that has to succeed once for each version, before its first instance starts. Needs `on_change` REFRESH.
 	PreDeploy     *JobSpec `protobuf:"bytes,10,opt,name=pre_deploy,json=preDeploy,proto3" json:"pre_deploy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -282,7 +282,8 @@ func (x *Rollout) GetPreDeploy() *JobSpec {
 
 type JobSpec struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Replaces `command` and `args` of the configuration. If that has no `command`, the image's entry point stays.
+	// Required. Replaces `command` and `args` of the configuration. If that has no `command`, the image's entry point
+	// stays.
 	Command []string `protobuf:"bytes,1,rep,name=command,proto3" json:"command,omitempty"`
 	// Time after which the command is stopped and has failed; up to 7 days, default 1 h.
 	Timeout       *durationpb.Duration `protobuf:"bytes,2,opt,name=timeout,proto3" json:"timeout,omitempty"`

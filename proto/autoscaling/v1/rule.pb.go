@@ -328,18 +328,18 @@ type Rule struct {
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Default true. A disabled rule cannot be executed.
 	Enabled *bool `protobuf:"varint,10,opt,name=enabled,proto3,oneof" json:"enabled,omitempty"`
-	// For continuous rules: capacity that is added to the recommendation.
+	// For continuous rules: capacity that is added to the recommendation; 0 to 1000000.
 	Spare int32 `protobuf:"varint,11,opt,name=spare,proto3" json:"spare,omitempty"`
-	// For continuous rules. Unset: no limit.
+	// For continuous rules: how fast the recommendation may fall. Unset: no limit.
 	MaxScaleIn *Rule_MaxScaleIn `protobuf:"bytes,12,opt,name=max_scale_in,json=maxScaleIn,proto3" json:"max_scale_in,omitempty"`
-	// For continuous rules. Unset: HOLD.
+	// For continuous rules: what they recommend without data. Unset: the policy HOLD.
 	WhenBlind *Rule_WhenBlind `protobuf:"bytes,13,opt,name=when_blind,json=whenBlind,proto3" json:"when_blind,omitempty"`
-	// For continuous rules.
+	// For continuous rules: whether the recommendation changes the group.
 	Mode Rule_Mode `protobuf:"varint,14,opt,name=mode,proto3,enum=autoscaling.v1.Rule_Mode" json:"mode,omitempty"`
 	// Of an enabled continuous rule, once the leader has evaluated it.
 	Status *Rule_Status `protobuf:"bytes,15,opt,name=status,proto3" json:"status,omitempty"`
 	// For target tracking and latency rules: whether the group also grows to the size that the queue in the built-in
-	// balancer asks for. Default true, which is shown as unset. False needs state level 4.
+	// balancer asks for. Default true. The API shows true as unset. False needs state level 4.
 	FromQueue *bool `protobuf:"varint,16,opt,name=from_queue,json=fromQueue,proto3,oneof" json:"from_queue,omitempty"`
 	// Required.
 	//
@@ -564,26 +564,32 @@ type isRule_Kind interface {
 }
 
 type Rule_Simple struct {
+	// Makes one change of capacity each time that the rule is executed.
 	Simple *SimpleRule `protobuf:"bytes,20,opt,name=simple,proto3,oneof"`
 }
 
 type Rule_Step struct {
+	// Makes the adjustment of the step that an alarm's metric is in.
 	Step *StepRule `protobuf:"bytes,21,opt,name=step,proto3,oneof"`
 }
 
 type Rule_TargetTracking struct {
+	// Keeps a metric of each instance below a target.
 	TargetTracking *TargetTrackingRule `protobuf:"bytes,22,opt,name=target_tracking,json=targetTracking,proto3,oneof"`
 }
 
 type Rule_Load struct {
+	// Keeps one instance for each share of a total, such as the length of a queue.
 	Load *LoadRule `protobuf:"bytes,23,opt,name=load,proto3,oneof"`
 }
 
 type Rule_Window struct {
+	// Keeps at least a capacity at recurring times.
 	Window *WindowRule `protobuf:"bytes,24,opt,name=window,proto3,oneof"`
 }
 
 type Rule_Latency struct {
+	// Keeps requests within a time. It needs the built-in balancer in mode `http`. A group has at most one such rule.
 	Latency *LatencyRule `protobuf:"bytes,25,opt,name=latency,proto3,oneof"`
 }
 
@@ -602,13 +608,13 @@ func (*Rule_Latency) isRule_Kind() {}
 // Makes the adjustment of the step that the metric is in. It starts no cooldown, and may overlap a running activity.
 type StepRule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required.
+	// Required. How the adjustment of a step changes the desired capacity.
 	AdjustmentType Rule_AdjustmentType `protobuf:"varint,1,opt,name=adjustment_type,json=adjustmentType,proto3,enum=autoscaling.v1.Rule_AdjustmentType" json:"adjustment_type,omitempty"`
-	// 1 to 20, without gaps or overlaps.
+	// Required. The steps, without gaps or overlaps; 1 to 20 entries.
 	Steps []*StepRule_Step `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
-	// Smallest change for PERCENT_CHANGE_IN_CAPACITY, in instances. 0: no minimum.
+	// Smallest change for PERCENT_CHANGE_IN_CAPACITY, in instances; 0 to 1000000. 0: no minimum.
 	MinAdjustmentMagnitude int32 `protobuf:"varint,3,opt,name=min_adjustment_magnitude,json=minAdjustmentMagnitude,proto3" json:"min_adjustment_magnitude,omitempty"`
-	// How long new instances count as warming. Unset: the group's `default_warmup`, else its cooldown.
+	// How long new instances count as warming; 0 to 24 h. Unset: the group's `default_warmup`, else its cooldown.
 	Warmup        *durationpb.Duration `protobuf:"bytes,4,opt,name=warmup,proto3" json:"warmup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -677,13 +683,15 @@ type TargetTrackingRule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required. A metric of each instance, such as `cpu_utilization` or `requests_per_target`.
 	Metric *Metric `protobuf:"bytes,1,opt,name=metric,proto3" json:"metric,omitempty"`
-	// Required. The level that the metric should stay below, not its mean.
+	// Required. The level that the metric should stay below, not its mean; above 0.
 	Target *float64 `protobuf:"fixed64,2,opt,name=target,proto3,oneof" json:"target,omitempty"`
-	// Default true: plan for the load that is forecast one launch time ahead, with a reserve. False: for the load now.
+	// Whether the rule plans for the load that is forecast one launch time ahead, with a reserve, or else for the load
+	// now. Default true.
 	Predictive *bool `protobuf:"varint,3,opt,name=predictive,proto3,oneof" json:"predictive,omitempty"`
 	// How many measured shortfalls of the forecast are kept in reserve; 0 to 400, default 3.
 	Headroom *float64 `protobuf:"fixed64,4,opt,name=headroom,proto3,oneof" json:"headroom,omitempty"`
-	// The value at which the metric saturates. Unset: 100 for `cpu_utilization` of instances with an allotment, else none.
+	// The value at which the metric saturates, which must not be below `target`. Unset: 100 for `cpu_utilization` of
+	// instances with an allotment, else none.
 	Ceiling *float64 `protobuf:"fixed64,5,opt,name=ceiling,proto3,oneof" json:"ceiling,omitempty"`
 	// Time between evaluations; 1 to 60 s, default 15 s.
 	Period *durationpb.Duration `protobuf:"bytes,6,opt,name=period,proto3" json:"period,omitempty"`
@@ -795,13 +803,13 @@ func (x *TargetTrackingRule) GetTimeZone() string {
 // `http`. A group has at most one.
 type LatencyRule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required. From 1 ms to 1 minute.
+	// Required. The time within which requests should be answered; 1 ms to 1 min.
 	Objective *durationpb.Duration `protobuf:"bytes,1,opt,name=objective,proto3" json:"objective,omitempty"`
-	// The percentage of requests that must meet it; 50 to 99, default 95.
+	// The percentage of requests that must meet the objective; 50 to 99, default 95.
 	Percentile *float64 `protobuf:"fixed64,2,opt,name=percentile,proto3,oneof" json:"percentile,omitempty"`
-	// As in a tracking rule.
+	// How many measured shortfalls of the forecast are kept in reserve; 0 to 400, default 3.
 	Headroom *float64 `protobuf:"fixed64,3,opt,name=headroom,proto3,oneof" json:"headroom,omitempty"`
-	// As in a tracking rule.
+	// The IANA name of the time zone whose clocks the load follows, as in a tracking rule. Unset: UTC.
 	TimeZone      string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -868,15 +876,15 @@ func (x *LatencyRule) GetTimeZone() string {
 // Keeps one instance for each `per_instance` of a total, such as the length of a queue.
 type LoadRule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required. Its newest sample counts.
+	// Required. A total of the group, such as the length of a queue. Its newest sample counts.
 	Metric *Metric `protobuf:"bytes,1,opt,name=metric,proto3" json:"metric,omitempty"`
-	// Required.
+	// Required. How much of the total one instance handles; above 0.
 	PerInstance *float64 `protobuf:"fixed64,2,opt,name=per_instance,json=perInstance,proto3,oneof" json:"per_instance,omitempty"`
 	// Time between evaluations; 1 to 60 s, default 15 s. A sample that raises the recommendation counts immediately.
 	Period *durationpb.Duration `protobuf:"bytes,3,opt,name=period,proto3" json:"period,omitempty"`
 	// Scale-in goes to the highest recommendation of this time; up to 1 hour, default 60 s.
 	ScaleInWindow *durationpb.Duration `protobuf:"bytes,4,opt,name=scale_in_window,json=scaleInWindow,proto3" json:"scale_in_window,omitempty"`
-	// How long the metric must be 0 before the recommendation is; default 300 s.
+	// How long the metric must be 0 before the recommendation is 0; 0 to 24 h, default 300 s.
 	IdleAfter     *durationpb.Duration `protobuf:"bytes,5,opt,name=idle_after,json=idleAfter,proto3" json:"idle_after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -950,13 +958,13 @@ func (x *LoadRule) GetIdleAfter() *durationpb.Duration {
 // Keeps at least a capacity for a time from each start.
 type WindowRule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required. The starts, as in scheduled tasks.
+	// Required. When the window opens, as `cron` of a scheduled task.
 	Cron string `protobuf:"bytes,1,opt,name=cron,proto3" json:"cron,omitempty"`
-	// An IANA name; default UTC.
+	// The IANA name of the time zone of `cron`; default UTC.
 	TimeZone string `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
-	// Required.
+	// Required. How long the window stays open; 1 s to 31 days.
 	Duration *durationpb.Duration `protobuf:"bytes,3,opt,name=duration,proto3" json:"duration,omitempty"`
-	// Required.
+	// Required. The capacity that the rule recommends while the window is open; 1 to 1000000.
 	Capacity      *int32 `protobuf:"varint,4,opt,name=capacity,proto3,oneof" json:"capacity,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1023,7 +1031,7 @@ func (x *WindowRule) GetCapacity() int32 {
 // Makes one change of capacity each time.
 type SimpleRule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required.
+	// Required. How the adjustment changes the desired capacity.
 	AdjustmentType Rule_AdjustmentType `protobuf:"varint,1,opt,name=adjustment_type,json=adjustmentType,proto3,enum=autoscaling.v1.Rule_AdjustmentType" json:"adjustment_type,omitempty"`
 	// Required. Instances or percent; negative values remove instances. Must not be negative for the EXACT types.
 	Adjustment *int32 `protobuf:"varint,2,opt,name=adjustment,proto3,oneof" json:"adjustment,omitempty"`
@@ -1813,11 +1821,11 @@ func (x *ForecastRuleResponse) GetExceededPercent() float64 {
 // Bounds how fast a continuous rule lowers its recommendation. It has `count` or `percent`.
 type Rule_MaxScaleIn struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Capacity that may leave within the window.
+	// Capacity that may leave within the window; 0 to 1000000. Either this or `percent` must be above 0.
 	Count int32 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
-	// Percentage of the capacity that may leave within the window; at least one instance.
+	// Percentage of the capacity that may leave within the window; 0 to 100. One instance may always leave.
 	Percent int32 `protobuf:"varint,2,opt,name=percent,proto3" json:"percent,omitempty"`
-	// Up to 1 hour; default 60 s.
+	// The time that the limit applies to; 1 s to 1 h, default 60 s.
 	Window        *durationpb.Duration `protobuf:"bytes,3,opt,name=window,proto3" json:"window,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1876,11 +1884,12 @@ func (x *Rule_MaxScaleIn) GetWindow() *durationpb.Duration {
 
 // What a continuous rule recommends without data. It never makes the group smaller.
 type Rule_WhenBlind struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Policy Rule_WhenBlind_Policy  `protobuf:"varint,1,opt,name=policy,proto3,enum=autoscaling.v1.Rule_WhenBlind_Policy" json:"policy,omitempty"`
-	// Required with FALLBACK.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What the rule recommends once it has had no data for `after`.
+	Policy Rule_WhenBlind_Policy `protobuf:"varint,1,opt,name=policy,proto3,enum=autoscaling.v1.Rule_WhenBlind_Policy" json:"policy,omitempty"`
+	// The capacity for FALLBACK, which requires at least 1; up to 1000000. Other policies refuse it.
 	Capacity int32 `protobuf:"varint,2,opt,name=capacity,proto3" json:"capacity,omitempty"`
-	// How long the rule holds before the policy applies; default 300 s.
+	// How long the rule holds before the policy applies; 0 to 24 h, default 300 s.
 	After         *durationpb.Duration `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2084,11 +2093,11 @@ func (x *Rule_Status) GetDemandSize() int32 {
 // lower <= d < upper, below it for lower < d <= upper.
 type StepRule_Step struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Unset: open.
+	// Where the step begins, as the metric's value minus the alarm's threshold. Unset: open.
 	LowerBound *float64 `protobuf:"fixed64,1,opt,name=lower_bound,json=lowerBound,proto3,oneof" json:"lower_bound,omitempty"`
-	// Unset: open.
+	// Where the step ends, as the metric's value minus the alarm's threshold. Unset: open.
 	UpperBound *float64 `protobuf:"fixed64,2,opt,name=upper_bound,json=upperBound,proto3,oneof" json:"upper_bound,omitempty"`
-	// Required.
+	// Required. Instances or percent, as in a simple rule; -1000000 to 1000000.
 	Adjustment    *int32 `protobuf:"varint,3,opt,name=adjustment,proto3,oneof" json:"adjustment,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

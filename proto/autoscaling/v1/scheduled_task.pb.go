@@ -115,8 +115,8 @@ type ScheduledTask struct {
 	//
 	//	*ScheduledTask_Cron
 	Recurrence isScheduledTask_Recurrence `protobuf_oneof:"recurrence"`
-	// An IANA name, default `UTC`. A local time that the clocks skip runs at the next valid instant. A local time that
-	// occurs twice runs once.
+	// The IANA name of the time zone of `cron`, default `UTC`. A local time that the clocks skip runs at the next valid
+	// instant. A local time that occurs twice runs once.
 	TimeZone string `protobuf:"bytes,12,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// The task does not run later. Only with a recurrence.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
@@ -130,7 +130,7 @@ type ScheduledTask struct {
 	//	*ScheduledTask_Capacity_
 	//	*ScheduledTask_Job
 	Action isScheduledTask_Action `protobuf_oneof:"action"`
-	// Default true.
+	// A disabled task does not run. Default true.
 	Enabled *bool `protobuf:"varint,17,opt,name=enabled,proto3,oneof" json:"enabled,omitempty"`
 	// Unset if there is none.
 	NextRunTime *timestamppb.Timestamp `protobuf:"bytes,30,opt,name=next_run_time,json=nextRunTime,proto3" json:"next_run_time,omitempty"`
@@ -366,17 +366,17 @@ type isScheduledTask_Action interface {
 }
 
 type ScheduledTask_Rule struct {
-	// Id or full name of a rule of the same group.
+	// Id or full name of a simple rule of the same group, which the task executes.
 	Rule string `protobuf:"bytes,15,opt,name=rule,proto3,oneof"`
 }
 
 type ScheduledTask_Capacity_ struct {
-	// Set at once, even if the group is busy or paused.
+	// Sizes that the task sets immediately, even if the group is busy or paused.
 	Capacity *ScheduledTask_Capacity `protobuf:"bytes,16,opt,name=capacity,proto3,oneof"`
 }
 
 type ScheduledTask_Job struct {
-	// A run is skipped while the previous job has not ended.
+	// A job that the task runs. A run is skipped while the previous job has not ended.
 	Job *JobSpec `protobuf:"bytes,18,opt,name=job,proto3,oneof"`
 }
 
@@ -822,12 +822,15 @@ func (x *DeleteScheduledTaskRequest) GetValidateOnly() bool {
 
 // Sizes to set. Those that are unset do not change.
 type ScheduledTask_Capacity struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	MinSize         *int32                 `protobuf:"varint,1,opt,name=min_size,json=minSize,proto3,oneof" json:"min_size,omitempty"`
-	DesiredCapacity *int32                 `protobuf:"varint,2,opt,name=desired_capacity,json=desiredCapacity,proto3,oneof" json:"desired_capacity,omitempty"`
-	MaxSize         *int32                 `protobuf:"varint,3,opt,name=max_size,json=maxSize,proto3,oneof" json:"max_size,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group's new `min_size`. Unset: no change.
+	MinSize *int32 `protobuf:"varint,1,opt,name=min_size,json=minSize,proto3,oneof" json:"min_size,omitempty"`
+	// The group's new `desired_capacity`. Unset: no change.
+	DesiredCapacity *int32 `protobuf:"varint,2,opt,name=desired_capacity,json=desiredCapacity,proto3,oneof" json:"desired_capacity,omitempty"`
+	// The group's new `max_size`. Unset: no change.
+	MaxSize       *int32 `protobuf:"varint,3,opt,name=max_size,json=maxSize,proto3,oneof" json:"max_size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduledTask_Capacity) Reset() {
