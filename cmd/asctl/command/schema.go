@@ -3,9 +3,13 @@ package command
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/asctl/as/cmd/asctl/manifest"
 )
+
+// ManifestKinds returns the kinds that manifests may have, in the order of apply.
+func ManifestKinds() []manifest.Kind { return slices.Clone(manifestKinds) }
 
 func schemaVerb() verb {
 	return verb{
