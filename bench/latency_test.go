@@ -43,7 +43,7 @@ func TestLatencyRule(t *testing.T) {
 	single := &site{name: "single", start: 1, rate: 5, cost: 1}
 	quiet := &site{name: "quiet", start: 1, rate: 0.05, cost: 1}
 	unreachable := &site{name: "unreachable", start: 1, rate: 3, cost: 3}
-	cheap, dear := fixedSites("cheap", 1, 3, 4), fixedSites("dear", dearerCost, 5, 6, 7)
+	cheap, dear := fixedSites("cheap", 1, 3, 4), fixedSites("dear", dearerCost, 4, 5, 6)
 	ruled := []*site{fromOne, fromThree, deploy, slowPath, slowAll, single, quiet, unreachable}
 
 	r := startLatencyRun(t, bin, slices.Concat(ruled, cheap, dear))
