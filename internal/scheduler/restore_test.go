@@ -82,10 +82,12 @@ func TestMachinesUnknownToARestoredStateAreLeftToACaller(t *testing.T) {
 			return ""
 		}
 		f.look(cloud, later[0].MachineID)
+		f.resign() // a leader could end the attachment before the removal is tried
 		f.attach(true, later[0].MachineID)
 		if refused := remove(later[0].MachineID); refused != autoscaling.InUse {
 			t.Errorf("removed while it is attached: %q", refused)
 		}
+		f.lead()
 		if refused := remove(later[1].MachineID); refused != "" {
 			t.Fatal(refused)
 		}
