@@ -80,15 +80,19 @@ func (n *Node) Ready() (bool, []string) {
 
 // Checks returns the parts of Ready, each evaluated now.
 func (n *Node) Checks() []Check {
+	place := n.place() // read once: if it changed in between, each check could leave the problem to the other
 	return []Check{
-		{"vote", strings.Join(n.place(), "; ")}, {"leader", n.leaderProblem()}, {"lag", n.lagProblem()},
+		{"vote", strings.Join(place, "; ")}, {"leader", n.leaderProblemBeside(place)}, {"lag", n.lagProblem()},
 		{"disk", n.diskProblem()}, {"writer", n.writerProblem()},
 	}
 }
 
-func (n *Node) leaderProblem() string {
+func (n *Node) leaderProblem() string { return n.leaderProblemBeside(n.place()) }
+
+// leaderProblemBeside leaves out what place, the problems of the vote check, already says.
+func (n *Node) leaderProblemBeside(place []string) string {
 	if n.raft.Load() == nil && !n.muted() {
-		if len(n.place()) > 0 {
+		if len(place) > 0 {
 			return "" // the vote check says why
 		}
 		return "the node is starting"
@@ -98,7 +102,7 @@ func (n *Node) leaderProblem() string {
 	case n.muted():
 		return "this node takes no part in the cluster"
 	case !known:
-		return n.describeNoLeader(len(n.place()) == 0)
+		return n.describeNoLeader(len(place) == 0)
 	case l.ID == n.cfg.NodeID && !n.leads():
 		return "this node leads but does not accept writes yet"
 	case l.ID != n.cfg.NodeID:
