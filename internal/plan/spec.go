@@ -31,6 +31,7 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 	s.Group = "namespaces/" + g.Namespace + "/groups/" + g.ID
 	s.Zone, s.Host, s.InstanceType = i.Zone, i.Host, i.InstanceType
 	s.StopTimeout = i.StopTimeout
+	s.Exclusive = g.Exclusive
 	for _, z := range g.Zones {
 		if z.Name == i.Zone {
 			s.Network = z.Network

@@ -58,6 +58,9 @@ type MachineSpec struct {
 	Network string `json:"-"`
 	// Job is set if the machine runs one command to its end; see JobRunner.
 	Job *JobSpec `json:",omitempty"`
+	// Exclusive is set for the instances and jobs of an exclusive group. What they write to a volume outlasts them, also
+	// if only the image declares it; see VolumeKeeper.
+	Exclusive bool `json:"-"`
 }
 
 // Disk is one disk of a machine.
@@ -117,6 +120,8 @@ const (
 	CheckStarting MachineCheck = "STARTING" // it has neither passed nor failed yet
 	CheckPassing  MachineCheck = "PASSING"
 	CheckFailing  MachineCheck = "FAILING" // also a machine that others have frozen
+	// CheckNeverRuns counts as CheckNone: the machine has a check, but the platform does not run it.
+	CheckNeverRuns MachineCheck = "NEVER_RUNS"
 )
 
 // Listing is all machines that a host has for one cluster, or that a provider without hosts has. Store identifies the
