@@ -286,7 +286,7 @@ var (
 	HostUnlimited   = define("HOST_UNLIMITED", "instances may use more CPU and memory than they were given: {reason}")
 	HostHasShrunk   = define("HOST_HAS_SHRUNK", "instances take more than the host has for them: it gets no new ones until enough have left")
 	HostRests       = define("HOST_RESTS", "launches on host {host} fail; the next one is tried at {time:time}")
-	HostDegraded    = define("HOST_DEGRADED", "{number} launches in a row failed on host {host}, and instances of the same configuration serve elsewhere: {error}")
+	HostDegraded    = define("HOST_DEGRADED", "on host {host}, {number} launches in a row failed, and instances of the same configuration serve elsewhere: {error}")
 	HostBroken      = define("HOST_BROKEN", "host {host} cannot create machines: {error}")
 	HostRecovered   = define("HOST_RECOVERED", "launches on host {host} work again")
 	HostNeedsSize   = define("HOST_NEEDS_SIZE", "host {host} takes only instances with memory_mib or cpu_millis")
