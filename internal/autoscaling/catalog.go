@@ -26,13 +26,19 @@ type MachineType struct {
 	CPUMillis   int32   `cbor:"3,keyasint,omitempty"`
 	MemoryMiB   int32   `cbor:"4,keyasint,omitempty"`
 	HourlyPrice float64 `cbor:"5,keyasint,omitempty"`
+	// Retired says that the type can no longer be rented in the zone. Machines that have it keep its size and price.
+	Retired bool `cbor:"6,keyasint,omitempty" level:"4"`
 }
 
-// Type returns the type as the zone offers it, or else as another one does. It is zero if none does.
+// Type returns the type as the zone has it, or else as another one does, if possible one that has not retired it. It is
+// zero if none has it.
 func (c Catalog) Type(name, zone string) (found MachineType) {
 	for _, t := range c.Types {
-		isBetter := found.Name == "" || t.Zone == zone
-		if t.Name == cmp.Or(name, DefaultMachineType) && isBetter {
+		if t.Name != cmp.Or(name, DefaultMachineType) {
+			continue
+		}
+		isSubstitute := found.Retired && found.Zone != zone
+		if found.Name == "" || t.Zone == zone || isSubstitute {
 			found = t
 		}
 	}
