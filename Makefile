@@ -125,11 +125,12 @@ test-long: ## Run the unit, simulation and virtual-time tests that take longest.
 test-long-steps:
 	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -p $(JOBS) $(addprefix ./,$(LONG))
 
-# -short samples the exhaustive loops and properties that `make test` and `make test-long` run in full.
+# -short samples the exhaustive loops and properties that `make test` and `make test-long` run in full. Whole nodes
+# get the detector as real processes in `make test-real`, and in virtual time in `make soak`.
 .PHONY: test-race-steps
 test-race: ## Run the tests of packages with goroutines or unsafe code under the race detector (gcc).
 test-race-steps:
-	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -race -short -p $(JOBS) $(call listed,$(SLOWEST) ./...,$(HEAVY)|$(SERIAL))
+	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -race -short -p $(JOBS) $(call listed,$(SLOWEST) ./...,$(HEAVY)|$(SERIAL)|test/cluster/virtual)
 
 # Clusters on network namespaces and disks of their own, under faults drawn from a seed. Most faults are waiting,
 # so the clusters are attacked side by side.
@@ -152,7 +153,7 @@ test-real-steps:
 	@status=0; \
 	$(TEST) -race -count=1 -p 2 -parallel 2 $(OUTSIDE) || status=1; \
 	tools/test-newest.sh || status=1; \
-	$(TEST) -race -count=1 -p 2 -parallel 2 ./test/cluster ./test/clouds ./test/containers ./test/packages ./test/setup || status=1; \
+	$(TEST) -race -count=1 -p 2 -parallel 2 ./test/cluster ./test/setup ./test/containers ./test/packages ./test/clouds || status=1; \
 	$(TEST) -count=1 -p 1 ./examples/demo ./test/vms || status=1; \
 	$(PROGRAMS) || status=1; \
 	$(MAKE) --no-print-directory test-console || status=1; \
@@ -189,7 +190,7 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
-	SOAK=1 $(TEST) -count=1 -parallel 2 ./test/setup ./test/clouds
+	SOAK=1 $(TEST) -count=1 -timeout 2h -p 1 -parallel 2 ./test/setup ./test/packages ./test/clouds
 	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH' ./test/containers ./internal/providers/compute/docker
 	@$(MAKE) --no-print-directory test-programs ONLY=.
 	@$(MAKE) --no-print-directory test-openstack

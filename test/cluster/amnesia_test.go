@@ -26,7 +26,7 @@ type forgetful struct {
 func startForgetful(t *testing.T, but ...int) forgetful {
 	t.Helper()
 	t.Parallel()
-	c, err := nodes.New(nodes.Options{Binary: asserver(), Dir: t.TempDir(), Providers: simProviders(0)})
+	c, err := nodes.New(nodes.Options{Binary: serverFor(t), Dir: t.TempDir(), Providers: simProviders(0)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ const floodMemory = 300 << 20
 // have, and callers from elsewhere are served meanwhile. With SOAK=1 they are as
 // large as they were found, without it a part of that.
 func TestFloodsOfUnfinishedRequestsAreBounded(t *testing.T) {
-	c, err := nodes.New(nodes.Options{Binary: asserver(), Dir: t.TempDir(), Size: 1})
+	c, err := nodes.New(nodes.Options{Binary: serverFor(t), Dir: t.TempDir(), Size: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,20 +29,16 @@ func run(m *testing.M) int {
 	defer os.RemoveAll(dir)
 	binaries = dir
 	for _, source := range []string{"./cmd/asserver", "./cmd/asctl", "./examples/webapp", "./examples/receiver", "./examples/provider-shell"} {
-		args := []string{"build", "-ldflags=-s -w", "-o", dir + string(filepath.Separator)}
-		if raceEnabled && source == "./cmd/asserver" {
-			args = append(args, "-race") // it is what is tested; the others are tools
-		}
-		build := exec.Command("go", append(args, source)...)
+		build := exec.Command("go", "build", "-ldflags=-s -w", "-o", dir+string(filepath.Separator), source)
 		build.Dir, build.Stderr = filepath.Join("..", ".."), os.Stderr
 		if err := build.Run(); err != nil {
 			fmt.Fprintf(os.Stderr, "build %s: %v\n", source, err)
 			return 1
 		}
 	}
-	if raceEnabled && os.Getenv("SOAK") == "" {
-		plainServer = filepath.Join(dir, "plain", "asserver")
-		build := exec.Command("go", "build", "-o", plainServer, "../../cmd/asserver")
+	if raceEnabled {
+		racedServer = filepath.Join(dir, "raced", "asserver")
+		build := exec.Command("go", "build", "-race", "-ldflags=-s -w", "-o", racedServer, "../../cmd/asserver")
 		if out, err := build.CombinedOutput(); err != nil {
 			fmt.Fprintf(os.Stderr, "%s: %v\n%s", build, err, out)
 			return 1
@@ -51,17 +47,19 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// plainServer is asserver without the race detector, if the tests in restartsOften are to use it.
-var plainServer string
+// racedServer is asserver with the race detector, if the tests have it.
+var racedServer string
 
-// restartsOften matches the tests that restart nodes dozens of times. With the race detector, those starts and replays
-// of the log take most of the CPU time of this package, so only make soak runs them with it.
-var restartsOften = regexp.MustCompile(`^Test(LeaderKilled|AcknowledgedWrites|RandomKills|GroupsConverge|NotificationsSurvive)`)
+// alwaysRaced matches the tests that between them keep most parts of a node busy at once. The race detector makes nodes
+// many times slower, so only make soak gives it to the nodes of the other tests.
+var alwaysRaced = regexp.MustCompile(
+	`^Test(Workflow|HooksHold|ClientsOfAllNodes|AJobRuns|ASecondApplication|TheExampleWakes|OneRequestID|ProcessesOutlive)`)
 
 // serverFor returns the binary that the test's nodes run.
 func serverFor(t *testing.T) string {
-	if plainServer != "" && restartsOften.MatchString(t.Name()) {
-		return plainServer
+	wantsDetector := os.Getenv("SOAK") != "" || alwaysRaced.MatchString(t.Name())
+	if racedServer != "" && wantsDetector {
+		return racedServer
 	}
 	return asserver()
 }

@@ -22,7 +22,8 @@ func TestNodesAreExchangedOneByOne(t *testing.T) {
 }
 
 func exchangeOneByOne(t *testing.T, from *release) {
-	old, next := from.binary(t, "asserver"), serverFor(t)
+	// The clients write as fast as the majority commits. A node with the race detector could not catch up with that.
+	old, next := from.binary(t, "asserver"), asserver()
 	o := nodes.Options{Binary: old, Dir: t.TempDir(), Size: 3, Providers: processProviders()}
 	if err := o.UseCertificates(); err != nil {
 		t.Fatal(err)

@@ -27,6 +27,9 @@ var several = map[string][]string{"all": {"n1", "n2", "n3"}, "both": {"h1", "h2"
 // TestProductionPage runs the commands of docs/production-by-hand.md and docs/failures.md on hosts with a systemd and a network of
 // their own.
 func TestProductionPage(t *testing.T) {
+	if os.Getenv("SOAK") == "" {
+		t.Skip("runs with SOAK=1")
+	}
 	if os.Getuid() != 0 {
 		t.Skip("only root can boot machines")
 	}

@@ -168,6 +168,7 @@ func (s *site) takeOver(other *rig.Machine) {
 }
 
 func TestInterruptedSetupIsFinishedAndCertificatesAreRenewed(t *testing.T) {
+	needSoak(t)
 	s := newSite(t, 1, 2, 3)
 	s.must(s.StartAuthority(s.Context(), time.Minute))
 	s.step("interrupted", func(s *site) {
