@@ -67,8 +67,8 @@ type KeptVolume struct {
 
 // VolumeKeeper is implemented by compute providers that remove a machine's unnamed volumes with it.
 //
-// KeepVolumes makes those of the instance's machine outlast it, as if its specification had been Exclusive, and
-// returns them. group is the full resource name. Repeating the call is cheap, and a missing machine has no volumes.
+// KeepVolumes makes those of the instance's machine outlast it, as if its specification had been Exclusive. group is
+// the full resource name. Repeating the call is cheap, and a missing machine has no volumes.
 type VolumeKeeper interface {
-	KeepVolumes(ctx context.Context, host, instance, group string) ([]KeptVolume, error)
+	KeepVolumes(ctx context.Context, host, instance, group string) error
 }

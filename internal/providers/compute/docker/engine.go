@@ -37,6 +37,7 @@ type engine struct {
 	changes    providers.Semaphore
 	pullStall  time.Duration
 	podman     atomic.Bool
+	clockAhead atomic.Int64 // of the host, in nanoseconds
 	diskChecks singleflight.Group
 
 	mu        sync.Mutex
@@ -95,6 +96,9 @@ func (e *engine) measure(ctx context.Context) (providers.Capacity, error) {
 		return capacity, e.failed(err, "read the capacity")
 	}
 	capacity.CPUMillis, capacity.MemoryMiB = int64(info.Info.NCPU)*1000, info.Info.MemTotal>>20
+	if hostTime, err := time.Parse(time.RFC3339Nano, info.Info.SystemTime); err == nil {
+		e.clockAhead.Store(int64(time.Until(hostTime)))
+	}
 	e.identify(ctx)
 	e.mu.Lock()
 	defer e.mu.Unlock()

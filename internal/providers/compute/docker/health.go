@@ -25,6 +25,8 @@ func (e *engine) checkOf(c *container.InspectResponse) (providers.MachineCheck, 
 		return providers.CheckNone, ""
 	case health.Status == container.Healthy:
 		return providers.CheckPassing, ""
+	case e.neverRunsCheck(c):
+		return providers.CheckNeverRuns, ""
 	}
 	retries := defaultRetries
 	if config := c.Config.Healthcheck; config != nil {

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,7 +20,6 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
-	"github.com/asctl/as/internal/providers/dockertest"
 )
 
 // checkedSpec returns a specification whose image has a HEALTHCHECK, which fails until setHealth.
@@ -96,15 +94,7 @@ func TestTheHealthcheckOfAnImageCounts(t *testing.T) {
 // Podman leaves the timing of checks to systemd, which the machine of a test may lack. So the test runs the timer's
 // command.
 func TestTheHealthcheckCountsUnderPodman(t *testing.T) {
-	contracttest.NeedProgram(t, "podman", "podman")
-	t.Setenv("DISABLE_HC_SYSTEMD", "true")
-	settings, err := filepath.Abs("testdata/containers.conf")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("CONTAINERS_CONF", settings)
-	d := startDaemon(t, dockertest.NewPodman)
-	t.Cleanup(d.Close)
+	d := newPodman(t)
 	healthcheckCounts(t, d, 0, func(id string) {
 		out, err := d.Podman("healthcheck", "run", id).CombinedOutput()
 		t.Logf("healthcheck run: %s, %v", out, err)

@@ -29,7 +29,7 @@ func (e *engine) ensure(
 	case h.last().end != "":
 		return providers.Machine{}, gaveUp(spec.Instance, h.last().end)
 	case h.container != nil:
-		return e.describe(h.container, h.last()), e.giveFiles(ctx, h.container, spec)
+		return e.describe(h.container, h.last()), e.complete(ctx, h, spec)
 	}
 	if err := e.create(ctx, fence, spec); err != nil {
 		return providers.Machine{}, err
@@ -42,7 +42,17 @@ func (e *engine) ensure(
 	if err != nil {
 		return providers.Machine{}, err
 	}
-	return e.describe(h.container, h.last()), e.giveFiles(ctx, h.container, spec)
+	return e.describe(h.container, h.last()), e.complete(ctx, h, spec)
+}
+
+// complete does what a container needs between its creation and its start.
+func (e *engine) complete(ctx context.Context, h holding, spec providers.MachineSpec) error {
+	if spec.Exclusive {
+		if err := e.recordMounts(ctx, writer{h.last().cluster, spec.Group}, h.container); err != nil {
+			return err
+		}
+	}
+	return e.giveFiles(ctx, h.container, spec)
 }
 
 // create returns when the instance's container exists, whichever call has created it.
@@ -52,6 +62,11 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 	}
 	pulled := false
 	options := createOptions(fence, spec, e.network)
+	mounts, err := e.mountsFor(ctx, fence.Cluster, spec)
+	if err != nil {
+		return err
+	}
+	options.HostConfig.Mounts = mounts
 	if err := e.addCluster(ctx, options, spec); err != nil {
 		return err
 	}
@@ -196,9 +211,15 @@ func (e *engine) discard(ctx context.Context, fence providers.Fence, instance st
 	return e.blameDisk(ctx, e.remove(ctx, h))
 }
 
-// remove returns when the instance's container and its unnamed volumes are gone. The volumes of an adopted one stay.
+// remove returns when the instance's container and its unnamed volumes are gone. Kept volumes stay, and so do those of
+// an adopted container.
 func (e *engine) remove(ctx context.Context, h holding) error {
-	id, options := h.container.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: h.last().machine == ""}
+	hasKept, err := e.wouldLoseKept(ctx, h.container)
+	if err != nil {
+		return err
+	}
+	id := h.container.ID
+	options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: h.last().machine == "" && !hasKept}
 	return e.changes.Do(ctx, e.host, func() error {
 		for { // ends when the container is gone, at the latest with the context
 			_, err := e.client().ContainerRemove(ctx, id, options)

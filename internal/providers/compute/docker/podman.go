@@ -1,8 +1,10 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/system"
@@ -42,4 +44,29 @@ func (e *engine) addHealth(ctx context.Context, owned []ownedContainer) error {
 		owned[n].Health = health[owned[n].ID]
 	}
 	return nil
+}
+
+const (
+	defaultCheckTimeout = 30 * time.Second
+	// firstCheckDelay is how long Podman may take to start a container's first check.
+	firstCheckDelay = 10 * time.Second
+)
+
+// neverRunsCheck reports whether the container's first HEALTHCHECK is overdue. Podman has systemd run it right after
+// the start, whatever the interval. Without systemd it runs none, and no call tells that.
+func (e *engine) neverRunsCheck(c *container.InspectResponse) bool {
+	mayBeChecking := len(c.ExecIDs) > 0 // Podman lets a check hang beyond its timeout
+	if !e.podman.Load() || len(c.State.Health.Log) > 0 || mayBeChecking {
+		return false
+	}
+	started, err := time.Parse(time.RFC3339Nano, c.State.StartedAt)
+	if err != nil {
+		return false
+	}
+	timeout := defaultCheckTimeout
+	if check := c.Config.Healthcheck; check != nil {
+		timeout = cmp.Or(check.Timeout, timeout)
+	}
+	uptime := time.Since(started) + time.Duration(e.clockAhead.Load())
+	return uptime > firstCheckDelay+timeout
 }

@@ -36,6 +36,10 @@ var (
 	_ providers.Watcher       = (*Provider)(nil)
 	_ providers.HostKeeper    = (*Provider)(nil)
 	_ providers.Preparer      = (*Provider)(nil)
+	_ providers.VolumeLister  = (*Provider)(nil)
+	_ providers.VolumeKeeper  = (*Provider)(nil)
+	_ providers.ImageProvider = (*Provider)(nil)
+	_ providers.Advisor       = (*Provider)(nil)
 
 	_ providers.EndpointReporter = (*Provider)(nil)
 )

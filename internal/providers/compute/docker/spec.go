@@ -131,7 +131,20 @@ func mountOf(volume string) (mount.Mount, error) {
 	if !readOnly && !writable || !volumeName.MatchString(parts[0]) || !path.IsAbs(parts[1]) {
 		return mount.Mount{}, invalid("provider_config: volume %q must be NAME:PATH, NAME:PATH:ro or NAME:PATH:rw", volume)
 	}
+	if mountRecordName.MatchString(parts[0]) { // an empty volume of that name would take the record's place
+		return mount.Mount{}, invalid("provider_config: volume %s is a record of the provider: choose another name", parts[0])
+	}
 	return mount.Mount{Type: mount.TypeVolume, Source: parts[0], Target: parts[1], ReadOnly: readOnly}, nil
+}
+
+// namedMounts returns the volumes that a valid specification names.
+func namedMounts(spec providers.MachineSpec) (mounts []mount.Mount) {
+	x, _ := extrasOf(spec)
+	for _, volume := range x.Volumes {
+		m, _ := mountOf(volume)
+		mounts = append(mounts, m)
+	}
+	return mounts
 }
 
 // createOptions returns the container of a valid specification.
@@ -175,10 +188,7 @@ func createOptions(fence providers.Fence, spec providers.MachineSpec, home strin
 	if x.ShmSizeMiB != nil {
 		host.ShmSize = int64(*x.ShmSizeMiB) << 20
 	}
-	for _, volume := range x.Volumes {
-		m, _ := mountOf(volume)
-		host.Mounts = append(host.Mounts, m)
-	}
+	host.Mounts = namedMounts(spec)
 	return client.ContainerCreateOptions{Name: containerName(spec.Instance), Config: config, HostConfig: host}
 }
 

@@ -22,8 +22,10 @@ type inspection struct {
 }
 
 // isPlain reports whether the summary says all about a container, so that a listing makes no call for it.
-func isPlain(c container.Summary) bool {
-	return c.State == container.StateRunning && listedCheck(c) != providers.CheckFailing && !isJob(c.Labels)
+func (e *engine) isPlain(c container.Summary) bool {
+	check := listedCheck(c)
+	mayNeverRun := check == providers.CheckStarting && e.podman.Load()
+	return c.State == container.StateRunning && check != providers.CheckFailing && !mayNeverRun && !isJob(c.Labels)
 }
 
 // holds reports whether the inspection is still valid. A container that is listed as created may run: the engine has
@@ -32,6 +34,8 @@ func (i inspection) holds(c ownedContainer) bool {
 	switch {
 	case i.owner != c.owner, i.status != c.State, c.State == container.StateCreated:
 		return false
+	case i.machine.Check == providers.CheckNeverRuns:
+		return listedCheck(c.Summary) == providers.CheckStarting
 	case i.machine.State == providers.MachineRunning:
 		return i.machine.Check == providers.CheckFailing && time.Since(i.time) < failureMemory
 	}
@@ -40,7 +44,7 @@ func (i inspection) holds(c ownedContainer) bool {
 
 // summarize returns a listed container as a machine.
 func (e *engine) summarize(ctx context.Context, c ownedContainer) (providers.Machine, error) {
-	if isPlain(c.Summary) {
+	if e.isPlain(c.Summary) {
 		return e.listed(c, c.State), nil
 	}
 	e.mu.Lock()
@@ -94,7 +98,7 @@ func (e *engine) listed(c ownedContainer, state container.ContainerState) provid
 func (e *engine) forget(listed []ownedContainer) {
 	runs, inspected := map[string]bool{}, map[string]bool{}
 	for _, c := range listed {
-		runs[c.ID], inspected[c.ID] = c.State == container.StateRunning, !isPlain(c.Summary)
+		runs[c.ID], inspected[c.ID] = c.State == container.StateRunning, !e.isPlain(c.Summary)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()

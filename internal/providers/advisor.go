@@ -1,0 +1,18 @@
+package providers
+
+// Advisor is implemented by compute providers that notice setups which work, but hardly as their user expects. Neither
+// method calls the platform.
+type Advisor interface {
+	// SpecWarnings returns what is doubtful in a valid specification.
+	SpecWarnings(spec MachineSpec) []string
+	// Remarks returns what this node's last listings showed about running machines. It omits those without a remark.
+	Remarks() []Remark
+}
+
+// Remark is what is unusual about the machine of an instance.
+type Remark struct {
+	Instance       string
+	CheckNeverRuns bool
+	// Unnamed are its volumes whose names the platform or the provider has chosen, by path. Their Group is empty.
+	Unnamed []KeptVolume
+}

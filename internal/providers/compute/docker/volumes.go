@@ -1,0 +1,160 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/containerd/errdefs"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/api/types/volume"
+	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+// ListVolumes implements providers.VolumeLister.
+func (p *Provider) ListVolumes(
+	ctx context.Context, host string, query providers.VolumeQuery,
+) ([]providers.Volume, error) {
+	return call(p, host, func(e *engine) ([]providers.Volume, error) { return e.listVolumes(ctx, query) })
+}
+
+func (e *engine) listVolumes(ctx context.Context, query providers.VolumeQuery) ([]providers.Volume, error) {
+	found, err := e.findVolumes(ctx, query.Names)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	records, err := e.mountRecords(ctx)
+	if err != nil {
+		return nil, err
+	}
+	users, err := e.volumeUsers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var sizes map[string]*int64
+	if query.Sizes {
+		sizes = e.volumeSizes(ctx)
+	}
+	var volumes []providers.Volume
+	for _, v := range found {
+		kept := records.kept(v.Name)
+		isAskedFor := len(query.Names) > 0
+		goesWithContainer := anonymousName.MatchString(v.Name) && kept == nil && !isAskedFor
+		if isRecord(v) || goesWithContainer {
+			continue
+		}
+		volumes = append(volumes, providers.Volume{Name: v.Name, Users: users[v.Name], SizeBytes: sizes[v.Name], Kept: kept})
+	}
+	slices.SortFunc(volumes, func(a, b providers.Volume) int { return cmp.Compare(a.Name, b.Name) })
+	return volumes, nil
+}
+
+// isRecord reports whether the provider has created the volume for its labels.
+func isRecord(v volume.Volume) bool {
+	return strings.HasPrefix(v.Name, "as-") && maps.Equal(v.Options, unprunable)
+}
+
+// findVolumes returns the volumes of these names that exist, or all without names. It asks for names one by one,
+// because a list includes the output of removed containers.
+func (e *engine) findVolumes(ctx context.Context, names []string) ([]volume.Volume, error) {
+	if len(names) == 0 {
+		all, err := e.client().VolumeList(ctx, client.VolumeListOptions{})
+		if err != nil {
+			return nil, e.failed(err, "list volumes")
+		}
+		return all.Items, nil
+	}
+	var volumes []volume.Volume
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		found, err := e.client().VolumeInspect(ctx, name, client.VolumeInspectOptions{})
+		switch {
+		case errdefs.IsNotFound(err):
+		case err != nil:
+			return nil, e.failed(err, "read volume %s", name)
+		case found.Volume.Name == name: // Podman also finds a volume by the start of its name
+			volumes = append(volumes, found.Volume)
+		}
+	}
+	return volumes, nil
+}
+
+func (e *engine) hasVolume(ctx context.Context, name string) (bool, error) {
+	found, err := e.findVolumes(ctx, []string{name})
+	return len(found) > 0, err
+}
+
+// volumeUsers returns the containers that mount each volume.
+func (e *engine) volumeUsers(ctx context.Context) (map[string][]providers.VolumeUser, error) {
+	owners, err := e.records(ctx, labelOwnership)
+	if err != nil {
+		return nil, err
+	}
+	containers, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true})
+	if err != nil {
+		return nil, e.failed(err, "list containers")
+	}
+	slices.SortFunc(containers.Items, func(a, b container.Summary) int { return cmp.Compare(nameOf(a), nameOf(b)) })
+	users := map[string][]providers.VolumeUser{}
+	for _, c := range containers.Items {
+		if strings.HasPrefix(nameOf(c), readerPrefix) && c.State == container.StateCreated {
+			continue
+		}
+		owner := owners.owner(c.ID, entryOf(c.Labels))
+		user := providers.VolumeUser{
+			MachineID: c.ID, Name: nameOf(c), Cluster: owner.cluster, Incarnation: owner.incarnation,
+			Group: groupOf(c.Labels, owner), Instance: owner.instance, Running: !slices.Contains(idleStates, c.State),
+		}
+		writes := map[string]bool{} // a container may mount a volume twice
+		for _, m := range volumeMounts(c.Mounts) {
+			writes[m.Source] = writes[m.Source] || !m.ReadOnly
+		}
+		for name, writable := range writes {
+			user.Writable = writable
+			users[name] = append(users[name], user)
+		}
+	}
+	return users, nil
+}
+
+// idleStates are those of containers without processes. The last three are Podman's, which also has "stopping".
+var idleStates = []container.ContainerState{
+	container.StateCreated, container.StateExited, container.StateDead, "configured", "initialized", "stopped",
+}
+
+func nameOf(c container.Summary) string {
+	if len(c.Names) == 0 {
+		return c.ID
+	}
+	return strings.TrimPrefix(c.Names[0], "/")
+}
+
+// volumeMounts returns the volumes among a container's mounts, by path.
+func volumeMounts(points []container.MountPoint) (mounts []mount.Mount) {
+	for _, p := range points {
+		if p.Type == mount.TypeVolume {
+			mounts = append(mounts, mount.Mount{Type: p.Type, Source: p.Name, Target: p.Destination, ReadOnly: !p.RW})
+		}
+	}
+	slices.SortFunc(mounts, func(a, b mount.Mount) int { return cmp.Compare(a.Target, b.Target) })
+	return mounts
+}
+
+// volumeSizes returns the sizes that the engine reports in time. Before version 23, Docker measures once at a time.
+func (e *engine) volumeSizes(ctx context.Context) map[string]*int64 {
+	usage, err := e.client().DiskUsage(ctx, client.DiskUsageOptions{Volumes: true, Verbose: true})
+	if err != nil {
+		return nil
+	}
+	sizes := map[string]*int64{}
+	for _, v := range usage.Volumes.Items {
+		if v.UsageData != nil && v.UsageData.Size >= 0 {
+			sizes[v.Name] = &v.UsageData.Size
+		}
+	}
+	return sizes
+}
