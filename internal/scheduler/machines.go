@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
@@ -153,6 +154,12 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 			return providers.Machine{}, adopter.Release(ctx, l.t.fence, i.Host, string(i.ID))
 		}
 		return providers.Machine{}, nil // the provider cannot remove the mark
+	}
+	if g := v.Group(i.Group); g != nil && g.Exclusive {
+		group := autoscaling.GroupResource(g.Namespace, g.ID)
+		if err := keepVolumes(ctx, l.compute, i.Host, i.ID, group); err != nil {
+			return providers.Machine{}, err
+		}
 	}
 	return providers.Machine{}, l.compute.Remove(ctx, l.t.fence, i.Host, string(i.ID))
 }

@@ -51,7 +51,7 @@ func (o *observer) orphans(ctx context.Context, listing *plan.Listing, strangers
 			o.record(m, o.t.Now().Add(o.t.Limits.OrphanGrace))
 		case o.t.Now() >= orphan.RemoveAfter && share > 0:
 			share--
-			o.remove(m.Host, orphan.Instance)
+			o.remove(m.Host, orphan.Instance, m.Group)
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (o *observer) gone(id autoscaling.InstanceID, removed bool) {
 }
 
 // remove removes the machine. If that fails, a later listing tries again.
-func (o *observer) remove(host string, id autoscaling.InstanceID) {
+func (o *observer) remove(host string, id autoscaling.InstanceID, group string) {
 	o.t.post(func(ctx context.Context) {
 		if _, busy := o.t.busy[id]; busy {
 			return
@@ -79,7 +79,7 @@ func (o *observer) remove(host string, id autoscaling.InstanceID) {
 		o.t.calls.Go(func() {
 			calling, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
 			defer cancel()
-			err := o.compute.Remove(calling, o.t.fence, host, string(id))
+			err := o.removeOrphan(calling, host, id, group)
 			if err == nil {
 				o.gone(id, true)
 			} else {

@@ -118,7 +118,11 @@ func (p *Provider) KeepVolumes(ctx context.Context, host, instance, group string
 		if err != nil || h.container == nil {
 			return err
 		}
-		return e.recordMounts(ctx, writer{h.last().cluster, group}, h.container)
+		err = e.recordMounts(ctx, writer{h.last().cluster, group}, h.container)
+		if isDiskFault(err) && h.container.State.Status == container.StateCreated {
+			return nil // it has written nothing, and its removal may free the disk
+		}
+		return err
 	})
 }
 
