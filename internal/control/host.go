@@ -56,8 +56,7 @@ func (o Operations) UpdateHost(tx *fsm.Tx, req UpdateHostRequest) (*autoscaling.
 // CordonHost keeps new instances away from a host.
 func (o Operations) CordonHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, error) {
 	return changeHost(tx, req, note.HostCordoned(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
-		takeOverHost(h)
-		h.Cordoned = true
+		h.Cordon()
 		return nil
 	})
 }
@@ -65,11 +64,7 @@ func (o Operations) CordonHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, 
 // UncordonHost lets new instances be placed on a host again, and ends its drain.
 func (o Operations) UncordonHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, error) {
 	return changeHost(tx, req, note.HostUncordoned(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
-		takeOverHost(h)
-		if h.Cordoned {
-			h.OpenSince = tx.Now()
-		}
-		h.Cordoned, h.Drain = false, nil
+		h.Uncordon(tx.Now())
 		return nil
 	})
 }
@@ -86,7 +81,7 @@ type DrainHostRequest struct {
 // DrainHost cordons a host. The passes over the groups then replace its instances.
 func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Host, error) {
 	return changeHost(tx, req.HostRequest, note.HostDrained(req.name(), req.Name.ID, req.Reason), func(h *autoscaling.Host) error {
-		takeOverHost(h)
+		h.Cordon()
 		drain := autoscaling.HostDrain{
 			StartTime: tx.Now(), Deadline: req.Deadline, Force: req.Force, Reason: req.Reason, Parallel: req.Parallel,
 		}
@@ -97,10 +92,7 @@ func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Ho
 		if h.Bought.Leaving && drain.Deadline == 0 {
 			drain.Deadline = h.Drain.Deadline // by which a forced deletion ends
 		}
-		if h.Drain == nil || *h.Drain != drain {
-			h.Drain = &drain
-		}
-		h.Cordoned = true
+		h.BeginDrain(drain)
 		return nil
 	})
 }
@@ -111,8 +103,7 @@ func (o Operations) CancelHostDrain(tx *fsm.Tx, req HostRequest) (*autoscaling.H
 		if h.Drain == nil {
 			return hostRefusal(autoscaling.WrongState, h, "host %s is not being drained", h.ID)
 		}
-		takeOverHost(h)
-		h.Drain = nil
+		h.CancelDrain()
 		return nil
 	})
 }
@@ -183,10 +174,10 @@ func (o Operations) LoseHost(tx *fsm.Tx, req LoseHostRequest) (*autoscaling.Host
 		if !h.Missing && !h.IsSilent() {
 			return hostRefusal(autoscaling.WrongState, h, "host %s responds; drain it to move its instances", h.ID)
 		}
-		if h.LostSince == 0 {
-			h.LostSince = tx.Now()
+		h.Lose(tx.Now())
+		if req.Fenced {
+			h.Fence(tx.Now())
 		}
-		h.Doubt, h.Fenced = "", h.Fenced || req.Fenced
 		return nil
 	})
 }

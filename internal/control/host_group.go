@@ -98,10 +98,3 @@ func checkBoughtHost(r fsm.Reader, h, was *autoscaling.Host) error {
 	}
 	return nil
 }
-
-// takeOverHost makes the cordon and the drain of a bought host the caller's, so that new demand does not end them.
-func takeOverHost(h *autoscaling.Host) {
-	if h.Bought.Emptying {
-		h.Bought, h.Drain = autoscaling.BoughtHost{Group: h.Bought.Group}, nil
-	}
-}

@@ -37,6 +37,9 @@ func (c *check) addToHost(i *autoscaling.Instance) {
 // the limit is ignored until an instance is placed there again.
 func (c *check) hosts() {
 	c.where = "hosts"
+	for h := range c.Hosts("") {
+		c.must(h.IllegalState() == "", "host %s/%s %s", h.Provider, h.ID, h.IllegalState())
+	}
 	c.must(len(c.loads) == c.st.hostUse.len(), "%d have instances, the index has %d", len(c.loads), c.st.hostUse.len())
 	for _, id := range slices.Sorted(maps.Keys(c.loads)) {
 		load := c.loads[id]

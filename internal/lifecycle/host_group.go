@@ -112,16 +112,16 @@ func (l *launcher) placeSuccessor(host, plannedZone, plannedType string) (zone, 
 func beginHostDrain(tx *fsm.Tx, i *autoscaling.Instance) {
 	i.Deadline = tx.Now().Add(HostDrainTimeout)
 	h := *HostOf(tx.Reader, i)
-	h.Cordoned, h.UpdateTime = true, tx.Now()
-	h.Drain = &autoscaling.HostDrain{StartTime: tx.Now(), Deadline: i.Deadline, Reason: "its machine is given back"}
-	h.Bought = autoscaling.BoughtHost{Group: i.Group, Leaving: true, Stays: note.HostEmpties()}
+	h.BeginLeaving(autoscaling.HostDrain{StartTime: tx.Now(), Deadline: i.Deadline, Reason: "its machine is given back"})
+	h.Bought.Stays = note.HostEmpties()
+	h.UpdateTime = tx.Now()
 	tx.PutHost(&h)
 }
 
 // ForceHostDrain gives what is on a leaving host HostDrainTimeout from now, however long it has been drained.
 func ForceHostDrain(tx *fsm.Tx, h autoscaling.Host) {
-	h.Drain, h.UpdateTime = new(*h.Drain), tx.Now()
-	h.Drain.Force, h.Drain.Blocked, h.Drain.Deadline = true, false, tx.Now().Add(HostDrainTimeout)
+	h.ForceDrain(tx.Now().Add(HostDrainTimeout))
+	h.UpdateTime = tx.Now()
 	tx.PutHost(&h)
 }
 

@@ -1,7 +1,6 @@
 package upkeep
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -80,9 +79,9 @@ func followDrain(r fsm.Reader, g *autoscaling.Group, i autoscaling.Instance, h a
 
 // fenceHost records that the host's machine has ended, so that its instances are replaced at once.
 func fenceHost(tx *fsm.Tx, h autoscaling.Host) {
-	h.LostSince, h.Doubt, h.Fenced, h.Cordoned, h.UpdateTime = cmp.Or(h.LostSince, tx.Now()), "", true, true, tx.Now()
-	h.Bought = autoscaling.BoughtHost{Group: h.Bought.Group, Leaving: true}
-	h.Drain = &autoscaling.HostDrain{StartTime: tx.Now(), Reason: "its machine has ended"}
+	h.Fence(tx.Now())
+	h.BeginLeaving(autoscaling.HostDrain{StartTime: tx.Now(), Reason: "its machine has ended"})
+	h.UpdateTime = tx.Now()
 	tx.PutHost(&h)
 	lifecycle.EmitHost(tx, &h, note.HostFenced(h.Provider, h.ID))
 }

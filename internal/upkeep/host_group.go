@@ -27,6 +27,7 @@ func TendHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecas
 	for _, id := range slices.Sorted(maps.Keys(d.Verdicts)) {
 		switch h, v := r.Host(g.HostGroup.Provider, id), d.Verdicts[id]; {
 		case hold && v.NeedlessSince != 0:
+		case h.Bought.Leaving && v.Emptying: // its machine has ended, and it is drained already
 		case v.Stays == "":
 			needless = append(needless, h)
 		case v != verdictOf(h):
@@ -53,13 +54,15 @@ func recordVerdict(tx *fsm.Tx, h autoscaling.Host, v hostplan.Verdict) {
 	switch {
 	case v.Emptying == h.Bought.Emptying:
 	case v.Emptying:
-		h.Cordoned, h.Drain = true, &autoscaling.HostDrain{StartTime: tx.Now(), Reason: "all on it fits elsewhere"}
+		h.BeginEmptying(tx.Now())
 		lifecycle.EmitHost(tx, &h, note.HostDrainBegins(h.ID, h.Drain.Reason))
 	default:
-		h.Cordoned, h.Drain, h.OpenSince = false, nil, tx.Now()
+		h.Uncordon(tx.Now())
 		lifecycle.EmitHost(tx, &h, note.HostDrainEnds(h.ID, v.Stays))
 	}
-	h.Bought.NeedlessSince, h.Bought.Emptying, h.Bought.Stays, h.UpdateTime = v.NeedlessSince, v.Emptying, v.Stays, tx.Now()
+	h.Bought.NeedlessSince = v.NeedlessSince
+	h.Bought.Stays = v.Stays
+	h.UpdateTime = tx.Now()
 	tx.PutHost(&h)
 }
 

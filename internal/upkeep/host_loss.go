@@ -29,7 +29,7 @@ func LoseHost(tx *fsm.Tx, platform lifecycle.Platform, provider, id string, afte
 	h := *was
 	h.UpdateTime = tx.Now()
 	if h.Doubt = doubtLoss(tx.Reader, platform, was, after); h.Doubt == "" {
-		h.LostSince = tx.Now()
+		h.Lose(tx.Now())
 		lifecycle.EmitHost(tx, &h, note.HostGivenUp(h.ID, h.UnreachableSince))
 	}
 	tx.PutHost(&h)
@@ -42,7 +42,8 @@ func RecordFenced(tx *fsm.Tx, provider, id string) {
 		return // it responds
 	}
 	h := *was
-	h.Fenced, h.UpdateTime = true, tx.Now()
+	h.Fence(tx.Now())
+	h.UpdateTime = tx.Now()
 	tx.PutHost(&h)
 	lifecycle.EmitHost(tx, &h, note.HostFenced(provider, id))
 }
