@@ -129,6 +129,8 @@ type GroupStatus struct {
 	Kept []KeptSettings `cbor:"85,keyasint,omitempty" level:"3"`
 	// PreDeploys is zero unless the group has had a Rollout.PreDeploy.
 	PreDeploys PreDeployStatus `cbor:"86,keyasint,omitempty" level:"3"`
+	// WasteResetTime is when the cause of wasted machines may have been fixed. Those rented before no longer count.
+	WasteResetTime Time `cbor:"97,keyasint,omitempty" time:"since" level:"4"`
 	// Latency is set once a latency rule has been evaluated. A group has at most one.
 	Latency *LatencyStatus `cbor:"87,keyasint,omitempty" level:"3"`
 	// DemandSize is set from when a queue asks for capacity until that has decayed.

@@ -1,6 +1,7 @@
 package autoscaling
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -16,6 +17,13 @@ type HostGroup struct {
 	// ScaleInAfter is how long a host must have been needless before it leaves.
 	ScaleInAfter       time.Duration `cbor:"5,keyasint,omitempty"`
 	AllowPublicAddress bool          `cbor:"6,keyasint,omitempty"`
+	// Namespaces may cause a rental and run on the hosts; nil: all.
+	Namespaces []string `cbor:"7,keyasint,omitempty" level:"4"`
+}
+
+// Serves reports whether the namespace's instances may cause a rental and run on the hosts.
+func (g *HostGroup) Serves(namespace string) bool {
+	return len(g.Namespaces) == 0 || slices.Contains(g.Namespaces, namespace)
 }
 
 // DefaultHostGroup returns the defaults of the fields.

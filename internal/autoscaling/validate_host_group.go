@@ -34,6 +34,11 @@ func checkHostGroup(g *GroupSpec) error {
 	case g.DesiredMode == DesiredFollows:
 		return FieldErrorf("desired_mode", "FOLLOWS "+refused, "its desired capacity follows the need for hosts")
 	}
+	for _, id := range h.Namespaces {
+		if !ValidID(id) {
+			return FieldErrorf("host_group.namespaces", "%q must be %s", id, IDSyntax)
+		}
+	}
 	if err := ValidateHostSettings(&HostSettings{Labels: h.Labels, Reserved: h.Reserved}); err != nil {
 		return Within("host_group", err)
 	}

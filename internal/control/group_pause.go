@@ -32,17 +32,21 @@ func (o Operations) PauseGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group
 
 // ResumeGroup ends a pause. The cooldown is cleared, changes that were made meanwhile
 // take effect, and alarms in ALARM execute their rules again. If the group is not
-// paused, ResumeGroup only clears the cooldown.
+// paused, ResumeGroup only clears the cooldown. It also ends a pause after wasted machines.
 func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group, error) {
 	was, err := changeableGroup(tx, req.Name)
 	if err != nil {
 		return nil, err
 	}
-	if was.State != autoscaling.GroupPaused && was.CooldownUntil <= tx.Now() {
+	hasWaste := lifecycle.HasWaste(tx.Reader, was)
+	if was.State != autoscaling.GroupPaused && was.CooldownUntil <= tx.Now() && !hasWaste {
 		return was, nil
 	}
 	g := tx.ChangeGroup(was.UID, func(g *autoscaling.Group) bool {
 		g.CooldownUntil, g.CooldownCause = 0, ""
+		if hasWaste {
+			lifecycle.ResetLaunchFailures(tx, g)
+		}
 		if g.State != autoscaling.GroupActive {
 			g.State = autoscaling.GroupActive
 			touchMeta(tx, &g.Meta)

@@ -85,7 +85,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	if g.Configuration.ID != "" {
 		lifecycle.ClearCondition(tx, &g, autoscaling.ConditionNoConfiguration)
 	}
-	if g.Configuration != was.Configuration {
+	if g.Configuration != was.Configuration || mayEndWaste(tx.Reader, &g, was) {
 		lifecycle.ResetLaunchFailures(tx, &g)
 	}
 	if !was.Exclusive {

@@ -26,6 +26,11 @@ func checkNoHostGroup(g *autoscaling.Group, what, why string) error {
 
 // checkHostGroup checks host_group against the state. was is nil for a new group.
 func (o Operations) checkHostGroup(tx *fsm.Tx, g, was *autoscaling.Group) error {
+	if g.HostGroup != nil && len(g.HostGroup.Namespaces) > 0 {
+		if err := needLevel(tx.Reader, 4, "host_group.namespaces"); err != nil {
+			return err
+		}
+	}
 	switch {
 	case was != nil && (g.HostGroup == nil) != (was.HostGroup == nil):
 		return autoscaling.FieldErrorf("host_group", "cannot be added to a group or taken from it: create another group")

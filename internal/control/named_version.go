@@ -22,7 +22,7 @@ func putVersions(tx *fsm.Tx, c, was *autoscaling.Configuration, v *autoscaling.C
 		if !follows || g.State != autoscaling.GroupActive && g.State != autoscaling.GroupPaused {
 			continue
 		}
-		if g.LaunchFailures+g.WarmFailures > 0 || len(g.Backoffs)+len(g.Kept) > 0 || g.RefreshesOnChange() || g.Refresh.Governs() {
+		if lifecycle.HasFailures(tx.Reader, g) || len(g.Kept) > 0 || g.RefreshesOnChange() || g.Refresh.Governs() {
 			groups, before = append(groups, *g), append(before, versionsOf(tx.Reader, g))
 		}
 	}

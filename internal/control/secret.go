@@ -61,7 +61,7 @@ func (o Operations) SetSecret(tx *fsm.Tx, req SetSecretRequest) (*autoscaling.Se
 	s.Version, s.KeyID, s.Sealed, s.UpdateTime = s.Version+1, req.KeyID, req.Sealed, tx.Now()
 	tx.PutSecret(&s)
 	for _, id := range SecretUsers(tx.Reader, s.Namespace)[s.ID] {
-		if g := *tx.GroupByID(s.Namespace, id); g.LaunchFailures+g.WarmFailures > 0 || len(g.Backoffs) > 0 {
+		if g := *tx.GroupByID(s.Namespace, id); lifecycle.HasFailures(tx.Reader, &g) {
 			lifecycle.ResetLaunchFailures(tx, &g)
 			lifecycle.PutGroup(tx, &g)
 		}

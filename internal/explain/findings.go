@@ -69,6 +69,8 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.conditions(g)
 	f.serving(g)
 	f.hostGroup(g)
+	f.uselessHosts(g)
+	f.waste(g)
 	f.outdated(g)
 	f.refresh(g)
 	f.failedJobs(g)

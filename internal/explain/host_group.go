@@ -52,10 +52,7 @@ func (t *explainer) boughtHost(i *autoscaling.Instance) {
 	if t.group.HostGroup == nil || i.State.Final() {
 		return
 	}
-	name := "host " + string(i.ID)
-	if c := t.Catalog(i.Provider); c.HourlyPrice(i) > 0 {
-		name += " (" + autoscaling.DescribePrice(c.HourlyPrice(i), c.Currency) + ")"
-	}
+	name := hostWithPrice(t.Reader, i)
 	switch h := lifecycle.HostOf(t.Reader, i); {
 	case i.State.Launching():
 		t.add(Next, withReason(name+" is on its way", i.HealthMessage().String()), 0)
@@ -118,7 +115,7 @@ func whyBuysNoHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 	hosts := *r.HostGroup(v.Template.Provider)
 	hosts.Backoffs = nil
 	if offers := lifecycle.MarketOf(r, &hosts, 0).Offers; len(offers) > 0 {
-		return lifecycle.WorkloadOf(g, v).Obstacle(offers)
+		return lifecycle.WorkloadOf(hosts.HostGroup, g, v).Obstacle(offers)
 	}
 	return ""
 }
@@ -129,6 +126,8 @@ func HostWarning(r fsm.Reader, g *autoscaling.Group) string {
 	case g.HostGroup != nil && lifecycle.MarketOf(r, g, 0).Obstacle == note.HostSizeUnknown():
 		return "it buys no host while " + note.HostSizeUnknown().String() +
 			": check instanceTypes, or state cpuMillis and memoryMib"
+	case g.HostGroup != nil && lifecycle.ReservesAll(r, g):
+		return note.ReservedLeavesNone().String() + ": lower it, or choose a larger type"
 	case v == nil, r.HostGroup(v.Template.Provider) == nil:
 	case whyBuysNoHost(r, g, v) != "":
 		return "the host group buys no host for it: " + whyBuysNoHost(r, g, v).String()

@@ -14,10 +14,8 @@ import (
 func backOff(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, reason note.Note) {
 	if !placement.BackoffHolds(g.Backoffs, i.Provider, i.Zone, i.InstanceType, tx.Now()) {
 		g.Backoffs = placement.FailBackoff(g.Backoffs, i.Group, i.Provider, i.Zone, i.InstanceType, reason, tx.Now())
-		if g.HostGroup != nil && i.MachineID != "" {
-			b := placement.FindBackoff(g.Backoffs, i.Provider, i.Zone, i.InstanceType)
-			b.Until = b.Until.Add(pauseAfterWaste(tx.Reader, i, b.Failures))
-		}
+		b := placement.FindBackoff(g.Backoffs, i.Provider, i.Zone, i.InstanceType)
+		b.Until = b.Until.Add(pauseAfterWaste(tx.Reader, g, i))
 	}
 }
 
@@ -36,6 +34,14 @@ func DescribeLaunchHold(g *autoscaling.Group) note.Note {
 // LaunchesHeldUntil returns when the first placement of the group's configuration
 // may be tried again, with the error of the last one; 0: one may be tried now.
 func LaunchesHeldUntil(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (until autoscaling.Time, lastError note.Note) {
+	until, lastError = backedOffUntil(r, g, now)
+	if limit := RentalLimitOf(r, g, now); limit.Holds(max(now, until)) {
+		return limit.Next, limit.Why
+	}
+	return until, lastError
+}
+
+func backedOffUntil(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (until autoscaling.Time, lastError note.Note) {
 	if len(g.Backoffs) == 0 {
 		return 0, ""
 	}

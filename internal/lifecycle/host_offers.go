@@ -2,7 +2,7 @@ package lifecycle
 
 import (
 	"cmp"
-	"time"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/hostplan"
@@ -12,14 +12,30 @@ import (
 )
 
 // WorkloadOf returns what instances of the version need of a host.
-func WorkloadOf(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
+func WorkloadOf(hosts *autoscaling.HostGroup, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
 	w := hostplan.NewWorkload(g.Namespace+"/"+g.ID, &g.GroupSpec, v)
+	if !hosts.Serves(g.Namespace) {
+		w.FixedOnly = true
+		w.Unlisted = g.Namespace
+	}
 	if !g.NamesNoZone() {
 		for _, z := range g.Zones {
 			w.Zones = append(w.Zones, z.Name)
 		}
 	}
 	return w
+}
+
+// whyFixedOnly returns why instances of the version run on no rented host; "": they may, or none is rented.
+func whyFixedOnly(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) note.Note {
+	switch hosts := r.HostGroup(v.Template.Provider); {
+	case hosts == nil:
+	case !hosts.HostGroup.Serves(g.Namespace):
+		return note.NamespaceMayNotRent(g.Namespace)
+	case len(v.WritableVolumes()) > 0:
+		return note.NeedsFixedHost()
+	}
+	return ""
 }
 
 // ShapeOf returns the shape of a host.
@@ -86,12 +102,20 @@ func MarketOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (m Marke
 	return m
 }
 
+// ReservesAll reports whether host_group.reserved leaves no capacity on any of the group's types.
+func ReservesAll(r fsm.Reader, g *autoscaling.Group) bool { return MarketOf(r, g, 0).reservesAll() }
+
+func (m Market) reservesAll() bool {
+	return len(m.all) > 0 && !slices.ContainsFunc(m.all, hostplan.Offer.HasCapacity)
+}
+
 // roomForHosts returns how many hosts the group may buy, or why none. After a failed launch it buys one at a time: each
 // attempt may cost a billing period.
 func roomForHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (int32, note.Note) {
 	counts, belowMax := r.Counts(g.UID), g.Max-StandingCapacity(r, g.UID)
 	bound, _ := counts.Usage.Room(&g.GroupSpec)
-	degraded := len(FailingHosts(r, g, now))
+	degraded, limit := len(FailingHosts(r, g, now)), RentalLimitOf(r, g, now)
+	isOneAtATime := g.LaunchFailures > 0 || limit != nil
 	switch hold := DescribeLaunchHold(g); {
 	case hold != "":
 		return 0, hold
@@ -105,9 +129,11 @@ func roomForHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (int
 		return 0, note.WaitsForRemovals()
 	case degraded >= maxDegradedHosts:
 		return 0, note.BoughtHostsFail(degraded)
-	case g.LaunchFailures > 0 && LaunchingCount(counts) > 0:
+	case limit.Holds(now):
+		return 0, limit.Why
+	case isOneAtATime && LaunchingCount(counts) > 0:
 		return 0, note.HeldAfterFailures(g.LastLaunchError)
-	case g.LaunchFailures > 0:
+	case isOneAtATime:
 		return 1, ""
 	}
 	return min(belowMax, bound, Portion), ""
@@ -121,8 +147,10 @@ func hostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 	if hosts == nil {
 		return nil, ""
 	}
-	w, m := WorkloadOf(g, v), MarketOf(r, hosts, now)
+	w, m := WorkloadOf(hosts.HostGroup, g, v), MarketOf(r, hosts, now)
 	switch never := w.Obstacle(m.all); {
+	case never == note.FitsNoHostType() && m.reservesAll():
+		return hosts, note.ReservedLeavesNone()
 	case never != "" && len(m.all) > 0:
 		return hosts, never
 	case isRoomComing(r, hosts, w):
@@ -205,17 +233,4 @@ func FailingHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (fou
 		}
 	}
 	return found
-}
-
-// pauseAfterWaste returns what a backoff gains because the instance was paid for and never became a host. From the
-// second time on it doubles, up to most of a day. Failures that cost nothing, such as a sold-out type, do not count.
-func pauseAfterWaste(r fsm.Reader, i *autoscaling.Instance, failures int32) time.Duration {
-	const base, maxDoublings = 5 * time.Minute, 8
-	wasted := int32(0)
-	for other := range r.FinalInstances(i.Group) {
-		if other.MachineID != "" && !other.Served && other.Version == i.Version {
-			wasted++
-		}
-	}
-	return base<<min(wasted, failures-1, maxDoublings) - base
 }

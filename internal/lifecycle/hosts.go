@@ -102,8 +102,8 @@ func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *
 		return note.HostIsSilent(h.ID)
 	case h.Cordoned:
 		return note.HostIsCordoned(h.ID)
-	case h.IsBought() && len(v.WritableVolumes()) > 0:
-		return note.NeedsFixedHost()
+	case h.IsBought() && whyFixedOnly(r, g, v) != "":
+		return whyFixedOnly(r, g, v)
 	case h.IsBroken():
 		return h.LaunchError
 	case now < h.RetryTime:

@@ -109,10 +109,18 @@ func forgetLaunchFailures(tx *fsm.Tx, i *autoscaling.Instance) {
 	})
 }
 
+// HasFailures reports whether ResetLaunchFailures has something to forget.
+func HasFailures(r fsm.Reader, g *autoscaling.Group) bool {
+	return g.LaunchFailures+g.WarmFailures > 0 || len(g.Backoffs) > 0 || HasWaste(r, g)
+}
+
 // ResetLaunchFailures forgets the failed launches of the caller's own copy of a group,
 // because what the group launches from has changed.
 func ResetLaunchFailures(tx *fsm.Tx, g *autoscaling.Group) {
 	g.LaunchFailures, g.LastLaunchError, g.Backoffs = 0, "", nil
+	if tx.HasLevel(4) && countsWaste(tx.Reader, g) {
+		g.WasteResetTime = tx.Now()
+	}
 	g.RebalanceTime = 0
 	g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
 	ClearCondition(tx, g, autoscaling.ConditionLaunchSuspended)

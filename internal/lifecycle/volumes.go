@@ -131,7 +131,7 @@ type volumePin struct {
 
 // pinOf keeps a released volume, too, as long as its host can take the launch: nobody wants to lose data for nothing.
 func pinOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (p volumePin) {
-	p.fixedOnly = r.HostGroup(v.Template.Provider) != nil && len(v.WritableVolumes()) > 0
+	p.fixedOnly = whyFixedOnly(r, g, v) != ""
 	for _, home := range VolumeHomes(r, g, v) {
 		if IsVolumeTaken(r, g, home) {
 			p.taken = home

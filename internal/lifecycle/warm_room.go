@@ -31,6 +31,9 @@ func WarmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n i
 	}
 	all := yielding(r, func(_ *autoscaling.Group, i *autoscaling.Instance) bool {
 		h := r.Host(i.Provider, i.Host)
+		if h.IsBought() && whyFixedOnly(r, g, v) != "" {
+			return false
+		}
 		return h != nil && i.Provider == v.Template.Provider && h.IsOpen() && !h.Rests(now) &&
 			h.HasLabels(v.Template.HostSelector) && slices.ContainsFunc(zones, h.IsIn)
 	})

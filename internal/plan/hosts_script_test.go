@@ -11,9 +11,10 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/internal/upkeep"
 )
 
-// play runs steps that are separated by semicolons. A duration waits, and "? A, B" expects words in the description.
+// play runs steps that are separated by semicolons. A duration waits, and "? A, !B" expects A in the description, and no B.
 // "GROUP KEY=VALUE ..." creates or changes a group and its configuration.
 func (w *hostWorld) play(script string) {
 	w.t.Helper()
@@ -27,7 +28,8 @@ func (w *hostWorld) play(script string) {
 		}
 		w.checkInvariants()
 		for want := range strings.SplitSeq(wants, ", ") {
-			if !strings.Contains(w.describe(), want+" ") {
+			words, isAbsent := strings.CutPrefix(want, "!")
+			if strings.Contains(w.describe(), words+" ") == isAbsent {
 				w.t.Fatalf("after %s, want %q in: %s", w.now.Sub(controltest.Start), want, w.describe())
 			}
 		}
@@ -44,12 +46,16 @@ func (w *hostWorld) act(step string) (refusal error) {
 	case verb == "leader":
 		w.lead()
 		clear(w.passes)
+	case verb == "finalize":
+		w.record(step, func(tx *fsm.Tx) { tx.RaiseStateLevel(4, "test") })
 	case verb == "hourly":
 		w.bill(time.Hour)
 	case verb == "expect":
 		w.forecast = numberOf(arg)
 	case verb == "sold-out":
 		w.soldOut[arg] = true
+	case verb == "failing":
+		w.failing = arg
 	case verb == "restock":
 		clear(w.soldOut)
 	default:
@@ -64,7 +70,7 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 	id, option, _ := strings.Cut(arg, " ")
 	o, name := w.ops, groupNamed(id)
 	switch verb {
-	case "hosts", "web", "api", "db":
+	case "hosts", "vms", "web", "api", "db":
 		return w.configure(tx, verb, arg)
 	case "fixed":
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "own", Zone: arg, Capacity: autoscaling.Resources{CPUMillis: 4000}})
@@ -89,6 +95,11 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 		return errorOf(o.DeleteGroup(tx, control.DeleteGroupRequest{Name: name, Force: option == "force"}))
 	case "pause":
 		return errorOf(o.PauseGroup(tx, control.GroupRequest{Name: name}))
+	case "resume":
+		return errorOf(o.ResumeGroup(tx, control.GroupRequest{Name: name}))
+	case "hurry":
+		upkeep.Hurry(tx, w.named(id).UID)
+		return nil
 	case "wake":
 		o.Wake(tx, w.named(id).UID)
 		return nil
@@ -136,6 +147,10 @@ func (w *hostWorld) requestAbout(tx *fsm.Tx, i *autoscaling.Instance, verb, opti
 			w.cloud.off[id] = true
 			return errorOf(o.LoseHost(tx, control.LoseHostRequest{HostRequest: hostRequest(id)}))
 		}
+	case "respond":
+		delete(w.cloud.off, id)
+		responds := autoscaling.Host{ID: id, Added: tx.Host("sim", id).Added, Store: "store"}
+		reports.RecordHosts(tx, "sim", append(w.fixedHosts(), responds))
 	default:
 		panic("unknown step " + verb)
 	}
@@ -176,6 +191,9 @@ func (w *hostWorld) create(tx *fsm.Tx, id, settings string) error {
 	if id == "hosts" {
 		t, spec.HostGroup = autoscaling.Template{Provider: "cloud"}, new(autoscaling.DefaultHostGroup())
 		spec.HostGroup.Provider, settings = "sim", "types=medium zones=a healthy=100,101 "+settings
+	}
+	if id == "vms" { // rented machines that are no hosts
+		t, settings = autoscaling.Template{Provider: "cloud"}, "types=medium zones=a "+settings
 	}
 	applySettings(&spec, &t, settings)
 	configuration := control.CreateConfigurationRequest{Namespace: "default", NewMeta: meta, Template: t}
@@ -250,6 +268,10 @@ func applyGroupSetting(g *autoscaling.GroupSpec, key, value string) {
 		setTraits(g, key)
 	case "spare":
 		g.HostGroup.Spare.CPUMillis = int64(numberOf(value))
+	case "reserved":
+		g.HostGroup.Reserved.MemoryMiB = int64(numberOf(value))
+	case "for":
+		g.HostGroup.Namespaces = strings.Split(value, ",")
 	case "hasty":
 		g.HostGroup.ScaleInAfter = 5 * time.Second
 	case "label":

@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
@@ -28,6 +29,8 @@ type hostWorld struct {
 	*simulation
 	soldOut  map[string]bool // types and zones
 	forecast int32           // for the group "web"
+	failing  string          // the group whose new containers fail, whatever their image
+	onRental func(*autoscaling.Instance)
 	passes   map[autoscaling.UID]lastPass
 	serving  map[autoscaling.UID]int32
 
@@ -35,7 +38,8 @@ type hostWorld struct {
 	dips            int // how often a container left service while its group needed it
 	peak            int // of the hosts' machines
 
-	keepsCapacity bool // a dip is a failure
+	longWait      time.Duration // from which on wait takes longer steps
+	keepsCapacity bool          // a dip is a failure
 }
 
 // lastPass lets a group sleep until the state changes or it asked to be woken.
@@ -46,7 +50,7 @@ type lastPass struct {
 
 func newHostWorld(t judge, seed uint64) *hostWorld {
 	w := &hostWorld{
-		simulation: newSimulation(t, seed), soldOut: map[string]bool{},
+		simulation: newSimulation(t, seed), soldOut: map[string]bool{}, longWait: time.Hour,
 		passes: map[autoscaling.UID]lastPass{}, serving: map[autoscaling.UID]int32{},
 	}
 	w.calm, w.check = true, w.observe
@@ -68,7 +72,7 @@ func (w *hostWorld) bill(period time.Duration) {
 	w.record("catalog", func(tx *fsm.Tx) {
 		reports.RecordCatalog(tx, "cloud", autoscaling.Catalog{BillingPeriod: period, Types: []autoscaling.MachineType{
 			{Name: "small", CPUMillis: 2000, MemoryMiB: 4000},
-			{Name: "medium", CPUMillis: 4000, MemoryMiB: 8000},
+			{Name: "medium", CPUMillis: 4000, MemoryMiB: 8000, HourlyPrice: 0.05},
 			{Name: "large", CPUMillis: 8000, MemoryMiB: 16000},
 		}})
 	})
@@ -114,7 +118,7 @@ func (w *hostWorld) checkInvariants() {
 // wait lets time pass. A long wait takes longer steps while nothing happens.
 func (w *hostWorld) wait(d time.Duration) {
 	for end, tick := w.now.Add(d), hostWorldTick; ; w.now = min(end, w.now.Add(tick)) {
-		if d >= time.Hour {
+		if d >= w.longWait {
 			tick = min(2*tick, 2*time.Minute)
 		}
 		for rounds := 0; w.round(); rounds++ {
@@ -136,6 +140,7 @@ func (w *hostWorld) round() bool {
 			w.passOver(g)
 		}
 		for i := range w.view().InstancesAndJobs(g.UID) {
+			w.failYoung(i)
 			isBusy := i.Step != autoscaling.StepNone || i.ID.IsJob()
 			if isBusy && !w.chance(20) {
 				w.record(fmt.Sprint(g.ID, " ", i.ID, " ", i.Step), func(tx *fsm.Tx) { w.answer(tx, tx.Instance(g.UID, i.ID)) })
@@ -173,6 +178,18 @@ func (w *hostWorld) expect(group autoscaling.UID, _ time.Duration) int32 {
 	return w.forecast
 }
 
+// failYoung ends or silences a rented machine that has served for a moment, if its image says so.
+func (w *hostWorld) failYoung(i *autoscaling.Instance) {
+	isDue := i.State == autoscaling.InService && w.now.Sub(i.StateTime) >= hostWorldTick
+	if i.Provider != "cloud" || !isDue || w.cloud.off[string(i.ID)] {
+		return
+	}
+	if verb := map[string]string{"dies": "kill", "falls-silent": "silence"}[imageIn(w.view().Reader, i)]; verb != "" {
+		w.cloud.off[string(i.ID)] = true
+		w.do(verb+" "+string(i.ID), func(tx *fsm.Tx) error { return w.requestAbout(tx, i, verb, "") })
+	}
+}
+
 func imageIn(r fsm.Reader, i *autoscaling.Instance) string {
 	if i == nil {
 		return ""
@@ -183,7 +200,7 @@ func imageIn(r fsm.Reader, i *autoscaling.Instance) string {
 func (w *hostWorld) answer(tx *fsm.Tx, i *autoscaling.Instance) {
 	h := tx.Host(i.Provider, i.Host)
 	onBrokenHost := h.IsBought() && imageIn(tx.Reader, tx.FindInstance(autoscaling.InstanceID(h.ID))) == "runs-nothing"
-	crashes := onBrokenHost || imageIn(tx.Reader, i) == "crashes"
+	crashes := onBrokenHost || imageIn(tx.Reader, i) == "crashes" || tx.Group(i.Group).ID == w.failing
 	switch {
 	case i.Provider == "cloud":
 		w.answerForHost(tx, i)
@@ -212,6 +229,13 @@ func (w *hostWorld) answerForHost(tx *fsm.Tx, i *autoscaling.Instance) {
 			return
 		}
 		w.bought++
+		if w.onRental != nil {
+			w.onRental(i)
+		}
+	case autoscaling.StepStart:
+		if imageIn(tx.Reader, i) == "never-starts" {
+			return
+		}
 	case autoscaling.StepCheck:
 		join := reports.HostJoin{Group: i.Group, Instance: i.ID, Store: "store"}
 		join.Added = autoscaling.AddedHost{Address: i.Addresses[0], SSHAddress: i.Addresses[0] + ":22"}
@@ -258,6 +282,9 @@ func (w *hostWorld) describe() string {
 	}
 	for _, g := range w.groups() {
 		details = append(details, w.describeGroup(g)...)
+	}
+	for _, f := range explain.Findings(v.Reader, "", w.now) {
+		details = append(details, fmt.Sprint(f.Kind, " ", f.Problem, " ", f.Cause))
 	}
 	slices.Sort(bought)
 	slices.Sort(kinds)

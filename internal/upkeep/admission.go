@@ -18,13 +18,20 @@ type Admission struct {
 
 // AdmissionOf looks at a group. While LAUNCH_SUSPENDED holds, one instance at a time
 // may begin; while the provider is down, none; while instances fail soon after they
-// enter service, one after another, none before a pause has passed.
+// enter service, one after another, none before a pause has passed. A rental limit
+// admits one, when its time has come.
 func AdmissionOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Survey) Admission {
 	a := Admission{g: g, now: now, room: -1, held: s.heldUntil, open: g.State != autoscaling.GroupDeleted &&
 		!lifecycle.HasCondition(g, autoscaling.ConditionProviderDown)}
 	if lifecycle.HasCondition(g, autoscaling.ConditionLaunchSuspended) {
 		by := r.Counts(g.UID).ByState
 		a.room = max(0, 1-by[autoscaling.Pending]-by[autoscaling.PendingWait]-by[autoscaling.PendingProceed])
+	}
+	if limit := lifecycle.RentalLimitOf(r, g, now); limit != nil {
+		a.held = max(a.held, limit.Next)
+		if a.room != 0 {
+			a.room = 1
+		}
 	}
 	return a
 }

@@ -104,4 +104,5 @@ func MarkHealth(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 		return true
 	})
 	tx.Emit(lifecycle.InstanceEvent(tx, i, autoscaling.EventInstanceHealth, message))
+	lifecycle.BackOffAfterWaste(tx, i)
 }

@@ -25,9 +25,11 @@ type census struct {
 	hostplan.Input
 	r    fsm.Reader
 	byID map[string]*hostplan.Host
+	// pinned are the hosts whose Keeper is an instance that cannot move, unless a refresh is about to move it.
+	pinned []*hostplan.Host
 }
 
-func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecast Forecast) hostplan.Input {
+func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecast Forecast) census {
 	market := lifecycle.MarketOf(r, g, now)
 	c := census{r: r, byID: map[string]*hostplan.Host{}, Input: hostplan.Input{
 		Now: now, Settings: g.HostGroup, Offers: market.Offers, Balanced: g.ZonePolicy != autoscaling.ZonePriority,
@@ -47,7 +49,7 @@ func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, foreca
 			w.Expected = c.instancesFor(tenant, expected-tenant.Desired)
 		}
 	}
-	return c.Input
+	return c
 }
 
 func (c *census) addHosts(g *autoscaling.Group) {
@@ -116,7 +118,7 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	if w == nil && !g.Refresh.Runs() && !slices.ContainsFunc(slices.Collect(c.r.HostsOfGroup(g.UID)), isKnown) {
 		return nil
 	}
-	replaced, immobile := lifecycle.BeingReplaced(c.r, g.UID), whyImmobile(c.r, g)
+	replaced, immobile := lifecycle.BeingReplaced(c.r, g.UID), whyImmobile(c.r, g, c.Now)
 	displaced, expired := 0, 0
 	for i := range c.r.Instances(g.UID) {
 		moves := lifecycle.IsStaying(i) && !i.Warm && !replaced[i.ID]
@@ -158,7 +160,7 @@ func (c *census) addWorkload(g *autoscaling.Group, v *autoscaling.ConfigurationV
 	if v == nil || v.Template.Provider != c.Settings.Provider || g.State == autoscaling.GroupDeleted {
 		return nil
 	}
-	w := lifecycle.WorkloadOf(g, v)
+	w := lifecycle.WorkloadOf(c.Settings, g, v)
 	c.Workloads = append(c.Workloads, w)
 	return w
 }
@@ -184,7 +186,10 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 		h.Keeper = note.HostNeededBy(g.Namespace + "/" + g.ID)
 	}
 	if immobile != "" && h.Keeper == "" && lifecycle.IsStaying(i) {
-		h.Keeper = note.HostKeptBy(i.ID, g.ID, immobile)
+		h.Keeper = note.HostKeptBy(i.ID, g.Namespace+"/"+g.ID, immobile)
+		if !g.Refresh.Runs() {
+			c.pinned = append(c.pinned, h)
+		}
 	}
 }
 
@@ -263,7 +268,7 @@ func mayLaunch(g *autoscaling.Group) bool {
 }
 
 // whyImmobile returns why no replacement would serve before an instance of the group leaves, or "".
-func whyImmobile(r fsm.Reader, g *autoscaling.Group) note.Note {
+func whyImmobile(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
 	_, most := g.HealthyPercents()
 	switch hold := lifecycle.DescribeLaunchHold(g); {
 	case hold != "":
@@ -274,7 +279,7 @@ func whyImmobile(r fsm.Reader, g *autoscaling.Group) note.Note {
 		return note.NoSurge()
 	case g.Refresh.Runs():
 		return note.IsDeploying()
-	case g.LaunchFailures > 0:
+	case g.LaunchFailures > 0 && lifecycle.NextBackoffEnd(g, now) != 0:
 		return note.HeldAfterFailures(g.LastLaunchError)
 	case lifecycle.RoomInQuota(r, g) == 0:
 		return lifecycle.DescribeInstanceQuota(r, g)

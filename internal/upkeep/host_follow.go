@@ -32,6 +32,9 @@ func followInstance(r fsm.Reader, g *autoscaling.Group, h autoscaling.Host, now 
 	taken, _ := r.HostUse("", h.Provider, h.ID)
 	isLive := i != nil && !i.State.Final()
 	hasEnded, isEmpty := !isLive || i.Stopped, taken.Instances == 0
+	if !hasEnded && lifecycle.SilenceDue(g, i, &h) {
+		return func(tx *fsm.Tx) { lifecycle.FollowSilence(tx, *i, &h) }
+	}
 	switch {
 	case hasEnded && !h.Fenced:
 		return func(tx *fsm.Tx) { fenceHost(tx, h) }

@@ -22,7 +22,7 @@ func TendHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecas
 	if changes = followInstances(r, g, now); len(changes) > 0 || g.State == autoscaling.GroupDeleting {
 		return changes
 	}
-	d := hostplan.Decide(takeCensus(r, g, now, forecast))
+	d := hostplan.Decide(takeCensus(r, g, now, forecast).Input)
 	var needless []*autoscaling.Host
 	for _, id := range slices.Sorted(maps.Keys(d.Verdicts)) {
 		switch h, v := r.Host(g.HostGroup.Provider, id), d.Verdicts[id]; {

@@ -6,6 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/placement"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // HurryDue reports whether Hurry may have something to write.
@@ -20,13 +21,14 @@ func isLongAt(now autoscaling.Time) func(autoscaling.Backoff) bool {
 }
 
 // Hurry shortens the delays after failed launches and crashes to BackoffBase, because a request is held for the group.
-// The failures still count, so the delays are long again when no client waits.
+// The failures still count, so the delays are long again when no client waits. A pause after wasted machines
+// stays, or any client could make the group rent.
 func Hurry(tx *fsm.Tx, group autoscaling.UID) {
 	now := tx.Now()
 	g := tx.ChangeGroup(group, func(g *autoscaling.Group) (changed bool) {
 		g.Backoffs = slices.Clone(g.Backoffs)
 		for n, b := range g.Backoffs {
-			if isLongAt(now)(b) {
+			if isLongAt(now)(b) && !lifecycle.PausesAfterWaste(tx.Reader, g, b) {
 				failed := min(now, b.Until.Add(-placement.LaunchDelay(&b, group)))
 				g.Backoffs[n].Until, changed = failed.Add(placement.BackoffBase), true
 			}

@@ -125,6 +125,7 @@ func describeGroup(d *output.Description, m proto.Message) {
 		c.GetCounted(), c.GetInService(), c.GetInitial(), c.GetPending(), c.GetWaiting(), c.GetStandby(), c.GetTerminating(),
 		c.GetUnhealthy(), c.GetOutdated(), c.GetTotal()))
 	d.Fact("Hosts of", g.HostGroup.GetProvider())
+	d.Fact("Rents for", strings.Join(g.HostGroup.GetNamespaces(), ", "))
 	d.Fact("Cost", costOfGroup(g))
 	d.Fact("Configuration", configurationOfGroup(g))
 	d.Fact("Launches", VersionName(g.LaunchConfiguration))

@@ -67,6 +67,8 @@ var groupFields = []Field{
 	{Flag: "pre-deploy-timeout", Path: "rollout.pre_deploy.timeout", Usage: "limit of --pre-deploy (default 1h)"},
 	{Flag: "exclusive", Path: "exclusive",
 		Usage: "run only one instance at a time, and keep it on the host that holds its volumes; needs --max 1"},
+	{Flag: "host-namespace", Path: "host_group.namespaces",
+		Usage: "`namespace` whose containers may cause a rental in a host group (default: all); may be repeated"},
 	{Flag: "canaries", Path: "rollout.canaries", Usage: "instances that a refresh tries beside the old ones first (default 1)"},
 	{Flag: "checkpoint", Path: "rollout.checkpoints",
 		Usage: "`percent` of desired capacity at which a refresh waits; may be repeated, in ascending order"},

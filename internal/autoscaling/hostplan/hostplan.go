@@ -17,6 +17,8 @@ type Workload struct {
 	Selector   map[string]string
 	OnePerHost bool
 	FixedOnly  bool // never on a bought host
+	// Unlisted is its namespace if that is why it is FixedOnly.
+	Unlisted string
 
 	Pending  int // instances that need a place now
 	Expected int // further ones, by the time that a new host could be ready
@@ -36,6 +38,9 @@ type Shape struct {
 	Labels   map[string]string
 	Capacity autoscaling.Resources // allocatable
 }
+
+// HasCapacity reports whether the reserved CPU and memory leave any. Host.Allocatable is 1 otherwise.
+func (s Shape) HasCapacity() bool { return s.Capacity.CPUMillis != 1 && s.Capacity.MemoryMiB != 1 }
 
 // Offer is a host that can be bought.
 type Offer struct {
@@ -115,6 +120,8 @@ func Decide(in Input) Decision {
 // Obstacle returns why none of the offers is bought for the workload, or "".
 func (w *Workload) Obstacle(offers []Offer) note.Note {
 	switch {
+	case w.Unlisted != "":
+		return note.NamespaceMayNotRent(w.Unlisted)
 	case w.FixedOnly:
 		return note.NeedsFixedHost()
 	case w.Size.CPUMillis+w.Size.MemoryMiB == 0:
@@ -125,10 +132,10 @@ func (w *Workload) Obstacle(offers []Offer) note.Note {
 	return ""
 }
 
-// Suits reports whether an empty host of the shape can take an instance. Any suits nil.
+// Suits reports whether an empty host of the shape can take an instance. Any with capacity suits nil.
 func (w *Workload) Suits(s Shape) bool {
 	if w == nil {
-		return true
+		return s.HasCapacity()
 	}
 	for key, value := range w.Selector {
 		if is, ok := s.Labels[key]; !ok || is != value {

@@ -80,7 +80,7 @@ func (p *packing) evacuate(b *bin, mayLeave bool) (why note.Note) {
 	switch left := moving[len(used):]; {
 	case len(left) > 0:
 		why = left[0].describeNeed()
-	case p.lacksSpare() && !b.Closed:
+	case p.lacksSpare() && !b.Closed && b.HasCapacity():
 		why = note.HostKeptSpare()
 	case !mayLeave:
 		why = note.HostKeptByMin()

@@ -63,6 +63,7 @@ func readHostGroup(m *pb.HostGroup) *autoscaling.HostGroup {
 	}
 	g := autoscaling.DefaultHostGroup()
 	g.Provider, g.Labels, g.Spare, g.AllowPublicAddress = m.Provider, m.Labels, size(m.Spare), m.AllowPublicAddress
+	g.Namespaces = append([]string(nil), m.Namespaces...)
 	g.ScaleInAfter = DurationOr(m.ScaleInAfter, g.ScaleInAfter)
 	if m.Reserved != nil {
 		g.Reserved = size(m.Reserved)

@@ -67,6 +67,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		HostGroup: &autoscaling.HostGroup{
 			Provider: "containers", Labels: labels, Reserved: autoscaling.Reserved{CPUMillis: 1, MemoryMiB: 2},
 			Spare: autoscaling.Reserved{CPUMillis: 3, MemoryMiB: 4}, ScaleInAfter: time.Minute, AllowPublicAddress: true,
+			Namespaces: []string{"shop"},
 		},
 	}
 	wantFull(t, groupSpecMessage(&autoscaling.Meta{Labels: labels, ExternalNames: labels, DialectFields: labels}, &full),

@@ -41,7 +41,7 @@ func hostGroupMessage(g *autoscaling.HostGroup) *pb.HostGroup {
 	}
 	return &pb.HostGroup{
 		Provider: g.Provider, Labels: g.Labels, Reserved: reservedMessage(g.Reserved), Spare: reservedMessage(g.Spare),
-		ScaleInAfter: duration(g.ScaleInAfter), AllowPublicAddress: g.AllowPublicAddress,
+		ScaleInAfter: duration(g.ScaleInAfter), AllowPublicAddress: g.AllowPublicAddress, Namespaces: g.Namespaces,
 	}
 }
 

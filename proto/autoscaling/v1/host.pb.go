@@ -401,8 +401,11 @@ type HostGroup struct {
 	ScaleInAfter *durationpb.Duration `protobuf:"bytes,5,opt,name=scale_in_after,json=scaleInAfter,proto3" json:"scale_in_after,omitempty"`
 	// Accepts machines without a private address, whose published ports the internet may reach.
 	AllowPublicAddress bool `protobuf:"varint,6,opt,name=allow_public_address,json=allowPublicAddress,proto3" json:"allow_public_address,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The namespaces whose instances and jobs may cause a rental and run on these hosts; at most 100. Those of other
+	// namespaces wait for one of your own hosts. Default: all namespaces. It needs state level 4.
+	Namespaces    []string `protobuf:"bytes,7,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HostGroup) Reset() {
@@ -475,6 +478,13 @@ func (x *HostGroup) GetAllowPublicAddress() bool {
 		return x.AllowPublicAddress
 	}
 	return false
+}
+
+func (x *HostGroup) GetNamespaces() []string {
+	if x != nil {
+		return x.Namespaces
+	}
+	return nil
 }
 
 // The public part of the cluster's SSH key.
@@ -2136,14 +2146,17 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x14\n" +
 	"\x05stays\x18\x03 \x01(\tR\x05stays\x12!\n" +
 	"\fhourly_price\x18\x04 \x01(\x01R\vhourlyPrice\x12\x1a\n" +
-	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xa6\x03\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xd6\x03\n" +
 	"\tHostGroup\x12#\n" +
 	"\bprovider\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18?R\bprovider\x12V\n" +
 	"\x06labels\x18\x02 \x03(\v2%.autoscaling.v1.HostGroup.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x129\n" +
 	"\breserved\x18\x03 \x01(\v2\x1d.autoscaling.v1.Host.ReservedR\breserved\x123\n" +
 	"\x05spare\x18\x04 \x01(\v2\x1d.autoscaling.v1.Host.ReservedR\x05spare\x12?\n" +
 	"\x0escale_in_after\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\fscaleInAfter\x120\n" +
-	"\x14allow_public_address\x18\x06 \x01(\bR\x12allowPublicAddress\x1a9\n" +
+	"\x14allow_public_address\x18\x06 \x01(\bR\x12allowPublicAddress\x12.\n" +
+	"\n" +
+	"namespaces\x18\a \x03(\tB\x0e\xbaH\v\x92\x01\b\x10d\"\x04r\x02\x18?R\n" +
+	"namespaces\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"{\n" +

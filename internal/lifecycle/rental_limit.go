@@ -1,0 +1,59 @@
+package lifecycle
+
+import (
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+const (
+	// unlimitedRentals is how long a group in which nothing serves may rent more than one machine in a billing period.
+	unlimitedRentals = time.Hour
+	// trialService is how long one machine has to serve to end that limit.
+	trialService = 2 * time.Minute
+)
+
+// RentalLimit lets a group rent one machine, and not before Next. Backoffs alone cannot bound what a group wastes: each
+// zone and type has its own, and each admits a whole wave.
+type RentalLimit struct {
+	Next autoscaling.Time
+	Why  note.Note
+}
+
+// RentalLimitOf returns the limit of a group that has only wasted machines for an hour, or nil. Below state level 4
+// there is none, since no request could lift it.
+func RentalLimitOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *RentalLimit {
+	period := r.Catalog(ProviderOf(r, g)).BillingPeriod
+	if period <= 0 || !r.HasLevel(4) {
+		return nil
+	}
+	var lastRental, trialEnd autoscaling.Time
+	for i := range r.Instances(g.UID) {
+		if isWorking(r, i) {
+			trialEnd = autoscaling.Earliest(trialEnd, i.StateTime.Add(trialService))
+		}
+		switch {
+		case trialEnd != 0 && now >= trialEnd:
+			return nil
+		case i.MachineID != "":
+			lastRental = max(lastRental, RentalTime(i))
+		case i.State == autoscaling.Pending:
+			lastRental = max(lastRental, i.StateTime)
+		}
+	}
+	w := wasteAmong(r, g, func(i *autoscaling.Instance) bool { return !isWorking(r, i) })
+	if len(w.Machines) == 0 || now.Sub(max(RentalTime(w.Machines[0]), w.lastUse)) < unlimitedRentals {
+		return nil
+	}
+	lastRental = max(lastRental, RentalTime(w.Machines[len(w.Machines)-1]))
+	return &RentalLimit{Next: autoscaling.Earliest(lastRental.Add(period), trialEnd), Why: note.RentalsLimited(w.Cause(g))}
+}
+
+// Holds reports whether the limit, which may be nil, allows no rental now.
+func (l *RentalLimit) Holds(now autoscaling.Time) bool { return l != nil && now < l.Next }
+
+func isWorking(r fsm.Reader, i *autoscaling.Instance) bool {
+	return i.State == autoscaling.InService && i.Health != autoscaling.HealthUnhealthy && silentSince(r, i) == 0
+}
