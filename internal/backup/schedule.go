@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,7 +28,8 @@ const (
 	// MinInterval is the shortest time between two backups.
 	MinInterval = time.Minute
 	retryAfter  = time.Minute // after a failure
-	abandoned   = time.Hour   // without a change: an unfinished backup of a leader that was killed
+	recheck     = time.Second // while the node's state is not current
+	abandoned   = time.Hour   // without a change: an unfinished backup of a node that was killed
 	// minFree is what a backup leaves free on its disk, which may be that of the data directory.
 	minFree = 512 << 20
 
@@ -35,17 +37,19 @@ const (
 	timeInName = "20060102T150405Z"
 )
 
-// Settings say where and how often the leader writes a backup. Without a directory there are none.
+// Settings say where and how often a node writes a backup. Without a directory there are none.
 type Settings struct {
 	Directory string
 	Interval  time.Duration
 	Keep      int // the newest ones
 }
 
-// Schedule writes backups while its node leads.
+// Schedule writes the backups of one node, whether it leads or not.
 type Schedule struct {
 	// Master seals the keys that a backup has; see Write. Set it before the first one.
 	Master *secret.Keyring
+	// IsCurrent reports whether the node's state is that of the cluster. Set it before Run.
+	IsCurrent func() bool
 
 	settings Settings
 	now      func() autoscaling.Time // of the cluster
@@ -82,13 +86,12 @@ func (b *Schedule) Problem() string {
 	return ""
 }
 
-// Run writes a backup whenever the newest one in the directory is an interval old, until ctx ends. So a new leader
-// continues where the last one stopped if both use the same directory.
+// Run writes a backup whenever the newest one in the directory is an interval old, until ctx ends. So nodes that
+// use the same directory follow one schedule.
 func (b *Schedule) Run(ctx context.Context) {
 	if b.settings.Directory == "" {
 		return
 	}
-	defer b.problem.Store(nil) // the next leader has its own
 	for {
 		wait, err := b.attempt(ctx)
 		if ctx.Err() != nil {
@@ -114,7 +117,7 @@ func (b *Schedule) Run(ctx context.Context) {
 }
 
 // attempt is writeIfDue, but returns when ctx ends even if the directory does not respond: a hanging disk must not hold
-// up the end of a leadership.
+// up a node that stops.
 func (b *Schedule) attempt(ctx context.Context) (wait time.Duration, err error) {
 	type result struct {
 		wait time.Duration
@@ -137,52 +140,61 @@ func (b *Schedule) attempt(ctx context.Context) (wait time.Duration, err error) 
 
 // writeIfDue returns how long it is until the next backup is due.
 func (b *Schedule) writeIfDue(ctx context.Context) (time.Duration, error) {
+	if !b.IsCurrent() {
+		return recheck, nil // an old state under a new name would displace a better backup
+	}
 	state, index := b.state()
 	prefix := state.ClusterName() + "-"
 	now := b.now().Std().UTC()
-	name := prefix + now.Format(timeInName) + suffix
-	names, err := b.files(prefix, name)
+	names, err := b.files(prefix, now)
 	if err != nil {
 		return 0, err
 	}
 	if len(names) > 0 {
-		newest, _ := time.Parse(timeInName, strings.TrimSuffix(strings.TrimPrefix(names[len(names)-1], prefix), suffix))
+		newest, _ := timeOf(prefix, names[len(names)-1])
 		if age := now.Sub(newest); age >= 0 && age < b.settings.Interval {
 			return b.settings.Interval - age, nil
 		}
 	}
-	// Another leader may still be writing to the same directory.
+	// Another node may still be writing to the same directory.
 	if err := archive.RemoveUnfinished(b.settings.Directory, time.Now().Add(-abandoned)); err != nil {
 		return 0, err
 	}
 	if err := b.checkSpace(); err != nil {
 		return 0, err
 	}
-	err = archive.WriteFile(filepath.Join(b.settings.Directory, name), func(to io.Writer) error {
+	err = archive.WriteFile(filepath.Join(b.settings.Directory, nameOf(prefix, now)), func(to io.Writer) error {
 		return Write(ctx, to, state, index, b.Master)
 	})
 	if err != nil {
 		return 0, err
 	}
 	b.written.SetToCurrentTime()
-	return b.settings.Interval, b.removeOld(append(names, name))
+	return b.settings.Interval, b.prune(prefix, now)
+}
+
+func nameOf(prefix string, t time.Time) string { return prefix + t.UTC().Format(timeInName) + suffix }
+
+// timeOf returns the time in the name of a backup. It reports false for any other file.
+func timeOf(prefix, name string) (time.Time, bool) {
+	t, err := time.Parse(timeInName, strings.TrimSuffix(strings.TrimPrefix(name, prefix), suffix))
+	return t, err == nil && name == nameOf(prefix, t)
 }
 
 // files returns the names of the cluster's backups, the oldest first. Names after that of the present come before all
 // others: they are from before the cluster's time was set back.
-func (b *Schedule) files(prefix, present string) ([]string, error) {
+func (b *Schedule) files(prefix string, present time.Time) ([]string, error) {
 	entries, err := os.ReadDir(b.settings.Directory)
 	if err != nil {
 		return nil, err
 	}
 	var names []string
 	for _, e := range entries {
-		stamp, ours := strings.CutPrefix(strings.TrimSuffix(e.Name(), suffix), prefix)
-		if _, err := time.Parse(timeInName, stamp); ours && err == nil && strings.HasSuffix(e.Name(), suffix) {
+		if _, isBackup := timeOf(prefix, e.Name()); isBackup {
 			names = append(names, e.Name())
 		}
 	}
-	later, found := slices.BinarySearch(names, present) // they are sorted
+	later, found := slices.BinarySearch(names, nameOf(prefix, present)) // they are sorted
 	if found {
 		later++
 	}
@@ -200,11 +212,42 @@ func (b *Schedule) checkSpace() error {
 	return nil
 }
 
-// removeOld removes all but the newest backups. The oldest come first.
-func (b *Schedule) removeOld(names []string) error {
+// prune removes the backups that are not kept, after one was written for that time. Nodes that share the directory
+// find the same backup due, and each may write it. Only the earliest of these stays, whichever node looks, so that the
+// kept ones reach back as far as those of a single node.
+func (b *Schedule) prune(prefix string, written time.Time) error {
+	// If the cluster's time was set back meanwhile, the new backup still counts as new.
+	present := max(b.now(), autoscaling.TimeOf(written))
+	names, err := b.files(prefix, present.Std())
+	if err != nil {
+		return err
+	}
+	var kept, copies []string
+	for _, name := range names {
+		t, _ := timeOf(prefix, name)
+		if t.Sub(written).Abs() < b.settings.Interval/2 {
+			copies = append(copies, name)
+		}
+	}
+	slices.Sort(copies)
+	surplus := copies[min(1, len(copies)):]
+	for _, name := range names {
+		if !slices.Contains(surplus, name) {
+			kept = append(kept, name)
+		}
+	}
+	old := kept[:max(0, len(kept)-b.settings.Keep)]
+	return b.remove(slices.Concat(surplus, old))
+}
+
+// remove removes the backups that no other node has removed yet.
+func (b *Schedule) remove(names []string) error {
 	var errs []error
-	for _, name := range names[:max(0, len(names)-b.settings.Keep)] {
-		errs = append(errs, os.Remove(filepath.Join(b.settings.Directory, name)))
+	for _, name := range names {
+		err := os.Remove(filepath.Join(b.settings.Directory, name))
+		if !errors.Is(err, fs.ErrNotExist) {
+			errs = append(errs, err)
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -27,8 +27,17 @@ type noIDs struct{}
 func (noIDs) UID() autoscaling.UID               { return "u" }
 func (noIDs) InstanceID() autoscaling.InstanceID { return "i" }
 
-// lead runs the schedule of a new leader for a while, and returns it.
+// lead runs the schedule of another node for a while, and returns it.
 func lead(t *testing.T, directory string, during time.Duration) *backup.Schedule {
+	t.Helper()
+	s := start(t, directory, node{})
+	time.Sleep(during)
+	synctest.Wait()
+	return s
+}
+
+// start runs the schedule of a node until the test ends.
+func start(t *testing.T, directory string, n node) *backup.Schedule {
 	t.Helper()
 	m := fsm.NewMachine()
 	b := m.Begin(1, autoscaling.TimeOf(time.Now()), noIDs{})
@@ -41,13 +50,12 @@ func lead(t *testing.T, directory string, during time.Duration) *backup.Schedule
 	}
 	m.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: entry})
 	s := backup.NewSchedule(backup.Settings{Directory: directory, Interval: time.Hour, Keep: 3},
-		func() autoscaling.Time { return autoscaling.TimeOf(time.Now()) },
+		func() autoscaling.Time { return autoscaling.TimeOf(time.Now().Add(n.ahead)) },
 		func() (fsm.View, uint64) { return m.View(), 1 }, hclog.NewNullLogger(), prometheus.NewRegistry())
+	s.IsCurrent = func() bool { return n.isCutOff == nil || !n.isCutOff.Load() }
 	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
 	go s.Run(ctx)
-	time.Sleep(during)
-	synctest.Wait()
 	return s
 }
 

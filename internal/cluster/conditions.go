@@ -29,7 +29,7 @@ const (
 	ConditionStatesDiffer autoscaling.ConditionType = "STATES_DIFFER"
 	// ConditionPool: the node does not serve a pool of its built-in balancer.
 	ConditionPool autoscaling.ConditionType = "POOL_NOT_SERVED"
-	// ConditionBackup: the node leads and cannot write backups.
+	// ConditionBackup: the node cannot write backups.
 	ConditionBackup autoscaling.ConditionType = "BACKUP_FAILED"
 	// ConditionAudit: the node cannot write its audit log.
 	ConditionAudit autoscaling.ConditionType = "AUDIT_FAILED"

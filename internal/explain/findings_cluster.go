@@ -47,7 +47,7 @@ var clusterConditions = map[autoscaling.ConditionType]clusterWords{
 	},
 	"BACKUP_FAILED": {
 		Warning, "the directory of backups is missing or not writable, or its disk is full",
-		"the leader tries again every minute; the cluster works on, but the newest backup grows old", "cluster status",
+		"the node tries again every minute; the cluster works on, but the node's newest backup grows old", "cluster status",
 	},
 	"AUDIT_FAILED": {
 		Error, "the disk of the audit log is full, slow or broken",

@@ -118,6 +118,7 @@ func (n *Node) build() error {
 	now := func() autoscaling.Time { return n.cluster.Now() }
 	n.backups = backup.NewSchedule(c.Backup, now, n.savedState, n.log.Named("backup"), n.registry)
 	n.backups.Master = &n.keys.Keyring
+	n.backups.IsCurrent = n.hasCurrentState
 	n.cluster, err = cluster.New(cluster.Config{
 		NodeID: c.NodeID, DataDir: c.DataDir, RaftAddr: c.RaftAddr, AdvertiseRaft: c.AdvertiseRaftAddr,
 		InitialCluster: c.InitialCluster, ClusterName: c.ClusterName, Secrets: secrets,
@@ -214,6 +215,12 @@ func (n *Node) savedState() (fsm.View, uint64) {
 	return n.cluster.View(), index
 }
 
+// hasCurrentState reports whether the node leads or keeps up with a leader, in a cluster that has been bootstrapped.
+func (n *Node) hasCurrentState() bool {
+	isReady, _ := n.cluster.Ready()
+	return isReady && n.cluster.View().Cluster() != nil
+}
+
 // takeSamples receives the samples that the leader sends. The cluster's node is built first, and receives them only
 // while it runs.
 func (n *Node) takeSamples(from string, parcel []byte) []byte { return n.shipper.Receive(from, parcel) }
@@ -235,7 +242,6 @@ func (n *Node) lead(ctx context.Context, leadership cluster.Leadership) error {
 	defer stop()
 	ship := n.shipper.Lead(leadership.Term)
 	wait.Go(func() { ship(ctx) })
-	wait.Go(func() { n.backups.Run(ctx) })
 	wait.Go(func() { n.manageCertificates(ctx) })
 	wait.Go(func() { n.resealKeys(ctx) })
 	if n.config.AuthEnabled {
@@ -272,6 +278,9 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	r.start("traffic", n.traffic.Run)
 	r.start("own reports", func(ctx context.Context) error { signalReports(ctx, n.outside.edges, n.reports); return nil })
 	r.start("reports", n.outside.reports.follow)
+	if n.config.Backup.Directory != "" {
+		r.start("backups", func(ctx context.Context) error { n.backups.Run(ctx); return nil })
+	}
 	if n.audit != nil {
 		r.start("audit", n.audit.Run)
 	}

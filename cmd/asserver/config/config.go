@@ -59,7 +59,7 @@ func (c *Config) Register(flags *pflag.FlagSet) {
 	flags.DurationVar(&s.DiskTimeout, "disk-timeout", s.DiskTimeout,
 		"stop taking part in the cluster when one access to data-dir takes longer than `duration`, from 500ms to 60s, until the access returns")
 	flags.StringVar(&s.Backup.Directory, "backup-directory", "",
-		"while this node leads, write backups of the state to `directory`")
+		"write backups of the state to `directory`")
 	flags.DurationVar(&s.Backup.Interval, "backup-interval", s.Backup.Interval, "write a backup every `duration`, at least 1m")
 	flags.IntVar(&s.Backup.Keep, "backup-keep", s.Backup.Keep, "keep this `number` of backups, the newest ones")
 	flags.StringVar(&s.Audit.File, "audit-file", "", "record changes and denied calls in `file`, one a line")
