@@ -12,7 +12,8 @@ type VolumeHome struct {
 	Provider string `cbor:"1,keyasint,omitempty"`
 	Name     string `cbor:"2,keyasint,omitempty"`
 	Host     string `cbor:"3,keyasint,omitempty"`
-	// Store is the host's. With another one, the host has lost its data.
+	// Store is the host's. With another one, the host has lost its data. Without one, Host is only where a launch was
+	// placed, and the engines have not confirmed it.
 	Store string `cbor:"4,keyasint,omitempty"`
 	// Group is the exclusive group that mounted the volume last.
 	Group UID `cbor:"5,keyasint,omitempty"`

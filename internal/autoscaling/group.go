@@ -135,6 +135,8 @@ type GroupStatus struct {
 	Latency *LatencyStatus `cbor:"87,keyasint,omitempty" level:"3"`
 	// DemandSize is set from when a queue asks for capacity until that has decayed.
 	DemandSize *DemandSize `cbor:"88,keyasint,omitempty" level:"4"`
+	// VolumeRights is nil until the group names a volume at state level 4.
+	VolumeRights *VolumeRights `cbor:"99,keyasint,omitempty" level:"4"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -20,7 +20,8 @@ type flatTables struct {
 	secrets      table[string, *autoscaling.Secret]   // by namespace, id
 	certificates table[string, *autoscaling.Certificate]
 	acmeAccounts table[string, *autoscaling.ACMEAccount]
-	volumeHomes  table[string, *autoscaling.VolumeHome] // by provider, volume
+	volumeHomes  table[string, *autoscaling.VolumeHome]  // by provider, volume
+	volumeOwners table[string, *autoscaling.VolumeOwner] // by provider, volume, host
 	tokens       table[string, *autoscaling.Token]
 	bootstrap    table[string, *autoscaling.Bootstrap] // at most one
 	staged       table[string, *autoscaling.StagedPart]

@@ -35,6 +35,7 @@ const (
 	goldenSecrets    = "entry-v1-secrets.cbor"    // as goldenSlots, with secrets
 	goldenACME       = "entry-v1-acme.cbor"       // as goldenSecrets, with certificates and accounts
 	goldenVolumes    = "entry-v1-volumes.cbor"    // as goldenACME, with jobs and volumes
+	goldenOwners     = "entry-v1-owners.cbor"     // as goldenVolumes, with the owners of volumes
 
 	// goldenRepaired is that state with its strings repaired: the files of version 1
 	// hold what was not refused then. Every version must repair in the same way.
@@ -57,7 +58,7 @@ func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
 		writeGolden(t)
 	}
 	seen := map[recordKey]bool{}
-	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes} {
+	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners} {
 		entry := golden(t, file)
 		head, changes := decodeEntry(t, entry)
 		again, err := encodeEntry(head.before, head.at, head.stamp, changes)
@@ -167,6 +168,7 @@ func writeGolden(t *testing.T) {
 	writeGoldenFile(t, goldenSecrets, puts)
 	writeGoldenFile(t, goldenACME, puts)
 	writeGoldenFile(t, goldenVolumes, puts)
+	writeGoldenFile(t, goldenOwners, puts)
 	writeGoldenFile(t, goldenSnapshot, snapshotOf(t, m))
 	writeGoldenFile(t, goldenDeletes, batch(func(tx *Tx) {
 		tx.DeleteInstance(g, "i-0a1b2c3d4e5f60718")
@@ -291,6 +293,8 @@ func putEachKind(tx *Tx, r *rand.Rand) {
 			tx.PutACMEAccount(record)
 		case *autoscaling.VolumeHome:
 			tx.PutVolumeHome(record)
+		case *autoscaling.VolumeOwner:
+			tx.PutVolumeOwner(record)
 		case *autoscaling.InstanceKey:
 			tx.PutInstanceKey(record)
 		case *autoscaling.Released:

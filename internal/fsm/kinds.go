@@ -45,6 +45,7 @@ const (
 	kindCertificate
 	kindACMEAccount
 	kindVolumeHome
+	kindVolumeOwner
 	kindCount
 )
 
@@ -60,6 +61,7 @@ var kinds = []*recordKind{
 	newKind(kindStore, "provider store", fromRunning, topicStores, providerStores),
 	newKind(kindHost, "host", fromRunning, topicStores, hosts),
 	newKind(kindVolumeHome, "volume home", fromRunning, topicNone, volumeHomes),
+	newKind(kindVolumeOwner, "volume owner", fromRunning, topicNone, volumeOwners),
 	newKind(kindNamespace, "namespace", fromSnapshot, topicNone, namespaces),
 	newKind(kindToken, "token", fromRunning, topicNone, tokens),
 	newKind(kindBootstrap, "bootstrap", fromRunning, topicNone, bootstraps),

@@ -22,3 +22,20 @@ func (r Reader) VolumeHomes() iter.Seq[*autoscaling.VolumeHome] { return volumeH
 
 // PutVolumeHome panics below state level 3.
 func (tx *Tx) PutVolumeHome(v *autoscaling.VolumeHome) { tx.put(kindVolumeHome, v) }
+
+var volumeOwners = permanent(flat(
+	func(st *state) *table[string, *autoscaling.VolumeOwner] { return &st.volumeOwners },
+	func(o *autoscaling.VolumeOwner) key { return key{a: o.Provider, b: name(o.Name, o.Host)} },
+)).fromLevel(4)
+
+// VolumeOwner returns whose a host's volume is, or nil if no group is known to have mounted it.
+func (r Reader) VolumeOwner(provider, volume, host string) *autoscaling.VolumeOwner {
+	o, _ := r.st.volumeOwners.get(name(provider, volume, host))
+	return o
+}
+
+// VolumeOwners returns the owners of all volumes, by provider, name and host.
+func (r Reader) VolumeOwners() iter.Seq[*autoscaling.VolumeOwner] { return volumeOwners.all(r.st) }
+
+// PutVolumeOwner panics below state level 4.
+func (tx *Tx) PutVolumeOwner(o *autoscaling.VolumeOwner) { tx.put(kindVolumeOwner, o) }

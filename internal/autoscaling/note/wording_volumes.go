@@ -1,0 +1,24 @@
+package note
+
+// What a launch finds on the hosts.
+var (
+	LaunchRefused   = define("LAUNCH_REFUSED", "not started: {why}")
+	LaunchWaits     = define("LAUNCH_WAITS", "waiting: {why}")
+	VolumeHasWriter = define("VOLUME_HAS_WRITER",
+		"the group is exclusive, and container {container} writes volume {volume} on host {host}: stop it there")
+	VolumeOnSeveralHosts = define("VOLUME_ON_SEVERAL_HOSTS",
+		"hosts {hosts} each have a volume {volume}: choose the one with the data by `hostSelector`, "+
+			"or remove the other volumes")
+	VolumeMissing = define("VOLUME_MISSING",
+		"volume {volume} is gone from host {host}, and exists on {others}: copy it back, "+
+			"or let the group start without it by `asctl group release-volume`")
+	VolumeNotShared = define("VOLUME_NOT_SHARED",
+		"volume {volume} on host {host} belongs to a group that has not shared it: choose another name, "+
+			"or ask an editor of both groups")
+	MovedToVolume     = define("MOVED_TO_VOLUME", "placed on host {host}, which has its volumes")
+	VolumeWrittenToo  = define("VOLUME_WRITTEN_TOO", "warning: container {container} also writes volume {volume} on host {host}")
+	VolumeStartsEmpty = define("VOLUME_STARTS_EMPTY",
+		"warning: volume {volume} is new and empty on host {host}; the group has used the one on host {other}")
+	ImageAwaited = define("IMAGE_AWAITED", "the instance keeps running until host {host} has the new image[: {why}]")
+	ImageRefused = define("IMAGE_REFUSED", "the instance was not stopped, because its successor could not start: {why}")
+)
