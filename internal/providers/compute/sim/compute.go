@@ -64,6 +64,7 @@ func (c *Cloud) ensure(t *table, now int64, fence providers.Fence, spec provider
 	m.derive()
 	t.put(m)
 	t.save(m)
+	t.mountAll(m, spec.Config)
 	return m, nil
 }
 

@@ -220,6 +220,7 @@ func (j *journal) compact(t *table) {
 	for _, instance := range t.dug {
 		content = appendGrave(content, instance, t.graves[instance])
 	}
+	content = t.appendVolumes(content)
 	if err := j.replace(content); err != nil {
 		return
 	}

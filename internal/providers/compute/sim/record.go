@@ -22,9 +22,11 @@ import (
 //	x instance *crc
 //	o id zone address created runs ends ending cpu memory load host *crc
 //	g id *crc
+//	v host volume id mode *crc
 //
 // They mean: the machine was made or changed; it was removed; it vanished; a machine without an instance was made, changed
-// or released; such a machine is gone. New fields are only added at the end. An id that is derived from the instance is
+// or released; such a machine is gone; a volume exists, and the machine, if any, mounts it.
+// New fields are only added at the end. An id that is derived from the instance is
 // empty. Empty fields at the end are left out. A job has "job", its exit code and its duration in place of parked.
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -177,6 +179,9 @@ func (t *table) applyLine(line string) error {
 		t.letOut(m)
 	case "g":
 		t.lose(strings.Clone(f.text()))
+	case "v":
+		v := volume{host: f.name(), name: f.name()}
+		t.mount(v, strings.Clone(f.text()), f.text() == "rw")
 	default:
 		return fmt.Errorf("record of kind %q is unknown: a newer version wrote it", kind)
 	}

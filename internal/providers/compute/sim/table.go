@@ -31,6 +31,7 @@ type table struct {
 	graves    map[string]grave
 	dug       []string // instances with a grave, oldest first
 	zones     map[string]int
+	volumes   map[volume]map[string]bool // whether each machine writes it, by the platform's id
 	addresses *addressPool
 	names     map[string]string // one copy of each cluster, group, zone and incarnation
 	tags      map[tag]*tag      // one copy of each
@@ -58,6 +59,7 @@ func newTable(store string, pool netip.Prefix) *table {
 		gone:      make(map[string]bool),
 		graves:    make(map[string]grave),
 		zones:     make(map[string]int),
+		volumes:   make(map[volume]map[string]bool),
 		addresses: newAddressPool(pool),
 		names:     make(map[string]string),
 		tags:      make(map[tag]*tag),

@@ -22,6 +22,8 @@ type settings struct {
 	CPU    *float32 `json:"cpu"`    // percent of each machine
 	Memory *float32 `json:"memory"` // percent of each machine
 	Load   *float32 `json:"load"`   // percent that the group's running machines share
+
+	Volumes []string `json:"volumes"` // as for docker; they have no content
 }
 
 // These environment variables override the provider_config.
@@ -39,7 +41,10 @@ func (c *Cloud) ValidateSpec(spec providers.MachineSpec) error {
 
 func usageOf(spec providers.MachineSpec) (usage, error) {
 	var s settings
-	if err := spec.DecodeConfig(&s, "sim", "cpu, memory and load, in percent"); err != nil {
+	if err := spec.DecodeConfig(&s, "sim", "cpu, memory and load, in percent, and volumes"); err != nil {
+		return noUsage, err
+	}
+	if err := checkVolumes(s.Volumes); err != nil {
 		return noUsage, err
 	}
 	use := noUsage
