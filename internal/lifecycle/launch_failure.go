@@ -69,7 +69,7 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	if i.State == autoscaling.Initial {
 		return
 	}
-	onlyHost := blameHost(tx, i, reason)
+	onlyHost := !reason.SameCode(note.LaunchRefused("")) && blameHost(tx, i, reason)
 	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
 		g.LaunchFailures++
 		g.LastLaunchError = reason

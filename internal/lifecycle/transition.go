@@ -150,7 +150,7 @@ func applyState(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	now := tx.Now()
 	i.Canary = i.Canary && i.State.Counted()
 	switch i.State {
-	case autoscaling.Initial, autoscaling.Pending:
+	case autoscaling.Initial, autoscaling.Pending, autoscaling.PendingProceed:
 		RecordVolumes(tx, g, i)
 	case autoscaling.InService:
 		RecordVolumes(tx, g, i)

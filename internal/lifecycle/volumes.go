@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -22,33 +23,77 @@ func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 	return homes
 }
 
-// RecordVolumes records the host of an exclusive group's instance or job under the names of its volumes. A release
-// lasts until the group has moved, or serves again on a host that it need not leave.
+// RecordVolumes records the host of an exclusive group's instance or job under the names of its volumes. A new host is
+// tentative until the instance has a machine there, or ConfirmVolumes is called.
 func RecordVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
-	if g == nil || !g.Exclusive {
-		return
-	}
-	h := tx.Host(i.Provider, i.Host)
-	if h == nil {
-		return
-	}
-	for _, name := range tx.ConfigurationVersion(i.Configuration, i.Version).WritableVolumes() {
-		home := autoscaling.VolumeHome{Provider: i.Provider, Name: name, Host: h.ID, Store: h.Store, Group: g.UID}
-		if was := tx.VolumeHome(i.Provider, name); was != nil {
-			hasSettled := i.State == autoscaling.InService && !h.Cordoned
-			home.Released = was.Released && was.IsOn(h) && !hasSettled
-			if home == *was || IsVolumeTaken(tx.Reader, g, was) {
-				continue
-			}
-		}
-		tx.PutVolumeHome(&home)
+	for _, home := range changedHomes(tx.Reader, g, i, false) {
+		tx.PutVolumeHome(home)
 	}
 }
 
-// RecordRunningVolumes is RecordVolumes for the machines that a group has when it becomes exclusive.
+// ConfirmVolumes ties the group to the host of its launch, because the engines know of no data elsewhere.
+func ConfirmVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
+	for _, home := range changedHomes(tx.Reader, g, i, true) {
+		tx.PutVolumeHome(home)
+	}
+}
+
+// AreVolumesConfirmed reports whether ConfirmVolumes has nothing to write.
+func AreVolumesConfirmed(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return len(changedHomes(r, g, i, true)) == 0
+}
+
+func changedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
+	checked bool) (changed []*autoscaling.VolumeHome) {
+	if g == nil || !g.Exclusive {
+		return nil
+	}
+	h := r.Host(i.Provider, i.Host)
+	if h == nil {
+		return nil
+	}
+	for _, name := range r.ConfigurationVersion(i.Configuration, i.Version).WritableVolumes() {
+		was := cmp.Or(r.VolumeHome(i.Provider, name), &autoscaling.VolumeHome{})
+		home := autoscaling.VolumeHome{Provider: i.Provider, Name: name, Host: h.ID, Store: h.Store, Group: g.UID}
+		// A release lasts until the group has moved, or serves again on a host that it need not leave.
+		switch {
+		case was.IsOn(h) && !IsTentative(r, was):
+			hasSettled := i.State == autoscaling.InService && !h.Cordoned
+			home.Released = was.Released && !hasSettled
+		case i.MachineID != "":
+			wasReleasedHere := was.Released && was.IsOn(h)
+			home.Released = wasReleasedHere && h.Cordoned
+		case was.Released, !checked:
+			home.Store = ""
+			home.Released = was.Released
+		}
+		if home != *was && !IsVolumeTaken(r, g, was) {
+			changed = append(changed, &home)
+		}
+	}
+	return changed
+}
+
+// IsTentative reports whether the record only reserves the volume's name. It says nothing about the data then.
+func IsTentative(r fsm.Reader, home *autoscaling.VolumeHome) bool {
+	h := r.Host(home.Provider, home.Host)
+	hasNeverResponded := h != nil && h.Store == ""
+	return home.Store == "" && !hasNeverResponded
+}
+
+// RecordRunningVolumes is RecordVolumes for the machines that a group has when it becomes exclusive. It may have
+// written on any host until now, so older records become tentative.
 func RecordRunningVolumes(tx *fsm.Tx, g *autoscaling.Group) {
 	if !g.Exclusive {
 		return
+	}
+	for _, home := range VolumeHomes(tx.Reader, g, ConfigurationOf(tx.Reader, g)) {
+		// Below level 4, a launch would not know what a silent host has.
+		if !IsVolumeTaken(tx.Reader, g, home) && tx.HasLevel(4) {
+			tentative := *home
+			tentative.Store = ""
+			tx.PutVolumeHome(&tentative)
+		}
 	}
 	for i := range tx.InstancesAndJobs(g.UID) {
 		RecordVolumes(tx, g, i)
@@ -58,7 +103,7 @@ func RecordRunningVolumes(tx *fsm.Tx, g *autoscaling.Group) {
 // RecordListedVolumes is RecordVolumes for a machine that is newer than the restored state.
 func RecordListedVolumes(tx *fsm.Tx, g *autoscaling.Group, m ListedMachine) {
 	if v := ConfigurationOf(tx.Reader, g); v != nil && v.Template.Provider == m.Provider {
-		RecordVolumes(tx, g, &autoscaling.Instance{InstanceSpec: newSpec(tx, g, v), Host: m.Host})
+		RecordVolumes(tx, g, &autoscaling.Instance{InstanceSpec: newSpec(tx, g, v), Host: m.Host, MachineID: m.ID})
 	}
 }
 
@@ -136,12 +181,12 @@ func pinOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersi
 		if IsVolumeTaken(r, g, home) {
 			p.taken = home
 		}
-		if !home.Released {
+		if !home.Released && !IsTentative(r, home) {
 			p.homes = append(p.homes, home)
 		}
 	}
 	for _, home := range VolumeHomes(r, g, v) {
-		if len(p.homes) == 0 && canStayWith(r, g, v, home) {
+		if len(p.homes) == 0 && !IsTentative(r, home) && canStayWith(r, g, v, home) {
 			p.homes = append(p.homes, home)
 		}
 	}

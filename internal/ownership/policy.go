@@ -1,6 +1,6 @@
 // Package ownership knows which groups use the things that have one name in the whole cluster: the routes of pools,
 // access lists and volumes. It judges what a change adds to a group's use of them, and never what is stored already.
-// It is pure, and writes nothing.
+// For volumes, it also records the caller's rights, by which launches are judged. It is pure.
 package ownership
 
 import (
@@ -20,6 +20,8 @@ type Policy struct {
 	Pools, Lists map[Name][]string
 	// Volumes reads a provider_config, for each compute provider whose volumes have shared names.
 	Volumes map[string]func(providerConfig []byte) (writableByName map[string]bool)
+	// AccessControl is set if callers can have different rights.
+	AccessControl bool
 	// OnNodes has the compute providers that run commands on the nodes' hosts, and Locked those of them with
 	// lock-commands.
 	OnNodes, Locked map[string]bool
@@ -71,10 +73,27 @@ func (p Policy) GuardConfiguration(tx *fsm.Tx, c, was *autoscaling.Configuration
 		return cmp.Or(
 			p.CheckCommand(tx, v, latest),
 			p.CheckCommand(tx, tx.ConfigurationVersion(c.UID, c.Default), tx.ConfigurationVersion(c.UID, was.Default)),
-			checkVolumes(groups...),
+			checkStored(tx, groups, checkVolumes),
 			p.checkCloudVersions(tx, c, was),
 		)
 	}
+}
+
+// checkStored calls the result of GuardVolumes for groups of the state, and puts those that it changes.
+func checkStored(tx *fsm.Tx, groups []*autoscaling.Group, check func(...*autoscaling.Group) error) error {
+	copies := make([]*autoscaling.Group, len(groups))
+	for n, g := range groups {
+		copies[n] = new(*tx.Group(g.UID))
+	}
+	if err := check(copies...); err != nil {
+		return err
+	}
+	for _, g := range copies {
+		if g.VolumeRights != tx.Group(g.UID).VolumeRights {
+			tx.PutGroup(g)
+		}
+	}
+	return nil
 }
 
 // editsAll reports whether no group is foreign to the caller.

@@ -107,9 +107,23 @@ func launchHosts(r fsm.Reader, g *autoscaling.Group, t *autoscaling.Template) (i
 	return ids
 }
 
-// GuardVolumes notes what groups mount before a change. The result takes the same groups after it. It refuses a mount
-// that is new, or newly writable, if a group that the caller may not edit has the volume.
+// GuardVolumes notes what groups mount before a change. The result takes the caller's own copies of the same groups
+// after it. It refuses what the caller may not add, and updates their VolumeRights.
 func (p Policy) GuardVolumes(tx *fsm.Tx, before ...*autoscaling.Group) func(after ...*autoscaling.Group) error {
+	check := p.refuseForeignMounts(tx, before)
+	record := p.followRights(tx, before)
+	return func(after ...*autoscaling.Group) error {
+		if err := check(after...); err != nil {
+			return err
+		}
+		record(after)
+		return nil
+	}
+}
+
+// refuseForeignMounts refuses a mount that is new, or newly writable, if a group that the caller may not edit has the
+// volume. It knows only the hosts of the moment, so each launch asks MayMount, too.
+func (p Policy) refuseForeignMounts(tx *fsm.Tx, before []*autoscaling.Group) func(after ...*autoscaling.Group) error {
 	if len(p.Volumes) == 0 || editsAll(tx) {
 		return func(...*autoscaling.Group) error { return nil }
 	}

@@ -25,6 +25,8 @@ type Outside struct {
 	ParkModes upkeep.ParkModes
 	// Forecast lets host groups buy ahead. It may be nil. The writer calls it, too, so it must not wait.
 	Forecast upkeep.Forecast
+	// Images keeps the instance of an exclusive group until its host has the next image. It may be nil.
+	Images upkeep.Images
 }
 
 // Pass is the result of one look at a group.
@@ -286,7 +288,9 @@ func (l *look) decideGroup(outside Outside) {
 	l.wakeAt(wake)
 	l.decideWarm(outside)
 	found, wake := l.upkeep.Due(l.r, outside.Load)
-	if found != nil {
+	if found != nil && outside.Images.HoldsUpkeep(l.r, l.g) {
+		l.wakeAt(l.now.Add(time.Second))
+	} else if found != nil {
 		l.decideUnlessHeld(outside.HoldReplacements, "upkeep", func(tx *fsm.Tx) { upkeep.Maintain(tx, group, found) })
 	}
 	l.wakeAt(wake)

@@ -28,6 +28,7 @@ func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
 	if l.g.Refresh.Advances() && outside.Traffic != nil {
 		traffic = outside.refreshTraffic(l.g, l.refresh.WarmFor())
 	}
+	l.refresh.Images = outside.Images
 	step, wake := l.refresh.Due(traffic)
 	l.wakeAt(wake)
 	return step

@@ -205,6 +205,9 @@ func (s *simulation) machineCall(l *leader, m plan.Machine) *call {
 		if !ok || now.Action != m.Action {
 			return release
 		}
+		if instead := s.checkLaunch(l, now); instead != nil {
+			return func() { l.facts = append(l.facts, queued{fact: instead, then: release}) }
+		}
 		answer, err := s.callMachine(l, now)
 		if next, ok := now.Next(answer, err); ok && s.chains {
 			now = next
@@ -252,6 +255,9 @@ func (s *simulation) effect(term uint64, m plan.Machine, late bool) (answer prov
 			s.fail("spec: %v", broken)
 		}
 		answer, err = s.cloud.ensure(term, s.incarnation(), spec)
+		if err == nil {
+			s.disks.create(spec, !late && s.view().Group(m.Instance.Group).Exclusive)
+		}
 	case plan.Start:
 		answer, err = s.cloud.start(term, id, late)
 	case plan.Stop:

@@ -75,6 +75,7 @@ type simulation struct {
 	trace   []string
 
 	cloud  *cloud
+	disks  disks
 	list   *guarded
 	pool   *guarded
 	late   []func() // calls whose caller has stopped waiting
@@ -106,6 +107,7 @@ func newSimulation(t judge, seed uint64) *simulation {
 		ops: control.Operations{Platform: controltest.NewPlatform()}, now: controltest.Start,
 		cloud: newCloud(), list: newGuarded(), pool: newGuarded(), leftList: map[autoscaling.UID]bool{}, ended: map[autoscaling.UID]bool{}, unproven: map[autoscaling.UID]int{}, used: map[autoscaling.UID]int32{},
 	}
+	s.ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
 	s.machine.CheckLevels()
 	s.cloud.started, s.cloud.stopping, s.cloud.ending = s.onStart, s.onStop, s.onEnd
 	s.check, s.old = s.checkState, time.Minute

@@ -70,6 +70,8 @@ func (o *outdated) loseAllData(t *testing.T) {
 	time.Sleep(time.Minute)
 	next := newFixture(t, options{cloud: o.cloud})
 	next.ids = o.ids
+	next.ops.Ownership = o.ops.Ownership
+	next.scheduler.Operations = next.ops
 	next.must(func(tx *fsm.Tx) error {
 		tx.RaiseStateLevel(2, "test")
 		tx.PutCluster(&autoscaling.Cluster{ID: "new", Name: "new", Incarnation: autoscaling.NextIncarnation(tx.Now(), "new")})

@@ -19,6 +19,7 @@ const maxLaunches = 100
 func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 	making := make([]plan.Machine, 0, len(effects))
 	specs := make([]providers.MachineSpec, 0, len(effects))
+	check := l.newLaunchCheck(v)
 	for _, m := range effects {
 		if place := m.Placement(v.Reader); place != nil {
 			l.finish(m, place)
@@ -40,8 +41,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			l.finish(m, m.Failure(problem, time.Second)) // the instance waits for the key
 			continue
 		}
-		if why := l.findOtherWriter(ctx, v, m.Instance); why != "" {
-			l.finish(m, m.Failure(why, time.Second))
+		if !l.passes(ctx, check, m) {
 			continue
 		}
 		making, specs = append(making, m), append(specs, spec)

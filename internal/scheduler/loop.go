@@ -213,6 +213,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		Totals:    t.cohorts.totals,
 		ParkModes: t.Operations.Platform.ParkModes,
 		Forecast:  t.rules.forecast,
+		Images:    t.images.status,
 	})
 	if p.Held {
 		p.Wake = autoscaling.Earliest(p.Wake, now.Add(t.Limits.TakeoverGrace-time.Since(t.began)))

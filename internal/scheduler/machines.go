@@ -23,6 +23,7 @@ func (l *lane) perform(ctx context.Context, effects []plan.Machine) {
 		}
 		l.t.post(func(ctx context.Context) { l.t.release(ctx, m.Instance) })
 	}
+	due = l.checkStarts(ctx, view, due)
 	switch {
 	case len(due) == 0:
 		l.breaker.done(true)

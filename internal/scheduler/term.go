@@ -30,6 +30,7 @@ type term struct {
 	demand   *demand
 	queries  *queries
 	preparer *preparer
+	images   *successorImages
 	cohorts  cohorts
 
 	responses responses
@@ -65,6 +66,7 @@ func newTerm(s *Scheduler, fence providers.Fence) *term {
 	t.demand = newDemand(t)
 	t.queries = newQueries(t)
 	t.preparer = newPreparer(t)
+	t.images = newSuccessorImages(t)
 	for name, c := range s.Compute {
 		t.observed[name] = newObserver(t, name, c)
 	}
@@ -91,6 +93,8 @@ func (t *term) run(ctx context.Context) error {
 	start(t.demand.run)
 	start(t.queries.run)
 	start(t.preparer.run)
+	start(t.images.run)
+	start(t.adoptVolumes)
 	for name, compute := range t.Compute {
 		if keeper, ok := compute.(providers.HostKeeper); ok {
 			start(func(ctx context.Context) { t.keepHosts(ctx, name, keeper) })

@@ -22,7 +22,7 @@ func (p *Providers) ownership() ownership.Policy {
 	}
 	for name, settings := range p.Compute {
 		switch s := settings.(type) {
-		case *docker.Settings:
+		case *docker.Settings, *sim.Settings:
 			policy.Volumes[name] = autoscaling.Volumes
 		case *process.Settings:
 			policy.OnNodes[name], policy.Locked[name] = true, s.LockCommands

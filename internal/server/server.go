@@ -148,6 +148,7 @@ func (n *Node) build() error {
 	})
 	n.platform = newPlatform(n.outside, store)
 	operations := control.Operations{Platform: n.platform, CheckKey: n.keys.Check, Ownership: c.Providers.ownership()}
+	operations.Ownership.AccessControl = c.AuthEnabled
 	operations.TakesHosts = c.Providers.takesBoughtHosts
 	if err := cmp.Or(n.openACMEPools(), n.openTraces()); err != nil {
 		return err

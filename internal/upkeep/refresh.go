@@ -41,6 +41,8 @@ type refreshDecision struct {
 	*RefreshTally
 	traffic Traffic
 	wake    autoscaling.Time
+	// imageWait is set if a wave could start but for an image.
+	imageWait note.Note
 }
 
 func (d *refreshDecision) wakeAt(t autoscaling.Time) { d.wake = autoscaling.Earliest(d.wake, t) }

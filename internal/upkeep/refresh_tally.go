@@ -14,6 +14,9 @@ const maxRefreshVictims = 1000
 // RefreshTally gathers, while a pass goes through a group's instances, what its refresh depends on. New instances are
 // those of the refresh's goal, which in a rollback is its source.
 type RefreshTally struct {
+	// Images may be nil.
+	Images Images
+
 	r            fsm.Reader
 	g            *autoscaling.Group
 	f            *autoscaling.RefreshStatus // nil: the group has had no refresh

@@ -21,6 +21,9 @@ func (d *refreshDecision) wave(most int32) *RefreshStep {
 	if len(ids) == 0 {
 		return nil
 	}
+	if step, waits := d.awaitImage(d.r.Instance(d.g.UID, ids[0])); waits {
+		return step
+	}
 	return &RefreshStep{kind: stepWave, instances: ids, message: describeWave(d.f)}
 }
 
@@ -99,8 +102,12 @@ func (d *refreshDecision) describeBlock() note.Note {
 	case i != nil && d.now < i.CreateTime.Add(slowLaunch):
 		d.wakeAt(i.CreateTime.Add(slowLaunch))
 		return describeWave(f)
+	case i != nil && i.StatusReason.SameCode(note.LaunchWaits("")):
+		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.StatusReason)
 	case i != nil:
 		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.HealthMessage())
+	case d.imageWait != "":
+		return d.imageWait
 	case d.now < d.warmTime:
 		return note.RefreshWarmsUp(f.Warmup)
 	case d.awaitsPreDeploy():

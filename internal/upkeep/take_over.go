@@ -106,6 +106,9 @@ func takeRecords(tx *fsm.Tx, saved fsm.View, keys []*autoscaling.InstanceKey) {
 	for v := range saved.VolumeHomes() {
 		tx.PutVolumeHome(v)
 	}
+	for o := range saved.VolumeOwners() {
+		tx.PutVolumeOwner(o)
+	}
 	for m := range saved.AllReleased() {
 		tx.PutReleased(m)
 	}

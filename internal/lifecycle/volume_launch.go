@@ -1,0 +1,74 @@
+package lifecycle
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Reaches reports whether the group's zones and the version's selector allow the host.
+func Reaches(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, h *autoscaling.Host) bool {
+	return isInZones(r, g, h) && h.HasLabels(v.Template.HostSelector)
+}
+
+// ObstacleToMove returns why a launch cannot follow its volume to another host; "": it can. A cordon is no obstacle.
+func ObstacleToMove(r fsm.Reader, i *autoscaling.Instance, h *autoscaling.Host, now autoscaling.Time) note.Note {
+	g, v := r.Group(i.Group), r.ConfigurationVersion(i.Configuration, i.Version)
+	if !isInZones(r, g, h) {
+		return note.VolumeHostExcluded()
+	}
+	taken, _ := r.HostUse(g.UID, h.Provider, h.ID)
+	fits := h.Allocatable().Hold(taken.Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, 1))
+	if fits && Reaches(r, g, v, h) && !h.IsSilent() && !h.Missing {
+		return ""
+	}
+	uncordoned := *h
+	uncordoned.Cordoned = false
+	return obstacleOnHost(r, &uncordoned, g, v, now)
+}
+
+// MoveToVolume places a launch without a machine on the host that has its volumes, unless there is an obstacle.
+func MoveToVolume(tx *fsm.Tx, i *autoscaling.Instance, h *autoscaling.Host) {
+	if h == nil || ObstacleToMove(tx.Reader, i, h, tx.Now()) != "" {
+		return
+	}
+	c := *i
+	c.Host = h.ID
+	if h.Zone != "" {
+		c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Zone = h.Zone })
+	}
+	c.StatusReason = ""
+	AddTimelineEntry(tx, &c, autoscaling.StepNone, note.MovedToVolume(h.ID))
+	RecordVolumes(tx, tx.Group(i.Group), &c)
+	PutInstance(tx, &c)
+}
+
+// IsSuperseded reports whether the group's next launch would have another version or zone than this one.
+func IsSuperseded(r fsm.Reader, i *autoscaling.Instance) bool {
+	g := r.Group(i.Group)
+	if i.ID.IsJob() || g.Refresh.Runs() {
+		return false // a refresh removes the launches that it does not want
+	}
+	next := ConfigurationOf(r, g)
+	isOutdated := next != nil && next.Digest != r.ConfigurationVersion(i.Configuration, i.Version).Digest
+	return isOutdated || !WithZones(r, g).HasZone(i.Zone)
+}
+
+// WarnOfLaunch puts a warning on the instance's timeline and on its activity, once.
+func WarnOfLaunch(tx *fsm.Tx, i *autoscaling.Instance, warning note.Note) {
+	for e := range i.Timeline.All() {
+		if e.Message == warning {
+			return
+		}
+	}
+	c := *i
+	AddTimelineEntry(tx, &c, autoscaling.StepNone, warning)
+	PutInstance(tx, &c)
+	NoteOnActivity(tx, i.Activity, warning)
+}
+
+// RefuseLaunch fails a launch because of its volumes. That does not count against its host, which others need.
+func RefuseLaunch(tx *fsm.Tx, i *autoscaling.Instance, why note.Note) {
+	FailLaunch(tx, i, note.LaunchRefused(why))
+}

@@ -1,0 +1,227 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/ownership"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/reports"
+)
+
+// Engines reports what the hosts of one provider have now.
+type Engines struct {
+	Machines func(host string) ([]providers.Machine, error)
+	// Volumes returns none if the provider has no volumes.
+	Volumes func(host string, names []string) ([]providers.Volume, error)
+}
+
+// LaunchCheck compares launches with what the engines report, just before a machine is created, started or resumed.
+// The state alone cannot tell: a restore forgets machines, and other programs create containers and volumes, too.
+type LaunchCheck struct {
+	Reader fsm.Reader
+	Policy ownership.Policy
+	Now    autoscaling.Time
+
+	// These belong to the last instance. Those of a batch share their spec.
+	spec     *autoscaling.InstanceSpec
+	group    *autoscaling.Group
+	version  *autoscaling.ConfigurationVersion
+	writable map[string]bool // by volume
+}
+
+// Verdict is the result of a LaunchCheck. Without Instead, the call is made.
+type Verdict struct {
+	// Instead is written in place of the call. If the effect is still due then, it is checked again.
+	Instead Fact
+	// Warning is written beside the call. It may be nil.
+	Warning Fact
+}
+
+// Applies reports whether the effect needs a check: its group is exclusive, or its machine has volumes.
+func (c *LaunchCheck) Applies(m Machine) bool {
+	if m.Action != Ensure && m.Action != Start && m.Action != Resume {
+		return false
+	}
+	if i := m.Instance; i.InstanceSpec != c.spec {
+		c.spec = i.InstanceSpec
+		c.group = c.Reader.Group(i.Group)
+		c.version = c.Reader.ConfigurationVersion(i.Configuration, i.Version)
+		c.writable = c.Policy.VolumesOf(c.version)
+	}
+	return c.group.Exclusive || len(c.writable) > 0
+}
+
+// Judge decides whether the call of an effect is made.
+func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
+	if !c.Applies(m) {
+		return Verdict{}
+	}
+	l := launchCheck{LaunchCheck: c, m: m, i: m.Instance, engines: engines, names: slices.Sorted(maps.Keys(c.writable))}
+	l.here, l.hereErr = l.volumesOn(l.i.Host)
+	if l.hasStarted() {
+		return Verdict{}
+	}
+	instead := l.refuseForeignVolume()
+	if instead == nil && c.group.Exclusive {
+		instead = l.holdExclusive()
+	}
+	if instead == nil {
+		instead = l.recordUse()
+	}
+	if instead != nil || c.group.Exclusive {
+		return Verdict{Instead: instead}
+	}
+	return Verdict{Warning: l.warning()}
+}
+
+// launchCheck is the check of one effect.
+type launchCheck struct {
+	*LaunchCheck
+	m       Machine
+	i       *autoscaling.Instance
+	engines Engines
+	names   []string
+	here    map[string]*providers.Volume // on the instance's host
+	hereErr error                        // why those are not known
+}
+
+func (l *launchCheck) volumesOn(host string) (map[string]*providers.Volume, error) {
+	if len(l.names) == 0 {
+		return nil, nil
+	}
+	listed, err := l.engines.Volumes(host, l.names)
+	found := map[string]*providers.Volume{}
+	for n := range listed {
+		found[listed[n].Name] = &listed[n]
+	}
+	return found, err
+}
+
+// hasStarted reports whether the call only repeats one that has worked.
+func (l *launchCheck) hasStarted() bool {
+	isOwn := func(u providers.VolumeUser) bool { return u.Running && u.Instance == string(l.i.ID) }
+	for _, v := range l.here {
+		if l.m.Action != Resume && slices.ContainsFunc(v.Users, isOwn) {
+			return true
+		}
+	}
+	return false
+}
+
+// holdExclusive returns what an exclusive group does instead of starting beside a writer, or without its data.
+func (l *launchCheck) holdExclusive() Fact {
+	if l.hereErr != nil {
+		return l.retry(l.hereErr)
+	}
+	if l.m.Action == Ensure {
+		if instead := l.awaitUnrecorded(); instead != nil {
+			return instead
+		}
+		if instead := l.followData(); instead != nil {
+			return instead
+		}
+	}
+	if volume, writer := l.otherWriter(); writer != nil {
+		return l.wait(note.VolumeHasWriter(writer.Name, volume, l.i.Host))
+	}
+	return nil
+}
+
+// awaitUnrecorded waits for a machine of the group that a restore has forgotten or abandoned, on any host that responds.
+func (l *launchCheck) awaitUnrecorded() Fact {
+	hosts := []string{l.i.Host}
+	for h := range l.Reader.Hosts(l.i.Provider) {
+		if h.ID != l.i.Host && !h.Missing && !h.IsSilent() {
+			hosts = append(hosts, h.ID)
+		}
+	}
+	for _, host := range hosts {
+		machines, err := l.engines.Machines(host)
+		if err != nil {
+			return l.retry(err)
+		}
+		for _, m := range machines {
+			isOther := m.Group == l.resource() && m.Instance != string(l.i.ID)
+			mayRun := m.State == providers.MachineRunning || m.State == providers.MachineBuilding
+			if isOther && mayRun {
+				return l.wait(note.ExclusiveUnrecorded(m.Clean().ID, host))
+			}
+		}
+	}
+	return nil
+}
+
+func (l *launchCheck) resource() string {
+	return autoscaling.GroupResource(l.group.Namespace, l.group.ID)
+}
+
+// otherWriter returns a running container that writes a volume which the launch would write. The instances of a group
+// that is not exclusive are meant to run side by side.
+func (l *launchCheck) otherWriter() (volume string, writer *providers.VolumeUser) {
+	for _, name := range l.names {
+		if !l.writable[name] || l.here[name] == nil {
+			continue
+		}
+		for _, u := range l.here[name].Users {
+			isSibling := !l.group.Exclusive && u.Group == l.resource()
+			if u.Running && u.Writable && u.Instance != string(l.i.ID) && !isSibling {
+				return name, &u
+			}
+		}
+	}
+	return "", nil
+}
+
+// warning returns the warning of a group that launches although an exclusive one would wait; nil: there is none.
+func (l *launchCheck) warning() Fact {
+	var warning note.Note
+	if volume, writer := l.otherWriter(); writer != nil {
+		warning = note.VolumeWrittenToo(writer.Name, volume, l.i.Host)
+	} else if volume, host := l.dataLeftBehind(); volume != "" {
+		warning = note.VolumeStartsEmpty(volume, l.i.Host, host)
+	}
+	if warning == "" {
+		return nil
+	}
+	group, id := l.i.Group, l.i.ID
+	return func(tx *fsm.Tx) {
+		if i := lifecycle.LiveInstance(tx, group, id); i != nil {
+			lifecycle.WarnOfLaunch(tx, i, warning)
+		}
+	}
+}
+
+// whileDue returns a fact that does nothing if the instance has left its step or its host.
+func (l *launchCheck) whileDue(write func(tx *fsm.Tx, i *autoscaling.Instance)) Fact {
+	was := l.i
+	return func(tx *fsm.Tx) {
+		i := lifecycle.LiveInstance(tx, was.Group, was.ID)
+		if i != nil && i.State == was.State && i.Step == was.Step && i.Host == was.Host {
+			write(tx, i)
+		}
+	}
+}
+
+func (l *launchCheck) retry(err error) Fact { return l.m.Failure(note.Text(err.Error()), time.Second) }
+
+// wait repeats the check after a pause, for as long as it takes. Only jobs and the launches of a deploy keep their
+// timeout, so that the deploy can roll back.
+func (l *launchCheck) wait(why note.Note) Fact {
+	pause := l.m.Failure(note.LaunchWaits(why), time.Second)
+	return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) {
+		if lifecycle.IsSuperseded(tx.Reader, i) {
+			lifecycle.RefuseLaunch(tx, i, why)
+			return
+		}
+		pause(tx)
+		if !i.ID.IsJob() && !tx.Group(i.Group).Refresh.Advances() {
+			reports.RecordLaunchQueued(tx, i.Group, i.ID)
+		}
+	})
+}

@@ -1,0 +1,151 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers"
+)
+
+// followData keeps an exclusive group from starting on an empty volume while its data is elsewhere. It moves the launch
+// to the one host that has the data, or lets it wait. It returns nil if the launch is in the right place.
+func (l *launchCheck) followData() Fact {
+	own := l.Reader.Host(l.i.Provider, l.i.Host)
+	if own == nil {
+		return nil
+	}
+	listings := map[string]map[string]*providers.Volume{own.ID: l.here}
+	var target *autoscaling.Host
+	var decisive string // the volume that is on target
+	for _, name := range l.names {
+		holder, instead := l.findData(name, own, listings)
+		switch {
+		case instead != nil:
+			return instead
+		case holder == nil:
+			continue
+		case target != nil && target != holder:
+			return l.wait(note.VolumeStays(name, holder.ID, note.VolumeHostExcluded()))
+		}
+		target = holder
+		decisive = name
+	}
+	if target == nil || target == own {
+		return nil
+	}
+	if obstacle := lifecycle.ObstacleToMove(l.Reader, l.i, target, l.Now); obstacle != "" {
+		return l.wait(note.VolumeStays(decisive, target.ID, obstacle))
+	}
+	return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) {
+		lifecycle.MoveToVolume(tx, i, tx.Host(target.Provider, target.ID))
+	})
+}
+
+// findData returns the host on which the volume needs the launch, nil if any will do, or what to do instead of it.
+func (l *launchCheck) findData(name string, own *autoscaling.Host,
+	listings map[string]map[string]*providers.Volume) (*autoscaling.Host, Fact) {
+	home := l.Reader.VolumeHome(own.Provider, name)
+	if !l.writable[name] {
+		return nil, nil
+	}
+	isTied := home != nil && home.IsOn(own) && !lifecycle.IsTentative(l.Reader, home)
+	switch {
+	case home == nil:
+	case lifecycle.IsVolumeTaken(l.Reader, l.group, home):
+		return nil, l.wait(note.VolumeTaken(name))
+	case home.Released:
+		return nil, nil
+	case isTied && l.here[name] != nil:
+		return own, nil
+	}
+	holders, err := l.holders(name, listings)
+	reached := slices.DeleteFunc(slices.Clone(holders), func(h *autoscaling.Host) bool { return !l.reaches(h) })
+	switch {
+	case err != nil:
+		return nil, l.retry(err)
+	case len(holders) == 0:
+		return nil, nil
+	case isTied: // the others may be outdated copies
+		return nil, l.wait(note.VolumeMissing(name, own.ID, nameHosts(holders)))
+	case len(holders) == 1:
+		return holders[0], nil
+	case len(reached) == 1:
+		return reached[0], nil
+	}
+	return nil, l.wait(note.VolumeOnSeveralHosts(nameHosts(holders), name))
+}
+
+func (l *launchCheck) reaches(h *autoscaling.Host) bool {
+	return lifecycle.Reaches(l.Reader, l.group, l.version, h)
+}
+
+// holders returns the hosts that have the volume, unless it is plainly another group's there. A silent host counts if a
+// group is known to have mounted the volume on it.
+func (l *launchCheck) holders(name string,
+	listings map[string]map[string]*providers.Volume) (holders []*autoscaling.Host, err error) {
+	for h := range l.Reader.Hosts(l.i.Provider) {
+		if h.Missing || h.IsBought() {
+			continue
+		}
+		if listings[h.ID] == nil && !h.IsSilent() {
+			if listings[h.ID], err = l.volumesOn(h.ID); err != nil {
+				return nil, err
+			}
+		}
+		volume := listings[h.ID][name]
+		owner := l.ownerOf(name, h.ID, volume)
+		mayHaveIt := h.IsSilent() && owner != nil
+		if volume == nil && !mayHaveIt {
+			continue
+		}
+		if !l.isForeign(owner, h) {
+			holders = append(holders, h)
+		}
+	}
+	return holders, nil
+}
+
+// isForeign reports whether the volume only has the same name: the group may not mount it, or its editors keep it
+// apart from the group that uses it.
+func (l *launchCheck) isForeign(owner *autoscaling.VolumeOwner, h *autoscaling.Host) bool {
+	if owner == nil || owner.Is(l.group) {
+		return false
+	}
+	isKeptApart := !l.reaches(h) && l.Policy.StillNames(l.Reader, owner)
+	return isKeptApart || !l.Policy.MayMount(l.Reader, l.group, owner, true)
+}
+
+// maxHostsNamed bounds the hosts in a message.
+const maxHostsNamed = 10
+
+func nameHosts(hosts []*autoscaling.Host) string {
+	var ids []string
+	for _, h := range hosts[:min(len(hosts), maxHostsNamed)] {
+		ids = append(ids, h.ID)
+	}
+	if len(hosts) > maxHostsNamed {
+		ids = append(ids, "and others")
+	}
+	return strings.Join(ids, ", ")
+}
+
+// dataLeftBehind returns a writable volume that the launch creates, and another host on which the group has had it. It
+// asks no engine, because a large group would ask all of them for each launch.
+func (l *launchCheck) dataLeftBehind() (volume, host string) {
+	for _, name := range l.names {
+		if !l.writable[name] || l.here[name] != nil || l.hereErr != nil {
+			continue
+		}
+		for h := range l.Reader.Hosts(l.i.Provider) {
+			owner := l.Reader.VolumeOwner(h.Provider, name, h.ID)
+			if h.ID != l.i.Host && owner != nil && owner.Is(l.group) {
+				return name, h.ID
+			}
+		}
+	}
+	return "", ""
+}

@@ -1,0 +1,76 @@
+package scheduler
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
+)
+
+func (l *lane) newLaunchCheck(v fsm.View) *plan.LaunchCheck {
+	return &plan.LaunchCheck{Reader: v.Reader, Policy: l.t.Operations.Ownership, Now: l.t.Now()}
+}
+
+// passes reports whether the effect's call is to be made. If not, it has finished the effect.
+func (l *lane) passes(ctx context.Context, check *plan.LaunchCheck, m plan.Machine) bool {
+	if !check.Applies(m) {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, l.t.Limits.CallTimeout)
+	defer cancel()
+	verdict := check.Judge(m, l.engines(ctx))
+	if verdict.Warning != nil {
+		l.t.reporter.report(fact{apply: verdict.Warning})
+	}
+	if verdict.Instead != nil {
+		l.finish(m, verdict.Instead)
+	}
+	return verdict.Instead == nil
+}
+
+// checkStarts returns the effects without the starts that do not pass. Launches are checked once they have a host.
+func (l *lane) checkStarts(ctx context.Context, v fsm.View, effects []plan.Machine) []plan.Machine {
+	if len(effects) == 0 || effects[0].Action == plan.Ensure {
+		return effects
+	}
+	check := l.newLaunchCheck(v)
+	return slices.DeleteFunc(effects, func(m plan.Machine) bool { return !l.passes(ctx, check, m) })
+}
+
+func (l *lane) engines(ctx context.Context) plan.Engines {
+	return plan.Engines{
+		Machines: func(host string) ([]providers.Machine, error) {
+			listing, err := l.compute.List(ctx, host, l.t.fence.Cluster)
+			return listing.Machines, err
+		},
+		Volumes: func(host string, names []string) ([]providers.Volume, error) {
+			if lister, ok := l.compute.(providers.VolumeLister); ok {
+				return lister.ListVolumes(ctx, host, providers.VolumeQuery{Names: names})
+			}
+			return nil, nil
+		},
+	}
+}
+
+// adoptVolumes records the rights of the groups that have named volumes before state level 4, as soon as the state has
+// that level. A restore, which may bring such groups back, starts a new term.
+func (t *term) adoptVolumes(ctx context.Context) {
+	policy := t.Operations.Ownership
+	if len(policy.Volumes) == 0 {
+		return
+	}
+	for !t.State.View().HasLevel(4) {
+		if providers.Pause(ctx, time.Second) != nil {
+			return
+		}
+	}
+	view := t.State.View()
+	for g := range view.Groups("") {
+		if policy.LacksRights(view.Reader, g) {
+			t.reporter.report(fact{apply: func(tx *fsm.Tx) { policy.AdoptVolumes(tx, g.UID) }})
+		}
+	}
+}
