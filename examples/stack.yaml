@@ -63,7 +63,7 @@ metadata: {name: worker}
 spec:
   provider: containers
   image: registry.example.com/shop:1
-  args: [rq, worker]
+  args: [rq, worker, --with-scheduler] # which runs delayed tasks
   cpuMillis: 250
   memoryMib: 256Mi
   stopTimeout: 5m # longer than a task: a worker finishes its task after SIGTERM
@@ -76,4 +76,5 @@ spec: {minSize: 0, maxSize: 5, configuration: worker, rollout: {onChange: refres
 kind: Rule
 metadata: {name: queue, group: worker}
 spec:
-  load: {metric: {source: queues, query: "LLEN rq:queue:default + ZCARD rq:wip:default"}, perInstance: 10}
+  # It counts the waiting, the running and the delayed tasks.
+  load: {metric: {source: queues, query: "LLEN rq:queue:default + ZCARD rq:wip:default + ZCARD rq:scheduled:default"}, perInstance: 10}
