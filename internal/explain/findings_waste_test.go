@@ -23,7 +23,9 @@ func TestAHostGroupThatRentsForMoreNamespacesThanItsCloudServesIsFound(t *testin
 	onlyAdmins := map[string][]string{"cloud": nil}
 	want(onlyAdmins, "") // there is no other namespace
 
-	w.Write(func(tx *fsm.Tx) { tx.PutNamespace(&autoscaling.Namespace{Meta: autoscaling.Meta{UID: "n", ID: "other"}}) })
+	w.Write(func(tx *fsm.Tx) {
+		tx.PutNamespace(&autoscaling.Namespace{Meta: autoscaling.Meta{UID: "n", ID: "other"}})
+	})
 	want(onlyAdmins, "asctl group update hosts --host-namespace default")
 	want(map[string][]string{"cloud": {"shop", "default"}}, "asctl group update hosts --host-namespace default,shop")
 	want(map[string][]string{"cloud": {"other"}}, "")

@@ -127,6 +127,7 @@ spec:
     spare: {cpuMillis: 500m, memoryMib: 1Gi}
     scaleInAfter: 30m
     allowPublicAddress: true
+    namespaces: [default, shop]
 ---
 kind: Rule
 metadata: {name: add-half, group: web}
