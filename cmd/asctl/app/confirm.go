@@ -24,7 +24,7 @@ func (a *App) Confirm(ctx context.Context, question string) error {
 	case !a.WillAsk():
 		return Usagef("standard input is not a terminal; to confirm, add --yes: %s", output.Escape(question))
 	}
-	fmt.Fprintf(a.Err, "%s [y/N] ", question)
+	fmt.Fprintf(a.Err, "%s [y/N] ", output.Escape(question))
 	answer := make(chan string, 1)
 	// Reading from a terminal cannot be interrupted. The goroutine ends with the process, which follows soon.
 	go func() {

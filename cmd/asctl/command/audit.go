@@ -56,6 +56,6 @@ func showAuditEntry(c *call, e *pb.AuditEntry) error {
 	if len(e.Command) > 0 {
 		line += fmt.Sprintf("  command=%q", e.Command)
 	}
-	_, err := fmt.Fprintln(c.Out, line)
+	_, err := fmt.Fprintln(c.Out, output.Escape(line))
 	return err
 }

@@ -167,10 +167,10 @@ func showCluster(_ context.Context, c *call, m proto.Message) error {
 		conditions = append(conditions, n.Conditions...)
 	}
 	for _, condition := range conditions {
-		fmt.Fprintf(c.Out, "\n%s: %s", condition.Type, condition.Message)
+		fmt.Fprintf(c.Out, "\n%s: %s", condition.Type, output.Escape(condition.Message))
 	}
 	for _, warning := range status.Warnings {
-		fmt.Fprintf(c.Out, "\nwarning: %s", warning)
+		fmt.Fprintf(c.Out, "\nwarning: %s", output.Escape(warning))
 	}
 	if len(conditions)+len(status.Warnings) > 0 {
 		fmt.Fprintln(c.Out)

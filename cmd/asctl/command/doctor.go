@@ -103,7 +103,7 @@ func showFindings(c *call, response proto.Message, items []proto.Message, where 
 	if len(items) == 0 && c.Flags.Format != output.Name {
 		fmt.Fprintf(&b, "nothing is late or wrong in %s\n", where)
 	}
-	_, err := io.WriteString(c.Out, b.String())
+	_, err := io.WriteString(c.Out, output.EscapeInvisible(b.String()))
 	return err
 }
 

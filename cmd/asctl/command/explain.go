@@ -121,7 +121,7 @@ func writeExplanation(out io.Writer, e *pb.Explanation) error {
 	for _, topic := range order {
 		fmt.Fprintf(&b, "\n%s:\n%s", cmp.Or(topics[topic], topic.String()), parts[topic])
 	}
-	_, err := io.WriteString(out, b.String())
+	_, err := io.WriteString(out, output.Escape(b.String()))
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/plugin"
@@ -80,7 +81,7 @@ func (c *call) conform(ctx context.Context, settings *plugin.Settings, spec prov
 		switch {
 		case len(o.Failures) > 0:
 			failed++
-			fmt.Fprintf(c.Out, "FAILED  %s\n        %s\n", o.Test, strings.Join(o.Failures, "\n        "))
+			fmt.Fprintf(c.Out, "FAILED  %s\n        %s\n", o.Test, output.Escape(strings.Join(o.Failures, "\n        ")))
 		case o.Skipped != "":
 			skipped[o.Skipped]++
 		default:
@@ -96,7 +97,7 @@ func (c *call) conform(ctx context.Context, settings *plugin.Settings, spec prov
 	}
 	fmt.Fprintf(c.Out, "%d passed, %d failed\n", passed, failed)
 	for _, reason := range slices.Sorted(maps.Keys(skipped)) {
-		fmt.Fprintf(c.Out, "%d skipped: %s\n", skipped[reason], reason)
+		fmt.Fprintf(c.Out, "%d skipped: %s\n", skipped[reason], output.Escape(reason))
 	}
 	if failed > 0 {
 		return app.Exit{Code: app.ExitError}

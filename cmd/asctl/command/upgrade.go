@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -94,7 +95,7 @@ func checkUpgrade(ctx context.Context, c *call) error {
 	case len(obstacles) > 0:
 		fmt.Fprintln(c.Out, "wait before you upgrade the next node:")
 		for _, o := range obstacles {
-			fmt.Fprintln(c.Out, "- "+o)
+			fmt.Fprintln(c.Out, "- "+output.Escape(o))
 		}
 	default:
 		fmt.Fprintf(c.Out, "the next node may be upgraded; %s, which leads, comes last\n", status.Leader)

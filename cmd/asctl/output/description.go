@@ -25,7 +25,7 @@ func NewDescription(out io.Writer, now time.Time) *Description {
 // Fact writes a line with a name and a value. It writes nothing if the value is empty.
 func (d *Description) Fact(name, value string) {
 	if value != "" {
-		fmt.Fprintf(d.w, "%s:\t%s\n", name, Escape(value))
+		fmt.Fprintf(d.w, "%s:\t%s\n", Escape(name), Escape(value))
 	}
 }
 
@@ -47,7 +47,7 @@ func (d *Description) Table(title string, rows [][]string) {
 		return
 	}
 	_ = d.w.Flush()
-	fmt.Fprintf(d.w, "%s:\n", title)
+	fmt.Fprintf(d.w, "%s:\n", Escape(title))
 	for _, row := range rows {
 		fmt.Fprintf(d.w, "  %s\n", Escape(strings.TrimRight(strings.Join(row, "\t"), "\t")))
 	}

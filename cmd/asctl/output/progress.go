@@ -33,6 +33,8 @@ const (
 // Show shows a percentage from 0 to 100, what makes the progress, and what is missing. The elapsed time is shown on a
 // terminal only: elsewhere it would make each line new.
 func (p *Progress) Show(what string, percent int, elapsed time.Duration, state string) {
+	what = Escape(what)
+	state = Escape(state)
 	line := fmt.Sprintf("%s %d%% %s", what, percent, state)
 	if !p.Terminal {
 		if line != p.last {
@@ -56,6 +58,7 @@ func (p *Progress) ShowWaiting(what string, percent int, elapsed time.Duration, 
 	if left != "" {
 		detail = strings.TrimSuffix(left+" left: "+reason, ": ")
 	}
+	detail = Escape(detail)
 	if p.Terminal {
 		if p.below {
 			fmt.Fprint(p.Out, "\r\x1b[K\x1b[A")
@@ -67,7 +70,7 @@ func (p *Progress) ShowWaiting(what string, percent int, elapsed time.Duration, 
 		return
 	}
 	if p.last != state+reason {
-		fmt.Fprintln(p.Out, what, strings.TrimSuffix(state+"; "+detail, "; "))
+		fmt.Fprintln(p.Out, Escape(what), strings.TrimSuffix(Escape(state)+"; "+detail, "; "))
 	}
 	p.last = state + reason
 }

@@ -22,6 +22,7 @@ func MarshalYAML(m proto.Message) ([]byte, error) {
 
 // EncodeYAML returns the text of a node.
 func EncodeYAML(node *yaml.Node) ([]byte, error) {
+	quoteInvisible(node)
 	var b bytes.Buffer
 	encoder := yaml.NewEncoder(&b)
 	encoder.SetIndent(2)
@@ -29,7 +30,17 @@ func EncodeYAML(node *yaml.Node) ([]byte, error) {
 		return nil, err
 	}
 	err := encoder.Close()
-	return b.Bytes(), err
+	return []byte(EscapeInvisible(b.String())), err
+}
+
+// quoteInvisible gives double quotes to the texts with invisible characters: only there does YAML read an escape.
+func quoteInvisible(node *yaml.Node) {
+	if EscapeInvisible(node.Value) != node.Value {
+		node.Style = yaml.DoubleQuotedStyle
+	}
+	for _, below := range node.Content {
+		quoteInvisible(below)
+	}
 }
 
 // YAMLNode returns the API's JSON of a message as a node with the fields in order. The YAML parser cannot do this: it
