@@ -27,6 +27,7 @@ type authority struct {
 	skew     time.Duration
 	advice   time.Time // zero: it gives none
 	refusal  int       // the status for orders with "replaces"; 0: they are accepted
+	stuck    bool      // orders that are finalized meanwhile stay "processing"
 	broken   map[string]bool
 	answers  func(name, token string) bool
 	after    func() // each request
@@ -132,7 +133,10 @@ func (a *authority) respond(h http.Header, base, path string, p payload) any {
 			o.status, a.failed[o.name] = "invalid", append(a.failed[o.name], time.Now())
 		}
 	case "finalize":
-		a.issue(o, p.CSR)
+		o.status = "processing"
+		if !a.stuck {
+			a.issue(o, p.CSR)
+		}
 	case "chain":
 		return o.chain
 	}

@@ -27,9 +27,12 @@ var errChanged = errors.New("the certificate has changed meanwhile")
 // job orders a certificate or asks when to renew it, and records the outcome.
 type job struct {
 	*Manager
-	name    string
+	renewal.Call
 	pool    *Pool
-	orders  bool
+	need    renewal.Need
+	peers   []string // the names of its namespace
+	cancel  context.CancelFunc
+	placed  bool // it has placed an order
 	record  *autoscaling.Certificate
 	client  *acme.Client
 	account acme.Account
@@ -41,16 +44,20 @@ func (j *job) run(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, jobTimeout)
 	defer cancel()
 	var err error
-	if !j.orders {
+	if !j.Orders {
 		advice, _ := j.client.GetRenewalInfo(limited, j.leaf()) // not all authorities give any
 		err = j.update(ctx, func(c *autoscaling.Certificate, now autoscaling.Time) {
 			at, window := c.RenewTime.Std(), advice.SuggestedWindow
 			isOutside := at.Before(window.Start) || at.After(window.End)
-			if c.AdviceTime = now; advice.HasWindow() && isOutside {
+			c.AdviceTime = now
+			if advice.HasWindow() && isOutside {
 				renewal.Schedule(c, autoscaling.TimeOf(advice.SelectedTime))
 			}
 		})
 	} else if err = j.order(limited); err != nil && ctx.Err() == nil {
+		if limited.Err() != nil && j.record.Order.URL != "" {
+			err = errUnfinished
+		}
 		err = j.fail(ctx, err)
 	}
 	if err != nil && !errors.Is(err, errChanged) {
@@ -60,18 +67,19 @@ func (j *job) run(ctx context.Context) {
 
 // hasNewAddresses looks the name up, and records its addresses if they have changed.
 func (j *job) hasNewAddresses(ctx context.Context) bool {
-	found, err := j.LookUp(ctx, j.name+".")
+	found, err := j.LookUp(ctx, j.Name+".")
 	addresses := text.Line(strings.Join(slices.Sorted(slices.Values(found)), " "))
 	record := func(c *autoscaling.Certificate, _ autoscaling.Time) { c.Failure.Addresses = addresses }
 	return err == nil && addresses != j.record.Failure.Addresses && j.update(ctx, record) == nil
 }
 
 func (j *job) fail(ctx context.Context, err error) error {
-	j.Logger.Warn("certificate was not issued, will retry", "hostname", j.name, "error", err)
+	j.Logger.Warn("certificate was not issued, will retry", "hostname", j.Name, "error", err)
 	problem, _ := errors.AsType[acme.Problem](err)
 	failing := 0
-	for c := range j.Node.Machine().View().Certificates() {
-		if c.IsFailing() {
+	view := j.Node.Machine().View()
+	for _, name := range j.peers {
+		if c := view.Certificate(name); c != nil && c.IsFailing() {
 			failing++
 		}
 	}
@@ -79,6 +87,9 @@ func (j *job) fail(ctx context.Context, err error) error {
 		renewal.Failed(c, j.pool.Directory, errors.Is(err, errRejected), failing, now)
 		if problem.Status == http.StatusTooManyRequests {
 			renewal.Limited(c)
+		}
+		if errors.Is(err, errUnfinished) && renewal.IsStuck(c, j.need, now) {
+			c.Order = autoscaling.CertificateOrder{}
 		}
 		c.Failure.Message = text.Short(cmp.Or(problem.Detail, err.Error()), 1000)
 	})
@@ -89,7 +100,7 @@ func (j *job) update(ctx context.Context, change func(*autoscaling.Certificate, 
 	var next autoscaling.Certificate
 	order := j.record.Order.URL
 	err := j.Node.Do(ctx, func(tx *fsm.Tx) error {
-		c := tx.Certificate(j.name)
+		c := tx.Certificate(j.Name)
 		if c == nil || c.Order.URL != order {
 			return errChanged
 		}

@@ -2,11 +2,8 @@
 package acme
 
 import (
-	"cmp"
 	"context"
-	"maps"
 	"net/http"
-	"reflect"
 	"sync"
 	"time"
 
@@ -32,6 +29,7 @@ type Pool struct {
 	Directory, Email string
 	Ref              autoscaling.BalancerRef
 	Client           *http.Client
+	MaxOrders        int32 // of the account, in autoscaling.OrderWindow
 	// Uncovered returns the names without a valid certificate from a file or from a caller.
 	Uncovered func(names []string) []string
 	// Await returns when each reachable node serves the pool from the state at the index.
@@ -47,10 +45,15 @@ type Manager struct {
 	Logger hclog.Logger
 
 	registering sync.Mutex // so that concurrent orders create one account
+
+	// Only the goroutine of Run uses these.
+	running  map[string]*job                 // by host name
+	logs     map[string]autoscaling.OrderLog // by directory; from level 4 on, the state has a copy
+	recorded map[string]bool                 // the needed names that have had a record
 }
 
 const (
-	maxJobs      = 16 // names that have failed before get half of them
+	maxChanges   = 500 // of records in one write
 	jobTimeout   = 5 * time.Minute
 	awaitTimeout = 30 * time.Second // for the nodes to get a challenge
 	pollInterval = time.Second
@@ -63,19 +66,28 @@ func (m *Manager) Run(ctx context.Context) {
 	defer changes.Close()
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
-	busy, done := map[string]bool{}, make(chan string, maxJobs)
+	m.running = map[string]*job{}
+	m.logs = map[string]autoscaling.OrderLog{}
+	done := make(chan *job, renewal.MaxCalls)
 	for providers.Pause(ctx, pollInterval) == nil {
 		changes.Take()
 		for len(done) > 0 {
-			delete(busy, <-done)
+			m.finish(<-done)
 		}
-		wait := m.pass(ctx, busy, func(j *job) {
-			busy[j.name] = true
-			jobs.Go(func() { j.run(ctx); done <- j.name })
-		})
+		due, wait := m.pass(ctx)
+		for _, j := range due {
+			jobCtx, cancel := context.WithCancel(ctx)
+			j.cancel = cancel
+			m.running[j.Name] = j
+			jobs.Go(func() {
+				defer cancel()
+				j.run(jobCtx)
+				done <- j
+			})
+		}
 		select {
-		case name := <-done:
-			delete(busy, name)
+		case j := <-done:
+			m.finish(j)
 		case <-changes.Ready:
 		case <-time.After(wait - pollInterval):
 		case <-ctx.Done():
@@ -83,69 +95,96 @@ func (m *Manager) Run(ctx context.Context) {
 	}
 }
 
-// pass updates the records and starts the jobs that are due. It returns the time until the next one.
-func (m *Manager) pass(ctx context.Context, busy map[string]bool, start func(*job)) time.Duration {
-	view, now, wait := m.Node.Machine().View(), m.Node.Now(), idleInterval
+// finish enters the order of a job that has ended into the log. Until then, the job itself counts as one.
+func (m *Manager) finish(j *job) {
+	delete(m.running, j.Name)
+	if j.placed && j.Share != renewal.Exempt {
+		m.logs[j.Directory] = m.logs[j.Directory].With(j.Namespace, m.Node.Now())
+	}
+}
+
+// pass updates the records. It returns the jobs to start, and the time until the next pass.
+func (m *Manager) pass(ctx context.Context) ([]*job, time.Duration) {
+	view := m.Node.Machine().View()
 	if !view.HasLevel(3) || view.Hold() != nil {
-		return wait
+		return nil, idleInterval
 	}
-	for name, pool := range m.hostnames(view) {
-		var need renewal.Need
+	m.updateLogs(ctx, view)
+	needed := m.demands(view)
+	var running []renewal.Call
+	for name, j := range m.running {
+		if needed[name].pool == nil || view.Certificate(name) == nil {
+			j.cancel()
+		}
+		running = append(running, j.Call)
+	}
+	if m.maintain(ctx, view, needed) != nil {
+		return nil, pollInterval // the next pass is the retry
+	}
+	due, wait := m.dueCalls(m.Node.Machine().View(), needed)
+	jobs, err := m.prepare(ctx, renewal.Admit(due, running, m.logs), needed)
+	if err != nil {
+		return nil, pollInterval
+	}
+	return jobs, wait
+}
+
+// dueCalls returns the calls that are due and do not run, and the time until the next one.
+func (m *Manager) dueCalls(view fsm.View, needed map[string]demand) (due []renewal.Call, wait time.Duration) {
+	now := m.Node.Now()
+	wait = idleInterval
+	recorded := map[string]bool{}
+	for name, d := range needed {
 		c := view.Certificate(name)
-		if pool != nil {
-			need = renewal.Need{Directory: pool.Directory, KeyLost: c != nil && m.Keys.Check(c.Key.KeyID) != nil}
+		if c != nil || m.recorded[name] {
+			recorded[name] = true
 		}
-		if busy[name] || !m.maintain(ctx, name, c, need) || pool == nil {
-			continue
+		call := renewal.NextCall(name, d.namespace, c, m.need(view.Reader, c, d), now)
+		if c == nil && m.recorded[name] { // an administrator has deleted it
+			call.Share = renewal.Exempt
+			call.First = true
 		}
-		limit := maxJobs
-		if c.IsFailing() {
-			limit /= 2
-		}
-		if at, orders := renewal.Next(c, need, now); at > now {
-			wait = min(wait, at.Sub(now))
-		} else if len(busy) < limit {
-			start(&job{Manager: m, name: name, pool: pool, orders: orders, record: c})
+		switch {
+		case m.running[name] != nil:
+		case call.Time > now:
+			wait = min(wait, call.Time.Sub(now))
+		default:
+			due = append(due, call)
 		}
 	}
-	return wait
+	m.recorded = recorded
+	return due, wait
 }
 
-// hostnames returns the names that need an ordered certificate with their pools, and those that only have one with nil.
-func (m *Manager) hostnames(view fsm.View) map[string]*Pool {
-	needed := map[string]*Pool{}
-	for c := range view.Certificates() {
-		needed[c.ID] = nil
+// prepare returns a job for each call, and creates the records that they lack.
+func (m *Manager) prepare(ctx context.Context, calls []renewal.Call, needed map[string]demand) ([]*job, error) {
+	if len(calls) == 0 {
+		return nil, nil
 	}
-	for _, pool := range m.Pools {
-		var names []string
-		for g := range view.Groups("") {
-			for _, b := range g.Balancers {
-				if b.SamePool(pool.Ref) {
-					names = append(names, b.Hostnames...)
-				}
+	names := map[string][]string{}
+	for name, d := range needed {
+		names[d.namespace] = append(names[d.namespace], name)
+	}
+	jobs := make([]*job, len(calls))
+	err := m.Node.Do(ctx, func(tx *fsm.Tx) error {
+		for n, call := range calls {
+			d := needed[call.Name]
+			c := tx.Certificate(call.Name)
+			need := m.need(tx.Reader, c, d)
+			if c == nil {
+				c = &autoscaling.Certificate{ID: call.Name, Hostnames: []string{call.Name}, Namespace: need.Namespace}
+				tx.PutCertificate(c)
+				call.Orders = true // also if it was deleted since the call was chosen
 			}
-		}
-		for _, name := range pool.Uncovered(names) {
-			needed[name] = cmp.Or(needed[name], pool)
-		}
-	}
-	maps.DeleteFunc(needed, func(name string, _ *Pool) bool { return !renewal.CanOrder(name) })
-	return needed
-}
-
-// maintain reports whether a record is up to date. Otherwise it changes the state, which causes another pass.
-func (m *Manager) maintain(ctx context.Context, name string, c *autoscaling.Certificate, need renewal.Need) bool {
-	if reflect.DeepEqual(c, renewal.Maintain(name, c, need, m.Node.Now())) {
-		return true
-	}
-	_ = m.Node.Do(ctx, func(tx *fsm.Tx) error { // the next pass is the retry
-		if next := renewal.Maintain(name, tx.Certificate(name), need, tx.Now()); next != nil {
-			tx.PutCertificate(next)
-		} else {
-			tx.DeleteCertificate(name)
+			jobs[n] = &job{Manager: m, Call: call, pool: d.pool, need: need, peers: names[d.namespace], record: c}
 		}
 		return nil
 	})
-	return false
+	if err != nil {
+		return nil, err
+	}
+	for _, call := range calls {
+		m.recorded[call.Name] = true
+	}
+	return jobs, nil
 }

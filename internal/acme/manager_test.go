@@ -44,7 +44,7 @@ func inWorld(t *testing.T, test func(*world)) {
 		w := &world{authority: newAuthority(), t: t, machine: fsm.NewMachine()}
 		w.keys.Set(secret.NewKey())
 		w.pool = Pool{
-			Directory: "https://ca.test/directory", Client: &http.Client{Transport: w.authority},
+			Directory: "https://ca.test/directory", Client: &http.Client{Transport: w.authority}, MaxOrders: 300,
 			Uncovered: slices.Clone[[]string], Await: func(context.Context, string, uint64) error { return nil },
 		}
 		w.answers = func(name, token string) bool { return answers(w.machine.View(), name, token) }

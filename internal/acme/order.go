@@ -20,7 +20,10 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-var errRejected = errors.New("the authority rejected the order")
+var (
+	errRejected   = errors.New("the authority rejected the order")
+	errUnfinished = errors.New("the authority has not finished the order")
+)
 
 // order follows the status that the authority reports, so it continues wherever an earlier leader has stopped.
 func (j *job) order(ctx context.Context) error {
@@ -63,7 +66,7 @@ func (j *job) resumeOrPlace(ctx context.Context) (acme.Order, error) {
 			return order, err
 		}
 	}
-	request := acme.Order{Identifiers: []acme.Identifier{{Type: "dns", Value: j.name}}}
+	request := acme.Order{Identifiers: []acme.Identifier{{Type: "dns", Value: j.Name}}}
 	key, err := j.newKey(j.record.Resource())
 	if err != nil {
 		return request, err
@@ -78,6 +81,7 @@ func (j *job) resumeOrPlace(ctx context.Context) (acme.Order, error) {
 		request.Replaces = "" // it was replaced already, is another account's, or is unknown
 		order, err = j.client.NewOrder(ctx, j.account, request)
 	}
+	j.placed = err == nil || ctx.Err() != nil // a request that was cut off may have arrived
 	if err != nil {
 		return order, err
 	}
@@ -128,7 +132,7 @@ func (j *job) finalize(ctx context.Context, order acme.Order) error {
 	if err != nil {
 		return err
 	}
-	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: []string{j.name}}, key)
+	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: []string{j.Name}}, key)
 	if err == nil {
 		_, err = j.client.FinalizeOrder(ctx, j.account, order, request)
 	}
@@ -145,7 +149,7 @@ func (j *job) download(ctx context.Context, order acme.Order) error {
 	if err != nil {
 		return fmt.Errorf("the authority's certificate: %w", err)
 	}
-	j.Logger.Info("certificate issued", "hostname", j.name, "expires", issued.End)
+	j.Logger.Info("certificate issued", "hostname", j.Name, "expires", issued.End)
 	return j.update(ctx, func(c *autoscaling.Certificate, now autoscaling.Time) {
 		c.Chain = issued.Chain()
 		c.NotBefore, c.NotAfter = autoscaling.TimeOf(issued.Leaf.NotBefore), autoscaling.TimeOf(issued.End)
@@ -170,7 +174,8 @@ func (j *job) register(ctx context.Context) (err error) {
 	if j.account.PrivateKey, err = j.openKey(a.Directory, a.Key); err != nil {
 		return err
 	}
-	if j.account.TermsOfServiceAgreed = true; j.pool.Email != "" {
+	j.account.TermsOfServiceAgreed = true // by the setting acme
+	if j.pool.Email != "" {
 		j.account.Contact = []string{"mailto:" + j.pool.Email}
 	}
 	contact := slices.Clone(j.account.Contact)

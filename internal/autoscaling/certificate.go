@@ -22,6 +22,8 @@ type Certificate struct {
 	Order      CertificateOrder `cbor:"11,keyasint,omitempty"`              // zero: none is open
 	Failure    OrderFailure     `cbor:"12,keyasint,omitempty"`              // zero: the last order succeeded
 	IssueTime  Time             `cbor:"13,keyasint,omitempty" time:"since"`
+
+	Namespace string `cbor:"14,keyasint,omitempty" level:"4"` // that has needed it last
 }
 
 // CertificateKey is a private key in PEM format, sealed with a master key.
@@ -57,6 +59,7 @@ func (f OrderFailure) RetryTime() Time { return f.Time.Add(f.Backoff) }
 type ACMEAccount struct {
 	Directory string         `cbor:"1,keyasint,omitempty"`
 	Key       CertificateKey `cbor:"2,keyasint,omitempty"` // bound to Directory
+	Orders    *OrderLog      `cbor:"3,keyasint,omitempty" level:"4"`
 }
 
 // Resource returns the full name, to which the certificate's keys are bound.
@@ -64,6 +67,12 @@ func (c *Certificate) Resource() string { return "certificates/" + c.ID }
 
 // IsOwn reports whether a caller has set the certificate.
 func (c *Certificate) IsOwn() bool { return !strings.Contains(c.ID, ".") }
+
+// WasIssued reports whether the record has a certificate, which may have expired.
+func (c *Certificate) WasIssued() bool { return len(c.Chain) > 0 }
+
+// IsAbandoned reports whether no group needs a name that never had a certificate. Only its backoff is still of use.
+func (c *Certificate) IsAbandoned() bool { return !c.WasIssued() && c.UnusedTime != Never }
 
 // IsFailing reports whether a certificate is needed and its last order has failed.
 func (c *Certificate) IsFailing() bool { return c.Failure.Message != "" && c.UnusedTime == Never }

@@ -33,11 +33,13 @@ const (
 	QuotaRules          QuotaName = "rules" // of each group
 	QuotaTasks          QuotaName = "tasks" // of each group: alarm tasks and scheduled tasks
 	QuotaHooks          QuotaName = "hooks" // of each group
+
+	QuotaHostnames QuotaName = "hostnames" // different ones in all groups; it needs state level 4
 )
 
 // QuotaNames are the names of all quotas.
 var QuotaNames = []QuotaName{
-	QuotaGroups, QuotaInstances, QuotaConfigurations, QuotaTokens, QuotaRules, QuotaTasks, QuotaHooks,
+	QuotaGroups, QuotaInstances, QuotaConfigurations, QuotaTokens, QuotaRules, QuotaTasks, QuotaHooks, QuotaHostnames,
 }
 
 // Quota returns the limit of a quota, and whether there is one. A nil namespace has no quotas.

@@ -5,14 +5,23 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-const maxCertificates = 5000 // from which on no caller can add one
+// maxOwnCertificates does not count ordered ones, which editors can cause.
+const maxOwnCertificates = 5000
 
 // SetCertificate creates or replaces a certificate of one's own.
 func (o Operations) SetCertificate(tx *fsm.Tx, c *autoscaling.Certificate) (*autoscaling.Certificate, error) {
 	if err := needLevel(tx.Reader, 3, "a certificate"); err != nil {
 		return nil, err
 	}
-	if err := checkLimit("certificates", tx.Certificates(), maxCertificates); err != nil && tx.Certificate(c.ID) == nil {
+	own := func(yield func(*autoscaling.Certificate) bool) {
+		for other := range tx.Certificates() {
+			isCounted := other.IsOwn() && other.ID != c.ID
+			if isCounted && !yield(other) {
+				return
+			}
+		}
+	}
+	if err := checkLimit("certificates of your own", own, maxOwnCertificates); err != nil {
 		return nil, err
 	}
 	tx.PutCertificate(c)

@@ -34,7 +34,7 @@ func (o Operations) checkRouting(tx *fsm.Tx, g *autoscaling.Group, old *autoscal
 				"%s overlaps a host name that another namespace has in pool %s of %s", name, b.Pool, b.Provider)
 		}
 	}
-	return nil
+	return checkHostnameQuota(tx.Reader, g)
 }
 
 // refusedHostname returns a new name of b that overlaps one of another namespace, or "". A caller that edits the other

@@ -143,6 +143,11 @@ func checkNamespace(tx *fsm.Tx, n *autoscaling.Namespace) error {
 	if err := autoscaling.NormalizeQuotas(n.Quotas); err != nil {
 		return err
 	}
+	if _, limited := n.Quota(autoscaling.QuotaHostnames); limited {
+		if err := needLevel(tx.Reader, 4, "the quota hostnames"); err != nil {
+			return err
+		}
+	}
 	return checkExternalNames(&n.Meta, metas(func(n *autoscaling.Namespace) *autoscaling.Meta { return &n.Meta }, tx.Namespaces()))
 }
 

@@ -20,6 +20,8 @@ func QuotaUse(r fsm.Reader, namespace string, quota autoscaling.QuotaName) (use 
 		return r.ExistingInstances(namespace), true
 	case autoscaling.QuotaConfigurations:
 		return int32(r.ConfigurationList(namespace).Len), true
+	case autoscaling.QuotaHostnames:
+		return countHostnames(r, namespace, nil), true
 	}
 	return 0, false
 }
@@ -58,7 +60,7 @@ func checkQuotaOfGroup(r fsm.Reader, g *autoscaling.Group, quota autoscaling.Quo
 }
 
 // quotaReached returns the refusal of a request that would exceed a quota.
-func quotaReached(namespace string, quota autoscaling.QuotaName, use, limit int32, group string) error {
+func quotaReached(namespace string, quota autoscaling.QuotaName, use, limit int32, group string) *autoscaling.Error {
 	err := autoscaling.Refusal(autoscaling.LimitExceeded, note.QuotaReached(quota, namespace, use, limit, group))
 	err.Resource = autoscaling.NamespaceResource(namespace)
 	err.Metadata = map[string]string{

@@ -55,6 +55,7 @@ func OrderFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], awaited Un
 			missing := awaited(b)
 			for _, name := range b.Hostnames {
 				if found := orderFinding(r, name, slices.Contains(missing, name), now); found.Kind != "" {
+					addWaitForShare(&found, r, g.Namespace, r.Certificate(name), now)
 					found.Group = autoscaling.GroupResource(g.Namespace, g.ID)
 					found.Resource = found.Group
 					f.add(found)
@@ -73,7 +74,11 @@ func orderFinding(r fsm.Reader, name string, missing bool, now autoscaling.Time)
 	switch c := r.Certificate(name); {
 	case c != nil && c.IsFailing():
 		found.Kind, found.Cause, found.Deadline = "CERTIFICATE_ORDER_FAILING", c.Failure.Message, c.Failure.RetryTime()
-		found.Next = "the next try is at " + formatTime(found.Deadline) + "; the name must lead to the nodes' port 80"
+		found.Next = "the next try is at " + formatTime(found.Deadline)
+		awaitsDNS := c.Failure.Rejections > 0 && c.Order.URL == ""
+		if c.Failure.Errors == 0 || awaitsDNS { // other errors are not about the name
+			found.Next += "; the name must lead to the nodes' port 80"
+		}
 		if !missing {
 			found.Kind, found.Problem = "CERTIFICATE_RENEWAL_FAILING", "the certificate of "+name+" could not be renewed"
 		}
@@ -88,6 +93,26 @@ func orderFinding(r fsm.Reader, name string, missing bool, now autoscaling.Time)
 		found.Kind, found.Next = "CERTIFICATE_PENDING", "the leader orders one"
 	}
 	return found
+}
+
+// addWaitForShare corrects what comes next if the order of a name has to wait for its namespace's share of the orders.
+// c is the name's record, or nil.
+func addWaitForShare(found *Finding, r fsm.Reader, namespace string, c *autoscaling.Certificate, now autoscaling.Time) {
+	share, limited := c.OrderShare()
+	hasOrder := c != nil && c.Order.URL != ""
+	if !limited || hasOrder {
+		return
+	}
+	for account := range r.ACMEAccounts() {
+		if account.Orders == nil {
+			continue
+		}
+		if turn := account.Orders.NextTurn(namespace, share, now); turn > max(now, found.Deadline) {
+			found.Deadline = turn
+			found.Next = fmt.Sprintf("namespace %s has used its share of the %d orders in 3 hours; its orders continue at %s",
+				namespace, account.Orders.Limit, formatTime(turn))
+		}
+	}
 }
 
 // StoredCertificateFindings returns the certificates of the state that are in their last sixth and their last 14 days.

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +16,19 @@ func TestANewCertificateIsPendingUntilFollowersHaveIt(t *testing.T) {
 	for age, want := range map[time.Duration]string{100 * time.Millisecond: "CERTIFICATE_PENDING", time.Second: ""} {
 		if got := orderFinding(w.Machine.View().Reader, "shop.test", false, issued.Add(age)); got.Kind != want {
 			t.Errorf("after %s: %+v", age, got)
+		}
+	}
+}
+
+func TestOnlyAFailedValidationPointsToPort80(t *testing.T) {
+	for failure, want := range map[autoscaling.OrderFailure]bool{
+		{Message: "NXDOMAIN", Rejections: 1}:                             true,
+		{Message: "the authority has not finished the order", Errors: 1}: false,
+	} {
+		w := controltest.New()
+		w.Write(func(tx *fsm.Tx) { tx.PutCertificate(&autoscaling.Certificate{ID: "shop.test", Failure: failure}) })
+		if got := orderFinding(w.Machine.View().Reader, "shop.test", true, w.Now); strings.Contains(got.Next, "port 80") != want {
+			t.Errorf("%+v", got)
 		}
 	}
 }

@@ -40,6 +40,7 @@ func (n *Node) openACMEPools() error {
 			n.acmePools = append(n.acmePools, &acme.Pool{
 				Ref: autoscaling.BalancerRef{Provider: name, Pool: pool}, Directory: t.ACME.DirectoryURL(), Email: t.ACME.Email,
 				Client: &http.Client{Transport: transport, Timeout: acmeRequestTimeout}, Await: edge.AwaitIndex,
+				MaxOrders: t.ACME.OrderLimit(),
 				Uncovered: func(names []string) []string {
 					return edge.Server.HostnamesToOrder(pool, names, time.Now().Add(successorLead))
 				},

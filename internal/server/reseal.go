@@ -55,7 +55,7 @@ func resealed(r fsm.Reader, keys *secret.Keyring, current string) (changes []fun
 	for was := range r.ACMEAccounts() {
 		reseal(was.Directory, was.Key.KeyID, was.Key.Sealed, func(tx *fsm.Tx, key autoscaling.CertificateKey) {
 			if a := tx.ACMEAccount(was.Directory); a != nil && slices.Equal(a.Key.Sealed, was.Key.Sealed) {
-				tx.PutACMEAccount(&autoscaling.ACMEAccount{Directory: was.Directory, Key: key})
+				tx.PutACMEAccount(&autoscaling.ACMEAccount{Directory: was.Directory, Key: key, Orders: a.Orders})
 			}
 		})
 	}

@@ -17,8 +17,8 @@ var Namespaces = &Kind{
 	Example:    Example{Name: "team-a", Create: "--quota groups=20 --quota instances=500", Update: "--quota groups=30"},
 	Fields: []Field{
 		{Flag: "quota", Path: "quotas",
-			Usage: "how many there may be of groups, instances, configurations and tokens, or of rules, tasks and hooks in each\n" +
-				"group, as groups=20; may be repeated"},
+			Usage: "how many there may be of groups, instances, configurations, tokens and hostnames, or of rules, tasks and " +
+				"hooks in each group, as groups=20; may be repeated"},
 		labelsField,
 	},
 	Columns: append([]output.Column{
@@ -34,6 +34,7 @@ var Namespaces = &Kind{
 		output.Col("HOOKS", func(n *pb.Namespace) string { return quotaOfGroups(n, "hooks") }),
 		output.Col("LABELS", func(n *pb.Namespace) string { return labels(n.Labels) }),
 		output.Col("ARI", func(n *pb.Namespace) string { return n.Ari }),
+		output.ColIfSet("HOSTNAMES", hostnamesOfQuota),
 	)...),
 }
 
@@ -44,6 +45,14 @@ func usedOfQuota(n *pb.Namespace, quota string) string {
 		return used + "/" + count(most)
 	}
 	return used
+}
+
+// hostnamesOfQuota is empty without that quota, so that the column appears only where one is set.
+func hostnamesOfQuota(n *pb.Namespace) string {
+	if _, limited := n.Quotas["hostnames"]; !limited {
+		return ""
+	}
+	return usedOfQuota(n, "hostnames")
 }
 
 // quotaOfGroups formats what each group may have.

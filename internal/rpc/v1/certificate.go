@@ -59,7 +59,7 @@ func (s certService) ListCertificates(
 		return nil, err
 	}
 	page, err := rpc.List(req, rpc.Lister[*autoscaling.Certificate, *pb.Certificate]{
-		Records: fsm.ListOf(slices.Collect(v.Certificates())),
+		Records: fsm.ListOf(slices.DeleteFunc(slices.Collect(v.Certificates()), (*autoscaling.Certificate).IsAbandoned)),
 		Key:     func(c *autoscaling.Certificate) rpc.Key { return rpc.Key{Text: c.ID} },
 		Message: s.message,
 	})

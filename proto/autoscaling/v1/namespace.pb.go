@@ -45,13 +45,13 @@ type Namespace struct {
 	// Changes with every change of the resource. An Update with another etag than the current one is refused (`ABORTED`,
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
-	// How many the namespace may have, by name: `groups`, `instances`, `configurations` and `tokens` of the namespace,
-	// and `rules`, `tasks` (alarm tasks and scheduled tasks together) and `hooks` of each group. Without a quota there is no
+	// How many the namespace may have, by name: `groups`, `instances`, `configurations`, `tokens` and `hostnames` of the
+	// namespace, and `rules`, `tasks` (alarm and scheduled tasks together) and `hooks` of each group. Without a quota there is no
 	// limit but the general one. `instances` counts those that exist, until their machines are confirmed gone. Where a quota
 	// is reached, requests are refused (`RESOURCE_EXHAUSTED`, `LIMIT_EXCEEDED`), and groups launch no more instances until
-	// there is room.
+	// there is room. `hostnames` counts the different host names of all groups, and needs state level 4.
 	Quotas map[string]int32 `protobuf:"bytes,10,rep,name=quotas,proto3" json:"quotas,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// How many of `groups`, `instances`, `configurations` and `tokens` the namespace has.
+	// How many of `groups`, `instances`, `configurations`, `tokens` and `hostnames` the namespace has.
 	Usage         map[string]int32 `protobuf:"bytes,11,rep,name=usage,proto3" json:"usage,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

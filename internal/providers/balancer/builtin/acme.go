@@ -20,7 +20,13 @@ type ACME struct {
 	Directory string `json:"-" yaml:"directory"`
 	// PEM file with the roots that the directory's own certificate is checked against. Not set: those of the system.
 	CAFile string `json:"-" yaml:"ca-file,path"`
+	// How many orders the authority accepts from one account in 3 hours, from 10 to 10,000. The namespaces share them.
+	// Not set: 300, as with Let's Encrypt.
+	MaxOrders int32 `json:"-" yaml:"max-orders"`
 }
+
+// OrderLimit returns max-orders, or its default.
+func (a ACME) OrderLimit() int32 { return cmp.Or(a.MaxOrders, 300) }
 
 // DirectoryURL returns the directory, or its default.
 func (a ACME) DirectoryURL() string {
@@ -56,6 +62,9 @@ func (c PoolConfig) validateACME() (errs []error) {
 	}
 	if u, err := url.Parse(a.DirectoryURL()); err != nil || u.Scheme != "https" || u.Host == "" {
 		errs = append(errs, fmt.Errorf("tls.acme.directory: %q must be a URL with https", a.Directory))
+	}
+	if limit := a.OrderLimit(); limit < 10 || limit > 10_000 {
+		errs = append(errs, fmt.Errorf("tls.acme.max-orders: must be from 10 to 10000, not %d", limit))
 	}
 	if _, err := a.Roots(); err != nil {
 		errs = append(errs, fmt.Errorf("tls.acme.ca-file: %w", err))
