@@ -46,11 +46,6 @@ func (l OrderLog) With(namespace string, now Time) OrderLog {
 	return l
 }
 
-// Equal reports whether both have the same limit and orders.
-func (l OrderLog) Equal(other OrderLog) bool {
-	return l.Limit == other.Limit && slices.Equal(l.Placed, other.Placed)
-}
-
 // NextTurn returns when the namespace may order again, unless others order meanwhile. It is now if it may.
 func (l OrderLog) NextTurn(namespace string, share ShareFactor, now Time) Time {
 	placed := l.Recent(now).Placed
