@@ -32,6 +32,9 @@ func (f *finder) waste(g *autoscaling.Group) {
 	if len(w.Machines) < 2 || isGoing(g) {
 		return
 	}
+	if !w.HasFailure() && lifecycle.RentalLimitOf(f.Reader, g, f.now) == nil {
+		return // a scale-in has cancelled launches
+	}
 	until, _ := lifecycle.LaunchesHeldUntil(f.Reader, g, f.now)
 	if last := w.Machines[len(w.Machines)-1]; until == 0 && f.now.Sub(lifecycle.RentalTime(last)) > wasteShownFor {
 		return

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -44,7 +45,9 @@ func RentalLimitOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Re
 		}
 	}
 	w := wasteAmong(r, g, func(i *autoscaling.Instance) bool { return !isWorking(r, i) })
-	if len(w.Machines) == 0 || now.Sub(max(RentalTime(w.Machines[0]), w.lastUse)) < unlimitedRentals {
+	// A machine that was rented while another one served does not start the hour: the group may have been idle since.
+	first := slices.IndexFunc(w.Machines, func(i *autoscaling.Instance) bool { return RentalTime(i) >= w.lastUse })
+	if first < 0 || now.Sub(RentalTime(w.Machines[first])) < unlimitedRentals {
 		return nil
 	}
 	lastRental = max(lastRental, RentalTime(w.Machines[len(w.Machines)-1]))

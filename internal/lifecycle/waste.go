@@ -25,6 +25,8 @@ const (
 // Waste is the wasted machines that a group has rented since its last useful one.
 type Waste struct {
 	Machines []*autoscaling.Instance // in the order of their rental
+	// since is the earliest rental that counts.
+	since autoscaling.Time
 	// lastUse is when the last useful machine stopped serving, given that none serves.
 	lastUse autoscaling.Time
 }
@@ -47,14 +49,14 @@ func HasWaste(r fsm.Reader, g *autoscaling.Group) bool { return len(WasteOf(r, g
 
 // wasteAmong returns the waste among the instances that accept returns true for.
 func wasteAmong(r fsm.Reader, g *autoscaling.Group, accept func(*autoscaling.Instance) bool) (w Waste) {
-	since := g.WasteResetTime
+	w.since = g.WasteResetTime
 	add := func(i *autoscaling.Instance) {
 		switch {
 		case !isRented(i) || !accept(i):
 		case whyWasted(g, i) != "":
 			w.Machines = append(w.Machines, i)
 		case i.Served:
-			since = max(since, RentalTime(i)+1)
+			w.since = max(w.since, RentalTime(i)+1)
 			w.lastUse = max(w.lastUse, i.StateTime, i.UnhealthySince(), silentSince(r, i))
 		}
 	}
@@ -62,12 +64,12 @@ func wasteAmong(r fsm.Reader, g *autoscaling.Group, accept func(*autoscaling.Ins
 		add(i)
 	}
 	for i := range r.FinalInstances(g.UID) { // the newest first
-		if i.EndTime < since {
+		if i.EndTime < w.since {
 			break
 		}
 		add(i)
 	}
-	w.Machines = slices.DeleteFunc(w.Machines, func(i *autoscaling.Instance) bool { return RentalTime(i) < since })
+	w.Machines = slices.DeleteFunc(w.Machines, func(i *autoscaling.Instance) bool { return RentalTime(i) < w.since })
 	slices.SortStableFunc(w.Machines, byRentalTime)
 	return w
 }
@@ -96,13 +98,21 @@ func whyWasted(g *autoscaling.Group, i *autoscaling.Instance) note.Note {
 	switch {
 	case i.Failure() != "":
 		return i.Failure()
-	case !i.Served && !IsStaying(i):
+	case isCancelled(i):
 		return note.RemovedUnused()
 	case isEarly(g, i, i.UnhealthySince()):
 		return note.Unhealthy(i.UnhealthySource(), i.UnhealthyReason())
 	}
 	return ""
 }
+
+// isCancelled reports whether the instance was removed before it served or failed, as by a scale-in.
+func isCancelled(i *autoscaling.Instance) bool {
+	return !i.Served && !IsStaying(i) && i.Failure() == ""
+}
+
+// HasFailure reports whether a machine has failed, and was not only removed before it served.
+func (w Waste) HasFailure() bool { return w.waves() > 0 }
 
 // isEarly reports whether a failure at that time, which is 0 for none, ends the instance's service before it is useful.
 func isEarly(g *autoscaling.Group, i *autoscaling.Instance, failure autoscaling.Time) bool {
@@ -124,11 +134,11 @@ func wasteTime(i *autoscaling.Instance) autoscaling.Time {
 	return cmp.Or(i.UnhealthySince(), i.StateTime)
 }
 
-// waves returns how many attempts the machines were. One that was rented before a failure was known is no new attempt.
+// waves returns how many attempts have failed. A machine that was rented before a failure was known is no new attempt.
 func (w Waste) waves() (n int) {
 	known := autoscaling.Time(0)
 	for _, i := range w.Machines {
-		if RentalTime(i) >= known {
+		if RentalTime(i) >= known && !isCancelled(i) {
 			n++
 			known = wasteTime(i)
 		}
@@ -156,7 +166,7 @@ func pauseAfterWaste(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		isSameVersion := other.Configuration == i.Configuration && other.Version == i.Version
 		return other.ID != i.ID && isSameVersion && other.Zone == i.Zone && other.InstanceType == i.InstanceType
 	})
-	if len(w.Machines) == 0 || RentalTime(i) < g.WasteResetTime {
+	if len(w.Machines) == 0 || RentalTime(i) < w.since {
 		return 0
 	}
 	w.Machines = append(w.Machines, i)

@@ -229,6 +229,7 @@ func (w *hostWorld) answerForHost(tx *fsm.Tx, i *autoscaling.Instance) {
 			return
 		}
 		w.bought++
+		delete(w.cloud.off, string(i.ID)) // a restored instance gets another machine
 		if w.onRental != nil {
 			w.onRental(i)
 		}

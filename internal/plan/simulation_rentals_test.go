@@ -14,7 +14,7 @@ import (
 	"github.com/asctl/as/internal/upkeep"
 )
 
-var rentalSeedsFlag = flag.Uint64("sim.rentals", 10, "how many seeds TestRentalSimulation runs")
+var rentalSeedsFlag = flag.Uint64("sim.rentals", 16, "how many seeds TestRentalSimulation runs")
 
 // uselessImages are those whose machines do no useful work.
 var uselessImages = []string{"never-joins", "never-starts", "falls-silent", "dies"}
@@ -136,6 +136,9 @@ func (w *rentalWorld) disturb() {
 		w.change()
 		w.calm = true
 		w.act(w.oneOf("0s|30s|3m|11m|30m|1h"))
+		if w.excess != "" {
+			return
+		}
 	}
 	w.checkInvariants()
 }

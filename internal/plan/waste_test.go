@@ -17,6 +17,8 @@ func TestWastedMachinesAreRentedSeldom(t *testing.T) {
 			scale vms 30; 8m; ? bought 11, only one machine is rented; 3m; ? bought 12`,
 		"removed before they serve": "vms image=never-starts" + strings.Repeat("; scale vms 1; 5m; scale vms 0; 15m", 9) +
 			"; ? bought 5, removed before it served.",
+		"not after a scale-in": `hosts; web n=4; 20m; hosts min=3; 10s; hosts min=0 max=1; 10m; ? bought 3, !MACHINES_WASTED;
+			scale web 0; 8h; ? machines []; hosts max=9; scale web 20; 90s; ? web 20/20`,
 		"not after useful work": "vms n=1" + strings.Repeat("; 20m; kill vms", 4) + "; 1m; ? bought 5, vms 1/1",
 		"not after short work":  "vms" + strings.Repeat("; scale vms 2; 1m; scale vms 0; 20m", 6) + "; ? bought 12",
 		"not if a host returns": `hosts spare=500; 2m; silence hosts; 2m; silence hosts; 1m; ? bought 2, MACHINES_WASTED;
