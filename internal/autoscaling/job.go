@@ -17,11 +17,13 @@ const (
 	maxCommandBytes   = 32 << 10
 )
 
-// JobSpec is a command that runs to its end in a new machine of a group's configuration.
+// JobSpec is a command that runs to its end in a new machine of a group's configuration, or in an instance.
 type JobSpec struct {
 	Command []string `cbor:"1,keyasint,omitempty" text:"verbatim"`
 	// Timeout counts from the start of the command. 0 is DefaultJobTimeout.
 	Timeout time.Duration `cbor:"2,keyasint,omitempty"`
+	// InInstance runs the command in an instance that is in service.
+	InInstance bool `cbor:"3,keyasint,omitempty" level:"4"`
 }
 
 // TimeoutOrDefault returns how long the command may run.
@@ -56,6 +58,10 @@ type Job struct {
 	Reason   note.Note `cbor:"7,keyasint,omitempty"`
 	// EntryPoint is what the provider says about the program that got the command as its arguments.
 	EntryPoint note.Note `cbor:"8,keyasint,omitempty"`
+	// Instance and Host are where a job with Spec.InInstance runs. Its record has no host, because it takes nothing of
+	// one, and its MachineID is the provider's id of the command.
+	Instance InstanceID `cbor:"9,keyasint,omitempty" level:"4"`
+	Host     string     `cbor:"10,keyasint,omitempty" level:"4"`
 }
 
 // JobState is the state of a job.
@@ -87,6 +93,9 @@ func (id InstanceID) IsJob() bool { return strings.HasPrefix(string(id), jobPref
 func JobResource(namespace, group string, id InstanceID) string {
 	return GroupResource(namespace, group) + "/jobs/" + string(id)
 }
+
+// RunsInInstance reports whether the record is that of a job without a machine of its own.
+func (i *Instance) RunsInInstance() bool { return i.Job != nil && i.Job.Spec.InInstance }
 
 // JobState returns the state of a job.
 func (i *Instance) JobState() JobState {
@@ -133,6 +142,10 @@ func (g *Group) NeedsPreDeploy(digest string) bool {
 func checkPreDeploy(g *GroupSpec) error {
 	if g.PreDeploy() != nil && !g.RefreshesOnChange() {
 		return FieldErrorf("rollout.pre_deploy", "needs rollout.on_change REFRESH")
+	}
+	if g.PreDeploy() != nil && g.PreDeploy().InInstance {
+		return FieldErrorf("rollout.pre_deploy.in_instance",
+			"must not be set: the job runs before the new version has an instance")
 	}
 	return ValidateJob("rollout.pre_deploy.", g.PreDeploy())
 }

@@ -14,7 +14,7 @@ import (
 // maxJobMachines bounds a group's jobs whose machines are not removed yet, in case removals hang.
 const maxJobMachines = 5 * autoscaling.MaxUnfinishedJobs
 
-// RunJobRequest asks to run a command in a new machine of the version that a group launches.
+// RunJobRequest asks to run a command in a new machine of the version that a group launches, or in an instance.
 type RunJobRequest struct {
 	Caller
 	Group GroupName
@@ -80,35 +80,45 @@ func (o Operations) checkRunsJobs(provider string) error {
 }
 
 func (o Operations) startJob(tx *fsm.Tx, g *autoscaling.Group, job autoscaling.Job) (autoscaling.InstanceID, error) {
+	if job.Spec.InInstance {
+		return o.startJobInInstance(tx, g, job)
+	}
 	v, problem := o.usableVersion(tx.Reader, g, lifecycle.ResolveConfiguration)
 	if problem != nil {
 		return "", problem
 	}
-	if err := cmp.Or(o.checkRunsJobs(v.Template.Provider), checkJobCanStart(tx.Reader, g)); err != nil {
+	if err := cmp.Or(o.checkRunsJobs(v.Template.Provider), checkJobCanStart(tx, g, v)); err != nil {
 		return "", err
 	}
 	return lifecycle.StartJob(tx, g, v, job), nil
 }
 
-func checkJobCanStart(r fsm.Reader, g *autoscaling.Group) error {
+func checkJobCanStart(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) error {
+	r := tx.Reader
 	counts, barrier, hold := r.Counts(g.UID), lifecycle.PreDeployBarrier(r, g), lifecycle.DescribeLaunchHold(g)
 	switch {
 	case hold != "":
 		return autoscaling.Refusal(autoscaling.WrongState, hold)
 	case g.Exclusive && counts.Live+counts.ToLaunch > 0:
 		return autoscaling.Errorf(autoscaling.WrongState,
-			"group %s is exclusive and has an instance: run the command in it with `asctl instance exec`", g.ID)
+			"group %s is exclusive and has an instance: run the command in it, with `inInstance: true` in a task's job, "+
+				"`asctl job run --in-instance` or `asctl instance exec`", g.ID)
 	case g.Exclusive && len(unfinishedJobs(r, g)) > 0:
 		return autoscaling.Refusal(autoscaling.WrongState, note.JobsUnfinished(g.ID, unfinishedJobs(r, g)[0].ID))
 	case barrier != nil:
 		return autoscaling.Refusal(autoscaling.WrongState, barrier.Why)
-	case len(unfinishedJobs(r, g)) >= autoscaling.MaxUnfinishedJobs || counts.Jobs >= maxJobMachines:
-		return autoscaling.Errorf(autoscaling.LimitExceeded,
-			"limit reached: group %s may have %d unfinished jobs", g.ID, autoscaling.MaxUnfinishedJobs)
-	case counts.Jobs > 0:
-		return nil // it can wait for their share of the quota
+	case counts.Jobs > 0, len(lifecycle.WarmToPreemptForJob(r, g, v, tx.Now())) > 0:
+		return checkJobLimit(r, g) // it can wait for their share of the quota
 	}
 	return checkQuota(r, g.Namespace, autoscaling.QuotaInstances)
+}
+
+func checkJobLimit(r fsm.Reader, g *autoscaling.Group) error {
+	if len(unfinishedJobs(r, g)) >= autoscaling.MaxUnfinishedJobs || r.Counts(g.UID).Jobs >= maxJobMachines {
+		return autoscaling.Errorf(autoscaling.LimitExceeded,
+			"limit reached: group %s may have %d unfinished jobs", g.ID, autoscaling.MaxUnfinishedJobs)
+	}
+	return nil
 }
 
 func unfinishedJobs(r fsm.Reader, g *autoscaling.Group) []*autoscaling.Instance {
@@ -120,6 +130,10 @@ func (o Operations) runTaskJob(tx *fsm.Tx, g *autoscaling.Group, t *autoscaling.
 	last := autoscaling.LastRun{Time: run, Outcome: autoscaling.RunRefused}
 	if previous := tx.Instance(g.UID, t.LastJob); previous != nil && previous.JobIsUnderWay() {
 		last.Reason = note.JobStillRuns(previous.ID)
+		if previous.Job.Instance != "" && previous.Job.Result != "" { // no timeout ends this wait
+			last.Reason = note.JobOutlives(previous.ID, previous.Job.Instance)
+			t.JobFailure = last.Reason
+		}
 	} else if id, err := o.startJob(tx, g, autoscaling.Job{Spec: *t.Job, Task: t.ID}); err != nil {
 		last.Reason = note.Text(err.Error())
 		t.JobFailure = last.Reason
@@ -141,5 +155,5 @@ func (o Operations) checkTaskJob(tx *fsm.Tx, g *autoscaling.Group, t, was *autos
 			return nil
 		}
 	}
-	return o.checkJobsAllowed(tx, g)
+	return cmp.Or(o.checkJobsAllowed(tx, g), o.checkInInstanceAllowed(tx.Reader, g, t.Job))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// failedJobs adds the group's preDeploy and its tasks, if their last jobs have failed.
+// failedJobs adds the group's preDeploy and its tasks, if their last jobs have failed or they cannot run.
 func (f *finder) failedJobs(g *autoscaling.Group) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	if p := g.PreDeploys; p.Failure != "" {
@@ -20,13 +20,7 @@ func (f *finder) failedJobs(g *autoscaling.Group) {
 		})
 	}
 	for t := range f.ScheduledTasks(g.UID) {
-		if t.JobFailure != "" && !t.Disabled {
-			f.add(Finding{
-				Kind: "JOB_FAILED", Severity: Warning, Resource: autoscaling.ScheduledTaskResource(g.Namespace, g.ID, t.ID),
-				Group: name, Problem: "the last job of scheduled task " + t.ID + " has failed", Cause: t.JobFailure.String(),
-				Next: "it is not repeated before the task's next run", Command: asctl(g.Namespace, "job list", g.ID),
-			})
-		}
+		f.task(g, t)
 	}
 }
 

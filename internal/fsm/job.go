@@ -31,8 +31,17 @@ func (r Reader) finalRecords(group autoscaling.UID, jobs bool) iter.Seq[*autosca
 	}
 }
 
-// InstancesAndJobs returns all records of the group that may have a machine.
+// InstancesAndJobs returns all records of the group that may have a machine, so no job that runs in an instance.
 func (r Reader) InstancesAndJobs(group autoscaling.UID) iter.Seq[*autoscaling.Instance] {
+	if r.Counts(group).Jobs == 0 {
+		return r.Instances(group)
+	}
+	jobs := slices.DeleteFunc(slices.Collect(r.Jobs(group)), (*autoscaling.Instance).RunsInInstance)
+	return interleave(jobs, r.Instances(group))
+}
+
+// LiveRecords returns all instances and jobs of the group that are not final.
+func (r Reader) LiveRecords(group autoscaling.UID) iter.Seq[*autoscaling.Instance] {
 	if r.Counts(group).Jobs == 0 {
 		return r.Instances(group)
 	}
@@ -59,7 +68,7 @@ func (s *shard) jobsOnHost(mutable *epoch, provider, id string) (jobs []*autosca
 	return jobs
 }
 
-// InstancesAndJobs returns the number of records that may have a machine.
+// InstancesAndJobs returns the number of records that are not final.
 func (c Counts) InstancesAndJobs() int32 { return c.Live + c.Jobs }
 
 // addJob adds a job (by = 1) or subtracts it (by = -1). It uses the quota once it has a place.
@@ -68,7 +77,7 @@ func (c *Counts) addJob(j *autoscaling.Instance, by int32) {
 		return
 	}
 	c.Jobs += by
-	if j.State != autoscaling.Initial && !j.HostLost {
+	if j.State != autoscaling.Initial && !j.HostLost && !j.RunsInInstance() {
 		c.Existing += by
 	}
 }

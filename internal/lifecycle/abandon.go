@@ -10,7 +10,7 @@ import (
 // Nothing outside is asked, so the machines must never count as the cluster's again.
 func AbandonMachines(tx *fsm.Tx, group autoscaling.UID, why note.Note) {
 	var live []autoscaling.InstanceID
-	for i := range tx.InstancesAndJobs(group) {
+	for i := range tx.LiveRecords(group) {
 		live = append(live, i.ID)
 	}
 	if len(live) == 0 {

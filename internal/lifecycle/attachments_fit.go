@@ -137,6 +137,9 @@ func FollowsAccessLists(s autoscaling.InstanceState) bool {
 // FitAccessLists makes the instance's access lists those that its group has now. An instance
 // that is leaving joins no further ones. FitAccessLists reports whether anything changed.
 func FitAccessLists(g *autoscaling.Group, c *autoscaling.Instance) bool {
+	if c.RunsInInstance() { // it has the address of its instance
+		return false
+	}
 	next := make([]autoscaling.AccessListAttachment, 0, len(g.AccessLists))
 	for _, l := range c.AccessLists {
 		wanted := slices.Contains(g.AccessLists, autoscaling.AccessListRef{Provider: l.Provider, List: l.List})

@@ -42,6 +42,18 @@ func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (
 	return autoscaling.Placement{Zone: zone, Host: host}, ""
 }
 
+// WarmToPreemptForJob is WarmToPreempt for one job of the version.
+func WarmToPreemptForJob(
+	r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
+) []*autoscaling.Instance {
+	c := *g
+	c.Configuration = autoscaling.ConfigurationRef{ID: r.Configuration(v.Configuration).ID, Version: v.Version}
+	c.Refresh = nil
+	c.Backoffs = nil
+	c.OnePerHost = false
+	return WarmToPreempt(r, &c, now, 1)
+}
+
 // PlaceJob begins the launch of an INITIAL job, or records why it waits. A job never moves to another host.
 func PlaceJob(tx *fsm.Tx, j *autoscaling.Instance) {
 	c := *j

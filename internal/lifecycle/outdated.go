@@ -70,7 +70,7 @@ func HasInstancesOf(r fsm.Reader, g *autoscaling.Group, configuration autoscalin
 	if !used && r.Counts(g.UID).Jobs == 0 {
 		return false
 	}
-	for i := range r.InstancesAndJobs(g.UID) {
+	for i := range r.LiveRecords(g.UID) {
 		if i.Configuration == configuration {
 			return true
 		}

@@ -22,6 +22,8 @@ type Platform interface {
 	HasCompute(provider string) bool
 	// RunsJobs reports whether the compute provider runs jobs.
 	RunsJobs(provider string) bool
+	// RunsJobsInInstances reports whether the compute provider runs jobs in the machines of instances.
+	RunsJobsInInstances(provider string) bool
 	// ParkModes returns the modes in which the compute provider parks machines.
 	ParkModes(provider string) []autoscaling.ParkMode
 	// Pool returns the last known state of a balancer's pool.

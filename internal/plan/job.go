@@ -43,6 +43,10 @@ func (l *look) addJobs() {
 		} else {
 			l.wakeAt(wake)
 		}
+		if j.RunsInInstance() {
+			l.pass.Commands = append(l.pass.Commands, j)
+			continue
+		}
 		if l.fitting && upkeep.FitInstance(l.r, l.now, l.g, j) != nil {
 			l.unfit = append(l.unfit, j.ID)
 		}

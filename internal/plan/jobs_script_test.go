@@ -73,6 +73,10 @@ func (w *jobWorld) act(step string) {
 		w.reportHosts()
 	case "full":
 		w.cloud.full[arg] = true
+	case "shrink":
+		w.shrinkHosts()
+	case "deaf":
+		w.deaf = true
 	case "hang":
 		w.cloud.down = true
 	case "heal":
@@ -111,7 +115,7 @@ func errorOf[T any](_ T, err error) error { return err }
 
 func (w *jobWorld) request(tx *fsm.Tx, verb, arg string) error {
 	o, group := w.ops, control.GroupRequest{Name: theGroup}
-	job := autoscaling.JobSpec{Command: []string{"work"}}
+	job := autoscaling.JobSpec{Command: []string{"work"}, InInstance: strings.HasSuffix(verb, "exec")}
 	switch verb {
 	case "create":
 		return errorOf(o.CreateGroup(tx, w.newGroup(arg)))
@@ -126,7 +130,7 @@ func (w *jobWorld) request(tx *fsm.Tx, verb, arg string) error {
 		return errorOf(o.DeleteGroup(tx, control.DeleteGroupRequest{Name: theGroup, Force: arg == "force"}))
 	case "desired":
 		return errorOf(o.SetDesiredCapacity(tx, control.SetDesiredCapacityRequest{Name: theGroup, Desired: numberOf(arg)}))
-	case "run":
+	case "run", "exec":
 		job.Timeout, _ = time.ParseDuration(arg)
 		return errorOf(o.RunJob(tx, control.RunJobRequest{Group: theGroup, Spec: job}))
 	case "kill":
@@ -135,7 +139,7 @@ func (w *jobWorld) request(tx *fsm.Tx, verb, arg string) error {
 			name.ID = string(j.ID)
 		}
 		return errorOf(o.CancelJob(tx, control.JobRequest{Name: name}))
-	case "schedule":
+	case "schedule", "schedule-exec":
 		return errorOf(o.CreateScheduledTask(tx, control.CreateChildRequest[autoscaling.ScheduledTask]{
 			Parent: theGroup, NewMeta: control.NewMeta{ID: "often"},
 			Record: autoscaling.ScheduledTask{Cron: "* * * * *", TimeZone: "UTC", LaunchWindow: time.Minute, Job: &job},
@@ -230,6 +234,8 @@ func setTraits(spec *autoscaling.GroupSpec, traits string) {
 			spec.Desired = 0
 		case "large":
 			spec.Max, spec.Desired = simulatedMax, 2
+		case "tight":
+			spec.Max = 3
 		case "unlisted":
 			spec.AccessLists = nil
 		case "sleepy":

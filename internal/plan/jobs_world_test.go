@@ -28,6 +28,9 @@ type jobWorld struct {
 	dataHost string          // "": the volume may be anywhere
 	lastHost string
 	moves    int
+
+	commands map[string]*simCommand // by id
+	deaf     bool                   // no signal reaches them
 }
 
 type jobRun struct {
@@ -40,7 +43,9 @@ func newJobWorld(t judge, seed uint64, level int32, seen map[string]int) *jobWor
 		deploys: newDeploys(t, seed, seen), duration: 30 * time.Second,
 		template: autoscaling.Template{Provider: "sim", Ports: []int32{80}, CPUMillis: 100},
 		runs:     map[string]jobRun{}, migrated: map[string]bool{},
+		commands: map[string]*simCommand{},
 	}
+	w.command = w.followCommand
 	w.cloud.started, w.cloud.stopping, w.check, w.chains = w.onStart, w.onStop, w.checkSometimes, true
 	w.do("level", func(tx *fsm.Tx) error { tx.RaiseStateLevel(level, "test"); return nil })
 	w.addHosts()
@@ -156,7 +161,7 @@ func (w *jobWorld) endCommands() (next autoscaling.Time) {
 			}
 		}
 	}
-	return next
+	return autoscaling.Earliest(next, w.endSimCommands())
 }
 
 // wait lets time pass, and skips that in which nothing happens.

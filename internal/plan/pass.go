@@ -39,6 +39,8 @@ type Pass struct {
 	Portions bool
 	// Machines are the effects on machines that should be under way.
 	Machines []Machine
+	// Commands are the jobs that run in instances; see CommandOf.
+	Commands []*autoscaling.Instance
 	// Shares are the group's parts of access lists and pools.
 	Shares []Share
 	// Probes are the instances that the service checks itself.

@@ -25,5 +25,5 @@ func Rests(r fsm.Reader, group autoscaling.UID) bool {
 // IsEmpty reports whether the pass found nothing to do, now or later.
 func (p *Pass) IsEmpty() bool {
 	return len(p.Decisions)+len(p.Machines)+len(p.Shares)+len(p.Probes) == 0 && !p.Portions && !p.Held && p.Wake == 0 &&
-		p.Overdue == [autoscaling.StateCount]int32{}
+		p.Overdue == [autoscaling.StateCount]int32{} && len(p.Commands) == 0
 }

@@ -18,6 +18,7 @@ const defaultJobSeeds = 100
 var jobSeedsFlag = flag.Uint64("sim.jobs", defaultJobSeeds, "how many seeds TestJobSimulation runs")
 
 // TestJobSimulation disturbs a jobWorld at random. Odd seeds change the leader at every step. Replay one with -sim.seed.
+// Half of the seeds have a max size at which a large group meets its runaway bound. A third have jobs in instances.
 func TestJobSimulation(t *testing.T) {
 	first, last := uint64(1), *jobSeedsFlag
 	if *seedFlag != 0 {
@@ -28,8 +29,12 @@ func TestJobSimulation(t *testing.T) {
 	seen := map[string]int{}
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-			w := newJobWorld(t, seed, 3, seen)
-			create := w.drawGroup()
+			level := int32(3)
+			if seed%3 == 0 {
+				level = 4
+			}
+			w := newJobWorld(t, seed, level, seen)
+			create := w.drawGroup(seed%4 >= 2)
 			w.calm = w.oneIn(3)
 			for range 300 {
 				if len(w.groups()) == 0 {
@@ -46,11 +51,14 @@ func TestJobSimulation(t *testing.T) {
 			seen["moves"] += w.moves
 			for _, j := range w.jobs() {
 				seen[string(j.JobState())]++
+				if j.RunsInInstance() {
+					seen[string(j.JobState())+" in an instance"]++
+				}
 			}
 		})
 	}
 	t.Log(seen)
-	for _, what := range []string{"moves", "SUCCEEDED", "FAILED", "CANCELLED", "UNKNOWN"} {
+	for _, what := range []string{"moves", "SUCCEEDED", "FAILED", "CANCELLED", "UNKNOWN", "SUCCEEDED in an instance"} {
 		if seen["seeds"] >= defaultJobSeeds && seen[what] == 0 {
 			t.Errorf("no seed had: %s", what)
 		}
@@ -58,12 +66,15 @@ func TestJobSimulation(t *testing.T) {
 }
 
 // drawGroup creates the group, and returns the step that does so.
-func (w *jobWorld) drawGroup() string {
+func (w *jobWorld) drawGroup(tight bool) string {
 	create := "create " + pick(w.deploys, "exclusive", "exclusive", "exclusive", "large", "large warm")
 	for _, trait := range []string{"migrating", "migrating", "hooks", "sleepy", "unlisted", "mortal", "no-rollback"} {
 		if w.oneIn(3) {
 			create += " " + trait
 		}
+	}
+	if tight && strings.Contains(create, "large") {
+		create += " tight"
 	}
 	w.play(pick(w.deploys, "volume", "volume :ro") + "; last 5s; deploy;" + create)
 	return create
@@ -77,6 +88,8 @@ var jobDisturbances = strings.Split("deploy,deploy,deploy,deploy exits,deploy cr
 func (w *jobWorld) disturb() {
 	g := w.group()
 	switch {
+	case w.view().HasLevel(4) && w.oneIn(20):
+		w.act(pick(w.deploys, "exec", "exec", "exec", "exec 5s", "exec 5s", "schedule-exec", "kill", "deaf"))
 	case w.oneIn(6):
 		w.act(pick(w.deploys, jobDisturbances...))
 	case len(w.cloud.off) > 0 && w.oneIn(10):

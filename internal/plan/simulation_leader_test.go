@@ -108,6 +108,9 @@ func (s *simulation) look(g *autoscaling.Group, traffic trafficSource) *plan.Pas
 			l.calls = append(l.calls, s.machineCall(l, m))
 		}
 	}
+	for _, j := range p.Commands {
+		s.command(l, j)
+	}
 	s.share(l, g.UID, p.Shares)
 	return p
 }

@@ -64,6 +64,8 @@ type judge interface {
 
 // simulation is a cluster without Raft and the world around it, in virtual time.
 type simulation struct {
+	command func(*leader, *autoscaling.Instance) // follows a job in an instance
+
 	t       judge
 	rng     *rand.Rand
 	machine *fsm.Machine

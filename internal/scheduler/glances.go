@@ -90,6 +90,9 @@ func (t *term) startWork(ctx context.Context, g *groupState, p *plan.Pass) {
 	for _, m := range p.Machines {
 		t.enqueue(ctx, m)
 	}
+	for _, j := range p.Commands {
+		t.followCommand(ctx, j)
+	}
 	if p.Portions {
 		t.continueActivities(ctx, g)
 	}

@@ -5,17 +5,14 @@ import (
 	"errors"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/rpc/v1"
 )
 
 // openLog opens the output of an instance's machine at its provider; see v1.OpenLog.
 func (o *outside) openLog(ctx context.Context, i *autoscaling.Instance, options v1.LogOptions) (v1.Log, error) {
-	reader, ok := o.compute[i.Provider].(providers.LogReader)
-	if !ok {
-		return v1.Log{}, autoscaling.Errorf(autoscaling.NotFound, "provider %q keeps no output of its machines", i.Provider)
-	}
-	log, err := reader.ReadLog(ctx, i.Host, string(i.ID), providers.LogOptions(options))
+	log, err := o.readLog(ctx, i, providers.LogOptions(options))
 	if e, ok := errors.AsType[*providers.Error](err); ok && ctx.Err() == nil {
 		reason := autoscaling.DependencyMissing
 		if e.Class == providers.NotFound {
@@ -24,6 +21,23 @@ func (o *outside) openLog(ctx context.Context, i *autoscaling.Instance, options 
 		return v1.Log{}, autoscaling.Errorf(reason, "%s", e.Message)
 	}
 	return v1.Log(log), err
+}
+
+func (o *outside) readLog(
+	ctx context.Context, i *autoscaling.Instance, options providers.LogOptions,
+) (providers.Log, error) {
+	if runner, ok := o.compute[i.Provider].(providers.CommandRunner); ok && i.RunsInInstance() {
+		if i.Job.Instance == "" {
+			return providers.Log{}, autoscaling.Errorf(autoscaling.NotFound, "job %s has no output: it never ran", i.ID)
+		}
+		return runner.ReadCommandLog(ctx, plan.CommandSpec(i), options.Tail)
+	}
+	reader, ok := o.compute[i.Provider].(providers.LogReader)
+	if !ok {
+		return providers.Log{}, autoscaling.Errorf(autoscaling.NotFound,
+			"provider %q keeps no output of its machines", i.Provider)
+	}
+	return reader.ReadLog(ctx, i.Host, string(i.ID), options)
 }
 
 // exec runs a command at the instance's provider; see v1.Exec.

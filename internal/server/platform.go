@@ -78,6 +78,11 @@ func (p *platform) RunsJobs(provider string) bool {
 	return runs
 }
 
+func (p *platform) RunsJobsInInstances(provider string) bool {
+	_, runs := p.outside.compute[provider].(providers.CommandRunner)
+	return runs
+}
+
 func (p *platform) ParkModes(provider string) []autoscaling.ParkMode {
 	return plan.ParkModes(p.outside.compute[provider])
 }

@@ -142,7 +142,7 @@ func (a *adapting) group(g *autoscaling.Group) {
 	collect(a, a.r.Activities(g.UID), clampHistory,
 		func(tx *fsm.Tx, x *autoscaling.Activity) *autoscaling.Activity { return tx.Activity(x.ID) }, (*fsm.Tx).PutActivity)
 	instance := func(tx *fsm.Tx, i *autoscaling.Instance) *autoscaling.Instance { return tx.Instance(i.Group, i.ID) }
-	collect(a, a.r.InstancesAndJobs(g.UID), adaptInstance, instance, (*fsm.Tx).PutInstance)
+	collect(a, a.r.LiveRecords(g.UID), adaptInstance, instance, (*fsm.Tx).PutInstance)
 	collect(a, a.r.OldestInstances(g.UID), adaptInstance, instance, (*fsm.Tx).PutInstance)
 }
 

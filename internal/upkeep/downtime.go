@@ -22,7 +22,7 @@ func PostponeWaits(r fsm.Reader, by time.Duration) iter.Seq[func(*fsm.Tx)] {
 			if g.Refresh.Runs() && g.Refresh.FrozenTime == 0 && !yield(func(tx *fsm.Tx) { tx.PutGroup(postponeRefresh(g, by)) }) {
 				return
 			}
-			for i := range r.InstancesAndJobs(g.UID) {
+			for i := range r.LiveRecords(g.UID) {
 				waits := i.Deadline != 0 || i.ProtectedUntil != 0 || i.SelfProtectedUntil != 0
 				if waits && !yield(func(tx *fsm.Tx) { tx.PutInstance(postponeInstance(i, by)) }) {
 					return

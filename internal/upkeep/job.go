@@ -65,9 +65,11 @@ func jobEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autosc
 		return autoscaling.JobUnknown, note.HostIsSilent(h.ID)
 	case late && j.Step == autoscaling.StepStart:
 		return autoscaling.JobUnknown, note.StepTimedOut(j.Step, lifecycle.LaunchTimeout(g), j.StatusReason)
+	case late && j.State == autoscaling.InService && j.RunsInInstance(): // the signal may not reach the command
+		return autoscaling.JobUnknown, note.JobTimedOut(j.Job.Spec.TimeoutOrDefault(), j.StatusReason)
 	case late && j.State == autoscaling.InService:
 		return autoscaling.JobFailed, describeJobTimeout(j.Job)
-	case late && j.State == autoscaling.Initial:
+	case late && j.State == autoscaling.Initial, late && j.RunsInInstance():
 		return autoscaling.JobFailed, note.LaunchNotBegun(lifecycle.LaunchTimeout(g), j.StatusReason)
 	case g.State == autoscaling.GroupDeleting:
 		return autoscaling.JobCancelled, note.GroupIsDeleted()

@@ -16,11 +16,17 @@ import (
 // stop. The group that needs the room looks for it every hostsPause.
 const preemptionPause = time.Minute
 
-// PreemptionVictims returns the warm instances, of any group, that have to leave so that the group can launch.
-// replaces is what NeedsSurge returns.
+// PreemptionVictims returns the warm instances, of any group, that have to leave so that the group can launch, or
+// can start a job. replaces is what NeedsSurge returns.
 func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	replaces bool) []*autoscaling.Instance {
-	if !r.HasWarmGroups() || g.State != autoscaling.GroupActive || lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
+	if !r.HasWarmGroups() {
+		return nil
+	}
+	if victims := victimsOfJobs(r, g, now); len(victims) > 0 {
+		return victims
+	}
+	if g.State != autoscaling.GroupActive || lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
 		return nil
 	}
 	c := r.Counts(g.UID)
@@ -35,18 +41,28 @@ func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 			g = lifecycle.AtRefreshGoal(g)
 		}
 	}
-	for j := range r.Jobs(g.UID) {
-		if lifecycle.AwaitsHost(j) { // none is bought while warm instances take the room
-			n, g = 1, new(*g)
-			g.Configuration = autoscaling.ConfigurationRef{ID: r.Configuration(j.Configuration).ID, Version: j.Version}
-			g.Refresh, g.Backoffs, g.OnePerHost = nil, nil, false
-		}
-	}
 	if n <= 0 {
 		return nil
 	}
-	found := lifecycle.WarmToPreempt(r, g, now, min(n, lifecycle.Portion))
-	return slices.DeleteFunc(found, func(i *autoscaling.Instance) bool { return !lifecycle.IsStaying(i) })
+	return staying(lifecycle.WarmToPreempt(r, g, now, min(n, lifecycle.Portion)))
+}
+
+// victimsOfJobs returns the warm instances that hold the host or the quota that one of the group's jobs waits for.
+func victimsOfJobs(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []*autoscaling.Instance {
+	for j := range r.Jobs(g.UID) {
+		if j.State != autoscaling.Initial || lifecycle.DescribePredecessor(r, g, j.ID) != "" {
+			continue
+		}
+		v := r.ConfigurationVersion(j.Configuration, j.Version)
+		if victims := staying(lifecycle.WarmToPreemptForJob(r, g, v, now)); len(victims) > 0 {
+			return victims
+		}
+	}
+	return nil
+}
+
+func staying(all []*autoscaling.Instance) []*autoscaling.Instance {
+	return slices.DeleteFunc(all, func(i *autoscaling.Instance) bool { return !lifecycle.IsStaying(i) })
 }
 
 // Preempt removes the instances that PreemptionVictims returns.

@@ -21,7 +21,10 @@ func jobVerbs() []verb {
 		args: []argument{
 			nameIn("parent", resource.Groups), valuesIn("-- COMMAND", resource.Field{Path: "command", Verbatim: true}),
 		},
-		flags: []resource.Field{{Flag: "job-timeout", Path: "timeout", Usage: "time that the job may take (default 1h)"}},
+		flags: []resource.Field{
+			{Flag: "job-timeout", Path: "timeout", Usage: "time that the job may take (default 1h)"},
+			{Flag: "in-instance", Path: "in_instance", Usage: "run in the newest instance in service, not in a new machine"},
+		},
 		setup: func(c *call) {
 			passExitCode(c)
 			c.command.Flags().BoolP("detach", "d", false, "print the job's name, and do not wait")

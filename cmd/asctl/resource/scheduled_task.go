@@ -33,6 +33,7 @@ var ScheduledTasks = &Kind{
 		{Flag: "max", Path: "capacity.max_size", Usage: "max size to set"},
 		{Flag: "job", Path: "job.command", Verbatim: true, Words: true, Usage: "`command` to run as a job"},
 		{Flag: "job-timeout", Path: "job.timeout", Usage: "time that the job may take (default 1h)"},
+		{Flag: "in-instance", Path: "job.in_instance", Usage: "run the job in the newest instance in service"},
 		{Flag: "enabled", Path: "enabled", Usage: "whether the task runs (default true)"},
 		labelsField,
 	},
@@ -91,6 +92,9 @@ func schedule(t *pb.ScheduledTask) string {
 func scheduledAction(t *pb.ScheduledTask) string {
 	if t.GetRule() != "" {
 		return "rule " + output.Last(t.GetRule())
+	}
+	if t.GetJob().GetInInstance() {
+		return "job in instance " + commandCell(t.GetJob().Command)
 	}
 	if t.GetJob() != nil {
 		return "job " + commandCell(t.GetJob().Command)

@@ -61,6 +61,11 @@ func (p *Platform) HasCompute(provider string) bool {
 // RunsJobs reports true unless the provider is called vms.
 func (p *Platform) RunsJobs(provider string) bool { return provider != "vms" }
 
+// RunsJobsInInstances is false for the providers "vms" and "local".
+func (p *Platform) RunsJobsInInstances(provider string) bool {
+	return p.RunsJobs(provider) && provider != "local"
+}
+
 // ParkModes implements lifecycle.Platform.
 func (p *Platform) ParkModes(provider string) []autoscaling.ParkMode { return p.Parks[provider] }
 

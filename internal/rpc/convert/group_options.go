@@ -30,7 +30,9 @@ func readJob(m *pb.JobSpec) *autoscaling.JobSpec {
 	if m == nil {
 		return nil
 	}
-	return &autoscaling.JobSpec{Command: m.GetCommand(), Timeout: m.GetTimeout().AsDuration()}
+	return &autoscaling.JobSpec{
+		Command: m.GetCommand(), Timeout: m.GetTimeout().AsDuration(), InInstance: m.GetInInstance(),
+	}
 }
 
 func readWarmPool(m *pb.WarmPool) *autoscaling.WarmPoolSpec {

@@ -104,6 +104,8 @@ func (s *Samples) LastQuery() metrics.Query {
 
 func (platform) RunsJobs(string) bool { return true }
 
+func (platform) RunsJobsInInstances(string) bool { return true }
+
 func (platform) ParkModes(string) []autoscaling.ParkMode {
 	return []autoscaling.ParkMode{autoscaling.ParkPaused, autoscaling.ParkStopped}
 }

@@ -57,6 +57,7 @@ func changeConfiguration[Q any](ctx context.Context, a *api, req rpc.Mutation,
 	for g := range r.Groups(name.Namespace) { // not in a dry run: the same apply may make the group exclusive
 		if err == nil && g.Configuration.ID == name.ID && !req.GetValidateOnly() {
 			warnOfVersion(ctx, r, g)
+			a.warnOfTasks(ctx, control.ChildName{Namespace: g.Namespace, Group: g.ID})
 		}
 	}
 	return m, err

@@ -133,6 +133,9 @@ func (s groupService) UpdateGroup(ctx context.Context, req *pb.UpdateGroupReques
 		DesiredNamed: mask.Names(given, "desired_capacity"),
 	})
 	s.warn(ctx, g)
+	if err == nil && !req.GetValidateOnly() {
+		s.warnOfTasks(ctx, control.ChildName{Namespace: name.Namespace, Group: name.ID})
+	}
 	if mask.Names(given, "balancers") {
 		s.warnOfOverlaps(ctx, g)
 	}

@@ -1,6 +1,7 @@
 package v1
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -26,7 +27,9 @@ var changedJob = answer[*autoscaling.Instance, *pb.Job]{
 }
 
 func (s jobService) RunJob(ctx context.Context, req *pb.RunJobRequest) (*pb.Job, error) {
-	spec := autoscaling.JobSpec{Command: req.GetCommand(), Timeout: req.GetTimeout().AsDuration()}
+	spec := autoscaling.JobSpec{
+		Command: req.GetCommand(), Timeout: req.GetTimeout().AsDuration(), InInstance: req.GetInInstance(),
+	}
 	asked := control.RunJobRequest{Caller: caller(ctx, req), Group: groupName(req.GetParent()), Spec: spec}
 	return change(ctx, s.api, req, s.operations.RunJob, asked, changedJob)
 }
@@ -80,6 +83,11 @@ func (s jobService) StreamJobLogs(req *pb.StreamJobLogsRequest, stream pb.JobSer
 	if err != nil {
 		return err
 	}
+	if j.RunsInInstance() && req.GetFollow() {
+		if j, err = s.awaitResult(stream.Context(), childName(req.GetName())); err != nil {
+			return err
+		}
+	}
 	if neverRan := j.RunningSince == 0; neverRan && req.GetFollow() {
 		return nil
 	}
@@ -111,13 +119,39 @@ func (s jobService) awaitStart(ctx context.Context, name control.ChildName) (*au
 	}
 }
 
+// awaitResult returns the job once it has ended. The output of a job in an instance cannot be followed before.
+func (s jobService) awaitResult(caller context.Context, name control.ChildName) (*autoscaling.Instance, error) {
+	release, err := s.logs.take()
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	ctx, cancel := s.untilStopping(caller)
+	defer cancel()
+	changes := s.node.Subscribe()
+	defer changes.Close()
+	for { // ends with the job, which has a timeout
+		_, j, err := control.FindJob(s.node.View().Reader, name)
+		if err != nil || j.Job.Result != "" {
+			return j, err
+		}
+		select {
+		case <-changes.Ready:
+			changes.Take()
+		case <-ctx.Done():
+			return nil, cmp.Or[error](caller.Err(), rpc.NoLeader("the node is stopping: read the log at another node"))
+		}
+	}
+}
+
 func jobMessage(r fsm.Reader, j *autoscaling.Instance) *pb.Job {
 	g, job := r.Group(j.Group), j.Job
 	m := &pb.Job{
-		Name: autoscaling.JobResource(g.Namespace, g.ID, j.ID), Command: job.Spec.Command, Host: j.Host,
+		Name: autoscaling.JobResource(g.Namespace, g.ID, j.ID), Command: job.Spec.Command, Host: cmp.Or(j.Host, job.Host),
 		State: enum[pb.Job_State](pb.Job_State_value, string(j.JobState())), ExitCode: job.ExitCode,
 		Timeout: duration(job.Spec.TimeoutOrDefault()), Reason: j.StatusReason.String(),
 		PreDeploy: job.PreDeploy, ScheduledTask: job.Task, Principal: job.Caller,
+		InInstance: job.Spec.InInstance, Instance: string(job.Instance),
 		CreateTime: timestamp(j.CreateTime), StartTime: timestamp(j.RunningSince),
 		Configuration: versionReference(lifecycle.RefOf(r, r.ConfigurationVersion(j.Configuration, j.Version))),
 	}
@@ -132,9 +166,9 @@ func jobSpecMessage(s *autoscaling.JobSpec) *pb.JobSpec {
 	case s == nil:
 		return nil
 	case s.Timeout == 0:
-		return &pb.JobSpec{Command: s.Command}
+		return &pb.JobSpec{Command: s.Command, InInstance: s.InInstance}
 	}
-	return &pb.JobSpec{Command: s.Command, Timeout: duration(s.Timeout)}
+	return &pb.JobSpec{Command: s.Command, Timeout: duration(s.Timeout), InInstance: s.InInstance}
 }
 
 func preDeployMessage(r fsm.Reader, g *autoscaling.Group) *pb.Group_PreDeployStatus {

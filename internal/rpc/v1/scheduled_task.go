@@ -39,7 +39,11 @@ func scheduledTaskKind(o control.Operations) childKind[autoscaling.ScheduledTask
 func (s scheduledTaskService) CreateScheduledTask(
 	ctx context.Context, req *pb.CreateScheduledTaskRequest,
 ) (*pb.ScheduledTask, error) {
-	return s.createChild(ctx, req, req.GetScheduledTaskId(), req.GetScheduledTask())
+	m, err := s.createChild(ctx, req, req.GetScheduledTaskId(), req.GetScheduledTask())
+	if err == nil && !req.GetValidateOnly() {
+		s.warnOfTasks(ctx, childName(m.GetName()))
+	}
+	return m, err
 }
 
 func (s scheduledTaskService) GetScheduledTask(
@@ -58,7 +62,11 @@ func (s scheduledTaskService) ListScheduledTasks(
 func (s scheduledTaskService) UpdateScheduledTask(
 	ctx context.Context, req *pb.UpdateScheduledTaskRequest,
 ) (*pb.ScheduledTask, error) {
-	return s.updateChild(ctx, req, req.GetScheduledTask())
+	m, err := s.updateChild(ctx, req, req.GetScheduledTask())
+	if err == nil && !req.GetValidateOnly() {
+		s.warnOfTasks(ctx, childName(m.GetName()))
+	}
+	return m, err
 }
 
 func (s scheduledTaskService) DeleteScheduledTask(

@@ -106,6 +106,9 @@ type Job struct {
 	CreateTime    *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime       *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// Set if the command runs in an instance. `instance` has its id once it is chosen.
+	InInstance    bool   `protobuf:"varint,15,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
+	Instance      string `protobuf:"bytes,16,opt,name=instance,proto3" json:"instance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -238,15 +241,30 @@ func (x *Job) GetEndTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Job) GetInInstance() bool {
+	if x != nil {
+		return x.InInstance
+	}
+	return false
+}
+
+func (x *Job) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
 type RunJobRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Parent string                 `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
 	// Makes a retry safe for 24 hours.
 	RequestId    string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ValidateOnly bool   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	// The command and its timeout are as in JobSpec.
+	// These fields are as in JobSpec.
 	Command       []string             `protobuf:"bytes,4,rep,name=command,proto3" json:"command,omitempty"`
 	Timeout       *durationpb.Duration `protobuf:"bytes,5,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	InInstance    bool                 `protobuf:"varint,6,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -314,6 +332,13 @@ func (x *RunJobRequest) GetTimeout() *durationpb.Duration {
 		return x.Timeout
 	}
 	return nil
+}
+
+func (x *RunJobRequest) GetInInstance() bool {
+	if x != nil {
+		return x.InInstance
+	}
+	return false
 }
 
 type GetJobRequest struct {
@@ -647,7 +672,7 @@ var File_autoscaling_v1_job_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x18autoscaling/v1/job.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc1\x05\n" +
+	"\x18autoscaling/v1/job.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfe\x05\n" +
 	"\x03Job\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x123\n" +
@@ -666,7 +691,10 @@ const file_autoscaling_v1_job_proto_rawDesc = "" +
 	"createTime\x129\n" +
 	"\n" +
 	"start_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
-	"\bend_time\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\"o\n" +
+	"\bend_time\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\x1f\n" +
+	"\vin_instance\x18\x0f \x01(\bR\n" +
+	"inInstance\x12\x1a\n" +
+	"\binstance\x18\x10 \x01(\tR\binstance\"o\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aPENDING\x10\x01\x12\v\n" +
@@ -677,14 +705,16 @@ const file_autoscaling_v1_job_proto_rawDesc = "" +
 	"\tCANCELLED\x10\x05\x12\v\n" +
 	"\aUNKNOWN\x10\x06B\f\n" +
 	"\n" +
-	"_exit_code\"\x80\x02\n" +
+	"_exit_code\"\xa1\x02\n" +
 	"\rRunJobRequest\x12R\n" +
 	"\x06parent\x18\x01 \x01(\tB:\xbaH7r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x18\n" +
 	"\acommand\x18\x04 \x03(\tR\acommand\x123\n" +
-	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xbd\x01\n" +
+	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x1f\n" +
+	"\vin_instance\x18\x06 \x01(\bR\n" +
+	"inInstance\"\xbd\x01\n" +
 	"\rGetJobRequest\x12c\n" +
 	"\x04name\x18\x01 \x01(\tBO\xbaHLrJ2H^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/jobs/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xe1\x02\n" +

@@ -30,9 +30,11 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// A job runs one command, at most once, in a new machine of the version that its group launches.
+// A job runs one command, at most once, in a new machine of the version that its group launches, or in one of
+// its instances.
 type JobServiceClient interface {
-	// Errors: `LIMIT_EXCEEDED` with 20 unfinished jobs, `WRONG_STATE` if an exclusive group has an instance.
+	// Errors: `LIMIT_EXCEEDED` with 20 unfinished jobs, `WRONG_STATE` if an exclusive group has an instance
+	// and `in_instance` is not set.
 	RunJob(ctx context.Context, in *RunJobRequest, opts ...grpc.CallOption) (*Job, error)
 	GetJob(ctx context.Context, in *GetJobRequest, opts ...grpc.CallOption) (*Job, error)
 	// Lists the newest first. Ended jobs are kept as long as ended instances.
@@ -114,9 +116,11 @@ type JobService_StreamJobLogsClient = grpc.ServerStreamingClient[StreamInstanceL
 // All implementations must embed UnimplementedJobServiceServer
 // for forward compatibility.
 //
-// A job runs one command, at most once, in a new machine of the version that its group launches.
+// A job runs one command, at most once, in a new machine of the version that its group launches, or in one of
+// its instances.
 type JobServiceServer interface {
-	// Errors: `LIMIT_EXCEEDED` with 20 unfinished jobs, `WRONG_STATE` if an exclusive group has an instance.
+	// Errors: `LIMIT_EXCEEDED` with 20 unfinished jobs, `WRONG_STATE` if an exclusive group has an instance
+	// and `in_instance` is not set.
 	RunJob(context.Context, *RunJobRequest) (*Job, error)
 	GetJob(context.Context, *GetJobRequest) (*Job, error)
 	// Lists the newest first. Ended jobs are kept as long as ended instances.

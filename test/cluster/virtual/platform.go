@@ -75,3 +75,5 @@ func sentence(err error) note.Note {
 
 // RunsJobs holds for the only provider, a simulated one.
 func (platform) RunsJobs(string) bool { return true }
+
+func (platform) RunsJobsInInstances(string) bool { return true }

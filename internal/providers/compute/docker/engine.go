@@ -39,6 +39,7 @@ type engine struct {
 	podman     atomic.Bool
 	clockAhead atomic.Int64 // of the host, in nanoseconds
 	diskChecks singleflight.Group
+	recordings sync.Map // of running commands: *recording by job
 
 	mu        sync.Mutex
 	capacity  providers.Capacity

@@ -49,6 +49,11 @@ func (e *engine) keepOutput(ctx context.Context, instance string, c *container.I
 			break
 		}
 	}
+	e.storeOutput(ctx, instance, c, end)
+}
+
+// storeOutput stores output of the container for readKept, once for each instance or job.
+func (e *engine) storeOutput(ctx context.Context, instance string, c *container.InspectResponse, end ending) {
 	if len(end.lines) == 0 {
 		return
 	}

@@ -1,0 +1,195 @@
+package docker
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+var _ providers.CommandRunner = (*Provider)(nil)
+
+// signalScript sends signal $2 to each process that has the variable $1. The engine cannot signal an exec.
+const signalScript = `for p in /proc/[0-9]*; do grep -qsF "$1" "$p/environ" && kill -s "$2" "${p#/proc/}"; done`
+
+func jobVariable(c providers.Command) string { return "AS_JOB=" + c.Job }
+
+// CreateCommand implements providers.CommandRunner. The command is an exec, which the engine starts only once.
+func (p *Provider) CreateCommand(ctx context.Context, fence providers.Fence, c providers.Command) (string, error) {
+	return call(p, c.Host, func(e *engine) (string, error) {
+		in, err := e.containerFor(ctx, fence, c.Instance)
+		if err != nil {
+			return "", err
+		}
+		if err := e.checkAlone(ctx, in, c); err != nil {
+			return "", err
+		}
+		created, err := e.client().ExecCreate(ctx, in.ID, client.ExecCreateOptions{
+			Cmd: c.Args, Env: []string{jobVariable(c)}, AttachStdout: true, AttachStderr: true,
+		})
+		if err != nil {
+			return "", e.failed(err, "run a command in %s", c.Instance)
+		}
+		return created.ID, nil
+	})
+}
+
+// StartCommand implements providers.CommandRunner.
+func (p *Provider) StartCommand(
+	ctx context.Context, fence providers.Fence, c providers.Command,
+) (providers.CommandStatus, error) {
+	return call(p, c.Host, func(e *engine) (providers.CommandStatus, error) {
+		status, err := e.commandStatus(ctx, c)
+		if err != nil || status.State != providers.CommandCreated {
+			return status, err
+		}
+		in, err := e.containerFor(ctx, fence, c.Instance)
+		if err != nil {
+			return providers.CommandStatus{}, err
+		}
+		if err := e.record(ctx, in, c); err != nil {
+			return providers.CommandStatus{}, err
+		}
+		return e.commandStatus(ctx, c)
+	})
+}
+
+// InspectCommand implements providers.CommandRunner.
+func (p *Provider) InspectCommand(ctx context.Context, c providers.Command) (providers.CommandStatus, error) {
+	return call(p, c.Host, func(e *engine) (providers.CommandStatus, error) { return e.commandStatus(ctx, c) })
+}
+
+// SignalCommand implements providers.CommandRunner. It needs sh and grep in the container.
+func (p *Provider) SignalCommand(ctx context.Context, c providers.Command, kill bool) error {
+	signal := "TERM"
+	if kill {
+		signal = "KILL"
+	}
+	return p.change(c.Host, func(e *engine) error {
+		x, err := e.inspectExec(ctx, c.ID)
+		if x == nil {
+			return err
+		}
+		script := []string{"sh", "-c", signalScript, "sh", jobVariable(c), signal}
+		created, err := e.client().ExecCreate(ctx, x.ContainerID, client.ExecCreateOptions{Cmd: script})
+		if err == nil {
+			_, err = e.client().ExecStart(ctx, created.ID, client.ExecStartOptions{Detach: true})
+		}
+		if err != nil {
+			return e.failed(err, "signal the command of %s", c.Job)
+		}
+		return nil
+	})
+}
+
+// containerFor returns the container of an instance, unless a later leader has acted on it.
+func (e *engine) containerFor(
+	ctx context.Context, fence providers.Fence, instance string,
+) (*container.InspectResponse, error) {
+	h, err := e.look(ctx, instance)
+	if err != nil {
+		return nil, err
+	}
+	if h.container == nil {
+		return nil, providers.Errorf(providers.NotFound, "host %s: instance %s has no container", e.host, instance)
+	}
+	return h.container, h.check(fence, instance)
+}
+
+// checkAlone returns Failed if the command has to be alone, and the container runs an equal one.
+func (e *engine) checkAlone(ctx context.Context, in *container.InspectResponse, c providers.Command) error {
+	if !c.Alone {
+		return nil
+	}
+	for _, id := range in.ExecIDs {
+		x, err := e.inspectExec(ctx, id)
+		if err != nil {
+			return err
+		}
+		if x != nil && x.Running && slices.Equal(x.args(), c.Args) {
+			return providers.Errorf(providers.Failed, "not started, because instance %s still runs the same command",
+				c.Instance)
+		}
+	}
+	return nil
+}
+
+// commandStatus reports an exit only after this node has stored what it has recorded of the output.
+func (e *engine) commandStatus(ctx context.Context, c providers.Command) (providers.CommandStatus, error) {
+	x, err := e.inspectExec(ctx, c.ID)
+	switch {
+	case err != nil:
+		return providers.CommandStatus{}, err
+	case x == nil:
+		e.awaitRecording(ctx, c.Job)
+		return providers.CommandStatus{State: providers.CommandGone}, nil
+	case x.Running:
+		return providers.CommandStatus{State: providers.CommandRunning}, nil
+	case x.Pid == 0 && x.ExitCode == 0 && !x.CanRemove:
+		return providers.CommandStatus{State: providers.CommandCreated}, nil
+	}
+	e.awaitRecording(ctx, c.Job)
+	status := providers.CommandStatus{State: providers.CommandExited, Exit: providers.Exit{Known: true, Code: x.ExitCode}}
+	if x.ExitCode == 0 {
+		return status, nil
+	}
+	end, _ := e.readKept(ctx, c.Job) // a node that dies takes the end of the output with it
+	output := end.all()
+	if why := startFailure(output); why != nil && x.Pid == 0 {
+		return providers.CommandStatus{State: providers.CommandExited, Message: why.Error()}, nil
+	}
+	status.Message = fmt.Sprintf("exited with code %d%s", x.ExitCode, lastOutput(output))
+	return status, nil
+}
+
+// execState is what the engine knows of an exec. Docker keeps the Pid after the exit, and Podman sets CanRemove.
+type execState struct {
+	ContainerID        string
+	Running, CanRemove bool
+	Pid                int
+	ExitCode           int32
+	ProcessConfig      struct {
+		Entrypoint string
+		Arguments  []string
+	}
+}
+
+func (x *execState) args() []string {
+	return append([]string{x.ProcessConfig.Entrypoint}, x.ProcessConfig.Arguments...)
+}
+
+// inspectExec returns nil if the engine does not know the exec. The client's own call leaves out the command.
+func (e *engine) inspectExec(ctx context.Context, id string) (*execState, error) {
+	dial := e.client().Dialer()
+	transport := &http.Transport{
+		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
+		DisableKeepAlives: true,
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+client.DummyHost+"/exec/"+id+"/json", nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return nil, e.failed(err, "inspect a command")
+	}
+	defer func() { _ = response.Body.Close() }()
+	if response.StatusCode == http.StatusNotFound {
+		return nil, nil
+	}
+	if response.StatusCode != http.StatusOK {
+		return nil, providers.Errorf(providers.Unavailable, "host %s: inspect a command: %s", e.host, response.Status)
+	}
+	var x execState
+	if err := json.NewDecoder(response.Body).Decode(&x); err != nil {
+		return nil, e.failed(err, "inspect a command")
+	}
+	return &x, nil
+}
