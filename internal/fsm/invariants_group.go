@@ -134,12 +134,26 @@ func (c *check) runawayBound(s *shard) {
 	var u autoscaling.Usage
 	newest := autoscaling.Time(0)
 	for _, i := range s.live.all(c.st.mutable) {
-		u.Add(i)
 		if i.State.Launching() && !i.Served && !i.Warm {
 			newest = max(newest, i.CreateTime)
+		}
+	}
+	for _, i := range s.live.all(c.st.mutable) {
+		if !c.mayHaveReturned(i, newest) {
+			u.Add(i)
 		}
 	}
 	bound := s.record.Max + s.record.SurgeAt(s.record.Max)
 	c.must(u.Bound <= bound || newest <= s.record.UpdateTime,
 		"%d counted and unproven instances exceed the limit of %d, and launches went on", u.Bound, bound)
+}
+
+// mayHaveReturned reports whether the instance may have been given up with its host at the time of a launch. It did not
+// use the runaway bound then, and uses it again since the host responds.
+func (c *check) mayHaveReturned(i *autoscaling.Instance, launch autoscaling.Time) bool {
+	h, _ := c.st.hosts.get(name(i.Provider, i.Host))
+	if h == nil || h.OpenSince <= i.CreateTime {
+		return false
+	}
+	return h.OpenSince >= launch || i.State.LeavingForGood() // its record follows the host a pass later
 }

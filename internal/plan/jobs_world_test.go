@@ -53,7 +53,11 @@ func newJobWorld(t judge, seed uint64, level int32, seen map[string]int) *jobWor
 	return w
 }
 
+// checkSometimes checks the runaway bound after each commit, and the rest after some.
 func (w *jobWorld) checkSometimes() {
+	for _, g := range w.groups() {
+		w.checkBound(g, w.view().Counts(g.UID).Usage.Bound)
+	}
 	if w.commits++; w.commits%16 == 0 || *seedFlag != 0 {
 		w.checkState()
 	}

@@ -15,6 +15,9 @@ import (
 
 const defaultJobSeeds = 100
 
+// In returningHostSeed, a host responds again with an instance that was given up, while launches fill the runaway bound.
+const returningHostSeed = 167
+
 var jobSeedsFlag = flag.Uint64("sim.jobs", defaultJobSeeds, "how many seeds TestJobSimulation runs")
 
 // TestJobSimulation disturbs a jobWorld at random. Odd seeds change the leader at every step. Replay one with -sim.seed.
@@ -27,7 +30,14 @@ func TestJobSimulation(t *testing.T) {
 		last = 10
 	}
 	seen := map[string]int{}
+	var seeds []uint64
 	for seed := first; seed <= last; seed++ {
+		seeds = append(seeds, seed)
+	}
+	if *seedFlag == 0 && last < returningHostSeed {
+		seeds = append(seeds, returningHostSeed)
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			level := int32(3)
 			if seed%3 == 0 {
