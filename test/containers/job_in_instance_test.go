@@ -96,13 +96,13 @@ func (w *world) jobsHaveCodeAndOutput() {
 func (w *world) commandsAreStopped() {
 	awaitNoSleep := func() {
 		w.eventually("the command has ended", func() error {
-			if out, err := w.try("instance", "exec", "db", "--", "ps"); err != nil || strings.Contains(out, "sleep 77") {
+			if out, err := w.try("instance", "exec", "db", "--", "ps"); err != nil || strings.Contains(out, "sleep 777") {
 				return errors.New(out)
 			}
 			return nil
 		})
 	}
-	w.wantJob(125, "is UNKNOWN: it did not end within", "--job-timeout", "1s", "--", "sh", "-c", "trap '' TERM; sleep 77")
+	w.wantJob(125, "is UNKNOWN: it did not end within", "--job-timeout", "1s", "--", "sh", "-c", "trap '' TERM; sleep 777")
 	awaitNoSleep()
 	w.asctl("job", "run", "db", "--in-instance", "--detach", "--", "sh", "-c", "echo begun; sleep 777; true")
 	running := w.awaitJob("RUNNING")

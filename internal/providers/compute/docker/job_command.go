@@ -17,7 +17,7 @@ import (
 var _ providers.CommandRunner = (*Provider)(nil)
 
 // signalScript sends signal $2 to each process that has the variable $1. The engine cannot signal an exec.
-const signalScript = `for p in /proc/[0-9]*; do grep -qsF "$1" "$p/environ" && kill -s "$2" "${p#/proc/}"; done`
+const signalScript = `for p in /proc/[0-9]*; do grep -qs "$1" "$p/environ" && kill -s "$2" "${p#/proc/}"; done`
 
 func jobVariable(c providers.Command) string { return "AS_JOB=" + c.Job }
 
