@@ -4,9 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
@@ -18,6 +20,13 @@ var _ providers.CommandRunner = (*Provider)(nil)
 
 // signalScript sends signal $2 to each process that has the variable $1. The engine cannot signal an exec.
 const signalScript = `for p in /proc/[0-9]*; do grep -qs "$1" "$p/environ" && kill -s "$2" "${p#/proc/}"; done`
+
+// findScript exits with 0 if a process has the variable $1.
+const findScript = `grep -qs "$1" /proc/[0-9]*/environ`
+
+// abandonedCode is what Docker records when it cannot deliver output, because the node that reads it is gone. The
+// command's own code is lost, and it may still run.
+const abandonedCode = 126
 
 func jobVariable(c providers.Command) string { return "AS_JOB=" + c.Job }
 
@@ -73,20 +82,32 @@ func (p *Provider) SignalCommand(ctx context.Context, c providers.Command, kill 
 		signal = "KILL"
 	}
 	return p.change(c.Host, func(e *engine) error {
-		x, err := e.inspectExec(ctx, c.ID)
-		if x == nil {
-			return err
-		}
-		script := []string{"sh", "-c", signalScript, "sh", jobVariable(c), signal}
-		created, err := e.client().ExecCreate(ctx, x.ContainerID, client.ExecCreateOptions{Cmd: script})
-		if err == nil {
-			_, err = e.client().ExecStart(ctx, created.ID, client.ExecStartOptions{Detach: true})
-		}
-		if err != nil {
-			return e.failed(err, "signal the command of %s", c.Job)
-		}
-		return nil
+		_, err := e.runScript(ctx, c, signalScript, signal)
+		return err
 	})
+}
+
+// runScript runs a script beside the command, with the job's variable and the arguments, and returns its exit code.
+func (e *engine) runScript(ctx context.Context, c providers.Command, script string, args ...string) (int32, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	return e.exec(ctx, c.Instance, providers.ExecOptions{
+		Command: append([]string{"sh", "-c", script, "sh", jobVariable(c)}, args...),
+		Stdout:  io.Discard, Stderr: io.Discard, Input: func(io.Writer, func(uint, uint)) {},
+	})
+}
+
+// findCommand looks for the processes of a command that the engine does not follow any more.
+func (e *engine) findCommand(ctx context.Context, c providers.Command) (providers.CommandStatus, error) {
+	code, err := e.runScript(ctx, c, findScript)
+	cannotLook := []providers.Class{providers.Failed, providers.Conflict, providers.NotFound} // no shell or container
+	switch {
+	case err == nil && code == 0:
+		return providers.CommandStatus{State: providers.CommandRunning}, nil
+	case err == nil, slices.Contains(cannotLook, providers.ClassOf(err)):
+		return providers.CommandStatus{State: providers.CommandGone}, nil
+	}
+	return providers.CommandStatus{}, err
 }
 
 // containerFor returns the container of an instance, unless a later leader has acted on it.
@@ -129,7 +150,7 @@ func (e *engine) commandStatus(ctx context.Context, c providers.Command) (provid
 		return providers.CommandStatus{}, err
 	case x == nil:
 		e.awaitRecording(ctx, c.Job)
-		return providers.CommandStatus{State: providers.CommandGone}, nil
+		return e.findCommand(ctx, c)
 	case x.Running:
 		return providers.CommandStatus{State: providers.CommandRunning}, nil
 	case x.Pid == 0 && x.ExitCode == 0 && !x.CanRemove:
@@ -142,6 +163,10 @@ func (e *engine) commandStatus(ctx context.Context, c providers.Command) (provid
 	}
 	end, _ := e.readKept(ctx, c.Job) // a node that dies takes the end of the output with it
 	output := end.all()
+	isWhole := output != "" && !strings.HasSuffix(output, draftNotice)
+	if x.ExitCode == abandonedCode && x.Pid != 0 && !isWhole {
+		return e.findCommand(ctx, c)
+	}
 	if why := startFailure(output); why != nil && x.Pid == 0 {
 		return providers.CommandStatus{State: providers.CommandExited, Message: why.Error()}, nil
 	}
@@ -151,7 +176,6 @@ func (e *engine) commandStatus(ctx context.Context, c providers.Command) (provid
 
 // execState is what the engine knows of an exec. Docker keeps the Pid after the exit, and Podman sets CanRemove.
 type execState struct {
-	ContainerID        string
 	Running, CanRemove bool
 	Pid                int
 	ExitCode           int32
