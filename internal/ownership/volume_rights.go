@@ -184,7 +184,7 @@ func (c *rightsChange) shareBack(other *use, volume Name, changed party, wanted 
 
 // LacksRights reports whether the group has named its volumes before state level 4.
 func (p Policy) LacksRights(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.VolumeRights == nil && len(p.Mounts(r, g)) > 0
+	return g.VolumeRights == nil && p.namesVolumes(r, g)
 }
 
 // AdoptVolumes records the rights of a group that lacks them. Its editors are taken to be those of its namespace, and

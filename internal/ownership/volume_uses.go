@@ -72,6 +72,9 @@ func (p Policy) newUses(r fsm.Reader) uses {
 
 func (x uses) of(g *autoscaling.Group) *use {
 	u := &use{group: g, party: partyOf(g)}
+	if !x.policy.namesVolumes(x.r, g) {
+		return u // without reading its instances
+	}
 	x.policy.eachMount(x.r, []*autoscaling.Group{g}, u.add)
 	named, _ := lifecycle.NamedVersion(x.r, g)
 	for _, v := range []*autoscaling.ConfigurationVersion{named, lifecycle.ConfigurationOf(x.r, lifecycle.AtRefreshGoal(g))} {
@@ -99,7 +102,7 @@ func (x uses) all(changed []*autoscaling.Group) []*use {
 		find(g)
 	}
 	for g := range x.r.Groups("") {
-		if len(x.policy.Mounts(x.r, g)) > 0 {
+		if x.policy.namesVolumes(x.r, g) {
 			find(new(*g))
 		}
 	}
@@ -107,6 +110,12 @@ func (x uses) all(changed []*autoscaling.Group) []*use {
 		find(new(*groupOf(x.r, o))).add(Mount{Volume: Volume{Name{o.Provider, o.Name}, o.Host}})
 	}
 	return all
+}
+
+// namesVolumes reports whether a version that the group may launch has volumes, even if no host suits it now.
+func (p Policy) namesVolumes(r fsm.Reader, g *autoscaling.Group) bool {
+	hasVolumes := func(v *autoscaling.ConfigurationVersion) bool { return len(p.VolumesOf(v)) > 0 }
+	return slices.ContainsFunc(launchVersions(r, g), hasVolumes)
 }
 
 // VolumesOf returns the volumes of a version, which may be nil, and whether each is writable.

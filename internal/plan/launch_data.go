@@ -37,6 +37,10 @@ func (l *launchCheck) followData() Fact {
 	if target == nil || target == own {
 		return nil
 	}
+	if slices.ContainsFunc(l.i.Tried(), func(p autoscaling.Placement) bool { return p.Host == target.ID }) {
+		why := note.VolumeStays(decisive, target.ID, l.i.StatusReason) // which says why the launch has left it
+		return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) { lifecycle.RefuseLaunch(tx, i, why) })
+	}
 	if obstacle := lifecycle.ObstacleToMove(l.Reader, l.i, target, l.Now); obstacle != "" {
 		return l.wait(note.VolumeStays(decisive, target.ID, obstacle))
 	}
@@ -52,14 +56,18 @@ func (l *launchCheck) findData(name string, own *autoscaling.Host,
 	if !l.writable[name] {
 		return nil, nil
 	}
-	isTied := home != nil && home.IsOn(own) && !lifecycle.IsTentative(l.Reader, home)
+	isTied := l.isTied(name, own)
+	mustStay := slices.ContainsFunc(l.names, func(other string) bool { return l.isTied(other, own) })
 	switch {
 	case home == nil:
 	case lifecycle.IsVolumeTaken(l.Reader, l.group, home):
 		return nil, l.wait(note.VolumeTaken(name))
 	case home.Released:
 		return nil, nil
-	case isTied && l.here[name] != nil:
+	case mustStay && l.here[name] != nil:
+		if left := l.leftForLeftover(name); left != nil {
+			return nil, l.wait(note.VolumeOnSeveralHosts(nameHosts([]*autoscaling.Host{left, own}), name))
+		}
 		return own, nil
 	}
 	holders, err := l.holders(name, listings)
@@ -77,6 +85,30 @@ func (l *launchCheck) findData(name string, own *autoscaling.Host,
 		return reached[0], nil
 	}
 	return nil, l.wait(note.VolumeOnSeveralHosts(nameHosts(holders), name))
+}
+
+// isTied reports whether the volume holds the group on the host.
+func (l *launchCheck) isTied(name string, h *autoscaling.Host) bool {
+	home := l.Reader.VolumeHome(h.Provider, name)
+	if home == nil || !l.writable[name] {
+		return false
+	}
+	return home.IsOn(h) && !home.Released && !lifecycle.IsTentative(l.Reader, home)
+}
+
+// leftForLeftover returns a host with the group's own volume, if the one here is what another namespace has left
+// behind. A volume's host is recorded by its name alone, so that namespace has moved the record.
+func (l *launchCheck) leftForLeftover(name string) *autoscaling.Host {
+	owner := l.Reader.VolumeOwner(l.i.Provider, name, l.i.Host)
+	if owner == nil || owner.Namespace == l.group.Namespace || l.Policy.StillNames(l.Reader, owner) {
+		return nil
+	}
+	for h := range l.Reader.Hosts(l.i.Provider) {
+		if other := l.Reader.VolumeOwner(h.Provider, name, h.ID); other != nil && other.Is(l.group) {
+			return h
+		}
+	}
+	return nil
 }
 
 func (l *launchCheck) reaches(h *autoscaling.Host) bool {

@@ -10,9 +10,15 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// ownerOf returns whose a host's volume is, or nil. volume is nil if the engine has not reported it. Without a record,
-// the owner is a group whose container mounts it, or the exclusive group that did so last.
+// ownerOf returns whose a host's volume is, or nil. volume is nil if the engine has not reported it. A kept volume
+// is of the group that wrote it. Without a record, the owner is a group whose container mounts the volume, or the
+// exclusive group that did so last.
 func (l *launchCheck) ownerOf(name, host string, volume *providers.Volume) *autoscaling.VolumeOwner {
+	if volume != nil && volume.Kept != nil {
+		if owner := l.ownedByResource(volume.Kept.Group, name, host); owner != nil {
+			return owner
+		}
+	}
 	if owner := l.Reader.VolumeOwner(l.i.Provider, name, host); owner != nil || volume == nil {
 		return owner
 	}
@@ -20,8 +26,8 @@ func (l *launchCheck) ownerOf(name, host string, volume *providers.Volume) *auto
 		if u.Cluster != string(l.Reader.Cluster().ID) {
 			continue
 		}
-		if namespace, id, ok := strings.Cut(strings.TrimPrefix(u.Group, "namespaces/"), "/groups/"); ok {
-			return &autoscaling.VolumeOwner{Provider: l.i.Provider, Name: name, Host: host, Namespace: namespace, Group: id}
+		if owner := l.ownedByResource(u.Group, name, host); owner != nil {
+			return owner
 		}
 	}
 	home := l.Reader.VolumeHome(l.i.Provider, name)
@@ -32,6 +38,15 @@ func (l *launchCheck) ownerOf(name, host string, volume *providers.Volume) *auto
 		return l.ownedBy(g, name, host)
 	}
 	return nil
+}
+
+// ownedByResource returns nil unless group is the full name of a group.
+func (l *launchCheck) ownedByResource(group, name, host string) *autoscaling.VolumeOwner {
+	namespace, id, ok := strings.Cut(strings.TrimPrefix(group, "namespaces/"), "/groups/")
+	if !ok {
+		return nil
+	}
+	return &autoscaling.VolumeOwner{Provider: l.i.Provider, Name: name, Host: host, Namespace: namespace, Group: id}
 }
 
 func (l *launchCheck) ownedBy(g *autoscaling.Group, name, host string) *autoscaling.VolumeOwner {
@@ -61,6 +76,9 @@ func (l *launchCheck) ownerHere(r fsm.Reader, name string) *autoscaling.VolumeOw
 
 // refuseForeignVolume takes the launch to another host, or fails it, if its group may not mount a volume here.
 func (l *launchCheck) refuseForeignVolume() Fact {
+	if l.hereErr != nil && l.Policy.AccessControl {
+		return l.retry(l.hereErr) // only the engine knows some owners
+	}
 	for _, name := range l.names {
 		owner := l.ownerHere(l.Reader, name)
 		if owner == nil || l.Policy.MayMount(l.Reader, l.group, owner, l.writable[name]) {

@@ -13,6 +13,9 @@ import (
 // hostVolume is a volume of one host.
 type hostVolume struct{ host, name string }
 
+// keptForDB is the creator of a volume that the provider keeps for the group db.
+const keptForDB = "kept"
+
 // disks is what the hosts know about volumes.
 type disks struct {
 	specs     map[string]providers.MachineSpec // by instance
@@ -67,8 +70,14 @@ func (s *simulation) listVolumes(host string, names []string) (volumes []provide
 		return nil, providers.Errorf(providers.Unavailable, "no route to host")
 	}
 	for _, name := range names {
-		if s.disks.creators[hostVolume{host, name}] != "" {
-			volumes = append(volumes, providers.Volume{Name: name, Users: s.usersOf(hostVolume{host, name})})
+		v := hostVolume{host, name}
+		switch s.disks.creators[v] {
+		case "":
+		case keptForDB:
+			kept := &providers.KeptVolume{Group: autoscaling.GroupResource("default", "db")}
+			volumes = append(volumes, providers.Volume{Name: name, Kept: kept})
+		default:
+			volumes = append(volumes, providers.Volume{Name: name, Users: s.usersOf(v)})
 		}
 	}
 	return volumes, nil

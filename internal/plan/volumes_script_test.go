@@ -88,6 +88,8 @@ func (w *volumeWorld) act(step string) {
 	case "stranger": // a container that is not the service's
 		w.disks.create(providers.MachineSpec{Instance: "-", Host: arg, Config: []byte(`{"volumes":["data:/d"]}`)}, false)
 		w.disks.stranger = arg
+	case "keep": // the volume logs, for default/db
+		w.disks.creators[hostVolume{arg, "logs"}] = keptForDB
 	case "stop-stranger":
 		w.disks.stranger = ""
 	case "pulling":

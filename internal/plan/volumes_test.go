@@ -56,6 +56,12 @@ func TestAnExclusiveGroupStartsWhereItsDataIs(t *testing.T) {
 		"another is silent":  "silence h4; DB exclusive n=1; 1m; ? starts [db@h1 db@h1]",
 		"another tenant's":   "DB delete; 1m; APP mount=data exclusive; 1m; ? app serves 1; - app@h1",
 		"ordinary and empty": "DB on=h0 n=1; 1m; ? db serves 1, new and empty on host h0",
+		"a tenant moved the record": `DB exclusive n=1; 1m; DB delete; 1m; APP mount=data on=h3 exclusive; APP release; 2m;
+			? app@h3; APP delete; 1m; DB by=admin exclusive; 5m; ? db serves 0, hosts h1, h3 each`,
+		"refused where its data is": `APP mount=logs on=h1; 1m; APP delete; 1m; DB mount=data+logs:ro exclusive n=1; 30s;
+			? db serves 0, not started`,
+		"a further volume is created by hand": `DB mount=logs on=h0 exclusive n=1; 1m; stranger h0; stop-stranger;
+			DB mount=data+logs; 3m; ? refresh SUCCESSFUL, db serves 1`,
 		"exclusive again": `DB exclusive n=1; 1m; DB n=0; 1m; DB exclusive=no; DB on=h3 n=1; 1m; DB n=0; 1m;
 			DB anywhere; DB exclusive n=1; 5m; ? hosts h1, h3 each`,
 	})
@@ -72,6 +78,7 @@ func TestNoLaunchMountsAVolumeThatItsEditorsMayNotShare(t *testing.T) {
 		"a job":           "APP mount=data on=ssd n=0; label h0 ssd; APP job" + refused,
 		"a warm instance": "APP mount=data on=ssd n=0 warm; label h0 ssd; 5m; ? starts [db@h0]",
 		"a group's token": "CACHE by=token mount=data on=ssd; label h0 ssd" + refused,
+		"a kept volume":   "keep h0; APP mount=logs on=h0" + refused,
 		"a deleted owner": "DB delete; 1m; APP mount=data on=h0" + refused + "; rm h0; 15m; ? app serves 1",
 		"a later edit":    "APP mount=data on=ssd; label h0 ssd; APP zones=a; APP by=admin image=v2" + refused,
 		"another host":    "APP mount=data on=ssd n=2; label h0 ssd; label h1 ssd; 5m; ? app serves 2; - app@h0, blamed",
@@ -91,16 +98,19 @@ func TestNoLaunchMountsAVolumeThatItsEditorsMayNotShare(t *testing.T) {
 
 func TestAnUpgradeKeepsWhatIsSharedAndNothingMore(t *testing.T) {
 	playVolumes(t, 3, "DB mount=data on=h0; 1m; DB n=0; 1m", map[string]string{
-		"shared":  "APP by=admin mount=data on=h0 n=0; upgrade; APP n=1; 1m; DB n=1; APP zones=a image=v2; 3m; - not shared",
+		"shared": "APP by=admin mount=data on=h0 n=0; upgrade; APP n=1; 1m; DB n=1; APP zones=a image=v2; 3m; - not shared",
+		"planted before its owner": `APP mount=logs on=ssd; upgrade; CACHE by=admin mount=logs on=h1; 1m; label h1 ssd; 5m;
+			? app serves 0, has not shared it`,
 		"planted": "APP mount=data on=ssd; upgrade; label h0 ssd; 5m; ? starts [db@h0], has not shared it",
 	})
 }
 
 func TestAnExclusiveGroupStopsOnlyWhenTheNextImageIsThere(t *testing.T) {
 	playVolumes(t, 3, "DB mount=data exclusive; 1m", map[string]string{
-		"slow":      "pulling v2; DB image=v2; 2m; ? db serves 1, until host h0 has the new image; pulled; 2m; ? SUCCESSFUL",
-		"unknown":   "unknown v2; DB image=v2; 2m; ? starts [db@h0], db serves 1, ROLLED_BACK, no such image",
-		"preDeploy": "DB migrating; unknown v2; DB image=v2; 2m; ? starts [db@h0], db serves 1, ROLLED_BACK",
-		"lifetime":  "DB manual mortal; unknown v2; DB image=v2; 5m; ? starts [db@h0]; pulled; 1m; ? [db@h0 db@h0]",
+		"slow":         "pulling v2; DB image=v2; 2m; ? db serves 1, until host h0 has the new image; pulled; 2m; ? SUCCESSFUL",
+		"unknown":      "unknown v2; DB image=v2; 2m; ? starts [db@h0], db serves 1, ROLLED_BACK, no such image",
+		"preDeploy":    "DB migrating; unknown v2; DB image=v2; 2m; ? starts [db@h0], db serves 1, ROLLED_BACK",
+		"another host": "DB unmount; 2m; unknown v2; DB image=v2 on=h1; 2m; ? db@h1",
+		"lifetime":     "DB manual mortal; unknown v2; DB image=v2; 5m; ? starts [db@h0]; pulled; 1m; ? [db@h0 db@h0]",
 	})
 }

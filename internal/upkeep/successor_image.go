@@ -32,6 +32,9 @@ func (f Images) successor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Ins
 	if v == nil || h == nil || h.IsSilent() || v.Template.Provider != i.Provider {
 		return ImageStatus{Present: true}
 	}
+	if !lifecycle.Reaches(r, g, v, h) { // the successor runs elsewhere, and this host may never get its image
+		return ImageStatus{Present: true}
+	}
 	return f(i, v)
 }
 
