@@ -193,7 +193,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		Operations: operations, Samples: n.shipper, Shortages: n.scheduler.Samples.CPUShortage, Refresh: n.platform.Look,
 		Rules: n.scheduler, Objection: n.scheduler.AlarmObjection, Keys: &n.keys.Keyring, ListHeld: n.scheduler.ListHeld,
 		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry, MajorityHasKey: n.cluster.MajorityHasKey,
-		ProbeHost: n.probeHost, HostProviders: n.hostProviders(), Exec: n.outside.exec,
+		ProbeHost: n.probeHost, HostProviders: n.hostProviders(), Exec: n.outside.exec, Engines: engines(n.outside.compute),
 		MissingKeys: n.scheduler.MissingKeys,
 		Uncovered:   n.uncovered(false), Awaited: n.uncovered(true),
 	})

@@ -49,7 +49,8 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 		if k.Message.ProtoReflect().Descriptor().Fields().ByName("labels") != nil {
 			flags.StringSliceVarP(&selector, "selector", "l", nil, "list only those with these `labels`: KEY=VALUE, KEY!=VALUE or KEY")
 		}
-		if k.Parent == nil && !k.OfCluster && k.Can("Get") {
+		isOfNamespace := k.Parent == nil && !k.OfCluster && k.Can("Get")
+		if isOfNamespace || k == resource.Volumes {
 			flags.BoolVarP(&all, "all-namespaces", "A", false, "list the "+k.Plural()+" of all namespaces")
 		}
 		switch k {
@@ -149,7 +150,7 @@ func showList(ctx context.Context, c *call, k *resource.Kind, query resource.Que
 		return err
 	}
 	columns := k.Columns
-	if query.Parent == resource.NamespaceName(resource.AllNamespaces) {
+	if query.Parent == resource.NamespaceName(resource.AllNamespaces) && k != resource.Volumes { // they have no namespace
 		columns = append([]output.Column{resource.NamespaceColumn}, columns...)
 	}
 	if err := c.printList(ctx, conn, k, response, items, columns); err != nil {
@@ -157,6 +158,9 @@ func showList(ctx context.Context, c *call, k *resource.Kind, query resource.Que
 	}
 	if k == resource.Groups {
 		c.noteGroupsDown(ctx, conn, query, items)
+	}
+	for _, warning := range resource.UnreachableHosts(response) {
+		c.Note("%s", warning)
 	}
 	switch total := resource.TotalSize(response); {
 	case len(items) == 0 && c.ErrTerminal:

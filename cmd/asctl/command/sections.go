@@ -15,7 +15,7 @@ var sections = []struct {
 	{"Applications:", []string{"certificate", "configuration", "delete", "export", "hook", "job", "secret"}},
 	{"Scaling:", []string{"alarm-task", "forecast", "metric", "rule", "scheduled-task", "simulate"}},
 	{"History and notifications:", []string{"activity", "audit", "event", "notification", "notification-target"}},
-	{"Cluster and hosts:", []string{"cluster", "debug", "host", "node", "offering", "provider", "snapshot"}},
+	{"Cluster and hosts:", []string{"cluster", "debug", "host", "node", "offering", "provider", "snapshot", "volume"}},
 	{"Access:", []string{"access-key", "auth", "context", "namespace", "tls", "token"}},
 }
 

@@ -162,6 +162,8 @@ func IDWithoutName(m proto.Message) string {
 		return m.Id
 	case *pb.Offering:
 		return m.Provider + "/" + m.Host
+	case *pb.Volume:
+		return m.Provider + "/" + m.Host + "/" + m.Id
 	case *pb.ReleasedMachine:
 		return m.MachineId
 	}

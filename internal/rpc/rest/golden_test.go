@@ -41,6 +41,8 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"GET /v1/{name=namespaces/*/groups/*/jobs/*}:logs":    true,
 		"POST /v1/{name=namespaces/*/groups/*/jobs/*}:cancel": true,
 		"POST /v1/{name=namespaces/*/groups/*}:releaseVolume": true,
+		// It needs engines: see TestVolumesAreListedOverREST.
+		"GET /v1/{parent=namespaces/*}/volumes": true,
 		// Their ids are random: see TestRESTHasTokens.
 		"POST /v1/tokens":                true,
 		"POST /v1/tokens:bootstrap":      true,

@@ -29,6 +29,7 @@ func (s decisionService) observedFindings(
 		explain.RuleFindings(r, groups, s.evaluations, now),
 		explain.SharingFindings(r, groups, s.operations.Ownership, now, rpc.CallOf(ctx).Sees),
 		explain.RentalFindings(r, groups, s.operations.Ownership.Clouds),
+		explain.ContainerFindings(r, groups, s.remarks()),
 		explain.CertificateFindings(groups, s.uncovered),
 		explain.OrderFindings(r, groups, s.awaited, s.node.Now()),
 		explain.RequestFindings(r, groups, func(g autoscaling.UID) explain.Requests { return s.requests(g, now) }),

@@ -50,6 +50,8 @@ type Config struct {
 	// Logs opens the output of an instance's machine. Nil: none is kept.
 	Logs OpenLog
 	Exec Exec // required for ExecInstance
+	// Engines asks the providers about their hosts' volumes and containers. Nil: they have none.
+	Engines Engines
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
 	Diagnose   Diagnose
 	Registerer prometheus.Registerer // nil: none
@@ -96,6 +98,7 @@ type api struct {
 	uncovered    explain.UncoveredHostnames
 	awaited      explain.UncoveredHostnames
 	held         *heldLister
+	engines      Engines
 	snapshots    chan struct{} // one element for each that is being sent or received
 }
 
@@ -105,7 +108,7 @@ func Register(server *rpc.Server, cfg Config) {
 		server: server, node: server.Node(), operations: cfg.Operations, samples: cfg.Samples, refreshState: cfg.Refresh, logs: newLogs(cfg.Logs),
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
 		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld}, uncovered: cfg.Uncovered,
-		awaited: cfg.Awaited,
+		awaited: cfg.Awaited, engines: cfg.Engines,
 	}
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)
@@ -133,6 +136,7 @@ func Register(server *rpc.Server, cfg Config) {
 		{pb.EventService_ServiceDesc, events},
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
 		{pb.HostService_ServiceDesc, hostService{api: a, probe: cfg.ProbeHost, takers: cfg.HostProviders}},
+		{pb.VolumeService_ServiceDesc, volumeService{api: a}},
 		{pb.SecretService_ServiceDesc, secretService{api: a}},
 		{pb.CertificateService_ServiceDesc, certService{api: a}},
 		{pb.TokenService_ServiceDesc, tokenService{api: a}},

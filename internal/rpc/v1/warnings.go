@@ -39,6 +39,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 	case *pb.Configuration:
 		a.warnOfCloudGroups(ctx, m)
 		if t, err := template(m); err == nil {
+			a.warnOfTemplate(ctx, configurationName(m.GetName()).ID, &t)
 			if field, _ := a.operations.Platform.UnusedField(&t); field != "" {
 				rpc.Warn(ctx, fmt.Sprintf("configuration %s: provider %q does not give %s to its machines",
 					configurationName(m.GetName()).ID, t.Provider, field))

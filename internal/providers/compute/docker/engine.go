@@ -40,6 +40,7 @@ type engine struct {
 	clockAhead atomic.Int64 // of the host, in nanoseconds
 	diskChecks singleflight.Group
 	recordings sync.Map // of running commands: *recording by job
+	sizeChecks singleflight.Group
 
 	mu        sync.Mutex
 	capacity  providers.Capacity
@@ -49,6 +50,7 @@ type engine struct {
 	inspected map[string]inspection // by container
 	meters    map[string]*meter     // by container
 	ledgers   map[string][]entry    // by key, as of the last sweep
+	sizes     map[string]*int64     // by volume, as last measured; the map never changes
 	nextStats time.Time
 	swept     time.Time
 

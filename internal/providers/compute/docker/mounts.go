@@ -123,8 +123,8 @@ func (records mountRecords) withKept(mounts []mount.Mount) []mount.Mount {
 	return mounts
 }
 
-// checkReplacesNoKept refuses a named volume at the path of a kept one, if it cannot have that one's data: it is new, or
-// it is the volume in which the kept one lies. A mount that the group has had before is allowed, as for a rollback.
+// checkReplacesNoKept refuses a named volume at the path of a kept one, if it cannot have that one's data: it is new,
+// or was mounted above or below that path. A mount that the group has had before is allowed, as for a rollback.
 func (e *engine) checkReplacesNoKept(ctx context.Context, records mountRecords, by writer, m mount.Mount) error {
 	target := path.Clean(m.Target)
 	isKnown := func(r mountRecord) bool { return by.is(r.writer) && r.path == target && r.volume == m.Source }
@@ -135,8 +135,11 @@ func (e *engine) checkReplacesNoKept(ctx context.Context, records mountRecords, 
 	if kept == nil || slices.ContainsFunc(records, isKnown) {
 		return nil
 	}
+	wasInside := slices.ContainsFunc(records, func(r mountRecord) bool {
+		return r.volume == m.Source && r.below == kept.volume
+	})
 	exists, err := e.hasVolume(ctx, m.Source)
-	mayHaveData := exists && m.Source != kept.below
+	mayHaveData := exists && m.Source != kept.below && !wasInside
 	if err != nil || mayHaveData {
 		return err
 	}

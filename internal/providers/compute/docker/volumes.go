@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
@@ -144,17 +145,36 @@ func volumeMounts(points []container.MountPoint) (mounts []mount.Mount) {
 	return mounts
 }
 
-// volumeSizes returns the sizes that the engine reports in time. Before version 23, Docker measures once at a time.
+// measureTimeout bounds a measurement of the volumes, which outlasts the call that has started it.
+const measureTimeout = 10 * time.Minute
+
+// volumeSizes returns the sizes of the volumes, or the last known ones if ctx ends first. Concurrent calls share one
+// measurement: it reads every directory, and Docker before version 23 refuses a second one.
 func (e *engine) volumeSizes(ctx context.Context) map[string]*int64 {
-	usage, err := e.client().DiskUsage(ctx, client.DiskUsageOptions{Volumes: true, Verbose: true})
-	if err != nil {
-		return nil
+	measured := e.sizeChecks.DoChan("", func() (any, error) {
+		measuring, cancel := context.WithTimeout(context.WithoutCancel(ctx), measureTimeout)
+		defer cancel()
+		return nil, e.measureVolumes(measuring)
+	})
+	select {
+	case <-measured:
+	case <-ctx.Done():
 	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.sizes
+}
+
+func (e *engine) measureVolumes(ctx context.Context) error {
+	usage, err := e.client().DiskUsage(ctx, client.DiskUsageOptions{Volumes: true, Verbose: true})
 	sizes := map[string]*int64{}
 	for _, v := range usage.Volumes.Items {
 		if v.UsageData != nil && v.UsageData.Size >= 0 {
 			sizes[v.Name] = &v.UsageData.Size
 		}
 	}
-	return sizes
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.sizes = sizes
+	return err
 }

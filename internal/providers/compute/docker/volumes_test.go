@@ -170,6 +170,7 @@ func testVolumes(t *testing.T, d *daemon) {
 		"the container of an earlier release keeps its data":  keepsEarlierData,
 		"a container that the state forgot passes its data":   keepsForgottenData,
 		"data below no volume stays with the group":           keepsDataOfGroup,
+		"data above a volume outlasts deploys":                keepsDataAbove,
 		"only a mount that has the data replaces a kept one":  refusesEmptyReplacement,
 		"a rollback to an earlier mount is allowed":           allowsEarlierMount,
 		"a new image hides no files":                          hidesNoFiles,
@@ -287,6 +288,19 @@ func keepsDataOfGroup(r *volumeRig, pg, _ string) {
 		r.Fatal(err)
 	}
 	r.finds(r.spec(pg, "new:/data/pg"), "/data/pg/rows", "")
+}
+
+func keepsDataAbove(r *volumeRig, pg, _ string) {
+	old := r.create(r.ordinary(pg, "pg:/data/pg/old"))
+	r.write(old, "/data/pg/rows", "1")
+	r.write(old, "/data/pg/old/rows", "2")
+	if err := r.p.KeepVolumes(r.Context(), testHost, old.Instance, old.Group); err != nil {
+		r.Fatal(err)
+	}
+	r.remove(old)
+	r.finds(r.spec(pg, "pg:/data/pg/old"), "/data/pg/rows", "1")
+	r.finds(r.spec(pg, "pg:/data/pg/old"), "/data/pg/old/rows", "2")
+	r.refuses(r.spec(pg, "pg:/data/pg"), r.onlyKept().Name+":/data/pg")
 }
 
 func refusesEmptyReplacement(r *volumeRig, pg, _ string) {

@@ -1,0 +1,59 @@
+package v1
+
+import (
+	"context"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/rpc"
+)
+
+// Engines has what compute providers know about volumes and containers, and the state does not.
+type Engines interface {
+	// HasVolumes reports whether the hosts of the provider can have volumes.
+	HasVolumes(provider string) bool
+	// ListVolumes asks a host for its volumes with their sizes. It returns when ctx ends.
+	ListVolumes(ctx context.Context, provider, host string) ([]HostVolume, error)
+	// Remarks returns what this node's last listings showed. Only the leader lists hosts.
+	Remarks() map[autoscaling.InstanceID]explain.Remark
+	// TemplateWarnings returns what the provider finds doubtful in a valid template.
+	TemplateWarnings(t *autoscaling.Template) []string
+}
+
+// HostVolume is a volume as its host reports it.
+type HostVolume struct {
+	Name      string
+	Users     []VolumeUser
+	SizeBytes *int64 // nil: unknown
+	// KeptFor is the full name of the exclusive group for whose KeptPath the provider keeps the volume, if it does.
+	KeptFor   string
+	KeptPath  string
+	KeptBelow string
+}
+
+// VolumeUser is a container that mounts a volume. Cluster and Instance are empty unless an instance has it.
+type VolumeUser struct {
+	Name     string
+	Cluster  string
+	Group    string // full name; also empty for an attached container
+	Instance string
+	Writable bool
+	Running  bool
+}
+
+func (a *api) remarks() map[autoscaling.InstanceID]explain.Remark {
+	if a.engines == nil {
+		return nil
+	}
+	return a.engines.Remarks()
+}
+
+func (a *api) warnOfTemplate(ctx context.Context, configuration string, t *autoscaling.Template) {
+	if a.engines == nil {
+		return
+	}
+	warnings := a.engines.TemplateWarnings(t)
+	for _, warning := range warnings[:min(len(warnings), 20)] { // clients limit the size of headers
+		rpc.Warn(ctx, "configuration "+configuration+": "+warning)
+	}
+}

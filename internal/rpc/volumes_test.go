@@ -1,0 +1,114 @@
+package rpc_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc/rpctest"
+	v1 "github.com/asctl/as/internal/rpc/v1"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// fakeEngines has the volumes of the hosts that respond.
+type fakeEngines map[string][]v1.HostVolume
+
+func (fakeEngines) HasVolumes(string) bool { return true }
+
+func (e fakeEngines) ListVolumes(_ context.Context, _, host string) ([]v1.HostVolume, error) {
+	volumes, responds := e[host]
+	if !responds {
+		return nil, errors.New("dial 192.0.2.7: refused")
+	}
+	return volumes, nil
+}
+
+func (fakeEngines) Remarks() map[autoscaling.InstanceID]explain.Remark { return nil }
+
+func (fakeEngines) TemplateWarnings(*autoscaling.Template) []string { return nil }
+
+func someVolumes() (volumes []v1.HostVolume) {
+	for n := range 6 {
+		volumes = append(volumes, v1.HostVolume{Name: fmt.Sprint("v", n), SizeBytes: new(int64(n % 4))})
+	}
+	return volumes
+}
+
+func TestCallersSeeOnlyTheVolumesOfTheirGroups(t *testing.T) {
+	engines := fakeEngines{}
+	c := rpctest.Start(t, 1, withAuth, func(cfg *rpctest.Config) { cfg.V1.Engines = engines })
+	channel := c.Nodes[0].Server.Channel()
+	api, root := rpctest.NewClients(channel), as("admin@*")
+	rpctest.OK[*pb.Configuration](t)(api.CreateConfiguration(root, &pb.CreateConfigurationRequest{
+		Parent: rpctest.Namespace, ConfigurationId: "web", Configuration: rpctest.SimConfiguration(),
+	}))
+	rpctest.OK[*pb.Group](t)(api.CreateGroup(root, &pb.CreateGroupRequest{Parent: rpctest.Namespace, GroupId: "web", Group: &pb.Group{
+		MinSize: new(int32(0)), MaxSize: new(int32(1)), Configuration: &pb.Group_ConfigurationReference{Name: "web"},
+	}}))
+	c.Do(func(tx *fsm.Tx) error {
+		tx.RaiseStateLevel(3, "test")
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1"})
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h2"})
+		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "away", Host: "h2", Group: tx.GroupByID("default", "web").UID})
+		return nil
+	})
+	cluster := string(c.Nodes[0].View().Cluster().ID)
+	own := v1.VolumeUser{Name: "as-i-1", Cluster: cluster, Group: rpctest.Web, Instance: "i-1"}
+	secret := v1.VolumeUser{Name: "as-i-2", Cluster: cluster, Group: "namespaces/other/groups/secret", Instance: "i-2"}
+	stranger := v1.VolumeUser{Name: "as-i-3", Cluster: "another", Group: rpctest.Web, Instance: "i-3"}
+	engines["h1"] = []v1.HostVolume{
+		{Name: "kept", KeptFor: rpctest.Web},
+		{Name: "shared", Users: []v1.VolumeUser{own, secret, stranger}},
+		{Name: "theirs", Users: []v1.VolumeUser{secret}},
+		{Name: "unused", Users: []v1.VolumeUser{stranger}},
+	}
+	for _, test := range []struct{ grant, parent, want string }{
+		{"viewer@*", "namespaces/-", "away@h2 kept@h1 shared@h1 as-i-1 as-i-2 as-i-3 theirs@h1 as-i-2 unused@h1 as-i-3"},
+		{"viewer@*", rpctest.Namespace, "away@h2 kept@h1 shared@h1 as-i-1 as-i-2 as-i-3"},
+		{"viewer@default", "namespaces/-", "away@h2 kept@h1 shared@h1 as-i-1"},
+		{"viewer@default/web", rpctest.Namespace, "away@h2 kept@h1 shared@h1 as-i-1"},
+		{"viewer@default/api", rpctest.Namespace, ""},
+	} {
+		list := rpctest.OK[*pb.ListVolumesResponse](t)(
+			pb.NewVolumeServiceClient(channel).ListVolumes(as(test.grant), &pb.ListVolumesRequest{Parent: test.parent}))
+		var words []string
+		for _, v := range list.Volumes {
+			words = append(words, v.Id+"@"+v.Host)
+			for _, u := range v.Users {
+				words = append(words, u.Container)
+			}
+			if v.Unreachable != (v.Host == "h2") {
+				t.Errorf("%s: %v", test.grant, v)
+			}
+		}
+		if got := strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), " "); got != test.want {
+			t.Errorf("%s lists %s: %s, want %s", test.grant, test.parent, got, test.want)
+		}
+		if len(list.UnreachableHosts) != 1 || list.UnreachableHosts[0].Name != "hosts/sim/h2" {
+			t.Errorf("%s: unreachable hosts %v", test.grant, list.UnreachableHosts)
+		}
+		for _, hidden := range []string{"secret", "i-2", "192.0.2.7"} {
+			if strings.Contains(list.String(), hidden) != (test.grant == "viewer@*") {
+				t.Errorf("%s lists %s, about %q: %v", test.grant, test.parent, hidden, list)
+			}
+		}
+	}
+}
+
+func TestVolumesAreListedOverREST(t *testing.T) {
+	c := rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.V1.Engines = fakeEngines{"h1": someVolumes()} })
+	c.Do(func(tx *fsm.Tx) error { tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1"}); return nil })
+	response := httptest.NewRecorder()
+	c.Nodes[0].HTTP.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "http://localhost/v1/namespaces/-/volumes?filter=size_bytes%3D3", nil))
+	if body := response.Body.String(); response.Code != http.StatusOK || !strings.Contains(body, `"v3"`) || strings.Contains(body, `"v2"`) {
+		t.Errorf("%d: %s", response.Code, body)
+	}
+}

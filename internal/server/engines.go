@@ -1,0 +1,69 @@
+package server
+
+import (
+	"context"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/rpc/v1"
+)
+
+// engines implements v1.Engines with the compute providers, by name. Images choose paths, so these are cleaned.
+type engines map[string]providers.Compute
+
+func (e engines) HasVolumes(provider string) bool {
+	_, ok := e[provider].(providers.VolumeLister)
+	return ok
+}
+
+func (e engines) ListVolumes(ctx context.Context, provider, host string) (volumes []v1.HostVolume, _ error) {
+	lister, ok := e[provider].(providers.VolumeLister)
+	if !ok {
+		return nil, nil
+	}
+	listed, err := lister.ListVolumes(ctx, host, providers.VolumeQuery{Sizes: true})
+	for _, v := range listed {
+		volume := v1.HostVolume{Name: v.Name, SizeBytes: v.SizeBytes}
+		if v.Kept != nil {
+			volume.KeptFor = v.Kept.Group
+			volume.KeptPath = text.Line(v.Kept.Path)
+			volume.KeptBelow = v.Kept.Below
+		}
+		for _, u := range v.Users {
+			volume.Users = append(volume.Users, v1.VolumeUser{
+				Name: u.Name, Cluster: u.Cluster, Group: u.Group, Instance: u.Instance, Writable: u.Writable, Running: u.Running,
+			})
+		}
+		volumes = append(volumes, volume)
+	}
+	return volumes, err
+}
+
+func (e engines) Remarks() map[autoscaling.InstanceID]explain.Remark {
+	remarks := map[autoscaling.InstanceID]explain.Remark{}
+	for _, compute := range e {
+		advisor, ok := compute.(providers.Advisor)
+		if !ok {
+			continue
+		}
+		for _, r := range advisor.Remarks() {
+			remark := explain.Remark{CheckNeverRuns: r.CheckNeverRuns}
+			for _, v := range r.Unnamed {
+				remark.Unnamed = append(remark.Unnamed, explain.UnnamedVolume{Name: v.Name, Path: text.Line(v.Path), Below: v.Below})
+			}
+			remarks[autoscaling.InstanceID(r.Instance)] = remark
+		}
+	}
+	return remarks
+}
+
+func (e engines) TemplateWarnings(t *autoscaling.Template) []string {
+	advisor, ok := e[t.Provider].(providers.Advisor)
+	if !ok {
+		return nil
+	}
+	return advisor.SpecWarnings(plan.TemplateSpec(t))
+}
