@@ -8,6 +8,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -25,6 +26,7 @@ const (
 	labelMountBelow  = "as.mount.below"
 	labelMountWithin = "as.mount.within"
 	labelMountTime   = "as.mount.time"
+	labelMountLeft   = "as.mount.left"
 )
 
 var (
@@ -57,6 +59,8 @@ type mountRecord struct {
 	below  string    // the writable volume in which path lies; "": none
 	within string    // path, relative to that volume's
 	time   time.Time // when the container was created
+	// left is set in a kept volume's second record, which replaces the first: the volume in which it lay was removed.
+	left bool
 }
 
 // name is the same for all mounts of an unnamed volume, so its first one says where it belongs.
@@ -64,6 +68,9 @@ func (r mountRecord) name() string {
 	key := r.volume
 	if !isUnnamed(r.volume) {
 		key = strings.Join([]string{r.volume, r.cluster, r.group, r.path}, "\n")
+	}
+	if r.left {
+		key += "\nleft"
 	}
 	sum := sha256.Sum256([]byte(key))
 	return fmt.Sprintf("as-mount-%x", sum[:16])
@@ -73,6 +80,7 @@ func (r mountRecord) labels() map[string]string {
 	return map[string]string{
 		labelCluster: r.cluster, labelGroup: r.group, labelMountVolume: r.volume, labelMountPath: r.path,
 		labelMountBelow: r.below, labelMountWithin: r.within, labelMountTime: r.time.Format(time.RFC3339Nano),
+		labelMountLeft: strconv.FormatBool(r.left),
 	}
 }
 
@@ -81,6 +89,7 @@ func mountRecordOf(labels map[string]string) mountRecord {
 	return mountRecord{
 		writer: writer{labels[labelCluster], labels[labelGroup]}, volume: labels[labelMountVolume],
 		path: labels[labelMountPath], below: labels[labelMountBelow], within: labels[labelMountWithin], time: created,
+		left: labels[labelMountLeft] == "true",
 	}
 }
 
@@ -196,10 +205,44 @@ func (e *engine) mountRecords(ctx context.Context) (mountRecords, error) {
 		}
 		records = append(records, r)
 	}
+	if records, err = e.detachLeftVolumes(ctx, records); err != nil {
+		return nil, err
+	}
 	slices.SortFunc(records, func(a, b mountRecord) int {
 		return cmp.Or(b.time.Compare(a.time), cmp.Compare(a.volume, b.volume))
 	})
 	return records, nil
+}
+
+// detachLeftVolumes gives a kept volume to its group once the volume in which it lay is gone. Otherwise whoever uses
+// that name next would get the data.
+func (e *engine) detachLeftVolumes(ctx context.Context, records mountRecords) (current mountRecords, _ error) {
+	for _, r := range records {
+		if r.below == "" || !isUnnamed(r.volume) {
+			current = append(current, r)
+			continue
+		}
+		if slices.ContainsFunc(records, func(other mountRecord) bool { return other.left && other.volume == r.volume }) {
+			continue
+		}
+		exists, err := e.hasVolume(ctx, r.below)
+		if err == nil && !exists {
+			r = mountRecord{writer: r.writer, volume: r.volume, path: r.path, time: r.time, left: true}
+			err = e.createVolume(ctx, r.name(), r.labels())
+		}
+		if err != nil {
+			return nil, err
+		}
+		current = append(current, r)
+	}
+	return current, nil
+}
+
+// ownFirst returns the records with those of the writer first.
+func (records mountRecords) ownFirst(by writer) mountRecords {
+	sorted := slices.Clone(records)
+	slices.SortStableFunc(sorted, func(a, b mountRecord) int { return rank(!by.is(a.writer)) - rank(!by.is(b.writer)) })
+	return sorted
 }
 
 // newestKept returns the newest kept volume that matches, or nil.

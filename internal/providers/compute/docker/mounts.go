@@ -66,6 +66,7 @@ func (e *engine) mountsFor(ctx context.Context, cluster string, spec providers.M
 	if err != nil {
 		return nil, err
 	}
+	records = records.ownFirst(by)
 	mounts := records.withKept(named)
 	if !spec.Exclusive {
 		return mounts, nil

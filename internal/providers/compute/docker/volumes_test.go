@@ -171,6 +171,8 @@ func testVolumes(t *testing.T, d *daemon) {
 		"a container that the state forgot passes its data":   keepsForgottenData,
 		"data below no volume stays with the group":           keepsDataOfGroup,
 		"data above a volume outlasts deploys":                keepsDataAbove,
+		"the next user of a removed volume's name gets none":  passesNothingWithName,
+		"a group's own data wins over newer data":             prefersOwnData,
 		"only a mount that has the data replaces a kept one":  refusesEmptyReplacement,
 		"a rollback to an earlier mount is allowed":           allowsEarlierMount,
 		"a new image hides no files":                          hidesNoFiles,
@@ -288,6 +290,33 @@ func keepsDataOfGroup(r *volumeRig, pg, _ string) {
 		r.Fatal(err)
 	}
 	r.finds(r.spec(pg, "new:/data/pg"), "/data/pg/rows", "")
+}
+
+func passesNothingWithName(r *volumeRig, pg, _ string) {
+	r.wrote(r.spec(pg, "pg:/data"), "/data/pg/rows", "1")
+	if _, err := r.d.Client.VolumeRemove(r.Context(), "pg", client.VolumeRemoveOptions{}); err != nil {
+		r.Fatal(err)
+	}
+	for range 2 { // the second time, the name exists again
+		tenant := r.ordinary(testImage, "pg:/x")
+		tenant.Group = "namespaces/other/groups/web"
+		r.finds(tenant, "/x/pg/rows", "")
+	}
+	r.finds(r.spec(pg, "pg:/data"), "/data/pg/rows", "1")
+}
+
+func prefersOwnData(r *volumeRig, pg, _ string) {
+	old := r.create(r.ordinary(pg, "pg:/data"))
+	r.write(old, "/data/pg/rows", "1")
+	tools := r.ordinary(pg, "pg:/data")
+	tools.Group += "-tools"
+	for _, m := range []providers.Machine{r.create(tools), old} {
+		if err := r.p.KeepVolumes(r.Context(), testHost, m.Instance, m.Group); err != nil {
+			r.Fatal(err)
+		}
+		r.remove(m)
+	}
+	r.finds(r.spec(pg, "pg:/data"), "/data/pg/rows", "1")
 }
 
 func keepsDataAbove(r *volumeRig, pg, _ string) {
