@@ -80,6 +80,13 @@ func (p *platform) call(ctx context.Context, method, path string, body, result a
 type operation struct {
 	ID, Description, Err string
 	Resources            struct{ Instances []string }
+	Metadata             map[string]any
+}
+
+// urls returns those of the instances that the operation changes. From version 6.7 on, LXD has them in the metadata.
+func (o operation) urls() []string {
+	entity, _ := o.Metadata["entity_url"].(string)
+	return append([]string{entity}, o.Resources.Instances...)
 }
 
 func failure(message string) error {
@@ -96,7 +103,7 @@ func (o operations) runs(verb, name string) bool {
 func find(all []operation, verb, name string) operation {
 	isNamed := func(url string) bool { return strings.Contains(url+"?", "/instances/"+name+"?") }
 	for _, o := range all {
-		if o.Description == verb+" instance" && slices.ContainsFunc(o.Resources.Instances, isNamed) {
+		if o.Description == verb+" instance" && slices.ContainsFunc(o.urls(), isNamed) {
 			return o
 		}
 	}
