@@ -5,7 +5,7 @@ metadata:
 spec:
   provider: cloud
   image: debian-13
-  instanceTypes: [{type: cx23}, {type: cax21}]
+  instanceTypes: [{type: cx23}, {type: cpx22}, {type: cax21}]
   ports: [80]
   userData: |
     #cloud-config

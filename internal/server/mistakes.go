@@ -44,7 +44,7 @@ func (c *Config) Mistakes() (errs []error) {
 			errs = append(errs, fmt.Errorf("%s: %w", a.key, err))
 		}
 	}
-	return append(errs, c.Providers.certificateMistakes()...)
+	return slices.Concat(errs, c.Providers.certificateMistakes(), c.Providers.computeMistakes())
 }
 
 // listenAddresses returns the addresses that the node listens on.

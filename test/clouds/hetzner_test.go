@@ -72,7 +72,10 @@ func TestHetznerSurvivesFaults(t *testing.T) {
 
 func TestHetznerExampleFallsBackToArm(t *testing.T) {
 	f, api := hetznerFixture(t)
-	api.With(func(p *hetznertest.Project) { p.SoldOut = []string{"cx23@fsn1", "cx23@nbg1"} })
+	api.With(func(p *hetznertest.Project) {
+		p.SoldOut = []string{"cx23@fsn1", "cx23@nbg1"}
+		p.Unsupported = []string{"cpx22@fsn1", "cpx22@nbg1"}
+	})
 	r := start(t, f)
 	r.asctl("apply", "-f", "../../examples/hetzner.yaml")
 	r.awaitMachines(r.inService("web", 2))

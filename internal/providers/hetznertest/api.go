@@ -24,9 +24,11 @@ const Token = "token-of-the-fake-project"
 // Project is the state that tests may read and change.
 type Project struct {
 	Token           string
-	Quota           int                           // of servers
-	Limit           *rate.Limiter                 // of requests
-	SoldOut         []string                      // TYPE@LOCATION
+	Quota           int           // of servers
+	Limit           *rate.Limiter // of requests
+	SoldOut         []string      // TYPE@LOCATION
+	Unsupported     []string      // TYPE@LOCATION: refused as invalid input, although it is listed
+	ServerTypes     []schema.ServerType
 	Durations       map[string]time.Duration      // of actions, by command
 	FailNext        map[string]schema.ActionError // by command
 	Requests        int
@@ -50,6 +52,7 @@ type object = map[string]any
 func New(step time.Duration) *API {
 	a := &API{lastID: 1 << 32, project: Project{
 		Token: Token, Quota: 1000, Limit: rate.NewLimiter(1, 3600), FailNext: map[string]schema.ActionError{},
+		ServerTypes: newServerTypes(),
 		Durations: map[string]time.Duration{
 			"create_server": 15 * step, "attach_to_network": 3 * step, "start_server": 8 * step,
 			"shutdown_server": 5 * step, "stop_server": 2 * step, "delete_server": 5 * step,

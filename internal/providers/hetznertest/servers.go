@@ -116,13 +116,15 @@ func (a *API) create(r *http.Request) (int, object) {
 			return invalid("labels", err.Error())
 		}
 	}
+	serverTypes := a.project.ServerTypes
 	kind := slices.IndexFunc(serverTypes, func(t schema.ServerType) bool {
 		return t.ID == q.ServerType.ID || t.Name == q.ServerType.Name
 	})
 	image := slices.IndexFunc(images, func(i schema.Image) bool { return i.ID == q.Image.ID })
 	isHere := func(p schema.PricingServerTypePrice) bool { return p.Location == q.Location }
 	switch {
-	case kind < 0 || !slices.ContainsFunc(serverTypes[kind].Prices, isHere):
+	case kind < 0 || !slices.ContainsFunc(serverTypes[kind].Prices, isHere),
+		slices.Contains(a.project.Unsupported, serverTypes[kind].Name+"@"+q.Location):
 		return invalid("server_type", "unsupported location for server type")
 	case image < 0 || images[image].Architecture != serverTypes[kind].Architecture:
 		return invalid("image", "image not found")

@@ -45,6 +45,8 @@ type Config struct {
 	ProbeHost ProbeHost
 	// HostProviders are the names of the providers that take added hosts.
 	HostProviders []string
+	// GroupWarnings returns what the settings of a compute provider make doubtful about a group. It may be nil.
+	GroupWarnings func(provider string, g *autoscaling.GroupSpec) []string
 	// Uncovered finds host names without a certificate on this node, and Awaited those with one to come. Nil: none.
 	Uncovered, Awaited explain.UncoveredHostnames
 	// Logs opens the output of an instance's machine. Nil: none is kept.
@@ -97,6 +99,7 @@ type api struct {
 	isShared     func(keyID string) bool
 	uncovered    explain.UncoveredHostnames
 	awaited      explain.UncoveredHostnames
+	doubts       func(provider string, g *autoscaling.GroupSpec) []string
 	held         *heldLister
 	engines      Engines
 	snapshots    chan struct{} // one element for each that is being sent or received
@@ -108,7 +111,7 @@ func Register(server *rpc.Server, cfg Config) {
 		server: server, node: server.Node(), operations: cfg.Operations, samples: cfg.Samples, refreshState: cfg.Refresh, logs: newLogs(cfg.Logs),
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
 		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld}, uncovered: cfg.Uncovered,
-		awaited: cfg.Awaited, engines: cfg.Engines,
+		awaited: cfg.Awaited, engines: cfg.Engines, doubts: cfg.GroupWarnings,
 	}
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)

@@ -20,6 +20,11 @@ func (a *api) warnOfProvider(ctx context.Context, g *autoscaling.Group) {
 	if stored := a.node.View().GroupByID(g.Namespace, g.ID); stored != nil && a.namesCloud(g) {
 		a.warnOfStoredUsage(ctx, stored)
 	}
+	if v, _ := lifecycle.NamedVersion(a.node.View().Reader, g); v != nil && a.doubts != nil {
+		for _, warning := range a.doubts(v.Template.Provider, &g.GroupSpec) {
+			rpc.Warn(ctx, "group "+g.ID+": "+warning)
+		}
+	}
 }
 
 func (a *api) namesCloud(g *autoscaling.Group) bool {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/hetznercloud/hcloud-go/v2/hcloud"
 
@@ -67,12 +68,26 @@ func (p *platform) serverType(ctx context.Context, name string, at *hcloud.Locat
 	t, err := cached(ctx, p, "type "+name, lookupAge, func() (*hcloud.ServerType, error) {
 		return plain(p.api.ServerType.GetByName(ctx, name))
 	})
-	isHere := func(o hcloud.ServerTypeLocationPricing) bool { return at == nil || at.Name == o.Location.Name }
+	isHere := func(o hcloud.ServerTypeLocationPricing) bool {
+		isWanted := at == nil || at.Name == o.Location.Name
+		return isWanted && isSupported(t, o.Location.Name)
+	}
 	isOffered := t != nil && slices.ContainsFunc(t.Pricings, isHere)
 	if isOffered || err != nil {
 		return t, err
 	}
 	return nil, providers.Errorf(providers.OutOfCapacity, "Hetzner offers no server type %s in this zone", name)
+}
+
+// isSupported reports whether a type that has a price at the location can still be ordered there. It ignores Available,
+// which can be wrong in both directions: only an order tells whether a type is sold out.
+func isSupported(t *hcloud.ServerType, location string) bool {
+	for _, l := range t.Locations {
+		if l.Location.Name == location {
+			return !l.IsDeprecated() || time.Now().Before(l.UnavailableAfter())
+		}
+	}
+	return len(t.Locations) == 0 // the API does not tell
 }
 
 // image returns the image with that name or id, or the newest snapshot with that description.

@@ -20,6 +20,9 @@ var classes = map[hcloud.ErrorCode]providers.Class{
 	"uniqueness_error": providers.Conflict, "not_found": providers.InvalidConfiguration,
 }
 
+// unsupportedType is all that tells a type that is withdrawn or sold out from other invalid input.
+const unsupportedType = "unsupported location for server type"
+
 func translate(err error) error {
 	if classified, ok := errors.AsType[*providers.Error](err); ok {
 		return classified
@@ -32,10 +35,14 @@ func translate(err error) error {
 	for _, field := range details.Fields {
 		refusal.Message += ": " + strings.Join(field.Messages, ", ")
 	}
-	if classes[refusal.Code] == "" {
+	class := classes[refusal.Code]
+	if strings.Contains(refusal.Message, unsupportedType) {
+		class = providers.OutOfCapacity
+	}
+	if class == "" {
 		return cloud.StatusError(refusal.Response().StatusCode, refusal.Message)
 	}
-	classified := providers.Errorf(classes[refusal.Code], "%s (%s)", refusal.Message, refusal.Code)
+	classified := providers.Errorf(class, "%s (%s)", refusal.Message, refusal.Code)
 	classified.RetryAfter = 3 * time.Second // locks are brief; only Throttled has a pause
 	return classified
 }

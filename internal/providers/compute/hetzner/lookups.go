@@ -77,6 +77,7 @@ func (p *platform) Catalog(ctx context.Context) (autoscaling.Catalog, error) {
 			c.Types = append(c.Types, autoscaling.MachineType{
 				Name: t.Name, Zone: offer.Location.Name, HourlyPrice: price,
 				CPUMillis: int32(t.Cores * 1000), MemoryMiB: int32(t.Memory * 1024),
+				Retired: !isSupported(t, offer.Location.Name),
 			})
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // Settings are the keys of a provider of type "hetzner". The instances are servers in one project of Hetzner Cloud.
 //
-//	cloud: {type: hetzner, token: {file: hetzner-token}, network: private}
+//	cloud: {type: hetzner, token: {file: hetzner-token}, network: private, ssh-keys: [admin]}
 type Settings struct {
 	cloud.Common
 	// An API token that may read and write.
