@@ -114,9 +114,10 @@ func (s hostService) sealSSHKey(r fsm.Reader, stored autoscaling.SSHKey) (autosc
 	}
 	seed := make([]byte, ed25519.SeedSize)
 	_, _ = rand.Read(seed) // never fails
+	isInUse := stored.Public != "" && slices.ContainsFunc(slices.Collect(r.Hosts("")), (*autoscaling.Host).IsAdded)
 	if opened, err := s.keys.Open(stored.Public, stored.KeyID, stored.Sealed); err == nil {
 		seed = []byte(opened)
-	} else if slices.ContainsFunc(slices.Collect(r.Hosts("")), (*autoscaling.Host).IsAdded) {
+	} else if isInUse {
 		return stored, fmt.Errorf("%w; put that key back, or remove all added hosts first", err)
 	}
 	public, _ := ssh.NewPublicKey(ed25519.NewKeyFromSeed(seed).Public()) // fails only for other types
