@@ -1,6 +1,8 @@
 package control
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -133,10 +135,12 @@ func wasReleasedIn(r fsm.Reader, g *autoscaling.Group, m lifecycle.MachineStatus
 	return released != nil && released.Namespace == g.Namespace
 }
 
-// isUndecided reports whether the machine is one that a restored state does not know, and that no caller had removed.
+// isUndecided reports whether the machine is one that a restored state does not know, and that no caller had removed
+// or abandoned.
 func isUndecided(r fsm.Reader, provider string, m lifecycle.MachineStatus) bool {
 	o := r.Orphan(provider, m.Instance)
-	return o != nil && o.RemoveAfter == 0 && !o.Instance.IsJob()
+	isAbandoned := m.Incarnation != "" && !slices.Contains(r.Cluster().AcceptedIncarnations, m.Incarnation)
+	return o != nil && o.RemoveAfter == 0 && !o.Instance.IsJob() && !isAbandoned
 }
 
 // describeOwner returns which instance of which group has the machine.

@@ -41,8 +41,17 @@ type Forgotten struct {
 // their groups end them.
 func (o Operations) ForgetMachines(tx *fsm.Tx, req ForgetMachinesRequest) (Forgotten, error) {
 	f := Forgotten{Instances: req.Machines, Configured: o.Platform.HasCompute(req.Provider)}
-	if !f.Configured && f.Instances == 0 {
+	var unreachable []*autoscaling.Orphan // no listing will show that they are gone
+	for orphan := range tx.Orphans() {
+		if orphan.Provider == req.Provider && !f.Configured {
+			unreachable = append(unreachable, orphan)
+		}
+	}
+	if !f.Configured && f.Instances+len(unreachable) == 0 {
 		return f, notFound("providers/" + req.Provider)
+	}
+	for _, orphan := range unreachable {
+		tx.DeleteOrphan(orphan.Provider, orphan.Instance)
 	}
 	tx.PutProviderStore(&autoscaling.ProviderStore{Provider: req.Provider, Time: tx.Now(), Gone: !f.Configured})
 	for h := range tx.Hosts(req.Provider) {

@@ -41,7 +41,9 @@ func (c *ids) InstanceID() autoscaling.InstanceID {
 
 func newState(t *testing.T) *state {
 	s := &state{m: fsm.NewMachine()}
-	s.do(t, func(tx *fsm.Tx) { tx.PutCluster(&autoscaling.Cluster{Name: "prod"}) })
+	s.do(t, func(tx *fsm.Tx) {
+		tx.PutCluster(&autoscaling.Cluster{Name: "prod", AcceptedIncarnations: []autoscaling.UID{"earlier"}})
+	})
 	return s
 }
 

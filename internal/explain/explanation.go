@@ -15,6 +15,9 @@ type Statement struct {
 	Text  string
 	Time  autoscaling.Time // when it happened or will happen; Never: it has no time
 	Links []Link
+	// Text may tell of any of the groups in guests, by full name. brief replaces it for readers who may not see them all.
+	guests []string
+	brief  string
 }
 
 // Topic is the subject of a statement.

@@ -71,6 +71,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.hostGroup(g)
 	f.uselessHosts(g)
 	f.waste(g)
+	f.retiredTypes(g)
 	f.outdated(g)
 	f.refresh(g)
 	f.failedJobs(g)

@@ -77,21 +77,7 @@ func (f *finder) orphans(namespace string) {
 			machine += ", which costs " + autoscaling.DescribePrice(price, catalog.Currency) + ","
 		}
 		if o.RemoveAfter == 0 {
-			remove := asctl("default", "provider", "remove-machine", o.Provider, o.MachineID)
-			command := asctl("default", "instance", "attach", "GROUP", o.MachineID, "--entrusted")
-			choice := "attach it to a group, or remove it"
-			if s := f.ProviderStore(o.Provider); s != nil && s.Catalog != nil { // clouds adopt no machines
-				command, choice = remove, "remove it"
-			} else if !f.canAttach(o) {
-				command = remove
-			}
-			f.add(Finding{
-				Kind: KindMachineUnrecorded, Severity: Warning, Resource: "namespaces/" + namespace,
-				Problem: fmt.Sprintf("machine %s has this cluster's tag but is unknown to the restored state", machine),
-				Cause:   fmt.Sprintf("the machine was created for instance %s after the state had been saved", o.Instance),
-				Next:    fmt.Sprintf("the machine is left alone until you %s with `%s`", choice, remove),
-				Command: command, Since: o.FirstSeen,
-			})
+			f.unrecorded(o, machine, namespace)
 			continue
 		}
 		why := "has no record"

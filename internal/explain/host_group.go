@@ -60,9 +60,9 @@ func (t *explainer) boughtHost(i *autoscaling.Instance) {
 		t.add(Next, name+" is being given back", 0)
 	case h.Drain != nil:
 		t.add(Next, withReason(name+" is being drained", h.Drain.Reason), 0)
-		t.add(Problem, strings.Join(DrainBlockers(t.Reader, h, t.now), " "), 0)
+		t.addAboutGuests(Problem, h, name+" is not empty yet", strings.Join(DrainBlockers(t.Reader, h, t.now), " "))
 	default:
-		t.add(Present, withReason(name+" stays", h.Bought.Stays.String()), 0)
+		t.addAboutGuests(Present, h, name+" stays", withReason(name+" stays", h.Bought.Stays.String()))
 	}
 }
 
@@ -123,6 +123,7 @@ func whyBuysNoHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 // HostWarning returns what keeps a host group from buying hosts, or another group from getting the right ones.
 func HostWarning(r fsm.Reader, g *autoscaling.Group) string {
 	switch v, _ := lifecycle.NamedVersion(r, g); {
+	case g.HostGroup != nil && awaitsCatalog(r, v):
 	case g.HostGroup != nil && lifecycle.MarketOf(r, g, 0).Obstacle == note.HostSizeUnknown():
 		return "it buys no host while " + note.HostSizeUnknown().String() +
 			": check instanceTypes, or state cpuMillis and memoryMib"
@@ -135,4 +136,9 @@ func HostWarning(r fsm.Reader, g *autoscaling.Group) string {
 		return "state both cpuMillis and memoryMib in its configuration: hosts are bought and packed by them"
 	}
 	return ""
+}
+
+// awaitsCatalog reports whether the version names instance types, and its provider has not told their sizes yet.
+func awaitsCatalog(r fsm.Reader, v *autoscaling.ConfigurationVersion) bool {
+	return v != nil && len(v.Template.InstanceTypes) > 0 && !lifecycle.Rents(r, v.Template.Provider)
 }

@@ -14,7 +14,6 @@ type ListedMachine struct {
 	MachineStatus
 	Provider, Type string
 	Group          string // full name; "" if the provider does not tell, or the machine was attached
-	Incarnation    autoscaling.UID
 	Ended, Parked  bool
 	Published      *autoscaling.Published
 	Check          autoscaling.MachineCheck

@@ -85,7 +85,7 @@ func MarketOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (m Marke
 	for _, z := range zonesFor(r, g, v) {
 		for _, t := range typesOf(v) {
 			h := hostOfType(r, g, v, z.Name, t.Type)
-			if !HasKnownSize(h) {
+			if !HasKnownSize(h) || IsRetired(r, v, z.Name, t.Type) {
 				continue
 			}
 			offer := hostplan.Offer{Shape: ShapeOf(h), Type: t.Type}

@@ -72,9 +72,10 @@ type MachineStatus struct {
 	CreateTime autoscaling.Time
 	Running    bool
 	Restricted bool // the provider's settings do not allow attaching it
-	// Cluster and Instance are from the machine's mark. They are empty if it bears none.
-	Cluster  string
-	Instance autoscaling.InstanceID
+	// Cluster, Incarnation and Instance are from the machine's mark. They are empty if it bears none.
+	Cluster     string
+	Incarnation autoscaling.UID
+	Instance    autoscaling.InstanceID
 }
 
 // MetricSource describes a metric source. The zero value does not exist.

@@ -24,6 +24,6 @@ func Inspected(provider, machineID string, m providers.Machine, err error) lifec
 	return lifecycle.MachineStatus{
 		ID: m.ID, Zone: m.Zone, Host: m.Host, Addresses: m.Addresses, CreateTime: autoscaling.TimeOf(m.CreateTime),
 		Running: m.State == providers.MachineRunning, Cluster: m.Cluster, Instance: autoscaling.InstanceID(m.Instance),
-		Restricted: m.Restricted,
+		Restricted: m.Restricted, Incarnation: autoscaling.UID(m.Incarnation),
 	}
 }

@@ -105,8 +105,8 @@ func IsStranger(before fsm.View, provider string, m providers.Machine, incarnati
 		return false
 	}
 	i := before.FindInstance(autoscaling.InstanceID(m.Instance))
-	if m.Incarnation != incarnation && (!isAdopted(before, m) || i == nil && !isCondemned(before, provider, m)) {
-		return false
+	if m.Incarnation != incarnation && !isContinued(before, m) {
+		return !isLive(before, instanceOf(&m)) && isCondemned(before, provider, m)
 	}
 	switch {
 	case i == nil:
@@ -119,15 +119,22 @@ func IsStranger(before fsm.View, provider string, m providers.Machine, incarnati
 	return i.State.Final()
 }
 
-// IsUnrecorded reports whether the machine is the cluster's but unknown to the state, which was restored and adopted.
-func IsUnrecorded(before fsm.View, provider string, m providers.Machine) bool {
-	return isAdopted(before, m) && before.Released(provider, m.ID) == nil && before.FindInstance(autoscaling.InstanceID(m.Instance)) == nil
+// IsUnrecorded reports whether the machine is of an earlier incarnation, and only a caller can decide about it: it was
+// abandoned, or the adopted state does not know it.
+func IsUnrecorded(before fsm.View, provider string, m providers.Machine, incarnation string) bool {
+	isOwn := m.Incarnation == incarnation || isContinued(before, m)
+	return !isOwn && before.Released(provider, m.ID) == nil && !isLive(before, instanceOf(&m))
+}
+
+// isContinued reports whether the state was adopted from the machine's incarnation, and knows its instance.
+func isContinued(v fsm.View, m providers.Machine) bool {
+	return isAdopted(v, m) && v.FindInstance(autoscaling.InstanceID(m.Instance)) != nil
 }
 
 // isCondemned reports whether a caller had the machine removed.
 func isCondemned(v fsm.View, provider string, m providers.Machine) bool {
 	o := v.Orphan(provider, autoscaling.InstanceID(m.Instance))
-	return o != nil && o.RemoveAfter != 0
+	return o != nil && o.RemoveAfter != 0 && o.MachineID == m.ID
 }
 
 // isAdopted reports whether a machine was made in an incarnation that the present one continues.

@@ -208,10 +208,9 @@ func (w *rentalWorld) listCloud(running fsm.View) upkeep.Listed {
 			listed.Machines[i.ID] = lifecycle.ListedMachine{
 				MachineStatus: lifecycle.MachineStatus{
 					ID: i.MachineID, Instance: i.ID, Zone: i.Zone, Host: i.Host, Addresses: i.Addresses,
-					CreateTime: i.MachineCreateTime, Running: true,
+					CreateTime: i.MachineCreateTime, Running: true, Incarnation: running.Cluster().Incarnation,
 				},
 				Provider: i.Provider, Type: i.InstanceType, Group: autoscaling.GroupResource(g.Namespace, g.ID),
-				Incarnation: running.Cluster().Incarnation,
 			}
 		}
 	}

@@ -67,7 +67,7 @@ func (l *Listing) EndedStandIns(provider string, g *autoscaling.Group) (ended []
 func ListedMachine(provider string, m providers.Machine) lifecycle.ListedMachine {
 	m = m.Clean()
 	return lifecycle.ListedMachine{
-		MachineStatus: Inspected(provider, m.ID, m, nil), Provider: provider, Group: m.Group, Incarnation: autoscaling.UID(m.Incarnation),
+		MachineStatus: Inspected(provider, m.ID, m, nil), Provider: provider, Group: m.Group,
 		Ended: m.State == providers.MachineStopped, Parked: m.State == providers.MachineParked,
 		Published: publishedOf(&m), Check: machineChecks[m.Check], Type: m.Type,
 	}

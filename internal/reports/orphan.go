@@ -10,7 +10,10 @@ import (
 // RecordOrphan records a machine with our tag that belongs to no live instance. It is
 // removed at RemoveAfter, if that is set, unless it is gone by then.
 func RecordOrphan(tx *fsm.Tx, orphan autoscaling.Orphan) {
-	if i := tx.FindInstance(orphan.Instance); i != nil && !i.State.Final() {
+	i := tx.FindInstance(orphan.Instance)
+	isLive := i != nil && !i.State.Final()
+	isNewer := isLive && tx.Hold() != nil && i.MachineID != orphan.MachineID // the state was saved during its launch
+	if isLive && !isNewer {
 		return
 	}
 	if tx.Orphan(orphan.Provider, orphan.Instance) != nil {
@@ -21,6 +24,9 @@ func RecordOrphan(tx *fsm.Tx, orphan autoscaling.Orphan) {
 		message = note.OrphanFound(orphan.MachineID, orphan.RemoveAfter)
 	}
 	putOrphan(tx, orphan)
+	if tx.Hold() != nil { // the confirmation may still adopt the machine
+		return
+	}
 	tx.Emit(autoscaling.Event{
 		Type: autoscaling.EventOrphanFound, Instance: orphan.Instance, Subject: orphan.Provider, Message: message,
 	})

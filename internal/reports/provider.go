@@ -20,7 +20,7 @@ func RecordProviderStore(tx *fsm.Tx, provider, store string) {
 func RecordCatalog(tx *fsm.Tx, provider string, c autoscaling.Catalog) {
 	if was := tx.ProviderStore(provider); was != nil {
 		s := *was
-		s.Catalog = &c
+		s.Catalog = new(CatalogToRecord(tx.Reader, provider, c))
 		tx.PutProviderStore(&s)
 	}
 }

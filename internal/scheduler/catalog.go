@@ -35,11 +35,12 @@ func (t *term) keepCatalog(ctx context.Context, provider string, vendor provider
 			}
 			known, due = new(providers.CleanCatalog(c)), time.Now().Add(catalogInterval)
 		}
-		c, s := known, t.State.View().ProviderStore(provider)
+		v := t.State.View()
+		c, s := known, v.ProviderStore(provider)
 		if c == nil || s == nil {
 			continue
 		}
-		if s.Catalog == nil || !c.Equal(*s.Catalog) {
+		if s.Catalog == nil || !reports.CatalogToRecord(v.Reader, provider, *c).Equal(*s.Catalog) {
 			_ = t.record(ctx, func(tx *fsm.Tx) { reports.RecordCatalog(tx, provider, *c) }) // the next round is the retry
 		}
 	}

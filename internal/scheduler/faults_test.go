@@ -175,8 +175,10 @@ func TestOrphanIsQuarantinedAndThenRemoved(t *testing.T) {
 		if err != nil || len(listing.Machines) != 1 || listing.Machines[0].Incarnation != "another" {
 			t.Errorf("left: %v (%v), want the one of another incarnation", listing.Machines, err)
 		}
-		for range f.View().Orphans() {
-			t.Error("the quarantine is not ended")
+		for o := range f.View().Orphans() {
+			if o.Instance != "i-000000000000000bb" || o.RemoveAfter != 0 {
+				t.Error("the quarantine is not ended")
+			}
 		}
 	})
 }

@@ -14,8 +14,8 @@ import (
 // instance. They are quarantined for OrphanGrace first. After each listing at most
 // OrphanShare percent of its machines are removed, but at least one. A new leader
 // begins after TakeoverGrace.
-// Machines of another incarnation of the state are never touched: that state may be
-// the valid one. After a restore was adopted, they are recorded, and a caller decides.
+// Machines of another incarnation of the state are only recorded, and a caller decides:
+// that state may be the valid one.
 func (o *observer) orphans(ctx context.Context, listing *plan.Listing, strangers []providers.Machine) {
 	known := map[autoscaling.InstanceID]autoscaling.Orphan{}
 	for orphan := range listing.Now.Orphans() {
@@ -24,17 +24,24 @@ func (o *observer) orphans(ctx context.Context, listing *plan.Listing, strangers
 		}
 	}
 	_, isCloud := o.compute.(providers.ExtraRemover)
+	listed := make(map[string]bool, len(strangers))
+	for _, m := range strangers {
+		listed[m.ID] = true
+	}
 	for id, orphan := range known {
 		_, isBeingRemoved := o.extras.Load(orphan.MachineID)
 		mayBeExtra := isCloud && listing.Now.FindInstance(id) != nil // the inventory has no extras
-		isListed := o.inventory.Has(id) && !mayBeExtra
+		isListed := o.inventory.Has(id)
+		if mayBeExtra {
+			isListed = listed[orphan.MachineID]
+		}
 		if !listing.Whole || isListed || isBeingRemoved {
 			continue
 		}
 		if isCloud && mayExist(ctx, o.compute, "", orphan.MachineID, id) {
 			break // as in confirmLosses
 		}
-		o.gone(id, mayBeExtra)
+		o.gone(id, mayBeExtra && orphan.RemoveAfter != 0)
 	}
 	share := max(1, o.inventory.Len()*o.t.Limits.OrphanShare/100)
 	for _, m := range strangers {
@@ -44,14 +51,14 @@ func (o *observer) orphans(ctx context.Context, listing *plan.Listing, strangers
 		}
 		orphan, recorded := known[autoscaling.InstanceID(m.Instance)]
 		switch {
-		case !recorded && plan.IsUnrecorded(host.Before, o.provider, m):
+		case !recorded && plan.IsUnrecorded(host.Before, o.provider, m, o.t.fence.Incarnation):
 			o.record(m, 0)
 		case o.t.grace() || !plan.IsStranger(host.Before, o.provider, m, o.t.fence.Incarnation):
 		case !recorded:
 			o.record(m, o.t.Now().Add(o.t.Limits.OrphanGrace))
 		case o.t.Now() >= orphan.RemoveAfter && share > 0:
 			share--
-			o.remove(m.Host, orphan.Instance, m.Group)
+			o.remove(m)
 		}
 	}
 }
@@ -70,7 +77,8 @@ func (o *observer) gone(id autoscaling.InstanceID, removed bool) {
 }
 
 // remove removes the machine. If that fails, a later listing tries again.
-func (o *observer) remove(host string, id autoscaling.InstanceID, group string) {
+func (o *observer) remove(m providers.Machine) {
+	id := autoscaling.InstanceID(m.Instance)
 	o.t.post(func(ctx context.Context) {
 		if _, busy := o.t.busy[id]; busy {
 			return
@@ -79,7 +87,7 @@ func (o *observer) remove(host string, id autoscaling.InstanceID, group string) 
 		o.t.calls.Go(func() {
 			calling, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
 			defer cancel()
-			err := o.removeOrphan(calling, host, id, group)
+			err := o.removeNow(calling, m)
 			if err == nil {
 				o.gone(id, true)
 			} else {
@@ -88,4 +96,13 @@ func (o *observer) remove(host string, id autoscaling.InstanceID, group string) 
 			o.t.post(func(context.Context) { delete(o.t.busy, id) })
 		})
 	})
+}
+
+// removeNow names a cloud's machine of an earlier incarnation by its id. Its instance may have a second one, about
+// which the caller has not decided.
+func (o *observer) removeNow(ctx context.Context, m providers.Machine) error {
+	if remover, isCloud := o.compute.(providers.ExtraRemover); isCloud && m.Incarnation != o.t.fence.Incarnation {
+		return remover.RemoveExtra(ctx, o.t.fence, m.ID)
+	}
+	return o.removeOrphan(ctx, m.Host, autoscaling.InstanceID(m.Instance), m.Group)
 }

@@ -106,9 +106,10 @@ func TestMachinesUnknownToARestoredStateAreLeftToACaller(t *testing.T) {
 	})
 }
 
-func TestAbandonedMachinesAreNeitherTouchedNorListed(t *testing.T) {
+func TestAbandonedMachinesAreListedButNotTouched(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		f := newFixture(t, options{})
+		cloud := newCloud(t)
+		f := newFixture(t, options{cloud: cloud})
 		f.configure()
 		f.lead()
 		defer func() { f.resign() }()
@@ -117,7 +118,7 @@ func TestAbandonedMachinesAreNeitherTouchedNorListed(t *testing.T) {
 		f.eventually(time.Minute, "in service", func() bool {
 			return f.inState(g, autoscaling.InService) == 2 && f.inState(follows, autoscaling.InService) == 2
 		})
-		saved := f.View()
+		saved, abandoned := f.View(), f.instances(g)[0].MachineID
 		f.setDesired("web", 3)
 		f.eventually(time.Minute, "in service", func() bool { return f.inState(g, autoscaling.InService) == 3 })
 		f.replace(upkeep.Restore(saved))
@@ -127,8 +128,20 @@ func TestAbandonedMachinesAreNeitherTouchedNorListed(t *testing.T) {
 			return f.inState(g, autoscaling.InService) == 2 && f.inState(follows, autoscaling.InService) == 2
 		})
 		time.Sleep(time.Hour)
-		if n := machines(t, f); n != 9 || len(f.unrecorded()) > 0 {
+		if n := machines(t, f); n != 9 || len(f.unrecorded()) != 5 {
 			t.Errorf("%d machines are there, want 9; doctor says %q", n, f.unrecorded())
 		}
+		f.look(cloud, abandoned)
+		f.must(func(tx *fsm.Tx) error {
+			a, err := f.ops.AttachInstances(tx, control.AttachInstancesRequest{Group: theGroup, MachineIDs: []string{abandoned}})
+			if err == nil && a.Status != autoscaling.ActivityRejected {
+				t.Error("an abandoned machine can be attached")
+			}
+			return nil
+		})
+		f.must(func(tx *fsm.Tx) error {
+			return f.ops.RemoveMachine(tx, control.RemoveMachineRequest{Provider: "sim", MachineID: abandoned})
+		})
+		f.eventually(time.Minute, "it is removed", func() bool { return machines(t, f) == 8 && len(f.unrecorded()) == 4 })
 	})
 }

@@ -39,7 +39,9 @@ func holdRecords(d *fsm.Draft, why note.Note) {
 			dropDeliveries(tx, t.UID)
 		}
 		for o := range tx.Orphans() {
-			tx.DeleteOrphan(o.Provider, o.Instance)
+			kept := *o
+			kept.RemoveAfter = 0
+			tx.PutOrphan(&kept)
 		}
 	})
 }

@@ -73,7 +73,7 @@ func CheckConfirmation(hold *autoscaling.Hold, adopt bool) error {
 
 // ConfirmRestore ends the hold. Schedules and deadlines go on as if no time had passed since the
 // state was saved. With adopt, machines of former incarnations belong to the cluster again, and the
-// records follow what was listed. Otherwise they are left alone permanently, and all instances end.
+// records follow what was listed. Otherwise they are left to a caller, and all instances end.
 func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 	return func(held fsm.View, now autoscaling.Time, ids fsm.IDs) (fsm.View, func(*fsm.Tx) error, error) {
 		hold := held.Hold()

@@ -21,8 +21,9 @@ func confirmRestoreVerb() verb {
 and those that are gone are replaced. Machines that the state does not know serve until their groups do, and are then left
 alone; after "snapshot restore --take-over", they become instances. --dry-run compares the state with what runs.
 
-With --abandon, all machines are left alone permanently. The instances of the state end, and the groups launch new ones. This is the
-only way for the state of another cluster that was not taken over.
+With --abandon, all machines are left alone. The instances of the state end, and the groups launch new ones. Rented machines
+are printed with their price, and "asctl doctor" names each machine until it is gone. This is the only way for the state of
+another cluster that was not taken over.
 
 Schedules and deadlines go on as if no time had passed since the snapshot.`,
 		examples: []string{"cluster confirm-restore --adopt", "cluster confirm-restore --abandon"},

@@ -11,8 +11,8 @@ import (
 func removeMachineVerb() verb {
 	return verb{
 		name: "remove-machine", short: "Remove a machine that the cluster made and has no instance for",
-		long: `After a restore, "asctl doctor" lists the machines that the restored state does not know. They are left alone until you
-remove them, or attach them to a group with "asctl instance attach".`,
+		long: `After a restore, "asctl doctor" lists the machines that were abandoned, or that the restored state does not know. They
+are left alone until you remove them. Unless they were abandoned, "asctl instance attach" can also add them to a group.`,
 		examples: []string{"provider remove-machine local i-0123456789abcdef0"},
 		method:   "RemoveMachine",
 		args:     []argument{valueIn("PROVIDER", resource.Field{Path: "provider"}), valueIn("MACHINE", resource.Field{Path: "machine_id"})},

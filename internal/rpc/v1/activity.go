@@ -31,7 +31,7 @@ func (s activityService) GetActivity(ctx context.Context, req *pb.GetActivityReq
 	if err := cmp.Or(rpc.CallOf(ctx).CheckStarted(startedBy), err); err != nil {
 		return nil, err
 	}
-	return activityMessage(v.Reader, a), nil
+	return withoutOthers(ctx, activityMessage(v.Reader, a)), nil
 }
 
 func readActivity(r fsm.Reader, name control.ChildName) (*pb.Activity, error) {
@@ -60,7 +60,7 @@ func (s activityService) ListActivities(
 	page, err := rpc.List(req, rpc.Lister[*autoscaling.Activity, *pb.Activity]{
 		Records:  records,
 		Key:      func(a *autoscaling.Activity) rpc.Key { return rpc.Key{Number: math.MaxUint64 - uint64(a.ID)} },
-		Message:  func(a *autoscaling.Activity) *pb.Activity { return message(v.Reader, a) },
+		Message:  func(a *autoscaling.Activity) *pb.Activity { return withoutOthers(ctx, message(v.Reader, a)) },
 		Fields:   activityFields,
 		Complete: func(a *autoscaling.Activity, m *pb.Activity) { addOutcomes(v.Reader, a, m) },
 	})

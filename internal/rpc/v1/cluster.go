@@ -8,7 +8,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/upkeep"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -90,6 +92,9 @@ func (s clusterService) SetAutopilot(ctx context.Context, req *pb.SetAutopilotRe
 func (s clusterService) ForgetMachines(
 	ctx context.Context, req *pb.ForgetMachinesRequest,
 ) (*pb.ForgetMachinesResponse, error) {
+	if warning := explain.ForgetWarning(s.node.View().Reader, req.GetProvider()); warning != "" {
+		rpc.Warn(ctx, warning)
+	}
 	return change(ctx, s.api, req, s.operations.ForgetMachines, control.ForgetMachinesRequest{
 		Caller: caller(ctx, req), Provider: req.GetProvider(), Machines: control.CountMachines(s.node.View(), req.GetProvider()),
 	}, answer[control.Forgotten, *pb.ForgetMachinesResponse]{

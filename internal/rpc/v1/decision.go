@@ -35,13 +35,18 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 	}
 	now := s.node.Now()
 	e := explain.Group(v.Reader, g, now, s.ruleStatuses(g.UID)...)
-	e.AddFindings(g, s.groupFindings(ctx, v.Reader, g, now))
+	findings := s.groupFindings(ctx, v.Reader, g, now)
+	for n := range findings {
+		findings[n].HideGroups(rpc.CallOf(ctx).Sees)
+	}
+	e.AddFindings(g, findings)
 	if s.missingKeys != nil {
 		e.AddMissingKeys(v.Reader, g, s.missingKeys)
 	}
 	if s.objection != nil {
 		e.AddObjection(g, s.objection(v.Reader, g))
 	}
+	e.HideGroups(rpc.CallOf(ctx).Sees)
 	return explanationMessage(e, now), nil
 }
 
@@ -55,7 +60,9 @@ func (s decisionService) ExplainInstance(ctx context.Context, req *pb.ExplainIns
 		return nil, err
 	}
 	now := s.node.Now()
-	return explanationMessage(explain.Instance(v.Reader, i, now), now), nil
+	e := explain.Instance(v.Reader, i, now)
+	e.HideGroups(rpc.CallOf(ctx).Sees)
+	return explanationMessage(e, now), nil
 }
 
 func (s decisionService) ListFindings(
@@ -76,6 +83,7 @@ func (s decisionService) ListFindings(
 		all = append(explain.AdviseOnHold(v.Hold(), clusterFindings(status)), explain.ClockFindings(status.TimeAhead, now)...)
 		all = append(all, explain.Findings(v.Reader, namespace, now)...)
 		all = append(all, explain.StoredCertificateFindings(v.Reader, now)...)
+		all = append(all, explain.ProviderFindings(v.Reader, s.operations.Platform.HasCompute)...)
 		all = append(all, s.held.findings(ctx, v, namespace)...)
 		all = append(all, s.observedFindings(ctx, v.Reader, v.Groups(namespace), now)...)
 		if s.server.HasAccessControl() {
@@ -90,6 +98,9 @@ func (s decisionService) ListFindings(
 	}
 	// Findings of the cluster are in the lists of all namespaces.
 	all = slices.DeleteFunc(all, func(f explain.Finding) bool { return !call.Sees(cmp.Or(f.Group, f.Resource)) })
+	for n := range all {
+		all[n].HideGroups(call.Sees)
+	}
 	page, err := rpc.List(req, rpc.Lister[explain.Finding, *pb.Finding]{
 		Records: rpc.SortedByKey(slices.Values(all), findingKey), Key: findingKey, Message: findingMessage,
 	})

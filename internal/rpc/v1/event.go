@@ -67,6 +67,7 @@ func (s eventService) WatchEvents(req *pb.WatchEventsRequest, stream grpc.Server
 		for i := range events {
 			if e := &events[i]; wanted.includes(e) {
 				more := i+1 < len(events) && wanted.includes(&events[i+1])
+				e = e.shownTo(call)
 				if err := stream.SendMsg(&rpc.Encoded{Data: e.data, JSON: e.json, More: more}); err != nil {
 					return err
 				}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -23,6 +24,8 @@ type encodedEvent struct {
 	group     string
 	data      []byte
 	json      func() []byte // computed once, for the first watcher over HTTP
+	// namesGroups is the event if its message names groups that a watcher may not see, or else nil.
+	namesGroups *autoscaling.Event
 }
 
 // resource returns the group of the event, or what else the event belongs to.
@@ -149,13 +152,18 @@ func encode(e *autoscaling.Event) encodedEvent {
 	if err != nil {
 		data, _ = proto.Marshal(bare)
 	}
-	return encodedEvent{e.Index, e.Namespace, e.GroupID, data, sync.OnceValue(func() []byte {
+	encoded := encodedEvent{index: e.Index, namespace: e.Namespace, group: e.GroupID, data: data}
+	if explain.NamesGroups(m.GetMessage()) {
+		encoded.namesGroups = new(*e)
+	}
+	encoded.json = sync.OnceValue(func() []byte {
 		line, err := protojson.Marshal(m)
 		if err != nil {
 			line, _ = protojson.Marshal(bare)
 		}
 		return line
-	})}
+	})
+	return encoded
 }
 
 // The most watchers that a node has, in all and from one address.

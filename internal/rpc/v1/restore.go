@@ -10,7 +10,9 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/backup"
 	"github.com/asctl/as/internal/backup/archive"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/upkeep"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -48,9 +50,11 @@ func (s clusterService) RestoreSnapshot(
 		}
 		replacement = upkeep.TakeOver(saved, keys)
 	}
+	rented := upkeep.RentedMachines(s.node.View().Reader, upkeep.Listed{})
 	if _, err := s.server.Audited(ctx, "", func() (any, error) { return nil, s.node.ReplaceState(ctx, replacement) }); err != nil {
 		return err
 	}
+	warnings = append(warnings, s.keepInSight(ctx, rented)...)
 	held := s.node.View()
 	listed, compared := s.held.listed(ctx, held)
 	status := clusterMessage(s.node.Status())
@@ -109,14 +113,44 @@ func (s clusterService) ConfirmRestore(ctx context.Context, req *pb.ConfirmResto
 	if adopt || hasVolumes {
 		listed, compared = s.held.listed(ctx, held)
 	}
+	seen := listed
+	if !compared && hasCatalogs(held.Reader) {
+		seen, _ = s.held.listed(ctx, held)
+	}
+	rented := upkeep.RentedMachines(held.Reader, seen)
+	var warnings []string
+	if !adopt {
+		warnings = slices.Concat(seen.Problems, explain.AbandonWarnings(held.Reader, rented))
+	}
 	if !req.GetValidateOnly() {
 		if err := s.node.ReplaceState(ctx, upkeep.ConfirmRestore(adopt, listed)); err != nil {
 			return nil, err
 		}
+		warnings = append(warnings, s.keepInSight(ctx, rented)...)
 	}
 	status := clusterMessage(s.node.Status())
+	status.Warnings = append(status.Warnings, warnings...)
 	if adopt && compared {
 		addComparisons(status, held, listed)
 	}
 	return status, nil
+}
+
+// keepInSight records those of the machines that have no instance in the new state. A replacement of the state drops all
+// orphans, and only a provider that can be listed would bring them back. It returns warnings: the replacement stands.
+func (s clusterService) keepInSight(ctx context.Context, machines []autoscaling.Orphan) []string {
+	const batch = 500
+	for chunk := range slices.Chunk(machines, batch) {
+		err := s.node.Do(context.WithoutCancel(ctx), func(tx *fsm.Tx) error {
+			for _, m := range chunk {
+				m.FirstSeen = tx.Now()
+				reports.RecordOrphan(tx, m)
+			}
+			return nil
+		})
+		if err != nil {
+			return []string{"doctor will name machines without an instance only once they are listed: " + err.Error()}
+		}
+	}
+	return nil
 }
