@@ -36,7 +36,7 @@ func TestVolumeSimulation(t *testing.T) {
 }
 
 // volumeFindings are in the messages of what launches find.
-var volumeFindings = []string{"has not shared it", "writes volume", "each have a volume", "is on host"}
+var volumeFindings = []string{"has not shared it", "writes volume", "is on host"}
 
 // witness ends a run at its first failure, and keeps the message.
 type witness struct{ failure string }
