@@ -44,7 +44,10 @@ func RentalLimitOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Re
 			lastRental = max(lastRental, i.StateTime)
 		}
 	}
-	w := wasteAmong(r, g, func(i *autoscaling.Instance) bool { return !isWorking(r, i) })
+	w := wasteAmong(r, g, func(i *autoscaling.Instance) bool {
+		awaitsFollowSilence := i.Failure() == "" && isEarly(g, i, silentSince(r, i))
+		return !isWorking(r, i) && !awaitsFollowSilence // neither is known to be useful
+	})
 	// A machine that was rented while another one served does not start the hour: the group may have been idle since.
 	first := slices.IndexFunc(w.Machines, func(i *autoscaling.Instance) bool { return RentalTime(i) >= w.lastUse })
 	if first < 0 || now.Sub(RentalTime(w.Machines[first])) < unlimitedRentals {

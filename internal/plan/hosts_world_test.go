@@ -247,6 +247,9 @@ func (w *hostWorld) answerForHost(tx *fsm.Tx, i *autoscaling.Instance) {
 		return
 	case autoscaling.StepStop, autoscaling.StepDelete:
 		w.checkNothingRunsOn(i)
+		if i.Step == autoscaling.StepDelete {
+			w.cloud.off[string(i.ID)] = true // a restore may bring back its record, and those of its containers
+		}
 	default:
 	}
 	controltest.Answer(tx, w.ops, i)
