@@ -25,7 +25,9 @@ func TestDataInAVolumeOfTheImageOutlastsDeploys(t *testing.T) {
 	w.importBusyBox("db", "VOLUME /data/pg")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	w.startCluster(fmt.Sprintf(providers, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address))
-	shell := func(script string) string { return w.asctl("instance", "exec", "db", "--", "/busybox", "sh", "-c", script) }
+	shell := func(script string) string {
+		return w.asctl("instance", "exec", "db", "--", "/busybox", "sh", "-c", script)
+	}
 	deploy := func(change ...string) {
 		w.asctl(append([]string{"configuration", "update", "db"}, change...)...)
 		w.asctl("group", "refresh", "db", "--wait")
