@@ -74,7 +74,7 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 	if instead == nil {
 		instead = l.recordUse()
 	}
-	if instead != nil || c.group.Exclusive {
+	if instead != nil {
 		return Verdict{Instead: instead}
 	}
 	return Verdict{Warning: l.warning()}
@@ -178,14 +178,23 @@ func (l *launchCheck) otherWriter() (volume string, writer *providers.VolumeUser
 	return "", nil
 }
 
-// warning returns the warning of a group that launches although an exclusive one would wait; nil: there is none.
-func (l *launchCheck) warning() Fact {
-	var warning note.Note
+// doubt returns why a launch may not find the data that its user expects, or "".
+func (l *launchCheck) doubt() note.Note {
 	if volume, writer := l.otherWriter(); writer != nil {
-		warning = note.VolumeWrittenToo(writer.Name, volume, l.i.Host)
-	} else if volume, host := l.dataLeftBehind(); volume != "" {
-		warning = note.VolumeStartsEmpty(volume, l.i.Host, host)
+		return note.VolumeWrittenToo(writer.Name, volume, l.i.Host)
 	}
+	if volume, last := l.removedVolume(); last != nil {
+		return note.VolumeWasRemoved(volume, l.i.Host, last.ID)
+	}
+	if volume, host := l.dataLeftBehind(); volume != "" && !l.group.Exclusive {
+		return note.VolumeStartsEmpty(volume, l.i.Host, host)
+	}
+	return ""
+}
+
+// warning returns the warning of a launch that goes on; nil: there is none.
+func (l *launchCheck) warning() Fact {
+	warning := l.doubt()
 	if warning == "" {
 		return nil
 	}

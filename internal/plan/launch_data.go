@@ -181,3 +181,27 @@ func (l *launchCheck) dataLeftBehind() (volume, host string) {
 	}
 	return "", ""
 }
+
+// removedVolume returns a volume that the launch creates although the group's last instance wrote it on the same host,
+// as after `docker volume prune`, and that instance.
+func (l *launchCheck) removedVolume() (volume string, last *autoscaling.Instance) {
+	isNew := func(name string) bool { return l.writable[name] && l.here[name] == nil }
+	if l.hereErr != nil || !slices.ContainsFunc(l.names, isNew) {
+		return "", nil
+	}
+	for i := range l.Reader.FinalInstances(l.group.UID) { // the newest first
+		if i.Served {
+			last = i
+			break
+		}
+	}
+	if last == nil || last.Provider != l.i.Provider || last.Host != l.i.Host {
+		return "", nil
+	}
+	for _, name := range l.Reader.ConfigurationVersion(last.Configuration, last.Version).WritableVolumes() {
+		if isNew(name) {
+			return name, last
+		}
+	}
+	return "", nil
+}

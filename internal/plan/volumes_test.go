@@ -38,7 +38,7 @@ func TestAnExclusiveGroupStartsWhereItsDataIs(t *testing.T) {
 	const twice = "DB on=h3 n=1; 1m; DB n=0; 1m; DB anywhere; DB exclusive n=1; 10m; ? db serves 0, hosts h1, h3 each; "
 	for _, level := range []int32{3, 4} {
 		playVolumes(t, level, "DB mount=data on=h1; 1m; DB n=0; 1m; DB anywhere", map[string]string{
-			"becomes exclusive":  "DB exclusive n=1; 1m; ? starts [db@h1 db@h1]",
+			"becomes exclusive":  "DB exclusive n=1; 1m; ? starts [db@h1 db@h1]; - was removed",
 			"a new group":        "DB delete; 1m; CACHE mount=data exclusive; 1m; ? starts [db@h1 cache@h1]",
 			"a job":              "DB exclusive; DB job; 20s; ? starts [db@h1 db@h1]",
 			"out of reach":       "DB on=h0 exclusive n=1; 10m; ? is on host h1, starts [db@h1]; DB release; 2m; ? db@h0",
@@ -47,7 +47,7 @@ func TestAnExclusiveGroupStartsWhereItsDataIs(t *testing.T) {
 			"two volumes apart":  "DB mount=logs on=h3 n=1; 1m; DB n=0; 1m; DB mount=data+logs anywhere exclusive n=1; 5m; ? elsewhere",
 			"a deploy adds it":   "DB mount=logs on=h0 exclusive n=1; 1m; DB mount=data+logs; 10m; ? ROLLED_BACK, db serves 1",
 			"gone from its host": "DB exclusive n=1; 1m; DB n=0; 1m; stranger h3; rm h1; DB n=1; 5m; ? is gone from host h1",
-			"gone everywhere":    "DB exclusive n=1; 1m; reboot h1; rm h1; 2m; ? db serves 1",
+			"gone everywhere":    "DB exclusive n=1; 1m; reboot h1; rm h1; 2m; ? db serves 1, was removed from host h1",
 			"kept apart":         "DB on=h1 n=1; 1m; CACHE mount=data on=h0 exclusive; 1m; ? cache@h0",
 		})
 	}

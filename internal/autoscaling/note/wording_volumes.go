@@ -19,6 +19,8 @@ var (
 	VolumeWrittenToo  = define("VOLUME_WRITTEN_TOO", "warning: container {container} also writes volume {volume} on host {host}")
 	VolumeStartsEmpty = define("VOLUME_STARTS_EMPTY",
 		"warning: volume {volume} is new and empty on host {host}; the group has used the one on host {other}")
+	VolumeWasRemoved = define("VOLUME_WAS_REMOVED",
+		"warning: volume {volume} was removed from host {host} after instance {instance} wrote it, and starts empty")
 	ImageAwaited = define("IMAGE_AWAITED", "the instance keeps running until host {host} has the new image[: {why}]")
 	ImageRefused = define("IMAGE_REFUSED", "the instance was not stopped, because its successor could not start: {why}")
 )
