@@ -88,8 +88,9 @@ func (w *world) jobsHaveCodeAndOutput() {
 	}
 	w.wantJob(125, `cannot start: "missing"`, "--", "missing")
 	w.wantJob(0, "", "--", "cat") // it has no input
-	if out := w.wantJob(0, "\n2000000\n", "--", "seq", "2000000"); len(out) > 64<<10 {
-		w.Errorf("%d bytes of output were kept", len(out))
+	out := w.wantJob(0, "\n2000000\n", "--", "seq", "2000000")
+	if len(out) > 65<<10 || !strings.Contains(out, "[AS: only the last 64 KiB") {
+		w.Errorf("%d bytes of output were kept, from %.80q on", len(out), out)
 	}
 }
 

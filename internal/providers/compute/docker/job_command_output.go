@@ -20,6 +20,9 @@ const draftInterval = 3 * time.Second
 // draftNotice ends a draft, which a reader cannot tell from the whole output otherwise.
 const draftNotice = "[AS: the output may be incomplete]\n"
 
+// cutNotice begins an output whose beginning was dropped, so that nobody takes it for a whole dump.
+const cutNotice = "[AS: only the last 64 KiB of the output are kept]\n"
+
 // draftOf returns the name under which the output of a job is kept until its command ends.
 func draftOf(job string) string { return job + "-draft" }
 
@@ -28,8 +31,9 @@ func draftOf(job string) string { return job + "-draft" }
 type recording struct {
 	done chan struct{} // closed when the whole output is stored
 
-	mu  sync.Mutex
-	end ending
+	mu      sync.Mutex
+	end     ending
+	written int
 }
 
 func (r *recording) Write(p []byte) (int, error) {
@@ -39,7 +43,17 @@ func (r *recording) Write(p []byte) (int, error) {
 	for text := range strings.Lines(string(p)) {
 		r.end.add(line{now, text})
 	}
+	r.written += len(p)
 	return len(p), nil
+}
+
+// withCutNotice returns the end, after a notice if it is not the whole output.
+func (r *recording) withCutNotice() ending {
+	end := r.end
+	if r.written > outputLimit && len(end.lines) > 0 {
+		end.lines = slices.Concat([]line{{end.lines[0].UnixMilli, cutNotice}}, end.lines)
+	}
+	return end
 }
 
 // wholeLines returns a copy without an unfinished line, which may end inside a secret that the mask then misses.
@@ -97,7 +111,7 @@ func (e *engine) storeRecording(
 				r.end = r.wholeLines()
 				r.end.add(line{time.Now().UnixMilli(), draftNotice})
 			}
-			e.storeOutput(ctx, c.Job, in, r.end)
+			e.storeOutput(ctx, c.Job, in, r.withCutNotice())
 			e.removeDraft(ctx, c.Job)
 			return
 		}
