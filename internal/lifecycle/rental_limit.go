@@ -61,5 +61,6 @@ func RentalLimitOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Re
 func (l *RentalLimit) Holds(now autoscaling.Time) bool { return l != nil && now < l.Next }
 
 func isWorking(r fsm.Reader, i *autoscaling.Instance) bool {
-	return i.State == autoscaling.InService && i.Health != autoscaling.HealthUnhealthy && silentSince(r, i) == 0
+	runs := i.State == autoscaling.InService && i.MachineRunning
+	return runs && i.Health != autoscaling.HealthUnhealthy && silentSince(r, i) == 0
 }
