@@ -182,19 +182,14 @@ func (l *launchCheck) dataLeftBehind() (volume, host string) {
 	return "", ""
 }
 
-// removedVolume returns a volume that the launch creates although the group's last instance wrote it on the same host,
-// as after `docker volume prune`, and that instance.
+// removedVolume returns a volume that the launch creates although an exclusive group's last instance wrote it on the
+// same host, as after `docker volume prune`, and that instance.
 func (l *launchCheck) removedVolume() (volume string, last *autoscaling.Instance) {
 	isNew := func(name string) bool { return l.writable[name] && l.here[name] == nil }
-	if l.hereErr != nil || !slices.ContainsFunc(l.names, isNew) {
+	if !l.group.Exclusive || !slices.ContainsFunc(l.names, isNew) {
 		return "", nil
 	}
-	for i := range l.Reader.FinalInstances(l.group.UID) { // the newest first
-		if i.Served {
-			last = i
-			break
-		}
-	}
+	last = l.lastServed()
 	if last == nil || last.Provider != l.i.Provider || last.Host != l.i.Host {
 		return "", nil
 	}
@@ -204,4 +199,19 @@ func (l *launchCheck) removedVolume() (volume string, last *autoscaling.Instance
 		}
 	}
 	return "", nil
+}
+
+// lastServed returns the instance that an exclusive group had in service last, or nil. Its record may not be final yet.
+func (l *launchCheck) lastServed() *autoscaling.Instance {
+	for i := range l.Reader.Instances(l.group.UID) {
+		if i.Served {
+			return i
+		}
+	}
+	for i := range l.Reader.FinalInstances(l.group.UID) { // the newest first
+		if i.Served {
+			return i
+		}
+	}
+	return nil
 }

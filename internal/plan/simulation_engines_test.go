@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
@@ -48,8 +49,11 @@ func (s *simulation) checkLaunch(l *leader, m plan.Machine) plan.Fact {
 	}
 	check := plan.LaunchCheck{Reader: s.view().Reader, Policy: s.ops.Ownership, Now: s.now}
 	verdict := check.Judge(m, plan.Engines{Machines: s.listMachines, Volumes: s.listVolumes})
-	if verdict.Warning != nil {
-		l.facts = append(l.facts, queued{fact: verdict.Warning})
+	if verdict.Warning != nil && l == s.leader { // the scheduler reports it before the result of the call
+		s.do("warning", func(tx *fsm.Tx) error {
+			verdict.Warning(tx)
+			return nil
+		})
 	}
 	return verdict.Instead
 }

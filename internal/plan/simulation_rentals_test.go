@@ -175,11 +175,14 @@ func (w *rentalWorld) change() {
 	}
 }
 
-// saveBackup also saves the accounts that are past their first hour. A restore forgets the rentals since its backup.
+// saveBackup also saves the accounts that are past their first hour. A restore forgets the rentals since its backup,
+// and cannot know how soon a machine failed that the backup has in service.
 func (w *rentalWorld) saveBackup() {
 	w.backup = w.view()
 	w.backupAccounts = maps.Clone(w.accounts)
-	maps.DeleteFunc(w.backupAccounts, func(_ autoscaling.UID, a rentalAccount) bool { return w.now.Sub(a.first) < time.Hour })
+	maps.DeleteFunc(w.backupAccounts, func(group autoscaling.UID, a rentalAccount) bool {
+		return w.now.Sub(a.first) < time.Hour || w.backup.Counts(group).ByState[autoscaling.InService] > 0
+	})
 }
 
 func (w *rentalWorld) restoreBackup() {
