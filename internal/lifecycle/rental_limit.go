@@ -45,7 +45,7 @@ func RentalLimitOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Re
 		}
 	}
 	w := wasteAmong(r, g, func(i *autoscaling.Instance) bool {
-		awaitsFollowSilence := i.Failure() == "" && isEarly(g, i, silentSince(r, i))
+		awaitsFollowSilence := whyWasted(g, i) == "" && isEarly(g, i, silentSince(r, i))
 		return !isWorking(r, i) && !awaitsFollowSilence // neither is known to be useful
 	})
 	// A machine that was rented while another one served does not start the hour: the group may have been idle since.
