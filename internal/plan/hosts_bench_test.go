@@ -9,7 +9,7 @@ import (
 // BenchmarkHostGroupDecision measures what a host group does each second, with 100 hosts and 400 containers.
 func BenchmarkHostGroupDecision(b *testing.B) {
 	w := newHostWorld(b, 1)
-	w.play("hourly; hosts max=200; web max=200 n=200; api max=200 n=200; queue web 200; 10m; ? web 200/200, api 200/200")
+	w.play("hourly; hosts max=200; web max=200 n=200; api max=200 n=200; 10m; ? web 200/200, api 200/200")
 	r, hosts := w.view().Reader, w.named("hosts")
 	b.ReportAllocs()
 	for b.Loop() {
