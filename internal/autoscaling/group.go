@@ -254,6 +254,7 @@ type BalancerRef struct {
 	// get 503 after QueueTimeout, unless that is 0.
 	Concurrency  Concurrency   `cbor:"9,keyasint,omitempty" level:"4"`
 	QueueTimeout time.Duration `cbor:"10,keyasint,omitempty" level:"4"`
+	Affinity     Affinity      `cbor:"11,keyasint,omitempty" level:"4"`
 }
 
 // AccessListRef is an access list that contains the addresses of the group's

@@ -32,7 +32,7 @@ func HostnamesOverlap(a, b string) bool {
 func (b BalancerRef) Equal(other BalancerRef) bool {
 	return b.SamePool(other) && b.Port == other.Port && b.Weight == other.Weight && b.DrainTimeout == other.DrainTimeout &&
 		b.HealthPath == other.HealthPath && b.SlowStart == other.SlowStart && slices.Equal(b.Hostnames, other.Hostnames) &&
-		b.Concurrency == other.Concurrency && b.QueueTimeout == other.QueueTimeout
+		b.Concurrency == other.Concurrency && b.QueueTimeout == other.QueueTimeout && b.Affinity == other.Affinity
 }
 
 // SamePool reports whether both name the same pool of the same balancer.
@@ -50,7 +50,7 @@ func (b BalancerRef) RoutingField() string {
 	case b.SlowStart != 0:
 		return "slow_start"
 	}
-	return b.QueueField()
+	return b.HTTPField()
 }
 
 // CheckHost returns the Host of health checks: the first name that is no wildcard, or else a name that the first
@@ -97,6 +97,7 @@ func checkRouting(at string, b BalancerRef, all []BalancerRef) error {
 		checkCount(at+".hostnames", len(b.Hostnames), 100),
 		checkUnique(at+".hostnames", b.Hostnames, func(name string) string { return name }),
 		checkLength(at+".health_path", b.HealthPath, 0, 1024),
+		checkAffinity(at, b),
 	); err != nil {
 		return err
 	}
@@ -115,7 +116,7 @@ func checkRouting(at string, b BalancerRef, all []BalancerRef) error {
 		return b.SamePool(other) && other.Port != 0 && b.RoutingField()+other.RoutingField() != ""
 	}) {
 		return FieldErrorf(at+".port", "is required, because the group names pool %s more than once with "+
-			"hostnames, health_path, slow_start, concurrency or queue_timeout", b.Pool)
+			"hostnames, health_path, slow_start, concurrency, queue_timeout or affinity", b.Pool)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-func TestSettingsOfTheQueueNeedLevel4AndABuiltInPoolInModeHTTP(t *testing.T) {
+func TestSettingsOfQueueAndAffinityNeedLevel4AndABuiltInPoolInModeHTTP(t *testing.T) {
 	type ref = autoscaling.BalancerRef
 	type pool = lifecycle.PoolStatus
 	for _, c := range []struct {
@@ -32,6 +32,13 @@ func TestSettingsOfTheQueueNeedLevel4AndABuiltInPoolInModeHTTP(t *testing.T) {
 		{4, ref{QueueTimeout: time.Second}, pool{TCP: true}, "queue_timeout: needs a pool in mode http"},
 		{4, ref{QueueTimeout: -time.Second}, pool{}, "queue_timeout: must be between"},
 		{4, ref{Concurrency: -3}, pool{}, "concurrency: must be auto, unlimited or"},
+		{4, ref{Affinity: autoscaling.AffinityInstance}, pool{}, "<nil>"},
+		{3, ref{Affinity: autoscaling.AffinityNone}, pool{}, "affinity needs state level 4"},
+		{4, ref{Affinity: autoscaling.AffinityNone}, pool{CannotHold: true}, "<nil>"},
+		{4, ref{Affinity: autoscaling.AffinityNone}, pool{TCP: true}, "<nil>"},
+		{4, ref{Affinity: autoscaling.AffinityVersion}, pool{CannotHold: true}, "affinity: needs a balancer of type builtin"},
+		{4, ref{Affinity: autoscaling.AffinityInstance}, pool{TCP: true}, "affinity: needs a pool in mode http"},
+		{4, ref{Affinity: "CLIENT"}, pool{}, "affinity: must be version, instance or none"},
 	} {
 		s := story.Run()
 		s.World = controltest.NewAtLevel(c.level)

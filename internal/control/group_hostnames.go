@@ -24,8 +24,8 @@ func (o Operations) checkRouting(tx *fsm.Tx, g *autoscaling.Group, old *autoscal
 			return autoscaling.FieldErrorf(field, "needs a balancer of type builtin, and %s has another type", b.Provider)
 		case pool.TCP && len(b.Hostnames) > 0:
 			return autoscaling.FieldErrorf(field, "needs a pool in mode http, and pool %s of %s has mode tcp", b.Pool, b.Provider)
-		case pool.TCP && b.QueueField() != "":
-			return autoscaling.FieldErrorf(fmt.Sprintf("balancers[%d].%s", n, b.QueueField()),
+		case pool.TCP && b.HTTPField() != "":
+			return autoscaling.FieldErrorf(fmt.Sprintf("balancers[%d].%s", n, b.HTTPField()),
 				"needs a pool in mode http, and pool %s of %s has mode tcp", b.Pool, b.Provider)
 		}
 		if name := refusedHostname(tx, g.Namespace, b, old); name != "" {

@@ -24,6 +24,9 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 		if field := b.QueueField(); field != "" {
 			return needLevel(r, 4, field)
 		}
+		if b.Affinity != "" {
+			return needLevel(r, 4, "affinity")
+		}
 	}
 	switch {
 	case slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.SlowStart != 0 }):

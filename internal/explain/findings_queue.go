@@ -143,6 +143,7 @@ func balancerFlag(b autoscaling.BalancerRef, concurrency string) string {
 	option("health-path", b.HealthPath, b.HealthPath != "")
 	option("slow-start", b.SlowStart, b.SlowStart != 0)
 	option("queue-timeout", b.QueueTimeout, b.QueueTimeout != 0)
+	option("affinity", strings.ToLower(string(b.Affinity)), b.Affinity != "")
 	option("concurrency", concurrency, true)
 	if len(b.Hostnames) > 0 || b.HealthPath != "" {
 		return "'" + text + "'"

@@ -3,7 +3,6 @@ package plan
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // PoolShares returns a group's parts of balancer pools in a fixed order. Nodes that serve
@@ -13,21 +12,11 @@ func PoolShares(r fsm.Reader, group autoscaling.UID) []Share {
 	if g == nil || r.Counts(group).Balanced == 0 && len(g.StandIns) == 0 {
 		return nil // the common case: this is called for each entry that changes the group
 	}
-	s := shares{group: group, g: g}
-	var goal lifecycle.VersionMatcher
-	var newer, older string
-	if g.Refresh.Advances() {
-		goal = lifecycle.MatchRefreshGoal(r, g.Refresh)
-		newer, older = Cohorts(g)
-	}
+	s := shares{group: group, g: g, deploy: newDeploy(r, g)}
 	for i := range r.Instances(group) {
-		if len(i.Balancers) == 0 {
-			continue
+		if len(i.Balancers) > 0 {
+			s.add(i)
 		}
-		if s.cohort = older; newer != "" && goal.Matches(i) {
-			s.cohort = newer
-		}
-		s.add(i)
 	}
 	s.addStandIns(g)
 	var pools []Share

@@ -57,7 +57,7 @@ func (s *Share) SameMembers(other *Share) bool {
 type shares struct {
 	group  autoscaling.UID
 	g      *autoscaling.Group
-	cohort string // of the instance that is being added
+	deploy deploy
 	byKey  map[SetKey]*Share
 	last   *Share // most groups have one or two
 }
@@ -135,10 +135,11 @@ func (s *shares) pool(i *autoscaling.Instance, b *autoscaling.BalancerAttachment
 	ref := refOf(own, b)
 	sh.Targets = append(sh.Targets, providers.Target{
 		Instance: string(i.ID), Address: ip, Port: port, Weight: b.Weight,
-		Drain: b.State == autoscaling.AttachmentDraining, Unhealthy: isUnhealthy(own, i), Cohort: s.cohort,
+		Drain: b.State == autoscaling.AttachmentDraining, Unhealthy: isUnhealthy(own, i), Cohort: s.deploy.cohortOf(i),
 		Group: string(s.group), GroupPort: cmp.Or(s.g.SpecPort(i, ref), b.Port),
 		CheckPath: ref.HealthPath, CheckHost: ref.CheckHost(), SlowStart: ref.SlowStart,
 		Concurrency: ref.Concurrency, QueueTimeout: ref.QueueTimeout,
+		Affinity: ref.Affinity, Version: s.deploy.versionOf(i),
 	})
 	if ref.SlowStart > 0 && i.State == autoscaling.InService {
 		sh.Targets[len(sh.Targets)-1].ServingSince = i.StateTime.Std().UnixNano()

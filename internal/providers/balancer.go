@@ -32,6 +32,17 @@ type Target struct {
 	// Concurrency and QueueTimeout are the group's settings for the queue of the built-in balancer.
 	Concurrency  autoscaling.Concurrency `json:",omitempty"`
 	QueueTimeout time.Duration           `json:",omitempty"`
+	// Affinity is the group's setting for the built-in balancer. Version is set while a refresh runs or rolls back.
+	Affinity autoscaling.Affinity `json:",omitempty"`
+	Version  TargetVersion        `json:",omitzero"`
+}
+
+// TargetVersion is the place of a target in its group's refresh.
+type TargetVersion struct {
+	Name      string // the same for all targets that run the same program
+	IsGoal    bool   // the refresh moves the group to this version
+	RollsBack bool   // the refresh does
+	Created   int64  // the instance, in Unix seconds
 }
 
 // TargetSet is the whole membership of a pool. Index is the index of the applied state that the set was read from. A

@@ -57,6 +57,7 @@ spec:
       slowStart: 30s
       concurrency: 4
       queueTimeout: 10s
+      affinity: INSTANCE
   accessLists:
     - {provider: files, list: db}
   healthCheck:

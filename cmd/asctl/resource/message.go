@@ -85,13 +85,18 @@ func parseBalancer(s string) (proto.Message, error) {
 			if b.QueueTimeout, err = parseDuration(value); err != nil {
 				return nil, fmt.Errorf("queue-timeout: %w", err)
 			}
+		case "affinity":
+			b.Affinity = pb.Group_Balancer_Affinity(pb.Group_Balancer_Affinity_value[strings.ToUpper(value)])
+			if b.Affinity == pb.Group_Balancer_AFFINITY_UNSPECIFIED {
+				return nil, fmt.Errorf("affinity: expected version, instance or none, got %q", value)
+			}
 		case "hostname":
 			b.Hostnames = append(b.Hostnames, value)
 		case "health-path":
 			b.HealthPath = value
 		default:
 			return nil, fmt.Errorf("unknown option %q: expected weight, drain, slow-start, concurrency, queue-timeout, "+
-				"hostname (once for each name) or health-path", key)
+				"affinity, hostname (once for each name) or health-path", key)
 		}
 	}
 	return b, nil

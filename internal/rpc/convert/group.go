@@ -65,6 +65,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 			DrainTimeout: PositiveOr(b.GetDrainTimeout(), autoscaling.DefaultDrainTimeout),
 			Hostnames:    b.GetHostnames(), HealthPath: b.GetHealthPath(), SlowStart: b.GetSlowStart().AsDuration(),
 			QueueTimeout: b.GetQueueTimeout().AsDuration(),
+			Affinity:     EnumName[pb.Group_Balancer_Affinity, autoscaling.Affinity](b.GetAffinity()),
 		}
 	})
 	g.AccessLists = All(m.GetAccessLists(), func(l *pb.Group_AccessList) autoscaling.AccessListRef {

@@ -45,6 +45,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 			{Provider: "edge", Pool: "a", DrainTimeout: time.Second, Concurrency: 8, QueueTimeout: time.Second},
 			{Provider: "edge", Pool: "b", DrainTimeout: time.Second, Concurrency: autoscaling.ConcurrencyAuto},
 			{Provider: "edge", Pool: "c", DrainTimeout: time.Second, Concurrency: autoscaling.ConcurrencyUnlimited},
+			{Provider: "edge", Pool: "d", DrainTimeout: time.Second, Affinity: autoscaling.AffinityInstance},
 			{Provider: "edge", Pool: "api", Port: 81, Weight: 2, DrainTimeout: time.Minute, Hostnames: []string{"api.test"}, HealthPath: "/up"},
 		},
 		AccessLists:           []autoscaling.AccessListRef{{Provider: "files", List: "web"}},

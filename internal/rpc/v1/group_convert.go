@@ -130,6 +130,7 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		entry := &pb.Group_Balancer{
 			Provider: b.Provider, Pool: b.Pool, Port: b.Port, Weight: &weight, DrainTimeout: duration(b.DrainTimeout),
 			Hostnames: slices.Clone(b.Hostnames), HealthPath: b.HealthPath, Concurrency: convert.ConcurrencyValue(b.Concurrency),
+			Affinity: enum[pb.Group_Balancer_Affinity](pb.Group_Balancer_Affinity_value, string(b.Affinity)),
 		}
 		if b.QueueTimeout > 0 {
 			entry.QueueTimeout = duration(b.QueueTimeout)

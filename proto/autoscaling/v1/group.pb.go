@@ -597,6 +597,62 @@ func (Group_DeletionProtection_Level) EnumDescriptor() ([]byte, []int) {
 	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 1, 0}
 }
 
+type Group_Balancer_Affinity int32
+
+const (
+	// Means VERSION.
+	Group_Balancer_AFFINITY_UNSPECIFIED Group_Balancer_Affinity = 0
+	// A browser stays with its version while a refresh runs or rolls back.
+	Group_Balancer_VERSION Group_Balancer_Affinity = 1
+	// A client stays with its instance, by a cookie.
+	Group_Balancer_INSTANCE Group_Balancer_Affinity = 2
+	// Each request may go to any instance.
+	Group_Balancer_NONE Group_Balancer_Affinity = 3
+)
+
+// Enum value maps for Group_Balancer_Affinity.
+var (
+	Group_Balancer_Affinity_name = map[int32]string{
+		0: "AFFINITY_UNSPECIFIED",
+		1: "VERSION",
+		2: "INSTANCE",
+		3: "NONE",
+	}
+	Group_Balancer_Affinity_value = map[string]int32{
+		"AFFINITY_UNSPECIFIED": 0,
+		"VERSION":              1,
+		"INSTANCE":             2,
+		"NONE":                 3,
+	}
+)
+
+func (x Group_Balancer_Affinity) Enum() *Group_Balancer_Affinity {
+	p := new(Group_Balancer_Affinity)
+	*p = x
+	return p
+}
+
+func (x Group_Balancer_Affinity) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Group_Balancer_Affinity) Descriptor() protoreflect.EnumDescriptor {
+	return file_autoscaling_v1_group_proto_enumTypes[10].Descriptor()
+}
+
+func (Group_Balancer_Affinity) Type() protoreflect.EnumType {
+	return &file_autoscaling_v1_group_proto_enumTypes[10]
+}
+
+func (x Group_Balancer_Affinity) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Group_Balancer_Affinity.Descriptor instead.
+func (Group_Balancer_Affinity) EnumDescriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 4, 0}
+}
+
 type HealthCheck_Type int32
 
 const (
@@ -636,11 +692,11 @@ func (x HealthCheck_Type) String() string {
 }
 
 func (HealthCheck_Type) Descriptor() protoreflect.EnumDescriptor {
-	return file_autoscaling_v1_group_proto_enumTypes[10].Descriptor()
+	return file_autoscaling_v1_group_proto_enumTypes[11].Descriptor()
 }
 
 func (HealthCheck_Type) Type() protoreflect.EnumType {
-	return &file_autoscaling_v1_group_proto_enumTypes[10]
+	return &file_autoscaling_v1_group_proto_enumTypes[11]
 }
 
 func (x HealthCheck_Type) Number() protoreflect.EnumNumber {
@@ -3063,7 +3119,10 @@ type Group_Balancer struct {
 	Concurrency *structpb.Value `protobuf:"bytes,9,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
 	// Time after which a request that waits in the balancer gets status 503; 0 to 3600 s, default 0: it waits as long as
 	// its client. Only for the built-in balancer in mode http. Needs state level 4.
-	QueueTimeout  *durationpb.Duration `protobuf:"bytes,10,opt,name=queue_timeout,json=queueTimeout,proto3" json:"queue_timeout,omitempty"`
+	QueueTimeout *durationpb.Duration `protobuf:"bytes,10,opt,name=queue_timeout,json=queueTimeout,proto3" json:"queue_timeout,omitempty"`
+	// What a client stays with; default VERSION. Other values than NONE are only for the built-in balancer in mode
+	// http. Needs state level 4.
+	Affinity      Group_Balancer_Affinity `protobuf:"varint,11,opt,name=affinity,proto3,enum=autoscaling.v1.Group_Balancer_Affinity" json:"affinity,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3166,6 +3225,13 @@ func (x *Group_Balancer) GetQueueTimeout() *durationpb.Duration {
 		return x.QueueTimeout
 	}
 	return nil
+}
+
+func (x *Group_Balancer) GetAffinity() Group_Balancer_Affinity {
+	if x != nil {
+		return x.Affinity
+	}
+	return Group_Balancer_AFFINITY_UNSPECIFIED
 }
 
 // An access list that contains the addresses of the instances.
@@ -3722,7 +3788,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xe56\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xff7\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3811,7 +3877,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x16ConfigurationReference\x12\x1c\n" +
 	"\x04name\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04name\x12\xb6\x02\n" +
 	"\aversion\x18\x02 \x01(\v2\x16.google.protobuf.ValueB\x83\x02\xbaH\xff\x01\xba\x01\xfb\x01\n" +
-	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\x82\x04\n" +
+	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\x9c\x05\n" +
 	"\bBalancer\x12(\n" +
 	"\bprovider\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\bprovider\x12!\n" +
 	"\x04pool\x18\x02 \x01(\tB\r\xe0A\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x04pool\x12\x1f\n" +
@@ -3827,7 +3893,13 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"slow_start\x18\b \x01(\v2\x19.google.protobuf.DurationR\tslowStart\x128\n" +
 	"\vconcurrency\x18\t \x01(\v2\x16.google.protobuf.ValueR\vconcurrency\x12>\n" +
 	"\rqueue_timeout\x18\n" +
-	" \x01(\v2\x19.google.protobuf.DurationR\fqueueTimeoutB\t\n" +
+	" \x01(\v2\x19.google.protobuf.DurationR\fqueueTimeout\x12M\n" +
+	"\baffinity\x18\v \x01(\x0e2'.autoscaling.v1.Group.Balancer.AffinityB\b\xbaH\x05\x82\x01\x02\x10\x01R\baffinity\"I\n" +
+	"\bAffinity\x12\x18\n" +
+	"\x14AFFINITY_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aVERSION\x10\x01\x12\f\n" +
+	"\bINSTANCE\x10\x02\x12\b\n" +
+	"\x04NONE\x10\x03B\t\n" +
 	"\a_weight\x1aY\n" +
 	"\n" +
 	"AccessList\x12(\n" +
@@ -4146,7 +4218,7 @@ func file_autoscaling_v1_group_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_group_proto_rawDescData
 }
 
-var file_autoscaling_v1_group_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
+var file_autoscaling_v1_group_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
 var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_autoscaling_v1_group_proto_goTypes = []any{
 	(Group_State)(0),                               // 0: autoscaling.v1.Group.State
@@ -4159,171 +4231,173 @@ var file_autoscaling_v1_group_proto_goTypes = []any{
 	(Group_Process)(0),                             // 7: autoscaling.v1.Group.Process
 	(Group_AntiAffinity_Scope)(0),                  // 8: autoscaling.v1.Group.AntiAffinity.Scope
 	(Group_DeletionProtection_Level)(0),            // 9: autoscaling.v1.Group.DeletionProtection.Level
-	(HealthCheck_Type)(0),                          // 10: autoscaling.v1.HealthCheck.Type
-	(*Group)(nil),                                  // 11: autoscaling.v1.Group
-	(*Cost)(nil),                                   // 12: autoscaling.v1.Cost
-	(*HealthCheck)(nil),                            // 13: autoscaling.v1.HealthCheck
-	(*CreateGroupRequest)(nil),                     // 14: autoscaling.v1.CreateGroupRequest
-	(*GetGroupRequest)(nil),                        // 15: autoscaling.v1.GetGroupRequest
-	(*ListGroupsRequest)(nil),                      // 16: autoscaling.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),                     // 17: autoscaling.v1.ListGroupsResponse
-	(*UpdateGroupRequest)(nil),                     // 18: autoscaling.v1.UpdateGroupRequest
-	(*DeleteGroupRequest)(nil),                     // 19: autoscaling.v1.DeleteGroupRequest
-	(*ReconcileGroupRequest)(nil),                  // 20: autoscaling.v1.ReconcileGroupRequest
-	(*RebalanceGroupRequest)(nil),                  // 21: autoscaling.v1.RebalanceGroupRequest
-	(*SetDesiredCapacityRequest)(nil),              // 22: autoscaling.v1.SetDesiredCapacityRequest
-	(*BatchSetDesiredCapacityRequest)(nil),         // 23: autoscaling.v1.BatchSetDesiredCapacityRequest
-	(*BatchSetDesiredCapacityResponse)(nil),        // 24: autoscaling.v1.BatchSetDesiredCapacityResponse
-	(*AdjustGroupRequest)(nil),                     // 25: autoscaling.v1.AdjustGroupRequest
-	(*PauseGroupRequest)(nil),                      // 26: autoscaling.v1.PauseGroupRequest
-	(*ResumeGroupRequest)(nil),                     // 27: autoscaling.v1.ResumeGroupRequest
-	(*SuspendProcessesRequest)(nil),                // 28: autoscaling.v1.SuspendProcessesRequest
-	(*ResumeProcessesRequest)(nil),                 // 29: autoscaling.v1.ResumeProcessesRequest
-	(*RefreshGroupRequest)(nil),                    // 30: autoscaling.v1.RefreshGroupRequest
-	(*ContinueRefreshRequest)(nil),                 // 31: autoscaling.v1.ContinueRefreshRequest
-	(*CancelRefreshRequest)(nil),                   // 32: autoscaling.v1.CancelRefreshRequest
-	(*RollbackGroupRequest)(nil),                   // 33: autoscaling.v1.RollbackGroupRequest
-	(*ReleaseVolumeRequest)(nil),                   // 34: autoscaling.v1.ReleaseVolumeRequest
-	(*Group_AntiAffinity)(nil),                     // 35: autoscaling.v1.Group.AntiAffinity
-	(*Group_DeletionProtection)(nil),               // 36: autoscaling.v1.Group.DeletionProtection
-	(*Group_Zone)(nil),                             // 37: autoscaling.v1.Group.Zone
-	(*Group_ConfigurationReference)(nil),           // 38: autoscaling.v1.Group.ConfigurationReference
-	(*Group_Balancer)(nil),                         // 39: autoscaling.v1.Group.Balancer
-	(*Group_AccessList)(nil),                       // 40: autoscaling.v1.Group.AccessList
-	(*Group_Maintenance)(nil),                      // 41: autoscaling.v1.Group.Maintenance
-	(*Group_PreDeployStatus)(nil),                  // 42: autoscaling.v1.Group.PreDeployStatus
-	(*Group_Counts)(nil),                           // 43: autoscaling.v1.Group.Counts
-	nil,                                            // 44: autoscaling.v1.Group.ExternalNamesEntry
-	nil,                                            // 45: autoscaling.v1.Group.LabelsEntry
-	nil,                                            // 46: autoscaling.v1.Group.DialectFieldsEntry
-	nil,                                            // 47: autoscaling.v1.Group.VolumeHostsEntry
-	(*HealthCheck_Probe)(nil),                      // 48: autoscaling.v1.HealthCheck.Probe
-	(*BatchSetDesiredCapacityResponse_Result)(nil), // 49: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	(*timestamppb.Timestamp)(nil),                  // 50: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                    // 51: google.protobuf.Duration
-	(*LifecycleHook)(nil),                          // 52: autoscaling.v1.LifecycleHook
-	(*Rollout)(nil),                                // 53: autoscaling.v1.Rollout
-	(*WarmPool)(nil),                               // 54: autoscaling.v1.WarmPool
-	(*ScaleToZero)(nil),                            // 55: autoscaling.v1.ScaleToZero
-	(*HostGroup)(nil),                              // 56: autoscaling.v1.HostGroup
-	(*Condition)(nil),                              // 57: autoscaling.v1.Condition
-	(*VersionReference)(nil),                       // 58: autoscaling.v1.VersionReference
-	(*Refresh)(nil),                                // 59: autoscaling.v1.Refresh
-	(Consistency)(0),                               // 60: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                  // 61: google.protobuf.FieldMask
-	(Rule_AdjustmentType)(0),                       // 62: autoscaling.v1.Rule.AdjustmentType
-	(*structpb.Value)(nil),                         // 63: google.protobuf.Value
-	(*Activity)(nil),                               // 64: autoscaling.v1.Activity
-	(*status.Status)(nil),                          // 65: google.rpc.Status
+	(Group_Balancer_Affinity)(0),                   // 10: autoscaling.v1.Group.Balancer.Affinity
+	(HealthCheck_Type)(0),                          // 11: autoscaling.v1.HealthCheck.Type
+	(*Group)(nil),                                  // 12: autoscaling.v1.Group
+	(*Cost)(nil),                                   // 13: autoscaling.v1.Cost
+	(*HealthCheck)(nil),                            // 14: autoscaling.v1.HealthCheck
+	(*CreateGroupRequest)(nil),                     // 15: autoscaling.v1.CreateGroupRequest
+	(*GetGroupRequest)(nil),                        // 16: autoscaling.v1.GetGroupRequest
+	(*ListGroupsRequest)(nil),                      // 17: autoscaling.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),                     // 18: autoscaling.v1.ListGroupsResponse
+	(*UpdateGroupRequest)(nil),                     // 19: autoscaling.v1.UpdateGroupRequest
+	(*DeleteGroupRequest)(nil),                     // 20: autoscaling.v1.DeleteGroupRequest
+	(*ReconcileGroupRequest)(nil),                  // 21: autoscaling.v1.ReconcileGroupRequest
+	(*RebalanceGroupRequest)(nil),                  // 22: autoscaling.v1.RebalanceGroupRequest
+	(*SetDesiredCapacityRequest)(nil),              // 23: autoscaling.v1.SetDesiredCapacityRequest
+	(*BatchSetDesiredCapacityRequest)(nil),         // 24: autoscaling.v1.BatchSetDesiredCapacityRequest
+	(*BatchSetDesiredCapacityResponse)(nil),        // 25: autoscaling.v1.BatchSetDesiredCapacityResponse
+	(*AdjustGroupRequest)(nil),                     // 26: autoscaling.v1.AdjustGroupRequest
+	(*PauseGroupRequest)(nil),                      // 27: autoscaling.v1.PauseGroupRequest
+	(*ResumeGroupRequest)(nil),                     // 28: autoscaling.v1.ResumeGroupRequest
+	(*SuspendProcessesRequest)(nil),                // 29: autoscaling.v1.SuspendProcessesRequest
+	(*ResumeProcessesRequest)(nil),                 // 30: autoscaling.v1.ResumeProcessesRequest
+	(*RefreshGroupRequest)(nil),                    // 31: autoscaling.v1.RefreshGroupRequest
+	(*ContinueRefreshRequest)(nil),                 // 32: autoscaling.v1.ContinueRefreshRequest
+	(*CancelRefreshRequest)(nil),                   // 33: autoscaling.v1.CancelRefreshRequest
+	(*RollbackGroupRequest)(nil),                   // 34: autoscaling.v1.RollbackGroupRequest
+	(*ReleaseVolumeRequest)(nil),                   // 35: autoscaling.v1.ReleaseVolumeRequest
+	(*Group_AntiAffinity)(nil),                     // 36: autoscaling.v1.Group.AntiAffinity
+	(*Group_DeletionProtection)(nil),               // 37: autoscaling.v1.Group.DeletionProtection
+	(*Group_Zone)(nil),                             // 38: autoscaling.v1.Group.Zone
+	(*Group_ConfigurationReference)(nil),           // 39: autoscaling.v1.Group.ConfigurationReference
+	(*Group_Balancer)(nil),                         // 40: autoscaling.v1.Group.Balancer
+	(*Group_AccessList)(nil),                       // 41: autoscaling.v1.Group.AccessList
+	(*Group_Maintenance)(nil),                      // 42: autoscaling.v1.Group.Maintenance
+	(*Group_PreDeployStatus)(nil),                  // 43: autoscaling.v1.Group.PreDeployStatus
+	(*Group_Counts)(nil),                           // 44: autoscaling.v1.Group.Counts
+	nil,                                            // 45: autoscaling.v1.Group.ExternalNamesEntry
+	nil,                                            // 46: autoscaling.v1.Group.LabelsEntry
+	nil,                                            // 47: autoscaling.v1.Group.DialectFieldsEntry
+	nil,                                            // 48: autoscaling.v1.Group.VolumeHostsEntry
+	(*HealthCheck_Probe)(nil),                      // 49: autoscaling.v1.HealthCheck.Probe
+	(*BatchSetDesiredCapacityResponse_Result)(nil), // 50: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	(*timestamppb.Timestamp)(nil),                  // 51: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                    // 52: google.protobuf.Duration
+	(*LifecycleHook)(nil),                          // 53: autoscaling.v1.LifecycleHook
+	(*Rollout)(nil),                                // 54: autoscaling.v1.Rollout
+	(*WarmPool)(nil),                               // 55: autoscaling.v1.WarmPool
+	(*ScaleToZero)(nil),                            // 56: autoscaling.v1.ScaleToZero
+	(*HostGroup)(nil),                              // 57: autoscaling.v1.HostGroup
+	(*Condition)(nil),                              // 58: autoscaling.v1.Condition
+	(*VersionReference)(nil),                       // 59: autoscaling.v1.VersionReference
+	(*Refresh)(nil),                                // 60: autoscaling.v1.Refresh
+	(Consistency)(0),                               // 61: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                  // 62: google.protobuf.FieldMask
+	(Rule_AdjustmentType)(0),                       // 63: autoscaling.v1.Rule.AdjustmentType
+	(*structpb.Value)(nil),                         // 64: google.protobuf.Value
+	(*Activity)(nil),                               // 65: autoscaling.v1.Activity
+	(*status.Status)(nil),                          // 66: google.rpc.Status
 }
 var file_autoscaling_v1_group_proto_depIdxs = []int32{
-	44, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
-	45, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
-	50, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
-	50, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
-	46, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
+	45, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
+	46, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
+	51, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
+	51, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
+	47, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
 	1,  // 5: autoscaling.v1.Group.desired_mode:type_name -> autoscaling.v1.Group.DesiredMode
-	38, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
-	37, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
+	39, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
+	38, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
 	2,  // 8: autoscaling.v1.Group.zone_policy:type_name -> autoscaling.v1.Group.ZonePolicy
 	3,  // 9: autoscaling.v1.Group.zone_rebalance:type_name -> autoscaling.v1.Group.ZoneRebalance
-	51, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
+	52, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
 	5,  // 11: autoscaling.v1.Group.cooldown_scope:type_name -> autoscaling.v1.Group.CooldownScope
-	51, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
-	13, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
+	52, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
+	14, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
 	6,  // 14: autoscaling.v1.Group.termination_policies:type_name -> autoscaling.v1.Group.TerminationPolicy
-	39, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
-	40, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
-	51, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
+	40, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
+	41, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
+	52, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
 	7,  // 18: autoscaling.v1.Group.suspended_processes:type_name -> autoscaling.v1.Group.Process
 	9,  // 19: autoscaling.v1.Group.deletion_protection:type_name -> autoscaling.v1.Group.DeletionProtection.Level
-	52, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
-	41, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
-	51, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
-	51, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
+	53, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
+	42, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
+	52, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
+	52, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
 	4,  // 24: autoscaling.v1.Group.placement:type_name -> autoscaling.v1.Group.Placement
 	8,  // 25: autoscaling.v1.Group.anti_affinity:type_name -> autoscaling.v1.Group.AntiAffinity.Scope
-	51, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
-	53, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
-	54, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
-	55, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
-	56, // 30: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
+	52, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
+	54, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
+	55, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
+	56, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
+	57, // 30: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
 	0,  // 31: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
-	57, // 32: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
-	43, // 33: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
-	50, // 34: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
-	58, // 35: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
-	59, // 36: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
-	42, // 37: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
-	47, // 38: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
-	12, // 39: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
-	10, // 40: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
-	48, // 41: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
-	51, // 42: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
-	11, // 43: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
-	60, // 44: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	60, // 45: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	11, // 46: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
-	11, // 47: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
-	61, // 48: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
-	22, // 49: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
-	49, // 50: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	62, // 51: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	58, // 32: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
+	44, // 33: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
+	51, // 34: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
+	59, // 35: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
+	60, // 36: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
+	43, // 37: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
+	48, // 38: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
+	13, // 39: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
+	11, // 40: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
+	49, // 41: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
+	52, // 42: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
+	12, // 43: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
+	61, // 44: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	61, // 45: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	12, // 46: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
+	12, // 47: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
+	62, // 48: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
+	23, // 49: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
+	50, // 50: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	63, // 51: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
 	7,  // 52: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
 	7,  // 53: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	51, // 54: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
-	63, // 55: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	51, // 56: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	51, // 57: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	63, // 58: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
-	51, // 59: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
-	51, // 60: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	51, // 61: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	64, // 62: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	65, // 63: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	14, // 64: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	15, // 65: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	16, // 66: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	18, // 67: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	19, // 68: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	22, // 69: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	23, // 70: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	25, // 71: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	26, // 72: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	27, // 73: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	28, // 74: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	29, // 75: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	21, // 76: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	20, // 77: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	30, // 78: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	31, // 79: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	32, // 80: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	34, // 81: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
-	33, // 82: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	11, // 83: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	11, // 84: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	17, // 85: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	11, // 86: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	64, // 87: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	64, // 88: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	24, // 89: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	64, // 90: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	11, // 91: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	11, // 92: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	11, // 93: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	11, // 94: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	64, // 95: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	11, // 96: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	11, // 97: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	11, // 98: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	11, // 99: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	11, // 100: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
-	11, // 101: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	83, // [83:102] is the sub-list for method output_type
-	64, // [64:83] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	52, // 54: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
+	64, // 55: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	52, // 56: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	52, // 57: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	64, // 58: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
+	52, // 59: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
+	10, // 60: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
+	52, // 61: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	52, // 62: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	65, // 63: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	66, // 64: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	15, // 65: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	16, // 66: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	17, // 67: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	19, // 68: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	20, // 69: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	23, // 70: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	24, // 71: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	26, // 72: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	27, // 73: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	28, // 74: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	29, // 75: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	30, // 76: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	22, // 77: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	21, // 78: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	31, // 79: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	32, // 80: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	33, // 81: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	35, // 82: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	34, // 83: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	12, // 84: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	12, // 85: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	18, // 86: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	12, // 87: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	65, // 88: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	65, // 89: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	25, // 90: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	65, // 91: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	12, // 92: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	12, // 93: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	12, // 94: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	12, // 95: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	65, // 96: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	12, // 97: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	12, // 98: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	12, // 99: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	12, // 100: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	12, // 101: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	12, // 102: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	84, // [84:103] is the sub-list for method output_type
+	65, // [65:84] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }
@@ -4361,7 +4435,7 @@ func file_autoscaling_v1_group_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_group_proto_rawDesc), len(file_autoscaling_v1_group_proto_rawDesc)),
-			NumEnums:      11,
+			NumEnums:      12,
 			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,

@@ -1,0 +1,54 @@
+package plan
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers"
+)
+
+// deploy tells the instances of a running refresh apart, so that the built-in balancer can count the traffic of each
+// version and keep visitors with theirs. The zero value is that of a group without a running refresh.
+type deploy struct {
+	r             fsm.Reader
+	refresh       *autoscaling.RefreshStatus
+	goal          lifecycle.VersionMatcher
+	newer, older  string // the cohorts; "" in a rollback, which judges nothing
+	keepsVisitors bool
+}
+
+func newDeploy(r fsm.Reader, g *autoscaling.Group) deploy {
+	if !g.Refresh.Runs() {
+		return deploy{}
+	}
+	d := deploy{r: r, refresh: g.Refresh, goal: lifecycle.MatchRefreshGoal(r, g.Refresh), keepsVisitors: r.HasLevel(4)}
+	if g.Refresh.Advances() {
+		d.newer, d.older = Cohorts(g)
+	}
+	return d
+}
+
+func (d *deploy) cohortOf(i *autoscaling.Instance) string {
+	if d.newer != "" && d.goal.Matches(i) {
+		return d.newer
+	}
+	return d.older
+}
+
+// versionOf gives an instance the same name on the way to the target and back.
+func (d *deploy) versionOf(i *autoscaling.Instance) providers.TargetVersion {
+	if !d.keepsVisitors {
+		return providers.TargetVersion{}
+	}
+	version := providers.TargetVersion{
+		Name: "attached", IsGoal: d.goal.Matches(i), RollsBack: !d.refresh.Advances(), Created: i.CreateTime.Std().Unix(),
+	}
+	if v := d.r.ConfigurationVersion(i.Configuration, i.Version); v != nil {
+		version.Name = v.Digest
+	}
+	isOfTarget := version.IsGoal != version.RollsBack
+	if d.refresh.All && isOfTarget { // the source may be the same version, with an older image
+		version.Name += "/again"
+	}
+	return version
+}
