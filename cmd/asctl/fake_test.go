@@ -150,6 +150,12 @@ func (f *fake) respond(method string, request proto.Message) (proto.Message, err
 	switch method {
 	case "GetClusterStatus":
 		return threeNodes(), nil
+	case "ListConfigurationVersions": // the stored version, or else one without an image
+		stored := &pb.Configuration{}
+		if i := f.find(field("parent").String()); i >= 0 {
+			stored = f.resources[i].(*pb.Configuration)
+		}
+		return &pb.ListConfigurationVersionsResponse{Versions: []*pb.Configuration{stored}}, nil
 	case "StreamInstanceLogs":
 		return &pb.StreamInstanceLogsResponse{File: "/as/i-1/log", WorkingDirectory: "/as/i-1/work", Text: "ready\nGET /\n"}, nil
 	}

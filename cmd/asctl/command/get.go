@@ -91,7 +91,9 @@ func describeVerb(k *resource.Kind) verb {
 				return c.Printer().One(items[0], k.Columns)
 			}
 			d := output.NewDescription(c.Out, c.Now())
-			k.Describe(d, items[0])
+			images, notes := c.readImages(ctx, items)
+			k.DescribeWith(d, items[0], images)
+			defer c.tellPerson(notes)
 			switch k {
 			case resource.Groups:
 				if err := describeChildren(ctx, c, d, named); err != nil {

@@ -25,8 +25,11 @@ func listVerb(k *resource.Kind) verb {
 	}
 	v := listAs("list", k, short, example)
 	v.aliases = []string{"ls"}
-	if k == resource.Groups {
+	switch k {
+	case resource.Groups:
 		v.long = groupListHelp
+	case resource.Instances:
+		v.long = instanceListHelp
 	}
 	return v
 }
@@ -174,7 +177,8 @@ func showList(ctx context.Context, c *call, k *resource.Kind, query resource.Que
 	return nil
 }
 
-// printList prints a list, with the overviews of groups. It tells a person, but no script, what a table lacks.
+// printList prints a list, with the overviews of groups and the images of instances. It tells a person, but no script,
+// what a table lacks.
 func (c *call) printList(
 	ctx context.Context, conn *client.Cluster, k *resource.Kind,
 	response proto.Message, items []proto.Message, columns []output.Column,
@@ -184,10 +188,15 @@ func (c *call) printList(
 		return p.List(response, items, columns)
 	}
 	var notes []string
-	if k == resource.Groups {
+	switch k {
+	case resource.Groups:
 		var more []output.Column
 		more, notes = c.overviewColumns(ctx, conn, items)
 		columns = slices.Concat(columns, more)
+	case resource.Instances:
+		var images resource.Images
+		images, notes = c.readImages(ctx, items)
+		columns = append(slices.Clone(columns), images.InstanceColumn())
 	}
 	if err := p.List(response, items, columns); err != nil {
 		return err
@@ -196,12 +205,18 @@ func (c *call) printList(
 	if len(omitted) > 0 && p.Format != output.Wide {
 		notes = append(notes, "a wider terminal or -o wide also shows "+strings.Join(omitted, ", "))
 	}
-	if c.ErrTerminal {
-		for _, note := range notes {
-			c.Note("%s", note)
-		}
-	}
+	c.tellPerson(notes)
 	return nil
+}
+
+// tellPerson writes notes if standard error is a terminal.
+func (c *call) tellPerson(notes []string) {
+	if !c.ErrTerminal {
+		return
+	}
+	for _, note := range notes {
+		c.Note("%s", note)
+	}
 }
 
 func configurationVerbs() []verb {

@@ -17,7 +17,7 @@ to scale. The trend is the number of instances in service in each of the last 10
 
 After the state come requests and errors (status 5xx) per second and the p99 latency, as averages of the last minute,
 then the image and the host names. Each appears if it fits the screen; an open group has them below its capacity.
-"?" marks a value that could not be read.
+The list of its instances ends with their images, if they fit. "?" marks a value that could not be read.
 
 If the cluster has no leader or no node responds, the last data stays, with its age. Without a terminal, one frame is
 printed. --timeout limits each request (default 5s).`

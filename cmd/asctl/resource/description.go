@@ -18,10 +18,16 @@ import (
 )
 
 // Describe writes a resource for people: as the kind does, or else all of its fields.
-func (k *Kind) Describe(d *output.Description, m proto.Message) {
-	if k.describe != nil {
+func (k *Kind) Describe(d *output.Description, m proto.Message) { k.DescribeWith(d, m, Images{}) }
+
+// DescribeWith is Describe with the images that a group or an instance runs.
+func (k *Kind) DescribeWith(d *output.Description, m proto.Message, images Images) {
+	switch {
+	case k.describeWithImages != nil:
+		k.describeWithImages(d, m, images)
+	case k.describe != nil:
 		k.describe(d, m)
-	} else {
+	default:
 		describeFields(d, m)
 	}
 	if m, ok := m.(interface{ GetDialectFields() map[string]string }); ok {
@@ -130,6 +136,8 @@ func elementText(field protoreflect.FieldDescriptor, value protoreflect.Value) s
 		return output.Span(m)
 	case *structpb.Struct:
 		return compactJSON(m)
+	case *structpb.Value:
+		return plainJSON([]byte(compactJSON(m)))
 	}
 	var texts []string
 	for _, inner := range fieldsOf(value.Message()) {

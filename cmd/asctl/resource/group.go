@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/internal/autoscaling"
@@ -22,7 +23,6 @@ var Groups = &Kind{
 	Short:      "Groups of instances that are kept at a desired capacity",
 	Example:    Example{Name: "web", Create: "--min 2 --max 8 --configuration web --balancer edge/web", Update: "--max 12"},
 	Fields:     groupFields,
-	describe:   describeGroup,
 	Columns: append([]output.Column{
 		output.Col("NAME", func(g *pb.Group) string { return ShortName(g.Name) }),
 		output.Col("STATUS", groupStatus),
@@ -48,6 +48,7 @@ var Groups = &Kind{
 		output.ColIfSet("REFRESH", refreshCell),
 		output.ColIfSet("WARMED", warmedCell),
 	)...),
+	describeWithImages: describeGroup,
 }
 
 // groupStatus returns the state, ASLEEP and SUSPENDED if the group or its processes are, and the conditions that hold.
@@ -97,6 +98,20 @@ func balancersOfGroup(g *pb.Group) string {
 	return join(g.Balancers, func(b *pb.Group_Balancer) string { return b.Provider + "/" + b.Pool })
 }
 
+// balancerSettings returns a row for each balancer that has settings, apart from the host names.
+func balancerSettings(g *pb.Group) (rows [][]string) {
+	for _, b := range g.Balancers {
+		rest := proto.CloneOf(b)
+		rest.Provider = ""
+		rest.Pool = ""
+		rest.Hostnames = nil
+		if text := elementText(fieldNamed(g, "balancers"), protoreflect.ValueOfMessage(rest.ProtoReflect())); text != "" {
+			rows = append(rows, []string{b.Provider + "/" + b.Pool, text})
+		}
+	}
+	return rows
+}
+
 func accessListsOfGroup(g *pb.Group) string {
 	return join(g.AccessLists, func(l *pb.Group_AccessList) string { return l.Provider + "/" + l.List })
 }
@@ -112,7 +127,7 @@ func costOfGroup(g *pb.Group) string {
 	return cost
 }
 
-func describeGroup(d *output.Description, m proto.Message) {
+func describeGroup(d *output.Description, m proto.Message, images Images) {
 	g := m.(*pb.Group)
 	c := g.GetCounts()
 	d.Fact("Name", g.Name)
@@ -129,7 +144,8 @@ func describeGroup(d *output.Description, m proto.Message) {
 	d.Fact("Cost", costOfGroup(g))
 	d.Fact("Configuration", configurationOfGroup(g))
 	d.Fact("Launches", VersionName(g.LaunchConfiguration))
-	describeRefresh(d, g)
+	d.Fact("Image", images.of(g.Name, g.LaunchConfiguration))
+	describeRefresh(d, g, images)
 	describeIdle(d, g)
 	d.Fact("PreDeploy job", g.PreDeployStatus.GetJob())
 	d.Fact("  Failure", g.PreDeployStatus.GetFailure())
@@ -159,6 +175,7 @@ func describeGroup(d *output.Description, m proto.Message) {
 	d.Fact("Labels", labels(g.Labels))
 	d.When("Created", g.CreateTime)
 	d.When("Updated", g.UpdateTime)
+	d.Table("Balancer settings", balancerSettings(g))
 	var rows [][]string
 	for _, c := range g.Conditions {
 		rows = append(rows, []string{c.Type, c.Status.String(), c.Reason, output.Age(c.Time, d.Now), c.Message})

@@ -35,7 +35,7 @@ const (
 // Overview says what a group runs and what traffic it gets, as cells of a table. A cell is empty if it does not apply
 // to the group, "-" if there are no samples, and "?" if it was not read.
 type Overview struct {
-	// Image is that of the version which the group launches.
+	// Image is that of the version which the group launches. During a refresh it is a change: shop:1.4->1.5.
 	Image     string
 	Hostnames string
 	// Requests and Errors are per second, and Latency is the 99th percentile.
@@ -91,7 +91,7 @@ func firstHostname(g *pb.Group) string {
 	return first
 }
 
-// ReadOverviews makes up to four requests for each group, so the caller must bound the groups. After an error it still
+// ReadOverviews makes up to five requests for each group, so the caller must bound the groups. After an error it still
 // returns what it has read. A stale read has no traffic, because only a leader answers queries of metrics.
 func ReadOverviews(
 	ctx context.Context, conn grpc.ClientConnInterface, groups []*pb.Group, c pb.Consistency, now time.Time,
@@ -100,12 +100,15 @@ func ReadOverviews(
 	defer cancel()
 	all := Overviews{}
 	cells := make([]Overview, len(groups))
+	var versions []version
+	for _, g := range groups {
+		versions = append(versions, currentVersions(g)...)
+	}
+	images, err := readImages(ctx, conn, versions, c)
 	for i, g := range groups {
 		cells[i] = all.Of(g)
+		cells[i].Image = images.ofGroup(g)
 	}
-	err := readEach(ctx, len(groups), func(ctx context.Context, i int) error {
-		return cells[i].readImage(ctx, conn, groups[i], c)
-	})
 	if c != pb.Consistency_STALE {
 		trafficErr := readEach(ctx, len(groups), func(ctx context.Context, i int) error {
 			return cells[i].readTraffic(ctx, conn, groups[i], now)
@@ -136,22 +139,6 @@ func readEach(ctx context.Context, n int, read func(context.Context, int) error)
 		})
 	}
 	return readers.Wait()
-}
-
-func (o *Overview) readImage(ctx context.Context, conn grpc.ClientConnInterface, g *pb.Group, c pb.Consistency) error {
-	launched := g.LaunchConfiguration
-	if launched == nil {
-		return nil
-	}
-	_, versions, err := ConfigurationVersions.List(ctx, conn, Query{
-		Parent:      NamespaceName(NamespaceIn(g.Name)) + "/configurations/" + output.Last(launched.Name),
-		Filter:      fmt.Sprintf("version = %d", launched.Version),
-		Consistency: c,
-	}, 1)
-	if len(versions) > 0 {
-		o.Image = versions[0].(*pb.Configuration).Image
-	}
-	return err
 }
 
 func (o *Overview) readTraffic(ctx context.Context, conn grpc.ClientConnInterface, g *pb.Group, now time.Time) error {

@@ -85,7 +85,7 @@ func refreshCell(g *pb.Group) string {
 	}
 }
 
-func describeRefresh(d *output.Description, g *pb.Group) {
+func describeRefresh(d *output.Description, g *pb.Group, images Images) {
 	if g.Rollout != nil {
 		d.Fact("Rollout", textOf(fieldNamed(g, "rollout"), g.ProtoReflect().Get(fieldNamed(g, "rollout"))))
 	}
@@ -94,6 +94,7 @@ func describeRefresh(d *output.Description, g *pb.Group) {
 		return
 	}
 	d.Fact("Refresh", fmt.Sprintf("%d, %s, %s", f.Id, RefreshVersions(f), RefreshProgress(f)))
+	d.Fact("  Images", images.ofRefresh(g))
 	d.Fact("  Message", output.Line(f.Message))
 	d.Fact("  Traffic", RefreshTraffic(f))
 	d.When("  Started", f.StartTime)

@@ -16,7 +16,6 @@ var Instances = &Kind{
 	Message:    &pb.Instance{},
 	Short:      "The members of groups",
 	Example:    Example{Name: "web/i-0123456789abcdef0"},
-	describe:   describeInstance,
 	Columns: append([]output.Column{
 		output.Col("NAME", func(i *pb.Instance) string { return ShortName(i.Name) }),
 		output.Col("STATE", instanceStatus),
@@ -57,6 +56,7 @@ var Instances = &Kind{
 		output.ColAt("DUE-IN", func(i *pb.Instance, now time.Time) string { return output.Until(i.Deadline, now) }),
 		output.Col("REASON", func(i *pb.Instance) string { return i.StatusReason }),
 	)...),
+	describeWithImages: describeInstance,
 }
 
 // instanceStatus returns the state, and what it does not say about the instance's role and health.

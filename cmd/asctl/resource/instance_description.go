@@ -12,7 +12,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-func describeInstance(d *output.Description, m proto.Message) {
+func describeInstance(d *output.Description, m proto.Message, images Images) {
 	i := m.(*pb.Instance)
 	d.Fact("Name", i.Name)
 	d.Fact("ARI", i.Ari)
@@ -33,6 +33,7 @@ func describeInstance(d *output.Description, m proto.Message) {
 	d.Fact("Addresses", strings.Join(i.Addresses, ", "))
 	d.Fact("Endpoints", join(i.Endpoints, func(e *pb.Instance_Endpoint) string { return fmt.Sprintf("%d at %s", e.Port, e.Address) }))
 	d.Fact("Configuration", versionOf(i.Configuration))
+	d.Fact("Image", images.OfInstance(i))
 	d.Fact("Instance type", i.InstanceType)
 	d.Fact("Provider", i.Provider)
 	d.Fact("Machine", i.MachineId)

@@ -38,6 +38,8 @@ type Kind struct {
 	ListLimit int
 	// describe writes a resource for people. nil: its fields are written as they are.
 	describe func(*output.Description, proto.Message)
+	// describeWithImages takes the place of describe for the kinds that run an image.
+	describeWithImages func(*output.Description, proto.Message, Images)
 	// listMethod is the API's method if it is not List and the collection.
 	listMethod string
 }

@@ -36,6 +36,22 @@ func (s *source) readOverviews(ctx context.Context, groups []*pb.Group, c pb.Con
 	}
 }
 
+// instanceImages are the images of the open group's instances, and when they were read.
+type instanceImages struct {
+	resource.Images
+	read time.Time
+}
+
+// readImages reads the images of the instances if one is missing, or if they are old.
+func (s *source) readImages(ctx context.Context, c pb.Consistency, d *snapshot) {
+	isOld := s.now().Sub(s.images.read) >= trendMaxAge
+	if isOld || slices.ContainsFunc(d.instances, s.images.Lacks) {
+		images, _ := resource.ReadImages(ctx, s.conn, d.instances, c) // its cells show what is missing
+		s.images = instanceImages{Images: images, read: s.now()}
+	}
+	d.images = s.images.Images
+}
+
 // overviewColumns follow the state of a group. Traffic comes first, because it changes.
 var overviewColumns = []struct {
 	title string
@@ -48,25 +64,33 @@ var overviewColumns = []struct {
 	{"Host names", func(o resource.Overview) string { return o.Hostnames }},
 }
 
-// withOverviews extends the lines of the list of groups, titles first, by each column that has a value and fits the
-// screen. So no state is cut for them.
+// withOverviews extends the lines of the list of groups by the columns of their overviews.
 func (m *model) withOverviews(lines []string) []string {
 	for _, column := range overviewColumns {
-		rows := [][]string{{lines[0], m.paint(resting, column.title)}}
-		hasValue := false
-		for i, line := range lines[1:] {
-			cell := ""
-			for _, g := range window(m.groups, m.top+i-m.skip, 1) {
-				cell = m.paint(plain, column.cell(m.overviews.Of(g)))
-				hasValue = hasValue || cell != ""
-			}
-			rows = append(rows, []string{line, cell})
+		lines = withColumn(m, lines, column.title, m.groups, func(g *pb.Group) string {
+			return column.cell(m.overviews.Of(g))
+		})
+	}
+	return lines
+}
+
+// withColumn extends the lines of a list, titles first, by a column if it has a value and fits the screen. So no state
+// or reason is cut for it.
+func withColumn[T any](m *model, lines []string, title string, items []T, value func(T) string) []string {
+	rows := [][]string{{lines[0], m.paint(resting, title)}}
+	hasValue := false
+	for i, line := range lines[1:] {
+		cell := ""
+		for _, item := range window(items, m.top+i-m.skip, 1) {
+			cell = m.paint(plain, value(item))
+			hasValue = hasValue || cell != ""
 		}
-		extended := m.table(rows, m.width)
-		tooWide := slices.ContainsFunc(extended, func(line string) bool { return ansi.StringWidth(line) > m.width })
-		if hasValue && !tooWide {
-			lines = extended
-		}
+		rows = append(rows, []string{line, cell})
+	}
+	extended := m.table(rows, m.width)
+	tooWide := slices.ContainsFunc(extended, func(line string) bool { return ansi.StringWidth(line) > m.width })
+	if hasValue && !tooWide {
+		return extended
 	}
 	return lines
 }

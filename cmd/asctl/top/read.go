@@ -45,6 +45,7 @@ type snapshot struct {
 	moreFindings bool
 	trends       map[string]trend // by the name of the group
 	overviews    resource.Overviews
+	images       resource.Images // of the instances
 }
 
 // trend has the most instances that served in each of the last minutes. A minute without a value is missing.
@@ -60,6 +61,7 @@ type source struct {
 	now       func() time.Time
 	trends    map[string]trend
 	overviews map[string]overview
+	images    instanceImages
 }
 
 func (s *source) read(ctx context.Context, q query) (snapshot, error) {
@@ -130,6 +132,7 @@ func (s *source) readGroup(ctx context.Context, q query, c pb.Consistency, d *sn
 	d.instances, d.total = instances.Instances, int(instances.GetTotalSize())
 	s.readTrends(ctx, d.groups, d)
 	s.readOverviews(ctx, d.groups, c, d)
+	s.readImages(ctx, c, d)
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	tea "charm.land/bubbletea/v2"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -130,10 +131,25 @@ func TestOnlyTheRowsAroundTheScreenAreRead(t *testing.T) {
 	if rows := int32(m.rows()); n.queried.Load() != rows || n.listed.Load() != 2*3*rows {
 		t.Errorf("two reads of %d rows listed %d groups and %d trends", rows, n.listed.Load(), n.queried.Load())
 	}
-	if n.images.Load() != int32(m.rows()) {
-		t.Errorf("two reads of %d rows read %d images", m.rows(), n.images.Load())
+	if n.images.Load() != 1 {
+		t.Errorf("two reads of %d rows with the same version read %d images", m.rows(), n.images.Load())
 	}
 	contains(t, m.frame(), "All 1000 groups are as wanted", "■■│··     ▄", "app:3")
+}
+
+func TestAnOpenGroupShowsTheImageOfEachInstance(t *testing.T) {
+	n := startNode(t, "n1")
+	s := newScreen(t).resize(120, 24)
+	from := &source{conn: connect(t, n), now: options().Now}
+	from.readImages(t.Context(), pb.Consistency_LINEARIZABLE, &s.data)
+	s.data.instances[0].Configuration = &pb.ConfigurationVersion{Name: "app", Version: 3}
+	for range 2 {
+		from.readImages(t.Context(), pb.Consistency_LINEARIZABLE, &s.data)
+	}
+	if n.images.Load() != 1 {
+		t.Errorf("a new version was read %d times", n.images.Load())
+	}
+	contains(t, s.key(tea.KeyEnter).frame(), "Reason        Image", "app:3")
 }
 
 func TestANodeWithoutALeaderIsReadStaleAndLeft(t *testing.T) {
