@@ -43,7 +43,8 @@ func (d *deploy) versionOf(i *autoscaling.Instance) providers.TargetVersion {
 	version := providers.TargetVersion{
 		Name: "attached", IsGoal: d.goal.Matches(i), RollsBack: !d.refresh.Advances(), Created: i.CreateTime.Std().Unix(),
 	}
-	if v := d.r.ConfigurationVersion(i.Configuration, i.Version); v != nil {
+	v := d.r.ConfigurationVersion(i.Configuration, i.Version)
+	if v != nil && i.Origin != autoscaling.OriginAttached {
 		version.Name = v.Digest
 	}
 	isOfTarget := version.IsGoal != version.RollsBack

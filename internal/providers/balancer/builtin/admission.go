@@ -54,20 +54,20 @@ func (p *pool) admit(host string, cost int64, fields int) (claim, error) {
 }
 
 // takeTurn is route.acquire, but waits in the queue only if the budget allows it.
-func (v *visit) takeTurn(ctx context.Context, tried []*target) (*target, error) {
+func (v *visit) takeTurn(ctx context.Context, w wish) (*target, error) {
 	if v.route.usesClients.Load() {
-		return v.waitWithClient(ctx, tried)
+		return v.waitWithClient(ctx, w)
 	}
 	if v.route.queue == nil {
-		return v.route.acquire(ctx, tried)
+		return v.route.acquire(ctx, w)
 	}
 	if memory, ok := v.pool.node.waiting.take(v.route.payer(), v.cost); ok {
 		defer memory.release()
-		return v.route.acquire(ctx, tried)
+		return v.route.acquire(ctx, w)
 	}
 	ended, cancel := context.WithCancel(ctx)
 	cancel()
-	t, err := v.route.acquire(ended, tried)
+	t, err := v.route.acquire(ended, w)
 	if errors.Is(err, context.Canceled) {
 		return nil, errNoMemory
 	}

@@ -16,12 +16,13 @@ const hangTime = time.Second
 // attempt follows a request on one target to the end of the response, and counts it for the target's cohort. It is nil
 // outside of refreshes.
 type attempt struct {
-	x      *exchange
-	cohort *cohort
-	begin  time.Time
-	timer  *time.Timer // runs while the exchange waits for the target, and not for the client
-	body   io.Reader
-	state  atomic.Int32
+	x         *exchange
+	cohort    *cohort
+	begin     time.Time
+	timer     *time.Timer // runs while the exchange waits for the target, and not for the client
+	body      io.Reader
+	state     atomic.Int32
+	isCounted atomic.Bool
 }
 
 const (
@@ -35,10 +36,13 @@ func (x *exchange) startAttempt(c *cohort, begin time.Time) *attempt {
 	if c == nil {
 		return nil
 	}
-	c.requests.Add(1)
 	a := &attempt{x: x, cohort: c, begin: begin}
+	if !x.guest.isStatic { // see head
+		a.count()
+	}
 	a.timer = time.AfterFunc(hangTime, func() {
 		if a.state.CompareAndSwap(attemptOpen, attemptStalled) {
+			a.count()
 			c.stalled.Add(1)
 		}
 	})
@@ -48,11 +52,24 @@ func (x *exchange) startAttempt(c *cohort, begin time.Time) *attempt {
 	return a
 }
 
-// head takes the result of readHead, and goes on to watch the body if the outcome depends on it.
+func (a *attempt) count() {
+	if !a.isCounted.Swap(true) {
+		a.cohort.requests.Add(1)
+	}
+}
+
+// head takes the result of readHead, and goes on to watch the body if the outcome depends on it. A static file that is
+// missing does not count, since it may be another version's.
 func (a *attempt) head(response *http.Response, err error) {
 	if a == nil {
 		return
 	}
+	isMisplaced := err == nil && a.x.guest.isStatic && a.x.guest.misses(response)
+	if isMisplaced {
+		a.end(false)
+		return
+	}
+	a.count()
 	a.cohort.latency[providers.LatencyBucket(time.Since(a.begin))].Add(1)
 	switch {
 	case err != nil, response.StatusCode >= http.StatusInternalServerError:

@@ -15,21 +15,22 @@ var errQueueTimeout = errors.New("the request has waited for the group's queue t
 // clientQueue has the requests of a route that wait because all targets are at their concurrency limit. They wait for as
 // long as their clients do, and overload.Order says which goes next.
 type clientQueue struct {
-	take            func(tried []*target) (t *target, busy bool)
-	takeBeyondLimit func(tried []*target) *target
+	take            func(wish) (t *target, busy bool)
+	takeBeyondLimit func(wish) *target
 
 	length  atomic.Int32 // of waiting; read without mu, so that a request that need not wait takes no lock
 	timeout atomic.Int64 // nanoseconds; 0: none
 
 	mu      sync.Mutex
 	waiting list.List // of *queued, oldest first
+	homes   homes
 	order   overload.Order
 	wanted  int // waiting requests that show demand and have a client
 }
 
 // queued is a request in a clientQueue.
 type queued struct {
-	tried       []*target
+	wish        wish
 	since       time.Time
 	showsDemand bool  // it waits for any target of a group that is awake
 	isBeacon    bool  // its client has left without waiting, so it is still delivered
@@ -48,6 +49,7 @@ func (q *clientQueue) enter(r *queued, hasMemory bool) {
 	defer q.mu.Unlock()
 	r.place = q.waiting.PushBack(r)
 	q.length.Add(1)
+	q.homes.add(r.wish, 1)
 	if r.showsDemand {
 		q.wanted++
 	}
@@ -78,7 +80,7 @@ func (q *clientQueue) sendOn() {
 }
 
 func (q *clientQueue) sendBeyondLimit(r *queued) {
-	t := q.takeBeyondLimit(r.tried)
+	t := q.takeBeyondLimit(r.wish)
 	if t == nil {
 		q.remove(r, nil, errNoTarget)
 		return
@@ -128,8 +130,8 @@ func (q *clientQueue) serve() {
 	}
 }
 
-// serveNext reports whether a request has left the queue. Those that wait for a target that they have not tried are
-// passed over.
+// serveNext reports whether a request has left the queue. Those that wait for a target that they have not tried, or for
+// a lane that is full, are passed over.
 func (q *clientQueue) serveNext() bool {
 	now := time.Now()
 	next := q.waiting.Front()
@@ -138,9 +140,13 @@ func (q *clientQueue) serveNext() bool {
 		next = q.waiting.Back()
 		step = (*list.Element).Prev
 	}
-	for ; next != nil; next = step(next) {
+	full := make(fullLanes, 0, 4)
+	for ; next != nil && !full.areAll(q.homes); next = step(next) {
 		r := next.Value.(*queued)
-		t, busy := q.take(r.tried)
+		if full.has(r.wish) {
+			continue
+		}
+		t, busy := q.take(r.wish)
 		switch {
 		case t != nil:
 			q.order.Served()
@@ -149,9 +155,8 @@ func (q *clientQueue) serveNext() bool {
 		case !busy:
 			q.remove(r, nil, errNoTarget)
 			return true
-		case len(r.tried) == 0:
-			return false
 		}
+		full = full.with(r.wish)
 	}
 	return false
 }
@@ -159,6 +164,7 @@ func (q *clientQueue) serveNext() bool {
 func (q *clientQueue) remove(r *queued, t *target, err error) {
 	q.waiting.Remove(r.place)
 	q.length.Add(-1)
+	q.homes.add(r.wish, -1)
 	if r.showsDemand && !r.isBeacon {
 		q.wanted--
 	}

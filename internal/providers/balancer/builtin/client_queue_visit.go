@@ -10,11 +10,11 @@ import (
 
 // waitWithClient returns a target that counts the request as open. While all are full, the request waits until its client
 // leaves or the group's queue timeout ends.
-func (v *visit) waitWithClient(ctx context.Context, tried []*target) (*target, error) {
+func (v *visit) waitWithClient(ctx context.Context, w wish) (*target, error) {
 	q := &v.route.clients
-	showsDemand := len(tried) == 0 && v.heldFor == 0
+	showsDemand := len(w.tried) == 0 && v.heldFor == 0
 	if q.length.Load() == 0 {
-		t, busy := v.route.takeImmediately(tried)
+		t, busy := v.route.takeImmediately(w)
 		if t != nil {
 			v.route.counts.addWait(showsDemand, 0, false)
 			return t, nil
@@ -23,7 +23,7 @@ func (v *visit) waitWithClient(ctx context.Context, tried []*target) (*target, e
 			return nil, errNoTarget
 		}
 	}
-	r := &queued{tried: tried, since: time.Now(), showsDemand: showsDemand, done: make(chan struct{})}
+	r := &queued{wish: w, since: time.Now(), showsDemand: showsDemand, done: make(chan struct{})}
 	var hasMemory bool
 	r.memory, hasMemory = v.pool.node.waiting.take(v.route.payer(), v.cost)
 	q.enter(r, hasMemory)
@@ -33,7 +33,7 @@ func (v *visit) waitWithClient(ctx context.Context, tried []*target) (*target, e
 	isUnserved := r.err != nil && !errors.Is(r.err, errNoTarget)
 	v.route.counts.addWait(showsDemand, wait, isUnserved)
 	if isUnserved {
-		v.route.countUnserved(r.since)
+		v.route.countUnserved(w, r.since)
 	}
 	return r.target, r.err
 }

@@ -34,6 +34,15 @@ func (p *pool) assignCohorts(given []providers.Target) {
 	p.cohorts = kept
 }
 
+// cohortFor returns the cohort that counts the request, or nil. A second try says nothing about a version: the asset may
+// exist nowhere, and the target may still be starting.
+func (t *target) cohortFor(w wish) *cohort {
+	if w.bond == bondOnly {
+		return nil
+	}
+	return t.cohort.Load()
+}
+
 // count counts an attempt that started at begin and has ended now. c is the cohort that its target had then, or nil.
 func (c *cohort) count(begin time.Time, failed bool) {
 	if c == nil {

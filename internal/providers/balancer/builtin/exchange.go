@@ -18,12 +18,16 @@ type exchange struct {
 	stopping <-chan struct{} // closed when clients should go elsewhere
 	begin    time.Time
 	measured bool // its latency is recorded, or does not count
+	guest    guest
+	upload   *upload
+	leg      // the current one
+}
 
-	// The current attempt. Each field is nil until the attempt has come that far.
+// leg is a request's way to one target. Each field is nil until the request has come that far.
+type leg struct {
 	target  *target // counts the request as open
 	place   place
 	conn    *targetConn
-	upload  *upload
 	attempt *attempt
 	stay    stay
 	unwatch func() bool // stops watching the client; false: it has left
@@ -36,14 +40,13 @@ var (
 
 // send returns the head of a target's response. A request that could not be sent goes to other targets. One that a
 // target may have received is repeated once at most, because it may be what made the target fail.
-func (x *exchange) send() (*http.Response, error) {
-	var tried []*target
+func (x *exchange) send(w wish) (*http.Response, error) {
 	var last error
 	var chance secondChance
 	repeatable := isRepeatable(x.request)
 	for range maxAttempts {
 		x.release(false)
-		t, err := x.visit.acquire(x.request.Context(), tried)
+		t, err := x.visit.acquire(x.request.Context(), w)
 		if errors.Is(err, errNoTarget) {
 			break
 		} else if err != nil {
@@ -55,9 +58,10 @@ func (x *exchange) send() (*http.Response, error) {
 		if last != nil {
 			x.pool.metrics.retries.Inc()
 		}
-		x.target, tried = t, append(tried, t)
+		x.target = t
+		w.tried = append(w.tried, t)
 		x.place.target = t
-		begin, cohort := time.Now(), t.cohort.Load()
+		begin, cohort := time.Now(), t.cohortFor(w)
 		if x.stay = (stay{board: t.board.Load(), begin: begin}); x.stay.board != nil {
 			x.stay.number, x.stay.alone = t.seat.enter(begin)
 		}
@@ -67,7 +71,7 @@ func (x *exchange) send() (*http.Response, error) {
 				cohort.count(begin, true)
 			}
 			if x.reusedConn() || chance.take(t, err) {
-				tried = tried[:len(tried)-1] // a new connection may work
+				w.tried = w.tried[:len(w.tried)-1] // a new connection may work
 			}
 			continue
 		}
@@ -89,12 +93,13 @@ func (x *exchange) send() (*http.Response, error) {
 			return nil, last // the target is not at fault
 		}
 		t.failed(time.Now())
+		losesSession := w.bond == bondFirm && x.reusedConn()
 		switch {
 		case !repeatable:
 			return nil, last
-		case x.visit.route.hasAlternative(t, tried):
+		case x.visit.route.hasAlternative(t, w) && !losesSession:
 		case x.reusedConn():
-			tried = tried[:len(tried)-1] // the target may have closed it while the request was under way
+			w.tried = w.tried[:len(w.tried)-1] // the target may have closed it while the request was under way
 		default:
 			return nil, last
 		}

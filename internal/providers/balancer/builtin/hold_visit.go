@@ -90,29 +90,29 @@ func (v *visit) reroute() bool {
 //
 // The loop ends, because only a route without targets has none for a visit that has tried none, and then hold waits. Other
 // rounds each follow a change of the groups.
-func (v *visit) acquire(ctx context.Context, tried []*target) (*target, error) {
+func (v *visit) acquire(ctx context.Context, w wish) (*target, error) {
 	for v.route != nil {
 		r := v.route
-		if r.policy.Load() != nil && !r.hasAdmitted() {
+		if r.policy.Load() != nil && !r.hasAdmitted() && w.bond != bondOnly {
 			if err := v.hold(ctx); v.reroute() {
 				continue
 			} else if err != nil {
 				return nil, err
 			}
 		}
-		t, err := v.takeTurn(ctx, tried)
-		failedUnheld := len(tried) > 0 && v.deadline.IsZero()
+		t, err := v.takeTurn(ctx, w)
+		failedUnheld := len(w.tried) > 0 && v.deadline.IsZero()
 		switch {
 		case err == nil:
 			v.countOpen(1)
 			return t, nil
-		case !errors.Is(err, errNoTarget):
+		case !errors.Is(err, errNoTarget), w.bond == bondOnly:
 			return nil, err
 		case v.reroute():
 		case r.policy.Load() == nil, failedUnheld && r.hasAdmitted():
 			return nil, err
 		default:
-			tried = nil
+			w.tried = nil
 		}
 	}
 	return nil, errNoRoute

@@ -76,6 +76,7 @@ func (p *pool) setGroups(groups []Group) {
 	for key, r := range old.byKey {
 		if table.byKey[key] == nil { // its requests find their new route
 			r.live.Store(&rotation{})
+			r.affinities.Store(nil)
 			r.policy.Store(nil)
 			r.wakeQueue()
 		}
@@ -195,6 +196,7 @@ func (p *pool) distribute(table *routeTable) {
 	}
 	p.assignConcurrency(table, serving)
 	p.assignPeers(serving)
+	p.assignAffinities(table, served)
 	for _, r := range table.all {
 		if len(targets[r]) == 0 {
 			r.clients.sendOn() // to the last targets, whose drain waits for these requests

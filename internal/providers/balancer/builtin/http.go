@@ -88,7 +88,7 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 		http.Error(w, "a load balancer does not support "+r.Method, http.StatusMethodNotAllowed)
 		return
 	}
-	response, err := x.send()
+	response, err := x.send(x.welcome())
 	if errors.Is(err, errAsleep) || errors.Is(err, errNoRoute) {
 		status := http.StatusOK
 		if errors.Is(err, errNoRoute) {
@@ -103,6 +103,8 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 		f.fail(x, err)
 		return
 	}
+	response = x.findAsset(response)
+	x.seeOff(response)
 	if err := x.relay(response); err != nil {
 		f.logger.Debug("response broken off", "pool", f.pool.name, "error", err)
 		panic(http.ErrAbortHandler)

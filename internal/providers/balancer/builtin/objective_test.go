@@ -180,7 +180,7 @@ func poolWithWitness() (*pool, *target) {
 // passRequest takes a request through the counts, and reports whether it was the witness's.
 func passRequest(p *pool) bool {
 	x := exchange{pool: p, begin: time.Now()}
-	x.target, _ = p.rest.take(nil)
+	x.target, _ = p.rest.take(wish{})
 	x.stay.board, x.stay.begin = x.target.board.Load(), x.begin
 	x.stay.number, x.stay.alone = x.target.seat.enter(x.begin)
 	defer x.endStay()
@@ -232,7 +232,7 @@ func TestWitnessOfASwampedGroupStandsInForNobody(t *testing.T) {
 		drowned := p.find(targetKey{instance: "1"})
 		drowned.down.Store(true)
 		for _, tried := range [][]*target{nil, {drowned}} {
-			if got, _ := p.rest.take(tried); (got == witness) == swamped {
+			if got, _ := p.rest.take(wish{tried: tried}); (got == witness) == swamped {
 				t.Errorf("swamped %t, after %d attempts: the witness is taken: %t", swamped, len(tried), swamped)
 			}
 		}

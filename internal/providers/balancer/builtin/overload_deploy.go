@@ -7,19 +7,19 @@ import "time"
 
 // takeForNewVersion takes a target of a new version beyond its measured limit, if that has the turn and only another
 // version has a free place. It returns nil otherwise. While all targets are full, requests queue as usual.
-func (r *route) takeForNewVersion(tried []*target) *target {
-	live := *r.live.Load()
-	cursor := r.cursor.Load() + 1
-	t := live.from(cursor, tried)
+func (r *route) takeForNewVersion(w wish) *target {
+	l := r.laneFor(w)
+	cursor := l.cursor.Load() + 1
+	t := l.targets.from(cursor, w.tried)
 	if t == nil || !t.keepsItsTurn() {
 		return nil
 	}
-	free, _, _ := live.pick(cursor, tried, r.limit)
+	free, _, _ := r.live.Load().pick(cursor, w.tried, r.limit)
 	if free == nil || free.cohort.Load() == t.cohort.Load() {
 		return nil
 	}
-	t = t.leastLoaded(cursor, tried, r.limit)
-	if !r.cursor.CompareAndSwap(cursor-1, cursor) || !t.begin(0) {
+	t = l.leastLoaded(t, cursor, w.tried, r.limit)
+	if !l.cursor.CompareAndSwap(cursor-1, cursor) || !t.begin(0, false) {
 		return nil
 	}
 	t.gate.places.Add(1)
@@ -32,10 +32,10 @@ func (t *target) keepsItsTurn() bool {
 	return isNew && t.gate.isAuto() && t.gate.isFull() && !t.slow.isUnderWay() && !t.isWitness()
 }
 
-// countUnserved counts a request that has failed in the queue as an error of the targets, which take turns at that. A
+// countUnserved counts a request that has failed in the queue as an error of its lane's targets, which take turns at that. A
 // slower version completes fewer requests for each of these errors.
-func (r *route) countUnserved(queuedAt time.Time) {
-	if t := r.live.Load().from(r.unserved.Add(1), nil); t != nil {
+func (r *route) countUnserved(w wish, queuedAt time.Time) {
+	if t := r.laneFor(w).targets.from(r.unserved.Add(1), nil); t != nil {
 		t.cohort.Load().count(queuedAt, true)
 	}
 }

@@ -442,7 +442,7 @@ func TestAPoolWithItsOwnLimitKeepsItUnlessTheGroupHasAConcurrency(t *testing.T) 
 		p.set(1, []providers.Target{{Instance: "a", Concurrency: concurrency}})
 		var taken int32
 		for range 5 {
-			if got, _ := p.rest.take(nil); got != nil {
+			if got, _ := p.rest.take(wish{}); got != nil {
 				taken++
 			}
 		}

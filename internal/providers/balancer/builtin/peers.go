@@ -3,6 +3,7 @@ package builtin
 import (
 	"slices"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/overload"
 	"github.com/asctl/as/internal/providers"
 )
@@ -23,15 +24,17 @@ func (p *pool) assignPeers(serving []providers.Target) {
 	}
 	type kind struct {
 		member
-		cohort string
-		named  bool
+		cohort  string
+		version string
+		named   bool
 	}
 	kinds := map[kind]*peers{}
 	groups := map[member][]*target{}
 	for _, given := range serving {
 		t := p.targets[keyOf(given)]
 		t.weight.Store(given.Weight)
-		k := kind{member{given.Group, given.GroupPort}, given.Cohort, t.named}
+		t.keepsClients.Store(given.Affinity == autoscaling.AffinityInstance)
+		k := kind{member{given.Group, given.GroupPort}, given.Cohort, given.Version.Name, t.named}
 		if kinds[k] == nil {
 			kinds[k] = &peers{member: k.member}
 		}
@@ -70,8 +73,13 @@ func inheritLimits(targets []*target) {
 	}
 }
 
-// requests returns what counts against the target in a pick.
-func (t *target) requests() int32 { return t.gate.places.Load() + t.gate.failing.Load() }
+// requests returns what counts against the target in a pick. Where clients stay, their streams count, too.
+func (t *target) requests() int32 {
+	if t.keepsClients.Load() {
+		return t.open.Load() + t.gate.failing.Load()
+	}
+	return t.gate.places.Load() + t.gate.failing.Load()
+}
 
 // leastLoaded returns the peer of t with the fewest requests for its weight. t has the turn, and keeps it if it is idle
 // or as good as any: so requests that come one after another follow the rotation. from spreads the other ties.

@@ -19,7 +19,7 @@ func poolOf(config PoolConfig, targets ...providers.Target) *pool {
 func spread(p *pool, requests int, slow string) map[string]int {
 	counts := map[string]int{}
 	for range requests {
-		t, _ := p.rest.take(nil)
+		t, _ := p.rest.take(wish{})
 		counts[t.key.instance]++
 		if t.key.instance != slow {
 			p.release(t)
@@ -104,7 +104,7 @@ func TestATargetThatFailsFastGetsNoOverflow(t *testing.T) {
 		p := limitedTo(broken, providers.Target{Instance: "a"}, providers.Target{Instance: "b"})
 		failed := 0
 		for range 100 {
-			if got, _ := p.rest.take(nil); got != nil && got.key.instance == "broken" {
+			if got, _ := p.rest.take(wish{}); got != nil && got.key.instance == "broken" {
 				fail(p, got)
 				failed++
 			}
@@ -118,7 +118,7 @@ func TestATargetThatFailsFastGetsNoOverflow(t *testing.T) {
 func TestTargetsThatAllFailAreNotThrottled(t *testing.T) {
 	p := limitedTo(providers.Target{Instance: "a"}, providers.Target{Instance: "b"})
 	for n := range 100 {
-		got, _ := p.rest.take(nil)
+		got, _ := p.rest.take(wish{})
 		if got == nil {
 			t.Fatalf("request %d has to wait", n)
 		}
@@ -154,7 +154,7 @@ func TestOnlyALighterGroupGetsNoOverflow(t *testing.T) {
 		p.find(keyOf(providers.Target{Instance: "stable"})).gate.enter()
 		taken := 0
 		for range 20 {
-			if got, _ := p.rest.take(nil); got != nil {
+			if got, _ := p.rest.take(wish{}); got != nil {
 				p.release(got)
 				taken++
 			}

@@ -168,6 +168,7 @@ func (p *pool) observe(key targetKey, health providers.TargetHealth) {
 	}
 	t.down.Store(health == providers.TargetUnhealthy)
 	if health == providers.TargetHealthy && !t.admitted.Swap(true) {
+		t.worked() // it may have refused a second try while it started
 		p.holder.changed.ring()
 	}
 	p.wakeQueuesOf(t)
@@ -203,7 +204,7 @@ func (p *pool) report() PoolReport {
 	r.Problem, r.Cohorts, r.Demand, r.Groups = p.problem, p.cohortCounts(), p.holder.demand(table), table.traffic()
 	r.Queues, r.Busy = p.reportQueues()
 	for key, t := range p.targets {
-		if open := t.open.Load(); open > 0 {
+		if open := t.reportedOpen(); open > 0 {
 			r.Targets = append(r.Targets, TargetReport{Instance: key.instance, Open: open})
 		}
 	}

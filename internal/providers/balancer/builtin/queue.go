@@ -16,17 +16,18 @@ var errBusy = errors.New("all targets are at their limit of requests")
 // queue gives targets to the requests of a pool with a limit, in the order of arrival. A request that times out shows
 // how many are served in queueTime. While the overload lasts, requests beyond that depth are rejected immediately.
 type queue struct {
-	take func(tried []*target) (t *target, busy bool) // called under mu, which makes the limit exact
+	take func(wish) (t *target, busy bool) // called under mu, which makes the limit exact
 
 	mu       sync.Mutex
 	waiting  list.List // of *waiter
+	homes    homes
 	served   int
 	depth    int       // 0: unbounded
 	rejected time.Time // when the last request was
 }
 
 type waiter struct {
-	tried  []*target
+	wish   wish
 	since  time.Time // zero: it did not have to wait
 	served int       // the queue's count at that time
 	place  *list.Element
@@ -37,8 +38,8 @@ type waiter struct {
 }
 
 // wait returns a target that counts the request as open, or errBusy, errNoTarget or the error of ctx.
-func (q *queue) wait(ctx context.Context, tried []*target) (*target, error) {
-	w := &waiter{tried: tried, done: make(chan struct{})}
+func (q *queue) wait(ctx context.Context, wanted wish) (*target, error) {
+	w := &waiter{wish: wanted, done: make(chan struct{})}
 	if q.enter(w) {
 		timer := time.NewTimer(queueTime)
 		defer timer.Stop()
@@ -58,6 +59,7 @@ func (q *queue) enter(w *waiter) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	w.place = q.waiting.PushBack(w)
+	q.homes.add(w.wish, 1)
 	if q.serve(); w.place == nil {
 		return false
 	}
@@ -94,10 +96,14 @@ func (q *queue) wake() {
 }
 
 func (q *queue) serve() {
-	for next := q.waiting.Front(); next != nil; {
+	full := make(fullLanes, 0, 4)
+	for next := q.waiting.Front(); next != nil && !full.areAll(q.homes); {
 		w := next.Value.(*waiter)
 		next = next.Next()
-		switch t, busy := q.take(w.tried); {
+		if full.has(w.wish) {
+			continue
+		}
+		switch t, busy := q.take(w.wish); {
 		case t != nil:
 			q.served++
 			if q.depth > 0 && !w.since.IsZero() && time.Since(w.since) < queueTime/2 {
@@ -106,14 +112,15 @@ func (q *queue) serve() {
 			q.remove(w, t, nil)
 		case !busy:
 			q.remove(w, nil, errNoTarget)
-		case len(w.tried) == 0:
-			return // one that could take any target has found none
+		default:
+			full = full.with(w.wish)
 		}
 	}
 }
 
 func (q *queue) remove(w *waiter, t *target, err error) {
 	q.waiting.Remove(w.place)
+	q.homes.add(w.wish, -1)
 	w.place, w.target, w.err = nil, t, err
 	close(w.done)
 }

@@ -17,6 +17,7 @@ func writeHead(out *bufio.Writer, r *http.Request, target string, trusted truste
 	header := r.Header.Clone()
 	delete(header, "Host") // HTTP/2 may have it beside the authority
 	removeHopByHop(header)
+	removeOwnCookies(header)
 	trusted.forward(header, r)
 	if httpguts.HeaderValuesContainsToken(r.Header["Te"], "trailers") {
 		header["Te"] = []string{"trailers"}

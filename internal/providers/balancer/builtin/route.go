@@ -23,13 +23,16 @@ type route struct {
 	policy  atomic.Pointer[holdPolicy] // nil: nothing is held
 	groups  atomic.Pointer[[]Group]
 	tallies atomic.Pointer[[]*tally] // that count its requests; none in a pool without host names
+
+	affinities atomic.Pointer[affinities]
 }
 
 func newRoute(limit int) *route {
 	r := &route{limit: limit}
 	if limit > 0 {
-		r.queue = &queue{take: r.take}
+		r.queue = &queue{take: r.take, homes: homes{}}
 	}
+	r.clients.homes = homes{}
 	r.clients.take = r.take
 	r.clients.takeBeyondLimit = r.takeBeyondLimit
 	r.live.Store(&rotation{})
@@ -54,60 +57,62 @@ func (r *route) payer() string {
 	return ""
 }
 
-// acquire returns a target that was not tried and counts the request as open until pool.release. It fails with
+// acquire returns a target that fits the wish and counts the request as open until pool.release. It fails with
 // errNoTarget, with errBusy, or when ctx ends in the queue.
-func (r *route) acquire(ctx context.Context, tried []*target) (*target, error) {
+func (r *route) acquire(ctx context.Context, w wish) (*target, error) {
 	if r.queue != nil {
-		return r.queue.wait(ctx, tried)
+		return r.queue.wait(ctx, w)
 	}
-	if t, _ := r.take(tried); t != nil {
+	if t, _ := r.take(w); t != nil {
 		return t, nil
 	}
 	return nil, errNoTarget
 }
 
-// take picks a target that was not tried and counts the request on it. It returns nil if there is none. The loop ends,
+// take picks a target that fits the wish and counts the request on it. It returns nil if there is none. The loop ends,
 // because a round fails only if its target passes its turn or drains, or another request has begun or ended on it.
-func (r *route) take(tried []*target) (*target, bool) {
+func (r *route) take(w wish) (*target, bool) {
 	for {
-		cursor := r.cursor.Add(1)
-		t, passed, busy := r.live.Load().pick(cursor, tried, r.limit)
+		l := r.laneFor(w)
+		cursor := l.cursor.Add(1)
+		t, passed, busy := l.targets.pick(cursor, w.tried, r.limit)
 		if t == nil {
-			r.cursor.CompareAndSwap(cursor, cursor-1) // or requests that wait would use up the turns of full targets
+			l.cursor.CompareAndSwap(cursor, cursor-1) // or requests that wait would use up the turns of full targets
 			return nil, busy
 		}
 		if passed > 0 {
-			r.cursor.Add(uint64(passed)) // or the target would also get the turns of those before it
+			l.cursor.Add(uint64(passed)) // or the target would also get the turns of those before it
 		}
 		if !t.slow.takesTurn() {
 			continue
 		}
-		if other, busy := r.spareWitness(t, tried); other != nil || busy {
+		if other, busy := r.spareWitness(t, l, w); other != nil || busy {
 			return other, busy
 		}
-		t = t.leastLoaded(cursor, tried, r.limit)
-		if t.enter(r.limit) {
+		t = l.leastLoaded(t, cursor, w.tried, r.limit)
+		if t.enter(r.limit, l.isExact) {
 			return t, false
 		}
 	}
 }
 
 // takeImmediately is take for a request that finds no queue.
-func (r *route) takeImmediately(tried []*target) (*target, bool) {
-	if t := r.takeForNewVersion(tried); t != nil {
+func (r *route) takeImmediately(w wish) (*target, bool) {
+	if t := r.takeForNewVersion(w); t != nil {
 		return t, false
 	}
-	return r.take(tried)
+	return r.take(w)
 }
 
 // takeBeyondLimit is take as if no target had a limit. The loop ends, because a round fails only if its target drains.
-func (r *route) takeBeyondLimit(tried []*target) *target {
+func (r *route) takeBeyondLimit(w wish) *target {
 	for {
-		t := r.live.Load().from(r.cursor.Add(1), tried)
+		l := r.laneFor(w)
+		t := l.targets.from(l.cursor.Add(1), w.tried)
 		if t == nil {
 			return nil
 		}
-		if t.begin(0) {
+		if t.begin(0, l.isExact) {
 			t.gate.places.Add(1)
 			return t
 		}
@@ -122,8 +127,8 @@ func (r *route) wakeQueue() {
 }
 
 // hasAlternative reports whether a target that was not tried may stand in for t. No unhealthy one does for a healthy one.
-func (r *route) hasAlternative(t *target, tried []*target) bool {
-	other := r.live.Load().from(0, tried)
+func (r *route) hasAlternative(t *target, w wish) bool {
+	other := r.laneFor(w).targets.from(0, w.tried)
 	return other != nil && (other.rank() < rankUnhealthy || t.rank() >= rankUnhealthy)
 }
 

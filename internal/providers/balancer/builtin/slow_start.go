@@ -27,12 +27,18 @@ func (s *slowStart) isUnderWay() bool {
 
 // takesTurn is true at least once in fullShare/firstShare calls.
 func (s *slowStart) takesTurn() bool {
-	window, share := s.window.Load(), int64(firstShare)
-	if window == 0 {
-		return true
-	}
-	if since := s.since.Load(); since != 0 {
-		share += (fullShare - firstShare) * min(max(time.Now().UnixNano()-since, 0), window) / window
-	}
+	share := s.share()
 	return share == fullShare || s.credit.Add(share)%fullShare < share
+}
+
+func (s *slowStart) share() int64 {
+	window := s.window.Load()
+	if window == 0 {
+		return fullShare
+	}
+	since := s.since.Load()
+	if since == 0 {
+		return firstShare
+	}
+	return firstShare + (fullShare-firstShare)*min(max(time.Now().UnixNano()-since, 0), window)/window
 }

@@ -61,6 +61,10 @@ type target struct {
 	turn   atomic.Uint64            // which of them is woken first
 	named  bool                     // its group had host names when it last named the pool; guarded by pool.mu
 
+	keepsClients atomic.Bool  // its group has affinity to instances
+	lingers      bool         // it drains, and clients may still need it; guarded by pool.mu
+	neededAt     atomic.Int64 // Unix nanoseconds of the last response after which a client may come back
+
 	askedAt atomic.Int64 // Unix nanoseconds of the first request since its last response; 0: none
 
 	// A target that refused a connection gets no requests until then. The time grows with each refusal in a row.
@@ -104,13 +108,13 @@ func (c *secondChance) take(t *target, err error) bool {
 // begin counts a request in and reports true, unless the target drains. It counts before it reads draining: a goroutine
 // that sets draining and then reads open either sees this request, or the request sees draining.
 // It also fails at the limit, unless that is 0: the queues of several routes may have picked the target.
-func (t *target) begin(limit int) bool {
+func (t *target) begin(limit int, despiteDrain bool) bool {
 	if limit == 0 {
 		t.open.Add(1)
 	} else if open := t.open.Load(); int(open) >= limit || !t.open.CompareAndSwap(open, open+1) {
 		return false
 	}
-	if t.draining.Load() {
+	if t.draining.Load() && !despiteDrain {
 		t.end()
 		return false
 	}
@@ -118,11 +122,11 @@ func (t *target) begin(limit int) bool {
 }
 
 // enter is begin for a request that also takes a place in the gate.
-func (t *target) enter(poolLimit int) bool {
+func (t *target) enter(poolLimit int, despiteDrain bool) bool {
 	if !t.gate.enter() {
 		return false
 	}
-	if !t.begin(t.limitOfOpen(poolLimit)) {
+	if !t.begin(t.limitOfOpen(poolLimit), despiteDrain) {
 		t.gate.free()
 		return false
 	}
@@ -196,9 +200,14 @@ const (
 	rankUnreachable // unhealthy, and left out after a failed attempt
 )
 
-func (t *target) rank() rank {
+// isSkipped reports whether the target is left out after a failed attempt.
+func (t *target) isSkipped() bool {
 	until := t.skipUntil.Load()
-	skipped := until != 0 && until > time.Now().UnixNano()
+	return until != 0 && until > time.Now().UnixNano()
+}
+
+func (t *target) rank() rank {
+	skipped := t.isSkipped()
 	switch unhealthy := t.down.Load() || t.marked.Load(); {
 	case unhealthy && skipped:
 		return rankUnreachable

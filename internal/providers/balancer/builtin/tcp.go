@@ -83,7 +83,7 @@ func (f *tcpFront) connect(ctx context.Context, v *visit) (*target, net.Conn, er
 	var last error
 	var chance secondChance
 	for range maxAttempts {
-		t, err := v.acquire(ctx, tried)
+		t, err := v.acquire(ctx, wish{tried: tried})
 		if errors.Is(err, errNoTarget) {
 			break
 		} else if err != nil {

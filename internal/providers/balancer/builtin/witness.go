@@ -76,15 +76,15 @@ func (t *target) isWitness() bool {
 }
 
 // spareWitness is take without t, if t is a witness that passes its turn. With nil and false, the request is t's.
-func (r *route) spareWitness(t *target, tried []*target) (other *target, busy bool) {
+func (r *route) spareWitness(t *target, l lane, w wish) (other *target, busy bool) {
 	s := t.board.Load()
 	if s == nil || s.Witness != t.key.instance {
 		return nil, false
 	}
-	without := append(append(make([]*target, 0, maxAttempts), tried...), t)
-	peer := r.live.Load().from(0, without)
+	w.tried = append(append(make([]*target, 0, maxAttempts), w.tried...), t)
+	peer := l.targets.from(0, w.tried)
 	isNeeded := peer == nil || peer.rank() > t.rank()
-	isShielded := s.IsSwamped && r.size.Load() > 1
+	isShielded := s.IsSwamped && len(l.targets) > 1
 	if isNeeded && !isShielded {
 		return nil, false // other nodes may need it too, so it proves nothing
 	}
@@ -94,5 +94,5 @@ func (r *route) spareWitness(t *target, tried []*target) (other *target, busy bo
 	if peer == nil {
 		return nil, !r.usesClients.Load() // there the request would wait in vain, and a limit shields the witness
 	}
-	return r.take(without)
+	return r.take(w)
 }
