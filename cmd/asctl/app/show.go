@@ -116,7 +116,10 @@ func (a *App) showActivity(ctx context.Context, activity *pb.Activity, confirm f
 	}
 	if !a.Flags.FormatGiven {
 		for _, note := range activity.Notes {
-			a.Note("note: %s", note)
+			wasShown := a.Flags.Wait && isWarning(note)
+			if !wasShown {
+				a.Note("note: %s", note)
+			}
 		}
 	}
 	return failure

@@ -51,6 +51,8 @@ func (a *App) WaitForActivity(ctx context.Context, activity *pb.Activity) (*pb.A
 			a.Note("%s", strings.Join(lines, "\n"))
 		}
 		if activity.Status != pb.Activity_IN_PROGRESS {
+			bar.Done()
+			a.showWarnings(activity)
 			return activity, outcome(activity)
 		}
 		if err := client.Sleep(waiting, PollInterval); err != nil {
@@ -66,6 +68,17 @@ func (a *App) WaitForActivity(ctx context.Context, activity *pb.Activity) (*pb.A
 		activity = next
 	}
 }
+
+// showWarnings prints the notes that a user must see even if the activity has succeeded, such as that of an empty volume.
+func (a *App) showWarnings(activity *pb.Activity) {
+	for _, note := range activity.Notes {
+		if isWarning(note) {
+			a.Note("%s", note)
+		}
+	}
+}
+
+func isWarning(note string) bool { return strings.HasPrefix(note, "warning: ") }
 
 func (a *App) newProgress() *output.Progress {
 	bar := &output.Progress{Out: a.Err, Terminal: a.ErrTerminal, Color: a.InColor(a.ErrTerminal)}
