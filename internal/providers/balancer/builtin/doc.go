@@ -6,6 +6,7 @@
 // implements providers.Balancer for the leader's scheduler: it waits for the nodes' reports and never touches traffic.
 //
 // No request of a client fails because targets come, drain and stop. A draining target gets no new request once a node
-// has reported the index. A request that cannot connect is tried on another target. A safe request without a body is
-// repeated once when its target dies. DESIGN.md has the reasons.
+// has reported the index, except from clients that still need it, for which the node reports it as busy. A request
+// that cannot connect is tried on another target. A safe request without a body is repeated once when its target dies.
+// DESIGN.md has the reasons.
 package builtin
