@@ -58,6 +58,12 @@ func (v *visit) takeTurn(ctx context.Context, w wish) (*target, error) {
 	if v.route.usesClients.Load() {
 		return v.waitWithClient(ctx, w)
 	}
+	if w.bond == bondOnly { // its first try still counts against the limit, so two of them could wait for each other
+		if t := v.route.takeBeyondLimit(w); t != nil {
+			return t, nil
+		}
+		return nil, errNoTarget
+	}
 	if v.route.queue == nil {
 		return v.route.acquire(ctx, w)
 	}

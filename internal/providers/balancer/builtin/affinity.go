@@ -12,6 +12,9 @@ type guest struct {
 	home   tag    // the lane that was chosen for the request
 	isSure bool   // the client's cookie names that lane, and lasts a while yet
 	isLent bool   // another version has lent it an asset
+	// isUnfair is set for a static file of a page without a cookie. The old version gets nearly all of these, and so
+	// would look faster and sounder than the new one.
+	isUnfair bool
 }
 
 // welcome reads the request's cookie, and returns the targets that may serve it.
@@ -36,7 +39,7 @@ func (x *exchange) welcome() wish {
 		g.home = otherGroups
 	}
 	if k != nil && !k.byInstance {
-		k.findVersion(g, x.request.Header, r.clients.length.Load() > 0)
+		k.findVersion(g, x.request.Header, r)
 	}
 	return wish{home: g.home}
 }
@@ -58,14 +61,14 @@ func (a *affinities) findInstance(g *guest, header http.Header) bool {
 	return false
 }
 
-func (k *keeper) findVersion(g *guest, header http.Header, isOverloaded bool) {
+func (k *keeper) findVersion(g *guest, header http.Header, r *route) {
 	var hasCookie bool
 	g.cookie, hasCookie = readCookie(header, k.cookie)
 	if !hasCookie {
 		g.cookie = newCookie()
 	}
 	own := k.versionOf(g.cookie)
-	chosen := k.choose(g, own, isOverloaded)
+	chosen := k.choose(g, own, r)
 	if chosen == nil {
 		g.home = 0
 		return
@@ -90,7 +93,7 @@ func (x *exchange) seeOff(response *http.Response) {
 		x.target.neededAt.Store(time.Now().UnixNano())
 	}
 	switch {
-	case g.isStatic, g.isLent:
+	case g.isStatic, g.isLent, g.hidesCookie:
 	case own.group.byInstance:
 		if g.cookie.home != own.instance {
 			cookie{home: own.instance}.setOn(response, x.request, own.group.cookie, 0)

@@ -77,12 +77,17 @@ func TestADrainingInstanceKeepsItsClientsUntilTheyAreQuiet(t *testing.T) {
 		if open(node, own) != 0 {
 			t.Error("the drain goes on")
 		}
+		draining.neededAt.Store(time.Now().UnixNano())
+	}
+	s.change(func(_ int, given *providers.Target) { given.Drain = true })
+	if open(s.nodes[0], own) != 0 {
+		t.Error("the drain goes on while no instance serves")
 	}
 }
 
 func TestANewClientGoesToTheInstanceWithTheFewestOpenRequests(t *testing.T) {
 	sticky := func(instance string) providers.Target {
-		return providers.Target{Instance: instance, Affinity: autoscaling.AffinityInstance}
+		return providers.Target{Instance: instance, Cohort: instance, Affinity: autoscaling.AffinityInstance}
 	}
 	p := poolOf(PoolConfig{}, sticky("a"), sticky("b"), sticky("added"))
 	for _, instance := range []string{"a", "b"} {

@@ -33,6 +33,8 @@ type keeper struct {
 	versions   []*version // the goal first, and then the newer before the older; none outside a refresh
 	oldest     *version   // of those that serve; nil: none does
 	rollsBack  bool
+	serves     bool // a target does not drain
+	draining   []*target
 }
 
 // membership is a target's place in the affinities. It is zero if its group keeps no clients.
@@ -107,6 +109,7 @@ func (p *pool) newAffinities(r *route, given []providers.Target) *affinities {
 	}
 	for uid, k := range a.groups {
 		a.addVersionLanes(k, start)
+		a.markLingering(k)
 		if was := r.affinities.Load(); was != nil && was.groups[uid] != nil {
 			k.inheritExcess(was.groups[uid])
 		}
@@ -117,15 +120,19 @@ func (p *pool) newAffinities(r *route, given []providers.Target) *affinities {
 func (a *affinities) add(given providers.Target, t *target) {
 	k := a.groups[given.Group]
 	if k == nil {
-		k = &keeper{cookie: cookieName(given.Group), byInstance: given.Affinity == autoscaling.AffinityInstance}
+		byInstance := given.Affinity == autoscaling.AffinityInstance
+		k = &keeper{cookie: cookieName(given.Group, byInstance), byInstance: byInstance}
 		a.groups[given.Group] = k
 	}
+	k.serves = k.serves || !given.Drain
 	own := membership{group: k}
+	if given.Drain {
+		k.draining = append(k.draining, t)
+	}
 	if k.byInstance {
 		own.instance = tagOf(given.Group, "instance", given.Instance)
 		targets := append(a.lanes[own.instance].targets, t)
 		a.lanes[own.instance] = lane{targets: targets, cursor: new(atomic.Uint64), isExact: true}
-		t.lingers = t.lingers || given.Drain
 	}
 	if given.Version.Name != "" {
 		own.version = k.addToVersion(given, t)
@@ -150,8 +157,7 @@ func (k *keeper) addToVersion(given providers.Target, t *target) *version {
 	return v
 }
 
-// addVersionLanes orders the versions, and gives each a lane. The last instances of a version drain a while longer, for
-// the assets of the pages that they have just served, unless the group has to wait for them to serve again.
+// addVersionLanes orders the versions, and gives each a lane. That of a version that only drains is for second tries.
 func (a *affinities) addVersionLanes(k *keeper, start uint64) {
 	slices.SortFunc(k.versions, func(v, w *version) int {
 		return cmp.Or(cmp.Compare(w.order(), v.order()), cmp.Compare(v.tag, w.tag))
@@ -164,15 +170,27 @@ func (a *affinities) addVersionLanes(k *keeper, start uint64) {
 	}
 	for _, v := range k.versions {
 		if len(v.serving) > 0 {
-			a.lanes[v.tag] = newLane(v.serving, start)
+			serving := newLane(v.serving, start)
+			serving.isExact = k.byInstance // the peers of such targets are of all versions
+			a.lanes[v.tag] = serving
 			continue
 		}
 		last := newLane(v.draining, start)
 		last.isExact = true
 		a.lanes[v.tag] = last
-		for _, t := range v.draining {
-			t.lingers = t.lingers || k.oldest != nil
-		}
+	}
+}
+
+// markLingering lets instances drain a while longer for their clients, and the last ones of a version for the assets of
+// the pages that they have just served. None does while the group waits for it to end, as an exclusive one does.
+func (a *affinities) markLingering(k *keeper) {
+	if !k.serves {
+		return
+	}
+	for _, t := range k.draining {
+		v := a.members[t].version
+		isLastOfVersion := v != nil && len(v.serving) == 0
+		t.lingers = t.lingers || k.byInstance || isLastOfVersion
 	}
 }
 

@@ -121,33 +121,35 @@ func (k *keeper) versionAt(position float64, all versionShares, without *version
 }
 
 // choose returns the version for a request, or nil if any will do. own is that of the visitor's cookie, or nil.
-func (k *keeper) choose(g *guest, own *version, isOverloaded bool) *version {
+func (k *keeper) choose(g *guest, own *version, r *route) *version {
 	if g.isStatic {
-		return k.chooseForStatic(g, own, isOverloaded)
+		return k.chooseForStatic(g, own, r)
 	}
 	all := k.shares(make(versionShares, 0, 4))
 	var chosen *version
 	switch {
 	case g.isNavigation:
 		chosen = k.chooseForPage(k.position(g.cookie), own, all)
-	case own != nil && own.isGoal:
-		chosen = own
 	case own != nil:
-		chosen = k.keepOrYield(own, k.position(g.cookie), all)
+		chosen = k.keepOrYield(own, k.position(g.cookie), all, r)
 	case g.isOfPage && k.oldest != nil: // the page is older than the deploy
-		chosen = k.keepOrYield(k.oldest, k.position(g.cookie), all)
+		chosen = k.keepOrYield(k.oldest, k.position(g.cookie), all, r)
 	}
-	k.countExcess(chosen, all, isOverloaded)
+	k.countExcess(chosen, all, r)
 	return chosen
 }
 
-// chooseForStatic lets a file without a cookie go anywhere in an overload. A cache in front removes the cookies of all
-// of them, and the second try finds each.
-func (k *keeper) chooseForStatic(g *guest, own *version, isOverloaded bool) *version {
-	if own == nil && g.isOfPage && !isOverloaded {
-		return k.oldest
+// chooseForStatic lets a file without a cookie go anywhere while the old version is full. A cache in front removes the
+// cookies of all of them, and the second try finds each.
+func (k *keeper) chooseForStatic(g *guest, own *version, r *route) *version {
+	if own != nil || !g.isOfPage {
+		return own
 	}
-	return own
+	g.isUnfair = true
+	if k.oldest == nil || r.hasQueueFor(k.oldest.tag) {
+		return nil
+	}
+	return k.oldest
 }
 
 func (k *keeper) chooseForPage(position float64, own *version, all versionShares) *version {
@@ -161,25 +163,27 @@ func (k *keeper) chooseForPage(position float64, own *version, all versionShares
 	return k.versionAt(position, all, nil)
 }
 
-// keepOrYield returns own, unless its excess has reached the visitor's position.
-func (k *keeper) keepOrYield(own *version, position float64, all versionShares) *version {
+// keepOrYield returns own, unless its excess has reached the visitor's position. Nobody leaves the goal, or moves into
+// a queue.
+func (k *keeper) keepOrYield(own *version, position float64, all versionShares, r *route) *version {
 	excess := float64(own.excess.Load()) / excessUnit
-	if position >= (excess-firstExcess)/(lastExcess-firstExcess) {
+	if own.isGoal || position >= (excess-firstExcess)/(lastExcess-firstExcess) {
 		return own
 	}
-	if other := k.versionAt(position, all, own); other != nil {
-		return other
+	other := k.versionAt(position, all, own)
+	if other == nil || r.hasQueueFor(other.tag) {
+		return own
 	}
-	return own
+	return other
 }
 
-// countExcess counts a request. Without a chosen version it takes turns, so each version gets its share of it. In an
-// overload no version may keep more than its share.
-func (k *keeper) countExcess(chosen *version, all versionShares, isOverloaded bool) {
+// countExcess counts a request. Without a chosen version it takes turns, so each version gets its share of it. A
+// version with a queue may keep no more than its share.
+func (k *keeper) countExcess(chosen *version, all versionShares, r *route) {
 	for n, v := range k.versions {
 		share := all[n]
 		allowed := min(mostOfShare*share, 1-leastOfShare*(1-share))
-		if isOverloaded {
+		if r.hasQueueFor(v.tag) {
 			allowed = share
 		}
 		var got float64

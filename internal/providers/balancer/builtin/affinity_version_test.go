@@ -57,6 +57,42 @@ func TestAVisitorMovesOnceBetweenPagesAndBackInARollback(t *testing.T) {
 	expect("the first visitor of the canary", s.numbered(0).open("/"), "v1")
 }
 
+func TestNobodyYieldsToTheVersionThatIsRolledBack(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "", "v1", "v2")
+	s.change(func(_ int, given *providers.Target) {
+		given.Version.IsGoal = !given.Version.IsGoal
+		given.Version.RollsBack = true
+	})
+	for range 200 {
+		if got := s.browser().fetch("/api").body; got != "v1" {
+			t.Fatalf("an open page has moved to %s", got)
+		}
+	}
+}
+
+func TestFilesThatACacheAsksForDoNotFlatterTheOldVersion(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "", "v1", "v2")
+	for _, version := range []string{"v1", "v2"} {
+		got := s.browser().fetch("/app-" + version + ".js")
+		if got.body != version || s.counts("v1").Requests+s.counts("v2").Requests > 0 {
+			t.Errorf("got %+v, and %+v count", got, s.counts("v1"))
+		}
+	}
+}
+
+func TestASecondTryDoesNotWaitForAFixedLimit(t *testing.T) {
+	given := providers.Target{Instance: "old", Version: providers.TargetVersion{Name: "v1"}}
+	p := poolOf(PoolConfig{MaxRequestsPerTarget: 1}, given)
+	v := p.arrive("", "", nil)
+	for _, bond := range []bond{bondLoose, bondOnly} {
+		if _, err := v.acquire(t.Context(), wish{home: tagOf("", "version", "v1"), bond: bond}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestRequestsWithoutACookie(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -184,6 +220,12 @@ func TestAnAssetThatNoVersionHasGetsTheFirstResponse(t *testing.T) {
 			t.Errorf("%s: %+v", file, got)
 		}
 	}
+	if got := s.counts("v1"); got.Requests != 4 || got.ClientErrors != 2 {
+		t.Errorf("the first responses count as %+v", got)
+	}
+	if got := b.fetch("/a.js?hangs=v2"); got.status != http.StatusNotFound {
+		t.Errorf("with a canary that hangs: %+v", got)
+	}
 	if got := b.open("/v2.pdf"); got.status != http.StatusNotFound {
 		t.Errorf("a page was asked for twice: %+v", got)
 	}
@@ -238,32 +280,20 @@ func TestOneVersionsVisitorsDoNotBlockTheOthers(t *testing.T) {
 		if got, err := acquire("v2"); err != nil || got.key.instance != "new" {
 			t.Fatal(got, err)
 		}
-		ended := make(chan struct{})
+		ended := make(chan error, 1)
 		go func() {
-			defer close(ended)
-			_, _ = acquire("v2")
+			_, err := acquire("v2")
+			ended <- err
 		}()
-		soon(t, "a visitor of the new version waits", func() bool { return isWaitingOrDone(p.rest, ended) })
+		soon(t, "a visitor of the new version waits", func() bool {
+			return p.rest.hasQueueFor(tagOf("", "version", "v2")) || len(ended) > 0 // the second kind waits only a second
+		})
 		if got, err := acquire("v1"); err != nil || got.key.instance != "old" {
 			t.Fatalf("limit %d: a visitor of the old version got %v, %v", limit, got, err)
 		}
 		p.release(p.find(keyOf(v2)))
 		<-ended
 	}
-}
-
-func isWaitingOrDone(r *route, done chan struct{}) bool {
-	select {
-	case <-done:
-		return true
-	default:
-	}
-	if r.queue == nil {
-		return r.clients.length.Load() > 0
-	}
-	r.queue.mu.Lock()
-	defer r.queue.mu.Unlock()
-	return r.queue.waiting.Len() > 0
 }
 
 func TestGroupsThatShareAHostNameKeepTheirWeights(t *testing.T) {

@@ -24,7 +24,7 @@ type site struct {
 	client   *http.Client
 }
 
-// build serves a version of a single-page application. The query can set the status and Cache-Control.
+// build serves a version of a single-page application. The query can set Cache-Control, and make a version fail or hang.
 func build(instance, version string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Instance", instance)
@@ -35,6 +35,8 @@ func build(instance, version string) http.Handler {
 		switch {
 		case r.URL.Query().Get("fails") == version:
 			w.WriteHeader(http.StatusInternalServerError)
+		case r.URL.Query().Get("hangs") == version:
+			<-r.Context().Done()
 		case isOwnFile:
 			w.Header().Set("Content-Type", "text/javascript")
 		case path.Ext(r.URL.Path) != "" && !strings.HasPrefix(r.URL.Path, "/spa/"):
@@ -138,7 +140,7 @@ func (s *site) browser() *browser { return &browser{site: s, jar: map[string]str
 func (s *site) numbered(position float64) *browser {
 	b := s.browser()
 	home := uint64(tagOf("shop", "version", "v1"))
-	b.jar[cookieName("shop")] = fmt.Sprintf("%016x%04x%08x", home, int(position*65535), time.Now().Unix())
+	b.jar[cookieName("shop", false)] = fmt.Sprintf("%016x%04x%08x", home, int(position*65535), time.Now().Unix())
 	return b
 }
 

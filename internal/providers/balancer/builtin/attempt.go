@@ -19,7 +19,8 @@ type attempt struct {
 	x         *exchange
 	cohort    *cohort
 	begin     time.Time
-	timer     *time.Timer // runs while the exchange waits for the target, and not for the client
+	took      time.Duration // until the head that says that a static file is missing
+	timer     *time.Timer   // runs while the exchange waits for the target, and not for the client
 	body      io.Reader
 	state     atomic.Int32
 	isCounted atomic.Bool
@@ -59,13 +60,14 @@ func (a *attempt) count() {
 }
 
 // head takes the result of readHead, and goes on to watch the body if the outcome depends on it. A static file that is
-// missing does not count, since it may be another version's.
+// missing may be another version's, and is left to countMissing.
 func (a *attempt) head(response *http.Response, err error) {
 	if a == nil {
 		return
 	}
 	isMisplaced := err == nil && a.x.guest.isStatic && a.x.guest.misses(response)
 	if isMisplaced {
+		a.took = time.Since(a.begin)
 		a.end(false)
 		return
 	}
@@ -82,6 +84,18 @@ func (a *attempt) head(response *http.Response, err error) {
 	default:
 		a.progress()
 		a.body, response.Body = response.Body, io.NopCloser(a)
+	}
+}
+
+// countMissing counts the response for a static file that no version has.
+func (a *attempt) countMissing(response *http.Response) {
+	if a == nil || !a.x.guest.isStatic {
+		return
+	}
+	a.count()
+	a.cohort.latency[providers.LatencyBucket(a.took)].Add(1)
+	if response.StatusCode == http.StatusNotFound {
+		a.cohort.clientErrors.Add(1)
 	}
 }
 

@@ -32,7 +32,7 @@ type clientQueue struct {
 type queued struct {
 	wish        wish
 	since       time.Time
-	showsDemand bool  // it waits for any target of a group that is awake
+	showsDemand bool  // it waits for its first target, in a group that is awake
 	isBeacon    bool  // its client has left without waiting, so it is still delivered
 	memory      claim // released by the queue
 	place       *list.Element

@@ -12,7 +12,7 @@ import (
 // leaves or the group's queue timeout ends.
 func (v *visit) waitWithClient(ctx context.Context, w wish) (*target, error) {
 	q := &v.route.clients
-	showsDemand := len(w.tried) == 0 && v.heldFor == 0
+	showsDemand := len(w.tried) == 0 && v.heldFor == 0 && w.bond != bondOnly
 	if q.length.Load() == 0 {
 		t, busy := v.route.takeImmediately(w)
 		if t != nil {
@@ -32,7 +32,7 @@ func (v *visit) waitWithClient(ctx context.Context, w wish) (*target, error) {
 	v.queuedFor += wait
 	isUnserved := r.err != nil && !errors.Is(r.err, errNoTarget)
 	v.route.counts.addWait(showsDemand, wait, isUnserved)
-	if isUnserved {
+	if isUnserved && w.bond != bondOnly {
 		v.route.countUnserved(w, r.since)
 	}
 	return r.target, r.err
@@ -46,8 +46,8 @@ func (v *visit) awaitTurn(ctx context.Context, r *queued) {
 	default:
 	}
 	q := &v.route.clients
-	if timeout := time.Duration(q.timeout.Load()); timeout > 0 {
-		timer := time.AfterFunc(timeout-v.queuedFor, func() { q.leave(r, errQueueTimeout) })
+	if patience, hasLimit := v.patience(r.wish); hasLimit {
+		timer := time.AfterFunc(patience, func() { q.leave(r, errQueueTimeout) })
 		defer timer.Stop()
 	}
 	if !v.awaitHangUp(ctx, r) {
@@ -66,6 +66,15 @@ func (v *visit) awaitTurn(ctx context.Context, r *queued) {
 	case <-v.aborted:
 		q.leave(r, context.Canceled)
 	}
+}
+
+// patience returns how much longer the request may wait in the queue.
+func (v *visit) patience(w wish) (_ time.Duration, hasLimit bool) {
+	if w.bond == bondOnly {
+		return secondTryPatience, true
+	}
+	timeout := time.Duration(v.route.clients.timeout.Load())
+	return timeout - v.queuedFor, timeout > 0
 }
 
 // awaitHangUp reports whether the client has left before the request's turn. Until then the request counts as open.

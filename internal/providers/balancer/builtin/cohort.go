@@ -34,10 +34,10 @@ func (p *pool) assignCohorts(given []providers.Target) {
 	p.cohorts = kept
 }
 
-// cohortFor returns the cohort that counts the request, or nil. A second try says nothing about a version: the asset may
-// exist nowhere, and the target may still be starting.
-func (t *target) cohortFor(w wish) *cohort {
-	if w.bond == bondOnly {
+// cohortOn returns the cohort that counts the request on the target, or nil if it says nothing about a version. A second
+// try may be for an asset that exists nowhere, and the errors of a draining target do not count.
+func (x *exchange) cohortOn(t *target, w wish) *cohort {
+	if w.bond == bondOnly || x.guest.isUnfair || t.draining.Load() {
 		return nil
 	}
 	return t.cohort.Load()

@@ -32,8 +32,9 @@ func newCookie() cookie {
 	return cookie{number: uint16(rand.Uint32())} //nolint:gosec // the number is no secret
 }
 
-func cookieName(group string) string {
-	return fmt.Sprintf("%s%016x", cookiePrefix, uint64(tagOf(group)))
+// cookieName differs by the kind of affinity, since a group may have both on two ports of one host.
+func cookieName(group string, byInstance bool) string {
+	return fmt.Sprintf("%s%016x", cookiePrefix, uint64(tagOf(group, strconv.FormatBool(byInstance))))
 }
 
 // readCookie returns the first sound cookie with this name.
@@ -58,7 +59,7 @@ func readCookie(header http.Header, name string) (cookie, bool) {
 // setOn adds the cookie to a response, unless a shared cache would give it to other clients. Without a life, it lasts as
 // long as the browser's session.
 func (c cookie) setOn(response *http.Response, request *http.Request, name string, life time.Duration) {
-	if isShared(response.Header) {
+	if isShared(response.Header) && mayPassACache(request) {
 		return
 	}
 	set := http.Cookie{
@@ -66,6 +67,13 @@ func (c cookie) setOn(response *http.Response, request *http.Request, name strin
 		Path: "/", MaxAge: int(life.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: request.TLS != nil,
 	}
 	response.Header.Add("Set-Cookie", set.String())
+}
+
+// mayPassACache is false if TLS reaches from the client to this node. Pages that are meant for a CDN, as those of Next.js
+// are, then need not do without the cookie.
+func mayPassACache(request *http.Request) bool {
+	hasHeader := func(name string) bool { return request.Header[name] != nil }
+	return request.TLS == nil || slices.ContainsFunc([]string{"X-Forwarded-For", "Forwarded", "X-Real-Ip", "Via"}, hasHeader)
 }
 
 // isShared reports whether a shared cache may use the response for other clients without asking. With

@@ -61,7 +61,7 @@ func (x *exchange) send(w wish) (*http.Response, error) {
 		x.target = t
 		w.tried = append(w.tried, t)
 		x.place.target = t
-		begin, cohort := time.Now(), t.cohortFor(w)
+		begin, cohort := time.Now(), x.cohortOn(t, w)
 		if x.stay = (stay{board: t.board.Load(), begin: begin}); x.stay.board != nil {
 			x.stay.number, x.stay.alone = t.seat.enter(begin)
 		}
@@ -76,7 +76,7 @@ func (x *exchange) send(w wish) (*http.Response, error) {
 			continue
 		}
 		x.attempt = x.startAttempt(cohort, begin)
-		response, err := x.readHead()
+		response, err := x.awaitHead(w)
 		x.attempt.head(response, err)
 		if x.clientLeft() {
 			x.noteLostClient()

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 )
 
@@ -36,7 +37,7 @@ const (
 type lane struct {
 	targets rotation
 	cursor  *atomic.Uint64
-	isExact bool // its targets may be draining, and have no peers
+	isExact bool // its targets may be draining, and pass no turn to a peer
 }
 
 // newLane returns a lane whose first turn depends on start, since lanes are made anew with each change of the pool.
@@ -91,6 +92,21 @@ func (h homes) add(w wish, n int) {
 	if h[w.home] == 0 {
 		delete(h, w.home)
 	}
+}
+
+// hasQueueFor reports whether requests wait for the lane.
+func (r *route) hasQueueFor(home tag) bool {
+	if r.usesClients.Load() {
+		return r.clients.length.Load() > 0 && r.clients.homes.has(&r.clients.mu, home)
+	}
+	return r.queue != nil && r.queue.homes.has(&r.queue.mu, home)
+}
+
+// has takes the queue's lock.
+func (h homes) has(mu *sync.Mutex, home tag) bool {
+	mu.Lock()
+	defer mu.Unlock()
+	return h[home] > 0
 }
 
 // fullLanes are the homes in which one pass through a queue has found no place.

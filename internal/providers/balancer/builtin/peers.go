@@ -35,6 +35,10 @@ func (p *pool) assignPeers(serving []providers.Target) {
 		t.weight.Store(given.Weight)
 		t.keepsClients.Store(given.Affinity == autoscaling.AffinityInstance)
 		k := kind{member{given.Group, given.GroupPort}, given.Cohort, given.Version.Name, t.named}
+		if t.keepsClients.Load() { // or those of a replaced instance would go to the next old one, and move again
+			k.cohort = ""
+			k.version = ""
+		}
 		if kinds[k] == nil {
 			kinds[k] = &peers{member: k.member}
 		}

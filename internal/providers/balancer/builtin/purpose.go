@@ -13,11 +13,15 @@ type purpose struct {
 	isOfPage     bool // a page of this host has made it
 	isAsset      bool // it asks for a file, which only one version may have
 	isStatic     bool // an asset that is a script, a style, a font or an image
+	// hidesCookie is set for a request from another site, such as the return from a login. The browser leaves its cookie
+	// out, but would let the response replace it.
+	hidesCookie bool
 }
 
 func purposeOf(r *http.Request) purpose {
-	p := purpose{isOfPage: r.Header.Get("Sec-Fetch-Site") == "same-origin" || isReferredByOwnHost(r)}
+	site := r.Header.Get("Sec-Fetch-Site")
 	onlyReads := r.Method == http.MethodGet || r.Method == http.MethodHead
+	p := purpose{isOfPage: site == "same-origin" || isReferredByOwnHost(r), hidesCookie: site == "cross-site" && !onlyReads}
 	if !onlyReads || r.ContentLength != 0 || asksForUpgrade(r) {
 		return p // a form belongs to the page that it was on
 	}

@@ -1,6 +1,13 @@
 package builtin
 
-import "net/http"
+import (
+	"net/http"
+	"time"
+)
+
+// secondTryPatience is how long a second try waits in the queue, and then for a response. The other version may hang, or
+// still be starting, and the client could have had its response.
+const secondTryPatience = 5 * time.Second
 
 // findAsset asks the group's other versions for an asset that the first response lacks. No cookie says which version a
 // second tab or a cache needs. It returns the response that the client gets, whose attempt is then the current one.
@@ -9,10 +16,11 @@ func (x *exchange) findAsset(first *http.Response) *http.Response {
 		return first
 	}
 	own := x.visit.route.affinities.Load().membershipOf(x.target)
-	if own.group == nil {
-		return first
+	var versions []*version
+	if own.group != nil {
+		versions = own.group.versions
 	}
-	for _, v := range own.group.versions {
+	for _, v := range versions {
 		if v == own.version || x.clientLeft() {
 			continue
 		}
@@ -22,6 +30,7 @@ func (x *exchange) findAsset(first *http.Response) *http.Response {
 			return found
 		}
 	}
+	x.attempt.countMissing(first)
 	return first
 }
 
@@ -40,6 +49,16 @@ func (x *exchange) askVersion(v *version) *http.Response {
 	x.release(false)
 	x.leg = second
 	return response
+}
+
+// awaitHead is readHead, but gives a second try up in time.
+func (x *exchange) awaitHead(w wish) (*http.Response, error) {
+	if w.bond == bondOnly {
+		conn := x.conn.tcp
+		timer := time.AfterFunc(secondTryPatience, func() { _ = conn.Close() }) // ends the read
+		defer timer.Stop()
+	}
+	return x.readHead()
 }
 
 func isDelivered(response *http.Response) bool {

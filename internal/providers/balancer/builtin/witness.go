@@ -70,15 +70,16 @@ func (x *exchange) endStay() {
 	}
 }
 
+// isWitness is false for a target that keeps its clients, since it cannot pass their requests on.
 func (t *target) isWitness() bool {
 	s := t.board.Load()
-	return s != nil && s.Witness == t.key.instance
+	return s != nil && s.Witness == t.key.instance && !t.keepsClients.Load()
 }
 
 // spareWitness is take without t, if t is a witness that passes its turn. With nil and false, the request is t's.
 func (r *route) spareWitness(t *target, l lane, w wish) (other *target, busy bool) {
 	s := t.board.Load()
-	if s == nil || s.Witness != t.key.instance {
+	if s == nil || !t.isWitness() {
 		return nil, false
 	}
 	w.tried = append(append(make([]*target, 0, maxAttempts), w.tried...), t)
