@@ -13,6 +13,7 @@ type deployment struct {
 	name     string
 	load     float64 // arrivals, as a multiple of the old version's capacity
 	slowdown time.Duration
+	status   string  // with which the new version responds to all but its health check
 	want     string  // the state in which the refresh ends
 	minShare float64 // of the visitors until then, who are served
 	atCanary bool    // it ends before an old instance is replaced
@@ -42,21 +43,25 @@ func TestDeploysAreJudgedUnderAQueue(t *testing.T) {
 		cell := deploys.cell(d.name, p.name)
 		lanes.run(t, d.name, p, func(t *testing.T) {
 			cell.follow(t)
-			cell.text = d.run(t, c.deploy(t, p, "rollout: {onChange: refresh}"))
+			s := c.deploy(t, p, "rollout: {onChange: refresh}")
+			cell.text = d.run(t, s.crowd(patience, get("/")), d.load*p.capacity(0))
 		})
 	}
 }
 
-func (d deployment) run(t *testing.T, s *site) string {
-	visitors := s.crowd(patience, get("/"))
-	rate := d.load * s.program.capacity(0)
+// run deploys to the site of a crowd, which arrives at a rate, and returns the text of the cell.
+func (d deployment) run(t *testing.T, visitors *crowd, rate float64) string {
+	s := visitors.site
 	visitors.arriveAt(rate, 10*time.Second)
 
 	start := time.Now()
 	s.database = startDatabase(t, s.gateway, d.slowdown*s.program.query)
+	if d.status != "" {
+		s.program.env = map[string]string{"STATUS": d.status}
+	}
+	text := s.manifest(t, "")
 	ended := make(chan error, 1)
 	go func() {
-		text := fmt.Sprintf(manifest, s.name, s.configuration(t), s.program.instances, "", s.settings)
 		_, err := s.try(text, "apply", "-f", "-")
 		ended <- errors.Join(err, eventually(4*time.Minute, s.checkRefreshHasEnded))
 	}()
@@ -67,7 +72,7 @@ func (d deployment) run(t *testing.T, s *site) string {
 	all := visitors.wait()
 	must(t, <-ended)
 
-	t.Logf("served:failed in each 5 s from the deploy's start: %s", all.timeline(start))
+	t.Logf("served:failed in each 5 s from the deploy's start: %s; failures: %v", all.timeline(start), all.failures())
 	t.Log(s.refreshField("message"))
 	state := s.refreshField("state")
 	if state != d.want {

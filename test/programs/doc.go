@@ -14,5 +14,16 @@
 //
 // A query is a TCP connection to DATABASE_HOST and DATABASE_PORT with one line in each direction. The application sends
 // the request's query string and "&bytes=" with the size of the body. The test plays the database, so it decides how
-// long a request takes.
+// long a request takes. With STATUS, the applications for gunicorn and Node respond with that status to all but /up.
+//
+// # Browsers
+//
+// Other tests have headless Chromium as the visitor, and nginx gives its requests to the three nodes in turn. They take
+// two builds of a Vite and of a Django application through deploys, and socket.io through a scale-out and a deploy.
+// Without SOAK=1 only the good deploy of Vite runs. They need the npm packages of the directory node:
+//
+//	npm ci --prefix test/programs/node
+//
+// Two cores cannot run hundreds of browsers. So the crowds that judge canaries are Go clients with a cookie jar. They
+// send the headers that Chromium has sent at the start of the test for a page, a script and a call of fetch.
 package programs

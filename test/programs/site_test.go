@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -24,7 +25,7 @@ spec:
   maxSize: %[3]d
   configuration: %[1]s
   launchTimeout: 150s
-  balancers: [{provider: edge, pool: web, hostnames: [%[1]s], healthPath: /up, %[4]s}]
+  balancers: [{provider: edge, pool: web, hostnames: [%[1]s, %[1]s.localhost], healthPath: /up, %[4]s}]
   %[5]s
 `
 
@@ -41,6 +42,14 @@ var sites atomic.Int32
 
 // deploy returns when each node serves the program from all of its instances.
 func (c *cluster) deploy(t *testing.T, p program, settings string) *site {
+	s := c.newSite(t, p, settings)
+	s.apply(t, "")
+	must(t, eventually(time.Minute, s.checkAllServe))
+	return s
+}
+
+// newSite returns a site that is not applied yet.
+func (c *cluster) newSite(t *testing.T, p program, settings string) *site {
 	need(t, p.needs)
 	s := &site{
 		cluster:  c,
@@ -50,16 +59,23 @@ func (c *cluster) deploy(t *testing.T, p program, settings string) *site {
 		database: startDatabase(t, c.gateway, p.query),
 	}
 	t.Cleanup(func() { s.remove(t) })
-	s.apply(t, "")
-	must(t, eventually(time.Minute, s.checkAllServe))
 	return s
 }
 
 // apply writes the site's manifest, with further fields in its entry of balancers.
 func (s *site) apply(t *testing.T, balancer string) {
-	text := fmt.Sprintf(manifest, s.name, s.configuration(t), s.program.instances, balancer, s.settings)
-	_, err := s.try(text, "apply", "-f", "-", "--wait")
+	_, err := s.try(s.manifest(t, balancer), "apply", "-f", "-", "--wait")
 	must(t, err)
+}
+
+// startDeploy is apply without the wait.
+func (s *site) startDeploy(t *testing.T, balancer string) {
+	_, err := s.try(s.manifest(t, balancer), "apply", "-f", "-")
+	must(t, err)
+}
+
+func (s *site) manifest(t *testing.T, balancer string) string {
+	return fmt.Sprintf(manifest, s.name, s.configuration(t), s.program.instances, balancer, s.settings)
 }
 
 func (s *site) configuration(t *testing.T) []byte {
@@ -109,10 +125,23 @@ func (s *site) checkAllServe() error {
 	return nil
 }
 
+// checkIsUp requests the path of the health check from each node.
+func (s *site) checkIsUp() error {
+	for _, n := range s.Nodes {
+		response, err := s.send(context.Background(), n.Balancer, "/up")
+		if err != nil {
+			return fmt.Errorf("%s at %s: %w", s.name, n.ID, err)
+		}
+		response.Body.Close()
+	}
+	return nil
+}
+
 type instance struct {
-	Name, State string
-	Addresses   []string
-	Endpoints   []struct{ Address string }
+	Name, State   string
+	Configuration struct{ Version int }
+	Addresses     []string
+	Endpoints     []struct{ Address string }
 }
 
 func (i instance) id() string { return path.Base(i.Name) }

@@ -24,6 +24,7 @@ async function query(text) {
 async function respond(request, response) {
   const [path, text = ""] = request.url.split("?");
   if (path === "/up") return response.end("up\n");
+  if (env.STATUS) return response.writeHead(Number(env.STATUS)).end();
   if (path === "/events") {
     for (let i = 0; i < 10; i++) response.write(await query(text));
     return response.end();

@@ -11,8 +11,12 @@ def query(text):
 
 
 def app(request, start_response):
+    is_check = request["PATH_INFO"] == "/up"
+    if "STATUS" in os.environ and not is_check:
+        start_response(os.environ["STATUS"] + " Broken", [])
+        return []
     start_response("200 OK", [("Content-Type", "text/plain")])
-    if request["PATH_INFO"] == "/up":
+    if is_check:
         return [b"up\n"]
     if request["PATH_INFO"] == "/events":
         return (query(request["QUERY_STRING"]) for _ in range(10))

@@ -1,0 +1,2 @@
+window.script = "@VERSION@";
+window.loadPart = async (name) => (await import(document.body.dataset[name])).default;
