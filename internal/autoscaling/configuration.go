@@ -24,6 +24,9 @@ type ConfigurationVersion struct {
 	HeedsCheck bool `cbor:"6,keyasint,omitempty" level:"2"`
 	// DialectFields is as in Meta. It is not part of Digest.
 	DialectFields map[string]string `cbor:"7,keyasint,omitempty" text:"verbatim" level:"2"`
+	// PinsImage has groups record what the image's tag resolves to; see ImagePin. The instances of an older version run
+	// images that nobody has recorded.
+	PinsImage bool `cbor:"8,keyasint,omitempty" level:"4"`
 }
 
 // Template describes the machines to create.

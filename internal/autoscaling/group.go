@@ -137,6 +137,8 @@ type GroupStatus struct {
 	DemandSize *DemandSize `cbor:"88,keyasint,omitempty" level:"4"`
 	// VolumeRights is nil until the group names a volume at state level 4.
 	VolumeRights *VolumeRights `cbor:"99,keyasint,omitempty" level:"4"`
+	// Images has a pin for each of the last versions whose image the group has resolved, the newest last.
+	Images []ImagePin `cbor:"89,keyasint,omitempty" level:"4"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

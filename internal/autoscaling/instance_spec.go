@@ -28,6 +28,10 @@ type InstanceSpec struct {
 	ParkMode ParkMode `cbor:"80,keyasint,omitempty" level:"2"`
 	// Job is set if the id is that of a job.
 	Job *Job `cbor:"81,keyasint,omitempty" level:"3"`
+	// ImageDigest identifies the image of the machine, if its provider tells. ImageGone is set if the machine has it
+	// because the one that the group has pinned could not be had.
+	ImageDigest string `cbor:"86,keyasint,omitempty" level:"4"`
+	ImageGone   bool   `cbor:"87,keyasint,omitempty" level:"4"`
 }
 
 // ChangeSpec gives the instance a changed copy of its spec.

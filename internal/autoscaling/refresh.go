@@ -42,6 +42,8 @@ type RefreshStatus struct {
 	// PreDeployJob runs or ran with Target. With CancelAsked, the refresh is cancelled when the group's job ends.
 	PreDeployJob InstanceID `cbor:"27,keyasint,omitempty" level:"3"`
 	CancelAsked  bool       `cbor:"28,keyasint,omitempty" level:"3"`
+	// EarlierImage is the pin that Target had before a refresh with All: this one, or one that it has superseded.
+	EarlierImage ImagePin `cbor:"29,keyasint,omitempty" level:"4"`
 
 	// Promoted is set when the last wait before BAKING has ended: the group launches Target from then on.
 	Promoted bool `cbor:"7,keyasint,omitempty"`

@@ -89,7 +89,7 @@ func checkConfigurationNames(tx *fsm.Tx, c *autoscaling.Configuration) error {
 func newVersion(tx *fsm.Tx, uid autoscaling.UID, version int32, t autoscaling.Template) *autoscaling.ConfigurationVersion {
 	return &autoscaling.ConfigurationVersion{
 		Configuration: uid, Version: version, Digest: autoscaling.DigestTemplate(&t), CreateTime: tx.Now(), Template: t,
-		HeedsCheck: tx.HasLevel2(),
+		HeedsCheck: tx.HasLevel2(), PinsImage: t.Image != "" && tx.HasLevel(4),
 	}
 }
 
@@ -148,6 +148,7 @@ func (o Operations) UpdateConfiguration(tx *fsm.Tx, req UpdateConfigurationReque
 		next := newVersion(tx, c.UID, c.Latest, template)
 		if !changed { // its instances are to be the same as those of v
 			next.Digest, next.HeedsCheck = v.Digest, v.HeedsCheck
+			next.PinsImage = v.PinsImage
 		}
 		v, next.DialectFields = next, req.DialectFields
 		message = note.Version(c.Latest, was.Latest)

@@ -95,7 +95,8 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 			return autoscaling.Errorf(autoscaling.WrongState, "%s, the source of refresh %d, has not passed its preDeploy", f.Source, f.ID)
 		case launch == nil:
 			return lifecycle.MissingDependency("configuration", note.NoConfiguration(g.ID))
-		case !f.Runs() && launch.Digest == source.Digest && lifecycle.MostOutdated(tx.Reader, g, source) == nil:
+		case !f.Runs() && launch.Digest == source.Digest && lifecycle.MostOutdated(tx.Reader, g, source) == nil &&
+			!lifecycle.ChangesImageByRollback(tx.Reader, g):
 			return autoscaling.Errorf(autoscaling.NoChange, "group %s is at %s, the source of refresh %d, already", g.ID, f.Source, f.ID)
 		}
 		if err := o.Platform.ValidateTemplate(&source.Template, true); err != nil {
@@ -179,6 +180,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		f.ID = before.ID + 1
 		if before.Governs() {
 			f.Source = before.Source
+			f.EarlierImage = before.EarlierImage
 		}
 		cancelRefresh(tx, g, note.RefreshSuperseded(f.ID), false)
 	}

@@ -83,5 +83,6 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	if f.Counts(g.UID).Live > 0 {
 		f.instances(g)
 		f.redirectedCheck(g)
+		f.differences(g)
 	}
 }

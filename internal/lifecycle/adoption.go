@@ -17,6 +17,7 @@ type ListedMachine struct {
 	Ended, Parked  bool
 	Published      *autoscaling.Published
 	Check          autoscaling.MachineCheck
+	ImageDigest    string
 }
 
 // RemoveGone begins the removal of instances whose machines have ended. Unlike a replacement, it launches nothing.
@@ -92,11 +93,15 @@ func (l *launcher) instanceOf(m ListedMachine) *autoscaling.Instance {
 	if zone == "" {
 		zone = zoneOfMachine(WithZones(l.tx.Reader, l.group), m.MachineStatus, placement.Crowd{})
 	}
-	return &autoscaling.Instance{
+	i := &autoscaling.Instance{
 		InstanceSpec: l.spec(zone, typesOf(l.version)[0]), ID: m.Instance, Host: m.Host, Activity: l.activity.ID,
 		MachineID: m.ID, MachineCreateTime: m.CreateTime, Addresses: m.Addresses, Published: m.Published, Check: m.Check,
 		CreateTime: min(m.CreateTime, l.tx.Now()),
 	}
+	if m.ImageDigest != "" && l.tx.HasLevel(4) {
+		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.ImageDigest = m.ImageDigest })
+	}
+	return i
 }
 
 // RecordResumed puts instances of the warm pool in service whose machines were resumed after the state was saved. With

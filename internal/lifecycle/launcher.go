@@ -248,6 +248,7 @@ func recordFirstUse(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configurati
 			return
 		}
 	}
+	inheritPin(tx.Reader, g, v)
 	use := autoscaling.ConfigurationUse{Configuration: v.Configuration, Version: v.Version, Time: tx.Now()}
 	g.FirstUse = append(slices.Clone(g.FirstUse), use)
 	if over := len(g.FirstUse) - maxFirstUse; over > 0 {

@@ -49,6 +49,7 @@ func DescribePreDeployWait(r fsm.Reader, g *autoscaling.Group) note.Note {
 // StartPreDeploy starts the group's preDeploy job with the version.
 func StartPreDeploy(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Instance {
 	c := *g
+	renewPin(tx.Reader, &c, v) // the last job may have failed for a fault that a push to the tag has corrected
 	c.PreDeploys.Job = StartJob(tx, g, v, autoscaling.Job{Spec: *g.PreDeploy(), PreDeploy: true})
 	if g.Refresh.Advances() {
 		f := *g.Refresh

@@ -14,6 +14,7 @@ import (
 func SetRefresh(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.RefreshStatus) {
 	was := g.Refresh
 	g.Refresh = &f
+	movePins(tx.Reader, g, was)
 	isNew := was == nil || was.ID != f.ID
 	if isNew || was.State != f.State {
 		if !f.Runs() {
@@ -82,7 +83,8 @@ func AtRefreshGoal(g *autoscaling.Group) *autoscaling.Group {
 type VersionMatcher struct {
 	r      fsm.Reader
 	digest string
-	since  autoscaling.Time // older instances do not match
+	since  autoscaling.Time           // older instances do not match
+	back   *autoscaling.RefreshStatus // nor do those that it withdraws; may be nil
 	seen   []seenVersion
 }
 
@@ -103,12 +105,15 @@ func MatchRefreshGoal(r fsm.Reader, f *autoscaling.RefreshStatus) VersionMatcher
 	if f.All && f.Advances() {
 		m.since = f.StartTime
 	}
+	if f.GoesBack() {
+		m.back = f
+	}
 	return m
 }
 
 // Matches reports whether the instance was launched from such a version.
 func (m *VersionMatcher) Matches(i *autoscaling.Instance) bool {
-	if i.CreateTime < m.since || i.Origin == autoscaling.OriginAttached {
+	if i.CreateTime < m.since || i.Origin == autoscaling.OriginAttached || m.back.Withdraws(i, m.digest) {
 		return false
 	}
 	for _, s := range m.seen {

@@ -72,7 +72,7 @@ func (f WarmFitness) Objection(i *autoscaling.Instance) note.Note {
 // isOutdated reports whether the instance lacks the launch version, or is older than a refresh of all instances.
 func (f WarmFitness) isOutdated(i *autoscaling.Instance) bool {
 	own, refresh := f.r.ConfigurationVersion(i.Configuration, i.Version), f.g.Refresh
-	if own == nil || f.version == nil || own.Digest != f.version.Digest {
+	if own == nil || f.version == nil || own.Digest != f.version.Digest || refresh.Withdraws(i, own.Digest) {
 		return true
 	}
 	promoted := refresh.Is(autoscaling.RefreshSuccessful) || refresh.Advances() && refresh.Promoted

@@ -29,6 +29,10 @@ func (m Machine) Outcome(answer providers.Machine, err error) (fact Fact, unknow
 		failure := fact
 		fact = func(tx *fsm.Tx) { broken(tx); failure(tx) }
 	}
+	if failed := RollbackFailed(m.Instance.Group, err); failed != nil {
+		failure := fact
+		fact = func(tx *fsm.Tx) { failure(tx); failed(tx) }
+	}
 	if m.previous == nil {
 		return fact, unknown
 	}
@@ -165,6 +169,7 @@ func machineReport(i *autoscaling.Instance, m providers.Machine) reports.Machine
 	return reports.Machine{
 		Group: i.Group, Instance: i.ID, MachineID: m.ID, Addresses: m.Addresses, CreateTime: autoscaling.TimeOf(m.CreateTime),
 		MinUptime: m.MinUptime, Published: publishedOf(&m), Check: machineChecks[m.Check], CheckMessage: note.Text(m.Message),
+		ImageDigest: m.ImageDigest, ImageGone: m.ImageGone,
 	}
 }
 

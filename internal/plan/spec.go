@@ -21,10 +21,7 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 	if g == nil || v == nil {
 		return providers.MachineSpec{}, fmt.Errorf("version %d of the configuration of %s does not exist", i.Version, i.ID)
 	}
-	s := VersionSpec(v)
-	if f := g.Refresh; f != nil && f.All && f.Target.Digest == v.Digest && i.CreateTime >= f.StartTime {
-		s.Version += "#" + refreshName(g) // hosts pull the image once more
-	}
+	s := launchSpec(g, v, i)
 	s.Endpoints = r.HasLevel2()
 	s.Warm = i.Warm && r.HasLevel(3) // an older leader would resume the machine without telling its program
 	s.Instance = string(i.ID)

@@ -70,6 +70,6 @@ func ListedMachine(provider string, m providers.Machine) lifecycle.ListedMachine
 	return lifecycle.ListedMachine{
 		MachineStatus: Inspected(provider, m.ID, m, nil), Provider: provider, Group: m.Group,
 		Ended: m.State == providers.MachineStopped, Parked: m.State == providers.MachineParked,
-		Published: publishedOf(&m), Check: machineChecks[m.Check], Type: m.Type,
+		Published: publishedOf(&m), Check: machineChecks[m.Check], Type: m.Type, ImageDigest: m.ImageDigest,
 	}
 }

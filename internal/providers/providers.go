@@ -61,6 +61,10 @@ type MachineSpec struct {
 	// Exclusive is set for the instances and jobs of an exclusive group. What they write to a volume outlasts them, also
 	// if only the image declares it; see VolumeKeeper.
 	Exclusive bool `json:"-"`
+	// ImageDigest is the image to launch in place of what the tag in Image names now; see ImageResolver. The tag counts
+	// if others have moved it on the host, or if the digest cannot be had. With ExactImage it never does.
+	ImageDigest string `json:"-"`
+	ExactImage  bool   `json:"-"`
 }
 
 // Disk is one disk of a machine.
@@ -110,6 +114,10 @@ type Machine struct {
 	MinUptime time.Duration
 	// Exit is set if the machine of a job is STOPPED and the provider knows how its command ended.
 	Exit Exit `json:",omitzero"`
+	// ImageDigest identifies the image from which the machine was created, alike on all hosts; "": unknown. ImageGone is
+	// set if that of its specification could not be had.
+	ImageDigest string `json:",omitempty"`
+	ImageGone   bool   `json:",omitempty"`
 }
 
 // MachineCheck is the result of a health check that the platform runs, such as the HEALTHCHECK of an image.

@@ -25,6 +25,9 @@ type Machine struct {
 	// Adopted says that the machine was found by a listing and is not the result of our
 	// call.
 	Adopted bool
+	// ImageDigest and ImageGone are as in autoscaling.InstanceSpec.
+	ImageDigest string
+	ImageGone   bool
 }
 
 // isAt reports whether the instance is at the step of the state.

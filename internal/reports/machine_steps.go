@@ -135,6 +135,12 @@ func learnMachine(tx *fsm.Tx, c *autoscaling.Instance, r Machine) {
 		if c.MachineCreateTime == 0 {
 			c.MachineCreateTime = tx.Now()
 		}
+		if r.ImageDigest != "" && tx.HasLevel(4) {
+			c.ChangeSpec(func(s *autoscaling.InstanceSpec) {
+				s.ImageDigest = r.ImageDigest
+				s.ImageGone = r.ImageGone
+			})
+		}
 		if r.Adopted {
 			tx.Emit(lifecycle.InstanceEvent(tx, c, autoscaling.EventMachineAdopted, note.Text(r.MachineID)))
 		}

@@ -54,7 +54,7 @@ func (t *term) checkGroups(ctx context.Context) {
 			}
 		}
 		if v := lifecycle.ConfigurationOf(view.Reader, g); v != nil {
-			found = append(found, t.preparer.problems(v)...)
+			found = append(found, t.preparer.problems(g, v)...)
 		}
 		if len(found) > 0 || lifecycle.HasCondition(g, autoscaling.ConditionDependencyMissing) {
 			message := note.Note("")

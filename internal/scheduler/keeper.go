@@ -49,15 +49,23 @@ func (t *term) keepHosts(ctx context.Context, provider string, keeper providers.
 // pull beforehand.
 func neededImages(r fsm.Reader, provider string) []string {
 	images := map[string]bool{}
-	add := func(v *autoscaling.ConfigurationVersion) {
+	addTag := func(v *autoscaling.ConfigurationVersion) {
 		if v != nil && v.Template.Provider == provider {
 			images[v.Template.Image] = true
 		}
 	}
 	for c := range r.Configurations("") {
-		add(r.ConfigurationVersion(c.UID, c.Latest))
+		addTag(r.ConfigurationVersion(c.UID, c.Latest))
 	}
 	for g := range r.LiveGroups() {
+		add := func(v *autoscaling.ConfigurationVersion) {
+			addTag(v)
+			if v != nil && v.Template.Provider == provider {
+				for _, digest := range pinnedDigests(g, v) {
+					images[v.Template.Image+"@"+digest] = true
+				}
+			}
+		}
 		named, _ := lifecycle.NamedVersion(r, g)
 		add(named)
 		if f := g.Refresh; f != nil { // one that has ended can be rolled back, too

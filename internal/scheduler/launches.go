@@ -41,7 +41,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			l.finish(m, m.Failure(problem, time.Second)) // the instance waits for the key
 			continue
 		}
-		if !l.passes(ctx, check, m) {
+		if !l.passes(ctx, check, m) || l.resolvesImage(ctx, v, m, spec) {
 			continue
 		}
 		making, specs = append(making, m), append(specs, spec)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -33,8 +34,11 @@ type preparer struct {
 	// The goroutine of run owns these.
 	seen   uint64              // the newest event that was read for wanted
 	hosts  map[string][]string // the hosts that responded then, by provider
-	wanted map[preparation]*autoscaling.ConfigurationVersion
+	wanted map[preparation]*providers.MachineSpec
 	rests  bool // all that is wanted is done
+
+	// pinned is set when a group has pinned an image, for which there is no event.
+	pinned atomic.Bool
 
 	mu     sync.Mutex
 	states map[preparation]*preparing
@@ -45,6 +49,25 @@ type preparation struct {
 	provider, host string
 	configuration  autoscaling.UID
 	version        int32
+	// pin tells apart the images that groups have pinned for the version; "": its tag.
+	pin string
+}
+
+// preparationOf returns the preparation of the version on the host. spec has what a group has pinned, if anything.
+func preparationOf(v *autoscaling.ConfigurationVersion, spec *providers.MachineSpec, host string) preparation {
+	key := preparation{provider: v.Template.Provider, host: host, configuration: v.Configuration, version: v.Version}
+	if spec.ImageDigest != "" {
+		key.pin = spec.Version + " " + spec.ImageDigest
+	}
+	return key
+}
+
+// preparedSpec returns what hosts fetch for the group's launches of the version. g may be nil.
+func preparedSpec(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *providers.MachineSpec {
+	if g != nil && g.ImageDigest(v) != "" {
+		return new(plan.PinnedSpec(g, v))
+	}
+	return new(plan.VersionSpec(v))
 }
 
 type preparing struct {
@@ -82,7 +105,7 @@ func (p *preparer) begin(ctx context.Context, able map[string]providers.Preparer
 			busy[key.provider+"/"+key.host]++
 		}
 	}
-	for key, v := range p.wanted {
+	for key, spec := range p.wanted {
 		s, host := p.states[key], key.provider+"/"+key.host
 		if s == nil {
 			s = &preparing{}
@@ -94,7 +117,7 @@ func (p *preparer) begin(ctx context.Context, able map[string]providers.Preparer
 		}
 		s.busy = true
 		busy[host]++
-		p.t.calls.Go(func() { p.end(key, s, p.prepare(ctx, able[key.provider], key, plan.VersionSpec(v))) })
+		p.t.calls.Go(func() { p.end(key, s, p.prepare(ctx, able[key.provider], key, *spec)) })
 	}
 }
 
@@ -115,11 +138,12 @@ func (p *preparer) prepare(ctx context.Context, by providers.Preparer, key prepa
 
 // refresh finds out what is wanted if configurations, groups or hosts have changed. It reports whether they have.
 func (p *preparer) refresh(able map[string]providers.Preparer) bool {
+	pinned := p.pinned.Swap(false)
 	hosts, view := map[string][]string{}, p.t.State.View()
 	for name := range able {
 		hosts[name] = p.t.observed[name].responding()
 	}
-	changed := p.wanted == nil || !maps.EqualFunc(hosts, p.hosts, slices.Equal) || changesVersions(view, p.seen)
+	changed := pinned || p.wanted == nil || !maps.EqualFunc(hosts, p.hosts, slices.Equal) || changesVersions(view, p.seen)
 	p.seen = view.LastEvent()
 	if changed {
 		p.hosts, p.wanted = hosts, wantedPreparations(view, hosts)
@@ -143,24 +167,25 @@ func changesVersions(v fsm.View, since uint64) bool {
 }
 
 // wantedPreparations returns the newest versions and those that groups launch, for each of the hosts.
-func wantedPreparations(v fsm.View, hosts map[string][]string) map[preparation]*autoscaling.ConfigurationVersion {
-	wanted := map[preparation]*autoscaling.ConfigurationVersion{}
-	add := func(v *autoscaling.ConfigurationVersion) {
-		if v == nil {
+func wantedPreparations(v fsm.View, hosts map[string][]string) map[preparation]*providers.MachineSpec {
+	wanted := map[preparation]*providers.MachineSpec{}
+	add := func(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {
+		if v == nil || len(hosts[v.Template.Provider]) == 0 {
 			return
 		}
+		spec := preparedSpec(g, v)
 		for _, host := range hosts[v.Template.Provider] {
-			wanted[preparation{v.Template.Provider, host, v.Configuration, v.Version}] = v
+			wanted[preparationOf(v, spec, host)] = spec
 		}
 	}
 	for c := range v.Configurations("") {
-		add(v.ConfigurationVersion(c.UID, c.Latest))
+		add(nil, v.ConfigurationVersion(c.UID, c.Latest))
 	}
 	for g := range v.Groups("") {
-		add(lifecycle.ConfigurationOf(v.Reader, g))
+		add(g, lifecycle.ConfigurationOf(v.Reader, g))
 		if f := g.Refresh; f.Advances() {
-			add(v.ConfigurationVersion(f.Source.Configuration, f.Source.Version))
-			add(v.ConfigurationVersion(f.Target.Configuration, f.Target.Version))
+			add(g, v.ConfigurationVersion(f.Source.Configuration, f.Source.Version))
+			add(g, v.ConfigurationVersion(f.Target.Configuration, f.Target.Version))
 		}
 	}
 	return wanted
@@ -176,17 +201,17 @@ func (p *preparer) end(key preparation, s *preparing, err error) {
 	}
 }
 
-// problems returns why hosts are not prepared for the version.
-func (p *preparer) problems(v *autoscaling.ConfigurationVersion) (problems []any) {
+// problems returns why hosts are not prepared for the group's launches of the version.
+func (p *preparer) problems(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (problems []any) {
 	o := p.t.observed[v.Template.Provider]
 	if o == nil {
 		return nil
 	}
-	hosts := o.responding()
+	hosts, spec := o.responding(), preparedSpec(g, v)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, host := range hosts {
-		s := p.states[preparation{v.Template.Provider, host, v.Configuration, v.Version}]
+		s := p.states[preparationOf(v, spec, host)]
 		if s != nil && s.problem != "" {
 			problems = append(problems, s.problem)
 		}

@@ -115,6 +115,9 @@ func (s *successorImages) fetch(ctx context.Context, i *autoscaling.Instance, v 
 	if images, ok := s.t.Compute[i.Provider].(providers.ImageProvider); ok {
 		_, err = images.ProvideImage(ctx, i.Host, spec)
 	}
+	if failed := plan.RollbackFailed(i.Group, err); failed != nil {
+		s.t.reporter.report(fact{apply: failed})
+	}
 	return err
 }
 

@@ -47,6 +47,9 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 	switch {
 	case t.f.Runs():
 		t.goal, t.source = lifecycle.MatchRefreshGoal(r, t.f), lifecycle.MatchVersion(r, t.f.Source.Digest)
+		if t.f.GoesBack() {
+			t.source = t.goal
+		}
 		settled := isAtRest(r, g) || isOutOfRoom(r, g, now)
 		t.steady = settled && t.f.Owed == 0
 	case t.f.Is(autoscaling.RefreshSuccessful):

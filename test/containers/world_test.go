@@ -109,7 +109,7 @@ func (w *world) startCluster(providers string) {
 }
 
 func (w *world) startHost(number int, instructions []string) {
-	h, err := dockertest.StartHost(w.Context(), number)
+	h, err := dockertest.StartHost(w.Context(), number, "--insecure-registry", registryAddress)
 	w.must(err)
 	w.Cleanup(h.Close)
 	w.hosts[fmt.Sprintf("h%d", number)] = h

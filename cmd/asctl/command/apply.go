@@ -101,6 +101,7 @@ func applyFiles(ctx context.Context, c *call, files []string, prune bool) error 
 	if err := a.showResults(); err != nil {
 		return err
 	}
+	refreshes.checkImages(ctx, a.steps)
 	if err := refreshes.finish(ctx); err != nil || !c.Flags.Wait || c.Flags.DryRun {
 		return err
 	}

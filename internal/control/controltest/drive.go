@@ -103,6 +103,10 @@ func (w *World) create(tx *fsm.Tx, i *autoscaling.Instance) {
 		reports.RecordLaunchFailed(tx, failure)
 		return
 	}
+	if w.Launch != nil {
+		w.Launch(tx, i, machine(i))
+		return
+	}
 	reports.RecordMachineCreated(tx, machine(i))
 }
 

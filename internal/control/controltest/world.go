@@ -16,6 +16,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/fsm/codec"
+	"github.com/asctl/as/internal/reports"
 )
 
 // Start is when every world begins.
@@ -30,6 +31,8 @@ type World struct {
 
 	// LaunchFails returns why the instance's machine cannot be created; "": it can.
 	LaunchFails func(*autoscaling.Instance) string
+	// Launch creates the instance's machine in place of the world, if it is set.
+	Launch func(*fsm.Tx, *autoscaling.Instance, reports.Machine)
 	// ZoneFull has the zones ("a"), or types in a zone ("a/small"), without room for
 	// another machine.
 	ZoneFull map[string]bool

@@ -50,6 +50,9 @@ func (s groupService) GetGroup(ctx context.Context, req *pb.GetGroupRequest) (*p
 	if err != nil {
 		return nil, err
 	}
+	if req.GetCheckImage() {
+		s.warnOfMovedTag(ctx, v.Reader, g)
+	}
 	response, err := s.cache.response(showGroup(v.Reader, s.node.Now(), g))
 	if err != nil {
 		return nil, err

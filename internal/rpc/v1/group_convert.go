@@ -57,6 +57,7 @@ func (s shownGroup) message() *pb.Group {
 		m.CooldownUntil = timestamp(g.CooldownUntil)
 	}
 	m.LaunchConfiguration, m.Refresh = versionReference(s.launch), refreshMessage(g)
+	m.ImageDigest = g.PinOf(s.launch.Digest).ImageDigest
 	m.PreDeployStatus, m.VolumeHosts = s.preDeploy, valueOr(s.volumes, nil)
 	m.Generation = int32(min(g.Generation, math.MaxInt32))
 	return m

@@ -44,6 +44,7 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		Waits:             convertAll(i.Waits, func(w autoscaling.HookWait) *pb.Instance_Wait { return waitMessage(g, w) }),
 		RunHooks:          i.RunHooks,
 		Canary:            i.Canary,
+		ImageDigest:       i.ImageDigest,
 		LifetimeEndTime:   timestamp(i.LifetimeUntil),
 	}
 	if lifecycle.IsStaying(i) {

@@ -113,7 +113,7 @@ func TestActionsShowWhatTheNoticeSaid(t *testing.T) {
 func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 	i := &autoscaling.Instance{
 		InstanceSpec: &autoscaling.InstanceSpec{
-			Zone: "a", Provider: "sim", InstanceType: "big", Weight: 2, Origin: autoscaling.OriginAttached,
+			Zone: "a", Provider: "sim", InstanceType: "big", Weight: 2, Origin: autoscaling.OriginAttached, ImageDigest: "sha256:0a",
 		},
 		Trouble: &autoscaling.Trouble{UnhealthySince: 3},
 		ID:      "i-0000000000000000a", State: autoscaling.TerminatingWait, Step: autoscaling.StepHooks, Health: autoscaling.HealthUnhealthy, Host: "h1",

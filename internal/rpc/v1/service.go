@@ -54,6 +54,8 @@ type Config struct {
 	Exec Exec // required for ExecInstance
 	// Engines asks the providers about their hosts' volumes and containers. Nil: they have none.
 	Engines Engines
+	// TagHasMoved may be nil: no tag is looked up.
+	TagHasMoved TagLookup
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
 	Diagnose   Diagnose
 	Registerer prometheus.Registerer // nil: none
@@ -102,6 +104,7 @@ type api struct {
 	doubts       func(provider string, g *autoscaling.GroupSpec) []string
 	held         *heldLister
 	engines      Engines
+	tagHasMoved  TagLookup
 	snapshots    chan struct{} // one element for each that is being sent or received
 }
 
@@ -111,7 +114,7 @@ func Register(server *rpc.Server, cfg Config) {
 		server: server, node: server.Node(), operations: cfg.Operations, samples: cfg.Samples, refreshState: cfg.Refresh, logs: newLogs(cfg.Logs),
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
 		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld}, uncovered: cfg.Uncovered,
-		awaited: cfg.Awaited, engines: cfg.Engines, doubts: cfg.GroupWarnings,
+		awaited: cfg.Awaited, engines: cfg.Engines, doubts: cfg.GroupWarnings, tagHasMoved: cfg.TagHasMoved,
 	}
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)

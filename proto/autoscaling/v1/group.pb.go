@@ -831,7 +831,10 @@ type Group struct {
 	// The host that each writable volume keeps an exclusive group on.
 	VolumeHosts map[string]string `protobuf:"bytes,58,rep,name=volume_hosts,json=volumeHosts,proto3" json:"volume_hosts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Unset unless a machine of the group has a price.
-	Cost          *Cost `protobuf:"bytes,59,opt,name=cost,proto3" json:"cost,omitempty"`
+	Cost *Cost `protobuf:"bytes,59,opt,name=cost,proto3" json:"cost,omitempty"`
+	// What the image's tag of `launch_configuration` resolved to at its first launch, or at the last refresh of all
+	// instances. Launches use it. Empty: they follow the tag.
+	ImageDigest   string `protobuf:"bytes,60,opt,name=image_digest,json=imageDigest,proto3" json:"image_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1258,6 +1261,13 @@ func (x *Group) GetCost() *Cost {
 	return nil
 }
 
+func (x *Group) GetImageDigest() string {
+	if x != nil {
+		return x.ImageDigest
+	}
+	return ""
+}
+
 // What machines cost, including those that launch, wait or leave.
 type Cost struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1484,7 +1494,10 @@ type GetGroupRequest struct {
 	// `namespaces/{namespace}/groups/{group}`.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// How fresh the answer must be; default `LINEARIZABLE`.
-	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
+	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
+	// Asks the registry, for at most 3 s, whether the image's tag still names the recorded digest. If it names another
+	// image, the response has a warning in the header `as-warning`. A lookup that fails is ignored.
+	CheckImage    bool `protobuf:"varint,3,opt,name=check_image,json=checkImage,proto3" json:"check_image,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1531,6 +1544,13 @@ func (x *GetGroupRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+func (x *GetGroupRequest) GetCheckImage() bool {
+	if x != nil {
+		return x.CheckImage
+	}
+	return false
 }
 
 type ListGroupsRequest struct {
@@ -3788,7 +3808,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xff7\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xa78\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3858,7 +3878,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\arefresh\x188 \x01(\v2\x17.autoscaling.v1.RefreshB\x03\xe0A\x03R\arefresh\x12V\n" +
 	"\x11pre_deploy_status\x189 \x01(\v2%.autoscaling.v1.Group.PreDeployStatusB\x03\xe0A\x03R\x0fpreDeployStatus\x12N\n" +
 	"\fvolume_hosts\x18: \x03(\v2&.autoscaling.v1.Group.VolumeHostsEntryB\x03\xe0A\x03R\vvolumeHosts\x12-\n" +
-	"\x04cost\x18; \x01(\v2\x14.autoscaling.v1.CostB\x03\xe0A\x03R\x04cost\x1aB\n" +
+	"\x04cost\x18; \x01(\v2\x14.autoscaling.v1.CostB\x03\xe0A\x03R\x04cost\x12&\n" +
+	"\fimage_digest\x18< \x01(\tB\x03\xe0A\x03R\vimageDigest\x1aB\n" +
 	"\fAntiAffinity\"2\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
@@ -4054,10 +4075,12 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x05group\x18\x03 \x01(\v2\x15.autoscaling.v1.GroupB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x05group\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xb0\x01\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd1\x01\n" +
 	"\x0fGetGroupRequest\x12T\n" +
 	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xd2\x02\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\x12\x1f\n" +
+	"\vcheck_image\x18\x03 \x01(\bR\n" +
+	"checkImage\"\xd2\x02\n" +
 	"\x11ListGroupsRequest\x12A\n" +
 	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +

@@ -359,7 +359,9 @@ type Instance struct {
 	// When `protected` ends by itself. Unset: it does not.
 	ProtectionExpireTime *timestamppb.Timestamp `protobuf:"bytes,40,opt,name=protection_expire_time,json=protectionExpireTime,proto3" json:"protection_expire_time,omitempty"`
 	// The instance is a canary of a refresh. The one that it replaces leaves when the refresh goes on.
-	Canary        bool `protobuf:"varint,41,opt,name=canary,proto3" json:"canary,omitempty"`
+	Canary bool `protobuf:"varint,41,opt,name=canary,proto3" json:"canary,omitempty"`
+	// Identifies the image that the machine runs. Empty if its provider does not tell.
+	ImageDigest   string `protobuf:"bytes,42,opt,name=image_digest,json=imageDigest,proto3" json:"image_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -672,6 +674,13 @@ func (x *Instance) GetCanary() bool {
 		return x.Canary
 	}
 	return false
+}
+
+func (x *Instance) GetImageDigest() string {
+	if x != nil {
+		return x.ImageDigest
+	}
+	return ""
 }
 
 // A machine that left its group and keeps running.
@@ -2358,7 +2367,7 @@ var File_autoscaling_v1_instance_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8c\x19\n" +
+	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb4\x19\n" +
 	"\bInstance\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -2404,7 +2413,8 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\tendpoints\x18& \x03(\v2!.autoscaling.v1.Instance.EndpointB\x03\xe0A\x03R\tendpoints\x12*\n" +
 	"\x0eshared_address\x18' \x01(\bB\x03\xe0A\x03R\rsharedAddress\x12U\n" +
 	"\x16protection_expire_time\x18( \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x14protectionExpireTime\x12\x1b\n" +
-	"\x06canary\x18) \x01(\bB\x03\xe0A\x03R\x06canary\x1a\xea\x02\n" +
+	"\x06canary\x18) \x01(\bB\x03\xe0A\x03R\x06canary\x12&\n" +
+	"\fimage_digest\x18* \x01(\tB\x03\xe0A\x03R\vimageDigest\x1a\xea\x02\n" +
 	"\x04Wait\x12\x12\n" +
 	"\x04hook\x18\x01 \x01(\tR\x04hook\x129\n" +
 	"\n" +

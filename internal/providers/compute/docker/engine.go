@@ -58,6 +58,7 @@ type engine struct {
 	keptSwept   time.Time
 	newlyKept   int // outputs since then
 	failedPulls map[failedPull]time.Time
+	pulling     map[string]int // how many pulls are under way, by image
 }
 
 func newEngine(id string, h Host, s *Settings) (*engine, error) {
@@ -66,7 +67,7 @@ func newEngine(id string, h Host, s *Settings) (*engine, error) {
 		attach: s.Attach, connection: connection{settings: h},
 		cgroups: cgroup.Mount, changes: make(providers.Semaphore, s.Concurrency),
 		capacity:  providers.Capacity{Instances: h.Instances},
-		pullStall: pullStall, failedPulls: map[failedPull]time.Time{},
+		pullStall: pullStall, failedPulls: map[failedPull]time.Time{}, pulling: map[string]int{},
 	}
 	return e, e.renewClient()
 }

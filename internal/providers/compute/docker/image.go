@@ -2,7 +2,10 @@ package docker
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"regexp"
+	"strings"
 	"time"
 
 	"github.com/moby/moby/client"
@@ -10,14 +13,21 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// pullImage returns Failed for whatever the engine reports, since it reports a registry that is down and an image that
-// does not exist alike. The engine shares what it downloads between calls: a launch that cannot wait for the image
-// continues where prepare is. The pull fails if it makes no progress for stall, unless that is 0.
-func (e *engine) pullImage(ctx context.Context, spec providers.MachineSpec, stall time.Duration) error {
+// errUnknownImage is the cause of a pull's error if the registry has responded that it lacks the image.
+var errUnknownImage = errors.New("the registry does not have it")
+
+// unknownImage matches the ways in which engines report that. Their code is the same for a rejected login.
+var unknownImage = regexp.MustCompile(`(?i)manifest unknown|name unknown|manifest for .* not found|sha256:\w+: not found`)
+
+// pullImage returns the digest that the engine has reported, if any. It returns Failed for whatever error the engine
+// reports, since its codes do not tell a registry that is down from an image that does not exist. The engine shares
+// what it downloads between calls: a launch that cannot wait for the image continues where prepare is. The pull fails
+// if it makes no progress for stall, unless that is 0.
+func (e *engine) pullImage(ctx context.Context, spec providers.MachineSpec, stall time.Duration) (string, error) {
 	image := spec.Image
 	login, err := e.loginFor(spec)
 	if err != nil {
-		return err
+		return "", err
 	}
 	pulling, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -28,39 +38,46 @@ func (e *engine) pullImage(ctx context.Context, spec providers.MachineSpec, stal
 		progress = func() { timer.Reset(stall) }
 	}
 	response, err := e.client().ImagePull(pulling, image, client.ImagePullOptions{RegistryAuth: login.header})
+	digest := ""
 	if err == nil {
-		err = awaitPull(pulling, response, progress)
+		digest, err = awaitPull(pulling, response, progress)
 	}
 	switch {
 	case err == nil:
-		return nil
+		return digest, nil
 	case ctx.Err() != nil:
 		late := providers.Errorf(providers.Throttled, "host %s: image %s is still being pulled", e.host, image)
 		late.RetryAfter = time.Second
-		return late
+		return "", late
 	case pulling.Err() != nil:
-		return providers.Errorf(providers.Failed, "host %s: pull %s: no progress for %s", e.host, image, stall)
+		return "", providers.Errorf(providers.Failed, "host %s: pull %s: no progress for %s", e.host, image, stall)
 	case notSent(err):
-		return e.failed(err, "pull %s", image)
+		return "", e.failed(err, "pull %s", image)
+	case isByDigest(image) && unknownImage.MatchString(err.Error()):
+		return "", providers.Errorf(providers.Failed, "host %s: pull %s: %w: %s",
+			e.host, image, errUnknownImage, login.explain(err))
 	}
-	return providers.Errorf(providers.Failed, "host %s: pull %s: %s", e.host, image, login.explain(err))
+	return "", providers.Errorf(providers.Failed, "host %s: pull %s: %s", e.host, image, login.explain(err))
 }
 
 // awaitPull returns when the pull has ended. It calls progress for each message that differs from the last one about its
 // layer: some engines repeat them while nothing happens.
-func awaitPull(ctx context.Context, response client.ImagePullResponse, progress func()) error {
+func awaitPull(ctx context.Context, response client.ImagePullResponse, progress func()) (digest string, _ error) {
 	last := map[string]string{}
 	for m, err := range response.JSONMessages(ctx) {
 		if err != nil {
-			return err
+			return "", err
 		}
 		if m.Error != nil {
-			return m.Error
+			return "", m.Error
+		}
+		if reported, ok := strings.CutPrefix(m.Status, "Digest: "); ok {
+			digest = reported
 		}
 		if state := fmt.Sprint(m.Status, m.Progress); state != last[m.ID] {
 			last[m.ID] = state
 			progress()
 		}
 	}
-	return ctx.Err()
+	return digest, ctx.Err()
 }

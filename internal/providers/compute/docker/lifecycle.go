@@ -57,11 +57,14 @@ func (e *engine) complete(ctx context.Context, h holding, spec providers.Machine
 
 // create returns when the instance's container exists, whichever call has created it.
 func (e *engine) create(ctx context.Context, fence providers.Fence, spec providers.MachineSpec) error {
-	if err := e.provideImage(ctx, spec); err != nil {
+	chosen, err := e.chooseImage(ctx, spec)
+	if err != nil {
 		return err
 	}
 	pulled := false
 	options := createOptions(fence, spec, e.network)
+	chosen.applyTo(options.Config, spec)
+	spec.Image = chosen.name
 	mounts, err := e.mountsFor(ctx, fence.Cluster, spec)
 	if err != nil {
 		return err

@@ -16,9 +16,11 @@ import (
 // ProvideImage implements providers.ImageProvider.
 func (p *Provider) ProvideImage(ctx context.Context, host string, spec providers.MachineSpec) (providers.Image, error) {
 	return call(p, host, func(e *engine) (providers.Image, error) {
-		if err := e.provideImage(ctx, spec); err != nil {
+		chosen, err := e.chooseImage(ctx, spec)
+		if err != nil {
 			return providers.Image{}, e.blameDisk(ctx, err)
 		}
+		spec.Image = chosen.name
 		declared, err := e.declaredVolumes(ctx, spec.Image)
 		if err == nil && spec.Exclusive {
 			_, err = e.mountsFor(ctx, "", spec)

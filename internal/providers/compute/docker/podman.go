@@ -3,6 +3,9 @@ package docker
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"net"
+	"net/http"
 	"slices"
 	"time"
 
@@ -69,4 +72,24 @@ func (e *engine) neverRunsCheck(c *container.InspectResponse) bool {
 	}
 	uptime := time.Since(started) + time.Duration(e.clockAhead.Load())
 	return uptime > firstCheckDelay+timeout
+}
+
+// pulledDigest returns the digest by which Podman has pulled the image. Its Docker API also lists that of the host's
+// variant, which a host of another architecture cannot run, and does not say which is which.
+func (e *engine) pulledDigest(ctx context.Context, id string) (string, error) {
+	dial := e.client().Dialer()
+	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }}
+	defer transport.CloseIdleConnections()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://podman/v4.0.0/libpod/images/"+id+"/json", nil)
+	if err != nil {
+		return "", err
+	}
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return "", e.failed(err, "look for image %s", id)
+	}
+	defer response.Body.Close()
+	var found struct{ Digest string }
+	_ = json.NewDecoder(response.Body).Decode(&found) // a proxy before the socket may forbid the question
+	return found.Digest, nil
 }

@@ -39,6 +39,7 @@ var (
 	_ providers.VolumeLister  = (*Provider)(nil)
 	_ providers.VolumeKeeper  = (*Provider)(nil)
 	_ providers.ImageProvider = (*Provider)(nil)
+	_ providers.ImageResolver = (*Provider)(nil)
 	_ providers.Advisor       = (*Provider)(nil)
 
 	_ providers.EndpointReporter = (*Provider)(nil)

@@ -3,9 +3,9 @@ package docker
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -81,16 +81,19 @@ func isPulledTag(name string, found image.InspectResponse) bool {
 	if _, pinned := named.(reference.Digested); err != nil || pinned || found.Identity != nil && len(found.Identity.Pull) == 0 {
 		return false
 	}
-	return slices.ContainsFunc(found.RepoDigests, func(digest string) bool {
-		origin, err := reference.ParseNormalizedNamed(digest)
-		return err == nil && origin.Name() == named.Name()
-	})
+	return len(digestsIn(name, &found)) > 0
 }
 
 // prepare pulls an image beforehand, if launches will need it. It reports a failure also if the host has an older image,
 // so that the user sees it and the pull is repeated.
 func (e *engine) prepare(ctx context.Context, spec providers.MachineSpec) (err error) {
 	defer func() { err = e.blameDisk(ctx, err) }()
+	if e.pins(spec) {
+		_, err := e.providePinned(ctx, spec, func(bool) error { return e.pullVersion(ctx, byDigest(spec), 0) })
+		if !errors.Is(err, errUnknownImage) { // otherwise launches use the tag
+			return err
+		}
+	}
 	has, err := e.stockOf(ctx, spec)
 	switch {
 	case err != nil, has == imageCurrent:
@@ -106,35 +109,45 @@ func (e *engine) prepare(ctx context.Context, spec providers.MachineSpec) (err e
 	return nil
 }
 
-// provideImage pulls what a launch needs. A host that has the image launches it if the pull fails or hangs.
-func (e *engine) provideImage(ctx context.Context, spec providers.MachineSpec) error {
+// provideTag pulls what a launch without a digest needs. A host that has the image launches it if the pull fails or
+// hangs, and stale says why.
+func (e *engine) provideTag(ctx context.Context, spec providers.MachineSpec) (stale string, _ error) {
 	if e.pull == pullNever {
-		return nil
+		return "", nil
 	}
 	has, err := e.stockOf(ctx, spec)
 	switch {
 	case err != nil:
-		return err
+		return "", err
 	case has == imageMissing:
-		return e.pullVersion(ctx, spec, 0)
+		return "", e.pullVersion(ctx, spec, 0)
 	case has == imageUnusable:
-		return e.pullVersion(ctx, spec, prepareStall)
-	case has == imageCurrent && e.pull != pullAlways, e.backsOff(spec):
-		return nil
+		return "", e.pullVersion(ctx, spec, prepareStall)
+	case has == imageCurrent && e.pull != pullAlways:
+		return "", nil
 	}
 	pulling, cancel := ctx, func() {}
 	if has == imageCurrent {
 		pulling, cancel = context.WithTimeout(ctx, repullTimeout)
 	}
 	defer cancel()
-	err = e.pullVersion(pulling, spec, e.pullStall)
-	if ctx.Err() != nil { // the pull makes progress, and the launch is repeated
-		return err
+	err = e.pullOrBackOff(ctx, pulling, spec)
+	if err == nil || ctx.Err() != nil { // the pull makes progress, and the launch is repeated
+		return "", err
 	}
-	if err != nil {
+	return err.Error(), nil
+}
+
+// pullOrBackOff pulls for a launch that can do with another image. pulling may end before the launch's context does.
+func (e *engine) pullOrBackOff(ctx, pulling context.Context, spec providers.MachineSpec) error {
+	if e.backsOff(spec) {
+		return providers.Errorf(providers.Failed, "host %s: a pull of %s has failed within the last minute", e.host, spec.Image)
+	}
+	err := e.pullVersion(pulling, spec, e.pullStall)
+	if err != nil && ctx.Err() == nil && !errors.Is(err, errUnknownImage) {
 		e.backOff(spec)
 	}
-	return nil
+	return err
 }
 
 // pullVersion pulls the image and records that it is current for the version.
@@ -143,14 +156,26 @@ func (e *engine) pullVersion(ctx context.Context, spec providers.MachineSpec, st
 	if e.added {
 		record = e.recordPull(ctx, spec.Image)
 	}
-	if err := e.pullImage(ctx, spec, stall); err != nil {
+	defer e.notePull(spec.Image)()
+	digest, err := e.pullImage(ctx, spec, stall)
+	if err != nil {
 		return err
 	}
 	record()
-	if key := pullKey(spec); key != "" {
-		_ = e.createVolume(ctx, ledgerName(key, 0), map[string]string{labelLedger: key}) // without it, the pull is repeated
+	if !isByDigest(spec.Image) {
+		e.recordTag(ctx, spec.Image, digest)
+	}
+	if !e.pins(spec) || !isByDigest(spec.Image) { // providePinned writes it after the record of the tag
+		e.recordVersion(ctx, spec)
 	}
 	return nil
+}
+
+// recordVersion records that the host has been given the image for the version. Without that, it is given it again.
+func (e *engine) recordVersion(ctx context.Context, spec providers.MachineSpec) {
+	if key := pullKey(spec); key != "" {
+		_ = e.createVolume(ctx, ledgerName(key, 0), map[string]string{labelLedger: key})
+	}
 }
 
 // failedPull is a version whose image could not be pulled. A corrected secret is tried immediately.

@@ -135,7 +135,7 @@ func (d *daemon) movingRegistry(t *testing.T, admit func(http.ResponseWriter, *h
 		}
 		name := r.URL.Path[strings.LastIndexByte(r.URL.Path, '/')+1:]
 		if strings.HasPrefix(r.URL.Path, "/v2/remote/manifests/") {
-			if blobs[name] == nil {
+			if !strings.HasPrefix(name, "sha256:") {
 				name = digests[release.Load()]
 			}
 			w.Header().Set("Content-Type", docker+"distribution.manifest.v2+json")

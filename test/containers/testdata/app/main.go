@@ -1,5 +1,6 @@
 // Command app is the application of the tests. It connects to DATABASE first, if that is set, and exits if it is refused.
 // It answers with its instance id. "app check" fails after a request for /break.
+// /release and "app release" tell the variable RELEASE, which the image sets.
 package main
 
 import (
@@ -13,6 +14,10 @@ import (
 
 func main() {
 	log.SetFlags(0)
+	if len(os.Args) > 1 && os.Args[1] == "release" {
+		fmt.Println("release", os.Getenv("RELEASE"))
+		return
+	}
 	if len(os.Args) > 1 {
 		if _, err := os.Stat("/broken"); err == nil {
 			log.Fatal("the cache is broken")
@@ -25,6 +30,7 @@ func main() {
 		}
 	}
 	http.HandleFunc("/break", func(http.ResponseWriter, *http.Request) { _ = os.WriteFile("/broken", nil, 0o600) })
+	http.HandleFunc("/release", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, os.Getenv("RELEASE")) })
 	http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, os.Getenv("AS_INSTANCE")) })
 	go func() { log.Fatal(http.ListenAndServe(":8080", nil)) }()
 	log.Print("listening")

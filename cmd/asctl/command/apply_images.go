@@ -1,0 +1,62 @@
+package command
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/asctl/as/cmd/asctl/manifest"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// imageCheckTimeout bounds all lookups of one command. The server bounds each.
+const imageCheckTimeout = 5 * time.Second
+
+// checkImages has the server warn of each group whose configuration stays as it is although its tag names another
+// image by now. A lookup that fails changes nothing.
+func (r *rollout) checkImages(ctx context.Context, steps []*step) {
+	ctx, cancel := context.WithTimeout(ctx, imageCheckTimeout)
+	defer cancel()
+	conn, err := r.Connect()
+	if err != nil {
+		return
+	}
+	var lookups sync.WaitGroup
+	for _, g := range r.keepingImages(ctx, steps) {
+		lookups.Go(func() {
+			_, _ = pb.NewGroupServiceClient(conn).GetGroup(ctx, &pb.GetGroupRequest{Name: g.Name, CheckImage: true})
+		})
+	}
+	lookups.Wait()
+}
+
+// keepingImages returns the groups with a recorded digest that the steps describe, or whose configuration they do, and
+// to which they bring no new version.
+func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*pb.Group) {
+	keepsImage := func(s *step) bool {
+		c, _ := s.current.(*pb.Configuration)
+		return c.GetImage() != "" && !s.changes()
+	}
+	if slices.ContainsFunc(steps, keepsImage) {
+		groups, _ = r.groups(ctx, "")
+	}
+	for _, s := range steps {
+		g, _ := s.current.(*pb.Group)
+		isListed := slices.ContainsFunc(groups, func(other *pb.Group) bool { return other.Name == s.name })
+		if g != nil && s.document != nil && !isListed {
+			groups = append(groups, g)
+		}
+	}
+	return slices.DeleteFunc(groups, func(g *pb.Group) bool {
+		namespace, _ := resource.SplitName(g.Name)
+		configuration := manifest.FullName(g.GetConfiguration().GetName(), namespace+"/configurations/")
+		deploys := func(s *step) bool {
+			namesOther := s.name == g.Name && slices.Contains(s.paths, "configuration.name")
+			concerns := s.name == configuration || namesOther
+			return s.changes() && concerns
+		}
+		return g.ImageDigest == "" || slices.ContainsFunc(steps, deploys)
+	})
+}

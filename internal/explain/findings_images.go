@@ -1,0 +1,123 @@
+package explain
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// Kinds of findings about instances that differ although they have one version.
+const (
+	KindImagesDiffer  = "IMAGES_DIFFER"
+	KindImageGone     = "IMAGE_GONE"
+	KindSecretsDiffer = "SECRETS_DIFFER"
+)
+
+// MovedTagWarning says that the version's tag names another image than the group runs, and how to deploy that.
+func MovedTagWarning(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) string {
+	return fmt.Sprintf("%s now names another image, but group %s keeps %s; to deploy the new one, run `%s`",
+		v.Template.Image, g.ID, shortDigest(g.ImageDigest(v)), refreshAll(g))
+}
+
+func refreshAll(g *autoscaling.Group) string {
+	return asctl(g.Namespace, "group", "refresh", g.ID, "--all")
+}
+
+func shortDigest(digest string) string { return digest[:min(len(digest), len("sha256:")+12)] }
+
+// differences adds what differs between the instances of the version that the group launches. A refresh explains that
+// while it runs.
+func (f *finder) differences(g *autoscaling.Group) {
+	v := lifecycle.ConfigurationOf(f.Reader, g)
+	if v == nil || g.Refresh.Runs() || g.State == autoscaling.GroupDeleting {
+		return
+	}
+	if v.Template.Image == "" && len(v.Template.Secrets()) == 0 {
+		return
+	}
+	var instances []*autoscaling.Instance
+	same := lifecycle.MatchVersion(f.Reader, v.Digest)
+	for i := range f.Instances(g.UID) {
+		if i.HasMachine() && lifecycle.IsStaying(i) && same.Matches(i) {
+			instances = append(instances, i)
+		}
+	}
+	f.otherImage(g, v, instances)
+	f.otherSecret(g, v, instances)
+}
+
+// otherImage names one instance whose image is not the recorded one or, without a record, not that of the others.
+func (f *finder) otherImage(g *autoscaling.Group, v *autoscaling.ConfigurationVersion, all []*autoscaling.Instance) {
+	known := slices.DeleteFunc(slices.Clone(all), func(i *autoscaling.Instance) bool { return i.ImageDigest == "" })
+	if len(known) == 0 {
+		return
+	}
+	usual, isPinned := g.ImageDigest(v), true
+	if usual == "" {
+		usual = known[0].ImageDigest
+		isPinned = false
+	}
+	n := slices.IndexFunc(known, func(i *autoscaling.Instance) bool { return i.ImageDigest != usual })
+	if n < 0 {
+		return
+	}
+	odd, name := known[n], autoscaling.GroupResource(g.Namespace, g.ID)
+	found := Finding{
+		Kind: KindImagesDiffer, Severity: Warning, Resource: name, Group: name, Command: refreshAll(g),
+		Problem: fmt.Sprintf("group %s runs two images as %s: instance %s on host %s has %s, not %s",
+			g.ID, v.Template.Image, odd.ID, odd.Host, shortDigest(odd.ImageDigest), shortDigest(usual)),
+		Cause: "the tag was moved on that host, as by `docker pull` or `docker load`",
+		Next:  "the instances stay as they are; a refresh of all gives them the image that the tag names now",
+	}
+	switch {
+	case odd.ImageGone:
+		found.Kind = KindImageGone
+		found.Cause = "the host did not have the recorded image and could not pull it, so the launch used the tag"
+	case !isPinned:
+		found.Cause = "the tag has moved, and the group has recorded no digest: its provider has `pull: always`, " +
+			"or the version is older than state level 4"
+	case g.Refresh.Withdraws(odd, v.Digest):
+		found.Cause = fmt.Sprintf("the instance is left from refresh %d, which is %s", g.Refresh.ID, g.Refresh.State)
+		found.Next = "the instances stay as they are; a rollback replaces those of the refresh"
+		found.Command = asctl(g.Namespace, "group", "rollback", g.ID)
+	case g.Refresh.Is(autoscaling.RefreshSuccessful) && odd.CreateTime < g.Refresh.StartTime:
+		found.Cause = fmt.Sprintf("refresh %d has not replaced the instance", g.Refresh.ID)
+	}
+	f.add(found)
+}
+
+// otherSecret names a secret that was set between the launches of two instances.
+func (f *finder) otherSecret(g *autoscaling.Group, v *autoscaling.ConfigurationVersion, all []*autoscaling.Instance) {
+	for _, id := range slices.Sorted(maps.Values(v.Template.Secrets())) {
+		s := f.Secret(g.Namespace, id)
+		if s == nil {
+			continue
+		}
+		var older int32
+		for _, i := range all {
+			if launchedBefore(i, s.UpdateTime) {
+				older++
+			}
+		}
+		if older == 0 || int(older) == len(all) {
+			continue
+		}
+		name := autoscaling.GroupResource(g.Namespace, g.ID)
+		f.add(Finding{
+			Kind: KindSecretsDiffer, Severity: Notice, Resource: name, Group: name, Since: s.UpdateTime,
+			Problem: fmt.Sprintf("secret %s was set after the launch of %d of %d instances", id, older, len(all)),
+			Cause:   "an instance keeps the value that it got at its launch",
+			Next:    "the group may run with two values until those instances are replaced", Command: refreshAll(g),
+		})
+		return
+	}
+}
+
+// launchedBefore reports whether the instance's machine existed at the time. Its own time is by the host's clock and
+// may be in whole seconds, so that of the record bounds it.
+func launchedBefore(i *autoscaling.Instance, t autoscaling.Time) bool {
+	return max(i.CreateTime, i.MachineCreateTime) < t
+}

@@ -1,0 +1,148 @@
+package docker
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/distribution/reference"
+	"github.com/moby/moby/api/types/image"
+	"github.com/moby/moby/client"
+)
+
+// The provider's own pulls move tags, too. So an empty volume records which image it has left under each tag.
+const (
+	labelTag       = "as.tag"        // in its long form
+	labelTagImage  = "as.tag-image"  // the image's id
+	labelTagDigest = "as.tag-digest" // as the pull has reported it; may be empty
+)
+
+// longTag returns the same text for all spellings of a tag, such as app and docker.io/library/app:latest.
+func longTag(tag string) string {
+	named, err := reference.ParseNormalizedNamed(tag)
+	if err != nil {
+		return tag
+	}
+	return reference.TagNameOnly(named).String()
+}
+
+func tagRecordName(tag, id string) string {
+	sum := sha256.Sum256([]byte(longTag(tag) + "\n" + id))
+	return fmt.Sprintf("as-tag-%x", sum[:12])
+}
+
+// recordTag records the image that the tag names now, and removes the records that no longer hold. After an error,
+// the tag counts as moved by others until it is pulled again.
+func (e *engine) recordTag(ctx context.Context, tag, digest string) {
+	if e.node.HasLevel != nil && !e.node.HasLevel(4) {
+		return
+	}
+	records, err := e.client().VolumeList(ctx, client.VolumeListOptions{Filters: client.Filters{}.Add("label", labelTag)})
+	found, _ := e.findImage(ctx, tag) // after the list, so that none of its records is newer
+	if err != nil || found == nil {
+		return
+	}
+	own := tagRecordName(tag, found.ID)
+	for _, r := range records.Items {
+		holds := r.Name == own && (digest == "" || r.Labels[labelTagDigest] == digest)
+		if r.Labels[labelTag] != longTag(tag) {
+			other, err := e.findImage(ctx, r.Labels[labelTagImage])
+			holds = other != nil || err != nil
+		}
+		if !holds {
+			_, _ = e.client().VolumeRemove(ctx, r.Name, client.VolumeRemoveOptions{})
+		}
+	}
+	_ = e.createVolume(ctx, own, map[string]string{labelTag: longTag(tag), labelTagImage: found.ID, labelTagDigest: digest})
+}
+
+// notePull counts a pull as under way until its result is called.
+func (e *engine) notePull(name string) (done func()) {
+	tag := longTag(name)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.pulling[tag]++
+	return func() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.pulling[tag]--
+		if e.pulling[tag] == 0 {
+			delete(e.pulling, tag)
+		}
+	}
+}
+
+// isMovedByOthers reports whether someone else has given the tag to the image: by loading or building it, or by a pull
+// since the host was given the version's image. A copy that was pulled before that is merely old.
+func (e *engine) isMovedByOthers(
+	ctx context.Context, tag string, found *image.InspectResponse, hasVersion bool,
+) (bool, error) {
+	if !isPulledTag(tag, *found) {
+		return true, nil
+	}
+	e.mu.Lock()
+	mayLackRecord := e.pulling[longTag(tag)] > 0
+	e.mu.Unlock()
+	if !hasVersion || mayLackRecord {
+		return false, nil
+	}
+	record, err := e.volumeLabels(ctx, tagRecordName(tag, found.ID))
+	return record == nil, err
+}
+
+// hasDigest reports whether the image, which may be nil, is known by the digest.
+func hasDigest(found *image.InspectResponse, digest string) bool {
+	isIt := func(name string) bool { return strings.HasSuffix(name, "@"+digest) }
+	return found != nil && slices.ContainsFunc(found.RepoDigests, isIt)
+}
+
+// digestOfTag is digestOf for the image that has the tag now.
+func (e *engine) digestOfTag(ctx context.Context, tag string) (string, error) {
+	found, err := e.findImage(ctx, tag)
+	if found == nil {
+		return "", err
+	}
+	return e.digestOf(ctx, tag, found)
+}
+
+// digestOf returns the digest under which the tag's repository has the image; "" if it was not pulled from there. Of
+// several, that of the last pull counts: the registry may have deleted the others.
+func (e *engine) digestOf(ctx context.Context, tag string, found *image.InspectResponse) (string, error) {
+	if !isPulledTag(tag, *found) {
+		return "", nil
+	}
+	digests := digestsIn(tag, found)
+	if len(digests) == 1 {
+		return digests[0], nil
+	}
+	if e.podman.Load() {
+		digest, err := e.pulledDigest(ctx, found.ID)
+		if !slices.Contains(digests, digest) {
+			return "", err
+		}
+		return digest, nil
+	}
+	record, err := e.volumeLabels(ctx, tagRecordName(tag, found.ID))
+	if slices.Contains(digests, record[labelTagDigest]) {
+		return record[labelTagDigest], nil
+	}
+	return digests[0], err
+}
+
+// digestsIn returns the image's digests in the repository of a tag, in order.
+func digestsIn(tag string, found *image.InspectResponse) (digests []string) {
+	named, err := reference.ParseNormalizedNamed(tag)
+	if err != nil {
+		return nil
+	}
+	for _, name := range found.RepoDigests {
+		origin, err := reference.ParseNormalizedNamed(name)
+		if digested, ok := origin.(reference.Digested); err == nil && ok && origin.Name() == named.Name() {
+			digests = append(digests, digested.Digest().String())
+		}
+	}
+	slices.Sort(digests)
+	return digests
+}

@@ -1,0 +1,29 @@
+package providers
+
+import (
+	"context"
+	"errors"
+)
+
+// ErrImageGone is the cause of an error if neither the host nor the registry has the ImageDigest of a specification
+// with ExactImage.
+var ErrImageGone = errors.New("is gone from the registry and from the host")
+
+// ResolvedImage is what the tag of a specification names on a host.
+type ResolvedImage struct {
+	// Digest gets the same image on every host. It is empty if launches are to follow the tag.
+	Digest string
+	// Stale is why the host could not renew its copy; "": it has, or had no need to.
+	Stale string
+}
+
+// ImageResolver is implemented by compute providers that can launch the ImageDigest of a specification.
+//
+// ResolveImage does about the tag what Ensure would without an ImageDigest, and has the errors of Ensure.
+//
+// TagHasMoved asks the registry, through the host, whether the tag names another image than ImageDigest. It pulls
+// nothing.
+type ImageResolver interface {
+	ResolveImage(ctx context.Context, host string, spec MachineSpec) (ResolvedImage, error)
+	TagHasMoved(ctx context.Context, host string, spec MachineSpec) (bool, error)
+}

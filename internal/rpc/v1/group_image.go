@@ -1,0 +1,32 @@
+package v1
+
+import (
+	"context"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/rpc"
+)
+
+// tagLookupTimeout is how long a registry that hangs delays the response.
+const tagLookupTimeout = 3 * time.Second
+
+// TagLookup reports whether the registry is known to have another image under the version's tag than the group has
+// pinned. It returns when ctx ends.
+type TagLookup func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool
+
+// warnOfMovedTag tells the caller if the tag of the version that the group names has another image by now.
+func (s groupService) warnOfMovedTag(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
+	named, _ := lifecycle.NamedVersion(r, g)
+	if s.tagHasMoved == nil || g.ImageDigest(named) == "" {
+		return
+	}
+	asking, cancel := context.WithTimeout(ctx, tagLookupTimeout)
+	defer cancel()
+	if s.tagHasMoved(asking, r, g, named) {
+		rpc.Warn(ctx, explain.MovedTagWarning(g, named))
+	}
+}

@@ -1,0 +1,44 @@
+package scheduler
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
+)
+
+// resolvesImage reports whether it has finished the launch's effect by resolving the tag of its image. The launch is
+// repeated when the digest is written, so no machine is created from an image that the next leader does not know.
+func (l *lane) resolvesImage(ctx context.Context, v fsm.View, m plan.Machine, spec providers.MachineSpec) bool {
+	resolver, ok := l.compute.(providers.ImageResolver)
+	if !ok || !m.MustResolveImage(v.Reader) {
+		return false
+	}
+	began := time.Now()
+	calling, cancel := context.WithTimeout(ctx, l.t.Limits.LaunchTimeout)
+	defer cancel()
+	image, err := resolver.ResolveImage(calling, spec.Host, spec)
+	if err != nil {
+		effects, results := []plan.Machine{m}, []providers.Result{{Err: err}}
+		l.count(effects, results, began)
+		l.conclude(ctx, effects, results)
+		return true
+	}
+	l.finish(m, m.ImageResolved(v.Reader, image))
+	// Facts are written in order, so this one follows the pin.
+	l.t.reporter.report(fact{apply: func(*fsm.Tx) {}, then: func(context.Context, error) { l.t.preparer.pinned.Store(true) }})
+	return true
+}
+
+// pinnedDigests returns the images that the group launches for the version, now or after a rollback.
+func pinnedDigests(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []string {
+	digests := []string{g.ImageDigest(v)}
+	if f := g.Refresh; f != nil && f.EarlierImage.Version.Digest == v.Digest {
+		digests = append(digests, f.EarlierImage.ImageDigest)
+	}
+	return slices.DeleteFunc(digests, func(digest string) bool { return digest == "" })
+}
