@@ -138,7 +138,9 @@ NEMESIS := $(GO) test -vet=off -count=1 -parallel 10 ./test/nemesis
 
 # -v shows the grid also if the tests pass.
 PROGRAMS := $(TEST) -count=1 -v ./test/programs
-SERVERS  := dockerd iptables ip tini gunicorn puma uvicorn python3-websockets node tomcat nginx php-fpm
+SERVERS  := dockerd iptables ip tini gunicorn puma uvicorn python3-websockets node tomcat nginx php-fpm \
+	chromium python3-django python3-whitenoise
+NODE_PROGRAMS := npm ci --prefix test/programs/node --no-audit --no-fund
 
 # CI=true fails a test whose program is missing. More tests at a time would overload two cores. The virtual
 # machines need both, and so do the demos, whose requests have five seconds.
@@ -150,6 +152,7 @@ test-real-steps:
 		dockerd iptables docker-compose libvirtd virsh qemu-system-x86_64 qemu-img dnsmasq tini \
 		guest-kernel busybox syslinux mcopy mkfs.vfat chromium node podman gunicorn python3-django python3-psycopg2 \
 		ssh sshd sudo docker-registry pebble redis-server python3-rq lxd guest-cloud-init $(SERVERS)
+	$(NODE_PROGRAMS)
 	@status=0; \
 	$(TEST) -race -count=1 -p 2 -parallel 2 $(OUTSIDE) || status=1; \
 	tools/test-newest.sh || status=1; \
@@ -172,9 +175,10 @@ test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own client
 	test/dialects/run.sh $(TEST) -count=1 -parallel 10 .
 
 .PHONY: test-programs
-test-programs: ## Take real servers through overload, and print what visitors got; a part of soak (root; installs the servers; ONLY).
+test-programs: ## Take real servers through overload and deploys, and print what visitors got; a part of soak (root; installs the servers; ONLY).
 	tools/install.sh $(SERVERS)
-	CI=true SOAK=1 $(PROGRAMS) -run '$(or $(ONLY),TestPrograms)'
+	$(NODE_PROGRAMS)
+	CI=true SOAK=1 $(PROGRAMS) -timeout 2h -run '$(or $(ONLY),TestPrograms)'
 
 .PHONY: test-openstack
 test-openstack: ## Test the provider against real OpenStack services (root, Debian 12; downloads them to ~/.cache/as-openstack).
@@ -220,7 +224,7 @@ bench-short: build ## Check in a few minutes that every measurement works; a par
 	tools/install.sh caddy haproxy $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --short --before bin/asserver
-	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB
+	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -238,7 +242,7 @@ $(RELEASED_SERVER):
 .PHONY: bench-pool
 bench-pool: build $(if $(BEFORE),,$(RELEASED_SERVER)) ## Measure the built-in balancer's CPU time for a request, beside caddy, haproxy and the previous release (BEFORE: another asserver).
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --only POOL,POOL-TARGETS --repeat 31 --duration 500ms --before $(or $(BEFORE),$(RELEASED_SERVER))
+	bin/as-bench --only POOL,POOL-TARGETS,POOL-DEPLOY --repeat 31 --duration 500ms --before $(or $(BEFORE),$(RELEASED_SERVER))
 
 .PHONY: bench-deploys
 bench-deploys: build ## Measure the first response of a sleeping group, warm pools and a refresh. The container needs root and dockerd.

@@ -130,6 +130,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{"SCALE", "LARGE-LAUNCH", "MEMORY", "SNAPSHOT", "FOLLOWER-RESTART", "IDLE-CPU", "PAGES", "LONGEST-CHANGE"}, measureScale},
 		{[]string{poolGoal}, measurePool},
 		{[]string{poolTargetsGoal}, measurePoolTargets},
+		{[]string{poolDeployGoal}, measurePoolDeploy},
 		{[]string{wakeGoal}, measureWake},
 		{[]string{wakeContainerGoal}, measureWakeContainer},
 		{[]string{launchSSHGoal}, measureLaunchSSH},

@@ -122,10 +122,11 @@ func measurePool(ctx context.Context, o options, dir string, r *report) error {
 
 // runningPool is a single node with instances in its pool.
 type runningPool struct {
-	load   *series
-	target string // the address of the first instance
-	api    string
-	stop   func()
+	load    *series
+	target  string // the address of the first instance
+	address string // of the pool
+	api     string
+	stop    func()
 }
 
 // addLatencyRule returns when the rule has learned a target, since the pool counts for it only from then on.
@@ -167,7 +168,7 @@ func startPool(ctx context.Context, binary, dir, providers string, targets int32
 		return nil, err
 	}
 	load := &series{do: getFrom(node.Balancer), pids: []int{node.Pid()}}
-	return &runningPool{load: load, target: target, api: node.GRPC, stop: stop}, nil
+	return &runningPool{load: load, target: target, address: node.Balancer, api: node.GRPC, stop: stop}, nil
 }
 
 // launchTargets fills the node's pool and returns the first instance's address. remove ends them, also after an error.
