@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -118,11 +119,13 @@ func (w *rentalWorld) followService() {
 // isUseful reports whether the machine serves, or was removed before it could fail.
 func (w *rentalWorld) isUseful(i *autoscaling.Instance) bool {
 	isSpared := !lifecycle.IsStaying(i) && i.UnhealthySince() == 0 && i.Failure() == ""
-	works := !slices.Contains(uselessImages, imageIn(w.view().Reader, i))
+	image := imageIn(w.view().Reader, i)
+	works := !slices.Contains(uselessImages, image)
+	runsOtherImage := i.Joined && strings.HasPrefix(image, "never-") // a restore takes it to be of the group's version
 	if !i.Served {
 		return false
 	}
-	return works || isSpared
+	return works || runsOtherImage || isSpared
 }
 
 func (w *rentalWorld) disturb() {
