@@ -78,8 +78,8 @@ func (k *keeper) findVersion(g *guest, header http.Header, r *route) {
 	g.isSure = chosen == own && age < versionCookieLife/2
 }
 
-// seeOff gives the client the cookie that brings it back to the target or to its version. No static file has one: a cache
-// in front would remove the client's own cookie from the request, and would not store the response.
+// seeOff gives the client the cookie that brings it back to the target or to its version. No static file has one: a
+// cache in front would remove the client's own cookie from the request, and would not store the response.
 func (x *exchange) seeOff(response *http.Response) {
 	own := x.visit.route.affinities.Load().membershipOf(x.target)
 	if own.group == nil {

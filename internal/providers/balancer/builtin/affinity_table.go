@@ -194,8 +194,8 @@ func (a *affinities) markLingering(k *keeper) {
 	}
 }
 
-// reportedOpen returns the target's open requests. A target that waits for its clients' next request has one, so that its
-// drain goes on. p.mu is held.
+// reportedOpen returns the target's open requests. A target that waits for its clients' next request has one, so that
+// its drain goes on. p.mu is held.
 func (t *target) reportedOpen() int32 {
 	open := t.open.Load()
 	if open == 0 && t.lingers && time.Since(time.Unix(0, t.neededAt.Load())) < lingerTime {

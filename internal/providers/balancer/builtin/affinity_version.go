@@ -10,12 +10,13 @@ import (
 // gives some of its visitors up.
 
 const (
-	// mostOfShare is how many times its share of the traffic a version keeps, and leastOfShare what it leaves the others.
+	// mostOfShare is how many times its share of the traffic a version keeps, and leastOfShare what it leaves the
+	// others.
 	mostOfShare  = 1.5
 	leastOfShare = 0.5
 
-	// Requests beyond that are the version's excess. It gives up the first visitors at firstExcess, and all at lastExcess.
-	// Requests below it are a credit against later bursts.
+	// Requests beyond that are the version's excess. It gives up the first visitors at firstExcess, and all at
+	// lastExcess. Requests below it are a credit against later bursts.
 	firstExcess = 5
 	lastExcess  = 20
 	mostCredit  = 50

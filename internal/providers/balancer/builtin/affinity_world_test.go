@@ -24,7 +24,8 @@ type site struct {
 	client   *http.Client
 }
 
-// build serves a version of a single-page application. The query can set Cache-Control, and make a version fail or hang.
+// build serves a version of a single-page application. The query can set Cache-Control, and make a version fail or
+// hang.
 func build(instance, version string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Instance", instance)

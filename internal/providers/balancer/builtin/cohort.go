@@ -34,8 +34,8 @@ func (p *pool) assignCohorts(given []providers.Target) {
 	p.cohorts = kept
 }
 
-// cohortOn returns the cohort that counts the request on the target, or nil if it says nothing about a version. A second
-// try may be for an asset that exists nowhere, and the errors of a draining target do not count.
+// cohortOn returns the cohort that counts the request on the target, or nil if it says nothing about a version. A
+// second try may be for an asset that exists nowhere, and the errors of a draining target do not count.
 func (x *exchange) cohortOn(t *target, w wish) *cohort {
 	if w.bond == bondOnly || x.guest.isUnfair || t.draining.Load() {
 		return nil

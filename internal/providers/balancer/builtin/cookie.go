@@ -29,7 +29,7 @@ type cookie struct {
 }
 
 func newCookie() cookie {
-	return cookie{number: uint16(rand.Uint32())} //nolint:gosec // the number is no secret
+	return cookie{number: uint16(rand.Uint32())}
 }
 
 // cookieName differs by the kind of affinity, since a group may have both on two ports of one host.
@@ -49,31 +49,36 @@ func readCookie(header http.Header, name string) (cookie, bool) {
 			if err != nil {
 				continue
 			}
-			order := binary.BigEndian
-			return cookie{home: tag(order.Uint64(data)), number: order.Uint16(data[8:]), issued: order.Uint32(data[10:])}, true
+			return cookie{
+				home:   tag(binary.BigEndian.Uint64(data)),
+				number: binary.BigEndian.Uint16(data[8:]),
+				issued: binary.BigEndian.Uint32(data[10:]),
+			}, true
 		}
 	}
 	return cookie{}, false
 }
 
-// setOn adds the cookie to a response, unless a shared cache would give it to other clients. Without a life, it lasts as
-// long as the browser's session.
+// setOn adds the cookie to a response, unless a shared cache would give it to other clients. Without a life, it lasts
+// as long as the browser's session.
 func (c cookie) setOn(response *http.Response, request *http.Request, name string, life time.Duration) {
 	if isShared(response.Header) && mayPassACache(request) {
 		return
 	}
 	set := http.Cookie{
 		Name: name, Value: fmt.Sprintf("%016x%04x%08x", uint64(c.home), c.number, uint32(time.Now().Unix())),
-		Path: "/", MaxAge: int(life.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: request.TLS != nil,
+		Path: "/", MaxAge: int(life.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Secure: request.TLS != nil,
 	}
 	response.Header.Add("Set-Cookie", set.String())
 }
 
-// mayPassACache is false if TLS reaches from the client to this node. Pages that are meant for a CDN, as those of Next.js
-// are, then need not do without the cookie.
+// mayPassACache is false if TLS reaches from the client to this node. Pages that are meant for a CDN, as those of
+// Next.js are, then need not do without the cookie.
 func mayPassACache(request *http.Request) bool {
 	hasHeader := func(name string) bool { return request.Header[name] != nil }
-	return request.TLS == nil || slices.ContainsFunc([]string{"X-Forwarded-For", "Forwarded", "X-Real-Ip", "Via"}, hasHeader)
+	isProxied := slices.ContainsFunc([]string{"X-Forwarded-For", "Forwarded", "X-Real-Ip", "Via"}, hasHeader)
+	return request.TLS == nil || isProxied
 }
 
 // isShared reports whether a shared cache may use the response for other clients without asking. With

@@ -6,22 +6,25 @@ import (
 	"strings"
 )
 
-// purpose is what a request's head says about its part in a page. Browsers send Sec-Fetch headers only over HTTPS and to
-// localhost, so each field also has an older sign.
+// purpose is what a request's head says about its part in a page. Browsers send Sec-Fetch headers only over HTTPS and
+// to localhost, so each field also has an older sign.
 type purpose struct {
 	isNavigation bool // it asks for a new page
 	isOfPage     bool // a page of this host has made it
 	isAsset      bool // it asks for a file, which only one version may have
 	isStatic     bool // an asset that is a script, a style, a font or an image
-	// hidesCookie is set for a request from another site, such as the return from a login. The browser leaves its cookie
-	// out, but would let the response replace it.
+	// hidesCookie is set for a request from another site, such as the return from a login. The browser leaves its
+	// cookie out, but would let the response replace it.
 	hidesCookie bool
 }
 
 func purposeOf(r *http.Request) purpose {
 	site := r.Header.Get("Sec-Fetch-Site")
 	onlyReads := r.Method == http.MethodGet || r.Method == http.MethodHead
-	p := purpose{isOfPage: site == "same-origin" || isReferredByOwnHost(r), hidesCookie: site == "cross-site" && !onlyReads}
+	p := purpose{
+		isOfPage:    site == "same-origin" || isReferredByOwnHost(r),
+		hidesCookie: site == "cross-site" && !onlyReads,
+	}
 	if !onlyReads || r.ContentLength != 0 || asksForUpgrade(r) {
 		return p // a form belongs to the page that it was on
 	}
@@ -57,7 +60,8 @@ func isStatic(destination, extension string) bool {
 		return true
 	}
 	switch extension {
-	case "js", "mjs", "wasm", "css", "woff", "woff2", "ttf", "otf", "png", "jpg", "jpeg", "gif", "svg", "webp", "avif", "ico":
+	case "js", "mjs", "wasm", "css", "woff", "woff2", "ttf", "otf",
+		"png", "jpg", "jpeg", "gif", "svg", "webp", "avif", "ico":
 		return true
 	}
 	return false

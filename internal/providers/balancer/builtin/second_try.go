@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// secondTryPatience is how long a second try waits in the queue, and then for a response. The other version may hang, or
-// still be starting, and the client could have had its response.
+// secondTryPatience is how long a second try waits in the queue, and then for a response. The other version may hang,
+// or still be starting, and the client could have had its response.
 const secondTryPatience = 5 * time.Second
 
 // findAsset asks the group's other versions for an asset that the first response lacks. No cookie says which version a
@@ -38,7 +38,7 @@ func (x *exchange) findAsset(first *http.Response) *http.Response {
 func (x *exchange) askVersion(v *version) *http.Response {
 	first := x.leg
 	x.leg = leg{}
-	response, err := x.send(wish{home: v.tag, bond: bondOnly}) //nolint:bodyclose // release closes the connection
+	response, err := x.send(wish{home: v.tag, bond: bondOnly})
 	if err != nil || !isDelivered(response) || x.guest.misses(response) {
 		x.release(false)
 		x.leg = first

@@ -1,0 +1,62 @@
+package upkeep_test
+
+import (
+	"testing"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
+)
+
+// poolVersions returns what the pool knows of the version of the canary, and of an old instance.
+func (d deployment) poolVersions() (canary, old providers.TargetVersion) {
+	for _, target := range plan.PoolShares(d.View().Reader, d.Group("web").UID)[0].Targets {
+		if d.View().FindInstance(autoscaling.InstanceID(target.Instance)).Canary {
+			canary = target.Version
+		} else {
+			old = target.Version
+		}
+	}
+	return canary, old
+}
+
+func TestThePoolKnowsVersionsOnlyWhileARefreshRunsOrRollsBack(t *testing.T) {
+	for name, start := range map[string]func(deployment){
+		"a new version": func(d deployment) { d.apply("v2") },
+		"refresh --all": func(d deployment) { d.wantReason(d.refresh(true, false), "") },
+	} {
+		d := newDeployment(t, "desired=2", nil)
+		d.run("advance 1m")
+		start(d)
+		canary, old := d.poolVersions()
+		if canary.Name == old.Name || old.Name == "" || !canary.IsGoal || old.IsGoal || canary.Created <= old.Created {
+			t.Errorf("%s: the canary has %+v, the others %+v", name, canary, old)
+		}
+		d.MustDo(func(tx *fsm.Tx) error {
+			_, err := d.Ops.RollbackGroup(tx, control.GroupRequest{Name: webGroup})
+			return err
+		})
+		if _, back := d.poolVersions(); back.Name != old.Name || !back.IsGoal || !back.RollsBack {
+			t.Errorf("%s: in the rollback, the old version has %+v", name, back)
+		}
+		d.Drive()
+		if _, after := d.poolVersions(); after != (providers.TargetVersion{}) {
+			t.Errorf("%s: afterwards, it has %+v", name, after)
+		}
+	}
+}
+
+func TestThePoolKnowsNoVersionsBeforeLevel4(t *testing.T) {
+	d := deployment{story.Run(), t}
+	d.World = controltest.NewAtLevel(3)
+	d.run("configuration web ports=80 image=v1; group web min=2 max=4 configuration=web pools=edge/web")
+	d.run("advance 1m")
+	d.wantReason(d.refresh(true, false), "")
+	if canary, old := d.poolVersions(); canary.Name+old.Name != "" || !d.Group("web").Refresh.Runs() {
+		t.Errorf("the canary has %+v, the others %+v", canary, old)
+	}
+}
