@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -49,26 +50,34 @@ func (f *finder) differences(g *autoscaling.Group) {
 	f.otherSecret(g, v, instances)
 }
 
-// otherImage names one instance whose image is not the recorded one or, without a record, not that of the others.
+// findOtherImage returns an instance whose image is not the usual one, or nil. Without a pinned digest, the usual one is
+// that of the first instance of its type: a cloud has an image for each architecture.
+func findOtherImage(all []*autoscaling.Instance, pinned string) (odd *autoscaling.Instance, usual string) {
+	first := map[string]string{}
+	for _, i := range all {
+		usual = cmp.Or(pinned, first[i.InstanceType], i.ImageDigest)
+		if i.ImageDigest != "" && i.ImageDigest != usual {
+			return i, usual
+		}
+		first[i.InstanceType] = usual
+	}
+	return nil, ""
+}
+
+// otherImage names one instance that has another image than it should, and the cause.
 func (f *finder) otherImage(g *autoscaling.Group, v *autoscaling.ConfigurationVersion, all []*autoscaling.Instance) {
-	known := slices.DeleteFunc(slices.Clone(all), func(i *autoscaling.Instance) bool { return i.ImageDigest == "" })
-	if len(known) == 0 {
+	odd, usual := findOtherImage(all, g.ImageDigest(v))
+	if odd == nil {
 		return
 	}
-	usual, isPinned := g.ImageDigest(v), true
-	if usual == "" {
-		usual = known[0].ImageDigest
-		isPinned = false
+	name, which := autoscaling.GroupResource(g.Namespace, g.ID), string(odd.ID)
+	if odd.Host != "" {
+		which += " on host " + odd.Host
 	}
-	n := slices.IndexFunc(known, func(i *autoscaling.Instance) bool { return i.ImageDigest != usual })
-	if n < 0 {
-		return
-	}
-	odd, name := known[n], autoscaling.GroupResource(g.Namespace, g.ID)
 	found := Finding{
 		Kind: KindImagesDiffer, Severity: Warning, Resource: name, Group: name, Command: refreshAll(g),
-		Problem: fmt.Sprintf("group %s runs two images as %s: instance %s on host %s has %s, not %s",
-			g.ID, v.Template.Image, odd.ID, odd.Host, shortDigest(odd.ImageDigest), shortDigest(usual)),
+		Problem: fmt.Sprintf("group %s runs two images as %s: instance %s has %s, not %s",
+			g.ID, v.Template.Image, which, shortDigest(odd.ImageDigest), shortDigest(usual)),
 		Cause: "the tag was moved on that host, as by `docker pull` or `docker load`",
 		Next:  "the instances stay as they are; a refresh of all gives them the image that the tag names now",
 	}
@@ -76,7 +85,10 @@ func (f *finder) otherImage(g *autoscaling.Group, v *autoscaling.ConfigurationVe
 	case odd.ImageGone:
 		found.Kind = KindImageGone
 		found.Cause = "the host did not have the recorded image and could not pull it, so the launch used the tag"
-	case !isPinned:
+	case odd.Host == "" && g.ImageDigest(v) == "":
+		found.Cause = "each launch looks up the image's name, which has named another image meanwhile"
+		found.Next = "the instances stay as they are; to keep one image, put its id into the configuration"
+	case g.ImageDigest(v) == "":
 		found.Cause = "the tag has moved, and the group has recorded no digest: its provider has `pull: always`, " +
 			"or the version is older than state level 4"
 	case g.Refresh.Withdraws(odd, v.Digest):

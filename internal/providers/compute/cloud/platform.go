@@ -60,6 +60,7 @@ type Server struct {
 	Labels     map[string]string
 	State      State
 	Type       string   // its name; "": the cloud has none
+	Image      string   // the id of the one that it was created from; "": unknown
 	Addresses  []string // the private one first
 	CreateTime time.Time
 	Message    string // why it is Stopped

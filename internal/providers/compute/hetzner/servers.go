@@ -68,6 +68,9 @@ func (p *platform) describe(ctx context.Context, from *hcloud.Server) (cloud.Ser
 		ID: strconv.FormatInt(from.ID, 10), Labels: from.Labels, State: cmp.Or(states[from.Status], cloud.Running),
 		Type: from.ServerType.Name, CreateTime: from.Created,
 	}
+	if from.Image != nil {
+		s.Image = strconv.FormatInt(from.Image.ID, 10)
+	}
 	for _, private := range from.PrivateNet {
 		s.Addresses = append(s.Addresses, private.IP.String())
 	}

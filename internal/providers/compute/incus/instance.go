@@ -53,6 +53,7 @@ func (p *platform) observe(i instance, ops operations) cloud.Server {
 		last.stopped = time.Time{}
 	}
 	s := cloud.Server{ID: i.Name, Labels: map[string]string{}, State: cloud.Running, CreateTime: i.Created}
+	s.Image = i.Config["volatile.base_image"]
 	for key, value := range i.Config {
 		if label, ok := strings.CutPrefix(key, labelPrefix); ok && i.isManaged() {
 			s.Labels[label] = value

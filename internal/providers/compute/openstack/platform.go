@@ -127,6 +127,7 @@ type server struct {
 	Launched         string `json:"OS-SRV-USG:launched_at"`
 	Fault            struct{ Message string }
 	Addresses        map[string][]address // by network
+	Image            any                  // an object, or "" for a server that boots from a volume
 	Flavor           struct {
 		Name string `json:"original_name"`
 	}
@@ -159,6 +160,9 @@ func (s server) state() cloud.State {
 
 func (s server) convert() cloud.Server {
 	c := cloud.Server{ID: s.ID, Labels: s.Metadata, State: s.state(), Type: s.Flavor.Name, CreateTime: s.Created}
+	if image, ok := s.Image.(map[string]any); ok {
+		c.Image, _ = image["id"].(string)
+	}
 	if c.State == cloud.Stopped {
 		c.Message = cmp.Or(s.Fault.Message, s.Task, "Nova reports "+s.Status)
 	}
