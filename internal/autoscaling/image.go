@@ -44,8 +44,8 @@ func (f *RefreshStatus) GoesBack() bool {
 }
 
 // Withdraws reports whether the instance, whose version has this content, runs the image of a refresh of all instances
-// that has not succeeded. Later launches do not count: a host whose tag was moved would get them again and again.
-// f may be nil.
+// that has not succeeded. Earlier launches do not count, whatever they run. Nor do later ones: a host whose tag was
+// moved would get them again and again. f may be nil.
 func (f *RefreshStatus) Withdraws(i *Instance, content string) bool {
 	if !f.GoesBack() || f.EarlierImage.ImageDigest == "" || f.EarlierImage.Version.Digest != content {
 		return false
@@ -54,7 +54,6 @@ func (f *RefreshStatus) Withdraws(i *Instance, content string) bool {
 	if turn == Never {
 		turn = f.EndTime
 	}
-	isLoaded := i.MachineID != "" && i.CreateTime >= f.StartTime // such an image has no digest
-	isKnown := i.ImageDigest != "" || isLoaded
-	return i.CreateTime <= turn && isKnown && i.ImageDigest != f.EarlierImage.ImageDigest
+	isOfRefresh := f.RenewalTime <= i.CreateTime && i.CreateTime <= turn
+	return isOfRefresh && i.MachineID != "" && i.ImageDigest != f.EarlierImage.ImageDigest
 }

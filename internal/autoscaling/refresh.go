@@ -43,7 +43,9 @@ type RefreshStatus struct {
 	PreDeployJob InstanceID `cbor:"27,keyasint,omitempty" level:"3"`
 	CancelAsked  bool       `cbor:"28,keyasint,omitempty" level:"3"`
 	// EarlierImage is the pin that Target had before a refresh with All: this one, or one that it has superseded.
+	// RenewalTime is when that refresh started.
 	EarlierImage ImagePin `cbor:"29,keyasint,omitempty" level:"4"`
+	RenewalTime  Time     `cbor:"30,keyasint,omitempty" time:"since" level:"4"`
 
 	// Promoted is set when the last wait before BAKING has ended: the group launches Target from then on.
 	Promoted bool `cbor:"7,keyasint,omitempty"`

@@ -180,7 +180,10 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		f.ID = before.ID + 1
 		if before.Governs() {
 			f.Source = before.Source
+		}
+		if before.Governs() && !before.Is(autoscaling.RefreshRolledBack) {
 			f.EarlierImage = before.EarlierImage
+			f.RenewalTime = before.RenewalTime
 		}
 		cancelRefresh(tx, g, note.RefreshSuperseded(f.ID), false)
 	}

@@ -78,7 +78,7 @@ func (f *finder) otherImage(g *autoscaling.Group, v *autoscaling.ConfigurationVe
 		Kind: KindImagesDiffer, Severity: Warning, Resource: name, Group: name, Command: refreshAll(g),
 		Problem: fmt.Sprintf("group %s runs two images as %s: instance %s has %s, not %s",
 			g.ID, v.Template.Image, which, shortDigest(odd.ImageDigest), shortDigest(usual)),
-		Cause: "the tag was moved on that host, as by `docker pull` or `docker load`",
+		Cause: "the tag was moved on that host, as by `docker pull` or `docker load`, or the host could not pull it",
 		Next:  "the instances stay as they are; a refresh of all gives them the image that the tag names now",
 	}
 	switch {
@@ -90,7 +90,7 @@ func (f *finder) otherImage(g *autoscaling.Group, v *autoscaling.ConfigurationVe
 		found.Next = "the instances stay as they are; to keep one image, put its id into the configuration"
 	case g.ImageDigest(v) == "":
 		found.Cause = "the tag has moved, and the group has recorded no digest: its provider has `pull: always`, " +
-			"or the version is older than state level 4"
+			"the version is older than state level 4, or its hosts could not pull"
 	case g.Refresh.Withdraws(odd, v.Digest):
 		found.Cause = fmt.Sprintf("the instance is left from refresh %d, which is %s", g.Refresh.ID, g.Refresh.State)
 		found.Next = "the instances stay as they are; a rollback replaces those of the refresh"

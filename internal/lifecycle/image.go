@@ -14,17 +14,16 @@ const maxPins = 20
 // PinImage records what the tag of a version has resolved to. asked is the group's pin when the provider was asked. If
 // that has changed, another launch was first, or a refresh wants a newer answer.
 func PinImage(tx *fsm.Tx, group autoscaling.UID, v *autoscaling.ConfigurationVersion, asked autoscaling.ImagePin,
-	imageDigest string) (pinned bool) {
+	imageDigest string) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
-		pinned = g.PinOf(v.Digest) == asked && tx.ConfigurationVersion(v.Configuration, v.Version) != nil
-		if pinned {
-			setPin(tx.Reader, g, autoscaling.ImagePin{
-				Version: RefOf(tx.Reader, v), Refresh: asked.Refresh, Resolved: true, ImageDigest: imageDigest,
-			})
+		if g.PinOf(v.Digest) != asked || tx.ConfigurationVersion(v.Configuration, v.Version) == nil {
+			return false
 		}
-		return pinned
+		setPin(tx.Reader, g, autoscaling.ImagePin{
+			Version: RefOf(tx.Reader, v), Refresh: asked.Refresh, Resolved: true, ImageDigest: imageDigest,
+		})
+		return true
 	})
-	return pinned
 }
 
 // setPin gives the caller's own copy of a group the pin as its newest, and forgets the oldest that it can spare.
@@ -75,7 +74,8 @@ func renewPin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 func inheritPin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {
 	pinned := g.PinOf(v.Digest).Version
 	isOwn := pinned.Configuration == v.Configuration && pinned.Version == v.Version
-	isSource := g.Refresh != nil && g.Refresh.Source.Digest == v.Digest
+	mayReturn := g.Refresh.Advances() || g.Refresh.GoesBack()
+	isSource := mayReturn && g.Refresh.Source.Digest == v.Digest
 	if !isOwn && !isSource && !runsContent(r, g, v.Digest) {
 		renewPin(r, g, v)
 	}
@@ -93,6 +93,9 @@ func movePins(r fsm.Reader, g *autoscaling.Group, was *autoscaling.RefreshStatus
 	switch {
 	case target == nil || target.Template.Image == "":
 	case isNew:
+		if f.EarlierImage.Version.Digest != f.Target.Digest { // else it continues the refresh that it supersedes
+			f.RenewalTime = f.StartTime
+		}
 		f.EarlierImage = g.PinOf(f.Target.Digest)
 		setPin(r, g, autoscaling.ImagePin{Version: f.Target, Refresh: f.ID})
 	case !f.GoesBack() || was.GoesBack():

@@ -48,11 +48,15 @@ func (m Machine) ImageResolved(r fsm.Reader, image providers.ResolvedImage) Fact
 	i := m.Instance
 	v := r.ConfigurationVersion(i.Configuration, i.Version)
 	asked := r.Group(i.Group).PinOf(v.Digest)
+	return func(tx *fsm.Tx) { lifecycle.PinImage(tx, i.Group, v, asked, image.Digest) }
+}
+
+// ImageStale returns the warning that the launch goes on with a copy that its host could not renew.
+func (m Machine) ImageStale(problem string) Fact {
+	i := m.Instance
 	return func(tx *fsm.Tx) {
-		pinned := lifecycle.PinImage(tx, i.Group, v, asked, image.Digest)
-		live := lifecycle.LiveInstance(tx, i.Group, i.ID)
-		if pinned && live != nil && image.Digest != "" && image.Stale != "" {
-			lifecycle.WarnOfLaunch(tx, live, note.ImageNotRenewed(i.Host, note.Text(image.Stale)))
+		if live := lifecycle.LiveInstance(tx, i.Group, i.ID); live != nil {
+			lifecycle.WarnOfLaunch(tx, live, note.ImageNotRenewed(i.Host, note.Text(problem)))
 		}
 	}
 }

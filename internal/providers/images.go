@@ -13,7 +13,7 @@ var ErrImageGone = errors.New("is gone from the registry and from the host")
 type ResolvedImage struct {
 	// Digest gets the same image on every host. It is empty if launches are to follow the tag.
 	Digest string
-	// Stale is why the host could not renew its copy; "": it has, or had no need to.
+	// Stale is why the host could not renew its copy; "": it has, or had no need to. Such a copy is not pinned.
 	Stale string
 }
 

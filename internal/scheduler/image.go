@@ -28,6 +28,11 @@ func (l *lane) resolvesImage(ctx context.Context, v fsm.View, m plan.Machine, sp
 		l.conclude(ctx, effects, results)
 		return true
 	}
+	if image.Stale != "" { // one host that cannot reach the registry must not decide for all
+		l.t.reporter.report(fact{apply: m.ImageStale(image.Stale)})
+		return false
+	}
+	l.breaker.done(true)
 	l.finish(m, m.ImageResolved(v.Reader, image))
 	// Facts are written in order, so this one follows the pin.
 	l.t.reporter.report(fact{apply: func(*fsm.Tx) {}, then: func(context.Context, error) { l.t.preparer.pinned.Store(true) }})

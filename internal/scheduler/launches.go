@@ -20,6 +20,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 	making := make([]plan.Machine, 0, len(effects))
 	specs := make([]providers.MachineSpec, 0, len(effects))
 	check := l.newLaunchCheck(v)
+	resolved := false // then the breaker has been told whether the provider responds
 	for _, m := range effects {
 		if place := m.Placement(v.Reader); place != nil {
 			l.finish(m, place)
@@ -41,13 +42,19 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			l.finish(m, m.Failure(problem, time.Second)) // the instance waits for the key
 			continue
 		}
-		if !l.passes(ctx, check, m) || l.resolvesImage(ctx, v, m, spec) {
+		if !l.passes(ctx, check, m) {
+			continue
+		}
+		if l.resolvesImage(ctx, v, m, spec) {
+			resolved = true
 			continue
 		}
 		making, specs = append(making, m), append(specs, spec)
 	}
 	if len(making) == 0 {
-		l.breaker.done(true)
+		if !resolved {
+			l.breaker.done(true)
+		}
 		return
 	}
 	began := time.Now()

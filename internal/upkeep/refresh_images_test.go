@@ -207,6 +207,17 @@ func TestATagThatWasMovedOnAHostIsReportedAndNotReplaced(t *testing.T) {
 	d.wantAdvice("IMAGES_DIFFER", "asctl group refresh web --all")
 }
 
+func TestAFailedRefreshOfAllKeepsTheInstancesThatItHasNotTouched(t *testing.T) {
+	d := newTagged(t)
+	d.loaded = "B"
+	d.run("set-desired web 3; drive; advance 1s")
+	d.pushed = "B"
+	d.wantReason(d.refresh(true, false), "")
+	d.wantReason(d.call(d.Ops.RollbackGroup), "")
+	d.settle()
+	d.wantImages("ROLLED_BACK: 2×A 1×B pin A")
+}
+
 func TestOfTwoFirstLaunchesTheFirstDecides(t *testing.T) {
 	d := newTagged(t)
 	var late plan.Fact
