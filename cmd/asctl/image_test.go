@@ -14,11 +14,14 @@ import (
 
 // deploying returns a fake with a refresh from web@1 to web@2, which have the images, and two instances of each.
 func deploying(state pb.Refresh_State, images ...string) *fake {
-	f := newFake(refreshing(state, 1, ""))
+	g := refreshing(state, 1, "")
+	g.ImageDigest = "sha256:14"
+	f := newFake(g)
 	for n := range int32(4) {
 		f.resources = append(f.resources, &pb.Instance{
 			Name:          fmt.Sprint(webGroup, "/instances/i-", n),
 			Configuration: &pb.ConfigurationVersion{Name: "namespaces/default/configurations/web", Version: 1 + n/2},
+			ImageDigest:   fmt.Sprint("sha256:", 14+n/2),
 		})
 	}
 	f.answers["ListConfigurationVersions"] = func(m proto.Message) (proto.Message, error) {
@@ -60,8 +63,8 @@ func TestInstancesAndDescriptionsShowTheImageOfEachVersion(t *testing.T) {
 	for line, wants := range map[string][]string{
 		"instance list web":         {"AGE IMAGE", "web@1 - shop:1.4 web/i-2", "web@2 - shop:1.5 web/i-3"},
 		"instance list web -o wide": {"REASON IMAGE", "shop:1.4 web/i-2", "shop:1.5 web/i-3"},
-		"instance describe web/i-3": {"Configuration: web@2 Image: shop:1.5"},
-		"group describe web":        {"Launches: web@1 Image: shop:1.4", "replaced Images: shop:1.4->1.5"},
+		"instance describe web/i-3": {"Configuration: web@2 Image: shop:1.5 Image digest: sha256:15"},
+		"group describe web":        {"Launches: web@1 Image: shop:1.4 Image digest: sha256:14", "replaced Images: shop:1.4->1.5"},
 	} {
 		out := oneSpaced(run(t, deploying(pb.Refresh_REPLACING, "shop:1.4", "shop:1.5"), "", strings.Fields(line)...))
 		for _, want := range wants {
@@ -69,6 +72,17 @@ func TestInstancesAndDescriptionsShowTheImageOfEachVersion(t *testing.T) {
 				t.Errorf("%s lacks %q: %s", line, want, out)
 			}
 		}
+	}
+}
+
+func TestATerminalGetsAnImageWithoutItsPathIfOnlyThatFits(t *testing.T) {
+	const path = "registry.example.com/a/rather/long/path/"
+	f := deploying(pb.Refresh_REPLACING, path+"shop:1.4", path+"shop:1.5")
+	if out := oneSpaced(onTerminal(t, f, "", nil, "instance", "list", "web")); !strings.HasSuffix(out, " shop:1.5") {
+		t.Errorf("in 80 columns: %s", out)
+	}
+	if out := oneSpaced(run(t, f, "", "instance", "list", "web")); !strings.HasSuffix(out, path+"shop:1.5") {
+		t.Errorf("in a pipe: %s", out)
 	}
 }
 
@@ -97,9 +111,9 @@ func TestAnImageThatCannotBeReadFailsNoCommand(t *testing.T) {
 func TestGroupDescribeShowsTheSettingsOfBalancers(t *testing.T) {
 	f := newFake(&pb.Group{Name: webGroup, Balancers: []*pb.Group_Balancer{
 		{Provider: "edge", Pool: "web", HealthPath: "/up", Concurrency: structpb.NewNumberValue(4)},
-		{Provider: "edge", Pool: "api", Concurrency: structpb.NewStringValue("auto")},
+		{Provider: "edge", Pool: "api", Concurrency: structpb.NewStringValue("auto"), Affinity: pb.Group_Balancer_INSTANCE},
 	}})
-	const want = "Balancer settings: edge/web health_path=/up concurrency=4 edge/api concurrency=auto"
+	const want = "Balancer settings: edge/web health_path=/up concurrency=4 edge/api concurrency=auto affinity=INSTANCE"
 	if out := oneSpaced(run(t, f, "", "group", "describe", "web")); !strings.Contains(out, want) {
 		t.Errorf("want %q: %s", want, out)
 	}

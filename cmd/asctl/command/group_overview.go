@@ -26,7 +26,7 @@ not read. To see other groups, select them with --filter or --selector, or scrol
 
 const instanceListHelp = `CONFIG is the version that the instance was launched from, and IMAGE is that version's image.
 HOST and IMAGE appear if they apply to a listed instance and fit the terminal; -o wide shows both. --watch shows no
-image. "?" marks an image that could not be read.`
+image. "?" marks an image that could not be read. If an image fits only without its registry and path, they are omitted.`
 
 // readImages reads the images of the groups and instances among the items. Output is of use without them, so it returns
 // no error, but a note that says what is missing.

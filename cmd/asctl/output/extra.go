@@ -25,15 +25,28 @@ func Fit(items []proto.Message, columns []Column, width int, now time.Time) (fit
 		if !c.Extra || !c.hasValue(items, now) {
 			continue
 		}
-		needed := used + len(columnGap) + tableWidth(Rows(items, []Column{c}, true, now))
-		if width > 0 && needed > width {
+		needed := func(c Column) int { return used + len(columnGap) + tableWidth(Rows(items, []Column{c}, true, now)) }
+		fits := func(c Column) bool { return width <= 0 || needed(c) <= width }
+		if !fits(c) {
+			c = c.shortened()
+		}
+		if !fits(c) {
 			omitted = append(omitted, c.Title)
 			continue
 		}
-		fitted[i].Wide = false
-		used = needed
+		c.Wide = false
+		fitted[i] = c
+		used = needed(c)
 	}
 	return fitted, omitted
+}
+
+func (c Column) shortened() Column {
+	short := c
+	if c.Shorten != nil {
+		short.Value = func(m proto.Message, now time.Time) string { return c.Shorten(c.Value(m, now)) }
+	}
+	return short
 }
 
 func (c Column) hasValue(items []proto.Message, now time.Time) bool {

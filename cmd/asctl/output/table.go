@@ -20,7 +20,9 @@ type Column struct {
 	IfSet bool
 	// Extra columns are wide ones that Fit may add to the normal table.
 	Extra bool
-	Value func(m proto.Message, now time.Time) string
+	// Shorten abbreviates the values of an extra column that would not fit otherwise. It may be nil.
+	Shorten func(string) string
+	Value   func(m proto.Message, now time.Time) string
 }
 
 // Col returns a column for messages of a type.

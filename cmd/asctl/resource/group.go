@@ -145,6 +145,7 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	d.Fact("Configuration", configurationOfGroup(g))
 	d.Fact("Launches", VersionName(g.LaunchConfiguration))
 	d.Fact("Image", images.of(g.Name, g.LaunchConfiguration))
+	d.Fact("Image digest", g.ImageDigest)
 	describeRefresh(d, g, images)
 	describeIdle(d, g)
 	d.Fact("PreDeploy job", g.PreDeployStatus.GetJob())

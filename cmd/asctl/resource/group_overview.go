@@ -65,7 +65,7 @@ func (all Overviews) Of(g *pb.Group) Overview {
 // Columns returns the columns that follow those of Groups.
 func (all Overviews) Columns() []output.Column {
 	return []output.Column{
-		output.ExtraCol("IMAGE", func(g *pb.Group) string { return all.Of(g).Image }),
+		imageColumn(func(g *pb.Group) string { return all.Of(g).Image }),
 		output.ExtraCol("HOSTNAMES", func(g *pb.Group) string { return all.Of(g).Hostnames }),
 		output.ExtraCol("REQ/S", func(g *pb.Group) string { return all.Of(g).Requests }),
 		output.ExtraCol("ERR/S", func(g *pb.Group) string { return all.Of(g).Errors }),

@@ -120,7 +120,22 @@ func (all Images) Lacks(i *pb.Instance) bool {
 }
 
 // InstanceColumn returns the column that follows those of Instances.
-func (all Images) InstanceColumn() output.Column { return output.ExtraCol("IMAGE", all.OfInstance) }
+func (all Images) InstanceColumn() output.Column { return imageColumn(all.OfInstance) }
+
+func imageColumn[M proto.Message](image func(M) string) output.Column {
+	c := output.ExtraCol("IMAGE", image)
+	c.Shorten = ShortImage
+	return c
+}
+
+// ShortImage returns an image, or a change of images, without registry and path: shop:1.4 for hub.test/team/shop:1.4.
+func ShortImage(text string) string {
+	images := strings.Split(text, "->")
+	for i, image := range images {
+		images[i] = output.Last(image)
+	}
+	return strings.Join(images, "->")
+}
 
 // ofGroup returns the image that a group launches or, during a refresh, the one that leaves and the one that comes.
 func (all Images) ofGroup(g *pb.Group) string {

@@ -34,6 +34,7 @@ func describeInstance(d *output.Description, m proto.Message, images Images) {
 	d.Fact("Endpoints", join(i.Endpoints, func(e *pb.Instance_Endpoint) string { return fmt.Sprintf("%d at %s", e.Port, e.Address) }))
 	d.Fact("Configuration", versionOf(i.Configuration))
 	d.Fact("Image", images.OfInstance(i))
+	d.Fact("Image digest", i.ImageDigest)
 	d.Fact("Instance type", i.InstanceType)
 	d.Fact("Provider", i.Provider)
 	d.Fact("Machine", i.MachineId)

@@ -60,7 +60,7 @@ var overviewColumns = []struct {
 	{"Req/s", func(o resource.Overview) string { return o.Requests }},
 	{"Err/s", func(o resource.Overview) string { return o.Errors }},
 	{"P99", func(o resource.Overview) string { return o.Latency }},
-	{"Image", func(o resource.Overview) string { return o.Image }},
+	{"Image", func(o resource.Overview) string { return resource.ShortImage(o.Image) }},
 	{"Host names", func(o resource.Overview) string { return o.Hostnames }},
 }
 

@@ -242,7 +242,9 @@ func list[T any](m *model, titles []string, items []T, cells func(T) []string) [
 	if m.group == "" {
 		lines = m.withOverviews(lines)
 	} else {
-		lines = withColumn(m, lines, "Image", m.instances, m.images.OfInstance)
+		lines = withColumn(m, lines, "Image", m.instances, func(i *pb.Instance) string {
+			return resource.ShortImage(m.images.OfInstance(i))
+		})
 	}
 	if m.height-len(m.head()) < 3 {
 		return lines[1:] // a row says more than the titles
