@@ -34,6 +34,7 @@ export function seconds(duration = "0s"): number {
 
 /** span writes a number of seconds in the largest unit that leaves at least 2, or in milliseconds. */
 export function span(s: number): string {
+  if (s > 0 && s < 0.001) return "< 1 ms";
   if (s > 0 && s < 1) return `${number(s * 1000)} ms`;
   if (s < 10) return `${Math.round(s * 10) / 10} s`;
   if (s < 90) return `${Math.round(s)} s`;
@@ -54,6 +55,20 @@ export function relative(time: number, now: number): string {
 
 export function version(v?: { name?: string; version?: number }): string {
   return v?.name ? `${last(v.name)}@${v.version}` : "";
+}
+
+/** hostnames returns the host names of a group, each once. */
+export function hostnames({ balancers = [] }: { balancers?: { hostnames?: string[] }[] }): string[] {
+  return [...new Set(balancers.flatMap((b) => b.hostnames ?? []))];
+}
+
+/** imageChange names a repository once if only the tag changes: "shop:1.4 → 1.5". */
+export function imageChange(from: string, to: string): string {
+  if (!from || !to || from === to) return to;
+  const tagged = /^(.*):([^/]*)$/;
+  const [, repository, tag] = tagged.exec(to) ?? [];
+  const sameRepository = repository !== undefined && repository === tagged.exec(from)?.[1];
+  return `${from} → ${sameRepository ? tag : to}`;
 }
 
 /** list joins the parts that are there. */

@@ -162,7 +162,7 @@ describe("each page equals the API", () => {
       expect(await cells(table(page, "Nodes"), "Node", "Health", "Role", "HTTP address")).toEqual(
         nodes.map((n) => [n.id, words(n.health), words(n.role), n.httpAddress]),
       );
-      expect(await headline(page).innerText()).toBe(`${leader} leads, and 1 node may be lost`);
+      expect(await headline(page).innerText()).toBe(`${leader} leads, and the cluster can afford to lose 1 node`);
     });
   });
 

@@ -12,6 +12,7 @@ const contexts: BrowserContext[] = [];
 export const faults: string[] = [];
 
 export const web = "namespaces/default/groups/web";
+export const poolPort = 17500;
 const patience = 40_000;
 
 beforeAll(async () => {
@@ -23,6 +24,7 @@ beforeAll(async () => {
       broken: { type: "sim", directory: "broken", "failure-rate": 1 },
       local: { type: "process", directory: "instances", cgroups: "off" },
     },
+    balancer: { edge: { type: "builtin", pools: { web: { listen: `NODE:${poolPort}`, mode: "http" } } } },
   });
   [browser] = await Promise.all([launch(cluster), populate()]);
 });

@@ -8,7 +8,8 @@ export function isDenied({ state }: { state: { error: Error | null } }): boolean
   return state.error instanceof ApiError && state.error.reason === "PERMISSION_DENIED";
 }
 
-const polling =
+/** polling returns an interval that ends when the caller is denied. */
+export const polling =
   (every = 15_000) =>
   (query: { state: { error: Error | null } }) =>
     !isDenied(query) && every;

@@ -28,7 +28,17 @@ const columns: Column<Activity>[] = [
       </>
     ),
   },
-  { title: "Status", main: true, width: 124, cell: (a) => <State {...activityState(a)} /> },
+  {
+    title: "Status",
+    main: true,
+    width: 124,
+    cell: (a) => <State {...activityState(a)} />,
+    summary: (a) => (
+      <>
+        desired {desired(a)}, <Time at={a.startTime} />
+      </>
+    ),
+  },
   { title: "Desired", numeric: true, width: 84, cell: desired },
   { title: "Started", numeric: true, width: 100, cell: (a) => <Time at={a.startTime} /> },
   { title: "Took", numeric: true, width: 84, cell: took },
@@ -41,7 +51,7 @@ const columns: Column<Activity>[] = [
 ];
 
 export function ActivityTable(props: { rows: Activity[]; href: (a: Activity) => string; selected?: string }) {
-  return <Table label="Activities" columns={columns} name={(a) => last(a.name)} {...props} />;
+  return <Table label="Activities" columns={columns} name={(a) => last(a.name)} wraps {...props} />;
 }
 
 const statuses = {

@@ -5,6 +5,19 @@ import { Command, Data, Facts, Headline, Section } from "../parts/basics";
 import { scopeOf } from "../routes";
 import { Triggers } from "./triggers";
 
+function poolOf(b: NonNullable<Group["balancers"]>[number]): string {
+  return list([
+    `${b.provider}/${b.pool}`,
+    b.port && `port ${b.port}`,
+    ...(b.hostnames ?? []),
+    b.healthPath && `health path ${b.healthPath}`,
+    seconds(b.slowStart) > 0 && `slow start ${duration(b.slowStart)}`,
+    b.concurrency !== undefined && `concurrency ${b.concurrency}`,
+    seconds(b.queueTimeout) > 0 && `queue timeout ${duration(b.queueTimeout)}`,
+    b.affinity && `affinity ${words(b.affinity)}`,
+  ]);
+}
+
 function settingsOf(g: Group) {
   const { healthCheck: check = {}, maintenance = {}, rollout = {}, warmPool, scaleToZero } = g;
   const idle = seconds(scaleToZero?.idleTime) > 0;
@@ -12,11 +25,7 @@ function settingsOf(g: Group) {
     Size: `min ${g.minSize ?? 0}, desired ${g.desiredCapacity ?? 0}, max ${g.maxSize ?? 0}`,
     Zones: g.zones?.length ? `${list(g.zones.map((z) => z.zone))} (${words(g.zonePolicy)})` : "",
     Placement: list([words(g.placement), g.antiAffinity === "HOST" && "one for each host"]),
-    Pools: list(
-      g.balancers?.map((b) =>
-        list([`${b.provider}/${b.pool}`, b.port && `port ${b.port}`, ...(b.hostnames ?? [])], " "),
-      ) ?? [],
-    ),
+    Pools: list(g.balancers?.map(poolOf) ?? [], "; "),
     "Access lists": list(g.accessLists?.map((l) => `${l.provider}/${l.list}`) ?? []),
     "Health checks": list([
       ...(check.types ?? []).map(words),
@@ -42,11 +51,12 @@ function settingsOf(g: Group) {
   };
 }
 
-function templateOf(c: Configuration) {
+function templateOf(c: Configuration, imageDigest?: string) {
   const code = (text?: string) => text && <code>{text}</code>;
   return {
     Provider: c.provider,
     Image: code(c.image),
+    "Image digest": code(imageDigest),
     Command: code([...(c.command ?? []), ...(c.args ?? [])].join(" ")),
     Types: list(c.instanceTypes?.map((t) => t.type) ?? []),
     CPU: c.cpuMillis ? `${number(c.cpuMillis / 1000)} cores` : "no limit",
@@ -64,7 +74,9 @@ function Launched({ group }: { group: Group }) {
   const { name, version: number } = group.launchConfiguration ?? {};
   const path = `namespaces/${scopeOf(group.name).namespace}/configurations/${last(name)}/versions`;
   const versions = useList<Configuration>(path, { filter: `version = ${number}` });
-  return <Data of={versions}>{({ rows: [found] }) => found && <Facts of={templateOf(found)} />}</Data>;
+  return (
+    <Data of={versions}>{({ rows: [found] }) => found && <Facts of={templateOf(found, group.imageDigest)} />}</Data>
+  );
 }
 
 export function Definition({ group }: { group: Group }) {

@@ -11,10 +11,12 @@ import { Statements } from "../parts/explanation";
 import { Panel } from "../parts/panel";
 import { Text } from "../parts/text";
 import { instanceState, toneOfState } from "../states";
+import { useImage } from "./image";
 
 export function InstancePanel({ name }: { name: string }) {
   const instance = useResource<Instance>(name);
   const explanation = useResource<Explanation>(`${name}:explain`, 5_000);
+  const image = useImage(name, instance.data?.configuration);
   return (
     <Panel parameter="instance" title={`Instance ${last(name)}`}>
       <Data of={instance}>
@@ -24,7 +26,7 @@ export function InstancePanel({ name }: { name: string }) {
               <Text>{explanation.data?.summary}</Text>
             </p>
             <Buttons of={instanceActions(i)} />
-            <Facts of={factsOf(i)} />
+            <Facts of={factsOf(i, image)} />
             <Hooks of={i} />
             <Section title="Why">
               <Data of={explanation}>{(e) => <Statements of={e.statements} />}</Data>
@@ -42,7 +44,7 @@ export function InstancePanel({ name }: { name: string }) {
   );
 }
 
-function factsOf(i: Instance) {
+function factsOf(i: Instance, image: string) {
   const { balancers = [], accessLists = [] } = i.attachments ?? {};
   const addresses = list([
     ...(i.endpoints ?? []).map((e) => e.address),
@@ -51,6 +53,8 @@ function factsOf(i: Instance) {
   return {
     State: <State {...instanceState(i)} />,
     Version: i.configuration && <code>{version(i.configuration)}</code>,
+    Image: image && <code>{image}</code>,
+    "Image digest": i.imageDigest && <code>{i.imageDigest}</code>,
     Zone: i.zone,
     Host: i.host && <Name of={`hosts/${i.provider}/${i.host}`} />,
     Machine: i.machineId && <code>{i.machineId}</code>,

@@ -6,6 +6,7 @@ import { Choices, NoMatch } from "../parts/filters";
 import { type Column, Pager, Table } from "../parts/table";
 import { useParams } from "../routes";
 import { cellsOf, instanceState, sleeps } from "../states";
+import { Image } from "./image";
 import { InstancePanel } from "./instance";
 
 const any = (...states: string[]) => states.map((state) => `state = ${state}`).join(" OR ");
@@ -25,18 +26,39 @@ function addressOf(i: Instance): string | undefined {
   return i.endpoints?.[0]?.address ?? i.addresses?.[0];
 }
 
+const imageOf = (i: Instance) => <Image owner={i.name} of={i.configuration} />;
+
+function remarksOf(i: Instance): string {
+  return list([
+    i.canary && "canary",
+    i.protected && "protected",
+    instanceState(i).tone !== "serving" && i.statusReason,
+  ]);
+}
+
 const columns: Column<Instance>[] = [
   { title: "Instance", main: true, width: 172, cell: (i) => <code>{last(i.name)}</code> },
-  { title: "State", main: true, width: 150, order: "state", cell: (i) => <State {...instanceState(i)} /> },
-  { title: "Version", width: 120, cell: (i) => <code>{version(i.configuration)}</code> },
+  {
+    title: "State",
+    main: true,
+    width: 150,
+    order: "state",
+    cell: (i) => <State {...instanceState(i)} />,
+    summary: (i) => (
+      <>
+        <p>
+          <code>{version(i.configuration)}</code>
+        </p>
+        {imageOf(i)}
+        <p>{remarksOf(i)}</p>
+      </>
+    ),
+  },
+  { title: "Version and image", width: 240, cell: (i) => <code>{version(i.configuration)}</code>, below: imageOf },
   { title: "Zone and host", width: 130, order: "zone", cell: (i) => list([i.zone, i.host]) },
   { title: "Address", width: 164, cell: (i) => <code>{addressOf(i)}</code> },
   { title: "Launched", numeric: true, width: 100, order: "create_time", cell: (i) => <Time at={i.createTime} /> },
-  {
-    title: "Remarks",
-    cell: (i) =>
-      list([i.canary && "canary", i.protected && "protected", instanceState(i).tone !== "serving" && i.statusReason]),
-  },
+  { title: "Remarks", cell: remarksOf },
 ];
 
 function sentence(g: Group): string {
@@ -76,6 +98,7 @@ export function Instances({ group }: { group: Group }) {
                 name={(i) => last(i.name)}
                 href={(i) => params.to({ instance: last(i.name) })}
                 selected={opened}
+                wraps
               />
               <Pager of={page} />
             </>

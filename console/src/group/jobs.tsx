@@ -12,7 +12,17 @@ export function Jobs({ group }: { group: Group }) {
   const { get, to } = useParams();
   const columns: Column<Job>[] = [
     { title: "Job", main: true, width: 190, cell: (j) => <Link href={to({ job: last(j.name) })}>{last(j.name)}</Link> },
-    { title: "State", main: true, width: 110, cell: (j) => words(j.state) },
+    {
+      title: "State",
+      main: true,
+      width: 110,
+      cell: (j) => <span className={j.state === "FAILED" ? "failing" : undefined}>{words(j.state)}</span>,
+      summary: (j) => (
+        <>
+          <code>{j.command?.join(" ")}</code>, <Time at={j.createTime} />
+        </>
+      ),
+    },
     { title: "Exit code", numeric: true, width: 90, cell: (j) => j.exitCode },
     { title: "Created", numeric: true, width: 100, cell: (j) => <Time at={j.createTime} /> },
     { title: "Command", cell: (j) => <code>{j.command?.join(" ")}</code> },

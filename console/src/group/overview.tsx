@@ -1,8 +1,8 @@
 import { Link } from "wouter";
 import { useList, useResource } from "../api/queries";
 import type { Activity, Explanation, Group } from "../api/types";
-import { hourly, last, list, version } from "../format";
-import { Data, Headline, Section, States } from "../parts/basics";
+import { hostnames, hourly, last, list, version } from "../format";
+import { Data, Facts, Headline, Section, States } from "../parts/basics";
 import { Statements } from "../parts/explanation";
 import { Strip } from "../parts/strip";
 import { Text } from "../parts/text";
@@ -10,6 +10,7 @@ import { pageOf } from "../routes";
 import { groupStates } from "../states";
 import { ActivityTable } from "./activities";
 import { Chart } from "./chart";
+import { useImage } from "./image";
 import { RefreshSection } from "./refresh";
 import { Traffic } from "./traffic";
 
@@ -21,6 +22,7 @@ export function Overview({ group }: { group: Group }) {
   const { refresh, minSize = 0, maxSize = 0, cost } = group;
   const price = cost && list([cost.unpricedMachines && "at least", hourly(cost.hourly, cost.currency)], " ");
   const facts = list([`min ${minSize}`, `max ${maxSize}`, version(group.launchConfiguration), price]);
+  const image = useImage(group.name, group.launchConfiguration);
   const refreshIsNews =
     refresh &&
     (!refresh.endTime || refresh.state !== "SUCCESSFUL" || Date.now() - Date.parse(refresh.endTime) < recent);
@@ -33,6 +35,13 @@ export function Overview({ group }: { group: Group }) {
           <States all={[{ tone: "resting", text: facts }, ...groupStates(group)]} />
         </p>
         {group.balancers?.length ? <Traffic group={group.name ?? ""} /> : null}
+        <Facts
+          of={{
+            Image: image && <code>{image}</code>,
+            "Image digest": group.imageDigest && <code>{group.imageDigest}</code>,
+            "Host names": list(hostnames(group)),
+          }}
+        />
       </div>
       {refreshIsNews && <RefreshSection group={group} refresh={refresh} />}
       <div className="overview">

@@ -2,11 +2,12 @@ import { useEffect } from "react";
 import { refreshActions } from "../actions/actions";
 import { Buttons, withdraw } from "../actions/dialog";
 import type { Group, Refresh } from "../api/types";
-import { capital, count, duration, number, version } from "../format";
+import { capital, count, duration, imageChange, number, version } from "../format";
 import { Section, State, Time } from "../parts/basics";
 import { type Column, Table } from "../parts/table";
 import { Text } from "../parts/text";
 import { refreshState } from "../states";
+import { useImage } from "./image";
 
 /** trackOf returns the stages of a refresh, and how many of them are behind it. */
 export function trackOf({ state, replaced = 0, remaining = 0 }: Refresh, checkpoints: number[]) {
@@ -40,6 +41,7 @@ export function RefreshSection({ group, refresh: r }: { group: Group; refresh: R
   const { stages, at } = trackOf(r, group.rollout?.checkpoints ?? []);
   const { replaced = 0, remaining = 0, skipped = 0, traffic } = r;
   const state = refreshState(r);
+  const images = imageChange(useImage(group.name, r.source), useImage(group.name, r.target));
   // Continue is about one wait, and must not end the next.
   useEffect(() => () => withdraw(`${group.name}:continueRefresh`), [group.name, r.id, r.state, r.waitEndTime]);
   return (
@@ -76,6 +78,11 @@ export function RefreshSection({ group, refresh: r }: { group: Group; refresh: R
               </>
             )}
           </p>
+          {images && (
+            <p>
+              Image: <code>{images}</code>
+            </p>
+          )}
           {r.message && (
             <p>
               <Text>{capital(r.message)}</Text>.

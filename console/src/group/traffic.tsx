@@ -1,7 +1,11 @@
 import { useQuery } from "@tanstack/react-query";
-import { send } from "../api/request";
-import type { Points } from "../api/types";
+import { polling } from "../api/queries";
+import { link, send } from "../api/request";
+import { useStore } from "../api/store";
+import { inTurn } from "../api/turns";
+import type { Group, Points } from "../api/types";
 import { number, span } from "../format";
+import { useOnScreen } from "../parts/on-screen";
 
 const figures = [
   { metric: "requests", label: "requests/s", format: number },
@@ -21,6 +25,34 @@ async function mean(group: string, metric: string, signal: AbortSignal): Promise
   return samples > 0
     ? points.reduce((sum, p) => sum + Number(p.value ?? 0) * (p.samples ?? 0), 0) / samples
     : undefined;
+}
+
+interface FigureProps {
+  of: Group;
+  metric: "requests" | "errors" | "latency_p99";
+}
+
+/** Figure is one figure of Traffic for a list of groups: a dash without samples, and "?" if it cannot be read. */
+export function Figure({ of: { name = "", balancers }, metric }: FigureProps) {
+  const [ref, onScreen] = useOnScreen();
+  const leaderless = useStore(link, (l) => l.leaderless); // only a leader answers queries of metrics
+  const inPool = Boolean(balancers?.length);
+  const { data, isError } = useQuery({
+    queryKey: [`${name}/metrics:query`, "mean", metric],
+    queryFn: async ({ signal }) => (await inTurn(signal, () => mean(name, metric, signal))) ?? null,
+    enabled: inPool && onScreen && !leaderless,
+    staleTime: 5_000,
+    refetchInterval: polling(10_000),
+  });
+  if (!inPool) return null;
+  if (isError || leaderless) return <span ref={ref}>?</span>;
+  const format = metric === "latency_p99" ? span : number;
+  const failing = metric === "errors" && Boolean(data);
+  return (
+    <span ref={ref} className={failing ? "failing" : undefined}>
+      {data === null ? "–" : data !== undefined && format(data)}
+    </span>
+  );
 }
 
 /** Traffic shows what the pools of a group have measured. A figure that is unknown is a dash, unless it is optional. */

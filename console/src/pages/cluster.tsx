@@ -25,7 +25,8 @@ const columns: Column<Node>[] = [
 
 function sentence({ leader, mayLose = 0 }: Cluster): string {
   if (!leader) return "The cluster has no leader";
-  return `${leader} leads, and ${mayLose === 0 ? "no node" : count(mayLose, "node")} may be lost`;
+  if (mayLose === 0) return `${leader} leads, and the cluster cannot afford to lose a node`;
+  return `${leader} leads, and the cluster can afford to lose ${count(mayLose, "node")}`;
 }
 
 export function ClusterPage() {

@@ -1,7 +1,9 @@
 import { Link } from "wouter";
 import { type Page, useList } from "../api/queries";
 import type { Finding, Group } from "../api/types";
-import { capital, count, last, version, words } from "../format";
+import { capital, count, hostnames, last, version, words } from "../format";
+import { GroupImage } from "../group/image";
+import { Figure } from "../group/traffic";
 import { Command, Data, Headline, Section, State, States, Time } from "../parts/basics";
 import { NoMatch, Search } from "../parts/filters";
 import { Strip } from "../parts/strip";
@@ -16,12 +18,54 @@ function title(name?: string): string {
 }
 
 const columns: Column<Group>[] = [
-  { title: "Group", main: true, width: 200, order: "name", cell: (g) => title(g.name) },
-  { title: "Serving of desired", main: true, width: 340, order: "desired_capacity", cell: (g) => <Strip of={g} /> },
-  { title: "Version", width: 160, cell: (g) => <code>{version(g.launchConfiguration)}</code> },
-  { title: "Refresh", width: 180, cell: refreshCell },
+  { title: "Group", main: true, width: 200, order: "name", cell: (g) => title(g.name), below: firstHostname },
+  {
+    title: "Serving of desired",
+    main: true,
+    width: 260,
+    order: "desired_capacity",
+    cell: (g) => <Strip of={g} />,
+    summary: (g) => <Summary of={g} />,
+  },
+  {
+    title: "Version and image",
+    width: 240,
+    cell: (g) => <code>{version(g.launchConfiguration)}</code>,
+    below: (g) => <GroupImage of={g} />,
+  },
+  { title: "Refresh", width: 140, cell: refreshCell },
   { title: "State and conditions", cell: (g) => <States all={[...groupStates(g), ...conditionsOf(g)]} /> },
 ];
+
+const trafficColumns: Column<Group>[] = [
+  { title: "Requests/s", numeric: true, width: 80, cell: (g) => <Figure of={g} metric="requests" /> },
+  { title: "Errors/s", numeric: true, width: 68, cell: (g) => <Figure of={g} metric="errors" /> },
+  { title: "p99 latency", numeric: true, width: 72, cell: (g) => <Figure of={g} metric="latency_p99" /> },
+];
+
+function firstHostname(g: Group) {
+  const [first, ...others] = hostnames(g);
+  if (others.length === 0) return first;
+  return <span title={others.join(", ")}>{`${first} +${others.length}`}</span>;
+}
+
+/** Summary has what a narrow screen has no columns for. */
+function Summary({ of: g }: { of: Group }) {
+  return (
+    <>
+      <GroupImage of={g} />
+      {g.balancers?.length ? (
+        <p>
+          <Figure of={g} metric="requests" /> requests/s, <Figure of={g} metric="errors" /> errors/s
+          <br />
+          <Figure of={g} metric="latency_p99" /> p99 latency
+        </p>
+      ) : null}
+      <p>{refreshCell(g)}</p>
+      <States all={[...groupStates(g), ...conditionsOf(g)]} />
+    </>
+  );
+}
 
 function refreshCell({ refresh: r }: Group) {
   if (!r || r.state === "SUCCESSFUL") return null;
@@ -88,10 +132,11 @@ export function GroupsPage() {
                 <>
                   <Table
                     label="Groups"
-                    columns={columns}
+                    columns={page.rows.some((g) => g.balancers?.length) ? [...columns, ...trafficColumns] : columns}
                     rows={page.rows}
                     name={(g) => g.name ?? ""}
                     href={(g) => pageOf(g.name) ?? "/"}
+                    wraps
                   />
                   <Pager of={page} />
                 </>

@@ -33,13 +33,19 @@ function Meter({ used = 0, of = 0, per, unit }: { used?: number; of?: number; pe
 
 const cpu = (h: Host) => <Meter used={h.allocated?.cpuMillis} of={h.allocatable?.cpuMillis} per={1000} unit="cores" />;
 const memory = (h: Host) => <Meter used={h.allocated?.memoryMib} of={h.allocatable?.memoryMib} per={1024} unit="GiB" />;
-const kind = ({ bought: b }: Host) => (b ? list(["bought", hourly(b.hourlyPrice, b.currency)]) : "fixed");
+const kind = ({ bought: b }: Host) => (b ? list(["rented", hourly(b.hourlyPrice, b.currency)]) : "fixed");
 const instances = (h: Host) =>
   list([String(h.allocated?.instances ?? 0), h.allocatable?.instances && String(h.allocatable.instances)], " of ");
 
 const columns: Column<Host>[] = [
   { title: "Host", main: true, width: 240, order: "name", cell: idOf },
-  { title: "State", main: true, order: "state", cell: (h) => <States all={statesOf(h)} /> },
+  {
+    title: "State",
+    main: true,
+    order: "state",
+    cell: (h) => <States all={statesOf(h)} />,
+    summary: (h) => count(h.allocated?.instances ?? 0, "instance"),
+  },
   { title: "Kind", cell: kind },
   { title: "Zone", width: 100, order: "zone", cell: (h) => h.zone },
   { title: "Instances", numeric: true, width: 100, order: "allocated.instances", cell: instances },
@@ -90,6 +96,7 @@ export function HostsPage() {
                 name={idOf}
                 href={(h) => params.to({ host: idOf(h) })}
                 selected={opened}
+                wraps
               />
               <Pager of={page} />
             </section>
@@ -146,8 +153,8 @@ function HostPanel({ id }: { id: string }) {
                 "Stays because": h.bought?.stays,
                 Zone: h.zone,
                 Instances: instances(h),
-                CPU: cpu(h),
-                Memory: memory(h),
+                "CPU allocated": cpu(h),
+                "Memory allocated": memory(h),
                 Labels: pairs(h.labels),
               }}
             />

@@ -16,8 +16,9 @@ test("piecesOf links a resource where the text names it, and not a number that l
 test("piecesOf appends a resource that the text lacks, once", () => {
   expect(piecesOf({ text: "It failed.", links: [activity, activity] })).toEqual([
     { text: "It failed." },
-    { text: " " },
+    { text: " See " },
     { ...linked, text: "activity 3" },
+    { text: "." },
   ]);
 });
 

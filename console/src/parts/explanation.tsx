@@ -24,7 +24,7 @@ export function piecesOf({ text = "", links = [] }: Statement): Piece[] {
       const [before, after] = [found.input.slice(0, found.index), found.input.slice(found.index + found[0].length)];
       pieces.splice(at, 1, { text: before }, { text: found[0], href }, { text: after });
     } else {
-      pieces.push({ text: " " }, { text: `${words(kind).replace("-", " ")} ${last(name)}`, href });
+      pieces.push({ text: " See " }, { text: `${words(kind).replace("-", " ")} ${last(name)}`, href }, { text: "." });
     }
   }
   return pieces;

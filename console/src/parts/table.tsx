@@ -1,11 +1,16 @@
 import { type CSSProperties, type MouseEvent, type ReactNode, useEffect, useRef, useState } from "react";
 import { Link, useLocation } from "wouter";
 import type { Page } from "../api/queries";
+import { list } from "../format";
 import { useParams } from "../routes";
 
 export interface Column<T> {
   title: string;
   cell: (row: T) => ReactNode;
+  /** A second, muted line of the cell. The table must wrap. */
+  below?: (row: T) => ReactNode;
+  /** The same on narrow screens only, for what their missing columns would say. */
+  summary?: (row: T) => ReactNode;
   /** In pixels. Columns without one share the rest. */
   width?: number;
   numeric?: boolean;
@@ -27,6 +32,8 @@ interface Props<T> {
   wraps?: boolean;
 }
 
+/** Columns that take more pixels in all shrink with a screen below 1,200 pixels. */
+const crowdedWidth = 900;
 const pointerRest = 10_000;
 
 /**
@@ -57,8 +64,9 @@ export function Table<T>({ label, columns, rows, name, href, selected, wraps }: 
     const onControl = event.target instanceof Element && event.target.closest("a, button");
     if (href && !onControl && getSelection()?.isCollapsed) navigate(href(row));
   };
+  const crowded = wraps && columns.reduce((sum, column) => sum + (column.width ?? 0), 0) > crowdedWidth;
   return (
-    <table aria-label={label} className={[href && "opens", wraps && "wraps"].filter(Boolean).join(" ")}>
+    <table aria-label={label} className={list([href && "opens", wraps && "wraps", crowded && "crowded"], " ")}>
       <thead>
         <tr>
           {columns.map((column) => (
@@ -77,6 +85,8 @@ export function Table<T>({ label, columns, rows, name, href, selected, wraps }: 
             {columns.map((column, n) => (
               <td key={column.title} className={classOf(column)}>
                 {n === 0 && href ? <Link href={href(row)}>{column.cell(row)}</Link> : column.cell(row)}
+                {column.below && <div className="below">{column.below(row)}</div>}
+                {column.summary && <div className="below narrow">{column.summary(row)}</div>}
               </td>
             ))}
           </tr>
@@ -86,7 +96,7 @@ export function Table<T>({ label, columns, rows, name, href, selected, wraps }: 
   );
 }
 
-type Heading = Omit<Column<never>, "cell">;
+type Heading = Omit<Column<never>, "cell" | "below" | "summary">;
 
 function classOf({ numeric, main }: Heading): string {
   return [numeric && "numeric", main ? "main" : "more"].filter(Boolean).join(" ");
@@ -102,7 +112,7 @@ function Title(column: Heading) {
     <th
       scope="col"
       className={classOf(column)}
-      style={{ "--width": width && `${width}px` } as CSSProperties}
+      style={{ "--width": width && `${width}px`, "--share": width && `${width / 15}vw` } as CSSProperties}
       aria-sort={sort}
     >
       {field ? <Link href={params.to({ order: next, page: undefined })}>{title}</Link> : title}

@@ -63,7 +63,10 @@ export class Node {
   }
 }
 
-/** Cluster is three nodes with TLS and access control. `providers` is that key of their configuration. */
+/**
+ * Cluster is three nodes with TLS and access control. `providers` is that key of their configuration, in which
+ * NODE stands for the address of each node.
+ */
 export class Cluster {
   readonly directory = mkdtempSync(join(tmpdir(), "as-console-"));
   readonly nodes: [Node, Node, Node];
@@ -105,7 +108,7 @@ export class Cluster {
         tls: { "cert-file": `pki/${id}.pem`, "key-file": `pki/${id}-key.pem`, "ca-file": "pki/ca.pem" },
         providers,
       };
-      writeFileSync(join(this.directory, `${id}.yaml`), JSON.stringify(configuration));
+      writeFileSync(join(this.directory, `${id}.yaml`), JSON.stringify(configuration).replaceAll("NODE", host));
     }
     this.agent = new Agent({ ca: this.read("pki/ca.pem"), keepAlive: true });
     await this.heal().catch((cause) => {
