@@ -35,7 +35,8 @@ var bundledPrograms = []bundled{
 
 // buildVersion returns the environment of a build, in whose sources @VERSION@ is "v" and the number.
 func (b bundled) buildVersion(t *testing.T, number int) map[string]string {
-	const prepare = `cp -r "testdata/$1/." "$2"; cd "$2"; MODULES=$4; find . -type f -exec sed -i "s/@VERSION@/$3/" {} +; `
+	const prepare = `cp -r "testdata/$1/." "$2"; cd "$2"; MODULES=$4
+		find . -type f -exec sed -i "s/@VERSION@/$3/" {} +; `
 	dir := t.TempDir()
 	run(t, "sh", "-ec", prepare+b.build, "sh", b.name, dir, versionName(number), needNodeModules(t))
 	return map[string]string{"BUILD": dir}
@@ -61,7 +62,7 @@ var assetEvents = []assetEvent{
 // The refresh waits for the test, so that the pages see each of its steps however slow the machine is.
 const stepwiseRollout = "rollout: {onChange: refresh, requireApproval: true, checkpoints: [60], bakeTime: 0s}"
 
-var assetGrid = &table{title: "Loads of a page or of a lazy chunk that lost no asset, of all while their version had an instance"}
+var assetGrid = &table{title: "Pages and lazy chunks that lost no asset, of all whose version had an instance"}
 
 func TestProgramsKeepAssetsThroughDeploys(t *testing.T) {
 	needMachine(t)
@@ -234,7 +235,9 @@ func (a *audience) openOtherVersion(t *testing.T, first page) page {
 
 // check judges a page that has just loaded: its script, style and image must work, and be of its version.
 func (a *audience) check(t *testing.T, who string, loaded *tab) page {
-	const script = `[window.script, getComputedStyle(document.body, "::after").content, document.images[0]?.naturalWidth].join()`
+	const script = `[
+		window.script, getComputedStyle(document.body, "::after").content, document.images[0]?.naturalWidth,
+	].join()`
 	p := page{tab: loaded}
 	must(t, p.evaluate("document.title", &p.version))
 	if p.version != versionName(1) && p.version != versionName(2) {

@@ -31,7 +31,7 @@ const (
 	openTabs    = 200
 )
 
-var browserDeploys = &table{title: "How a deploy ends whose clients are all browsers, and those who were served until then"}
+var browserDeploys = &table{title: "How a deploy ends when all clients are browsers, and how many were served"}
 
 // Affinity must neither hide a version from the refresh, nor leave all work to the last old instance.
 func TestProgramsAreJudgedByBrowsers(t *testing.T) {

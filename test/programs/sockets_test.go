@@ -64,7 +64,8 @@ func TestProgramsKeepSocketsOnTheirInstance(t *testing.T) {
 	if state := s.refreshField("state"); state != "SUCCESSFUL" {
 		t.Fatalf("the refresh is %s: %s", state, s.refreshField("message"))
 	}
-	t.Logf("clients by instance: %v before the deploy, %v after it", countInstances(before), countInstances(askAll(t, clients, "v2")))
+	after := askAll(t, clients, "v2")
+	t.Logf("clients by instance: %v before the deploy, %v after it", countInstances(before), countInstances(after))
 }
 
 // askAll waits until each client exchanges messages with a version over a WebSocket, which is the end of socket.io's
