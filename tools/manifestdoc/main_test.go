@@ -115,7 +115,7 @@ func pauseGroups(examples string) string {
 // untriedDefaults are the fields whose default a dry run of an update cannot show.
 var untriedDefaults = []string{
 	// The server stores them as unset, and fills in the default where it uses them.
-	"Configuration.files.mode", "Group.rebalanceDelay", "Group.balancers.concurrency",
+	"Configuration.files.mode", "Group.rebalanceDelay", "Group.balancers.concurrency", "Group.balancers.affinity",
 	"Group.rollout.preDeploy.timeout", "Rule.targetTracking.timeZone", "Rule.latency.timeZone",
 	// The default is another field.
 	"Group.desiredCapacity", "AlarmTask.datapointsToAlarm",
