@@ -2,14 +2,64 @@ package server
 
 import (
 	"context"
+	"maps"
+	"sync"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/rpc/v1"
 )
 
-// tagHasMoved implements v1.TagLookup. It asks through one host after another, until one has reached the registry.
+// tagAnswerLife is how long the result of a lookup is reused. A registry may limit requests, and count wrong passwords.
+const tagAnswerLife = 2 * time.Second
+
+// tagLookups bounds how often the readers of a group make a node ask the registry.
+type tagLookups struct {
+	ask v1.TagLookup
+
+	mu      sync.Mutex
+	answers map[tagQuestion]*tagAnswer
+}
+
+type tagQuestion struct {
+	group       autoscaling.UID
+	imageDigest string
+}
+
+type tagAnswer struct {
+	asked time.Time
+	once  sync.Once
+	moved bool
+}
+
+// hasMoved implements v1.TagLookup. Concurrent callers wait for the first one.
+func (l *tagLookups) hasMoved(
+	ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
+) bool {
+	answer := l.answerTo(tagQuestion{g.UID, g.ImageDigest(v)})
+	answer.once.Do(func() { answer.moved = l.ask(ctx, r, g, v) })
+	return answer.moved
+}
+
+func (l *tagLookups) answerTo(q tagQuestion) *tagAnswer {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.answers, func(_ tagQuestion, a *tagAnswer) bool { return time.Since(a.asked) >= tagAnswerLife })
+	if l.answers[q] == nil {
+		l.answers[q] = &tagAnswer{asked: time.Now()}
+	}
+	return l.answers[q]
+}
+
+func (n *Node) newTagLookup() v1.TagLookup {
+	lookups := &tagLookups{ask: n.tagHasMoved, answers: map[tagQuestion]*tagAnswer{}}
+	return lookups.hasMoved
+}
+
+// tagHasMoved asks through one host after another, until one has reached the registry.
 func (n *Node) tagHasMoved(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
 ) bool {

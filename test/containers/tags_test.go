@@ -2,6 +2,7 @@ package containers_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -28,6 +29,21 @@ spec:
   configuration: {name: shop}
   zones: [{zone: a}]
   rollout: {onChange: REFRESH, checkpointDelay: 1s, bakeTime: 1s}
+`
+	exclusiveManifest = `
+kind: Configuration
+metadata: {name: shop}
+spec: {provider: containers, image: %q, ports: [8080], env: {X: exclusive}}
+---
+kind: Group
+metadata: {name: shop}
+spec:
+  minSize: 1
+  maxSize: 1
+  exclusive: true
+  configuration: {name: shop}
+  zones: [{zone: a}]
+  rollout: {onChange: REFRESH, checkpointDelay: 1s, bakeTime: 1s, preDeploy: {command: [release]}}
 `
 	tagProviders = `
 providers:
@@ -58,6 +74,7 @@ func TestAVersionIsOneImage(t *testing.T) {
 	r.refreshOfAllGoesThereAndBack()
 	r.pullByHandIsReported()
 	r.deletedImageFailsOnlyARollback()
+	r.exclusiveGroupKeepsTheImageOfItsPreDeploy()
 }
 
 func (r *registry) apply(variable string, flags ...string) string {
@@ -147,9 +164,12 @@ func (r *registry) scaleOutRunsTheOldImage(digest string) {
 func (r *registry) applyTellsOfThePush() {
 	r.wantText(r.apply("1", "--wait"), "asctl group refresh shop --all")
 	r.must(r.process.Signal(syscall.SIGSTOP))
-	if out := r.apply("1", "--wait"); strings.Contains(out, "warning") {
-		r.Errorf("while the registry hangs: %s", out)
-	}
+	r.eventually("apply succeeds without a lookup", func() error {
+		if out := r.apply("1", "--wait"); strings.Contains(out, "warning") {
+			return errors.New(out)
+		}
+		return nil
+	})
 	r.asctl("group", "set-desired", "shop", "3")
 	r.wantServed("A A A")
 	r.must(r.process.Signal(syscall.SIGCONT))
@@ -219,7 +239,16 @@ func (r *registry) deletedImageFailsOnlyARollback() {
 	r.apply("3", "--wait")
 	r.wantServed("F F")
 	r.remove(deleted)
-	r.pruneImages("h1", "h2")
+	for id, h := range r.hosts {
+		r.eventually(id+" lacks the image", func() error {
+			r.pruneImages(id)
+			if found, err := h.Client.ImageInspect(r.Context(), reusedTag+"@"+deleted); err == nil {
+				r.Logf("%s still has %v %v", id, found.RepoTags, found.RepoDigests)
+				return fmt.Errorf("it has %v", found.RepoDigests)
+			}
+			return nil
+		})
+	}
 	out, err := r.try("group", "rollback", "shop", "--wait")
 	if err == nil {
 		r.Error("the rollback has succeeded")
@@ -229,5 +258,24 @@ func (r *registry) deletedImageFailsOnlyARollback() {
 	r.asctl("group", "set-desired", "shop", "3")
 	r.wantServed("F F F")
 	out, _ = r.try("doctor")
-	r.wantText(out, "could not pull it")
+	r.wantText(out, "IMAGE_GONE")
+}
+
+func (r *registry) exclusiveGroupKeepsTheImageOfItsPreDeploy() {
+	r.asctl("group", "delete", "shop", "--force", "--yes", "--wait")
+	file := filepath.Join(r.TempDir(), "shop.yaml")
+	r.must(os.WriteFile(file, fmt.Appendf(nil, exclusiveManifest, reusedTag), 0o600))
+	r.push("bad")
+	if out, err := r.try("apply", "-f", file, "--wait"); err == nil {
+		r.Fatalf("the job has succeeded: %s", out)
+	}
+	r.push("G")
+	r.asctl("apply", "-f", file, "--wait")
+	r.wantServed("G")
+	r.push("H")
+	r.asctl("group", "refresh", "shop", "--all", "--wait")
+	r.wantServed("H")
+	r.pruneImages("h1", "h2")
+	r.asctl("group", "rollback", "shop", "--wait")
+	r.wantServed("G")
 }

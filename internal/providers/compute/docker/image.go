@@ -17,7 +17,7 @@ import (
 var errUnknownImage = errors.New("the registry does not have it")
 
 // unknownImage matches the ways in which engines report that. Their code is the same for a rejected login.
-var unknownImage = regexp.MustCompile(`(?i)manifest unknown|name unknown|manifest for .* not found|sha256:\w+: not found`)
+var unknownImage = regexp.MustCompile(`(?i)manifest unknown|name unknown|manifest for .* not found|sha256:\w+:? not found`)
 
 // pullImage returns the digest that the engine has reported, if any. It returns Failed for whatever error the engine
 // reports, since its codes do not tell a registry that is down from an image that does not exist. The engine shares

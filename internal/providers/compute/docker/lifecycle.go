@@ -98,9 +98,12 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 				return e.failed(err, "create a container for %s", spec.Instance)
 			}
 		case errdefs.IsNotFound(err) && e.pull != pullNever && !pulled: // the image was pruned just now
-			if err := e.pullVersion(ctx, spec, 0); err != nil {
+			again := spec
+			again.Image = chosen.source
+			if err := e.pullVersion(ctx, again, 0); err != nil {
 				return err
 			}
+			options.Config.Image = chosen.source
 			pulled = true
 		case errdefs.IsInternal(err): // also Podman's error for a container that exists
 			if made, _ := e.inspect(ctx, containerName(spec.Instance)); made != nil {

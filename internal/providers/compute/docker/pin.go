@@ -23,6 +23,7 @@ const (
 // chosenImage is the image from which a container is created.
 type chosenImage struct {
 	name   string // for the engine
+	source string // for a pull; name may be an id, which would be taken for a repository
 	digest string
 	gone   bool // it stands in for a digest that the host cannot get
 }
@@ -135,6 +136,16 @@ func (e *engine) chooseImage(ctx context.Context, spec providers.MachineSpec) (c
 		_, err = e.provideTag(ctx, spec)
 	case hasSubstitute: // the registry fails
 		err = nil
+	case !spec.ExactImage && providers.ClassOf(err) == providers.Failed:
+		// Registries have many words for an image that is gone. It is if the tag can be pulled, and the digest still not.
+		if _, tagErr := e.provideTag(ctx, spec); tagErr != nil {
+			return chosen, err
+		}
+		chosen, err = e.providePinned(ctx, spec, func(bool) error { return e.pullOrBackOff(ctx, ctx, byDigest(spec)) })
+		if err == nil || ctx.Err() != nil {
+			return chosen, err
+		}
+		err = nil
 	}
 	if err != nil {
 		return chosen, err
@@ -149,7 +160,7 @@ func (e *engine) chooseTag(ctx context.Context, spec providers.MachineSpec) (cho
 		return chosenImage{}, err
 	}
 	digest, err := e.digestOfTag(ctx, spec.Image)
-	return chosenImage{name: spec.Image, digest: digest}, err
+	return chosenImage{name: spec.Image, source: spec.Image, digest: digest}, err
 }
 
 // describeTag returns the image that the tag names on the host, in place of a pinned one. If that was loaded or built
@@ -157,10 +168,10 @@ func (e *engine) chooseTag(ctx context.Context, spec providers.MachineSpec) (cho
 func (e *engine) describeTag(ctx context.Context, tag string) (chosenImage, error) {
 	found, err := e.findImage(ctx, tag)
 	if found == nil {
-		return chosenImage{name: tag}, err
+		return chosenImage{name: tag, source: tag}, err
 	}
 	digest, err := e.digestOf(ctx, tag, found)
-	return chosenImage{name: tag, digest: cmp.Or(digest, found.ID)}, err
+	return chosenImage{name: tag, source: tag, digest: cmp.Or(digest, found.ID)}, err
 }
 
 // providePinned returns the image with the specification's digest, and calls pull if the host lacks it. If others have
@@ -169,7 +180,7 @@ func (e *engine) providePinned(
 	ctx context.Context, spec providers.MachineSpec, pull func(hasTag bool) error,
 ) (chosenImage, error) {
 	pinned := byDigest(spec)
-	chosen := chosenImage{name: pinned.Image, digest: spec.ImageDigest}
+	chosen := chosenImage{source: pinned.Image, digest: spec.ImageDigest}
 	tagged, err := e.findImage(ctx, spec.Image)
 	if err != nil {
 		return chosen, err

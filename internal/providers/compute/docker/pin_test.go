@@ -79,6 +79,8 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 	if m := r.wantRelease(t, p, first, "2"); m.ImageDigest == first.ImageDigest || m.ImageGone {
 		t.Errorf("the machine hides that the tag was moved: %+v", m)
 	}
+	succeed(t, p.Prepare(t.Context(), testHost, r.spec("other@1"))) // its pull finds the same image
+	r.wantRelease(t, p, first, "2")
 	exact := first
 	exact.ExactImage = true
 	r.wantRelease(t, p, exact, "0")
@@ -138,5 +140,17 @@ func TestALaunchUsesTheTagIfItsDigestCannotBeHad(t *testing.T) {
 	}
 	if image, err := p.ResolveImage(t.Context(), testHost, r.spec("web@2")); err != nil || image.Stale == "" {
 		t.Errorf("without a registry, the tag resolves to %+v, %v", image, err)
+	}
+}
+
+func TestPodmanTellsTheDigestOfAnImage(t *testing.T) {
+	d := newPodman(t)
+	want, err := d.Podman("image", "inspect", "--format", "{{.Digest}}", testImage).Output()
+	succeed(t, err)
+	e := newProvider(t, d).engines[testHost]
+	found, err := e.findImage(t.Context(), testImage)
+	succeed(t, err)
+	if got, err := e.pulledDigest(t.Context(), found.ID); got == "" || got != strings.TrimSpace(string(want)) {
+		t.Errorf("got %q, %v; want %s", got, err, want)
 	}
 }

@@ -49,6 +49,9 @@ func (p *Provider) PruneImages(ctx context.Context, host string, needed []string
 			return e.failed(err, "look for image %s", name)
 		}
 		used[found.ID] = true
+		if _, digest, ok := strings.Cut(name, "@"); ok {
+			used[digest] = true // its id in containerd's store; see nameOfPinned
+		}
 	}
 	containers, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true})
 	if err != nil {

@@ -157,12 +157,13 @@ func (e *engine) pullVersion(ctx context.Context, spec providers.MachineSpec, st
 		record = e.recordPull(ctx, spec.Image)
 	}
 	defer e.notePull(spec.Image)()
+	isOthers := e.hasUnrecordedTag(ctx, spec.Image)
 	digest, err := e.pullImage(ctx, spec, stall)
 	if err != nil {
 		return err
 	}
 	record()
-	if !isByDigest(spec.Image) {
+	if !isByDigest(spec.Image) && !isOthers() {
 		e.recordTag(ctx, spec.Image, digest)
 	}
 	if !e.pins(spec) || !isByDigest(spec.Image) { // providePinned writes it after the record of the tag

@@ -58,6 +58,20 @@ func (e *engine) recordTag(ctx context.Context, tag, digest string) {
 	_ = e.createVolume(ctx, own, map[string]string{labelTag: longTag(tag), labelTagImage: found.ID, labelTagDigest: digest})
 }
 
+// hasUnrecordedTag is called before a pull, and its result after it. That reports whether the pull has left an image
+// under the tag that others had put there: it stays theirs.
+func (e *engine) hasUnrecordedTag(ctx context.Context, tag string) func() bool {
+	before, _ := e.findImage(ctx, tag) // without an answer, the pull's image is recorded
+	return func() bool {
+		after, _ := e.findImage(ctx, tag)
+		if before == nil || after == nil || before.ID != after.ID {
+			return false
+		}
+		record, err := e.volumeLabels(ctx, tagRecordName(tag, after.ID))
+		return err == nil && record == nil
+	}
+}
+
 // notePull counts a pull as under way until its result is called.
 func (e *engine) notePull(name string) (done func()) {
 	tag := longTag(name)

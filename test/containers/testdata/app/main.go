@@ -1,6 +1,6 @@
 // Command app is the application of the tests. It connects to DATABASE first, if that is set, and exits if it is refused.
 // It answers with its instance id. "app check" fails after a request for /break.
-// /release and "app release" tell the variable RELEASE, which the image sets.
+// /release and "app release" tell the variable RELEASE, which the image sets. The latter fails if it is "bad".
 package main
 
 import (
@@ -16,6 +16,9 @@ func main() {
 	log.SetFlags(0)
 	if len(os.Args) > 1 && os.Args[1] == "release" {
 		fmt.Println("release", os.Getenv("RELEASE"))
+		if os.Getenv("RELEASE") == "bad" {
+			os.Exit(1)
+		}
 		return
 	}
 	if len(os.Args) > 1 {
