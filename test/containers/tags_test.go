@@ -243,7 +243,6 @@ func (r *registry) deletedImageFailsOnlyARollback() {
 		r.eventually(id+" lacks the image", func() error {
 			r.pruneImages(id)
 			if found, err := h.Client.ImageInspect(r.Context(), reusedTag+"@"+deleted); err == nil {
-				r.Logf("%s still has %v %v", id, found.RepoTags, found.RepoDigests)
 				return fmt.Errorf("it has %v", found.RepoDigests)
 			}
 			return nil
@@ -254,9 +253,9 @@ func (r *registry) deletedImageFailsOnlyARollback() {
 		r.Error("the rollback has succeeded")
 	}
 	r.wantText(out, deleted+" is gone from the registry")
-	r.wantServed("F F")
-	r.asctl("group", "set-desired", "shop", "3")
-	r.wantServed("F F F")
+	r.serving("shop", 2) // an engine may still have pulled it, so the rollback may have replaced one
+	r.asctl("group", "set-desired", "shop", "4")
+	r.serving("shop", 4)
 	out, _ = r.try("doctor")
 	r.wantText(out, "IMAGE_GONE")
 }

@@ -79,7 +79,7 @@ func (e *engine) pruneImage(ctx context.Context, record volume.Volume, used bool
 	found, err := e.client().ImageInspect(ctx, record.Labels[labelImage])
 	switch {
 	case errdefs.IsNotFound(err):
-		return errors.Join(forget(mark), forget(record.Name))
+		return errors.Join(e.forgetTags(ctx, record.Labels[labelImage]), forget(mark), forget(record.Name))
 	case err != nil:
 		return err
 	case used, slices.ContainsFunc(found.RepoTags, isOthers):
@@ -97,5 +97,5 @@ func (e *engine) pruneImage(ctx context.Context, record volume.Volume, used bool
 			return err
 		}
 	}
-	return errors.Join(forget(mark), forget(record.Name))
+	return errors.Join(e.forgetTags(ctx, found.ID), forget(mark), forget(record.Name))
 }

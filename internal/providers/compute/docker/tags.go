@@ -3,6 +3,7 @@ package docker
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,6 +57,17 @@ func (e *engine) recordTag(ctx context.Context, tag, digest string) {
 		}
 	}
 	_ = e.createVolume(ctx, own, map[string]string{labelTag: longTag(tag), labelTagImage: found.ID, labelTagDigest: digest})
+}
+
+// forgetTags removes the records of an image that is gone.
+func (e *engine) forgetTags(ctx context.Context, id string) error {
+	filters := client.Filters{}.Add("label", labelTagImage+"="+id)
+	records, err := e.client().VolumeList(ctx, client.VolumeListOptions{Filters: filters})
+	for _, r := range records.Items {
+		_, failure := e.client().VolumeRemove(ctx, r.Name, client.VolumeRemoveOptions{Force: true})
+		err = errors.Join(err, failure)
+	}
+	return err
 }
 
 // hasUnrecordedTag is called before a pull, and its result after it. That reports whether the pull has left an image
