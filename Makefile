@@ -197,7 +197,7 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
 	SOAK=1 $(TEST) -count=1 -timeout 2h -p 1 -parallel 2 ./test/setup ./test/packages ./test/clouds
-	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance' ./test/containers ./internal/providers/compute/docker
+	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance|OneImage' ./test/containers ./internal/providers/compute/docker
 	@$(MAKE) --no-print-directory test-programs ONLY=.
 	@$(MAKE) --no-print-directory test-openstack
 	$(NEMESIS) -v -timeout 2h -nemesis.time=$(or $(SOAK_TIME),30m) -nemesis.seed=$(or $(SOAK_SEED),0)
