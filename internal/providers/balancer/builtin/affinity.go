@@ -8,13 +8,13 @@ import (
 // guest is what a route with affinities knows of a request. It is zero on other routes.
 type guest struct {
 	purpose
-	cookie cookie // the client's, or a new one
-	home   tag    // the lane that was chosen for the request
-	isSure bool   // the client's cookie names that lane, and lasts a while yet
-	isLent bool   // another version has lent it an asset
-	// isUnfair is set for a static file of a page without a cookie. The old version gets nearly all of these, and so
+	cookie             cookie // the client's, or a new one
+	home               tag    // the lane that was chosen for the request
+	isCookieCurrent    bool   // the client's cookie names that lane, and lasts a while yet
+	isFromOtherVersion bool   // a second try has found its asset
+	// isUncounted is set for a static file of a page without a cookie. The old version gets nearly all of these, and so
 	// would look faster and sounder than the new one.
-	isUnfair bool
+	isUncounted bool
 }
 
 // welcome reads the request's cookie, and returns the targets that may serve it.
@@ -75,7 +75,7 @@ func (k *keeper) findVersion(g *guest, header http.Header, r *route) {
 	}
 	g.home = chosen.tag
 	age := time.Since(time.Unix(int64(g.cookie.issued), 0))
-	g.isSure = chosen == own && age < versionCookieLife/2
+	g.isCookieCurrent = chosen == own && age < versionCookieLife/2
 }
 
 // seeOff gives the client the cookie that brings it back to the target or to its version. No static file has one: a
@@ -93,13 +93,13 @@ func (x *exchange) seeOff(response *http.Response) {
 		x.target.neededAt.Store(time.Now().UnixNano())
 	}
 	switch {
-	case g.isStatic, g.isLent, g.hidesCookie:
+	case g.isStatic, g.isFromOtherVersion, g.hidesCookie:
 	case own.group.byInstance:
 		if g.cookie.home != own.instance {
 			cookie{home: own.instance}.setOn(response, x.request, own.group.cookie, 0)
 		}
 	case own.version == nil:
-	case g.isNavigation, own.version.tag == g.home && !g.isSure: // a version that only stands in keeps no visitor
+	case g.isNavigation, own.version.tag == g.home && !g.isCookieCurrent: // a version that only stands in keeps no visitor
 		g.cookie.home = own.version.tag
 		g.cookie.setOn(response, x.request, own.group.cookie, versionCookieLife)
 	}

@@ -58,7 +58,7 @@ func (a *affinities) membershipOf(t *target) membership {
 	return a.members[t]
 }
 
-func keepsClients(given providers.Target) bool {
+func hasAffinity(given providers.Target) bool {
 	isInRefresh := given.Version.Name != "" && given.Affinity != autoscaling.AffinityNone
 	return isInRefresh || given.Affinity == autoscaling.AffinityInstance
 }
@@ -66,7 +66,7 @@ func keepsClients(given providers.Target) bool {
 // assignAffinities gives the routes their lanes. served is as in routesOf. p.mu is held.
 func (p *pool) assignAffinities(table *routeTable, served map[member]bool) {
 	given := map[*route][]providers.Target{}
-	if p.config.Mode != ModeTCP && slices.ContainsFunc(p.given, keepsClients) {
+	if p.config.Mode != ModeTCP && slices.ContainsFunc(p.given, hasAffinity) {
 		for _, g := range p.given {
 			for _, r := range table.routesOf(g, p.targets[keyOf(g)], served) {
 				given[r] = append(given[r], g)
@@ -82,7 +82,7 @@ func (p *pool) assignAffinities(table *routeTable, served map[member]bool) {
 }
 
 func (p *pool) newAffinities(r *route, given []providers.Target) *affinities {
-	if !slices.ContainsFunc(given, keepsClients) {
+	if !slices.ContainsFunc(given, hasAffinity) {
 		return nil
 	}
 	a := &affinities{groups: map[string]*keeper{}, lanes: map[tag]lane{}, members: map[*target]membership{}}
@@ -93,7 +93,7 @@ func (p *pool) newAffinities(r *route, given []providers.Target) *affinities {
 	for _, g := range given {
 		t := p.targets[keyOf(g)]
 		isOneGroup = isOneGroup && g.Group == given[0].Group
-		if keepsClients(g) {
+		if hasAffinity(g) {
 			a.add(g, t)
 		}
 		own := a.members[t]

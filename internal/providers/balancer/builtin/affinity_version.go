@@ -146,7 +146,7 @@ func (k *keeper) chooseForStatic(g *guest, own *version, r *route) *version {
 	if own != nil || !g.isOfPage {
 		return own
 	}
-	g.isUnfair = true
+	g.isUncounted = true
 	if k.oldest == nil || r.hasQueueFor(k.oldest.tag) {
 		return nil
 	}

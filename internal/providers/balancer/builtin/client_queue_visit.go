@@ -46,8 +46,8 @@ func (v *visit) awaitTurn(ctx context.Context, r *queued) {
 	default:
 	}
 	q := &v.route.clients
-	if patience, hasLimit := v.patience(r.wish); hasLimit {
-		timer := time.AfterFunc(patience, func() { q.leave(r, errQueueTimeout) })
+	if timeout, hasLimit := v.queueTimeout(r.wish); hasLimit {
+		timer := time.AfterFunc(timeout, func() { q.leave(r, errQueueTimeout) })
 		defer timer.Stop()
 	}
 	if !v.awaitHangUp(ctx, r) {
@@ -68,10 +68,10 @@ func (v *visit) awaitTurn(ctx context.Context, r *queued) {
 	}
 }
 
-// patience returns how much longer the request may wait in the queue.
-func (v *visit) patience(w wish) (_ time.Duration, hasLimit bool) {
+// queueTimeout returns how much longer the request may wait in the queue.
+func (v *visit) queueTimeout(w wish) (_ time.Duration, hasLimit bool) {
 	if w.bond == bondOnly {
-		return secondTryPatience, true
+		return secondTryTimeout, true
 	}
 	timeout := time.Duration(v.route.clients.timeout.Load())
 	return timeout - v.queuedFor, timeout > 0

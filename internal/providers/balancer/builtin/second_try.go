@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// secondTryPatience is how long a second try waits in the queue, and then for a response. The other version may hang,
+// secondTryTimeout is how long a second try waits in the queue, and then for a response. The other version may hang,
 // or still be starting, and the client could have had its response.
-const secondTryPatience = 5 * time.Second
+const secondTryTimeout = 5 * time.Second
 
 // findAsset asks the group's other versions for an asset that the first response lacks. No cookie says which version a
 // second tab or a cache needs. It returns the response that the client gets, whose attempt is then the current one.
@@ -26,7 +26,7 @@ func (x *exchange) findAsset(first *http.Response) *http.Response {
 		}
 		found := x.askVersion(v)
 		if found != nil {
-			x.guest.isLent = true
+			x.guest.isFromOtherVersion = true
 			return found
 		}
 	}
@@ -55,7 +55,7 @@ func (x *exchange) askVersion(v *version) *http.Response {
 func (x *exchange) awaitHead(w wish) (*http.Response, error) {
 	if w.bond == bondOnly {
 		conn := x.conn.tcp
-		timer := time.AfterFunc(secondTryPatience, func() { _ = conn.Close() }) // ends the read
+		timer := time.AfterFunc(secondTryTimeout, func() { _ = conn.Close() }) // ends the read
 		defer timer.Stop()
 	}
 	return x.readHead()

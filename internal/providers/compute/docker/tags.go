@@ -47,7 +47,8 @@ func (e *engine) recordTag(ctx context.Context, tag, digest string) {
 	}
 	own := tagRecordName(tag, found.ID)
 	for _, r := range records.Items {
-		holds := r.Name == own && (digest == "" || r.Labels[labelTagDigest] == digest)
+		fitsDigest := digest == "" || r.Labels[labelTagDigest] == digest
+		holds := r.Name == own && fitsDigest
 		if r.Labels[labelTag] != longTag(tag) {
 			other, err := e.findImage(ctx, r.Labels[labelTagImage])
 			holds = other != nil || err != nil
