@@ -1,6 +1,7 @@
 package upkeep_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -58,5 +59,26 @@ func TestThePoolKnowsNoVersionsBeforeLevel4(t *testing.T) {
 	d.wantReason(d.refresh(true, false), "")
 	if canary, old := d.poolVersions(); canary.Name+old.Name != "" || !d.Group("web").Refresh.Runs() {
 		t.Errorf("the canary has %+v, the others %+v", canary, old)
+	}
+}
+
+func TestTheBakeTimeStartsWhenOldInstancesHaveLetTheirClientsGo(t *testing.T) {
+	for affinity, wantBakes := range map[autoscaling.Affinity]bool{"": true, autoscaling.AffinityInstance: false} {
+		d := newDeployment(t, "desired=1", nil)
+		d.edit(func(g *autoscaling.GroupSpec) {
+			g.Balancers = slices.Clone(g.Balancers)
+			g.Balancers[0].Affinity = affinity
+		})
+		d.apply("v2")
+		d.SlowDrains = true
+		d.run("advance 30s")
+		if f := d.Group("web").Refresh; f.Is(autoscaling.RefreshBaking) != wantBakes {
+			t.Errorf("affinity %q: while the old instance drains, the refresh is %s", affinity, f.State)
+		}
+		d.SlowDrains = false
+		d.Drive()
+		if f := d.Group("web").Refresh; !f.Is(autoscaling.RefreshBaking) {
+			t.Errorf("affinity %q: after the drain, the refresh is %s", affinity, f.State)
+		}
 	}
 }

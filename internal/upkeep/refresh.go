@@ -161,6 +161,8 @@ func (d *refreshDecision) replace() *RefreshStep {
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack}
 	case d.f.Fast:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
+	case d.keepsClients: // the bake time would end before they have met the new version
+		return d.update(&RefreshStep{kind: stepBlock, message: note.RefreshBakes()})
 	default:
 		return d.enterWait(autoscaling.RefreshBaking, d.f.Checkpoint)
 	}

@@ -1,6 +1,7 @@
 package upkeep
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -39,6 +40,7 @@ type RefreshTally struct {
 	replaced, remaining, skipped int32
 	victims                      []*autoscaling.Instance // can be replaced now
 	protected                    *autoscaling.Instance   // is replaced when its protection expires
+	keepsClients                 bool                    // an old instance drains, and has clients that stay with it
 }
 
 // NewRefreshTally starts a tally of the group.
@@ -74,7 +76,9 @@ func isOutOfRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 // Add counts an instance.
 func (t *RefreshTally) Add(i *autoscaling.Instance) {
 	switch {
-	case t.f == nil || i.Warm || !lifecycle.IsStaying(i):
+	case t.f == nil || i.Warm:
+	case !lifecycle.IsStaying(i):
+		t.addLeaving(i)
 	case t.isUnwanted(i):
 		if len(t.unwanted) < lifecycle.Portion {
 			t.unwanted = append(t.unwanted, i.ID)
@@ -86,6 +90,15 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 	default:
 		t.addOld(i)
 		t.addWarmup(i)
+	}
+}
+
+func (t *RefreshTally) addLeaving(i *autoscaling.Instance) {
+	isSticky := func(b autoscaling.BalancerRef) bool { return b.Affinity == autoscaling.AffinityInstance }
+	drains := func(b autoscaling.BalancerAttachment) bool { return b.State == autoscaling.AttachmentDraining }
+	hasClients := slices.ContainsFunc(t.g.Balancers, isSticky) && slices.ContainsFunc(i.Balancers, drains)
+	if hasClients && t.f.Advances() && !t.goal.Matches(i) {
+		t.keepsClients = true
 	}
 }
 

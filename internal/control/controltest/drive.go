@@ -131,6 +131,9 @@ func (w *World) attach(tx *fsm.Tx, i *autoscaling.Instance) {
 		case autoscaling.AttachmentRemoving:
 			r.Removed = one
 		case autoscaling.AttachmentDraining:
+			if w.SlowDrains {
+				continue
+			}
 			reports.RecordDrained(tx, reports.Drained{Group: i.Group, Provider: b.Provider, Pool: b.Pool, Instances: one})
 		}
 		reports.RecordTargets(tx, r)

@@ -33,6 +33,8 @@ type World struct {
 	LaunchFails func(*autoscaling.Instance) string
 	// Launch creates the instance's machine in place of the world, if it is set.
 	Launch func(*fsm.Tx, *autoscaling.Instance, reports.Machine)
+	// SlowDrains lets no pool report that a drain has ended.
+	SlowDrains bool
 	// ZoneFull has the zones ("a"), or types in a zone ("a/small"), without room for
 	// another machine.
 	ZoneFull map[string]bool
