@@ -7,6 +7,12 @@ type Explanation struct {
 	Resource   string // full name
 	Summary    string // one sentence
 	Statements []Statement
+
+	// Overview is a group's explanation for a person. If something is wrong, its first sentence names the cause, and
+	// Advice and Command are for that cause.
+	Overview []string
+	Advice   string
+	Command  string
 }
 
 // Statement is one sentence, with links to the resources that it mentions.

@@ -11,6 +11,7 @@ type Finding struct {
 	Problem  string // what is late or wrong, in one sentence
 	Cause    string // why, if known
 	Next     string // what the service does next, and when
+	Advice   string // what to check or change, if the other fields do not say it
 	Command  string // what solves the problem; empty: it can only be waited for
 	Since    autoscaling.Time
 	Deadline autoscaling.Time // when it ends or should have ended; Never: unknown

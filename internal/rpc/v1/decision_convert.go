@@ -10,6 +10,7 @@ import (
 func explanationMessage(e explain.Explanation, now autoscaling.Time) *pb.Explanation {
 	return &pb.Explanation{
 		Resource: e.Resource, Time: timestamp(now), Summary: e.Summary,
+		Overview: e.Overview, Advice: e.Advice, Command: e.Command,
 		Statements: convertAll(e.Statements, func(s explain.Statement) *pb.Statement {
 			return &pb.Statement{
 				Topic: pb.Statement_Topic(s.Topic), Text: s.Text, Time: timestamp(s.Time), // the same numbers
@@ -26,6 +27,6 @@ func findingMessage(f explain.Finding) *pb.Finding {
 	return &pb.Finding{
 		Kind: f.Kind, Severity: pb.Finding_Severity(f.Severity), // the same numbers
 		Resource: f.Resource, Group: f.Group, Problem: f.Problem, Cause: f.Cause, Next: f.Next, Command: f.Command,
-		Since: timestamp(f.Since), Deadline: timestamp(f.Deadline),
+		Since: timestamp(f.Since), Deadline: timestamp(f.Deadline), Advice: f.Advice,
 	}
 }

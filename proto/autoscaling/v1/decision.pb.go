@@ -157,7 +157,14 @@ type Explanation struct {
 	// The explanation in one sentence.
 	Summary string `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"`
 	// In the order in which they are to be read.
-	Statements    []*Statement `protobuf:"bytes,4,rep,name=statements,proto3" json:"statements,omitempty"`
+	Statements []*Statement `protobuf:"bytes,4,rep,name=statements,proto3" json:"statements,omitempty"`
+	// For a group, a few sentences for a person, without the arithmetic of `statements`. If something is wrong, the first
+	// one names the cause.
+	Overview []string `protobuf:"bytes,5,rep,name=overview,proto3" json:"overview,omitempty"`
+	// What to check or change about that cause. Empty if nothing is wrong, or if there is no advice.
+	Advice string `protobuf:"bytes,6,opt,name=advice,proto3" json:"advice,omitempty"`
+	// The command that helps with that cause. Empty if there is none.
+	Command       string `protobuf:"bytes,7,opt,name=command,proto3" json:"command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -218,6 +225,27 @@ func (x *Explanation) GetStatements() []*Statement {
 		return x.Statements
 	}
 	return nil
+}
+
+func (x *Explanation) GetOverview() []string {
+	if x != nil {
+		return x.Overview
+	}
+	return nil
+}
+
+func (x *Explanation) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *Explanation) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
 }
 
 // One sentence, with links to the resources that it names.
@@ -314,7 +342,9 @@ type Finding struct {
 	Command string                 `protobuf:"bytes,8,opt,name=command,proto3" json:"command,omitempty"`
 	Since   *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=since,proto3" json:"since,omitempty"`
 	// When it should have ended, if that is known.
-	Deadline      *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	Deadline *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	// What to check or change, such as a field of the manifest. Empty if the other fields say all that is known.
+	Advice        string `protobuf:"bytes,11,opt,name=advice,proto3" json:"advice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -417,6 +447,13 @@ func (x *Finding) GetDeadline() *timestamppb.Timestamp {
 		return x.Deadline
 	}
 	return nil
+}
+
+func (x *Finding) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
 }
 
 type ExplainGroupRequest struct {
@@ -766,14 +803,17 @@ var File_autoscaling_v1_decision_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/decision.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc2\x01\n" +
+	"\x1dautoscaling/v1/decision.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9f\x02\n" +
 	"\vExplanation\x12\x1f\n" +
 	"\bresource\x18\x01 \x01(\tB\x03\xe0A\x03R\bresource\x123\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x04time\x12\x1d\n" +
 	"\asummary\x18\x03 \x01(\tB\x03\xe0A\x03R\asummary\x12>\n" +
 	"\n" +
 	"statements\x18\x04 \x03(\v2\x19.autoscaling.v1.StatementB\x03\xe0A\x03R\n" +
-	"statements\"\xe4\x02\n" +
+	"statements\x12\x1f\n" +
+	"\boverview\x18\x05 \x03(\tB\x03\xe0A\x03R\boverview\x12\x1b\n" +
+	"\x06advice\x18\x06 \x01(\tB\x03\xe0A\x03R\x06advice\x12\x1d\n" +
+	"\acommand\x18\a \x01(\tB\x03\xe0A\x03R\acommand\"\xe4\x02\n" +
 	"\tStatement\x125\n" +
 	"\x05topic\x18\x01 \x01(\x0e2\x1f.autoscaling.v1.Statement.TopicR\x05topic\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12.\n" +
@@ -791,7 +831,7 @@ const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"\aPRESENT\x10\x03\x12\v\n" +
 	"\aPROBLEM\x10\x04\x12\b\n" +
 	"\x04NEXT\x10\x05\x12\a\n" +
-	"\x03END\x10\x06\"\xd1\x03\n" +
+	"\x03END\x10\x06\"\xee\x03\n" +
 	"\aFinding\x12\x17\n" +
 	"\x04kind\x18\x01 \x01(\tB\x03\xe0A\x03R\x04kind\x12A\n" +
 	"\bseverity\x18\x02 \x01(\x0e2 .autoscaling.v1.Finding.SeverityB\x03\xe0A\x03R\bseverity\x12\x1f\n" +
@@ -803,7 +843,8 @@ const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"\acommand\x18\b \x01(\tB\x03\xe0A\x03R\acommand\x125\n" +
 	"\x05since\x18\t \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x05since\x12;\n" +
 	"\bdeadline\x18\n" +
-	" \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bdeadline\"H\n" +
+	" \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bdeadline\x12\x1b\n" +
+	"\x06advice\x18\v \x01(\tB\x03\xe0A\x03R\x06advice\"H\n" +
 	"\bSeverity\x12\x18\n" +
 	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
