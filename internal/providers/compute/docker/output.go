@@ -14,6 +14,8 @@ import (
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/providers/compute/lastwords"
 )
 
 const (
@@ -123,9 +125,9 @@ func frameSize(r io.Reader) (uint32, error) {
 	return binary.BigEndian.Uint32(header[4:]), err
 }
 
-// lastWords returns the last line of a container's output as an addition to a reason, or "" if it cannot be read.
+// lastWords returns a line from the end of a container's output as an addition to a reason, or "" if it cannot be read.
 func (e *engine) lastWords(ctx context.Context, c *container.InspectResponse) string {
-	const lines = 20 // the very last ones may be empty
+	const lines = 200 // a stack trace may follow the error
 	e.mu.Lock()
 	hung := e.logsHung
 	e.mu.Unlock()
@@ -143,12 +145,11 @@ func (e *engine) lastWords(ctx context.Context, c *container.InspectResponse) st
 	return lastOutput(e.maskOf(c).Apply(end.text(-1, time.Time{})))
 }
 
-// lastOutput returns the last line of the text as an addition to a reason, or "".
+// lastOutput returns the line of the text that tells most as an addition to a reason, or "".
 func lastOutput(text string) string {
-	const longest = 300
-	text = strings.TrimSpace(text)
-	if text = text[strings.LastIndexByte(text, '\n')+1:]; text == "" {
+	quoted := lastwords.Of(text)
+	if quoted == "" {
 		return ""
 	}
-	return fmt.Sprintf("; last output: %q", text[:min(len(text), longest)])
+	return fmt.Sprintf("; last output: %q", quoted)
 }

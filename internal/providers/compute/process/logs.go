@@ -1,7 +1,6 @@
 package process
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -12,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/lastwords"
 )
 
 // followInterval is how often a followed log is read for new output.
@@ -135,22 +135,17 @@ func (r *logReader) followBound() error {
 	return err
 }
 
-// lastLine returns the last line of a process's output, or "".
+// lastLine returns the line that tells most at the end of a process's output, or "".
 func (p paths) lastLine(instance string, mask *providers.Mask) string {
-	const longest = 300
+	const searched = 32 << 10 // a stack trace may follow the error
 	file, err := os.Open(p.instance(instance, logFile))
 	if err != nil {
 		return ""
 	}
 	defer func() { _ = file.Close() }()
-	if _, err := file.Seek(-4*longest, io.SeekEnd); err != nil {
+	if _, err := file.Seek(-searched, io.SeekEnd); err != nil {
 		_, _ = file.Seek(0, io.SeekStart) // it is shorter
 	}
-	end, _ := io.ReadAll(io.LimitReader(file, 4*longest))
-	end = bytes.TrimSpace(end)
-	line := mask.Apply(string(end[bytes.LastIndexAny(end, "\n\x00")+1:]))
-	if len(line) > longest {
-		line = line[:longest]
-	}
-	return line
+	end, _ := io.ReadAll(io.LimitReader(file, searched))
+	return lastwords.Of(mask.Apply(string(end)))
 }
