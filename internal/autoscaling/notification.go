@@ -77,6 +77,8 @@ type Delivery struct {
 	InstanceState InstanceState `cbor:"15,keyasint,omitempty"`
 	Step          Step          `cbor:"16,keyasint,omitempty"`
 	Principal     string        `cbor:"17,keyasint,omitempty"`
+	// Alert takes the place of Message in an alert, and in the test of a target that gets alerts.
+	Alert *Alert `cbor:"30,keyasint,omitempty" level:"4"`
 
 	Attempts  int32     `cbor:"20,keyasint,omitempty"`
 	NextTime  Time      `cbor:"21,keyasint,omitempty" time:"deadline"` // no attempt before it

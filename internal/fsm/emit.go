@@ -53,8 +53,7 @@ func (tx *Tx) notify(e *autoscaling.Event) {
 	}
 }
 
-// deliver puts the event into the target's outbox. If the outbox is full, the delivery is
-// dead at once, so that a target that never responds cannot fill the state.
+// deliver puts the event into the target's outbox.
 func (tx *Tx) deliver(e *autoscaling.Event, target autoscaling.UID) {
 	d := &autoscaling.Delivery{
 		Target: target, ID: tx.NewDeliveryID(), State: autoscaling.DeliveryPending,
@@ -62,8 +61,14 @@ func (tx *Tx) deliver(e *autoscaling.Event, target autoscaling.UID) {
 		EventIndex: e.Index, EventType: e.Type, EventTime: e.Time, Subject: e.Subject, Message: e.Message, Details: e.Details,
 		InstanceState: e.State, Step: e.Step, Principal: e.Principal, GiveUp: e.Time.Add(autoscaling.DeliveryPatience),
 	}
-	if tx.OutboxCounts(target).Pending >= autoscaling.MaxPending {
-		d.State, d.EndTime, d.LastError = autoscaling.DeliveryDead, e.Time, note.TargetTooFull()
+	tx.enqueue(d)
+}
+
+// enqueue puts a new delivery. If the outbox is full, the delivery is dead at once, so that
+// a target that never responds cannot fill the state.
+func (tx *Tx) enqueue(d *autoscaling.Delivery) {
+	if tx.OutboxCounts(d.Target).Pending >= autoscaling.MaxPending {
+		d.State, d.EndTime, d.LastError = autoscaling.DeliveryDead, d.EventTime, note.TargetTooFull()
 	}
 	tx.PutDelivery(d)
 }

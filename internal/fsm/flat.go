@@ -22,6 +22,7 @@ type flatTables struct {
 	acmeAccounts table[string, *autoscaling.ACMEAccount]
 	volumeHomes  table[string, *autoscaling.VolumeHome]  // by provider, volume
 	volumeOwners table[string, *autoscaling.VolumeOwner] // by provider, volume, host
+	alertLedgers table[string, *autoscaling.AlertLedger] // by target
 	tokens       table[string, *autoscaling.Token]
 	bootstrap    table[string, *autoscaling.Bootstrap] // at most one
 	staged       table[string, *autoscaling.StagedPart]

@@ -36,6 +36,7 @@ const (
 	goldenACME       = "entry-v1-acme.cbor"       // as goldenSecrets, with certificates and accounts
 	goldenVolumes    = "entry-v1-volumes.cbor"    // as goldenACME, with jobs and volumes
 	goldenOwners     = "entry-v1-owners.cbor"     // as goldenVolumes, with the owners of volumes
+	goldenAlerts     = "entry-v1-alerts.cbor"     // as goldenOwners, with alerts
 
 	// goldenRepaired is that state with its strings repaired: the files of version 1
 	// hold what was not refused then. Every version must repair in the same way.
@@ -58,7 +59,7 @@ func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
 		writeGolden(t)
 	}
 	seen := map[recordKey]bool{}
-	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners} {
+	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts} {
 		entry := golden(t, file)
 		head, changes := decodeEntry(t, entry)
 		again, err := encodeEntry(head.before, head.at, head.stamp, changes)
@@ -169,6 +170,7 @@ func writeGolden(t *testing.T) {
 	writeGoldenFile(t, goldenACME, puts)
 	writeGoldenFile(t, goldenVolumes, puts)
 	writeGoldenFile(t, goldenOwners, puts)
+	writeGoldenFile(t, goldenAlerts, puts)
 	writeGoldenFile(t, goldenSnapshot, snapshotOf(t, m))
 	writeGoldenFile(t, goldenDeletes, batch(func(tx *Tx) {
 		tx.DeleteInstance(g, "i-0a1b2c3d4e5f60718")
@@ -295,6 +297,8 @@ func putEachKind(tx *Tx, r *rand.Rand) {
 			tx.PutVolumeHome(record)
 		case *autoscaling.VolumeOwner:
 			tx.PutVolumeOwner(record)
+		case *autoscaling.AlertLedger:
+			tx.PutAlertLedger(record)
 		case *autoscaling.InstanceKey:
 			tx.PutInstanceKey(record)
 		case *autoscaling.Released:

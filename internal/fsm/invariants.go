@@ -17,6 +17,7 @@ func (r Reader) CheckInvariants() []string {
 	c.slots()
 	c.hosts()
 	c.outboxes()
+	c.alertLedgers()
 	c.released()
 	c.indexes()
 	c.requests()

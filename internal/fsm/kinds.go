@@ -46,6 +46,7 @@ const (
 	kindACMEAccount
 	kindVolumeHome
 	kindVolumeOwner
+	kindAlertLedger
 	kindCount
 )
 
@@ -86,6 +87,7 @@ var kinds = []*recordKind{
 	newKind(kindReleased, "released machine", fromRunning, topicNone, releasedMachines),
 	newKind(kindTarget, "notification target", fromSnapshot, topicTarget, targets),
 	newKind(kindDelivery, "delivery", fromSnapshot, topicTarget, deliveries),
+	newKind(kindAlertLedger, "alert ledger", fromRunning, topicNone, alertLedgers),
 	newKind(kindEvent, "event", fromRunning, topicEvents, events),
 	newKind(kindStaged, "staged part", fromNeither, topicNone, stagedParts),
 }

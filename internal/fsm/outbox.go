@@ -12,8 +12,8 @@ import (
 // struct of each target that it changes.
 //
 // Deliveries about one instance form a lane, and so do those about one group and no
-// instance. A lane is delivered in the order of ids, so only its head, the first pending
-// delivery, can be due.
+// instance, and so do alerts. A lane is delivered in the order of ids, so only its head, the
+// first pending delivery, can be due.
 type outbox struct {
 	owner  *epoch
 	record *autoscaling.NotificationTarget
@@ -33,6 +33,9 @@ func (o *outbox) counts() OutboxCounts {
 
 // lanePrefix returns the beginning of all keys of the delivery's lane.
 func lanePrefix(d *autoscaling.Delivery) string {
+	if d.IsAlert() {
+		return "\x01alerts\x00"
+	}
 	if d.Instance != "" {
 		return string(d.Instance) + "\x00"
 	}
