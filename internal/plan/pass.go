@@ -279,6 +279,9 @@ func (l *look) decideGroup(outside Outside) {
 		l.decideRefresh(outside, step)
 		return // the other decisions could launch the version that has failed; the next pass takes them
 	}
+	if upkeep.ShortenDue(l.r, l.g, l.now) {
+		l.decide("backoff", func(tx *fsm.Tx) { upkeep.ShortenPauses(tx, group) })
+	}
 	if due, victims := upkeep.ReplaceDue(l.r, l.g, l.now); due {
 		l.decideUnlessHeld(outside.HoldReplacements, "replacement", func(tx *fsm.Tx) { upkeep.ReplaceUnhealthy(tx, group, victims) })
 	}

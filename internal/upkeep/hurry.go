@@ -29,7 +29,7 @@ func Hurry(tx *fsm.Tx, group autoscaling.UID) {
 		g.Backoffs = slices.Clone(g.Backoffs)
 		for n, b := range g.Backoffs {
 			if isLongAt(now)(b) && !lifecycle.PausesAfterWaste(tx.Reader, g, b) {
-				failed := min(now, b.Until.Add(-placement.LaunchDelay(&b, group)))
+				failed := min(now, b.Until.Add(-lifecycle.PauseOf(tx.Reader, g, b)))
 				g.Backoffs[n].Until, changed = failed.Add(placement.BackoffBase), true
 			}
 		}
