@@ -139,6 +139,8 @@ type GroupStatus struct {
 	VolumeRights *VolumeRights `cbor:"99,keyasint,omitempty" level:"4"`
 	// Images has a pin for each of the last versions whose image the group has resolved, the newest last.
 	Images []ImagePin `cbor:"89,keyasint,omitempty" level:"4"`
+	// ForcedEnds has at most one entry of each kind.
+	ForcedEnds []ForcedEnd `cbor:"110,keyasint,omitempty" level:"4"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -16,6 +16,8 @@ type Trouble struct {
 	Tried           []Placement  `cbor:"45,keyasint,omitempty"`
 	HealthMessage   note.Note    `cbor:"47,keyasint,omitempty"`
 	FailingSince    Time         `cbor:"63,keyasint,omitempty" time:"since" level:"2"` // state level 2
+
+	MemoryKills *MemoryKills `cbor:"88,keyasint,omitempty" level:"4"`
 }
 
 // noTrouble is never written.

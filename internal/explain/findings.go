@@ -75,6 +75,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.outdated(g)
 	f.refresh(g)
 	f.failedJobs(g)
+	f.forcedEnds(g)
 	f.blindAlarms(g)
 	f.pausedOrSuspended(g)
 	f.deleting(g)

@@ -26,6 +26,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.sleep()
 	t.restraints()
 	t.brokenHosts()
+	t.forcedEnds()
 	t.exclusiveWait()
 	t.blindAlarms()
 	t.activitiesInProgress()

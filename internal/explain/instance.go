@@ -17,6 +17,7 @@ func Instance(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) Expla
 	t.currentState(i)
 	t.boughtHost(i)
 	t.problems(i)
+	t.memoryKills(i)
 	t.next(i)
 	return Explanation{
 		Resource:   autoscaling.InstanceResource(t.group.Namespace, t.group.ID, i.ID),

@@ -42,9 +42,11 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 	case DrainsHost(i), i.State == autoscaling.TerminatingProceed, i.State == autoscaling.Detaching && i.Step != autoscaling.StepDrain:
 		retryRemoval(tx, &c)
 	case wouldFreezeClients(i):
+		recordCutDrain(tx, &c)
 		setBalancers(&c, autoscaling.AttachmentRemoving, autoscaling.AttachmentDraining)
 		EnterState(tx, &c, autoscaling.Terminating, note.DrainTimedOut())
 	case HasBalancerIn(i, autoscaling.AttachmentDraining):
+		recordCutDrain(tx, &c)
 		setBalancers(&c, autoscaling.AttachmentRemoving, autoscaling.AttachmentDraining)
 		c.Deadline = tx.Now().Add(DeregisterPatience)
 		if c.Step != autoscaling.StepDrain {

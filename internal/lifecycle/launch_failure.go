@@ -69,6 +69,10 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	if i.State == autoscaling.Initial {
 		return
 	}
+	if HasFinished(reason) && isWorker(tx.Group(i.Group), i) {
+		pauseAfterFinish(tx, i, reason)
+		return
+	}
 	onlyHost := !reason.SameCode(note.LaunchRefused("")) && blameHost(tx, i, reason)
 	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
 		g.LaunchFailures++
@@ -79,6 +83,23 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 		if g.LaunchFailures >= failureLimit(g) {
 			RaiseCondition(tx, g, autoscaling.ConditionLaunchSuspended, "LAUNCHES_FAIL", note.LaunchesFailed(g.LaunchFailures, reason))
 		}
+		return true
+	})
+}
+
+// isWorker reports whether nothing waits for the instance to respond. A server that exits before it does has failed,
+// whatever its exit status.
+func isWorker(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return len(i.Balancers) == 0 && ProbeOf(g, i) == nil
+}
+
+// pauseAfterFinish holds the placement of a worker that found nothing to do and exited before its min_uptime. The pause
+// is always the shortest one, and neither the group nor the host counts a failure.
+func pauseAfterFinish(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
+	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
+		g.LastLaunchError = reason
+		g.Backoffs = placement.ClearBackoff(g.Backoffs, i.Provider, i.Zone, i.InstanceType)
+		backOff(tx, g, i, reason)
 		return true
 	})
 }

@@ -10,15 +10,22 @@ import (
 // stopped: the provider lists it as stopped, with message, or no longer lists it
 // (lost). It does nothing if the instance has no machine or the end is known.
 func EndMachine(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, lost bool, message note.Note) {
+	if lost {
+		EndMachineFor(tx, group, id, note.MachineLost())
+		return
+	}
+	EndMachineFor(tx, group, id, note.MachineEnded(message))
+}
+
+// EndMachineFor is EndMachine with the whole reason.
+func EndMachineFor(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, reason note.Note) {
 	i := LiveInstance(tx, group, id)
 	if i == nil || i.MachineID == "" || i.Stopped {
 		return
 	}
 	c := *i
 	c.MachineRunning, c.Stopped = false, true
-	reason := note.MachineEnded(message)
-	if lost {
-		reason = note.MachineLost()
+	if reason == note.MachineLost() {
 		tx.Emit(InstanceEvent(tx, i, autoscaling.EventMachineLost, reason))
 	}
 	if id.IsJob() { // see ExitJob for one with an exit code

@@ -57,10 +57,11 @@ func IsSuperseded(r fsm.Reader, i *autoscaling.Instance) bool {
 
 // WarnOfLaunch puts a warning on the instance's timeline and on its activity, once.
 func WarnOfLaunch(tx *fsm.Tx, i *autoscaling.Instance, warning note.Note) {
-	for e := range i.Timeline.All() {
-		if e.Message == warning {
-			return
-		}
+	if HasTimelineMessage(i, warning) {
+		return
+	}
+	if warning.SameCode(note.VolumeWasRemoved("", "", "")) {
+		CountForcedEnd(tx, i, autoscaling.ForcedEnd{Kind: autoscaling.EndVolumeRemoved, Count: 1, Place: i.Host, Message: warning})
 	}
 	c := *i
 	AddTimelineEntry(tx, &c, autoscaling.StepNone, warning)

@@ -243,6 +243,9 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 		}
 		if m != nil && (m.State != providers.MachineCreated || !i.MachineRunning) {
 			delete(v.Missing, i.ID)
+			if f := newKills(l.Now.Reader, i, m); f != nil {
+				facts = append(facts, f)
+			}
 			if f := seen(l.Now.Reader, i, m); f != nil && l.predatesResume(i, m) {
 				agrees = false // until a later listing
 			} else if f != nil {
@@ -344,5 +347,6 @@ func sameMachine(a, b *providers.Machine) bool {
 	return a.Instance == b.Instance && a.State == b.State && a.ID == b.ID && a.Cluster == b.Cluster &&
 		a.Incarnation == b.Incarnation && a.Zone == b.Zone && a.Message == b.Message && a.MinUptime == b.MinUptime &&
 		a.CreateTime.Equal(b.CreateTime) && slices.Equal(a.Addresses, b.Addresses) &&
-		slices.Equal(a.Endpoints, b.Endpoints) && a.SharedAddress == b.SharedAddress && a.Check == b.Check
+		slices.Equal(a.Endpoints, b.Endpoints) && a.SharedAddress == b.SharedAddress && a.Check == b.Check &&
+		a.MemoryKills.Last() == b.MemoryKills.Last()
 }

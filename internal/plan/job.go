@@ -70,8 +70,11 @@ func specifyJob(s *providers.MachineSpec, j *autoscaling.Instance) {
 
 // exited returns the fact that a machine has ended by itself, with the exit code if it is a job's.
 func exited(i *autoscaling.Instance, m providers.Machine) Fact {
+	if !i.ID.IsJob() {
+		return instanceExited(i, m)
+	}
 	message := note.Text(m.Message)
-	if !i.ID.IsJob() || !m.Exit.Known {
+	if !m.Exit.Known {
 		return gone(i, false, message)
 	}
 	return func(tx *fsm.Tx) { lifecycle.ExitJob(tx, i.Group, i.ID, m.Exit.Code, message) }

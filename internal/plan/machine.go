@@ -83,7 +83,7 @@ func (m Machine) RecordPrevious(tx *fsm.Tx) {
 		reports.RecordMachineCreated(tx, *m.previous)
 		return
 	}
-	reports.RecordMachineStopped(tx, m.previous.Group, m.previous.Instance)
+	recordStop(tx, *m.previous)
 }
 
 // Placement returns what to write instead of calling the provider, if the instance has no host yet; else nil.

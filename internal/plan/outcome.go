@@ -44,7 +44,8 @@ func (m Machine) succeeded(answer providers.Machine) Fact {
 	i := m.Instance
 	switch {
 	case m.Action == Stop:
-		return stopped(i)
+		r := machineReport(i, answer)
+		return func(tx *fsm.Tx) { recordStop(tx, r) }
 	case m.Action == Remove:
 		return deleted(i)
 	case m.Action == Release:
@@ -169,7 +170,7 @@ func machineReport(i *autoscaling.Instance, m providers.Machine) reports.Machine
 	return reports.Machine{
 		Group: i.Group, Instance: i.ID, MachineID: m.ID, Addresses: m.Addresses, CreateTime: autoscaling.TimeOf(m.CreateTime),
 		MinUptime: m.MinUptime, Published: publishedOf(&m), Check: machineChecks[m.Check], CheckMessage: note.Text(m.Message),
-		ImageDigest: m.ImageDigest, ImageGone: m.ImageGone,
+		ImageDigest: m.ImageDigest, ImageGone: m.ImageGone, Killed: m.Killed,
 	}
 }
 

@@ -112,12 +112,16 @@ type Machine struct {
 	// MinUptime is how long the machine has to run before it may serve, unless its group
 	// says otherwise.
 	MinUptime time.Duration
-	// Exit is set if the machine of a job is STOPPED and the provider knows how its command ended.
+	// Exit is set if the machine is STOPPED and the provider knows how its command ended.
 	Exit Exit `json:",omitzero"`
+	// MemoryKills is nil unless processes of the machine were killed for memory. It may still run.
+	MemoryKills *MemoryKills `json:",omitempty"`
 	// ImageDigest identifies the image from which the machine was created, alike on all hosts; "": unknown. ImageGone is
 	// set if that of its specification could not be had.
 	ImageDigest string `json:",omitempty"`
 	ImageGone   bool   `json:",omitempty"`
+	// Killed is set by StopMachine if the machine did not stop within the timeout.
+	Killed bool `json:",omitempty"`
 }
 
 // MachineCheck is the result of a health check that the platform runs, such as the HEALTHCHECK of an image.

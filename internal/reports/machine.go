@@ -28,6 +28,8 @@ type Machine struct {
 	// ImageDigest and ImageGone are as in autoscaling.InstanceSpec.
 	ImageDigest string
 	ImageGone   bool
+	// Killed says that a stop had to kill the machine.
+	Killed bool
 }
 
 // isAt reports whether the instance is at the step of the state.

@@ -129,7 +129,7 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 	defer cancel()
 	switch m.Action {
 	case plan.Stop:
-		return providers.Machine{}, l.compute.Stop(ctx, l.t.fence, i.Host, string(i.ID), lifecycle.StopTimeout(i))
+		return providers.StopMachine(ctx, l.compute, l.t.fence, i.Host, string(i.ID), lifecycle.StopTimeout(i))
 	case plan.Adopt:
 		adopter, ok := l.compute.(providers.Adopter)
 		if !ok {

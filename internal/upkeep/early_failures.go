@@ -61,10 +61,13 @@ func holdAfterEarlyFailures(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		return 0, nil
 	}
 	slices.SortStableFunc(failures, func(a, b *autoscaling.Instance) int { return int(b.UnhealthySince() - a.UnhealthySince()) })
+	if hasFinished(failures[0]) {
+		return holdAfterFinishes(g, failures, now)
+	}
 	row, waves := 1, int32(1)
 	for ; row < len(failures); row++ {
 		apart := failures[row-1].UnhealthySince().Sub(failures[row].UnhealthySince())
-		if apart > failureMemory {
+		if apart > failureMemory || hasFinished(failures[row]) {
 			break
 		}
 		if apart > wavePause {
@@ -75,11 +78,30 @@ func holdAfterEarlyFailures(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	if int32(row) <= allowed || hasProvenSince(r, g, newest, now) {
 		return 0, nil
 	}
-	until = newest.UnhealthySince().Add(placement.BackoffDelay(string(g.UID), waves))
+	until = newest.UnhealthySince().Add(placement.BackoffDelay(string(g.UID), lifecycle.FailuresForPause(r, g, waves)))
 	if until <= now {
 		return 0, nil
 	}
 	return until, newest
+}
+
+// hasFinished reports whether the instance's program exited with status 0.
+func hasFinished(i *autoscaling.Instance) bool { return lifecycle.HasFinished(i.UnhealthyReason()) }
+
+// holdAfterFinishes keeps workers that exit with status 0 from spinning: in each BackoffBase, the group replaces as many
+// as it wants to have. The pause never grows. ended has the newest instance first.
+func holdAfterFinishes(
+	g *autoscaling.Group, ended []*autoscaling.Instance, now autoscaling.Time,
+) (until autoscaling.Time, last *autoscaling.Instance) {
+	wanted := int(max(g.Desired, 1))
+	if len(ended) < wanted {
+		return 0, nil
+	}
+	until = ended[wanted-1].UnhealthySince().Add(placement.BackoffBase)
+	if until <= now {
+		return 0, nil
+	}
+	return until, ended[0]
 }
 
 // MayHoldLaunches reports whether launches may have to wait because instances fail early. It reads

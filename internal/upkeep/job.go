@@ -82,8 +82,19 @@ func jobEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autosc
 }
 
 func describeJobTimeout(job *autoscaling.Job) note.Note {
-	if job.EntryPoint == "" {
-		return note.JobTimedOut(job.Spec.TimeoutOrDefault())
+	if job.EntryPoint != "" { // the more likely cause
+		return note.JobTimedOut(job.Spec.TimeoutOrDefault(), note.JobEntryPoint(job.EntryPoint))
 	}
-	return note.JobTimedOut(job.Spec.TimeoutOrDefault(), note.JobEntryPoint(job.EntryPoint))
+	return note.JobTimedOut(job.Spec.TimeoutOrDefault(), raiseTimeout(job))
+}
+
+// raiseTimeout names the setting that has the job's timeout.
+func raiseTimeout(job *autoscaling.Job) note.Note {
+	switch {
+	case job.PreDeploy:
+		return note.RaiseTimeout("the group's rollout.preDeploy.timeout")
+	case job.Task != "":
+		return note.RaiseTimeout("the task's job.timeout")
+	}
+	return note.RaiseTimeout("--job-timeout")
 }

@@ -59,5 +59,8 @@ func showJob(ctx context.Context, c *call, m proto.Message) error {
 	if j.ExitCode == nil {
 		return fmt.Errorf("job %s is %s: %s", resource.ShortName(j.Name), j.State, j.Reason)
 	}
+	if *j.ExitCode > 128 && j.Reason != "" { // after a signal, the command cannot say why itself
+		c.Note("job %s is %s: %s", resource.ShortName(j.Name), j.State, j.Reason)
+	}
 	return commandExit(*j.ExitCode)
 }

@@ -112,6 +112,9 @@ func instanceEtag(i *autoscaling.Instance) string {
 	if end := i.ProtectionEnd(); end != 0 {
 		values = append(values, int64(end))
 	}
+	if kills := i.MemoryKills(); kills.Count > 0 {
+		values = append(values, int64(kills.LastTime))
+	}
 	if i.RunHooks {
 		values = append(values, 2)
 	}

@@ -109,23 +109,29 @@ func (p *Provider) Start(ctx context.Context, fence providers.Fence, _, instance
 
 // Stop implements providers.Compute.
 func (p *Provider) Stop(ctx context.Context, fence providers.Fence, _, instance string, timeout time.Duration) error {
+	_, err := p.StopOrKill(ctx, fence, "", instance, timeout)
+	return err
+}
+
+// StopOrKill implements providers.KillReporter.
+func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, _, instance string, timeout time.Duration) (bool, error) {
 	ctx = withPriority(ctx, providers.PriorityDelete)
 	s, err := p.find(ctx, fence, instance)
 	if err != nil || isDown(s) {
-		return unlessGone(err)
+		return false, unlessGone(err)
 	}
 	if err := p.platform.Stop(ctx, s, false); err != nil {
-		return unlessGone(err)
+		return false, unlessGone(err)
 	}
 	graceful, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if s, err = p.await(graceful, s, isDown); err == nil || graceful.Err() == nil {
-		return unlessGone(err)
+		return false, unlessGone(err)
 	}
 	if err = p.platform.Stop(ctx, s, true); err == nil {
 		_, err = p.await(ctx, s, isDown)
 	}
-	return unlessGone(err)
+	return err == nil, unlessGone(err)
 }
 
 // Remove implements providers.Compute, but does not prevent a later Ensure; see providers.ExtraRemover.

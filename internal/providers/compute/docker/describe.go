@@ -31,6 +31,8 @@ func (e *engine) describe(c *container.InspectResponse, owner entry) providers.M
 		m.State, m.Message = providers.MachineParked, "parked"
 	} else if m.State == providers.MachineStopped {
 		m.Message = whyEnded(c)
+		m.Exit = exitOf(c)
+		m.MemoryKills = finalKill(c)
 	} else if m.State == providers.MachineRunning {
 		m.Check, m.Message = e.checkOf(c)
 		if m.Check == providers.CheckStarting && owner.park != "" && passedBeforePause(c) {
@@ -107,9 +109,16 @@ func rank(last bool) int {
 	return 0
 }
 
+// exitOf returns how the command of a stopped container ended, if it ever started.
+func exitOf(c *container.InspectResponse) providers.Exit {
+	if started, _ := time.Parse(time.RFC3339Nano, c.State.StartedAt); started.IsZero() {
+		return providers.Exit{}
+	}
+	return providers.Exit{Known: true, Code: int32(c.State.ExitCode)}
+}
+
 // whyEnded returns why a container does not run.
 func whyEnded(c *container.InspectResponse) string {
-	const killed = 128 + 9
 	if started, _ := time.Parse(time.RFC3339Nano, c.State.StartedAt); started.IsZero() && c.State.Error == "" {
 		return "removed before its start"
 	}
@@ -118,14 +127,18 @@ func whyEnded(c *container.InspectResponse) string {
 		why += ": " + c.State.Error
 	}
 	if c.State.OOMKilled {
-		if c.State.ExitCode == killed {
+		if c.State.ExitCode == exitKilled {
 			why += "; out of memory"
 		} else { // the engine also sets it for a container that has outlived the kill
 			why += "; one of its processes had run out of memory"
 		}
 		if limit := c.HostConfig.Memory >> 20; limit > 0 {
 			why += fmt.Sprintf(": its limit is %d MiB", limit)
+		} else {
+			why += ": the host ran out, as it has no memoryMib"
 		}
+	} else if c.State.ExitCode == exitKilled && c.State.Status == container.StateExited {
+		why += "; " + providers.UnknownKill
 	}
 	return why
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/asctl/as/internal/secret"
 )
 
-// engine is one container engine. Nothing that it remembers is needed: all can be read again.
+// engine is one container engine. Nothing that it remembers is needed: all can be read again, except old oom events.
 type engine struct {
 	connection
 	node    providers.Dependencies
@@ -49,6 +49,7 @@ type engine struct {
 	last      lastListing
 	inspected map[string]inspection // by container
 	meters    map[string]*meter     // by container
+	kills     map[string][]int64    // by container: the times of its oom events
 	ledgers   map[string][]entry    // by key, as of the last sweep
 	sizes     map[string]*int64     // by volume, as last measured; the map never changes
 	nextStats time.Time

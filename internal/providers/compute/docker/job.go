@@ -38,11 +38,7 @@ func configureJob(c client.ContainerCreateOptions) {
 }
 
 func describeJob(m *providers.Machine, c *container.InspectResponse) {
-	started, _ := time.Parse(time.RFC3339Nano, c.State.StartedAt) // zero: never
-	switch {
-	case m.State == providers.MachineStopped && !started.IsZero():
-		m.Exit = providers.Exit{Known: true, Code: int32(c.State.ExitCode)}
-	case m.State == providers.MachineRunning && len(c.Config.Entrypoint) > 0 && len(c.Config.Cmd) > 0:
+	if m.State == providers.MachineRunning && len(c.Config.Entrypoint) > 0 && len(c.Config.Cmd) > 0 {
 		m.Message = fmt.Sprintf("the image's entry point is %q", c.Config.Entrypoint)
 	}
 }

@@ -169,7 +169,7 @@ func (e *engine) notStarted(err error, h holding) error {
 }
 
 // stop ends the container's process, and kills it after the time-out.
-func (e *engine) stop(ctx context.Context, fence providers.Fence, instance string, timeout time.Duration) error {
+func (e *engine) stop(ctx context.Context, fence providers.Fence, instance string, timeout time.Duration) (killed bool, err error) {
 	h, err := e.decide(ctx, fence, instance, func(_ holding, next *entry) error {
 		next.unpark()
 		return nil
@@ -178,12 +178,16 @@ func (e *engine) stop(ctx context.Context, fence providers.Fence, instance strin
 		err = nil
 	}
 	if err != nil || h.container == nil {
-		return err
+		return false, err
 	}
 	if h.container.State.Status == container.StatePaused { // it cannot react to a signal
 		_, _ = e.client().ContainerUnpause(ctx, h.container.ID, client.ContainerUnpauseOptions{}) // else it is killed
 	}
-	return e.halt(ctx, h.container.ID, timeout)
+	began := time.Now()
+	if err := e.halt(ctx, h.container.ID, timeout); err != nil {
+		return false, err
+	}
+	return time.Since(began) >= timeout && e.wasKilled(ctx, h.container.ID), nil
 }
 
 func (e *engine) halt(ctx context.Context, id string, timeout time.Duration) error {

@@ -45,6 +45,9 @@ func (e *engine) list(ctx context.Context, cluster string) (providers.Listing, e
 		if err != nil {
 			return l, err
 		}
+		if err := e.addKills(ctx, &m); err != nil {
+			return l, err
+		}
 		l.Machines = append(l.Machines, m)
 	}
 	if err := e.addNetworks(ctx, &l, owned); err != nil {

@@ -33,6 +33,7 @@ var (
 	_ providers.UsageReporter = (*Provider)(nil)
 	_ providers.LogReader     = (*Provider)(nil)
 	_ providers.Parker        = (*Provider)(nil)
+	_ providers.KillReporter  = (*Provider)(nil)
 	_ providers.Watcher       = (*Provider)(nil)
 	_ providers.HostKeeper    = (*Provider)(nil)
 	_ providers.Preparer      = (*Provider)(nil)
@@ -90,10 +91,16 @@ func (p *Provider) Start(ctx context.Context, fence providers.Fence, host, insta
 
 // Stop implements providers.Compute.
 func (p *Provider) Stop(ctx context.Context, fence providers.Fence, host, instance string, timeout time.Duration) error {
+	_, err := p.StopOrKill(ctx, fence, host, instance, timeout)
+	return err
+}
+
+// StopOrKill implements providers.KillReporter.
+func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, host, instance string, timeout time.Duration) (bool, error) {
 	if host == "" {
-		return nil // no machine was ever made
+		return false, nil // no machine was ever made
 	}
-	return p.change(host, func(e *engine) error { return e.stop(ctx, fence, instance, timeout) })
+	return call(p, host, func(e *engine) (bool, error) { return e.stop(ctx, fence, instance, timeout) })
 }
 
 // Remove implements providers.Compute.

@@ -104,5 +104,9 @@ func (e *engine) forget(listed []ownedContainer) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	maps.DeleteFunc(e.inspected, func(id string, _ inspection) bool { return !inspected[id] })
+	maps.DeleteFunc(e.kills, func(id string, _ []int64) bool {
+		_, isListed := runs[id]
+		return !isListed
+	})
 	maps.DeleteFunc(e.meters, func(id string, _ *meter) bool { return !runs[id] })
 }

@@ -21,6 +21,8 @@ type meter struct {
 	cores  float64       // allotment, or 1
 	memory uint64        // limit in bytes, or the host's
 	last   sample
+
+	limitMiB int32 // of memory; 0: none
 }
 
 // sample is what a container used at a time, and the CPU time and the traffic until then.
@@ -138,6 +140,7 @@ func (e *engine) meter(ctx context.Context, id string) (*meter, error) {
 		return nil, err
 	}
 	m = &meter{cores: float64(c.HostConfig.NanoCPUs) / 1e9, memory: uint64(c.HostConfig.Memory)}
+	m.limitMiB = int32(m.memory >> 20)
 	if m.cores == 0 {
 		m.cores = 1
 	}

@@ -100,40 +100,40 @@ const (
 )
 
 // stop ends the instance's domain for good.
-func (s *session) stop(ctx context.Context, fence providers.Fence, instance string, timeout time.Duration) error {
+func (s *session) stop(ctx context.Context, fence providers.Fence, instance string, timeout time.Duration) (killed bool, err error) {
 	h, err := s.admit(fence, instance)
 	if err != nil || h.domain == nil {
-		return err
+		return false, err
 	}
 	if !h.domain.parked {
 		return s.shutDown(ctx, h.domain.Domain, timeout)
 	}
 	if err := s.destroy(h.domain.Domain); err != nil {
-		return err
+		return false, err
 	}
 	_, err = s.append(h.domain, mark{event: stopped, instance: instance, fence: fence})
-	return err
+	return false, err
 }
 
 // shutDown asks the guest to shut down, and ends the domain after the time-out.
-func (s *session) shutDown(ctx context.Context, ref libvirt.Domain, timeout time.Duration) error {
+func (s *session) shutDown(ctx context.Context, ref libvirt.Domain, timeout time.Duration) (killed bool, err error) {
 	deadline := time.Now().Add(timeout)
 	var press time.Time
 	for { // ends at the deadline
 		active, err := s.active(ref)
 		if err != nil || !active {
-			return err
+			return false, err
 		}
 		now := time.Now()
 		if !now.Before(deadline) {
-			return s.changes.Do(ctx, s.id, func() error { return s.destroy(ref) })
+			return true, s.changes.Do(ctx, s.id, func() error { return s.destroy(ref) })
 		}
 		if !now.Before(press) {
 			_ = s.rpc.DomainShutdown(ref) // a guest that does not react is destroyed at the deadline
 			press = now.Add(pressInterval)
 		}
 		if err := providers.Pause(ctx, min(stateInterval, deadline.Sub(now))); err != nil {
-			return s.failed(err, "stop domain %s", ref.Name)
+			return false, s.failed(err, "stop domain %s", ref.Name)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (s *session) park(
 	}
 	switch mode {
 	case providers.ParkStopped:
-		err = s.shutDown(ctx, d.Domain, timeout)
+		_, err = s.shutDown(ctx, d.Domain, timeout)
 	case providers.ParkPaused:
 		err = s.rpc.DomainSuspend(d.Domain)
 	case providers.ParkSaved:

@@ -85,10 +85,16 @@ func (p *Provider) Start(ctx context.Context, fence providers.Fence, host, insta
 
 // Stop implements providers.Compute.
 func (p *Provider) Stop(ctx context.Context, fence providers.Fence, host, instance string, timeout time.Duration) error {
+	_, err := p.StopOrKill(ctx, fence, host, instance, timeout)
+	return err
+}
+
+// StopOrKill implements providers.KillReporter.
+func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, host, instance string, timeout time.Duration) (bool, error) {
 	if host == "" {
-		return nil // no machine was ever made
+		return false, nil // no machine was ever made
 	}
-	return p.change(ctx, host, func(s *session) error { return s.stop(ctx, fence, instance, timeout) })
+	return call(ctx, p, host, func(s *session) (bool, error) { return s.stop(ctx, fence, instance, timeout) })
 }
 
 // Remove implements providers.Compute.

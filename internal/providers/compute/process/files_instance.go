@@ -86,6 +86,7 @@ func (f files) machine(p *Provider, alive bool) providers.Machine {
 	if f.record.Address != "" {
 		m.Addresses, m.Endpoints = []string{f.record.Address}, f.record.Endpoints
 	}
+	m.MemoryKills = f.record.memoryKills()
 	switch {
 	case f.run == nil && f.record.Halted:
 		m.State, m.Message = providers.MachineStopped, "stopped before it was started"
@@ -99,14 +100,14 @@ func (f files) machine(p *Provider, alive bool) providers.Machine {
 		m.State, m.Message = providers.MachineStopped, "not running"
 		if f.record.Spec.Job != nil {
 			f.exit = cmp.Or(p.readExit(m.Instance), &exit{}) // it may have ended since its files were read
-			m.Exit = f.exit.Status
 		}
 		if f.exit != nil {
+			m.Exit = f.exit.Status
 			m.Message = cmp.Or(f.exit.Message, m.Message)
 		} else if !f.record.Halted {
 			m.Message += p.lastOutput(f.record.home()) // only the node that started it could learn its exit status
 		}
-		m.Message += f.record.outOfMemory()
+		m.Message += outOfMemory(m.MemoryKills)
 	}
 	return m
 }

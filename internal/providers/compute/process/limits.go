@@ -52,12 +52,34 @@ func (r *record) joinGroup() error {
 	return r.Cgroup.Join(cgroup.Limits{CPUMillis: r.Spec.CPUMillis, MemoryMiB: r.Spec.MemoryMiB})
 }
 
-// outOfMemory says that the kernel killed the instance's process, or one that it started, for its use of memory.
-func (r *record) outOfMemory() string {
-	if r.Cgroup == nil || !r.Cgroup.OutOfMemory() {
-		return ""
+// memoryKills returns the processes of the instance that the kernel killed for memory, marked by their serial numbers.
+func (r *record) memoryKills() *providers.MemoryKills {
+	if r.Cgroup == nil {
+		return nil
 	}
-	return fmt.Sprintf("; out of memory: its limit is %d MiB", r.Spec.MemoryMiB)
+	count := r.Cgroup.MemoryKills()
+	if count == 0 {
+		return nil
+	}
+	kills := &providers.MemoryKills{LimitMiB: r.Spec.MemoryMiB}
+	for n := max(1, count+1-providers.MaxKillMarks); n <= count; n++ {
+		kills.Marks = append(kills.Marks, n)
+	}
+	if r.Cgroup.StayedBelowLimit() {
+		kills.LimitMiB = 0
+	}
+	return kills
+}
+
+// outOfMemory says that the kernel killed the instance's process, or one that it started, for its use of memory.
+func outOfMemory(kills *providers.MemoryKills) string {
+	switch {
+	case kills == nil:
+		return ""
+	case kills.LimitMiB == 0:
+		return "; out of memory: the host ran out"
+	}
+	return fmt.Sprintf("; out of memory: its limit is %d MiB", kills.LimitMiB)
 }
 
 // sweepGroups removes the control groups of instances that are gone. A group stays while a process that was released is

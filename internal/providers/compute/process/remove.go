@@ -23,7 +23,7 @@ func (p *Provider) Remove(ctx context.Context, fence providers.Fence, _, instanc
 	}
 	p.step("remove admitted")
 	if found {
-		if err := p.halt(ctx, instance, 0); err != nil {
+		if _, err := p.halt(ctx, instance, 0); err != nil {
 			return err
 		}
 		p.step("remove halted")

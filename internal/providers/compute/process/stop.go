@@ -17,15 +17,21 @@ const killPatience = 10 * time.Second
 // Stop forbids every start that has not happened yet. Then it ends the process, if there is one, and the processes that
 // it left in its session.
 func (p *Provider) Stop(ctx context.Context, fence providers.Fence, _, instance string, timeout time.Duration) error {
+	_, err := p.StopOrKill(ctx, fence, "", instance, timeout)
+	return err
+}
+
+// StopOrKill implements providers.KillReporter.
+func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, _, instance string, timeout time.Duration) (bool, error) {
 	found, err := p.forbidStart(ctx, fence, instance)
 	if isRemoved(err) || err == nil && !found {
-		return nil
+		return false, nil
 	}
 	if isFull(err) {
 		err = p.endWithoutRecord(ctx, instance, timeout, err)
 	}
 	if err != nil {
-		return err
+		return false, err
 	}
 	p.step("stop admitted")
 	return p.halt(ctx, instance, timeout)
@@ -54,22 +60,22 @@ func (p *Provider) endWithoutRecord(ctx context.Context, instance string, timeou
 	if err != nil || r == nil {
 		return full
 	}
-	if err := p.end(ctx, instance, r, timeout); err != nil {
+	if _, err := p.end(ctx, instance, r, timeout); err != nil {
 		return err
 	}
 	return full
 }
 
 // halt returns when no process of the instance runs. After forbidStart, none ever will.
-func (p *Provider) halt(ctx context.Context, instance string, timeout time.Duration) error {
+func (p *Provider) halt(ctx context.Context, instance string, timeout time.Duration) (killed bool, err error) {
 	r, err := p.awaitStarter(ctx, instance)
 	if err == nil && r != nil {
-		err = p.end(ctx, instance, r, timeout)
+		killed, err = p.end(ctx, instance, r, timeout)
 	}
 	if _, ok := errors.AsType[*providers.Error](err); ok || err == nil {
-		return err
+		return killed, err
 	}
-	return providers.Errorf(providers.UnknownOutcome, "stop %s: %w", instance, err)
+	return false, providers.Errorf(providers.UnknownOutcome, "stop %s: %w", instance, err)
 }
 
 // awaitStarter returns the process that the instance became, or nil if it became none. While the lock is held without a
@@ -95,13 +101,13 @@ func (p *Provider) awaitStarter(ctx context.Context, instance string) (*run, err
 }
 
 // end asks the recorded process to end, and kills it after the time-out.
-func (p *Provider) end(ctx context.Context, instance string, r *run, timeout time.Duration) error {
+func (p *Provider) end(ctx context.Context, instance string, r *run, timeout time.Duration) (killed bool, err error) {
 	handle, err := p.openProcess(r.identity)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if handle == nil {
-		return p.killLeftovers(ctx, instance, r, false)
+		return false, p.killLeftovers(ctx, instance, r, false)
 	}
 	defer func() { _ = handle.Close() }()
 
@@ -120,19 +126,20 @@ func (p *Provider) end(ctx context.Context, instance string, r *run, timeout tim
 		signal(unix.SIGCONT) // so that a suspended process receives the signal
 		p.step("stop signalled")
 		if ended, err = awaitEnd(ctx, handle, timeout); err != nil {
-			return err
+			return false, err
 		}
 	}
-	if !ended {
+	killed = !ended
+	if killed {
 		signal(unix.SIGKILL)
 		if ended, err = awaitEnd(ctx, handle, killPatience); err != nil {
-			return err
+			return false, err
 		}
 	}
 	if !ended {
-		return providers.Errorf(providers.Failed, "stop %s: process %d did not end within %s of SIGKILL", instance, r.PID, killPatience)
+		return false, providers.Errorf(providers.Failed, "stop %s: process %d did not end within %s of SIGKILL", instance, r.PID, killPatience)
 	}
 	err = p.killLeftovers(ctx, instance, r, true)
 	p.children.awaitReaped(ctx, r.PID)
-	return err
+	return killed, err
 }

@@ -158,16 +158,6 @@ func usage(cpu string, unit time.Duration, memory string, reclaimable uint64, er
 	return Usage{CPU: time.Duration(used) * unit, Memory: bytes - min(bytes, reclaimable)}, nil
 }
 
-// OutOfMemory reports whether the kernel has killed a process of the group because the group used all its memory.
-func (g *Group) OutOfMemory() bool {
-	file := "memory.oom_control"
-	if g.unified() {
-		file = "memory.events"
-	}
-	kills, err := field(g.Memory, file, "oom_kill")
-	return err == nil && kills != "0"
-}
-
 // Processes returns the ids of the processes in the group that this process can see. The kernel writes 0 for others.
 func (g *Group) Processes() ([]int, error) {
 	content, err := read(g.CPU, "cgroup.procs")

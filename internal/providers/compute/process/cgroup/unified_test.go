@@ -53,11 +53,11 @@ func TestVersion2(t *testing.T) {
 	if u, err := g.Usage(); err != nil || u != (Usage{CPU: 1500 * time.Millisecond, Memory: 3000}) {
 		t.Errorf("usage %+v: %v", u, err)
 	}
-	if g.OutOfMemory() {
+	if g.MemoryKills() != 0 {
 		t.Error("out of memory without a kill")
 	}
 	files(group, map[string]string{"memory.events": "oom 1\noom_kill 1\n"})
-	if !g.OutOfMemory() {
+	if g.MemoryKills() != 1 || g.StayedBelowLimit() {
 		t.Error("a kill was not seen")
 	}
 }

@@ -1,0 +1,72 @@
+package lifecycle
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// CountForcedEnd adds ends to the group's count of their kind, from which findings follow. The count begins again
+// after a quiet time, and with another limit. The state level must be 4, or only the instance has a record of them.
+func CountForcedEnd(tx *fsm.Tx, i *autoscaling.Instance, end autoscaling.ForcedEnd) {
+	if !tx.HasLevel(4) {
+		return
+	}
+	now := tx.Now()
+	end.Instance = i.ID
+	end.FirstTime = now
+	end.LastTime = now
+	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
+		var recent []autoscaling.ForcedEnd
+		for _, old := range g.ForcedEnds {
+			hasSameLimit := old.MemoryMiB == end.MemoryMiB && old.Timeout == end.Timeout
+			switch {
+			case now >= old.ExpireTime():
+			case old.Kind != end.Kind:
+				recent = append(recent, old)
+			case hasSameLimit:
+				end.Count += old.Count
+				end.FirstTime = old.FirstTime
+			}
+		}
+		g.ForcedEnds = append(recent, end)
+		return true
+	})
+}
+
+// HasTimelineMessage reports whether an entry of the instance's timeline has the message.
+func HasTimelineMessage(i *autoscaling.Instance, message note.Note) bool {
+	return slices.ContainsFunc(i.Timeline.Entries(), func(e autoscaling.TimelineEntry) bool { return e.Message == message })
+}
+
+// recordCutDrain records that an instance on its way out of the group leaves a pool that has not reported it as
+// drained. i is the caller's own copy, which the caller puts.
+func recordCutDrain(tx *fsm.Tx, i *autoscaling.Instance) {
+	if i.State != autoscaling.Terminating && i.State != autoscaling.Parking {
+		return // its machine runs on
+	}
+	end := autoscaling.ForcedEnd{Kind: autoscaling.EndDrainTimeout, Count: 1}
+	for _, b := range i.Balancers {
+		if b.State == autoscaling.AttachmentDraining && DrainTimeout(b) > end.Timeout {
+			end.Timeout = DrainTimeout(b)
+			end.Place = b.Provider + "/" + b.Pool
+		}
+	}
+	if end.Place == "" {
+		return
+	}
+	end.Message = note.DrainCutShort(end.Timeout, end.Place)
+	AddTimelineEntry(tx, i, autoscaling.StepDrain, end.Message)
+	EmitInstanceEvent(tx, tx.Group(i.Group), i, autoscaling.EventInstanceStep, autoscaling.StepDrain, end.Message)
+	CountForcedEnd(tx, i, end)
+}
+
+// HasFinished reports whether the reason is an exit with status 0, as that of a worker that has done its share.
+func HasFinished(reason note.Note) bool { return reason.SameCode(note.MachineFinished("")) }
+
+// CountsKills reports whether the entry is the one that has an instance's count of kills.
+func CountsKills(e autoscaling.TimelineEntry) bool {
+	return e.Message.SameCode(note.KilledAtLimit(0, "")) || e.Message.SameCode(note.KilledByHost("", ""))
+}
