@@ -12,6 +12,13 @@ type NotificationTarget struct {
 	Webhook *Webhook `cbor:"10,keyasint,omitempty"`
 	// Disabled targets get nothing; what is due waits until its 24 hours end.
 	Disabled bool `cbor:"11,keyasint,omitempty"`
+
+	Findings FindingSeverity `cbor:"12,keyasint,omitempty" level:"4"`
+	// AllNamespaces adds the findings of the cluster and of other namespaces. Only admin@* controls such a target.
+	AllNamespaces bool  `cbor:"13,keyasint,omitempty" level:"4"`
+	Mail          *Mail `cbor:"14,keyasint,omitempty" level:"4"` // in place of Webhook
+	// Heartbeat is the time between two GETs of the webhook's URL. Such a target gets nothing else.
+	Heartbeat time.Duration `cbor:"15,keyasint,omitempty" level:"4"`
 }
 
 // Webhook is an HTTP endpoint that receives CloudEvents, signed as Standard
@@ -22,6 +29,9 @@ type Webhook struct {
 	// secret also signs until it expires. There are at most two.
 	Secrets []WebhookSecret `cbor:"2,keyasint,omitempty"`
 	Timeout time.Duration   `cbor:"3,keyasint,omitempty"` // of one attempt
+	Format  WebhookFormat   `cbor:"4,keyasint,omitempty" level:"4"`
+	// URLSecret is the id of a secret in the target's namespace that holds the URL, in place of URL.
+	URLSecret string `cbor:"5,keyasint,omitempty" level:"4"`
 }
 
 // WebhookSecret is a signing secret. The service returns it only once, in the

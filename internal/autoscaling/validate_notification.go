@@ -9,13 +9,15 @@ import (
 
 // ValidateNotificationTarget checks the settings of a target.
 func ValidateNotificationTarget(t *NotificationTarget) error {
-	if t.Webhook == nil {
+	switch {
+	case t.Webhook != nil && t.Mail != nil:
+		return FieldErrorf("mail", "cannot be set together with webhook")
+	case t.Mail != nil:
+		return first(validateMail(t.Mail), validateFindings(t), validateHeartbeat(t))
+	case t.Webhook == nil:
 		return FieldErrorf("webhook", "is required")
 	}
-	return first(
-		validateWebhookURL("webhook.url", t.Webhook.URL),
-		checkRange("webhook.timeout", t.Webhook.Timeout, MinWebhookTimeout, MaxWebhookTimeout),
-	)
+	return first(validateWebhook(t.Webhook), validateFindings(t), validateHeartbeat(t))
 }
 
 // validateWebhookURL accepts any host: operators choose the targets, and many are

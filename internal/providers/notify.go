@@ -3,6 +3,8 @@ package providers
 import (
 	"context"
 	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 // Endpoint is where notices are sent.
@@ -10,6 +12,14 @@ type Endpoint struct {
 	URL     string
 	Secrets []string      // each signs every notice; "whsec_" and base64
 	Timeout time.Duration // of one attempt
+	Format  autoscaling.WebhookFormat
+	// Heartbeat asks for a GET of URL in place of the notice.
+	Heartbeat bool
+	// Hidden is set if URL is from a secret. Errors then do not name its host either.
+	Hidden bool
+
+	Mail     *autoscaling.Mail // in place of URL
+	Password string            // of Mail's user
 }
 
 // Notice is one event for one endpoint.
@@ -20,6 +30,8 @@ type Notice struct {
 	Subject string // ARI of the instance or activity; may be empty
 	Time    time.Time
 	Data    []byte // a JSON object
+	// Title and Text are the notice for people: one line, and the lines below it. Both may contain any text of users.
+	Title, Text string
 }
 
 // Notifier sends notices. Notify makes one attempt. It returns nil when the endpoint has accepted the notice, Gone when

@@ -128,6 +128,8 @@ const (
 	// The subject is the job. Attributes: `state`, `exit_code`, `task`.
 	Event_JOB_STARTED Event_Type = 71
 	Event_JOB_ENDED   Event_Type = 72
+	// Tells a notification target of findings. Only deliveries have it.
+	Event_ALERT Event_Type = 73
 )
 
 // Enum value maps for Event_Type.
@@ -204,6 +206,7 @@ var (
 		70: "REFRESH_CHANGED",
 		71: "JOB_STARTED",
 		72: "JOB_ENDED",
+		73: "ALERT",
 	}
 	Event_Type_value = map[string]int32{
 		"TYPE_UNSPECIFIED":            0,
@@ -277,6 +280,7 @@ var (
 		"REFRESH_CHANGED":             70,
 		"JOB_STARTED":                 71,
 		"JOB_ENDED":                   72,
+		"ALERT":                       73,
 	}
 )
 
@@ -536,7 +540,7 @@ var File_autoscaling_v1_event_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/event.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x87\x11\n" +
+	"\x1aautoscaling/v1/event.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x92\x11\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x03R\x05index\x12.\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x1c\n" +
@@ -557,7 +561,7 @@ const file_autoscaling_v1_event_proto_rawDesc = "" +
 	"\tprincipal\x18\x0e \x01(\tR\tprincipal\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe5\f\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf0\f\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15CONFIGURATION_CREATED\x10\x01\x12\x19\n" +
@@ -630,7 +634,8 @@ const file_autoscaling_v1_event_proto_rawDesc = "" +
 	"\x11RESTORE_CONFIRMED\x10E\x12\x13\n" +
 	"\x0fREFRESH_CHANGED\x10F\x12\x0f\n" +
 	"\vJOB_STARTED\x10G\x12\r\n" +
-	"\tJOB_ENDED\x10H\"\xb5\x01\n" +
+	"\tJOB_ENDED\x10H\x12\t\n" +
+	"\x05ALERT\x10I\"\xb5\x01\n" +
 	"\x12WatchEventsRequest\x129\n" +
 	"\tnamespace\x18\x01 \x01(\tB\x1b\xbaH\x18\xd8\x01\x01r\x132\x11^[a-z0-9-]{1,63}$R\tnamespace\x121\n" +
 	"\x05group\x18\x02 \x01(\tB\x1b\xbaH\x18\xd8\x01\x01r\x132\x11^[a-z0-9-]{1,63}$R\x05group\x121\n" +

@@ -27,6 +27,114 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// The least severity of the findings that a target is told.
+type NotificationTarget_Findings int32
+
+const (
+	NotificationTarget_FINDINGS_UNSPECIFIED NotificationTarget_Findings = 0
+	// Errors only.
+	NotificationTarget_ERROR NotificationTarget_Findings = 1
+	// Warnings and errors.
+	NotificationTarget_WARNING NotificationTarget_Findings = 2
+)
+
+// Enum value maps for NotificationTarget_Findings.
+var (
+	NotificationTarget_Findings_name = map[int32]string{
+		0: "FINDINGS_UNSPECIFIED",
+		1: "ERROR",
+		2: "WARNING",
+	}
+	NotificationTarget_Findings_value = map[string]int32{
+		"FINDINGS_UNSPECIFIED": 0,
+		"ERROR":                1,
+		"WARNING":              2,
+	}
+)
+
+func (x NotificationTarget_Findings) Enum() *NotificationTarget_Findings {
+	p := new(NotificationTarget_Findings)
+	*p = x
+	return p
+}
+
+func (x NotificationTarget_Findings) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (NotificationTarget_Findings) Descriptor() protoreflect.EnumDescriptor {
+	return file_autoscaling_v1_notification_proto_enumTypes[0].Descriptor()
+}
+
+func (NotificationTarget_Findings) Type() protoreflect.EnumType {
+	return &file_autoscaling_v1_notification_proto_enumTypes[0]
+}
+
+func (x NotificationTarget_Findings) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use NotificationTarget_Findings.Descriptor instead.
+func (NotificationTarget_Findings) EnumDescriptor() ([]byte, []int) {
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{0, 0}
+}
+
+// The format of a request's body.
+type Webhook_Format int32
+
+const (
+	Webhook_FORMAT_UNSPECIFIED Webhook_Format = 0
+	// A CloudEvents 1.0 document, for programs.
+	Webhook_CLOUDEVENTS Webhook_Format = 1
+	// A JSON object with `text`, for Slack, Mattermost and others.
+	Webhook_SLACK Webhook_Format = 2
+	// Plain text, as for ntfy.
+	Webhook_TEXT Webhook_Format = 3
+)
+
+// Enum value maps for Webhook_Format.
+var (
+	Webhook_Format_name = map[int32]string{
+		0: "FORMAT_UNSPECIFIED",
+		1: "CLOUDEVENTS",
+		2: "SLACK",
+		3: "TEXT",
+	}
+	Webhook_Format_value = map[string]int32{
+		"FORMAT_UNSPECIFIED": 0,
+		"CLOUDEVENTS":        1,
+		"SLACK":              2,
+		"TEXT":               3,
+	}
+)
+
+func (x Webhook_Format) Enum() *Webhook_Format {
+	p := new(Webhook_Format)
+	*p = x
+	return p
+}
+
+func (x Webhook_Format) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Webhook_Format) Descriptor() protoreflect.EnumDescriptor {
+	return file_autoscaling_v1_notification_proto_enumTypes[1].Descriptor()
+}
+
+func (Webhook_Format) Type() protoreflect.EnumType {
+	return &file_autoscaling_v1_notification_proto_enumTypes[1]
+}
+
+func (x Webhook_Format) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Webhook_Format.Descriptor instead.
+func (Webhook_Format) EnumDescriptor() ([]byte, []int) {
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{1, 0}
+}
+
 type Delivery_State int32
 
 const (
@@ -62,11 +170,11 @@ func (x Delivery_State) String() string {
 }
 
 func (Delivery_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_autoscaling_v1_notification_proto_enumTypes[0].Descriptor()
+	return file_autoscaling_v1_notification_proto_enumTypes[2].Descriptor()
 }
 
 func (Delivery_State) Type() protoreflect.EnumType {
-	return &file_autoscaling_v1_notification_proto_enumTypes[0]
+	return &file_autoscaling_v1_notification_proto_enumTypes[2]
 }
 
 func (x Delivery_State) Number() protoreflect.EnumNumber {
@@ -75,7 +183,7 @@ func (x Delivery_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Delivery_State.Descriptor instead.
 func (Delivery_State) EnumDescriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{3, 0}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{4, 0}
 }
 
 // An endpoint that receives notifications.
@@ -98,11 +206,21 @@ type NotificationTarget struct {
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
 	// Default true. Events wait while the target is disabled, for at most 24 hours.
 	Enabled *bool `protobuf:"varint,10,opt,name=enabled,proto3,oneof" json:"enabled,omitempty"`
+	// The least severity of the findings of `asctl doctor` that the target is told, without a notification for each
+	// group. Default: it is told none.
+	Findings NotificationTarget_Findings `protobuf:"varint,11,opt,name=findings,proto3,enum=autoscaling.v1.NotificationTarget_Findings" json:"findings,omitempty"`
+	// Whether the target is also told the findings of nodes, hosts, certificates and other namespaces; default false. Only
+	// `admin@*` may create, change, test or delete such a target, read its deliveries, or set the secret that it names.
+	AllNamespaces bool `protobuf:"varint,12,opt,name=all_namespaces,json=allNamespaces,proto3" json:"all_namespaces,omitempty"`
+	// Time between two `GET`s of the webhook's URL while the cluster has a working leader; 10 s to 24 h. Such a target gets
+	// nothing else. Default: no heartbeat.
+	Heartbeat *durationpb.Duration `protobuf:"bytes,13,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
 	// Required. More kinds may be added.
 	//
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*NotificationTarget_Webhook
+	//	*NotificationTarget_Mail
 	Kind          isNotificationTarget_Kind  `protobuf_oneof:"kind"`
 	Status        *NotificationTarget_Status `protobuf:"bytes,50,opt,name=status,proto3" json:"status,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -202,6 +320,27 @@ func (x *NotificationTarget) GetEnabled() bool {
 	return false
 }
 
+func (x *NotificationTarget) GetFindings() NotificationTarget_Findings {
+	if x != nil {
+		return x.Findings
+	}
+	return NotificationTarget_FINDINGS_UNSPECIFIED
+}
+
+func (x *NotificationTarget) GetAllNamespaces() bool {
+	if x != nil {
+		return x.AllNamespaces
+	}
+	return false
+}
+
+func (x *NotificationTarget) GetHeartbeat() *durationpb.Duration {
+	if x != nil {
+		return x.Heartbeat
+	}
+	return nil
+}
+
 func (x *NotificationTarget) GetKind() isNotificationTarget_Kind {
 	if x != nil {
 		return x.Kind
@@ -213,6 +352,15 @@ func (x *NotificationTarget) GetWebhook() *Webhook {
 	if x != nil {
 		if x, ok := x.Kind.(*NotificationTarget_Webhook); ok {
 			return x.Webhook
+		}
+	}
+	return nil
+}
+
+func (x *NotificationTarget) GetMail() *Mail {
+	if x != nil {
+		if x, ok := x.Kind.(*NotificationTarget_Mail); ok {
+			return x.Mail
 		}
 	}
 	return nil
@@ -230,20 +378,27 @@ type isNotificationTarget_Kind interface {
 }
 
 type NotificationTarget_Webhook struct {
-	// Required. The HTTP endpoint that receives the events.
+	// The HTTP endpoint that receives the events. Required unless `mail` is set.
 	Webhook *Webhook `protobuf:"bytes,20,opt,name=webhook,proto3,oneof"`
+}
+
+type NotificationTarget_Mail struct {
+	// The mail server that receives the events, in place of `webhook`.
+	Mail *Mail `protobuf:"bytes,21,opt,name=mail,proto3,oneof"`
 }
 
 func (*NotificationTarget_Webhook) isNotificationTarget_Kind() {}
 
-// An HTTP endpoint. It receives each event as a CloudEvents 1.0 JSON document (`application/cloudevents+json`) in a
-// POST of its own. Requests are signed as Standard Webhooks defines it, with the headers `webhook-id`,
+func (*NotificationTarget_Mail) isNotificationTarget_Kind() {}
+
+// An HTTP endpoint. It receives each event in a POST of its own, by default as a CloudEvents 1.0 JSON document
+// (`application/cloudevents+json`). Requests are signed as Standard Webhooks defines it, with the headers `webhook-id`,
 // `webhook-timestamp` and `webhook-signature`, which has one signature for each valid secret. Any 2xx status accepts
 // the event. Redirects are not followed.
 type Webhook struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Required. The endpoint's URL, with `https://` or `http://`, and without user name, password or fragment; at most
-	// 2048 characters.
+	// The endpoint's URL, with `https://` or `http://`, and without user name, password or fragment; at most 2048
+	// characters. Required unless `url_secret` is set.
 	Url string `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
 	// The signing secret: `whsec_` and the base64 of 24 to 64 bytes. If it is empty, one is created. Only
 	// CreateNotificationTarget and RotateNotificationTargetSecret return it, also to a repeated request with the same
@@ -253,7 +408,11 @@ type Webhook struct {
 	// Time limit of one attempt; 1 to 30 s, default 10 s.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// The secrets that sign, newest first.
-	Secrets       []*Webhook_SecretVersion `protobuf:"bytes,4,rep,name=secrets,proto3" json:"secrets,omitempty"`
+	Secrets []*Webhook_SecretVersion `protobuf:"bytes,4,rep,name=secrets,proto3" json:"secrets,omitempty"`
+	// The format of a request's body; default `CLOUDEVENTS`, which reads show as unset.
+	Format Webhook_Format `protobuf:"varint,5,opt,name=format,proto3,enum=autoscaling.v1.Webhook_Format" json:"format,omitempty"`
+	// Id of a secret in the target's namespace that holds the URL, in place of `url`. Default: none.
+	UrlSecret     string `protobuf:"bytes,6,opt,name=url_secret,json=urlSecret,proto3" json:"url_secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -316,6 +475,113 @@ func (x *Webhook) GetSecrets() []*Webhook_SecretVersion {
 	return nil
 }
 
+func (x *Webhook) GetFormat() Webhook_Format {
+	if x != nil {
+		return x.Format
+	}
+	return Webhook_FORMAT_UNSPECIFIED
+}
+
+func (x *Webhook) GetUrlSecret() string {
+	if x != nil {
+		return x.UrlSecret
+	}
+	return ""
+}
+
+// A mail server. It receives each event as a message in plain text. STARTTLS or TLS is required, except on loopback.
+type Mail struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required. `smtp://HOST:PORT` for STARTTLS (default port 587), or `smtps://HOST:PORT` for TLS (default port 465).
+	// Port 465 always means TLS.
+	Server string `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"`
+	// The user to log in as, with `password_secret`. Default: no login.
+	User string `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	// Id of a secret in the target's namespace that holds the password. Required with `user`.
+	PasswordSecret string `protobuf:"bytes,3,opt,name=password_secret,json=passwordSecret,proto3" json:"password_secret,omitempty"`
+	// Required. The sender, such as `as@example.com` or `AS <as@example.com>`.
+	From string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
+	// Required. The recipients; at most 20.
+	To []string `protobuf:"bytes,5,rep,name=to,proto3" json:"to,omitempty"`
+	// PEM certificates of the authorities that the server's certificate must come from; at most 16 KiB. Default: those of
+	// the leader's system.
+	CaCert        string `protobuf:"bytes,6,opt,name=ca_cert,json=caCert,proto3" json:"ca_cert,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Mail) Reset() {
+	*x = Mail{}
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Mail) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Mail) ProtoMessage() {}
+
+func (x *Mail) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Mail.ProtoReflect.Descriptor instead.
+func (*Mail) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Mail) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
+func (x *Mail) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Mail) GetPasswordSecret() string {
+	if x != nil {
+		return x.PasswordSecret
+	}
+	return ""
+}
+
+func (x *Mail) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *Mail) GetTo() []string {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
+func (x *Mail) GetCaCert() string {
+	if x != nil {
+		return x.CaCert
+	}
+	return ""
+}
+
 // Sends the events of a group to a target.
 type Notification struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -346,7 +612,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -358,7 +624,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -371,7 +637,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Notification) GetName() string {
@@ -475,7 +741,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +753,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +766,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Delivery) GetId() string {
@@ -578,7 +844,7 @@ type CreateNotificationTargetRequest struct {
 
 func (x *CreateNotificationTargetRequest) Reset() {
 	*x = CreateNotificationTargetRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -590,7 +856,7 @@ func (x *CreateNotificationTargetRequest) String() string {
 func (*CreateNotificationTargetRequest) ProtoMessage() {}
 
 func (x *CreateNotificationTargetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -603,7 +869,7 @@ func (x *CreateNotificationTargetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateNotificationTargetRequest.ProtoReflect.Descriptor instead.
 func (*CreateNotificationTargetRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CreateNotificationTargetRequest) GetParent() string {
@@ -653,7 +919,7 @@ type GetNotificationTargetRequest struct {
 
 func (x *GetNotificationTargetRequest) Reset() {
 	*x = GetNotificationTargetRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -665,7 +931,7 @@ func (x *GetNotificationTargetRequest) String() string {
 func (*GetNotificationTargetRequest) ProtoMessage() {}
 
 func (x *GetNotificationTargetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,7 +944,7 @@ func (x *GetNotificationTargetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotificationTargetRequest.ProtoReflect.Descriptor instead.
 func (*GetNotificationTargetRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetNotificationTargetRequest) GetName() string {
@@ -717,7 +983,7 @@ type ListNotificationTargetsRequest struct {
 
 func (x *ListNotificationTargetsRequest) Reset() {
 	*x = ListNotificationTargetsRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +995,7 @@ func (x *ListNotificationTargetsRequest) String() string {
 func (*ListNotificationTargetsRequest) ProtoMessage() {}
 
 func (x *ListNotificationTargetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +1008,7 @@ func (x *ListNotificationTargetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNotificationTargetsRequest.ProtoReflect.Descriptor instead.
 func (*ListNotificationTargetsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListNotificationTargetsRequest) GetParent() string {
@@ -807,7 +1073,7 @@ type ListNotificationTargetsResponse struct {
 
 func (x *ListNotificationTargetsResponse) Reset() {
 	*x = ListNotificationTargetsResponse{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -819,7 +1085,7 @@ func (x *ListNotificationTargetsResponse) String() string {
 func (*ListNotificationTargetsResponse) ProtoMessage() {}
 
 func (x *ListNotificationTargetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -832,7 +1098,7 @@ func (x *ListNotificationTargetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNotificationTargetsResponse.ProtoReflect.Descriptor instead.
 func (*ListNotificationTargetsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{7}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListNotificationTargetsResponse) GetNotificationTargets() []*NotificationTarget {
@@ -873,7 +1139,7 @@ type UpdateNotificationTargetRequest struct {
 
 func (x *UpdateNotificationTargetRequest) Reset() {
 	*x = UpdateNotificationTargetRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +1151,7 @@ func (x *UpdateNotificationTargetRequest) String() string {
 func (*UpdateNotificationTargetRequest) ProtoMessage() {}
 
 func (x *UpdateNotificationTargetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +1164,7 @@ func (x *UpdateNotificationTargetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNotificationTargetRequest.ProtoReflect.Descriptor instead.
 func (*UpdateNotificationTargetRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{8}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UpdateNotificationTargetRequest) GetNotificationTarget() *NotificationTarget {
@@ -944,7 +1210,7 @@ type DeleteNotificationTargetRequest struct {
 
 func (x *DeleteNotificationTargetRequest) Reset() {
 	*x = DeleteNotificationTargetRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -956,7 +1222,7 @@ func (x *DeleteNotificationTargetRequest) String() string {
 func (*DeleteNotificationTargetRequest) ProtoMessage() {}
 
 func (x *DeleteNotificationTargetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -969,7 +1235,7 @@ func (x *DeleteNotificationTargetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteNotificationTargetRequest.ProtoReflect.Descriptor instead.
 func (*DeleteNotificationTargetRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{9}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeleteNotificationTargetRequest) GetName() string {
@@ -1010,7 +1276,7 @@ type RotateNotificationTargetSecretRequest struct {
 
 func (x *RotateNotificationTargetSecretRequest) Reset() {
 	*x = RotateNotificationTargetSecretRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1022,7 +1288,7 @@ func (x *RotateNotificationTargetSecretRequest) String() string {
 func (*RotateNotificationTargetSecretRequest) ProtoMessage() {}
 
 func (x *RotateNotificationTargetSecretRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1035,7 +1301,7 @@ func (x *RotateNotificationTargetSecretRequest) ProtoReflect() protoreflect.Mess
 
 // Deprecated: Use RotateNotificationTargetSecretRequest.ProtoReflect.Descriptor instead.
 func (*RotateNotificationTargetSecretRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{10}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RotateNotificationTargetSecretRequest) GetName() string {
@@ -1081,7 +1347,7 @@ type TestNotificationTargetRequest struct {
 
 func (x *TestNotificationTargetRequest) Reset() {
 	*x = TestNotificationTargetRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1093,7 +1359,7 @@ func (x *TestNotificationTargetRequest) String() string {
 func (*TestNotificationTargetRequest) ProtoMessage() {}
 
 func (x *TestNotificationTargetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1106,7 +1372,7 @@ func (x *TestNotificationTargetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestNotificationTargetRequest.ProtoReflect.Descriptor instead.
 func (*TestNotificationTargetRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{11}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TestNotificationTargetRequest) GetName() string {
@@ -1152,7 +1418,7 @@ type ListDeliveriesRequest struct {
 
 func (x *ListDeliveriesRequest) Reset() {
 	*x = ListDeliveriesRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1164,7 +1430,7 @@ func (x *ListDeliveriesRequest) String() string {
 func (*ListDeliveriesRequest) ProtoMessage() {}
 
 func (x *ListDeliveriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1177,7 +1443,7 @@ func (x *ListDeliveriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeliveriesRequest.ProtoReflect.Descriptor instead.
 func (*ListDeliveriesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{12}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListDeliveriesRequest) GetParent() string {
@@ -1242,7 +1508,7 @@ type ListDeliveriesResponse struct {
 
 func (x *ListDeliveriesResponse) Reset() {
 	*x = ListDeliveriesResponse{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1520,7 @@ func (x *ListDeliveriesResponse) String() string {
 func (*ListDeliveriesResponse) ProtoMessage() {}
 
 func (x *ListDeliveriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1267,7 +1533,7 @@ func (x *ListDeliveriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeliveriesResponse.ProtoReflect.Descriptor instead.
 func (*ListDeliveriesResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{13}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListDeliveriesResponse) GetDeliveries() []*Delivery {
@@ -1313,7 +1579,7 @@ type ListDeadLettersRequest struct {
 
 func (x *ListDeadLettersRequest) Reset() {
 	*x = ListDeadLettersRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1325,7 +1591,7 @@ func (x *ListDeadLettersRequest) String() string {
 func (*ListDeadLettersRequest) ProtoMessage() {}
 
 func (x *ListDeadLettersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1338,7 +1604,7 @@ func (x *ListDeadLettersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadLettersRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadLettersRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{14}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListDeadLettersRequest) GetParent() string {
@@ -1403,7 +1669,7 @@ type ListDeadLettersResponse struct {
 
 func (x *ListDeadLettersResponse) Reset() {
 	*x = ListDeadLettersResponse{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1415,7 +1681,7 @@ func (x *ListDeadLettersResponse) String() string {
 func (*ListDeadLettersResponse) ProtoMessage() {}
 
 func (x *ListDeadLettersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1694,7 @@ func (x *ListDeadLettersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadLettersResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadLettersResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{15}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListDeadLettersResponse) GetDeadLetters() []*Delivery {
@@ -1469,7 +1735,7 @@ type RedeliverDeadLettersRequest struct {
 
 func (x *RedeliverDeadLettersRequest) Reset() {
 	*x = RedeliverDeadLettersRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1481,7 +1747,7 @@ func (x *RedeliverDeadLettersRequest) String() string {
 func (*RedeliverDeadLettersRequest) ProtoMessage() {}
 
 func (x *RedeliverDeadLettersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1494,7 +1760,7 @@ func (x *RedeliverDeadLettersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeliverDeadLettersRequest.ProtoReflect.Descriptor instead.
 func (*RedeliverDeadLettersRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{16}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RedeliverDeadLettersRequest) GetParent() string {
@@ -1537,7 +1803,7 @@ type RedeliverDeadLettersResponse struct {
 
 func (x *RedeliverDeadLettersResponse) Reset() {
 	*x = RedeliverDeadLettersResponse{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1549,7 +1815,7 @@ func (x *RedeliverDeadLettersResponse) String() string {
 func (*RedeliverDeadLettersResponse) ProtoMessage() {}
 
 func (x *RedeliverDeadLettersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1562,7 +1828,7 @@ func (x *RedeliverDeadLettersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeliverDeadLettersResponse.ProtoReflect.Descriptor instead.
 func (*RedeliverDeadLettersResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{17}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RedeliverDeadLettersResponse) GetCount() int32 {
@@ -1598,7 +1864,7 @@ type CreateNotificationRequest struct {
 
 func (x *CreateNotificationRequest) Reset() {
 	*x = CreateNotificationRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1610,7 +1876,7 @@ func (x *CreateNotificationRequest) String() string {
 func (*CreateNotificationRequest) ProtoMessage() {}
 
 func (x *CreateNotificationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1623,7 +1889,7 @@ func (x *CreateNotificationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateNotificationRequest.ProtoReflect.Descriptor instead.
 func (*CreateNotificationRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{18}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreateNotificationRequest) GetParent() string {
@@ -1673,7 +1939,7 @@ type GetNotificationRequest struct {
 
 func (x *GetNotificationRequest) Reset() {
 	*x = GetNotificationRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1951,7 @@ func (x *GetNotificationRequest) String() string {
 func (*GetNotificationRequest) ProtoMessage() {}
 
 func (x *GetNotificationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1964,7 @@ func (x *GetNotificationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNotificationRequest.ProtoReflect.Descriptor instead.
 func (*GetNotificationRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{19}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetNotificationRequest) GetName() string {
@@ -1737,7 +2003,7 @@ type ListNotificationsRequest struct {
 
 func (x *ListNotificationsRequest) Reset() {
 	*x = ListNotificationsRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1749,7 +2015,7 @@ func (x *ListNotificationsRequest) String() string {
 func (*ListNotificationsRequest) ProtoMessage() {}
 
 func (x *ListNotificationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1762,7 +2028,7 @@ func (x *ListNotificationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNotificationsRequest.ProtoReflect.Descriptor instead.
 func (*ListNotificationsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{20}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListNotificationsRequest) GetParent() string {
@@ -1827,7 +2093,7 @@ type ListNotificationsResponse struct {
 
 func (x *ListNotificationsResponse) Reset() {
 	*x = ListNotificationsResponse{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1839,7 +2105,7 @@ func (x *ListNotificationsResponse) String() string {
 func (*ListNotificationsResponse) ProtoMessage() {}
 
 func (x *ListNotificationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1852,7 +2118,7 @@ func (x *ListNotificationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNotificationsResponse.ProtoReflect.Descriptor instead.
 func (*ListNotificationsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{21}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListNotificationsResponse) GetNotifications() []*Notification {
@@ -1893,7 +2159,7 @@ type UpdateNotificationRequest struct {
 
 func (x *UpdateNotificationRequest) Reset() {
 	*x = UpdateNotificationRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1905,7 +2171,7 @@ func (x *UpdateNotificationRequest) String() string {
 func (*UpdateNotificationRequest) ProtoMessage() {}
 
 func (x *UpdateNotificationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1918,7 +2184,7 @@ func (x *UpdateNotificationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNotificationRequest.ProtoReflect.Descriptor instead.
 func (*UpdateNotificationRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{22}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UpdateNotificationRequest) GetNotification() *Notification {
@@ -1964,7 +2230,7 @@ type DeleteNotificationRequest struct {
 
 func (x *DeleteNotificationRequest) Reset() {
 	*x = DeleteNotificationRequest{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1976,7 +2242,7 @@ func (x *DeleteNotificationRequest) String() string {
 func (*DeleteNotificationRequest) ProtoMessage() {}
 
 func (x *DeleteNotificationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1989,7 +2255,7 @@ func (x *DeleteNotificationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteNotificationRequest.ProtoReflect.Descriptor instead.
 func (*DeleteNotificationRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{23}
+	return file_autoscaling_v1_notification_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteNotificationRequest) GetName() string {
@@ -2030,7 +2296,7 @@ type NotificationTarget_Status struct {
 
 func (x *NotificationTarget_Status) Reset() {
 	*x = NotificationTarget_Status{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2042,7 +2308,7 @@ func (x *NotificationTarget_Status) String() string {
 func (*NotificationTarget_Status) ProtoMessage() {}
 
 func (x *NotificationTarget_Status) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2364,7 @@ type Webhook_SecretVersion struct {
 
 func (x *Webhook_SecretVersion) Reset() {
 	*x = Webhook_SecretVersion{}
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2110,7 +2376,7 @@ func (x *Webhook_SecretVersion) String() string {
 func (*Webhook_SecretVersion) ProtoMessage() {}
 
 func (x *Webhook_SecretVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_notification_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_notification_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2410,7 @@ var File_autoscaling_v1_notification_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\n" +
-	"!autoscaling/v1/notification.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1aautoscaling/v1/event.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd0\a\n" +
+	"!autoscaling/v1/notification.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1aautoscaling/v1/event.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xed\t\n" +
 	"\x12NotificationTarget\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -2157,8 +2423,12 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12\x1d\n" +
 	"\aenabled\x18\n" +
-	" \x01(\bH\x01R\aenabled\x88\x01\x01\x123\n" +
-	"\awebhook\x18\x14 \x01(\v2\x17.autoscaling.v1.WebhookH\x00R\awebhook\x12F\n" +
+	" \x01(\bH\x01R\aenabled\x88\x01\x01\x12Q\n" +
+	"\bfindings\x18\v \x01(\x0e2+.autoscaling.v1.NotificationTarget.FindingsB\b\xbaH\x05\x82\x01\x02\x10\x01R\bfindings\x12%\n" +
+	"\x0eall_namespaces\x18\f \x01(\bR\rallNamespaces\x127\n" +
+	"\theartbeat\x18\r \x01(\v2\x19.google.protobuf.DurationR\theartbeat\x123\n" +
+	"\awebhook\x18\x14 \x01(\v2\x17.autoscaling.v1.WebhookH\x00R\awebhook\x12*\n" +
+	"\x04mail\x18\x15 \x01(\v2\x14.autoscaling.v1.MailH\x00R\x04mail\x12F\n" +
 	"\x06status\x182 \x01(\v2).autoscaling.v1.NotificationTarget.StatusB\x03\xe0A\x03R\x06status\x1a\xc8\x01\n" +
 	"\x06Status\x12\x1d\n" +
 	"\apending\x18\x01 \x01(\x05H\x00R\apending\x88\x01\x01\x12&\n" +
@@ -2175,20 +2445,39 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x06\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"<\n" +
+	"\bFindings\x12\x18\n" +
+	"\x14FINDINGS_UNSPECIFIED\x10\x00\x12\t\n" +
+	"\x05ERROR\x10\x01\x12\v\n" +
+	"\aWARNING\x10\x02B\x06\n" +
 	"\x04kindB\n" +
 	"\n" +
-	"\b_enabled\"\xe4\x02\n" +
-	"\aWebhook\x12\x1d\n" +
-	"\x03url\x18\x01 \x01(\tB\v\xe0A\x02\xbaH\x05r\x03\x18\x80\x10R\x03url\x12#\n" +
+	"\b_enabled\"\x8a\x04\n" +
+	"\aWebhook\x12\x1a\n" +
+	"\x03url\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x10R\x03url\x12#\n" +
 	"\x06secret\x18\x02 \x01(\tB\v\xbaH\x05r\x03\x18\x80\x01\x80\x01\x01R\x06secret\x12C\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x02\b\x1e2\x02\b\x01R\atimeout\x12D\n" +
-	"\asecrets\x18\x04 \x03(\v2%.autoscaling.v1.Webhook.SecretVersionB\x03\xe0A\x03R\asecrets\x1a\x89\x01\n" +
+	"\asecrets\x18\x04 \x03(\v2%.autoscaling.v1.Webhook.SecretVersionB\x03\xe0A\x03R\asecrets\x12@\n" +
+	"\x06format\x18\x05 \x01(\x0e2\x1e.autoscaling.v1.Webhook.FormatB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06format\x12\x1d\n" +
+	"\n" +
+	"url_secret\x18\x06 \x01(\tR\turlSecret\x1a\x89\x01\n" +
 	"\rSecretVersion\x12;\n" +
 	"\vcreate_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12;\n" +
 	"\vexpire_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xe5\x05\n" +
+	"expireTime\"F\n" +
+	"\x06Format\x12\x16\n" +
+	"\x12FORMAT_UNSPECIFIED\x10\x00\x12\x0f\n" +
+	"\vCLOUDEVENTS\x10\x01\x12\t\n" +
+	"\x05SLACK\x10\x02\x12\b\n" +
+	"\x04TEXT\x10\x03\"\xa7\x01\n" +
+	"\x04Mail\x12\x1b\n" +
+	"\x06server\x18\x01 \x01(\tB\x03\xe0A\x02R\x06server\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12'\n" +
+	"\x0fpassword_secret\x18\x03 \x01(\tR\x0epasswordSecret\x12\x17\n" +
+	"\x04from\x18\x04 \x01(\tB\x03\xe0A\x02R\x04from\x12\x13\n" +
+	"\x02to\x18\x05 \x03(\tB\x03\xe0A\x02R\x02to\x12\x17\n" +
+	"\aca_cert\x18\x06 \x01(\tR\x06caCert\"\xe5\x05\n" +
 	"\fNotification\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -2388,121 +2677,128 @@ func file_autoscaling_v1_notification_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_notification_proto_rawDescData
 }
 
-var file_autoscaling_v1_notification_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_autoscaling_v1_notification_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_autoscaling_v1_notification_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_autoscaling_v1_notification_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_autoscaling_v1_notification_proto_goTypes = []any{
-	(Delivery_State)(0),                           // 0: autoscaling.v1.Delivery.State
-	(*NotificationTarget)(nil),                    // 1: autoscaling.v1.NotificationTarget
-	(*Webhook)(nil),                               // 2: autoscaling.v1.Webhook
-	(*Notification)(nil),                          // 3: autoscaling.v1.Notification
-	(*Delivery)(nil),                              // 4: autoscaling.v1.Delivery
-	(*CreateNotificationTargetRequest)(nil),       // 5: autoscaling.v1.CreateNotificationTargetRequest
-	(*GetNotificationTargetRequest)(nil),          // 6: autoscaling.v1.GetNotificationTargetRequest
-	(*ListNotificationTargetsRequest)(nil),        // 7: autoscaling.v1.ListNotificationTargetsRequest
-	(*ListNotificationTargetsResponse)(nil),       // 8: autoscaling.v1.ListNotificationTargetsResponse
-	(*UpdateNotificationTargetRequest)(nil),       // 9: autoscaling.v1.UpdateNotificationTargetRequest
-	(*DeleteNotificationTargetRequest)(nil),       // 10: autoscaling.v1.DeleteNotificationTargetRequest
-	(*RotateNotificationTargetSecretRequest)(nil), // 11: autoscaling.v1.RotateNotificationTargetSecretRequest
-	(*TestNotificationTargetRequest)(nil),         // 12: autoscaling.v1.TestNotificationTargetRequest
-	(*ListDeliveriesRequest)(nil),                 // 13: autoscaling.v1.ListDeliveriesRequest
-	(*ListDeliveriesResponse)(nil),                // 14: autoscaling.v1.ListDeliveriesResponse
-	(*ListDeadLettersRequest)(nil),                // 15: autoscaling.v1.ListDeadLettersRequest
-	(*ListDeadLettersResponse)(nil),               // 16: autoscaling.v1.ListDeadLettersResponse
-	(*RedeliverDeadLettersRequest)(nil),           // 17: autoscaling.v1.RedeliverDeadLettersRequest
-	(*RedeliverDeadLettersResponse)(nil),          // 18: autoscaling.v1.RedeliverDeadLettersResponse
-	(*CreateNotificationRequest)(nil),             // 19: autoscaling.v1.CreateNotificationRequest
-	(*GetNotificationRequest)(nil),                // 20: autoscaling.v1.GetNotificationRequest
-	(*ListNotificationsRequest)(nil),              // 21: autoscaling.v1.ListNotificationsRequest
-	(*ListNotificationsResponse)(nil),             // 22: autoscaling.v1.ListNotificationsResponse
-	(*UpdateNotificationRequest)(nil),             // 23: autoscaling.v1.UpdateNotificationRequest
-	(*DeleteNotificationRequest)(nil),             // 24: autoscaling.v1.DeleteNotificationRequest
-	(*NotificationTarget_Status)(nil),             // 25: autoscaling.v1.NotificationTarget.Status
-	nil,                                           // 26: autoscaling.v1.NotificationTarget.ExternalNamesEntry
-	nil,                                           // 27: autoscaling.v1.NotificationTarget.LabelsEntry
-	(*Webhook_SecretVersion)(nil),                 // 28: autoscaling.v1.Webhook.SecretVersion
-	nil,                                           // 29: autoscaling.v1.Notification.ExternalNamesEntry
-	nil,                                           // 30: autoscaling.v1.Notification.LabelsEntry
-	(*timestamppb.Timestamp)(nil),                 // 31: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                   // 32: google.protobuf.Duration
-	(Event_Type)(0),                               // 33: autoscaling.v1.Event.Type
-	(*Event)(nil),                                 // 34: autoscaling.v1.Event
-	(Consistency)(0),                              // 35: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                 // 36: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),                         // 37: google.protobuf.Empty
+	(NotificationTarget_Findings)(0),              // 0: autoscaling.v1.NotificationTarget.Findings
+	(Webhook_Format)(0),                           // 1: autoscaling.v1.Webhook.Format
+	(Delivery_State)(0),                           // 2: autoscaling.v1.Delivery.State
+	(*NotificationTarget)(nil),                    // 3: autoscaling.v1.NotificationTarget
+	(*Webhook)(nil),                               // 4: autoscaling.v1.Webhook
+	(*Mail)(nil),                                  // 5: autoscaling.v1.Mail
+	(*Notification)(nil),                          // 6: autoscaling.v1.Notification
+	(*Delivery)(nil),                              // 7: autoscaling.v1.Delivery
+	(*CreateNotificationTargetRequest)(nil),       // 8: autoscaling.v1.CreateNotificationTargetRequest
+	(*GetNotificationTargetRequest)(nil),          // 9: autoscaling.v1.GetNotificationTargetRequest
+	(*ListNotificationTargetsRequest)(nil),        // 10: autoscaling.v1.ListNotificationTargetsRequest
+	(*ListNotificationTargetsResponse)(nil),       // 11: autoscaling.v1.ListNotificationTargetsResponse
+	(*UpdateNotificationTargetRequest)(nil),       // 12: autoscaling.v1.UpdateNotificationTargetRequest
+	(*DeleteNotificationTargetRequest)(nil),       // 13: autoscaling.v1.DeleteNotificationTargetRequest
+	(*RotateNotificationTargetSecretRequest)(nil), // 14: autoscaling.v1.RotateNotificationTargetSecretRequest
+	(*TestNotificationTargetRequest)(nil),         // 15: autoscaling.v1.TestNotificationTargetRequest
+	(*ListDeliveriesRequest)(nil),                 // 16: autoscaling.v1.ListDeliveriesRequest
+	(*ListDeliveriesResponse)(nil),                // 17: autoscaling.v1.ListDeliveriesResponse
+	(*ListDeadLettersRequest)(nil),                // 18: autoscaling.v1.ListDeadLettersRequest
+	(*ListDeadLettersResponse)(nil),               // 19: autoscaling.v1.ListDeadLettersResponse
+	(*RedeliverDeadLettersRequest)(nil),           // 20: autoscaling.v1.RedeliverDeadLettersRequest
+	(*RedeliverDeadLettersResponse)(nil),          // 21: autoscaling.v1.RedeliverDeadLettersResponse
+	(*CreateNotificationRequest)(nil),             // 22: autoscaling.v1.CreateNotificationRequest
+	(*GetNotificationRequest)(nil),                // 23: autoscaling.v1.GetNotificationRequest
+	(*ListNotificationsRequest)(nil),              // 24: autoscaling.v1.ListNotificationsRequest
+	(*ListNotificationsResponse)(nil),             // 25: autoscaling.v1.ListNotificationsResponse
+	(*UpdateNotificationRequest)(nil),             // 26: autoscaling.v1.UpdateNotificationRequest
+	(*DeleteNotificationRequest)(nil),             // 27: autoscaling.v1.DeleteNotificationRequest
+	(*NotificationTarget_Status)(nil),             // 28: autoscaling.v1.NotificationTarget.Status
+	nil,                                           // 29: autoscaling.v1.NotificationTarget.ExternalNamesEntry
+	nil,                                           // 30: autoscaling.v1.NotificationTarget.LabelsEntry
+	(*Webhook_SecretVersion)(nil),                 // 31: autoscaling.v1.Webhook.SecretVersion
+	nil,                                           // 32: autoscaling.v1.Notification.ExternalNamesEntry
+	nil,                                           // 33: autoscaling.v1.Notification.LabelsEntry
+	(*timestamppb.Timestamp)(nil),                 // 34: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                   // 35: google.protobuf.Duration
+	(Event_Type)(0),                               // 36: autoscaling.v1.Event.Type
+	(*Event)(nil),                                 // 37: autoscaling.v1.Event
+	(Consistency)(0),                              // 38: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                 // 39: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),                         // 40: google.protobuf.Empty
 }
 var file_autoscaling_v1_notification_proto_depIdxs = []int32{
-	26, // 0: autoscaling.v1.NotificationTarget.external_names:type_name -> autoscaling.v1.NotificationTarget.ExternalNamesEntry
-	27, // 1: autoscaling.v1.NotificationTarget.labels:type_name -> autoscaling.v1.NotificationTarget.LabelsEntry
-	31, // 2: autoscaling.v1.NotificationTarget.create_time:type_name -> google.protobuf.Timestamp
-	31, // 3: autoscaling.v1.NotificationTarget.update_time:type_name -> google.protobuf.Timestamp
-	2,  // 4: autoscaling.v1.NotificationTarget.webhook:type_name -> autoscaling.v1.Webhook
-	25, // 5: autoscaling.v1.NotificationTarget.status:type_name -> autoscaling.v1.NotificationTarget.Status
-	32, // 6: autoscaling.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	28, // 7: autoscaling.v1.Webhook.secrets:type_name -> autoscaling.v1.Webhook.SecretVersion
-	29, // 8: autoscaling.v1.Notification.external_names:type_name -> autoscaling.v1.Notification.ExternalNamesEntry
-	30, // 9: autoscaling.v1.Notification.labels:type_name -> autoscaling.v1.Notification.LabelsEntry
-	31, // 10: autoscaling.v1.Notification.create_time:type_name -> google.protobuf.Timestamp
-	31, // 11: autoscaling.v1.Notification.update_time:type_name -> google.protobuf.Timestamp
-	33, // 12: autoscaling.v1.Notification.event_types:type_name -> autoscaling.v1.Event.Type
-	0,  // 13: autoscaling.v1.Delivery.state:type_name -> autoscaling.v1.Delivery.State
-	34, // 14: autoscaling.v1.Delivery.event:type_name -> autoscaling.v1.Event
-	31, // 15: autoscaling.v1.Delivery.next_time:type_name -> google.protobuf.Timestamp
-	31, // 16: autoscaling.v1.Delivery.give_up_time:type_name -> google.protobuf.Timestamp
-	31, // 17: autoscaling.v1.Delivery.end_time:type_name -> google.protobuf.Timestamp
-	1,  // 18: autoscaling.v1.CreateNotificationTargetRequest.notification_target:type_name -> autoscaling.v1.NotificationTarget
-	35, // 19: autoscaling.v1.GetNotificationTargetRequest.consistency:type_name -> autoscaling.v1.Consistency
-	35, // 20: autoscaling.v1.ListNotificationTargetsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	1,  // 21: autoscaling.v1.ListNotificationTargetsResponse.notification_targets:type_name -> autoscaling.v1.NotificationTarget
-	1,  // 22: autoscaling.v1.UpdateNotificationTargetRequest.notification_target:type_name -> autoscaling.v1.NotificationTarget
-	36, // 23: autoscaling.v1.UpdateNotificationTargetRequest.update_mask:type_name -> google.protobuf.FieldMask
-	35, // 24: autoscaling.v1.ListDeliveriesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	4,  // 25: autoscaling.v1.ListDeliveriesResponse.deliveries:type_name -> autoscaling.v1.Delivery
-	35, // 26: autoscaling.v1.ListDeadLettersRequest.consistency:type_name -> autoscaling.v1.Consistency
-	4,  // 27: autoscaling.v1.ListDeadLettersResponse.dead_letters:type_name -> autoscaling.v1.Delivery
-	3,  // 28: autoscaling.v1.CreateNotificationRequest.notification:type_name -> autoscaling.v1.Notification
-	35, // 29: autoscaling.v1.GetNotificationRequest.consistency:type_name -> autoscaling.v1.Consistency
-	35, // 30: autoscaling.v1.ListNotificationsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	3,  // 31: autoscaling.v1.ListNotificationsResponse.notifications:type_name -> autoscaling.v1.Notification
-	3,  // 32: autoscaling.v1.UpdateNotificationRequest.notification:type_name -> autoscaling.v1.Notification
-	36, // 33: autoscaling.v1.UpdateNotificationRequest.update_mask:type_name -> google.protobuf.FieldMask
-	31, // 34: autoscaling.v1.NotificationTarget.Status.oldest_time:type_name -> google.protobuf.Timestamp
-	31, // 35: autoscaling.v1.Webhook.SecretVersion.create_time:type_name -> google.protobuf.Timestamp
-	31, // 36: autoscaling.v1.Webhook.SecretVersion.expire_time:type_name -> google.protobuf.Timestamp
-	5,  // 37: autoscaling.v1.NotificationService.CreateNotificationTarget:input_type -> autoscaling.v1.CreateNotificationTargetRequest
-	6,  // 38: autoscaling.v1.NotificationService.GetNotificationTarget:input_type -> autoscaling.v1.GetNotificationTargetRequest
-	7,  // 39: autoscaling.v1.NotificationService.ListNotificationTargets:input_type -> autoscaling.v1.ListNotificationTargetsRequest
-	9,  // 40: autoscaling.v1.NotificationService.UpdateNotificationTarget:input_type -> autoscaling.v1.UpdateNotificationTargetRequest
-	10, // 41: autoscaling.v1.NotificationService.DeleteNotificationTarget:input_type -> autoscaling.v1.DeleteNotificationTargetRequest
-	11, // 42: autoscaling.v1.NotificationService.RotateNotificationTargetSecret:input_type -> autoscaling.v1.RotateNotificationTargetSecretRequest
-	12, // 43: autoscaling.v1.NotificationService.TestNotificationTarget:input_type -> autoscaling.v1.TestNotificationTargetRequest
-	13, // 44: autoscaling.v1.NotificationService.ListDeliveries:input_type -> autoscaling.v1.ListDeliveriesRequest
-	15, // 45: autoscaling.v1.NotificationService.ListDeadLetters:input_type -> autoscaling.v1.ListDeadLettersRequest
-	17, // 46: autoscaling.v1.NotificationService.RedeliverDeadLetters:input_type -> autoscaling.v1.RedeliverDeadLettersRequest
-	19, // 47: autoscaling.v1.NotificationService.CreateNotification:input_type -> autoscaling.v1.CreateNotificationRequest
-	20, // 48: autoscaling.v1.NotificationService.GetNotification:input_type -> autoscaling.v1.GetNotificationRequest
-	21, // 49: autoscaling.v1.NotificationService.ListNotifications:input_type -> autoscaling.v1.ListNotificationsRequest
-	23, // 50: autoscaling.v1.NotificationService.UpdateNotification:input_type -> autoscaling.v1.UpdateNotificationRequest
-	24, // 51: autoscaling.v1.NotificationService.DeleteNotification:input_type -> autoscaling.v1.DeleteNotificationRequest
-	1,  // 52: autoscaling.v1.NotificationService.CreateNotificationTarget:output_type -> autoscaling.v1.NotificationTarget
-	1,  // 53: autoscaling.v1.NotificationService.GetNotificationTarget:output_type -> autoscaling.v1.NotificationTarget
-	8,  // 54: autoscaling.v1.NotificationService.ListNotificationTargets:output_type -> autoscaling.v1.ListNotificationTargetsResponse
-	1,  // 55: autoscaling.v1.NotificationService.UpdateNotificationTarget:output_type -> autoscaling.v1.NotificationTarget
-	37, // 56: autoscaling.v1.NotificationService.DeleteNotificationTarget:output_type -> google.protobuf.Empty
-	1,  // 57: autoscaling.v1.NotificationService.RotateNotificationTargetSecret:output_type -> autoscaling.v1.NotificationTarget
-	4,  // 58: autoscaling.v1.NotificationService.TestNotificationTarget:output_type -> autoscaling.v1.Delivery
-	14, // 59: autoscaling.v1.NotificationService.ListDeliveries:output_type -> autoscaling.v1.ListDeliveriesResponse
-	16, // 60: autoscaling.v1.NotificationService.ListDeadLetters:output_type -> autoscaling.v1.ListDeadLettersResponse
-	18, // 61: autoscaling.v1.NotificationService.RedeliverDeadLetters:output_type -> autoscaling.v1.RedeliverDeadLettersResponse
-	3,  // 62: autoscaling.v1.NotificationService.CreateNotification:output_type -> autoscaling.v1.Notification
-	3,  // 63: autoscaling.v1.NotificationService.GetNotification:output_type -> autoscaling.v1.Notification
-	22, // 64: autoscaling.v1.NotificationService.ListNotifications:output_type -> autoscaling.v1.ListNotificationsResponse
-	3,  // 65: autoscaling.v1.NotificationService.UpdateNotification:output_type -> autoscaling.v1.Notification
-	37, // 66: autoscaling.v1.NotificationService.DeleteNotification:output_type -> google.protobuf.Empty
-	52, // [52:67] is the sub-list for method output_type
-	37, // [37:52] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	29, // 0: autoscaling.v1.NotificationTarget.external_names:type_name -> autoscaling.v1.NotificationTarget.ExternalNamesEntry
+	30, // 1: autoscaling.v1.NotificationTarget.labels:type_name -> autoscaling.v1.NotificationTarget.LabelsEntry
+	34, // 2: autoscaling.v1.NotificationTarget.create_time:type_name -> google.protobuf.Timestamp
+	34, // 3: autoscaling.v1.NotificationTarget.update_time:type_name -> google.protobuf.Timestamp
+	0,  // 4: autoscaling.v1.NotificationTarget.findings:type_name -> autoscaling.v1.NotificationTarget.Findings
+	35, // 5: autoscaling.v1.NotificationTarget.heartbeat:type_name -> google.protobuf.Duration
+	4,  // 6: autoscaling.v1.NotificationTarget.webhook:type_name -> autoscaling.v1.Webhook
+	5,  // 7: autoscaling.v1.NotificationTarget.mail:type_name -> autoscaling.v1.Mail
+	28, // 8: autoscaling.v1.NotificationTarget.status:type_name -> autoscaling.v1.NotificationTarget.Status
+	35, // 9: autoscaling.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	31, // 10: autoscaling.v1.Webhook.secrets:type_name -> autoscaling.v1.Webhook.SecretVersion
+	1,  // 11: autoscaling.v1.Webhook.format:type_name -> autoscaling.v1.Webhook.Format
+	32, // 12: autoscaling.v1.Notification.external_names:type_name -> autoscaling.v1.Notification.ExternalNamesEntry
+	33, // 13: autoscaling.v1.Notification.labels:type_name -> autoscaling.v1.Notification.LabelsEntry
+	34, // 14: autoscaling.v1.Notification.create_time:type_name -> google.protobuf.Timestamp
+	34, // 15: autoscaling.v1.Notification.update_time:type_name -> google.protobuf.Timestamp
+	36, // 16: autoscaling.v1.Notification.event_types:type_name -> autoscaling.v1.Event.Type
+	2,  // 17: autoscaling.v1.Delivery.state:type_name -> autoscaling.v1.Delivery.State
+	37, // 18: autoscaling.v1.Delivery.event:type_name -> autoscaling.v1.Event
+	34, // 19: autoscaling.v1.Delivery.next_time:type_name -> google.protobuf.Timestamp
+	34, // 20: autoscaling.v1.Delivery.give_up_time:type_name -> google.protobuf.Timestamp
+	34, // 21: autoscaling.v1.Delivery.end_time:type_name -> google.protobuf.Timestamp
+	3,  // 22: autoscaling.v1.CreateNotificationTargetRequest.notification_target:type_name -> autoscaling.v1.NotificationTarget
+	38, // 23: autoscaling.v1.GetNotificationTargetRequest.consistency:type_name -> autoscaling.v1.Consistency
+	38, // 24: autoscaling.v1.ListNotificationTargetsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	3,  // 25: autoscaling.v1.ListNotificationTargetsResponse.notification_targets:type_name -> autoscaling.v1.NotificationTarget
+	3,  // 26: autoscaling.v1.UpdateNotificationTargetRequest.notification_target:type_name -> autoscaling.v1.NotificationTarget
+	39, // 27: autoscaling.v1.UpdateNotificationTargetRequest.update_mask:type_name -> google.protobuf.FieldMask
+	38, // 28: autoscaling.v1.ListDeliveriesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	7,  // 29: autoscaling.v1.ListDeliveriesResponse.deliveries:type_name -> autoscaling.v1.Delivery
+	38, // 30: autoscaling.v1.ListDeadLettersRequest.consistency:type_name -> autoscaling.v1.Consistency
+	7,  // 31: autoscaling.v1.ListDeadLettersResponse.dead_letters:type_name -> autoscaling.v1.Delivery
+	6,  // 32: autoscaling.v1.CreateNotificationRequest.notification:type_name -> autoscaling.v1.Notification
+	38, // 33: autoscaling.v1.GetNotificationRequest.consistency:type_name -> autoscaling.v1.Consistency
+	38, // 34: autoscaling.v1.ListNotificationsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	6,  // 35: autoscaling.v1.ListNotificationsResponse.notifications:type_name -> autoscaling.v1.Notification
+	6,  // 36: autoscaling.v1.UpdateNotificationRequest.notification:type_name -> autoscaling.v1.Notification
+	39, // 37: autoscaling.v1.UpdateNotificationRequest.update_mask:type_name -> google.protobuf.FieldMask
+	34, // 38: autoscaling.v1.NotificationTarget.Status.oldest_time:type_name -> google.protobuf.Timestamp
+	34, // 39: autoscaling.v1.Webhook.SecretVersion.create_time:type_name -> google.protobuf.Timestamp
+	34, // 40: autoscaling.v1.Webhook.SecretVersion.expire_time:type_name -> google.protobuf.Timestamp
+	8,  // 41: autoscaling.v1.NotificationService.CreateNotificationTarget:input_type -> autoscaling.v1.CreateNotificationTargetRequest
+	9,  // 42: autoscaling.v1.NotificationService.GetNotificationTarget:input_type -> autoscaling.v1.GetNotificationTargetRequest
+	10, // 43: autoscaling.v1.NotificationService.ListNotificationTargets:input_type -> autoscaling.v1.ListNotificationTargetsRequest
+	12, // 44: autoscaling.v1.NotificationService.UpdateNotificationTarget:input_type -> autoscaling.v1.UpdateNotificationTargetRequest
+	13, // 45: autoscaling.v1.NotificationService.DeleteNotificationTarget:input_type -> autoscaling.v1.DeleteNotificationTargetRequest
+	14, // 46: autoscaling.v1.NotificationService.RotateNotificationTargetSecret:input_type -> autoscaling.v1.RotateNotificationTargetSecretRequest
+	15, // 47: autoscaling.v1.NotificationService.TestNotificationTarget:input_type -> autoscaling.v1.TestNotificationTargetRequest
+	16, // 48: autoscaling.v1.NotificationService.ListDeliveries:input_type -> autoscaling.v1.ListDeliveriesRequest
+	18, // 49: autoscaling.v1.NotificationService.ListDeadLetters:input_type -> autoscaling.v1.ListDeadLettersRequest
+	20, // 50: autoscaling.v1.NotificationService.RedeliverDeadLetters:input_type -> autoscaling.v1.RedeliverDeadLettersRequest
+	22, // 51: autoscaling.v1.NotificationService.CreateNotification:input_type -> autoscaling.v1.CreateNotificationRequest
+	23, // 52: autoscaling.v1.NotificationService.GetNotification:input_type -> autoscaling.v1.GetNotificationRequest
+	24, // 53: autoscaling.v1.NotificationService.ListNotifications:input_type -> autoscaling.v1.ListNotificationsRequest
+	26, // 54: autoscaling.v1.NotificationService.UpdateNotification:input_type -> autoscaling.v1.UpdateNotificationRequest
+	27, // 55: autoscaling.v1.NotificationService.DeleteNotification:input_type -> autoscaling.v1.DeleteNotificationRequest
+	3,  // 56: autoscaling.v1.NotificationService.CreateNotificationTarget:output_type -> autoscaling.v1.NotificationTarget
+	3,  // 57: autoscaling.v1.NotificationService.GetNotificationTarget:output_type -> autoscaling.v1.NotificationTarget
+	11, // 58: autoscaling.v1.NotificationService.ListNotificationTargets:output_type -> autoscaling.v1.ListNotificationTargetsResponse
+	3,  // 59: autoscaling.v1.NotificationService.UpdateNotificationTarget:output_type -> autoscaling.v1.NotificationTarget
+	40, // 60: autoscaling.v1.NotificationService.DeleteNotificationTarget:output_type -> google.protobuf.Empty
+	3,  // 61: autoscaling.v1.NotificationService.RotateNotificationTargetSecret:output_type -> autoscaling.v1.NotificationTarget
+	7,  // 62: autoscaling.v1.NotificationService.TestNotificationTarget:output_type -> autoscaling.v1.Delivery
+	17, // 63: autoscaling.v1.NotificationService.ListDeliveries:output_type -> autoscaling.v1.ListDeliveriesResponse
+	19, // 64: autoscaling.v1.NotificationService.ListDeadLetters:output_type -> autoscaling.v1.ListDeadLettersResponse
+	21, // 65: autoscaling.v1.NotificationService.RedeliverDeadLetters:output_type -> autoscaling.v1.RedeliverDeadLettersResponse
+	6,  // 66: autoscaling.v1.NotificationService.CreateNotification:output_type -> autoscaling.v1.Notification
+	6,  // 67: autoscaling.v1.NotificationService.GetNotification:output_type -> autoscaling.v1.Notification
+	25, // 68: autoscaling.v1.NotificationService.ListNotifications:output_type -> autoscaling.v1.ListNotificationsResponse
+	6,  // 69: autoscaling.v1.NotificationService.UpdateNotification:output_type -> autoscaling.v1.Notification
+	40, // 70: autoscaling.v1.NotificationService.DeleteNotification:output_type -> google.protobuf.Empty
+	56, // [56:71] is the sub-list for method output_type
+	41, // [41:56] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_notification_proto_init() }
@@ -2515,22 +2811,23 @@ func file_autoscaling_v1_notification_proto_init() {
 	file_autoscaling_v1_permission_proto_init()
 	file_autoscaling_v1_notification_proto_msgTypes[0].OneofWrappers = []any{
 		(*NotificationTarget_Webhook)(nil),
+		(*NotificationTarget_Mail)(nil),
 	}
-	file_autoscaling_v1_notification_proto_msgTypes[2].OneofWrappers = []any{}
 	file_autoscaling_v1_notification_proto_msgTypes[3].OneofWrappers = []any{}
-	file_autoscaling_v1_notification_proto_msgTypes[7].OneofWrappers = []any{}
-	file_autoscaling_v1_notification_proto_msgTypes[13].OneofWrappers = []any{}
-	file_autoscaling_v1_notification_proto_msgTypes[15].OneofWrappers = []any{}
-	file_autoscaling_v1_notification_proto_msgTypes[17].OneofWrappers = []any{}
-	file_autoscaling_v1_notification_proto_msgTypes[21].OneofWrappers = []any{}
-	file_autoscaling_v1_notification_proto_msgTypes[24].OneofWrappers = []any{}
+	file_autoscaling_v1_notification_proto_msgTypes[4].OneofWrappers = []any{}
+	file_autoscaling_v1_notification_proto_msgTypes[8].OneofWrappers = []any{}
+	file_autoscaling_v1_notification_proto_msgTypes[14].OneofWrappers = []any{}
+	file_autoscaling_v1_notification_proto_msgTypes[16].OneofWrappers = []any{}
+	file_autoscaling_v1_notification_proto_msgTypes[18].OneofWrappers = []any{}
+	file_autoscaling_v1_notification_proto_msgTypes[22].OneofWrappers = []any{}
+	file_autoscaling_v1_notification_proto_msgTypes[25].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_notification_proto_rawDesc), len(file_autoscaling_v1_notification_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   30,
+			NumEnums:      3,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

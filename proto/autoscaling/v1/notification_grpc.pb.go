@@ -46,10 +46,12 @@ const (
 // dead letters.
 type NotificationServiceClient interface {
 	// Returns the signing secret, which is never shown again. Errors: `ALREADY_EXISTS`, `LIMIT_EXCEEDED`,
-	// `INVALID_ARGUMENT` for an invalid URL or secret.
+	// `INVALID_ARGUMENT` for an invalid URL or secret; `DEPENDENCY_MISSING` if the target names a secret that does not exist.
 	CreateNotificationTarget(ctx context.Context, in *CreateNotificationTargetRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	GetNotificationTarget(ctx context.Context, in *GetNotificationTargetRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	ListNotificationTargets(ctx context.Context, in *ListNotificationTargetsRequest, opts ...grpc.CallOption) (*ListNotificationTargetsResponse, error)
+	// A webhook cannot become a mail target, nor the reverse. `findings`, `all_namespaces`, `heartbeat`, `webhook.format` and
+	// `webhook.url_secret` are cleared only by a mask that names them, so clients that do not know them leave them alone.
 	// Errors: `ETAG_MISMATCH`; `INVALID_ARGUMENT` for a new `webhook.secret`: use RotateNotificationTargetSecret.
 	UpdateNotificationTarget(ctx context.Context, in *UpdateNotificationTargetRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	// Deletes the target and its undelivered events. Errors: `IN_USE` while a hook or a notification names the target.
@@ -245,10 +247,12 @@ func (c *notificationServiceClient) DeleteNotification(ctx context.Context, in *
 // dead letters.
 type NotificationServiceServer interface {
 	// Returns the signing secret, which is never shown again. Errors: `ALREADY_EXISTS`, `LIMIT_EXCEEDED`,
-	// `INVALID_ARGUMENT` for an invalid URL or secret.
+	// `INVALID_ARGUMENT` for an invalid URL or secret; `DEPENDENCY_MISSING` if the target names a secret that does not exist.
 	CreateNotificationTarget(context.Context, *CreateNotificationTargetRequest) (*NotificationTarget, error)
 	GetNotificationTarget(context.Context, *GetNotificationTargetRequest) (*NotificationTarget, error)
 	ListNotificationTargets(context.Context, *ListNotificationTargetsRequest) (*ListNotificationTargetsResponse, error)
+	// A webhook cannot become a mail target, nor the reverse. `findings`, `all_namespaces`, `heartbeat`, `webhook.format` and
+	// `webhook.url_secret` are cleared only by a mask that names them, so clients that do not know them leave them alone.
 	// Errors: `ETAG_MISMATCH`; `INVALID_ARGUMENT` for a new `webhook.secret`: use RotateNotificationTargetSecret.
 	UpdateNotificationTarget(context.Context, *UpdateNotificationTargetRequest) (*NotificationTarget, error)
 	// Deletes the target and its undelivered events. Errors: `IN_USE` while a hook or a notification names the target.

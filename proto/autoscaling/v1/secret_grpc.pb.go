@@ -33,12 +33,13 @@ const (
 // Secrets are values that instances get through `secret_env` of their configuration. No call returns a value.
 type SecretServiceClient interface {
 	// Creates the secret or replaces its value. Running instances keep the value that they were launched with. Errors:
-	// `DEPENDENCY_MISSING` if the leader has no master key; `LIMIT_EXCEEDED`.
+	// `DEPENDENCY_MISSING` if the leader has no master key; `LIMIT_EXCEEDED`; `PERMISSION_DENIED` without `admin@*` if a
+	// notification target with `all_namespaces` names the secret.
 	SetSecret(ctx context.Context, in *SetSecretRequest, opts ...grpc.CallOption) (*Secret, error)
 	GetSecret(ctx context.Context, in *GetSecretRequest, opts ...grpc.CallOption) (*Secret, error)
 	ListSecrets(ctx context.Context, in *ListSecretsRequest, opts ...grpc.CallOption) (*ListSecretsResponse, error)
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the newest version of a configuration names the secret, or a version that
-	// a group launches, may roll back to or has instances of.
+	// a group launches, may roll back to or has instances of, or a notification target.
 	DeleteSecret(ctx context.Context, in *DeleteSecretRequest, opts ...grpc.CallOption) (*emptypb.Empty, error)
 }
 
@@ -97,12 +98,13 @@ func (c *secretServiceClient) DeleteSecret(ctx context.Context, in *DeleteSecret
 // Secrets are values that instances get through `secret_env` of their configuration. No call returns a value.
 type SecretServiceServer interface {
 	// Creates the secret or replaces its value. Running instances keep the value that they were launched with. Errors:
-	// `DEPENDENCY_MISSING` if the leader has no master key; `LIMIT_EXCEEDED`.
+	// `DEPENDENCY_MISSING` if the leader has no master key; `LIMIT_EXCEEDED`; `PERMISSION_DENIED` without `admin@*` if a
+	// notification target with `all_namespaces` names the secret.
 	SetSecret(context.Context, *SetSecretRequest) (*Secret, error)
 	GetSecret(context.Context, *GetSecretRequest) (*Secret, error)
 	ListSecrets(context.Context, *ListSecretsRequest) (*ListSecretsResponse, error)
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the newest version of a configuration names the secret, or a version that
-	// a group launches, may roll back to or has instances of.
+	// a group launches, may roll back to or has instances of, or a notification target.
 	DeleteSecret(context.Context, *DeleteSecretRequest) (*emptypb.Empty, error)
 	mustEmbedUnimplementedSecretServiceServer()
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -67,27 +68,55 @@ func (c *Client) Close() error {
 
 // Notify implements providers.Notifier.
 func (c *Client) Notify(ctx context.Context, to providers.Endpoint, n providers.Notice) error {
-	body, err := encode(n)
-	if err != nil {
-		return providers.Errorf(providers.InvalidConfiguration, "the event cannot be written as JSON: %w", err)
-	}
 	ctx, cancel := context.WithTimeout(ctx, to.Timeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to.URL, bytes.NewReader(body))
+	req, err := newRequest(ctx, to, n)
 	if err != nil {
-		return providers.Errorf(providers.InvalidConfiguration, "the target's URL is invalid")
-	}
-	req.Header.Set("Content-Type", contentType)
-	req.Header.Set("User-Agent", "asserver")
-	if err := sign(req.Header, to.Secrets, n.ID, time.Now(), body); err != nil {
 		return providers.Errorf(providers.InvalidConfiguration, "%w", err)
 	}
+	req.Header.Set("User-Agent", "asserver")
 	answer, err := c.transport.RoundTrip(req)
+	if err != nil && to.Hidden {
+		return withoutHost(unanswered(err, to.Timeout), err)
+	}
 	if err != nil {
 		return unanswered(err, to.Timeout)
 	}
 	drain(answer.Body, cancel)
+	if refused := judgeURL(answer, to); refused != nil {
+		return refused
+	}
 	return judge(answer)
+}
+
+func newRequest(ctx context.Context, to providers.Endpoint, n providers.Notice) (*http.Request, error) {
+	invalid := errors.New("the target's URL is invalid") // the error of NewRequest would quote it
+	if to.Heartbeat {
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, to.URL, nil)
+		if err != nil {
+			return nil, invalid
+		}
+		return req, nil
+	}
+	body, mediaType, err := render(to.Format, n)
+	if err != nil {
+		return nil, fmt.Errorf("the event cannot be written as JSON: %w", err)
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to.URL, bytes.NewReader(body))
+	if err != nil {
+		return nil, invalid
+	}
+	req.Header.Set("Content-Type", mediaType)
+	return req, sign(req.Header, to.Secrets, n.ID, time.Now(), body)
+}
+
+// Dial connects to an address that a webhook may reach, for other protocols.
+func (c *Client) Dial(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := c.transport.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, unanswered(err, dialTimeout)
+	}
+	return conn, nil
 }
 
 // drain reads a bounded part of the rest of a response and closes it. cancel ends a read that blocks.
