@@ -59,10 +59,11 @@ func checkHook(tx *fsm.Tx, _ *autoscaling.Group, h, was *autoscaling.LifecycleHo
 	if h.NotificationTarget == "" || was != nil && was.NotificationTarget == h.NotificationTarget {
 		return nil
 	}
-	if tx.NotificationTargetByID(h.Namespace, h.NotificationTarget) == nil {
+	t := tx.NotificationTargetByID(h.Namespace, h.NotificationTarget)
+	if t == nil {
 		return lifecycle.MissingDependency("notification_target", note.TargetMissing(h.NotificationTarget, h.Namespace))
 	}
-	return nil
+	return checkTakesEvents("notification_target", t)
 }
 
 // createHooks creates the hooks that a new group is created with.

@@ -64,7 +64,7 @@ func checkNotification(tx *fsm.Tx, _ *autoscaling.Group, n, _ *autoscaling.Notif
 		return lifecycle.MissingDependency("target", note.TargetMissing(n.Target, n.Namespace))
 	}
 	n.Target = t.ID // the request may name it by uid
-	return nil
+	return checkTakesEvents("target", t)
 }
 
 func sortedTypes(types []autoscaling.EventType) []autoscaling.EventType {

@@ -19,7 +19,7 @@ type TestNotificationTargetRequest struct {
 // Until then LastError has the reason. After autoscaling.TestPatience the delivery becomes a
 // dead letter.
 func (o Operations) TestNotificationTarget(tx *fsm.Tx, req TestNotificationTargetRequest) (*autoscaling.Delivery, error) {
-	t, err := FindNotificationTarget(tx.Reader, req.Name)
+	t, err := controlledTarget(tx, "test", req.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -34,6 +34,9 @@ func (o Operations) TestNotificationTarget(tx *fsm.Tx, req TestNotificationTarge
 		Namespace: t.Namespace, EventType: autoscaling.EventNotificationTest, EventTime: tx.Now(),
 		Subject: t.ID, Message: note.TargetTested(req.name(), t.ID),
 		GiveUp: tx.Now().Add(autoscaling.TestPatience),
+	}
+	if t.Findings != "" {
+		d.Alert = autoscaling.SampleAlert(tx.ClusterName(), tx.Now())
 	}
 	tx.PutDelivery(d)
 	return d, nil
@@ -65,7 +68,7 @@ type Redelivered struct {
 // RedeliverDeadLetter sends dead letters again, under their ids, for another 24
 // hours.
 func (o Operations) RedeliverDeadLetter(tx *fsm.Tx, req RedeliverDeadLetterRequest) (Redelivered, error) {
-	t, err := FindNotificationTarget(tx.Reader, req.Name)
+	t, err := controlledTarget(tx, "send the dead letters of", req.Name)
 	if err != nil {
 		return Redelivered{}, err
 	}

@@ -18,12 +18,15 @@ type RotateNotificationTargetSecretRequest struct {
 // well for autoscaling.SecretOverlap, so that the receiver can change in between. Older
 // secrets are deleted.
 func (o Operations) RotateNotificationTargetSecret(tx *fsm.Tx, req RotateNotificationTargetSecretRequest) (*autoscaling.NotificationTarget, error) {
-	was, err := FindNotificationTarget(tx.Reader, req.Name)
+	was, err := controlledTarget(tx, "change", req.Name)
 	if err != nil {
 		return nil, err
 	}
 	if err := checkEtag(targetResource(was), req.Etag, &was.Meta); err != nil {
 		return nil, err
+	}
+	if was.Webhook == nil {
+		return nil, autoscaling.Errorf(autoscaling.WrongState, "notification target %s sends mail, and has no signing secret", was.ID)
 	}
 	if err := autoscaling.ValidateWebhookSecret("secret", req.Secret); err != nil {
 		return nil, err

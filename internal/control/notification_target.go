@@ -14,8 +14,8 @@ type NotificationTargetName struct {
 	ID        string
 }
 
-// CreateNotificationTargetRequest asks for a new target. Disabled and the webhook's URL
-// and timeout are read from Target.
+// CreateNotificationTargetRequest asks for a new target. Its Meta and the webhook's signing
+// secrets are not read from Target.
 type CreateNotificationTargetRequest struct {
 	Namespace string
 	NewMeta
@@ -44,7 +44,8 @@ type DeleteNotificationTargetRequest struct {
 // CreateNotificationTarget creates a target.
 func (o Operations) CreateNotificationTarget(tx *fsm.Tx,
 	req CreateNotificationTargetRequest) (*autoscaling.NotificationTarget, error) {
-	t := autoscaling.NotificationTarget{Meta: newMeta(tx, req.Namespace, req.NewMeta), Disabled: req.Target.Disabled}
+	t := req.Target
+	t.Meta = newMeta(tx, req.Namespace, req.NewMeta)
 	if err := checkMeta(tx.Reader, "notification_target_id", &t.Meta); err != nil {
 		return nil, err
 	}
@@ -56,16 +57,18 @@ func (o Operations) CreateNotificationTarget(tx *fsm.Tx,
 	if tx.NotificationTargetByID(t.Namespace, t.ID) != nil {
 		return nil, alreadyExists(autoscaling.NotificationTargetResource(t.Namespace, t.ID))
 	}
-	if w := req.Target.Webhook; w != nil {
-		t.Webhook = &autoscaling.Webhook{
-			URL: w.URL, Timeout: w.Timeout,
-			Secrets: []autoscaling.WebhookSecret{{Secret: req.Secret, CreateTime: tx.Now()}},
-		}
+	if err := checkControlsTarget(tx, "create", &t); err != nil {
+		return nil, err
+	}
+	if t.Webhook != nil {
+		w := *t.Webhook
+		w.Secrets = []autoscaling.WebhookSecret{{Secret: req.Secret, CreateTime: tx.Now()}}
+		t.Webhook = &w
 	}
 	if err := checkTarget(tx, &t); err != nil {
 		return nil, err
 	}
-	if err := autoscaling.ValidateWebhookSecret("webhook.secret", req.Secret); err != nil {
+	if err := autoscaling.ValidateWebhookSecret("webhook.secret", req.Secret); err != nil && t.Webhook != nil {
 		return nil, err
 	}
 	if err := checkLimit("notification targets in namespace "+t.Namespace, tx.NotificationTargets(t.Namespace),
@@ -81,7 +84,7 @@ func (o Operations) CreateNotificationTarget(tx *fsm.Tx,
 // UpdateNotificationTarget changes a target. Pending deliveries go to its new address.
 func (o Operations) UpdateNotificationTarget(tx *fsm.Tx,
 	req UpdateNotificationTargetRequest) (*autoscaling.NotificationTarget, error) {
-	was, err := FindNotificationTarget(tx.Reader, req.Name)
+	was, err := controlledTarget(tx, "change", req.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -90,6 +93,9 @@ func (o Operations) UpdateNotificationTarget(tx *fsm.Tx,
 	}
 	t := req.Target
 	t.Meta = fixedMeta(was.Meta, t.Meta)
+	if err := checkTargetChange(tx, was, &t); err != nil {
+		return nil, err
+	}
 	if t.Webhook != nil {
 		w := *t.Webhook
 		w.Secrets = was.Webhook.Secrets
@@ -101,16 +107,47 @@ func (o Operations) UpdateNotificationTarget(tx *fsm.Tx,
 	if reflect.DeepEqual(t, *was) {
 		return was, nil
 	}
-	touchMeta(tx, &t.Meta)
-	tx.PutNotificationTarget(&t)
-	tx.Emit(targetEvent(&t, autoscaling.EventTargetUpdated, ""))
+	if was.AllNamespaces && !t.AllNamespaces {
+		forgetAlerts(tx, t.UID)
+	}
+	putChangedTarget(tx, &t)
 	return &t, nil
+}
+
+func putChangedTarget(tx *fsm.Tx, t *autoscaling.NotificationTarget) {
+	touchMeta(tx, &t.Meta)
+	tx.PutNotificationTarget(t)
+	tx.Emit(targetEvent(t, autoscaling.EventTargetUpdated, ""))
+}
+
+// checkTargetChange checks what an update may not do, although it would leave a valid target.
+func checkTargetChange(tx *fsm.Tx, was, t *autoscaling.NotificationTarget) error {
+	switch {
+	case was.Mail != nil && t.Webhook != nil:
+		return autoscaling.FieldErrorf("webhook", "cannot be set: %s is a mail target; create another target", t.ID)
+	case was.Webhook != nil && t.Mail != nil:
+		return autoscaling.FieldErrorf("mail", "cannot be set: %s is a webhook; create another target", t.ID)
+	}
+	if t.Heartbeat != 0 && was.Heartbeat == 0 {
+		if user := userOfTarget(tx, t); user != "" {
+			return autoscaling.FieldErrorf("heartbeat", "cannot be set: %s sends to the target; create another target", user)
+		}
+	}
+	return checkControlsTarget(tx, "change", t)
+}
+
+// checkTakesEvents refuses a target that a notification or a hook cannot send to.
+func checkTakesEvents(field string, t *autoscaling.NotificationTarget) error {
+	if t.Heartbeat != 0 {
+		return autoscaling.FieldErrorf(field, "notification target %s has a heartbeat, and gets nothing else", t.ID)
+	}
+	return nil
 }
 
 // DeleteNotificationTarget deletes a target with its pending deliveries. It is refused
 // with IN_USE while a hook or a notification names the target.
 func (o Operations) DeleteNotificationTarget(tx *fsm.Tx, req DeleteNotificationTargetRequest) error {
-	t, err := FindNotificationTarget(tx.Reader, req.Name)
+	t, err := controlledTarget(tx, "delete", req.Name)
 	if err != nil {
 		return err
 	}
@@ -144,6 +181,12 @@ func checkTarget(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
 		return err
 	}
 	if err := autoscaling.ValidateNotificationTarget(t); err != nil {
+		return err
+	}
+	if field := t.Level4Field(); field != "" && !tx.HasLevel(4) {
+		return needLevel(tx.Reader, 4, field)
+	}
+	if err := checkTargetSecret(tx, t); err != nil {
 		return err
 	}
 	meta := func(t *autoscaling.NotificationTarget) *autoscaling.Meta { return &t.Meta }

@@ -52,6 +52,9 @@ func (o Operations) SetSecret(tx *fsm.Tx, req SetSecretRequest) (*autoscaling.Se
 	if _, err := FindNamespace(tx.Reader, req.Name.Namespace); err != nil {
 		return nil, err
 	}
+	if err := checkControlsSecret(tx, "set", req.Name.Namespace, req.Name.ID); err != nil {
+		return nil, err
+	}
 	s := autoscaling.Secret{Namespace: req.Name.Namespace, ID: req.Name.ID, CreateTime: tx.Now()}
 	if was := tx.Secret(s.Namespace, s.ID); was != nil {
 		s = *was
@@ -60,6 +63,9 @@ func (o Operations) SetSecret(tx *fsm.Tx, req SetSecretRequest) (*autoscaling.Se
 	}
 	s.Version, s.KeyID, s.Sealed, s.UpdateTime = s.Version+1, req.KeyID, req.Sealed, tx.Now()
 	tx.PutSecret(&s)
+	for _, t := range TargetsOfSecret(tx.Reader, s.Namespace, s.ID) {
+		putChangedTarget(tx, new(*t)) // what waits for the target is tried again
+	}
 	for _, id := range SecretUsers(tx.Reader, s.Namespace)[s.ID] {
 		if g := *tx.GroupByID(s.Namespace, id); lifecycle.HasFailures(tx.Reader, &g) {
 			lifecycle.ResetLaunchFailures(tx, &g)
@@ -69,7 +75,7 @@ func (o Operations) SetSecret(tx *fsm.Tx, req SetSecretRequest) (*autoscaling.Se
 	return &s, nil
 }
 
-// DeleteSecret deletes a secret. It is refused with IN_USE while a group uses it or the newest version of a configuration
+// DeleteSecret deletes a secret. It is refused with IN_USE while a group or a target uses it or the newest version of a configuration
 // names it. Other versions do not count, because they cannot be deleted singly.
 func (o Operations) DeleteSecret(tx *fsm.Tx, name SecretName) error {
 	s, err := FindSecret(tx.Reader, name)
@@ -83,6 +89,9 @@ func (o Operations) DeleteSecret(tx *fsm.Tx, name SecretName) error {
 	}
 	if groups := SecretUsers(tx.Reader, s.Namespace)[s.ID]; len(groups) > 0 {
 		return inUse("secret %s is used by group %s", strings.Join(groups[:min(len(groups), 10)], ", "))
+	}
+	if targets := TargetsOfSecret(tx.Reader, s.Namespace, s.ID); len(targets) > 0 {
+		return inUse("secret %s is used by notification target %s", targets[0].ID)
 	}
 	for c := range tx.Configurations(s.Namespace) {
 		v := tx.ConfigurationVersion(c.UID, c.Latest)
@@ -155,6 +164,9 @@ func checkSecrets(tx *fsm.Tx, namespace string, t *autoscaling.Template, was *au
 		return needLevel2(tx.Reader, "secret_env")
 	}
 	if err := checkAddedSecrets(tx, t, was); err != nil { // first, so that such a caller does not learn which secrets exist
+		return err
+	}
+	if err := checkSecretsOfTargets(tx.Reader, namespace, t); err != nil {
 		return err
 	}
 	if id := t.ImagePullSecret; id != "" && tx.Secret(namespace, id) == nil {

@@ -25,6 +25,7 @@ type event struct {
 	State      string                `json:"state,omitempty"`
 	Step       string                `json:"step,omitempty"`
 	Principal  string                `json:"principal,omitempty"`
+	Alert      *alertData            `json:"alert,omitempty"`
 }
 
 // Notice returns the notice that is sent for a delivery.
@@ -43,6 +44,11 @@ func Notice(c *autoscaling.Cluster, d *autoscaling.Delivery) (providers.Notice, 
 	if d.InstanceState != 0 {
 		e.State = d.InstanceState.String()
 	}
+	title, body := noticeText(c, d)
+	if d.Alert != nil {
+		e.Message = body
+		e.Alert = alertDataOf(d.Alert)
+	}
 	data, err := json.Marshal(e)
 	if err != nil {
 		return providers.Notice{}, err
@@ -53,6 +59,8 @@ func Notice(c *autoscaling.Cluster, d *autoscaling.Delivery) (providers.Notice, 
 		Type:   NoticeType(d.EventType),
 		Time:   d.EventTime.Std(),
 		Data:   data,
+		Title:  title,
+		Text:   body,
 	}
 	switch {
 	case d.GroupID == "":
@@ -78,7 +86,10 @@ func NoticeType(t autoscaling.EventType) string { return "as." + strings.ToLower
 
 // Endpoint returns the address of a target with the secrets that are valid now.
 func Endpoint(t *autoscaling.NotificationTarget, now autoscaling.Time) providers.Endpoint {
-	to := providers.Endpoint{URL: t.Webhook.URL, Timeout: t.Webhook.Timeout}
+	if t.Mail != nil {
+		return providers.Endpoint{Mail: t.Mail, Timeout: autoscaling.MailTimeout}
+	}
+	to := providers.Endpoint{URL: t.Webhook.URL, Timeout: t.Webhook.Timeout, Format: t.Webhook.Format, Heartbeat: t.Heartbeat != 0}
 	if to.Timeout == 0 {
 		to.Timeout = autoscaling.DefaultWebhookTimeout
 	}

@@ -21,6 +21,7 @@ var multiline = map[protoreflect.FullName]bool{
 	"autoscaling.v1.Configuration.env":       true,
 	"autoscaling.v1.Configuration.user_data": true,
 	"autoscaling.v1.LifecycleHook.metadata":  true,
+	"autoscaling.v1.Mail.ca_cert":            true,
 	"autoscaling.v1.Metric.query":            true,
 	"google.protobuf.Value.string_value":     true, // in provider_config
 
@@ -39,7 +40,7 @@ const fileContent = "autoscaling.v1.File.content"
 
 // isVerbatim reports whether a field is for the user's own programs, and reaches them byte for byte.
 func isVerbatim(f protoreflect.FieldDescriptor) bool {
-	return multiline[f.FullName()] && f.Name() != "query" || f.Name() == "labels" && f.ContainingMessage().Name() != "Host"
+	return multiline[f.FullName()] && f.Name() != "query" && f.Name() != "ca_cert" || f.Name() == "labels" && f.ContainingMessage().Name() != "Host"
 }
 
 // textRules are the rules for the strings of requests.

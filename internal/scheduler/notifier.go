@@ -137,7 +137,7 @@ func (n *notifier) look(ctx context.Context, view fsm.View, s *targetState, now 
 	// A test is sent even if the target is down or disabled: a user waits for its result.
 	for d := range view.LaneDeliveries(s.uid, "", "") {
 		if d.NextTime <= now {
-			n.send(ctx, target, s, d, now)
+			n.send(ctx, view, s, d, now)
 		} else {
 			s.wake = d.NextTime
 		}
@@ -164,7 +164,7 @@ func (n *notifier) look(ctx context.Context, view fsm.View, s *targetState, now 
 		if s.calls >= s.allowed || n.crowded(s) {
 			return // the end of a call marks the target
 		}
-		n.send(ctx, target, s, d, now)
+		n.send(ctx, view, s, d, now)
 	}
 	s.reviving = false
 	// Deliveries that are due and not sent have a busy line. Its end marks the target.
@@ -207,7 +207,7 @@ func (n *notifier) giveUp(view fsm.View, s *targetState, now autoscaling.Time) {
 }
 
 // send starts an attempt unless the line is busy or the notifier is full.
-func (n *notifier) send(ctx context.Context, target *autoscaling.NotificationTarget, s *targetState, d *autoscaling.Delivery, now autoscaling.Time) {
+func (n *notifier) send(ctx context.Context, view fsm.View, s *targetState, d *autoscaling.Delivery, now autoscaling.Time) {
 	line := lineOf(d)
 	if _, busy := s.busy[line]; busy || n.full() {
 		return
@@ -216,9 +216,12 @@ func (n *notifier) send(ctx context.Context, target *autoscaling.NotificationTar
 	s.calls++
 	n.calls++
 	n.open++
-	to := plan.Endpoint(target, now)
+	to, unusable := plan.OpenEndpoint(view.Reader, view.NotificationTarget(s.uid), now, n.t.OpenSecret)
 	n.t.calls.Go(func() {
-		err := n.attempt(ctx, to, d)
+		err := unusable
+		if err == nil {
+			err = n.attempt(ctx, to, d)
+		}
 		if ctx.Err() != nil {
 			return // the next leader sends it again
 		}

@@ -21,17 +21,18 @@ const (
 )
 
 // delivering identifies a line: the deliveries about one instance, or about one group,
-// to one target. They are sent one after another.
+// or the alerts, to one target. They are sent one after another.
 type delivering struct {
 	group    autoscaling.UID
 	instance autoscaling.InstanceID
+	alerts   bool
 }
 
 func lineOf(d *autoscaling.Delivery) delivering {
 	if d.Instance != "" {
 		return delivering{instance: d.Instance}
 	}
-	return delivering{group: d.Group}
+	return delivering{group: d.Group, alerts: d.IsAlert()}
 }
 
 // targetState is what a term remembers about a target that has deliveries or failures.

@@ -113,6 +113,7 @@ func (t *term) run(ctx context.Context) error {
 		n := newNotifier(t, t.State.View().Cluster())
 		start(n.run)
 		start(n.results.run)
+		start(t.sendHeartbeats)
 	}
 	t.log.Info("takeover", "term", t.fence.Epoch)
 	t.loop(ctx)

@@ -32,6 +32,7 @@ import (
 	"github.com/asctl/as/internal/oidc"
 	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/notify"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rest"
 	v1 "github.com/asctl/as/internal/rpc/v1"
@@ -157,7 +158,7 @@ func (n *Node) build() error {
 	n.scheduler, err = scheduler.New(scheduler.Config{
 		Operations: operations, Writer: cluster.Background{Node: n.cluster}, State: node, Now: n.cluster.Now, Index: n.index,
 		Compute: n.outside.compute, Balancers: n.outside.balancers, AccessLists: n.outside.accessLists,
-		MetricSources: n.outside.metricSources, Notifier: n.outside.webhooks, OpenSecret: n.keys.Open,
+		MetricSources: n.outside.metricSources, Notifier: notify.Sender{Webhooks: n.outside.webhooks}, OpenSecret: n.keys.Open,
 		Checks: n.platform, Samples: store, Measured: n.shipper.PutMeasured, Logger: n.log, Metrics: n.registry,
 		Tracer: n.tracer, Replaced: n.cluster.MeetIncarnation,
 	})

@@ -252,6 +252,34 @@ spec:
     timeout: 5s
   enabled: true
 ---
+kind: NotificationTarget
+metadata: {name: team}
+spec:
+  webhook:
+    urlSecret: team-url
+    format: SLACK
+  findings: ERROR
+  allNamespaces: true
+---
+kind: NotificationTarget
+metadata: {name: mail}
+spec:
+  mail:
+    server: smtp://mail.example.com:587
+    user: alerts
+    passwordSecret: smtp
+    from: alerts@example.com
+    to: [ops@example.com]
+    caCert: "-----BEGIN CERTIFICATE-----..."
+  findings: WARNING
+---
+kind: NotificationTarget
+metadata: {name: alive}
+spec:
+  webhook:
+    url: https://ops.example.com/alive
+  heartbeat: 1m
+---
 kind: Notification
 metadata: {name: trouble, group: web}
 spec:

@@ -85,7 +85,7 @@ func TestTheServerAgreesWithThePage(t *testing.T) {
 			t.Errorf("%s has warnings: %v", d, d.Notes)
 		}
 	}
-	for _, secret := range []string{"registry", "shop-db", "shop-key"} {
+	for _, secret := range []string{"registry", "shop-db", "shop-key", "team-url", "smtp"} {
 		must(t, n.asctl("user:password", "secret", "set", secret))
 	}
 	must(t, n.asctl(pauseGroups(examples), "apply", "-f", "-"))
@@ -117,6 +117,7 @@ var untriedDefaults = []string{
 	// The server stores them as unset, and fills in the default where it uses them.
 	"Configuration.files.mode", "Group.rebalanceDelay", "Group.balancers.concurrency", "Group.balancers.affinity",
 	"Group.rollout.preDeploy.timeout", "Rule.targetTracking.timeZone", "Rule.latency.timeZone",
+	"NotificationTarget.webhook.format",
 	// The default is another field.
 	"Group.desiredCapacity", "AlarmTask.datapointsToAlarm",
 	// Another field of the example rules the default out.

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"encoding/pem"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -41,6 +43,8 @@ type node struct {
 	home   string
 	// outside stands in for the receiver of notifications and for Prometheus.
 	outside *httptest.Server
+	// authority is any certificate, in PEM.
+	authority string
 }
 
 func must(t *testing.T, err error) {
@@ -64,6 +68,9 @@ func freeAddresses(t *testing.T, count int) (addresses []string) {
 func startNode(t *testing.T) *node {
 	n := &node{config: server.DefaultConfig(), home: t.TempDir(), outside: httptest.NewServer(http.NotFoundHandler())}
 	t.Cleanup(n.outside.Close)
+	secure := httptest.NewTLSServer(http.NotFoundHandler())
+	secure.Close()
+	n.authority = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw}))
 	addresses := freeAddresses(t, 4)
 	n.config.Dev = true
 	n.config.GRPCAddr = addresses[0]
@@ -97,6 +104,8 @@ func startNode(t *testing.T) *node {
 func (n *node) localize(examples string) string {
 	return strings.NewReplacer(
 		"https://ops.example.com", n.outside.URL,
+		"smtp://mail.example.com:587", "smtp://"+n.outside.Listener.Addr().String(),
+		`"-----BEGIN CERTIFICATE-----..."`, strconv.Quote(n.authority),
 		"hostGroup:\n    provider: containers", "hostGroup:\n    provider: rented",
 	).Replace(examples)
 }

@@ -39,6 +39,9 @@ func (s notificationService) listDeliveries(ctx context.Context, req listRequest
 	if err != nil {
 		return rpc.Page[*pb.Delivery]{}, err
 	}
+	if call := rpc.CallOf(ctx); t.AllNamespaces && !call.AdministersAll() {
+		return rpc.Page[*pb.Delivery]{}, control.TargetDenial(call.Principal, "read the deliveries of", t)
+	}
 	return rpc.List(req, rpc.Lister[*autoscaling.Delivery, *pb.Delivery]{
 		Records: of(v.Reader, t.UID),
 		Key:     func(d *autoscaling.Delivery) rpc.Key { return rpc.Key{Number: d.ID} },

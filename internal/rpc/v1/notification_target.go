@@ -40,11 +40,13 @@ func makeSecret[Q any](ctx context.Context, a *api, req rpc.Mutation,
 	as := targetAnswer()
 	show := as.of
 	as.of = func(tx *fsm.Tx, t *autoscaling.NotificationTarget) (*pb.NotificationTarget, error) {
-		made = t.Webhook.Secrets[0].Secret
+		if t.Webhook != nil {
+			made = t.Webhook.Secrets[0].Secret
+		}
 		return show(tx, t)
 	}
 	m, err := change(ctx, a, req, op, request, as)
-	if err != nil || req.GetValidateOnly() {
+	if err != nil || req.GetValidateOnly() || m.GetWebhook() == nil {
 		return m, err
 	}
 	if made == "" { // the request is a repeated one
@@ -153,8 +155,7 @@ func (s notificationService) UpdateNotificationTarget(
 		if err != nil {
 			return nil, err
 		}
-		changed := notificationTargetSpec(was)
-		mask.Apply(changed, given)
+		changed := applyToTarget(mask, notificationTargetSpec(was), given)
 		if err := checkSecretStays(changed.GetWebhook(), was.Webhook); err != nil {
 			return nil, err
 		}

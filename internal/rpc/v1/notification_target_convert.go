@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -43,10 +44,20 @@ func addOldest(r fsm.Reader, t *autoscaling.NotificationTarget, m *pb.Notificati
 // secret.
 func notificationTargetSpec(t *autoscaling.NotificationTarget) *pb.NotificationTarget {
 	enabled := !t.Disabled
-	m := &pb.NotificationTarget{Labels: t.Labels, ExternalNames: t.ExternalNames, Enabled: &enabled}
+	m := &pb.NotificationTarget{
+		Labels: t.Labels, ExternalNames: t.ExternalNames, Enabled: &enabled, AllNamespaces: t.AllNamespaces,
+		Findings: enum[pb.NotificationTarget_Findings](pb.NotificationTarget_Findings_value, string(t.Findings)),
+	}
+	if t.Heartbeat != 0 {
+		m.Heartbeat = duration(t.Heartbeat)
+	}
+	if t.Mail != nil {
+		m.Kind = &pb.NotificationTarget_Mail{Mail: mailMessage(t.Mail)}
+	}
 	if w := t.Webhook; w != nil {
 		m.Kind = &pb.NotificationTarget_Webhook{Webhook: &pb.Webhook{
-			Url: w.URL, Timeout: duration(w.Timeout),
+			Url: w.URL, UrlSecret: w.URLSecret, Timeout: duration(w.Timeout),
+			Format: enum[pb.Webhook_Format](pb.Webhook_Format_value, string(w.Format)),
 			Secrets: convertAll(w.Secrets, func(s autoscaling.WebhookSecret) *pb.Webhook_SecretVersion {
 				return &pb.Webhook_SecretVersion{CreateTime: timestamp(s.CreateTime), ExpireTime: timestamp(s.ExpireTime)}
 			}),
@@ -58,12 +69,30 @@ func notificationTargetSpec(t *autoscaling.NotificationTarget) *pb.NotificationT
 // readNotificationTarget writes these fields into a target; its secrets stay.
 func readNotificationTarget(m *pb.NotificationTarget, t *autoscaling.NotificationTarget) error {
 	w := m.GetWebhook()
-	if w == nil {
-		return autoscaling.FieldErrorf("webhook", "a notification target needs one of: webhook")
+	if w == nil && m.GetMail() == nil {
+		return autoscaling.FieldErrorf("webhook", "a notification target needs one of: webhook, mail")
 	}
 	t.Labels, t.ExternalNames = m.GetLabels(), m.GetExternalNames()
 	t.Disabled = !valueOr(m.Enabled, true)
-	webhook := &autoscaling.Webhook{URL: w.GetUrl(), Timeout: durationOr(w.GetTimeout(), autoscaling.DefaultWebhookTimeout)}
+	t.AllNamespaces = m.GetAllNamespaces()
+	t.Heartbeat = durationOr(m.GetHeartbeat(), 0)
+	t.Findings = ""
+	if m.GetFindings() != pb.NotificationTarget_FINDINGS_UNSPECIFIED {
+		t.Findings = autoscaling.FindingSeverity(m.GetFindings().String())
+	}
+	if w == nil {
+		var err error
+		t.Webhook = nil
+		t.Mail, err = readMail(m.GetMail())
+		return err
+	}
+	t.Mail = nil
+	webhook := &autoscaling.Webhook{
+		URL: w.GetUrl(), URLSecret: w.GetUrlSecret(), Timeout: durationOr(w.GetTimeout(), autoscaling.DefaultWebhookTimeout),
+	}
+	if w.GetFormat() > pb.Webhook_CLOUDEVENTS {
+		webhook.Format = autoscaling.WebhookFormat(w.GetFormat().String())
+	}
 	if t.Webhook != nil {
 		webhook.Secrets = t.Webhook.Secrets
 	}
@@ -74,13 +103,17 @@ func readNotificationTarget(m *pb.NotificationTarget, t *autoscaling.Notificatio
 // deliveryMessage shows an event on its way to a target.
 func deliveryMessage(d *autoscaling.Delivery) *pb.Delivery {
 	attempts := d.Attempts
+	message := d.Message
+	if d.IsAlert() {
+		message = note.Text(d.Alert.Subject())
+	}
 	return &pb.Delivery{
 		Id:    strconv.FormatUint(d.ID, 10),
 		State: enum[pb.Delivery_State](pb.Delivery_State_value, string(d.State)),
 		Event: eventMessage(&autoscaling.Event{
 			Index: d.EventIndex, Time: d.EventTime, Type: d.EventType, Namespace: d.Namespace, GroupID: d.GroupID, Group: d.Group,
 			Instance: d.Instance, Activity: d.Activity, Subject: d.Subject, State: d.InstanceState, Step: d.Step,
-			Message: d.Message, Details: d.Details, Principal: d.Principal,
+			Message: message, Details: d.Details, Principal: d.Principal,
 		}),
 		Attempts:   &attempts,
 		LastError:  d.LastError.String(),

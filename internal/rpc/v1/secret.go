@@ -64,7 +64,7 @@ func (s secretService) SetSecret(ctx context.Context, req *pb.SetSecretRequest) 
 	remembered := proto.CloneOf(req)
 	remembered.Value = sealed.Fingerprint
 	show := func(tx *fsm.Tx, stored *autoscaling.Secret) (*pb.Secret, error) {
-		return secretMessage(stored, control.SecretUsers(tx.Reader, stored.Namespace)), nil
+		return secretMessage(tx.Reader, stored, control.SecretUsers(tx.Reader, stored.Namespace)), nil
 	}
 	request := control.SetSecretRequest{Name: name, KeyID: sealed.KeyID, Sealed: sealed.Box}
 	return change(ctx, s.api, remembered, s.operations.SetSecret, request, answer[*autoscaling.Secret, *pb.Secret]{
@@ -85,7 +85,7 @@ func readSecret(r fsm.Reader, name control.SecretName) (*pb.Secret, error) {
 	if err != nil {
 		return nil, err
 	}
-	return secretMessage(found, control.SecretUsers(r, found.Namespace)), nil
+	return secretMessage(r, found, control.SecretUsers(r, found.Namespace)), nil
 }
 
 func (s secretService) ListSecrets(ctx context.Context, req *pb.ListSecretsRequest) (*pb.ListSecretsResponse, error) {
@@ -108,7 +108,7 @@ func (s secretService) ListSecrets(ctx context.Context, req *pb.ListSecretsReque
 			if users[s.Namespace] == nil {
 				users[s.Namespace] = control.SecretUsers(v.Reader, s.Namespace)
 			}
-			return secretMessage(s, users[s.Namespace])
+			return secretMessage(v.Reader, s, users[s.Namespace])
 		},
 	})
 	return &pb.ListSecretsResponse{Secrets: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
@@ -118,9 +118,11 @@ func (s secretService) DeleteSecret(ctx context.Context, req *pb.DeleteSecretReq
 	return remove(ctx, s.api, req, s.operations.DeleteSecret, secretName(req.GetName()))
 }
 
-func secretMessage(s *autoscaling.Secret, users map[string][]string) *pb.Secret {
+func secretMessage(r fsm.Reader, s *autoscaling.Secret, users map[string][]string) *pb.Secret {
 	return &pb.Secret{
 		Name: autoscaling.SecretResource(s.Namespace, s.ID), Version: s.Version, KeyId: s.KeyID, Groups: users[s.ID],
 		CreateTime: timestamp(s.CreateTime), UpdateTime: timestamp(s.UpdateTime),
+		NotificationTargets: convertAll(control.TargetsOfSecret(r, s.Namespace, s.ID),
+			func(t *autoscaling.NotificationTarget) string { return t.ID }),
 	}
 }

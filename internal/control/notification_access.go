@@ -1,0 +1,123 @@
+package control
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// A target with AllNamespaces lives in one namespace and hears of all. The checks of this file keep the editors of that
+// namespace from reading or redirecting what it hears: through the target, or through the secret that it names.
+
+// TargetDenial is the error for a caller below admin@*. action completes "may not".
+func TargetDenial(principal, action string, t *autoscaling.NotificationTarget) error {
+	err := autoscaling.Errorf(autoscaling.PermissionDenied,
+		"%s may not %s notification target %s: with all_namespaces, that needs admin@*", principal, action, t.ID)
+	err.Resource = targetResource(t)
+	err.Metadata = map[string]string{"permission": "ADMINISTER"}
+	return err
+}
+
+func checkControlsTarget(tx *fsm.Tx, action string, t *autoscaling.NotificationTarget) error {
+	if !t.AllNamespaces || tx.Rights == nil || tx.Rights.AdministersAll() {
+		return nil
+	}
+	return TargetDenial(tx.Principal, action, t)
+}
+
+// controlledTarget looks up a target that the caller is about to act on.
+func controlledTarget(tx *fsm.Tx, action string, name NotificationTargetName) (*autoscaling.NotificationTarget, error) {
+	t, err := FindNotificationTarget(tx.Reader, name)
+	if err != nil {
+		return nil, err
+	}
+	return t, checkControlsTarget(tx, action, t)
+}
+
+// TargetsOfSecret returns the targets whose URL or password a secret holds.
+func TargetsOfSecret(r fsm.Reader, namespace, secret string) []*autoscaling.NotificationTarget {
+	var found []*autoscaling.NotificationTarget
+	for t := range r.NotificationTargets(namespace) {
+		if id, _ := t.NamedSecret(); id == secret {
+			found = append(found, t)
+		}
+	}
+	return found
+}
+
+// checkControlsSecret refuses a caller who does not control all the targets that name a secret.
+func checkControlsSecret(tx *fsm.Tx, action, namespace, secret string) error {
+	for _, t := range TargetsOfSecret(tx.Reader, namespace, secret) {
+		if err := checkControlsTarget(tx, action+" secret "+secret+" of", t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkTargetSecret checks the secret that a target names. Whoever chooses the receiver can read it.
+func checkTargetSecret(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
+	id, field := t.NamedSecret()
+	if id == "" {
+		return nil
+	}
+	if tx.Secret(t.Namespace, id) == nil {
+		return lifecycle.MissingDependency(field, note.SecretMissing(id))
+	}
+	if err := checkControlsSecret(tx, "use", t.Namespace, id); err != nil {
+		return err
+	}
+	if BelongsToHostGroup(tx.Reader, autoscaling.SecretResource(t.Namespace, id)) {
+		if err := checkAdministersHosts(tx, "use secret "+id+", which is part of a host group"); err != nil {
+			return err
+		}
+	}
+	if !t.AllNamespaces {
+		return nil
+	}
+	if c := configurationOfSecret(tx.Reader, t.Namespace, id); c != nil {
+		return autoscaling.FieldErrorf(field, "configuration %s names secret %s, so its editors can read it: "+
+			"a target with all_namespaces needs a secret of its own", c.ID, id)
+	}
+	return nil
+}
+
+// configurationOfSecret returns a configuration that names a secret in any version, or nil. A group can launch each.
+func configurationOfSecret(r fsm.Reader, namespace, secret string) *autoscaling.Configuration {
+	for c := range r.Configurations(namespace) {
+		for v := range r.ConfigurationVersions(c.UID) {
+			if slices.Contains(secretsOf(v), secret) {
+				return c
+			}
+		}
+	}
+	return nil
+}
+
+// checkSecretsOfTargets keeps the secrets of targets with AllNamespaces out of a configuration.
+func checkSecretsOfTargets(r fsm.Reader, namespace string, template *autoscaling.Template) error {
+	named := secretsOf(&autoscaling.ConfigurationVersion{Template: *template})
+	if len(named) == 0 {
+		return nil
+	}
+	for t := range r.NotificationTargets(namespace) {
+		if id, _ := t.NamedSecret(); t.AllNamespaces && slices.Contains(named, id) {
+			return autoscaling.Errorf(autoscaling.InUse, "secret %s belongs to notification target %s, which has all_namespaces: "+
+				"give the configuration a secret of its own", id, t.ID)
+		}
+	}
+	return nil
+}
+
+// forgetAlerts deletes the alerts of a target that loses AllNamespaces, which the viewers of its namespace could then
+// read.
+func forgetAlerts(tx *fsm.Tx, target autoscaling.UID) {
+	for _, d := range slices.Collect(tx.Deliveries(target)) {
+		if d.IsAlert() {
+			tx.DeleteDelivery(target, d.ID)
+		}
+	}
+}
