@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -28,11 +30,7 @@ func createVerb(k *resource.Kind) verb {
 			return c.storePresets()
 		},
 		run: func(ctx context.Context, c *call) error {
-			conn, err := c.Connect()
-			if err != nil {
-				return err
-			}
-			m, err := k.Create(ctx, conn, named, c.request)
+			m, err := create(ctx, c, k, named)
 			if err != nil {
 				return err
 			}
@@ -56,7 +54,22 @@ func createVerb(k *resource.Kind) verb {
 	if k == resource.Rules {
 		v.long, v.examples, v.check = ruleKindsHelp, slices.Concat(ruleExamples, v.examples), checkNewRule
 	}
+	if k == resource.NotificationTargets {
+		v.examples = append(v.examples, alertExamples...)
+		v.check = checkNewTarget
+	}
 	return v
+}
+
+func create(ctx context.Context, c *call, k *resource.Kind, name string) (proto.Message, error) {
+	if k == resource.NotificationTargets {
+		return newTargetChange(c, name).create(ctx)
+	}
+	conn, err := c.Connect()
+	if err != nil {
+		return nil, err
+	}
+	return k.Create(ctx, conn, name, c.request)
 }
 
 func commandAfterDashes() argument {

@@ -74,6 +74,9 @@ func setSecret(ctx context.Context, c *call, file string) error {
 	for _, group := range response.(*pb.Secret).Groups {
 		c.Note("group %s uses it; its instances get the value with: asctl group refresh %[1]s --all%s", group, where)
 	}
+	for _, target := range response.(*pb.Secret).NotificationTargets {
+		c.Note("notification target %s uses it from now on; try it with: asctl notification test %[1]s%s", target, where)
+	}
 	mayBeLogin := bytes.Contains(line, []byte(":")) && !bytes.Contains(line, []byte("://"))
 	if mayBeLogin && len(response.(*pb.Secret).Groups) > 0 {
 		c.Note("an imagePullSecret needs no refresh: the next pull uses the value")

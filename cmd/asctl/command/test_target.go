@@ -26,7 +26,8 @@ const (
 func testTargetVerb(noun string) verb {
 	return verb{
 		name: "test", short: "Send a test event to a notification target and report whether the target accepts it",
-		long: "The event takes the same way as all others. If the target does not accept it, it is sent again later.\n" +
+		long: "The event takes the same way as all others, in the target's format: a target with findings gets a sample alert, and one\n" +
+			"with a heartbeat gets a GET. If the target does not accept it, it is sent again later.\n" +
 			"Exit codes: 0 accepted, 1 an attempt failed, 124 no attempt within --timeout (default 15s).",
 		examples: []string{noun + " test ops"},
 		method:   "TestNotificationTarget", args: []argument{nameIn("name", resource.NotificationTargets)},

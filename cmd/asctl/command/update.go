@@ -36,7 +36,11 @@ func updateVerb(k *resource.Kind) verb {
 			if err != nil {
 				return err
 			}
-			m, what, err := u.run(ctx, c)
+			run := u.run
+			if k == resource.NotificationTargets {
+				run = u.runOnTarget
+			}
+			m, what, err := run(ctx, c)
 			if err != nil {
 				return err
 			}

@@ -58,6 +58,10 @@ func (d *Document) canonical(m proto.Message) proto.Message {
 	case *pb.Notification:
 		m.Target = FullName(m.Target, targets)
 		slices.Sort(m.EventTypes)
+	case *pb.NotificationTarget:
+		if w := m.GetWebhook(); w.GetFormat() == pb.Webhook_CLOUDEVENTS {
+			w.Format = pb.Webhook_FORMAT_UNSPECIFIED
+		}
 	case *pb.AlarmTask:
 		for i := range m.Rules {
 			m.Rules[i] = FullName(m.Rules[i], rules)

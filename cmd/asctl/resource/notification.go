@@ -47,10 +47,23 @@ var NotificationTargets = &Kind{
 	Manifest:   "NotificationTarget",
 	Collection: "notificationTargets",
 	Message:    &pb.NotificationTarget{},
-	Short:      "Webhooks that receive notifications",
+	Short:      "Webhooks and mail servers that receive notifications and alerts",
 	Example:    Example{Name: "ops", Create: "--url https://ops.example/as", Update: "--webhook-timeout 5s"},
 	Fields: []Field{
-		{Flag: "url", Path: "webhook.url", Usage: "`URL` of a webhook, http:// or https://"},
+		{Flag: "url", Path: "webhook.url", FromFile: true, Trimmed: true,
+			Usage: "`URL` of a webhook, or smtp://USER@HOST:PORT or smtps://… for mail; @FILE reads it from a file. " +
+				"With --findings or --heartbeat, that of a webhook is stored as a secret"},
+		{Flag: "url-secret", Path: "webhook.url_secret", Of: Secrets, Usage: "`secret` that holds the webhook's URL, in place of --url"},
+		{Flag: "format", Path: "webhook.format", Usage: "`format` of a webhook's messages (default CLOUDEVENTS)"},
+		{Flag: "findings", Path: "findings", Usage: "least `severity` of the findings of doctor that the target is told"},
+		{Flag: "all-namespaces", Path: "all_namespaces",
+			Usage: "tell it the findings of nodes, hosts, certificates and all namespaces (default: if you have admin@*)"},
+		{Flag: "heartbeat", Path: "heartbeat", Usage: "`interval` of a GET of the URL while the cluster has a working leader"},
+		{Flag: "to", Path: "mail.to", Usage: "`address` that mail is sent to; may be repeated"},
+		{Flag: "from", Path: "mail.from", Usage: "`address` that mail is sent from (default: the user, at the domain of the first --to)"},
+		{Flag: "user", Path: "mail.user", Usage: "`user` of the mail server (default: that of --url)"},
+		{Flag: "password-secret", Path: "mail.password_secret", Of: Secrets, Usage: "`secret` that holds the password of the mail server"},
+		{Flag: "ca", Path: "mail.ca_cert", FromFile: true, Usage: "`@FILE` with the certificate of the mail server's private authority"},
 		{Flag: "secret", Path: "webhook.secret", FromFile: true, Trimmed: true, CreateOnly: true,
 			Usage: "signing `secret`, whsec_ and base64 of 24 to 64 bytes; @FILE reads it from a file (default: a new one, shown once)"},
 		{Flag: "webhook-timeout", Path: "webhook.timeout", Usage: "time that an attempt may take (default 10s)"},
@@ -60,7 +73,7 @@ var NotificationTargets = &Kind{
 	describe: describeNotificationTarget,
 	Columns: append([]output.Column{
 		output.Col("NAME", func(t *pb.NotificationTarget) string { return ShortName(t.Name) }),
-		output.Col("URL", func(t *pb.NotificationTarget) string { return t.GetWebhook().GetUrl() }),
+		output.Col("URL", targetURL),
 		output.Col("ENABLED", func(t *pb.NotificationTarget) string { return enabled(t.Enabled) }),
 		output.ColAt("AGE", func(t *pb.NotificationTarget, now time.Time) string { return output.Age(t.CreateTime, now) }),
 	}, output.InWide(
@@ -70,6 +83,8 @@ var NotificationTargets = &Kind{
 		output.Col("DEAD", func(t *pb.NotificationTarget) string { return count(t.GetStatus().GetDeadLetters()) }),
 		output.Col("LAST-ERROR", func(t *pb.NotificationTarget) string { return output.Line(t.GetStatus().GetLastError()) }),
 		output.Col("ARI", func(t *pb.NotificationTarget) string { return t.Ari }),
+		output.Col("FORMAT", targetFormat),
+		output.Col("FINDINGS", targetFindings),
 	)...),
 }
 
@@ -79,8 +94,11 @@ func describeNotificationTarget(d *output.Description, m proto.Message) {
 	d.Fact("ARI", t.Ari)
 	d.Fact("UID", t.Uid)
 	d.Fact("Enabled", YesNo(t.Enabled == nil || *t.Enabled))
-	d.Fact("URL", t.GetWebhook().GetUrl())
-	d.Fact("Timeout", output.Span(t.GetWebhook().GetTimeout()))
+	d.Fact("URL", targetURL(t))
+	describeSending(d, t)
+	if w := t.GetWebhook(); w != nil {
+		d.Fact("Timeout", output.Span(w.Timeout))
+	}
 	d.Fact("Pending", count(t.GetStatus().GetPending()))
 	d.Fact("Dead letters", count(t.GetStatus().GetDeadLetters()))
 	d.When("Oldest pending", t.GetStatus().GetOldestTime())

@@ -46,6 +46,7 @@ func (u *up) summarize(ctx context.Context) {
 	if slices.ContainsFunc(status.GetNodes(), func(m *pb.ClusterStatus_Node) bool { return m.StateLevel > status.StateLevel }) {
 		u.Print("Upgrade  once you will not go back: asctl cluster finalize-upgrade")
 	}
+	u.Print("Alerts   asctl notification-target create team --url SLACK_WEBHOOK --format slack --findings error; --help also shows mail")
 }
 
 // dnsRecord returns the record by which users most likely reach the node. Behind NAT, the host does not know its public
