@@ -96,6 +96,17 @@ func TestLifecycleCommands(t *testing.T) {
 			"explain instance web/" + heldID, "explain instance " + heldID, "explain instance i-9", "explain instance web/" + heldID + " -o json", "explain group web", "explain group web -o name",
 			"explain group web/x", "explain node n1",
 		}},
+		{"explain_overview", func() *fake {
+			return newFake().answer("ExplainGroup", &pb.Explanation{
+				Resource: webGroup, Summary: "web is ACTIVE: 0 instances in service, 2 desired.",
+				Overview: []string{"The program exited with status 1.", "The desired size is 2 because ann set it."},
+				Advice:   "Read the program's log.", Command: "asctl instance logs web --tail 20",
+				Statements: []*pb.Statement{
+					{Topic: pb.Statement_ORIGIN, Text: "The desired size is 2 because ann set it."},
+					{Topic: pb.Statement_PRESENT, Text: "Its current capacity is 0."},
+				},
+			}, nil)
+		}, []string{"explain group web", "explain group web --verbose"}},
 		{"doctor", func() *fake { return known().answer("ListFindings", someFindings(), nil) }, []string{
 			"doctor", "doctor web -o json", "doctor -o name", "doctor web api", "doctor -A", "doctor web -A",
 		}},

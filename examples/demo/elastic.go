@@ -67,7 +67,7 @@ func runElastic(ctx context.Context, binary, dir string) error {
 	return withCluster(ctx, cluster, func() error {
 		return story(ctx, cluster, "examples/elastic.yaml", func(ctx context.Context, t *teller) error {
 			if err := t.tellOfElasticHosts(ctx); err != nil {
-				return errors.Join(err, asctl(ctx, cluster, "explain", "group", "hosts"))
+				return errors.Join(err, asctl(ctx, cluster, "explain", "group", "hosts", "--verbose"))
 			}
 			return errors.Join(t.summary(ctx), t.printBill(ctx, cloud))
 		})

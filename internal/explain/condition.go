@@ -13,7 +13,8 @@ type conditionWords struct {
 	command  string // without "asctl"; GROUP is replaced by the group's id
 }
 
-// wordsOfCondition returns the words for a condition by its type and reason.
+// wordsOfCondition returns the words for a condition by its type and reason. If its message has a cause, the command
+// is replaced by one for that: see finder.condition.
 func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Condition) conditionWords {
 	switch c.Type {
 	case autoscaling.ConditionAboveDesired:
@@ -24,7 +25,7 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		}
 		return conditionWords{
 			Warning, "the surplus instances are removed as soon as their protection ends",
-			"instance unprotect GROUP/" + firstProtected(r, g),
+			unprotectCommand(r, g),
 		}
 	case autoscaling.ConditionBelowDesired:
 		return wordsBelowDesired(c.Reason)
@@ -34,8 +35,7 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		}
 	case autoscaling.ConditionDependencyMissing:
 		return conditionWords{
-			Error, "the service looks for it every minute; instances that need it continue when it exists",
-			"group update GROUP --balancer PROVIDER/POOL --access-list PROVIDER/LIST",
+			Error, "the service looks for it every minute; instances that need it continue when it exists", "group describe GROUP",
 		}
 	case autoscaling.ConditionDeletionWaiting:
 		return conditionWords{
@@ -48,10 +48,10 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		}
 	case autoscaling.ConditionHealthStorm:
 		return conditionWords{
-			Warning, "replacements continue when enough health checks pass again", "group update GROUP --storm-threshold 100",
+			Warning, "replacements continue when enough health checks pass again", "instance logs GROUP --tail 20",
 		}
 	case autoscaling.ConditionInstanceOverdue:
-		return conditionWords{Error, "the service repeats the overdue steps until they succeed", "explain instance GROUP/INSTANCE"}
+		return conditionWords{Error, "the service repeats the overdue steps until they succeed", "instance list GROUP"}
 	case autoscaling.ConditionLatencyNotFromLoad:
 		return conditionWords{
 			Warning, "the latency rule adds instances only for more requests; " +
@@ -59,26 +59,23 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		}
 	case autoscaling.ConditionLaunchSuspended:
 		return conditionWords{
-			Warning, "one launch at a time is attempted; the first success ends the suspension",
-			"group update GROUP --configuration CONFIGURATION@VERSION",
+			Warning, "one launch at a time is attempted; the first success ends the suspension", "activity list GROUP",
 		}
 	case autoscaling.ConditionNoCapacity:
 		return wordsNoCapacity(r, g)
 	case autoscaling.ConditionNoConfiguration:
 		return conditionWords{
-			Error, "nothing is launched until the group has a configuration", "group update GROUP --configuration CONFIGURATION",
+			Error, "nothing is launched until the group has a configuration", "configuration list",
 		}
 	case autoscaling.ConditionNoScaleIn:
-		return conditionWords{Notice, "the group can grow by its rules but never shrink", "rule create GROUP/RULE"}
+		return conditionWords{Notice, "the group can grow by its rules but never shrink", "rule list GROUP"}
 	case autoscaling.ConditionNotRolledOut:
 		return conditionWords{
 			Error, "the group launches the earlier version until it names another one, or a new refresh starts", "group refresh GROUP --wait",
 		}
 	case autoscaling.ConditionProviderDown:
 		return conditionWords{
-			Warning, "the service keeps trying; launches and removals continue when the provider responds. " +
-				"If it refuses the credentials, correct them and restart the nodes. " +
-				"If its machines are lost for good, forget them: their instances are then replaced", "provider forget-machines COMPUTE",
+			Warning, "the service keeps trying; launches and removals continue when the provider responds", "",
 		}
 	case autoscaling.ConditionRestored:
 		return conditionWords{
@@ -97,7 +94,7 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 }
 
 func wordsBelowDesired(reason string) conditionWords {
-	const otherVersion = "group update GROUP --configuration CONFIGURATION@VERSION"
+	const logs = "instance logs GROUP --tail 20"
 	switch reason {
 	case "LAUNCH_SUSPENDED_BY_REQUEST":
 		return conditionWords{
@@ -110,7 +107,7 @@ func wordsBelowDesired(reason string) conditionWords {
 	case "TOO_HEAVY":
 		return conditionWords{
 			Error, "nothing is launched until max_size leaves room for an instance, or a smaller type is available",
-			"group update GROUP --max MAX",
+			"group describe GROUP",
 		}
 	case "QUOTA_REACHED":
 		return conditionWords{
@@ -120,21 +117,21 @@ func wordsBelowDesired(reason string) conditionWords {
 		return conditionWords{Warning, "launches continue when the provider responds", ""}
 	case "CRASH_LOOP":
 		return conditionWords{
-			Warning, "launches continue after a pause, which grows while new machines end at once", otherVersion,
+			Warning, "launches continue after a pause, which grows while new machines end at once", logs,
 		}
 	case "UNHEALTHY_LOOP":
 		return conditionWords{
-			Warning, "launches continue after a pause, which grows while new instances soon fail their health checks", otherVersion,
+			Warning, "launches continue after a pause, which grows while new instances soon fail their health checks", logs,
 		}
 	}
-	return conditionWords{Warning, "launches continue after a pause, which grows with each failure", otherVersion}
+	return conditionWords{Warning, "launches continue after a pause, which grows with each failure", "activity list GROUP"}
 }
 
-func firstProtected(r fsm.Reader, g *autoscaling.Group) string {
+func unprotectCommand(r fsm.Reader, g *autoscaling.Group) string {
 	for i := range r.Instances(g.UID) {
 		if i.Protected && i.State == autoscaling.InService {
-			return string(i.ID)
+			return "instance unprotect GROUP/" + string(i.ID)
 		}
 	}
-	return "INSTANCE"
+	return "instance list GROUP"
 }

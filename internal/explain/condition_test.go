@@ -90,10 +90,10 @@ func TestWordsFollowTheReason(t *testing.T) {
 	}{
 		{autoscaling.ConditionBelowDesired, "LAUNCH_SUSPENDED_BY_REQUEST", Error, "group resume-processes GROUP LAUNCH"},
 		{autoscaling.ConditionBelowDesired, "PROVIDER_UNREACHABLE", Warning, ""},
-		{autoscaling.ConditionBelowDesired, "TOO_HEAVY", Error, "group update GROUP --max MAX"},
-		{autoscaling.ConditionBelowDesired, "CRASH_LOOP", Warning, "group update GROUP --configuration CONFIGURATION@VERSION"},
-		{autoscaling.ConditionBelowDesired, "UNHEALTHY_LOOP", Warning, "group update GROUP --configuration CONFIGURATION@VERSION"},
-		{autoscaling.ConditionBelowDesired, "BACK_OFF", Warning, "group update GROUP --configuration CONFIGURATION@VERSION"},
+		{autoscaling.ConditionBelowDesired, "TOO_HEAVY", Error, "group describe GROUP"},
+		{autoscaling.ConditionBelowDesired, "CRASH_LOOP", Warning, "instance logs GROUP --tail 20"},
+		{autoscaling.ConditionBelowDesired, "UNHEALTHY_LOOP", Warning, "instance logs GROUP --tail 20"},
+		{autoscaling.ConditionBelowDesired, "BACK_OFF", Warning, "activity list GROUP"},
 		{autoscaling.ConditionAboveDesired, "TERMINATE_SUSPENDED", Error, "group resume-processes GROUP TERMINATE"},
 		{autoscaling.ConditionAboveDesired, "PROTECTED", Warning, "instance unprotect GROUP/i-00000000000000001"},
 	} {

@@ -101,7 +101,7 @@ func findingsText(found []Finding) string {
 	var b strings.Builder
 	for _, f := range found {
 		fmt.Fprintf(&b, "%s %s %s (%s)\n  problem: %s\n", severities[f.Severity], f.Kind, f.Resource, f.Group, f.Problem)
-		for _, line := range [][2]string{{"cause", f.Cause}, {"next", f.Next}, {"command", f.Command}} {
+		for _, line := range [][2]string{{"cause", f.Cause}, {"next", f.Next}, {"advice", f.Advice}, {"command", f.Command}} {
 			if line[1] != "" {
 				fmt.Fprintf(&b, "  %s: %s\n", line[0], line[1])
 			}

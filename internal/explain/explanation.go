@@ -13,6 +13,7 @@ type Explanation struct {
 	Overview []string
 	Advice   string
 	Command  string
+	parts    overviewParts
 }
 
 // Statement is one sentence, with links to the resources that it mentions.

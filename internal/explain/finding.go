@@ -15,6 +15,8 @@ type Finding struct {
 	Command  string // what solves the problem; empty: it can only be waited for
 	Since    autoscaling.Time
 	Deadline autoscaling.Time // when it ends or should have ended; Never: unknown
+
+	class string // of the cause, if Cause is a sentence that can stand alone; see causeTable
 }
 
 // Severity is the urgency of a finding.

@@ -48,6 +48,7 @@ func (f *finder) add(found Finding) {
 
 func (f Finding) inSentences() Finding {
 	f.Problem, f.Cause, f.Next = sentence(f.Problem), sentence(f.Cause), sentence(f.Next)
+	f.Advice = sentence(f.Advice)
 	return f
 }
 

@@ -3,7 +3,6 @@ package explain
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 )
@@ -36,36 +35,12 @@ const (
 // conditions adds the group's conditions. Overdue instances are found one by one
 // instead, and a hold is a finding of the cluster.
 func (f *finder) conditions(g *autoscaling.Group) {
-	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	for _, c := range g.Conditions {
 		if c.Type == autoscaling.ConditionInstanceOverdue || c.Type == autoscaling.ConditionRestored || c.Reason == "HOST_ON_ITS_WAY" {
 			continue
 		}
-		w := f.adviseByCause(g, c)
-		command := ""
-		if w.command != "" {
-			words := strings.ReplaceAll(strings.ReplaceAll(w.command, "GROUP", g.ID), "COMPUTE", c.Reason)
-			if id := g.Configuration.ID; id != "" {
-				words = strings.ReplaceAll(words, "CONFIGURATION", id)
-			}
-			command = asctl(g.Namespace, words)
-		}
-		f.add(Finding{
-			Kind: string(c.Type), Severity: w.severity, Resource: name, Group: name,
-			Problem: c.Message.String(), Cause: causeOf(g, c), Next: w.next, Command: command, Since: c.Time,
-		})
+		f.add(f.condition(g, c))
 	}
-}
-
-// causeOf returns what is known beyond the message of the condition.
-func causeOf(g *autoscaling.Group, c autoscaling.Condition) string {
-	switch c.Type {
-	case autoscaling.ConditionLaunchSuspended:
-		return fmt.Sprintf("%s failed in a row; latest error: %s", countOf(g.LaunchFailures, "launch"), g.LastLaunchError)
-	case autoscaling.ConditionProviderDown:
-		return "provider " + c.Reason + " does not respond"
-	}
-	return ""
 }
 
 // pausedOrSuspended adds what callers have paused or suspended, and notifications without

@@ -38,13 +38,13 @@ func (f *finder) shortage(g *autoscaling.Group, s *autoscaling.CPUShortage) {
 			"cpu_utilization shows what they get, so it falls as they starve",
 		Next: "they stay slow until the host has less work, and more instances on it do not help: " +
 			"add a host, move other work away, or shed load with max-requests-per-target",
-		Command: asctl(g.Namespace, "instance", "list", g.ID),
+		Command: asctl("default", "host", "list"),
 	}
 	if s.Throttled >= s.Pressure/2 {
 		found.Cause = fmt.Sprintf("their own CPU limit throttles them up to %.0f %% of the time", s.Throttled)
 		found.Next = "they stay slow until each has less work: " +
 			"add instances, for example by an alarm on cpu_pressure, or raise cpuMillis in the configuration"
-		found.Command = asctl(g.Namespace, "explain", "group", g.ID)
+		found.Command = asctl(g.Namespace, "configuration", "describe", g.Configuration.ID)
 	}
 	f.add(found)
 }

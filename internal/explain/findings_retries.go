@@ -22,12 +22,16 @@ func stepKeepsFailing(i *autoscaling.Instance) bool {
 }
 
 func (f *finder) stepFailing(g *autoscaling.Group, i *autoscaling.Instance) Finding {
-	return Finding{
+	found := Finding{
 		Kind: KindStepFailing, Severity: Warning, Resource: autoscaling.InstanceResource(g.Namespace, g.ID, i.ID),
 		Problem: fmt.Sprintf("instance %s has failed %s %s", i.ID, countOf(i.Attempts, "time"), describePosition(i)),
 		Cause:   i.StatusReason.String(), Since: i.StateTime,
 		Next: "the service tries again at " + formatTime(max(i.RetryTime, f.now)), Command: f.inspectCommand(g, i),
 	}
+	if failed := instanceFailure(f.Reader, g, i, i.StatusReason); failed.cause().advice != "" {
+		found.explainBy(failed)
+	}
+	return found
 }
 
 // inspectCommand returns the command that shows why the calls for an instance fail.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"strconv"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -127,9 +128,11 @@ func (f *finder) heldAtMax(g *autoscaling.Group, statuses []autoscaling.RuleStat
 		Problem: fmt.Sprintf("group %s has been held at max_size %d for %s", g.ID, g.Max, formatDuration(f.now.Sub(since))),
 		Next: "it does not grow further; before you raise max_size, check that the metric falls when instances are added, " +
 			"or the group ends at any max_size",
-		Command: asctl(g.Namespace, "group", "update", g.ID, "--max", "MAX"),
+		Command: asctl(g.Namespace, "rule", "list", g.ID),
 	}
 	if largest != nil {
+		size := max(g.Max+1, min(largest.Capacity, 2*g.Max)) // a rule whose metric does not fall asks for any size
+		found.Command = asctl(g.Namespace, "group", "update", g.ID, "--max", strconv.Itoa(int(size)))
 		f.blameReserve(&found, g, largest)
 	}
 	f.add(found)

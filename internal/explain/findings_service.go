@@ -44,12 +44,14 @@ func (f *finder) serving(g *autoscaling.Group) {
 		}
 	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
-	f.add(Finding{
+	found := Finding{
 		Kind: KindNothingServes, Severity: Error, Resource: name, Group: name, Cause: cause.String(),
 		Problem: fmt.Sprintf("group %s has no healthy instance in service; its desired capacity is %d", g.ID, g.Desired),
 		Next:    "the service continues to launch instances unless something holds it",
 		Command: asctl(g.Namespace, "explain", "group", g.ID),
-	})
+	}
+	f.adviseOnOutage(&found, g)
+	f.add(found)
 }
 
 // outdated adds a notice if instances are not what the group's configuration says.

@@ -45,9 +45,10 @@ func (f *finder) failing(g *autoscaling.Group, i *autoscaling.Instance, add func
 	}
 	found := Finding{
 		Kind: KindCheckFailing, Severity: Warning, Resource: autoscaling.InstanceResource(g.Namespace, g.ID, i.ID),
-		Problem: fmt.Sprintf("instance %s fails %s", i.ID, check), Cause: i.HealthMessage().String(), Since: i.FailingSince(),
-		Command: asctl(g.Namespace, "instance", "logs", g.ID+"/"+string(i.ID)),
+		Problem: fmt.Sprintf("instance %s fails %s", i.ID, check), Since: i.FailingSince(),
 	}
+	found.explainBy(checkFailure(f.Reader, g, i))
+	found.Command = asctl(g.Namespace, "instance", "logs", g.ID+"/"+string(i.ID), "--tail", "20")
 	switch byMachine := i.Check == autoscaling.CheckFailing; {
 	case byMachine && !i.HeedsCheck:
 		found.Next = "it stays in service, because its version of the configuration is from before the upgrade; " +
@@ -97,10 +98,11 @@ func (f *finder) allFailing(g *autoscaling.Group) {
 		return
 	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
-	f.add(Finding{
+	found := Finding{
 		Kind: KindNoHealthyInstance, Severity: Error, Resource: name, Group: name, Since: first.FailingSince(),
-		Problem: "every instance in service fails a health check",
-		Cause:   withReason(fmt.Sprintf("instance %s fails %s", first.ID, failingCheck(g, first)), first.HealthMessage().String()),
+		Problem: "every instance in service fails a health check, such as " + failingCheck(g, first),
 		Next:    "requests are likely to fail until one passes", Command: asctl(g.Namespace, "instance", "logs", g.ID),
-	})
+	}
+	found.explainBy(checkFailure(f.Reader, g, first))
+	f.add(found)
 }

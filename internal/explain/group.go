@@ -39,6 +39,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 		Resource:   autoscaling.GroupResource(g.Namespace, g.ID),
 		Summary:    t.groupSummary(),
 		Statements: t.statements,
+		parts:      t.overviewParts(statuses),
 	}
 }
 

@@ -13,6 +13,7 @@ func (e *Explanation) AddMissingKeys(r fsm.Reader, g *autoscaling.Group, missing
 		for _, key := range missing(m) {
 			text := fmt.Sprintf("%s reads 0 for the missing key %q: the queue is empty, or has another name", reader, key)
 			e.Statements = append(e.Statements, Statement{Topic: Present, Text: sentence(text)})
+			e.say(text)
 		}
 	}
 	for rule := range r.Rules(g.UID) {

@@ -37,6 +37,10 @@ func HideGroups(text string, sees func(group string) bool) string {
 func (e *Explanation) HideGroups(sees func(group string) bool) {
 	isHidden := func(group string) bool { return !sees(group) }
 	e.Summary = HideGroups(e.Summary, sees)
+	for n := range e.Overview {
+		e.Overview[n] = HideGroups(e.Overview[n], sees)
+	}
+	e.Advice = HideGroups(e.Advice, sees)
 	for n := range e.Statements {
 		s := &e.Statements[n]
 		if slices.ContainsFunc(s.guests, isHidden) {

@@ -2,12 +2,8 @@ package explain
 
 import (
 	"fmt"
-	"regexp"
-	"slices"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -95,35 +91,6 @@ func (f *finder) refresh(g *autoscaling.Group) {
 		found.Deadline = autoscaling.Never
 	}
 	f.add(found)
-}
-
-// deniedPull matches the ways in which engines report missing or wrong credentials for a registry.
-var deniedPull = regexp.MustCompile(`(?i)host \S+ pull \S+ .*(denied|unauthorized|auth\w* (credentials|required))`)
-
-// blameless are the causes of a failed refresh that say nothing about its version.
-var blameless = []note.Note{note.RefreshNotApproved(), note.RefreshStalled(""), note.RefreshFailedInOutage("")}
-
-// adviseByCause is wordsOfCondition with the advice that fits the cause of a failed refresh or launch.
-func (f *finder) adviseByCause(g *autoscaling.Group, c autoscaling.Condition) conditionWords {
-	w, r := wordsOfCondition(f.Reader, g, c), g.Refresh
-	heldBack := c.Type == autoscaling.ConditionNotRolledOut && r != nil
-	launchesFail := strings.HasSuffix(w.command, "@VERSION")
-	sourceFails := r.Governs() && !r.Advances() && g.LaunchFailures > 0 && lifecycle.OutdatedCount(f.Reader, g) == 0
-	switch {
-	case deniedPull.MatchString(c.Message.String()):
-		w.next = "check the image's name and the registry's USER:PASSWORD: in the secret that `imagePullSecret` of the " +
-			"configuration names, or else in `registries` of the provider on each node"
-		if launchesFail {
-			w.command = ""
-		}
-	case heldBack && g.PreDeploys.Failure != "": // the job may succeed next time
-	case launchesFail && sourceFails:
-		w.command = "group refresh GROUP --wait"
-	case heldBack && !sourceFails && !r.Is(autoscaling.RefreshCancelled) && !slices.ContainsFunc(blameless, r.Cause.SameCode):
-		w.next += "; apply a corrected manifest, or pin the earlier version"
-		w.command = "group update GROUP --configuration " + r.Source.String()
-	}
-	return w
 }
 
 // refreshExplainsOutdated reports whether the group's outdated instances are being replaced, or are held back on purpose.

@@ -102,6 +102,7 @@ func (e *Explanation) AddObjection(g *autoscaling.Group, objection note.Note) {
 	if objection != "" && g.State == autoscaling.GroupActive && g.Desired > g.Min {
 		text := sentence("no rule or task makes it smaller now: " + objection.String())
 		e.Statements = append(e.Statements, Statement{Topic: Present, Text: text})
+		e.say(text)
 	}
 }
 

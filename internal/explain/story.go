@@ -13,7 +13,8 @@ import (
 // toldByGroup are the kinds of findings, besides conditions, for which Group has statements of its own.
 var toldByGroup = []string{KindAlarmBlind, KindRuleBlind, KindRefreshRunning}
 
-// AddFindings adds the group's warnings, errors and queue to its explanation, after the first statement.
+// AddFindings adds the group's warnings, errors and queue to its explanation, after the first statement, and
+// writes the overview.
 func (e *Explanation) AddFindings(g *autoscaling.Group, findings []Finding) {
 	var problems []Statement
 	told := slices.Clone(toldByGroup)
@@ -35,6 +36,7 @@ func (e *Explanation) AddFindings(g *autoscaling.Group, findings []Finding) {
 		}
 	}
 	e.Statements = slices.Insert(e.Statements, min(1, len(e.Statements)), problems...)
+	e.writeOverview(findings)
 }
 
 func isGoing(g *autoscaling.Group) bool {
@@ -44,12 +46,16 @@ func isGoing(g *autoscaling.Group) bool {
 // size says in one plain sentence why the group has its desired capacity.
 func (t *explainer) size(statuses []autoscaling.RuleStatus) {
 	if !isGoing(t.group) {
-		why := cmp.Or(t.sizeByRule(statuses), t.sizeByActivity())
-		if g := t.group; g.HostGroup != nil {
-			why = fmt.Sprintf("it follows the need for hosts of provider %s (min %d, max %d)", g.HostGroup.Provider, g.Min, g.Max)
-		}
-		t.add(Origin, fmt.Sprintf("the desired size is %d because %s", t.group.Desired, why), 0)
+		t.add(Origin, t.describeSize(statuses), 0)
 	}
+}
+
+func (t *explainer) describeSize(statuses []autoscaling.RuleStatus) string {
+	why := cmp.Or(t.sizeByRule(statuses), t.sizeByActivity())
+	if g := t.group; g.HostGroup != nil {
+		why = fmt.Sprintf("it follows the need for hosts of provider %s (min %d, max %d)", g.HostGroup.Provider, g.Min, g.Max)
+	}
+	return fmt.Sprintf("the desired size is %d because %s", t.group.Desired, why)
 }
 
 // sizeByRule returns "" unless the present recommendation of a rule explains the size.

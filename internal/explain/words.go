@@ -24,7 +24,7 @@ func formatDuration(d time.Duration) string {
 }
 
 // countOf returns "1 instance" or "2 instances".
-func countOf[N int | int32](n N, thing string) string {
+func countOf[N int | int32 | int64](n N, thing string) string {
 	if n == 1 {
 		return fmt.Sprintf("1 %s", thing)
 	}
@@ -48,6 +48,15 @@ func capitalize(s string) string {
 		return s
 	}
 	return string(s[0]-'a'+'A') + s[1:]
+}
+
+// uncapitalize is for a sentence that follows a colon. It leaves a word such as CPU alone.
+func uncapitalize(s string) string {
+	word, _, _ := strings.Cut(s, " ")
+	if lower := strings.ToLower(word); capitalize(lower) == word {
+		return lower + s[len(word):]
+	}
+	return s
 }
 
 // withReason appends the reason, if it is known.

@@ -107,7 +107,7 @@ func TestDoctorReportsFailingChecksThatDoNotCount(t *testing.T) {
 	s.wantFinding(explain.KindCheckFailing, "")
 	s.wantFinding(explain.KindNoHealthyInstance, "")
 	s.do("advance 1s")
-	s.wantFinding(explain.KindCheckFailing, "fails the check of pool edge/web. Status 503. It is not replaced unless")
+	s.wantFinding(explain.KindCheckFailing, "fails the check of pool edge/web. The health check fails: status 503. It is not replaced unless")
 
 	s.report("i2", "web", false)
 	s.wantFinding(explain.KindNoHealthyInstance, "status 503")

@@ -15,7 +15,7 @@ func (d deployment) wantAdvice(kind, want string) {
 	got := ""
 	for _, f := range explain.GroupFindings(d.View().Reader, d.Group("web"), d.Now) {
 		if f.Kind == kind {
-			got = f.Next + " " + f.Command
+			got = f.Next + " " + f.Advice + " " + f.Command
 		}
 	}
 	if !strings.Contains(got, want) || (got == "") != (want == "") {

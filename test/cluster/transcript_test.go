@@ -20,6 +20,7 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	`(\d{4}-\d\d-\d\dT)?\d\d:\d\d:[\d.]+Z?`,
 	`\b(\d[\d.]*(ms|s|m|h))+\b`,
 	`\b127(\.\d+){3}(:\d+)?`,
+	`CPU is at [\d.]+ %`,
 	// What is computed from measurements.
 	`(recommendation,|would recommend) \d.*`,
 	`; too little traffic .*`,

@@ -133,7 +133,7 @@ func (w *world) restoredGroupWaitsForTheWriter() {
 	w.asctl("snapshot", "restore", backup, "--yes")
 	w.asctl("cluster", "confirm-restore", "--adopt", "--yes")
 	const why = "writes volume data on host h2"
-	w.awaitOutput(why, "explain", "group", "db")
+	w.awaitOutput(why, "explain", "group", "db", "--verbose")
 	w.awaitOutput(why, "doctor")
 	w.awaitOutput(why, "apply", "--wait", "--timeout", "3s", "-f", w.manifest("db", "image: app", serves))
 	w.wantWriter(cache)

@@ -168,7 +168,7 @@ func (s *site) instances() ([]instance, error) {
 // look at.
 func (s *site) remove(t *testing.T) {
 	if t.Failed() {
-		out, _ := s.try("", "explain", "group", s.name)
+		out, _ := s.try("", "explain", "group", s.name, "--verbose")
 		t.Log(out)
 		instances, _ := s.instances()
 		for _, i := range instances {

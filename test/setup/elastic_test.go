@@ -51,7 +51,7 @@ func (s elasticSite) step(name string, test func(elasticSite)) {
 	s.site.step(name, func(inner *site) {
 		defer func() {
 			if inner.Failed() {
-				inner.you("asctl host list; asctl explain group hosts; asctl explain group shop; asctl doctor; true")
+				inner.you("asctl host list; asctl explain group hosts --verbose; asctl explain group shop --verbose; asctl doctor; true")
 			}
 		}()
 		test(elasticSite{inner, s.cloud})
@@ -166,7 +166,7 @@ func (s elasticSite) silentMachineIsDeleted() {
 		-e 's/rollout:.*/launchTimeout: 10s/' hosts.yaml | asctl apply -f -`)
 	const failed = `asctl instance list hosts --all --jq '.instances[] | select(.state == "TERMINATED").statusReason'`
 	s.await(s.You, failed, "the port is closed")
-	s.await(s.You, "asctl explain group hosts", "the port is closed")
+	s.await(s.You, "asctl explain group hosts --verbose", "the port is closed")
 	s.you("asctl group update hosts --min 0")
 	s.awaitMachines(0)
 	s.you("asctl group delete hosts --yes --force --wait")

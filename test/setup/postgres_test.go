@@ -118,7 +118,7 @@ func (s *site) restoreMeetsTheNewServer(l *ledger) {
 	container := s.on(host, listServers)
 	checkServers := s.unchanged(listServers, s.nodes...)
 	s.restoreState()
-	s.await(s.You, "asctl explain group db", container)
+	s.await(s.You, "asctl explain group db --verbose", container)
 	s.you("asctl explain group db")
 	l.expectAll(s)
 	checkServers()

@@ -139,7 +139,7 @@ func (s *site) commandsRun() {
 }
 
 func (s *site) workersLoseNoTask() {
-	const explain = "asctl explain group worker | tr -s ' \\n' ' '"
+	const explain = "asctl explain group worker --verbose | tr -s ' \\n' ' '"
 	progress := psql("select count(*) filter (where done), count(distinct worker) filter (where not done) from tasks")
 	s.match(s.on(s.You, instancesOf("worker")), "^$")
 	s.await(s.You, explain, `missing key "rq:queue:default"`)

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -18,6 +20,8 @@ const (
 	movingInterval = time.Second
 	// movingRead is the largest number of instances that are read and counted.
 	movingRead = 100
+	// ordinaryStep is how long an instance may wait before the reason is shown. Every program fails its first checks.
+	ordinaryStep = 5 * time.Second
 )
 
 // moving has what the instances of an activity wait for.
@@ -26,10 +30,13 @@ type moving struct {
 	lastRead time.Time
 	// text is such as: 2 PENDING, 1 held by warm-up.
 	text string
+	// reason is why the first instance that is late waits, such as the last error of its health check.
+	reason string
+	told   string
 }
 
 // read reads the instances if the last time was a while ago. It never fails: waiting works without it.
-func (m *moving) read(ctx context.Context, conn grpc.ClientConnInterface, activity *pb.Activity) {
+func (m *moving) read(ctx context.Context, conn grpc.ClientConnInterface, activity *pb.Activity, now time.Time) {
 	if activity.Status != pb.Activity_IN_PROGRESS || activity.Kind == pb.Activity_DELETE_GROUP ||
 		m.text != "" && time.Since(m.lastRead) < movingInterval {
 		return
@@ -43,11 +50,13 @@ func (m *moving) read(ctx context.Context, conn grpc.ClientConnInterface, activi
 	}
 	counts := map[string]int{}
 	var order []string
+	m.reason = ""
 	for _, item := range items {
 		i := item.(*pb.Instance)
 		if i.State == pb.Instance_IN_SERVICE || i.State == pb.Instance_STANDBY {
 			continue // it has arrived
 		}
+		m.reason = cmp.Or(m.reason, reasonOf(i, now))
 		what := stageOf(i)
 		if counts[what] == 0 {
 			order = append(order, what)
@@ -70,4 +79,27 @@ func stageOf(i *pb.Instance) string {
 		return i.StatusReason
 	}
 	return strings.TrimSuffix(i.State.String(), "_PROCEED") // which only says that no hook holds it
+}
+
+// reasonOf returns why a launch takes long, or "" if it does not, or stageOf says why.
+func reasonOf(i *pb.Instance, now time.Time) string {
+	isLaunching := i.State == pb.Instance_PENDING || i.State == pb.Instance_PENDING_PROCEED
+	isLate := now.Sub(i.UpdateTime.AsTime()) >= ordinaryStep
+	if !isLaunching || !isLate || i.StatusReason == "" || stageOf(i) == i.StatusReason {
+		return ""
+	}
+	step := "at step " + i.Step
+	if i.Step == "CHECK" {
+		step = "for its health check"
+	}
+	return fmt.Sprintf("instance %s is waiting %s: %s", output.Last(i.Name), step, output.Line(i.StatusReason))
+}
+
+// news returns the reason if it has changed since the last call.
+func (m *moving) news() string {
+	if m.reason == m.told || m.reason == "" {
+		return ""
+	}
+	m.told = m.reason
+	return m.reason
 }

@@ -44,8 +44,12 @@ func (a *App) WaitForActivity(ctx context.Context, activity *pb.Activity) (*pb.A
 	defer bar.Done()
 	blockers, members := a.blockersOf(activity), moving{activity: activity.Name}
 	for {
-		members.read(waiting, conn, activity)
+		members.read(waiting, conn, activity, a.Now())
 		a.showProgress(bar, activity, members.text)
+		if reason := members.news(); reason != "" {
+			bar.Done()
+			a.Note("%s", reason)
+		}
 		if lines := blockers.news(waiting, conn); len(lines) > 0 {
 			bar.Done()
 			a.Note("%s", strings.Join(lines, "\n"))

@@ -40,7 +40,12 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, err
 	}
 	timeout := cmp.Or(a.Flags.Timeout, waitPatience)
 	start, busy, desired := time.Now(), time.Now(), g.GetDesiredCapacity()
+	told := ""
 	for !serves(g) {
+		if n := slices.IndexFunc(g.Conditions, isWait); n >= 0 && g.Conditions[n].Reason != told {
+			told = g.Conditions[n].Reason
+			a.Note("group %s: %s", resource.ShortName(g.Name), g.Conditions[n].Message)
+		}
 		_, running, err := resource.Activities.List(ctx, conn, resource.Query{Parent: g.Name, Filter: "status = IN_PROGRESS"}, activitiesFollowed)
 		if err != nil {
 			return nil, err

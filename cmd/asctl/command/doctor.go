@@ -125,7 +125,7 @@ func writeFinding(b *strings.Builder, f *pb.Finding, now time.Time, style output
 		}
 	}
 	b.WriteString("\n")
-	for _, line := range [][2]string{{"what", f.Problem}, {"why", f.Cause}, {"next", f.Next}, {"do", f.Command}} {
+	for _, line := range [][2]string{{"what", f.Problem}, {"why", f.Cause}, {"next", f.Next}, {"fix", f.Advice}, {"do", f.Command}} {
 		if line[1] != "" {
 			fmt.Fprintf(b, "  %-5s %s\n", line[0]+":", line[1])
 		}

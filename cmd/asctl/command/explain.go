@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -30,11 +31,15 @@ func explainVerbs() []verb {
 	return []verb{
 		{
 			name: "group", short: "Explain why a group has its capacity, what it does, and what holds it back",
-			examples: []string{"explain group web"},
+			long:     "If something is wrong, the first sentence names the cause, and the last lines say what to do.",
+			examples: []string{"explain group web", "explain group web --verbose"},
 			method:   "ExplainGroup", args: []argument{nameIn("name", resource.Groups)}, stale: true,
 			check: func(c *call) error {
 				c.request.(*pb.ExplainGroupRequest).Consistency = c.consistency()
 				return nil
+			},
+			setup: func(c *call) {
+				c.command.Flags().Bool("verbose", false, "also show the rules' arithmetic, the activities and the ids")
 			},
 			show: showExplanation,
 		},
@@ -92,7 +97,27 @@ func showExplanation(_ context.Context, c *call, m proto.Message) error {
 		_, err := fmt.Fprintln(c.Out, e.Resource)
 		return err
 	}
-	return writeExplanation(c.Out, e)
+	var b strings.Builder
+	writeOverview(&b, e)
+	// An instance has no overview, nor has a group on a server of an earlier version.
+	if verbose, _ := c.command.Flags().GetBool("verbose"); verbose || len(e.Overview) == 0 {
+		writeStatements(&b, e)
+	}
+	_, err := io.WriteString(c.Out, output.Escape(b.String()))
+	return err
+}
+
+// writeOverview writes a sentence on each line, and then what to do.
+func writeOverview(b *strings.Builder, e *pb.Explanation) {
+	fmt.Fprintln(b, cmp.Or(strings.Join(e.Overview, "\n"), e.Summary))
+	if e.Advice != "" || e.Command != "" {
+		b.WriteString("\n")
+	}
+	for _, line := range [][2]string{{"fix", e.Advice}, {"do", e.Command}} {
+		if line[1] != "" {
+			fmt.Fprintf(b, "%-5s %s\n", line[0]+":", line[1])
+		}
+	}
 }
 
 // topics are the titles of an explanation's parts.
@@ -105,24 +130,24 @@ var topics = map[pb.Statement_Topic]string{
 	pb.Statement_END:     "Why it left",
 }
 
-// writeExplanation writes the sentences by topic. The commands that show what they mention follow them, each once.
-func writeExplanation(out io.Writer, e *pb.Explanation) error {
+// writeStatements writes the sentences that the overview lacks, by topic. The commands that show what they mention follow
+// them, each once.
+func writeStatements(b *strings.Builder, e *pb.Explanation) {
 	var order []pb.Statement_Topic
 	parts := map[pb.Statement_Topic]*strings.Builder{}
 	linked := map[string]bool{}
 	for _, s := range e.Statements {
+		if slices.Contains(e.Overview, s.Text) {
+			continue
+		}
 		if parts[s.Topic] == nil {
 			order, parts[s.Topic] = append(order, s.Topic), &strings.Builder{}
 		}
 		writeStatement(parts[s.Topic], s, linked)
 	}
-	var b strings.Builder
-	fmt.Fprintln(&b, e.Summary)
 	for _, topic := range order {
-		fmt.Fprintf(&b, "\n%s:\n%s", cmp.Or(topics[topic], topic.String()), parts[topic])
+		fmt.Fprintf(b, "\n%s:\n%s", cmp.Or(topics[topic], topic.String()), parts[topic])
 	}
-	_, err := io.WriteString(out, output.Escape(b.String()))
-	return err
 }
 
 func writeStatement(b *strings.Builder, s *pb.Statement, linked map[string]bool) {

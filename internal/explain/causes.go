@@ -1,0 +1,331 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling/note"
+)
+
+// cause is a failure in words for a person, with what helps against it.
+type cause struct {
+	// class is the same for failures that a person would call one problem.
+	class    string
+	sentence string
+	advice   string
+	command  string
+}
+
+// causeRow is a class of failures. It matches a note by its code, or else a text from outside by its origin and a
+// pattern. word gets the values of the note or the groups of the pattern.
+type causeRow struct {
+	class   string
+	like    note.Note
+	origin  origin
+	pattern *regexp.Regexp
+	word    func(f failure, values []string) cause
+}
+
+var (
+	anything = regexp.MustCompile(``)
+	answered = regexp.MustCompile(`GET \S+ answered (\d)(\d\d)`)
+)
+
+// causeTable is the one place where advice follows from an error. The first row that matches counts. Each origin ends
+// with a row for anything.
+var causeTable = []causeRow{
+	{class: "secret", like: note.SecretMissing(), word: missingSecret},
+	{class: "secret", like: note.SecretLocked(), word: lockedSecret},
+	{class: "pool", like: note.PoolProblem(), word: unusablePool},
+	{class: "list", like: note.ListProblem(), word: unusableList},
+	{class: "host", like: note.HostIsLost(), word: lostHost},
+
+	{class: "image", pattern: regexp.MustCompile(`secret (\S+) must be USER:PASSWORD`), word: malformedLogin},
+	{class: "image", pattern: regexp.MustCompile(`host (\S+): (?:pull|look up) (\S+): (.*)`), word: failedPull},
+	{class: "command", pattern: cannotExecute, word: wrongCommand},
+	{class: "provider", pattern: anything, word: otherError},
+
+	{class: "memory", origin: fromProgram, pattern: regexp.MustCompile(`out of memory`), word: outOfMemory},
+	{class: "command", origin: fromProgram, pattern: cannotExecute, word: wrongCommand},
+	{class: "exit", origin: fromProgram, pattern: regexp.MustCompile(`^exit status 137|^signal: killed`), word: killed},
+	{class: "exit", origin: fromProgram, pattern: regexp.MustCompile(`^exit status (\d+)(.*)`), word: exited},
+	{class: "exit", origin: fromProgram, pattern: anything, word: ended},
+
+	{class: "check", origin: fromCheck, pattern: answered, word: wrongStatus},
+	{class: "check", origin: fromCheck, pattern: regexp.MustCompile(`connection (refused|reset)|EOF$`), word: closedPort},
+	{class: "check", origin: fromCheck, pattern: regexp.MustCompile(`no answer within`), word: slowCheck},
+	{class: "check", origin: fromCheck, pattern: anything, word: otherCheck},
+	{class: "check", origin: fromMachineCheck, pattern: anything, word: otherCheck},
+}
+
+var cannotExecute = regexp.MustCompile(`executable file .*not found|exec format error|exec: "|^exit status 12[67]`)
+
+// cause returns the words of the first row that matches.
+func (f failure) cause() cause {
+	for _, row := range causeTable {
+		if values, ok := row.match(f); ok {
+			c := row.word(f, values)
+			c.class = row.class
+			return c
+		}
+	}
+	panic("causeTable has no row for anything of an origin")
+}
+
+func (row causeRow) match(f failure) ([]string, bool) {
+	if row.pattern == nil {
+		notes, found := f.note.Find(row.like)
+		values := make([]string, max(len(notes), 3)) // a note that was cut has fewer
+		for n := range notes {
+			values[n] = notes[n].String()
+		}
+		return values, found
+	}
+	groups := row.pattern.FindStringSubmatch(f.text)
+	if row.origin != f.origin || groups == nil {
+		return nil, false
+	}
+	return groups[1:], true
+}
+
+// explainBy gives the finding the cause of the failure, and the advice and command for that.
+func (f *Finding) explainBy(why failure) {
+	if why.note == "" {
+		return
+	}
+	c := why.cause()
+	f.class = c.class
+	f.Cause = c.sentence
+	f.Advice = c.advice
+	f.Command = c.command
+}
+
+func (f failure) logsCommand() string {
+	return asctl(f.group.Namespace, "instance", "logs", f.group.ID, "--tail", "20")
+}
+
+// field names a field of the configuration that fails.
+func (f failure) field(name string) string {
+	return "`" + name + "` in configuration " + f.configuration
+}
+
+// updateCommand returns the command that changes the configuration. A group that is pinned would not notice that.
+func (f failure) updateCommand(flag, value string) string {
+	if ref := f.group.Configuration; ref.Version != 0 || ref.UseDefault {
+		return asctl(f.group.Namespace, "configuration", "versions", f.configuration)
+	}
+	return asctl(f.group.Namespace, "configuration", "update", f.configuration, flag, value)
+}
+
+func (f failure) describeCommand() string {
+	return asctl(f.group.Namespace, "configuration", "describe", f.configuration)
+}
+
+// withOutput appends the program's last line, if that is known.
+func (f failure) withOutput(s string) string {
+	if f.output == "" {
+		return s
+	}
+	return s + ", and its last output was " + f.output
+}
+
+func missingSecret(f failure, values []string) cause {
+	return cause{
+		sentence: fmt.Sprintf("secret %s does not exist, and configuration %s needs it", values[0], f.configuration),
+		advice:   "create the secret, or correct its name in `secretEnv`, `files` or `imagePullSecret`",
+		command:  asctl(f.group.Namespace, "secret", "set", values[0]),
+	}
+}
+
+func lockedSecret(f failure, values []string) cause {
+	return cause{
+		sentence: f.text,
+		advice:   "give each node the master key with which the secret was sealed, or set the secret again",
+		command:  asctl(f.group.Namespace, "secret", "set", values[0]),
+	}
+}
+
+func malformedLogin(f failure, values []string) cause {
+	return cause{
+		sentence: fmt.Sprintf("image %s cannot be pulled, because secret %s must be USER:PASSWORD", f.template.Image, values[0]),
+		advice:   "set the secret to the registry's user and password, with a colon between them",
+		command:  asctl(f.group.Namespace, "secret", "set", values[0]),
+	}
+}
+
+func unusablePool(f failure, values []string) cause {
+	return cause{
+		sentence: f.text,
+		advice: fmt.Sprintf("check that balancer %s runs and has pool %s in `asserver.yaml` on each node, "+
+			"or correct `balancers` in group %s", values[0], values[1], f.group.ID),
+		command: asctl(f.group.Namespace, "export", "group", f.group.ID),
+	}
+}
+
+func unusableList(f failure, values []string) cause {
+	return cause{
+		sentence: f.text,
+		advice: fmt.Sprintf("check that provider %s responds and has list %s in `asserver.yaml` on each node, "+
+			"or correct `accessLists` in group %s", values[0], values[1], f.group.ID),
+		command: asctl(f.group.Namespace, "export", "group", f.group.ID),
+	}
+}
+
+func lostHost(f failure, values []string) cause {
+	return cause{
+		sentence: f.text,
+		advice:   "check the host's power and network",
+		command:  asctl("default", "host", "describe", f.template.Provider+"/"+values[0]),
+	}
+}
+
+// The ways in which engines report why a pull has failed. They have no codes for that.
+var (
+	deniedPull  = regexp.MustCompile(`(?i)denied|unauthorized|forbidden|auth\w* (credentials|required)`)
+	unknownPull = regexp.MustCompile(`(?i)not found|manifest unknown|name unknown|does not have it|no matching manifest`)
+)
+
+func failedPull(f failure, values []string) cause {
+	host, image, why := values[0], values[1], values[2]
+	c := cause{
+		sentence: fmt.Sprintf("image %s cannot be pulled on host %s: %s", image, host, why),
+		command:  f.updateCommand("--image", "IMAGE"),
+	}
+	switch {
+	case deniedPull.MatchString(why): // registries also deny what does not exist
+		c.advice = "correct " + f.field("image") + "; if the image is private, put the registry's USER:PASSWORD " +
+			"in the secret that `imagePullSecret` names, or in `registries` of the provider on each node"
+		if secret := f.template.ImagePullSecret; secret != "" {
+			c.command = asctl(f.group.Namespace, "secret", "set", secret)
+		}
+	case unknownPull.MatchString(why):
+		c.advice = "push the image, or correct " + f.field("image")
+	default:
+		c.advice = fmt.Sprintf("check that host %s reaches the registry, and check `imagePullSecret` and %s",
+			host, f.field("image"))
+		c.command = f.describeCommand()
+	}
+	return c
+}
+
+func wrongCommand(f failure, _ []string) cause {
+	return cause{
+		sentence: f.withOutput("the program cannot be started: " + f.text),
+		advice:   "correct " + f.field("command") + ": the program must exist, be executable, and fit the host's CPU",
+		command:  f.describeCommand(),
+	}
+}
+
+func otherError(f failure, _ []string) cause {
+	return cause{
+		sentence: f.withOutput("an instance has failed: " + f.text),
+		command:  asctl(f.group.Namespace, "activity", "list", f.group.ID),
+	}
+}
+
+func outOfMemory(f failure, _ []string) cause {
+	limit := int(f.template.MemoryMiB)
+	if limit == 0 || strings.Contains(f.text, "the host ran out") {
+		return cause{
+			sentence: "the program was killed because its host ran out of memory",
+			advice:   "give the host more memory, or set `memoryMib` in each configuration on it, so that no instance takes too much",
+			command:  asctl("default", "host", "list"),
+		}
+	}
+	return cause{
+		sentence: fmt.Sprintf("the program ran out of memory, and was killed at its memory limit of %d MiB", limit),
+		advice:   fmt.Sprintf("raise %s, for example to %d", f.field("memoryMib"), 2*limit),
+		command:  f.updateCommand("--memory-mib", strconv.Itoa(2*limit)),
+	}
+}
+
+func killed(f failure, _ []string) cause {
+	return cause{
+		sentence: f.withOutput("the program was killed from outside (" + f.text + ")"),
+		advice:   "find out who sent SIGKILL; if the host was short of memory, its kernel log says so",
+		command:  f.logsCommand(),
+	}
+}
+
+// What programs write when they cannot reach a service. A rejected login is no outage, although it may read like one.
+var (
+	unreachable = regexp.MustCompile(`(?i)connection ?refused|ECONNREFUSED|(could not|can.?t|cannot|unable to|failed to) ` +
+		`(connect|translate host)|no route to host|name or service not known|ENOTFOUND|ConnectionError|timed out`)
+	rejected = regexp.MustCompile(`(?i)password|authentication|access denied`)
+)
+
+// lacksDependency reports whether the program has exited because it could not reach a service.
+func (f failure) lacksDependency() bool {
+	return f.origin == fromProgram && unreachable.MatchString(f.output) && !rejected.MatchString(f.output)
+}
+
+func exited(f failure, values []string) cause {
+	status, rest := values[0], values[1]
+	c := cause{sentence: f.withOutput("the program exited with status " + status + rest), command: f.logsCommand()}
+	switch {
+	case status == "0":
+		c.advice = "keep the program in the foreground, or run it as a job if it is meant to end; see " + f.field("command")
+	case f.lacksDependency():
+		c.advice = "start the service that the program connects to, such as its database; if that runs, " +
+			"correct its address in `secretEnv` or " + f.field("env")
+	default:
+		c.advice = "read the program's log; if a setting is missing or wrong, correct the secret's value, `secretEnv` or " +
+			f.field("env")
+	}
+	return c
+}
+
+func ended(f failure, _ []string) cause {
+	return cause{sentence: f.withOutput("the machine of an instance has ended: " + f.text), command: f.logsCommand()}
+}
+
+// pathField names the field that has the path of the check.
+func (f failure) pathField() string {
+	if len(f.group.Balancers) == 0 {
+		return "`healthCheck.probe.http` in group " + f.group.ID
+	}
+	return "`healthPath` in the `balancers` of group " + f.group.ID
+}
+
+func wrongStatus(f failure, values []string) cause {
+	c := otherCheck(f, nil)
+	switch status := strings.Join(values, ""); {
+	case status == "400":
+		c.advice = "let the program accept the Host header of the check, or correct " + f.pathField()
+	case values[0] == "4":
+		c.advice = "set " + f.pathField() + " to a path that responds with status 200 without a login"
+	default:
+		c.advice = "read the program's log, and check the services that this path needs, such as the database"
+	}
+	return c
+}
+
+func closedPort(f failure, _ []string) cause {
+	port := "the program's port"
+	if f.port != 0 {
+		port = fmt.Sprint("port ", f.port)
+	}
+	return cause{
+		sentence: fmt.Sprintf("nothing accepts connections on %s: the program listens on another port or only on 127.0.0.1, "+
+			"or it is not ready (%s)", port, f.text),
+		advice: fmt.Sprintf("set %s to the port that the program listens on, and let it listen on 0.0.0.0, "+
+			"or on $AS_ADDRESS if it is no container", f.field("ports")),
+		command: f.logsCommand(),
+	}
+}
+
+func slowCheck(f failure, _ []string) cause {
+	c := otherCheck(f, nil)
+	c.advice = "check whether the program hangs, is overloaded or waits for its database, and that no firewall drops the check"
+	return c
+}
+
+func otherCheck(f failure, _ []string) cause {
+	return cause{
+		sentence: f.withOutput("the health check fails: " + cmp.Or(f.text, "it gives no reason")),
+		command:  f.logsCommand(),
+	}
+}

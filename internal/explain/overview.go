@@ -1,0 +1,265 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// overviewParts are what the overview of a group needs besides its findings.
+type overviewParts struct {
+	problems []Finding // that are too young or too small for doctor
+	serving  string
+	size     []string // the load, and the reason for the size
+	remarks  []string
+}
+
+// firstProblems ranks the kinds of findings that cause others. Any other kind follows them, by its severity.
+var firstProblems = []string{
+	string(autoscaling.ConditionDegraded), KindHostSilent, string(autoscaling.ConditionProviderDown),
+	string(autoscaling.ConditionNoConfiguration), "PRE_DEPLOY_FAILED", kindObstacle, kindFailure,
+	string(autoscaling.ConditionNotRolledOut), "OUT_OF_MEMORY", KindHostsNotJoining, KindQueueHidden, KindCPUShortage,
+}
+
+// The kinds of the problems that only an overview has.
+const (
+	kindObstacle = "obstacle"
+	kindFailure  = "failure"
+)
+
+// symptoms are the kinds of findings whose problem the count of instances shows. An overview has only their cause.
+var symptoms = []string{
+	KindNothingServes, KindCheckFailing, KindStepFailing, string(autoscaling.ConditionBelowDesired),
+	string(autoscaling.ConditionNoCapacity), string(autoscaling.ConditionDependencyMissing),
+}
+
+func rankOf(f Finding) int {
+	kind := f.Kind
+	if f.class == classObstacle {
+		kind = kindObstacle
+	}
+	if n := slices.Index(firstProblems, kind); n >= 0 {
+		return n
+	}
+	return len(firstProblems)
+}
+
+// writeOverview begins with the cause of the first problem. What serves follows, then each other problem once,
+// and then the reason for the size.
+func (e *Explanation) writeOverview(findings []Finding) {
+	all := slices.Concat(e.parts.problems, findings)
+	slices.SortStableFunc(all, func(a, b Finding) int { return cmp.Compare(rankOf(a), rankOf(b)) })
+	if n := slices.IndexFunc(all, func(f Finding) bool { return f.Severity > Notice }); n >= 0 {
+		first := all[n]
+		for _, f := range findings { // which knows more than the failure, such as that a rollback is stuck
+			if f.class != "" && f.class == first.class && f.Cause == first.Cause {
+				first.Advice, first.Command = f.Advice, f.Command
+				break
+			}
+		}
+		e.say(sentencesOf(first)[0])
+		e.Advice = cmp.Or(first.Advice, first.Next)
+		if !strings.HasPrefix(first.Command, "asctl explain group") {
+			e.Command = first.Command
+		}
+	}
+	e.say(e.parts.serving)
+	var told []string // kinds and classes
+	for _, f := range all {
+		sentences := sentencesOf(f)
+		if slices.Contains(told, f.class) {
+			sentences = sentences[1:]
+		}
+		if !slices.Contains(told, f.Kind) && f.Severity > Notice {
+			e.say(sentences...)
+			told = append(told, f.Kind, cmp.Or(f.class, f.Kind))
+		}
+	}
+	e.say(e.parts.size...)
+	for _, f := range all {
+		if !slices.Contains(told, f.Kind) && f.Severity == Notice {
+			e.say(sentencesOf(f)[0])
+			told = append(told, f.Kind)
+		}
+	}
+	e.say(e.parts.remarks...)
+}
+
+// sentencesOf returns the sentence that names the cause of a finding, and then its problem if that is news.
+func sentencesOf(f Finding) []string {
+	isSelfEvident := f.Severity == Notice && f.Kind != KindRefreshRunning && f.Kind != KindRequestsQueued
+	switch {
+	case f.class != "" && slices.Contains(symptoms, f.Kind):
+		return []string{f.Cause}
+	case f.class != "":
+		return []string{f.Cause, f.Problem}
+	case f.Cause == "", isSelfEvident:
+		return []string{f.Problem}
+	}
+	return []string{strings.TrimSuffix(f.Problem, ".") + ": " + uncapitalize(f.Cause)}
+}
+
+// say adds the sentences to the overview that it does not contain yet.
+func (e *Explanation) say(sentences ...string) {
+	for _, s := range sentences {
+		core := strings.ToLower(strings.TrimSuffix(s, "."))
+		contains := func(earlier string) bool { return strings.Contains(strings.ToLower(earlier), core) }
+		if s != "" && !slices.ContainsFunc(e.Overview, contains) {
+			e.Overview = append(e.Overview, sentence(s))
+		}
+	}
+}
+
+// overviewParts collects what the state and the rules' statuses contribute to the overview.
+func (t *explainer) overviewParts(statuses []autoscaling.RuleStatus) overviewParts {
+	if isGoing(t.group) {
+		return overviewParts{serving: "group " + t.groupSummary()}
+	}
+	p := overviewParts{serving: t.describeServing(), size: []string{t.describeLoad(statuses), t.describeSize(statuses)}}
+	p.problems = slices.Concat(t.silentHosts(), t.failingInstances(), t.blindRules(statuses))
+	own := newExplainer(t.Reader, t.group, t.now)
+	own.sleep()
+	own.brokenHosts()
+	own.exclusiveWait()
+	for _, s := range own.statements {
+		if s.Topic == Problem {
+			p.problems = append(p.problems, Finding{Kind: s.Text, Severity: Warning, Problem: s.Text})
+		}
+	}
+	for _, c := range t.group.Conditions {
+		if c.Reason == "HOST_ON_ITS_WAY" {
+			p.remarks = append(p.remarks, c.Message.String())
+		}
+	}
+	return p
+}
+
+// failingInstances returns the present failure as a problem, if there is one.
+func (t *explainer) failingInstances() []Finding {
+	failed := presentFailure(t.Reader, t.group, t.now)
+	if failed == nil {
+		return nil
+	}
+	found := Finding{Kind: kindFailure, Severity: Warning}
+	found.explainBy(*failed)
+	if crashed := recentCrashes(t.Reader, t.group, t.now); len(crashed) > 0 {
+		found.Problem = fmt.Sprintf("%s failed in service in the last %.0f minutes, most recently %s ago",
+			countOf(len(crashed), "instance"), crashToldFor.Minutes(), formatDuration(t.now.Sub(crashed[0].UnhealthySince())))
+	}
+	if found.Cause == "" {
+		return nil
+	}
+	return []Finding{found.inSentences()}
+}
+
+// blindRules returns the rules without data as notices. They become findings only after a while.
+func (t *explainer) blindRules(statuses []autoscaling.RuleStatus) (found []Finding) {
+	for _, s := range statuses {
+		if s.State == autoscaling.RuleBlind && !t.group.IsAsleep() {
+			problem := withReason("rule "+s.Rule+" cannot measure the load", s.Reason.String())
+			found = append(found, Finding{Kind: KindRuleBlind, Severity: Notice, Problem: problem})
+		}
+	}
+	return found
+}
+
+// silentHosts returns the first host with instances of the group that does not respond.
+func (t *explainer) silentHosts() []Finding {
+	provider := lifecycle.ProviderOf(t.Reader, t.group)
+	for h := range t.Hosts(provider) {
+		if h.Provider != provider || !h.IsSilent() {
+			continue
+		}
+		if _, own := t.HostUse(t.group.UID, provider, h.ID); own.Instances > 0 && !t.group.Exclusive {
+			return []Finding{Finding{
+				Kind: KindHostSilent, Severity: Warning, Advice: "check the host's power, its network and its engine",
+				Problem: fmt.Sprintf("host %s does not respond, and has %s of the group", h.ID, countOf(own.Instances, "instance")),
+				Command: asctl("default", "host", "describe", provider+"/"+h.ID),
+			}.inSentences()}
+		}
+	}
+	return nil
+}
+
+// describeServing says how many instances serve, and how many start.
+func (t *explainer) describeServing() string {
+	g, c := t.group, t.Counts(t.group.UID)
+	if g.IsAsleep() && g.State == autoscaling.GroupActive {
+		return "group " + g.ID + " is asleep until a request wakes it"
+	}
+	s := fmt.Sprintf("group %s has %s in service", g.ID, countOf(c.ByState[autoscaling.InService], "instance"))
+	parts := []string{s}
+	if n := lifecycle.LaunchingCount(c); n > 0 {
+		parts = append(parts, fmt.Sprintf("%d starting", n))
+	}
+	if n := c.ByState[autoscaling.Standby]; n > 0 {
+		parts = append(parts, fmt.Sprintf("%d on standby", n))
+	}
+	if c.Unhealthy > 0 {
+		return fmt.Sprintf("%s, with %d unhealthy", joinWords(parts), c.Unhealthy)
+	}
+	return joinWords(parts)
+}
+
+// metricWords are the names and units of the metrics that the service itself measures.
+var metricWords = map[string]struct{ name, unit string }{
+	autoscaling.MetricCPU:               {"CPU", " %"},
+	autoscaling.MetricMemory:            {"memory", " %"},
+	autoscaling.MetricRequestsPerTarget: {"the load of an instance", " requests a second"},
+	autoscaling.MetricOpenRequests:      {"the load of an instance", " open requests"},
+}
+
+// describeLoad compares the metric of the deciding rule with its target. It returns "" if no rule has a value.
+func (t *explainer) describeLoad(statuses []autoscaling.RuleStatus) (text string) {
+	for rule := range t.Rules(t.group.UID) {
+		m, _ := rule.Measures()
+		s := rule.StatusIn(statuses)
+		if m == nil || s == nil || !rule.IsActive() || s.State == autoscaling.RuleBlind {
+			continue
+		}
+		if text == "" || s.Wins {
+			text = t.describeMetric(rule, m, s)
+		}
+	}
+	return text
+}
+
+func (t *explainer) describeMetric(rule *autoscaling.Rule, m *autoscaling.Metric, s *autoscaling.RuleStatus) string {
+	w, isKnown := metricWords[m.Name]
+	isOwn := m.Source == autoscaling.MetricSourceProvider || m.Source == autoscaling.MetricSourceBalancer
+	if !isKnown || !isOwn || rule.Load != nil {
+		w.name = cmp.Or(m.Name, "the metric") + " of rule " + rule.ID
+		w.unit = ""
+		if m.Name != "" {
+			w.name = "metric " + m.Name
+		}
+	}
+	if rule.Load != nil {
+		return fmt.Sprintf("%s is at %s, and each instance is meant to take %s",
+			w.name, roundNumber(s.Load), formatNumber(rule.Load.PerInstance))
+	}
+	serving := t.Counts(t.group.UID).ByState[autoscaling.InService]
+	if serving == 0 {
+		return ""
+	}
+	is := fmt.Sprintf("%s is at %s%s on %s", w.name, roundNumber(s.Value), w.unit, countOf(serving, "instance"))
+	switch latency := rule.TargetTracking.Latency; {
+	case latency == nil:
+		return fmt.Sprintf("%s, and the target is %s%s", is, formatNumber(rule.TargetTracking.Target), w.unit)
+	case s.Target > 0:
+		return fmt.Sprintf("%s, and the target for responses within %s is %s%s", is, latency.Objective, roundNumber(s.Target), w.unit)
+	}
+	return is
+}
+
+// roundNumber formats a measurement with one decimal below 10, and with none from there on.
+func roundNumber(v float64) string {
+	if v >= 10 {
+		return fmt.Sprintf("%.0f", v)
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%.1f", v), ".0")
+}
