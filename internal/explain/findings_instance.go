@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 // instances adds the instances of a group that are late, held by hooks, or
@@ -23,8 +24,9 @@ func (f *finder) instances(g *autoscaling.Group) {
 			more = append(more, finding)
 		}
 	}
+	kept := upkeep.WhyUnhealthyStay(f.Reader, g, f.now)
 	for i := range f.Instances(g.UID) {
-		f.instance(t, i, add)
+		f.instance(t, i, kept[i.ID], add)
 		f.failing(g, i, add)
 		f.unreachable(g, i, add)
 	}
@@ -57,7 +59,8 @@ func describeOthers(n int, kind string) string {
 	}[kind]
 }
 
-func (f *finder) instance(t *explainer, i *autoscaling.Instance, add func(Finding)) {
+// instance adds the findings of one instance. keptBy is its obstacle if it is unhealthy and stays.
+func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecycle.Obstacle, add func(Finding)) {
 	g := t.group
 	name := autoscaling.InstanceResource(g.Namespace, g.ID, i.ID)
 	if late, since := t.overdue(i); late {
@@ -77,11 +80,11 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, add func(Findin
 			Next:    "the instance is replaced if the next listing lacks its machine too", Since: i.MissingSince(),
 		})
 	}
-	if why := t.keptUnhealthy(i); why != "" && i.Health == autoscaling.HealthUnhealthy {
+	if keptBy.Is(^lifecycle.ByDeletion) && !t.takesItsTurn(keptBy) {
 		add(Finding{
 			Kind: KindUnhealthyKept, Severity: Warning, Resource: name,
 			Problem: withReason(fmt.Sprintf("instance %s is unhealthy", i.ID), i.UnhealthyReason().String()),
-			Cause:   why, Next: "the instance stays until that changes or its checks pass", Since: i.UnhealthySince(),
+			Cause:   describeStay(keptBy), Next: "the instance stays until that changes or its checks pass", Since: i.UnhealthySince(),
 			Command: asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(i.ID)),
 		})
 	}

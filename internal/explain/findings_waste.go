@@ -35,7 +35,7 @@ func (f *finder) waste(g *autoscaling.Group) {
 	if !w.HasFailure() && lifecycle.RentalLimitOf(f.Reader, g, f.now) == nil {
 		return // a scale-in has cancelled launches
 	}
-	until, _ := lifecycle.LaunchesHeldUntil(f.Reader, g, f.now)
+	until := lifecycle.ObstacleOf(f.Reader, g, f.now, ^lifecycle.Delays).Until()
 	if last := w.Machines[len(w.Machines)-1]; until == 0 && f.now.Sub(lifecycle.RentalTime(last)) > wasteShownFor {
 		return
 	}

@@ -32,6 +32,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.activitiesInProgress()
 	t.upcoming()
 	t.deletion()
+	t.obstacles()
 	for n, s := range t.statements {
 		t.statements[n].Text = splitChain(s.Text)
 	}

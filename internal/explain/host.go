@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 // maxBlockers is how many instances DrainBlockers names.
@@ -21,16 +22,17 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 	}
 	var g *autoscaling.Group
 	var leaving map[autoscaling.InstanceID]bool
-	var whyAll string
+	var kept upkeep.Kept
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		if g == nil || g.UID != i.Group { // the instances come by group
 			g = r.Group(i.Group)
-			leaving, whyAll = lifecycle.BeingReplaced(r, g.UID), groupBlocker(r, h, g, now)
+			leaving = lifecycle.BeingReplaced(r, g.UID)
+			kept = upkeep.WhyWornStay(r, g, now)
 		}
 		why := hookBlocker(g, i)
 		// Any other leaves, or it is replaced when it serves.
 		if (i.State == autoscaling.Standby || i.State == autoscaling.InService) && !leaving[i.ID] {
-			why = cmp.Or(instanceBlocker(h, i, now), whyAll)
+			why = cmp.Or(instanceBlocker(h, i, now), groupBlocker(kept[i.ID]))
 		}
 		if home := lifecycle.VolumeHolding(r, g, i); home != nil && i.Counted() {
 			why = note.VolumeStays(home.Name, home.Host).String()
@@ -101,21 +103,15 @@ func instanceBlocker(h *autoscaling.Host, i *autoscaling.Instance, now autoscali
 	return ""
 }
 
-// groupBlocker returns why the group replaces no instances.
-func groupBlocker(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now autoscaling.Time) string {
-	forced := h.Drain.Forces(now)
-	if g.State != autoscaling.GroupActive && !forced {
-		return fmt.Sprintf("the group is %s", g.State)
+// groupBlocker words the obstacle of an instance on a drained host; "": there is none, or it only waits for its turn.
+func groupBlocker(o *lifecycle.Obstacle) string {
+	switch {
+	case o.Is(lifecycle.LackOfHosts):
+		return "there is no room elsewhere: " + o.Why.String()
+	case o.Is(lifecycle.ByTurn | lifecycle.ByReplacement):
+		return ""
 	}
-	for _, p := range []autoscaling.Process{autoscaling.ProcessLaunch, autoscaling.ProcessTerminate} {
-		if lifecycle.Suspends(g, p) && !forced {
-			return fmt.Sprintf("the process %s of the group is suspended", p)
-		}
-	}
-	if full := lifecycle.DescribeFullHosts(r, g, now); full != "" {
-		return "there is no room elsewhere: " + full.String()
-	}
-	return ""
+	return o.Note().String()
 }
 
 // VolumeBlocker returns which volume keeps the group on the host, even without an instance; "" if none does.

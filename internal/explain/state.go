@@ -59,7 +59,11 @@ func (t *explainer) currentState(i *autoscaling.Instance) {
 	default:
 		t.add(Present, "it is protected from scale-in until "+formatTime(end), end)
 	}
-	if i.LifetimeUntil != 0 && i.State == autoscaling.InService {
+	switch {
+	case i.LifetimeUntil == 0 || i.State != autoscaling.InService:
+	case t.isTooOld(i):
+		t.add(Present, "it has reached its maximum lifetime at "+formatTime(i.LifetimeUntil), i.LifetimeUntil)
+	default:
 		t.add(Next, "it reaches its maximum lifetime at "+formatTime(i.LifetimeUntil)+" and is then replaced", i.LifetimeUntil)
 	}
 }
@@ -121,8 +125,8 @@ func (t *explainer) problems(i *autoscaling.Instance) {
 	if i.Health == autoscaling.HealthUnhealthy && i.Leaving == 0 {
 		s := fmt.Sprintf("it has been unhealthy since %s (source: %s)", formatTime(i.UnhealthySince()), i.UnhealthySource())
 		t.add(Problem, withReason(s, i.UnhealthyReason().String()), i.UnhealthySince())
-		t.add(Problem, t.keptUnhealthy(i), 0)
 	}
+	t.replacement(i)
 	t.hostProblem(i)
 	if i.MissingSince() != 0 {
 		t.add(Problem, "the provider has not listed its machine since "+formatTime(i.MissingSince()), i.MissingSince())
@@ -150,59 +154,10 @@ func (t *explainer) hostProblem(i *autoscaling.Instance) {
 	}
 }
 
-// keptUnhealthy explains why an unhealthy instance is not replaced now. It returns
-// "" if the instance is being replaced.
-func (t *explainer) keptUnhealthy(i *autoscaling.Instance) string {
-	g := t.group
-	switch {
-	case i.State == autoscaling.Standby:
-		return "it is not replaced while on standby"
-	case i.State != autoscaling.InService:
-		return ""
-	case slices.Contains(g.Suspended, autoscaling.ProcessReplaceUnhealthy):
-		return "it is not replaced: the process REPLACE_UNHEALTHY is suspended"
-	case g.State == autoscaling.GroupPaused:
-		return "it is not replaced while the group is paused"
-	case slices.Contains(g.Suspended, autoscaling.ProcessTerminate):
-		return "it is not replaced: the process TERMINATE is suspended"
-	case lifecycle.HasCondition(g, autoscaling.ConditionProviderDown):
-		return "it is not replaced while the provider cannot be reached"
-	case i.Protected && g.KeepProtectedUnhealthy:
-		return "it is not replaced: it is protected, and the group keeps protected instances even if they are unhealthy"
-	case i.HostLost && t.Counts(g.UID).Usage.LeavingServed > g.Max:
-		return "it is not replaced: more than max_size instances wait for lost hosts to respond; if none of their machines runs, " +
-			"say so with 'asctl host lost HOST --fenced'"
-	case g.StormHeld && i.UnhealthySource() != autoscaling.SourceProvider && i.UnhealthySource() != autoscaling.SourceReport &&
-		i.UnhealthySource() != autoscaling.SourceHost:
-		return "it is not replaced: so many instances are unhealthy at once that the health check itself may be at fault"
-	}
-	return ""
-}
-
 // launchDelay explains why the launch of an INITIAL instance does not begin.
 func (t *explainer) launchDelay(i *autoscaling.Instance) {
-	a := upkeep.AdmissionOf(t.Reader, t.group, t.now, upkeep.SurveyOf(t.Reader, t.group, t.now))
-	if ok, until := a.Admit(i); ok {
-		return
-	} else if until != 0 {
-		why := t.group.LastLaunchError.String()
-		for _, c := range t.group.Conditions {
-			if c.Type == autoscaling.ConditionBelowDesired && why == "" {
-				why = c.Message.String()
-			}
-		}
-		t.add(Problem, withReason("its launch is delayed until "+formatTime(until), why), until)
-		return
-	}
-	if why := lifecycle.DescribeLaunchHold(t.group); why != "" {
-		t.add(Problem, "its launch is delayed: "+why.String(), 0)
-		return
-	}
-	for _, c := range t.group.Conditions {
-		switch c.Type {
-		case autoscaling.ConditionProviderDown, autoscaling.ConditionLaunchSuspended, autoscaling.ConditionBelowDesired:
-			t.add(Problem, "its launch is delayed: "+c.Message.String(), c.Time)
-		}
+	if o := upkeep.WhyNotBegun(t.Reader, t.group, i, t.now, upkeep.SurveyOf(t.Reader, t.group, t.now)); o != nil {
+		t.add(Problem, "its launch is delayed: "+o.Why.String(), o.Wake)
 	}
 }
 
@@ -214,11 +169,7 @@ func (t *explainer) next(i *autoscaling.Instance) {
 		t.add(Next, "its record is kept until "+formatTime(end), end)
 		return
 	}
-	if i.State == autoscaling.InService && i.Health == autoscaling.HealthUnhealthy {
-		if t.keptUnhealthy(i) == "" {
-			t.add(Next, "the service replaces it as soon as the group's maintenance settings allow", 0)
-		}
-	} else {
+	if i.State != autoscaling.InService || i.Health != autoscaling.HealthUnhealthy {
 		t.add(Next, fmt.Sprintf("%s (responsible: %s)", strings.TrimPrefix(cmp.Or(t.hostStep(i), i.NextStep()), "none: "), row.Owner), 0)
 	}
 	if t.now < i.RetryTime {

@@ -22,25 +22,11 @@ func backOff(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, reason n
 // DescribeLaunchHold returns why instances that the group has recorded do not begin to launch: the group is paused, or
 // the process LAUNCH is suspended; "": they do.
 func DescribeLaunchHold(g *autoscaling.Group) note.Note {
-	switch {
-	case g.State == autoscaling.GroupPaused:
-		return note.GroupPaused(g.ID)
-	case Suspends(g, autoscaling.ProcessLaunch):
-		return note.TheProcessIsSuspended(autoscaling.ProcessLaunch)
-	}
-	return ""
+	return ObstacleOf(fsm.Reader{}, g, 0, ^(ByPause | ByLaunchSuspension)).Note() // the group alone decides these
 }
 
-// LaunchesHeldUntil returns when the first placement of the group's configuration
-// may be tried again, with the error of the last one; 0: one may be tried now.
-func LaunchesHeldUntil(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (until autoscaling.Time, lastError note.Note) {
-	until, lastError = backedOffUntil(r, g, now)
-	if limit := RentalLimitOf(r, g, now); limit.Holds(max(now, until)) {
-		return limit.Next, limit.Why
-	}
-	return until, lastError
-}
-
+// backedOffUntil returns when the first placement of the group's configuration may be tried again, with the error of the
+// last one; 0: one may be tried now.
 func backedOffUntil(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (until autoscaling.Time, lastError note.Note) {
 	if len(g.Backoffs) == 0 {
 		return 0, ""

@@ -116,13 +116,9 @@ func roomForHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (int
 	bound, _ := counts.Usage.Room(&g.GroupSpec)
 	degraded, limit := len(FailingHosts(r, g, now)), RentalLimitOf(r, g, now)
 	isOneAtATime := g.LaunchFailures > 0 || limit != nil
-	switch hold := DescribeLaunchHold(g); {
-	case hold != "":
-		return 0, hold
-	case g.State != autoscaling.GroupActive:
-		return 0, note.GroupIsDeleted()
-	case HasCondition(g, autoscaling.ConditionProviderDown):
-		return 0, note.ProviderDown()
+	switch o := ObstacleOf(r, g, now, ^(Halts | ByProvider)); {
+	case o != nil:
+		return 0, o.Why
 	case belowMax <= 0:
 		return 0, note.HostsAtMax(g.Max)
 	case bound <= 0:
@@ -201,15 +197,6 @@ func withHostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configu
 	default:
 		return note.NoHostBought(full, hosts.ID, obstacle)
 	}
-}
-
-// HostBarrier holds launches while a host is on its way, unless a warm pool can help at once.
-func HostBarrier(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Barrier {
-	why := DescribeHostWait(r, g, now)
-	if why == "" || RoomInQuota(r, g) == 0 || len(WarmToPreempt(r, g, now, 1)) > 0 {
-		return nil
-	}
-	return &Barrier{Reason: "HOST_ON_ITS_WAY", Why: why}
 }
 
 // InstancesFor returns the most instances that the group launches for the capacity.

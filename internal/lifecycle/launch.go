@@ -74,7 +74,7 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 				break
 			}
 			zone, t, ok := l.placements.find(l.placements.zones, l.room)
-			if !ok && HostBarrier(tx.Reader, launchingFor(g, a), tx.Now()) != nil {
+			if !ok && comingHost(tx.Reader, launchingFor(g, a), tx.Now()) != nil {
 				break // the rest stays in ToLaunch
 			}
 			if !ok { // each type counts for more than the room that is left, or no host has room

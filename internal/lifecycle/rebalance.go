@@ -71,9 +71,9 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	if z.Uneven() == "" {
 		return nil, ""
 	}
-	p := NewReplacementPlanner(r, g, now)
-	if p == nil {
-		return nil, obstacleToReplacements(r, g, now)
+	p, blocked := NewReplacementPlanner(r, g, now)
+	if blocked != nil {
+		return nil, blocked.Why
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Catalog: r.Catalog, Now: now}
 	if needless := needlessHosts(r, ProviderOf(r, g)); len(needless) > 0 {
@@ -92,23 +92,4 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		return nil, held
 	}
 	return nil, note.NothingMovable()
-}
-
-// obstacleToReplacements returns why no replacement can be launched now.
-func obstacleToReplacements(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
-	for _, p := range []autoscaling.Process{autoscaling.ProcessLaunch, autoscaling.ProcessTerminate} {
-		if Suspends(g, p) {
-			return note.ProcessIsSuspended(p)
-		}
-	}
-	if _, last := LaunchesHeldUntil(r, g, now); last != "" {
-		return note.HeldAfterFailures(last)
-	}
-	for _, c := range g.Conditions {
-		switch c.Type {
-		case autoscaling.ConditionLaunchSuspended, autoscaling.ConditionNoConfiguration, autoscaling.ConditionProviderDown:
-			return c.Message
-		}
-	}
-	return note.NoRoomToReplace()
 }

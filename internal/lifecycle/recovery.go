@@ -61,7 +61,7 @@ func isStranded(r fsm.Reader, g *autoscaling.Group, provider string, now autosca
 	if !lately || lost <= r.Counts(g.UID).Replacing {
 		return false
 	}
-	p := NewReplacementPlanner(r, g, now)
+	p, _ := NewReplacementPlanner(r, g, now)
 	return p != nil && p.HasRoomOnHosts()
 }
 

@@ -33,8 +33,7 @@ func ObstacleToReplace(r fsm.Reader, g *autoscaling.Group, instances []*autoscal
 	for _, i := range instances {
 		other := replacementOf(r, i)
 		if other == nil {
-			_, why = planNamed(r, g, i, now)
-			return why
+			return describeRefusal(NewReplacer(r, g, now, ForRequest).Decide(i))
 		}
 		why = note.ReplacementStarts(i.ID, other.ID)
 	}
@@ -114,17 +113,16 @@ func removeOrReplace(tx *fsm.Tx, a *autoscaling.Activity, waiting []*autoscaling
 			continue
 		}
 		g := *tx.Group(a.Group)
-		first, why := planNamed(tx.Reader, &g, i, tx.Now())
-		switch {
-		case why != "":
-			return why
-		case first != "" && a.Removals > 0 && StandingCapacity(tx.Reader, g.UID) < g.Desired:
-			return first // the one before has not been replaced
-		case first != "":
-			NoteLeaveFirst(&g, a, first)
+		switch v := NewReplacer(tx.Reader, &g, tx.Now(), ForRequest).Decide(i); {
+		case v.Order == Wait:
+			return describeRefusal(v)
+		case v.Order == LeaveFirst && a.Removals > 0 && StandingCapacity(tx.Reader, g.UID) < g.Desired:
+			return v.Obstacle.Why // the one before has not been replaced
+		case v.Order == LeaveFirst:
+			NoteLeaveFirst(&g, a, v.Obstacle.Why)
 			remove(i)
 			makeUp()
-			return first
+			return v.Obstacle.Why
 		case !launchBeside(tx, &g, a, i):
 			return note.SurgeInUse()
 		}
@@ -132,28 +130,15 @@ func removeOrReplace(tx *fsm.Tx, a *autoscaling.Activity, waiting []*autoscaling
 	return obstacle
 }
 
-// planNamed decides how an instance that serves is replaced. It leaves first for the reason first, or cannot be replaced
-// now because of obstacle. If both are "", its replacement is launched beside it.
-func planNamed(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) (first, obstacle note.Note) {
-	v, problem := ResolveConfiguration(r, g)
-	if problem != nil {
-		return "", problem.Note
+// describeRefusal returns why the replacement of a named instance does not start; "": it does.
+func describeRefusal(v Verdict) note.Note {
+	switch {
+	case v.Order != Wait:
+		return ""
+	case v.Obstacle == surgeInUse, v.Obstacle.Is(ByRemovals):
+		return note.SurgeInUse() // it tells the caller what to do
 	}
-	if hold := DescribeLaunchHold(g); hold != "" {
-		return "", hold
-	}
-	if surgeLeft(r, g) < min(Lightest(v), g.Surge()) {
-		return "", note.SurgeInUse()
-	}
-	if first = WhyLeavesFirst(r, g, i, now); first == "" {
-		return "", ""
-	}
-	limit, limited := r.Namespace(g.Namespace).Quota(autoscaling.QuotaInstances)
-	if LaunchingCount(r.Counts(g.UID)) > 0 || KeepsHealthy(r, g, now) || limited && r.ExistingInstances(g.Namespace) > limit ||
-		DescribeFullHosts(r, g, now) != "" && !MakesRoom(r, g, i, now) {
-		return "", first // leaving first is not the only way, or would not help
-	}
-	return first, ""
+	return v.Obstacle.Why
 }
 
 // launchBeside launches the instance's replacement. As for any request, it waits if a backoff holds. g and a are the

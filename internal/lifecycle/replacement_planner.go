@@ -22,50 +22,65 @@ type ReplacementPlanner struct {
 // MaxReplacements bounds the replacements that one pass over a group begins.
 const MaxReplacements = 100
 
-// NewReplacementPlanner returns nil when no replacement can be launched now:
-// launches or removals are suspended or held, or there is no room within surge.
+// NewReplacementPlanner returns a planner, or else why no replacement can be launched now.
 //
 // Unlike a launch that makes up for missing capacity, a replacement never uses a
 // placement in back-off: the instance that it replaces still serves.
-func NewReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *ReplacementPlanner {
-	return newReplacementPlanner(r, g, now, true)
+func NewReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (*ReplacementPlanner, *Obstacle) {
+	return newReplacementPlanner(r, g, now, 0, 1)
 }
 
-// NewWavePlanner is NewReplacementPlanner for a refresh. Weights can keep a group above desired and use up its surge
-// permanently. Then the planner has no room, but is not nil, so that instances can leave first.
-func NewWavePlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *ReplacementPlanner {
-	return newReplacementPlanner(r, g, now, StandingCapacity(r, g.UID) <= g.Desired)
-}
-
-func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, needsRoom bool) *ReplacementPlanner {
+func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, ignored ObstacleKind,
+	leastSurge int32) (*ReplacementPlanner, *Obstacle) {
+	ignored |= ByQuota | LackOfHosts // an instance that leaves first may free these
+	ignored |= ByRentalLimit         // the replacement is recorded, and waits
+	if g.Exclusive {
+		ignored |= Barriers // it launches, and runs its job, after the removal
+	}
+	if o := terminateSuspension(g); o.Is(^ignored) {
+		return nil, o
+	}
+	if o := ObstacleOf(r, g, now, ignored); o != nil {
+		return nil, o
+	}
 	v := ConfigurationOf(r, g)
-	if v == nil || g.State != autoscaling.GroupActive ||
-		Suspends(g, autoscaling.ProcessLaunch) || Suspends(g, autoscaling.ProcessTerminate) ||
-		HasCondition(g, autoscaling.ConditionProviderDown) {
-		return nil
-	}
-	if g.NeedsPreDeploy(v.Digest) && !g.Exclusive { // an exclusive group runs its job after the removal
-		return nil
-	}
-	p := &ReplacementPlanner{group: g, most: MaxReplacements, quota: RoomInQuota(r, g)}
+	p := &ReplacementPlanner{group: g, quota: RoomInQuota(r, g), room: max(0, surgeLeft(r, g))}
+	p.most = max(1, int(AllowedLaunches(r, g, MaxReplacements)))
 	if owesCapacity(g) {
 		p.most = 1 // further ones may have another version
 	}
-	if HasCondition(g, autoscaling.ConditionLaunchSuspended) { // launches are tried one at a time
-		if p.most = 1; LaunchingCount(r.Counts(g.UID)) > 0 {
-			return nil
-		}
+	p.placements = launchPlacements(r, g, v, now)
+	if len(p.placements.zones) == 0 {
+		return nil, &Obstacle{Kind: ByFullHosts, Why: note.NoHostInZones(v.Template.Provider)}
 	}
-	if p.placements = openPlacements(r, g, v, now); len(p.placements.zones) == 0 {
-		return nil
-	}
-	if p.room = surgeLeft(r, g); p.room <= 0 && needsRoom {
-		return nil
+	if p.room < leastSurge {
+		return nil, lackOfSurge(r, g)
 	}
 	p.placements.crowd = crowdOf(r, g.UID, BeingReplaced(r, g.UID))
 	p.placements.hosts = hostsFor(r, g, v, now, nil)
 	p.placements.zones = slices.DeleteFunc(p.placements.zones, func(z string) bool { return !p.placements.hosts.HaveRoom(z) })
-	return p
+	return p, nil
+}
+
+var surgeInUse = &Obstacle{Kind: BySurge, Why: note.NoRoomToReplace()}
+
+// lackOfSurge returns why surgeLeft is too small.
+func lackOfSurge(r fsm.Reader, g *autoscaling.Group) *Obstacle {
+	switch counts := r.Counts(g.UID); {
+	case counts.Usage.LeavingServed <= g.Max:
+		return surgeInUse
+	case counts.Lost > 0:
+		return &Obstacle{Kind: ByRemovals, Why: note.LostHostsUseBound()}
+	}
+	return &Obstacle{Kind: ByRemovals, Why: note.WaitsForRemovals()}
+}
+
+// SurgeAhead returns the capacity that the group could launch now beside instances that it replaces, if hosts had room.
+func SurgeAhead(r fsm.Reader, g *autoscaling.Group) int32 {
+	if !hasSurge(g) {
+		return 0
+	}
+	return max(0, min(surgeLeft(r, g), g.Surge())) // more than the surge is capacity that is missing
 }
 
 // surgeLeft returns the capacity that the surge and the runaway bound leave for replacements.
@@ -75,9 +90,8 @@ func surgeLeft(r fsm.Reader, g *autoscaling.Group) int32 {
 	return min(room, g.Desired+g.Surge()-(counts.Capacity-counts.Lost)) - counts.ToLaunch
 }
 
-// IsAtQuota reports whether the quota allows no instance beside the present ones, so that only the
-// removal of an instance makes room for its replacement.
-func (p *ReplacementPlanner) IsAtQuota() bool { return p.quota == 0 }
+// lacksRoom reports whether the quota or the hosts allow no instance beside the present ones.
+func (p *ReplacementPlanner) lacksRoom() bool { return p.quota == 0 || !p.HasRoomOnHosts() }
 
 // HasRoomOnHosts reports whether a replacement could be launched beside the instance that it
 // replaces, as far as hosts matter.
@@ -85,11 +99,8 @@ func (p *ReplacementPlanner) HasRoomOnHosts() bool {
 	return slices.ContainsFunc(p.placements.zones, p.placements.hosts.HaveRoom)
 }
 
-// Pace lets hosts take no more replacements at a time than the recovery from the loss of others allows.
-func (p *ReplacementPlanner) Pace(recovery Recovery) { p.placements.hosts.Limit(recovery.room) }
-
-// TakeRoomOnHosts takes the room of an instance that is launched once another one has left.
-func (p *ReplacementPlanner) TakeRoomOnHosts() {
+// takeRoomOnHosts takes the room of an instance that is launched once another one has left.
+func (p *ReplacementPlanner) takeRoomOnHosts() {
 	if n := slices.IndexFunc(p.placements.zones, p.placements.hosts.HaveRoom); n >= 0 {
 		p.placements.hosts.Take(p.placements.zones[n])
 	}
@@ -137,7 +148,7 @@ func PlanAgain(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all []R
 	if len(all) == 0 {
 		return nil
 	}
-	p := NewReplacementPlanner(r, g, now)
+	p, _ := NewReplacementPlanner(r, g, now)
 	if p == nil {
 		return nil
 	}
@@ -154,11 +165,4 @@ func PlanAgain(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all []R
 		}
 	}
 	return still
-}
-
-// TooLightToReplace reports whether every instance type of the group counts for more
-// than the instance, so that no replacement can ever be launched beside it.
-func TooLightToReplace(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	v := ConfigurationOf(r, g)
-	return v != nil && Lightest(v) > i.Capacity()
 }

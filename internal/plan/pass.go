@@ -293,9 +293,12 @@ func (l *look) decideGroup(outside Outside) {
 	l.wakeAt(wake)
 	l.decideWarm(outside)
 	found, wake := l.upkeep.Due(l.r, outside.Load)
-	if found != nil && outside.Images.HoldsUpkeep(l.r, l.g) {
-		l.wakeAt(l.now.Add(time.Second))
-	} else if found != nil {
+	image := outside.Images.Awaited(l.r, l.g, l.now, found)
+	if upkeep.ImageWaitDue(l.r, l.g, image) {
+		l.decide("image", func(tx *fsm.Tx) { upkeep.RecordImageWait(tx, group, image) })
+	}
+	l.wakeAt(image.Until())
+	if found != nil && image == nil {
 		l.decideUnlessHeld(outside.HoldReplacements, "upkeep", func(tx *fsm.Tx) { upkeep.Maintain(tx, group, found) })
 	}
 	l.wakeAt(wake)

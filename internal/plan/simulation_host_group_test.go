@@ -98,7 +98,7 @@ func (w *hostWorld) checkComesToRest() {
 		}
 		moves = w.bought + w.started
 		for _, g := range w.groups() {
-			if b := lifecycle.BarrierOf(w.view().Reader, g); rounds == 1 && b != nil && b.Failed {
+			if rounds == 1 && lifecycle.BarrierOf(w.view().Reader, g).Is(lifecycle.ByFailedPreDeploy) {
 				w.play(g.ID + " image=again") // its preDeploy ran on a broken host, and only a person repeats it
 			}
 		}

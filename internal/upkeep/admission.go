@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -14,6 +15,8 @@ type Admission struct {
 	room int32 // how many more may begin; negative: no bound
 	open bool
 	held autoscaling.Time // no launch begins before
+
+	limit *lifecycle.RentalLimit
 }
 
 // AdmissionOf looks at a group. While LAUNCH_SUSPENDED holds, one instance at a time
@@ -28,6 +31,7 @@ func AdmissionOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Sur
 		a.room = max(0, 1-by[autoscaling.Pending]-by[autoscaling.PendingWait]-by[autoscaling.PendingProceed])
 	}
 	if limit := lifecycle.RentalLimitOf(r, g, now); limit != nil {
+		a.limit = limit
 		a.held = max(a.held, limit.Next)
 		if a.room != 0 {
 			a.room = 1
@@ -39,25 +43,57 @@ func AdmissionOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Sur
 // Admit reports whether the instance may begin, and takes its place if so. Otherwise it
 // returns when to look again; 0: when something changes.
 func (a *Admission) Admit(i *autoscaling.Instance) (bool, autoscaling.Time) {
-	if !a.open || i.State != autoscaling.Initial {
+	if i.State != autoscaling.Initial {
 		return false, 0
 	}
-	if i.Origin == autoscaling.OriginAttached {
-		return true, 0 // its machine exists, so that failed launches say nothing about it
+	if kind, until := a.check(i); kind != 0 {
+		return false, until
 	}
-	if a.room == 0 || lifecycle.DescribeLaunchHold(a.g) != "" {
-		return false, 0
-	}
-	if a.now < a.held {
-		return false, a.held
-	}
-	if b := placement.FindBackoff(a.g.Backoffs, i.Provider, i.Zone, i.InstanceType); b != nil && a.now < b.Until {
-		return false, b.Until
-	}
-	if a.room > 0 {
+	if a.room > 0 && i.Origin != autoscaling.OriginAttached {
 		a.room--
 	}
 	return true, 0
+}
+
+// check returns what keeps an INITIAL instance from beginning, and until when; 0: nothing. It words no note, since a
+// pass may ask for thousands of instances.
+func (a *Admission) check(i *autoscaling.Instance) (lifecycle.ObstacleKind, autoscaling.Time) {
+	switch {
+	case !a.open:
+		return lifecycle.ByDeletion | lifecycle.ByProvider, 0
+	case i.Origin == autoscaling.OriginAttached:
+		return 0, 0 // its machine exists, so that failed launches say nothing about it
+	case lifecycle.DescribeLaunchHold(a.g) != "":
+		return lifecycle.Halts, 0
+	case a.room == 0:
+		return lifecycle.ByTrialLaunch, 0
+	case a.now < a.held && a.limit != nil && a.limit.Next == a.held:
+		return lifecycle.ByRentalLimit, a.held
+	case a.now < a.held:
+		return lifecycle.ByCrashLoop, a.held
+	}
+	if b := placement.FindBackoff(a.g.Backoffs, i.Provider, i.Zone, i.InstanceType); b != nil && a.now < b.Until {
+		return lifecycle.ByBackoff, b.Until
+	}
+	return 0, 0
+}
+
+// WhyNotBegun returns why the launch of an INITIAL instance does not begin now, or nil.
+func WhyNotBegun(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, s Survey) *lifecycle.Obstacle {
+	a := AdmissionOf(r, g, now, s)
+	kind, until := a.check(i)
+	switch kind {
+	case 0:
+		return nil
+	case lifecycle.ByCrashLoop:
+		return s.earlyFailures()
+	case lifecycle.ByRentalLimit:
+		return &lifecycle.Obstacle{Kind: kind, Why: note.NextLaunch(until, a.limit.Why), Wake: until}
+	case lifecycle.ByBackoff:
+		b := placement.FindBackoff(g.Backoffs, i.Provider, i.Zone, i.InstanceType)
+		return &lifecycle.Obstacle{Kind: kind, Why: note.NextLaunch(until, b.Error), Wake: until}
+	}
+	return lifecycle.ObstacleOf(r, g, now, ^kind)
 }
 
 // BeginLaunches moves those INITIAL instances to PENDING that are admitted. From then on

@@ -16,7 +16,8 @@ type gap struct {
 	launch, remove int32
 	// conditions that should hold. Those of gapConditions that are not here should not.
 	conditions []autoscaling.Condition
-	wake       autoscaling.Time // when a wait ends by itself; 0: never
+	wake       autoscaling.Time    // when a wait ends by itself; 0: never
+	obstacle   *lifecycle.Obstacle // why capacity that is missing is not launched now
 }
 
 // gapConditions are the conditions that a gap sets and clears.
@@ -25,12 +26,22 @@ var gapConditions = []autoscaling.ConditionType{
 	autoscaling.ConditionNoCapacity, autoscaling.ConditionNoConfiguration, autoscaling.ConditionWaitingForRemoval,
 }
 
-// hostsPause is how soon a group looks for room on hosts, or in the quota, again: what other groups
-// free does not wake it.
-const hostsPause = 5 * time.Second
+const hostsPause = lifecycle.RoomInterval
 
 func (w *gap) add(t autoscaling.ConditionType, reason string, message note.Note) {
 	w.conditions = append(w.conditions, autoscaling.Condition{Type: t, Reason: reason, Message: message})
+}
+
+// hold records why the missing capacity is not launched, and adds the condition that shows it.
+func (w *gap) hold(o *lifecycle.Obstacle, missing int32) {
+	w.obstacle = o
+	w.wake = autoscaling.Earliest(w.wake, o.Wake)
+	switch reason := o.Kind.Reason(); {
+	case o.Is(lifecycle.ByFullHosts | lifecycle.ByVolume):
+		w.add(autoscaling.ConditionNoCapacity, reason, note.Missing(missing, o.Why))
+	case reason != "":
+		w.add(autoscaling.ConditionBelowDesired, reason, note.Missing(missing, o.Why))
+	}
 }
 
 // wantedCapacity returns the capacity that convergence keeps up: desired. In a group whose
@@ -57,21 +68,23 @@ func gapOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Survey) g
 		return w
 	}
 	counted := lifecycle.StandingCapacity(r, g.UID)
-	barrier, toLaunch := lifecycle.BarrierOf(r, g), r.Counts(g.UID).ToLaunch
-	if barrier == nil && toLaunch > 0 {
-		if barrier = lifecycle.HostBarrier(r, g, now); barrier != nil {
-			w.wake = now.Add(HostsInterval)
-		}
+	toLaunch := r.Counts(g.UID).ToLaunch
+	var barrier *lifecycle.Obstacle
+	if toLaunch > 0 {
+		barrier = lifecycle.ObstacleOf(r, g, now, ^(lifecycle.Barriers | lifecycle.ByComingHost))
+		w.wake = barrier.Until()
 	}
 	switch {
 	case counted < wantedCapacity(r, g):
 		w.findShortage(r, g, now, wantedCapacity(r, g)-counted)
 	case counted > g.Desired:
 		w.findSurplus(r, g, now, counted-g.Desired, s)
-	case barrier.Waits() && toLaunch > 0:
-		w.add(autoscaling.ConditionBelowDesired, barrier.Reason, note.Missing(toLaunch, barrier.Why))
-	default:
-		w.explainEarlyFailures(s)
+	case barrier.Waits():
+		w.hold(barrier, toLaunch)
+	case s.heldUntil != 0:
+		w.obstacle = s.earlyFailures()
+		w.wake = s.heldUntil
+		w.add(autoscaling.ConditionBelowDesired, w.obstacle.Kind.Reason(), w.obstacle.Why)
 	}
 	return w
 }
@@ -83,99 +96,62 @@ func hasNoConfiguration(r fsm.Reader, g *autoscaling.Group) bool {
 		(g.Configuration.ID == "" || r.ConfigurationByID(g.Namespace, g.Configuration.ID) == nil)
 }
 
-// findShortage decides how much to launch, or which condition explains why nothing is
-// launched.
+// findShortage decides how much to launch, or finds the obstacle.
 func (w *gap) findShortage(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, missing int32) {
-	held := func(reason string, because note.Note) {
-		w.add(autoscaling.ConditionBelowDesired, reason, note.Missing(missing, because))
-	}
 	if hasNoConfiguration(r, g) {
+		w.obstacle = &lifecycle.Obstacle{Kind: lifecycle.ByConfiguration, Why: note.NothingToLaunch()}
 		return
+	}
+	o := obstacleToConvergence(r, g, now)
+	const ofNewMachines = lifecycle.Delays | lifecycle.ByTurn | lifecycle.ByQuota | lifecycle.LackOfHosts | lifecycle.ByTrialLaunch
+	resumable := int32(0)
+	if !o.Is(^ofNewMachines) {
+		resumable = resumableCapacity(r, g, now, missing)
 	}
 	switch {
-	case lifecycle.Suspends(g, autoscaling.ProcessLaunch):
-		held("LAUNCH_SUSPENDED_BY_REQUEST", note.TheProcessIsSuspended(autoscaling.ProcessLaunch))
-		return
-	case lifecycle.HasCondition(g, autoscaling.ConditionProviderDown):
-		held("PROVIDER_UNREACHABLE", note.ProviderDown())
-		return
-	}
-	if b := lifecycle.BarrierOf(r, g); b != nil {
-		held(b.Reason, b.Why)
-		return
-	}
-	if resumable := resumableCapacity(r, g, now, missing); resumable > 0 {
+	case resumable > 0:
 		var rest gap // what holds the rest back is shown once the warm pool is empty
-		rest.findLaunches(r, g, now, missing)
+		if o == nil {
+			rest.findLaunches(r, g, now, missing)
+		}
 		w.launch = max(resumable, rest.launch)
-		return
+	case o != nil:
+		w.hold(o, missing)
+	default:
+		w.findLaunches(r, g, now, missing)
 	}
-	w.findLaunches(r, g, now, missing)
 }
 
-// findLaunches is findShortage for a group that may launch.
+// obstacleToConvergence is lifecycle.ObstacleOf, but the group looks for no room while it waits for its last activity.
+func obstacleToConvergence(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
+	waits, until := isConverging(r, g, now)
+	if !waits {
+		return lifecycle.ObstacleOf(r, g, now, 0)
+	}
+	if o := lifecycle.ObstacleOf(r, g, now, lifecycle.ByQuota|lifecycle.LackOfHosts|lifecycle.ByTrialLaunch); o != nil {
+		return o
+	}
+	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.AwaitsActivity(g.Converging, g.LastLaunchError), Wake: until}
+}
+
+// findLaunches is findShortage for a group that may launch. The runaway bound decides how much.
 func (w *gap) findLaunches(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, missing int32) {
-	held := func(reason string, because note.Note) {
-		w.add(autoscaling.ConditionBelowDesired, reason, note.Missing(missing, because))
-	}
-	if until, last := lifecycle.LaunchesHeldUntil(r, g, now); until != 0 {
-		held("BACK_OFF", note.NextLaunch(until, last))
-		w.wake = until
-		return
-	}
-	if waits, until := isConverging(r, g, now); waits {
-		w.wake = until
-		return
-	}
-	if lifecycle.RoomInQuota(r, g) == 0 {
-		held("QUOTA_REACHED", lifecycle.DescribeInstanceQuota(r, g))
-		w.wake = now.Add(hostsPause)
-		return
-	}
-	if b := lifecycle.HostBarrier(r, g, now); b != nil {
-		held(b.Reason, b.Why)
-		w.wake = now.Add(HostsInterval)
-		return
-	}
-	if full := lifecycle.DescribeFullHosts(r, g, now); full != "" {
-		w.add(autoscaling.ConditionNoCapacity, "HOSTS_FULL", note.Missing(missing, full))
-		w.wake = now.Add(hostsPause)
-		return
-	}
-	n := missing
-	if lifecycle.HasCondition(g, autoscaling.ConditionLaunchSuspended) {
-		by := r.Counts(g.UID)
-		n = min(missing, max(0, 1-lifecycle.LaunchingCount(by)))
-	}
+	n, v := lifecycle.AllowedLaunches(r, g, missing), lifecycle.ConfigurationOf(r, g)
 	room, waiting := r.Counts(g.UID).Usage.Room(&g.GroupSpec)
 	if room < n && waiting {
 		w.add(autoscaling.ConditionWaitingForRemoval, "BOUND_REACHED", note.WaitsForRemovals())
 	}
-	if v := lifecycle.ConfigurationOf(r, g); v != nil && room > 0 && room < lifecycle.Lightest(v) {
-		held("TOO_HEAVY", note.TypesTooHeavy(lifecycle.Lightest(v), room))
-		return
+	switch {
+	case room <= 0:
+		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByRemovals, Why: note.WaitsForRemovals()}, missing)
+	case room < lifecycle.Lightest(v):
+		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByWeight, Why: note.TypesTooHeavy(lifecycle.Lightest(v), room)}, missing)
+	case room < lifecycle.LightestOpen(r, g, v, now):
+		end := lifecycle.NextBackoffEnd(g, now)
+		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByBackoff, Why: note.LightTypesHeld(room, end), Wake: end}, missing)
+	default:
+		w.launch = min(n, room)
 	}
-	if v := lifecycle.ConfigurationOf(r, g); v != nil && room > 0 && room < lifecycle.LightestOpen(r, g, v, now) {
-		w.wake = lifecycle.NextBackoffEnd(g, now)
-		held("BACK_OFF", note.LightTypesHeld(room, w.wake))
-		return
-	}
-	w.launch = min(n, room)
-}
-
-// explainEarlyFailures sets the condition that explains why recorded instances wait
-// after others failed early.
-func (w *gap) explainEarlyFailures(s Survey) {
-	until, last := s.heldUntil, s.lastFailure
-	if until == 0 {
-		return
-	}
-	w.wake = until
-	if last.UnhealthySource() == autoscaling.SourceProvider {
-		w.add(autoscaling.ConditionBelowDesired, "CRASH_LOOP", note.CrashLoop(until, last.UnhealthyReason()))
-		return
-	}
-	w.add(autoscaling.ConditionBelowDesired, "UNHEALTHY_LOOP", note.UnhealthyLoop(until, last.UnhealthySource(), last.UnhealthyReason()))
 }
 
 // findSurplus decides how much to remove, and sets a condition for what has to stay.

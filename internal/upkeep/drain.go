@@ -73,8 +73,12 @@ func forceOut(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceID) {
 	if out = d.limit(tx.Reader, out); len(out) == 0 {
 		return
 	}
-	w := worn{g: g, kind: wornByDrain, drains: d}
-	removeAndLaunch(tx, g, out, autoscaling.Activity{
+	w := worn{g: g, kind: lifecycle.ForDrain, drains: d}
+	due := dueReplacements{removeFirst: out}
+	if n := slices.IndexFunc(out, func(i *autoscaling.Instance) bool { return i.MachineRunning && i.State.Counted() }); n >= 0 {
+		due.whyFirst = lifecycle.WhyForcedOutFirst(tx.Reader, g, out[n], tx.Now())
+	}
+	removeAndLaunch(tx, g, due, autoscaling.Activity{
 		Kind: autoscaling.Replace, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: w.cause(out[0], len(out)),
 	}, w.reason)
 }
@@ -148,19 +152,4 @@ func (d drains) nextDeadline(now autoscaling.Time) autoscaling.Time {
 		}
 	}
 	return next
-}
-
-// canMissForDrain reports whether the instance may leave its host beside others although only anti_affinity keeps other
-// hosts from taking its replacement: min_healthy_percent allows that capacity to be missing until the host is back.
-func canMissForDrain(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, others []*autoscaling.Instance,
-	i *autoscaling.Instance) bool {
-	if !lifecycle.OnlyAntiAffinityKeepsOut(r, g, now) {
-		return false
-	}
-	left := r.Counts(g.UID).Capacity - i.Capacity()
-	for _, other := range others {
-		left -= other.Capacity()
-	}
-	least, _ := g.Maintenance.Percents()
-	return int64(left)*100 >= int64(g.Desired)*int64(least)
 }

@@ -39,7 +39,7 @@ func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, foreca
 	lead := lifecycle.LaunchTime(r, g)
 	for tenant := range r.Groups("") {
 		expected := int32(0)
-		if forecast != nil && mayLaunch(tenant) && !tenant.DemandSize.IsYoung(now) {
+		if forecast != nil && mayLaunch(r, tenant) && !tenant.DemandSize.IsYoung(now) {
 			expected = min(forecast(tenant.UID, lead), tenant.Max)
 		}
 		if expected+tenant.Desired+r.Counts(tenant.UID).InstancesAndJobs() == 0 {
@@ -118,7 +118,10 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	if w == nil && !g.Refresh.Runs() && !slices.ContainsFunc(slices.Collect(c.r.HostsOfGroup(g.UID)), isKnown) {
 		return nil
 	}
-	replaced, immobile := lifecycle.BeingReplaced(c.r, g.UID), whyImmobile(c.r, g, c.Now)
+	replaced, immobile := lifecycle.BeingReplaced(c.r, g.UID), lifecycle.ObstacleToLaunchFirst(c.r, g, c.Now).Note()
+	if immobile == "" && g.Refresh.Runs() {
+		immobile = note.IsDeploying()
+	}
 	displaced, expired := 0, 0
 	for i := range c.r.Instances(g.UID) {
 		moves := lifecycle.IsStaying(i) && !i.Warm && !replaced[i.ID]
@@ -137,12 +140,12 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 			h.Keeper = note.MachineUnrecorded(s.MachineID)
 		}
 	}
-	if mayLaunch(g) {
+	if mayLaunch(c.r, g) {
 		c.addSurge(g)
 	}
-	if w != nil && mayLaunch(g) {
+	if w != nil && mayLaunch(c.r, g) {
 		missing := rentedCapacity(g, c.Now) - lifecycle.StandingCapacity(c.r, g.UID) + c.r.Counts(g.UID).ToLaunch
-		w.Pending = c.instancesFor(g, missing) + displaced + min(expired, int(surgeLeft(c.r, g)))
+		w.Pending = c.instancesFor(g, missing) + displaced + min(expired, int(lifecycle.SurgeAhead(c.r, g)))
 	}
 	return w
 }
@@ -240,49 +243,19 @@ func (c *census) addSurge(g *autoscaling.Group) {
 	}
 	if w := c.addWorkload(g, lifecycle.ConfigurationOf(c.r, lifecycle.AtRefreshGoal(g))); w != nil {
 		left := g.Refresh.Remaining - c.r.Counts(g.UID).Replacing
-		w.Pending = c.instancesFor(g, min(surgeLeft(c.r, g), left))
+		w.Pending = c.instancesFor(g, min(lifecycle.SurgeAhead(c.r, g), left))
 	}
-}
-
-func surgeLeft(r fsm.Reader, g *autoscaling.Group) int32 {
-	if _, most := g.HealthyPercents(); most <= 100 {
-		return 0
-	}
-	return max(0, g.Surge()-r.Counts(g.UID).Replacing)
 }
 
 // instancesFor returns how many instances the group would launch for the capacity.
 func (c *census) instancesFor(g *autoscaling.Group, capacity int32) int {
-	n := min(lifecycle.InstancesFor(c.r, g, max(0, capacity)), lifecycle.RoomInQuota(c.r, g))
-	if lifecycle.HasCondition(g, autoscaling.ConditionLaunchSuspended) { // it tries one at a time
-		n = min(n, max(0, 1-lifecycle.LaunchingCount(c.r.Counts(g.UID))))
-	}
-	if b := lifecycle.BarrierOf(c.r, g); b != nil && b.Failed {
+	if lifecycle.BarrierOf(c.r, g).Is(lifecycle.ByFailedPreDeploy) {
 		return 0
 	}
-	return int(n)
+	n := min(lifecycle.InstancesFor(c.r, g, max(0, capacity)), lifecycle.RoomInQuota(c.r, g))
+	return int(lifecycle.AllowedLaunches(c.r, g, n))
 }
 
-func mayLaunch(g *autoscaling.Group) bool {
-	return g.State == autoscaling.GroupActive && !lifecycle.Suspends(g, autoscaling.ProcessLaunch)
-}
-
-// whyImmobile returns why no replacement would serve before an instance of the group leaves, or "".
-func whyImmobile(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
-	_, most := g.HealthyPercents()
-	switch hold := lifecycle.DescribeLaunchHold(g); {
-	case hold != "":
-		return hold
-	case lifecycle.Suspends(g, autoscaling.ProcessTerminate):
-		return note.TheProcessIsSuspended(autoscaling.ProcessTerminate)
-	case most <= 100:
-		return note.NoSurge()
-	case g.Refresh.Runs():
-		return note.IsDeploying()
-	case g.LaunchFailures > 0 && lifecycle.NextBackoffEnd(g, now) != 0:
-		return note.HeldAfterFailures(g.LastLaunchError)
-	case lifecycle.RoomInQuota(r, g) == 0:
-		return lifecycle.DescribeInstanceQuota(r, g)
-	}
-	return ""
+func mayLaunch(r fsm.Reader, g *autoscaling.Group) bool {
+	return lifecycle.ObstacleOf(r, g, 0, ^lifecycle.Halts) == nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/hostplan"
@@ -13,8 +12,8 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// HostsInterval is how often a host group decides, and groups that wait for it look: neither wakes the other.
-const HostsInterval = time.Second
+// HostsInterval is how often a host group decides.
+const HostsInterval = lifecycle.HostsInterval
 
 // TendHosts returns the changes that a host group needs now. They hold only for that state, so the writer calls it again.
 // With hold, no host begins to leave for being needless: a new leader has no forecast yet.
@@ -79,15 +78,4 @@ func removeHosts(tx *fsm.Tx, g autoscaling.Group, hosts []*autoscaling.Host, cau
 	}
 	lifecycle.PutActivity(tx, a)
 	lifecycle.SettleActivity(tx, a.ID)
-}
-
-// waitsForHosts reports whether the group begins no replacement now. One with a surge waits for the host that is on its
-// way, and takes no instance down for room. A host group replaces its next host when the last one is gone.
-func waitsForHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
-	if g.HostGroup != nil {
-		mendsHosts := g.Refresh.Runs() && len(lifecycle.FailingHosts(r, g, now)) > 0 // the drain may depend on that
-		return lifecycle.FreesRoom(r, g) && !mendsHosts
-	}
-	_, most := g.HealthyPercents()
-	return most > 100 && lifecycle.DescribeHostWait(r, g, now) != ""
 }

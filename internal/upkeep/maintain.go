@@ -1,9 +1,9 @@
 package upkeep
 
 import (
+	"cmp"
 	"iter"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -18,10 +18,11 @@ import (
 // with no instance launching and the actual capacity as desired. So it never adds to a
 // wave of launches and never delays scaling.
 type Maintenance struct {
-	revision    uint64                  // of the group
-	crowd       placement.Crowd         // in which the moves make the zones more even
-	launchFirst []lifecycle.Replacement // a replacement is launched before these instances leave
-	removeFirst []*autoscaling.Instance // these leave before others are launched
+	dueReplacements
+	kept        Kept                // is nil in a pass
+	obstacle    *lifecycle.Obstacle // of the first instance that has to wait
+	revision    uint64              // of the group
+	crowd       placement.Crowd     // in which the moves make the zones more even
 	moves       []lifecycle.Replacement
 	forced      []autoscaling.InstanceID // have to leave their hosts, whatever the group does
 	endsRequest bool                     // whether a request to rebalance has been carried out
@@ -131,7 +132,7 @@ func (t *Tally) Due(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bo
 }
 
 func (p *Maintenance) isDue(g *autoscaling.Group) bool {
-	return len(p.launchFirst)+len(p.removeFirst)+len(p.moves) > 0 || p.endsRequest || p.atRest &&
+	return p.count()+len(p.moves) > 0 || p.endsRequest || p.atRest &&
 		!sameCondition(g, autoscaling.ConditionZoneImbalance, p.imbalance)
 }
 
@@ -145,15 +146,25 @@ func isAtRest(r fsm.Reader, g *autoscaling.Group) bool {
 	return standing >= wantedCapacity(r, g) && (standing <= g.Desired || lifecycle.HasCondition(g, autoscaling.ConditionAboveDesired))
 }
 
+var groupIsChanging = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.GroupIsChanging()}
+
+// obstacleToMaintenance returns why the group leaves its healthy instances alone for now, or nil.
+func obstacleToMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
+	if !isAtRest(r, g) {
+		return groupIsChanging
+	}
+	if !g.Refresh.Runs() && awaitsProof(r, g, now) { // a refresh judges failures itself
+		return &lifecycle.Obstacle{Kind: lifecycle.ByUnhealthyLoop, Why: note.AwaitsProof(), Wake: now.Add(hostsPause)}
+	}
+	return nil
+}
+
 // findMaintenance finds what there is to do. It depends on the state, the time and load only.
 func findMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	load func(autoscaling.InstanceID) (float64, bool)) *Maintenance {
 	p := &Maintenance{revision: g.Revision, crowd: crowdOf(r, g.UID)}
-	if !isAtRest(r, g) {
-		return p
-	}
-	if !g.Refresh.Runs() && awaitsProof(r, g, now) { // a refresh judges failures itself
-		p.wakeAt(now.Add(hostsPause))
+	if o := obstacleToMaintenance(r, g, now); o != nil {
+		p.wakeAt(o.Wake)
 		return p
 	}
 	p.atRest = true
@@ -174,7 +185,8 @@ func findMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 func (p *Maintenance) planReplacements(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	instances iter.Seq[*autoscaling.Instance]) (w worn, found bool) {
 	for _, w := range wornOf(r, g, now, instances) {
-		if p.planWorn(r, g, now, w); len(p.launchFirst)+len(p.removeFirst) > 0 {
+		p.planWorn(r, g, now, w)
+		if p.count() > 0 {
 			return w, true
 		}
 	}
@@ -190,75 +202,24 @@ func (p *Maintenance) planWorn(r fsm.Reader, g *autoscaling.Group, now autoscali
 	if w.waits {
 		p.wakeAt(now.Add(hostsPause))
 	}
-	if len(w.instances) == 0 || lifecycle.Suspends(g, autoscaling.ProcessTerminate) || lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
+	if len(w.instances) == 0 {
 		return
 	}
-	if waitsForHosts(r, g, now) {
-		p.wakeAt(now.Add(HostsInterval))
-		return
-	}
-	newPlanner := lifecycle.NewReplacementPlanner
-	if w.kind == wornByRefresh {
-		newPlanner = lifecycle.NewWavePlanner
-	}
-	found := newPlanner(r, g, now)
-	if found == nil {
-		until, _ := lifecycle.LaunchesHeldUntil(r, g, now)
-		p.wakeAt(until)
-		return
-	}
-	least, most := g.HealthyPercents()
-	if most > 100 && len(lifecycle.WarmToPreempt(r, g, now, 1)) > 0 {
-		p.wakeAt(now.Add(hostsPause)) // they give way, so that no instance has to leave first
-		return
-	}
-	dip := g.Dip() - r.Counts(g.UID).Unhealthy
-	removesFirst := most <= 100 || found.IsAtQuota()
-	refreshes, replaced := w.kind == wornByRefresh, lifecycle.BeingReplaced(r, g.UID)
-	awaitsRoom := !refreshes && lifecycle.KeepsHealthy(r, g, now) ||
-		refreshes && most > 100 && g.Refresh.Is(autoscaling.RefreshCanary) && lifecycle.FreesRoom(r, g)
+	replacer := lifecycle.NewReplacer(r, g, now, w.kind)
 	for _, i := range w.instances {
-		if len(p.launchFirst)+len(p.removeFirst) == w.most {
+		if p.count() == w.most {
 			break
 		}
-		if i.Canary || replaced[i.ID] {
-			continue // one of the two leaves when the wait for the canary ends
-		}
-		hasRoom := found.HasRoomOnHosts()
-		if hasRoom && !removesFirst && !lifecycle.TooLightToReplace(r, g, i) {
-			if placed, ok := found.Plan(i, "", w.reason(i)); ok {
-				p.launchFirst = append(p.launchFirst, placed)
-				continue
-			}
-			// A refresh has to end, also if an instance counts for more than the surge.
-			if !refreshes || len(p.launchFirst)+len(replaced) > 0 {
-				continue
-			}
-		}
-		makesRoom := lifecycle.MakesRoom(r, g, i, now)
-		switch {
-		case refreshes && least >= 100:
-		case awaitsRoom && (!hasRoom || found.IsAtQuota()):
-		case !hasRoom && !makesRoom: // no other instance could take its place
-			if w.kind == wornByDrain && len(p.launchFirst) == 0 && canMissForDrain(r, g, now, p.removeFirst, i) {
-				p.removeFirst = append(p.removeFirst, i)
-			}
-		case i.Capacity() <= dip || len(p.removeFirst) == 0:
-			p.removeFirst = append(p.removeFirst, i)
-			dip -= i.Capacity()
-			if !makesRoom {
-				found.TakeRoomOnHosts()
-			}
+		if v := replacer.Decide(i); !p.add(i, v, w.reason) {
+			p.kept.add(i, v.Obstacle)
+			p.obstacle = cmp.Or(p.obstacle, v.Obstacle)
 		}
 	}
 	if len(p.launchFirst) > 0 {
 		p.removeFirst = nil // one way at a time
 	}
-	if len(p.launchFirst)+len(p.removeFirst) == 0 {
-		p.wakeAt(lifecycle.NextBackoffEnd(g, now))
-		if !found.HasRoomOnHosts() || found.IsAtQuota() {
-			p.wakeAt(now.Add(hostsPause))
-		}
+	if p.count() == 0 {
+		p.wakeAt(replacer.Wake())
 	}
 }
 
@@ -280,7 +241,7 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 	switch {
 	case !shouldRebalance(g):
 		p.wakeAt(lifecycle.NextBackoffEnd(g, now))
-	case g.HostGroup != nil && waitsForHosts(r, g, now):
+	case g.HostGroup != nil && lifecycle.HostsAwaited(r, g, now) != nil:
 		why = note.WaitsForRemovals()
 	case now < g.RebalanceTime:
 		p.wakeAt(g.RebalanceTime)
@@ -327,11 +288,11 @@ func Maintain(tx *fsm.Tx, group autoscaling.UID, found *Maintenance) {
 		return
 	}
 	var ids []autoscaling.InstanceID
-	for _, i := range slices.Concat(found.removeFirst, victimsOf(found.launchFirst)) {
+	for _, i := range found.victims() {
 		ids = append(ids, i.ID)
 	}
 	p := *found
-	p.launchFirst, p.removeFirst = nil, nil
+	p.dueReplacements = dueReplacements{}
 	still, _ := p.planReplacements(tx.Reader, g, tx.Now(), named(tx.Reader, group, ids))
 	still.replace(tx, found.show(tx, group), &p)
 }
@@ -347,7 +308,7 @@ func (p *Maintenance) show(tx *fsm.Tx, group autoscaling.UID) *autoscaling.Group
 		case !p.atRest:
 		case p.imbalance != nil:
 			lifecycle.RaiseCondition(tx, g, p.imbalance.Type, p.imbalance.Reason, p.imbalance.Message)
-		case len(p.moves)+len(p.launchFirst)+len(p.removeFirst) == 0:
+		case len(p.moves)+p.count() == 0:
 			lifecycle.ClearCondition(tx, g, autoscaling.ConditionZoneImbalance)
 		}
 		return true

@@ -41,8 +41,8 @@ type refreshDecision struct {
 	*RefreshTally
 	traffic Traffic
 	wake    autoscaling.Time
-	// imageWait is set if a wave could start but for an image.
-	imageWait note.Note
+	// obstacle is why the wave that is due does not start.
+	obstacle *lifecycle.Obstacle
 }
 
 func (d *refreshDecision) wakeAt(t autoscaling.Time) { d.wake = autoscaling.Earliest(d.wake, t) }
@@ -162,7 +162,7 @@ func (d *refreshDecision) replace() *RefreshStep {
 	case d.f.Fast:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.keepsClients: // the bake time would end before they have met the new version
-		return d.update(&RefreshStep{kind: stepBlock, message: note.RefreshBakes()})
+		return d.update(&RefreshStep{kind: stepBlock, message: note.RefreshWaitsForClients()})
 	default:
 		return d.enterWait(autoscaling.RefreshBaking, d.f.Checkpoint)
 	}

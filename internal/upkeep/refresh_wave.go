@@ -1,7 +1,6 @@
 package upkeep
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -14,8 +13,9 @@ import (
 func (d *refreshDecision) wave(most int32) *RefreshStep {
 	p := planWave(d.r, d.g, d.now, d.victims, most)
 	d.wakeAt(p.wake)
+	d.obstacle = p.obstacle
 	var ids []autoscaling.InstanceID
-	for _, i := range slices.Concat(p.removeFirst, victimsOf(p.launchFirst)) {
+	for _, i := range p.victims() {
 		ids = append(ids, i.ID)
 	}
 	if len(ids) == 0 {
@@ -29,7 +29,7 @@ func (d *refreshDecision) wave(most int32) *RefreshStep {
 
 func planWave(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, old []*autoscaling.Instance, most int32) *Maintenance {
 	p := &Maintenance{}
-	p.planWorn(r, lifecycle.AtRefreshGoal(g), now, worn{g: g, kind: wornByRefresh, instances: old, most: int(most)})
+	p.planWorn(r, lifecycle.AtRefreshGoal(g), now, worn{g: g, kind: lifecycle.ForRefresh, instances: old, most: int(most)})
 	return p
 }
 
@@ -40,7 +40,7 @@ func startWave(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 		return i.State != autoscaling.InService || i.Protected
 	})
 	p, before := planWave(tx.Reader, g, tx.Now(), old, int32(len(old))), lifecycle.StandingCapacity(tx.Reader, g.UID)
-	worn{g: g, kind: wornByRefresh}.replace(tx, g, p)
+	worn{g: g, kind: lifecycle.ForRefresh}.replace(tx, g, p)
 	if owed := before - lifecycle.StandingCapacity(tx.Reader, g.UID); owed > 0 {
 		tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
 			f := *g.Refresh
@@ -64,7 +64,7 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 			return true
 		})
 	}
-	w := worn{g: g, kind: wornByRefresh}
+	w := worn{g: g, kind: lifecycle.ForRefresh}
 	lifecycle.RemoveForRefresh(tx, g, slices.Collect(named(tx.Reader, g.UID, replaced)), w.cause(nil, len(replaced)), w.reason(nil))
 }
 
@@ -106,8 +106,8 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.StatusReason)
 	case i != nil:
 		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.HealthMessage())
-	case d.imageWait != "":
-		return d.imageWait
+	case d.obstacle.Is(lifecycle.ByImage):
+		return d.obstacle.Why
 	case d.now < d.warmTime:
 		return note.RefreshWarmsUp(f.Warmup)
 	case d.awaitsPreDeploy():
@@ -121,22 +121,9 @@ func (d *refreshDecision) describeBlock() note.Note {
 	case len(d.victims) == 0 && d.protected != nil:
 		return note.RefreshWaitsForProtection(d.protected.ID)
 	}
-	return note.RefreshWaitsForRoom(describeNoRoom(d.r, lifecycle.AtRefreshGoal(g), d.now))
-}
-
-func describeNoRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
-	if lifecycle.HasCondition(g, autoscaling.ConditionProviderDown) {
-		return note.ProviderDown()
-	}
-	if until, last := lifecycle.LaunchesHeldUntil(r, g, now); until != 0 {
-		return note.NextLaunch(until, last)
-	}
-	if lifecycle.RoomInQuota(r, g) == 0 {
-		return lifecycle.DescribeInstanceQuota(r, g)
-	}
-	if g.HostGroup != nil && waitsForHosts(r, g, now) {
-		return note.WaitsForRemovals()
+	if d.obstacle.Is(^(lifecycle.BySurge | lifecycle.ByWeight | lifecycle.ByReplacement)) {
+		return note.RefreshWaitsForRoom(d.obstacle.Why)
 	}
 	least, most := g.HealthyPercents()
-	return cmp.Or(lifecycle.DescribeFullHosts(r, g, now), note.RefreshLacksSurge(least, most))
+	return note.RefreshWaitsForRoom(note.RefreshLacksSurge(least, most))
 }

@@ -1,6 +1,7 @@
 package upkeep
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -22,13 +23,22 @@ func ReplaceDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (due b
 	if r.Counts(g.UID).Unhealthy == 0 {
 		return g.StormHeld, nil
 	}
-	guarded := *g
-	guarded.StormHeld = isStorm(r, g)
-	found := findReplaceable(r, &guarded, now, r.Instances(g.UID))
-	for _, i := range slices.Concat(found.removeFirst, victimsOf(found.launchFirst)) {
+	guarded := withStormGuard(r, g)
+	found := findReplaceable(r, guarded, now, r.Instances(g.UID), nil)
+	for _, i := range found.victims() {
 		victims = append(victims, i.ID)
 	}
 	return guarded.StormHeld != g.StormHeld || len(victims) > 0, victims
+}
+
+// withStormGuard returns the group as guardStorm would leave it.
+func withStormGuard(r fsm.Reader, g *autoscaling.Group) *autoscaling.Group {
+	if isStorm(r, g) == g.StormHeld {
+		return g
+	}
+	guarded := *g
+	guarded.StormHeld = !g.StormHeld
+	return &guarded
 }
 
 // ReplaceWake returns when to look again although nothing changes; 0: never. Only
@@ -60,8 +70,8 @@ func ReplaceUnhealthy(tx *fsm.Tx, group autoscaling.UID, victims []autoscaling.I
 	if guardStorm(tx, g) {
 		g = tx.Group(group)
 	}
-	due := findReplaceable(tx.Reader, g, tx.Now(), named(tx.Reader, group, victims))
-	for _, i := range slices.Concat(due.removeFirst, victimsOf(due.launchFirst)) {
+	due := findReplaceable(tx.Reader, g, tx.Now(), named(tx.Reader, group, victims), nil)
+	for _, i := range due.victims() {
 		if isFallible(i.UnhealthySource()) {
 			lifecycle.CountRefreshFailure(tx, i, i.UnhealthyReason())
 			g = tx.Group(group)
@@ -70,7 +80,7 @@ func ReplaceUnhealthy(tx *fsm.Tx, group autoscaling.UID, victims []autoscaling.I
 	activity := autoscaling.Activity{Kind: autoscaling.Replace, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerHealthCheck}}
 	if len(due.removeFirst) > 0 {
 		activity.Cause = replaceCause(due.removeFirst)
-		removeAndLaunch(tx, g, due.removeFirst, activity, unhealthyReason)
+		removeAndLaunch(tx, g, due, activity, unhealthyReason)
 		g = tx.Group(group)
 		due.launchFirst = lifecycle.PlanAgain(tx.Reader, g, tx.Now(), due.launchFirst)
 	}
@@ -92,19 +102,17 @@ func victimsOf(all []lifecycle.Replacement) []*autoscaling.Instance {
 	return victims
 }
 
-// removeAndLaunch removes the instances and launches as much capacity as left, in one
+// removeAndLaunch removes the instances that leave first and launches as much capacity as left, in one
 // activity that begins as given.
-func removeAndLaunch(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Instance, a autoscaling.Activity,
+func removeAndLaunch(tx *fsm.Tx, g *autoscaling.Group, due dueReplacements, a autoscaling.Activity,
 	why func(*autoscaling.Instance) note.Note) {
 	capacity := tx.Counts(g.UID).Capacity
 	group := *g
 	a.From, a.To = capacity, capacity
 	opened := *lifecycle.OpenActivity(tx, &group, a)
-	if n := slices.IndexFunc(out, func(i *autoscaling.Instance) bool { return i.MachineRunning && i.State.Counted() }); n >= 0 {
-		lifecycle.NoteLeaveFirst(g, &opened, lifecycle.WhyLeavesFirst(tx.Reader, g, out[n], tx.Now()))
-	}
+	lifecycle.NoteLeaveFirst(g, &opened, due.whyFirst.Note())
 	gone := int32(0)
-	for _, i := range out {
+	for _, i := range due.removeFirst {
 		if lifecycle.BeginRemoval(tx, &group, i, &opened, why(i)) {
 			gone += i.Capacity()
 		}
@@ -129,10 +137,34 @@ func replaceCause(unhealthy []*autoscaling.Instance) note.Note {
 	return note.InstancesUnhealthy(len(unhealthy), first.ID, first.UnhealthySource(), first.UnhealthyReason())
 }
 
-// dueReplacements are the unhealthy instances whose replacement may begin now.
+// dueReplacements are the instances whose replacement may begin now.
 type dueReplacements struct {
 	removeFirst []*autoscaling.Instance // others are launched afterwards
 	launchFirst []lifecycle.Replacement // they leave when their replacements serve
+	whyFirst    *lifecycle.Obstacle     // why the first of removeFirst whose machine runs does not wait
+}
+
+// add follows the verdict about an instance. It reports false if the instance has to wait.
+func (d *dueReplacements) add(i *autoscaling.Instance, v lifecycle.Verdict, why func(*autoscaling.Instance) note.Note) bool {
+	switch v.Order {
+	case lifecycle.Wait:
+		return false
+	case lifecycle.LaunchFirst:
+		v.Replacement.Why = why(i)
+		d.launchFirst = append(d.launchFirst, v.Replacement)
+	case lifecycle.LeaveFirst:
+		d.removeFirst = append(d.removeFirst, i)
+		if i.MachineRunning {
+			d.whyFirst = cmp.Or(d.whyFirst, v.Obstacle)
+		}
+	}
+	return true
+}
+
+func (d *dueReplacements) count() int { return len(d.removeFirst) + len(d.launchFirst) }
+
+func (d *dueReplacements) victims() []*autoscaling.Instance {
+	return slices.Concat(d.removeFirst, victimsOf(d.launchFirst))
 }
 
 // named returns those of the instances that are not final.
@@ -151,60 +183,76 @@ func named(r fsm.Reader, group autoscaling.UID, ids []autoscaling.InstanceID) it
 // no capacity, and its address is still in access lists and pools. An instance whose host is
 // lost stays until its replacement serves, because the host may return. While LAUNCH is
 // suspended all are removed first; others are launched when it is resumed.
+//
+// Each unhealthy instance that stays is added to kept, with its obstacle.
 func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	instances iter.Seq[*autoscaling.Instance]) (found dueReplacements) {
-	if g.State != autoscaling.GroupActive || lifecycle.Suspends(g, autoscaling.ProcessReplaceUnhealthy) ||
-		lifecycle.Suspends(g, autoscaling.ProcessTerminate) || lifecycle.HasCondition(g, autoscaling.ConditionProviderDown) {
-		return dueReplacements{}
+	instances iter.Seq[*autoscaling.Instance], kept Kept) (found dueReplacements) {
+	replacer := lifecycle.NewReplacer(r, g, now, lifecycle.ForHealth)
+	if replacer.Stop() != nil && kept == nil {
+		return found
 	}
-	allowed := g.Dip() - replacementsUnderWay(r, g)
-	launches := !lifecycle.Suspends(g, autoscaling.ProcessLaunch)
-	launchFirst := launches && g.Maintenance.LaunchFirst()
-	var planner *lifecycle.ReplacementPlanner
-	var replaced map[autoscaling.InstanceID]bool
-	if launchFirst || launches && r.Counts(g.UID).Lost > 0 {
-		planner, replaced = lifecycle.NewReplacementPlanner(r, g, now), lifecycle.BeingReplaced(r, g.UID)
+	doubt, allowed := doubtOfChecks(g), g.Dip()
+	if g.Maintenance.LaunchFirst() && !lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
+		allowed = g.Surge()
 	}
-	if launchFirst {
-		allowed = g.Surge() - replacementsUnderWay(r, g)
-		if planner != nil && (!planner.HasRoomOnHosts() || planner.IsAtQuota()) {
-			launchFirst = lifecycle.AwaitsRoom(r, g) // else only the removal makes room
-		}
-	}
-	yields := false
-	if planner != nil && r.Counts(g.UID).Lost > 0 {
-		recovery := lifecycle.RecoveryOf(r, g, now)
-		planner.Pace(recovery)
-		yields = recovery.Yields
-	}
+	allowed -= replacementsUnderWay(r, g)
 	for i := range instances {
-		if i.State != autoscaling.InService || i.Health != autoscaling.HealthUnhealthy ||
-			(i.Protected && g.KeepProtectedUnhealthy) {
+		stays := i.State == autoscaling.InService || i.State == autoscaling.Standby
+		if i.Health != autoscaling.HealthUnhealthy || !stays {
 			continue
 		}
-		if i.UnhealthySource() == autoscaling.SourceHost && !i.HostLost {
-			continue // its host is back, and MarkHealth has not checked it since
+		isChecked, isFull := isFallible(i.UnhealthySource()), found.count() == lifecycle.MaxReplacements
+		var v lifecycle.Verdict
+		switch own := obstacleOfInstance(g, i); {
+		case isFull && kept == nil:
+			return found
+		case own != nil:
+			v.Obstacle = own
+		case isChecked && doubt != nil:
+			v.Obstacle = cmp.Or(replacer.Stop(), replacer.UnderWay(i), doubt)
+		case isFull, isChecked && allowed <= 0:
+			v.Obstacle = cmp.Or(replacer.Stop(), replacer.UnderWay(i), lifecycle.OthersGoFirst)
+		default:
+			v = replacer.Decide(i)
 		}
-		first := (launchFirst || launches && i.HostLost) && i.MachineRunning && !i.Canary && !lifecycle.TooLightToReplace(r, g, i)
-		if first && (planner == nil || replaced[i.ID] || i.HostLost && yields) {
-			continue
-		}
-		if isFallible(i.UnhealthySource()) {
-			if g.StormHeld || comparesChecks(g.Refresh) || allowed <= 0 {
-				continue
-			}
+		if !found.add(i, v, unhealthyReason) {
+			kept.add(i, v.Obstacle)
+		} else if isChecked {
 			allowed--
-		}
-		if !first {
-			found.removeFirst = append(found.removeFirst, i)
-		} else if placed, ok := planner.Plan(i, "", unhealthyReason(i)); ok {
-			found.launchFirst = append(found.launchFirst, placed)
-		}
-		if len(found.removeFirst)+len(found.launchFirst) == lifecycle.MaxReplacements {
-			break
 		}
 	}
 	return found
+}
+
+var (
+	onStandby      = &lifecycle.Obstacle{Kind: lifecycle.ByStandby, Why: note.IsOnStandby()}
+	keepsProtected = &lifecycle.Obstacle{Kind: lifecycle.ByProtection, Why: note.KeepsProtected()}
+	hostIsBack     = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.HostIsBack()}
+	stormHolds     = &lifecycle.Obstacle{Kind: lifecycle.ByStorm, Why: note.StormHolds()}
+)
+
+// obstacleOfInstance returns why an unhealthy instance stays whatever its group could do, or nil.
+func obstacleOfInstance(g *autoscaling.Group, i *autoscaling.Instance) *lifecycle.Obstacle {
+	switch {
+	case i.State == autoscaling.Standby:
+		return onStandby
+	case i.Protected && g.KeepProtectedUnhealthy:
+		return keepsProtected
+	case i.UnhealthySource() == autoscaling.SourceHost && !i.HostLost: // MarkHealth has not checked it since
+		return hostIsBack
+	}
+	return nil
+}
+
+// doubtOfChecks returns why the group does not act on checks that may be wrong about many instances, or nil.
+func doubtOfChecks(g *autoscaling.Group) *lifecycle.Obstacle {
+	switch {
+	case g.StormHeld:
+		return stormHolds
+	case comparesChecks(g.Refresh):
+		return &lifecycle.Obstacle{Kind: lifecycle.ByRefresh, Why: note.ChecksCompared(g.Refresh.ID)}
+	}
+	return nil
 }
 
 // replacementsUnderWay returns how many unhealthy instances have begun to be replaced and are

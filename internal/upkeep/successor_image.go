@@ -1,6 +1,7 @@
 package upkeep
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -38,23 +39,61 @@ func (f Images) successor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Ins
 	return f(i, v)
 }
 
-// HoldsUpkeep reports whether the service must not yet replace the instance of an exclusive group by another version.
-// A drain is not held up: its successor runs on another host.
-func (f Images) HoldsUpkeep(r fsm.Reader, g *autoscaling.Group) bool {
+// Awaited returns the image as the obstacle to the maintenance, which may be nil, if that would replace the instance of an
+// exclusive group by another version too early. A drain is not held up: its successor runs on another host.
+func (f Images) Awaited(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, due *Maintenance) *lifecycle.Obstacle {
+	if !g.Exclusive || due == nil || len(due.removeFirst) == 0 {
+		return nil
+	}
+	i := due.removeFirst[0]
+	v, h := lifecycle.ConfigurationOf(r, g), r.Host(i.Provider, i.Host)
+	if v == nil || h == nil || h.Drain != nil || v.Digest == r.ConfigurationVersion(i.Configuration, i.Version).Digest {
+		return nil
+	}
+	status := f.successor(r, g, i)
+	if status.Present {
+		return nil
+	}
+	return imageWait(i, status, now.Add(time.Second))
+}
+
+func imageWait(i *autoscaling.Instance, status ImageStatus, wake autoscaling.Time) *lifecycle.Obstacle {
+	return &lifecycle.Obstacle{Kind: lifecycle.ByImage, Why: note.ImageAwaited(i.Host, status.Problem), Wake: wake, Instance: i.ID}
+}
+
+// ImageWaitDue reports whether RecordImageWait has something to write.
+func ImageWaitDue(r fsm.Reader, g *autoscaling.Group, awaited *lifecycle.Obstacle) bool {
 	if !g.Exclusive {
 		return false
 	}
-	v := lifecycle.ConfigurationOf(r, g)
 	for i := range r.Instances(g.UID) {
-		h := r.Host(i.Provider, i.Host)
-		if v == nil || h == nil || h.Drain != nil || i.State != autoscaling.InService {
-			continue
-		}
-		if v.Digest != r.ConfigurationVersion(i.Configuration, i.Version).Digest {
-			return !f.successor(r, g, i).Present
+		if i.State == autoscaling.InService && recordedImageWait(i).Note() != awaited.Note() {
+			return true
 		}
 	}
 	return false
+}
+
+// RecordImageWait makes what Awaited has returned the status of the instance. Only the leader asks the hosts for
+// images, and any node may have to explain the wait.
+func RecordImageWait(tx *fsm.Tx, group autoscaling.UID, awaited *lifecycle.Obstacle) {
+	for _, i := range slices.Collect(tx.Instances(group)) {
+		isAnother := awaited != nil && awaited.Instance != i.ID
+		if i.State != autoscaling.InService || isAnother || recordedImageWait(i).Note() == awaited.Note() {
+			continue
+		}
+		tx.ChangeInstance(group, i.ID, func(i *autoscaling.Instance) bool {
+			i.StatusReason = awaited.Note()
+			return true
+		})
+	}
+}
+
+func recordedImageWait(i *autoscaling.Instance) *lifecycle.Obstacle {
+	if i.StatusReason == "" || !i.StatusReason.SameCode(note.ImageAwaited("")) {
+		return nil
+	}
+	return &lifecycle.Obstacle{Kind: lifecycle.ByImage, Why: i.StatusReason, Instance: i.ID}
 }
 
 // awaitImage reports whether the wave waits for an image. If a deploy's image cannot be had, step ends the deploy.
@@ -66,7 +105,7 @@ func (d *refreshDecision) awaitImage(victim *autoscaling.Instance) (step *Refres
 	case status.Refused && d.f.Advances():
 		return d.fail(note.ImageRefused(status.Problem)), true
 	}
-	d.imageWait = note.ImageAwaited(victim.Host, status.Problem)
-	d.wakeAt(d.now.Add(ImagePoll))
+	d.obstacle = imageWait(victim, status, d.now.Add(ImagePoll))
+	d.wakeAt(d.obstacle.Wake)
 	return nil, true
 }

@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -29,4 +30,14 @@ func SurveyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Survey {
 		s.removable = lifecycle.SurplusCapacity(r, g, s.excess)
 	}
 	return s
+}
+
+// earlyFailures returns the obstacle of recorded instances that wait after others failed early. heldUntil is set.
+func (s Survey) earlyFailures() *lifecycle.Obstacle {
+	until, last := s.heldUntil, s.lastFailure
+	if last.UnhealthySource() == autoscaling.SourceProvider {
+		return &lifecycle.Obstacle{Kind: lifecycle.ByCrashLoop, Why: note.CrashLoop(until, last.UnhealthyReason()), Wake: until}
+	}
+	why := note.UnhealthyLoop(until, last.UnhealthySource(), last.UnhealthyReason())
+	return &lifecycle.Obstacle{Kind: lifecycle.ByUnhealthyLoop, Why: why, Wake: until}
 }

@@ -115,20 +115,18 @@ func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscali
 	}
 	room, _ := c.Usage.Room(&g.GroupSpec)
 	full := n <= 0 || room <= 0
-	busy := !isAtRest(r, g) || isReplacing(g) || lifecycle.CompletesWave(g) || lifecycle.BarrierOf(r, g) != nil
-	providerDown := lifecycle.HasCondition(g, autoscaling.ConditionProviderDown)
-	if full || busy || providerDown || lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
+	if full || !isAtRest(r, g) || isReplacing(g) || lifecycle.CompletesWave(g) {
 		return
 	}
-	if lifecycle.RoomInQuota(r, g) == 0 {
-		p.hold("QUOTA_REACHED", lifecycle.DescribeInstanceQuota(r, g), now.Add(hostsPause))
+	const toldHere = lifecycle.Delays | lifecycle.ByQuota | lifecycle.LackOfHosts
+	if lifecycle.ObstacleOf(r, g, now, toldHere) != nil {
 		return
 	}
-	if full := lifecycle.DescribeLackOfRoom(r, g, lifecycle.ConfigurationOf(r, g), now); full != "" {
-		p.hold("HOSTS_FULL", full, now.Add(hostsPause))
+	if o := lifecycle.LackOfRoom(r, g, now); o != nil {
+		p.hold(o.Kind.Reason(), o.Why, o.Wake)
 		return
 	}
-	backoff, _ := lifecycle.LaunchesHeldUntil(r, g, now)
+	backoff := lifecycle.ObstacleOf(r, g, now, ^lifecycle.Delays).Until()
 	crashLoop, _ := holdAfterEarlyFailures(r, g, now) // resumed instances would pass this hold
 	if until := max(g.WarmRetryTime, backoff, crashLoop); now < until {
 		p.wakeAt(until)

@@ -26,7 +26,7 @@ func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	if victims := victimsOfJobs(r, g, now); len(victims) > 0 {
 		return victims
 	}
-	if g.State != autoscaling.GroupActive || lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
+	if !mayLaunch(r, g) {
 		return nil
 	}
 	c := r.Counts(g.UID)

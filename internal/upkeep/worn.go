@@ -13,20 +13,12 @@ import (
 // hosts are being drained, they are too old, or a refresh replaces them.
 type worn struct {
 	g         *autoscaling.Group
-	kind      wornKind
+	kind      lifecycle.Cause
 	drains    drains
 	instances []*autoscaling.Instance
 	most      int  // that one activity replaces
 	waits     bool // others wait until some of these have left their hosts
 }
-
-type wornKind uint8
-
-const (
-	wornByDrain wornKind = iota
-	wornByAge
-	wornByRefresh
-)
 
 // wornOf returns those of the instances that are worn, those on drained hosts first.
 func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.Seq[*autoscaling.Instance]) []worn {
@@ -43,17 +35,17 @@ func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.S
 	allowed := d.limit(r, moving)
 	const most = lifecycle.MaxReplacementsPerActivity
 	return []worn{
-		{g: g, kind: wornByDrain, drains: d, instances: allowed, most: most, waits: len(allowed) < len(moving)},
-		{g: g, kind: wornByAge, instances: expired, most: most},
+		{g: g, kind: lifecycle.ForDrain, drains: d, instances: allowed, most: most, waits: len(allowed) < len(moving)},
+		{g: g, kind: lifecycle.ForAge, instances: expired, most: most},
 	}
 }
 
 // reason returns why the instance is replaced.
 func (w worn) reason(i *autoscaling.Instance) note.Note {
 	switch w.kind {
-	case wornByAge:
+	case lifecycle.ForAge:
 		return note.TooOld(w.g.MaxInstanceLifetime, i.LifetimeUntil)
-	case wornByRefresh:
+	case lifecycle.ForRefresh:
 		return note.RefreshReplacesInstance(w.g.Refresh.ID, w.g.Refresh.Goal().String())
 	}
 	h := w.drains[hostKey{i.Provider, i.Host}]
@@ -62,11 +54,11 @@ func (w worn) reason(i *autoscaling.Instance) note.Note {
 
 func (w worn) cause(first *autoscaling.Instance, n int) note.Note {
 	switch {
-	case w.kind == wornByRefresh:
+	case w.kind == lifecycle.ForRefresh:
 		return note.RefreshReplaces(w.g.Refresh.ID, n, w.g.Refresh.Goal().String())
-	case w.kind == wornByDrain && n == 1:
+	case w.kind == lifecycle.ForDrain && n == 1:
 		return note.InstanceMoves(first.ID, w.reason(first))
-	case w.kind == wornByDrain:
+	case w.kind == lifecycle.ForDrain:
 		return note.InstancesMove(n, w.reason(first))
 	case n == 1:
 		return note.InstanceTooOld(first.ID, w.reason(first))
@@ -79,7 +71,7 @@ func (w worn) cause(first *autoscaling.Instance, n int) note.Note {
 // room beside them.
 func (w worn) replace(tx *fsm.Tx, g *autoscaling.Group, p *Maintenance) {
 	system, kind := autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, autoscaling.Replace
-	if w.kind == wornByRefresh {
+	if w.kind == lifecycle.ForRefresh {
 		kind = autoscaling.Refresh
 	}
 	if n := len(p.launchFirst); n > 0 {
@@ -87,7 +79,7 @@ func (w worn) replace(tx *fsm.Tx, g *autoscaling.Group, p *Maintenance) {
 			Cause: w.cause(p.launchFirst[0].Victim, n)}, p.launchFirst)
 	}
 	if n := len(p.removeFirst); n > 0 {
-		removeAndLaunch(tx, tx.Group(g.UID), p.removeFirst,
+		removeAndLaunch(tx, tx.Group(g.UID), p.dueReplacements,
 			autoscaling.Activity{Kind: kind, Trigger: system, Cause: w.cause(p.removeFirst[0], n)}, w.reason)
 	}
 }

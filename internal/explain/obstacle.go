@@ -1,0 +1,111 @@
+package explain
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/upkeep"
+)
+
+// obstacles says why the group is below its desired capacity, and why it keeps instances that are to be replaced. Call
+// it after the statements that may have said so already.
+func (t *explainer) obstacles() {
+	if o := upkeep.WhyShort(t.Reader, t.group, t.now); o != nil && !t.hasSaid(o) {
+		t.add(topicOf(o), "it is below its desired capacity: "+o.Why.String(), 0, t.linksOfObstacle(o)...)
+	}
+	if t.group.State == autoscaling.GroupDeleting {
+		return
+	}
+	kept := upkeep.WhyKept(t.Reader, t.group, t.now)
+	var told lifecycle.ObstacleKind // one instance stands for all with that kind
+	for _, id := range slices.Sorted(maps.Keys(kept)) {
+		o := kept[id]
+		if o.Is(told) {
+			continue
+		}
+		told |= o.Kind
+		if !t.hasSaid(o) {
+			i := t.Instance(t.group.UID, id)
+			t.add(topicOf(o), fmt.Sprintf("instance %s %s, and is not replaced yet: %s", id, t.whyDue(i), o.Why), 0, t.instanceLink(id))
+		}
+	}
+}
+
+func (t *explainer) hasSaid(o *lifecycle.Obstacle) bool {
+	why := strings.ToLower(o.Why.String())
+	return slices.ContainsFunc(t.statements, func(s Statement) bool { return strings.Contains(strings.ToLower(s.Text), why) })
+}
+
+func (t *explainer) linksOfObstacle(o *lifecycle.Obstacle) []Link {
+	if o.Instance == "" {
+		return nil
+	}
+	return []Link{t.instanceLink(o.Instance)}
+}
+
+// topicOf returns Problem unless the obstacle is part of ordinary work.
+func topicOf(o *lifecycle.Obstacle) Topic {
+	if o.Is(lifecycle.ByTurn | lifecycle.ByStart | lifecycle.ByReplacement | lifecycle.ByComingHost) {
+		return Next
+	}
+	return Problem
+}
+
+// whyDue says why a kept instance is to be replaced.
+func (t *explainer) whyDue(i *autoscaling.Instance) string {
+	switch {
+	case i.Health == autoscaling.HealthUnhealthy:
+		return "is unhealthy"
+	case t.isTooOld(i):
+		return "has reached its maximum lifetime"
+	}
+	return "is on a host that is being drained"
+}
+
+func (t *explainer) isTooOld(i *autoscaling.Instance) bool {
+	return i.LifetimeUntil != 0 && t.now >= i.LifetimeUntil
+}
+
+// keptBy returns why an instance that is to be replaced stays, or nil. Few instances need the decision about all.
+func (t *explainer) keptBy(i *autoscaling.Instance) *lifecycle.Obstacle {
+	h := t.Host(i.Provider, i.Host)
+	isDrained := h != nil && h.Drain != nil
+	switch {
+	case i.Health == autoscaling.HealthUnhealthy:
+		return upkeep.WhyUnhealthyStay(t.Reader, t.group, t.now)[i.ID]
+	case isDrained, t.isTooOld(i):
+		return upkeep.WhyWornStay(t.Reader, t.group, t.now)[i.ID]
+	}
+	return nil
+}
+
+// replacement says why an instance that is to be replaced stays, or that it is about to leave.
+func (t *explainer) replacement(i *autoscaling.Instance) {
+	o := t.keptBy(i)
+	switch {
+	case o != nil:
+		t.add(topicOf(o), describeStay(o), 0)
+	case i.State == autoscaling.InService && i.Health == autoscaling.HealthUnhealthy:
+		t.add(Next, "the service is about to replace it", 0)
+	}
+}
+
+func describeStay(o *lifecycle.Obstacle) string {
+	if topicOf(o) == Next {
+		return "it is not replaced yet: " + o.Why.String()
+	}
+	return "it is not replaced: " + o.Why.String()
+}
+
+// takesItsTurn reports whether the obstacle is only the pace of replacements that work.
+func (t *explainer) takesItsTurn(o *lifecycle.Obstacle) bool {
+	const ofCapacity = lifecycle.BySurge | lifecycle.ByQuota | lifecycle.ByFullHosts
+	isMoving := lifecycle.LaunchingCount(t.Counts(t.group.UID)) > 0 || lifecycle.FreesRoom(t.Reader, t.group)
+	awaitsOthers := o.Is(ofCapacity) && isMoving
+	isOrdinary := topicOf(o) == Next || awaitsOthers
+	return isOrdinary && t.group.LaunchFailures == 0
+}

@@ -1,0 +1,152 @@
+package lifecycle
+
+import (
+	"cmp"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Cause is why an instance is replaced.
+type Cause uint8
+
+const (
+	ForHealth   Cause = iota
+	forLostHost       // is ForHealth, for an instance that was given up with its host
+	ForAge
+	ForDrain
+	ForRefresh
+	ForRequest // a caller has named it
+)
+
+// causeRule is how the replacements for one cause differ from the others.
+type causeRule struct {
+	// isBroken: the instance is of little use. It leaves first unless min_healthy_percent is 100, and then also if no
+	// replacement could follow. The caller bounds how many leave.
+	isBroken bool
+	// mayReturn: it stays until its replacement serves, whatever the group's maintenance and the free capacity are.
+	mayReturn bool
+	// isRequested: a caller waits. A canary is replaced, too, and leaving first is the last resort.
+	isRequested bool
+	// awaitsHost: it waits for a host that is being rented, and for warm instances that give way.
+	awaitsHost bool
+	// mayLeaveGap: it leaves although anti_affinity leaves no host for its replacement.
+	mayLeaveGap bool
+	// mustEnd: it leaves first if it counts for more than the surge.
+	mustEnd bool
+	// keepsMinimum: it never leaves first if min_healthy_percent is 100.
+	keepsMinimum bool
+	// ignores are obstacles despite which its replacement is recorded. That one then waits or fails.
+	ignores ObstacleKind
+	// awaitsRoom reports whether capacity may become free, so that no instance has to leave for it.
+	awaitsRoom func(fsm.Reader, *autoscaling.Group, autoscaling.Time) bool
+}
+
+var causeRules = [...]causeRule{
+	ForHealth:   {isBroken: true, awaitsRoom: usesOwnRoom},
+	forLostHost: {isBroken: true, mayReturn: true, awaitsRoom: usesOwnRoom},
+	ForAge:      {awaitsHost: true, awaitsRoom: mayFindRoom},
+	ForDrain:    {awaitsHost: true, mayLeaveGap: true, awaitsRoom: mayFindRoom},
+	ForRefresh:  {awaitsHost: true, mustEnd: true, keepsMinimum: true, awaitsRoom: freesRoomForCanary},
+	ForRequest: {
+		isRequested: true, awaitsRoom: isUnsettled,
+		ignores: ByTerminateSuspension | ByDeletion | ByProvider | Barriers | ByBackoff | ByTrialLaunch,
+	},
+}
+
+func (c Cause) ruleFor(i *autoscaling.Instance) *causeRule {
+	if c == ForHealth && i.HostLost {
+		return &causeRules[forLostHost]
+	}
+	return &causeRules[c]
+}
+
+// leastSurge returns the capacity that must be left of the surge for any replacement to start.
+func (c *causeRule) leastSurge(r fsm.Reader, g *autoscaling.Group) int32 {
+	if c.mustEnd && StandingCapacity(r, g.UID) > g.Desired {
+		return 0 // weights can keep a group above desired, and use up its surge permanently
+	}
+	if v := ConfigurationOf(r, g); v != nil && c.isRequested {
+		return min(Lightest(v), g.Surge())
+	}
+	return 1
+}
+
+// usesOwnRoom reports whether a group that launches first lacks capacity because a replacement that is starting takes
+// it, or an instance that is leaving, such as a replacement that has failed.
+func usesOwnRoom(r fsm.Reader, g *autoscaling.Group, _ autoscaling.Time) bool {
+	if !g.Maintenance.LaunchFirst() {
+		return false
+	}
+	return r.Counts(g.UID).Replacing > 0 || FreesRoom(r, g)
+}
+
+// mayFindRoom is usesOwnRoom for healthy instances. They also stay while failed launches close a zone or a host, which
+// may have room.
+func mayFindRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
+	if !g.Maintenance.LaunchFirst() {
+		return false
+	}
+	for h := range r.Hosts(ProviderOf(r, g)) {
+		if g.LaunchFailures > 0 && now < h.RetryTime {
+			return true
+		}
+	}
+	return NextBackoffEnd(g, now) != 0 || usesOwnRoom(r, g, now)
+}
+
+func freesRoomForCanary(r fsm.Reader, g *autoscaling.Group, _ autoscaling.Time) bool {
+	return hasSurge(g) && g.Refresh.Is(autoscaling.RefreshCanary) && FreesRoom(r, g)
+}
+
+// isUnsettled reports whether leaving first is not the only way, or would not help.
+func isUnsettled(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
+	limit, limited := r.Namespace(g.Namespace).Quota(autoscaling.QuotaInstances)
+	exceedsQuota := limited && r.ExistingInstances(g.Namespace) > limit
+	return exceedsQuota || LaunchingCount(r.Counts(g.UID)) > 0 || mayFindRoom(r, g, now)
+}
+
+func hasSurge(g *autoscaling.Group) bool {
+	_, most := g.HealthyPercents()
+	return most > 100
+}
+
+func terminateSuspension(g *autoscaling.Group) *Obstacle {
+	return suspension(g, autoscaling.ProcessTerminate, ByTerminateSuspension)
+}
+
+// HostsAwaited returns the hosts as an obstacle to the replacement of healthy instances, or nil. A group with a surge
+// waits for the host that is on its way, and takes no instance down for room. A host group replaces its next host when
+// the last one is gone.
+func HostsAwaited(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Obstacle {
+	if g.HostGroup != nil {
+		mendsHosts := g.Refresh.Runs() && len(FailingHosts(r, g, now)) > 0 // the drain may depend on that
+		if mendsHosts || !FreesRoom(r, g) {
+			return nil
+		}
+		return &Obstacle{Kind: ByRemovals, Why: note.WaitsForRemovals(), Wake: now.Add(HostsInterval)}
+	}
+	if !hasSurge(g) {
+		return nil
+	}
+	if why := DescribeHostWait(r, g, now); why != "" {
+		return &Obstacle{Kind: ByComingHost, Why: why, Wake: now.Add(HostsInterval)}
+	}
+	return nil
+}
+
+// ObstacleToLaunchFirst returns why a drain would not start a replacement before an instance of the group leaves, even
+// if a host had room and it were the instance's turn; or nil. A host group asks it before it empties a host.
+func ObstacleToLaunchFirst(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Obstacle {
+	if o := cmp.Or(ObstacleOf(r, g, now, ^(ByPause|ByLaunchSuspension)), terminateSuspension(g)); o != nil {
+		return o
+	}
+	if !hasSurge(g) {
+		return noSurge
+	}
+	if end := NextBackoffEnd(g, now); end != 0 && g.LaunchFailures > 0 { // the room may be in the zone that is held
+		return &Obstacle{Kind: ByBackoff, Why: note.HeldAfterFailures(g.LastLaunchError), Wake: end}
+	}
+	return ObstacleOf(r, g, now, ByConfiguration|ByDeletion|Delays|LackOfHosts|ByTrialLaunch)
+}
