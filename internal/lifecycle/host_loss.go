@@ -56,6 +56,8 @@ func FollowsHost(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) boo
 		return true
 	case h.Fenced && (i.MachineID != "" && !i.Stopped || i.Step == autoscaling.StepDelete):
 		return false
+	case h.Fenced && AwaitsMachine(i):
+		return false
 	}
 	return !isMovable(r, i)
 }
@@ -76,6 +78,9 @@ func FollowHost(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 		return
 	case h != nil && h.IsSilent() && isMovable(tx.Reader, i):
 		moveLaunch(tx, i, note.HostIsSilent(h.ID))
+		return
+	case h != nil && h.Fenced && AwaitsMachine(i): // also in an exclusive group, and without another host
+		moveLaunch(tx, i, note.HostIsLost(h.ID))
 		return
 	case i.HostLost && !isGivenUp(tx.Reader, h, i) && i.Counted():
 		KeepReplaced(tx, i)
@@ -110,7 +115,7 @@ func KeepReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 func moveLaunch(tx *fsm.Tx, i *autoscaling.Instance, why note.Note) {
 	c := *i
 	c.HostLost = true
-	EnterState(tx, &c, autoscaling.TerminatingProceed, why)
+	EnterState(tx, &c, firstStateOfFailure(c.State), why)
 	running := tx.Activity(i.Activity)
 	if running == nil || running.Status != autoscaling.ActivityInProgress {
 		return // convergence makes up for it
