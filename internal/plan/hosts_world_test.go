@@ -156,6 +156,7 @@ func (w *hostWorld) passOver(g *autoscaling.Group) {
 		return
 	}
 	outside := plan.Outside{HoldReplacements: w.now < w.leader.grace, Forecast: w.expect}
+	w.checkReasons(g.UID)
 	p := plan.Look(w.view().Reader, g.UID, w.now, outside)
 	if p.Held {
 		p.Wake = w.now

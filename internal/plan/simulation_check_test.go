@@ -39,6 +39,17 @@ func (s *simulation) checkState() {
 	s.checkOutside()
 }
 
+// checkReasons checks that explanations give the reasons of the pass over the group that is made now.
+func (s *simulation) checkReasons(group autoscaling.UID) {
+	s.t.Helper()
+	r := s.view().Reader
+	if g := r.Group(group); g != nil {
+		if err := s.reasons.Check(r, g, s.now); err != nil {
+			s.fail("%v", err)
+		}
+	}
+}
+
 // checkOutside checks what must hold for machines, list and pool at any moment.
 func (s *simulation) checkOutside() {
 	s.t.Helper()

@@ -98,6 +98,7 @@ func (s *simulation) pass(g *autoscaling.Group) {
 // look makes a pass over a group, and starts its calls. The caller writes its decisions.
 func (s *simulation) look(g *autoscaling.Group, traffic trafficSource) *plan.Pass {
 	l := s.leader
+	s.checkReasons(g.UID)
 	p := plan.Look(s.view().Reader, g.UID, s.now, plan.Outside{HoldReplacements: s.now < l.grace, Traffic: traffic})
 	if plan.Rests(s.view().Reader, g.UID) && !p.IsEmpty() {
 		s.fail("%s rests, but a pass finds %+v", g.ID, p)

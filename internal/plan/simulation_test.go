@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/explain/explaintest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/fsm/codec"
 	"github.com/asctl/as/internal/plan"
@@ -75,6 +76,7 @@ type simulation struct {
 	index   uint64
 	steps   int
 	trace   []string
+	reasons explaintest.Reasons
 
 	cloud  *cloud
 	disks  disks

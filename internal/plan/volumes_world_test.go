@@ -124,6 +124,7 @@ func (w *volumeWorld) tick() {
 		return upkeep.ImageStatus{Present: true}
 	}
 	for _, g := range w.groups() {
+		w.checkReasons(g.UID)
 		p := plan.Look(w.view().Reader, g.UID, w.now, plan.Outside{Images: images})
 		for _, m := range p.Machines {
 			if !w.leader.busy[m.Key()] {
