@@ -43,6 +43,8 @@ var rules = []rule{
 	{"internal/simulate", []string{"internal/autoscaling"}, "it runs the leader's decisions in a model, without a server"},
 	{"internal/control/controltest", with(decisions, "internal/plan"), "it drives all decisions in tests, by the leader's path"},
 	{"internal/explain", decisions, "explanations follow from the state, by the functions that decide"},
+	{"internal/alerting", with(state, "internal/explain"), "it decides which findings are told; it neither finds nor sends them"},
+	{"internal/alerting/lookout", with(state, "internal/alerting"), "the leader's loop around those decisions"},
 	{"internal/access", []string{"internal/autoscaling", "proto"}, "permissions follow from grants and the API's methods"},
 	{"internal/audit", nil, "it writes lines; it knows neither callers nor calls"},
 	{"internal/intake", nil, "it bounds connections and bytes for any server"},
@@ -68,7 +70,7 @@ var rules = []rule{
 	{"internal/providers", []string{"internal/certs", "internal/autoscaling", "internal/intake", "internal/secret", "internal/units"}, "providers carry out, they decide nothing"},
 	{"internal/providers/compute/plugin", []string{"internal/providers", "internal/secret", "proto/provider"}, "it translates calls into those of another program"},
 	{"internal/scheduler", with(decisions, "internal/plan", "internal/providers", "internal/metrics"), "the scheduler and the API meet in the state, not in each other"},
-	{"internal/rpc", with(decisions, "internal/access", "internal/audit", "internal/beat", "internal/certs", "internal/console", "internal/pki", "internal/backup", "internal/explain", "internal/intake", "internal/metrics", "internal/oidc", "internal/secret", "internal/violation", "proto"), "the API and the scheduler meet in the state, not in each other"},
+	{"internal/rpc", with(decisions, "internal/access", "internal/alerting", "internal/audit", "internal/beat", "internal/certs", "internal/console", "internal/pki", "internal/backup", "internal/explain", "internal/intake", "internal/metrics", "internal/oidc", "internal/secret", "internal/violation", "proto"), "the API and the scheduler meet in the state, not in each other"},
 	{"internal/rpc/dialects", []string{"internal/autoscaling", "internal/intake", "internal/rpc", "proto"}, "a dialect translates to v1, and reads no state by itself"},
 	{"internal/rpc/convert", []string{"internal/autoscaling", "proto"}, "the server and the simulator read a message in the same way"},
 	{"internal/server", []string{"internal", "proto"}, "only the composition root knows all parts"},
@@ -119,6 +121,7 @@ var pure = []string{
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload",
 	"internal/fsm", "internal/lifecycle", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate", "internal/acme/renewal",
+	"internal/alerting",
 }
 
 // impure are the imports that pure packages do not have; "pkg.Name" forbids one

@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/asctl/as/internal/acme"
+	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/audit"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/backup"
@@ -60,6 +61,7 @@ type Node struct {
 	backups      *backup.Schedule
 	audit        *audit.Log // nil: none
 	api          *rpc.Server
+	findings     alerting.Source
 	http         http.Handler
 	gates        *gates
 	draining     draining
@@ -190,7 +192,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 	if err != nil {
 		return err
 	}
-	v1.Register(n.api, v1.Config{
+	n.findings = v1.Register(n.api, v1.Config{
 		Operations: operations, Samples: n.shipper, Shortages: n.scheduler.Samples.CPUShortage, Refresh: n.platform.Look,
 		Rules: n.scheduler, Objection: n.scheduler.AlarmObjection, Keys: &n.keys.Keyring, ListHeld: n.scheduler.ListHeld,
 		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry, MajorityHasKey: n.cluster.MajorityHasKey,
@@ -246,6 +248,7 @@ func (n *Node) lead(ctx context.Context, leadership cluster.Leadership) error {
 	wait.Go(func() { ship(ctx) })
 	wait.Go(func() { n.manageCertificates(ctx) })
 	wait.Go(func() { n.resealKeys(ctx) })
+	wait.Go(func() { n.lookOut(ctx) })
 	if n.config.AuthEnabled {
 		wait.Go(func() { n.makeInstanceKey(ctx) })
 	}

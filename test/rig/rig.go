@@ -146,6 +146,15 @@ func (r *Rig) BootHosts(ctx context.Context, numbers ...int) ([]*Machine, error)
 
 // Reboot cuts the power of a host, and boots it from the same disk. Writes that were not synced survive too.
 func (r *Rig) Reboot(ctx context.Context, n int) (*Machine, error) {
+	powerOn, err := r.CutPower(n)
+	if err != nil {
+		return nil, err
+	}
+	return powerOn(ctx)
+}
+
+// CutPower is the first half of Reboot, and returns the second.
+func (r *Rig) CutPower(n int) (powerOn func(context.Context) (*Machine, error), _ error) {
 	r.mu.Lock()
 	host := r.machines[10+n]
 	r.mu.Unlock()
@@ -153,9 +162,11 @@ func (r *Rig) Reboot(ctx context.Context, n int) (*Machine, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer disk.Close()
 	host.PowerOff()
-	return r.bootHost(ctx, n, disk)
+	return func(ctx context.Context) (*Machine, error) {
+		defer disk.Close()
+		return r.bootHost(ctx, n, disk)
+	}, nil
 }
 
 func (r *Rig) bootHost(ctx context.Context, n int, disk *os.File) (*Machine, error) {

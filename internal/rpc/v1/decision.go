@@ -73,22 +73,15 @@ func (s decisionService) ListFindings(
 		return nil, err
 	}
 	var all []explain.Finding
-	call, policy := rpc.CallOf(ctx), s.operations.Ownership
+	call := rpc.CallOf(ctx)
 	if req.GetGroup() == "" {
 		namespace, err := listedNamespace(v.Reader, req.GetParent())
 		if err != nil {
 			return nil, err
 		}
-		now, status := s.node.Now(), s.node.Status()
-		all = append(explain.AdviseOnHold(v.Hold(), clusterFindings(status)), explain.ClockFindings(status.TimeAhead, now)...)
-		all = append(all, explain.Findings(v.Reader, namespace, now)...)
-		all = append(all, explain.StoredCertificateFindings(v.Reader, now)...)
-		all = append(all, explain.ProviderFindings(v.Reader, s.operations.Platform.HasCompute)...)
-		all = append(all, s.held.findings(ctx, v, namespace)...)
-		all = append(all, s.observedFindings(ctx, v.Reader, v.Groups(namespace), now)...)
-		if s.server.HasAccessControl() {
-			all = append(all, explain.TokenFindings(v.Reader, policy, now, call.May(pb.Permission_ADMINISTER, ""))...)
-		}
+		reader := audience{namespace: namespace, sees: call.Sees, listsTokens: call.May(pb.Permission_ADMINISTER, "")}
+		found := s.findings(v, reader, s.node.Now())
+		all = slices.Concat(found.Stored, found.Observed, s.held.findings(ctx, v, namespace))
 	} else {
 		g, err := control.FindGroup(v.Reader, control.GroupName{Namespace: namespaceOf(req.GetParent()), ID: req.GetGroup()})
 		if err != nil {
@@ -105,20 +98,6 @@ func (s decisionService) ListFindings(
 		Records: rpc.SortedByKey(slices.Values(all), findingKey), Key: findingKey, Message: findingMessage,
 	})
 	return &pb.ListFindingsResponse{Findings: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
-}
-
-// clusterFindings returns the problems of the nodes, as this one knows them.
-func clusterFindings(s autoscaling.ClusterStatus) []explain.Finding {
-	var conditions []explain.NodeCondition
-	for _, c := range s.Conditions {
-		conditions = append(conditions, explain.NodeCondition{Condition: c})
-	}
-	for _, n := range s.Nodes {
-		for _, c := range n.Conditions {
-			conditions = append(conditions, explain.NodeCondition{Node: n.ID, Condition: c})
-		}
-	}
-	return explain.ClusterFindings(conditions)
 }
 
 // findingKey puts the most severe findings first. It is part of page tokens, which are

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -12,22 +13,54 @@ import (
 	"github.com/asctl/as/internal/rpc"
 )
 
+// audience is who reads findings: a caller, or the notification targets of a scope.
+type audience struct {
+	namespace   string // empty: all
+	sees        func(resource string) bool
+	listsTokens bool
+}
+
+// findings is the one source of what `asctl doctor` lists and alerts tell. Its caller drops the findings of resources
+// that the audience does not see. A held state has more findings, and no alerts.
+func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) alerting.Findings {
+	stored := slices.Concat(
+		explain.Findings(v.Reader, a.namespace, now),
+		explain.StoredCertificateFindings(v.Reader, now),
+		explain.ProviderFindings(v.Reader, s.operations.Platform.HasCompute),
+	)
+	if s.server.HasAccessControl() {
+		stored = append(stored, explain.TokenFindings(v.Reader, s.operations.Ownership, now, a.listsTokens)...)
+	}
+	status := s.node.Status()
+	return alerting.Findings{Stored: stored, Observed: slices.Concat(
+		explain.AdviseOnHold(v.Hold(), explain.StatusFindings(status)),
+		explain.ClockFindings(status.TimeAhead, now),
+		s.observedFindings(v.Reader, v.Groups(a.namespace), now, a.sees),
+	)}
+}
+
+// alertFindings returns the findings for the notification targets of a scope.
+func (s decisionService) alertFindings(v fsm.View, scope string, now autoscaling.Time) alerting.Findings {
+	sees := func(resource string) bool { return alerting.Sees(scope, resource) }
+	return s.findings(v, audience{namespace: scope, sees: sees, listsTokens: scope == ""}, now)
+}
+
 // groupFindings is the one source of a group's problems, for its findings and its explanation.
 func (s decisionService) groupFindings(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 ) []explain.Finding {
 	only := slices.Values([]*autoscaling.Group{g})
-	return append(explain.GroupFindings(r, g, now), s.observedFindings(ctx, r, only, now)...)
+	return append(explain.GroupFindings(r, g, now), s.observedFindings(r, only, now, rpc.CallOf(ctx).Sees)...)
 }
 
 // observedFindings returns the findings of groups that need more than the replicated state.
 func (s decisionService) observedFindings(
-	ctx context.Context, r fsm.Reader, groups iter.Seq[*autoscaling.Group], now autoscaling.Time,
+	r fsm.Reader, groups iter.Seq[*autoscaling.Group], now autoscaling.Time, sees func(resource string) bool,
 ) []explain.Finding {
 	return slices.Concat(
 		explain.LoadFindings(r, groups, s.shortages),
 		explain.RuleFindings(r, groups, s.evaluations, now),
-		explain.SharingFindings(r, groups, s.operations.Ownership, now, rpc.CallOf(ctx).Sees),
+		explain.SharingFindings(r, groups, s.operations.Ownership, now, sees),
 		explain.RentalFindings(r, groups, s.operations.Ownership.Clouds),
 		explain.ContainerFindings(r, groups, s.remarks()),
 		explain.CertificateFindings(groups, s.uncovered),

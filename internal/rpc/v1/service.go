@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc"
 
+	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/control"
@@ -108,8 +109,8 @@ type api struct {
 	snapshots    chan struct{} // one element for each that is being sent or received
 }
 
-// Register offers the services of the API on a server.
-func Register(server *rpc.Server, cfg Config) {
+// Register offers the services of the API on a server. It returns where ListFindings gets its findings, for alerts.
+func Register(server *rpc.Server, cfg Config) alerting.Source {
 	a := &api{
 		server: server, node: server.Node(), operations: cfg.Operations, samples: cfg.Samples, refreshState: cfg.Refresh, logs: newLogs(cfg.Logs),
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
@@ -118,6 +119,7 @@ func Register(server *rpc.Server, cfg Config) {
 	}
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)
+	decisions := decisionService{api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys}
 	sizes := &sizeLog{}
 	server.Background("sizes", func(ctx context.Context) { sizes.run(ctx, a.node) })
 	for _, s := range []struct {
@@ -135,9 +137,7 @@ func Register(server *rpc.Server, cfg Config) {
 		{pb.LifecycleHookService_ServiceDesc, newLifecycleHookService(a)},
 		{pb.NotificationService_ServiceDesc, newNotificationService(a)},
 		{pb.ActivityService_ServiceDesc, activityService{api: a}},
-		{pb.DecisionService_ServiceDesc, decisionService{
-			api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys,
-		}},
+		{pb.DecisionService_ServiceDesc, decisions},
 		{pb.MetricService_ServiceDesc, metricService{api: a, sizes: sizes}},
 		{pb.EventService_ServiceDesc, events},
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
@@ -150,6 +150,7 @@ func Register(server *rpc.Server, cfg Config) {
 	} {
 		server.Register(s.desc, s.service)
 	}
+	return decisions.alertFindings
 }
 
 // refresh looks at the dependencies of a request; see Config.Refresh.

@@ -49,6 +49,9 @@ func (r *run) lead(ctx context.Context, leadership cluster.Leadership) error {
 	defer stop()
 	ship := r.shipper.Lead(leadership.Term)
 	wait.Go(func() { ship(ctx) })
+	if r.w.opts.Findings != nil {
+		wait.Go(func() { r.lookOut(ctx) })
+	}
 	return r.scheduler.Run(ctx, leadership.Term)
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/control"
@@ -44,6 +45,8 @@ type Options struct {
 	// than the service waits for a drain. Machines may then be stopped while they get traffic,
 	// unless they are recorded as removed from the pool.
 	Lenient bool
+	// Findings, if set, lets each leader send alerts. It gets the findings of the state and of the nodes, and may add some.
+	Findings func(found *alerting.Findings, inOffice time.Duration)
 }
 
 // World is a cluster with its providers and notification targets. It has the methods of

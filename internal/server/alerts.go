@@ -1,0 +1,12 @@
+package server
+
+import (
+	"context"
+
+	"github.com/asctl/as/internal/alerting/lookout"
+)
+
+// lookOut tells notification targets of findings, for one term of leadership.
+func (n *Node) lookOut(ctx context.Context) {
+	lookout.Lookout{Node: n.cluster, Findings: n.findings, Logger: n.log.Named("alerts")}.Run(ctx)
+}
