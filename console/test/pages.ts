@@ -54,6 +54,7 @@ describe("each page equals the API", () => {
 
   test("a group's overview", async () => {
     const page = await open("default/groups/web");
+    await page.getByText("Details", { exact: true }).click();
     await eventually(async () => {
       const { summary, statements = [] } = await cluster.api<Explanation>(`${web}:explain`);
       expect(words(await headline(page).innerText())).toBe(words(summary));

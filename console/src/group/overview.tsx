@@ -3,7 +3,7 @@ import { useList, useResource } from "../api/queries";
 import type { Activity, Explanation, Group } from "../api/types";
 import { hostnames, hourly, last, list, version } from "../format";
 import { Data, Facts, Headline, Section, States } from "../parts/basics";
-import { Statements } from "../parts/explanation";
+import { Why } from "../parts/explanation";
 import { Strip } from "../parts/strip";
 import { Text } from "../parts/text";
 import { pageOf } from "../routes";
@@ -46,16 +46,7 @@ export function Overview({ group }: { group: Group }) {
       {refreshIsNews && <RefreshSection group={group} refresh={refresh} />}
       <div className="overview">
         <Section title="Why">
-          <Data of={explanation}>
-            {({ statements = [] }) => (
-              <>
-                <p className="reason">
-                  <Text>{statements[0]?.text}</Text>
-                </p>
-                <Statements of={statements.slice(1)} />
-              </>
-            )}
-          </Data>
+          <Data of={explanation}>{(e) => <Why of={e} />}</Data>
         </Section>
         <Chart group={group} newest={activities.data?.rows ?? []} />
       </div>

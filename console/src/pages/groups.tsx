@@ -198,7 +198,7 @@ function FindingItem({ of: f }: { of: Finding }) {
         {f.command && <Command>{f.command}</Command>}
       </div>
       <p className="cause">
-        <Text>{`${f.cause ?? ""} ${f.next ?? ""}`}</Text>
+        <Text>{`${f.cause ?? ""} ${f.next ?? ""} ${f.advice ?? ""}`}</Text>
       </p>
     </li>
   );

@@ -1,7 +1,8 @@
 import { Link } from "wouter";
-import type { Statement } from "../api/types";
+import type { Explanation, Statement } from "../api/types";
 import { last, words } from "../format";
 import { pageOf } from "../routes";
+import { Command } from "./basics";
 import { Text } from "./text";
 
 export interface Piece {
@@ -37,6 +38,31 @@ const topics: Record<string, Statement["topic"][]> = {
   Next: ["NEXT"],
   Before: ["ORIGIN", "HISTORY"],
 };
+
+/** Why shows the overview of a group, and the other statements behind a click. An older leader sends no overview. */
+export function Why({ of: { overview = [], advice, command, statements = [] } }: { of: Explanation }) {
+  return (
+    <>
+      <p className="reason">
+        <Text>{overview.join(" ")}</Text>
+      </p>
+      {advice && (
+        <p className="reason">
+          <Text>{advice}</Text>
+        </p>
+      )}
+      {command && (
+        <div className="reason">
+          <Command>{command}</Command>
+        </div>
+      )}
+      <details open={overview.length === 0}>
+        <summary className="reason muted">Details</summary>
+        <Statements of={statements.filter((s) => !overview.includes(s.text ?? ""))} />
+      </details>
+    </>
+  );
+}
 
 /** Statements shows an explanation as prose. */
 export function Statements({ of = [] }: { of?: Statement[] }) {
