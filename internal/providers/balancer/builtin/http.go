@@ -68,7 +68,7 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 			f.pool.scoreUnserved(f.pool.table.Load().find(r.Host), outcome{failed: true})
 			f.pool.metrics.rejected.Inc()
 			w.Header().Set("Retry-After", "1")
-			http.Error(w, fmt.Sprintf("pool %s: %s", f.pool.name, errBusy), http.StatusServiceUnavailable)
+			f.writeError(w, r, http.StatusServiceUnavailable, errBusy.Error())
 			return
 		}
 	}
@@ -177,7 +177,7 @@ func (f *httpFront) fail(x *exchange, err error) {
 		x.w.Header().Set("Retry-After", "1")
 	}
 	x.closeIfNeeded()
-	http.Error(x.w, fmt.Sprintf("pool %s: %s", f.pool.name, text), status)
+	f.writeError(x.w, x.request, status, text)
 }
 
 // serve serves the listener until ctx ends, and then drains for at most grace.
