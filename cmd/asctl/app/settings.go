@@ -148,7 +148,7 @@ func (a *App) Given(context contexts.Context) error {
 			delete(context, s.flag)
 			continue
 		}
-		if s.file {
+		if s.file && !client.IsPEM(value) {
 			var err error
 			if value, err = filepath.Abs(a.Path(value)); err != nil {
 				return err
@@ -192,7 +192,7 @@ func (a *App) TLSFiles() client.TLSFiles {
 		Authority: a.Flags.CACert, Certificate: a.Flags.ClientCert, Key: a.Flags.ClientKey, ServerName: a.Flags.TLSServerName,
 	}
 	for _, file := range []*string{&files.Authority, &files.Certificate, &files.Key} {
-		if *file != "" {
+		if *file != "" && !client.IsPEM(*file) {
 			*file = a.Path(*file)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/providers"
@@ -67,6 +68,9 @@ func (c *call) pluginSettings(address string) (*plugin.Settings, error) {
 	if !strings.HasPrefix(address, "unix:") {
 		files := c.TLSFiles()
 		s.TLS.CAFile, s.TLS.CertFile, s.TLS.KeyFile = files.Authority, files.Certificate, files.Key
+		if client.IsPEM(files.Authority + files.Certificate + files.Key) {
+			return nil, errors.New("for a plug-in, --ca-cert, --client-cert and --client-key must name files")
+		}
 		if !s.TLS.Complete() {
 			return nil, errors.New("a plug-in that is not at unix://PATH needs --ca-cert, --client-cert and --client-key")
 		}
