@@ -90,7 +90,7 @@ func (r *settingsReader) read() (mapping, error) {
 	// Decoding into a mapping finds repeated keys, and aliases without end.
 	err = cmp.Or(err, yaml.Unmarshal(text, new(mapping)), yaml.Unmarshal(text, &document), configfile.CheckOneDocument(text))
 	if err != nil || len(document.Content) == 0 {
-		return nil, err
+		return nil, configfile.NameInvisible(err, text)
 	}
 	settings, _ := r.convert("", document.Content[0]).(mapping)
 	for _, section := range []string{"audit", "backup", "tls"} { // asserver reads both spellings

@@ -23,7 +23,7 @@ func (c *Config) readFile(flags *pflag.FlagSet) error {
 		return err
 	}
 	if err := c.readKeys(text, flags); err != nil {
-		return fmt.Errorf("%s: %w", c.File, err)
+		return fmt.Errorf("%s: %w", c.File, configfile.NameInvisible(err, text))
 	}
 	return nil
 }
