@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -169,20 +170,33 @@ func checkSecrets(tx *fsm.Tx, namespace string, t *autoscaling.Template, was *au
 	if err := checkSecretsOfTargets(tx.Reader, namespace, t); err != nil {
 		return err
 	}
-	if id := t.ImagePullSecret; id != "" && tx.Secret(namespace, id) == nil {
-		return lifecycle.MissingDependency("image_pull_secret", note.SecretMissing(id))
-	}
-	for _, id := range slices.Sorted(maps.Values(t.SecretEnv)) {
-		if tx.Secret(namespace, id) == nil {
-			return lifecycle.MissingDependency("secret_env", note.SecretMissing(id))
+	return checkSecretsExist(tx.Reader, namespace, t)
+}
+
+// checkSecretsExist names all secrets of the template that are missing, and the first field that has one.
+func checkSecretsExist(r fsm.Reader, namespace string, t *autoscaling.Template) error {
+	var firstField string
+	var missing []any
+	check := func(field, id string) {
+		if id == "" || r.Secret(namespace, id) != nil {
+			return
 		}
+		firstField = cmp.Or(firstField, field)
+		if n := note.SecretMissing(id); !slices.Contains(missing, any(n)) {
+			missing = append(missing, n)
+		}
+	}
+	check("image_pull_secret", t.ImagePullSecret)
+	for _, id := range slices.Sorted(maps.Values(t.SecretEnv)) {
+		check("secret_env", id)
 	}
 	for _, f := range t.Files {
-		if f.Secret != "" && tx.Secret(namespace, f.Secret) == nil {
-			return lifecycle.MissingDependency("files", note.SecretMissing(f.Secret))
-		}
+		check("files", f.Secret)
 	}
-	return nil
+	if len(missing) == 0 {
+		return nil
+	}
+	return lifecycle.MissingDependency(firstField, note.All(missing...))
 }
 
 // checkAddedSecrets refuses a caller who is limited to groups a secret variable or file that the version before does not
