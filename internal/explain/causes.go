@@ -31,17 +31,18 @@ type causeRow struct {
 
 var (
 	anything = regexp.MustCompile(``)
+	refused  = regexp.MustCompile(`connection (refused|reset)|EOF$`)
 	answered = regexp.MustCompile(`GET \S+ answered (\d)(\d\d)`)
 )
 
 // causeTable is the one place where advice follows from an error. The first row that matches counts. Each origin ends
 // with a row for anything.
 var causeTable = []causeRow{
-	{class: "secret", like: note.SecretMissing(), word: missingSecret},
-	{class: "secret", like: note.SecretLocked(), word: lockedSecret},
-	{class: "pool", like: note.PoolProblem(), word: unusablePool},
-	{class: "list", like: note.ListProblem(), word: unusableList},
-	{class: "host", like: note.HostIsLost(), word: lostHost},
+	{class: "secret", like: note.SecretMissing(""), word: missingSecret},
+	{class: "secret", like: note.SecretLocked("", ""), word: lockedSecret},
+	{class: "pool", like: note.PoolProblem("", "", ""), word: unusablePool},
+	{class: "list", like: note.ListProblem("", "", ""), word: unusableList},
+	{class: "host", like: note.HostIsLost(""), word: lostHost},
 
 	{class: "image", pattern: regexp.MustCompile(`secret (\S+) must be USER:PASSWORD`), word: malformedLogin},
 	{class: "image", pattern: regexp.MustCompile(`host (\S+): (?:pull|look up) (\S+): (.*)`), word: failedPull},
@@ -55,7 +56,7 @@ var causeTable = []causeRow{
 	{class: "exit", origin: fromProgram, pattern: anything, word: ended},
 
 	{class: "check", origin: fromCheck, pattern: answered, word: wrongStatus},
-	{class: "check", origin: fromCheck, pattern: regexp.MustCompile(`connection (refused|reset)|EOF$`), word: closedPort},
+	{class: "check", origin: fromCheck, pattern: refused, word: closedPort},
 	{class: "check", origin: fromCheck, pattern: regexp.MustCompile(`no answer within`), word: slowCheck},
 	{class: "check", origin: fromCheck, pattern: anything, word: otherCheck},
 	{class: "check", origin: fromMachineCheck, pattern: anything, word: otherCheck},
@@ -150,9 +151,10 @@ func lockedSecret(f failure, values []string) cause {
 
 func malformedLogin(f failure, values []string) cause {
 	return cause{
-		sentence: fmt.Sprintf("image %s cannot be pulled, because secret %s must be USER:PASSWORD", f.template.Image, values[0]),
-		advice:   "set the secret to the registry's user and password, with a colon between them",
-		command:  asctl(f.group.Namespace, "secret", "set", values[0]),
+		sentence: fmt.Sprintf("image %s cannot be pulled, because secret %s must be USER:PASSWORD",
+			f.template.Image, values[0]),
+		advice:  "set the secret to the registry's user and password, with a colon between them",
+		command: asctl(f.group.Namespace, "secret", "set", values[0]),
 	}
 }
 
@@ -185,7 +187,7 @@ func lostHost(f failure, values []string) cause {
 // The ways in which engines report why a pull has failed. They have no codes for that.
 var (
 	deniedPull  = regexp.MustCompile(`(?i)denied|unauthorized|forbidden|auth\w* (credentials|required)`)
-	unknownPull = regexp.MustCompile(`(?i)not found|manifest unknown|name unknown|does not have it|no matching manifest`)
+	unknownPull = regexp.MustCompile(`(?i)not found|(manifest|name) unknown|does not have it|no matching manifest`)
 )
 
 func failedPull(f failure, values []string) cause {
@@ -231,7 +233,7 @@ func outOfMemory(f failure, _ []string) cause {
 	if limit == 0 || strings.Contains(f.text, "the host ran out") {
 		return cause{
 			sentence: "the program was killed because its host ran out of memory",
-			advice:   "give the host more memory, or set `memoryMib` in each configuration on it, so that no instance takes too much",
+			advice:   "give the host more memory, or set `memoryMib` in each configuration on it",
 			command:  asctl("default", "host", "list"),
 		}
 	}
@@ -252,8 +254,8 @@ func killed(f failure, _ []string) cause {
 
 // What programs write when they cannot reach a service. A rejected login is no outage, although it may read like one.
 var (
-	unreachable = regexp.MustCompile(`(?i)connection ?refused|ECONNREFUSED|(could not|can.?t|cannot|unable to|failed to) ` +
-		`(connect|translate host)|no route to host|name or service not known|ENOTFOUND|ConnectionError|timed out`)
+	unreachable = regexp.MustCompile(`(?i)connection ?refused|ECONNREFUSED|ENOTFOUND|ConnectionError|timed out|` +
+		`(could not|can.?t|cannot|unable to|failed to) (connect|translate host)|no route to host|service not known`)
 	rejected = regexp.MustCompile(`(?i)password|authentication|access denied`)
 )
 
@@ -267,13 +269,14 @@ func exited(f failure, values []string) cause {
 	c := cause{sentence: f.withOutput("the program exited with status " + status + rest), command: f.logsCommand()}
 	switch {
 	case status == "0":
-		c.advice = "keep the program in the foreground, or run it as a job if it is meant to end; see " + f.field("command")
+		c.advice = "keep the program in the foreground, or run it as a job if it is meant to end; see " +
+			f.field("command")
 	case f.lacksDependency():
 		c.advice = "start the service that the program connects to, such as its database; if that runs, " +
 			"correct its address in `secretEnv` or " + f.field("env")
 	default:
-		c.advice = "read the program's log; if a setting is missing or wrong, correct the secret's value, `secretEnv` or " +
-			f.field("env")
+		c.advice = "read the program's log; if a setting is missing or wrong, correct the secret's value, " +
+			"`secretEnv` or " + f.field("env")
 	}
 	return c
 }
@@ -309,8 +312,8 @@ func closedPort(f failure, _ []string) cause {
 		port = fmt.Sprint("port ", f.port)
 	}
 	return cause{
-		sentence: fmt.Sprintf("nothing accepts connections on %s: the program listens on another port or only on 127.0.0.1, "+
-			"or it is not ready (%s)", port, f.text),
+		sentence: fmt.Sprintf("nothing accepts connections on %s: the program listens on another port "+
+			"or only on 127.0.0.1, or it is not ready (%s)", port, f.text),
 		advice: fmt.Sprintf("set %s to the port that the program listens on, and let it listen on 0.0.0.0, "+
 			"or on $AS_ADDRESS if it is no container", f.field("ports")),
 		command: f.logsCommand(),
@@ -319,7 +322,8 @@ func closedPort(f failure, _ []string) cause {
 
 func slowCheck(f failure, _ []string) cause {
 	c := otherCheck(f, nil)
-	c.advice = "check whether the program hangs, is overloaded or waits for its database, and that no firewall drops the check"
+	c.advice = "check whether the program hangs, is overloaded or waits for its database, " +
+		"and that no firewall drops the check"
 	return c
 }
 

@@ -42,19 +42,20 @@ var wrappers = []struct {
 	value  int
 	origin origin
 }{
-	{note.NextLaunch(), 1, fromProvider},
-	{note.LaunchesFailed(), 1, fromProvider},
-	{note.HeldAfterFailures(), 0, fromProvider},
-	{note.ZoneHeld(), 3, fromProvider},
-	{note.CrashLoop(), 1, fromProvider},
-	{note.UnhealthyLoop(), 2, fromCheck},
-	{note.RefreshInstanceFailed(), 1, fromProvider},
-	{note.RefreshFailsPool(), 1, fromCheck},
-	{note.StepTimedOut(), 2, fromProvider},
-	{note.ProbesFailed(), 1, fromCheck},
-	{note.MachineCheckFails(), 0, fromMachineCheck},
-	{note.MachineEnded(), 0, fromProgram},
-	{note.MachineNotUp(), 1, fromProgram},
+	{note.NextLaunch("", ""), 1, fromProvider},
+	{note.LaunchesFailed("", ""), 1, fromProvider},
+	{note.HeldAfterFailures(""), 0, fromProvider},
+	{note.ZoneHeld("", "", "", ""), 3, fromProvider},
+	{note.CrashLoop("", ""), 1, fromProvider},
+	{note.UnhealthyLoop("", "", ""), 2, fromCheck},
+	{note.RefreshInstanceFailed("", ""), 1, fromProvider},
+	{note.RefreshFailsPool("", ""), 1, fromCheck},
+	{note.StepTimedOut("", "", ""), 2, fromProvider},
+	{note.ProbesFailed("", ""), 1, fromCheck},
+	{note.MachineCheckFails(""), 0, fromMachineCheck},
+	{note.MachineEnded(""), 0, fromProgram},
+	{note.MachineFinished(""), 0, fromProgram},
+	{note.MachineNotUp("", ""), 1, fromProgram},
 }
 
 // failureOf returns the error that a note reports about the instances of a version, which may be nil.
@@ -73,7 +74,7 @@ func failureOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 		}
 		f.note = values[w.value]
 		f.origin = cmp.Or(w.origin, f.origin)
-		if w.like.SameCode(note.StepTimedOut()) && values[0].String() == autoscaling.StepCheck.String() {
+		if w.like.SameCode(note.StepTimedOut("", "", "")) && values[0].String() == autoscaling.StepCheck.String() {
 			f.origin = fromCheck
 		}
 	}

@@ -43,13 +43,14 @@ func (f *finder) condition(g *autoscaling.Group, c autoscaling.Condition) Findin
 		found.Advice = "look for a cause that the instances share, such as their database; " +
 			"to replace them anyway, set `healthCheck.stormThreshold` to 100"
 	case autoscaling.ConditionNoScaleIn:
-		found.Advice = "if the group should shrink by itself, add a rule with a target, or let one act that only observes"
+		found.Advice = "if the group should shrink by itself, add a rule with a target, " +
+			"or let one act that only observes"
 	case autoscaling.ConditionWarmPoolShort:
 		if c.Reason == "LAUNCHES_FAIL" {
 			found.explainBy(launchFailure(f.Reader, g, g.WarmError))
 		}
 	case autoscaling.ConditionZoneImbalance:
-		if _, isHeld := c.Message.Find(note.ZoneHeld()); isHeld {
+		if _, isHeld := c.Message.Find(note.ZoneHeld("", "", "", "")); isHeld {
 			found.explainBy(launchFailure(f.Reader, g, c.Message))
 		}
 	}
@@ -59,14 +60,14 @@ func (f *finder) condition(g *autoscaling.Group, c autoscaling.Condition) Findin
 // adviseOnShortage words why a group has less than its desired capacity.
 func (f *finder) adviseOnShortage(found *Finding, g *autoscaling.Group, message note.Note) {
 	why := message
-	if values, _ := message.Find(note.Missing()); len(values) == 2 {
+	if values, _ := message.Find(note.Missing("", "")); len(values) == 2 {
 		found.Problem = fmt.Sprintf("group %s is %s below its desired capacity of %d", g.ID, values[0], g.Desired)
 		why = values[1]
 	}
-	if values, _ := why.Find(note.NextLaunch()); len(values) > 0 {
+	if values, _ := why.Find(note.NextLaunch("", "")); len(values) > 0 {
 		found.Next = "the next launch is at " + values[0].String() + ", and the pause grows with each failure"
 	}
-	if slices.ContainsFunc([]note.Note{note.CrashLoop(), note.UnhealthyLoop()}, why.SameCode) {
+	if slices.ContainsFunc([]note.Note{note.CrashLoop("", ""), note.UnhealthyLoop("", "", "")}, why.SameCode) {
 		found.Problem = fmt.Sprintf("instances of group %s fail soon after they enter service", g.ID)
 	}
 	if why != message || reportsFailure(why) {
@@ -77,7 +78,8 @@ func (f *finder) adviseOnShortage(found *Finding, g *autoscaling.Group, message 
 // reportsFailure reports whether launches are held because earlier ones have failed.
 func reportsFailure(why note.Note) bool {
 	holds := []note.Note{
-		note.NextLaunch(), note.LaunchesFailed(), note.HeldAfterFailures(), note.CrashLoop(), note.UnhealthyLoop(),
+		note.NextLaunch("", ""), note.LaunchesFailed("", ""), note.HeldAfterFailures(""),
+		note.CrashLoop("", ""), note.UnhealthyLoop("", "", ""),
 	}
 	return slices.ContainsFunc(holds, why.SameCode)
 }
@@ -91,22 +93,22 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 	found.Cause = why.String()
 	found.class = classObstacle
 	provider := lifecycle.ProviderOf(f.Reader, g)
-	if values, _ := why.Find(note.VolumeStays()); len(values) > 1 {
+	if values, _ := why.Find(note.VolumeStays("", "")); len(values) > 1 {
 		host := values[1].String()
 		found.Command = asctl("default", "host", "describe", provider+"/"+host)
 		if h := f.Host(provider, host); h == nil || h.LostSince != 0 {
 			found.Advice = "bring host " + host + " back; only if its data is lost, let the group start without it"
 			found.Command = asctl(g.Namespace, "group", "release-volume", g.ID)
 		}
-	} else if values, _ := why.Find(note.ExclusiveNeedsFence()); len(values) > 0 {
+	} else if values, _ := why.Find(note.ExclusiveNeedsFence("")); len(values) > 0 {
 		found.Advice = "bring the host back; only if you know that it is off, say so"
 		found.Command = asctl("default", "host", "lost", provider+"/"+values[0].String(), "--fenced")
-	} else if _, isFull := why.Find(note.HostsFull()); isFull {
+	} else if _, isFull := why.Find(note.HostsFull("")); isFull {
 		found.Cause = "no host can take another instance: " + found.Cause
 		found.Advice = "add or repair a host, or ask for less in configuration " + g.Configuration.ID +
 			": see `memoryMib`, `cpuMillis` and `hostSelector`"
 		found.Command = asctl("default", "host", "list")
-	} else if values, _ := why.Find(note.TypesTooHeavy()); len(values) > 0 {
+	} else if values, _ := why.Find(note.TypesTooHeavy("", "")); len(values) > 0 {
 		weight, _ := strconv.Atoi(values[0].String()) // the note has a number there
 		found.Command = asctl(g.Namespace, "group", "update", g.ID, "--max", strconv.Itoa(int(g.Desired)+weight))
 	}
@@ -118,7 +120,8 @@ func (f *finder) adviseOnLaunches(found *Finding, g *autoscaling.Group, why note
 	failed := launchFailure(f.Reader, g, why)
 	found.explainBy(failed)
 	if f.sourceFails(g) && !failed.lacksDependency() {
-		found.Advice = fmt.Sprintf("the earlier version %s no longer starts, so deploy the group's version again", g.Refresh.Source)
+		found.Advice = fmt.Sprintf("the earlier version %s no longer starts, so deploy the group's version again",
+			g.Refresh.Source)
 		found.Command = asctl(g.Namespace, "group", "refresh", g.ID, "--wait")
 	}
 }
@@ -163,7 +166,8 @@ func (f *finder) adviseOnRollback(found *Finding, g *autoscaling.Group) {
 	pin := asctl(g.Namespace, "group", "update", g.ID, "--configuration", r.Source.String())
 	found.Advice = "apply a corrected manifest, or keep the earlier version"
 	found.Command = pin
-	failed := failureOf(f.Reader, g, f.ConfigurationVersion(r.Target.Configuration, r.Target.Version), r.Cause)
+	target := f.ConfigurationVersion(r.Target.Configuration, r.Target.Version)
+	failed := failureOf(f.Reader, g, target, r.Cause)
 	if failed.note != r.Cause && failed.cause().advice != "" {
 		found.explainBy(failed)
 		found.Next += "; to keep the earlier version, run `" + pin + "`"
@@ -197,4 +201,30 @@ func (f *finder) adviseOnOutage(found *Finding, g *autoscaling.Group) {
 	if failed := presentFailure(f.Reader, g, f.now); failed != nil {
 		found.explainBy(*failed)
 	}
+}
+
+// replaceCommand returns the command that helps against what keeps an unhealthy instance.
+func (f *finder) replaceCommand(g *autoscaling.Group, i *autoscaling.Instance, keptBy *lifecycle.Obstacle) string {
+	resume := func(p autoscaling.Process) string {
+		return asctl(g.Namespace, "group", "resume-processes", g.ID, string(p))
+	}
+	switch {
+	case keptBy.Is(lifecycle.ByPause):
+		return asctl(g.Namespace, "group", "resume", g.ID)
+	case keptBy.Is(lifecycle.ByReplaceSuspension):
+		return resume(autoscaling.ProcessReplaceUnhealthy)
+	case keptBy.Is(lifecycle.ByTerminateSuspension):
+		return resume(autoscaling.ProcessTerminate)
+	case keptBy.Is(lifecycle.ByLaunchSuspension):
+		return resume(autoscaling.ProcessLaunch)
+	case keptBy.Is(lifecycle.ByFullHosts):
+		return asctl("default", "host", "list")
+	case keptBy.Is(lifecycle.ByStorm):
+		return asctl(g.Namespace, "instance", "logs", g.ID, "--tail", "20")
+	case keptBy.Is(lifecycle.ByProvider):
+		return ""
+	case g.LaunchFailures > 0:
+		return launchFailure(f.Reader, g, g.LastLaunchError).cause().command
+	}
+	return asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(i.ID))
 }

@@ -85,7 +85,7 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecyc
 			Kind: KindUnhealthyKept, Severity: Warning, Resource: name,
 			Problem: withReason(fmt.Sprintf("instance %s is unhealthy", i.ID), i.UnhealthyReason().String()),
 			Cause:   describeStay(keptBy), Next: "the instance stays until that changes or its checks pass", Since: i.UnhealthySince(),
-			Command: asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(i.ID)),
+			Command: f.replaceCommand(g, i, keptBy),
 		})
 	}
 	for n := range i.Waits {

@@ -28,6 +28,7 @@ type Requests struct {
 	Errors     float64 // 5xx of an instance or of the pool
 	Rejected   float64 // those of the errors that the pool has shed
 	Unanswered float64 // the client gave up
+	IsTCP      bool    // the pools pass connections on, and Errors are those that reached no instance
 
 	Queue    Queue
 	Statuses []autoscaling.RuleStatus // of the group's rules, for the size that the queue asks for
@@ -58,15 +59,19 @@ func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 	found := Finding{
 		Kind: KindRequestsFailing, Severity: Warning, Resource: name, Group: name,
 		Problem: fmt.Sprintf("%.0f %% of the requests failed in the last minute", 100*failed/all),
-		Cause:   "instances respond with status 5xx, or the pool does because none responds",
+		Cause:   "the program responds with status 5xx, or the balancer does because no instance responds",
 		Next:    "an instance is replaced only if it also fails a health check",
-		Command: asctl(g.Namespace, "instance", "logs", g.ID),
+		Command: asctl(g.Namespace, "instance", "logs", g.ID, "--tail", "20"),
+	}
+	if seen.IsTCP {
+		found.Problem = fmt.Sprintf("%.0f %% of the connections failed in the last minute", 100*failed/all)
+		found.Cause = "no instance accepted them"
 	}
 	isOverloaded := seen.Queue.stands() && seen.Queue.Completed > 0 // instances that hang complete nothing
 	switch {
 	case f.Counts(g.UID).ByState[autoscaling.InService] == 0:
 		found.Cause, found.Next = "no instance is in service", "requests fail until one is"
-		found.Command = asctl(g.Namespace, "activity", "list", g.ID)
+		found.Command = asctl(g.Namespace, "explain", "group", g.ID)
 	case seen.Rejected > failed/2:
 		found.Cause = "the pool is at a limit, such as queue_timeout or max-requests-per-target, and sheds them"
 		found.Next = "requests fail until the load falls or the group grows"
@@ -74,7 +79,7 @@ func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 	case seen.Unanswered > failed/2 && isOverloaded:
 		found.Cause = "all instances are busy, and clients gave up while their requests waited in the balancer"
 		found.Next = "requests fail until the load falls or the group grows"
-		found.Command = asctl(g.Namespace, "explain", "group", g.ID)
+		found.Command = asctl(g.Namespace, "rule", "list", g.ID)
 	case seen.Unanswered > failed/2:
 		found.Cause = "clients gave up before a response came, so instances hang or are overloaded"
 	}

@@ -26,6 +26,7 @@ func TestFailingRequestsAreFoundWithTheirCause(t *testing.T) {
 	judge("few failures", Requests{All: 4, Errors: 4})
 	judge("a small share", Requests{All: 1000, Errors: 99})
 	judge("all get 500", Requests{All: 123, Errors: 123})
+	judge("a pool in mode tcp", Requests{All: 20, Errors: 20, IsTCP: true})
 	judge("shed", Requests{All: 100, Errors: 30, Rejected: 30})
 	judge("clients of earlier requests give up", Requests{All: 10, Unanswered: 30})
 	golden(t, "requests.txt", b.String())

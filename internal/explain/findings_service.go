@@ -68,8 +68,9 @@ func (f *finder) outdated(g *autoscaling.Group) {
 	f.add(Finding{
 		Kind: KindOutdated, Severity: Notice, Resource: name, Group: name,
 		Problem: describeOutdated(f.Reader, g, n),
-		Cause:   "a new configuration, or a new version of it, is used for new instances only",
+		Cause:   "a changed configuration applies only to new instances",
 		Next:    "they stay until they are removed; each is then replaced by a new one",
+		Advice:  "to replace them after each change, set `rollout.onChange` to REFRESH",
 		Command: command,
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 // overviewParts are what the overview of a group needs besides its findings.
@@ -15,20 +16,21 @@ type overviewParts struct {
 	problems []Finding // that are too young or too small for doctor
 	serving  string
 	size     []string // the load, and the reason for the size
-	remarks  []string
 }
 
 // firstProblems ranks the kinds of findings that cause others. Any other kind follows them, by its severity.
 var firstProblems = []string{
 	string(autoscaling.ConditionDegraded), KindHostSilent, string(autoscaling.ConditionProviderDown),
 	string(autoscaling.ConditionNoConfiguration), "PRE_DEPLOY_FAILED", kindObstacle, kindFailure,
-	string(autoscaling.ConditionNotRolledOut), "OUT_OF_MEMORY", KindHostsNotJoining, KindQueueHidden, KindCPUShortage,
+	string(autoscaling.ConditionNotRolledOut), KindOutOfMemory, KindHostOutOfMemory, KindHostsNotJoining,
+	KindQueueHidden, KindCPUShortage,
 }
 
 // The kinds of the problems that only an overview has.
 const (
 	kindObstacle = "obstacle"
 	kindFailure  = "failure"
+	kindWait     = "wait"
 )
 
 // symptoms are the kinds of findings whose problem the count of instances shows. An overview has only their cause.
@@ -86,7 +88,6 @@ func (e *Explanation) writeOverview(findings []Finding) {
 			told = append(told, f.Kind)
 		}
 	}
-	e.say(e.parts.remarks...)
 }
 
 // sentencesOf returns the sentence that names the cause of a finding, and then its problem if that is news.
@@ -120,7 +121,7 @@ func (t *explainer) overviewParts(statuses []autoscaling.RuleStatus) overviewPar
 		return overviewParts{serving: "group " + t.groupSummary()}
 	}
 	p := overviewParts{serving: t.describeServing(), size: []string{t.describeLoad(statuses), t.describeSize(statuses)}}
-	p.problems = slices.Concat(t.silentHosts(), t.failingInstances(), t.blindRules(statuses))
+	p.problems = slices.Concat(t.silentHosts(), t.failingInstances(), t.shortage(), t.blindRules(statuses))
 	own := newExplainer(t.Reader, t.group, t.now)
 	own.sleep()
 	own.brokenHosts()
@@ -128,11 +129,6 @@ func (t *explainer) overviewParts(statuses []autoscaling.RuleStatus) overviewPar
 	for _, s := range own.statements {
 		if s.Topic == Problem {
 			p.problems = append(p.problems, Finding{Kind: s.Text, Severity: Warning, Problem: s.Text})
-		}
-	}
-	for _, c := range t.group.Conditions {
-		if c.Reason == "HOST_ON_ITS_WAY" {
-			p.remarks = append(p.remarks, c.Message.String())
 		}
 	}
 	return p
@@ -148,11 +144,41 @@ func (t *explainer) failingInstances() []Finding {
 	found.explainBy(*failed)
 	if crashed := recentCrashes(t.Reader, t.group, t.now); len(crashed) > 0 {
 		found.Problem = fmt.Sprintf("%s failed in service in the last %.0f minutes, most recently %s ago",
-			countOf(len(crashed), "instance"), crashToldFor.Minutes(), formatDuration(t.now.Sub(crashed[0].UnhealthySince())))
+			countOf(len(crashed), "instance"), crashToldFor.Minutes(),
+			formatDuration(t.now.Sub(crashed[0].UnhealthySince())))
 	}
 	if found.Cause == "" {
 		return nil
 	}
+	return []Finding{found.inSentences()}
+}
+
+// shortage returns what keeps the group below its desired capacity, unless a failure or a condition says so. What ends
+// by itself is a notice.
+func (t *explainer) shortage() []Finding {
+	const ofFailures = lifecycle.Delays | lifecycle.ByTrialLaunch | lifecycle.ByCrashLoop | lifecycle.ByUnhealthyLoop
+	o := upkeep.WhyShort(t.Reader, t.group, t.now)
+	if o == nil || o.Is(ofFailures|lifecycle.ByTurn|lifecycle.ByPause|lifecycle.ByProvider) {
+		return nil
+	}
+	if o.Is(lifecycle.ByStart) {
+		i := t.Instance(t.group.UID, o.Instance)
+		isOrdinary := t.now.Sub(i.StateTime) < ordinaryStartTime
+		if isOrdinary || i.FailsCheck() {
+			return nil
+		}
+	}
+	if topicOf(o) == Next {
+		return []Finding{{Kind: kindWait, Severity: Notice, Problem: o.Why.String()}}
+	}
+	hasCondition := lifecycle.HasCondition(t.group, autoscaling.ConditionBelowDesired) ||
+		lifecycle.HasCondition(t.group, autoscaling.ConditionNoCapacity)
+	isKept := o.Instance != "" && !o.Is(lifecycle.ByPredecessor) // which is the finding UNHEALTHY_KEPT
+	if hasCondition || isKept {
+		return nil
+	}
+	found := Finding{Kind: kindObstacle, Severity: Warning}
+	(&finder{Reader: t.Reader, now: t.now}).adviseOnObstacle(&found, t.group, o.Why)
 	return []Finding{found.inSentences()}
 }
 
@@ -177,89 +203,11 @@ func (t *explainer) silentHosts() []Finding {
 		if _, own := t.HostUse(t.group.UID, provider, h.ID); own.Instances > 0 && !t.group.Exclusive {
 			return []Finding{Finding{
 				Kind: KindHostSilent, Severity: Warning, Advice: "check the host's power, its network and its engine",
-				Problem: fmt.Sprintf("host %s does not respond, and has %s of the group", h.ID, countOf(own.Instances, "instance")),
+				Problem: fmt.Sprintf("host %s does not respond, and has %s of the group",
+					h.ID, countOf(own.Instances, "instance")),
 				Command: asctl("default", "host", "describe", provider+"/"+h.ID),
 			}.inSentences()}
 		}
 	}
 	return nil
-}
-
-// describeServing says how many instances serve, and how many start.
-func (t *explainer) describeServing() string {
-	g, c := t.group, t.Counts(t.group.UID)
-	if g.IsAsleep() && g.State == autoscaling.GroupActive {
-		return "group " + g.ID + " is asleep until a request wakes it"
-	}
-	s := fmt.Sprintf("group %s has %s in service", g.ID, countOf(c.ByState[autoscaling.InService], "instance"))
-	parts := []string{s}
-	if n := lifecycle.LaunchingCount(c); n > 0 {
-		parts = append(parts, fmt.Sprintf("%d starting", n))
-	}
-	if n := c.ByState[autoscaling.Standby]; n > 0 {
-		parts = append(parts, fmt.Sprintf("%d on standby", n))
-	}
-	if c.Unhealthy > 0 {
-		return fmt.Sprintf("%s, with %d unhealthy", joinWords(parts), c.Unhealthy)
-	}
-	return joinWords(parts)
-}
-
-// metricWords are the names and units of the metrics that the service itself measures.
-var metricWords = map[string]struct{ name, unit string }{
-	autoscaling.MetricCPU:               {"CPU", " %"},
-	autoscaling.MetricMemory:            {"memory", " %"},
-	autoscaling.MetricRequestsPerTarget: {"the load of an instance", " requests a second"},
-	autoscaling.MetricOpenRequests:      {"the load of an instance", " open requests"},
-}
-
-// describeLoad compares the metric of the deciding rule with its target. It returns "" if no rule has a value.
-func (t *explainer) describeLoad(statuses []autoscaling.RuleStatus) (text string) {
-	for rule := range t.Rules(t.group.UID) {
-		m, _ := rule.Measures()
-		s := rule.StatusIn(statuses)
-		if m == nil || s == nil || !rule.IsActive() || s.State == autoscaling.RuleBlind {
-			continue
-		}
-		if text == "" || s.Wins {
-			text = t.describeMetric(rule, m, s)
-		}
-	}
-	return text
-}
-
-func (t *explainer) describeMetric(rule *autoscaling.Rule, m *autoscaling.Metric, s *autoscaling.RuleStatus) string {
-	w, isKnown := metricWords[m.Name]
-	isOwn := m.Source == autoscaling.MetricSourceProvider || m.Source == autoscaling.MetricSourceBalancer
-	if !isKnown || !isOwn || rule.Load != nil {
-		w.name = cmp.Or(m.Name, "the metric") + " of rule " + rule.ID
-		w.unit = ""
-		if m.Name != "" {
-			w.name = "metric " + m.Name
-		}
-	}
-	if rule.Load != nil {
-		return fmt.Sprintf("%s is at %s, and each instance is meant to take %s",
-			w.name, roundNumber(s.Load), formatNumber(rule.Load.PerInstance))
-	}
-	serving := t.Counts(t.group.UID).ByState[autoscaling.InService]
-	if serving == 0 {
-		return ""
-	}
-	is := fmt.Sprintf("%s is at %s%s on %s", w.name, roundNumber(s.Value), w.unit, countOf(serving, "instance"))
-	switch latency := rule.TargetTracking.Latency; {
-	case latency == nil:
-		return fmt.Sprintf("%s, and the target is %s%s", is, formatNumber(rule.TargetTracking.Target), w.unit)
-	case s.Target > 0:
-		return fmt.Sprintf("%s, and the target for responses within %s is %s%s", is, latency.Objective, roundNumber(s.Target), w.unit)
-	}
-	return is
-}
-
-// roundNumber formats a measurement with one decimal below 10, and with none from there on.
-func roundNumber(v float64) string {
-	if v >= 10 {
-		return fmt.Sprintf("%.0f", v)
-	}
-	return strings.TrimSuffix(fmt.Sprintf("%.1f", v), ".0")
 }

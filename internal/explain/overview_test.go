@@ -161,7 +161,8 @@ func TestFirstSentenceNamesTheCause(t *testing.T) {
 		s := newSite(t)
 		m.happen(s)
 		e := s.overview()
-		if !strings.Contains(e.Overview[0], m.sentence) || !strings.Contains(e.Advice, m.advice) || e.Command != m.command {
+		isRight := strings.Contains(e.Overview[0], m.sentence) && strings.Contains(e.Advice, m.advice)
+		if !isRight || e.Command != m.command {
 			t.Errorf("%s:\n%s", m.name, overviewText(e))
 		}
 		if n := strings.Count(strings.Join(e.Overview, " "), m.sentence); n != 1 {
@@ -200,7 +201,8 @@ func TestAnExitCountsBeforeTheRefusalsOfTheNextLaunch(t *testing.T) {
 	s := newSite(t)
 	exitsAtStart("exit status 3")(s)
 	s.Advance(time.Minute)
-	for s.View().Counts(s.Group("web").UID).ByState[autoscaling.PendingProceed] == 0 || s.nth(2).Step != autoscaling.StepCheck {
+	s.Step()
+	for s.nth(2).Step != autoscaling.StepCheck {
 		s.Step()
 	}
 	s.failProbe(s.nth(2), refusal)
@@ -230,7 +232,8 @@ func TestOverviewOfAHealthyGroupHasUnits(t *testing.T) {
 			TargetTracking: &autoscaling.TrackingRule{Metric: cpu, Target: 80},
 		})
 	})
-	status := autoscaling.RuleStatus{Recommendation: autoscaling.Recommendation{Rule: "cpu", Value: 74.2, Capacity: 3}, Wins: true}
+	status := autoscaling.RuleStatus{Wins: true}
+	status.Recommendation = autoscaling.Recommendation{Rule: "cpu", Value: 74.2, Capacity: 3}
 	const want = "Group web has 3 instances in service.\n" +
 		"CPU is at 74 % on 3 instances, and the target is 80 %.\n" +
 		"The desired size is 3 because rule cpu asks for that many.\n"

@@ -11,7 +11,10 @@ import (
 )
 
 // toldByGroup are the kinds of findings, besides conditions, for which Group has statements of its own.
-var toldByGroup = []string{KindAlarmBlind, KindRuleBlind, KindRefreshRunning}
+var toldByGroup = []string{
+	KindAlarmBlind, KindRuleBlind, KindRefreshRunning,
+	KindOutOfMemory, KindHostOutOfMemory, KindStopTimedOut, KindVolumeWasRemoved,
+}
 
 // AddFindings adds the group's warnings, errors and queue to its explanation, after the first statement, and
 // writes the overview.

@@ -65,8 +65,16 @@ func (s decisionService) observedFindings(
 		explain.ContainerFindings(r, groups, s.remarks()),
 		explain.CertificateFindings(groups, s.uncovered),
 		explain.OrderFindings(r, groups, s.awaited, s.node.Now()),
-		explain.RequestFindings(r, groups, func(g autoscaling.UID) explain.Requests { return s.requests(g, now) }),
+		explain.RequestFindings(r, groups, func(g autoscaling.UID) explain.Requests {
+			seen := s.requests(g, now)
+			seen.IsTCP = seen.Errors > 0 && !slices.ContainsFunc(r.Group(g).Balancers, s.isHTTP)
+			return seen
+		}),
 	)
+}
+
+func (s decisionService) isHTTP(b autoscaling.BalancerRef) bool {
+	return !s.operations.Platform.Pool(b.Provider, b.Pool).TCP
 }
 
 const (
