@@ -182,8 +182,9 @@ func adviseOnProvider(found *Finding, c autoscaling.Condition) {
 		found.Command = forget
 		return
 	}
-	found.Advice = fmt.Sprintf("check that provider %s runs and that the nodes reach it; if it refuses the credentials, "+
-		"correct them and restart the nodes; if its machines are permanently lost, run `%s`", c.Reason, forget)
+	found.Advice = fmt.Sprintf("check that provider %s runs and that the nodes reach it; "+
+		"if it refuses the credentials, correct them and restart the nodes; "+
+		"if its machines are permanently lost, run `%s`", c.Reason, forget)
 }
 
 // adviseOnOutage words why nothing is in service.

@@ -118,8 +118,8 @@ func (w endWords) finding(end autoscaling.ForcedEnd) Finding {
 			Problem: fmt.Sprintf("hosts without free memory have killed %s of group %s, %s in instance %s on host %s",
 				countProcesses(end.Count), g.ID, last, end.Instance, end.Place),
 			Cause:   "instances without memoryMib, or other programs, use memory that the host has not reserved for them",
-			Advice:  "give each configuration on that host a memoryMib, or reserve memory for its other programs",
-			Command: asctl("default", "host update", w.template.Provider+"/"+end.Place, "--reserved-memory-mib MIB"),
+			Advice:  "give each configuration on that host a memoryMib, or raise its `--reserved-memory-mib`",
+			Command: asctl("default", "host describe", w.template.Provider+"/"+end.Place),
 		}
 	case autoscaling.EndStopTimeout:
 		return Finding{
