@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 // startPatience is how long the first instances of a group may take before it is wrong that
@@ -37,20 +38,18 @@ func (f *finder) serving(g *autoscaling.Group) {
 	if starts || f.waitsAsPlanned(g) {
 		return
 	}
-	cause := g.LastLaunchError
-	for _, condition := range g.Conditions {
-		if condition.Type == autoscaling.ConditionBelowDesired || condition.Type == autoscaling.ConditionNoCapacity {
-			cause = condition.Message
-		}
-	}
+	o := upkeep.WhyShort(f.Reader, g, f.now)
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	found := Finding{
-		Kind: KindNothingServes, Severity: Error, Resource: name, Group: name, Cause: cause.String(),
+		Kind: KindNothingServes, Severity: Error, Resource: name, Group: name, Cause: o.Note().String(),
 		Problem: fmt.Sprintf("group %s has no healthy instance in service; its desired capacity is %d", g.ID, g.Desired),
-		Next:    "the service continues to launch instances unless something holds it",
+		Next:    afterObstacle(o),
 		Command: asctl(g.Namespace, "explain", "group", g.ID),
 	}
 	f.adviseOnOutage(&found, g)
+	if o.Is(lifecycle.ByPredecessor | lifecycle.ByVolume) { // no condition shows it while the last instance counts
+		f.adviseOnObstacle(&found, g, o.Why)
+	}
 	f.add(found)
 }
 

@@ -55,6 +55,19 @@ func topicOf(o *lifecycle.Obstacle) Topic {
 	return Problem
 }
 
+// afterObstacle says what the service does about a group that the obstacle keeps short.
+func afterObstacle(o *lifecycle.Obstacle) string {
+	switch {
+	case o.Is(lifecycle.Delays | lifecycle.ByCrashLoop | lifecycle.ByUnhealthyLoop):
+		return "the service launches again at " + formatTime(o.Wake)
+	case o.Is(lifecycle.ByStart | lifecycle.ByTrialLaunch):
+		return "if the instance does not enter service within launch_timeout, the service launches another one"
+	case topicOf(o) == Next:
+		return "the service continues to launch instances"
+	}
+	return "the service continues as soon as that changes"
+}
+
 // whyDue says why a kept instance is to be replaced.
 func (t *explainer) whyDue(i *autoscaling.Instance) string {
 	switch {

@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,19 +25,21 @@ func TestAFencedHostHoldsNoLaunch(t *testing.T) {
 			w.cloud.off["h0"] = true // the service has not noticed yet
 			w.play("default/db n=1; " + script + "; silence h0")
 			db := func() *autoscaling.Group { return w.view().GroupByID("default", "db") }
-			for i := range w.view().Instances(db().UID) {
-				if !lifecycle.AwaitsMachine(i) || i.Host != "h0" {
-					t.Fatalf("before the fence: %s", w.describe())
-				}
+			launches := slices.Collect(w.view().Instances(db().UID))
+			if len(launches) != 1 || !lifecycle.AwaitsMachine(launches[0]) || launches[0].Host != "h0" {
+				t.Fatalf("before the fence: %s", w.describe())
+			}
+			if o := upkeep.WhyShort(w.view().Reader, db(), w.now); !strings.Contains(o.Note().String(), "--fenced") {
+				t.Errorf("before the fence, the obstacle is %q", o.Note().String())
 			}
 			w.do("fence", func(tx *fsm.Tx) error {
 				return errorOf(w.ops.LoseHost(tx, control.LoseHostRequest{HostRequest: hostRequest("h0"), Fenced: true}))
 			})
 			w.play("20s; - on h0:")
-			o := upkeep.WhyShort(w.view().Reader, db(), w.now)
-			why := o.Note().String()
-			if !o.Is(lifecycle.ByVolume) || !strings.Contains(why, "volume data is on host h0") || !strings.Contains(why, "release-volume") {
-				t.Errorf("the obstacle is %q", why)
+			all := explain.Findings(w.view().Reader, "default", w.now)
+			n := slices.IndexFunc(all, func(f explain.Finding) bool { return f.Kind == explain.KindNothingServes })
+			if n < 0 || !strings.Contains(all[n].Cause, "data is on host h0") || all[n].Command != "asctl group release-volume db" {
+				t.Errorf("the findings are %+v", all)
 			}
 			w.play("default/db anywhere; default/db release; 2m; ? db serves 1")
 		})

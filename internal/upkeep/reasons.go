@@ -170,8 +170,7 @@ func (s shortfall) obstacle(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		}
 	}
 	if i := cmp.Or(s.starting, s.recorded); i != nil {
-		why := note.InstanceStarts(i.ID, i.State, i.Step, startProblem(i))
-		return &lifecycle.Obstacle{Kind: lifecycle.ByStart, Why: why, Instance: i.ID}
+		return startingInstance(r, g, i, now)
 	}
 	if len(s.unhealthy) == 0 {
 		return nil
@@ -181,6 +180,17 @@ func (s shortfall) obstacle(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		return keptInstance(i, o)
 	}
 	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.ReplacementIsDue(i.ID, i.UnhealthyReason()), Instance: i.ID}
+}
+
+func startingInstance(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *lifecycle.Obstacle {
+	problem := startProblem(i)
+	if h := r.Host(i.Provider, i.Host); h != nil && h.IsSilent() {
+		if o := lifecycle.ObstacleOf(r, g, now, ^lifecycle.ByPredecessor); o != nil {
+			return o // the launch cannot move to another host
+		}
+		problem = note.HostIsSilent(h.ID)
+	}
+	return &lifecycle.Obstacle{Kind: lifecycle.ByStart, Why: note.InstanceStarts(i.ID, i.State, i.Step, problem), Instance: i.ID}
 }
 
 func keptInstance(i *autoscaling.Instance, o *lifecycle.Obstacle) *lifecycle.Obstacle {
