@@ -21,9 +21,10 @@ import (
 )
 
 var (
-	seedFlag  = flag.Uint64("sim.seed", 0, "run the simulation with this seed only")
-	seedsFlag = flag.Int("sim.seeds", 4, "how many seeds are run; make soak runs more")
-	stepsFlag = flag.Int("sim.steps", 12_000, "steps of each seed")
+	seedFlag    = flag.Uint64("sim.seed", 0, "run the simulation with this seed only")
+	seedsFlag   = flag.Int("sim.seeds", 4, "how many seeds are run; make soak runs more")
+	reasonsFlag = flag.Bool("sim.reasons", false, "check the explanations at every pass, not only at changes")
+	stepsFlag   = flag.Int("sim.steps", 12_000, "steps of each seed")
 )
 
 // TestSimulation runs state, control and plan against a provider, a list and a
@@ -112,6 +113,7 @@ func newSimulation(t judge, seed uint64) *simulation {
 		cloud: newCloud(), list: newGuarded(), pool: newGuarded(), leftList: map[autoscaling.UID]bool{}, ended: map[autoscaling.UID]bool{}, unproven: map[autoscaling.UID]int{}, used: map[autoscaling.UID]int32{},
 	}
 	s.ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
+	s.reasons.Always = *reasonsFlag
 	s.machine.CheckLevels()
 	s.cloud.started, s.cloud.stopping, s.cloud.ending = s.onStart, s.onStop, s.onEnd
 	s.check, s.old = s.checkState, time.Minute

@@ -2,6 +2,7 @@ package upkeep_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -74,6 +75,9 @@ func TestTheBakeTimeStartsWhenOldInstancesHaveLetTheirClientsGo(t *testing.T) {
 		d.run("advance 30s")
 		if f := d.Group("web").Refresh; f.Is(autoscaling.RefreshBaking) != wantBakes {
 			t.Errorf("affinity %q: while the old instance drains, the refresh is %s", affinity, f.State)
+		}
+		if why := d.Group("web").Refresh.Progress.String(); strings.Contains(why, "to drain") == wantBakes {
+			t.Errorf("affinity %q: while the old instance drains, the refresh says %q", affinity, why)
 		}
 		d.SlowDrains = false
 		d.Drive()

@@ -16,7 +16,7 @@ import (
 // driveChecked drives the story for some minutes, and checks the reasons before each step.
 func driveChecked(t *testing.T, s *story.Story, minutes int) {
 	t.Helper()
-	var reasons explaintest.Reasons
+	reasons := explaintest.Reasons{Always: true}
 	for minute := range minutes {
 		if minute > 0 {
 			s.ExecAll("advance 1m")

@@ -3,6 +3,7 @@ package explaintest
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,15 +16,24 @@ import (
 	"github.com/asctl/as/internal/upkeep"
 )
 
-// Reasons checks groups. It has an explanation worded only when its reason has changed, which keeps simulations fast.
-// The zero value is ready to use.
+// Reasons checks groups. To keep simulations fast, it skips a group whose record and counts are as at its last check,
+// and has an explanation worded once for each group or instance and kind of obstacle. The zero value is ready to use.
 type Reasons struct {
-	told map[subject]note.Note
+	Always bool // skips nothing
+
+	checked map[autoscaling.UID]groupState
+	told    map[subject]bool
+}
+
+type groupState struct {
+	group  *autoscaling.Group // records are immutable
+	counts fsm.Counts
 }
 
 type subject struct {
 	group    autoscaling.UID
 	instance autoscaling.InstanceID
+	kind     lifecycle.ObstacleKind
 }
 
 // Check returns an error if the group is below its desired capacity, or keeps an unhealthy instance, and `explain` does
@@ -33,6 +43,15 @@ func (c *Reasons) Check(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time
 		return nil
 	}
 	counts := r.Counts(g.UID)
+	if c.checked == nil {
+		c.checked = map[autoscaling.UID]groupState{}
+		c.told = map[subject]bool{}
+	}
+	state := groupState{g, counts}
+	if c.checked[g.UID] == state && !c.Always {
+		return nil
+	}
+	c.checked[g.UID] = state
 	healthy := counts.Serving
 	var unhealthy []*autoscaling.Instance
 	if counts.Unhealthy > 0 {
@@ -54,24 +73,32 @@ func (c *Reasons) checkShortage(r fsm.Reader, g *autoscaling.Group, now autoscal
 	if o.Note() == "" {
 		return fmt.Errorf("group %s is below its desired capacity without a reason", g.ID)
 	}
-	if !c.isNew(subject{group: g.UID}, o.Why) {
-		return nil
-	}
 	if err := agreesWithConvergence(r, g, now, o); err != nil {
 		return fmt.Errorf("group %s is short because %q, but %w", g.ID, o.Why.String(), err)
+	}
+	if !c.isNew(subject{group: g.UID, kind: o.Kind}) {
+		return nil
 	}
 	return gives(explain.Group(r, g, now), o.Why)
 }
 
 // agreesWithConvergence compares the obstacle with what the pass is about to write, or has recorded.
 func agreesWithConvergence(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, o *lifecycle.Obstacle) error {
-	isDue, _ := upkeep.ConvergeDue(r, g, now, upkeep.SurveyOf(r, g, now))
+	err := agreesWithRecord(r, g, now, o)
+	if err == nil || o.Is(lifecycle.ByRestore) {
+		return nil
+	}
+	if isDue, _ := upkeep.ConvergeDue(r, g, now, upkeep.SurveyOf(r, g, now)); isDue {
+		return nil // the record is about to change
+	}
+	return err
+}
+
+func agreesWithRecord(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, o *lifecycle.Obstacle) error {
 	desiredFollows := g.HostGroup != nil || lifecycle.DesiredFollows(r, g)
 	switch {
-	case isDue, o.Is(lifecycle.ByRestore):
-		return nil
-	case o.Why.SameCode(note.LaunchIsDue("")) && !upkeep.PortionsDue(r, g.UID, now):
-		return fmt.Errorf("the pass launches nothing (%d to launch)", r.Counts(g.UID).ToLaunch)
+	case o.Why == note.LaunchIsDue(g.LastLaunchError) && !upkeep.PortionsDue(r, g.UID, now):
+		return errors.New("the pass launches nothing")
 	case o.Why == note.DesiredWillFall() && !desiredFollows:
 		return fmt.Errorf("its desired capacity stays %d", g.Desired)
 	}
@@ -101,7 +128,7 @@ func (c *Reasons) checkKept(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		case o.Note() == "":
 			return fmt.Errorf("%s is unhealthy, and stays without a reason", i.ID)
 		}
-		if !c.isNew(subject{g.UID, i.ID}, o.Why) {
+		if !c.isNew(subject{g.UID, i.ID, o.Kind}) {
 			continue
 		}
 		if err := gives(explain.Instance(r, i, now), o.Why); err != nil {
@@ -111,15 +138,10 @@ func (c *Reasons) checkKept(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	return nil
 }
 
-func (c *Reasons) isNew(s subject, why note.Note) bool {
-	if c.told[s] == why {
-		return false
-	}
-	if c.told == nil {
-		c.told = map[subject]note.Note{}
-	}
-	c.told[s] = why
-	return true
+func (c *Reasons) isNew(s subject) bool {
+	wasTold := c.told[s]
+	c.told[s] = true
+	return c.Always || !wasTold
 }
 
 // plain ignores where an explanation has split a chain of reasons into sentences.
