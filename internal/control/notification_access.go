@@ -78,23 +78,33 @@ func checkTargetSecret(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
 	if !t.AllNamespaces {
 		return nil
 	}
-	if c := configurationOfSecret(tx.Reader, t.Namespace, id); c != nil {
-		return autoscaling.FieldErrorf(field, "configuration %s names secret %s, so its editors can read it: "+
-			"a target with all_namespaces needs a secret of its own", c.ID, id)
+	if reader := readerOfSecret(tx.Reader, t, id); reader != "" {
+		return autoscaling.FieldErrorf(field, "%s names secret %s, so its editors can read it: "+
+			"a target with all_namespaces needs a secret of its own", reader, id)
 	}
 	return nil
 }
 
-// configurationOfSecret returns a configuration that names a secret in any version, or nil. A group can launch each.
-func configurationOfSecret(r fsm.Reader, namespace, secret string) *autoscaling.Configuration {
-	for c := range r.Configurations(namespace) {
+// readerOfSecret describes what lets editors read a secret that the target is about to name, or returns "". Any version
+// of a configuration counts, because a group can launch each.
+func readerOfSecret(r fsm.Reader, t *autoscaling.NotificationTarget, secret string) string {
+	targets := TargetsOfSecret(r, t.Namespace, secret)
+	if slices.ContainsFunc(targets, func(other *autoscaling.NotificationTarget) bool { return other.AllNamespaces }) {
+		return "" // only administrators have added to its users
+	}
+	for _, other := range targets {
+		if other.ID != t.ID {
+			return "notification target " + other.ID
+		}
+	}
+	for c := range r.Configurations(t.Namespace) {
 		for v := range r.ConfigurationVersions(c.UID) {
 			if slices.Contains(secretsOf(v), secret) {
-				return c
+				return "configuration " + c.ID
 			}
 		}
 	}
-	return nil
+	return ""
 }
 
 // checkSecretsOfTargets keeps the secrets of targets with AllNamespaces out of a configuration.
