@@ -22,8 +22,11 @@ func TestNotificationTargetsComeBackAsTheyWere(t *testing.T) {
 	secrets := []autoscaling.WebhookSecret{{Secret: "whsec_x", CreateTime: 1, ExpireTime: 2}}
 	want := autoscaling.NotificationTarget{
 		Meta: autoscaling.Meta{Labels: labels, ExternalNames: labels}, Disabled: true,
-		Webhook: &autoscaling.Webhook{URL: "https://hooks.example.com", Timeout: 3 * time.Second, Secrets: secrets},
+		Webhook:  &autoscaling.Webhook{URL: "https://hooks.example.com", Timeout: 3 * time.Second, Secrets: secrets},
+		Findings: autoscaling.FindingsWarning, AllNamespaces: true, Heartbeat: time.Minute,
 	}
+	want.Webhook.Format = autoscaling.FormatSlack
+	want.Webhook.URLSecret = "url"
 	got := autoscaling.NotificationTarget{Webhook: &autoscaling.Webhook{Secrets: secrets}}
 	m := notificationTargetSpec(&want)
 	if err := readNotificationTarget(m, &got); err != nil {
@@ -41,7 +44,13 @@ func TestNotificationTargetsComeBackAsTheyWere(t *testing.T) {
 	}
 	full := want
 	full.Meta = autoscaling.Meta{UID: "u", ID: "ops", Namespace: "default", Labels: labels, ExternalNames: labels, CreateTime: 1, UpdateTime: 2, Revision: 3}
-	wantFull(t, notificationTargetMessage(emptyReader, &full), "webhook.secret", "status.last_error", "status.oldest_time")
+	wantFull(t, notificationTargetMessage(emptyReader, &full), "webhook.secret", "mail", "status.last_error", "status.oldest_time")
+
+	want.Webhook = nil
+	want.Mail = &autoscaling.Mail{Server: "smtp://mail.example", User: "u", PasswordSecret: "p", From: "a@mail.example", To: []string{"b@mail.example"}}
+	if err := readNotificationTarget(notificationTargetSpec(&want), &got); err != nil || !cmp.Equal(want, got) {
+		t.Errorf("%s %v", cmp.Diff(want, got), err)
+	}
 }
 
 func TestNotificationsComeBackAsTheyWere(t *testing.T) {
