@@ -30,14 +30,16 @@ func (t *explainer) obstacles() {
 		told |= o.Kind
 		if !t.hasSaid(o) {
 			i := t.Instance(t.group.UID, id)
-			t.add(topicOf(o), fmt.Sprintf("instance %s %s, and is not replaced yet: %s", id, t.whyDue(i), o.Why), 0, t.instanceLink(id))
+			text := fmt.Sprintf("instance %s %s, and is not replaced yet: %s", id, t.whyDue(i), o.Why)
+			t.add(topicOf(o), text, 0, t.instanceLink(id))
 		}
 	}
 }
 
 func (t *explainer) hasSaid(o *lifecycle.Obstacle) bool {
 	why := strings.ToLower(o.Why.String())
-	return slices.ContainsFunc(t.statements, func(s Statement) bool { return strings.Contains(strings.ToLower(s.Text), why) })
+	says := func(s Statement) bool { return strings.Contains(strings.ToLower(s.Text), why) }
+	return slices.ContainsFunc(t.statements, says)
 }
 
 func (t *explainer) linksOfObstacle(o *lifecycle.Obstacle) []Link {

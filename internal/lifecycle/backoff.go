@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -22,11 +23,11 @@ func backOff(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, reason n
 // DescribeLaunchHold returns why instances that the group has recorded do not begin to launch: the group is paused, or
 // the process LAUNCH is suspended; "": they do.
 func DescribeLaunchHold(g *autoscaling.Group) note.Note {
-	return ObstacleOf(fsm.Reader{}, g, 0, ^(ByPause | ByLaunchSuspension)).Note() // the group alone decides these
+	return cmp.Or(pause(fsm.Reader{}, g, 0), launchSuspension(fsm.Reader{}, g, 0)).Note() // the group alone decides these
 }
 
-// backedOffUntil returns when the first placement of the group's configuration may be tried again, with the error of the
-// last one; 0: one may be tried now.
+// backedOffUntil returns when the first placement of the group's configuration may be tried again, with the error
+// of the last one; 0: one may be tried now.
 func backedOffUntil(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (until autoscaling.Time, lastError note.Note) {
 	if len(g.Backoffs) == 0 {
 		return 0, ""

@@ -7,7 +7,8 @@ import (
 )
 
 // BarrierOf returns the obstacle for which no instance of the group may be recorded now, or nil. An activity keeps what
-// it has to launch in ToLaunch meanwhile, so that it takes no place on a host, and gets the version that is right by then.
+// it has to launch in ToLaunch meanwhile, so that it takes no place on a host, and gets the version that is right
+// by then.
 func BarrierOf(r fsm.Reader, g *autoscaling.Group) *Obstacle {
 	if o := predecessor(r, g, 0); o != nil {
 		return o

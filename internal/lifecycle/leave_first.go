@@ -8,8 +8,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// WhyForcedOutFirst returns why no replacement can be launched beside an instance that leaves without a verdict, because
-// its drain is forced; or nil.
+// WhyForcedOutFirst returns why no replacement can be launched beside an instance that leaves without a verdict,
+// because its drain is forced; or nil.
 func WhyForcedOutFirst(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *Obstacle {
 	p := Replacer{r: r, g: g, now: now, halt: ObstacleOf(r, g, now, ^(ByPause | ByLaunchSuspension))}
 	return cmp.Or(p.whyNeverBeside(&causeRules[ForDrain], i), LackOfRoom(r, g, now))

@@ -269,8 +269,8 @@ func trialLaunch(r fsm.Reader, g *autoscaling.Group, _ autoscaling.Time) *Obstac
 	return &Obstacle{Kind: ByTrialLaunch, Why: note.OneLaunchAtATime(g.LastLaunchError)}
 }
 
-// AllowedLaunches returns how many of n launches may be recorded now. While LAUNCH_SUSPENDED holds, a group tries one at
-// a time.
+// AllowedLaunches returns how many of n launches may be recorded now. While LAUNCH_SUSPENDED holds, a group tries
+// one at a time.
 func AllowedLaunches(r fsm.Reader, g *autoscaling.Group, n int32) int32 {
 	if !HasCondition(g, autoscaling.ConditionLaunchSuspended) {
 		return n

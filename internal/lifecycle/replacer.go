@@ -9,7 +9,7 @@ import (
 )
 
 // This file decides, for any instance that is to be replaced, whether the new one comes first, the old one leaves
-// first, or neither happens now. The new one comes first if it can. replacement_causes.go has what depends on the cause.
+// first, or neither happens now. The new one comes first if it can. causeRules has what depends on the cause.
 
 // Order is how a replacement starts.
 type Order uint8
@@ -35,13 +35,14 @@ func leaveBecause(o *Obstacle) Verdict { return Verdict{Order: LeaveFirst, Obsta
 var (
 	// OthersGoFirst is the obstacle of an instance for which a pass has no capacity left.
 	OthersGoFirst = &Obstacle{Kind: ByTurn, Why: note.OthersGoFirst()}
+	// ReplacementUnderWay is the obstacle of an instance whose replacement is starting.
+	ReplacementUnderWay = &Obstacle{Kind: ByReplacement, Why: note.ReplacementUnderWay()}
 
-	replacementUnderWay = &Obstacle{Kind: ByReplacement, Why: note.ReplacementUnderWay()}
-	canaryIsWatched     = &Obstacle{Kind: ByRefresh, Why: note.CanaryIsWatched()}
-	recoveryYields      = &Obstacle{Kind: ByTurn, Why: note.RecoveryYields()}
-	noSurge             = &Obstacle{Kind: BySurge, Why: note.NoSurge()}
-	minAllowsGap        = &Obstacle{Kind: BySurge, Why: note.MinAllowsGap()}
-	hasNoTraffic        = &Obstacle{Kind: BySurge, Why: note.HasNoTraffic()}
+	canaryIsWatched = &Obstacle{Kind: ByRefresh, Why: note.CanaryIsWatched()}
+	recoveryYields  = &Obstacle{Kind: ByTurn, Why: note.RecoveryYields()}
+	noSurge         = &Obstacle{Kind: BySurge, Why: note.NoSurge()}
+	minAllowsGap    = &Obstacle{Kind: BySurge, Why: note.MinAllowsGap()}
+	hasNoTraffic    = &Obstacle{Kind: BySurge, Why: note.HasNoTraffic()}
 )
 
 // Replacer decides about instances of one group that are to be replaced for the same cause. Each verdict takes its
@@ -74,13 +75,13 @@ func NewReplacer(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, cause
 	p := &Replacer{r: r, g: g, now: now, cause: cause, halt: launchSuspension(r, g, now)}
 	p.dip = g.Dip() - r.Counts(g.UID).Unhealthy
 	p.replaced = BeingReplaced(r, g.UID)
-	p.stop = p.findStop(&causeRules[cause])
+	p.stop = p.findStop(r, g, now)
 	return p
 }
 
 // findStop returns the obstacle to all replacements, or nil.
-func (p *Replacer) findStop(rule *causeRule) *Obstacle {
-	r, g, now := p.r, p.g, p.now
+func (p *Replacer) findStop(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Obstacle {
+	rule := &causeRules[p.cause]
 	if rule.isBroken {
 		return cmp.Or(suspension(g, autoscaling.ProcessReplaceUnhealthy, ByReplaceSuspension),
 			ObstacleOf(r, g, now, ^(ByPause|ByDeletion|ByProvider)), terminateSuspension(g))
@@ -131,7 +132,7 @@ func (p *Replacer) Stop() *Obstacle { return p.stop }
 // UnderWay returns the instance's replacement as its obstacle if that is starting, or nil.
 func (p *Replacer) UnderWay(i *autoscaling.Instance) *Obstacle {
 	if p.replaced[i.ID] {
-		return replacementUnderWay
+		return ReplacementUnderWay
 	}
 	return nil
 }
@@ -147,7 +148,7 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 	case why != nil && rule.isBroken:
 		return leaveBecause(why)
 	case p.replaced[i.ID]:
-		return waitFor(replacementUnderWay)
+		return waitFor(ReplacementUnderWay)
 	case i.Canary && !rule.isRequested:
 		return waitFor(canaryIsWatched) // it or its instance leaves when the wait for the canary ends
 	case p.prepare() != nil:

@@ -79,7 +79,8 @@ func (a *Admission) check(i *autoscaling.Instance) (lifecycle.ObstacleKind, auto
 }
 
 // WhyNotBegun returns why the launch of an INITIAL instance does not begin now, or nil.
-func WhyNotBegun(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, s Survey) *lifecycle.Obstacle {
+func WhyNotBegun(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time,
+	s Survey) *lifecycle.Obstacle {
 	a := AdmissionOf(r, g, now, s)
 	kind, until := a.check(i)
 	switch kind {
@@ -92,8 +93,9 @@ func WhyNotBegun(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, no
 	case lifecycle.ByBackoff:
 		b := placement.FindBackoff(g.Backoffs, i.Provider, i.Zone, i.InstanceType)
 		return &lifecycle.Obstacle{Kind: kind, Why: note.NextLaunch(until, b.Error), Wake: until}
+	default:
+		return lifecycle.ObstacleOf(r, g, now, ^kind)
 	}
-	return lifecycle.ObstacleOf(r, g, now, ^kind)
 }
 
 // BeginLaunches moves those INITIAL instances to PENDING that are admitted. From then on

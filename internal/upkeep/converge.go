@@ -103,7 +103,7 @@ func (w *gap) findShortage(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 		return
 	}
 	o := obstacleToConvergence(r, g, now)
-	const ofNewMachines = lifecycle.Delays | lifecycle.ByTurn | lifecycle.ByQuota | lifecycle.LackOfHosts | lifecycle.ByTrialLaunch
+	const ofNewMachines = lifecycle.Delays | lifecycle.ByTurn | ofCapacity
 	resumable := int32(0)
 	if !o.Is(^ofNewMachines) {
 		resumable = resumableCapacity(r, g, now, missing)
@@ -122,21 +122,26 @@ func (w *gap) findShortage(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 	}
 }
 
+// ofCapacity are the obstacles that matter only once a launch is due.
+const ofCapacity = lifecycle.ByQuota | lifecycle.LackOfHosts | lifecycle.ByTrialLaunch
+
 // obstacleToConvergence is lifecycle.ObstacleOf, but the group looks for no room while it waits for its last activity.
 func obstacleToConvergence(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
 	waits, until := isConverging(r, g, now)
 	if !waits {
 		return lifecycle.ObstacleOf(r, g, now, 0)
 	}
-	if o := lifecycle.ObstacleOf(r, g, now, lifecycle.ByQuota|lifecycle.LackOfHosts|lifecycle.ByTrialLaunch); o != nil {
+	if o := lifecycle.ObstacleOf(r, g, now, ofCapacity); o != nil {
 		return o
 	}
-	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.AwaitsActivity(g.Converging, g.LastLaunchError), Wake: until}
+	why := note.AwaitsActivity(g.Converging, g.LastLaunchError)
+	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: why, Wake: until}
 }
 
 // findLaunches is findShortage for a group that may launch. The runaway bound decides how much.
 func (w *gap) findLaunches(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, missing int32) {
-	n, v := lifecycle.AllowedLaunches(r, g, missing), lifecycle.ConfigurationOf(r, g)
+	n := lifecycle.AllowedLaunches(r, g, missing)
+	v := lifecycle.ConfigurationOf(r, g)
 	room, waiting := r.Counts(g.UID).Usage.Room(&g.GroupSpec)
 	if room < n && waiting {
 		w.add(autoscaling.ConditionWaitingForRemoval, "BOUND_REACHED", note.WaitsForRemovals())
@@ -145,7 +150,8 @@ func (w *gap) findLaunches(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 	case room <= 0:
 		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByRemovals, Why: note.WaitsForRemovals()}, missing)
 	case room < lifecycle.Lightest(v):
-		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByWeight, Why: note.TypesTooHeavy(lifecycle.Lightest(v), room)}, missing)
+		why := note.TypesTooHeavy(lifecycle.Lightest(v), room)
+		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByWeight, Why: why}, missing)
 	case room < lifecycle.LightestOpen(r, g, v, now):
 		end := lifecycle.NextBackoffEnd(g, now)
 		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByBackoff, Why: note.LightTypesHeld(room, end), Wake: end}, missing)

@@ -75,7 +75,8 @@ func forceOut(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceID) {
 	}
 	w := worn{g: g, kind: lifecycle.ForDrain, drains: d}
 	due := dueReplacements{removeFirst: out}
-	if n := slices.IndexFunc(out, func(i *autoscaling.Instance) bool { return i.MachineRunning && i.State.Counted() }); n >= 0 {
+	runs := func(i *autoscaling.Instance) bool { return i.MachineRunning && i.State.Counted() }
+	if n := slices.IndexFunc(out, runs); n >= 0 {
 		due.whyFirst = lifecycle.WhyForcedOutFirst(tx.Reader, g, out[n], tx.Now())
 	}
 	removeAndLaunch(tx, g, due, autoscaling.Activity{

@@ -118,7 +118,8 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	if w == nil && !g.Refresh.Runs() && !slices.ContainsFunc(slices.Collect(c.r.HostsOfGroup(g.UID)), isKnown) {
 		return nil
 	}
-	replaced, immobile := lifecycle.BeingReplaced(c.r, g.UID), lifecycle.ObstacleToLaunchFirst(c.r, g, c.Now).Note()
+	replaced := lifecycle.BeingReplaced(c.r, g.UID)
+	immobile := lifecycle.ObstacleToLaunchFirst(c.r, g, c.Now).Note()
 	if immobile == "" && g.Refresh.Runs() {
 		immobile = note.IsDeploying()
 	}

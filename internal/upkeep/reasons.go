@@ -47,7 +47,8 @@ func WhyUnhealthyStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 
 // WhyWornStay is WhyKept for the instances that are too old or on a drained host.
 func WhyWornStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Kept {
-	kept, d := Kept{}, drainsOf(r, g.UID)
+	kept := Kept{}
+	d := drainsOf(r, g.UID)
 	var all []*autoscaling.Instance
 	for i := range r.Instances(g.UID) {
 		isWorn := d.move(i, now) || isExpired(i, now)
@@ -64,11 +65,17 @@ func WhyWornStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Kept 
 	case groupIsChanging:
 		if o := WhyShort(r, g, now); o.Is(^(lifecycle.ByTurn | lifecycle.ByStart | lifecycle.ByReplacement)) {
 			stop = o
+		} else if r.Counts(g.UID).Replacing > 0 {
+			stop = lifecycle.OthersGoFirst
 		}
 	case nil:
 		p.planReplacements(r, g, now, r.Instances(g.UID))
 	}
+	replaced := lifecycle.BeingReplaced(r, g.UID)
 	for _, i := range all {
+		if replaced[i.ID] {
+			kept[i.ID] = lifecycle.ReplacementUnderWay
+		}
 		kept[i.ID] = cmp.Or(kept[i.ID], stop, lifecycle.OthersGoFirst)
 	}
 	for _, i := range p.victims() {
@@ -157,7 +164,8 @@ func takeShortfall(r fsm.Reader, g *autoscaling.Group) (s shortfall) {
 
 // obstacle returns the obstacle of the instance that tells most: one that is held up comes before one that is on its
 // way.
-func (s shortfall) obstacle(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, survey Survey) *lifecycle.Obstacle {
+func (s shortfall) obstacle(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
+	survey Survey) *lifecycle.Obstacle {
 	kept := WhyUnhealthyStay(r, g, now)
 	for _, i := range s.unhealthy {
 		if o := kept[i.ID]; o.Is(^(lifecycle.ByTurn | lifecycle.ByReplacement)) {
@@ -179,10 +187,12 @@ func (s shortfall) obstacle(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	if o := kept[i.ID]; o != nil {
 		return keptInstance(i, o)
 	}
-	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.ReplacementIsDue(i.ID, i.UnhealthyReason()), Instance: i.ID}
+	why := note.ReplacementIsDue(i.ID, i.UnhealthyReason())
+	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: why, Instance: i.ID}
 }
 
-func startingInstance(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *lifecycle.Obstacle {
+func startingInstance(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
+	now autoscaling.Time) *lifecycle.Obstacle {
 	problem := startProblem(i)
 	if h := r.Host(i.Provider, i.Host); h != nil && h.IsSilent() {
 		if o := lifecycle.ObstacleOf(r, g, now, ^lifecycle.ByPredecessor); o != nil {
@@ -190,7 +200,8 @@ func startingInstance(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instanc
 		}
 		problem = note.HostIsSilent(h.ID)
 	}
-	return &lifecycle.Obstacle{Kind: lifecycle.ByStart, Why: note.InstanceStarts(i.ID, i.State, i.Step, problem), Instance: i.ID}
+	why := note.InstanceStarts(i.ID, i.State, i.Step, problem)
+	return &lifecycle.Obstacle{Kind: lifecycle.ByStart, Why: why, Instance: i.ID}
 }
 
 func keptInstance(i *autoscaling.Instance, o *lifecycle.Obstacle) *lifecycle.Obstacle {

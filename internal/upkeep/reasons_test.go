@@ -103,3 +103,16 @@ func TestAShortGroupHasTheReasonOfTheDecision(t *testing.T) {
 		})
 	}
 }
+
+func TestOldInstancesSayWhoseTurnItIs(t *testing.T) {
+	s := fourLaunchingFirst("update web max-healthy=125 lifetime=30m")
+	for s.View().Counts(s.Group("web").UID).Replacing == 0 && s.Step() {
+	}
+	found := map[*lifecycle.Obstacle]int{}
+	for _, o := range upkeep.WhyKept(s.View().Reader, s.Group("web"), s.Now) {
+		found[o]++
+	}
+	if found[lifecycle.ReplacementUnderWay] != 1 || found[lifecycle.OthersGoFirst] != 3 {
+		t.Errorf("the obstacles are %v", found)
+	}
+}

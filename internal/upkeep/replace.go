@@ -145,7 +145,8 @@ type dueReplacements struct {
 }
 
 // add follows the verdict about an instance. It reports false if the instance has to wait.
-func (d *dueReplacements) add(i *autoscaling.Instance, v lifecycle.Verdict, why func(*autoscaling.Instance) note.Note) bool {
+func (d *dueReplacements) add(i *autoscaling.Instance, v lifecycle.Verdict,
+	why func(*autoscaling.Instance) note.Note) bool {
 	switch v.Order {
 	case lifecycle.Wait:
 		return false
@@ -191,7 +192,8 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	if replacer.Stop() != nil && kept == nil {
 		return found
 	}
-	doubt, allowed := doubtOfChecks(g), g.Dip()
+	doubt := doubtOfChecks(g)
+	allowed := g.Dip()
 	if g.Maintenance.LaunchFirst() && !lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
 		allowed = g.Surge()
 	}
@@ -201,7 +203,8 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 		if i.Health != autoscaling.HealthUnhealthy || !stays {
 			continue
 		}
-		isChecked, isFull := isFallible(i.UnhealthySource()), found.count() == lifecycle.MaxReplacements
+		isChecked := isFallible(i.UnhealthySource())
+		isFull := found.count() == lifecycle.MaxReplacements
 		var v lifecycle.Verdict
 		switch own := obstacleOfInstance(g, i); {
 		case isFull && kept == nil:

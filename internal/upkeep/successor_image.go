@@ -39,14 +39,16 @@ func (f Images) successor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Ins
 	return f(i, v)
 }
 
-// Awaited returns the image as the obstacle to the maintenance, which may be nil, if that would replace the instance of an
-// exclusive group by another version too early. A drain is not held up: its successor runs on another host.
-func (f Images) Awaited(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, due *Maintenance) *lifecycle.Obstacle {
+// Awaited returns the image as the obstacle to the maintenance, which may be nil, if that would replace the instance
+// of an exclusive group by another version too early. A drain is not held up: its successor runs on another host.
+func (f Images) Awaited(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
+	due *Maintenance) *lifecycle.Obstacle {
 	if !g.Exclusive || due == nil || len(due.removeFirst) == 0 {
 		return nil
 	}
 	i := due.removeFirst[0]
-	v, h := lifecycle.ConfigurationOf(r, g), r.Host(i.Provider, i.Host)
+	v := lifecycle.ConfigurationOf(r, g)
+	h := r.Host(i.Provider, i.Host)
 	if v == nil || h == nil || h.Drain != nil || v.Digest == r.ConfigurationVersion(i.Configuration, i.Version).Digest {
 		return nil
 	}
@@ -58,7 +60,8 @@ func (f Images) Awaited(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time
 }
 
 func imageWait(i *autoscaling.Instance, status ImageStatus, wake autoscaling.Time) *lifecycle.Obstacle {
-	return &lifecycle.Obstacle{Kind: lifecycle.ByImage, Why: note.ImageAwaited(i.Host, status.Problem), Wake: wake, Instance: i.ID}
+	why := note.ImageAwaited(i.Host, status.Problem)
+	return &lifecycle.Obstacle{Kind: lifecycle.ByImage, Why: why, Wake: wake, Instance: i.ID}
 }
 
 // ImageWaitDue reports whether RecordImageWait has something to write.

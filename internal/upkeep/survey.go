@@ -34,7 +34,8 @@ func SurveyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Survey {
 
 // earlyFailures returns the obstacle of recorded instances that wait after others failed early. heldUntil is set.
 func (s Survey) earlyFailures() *lifecycle.Obstacle {
-	until, last := s.heldUntil, s.lastFailure
+	until := s.heldUntil
+	last := s.lastFailure
 	if last.UnhealthySource() == autoscaling.SourceProvider {
 		return &lifecycle.Obstacle{Kind: lifecycle.ByCrashLoop, Why: note.CrashLoop(until, last.UnhealthyReason()), Wake: until}
 	}

@@ -111,14 +111,16 @@ func agreesWithRecord(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, 
 	return nil
 }
 
-func (c *Reasons) checkKept(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, unhealthy []*autoscaling.Instance) error {
+func (c *Reasons) checkKept(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
+	unhealthy []*autoscaling.Instance) error {
 	if len(unhealthy) == 0 {
 		return nil
 	}
 	_, victims := upkeep.ReplaceDue(r, g, now)
 	kept := upkeep.WhyUnhealthyStay(r, g, now)
 	for _, i := range unhealthy {
-		o, isReplaced := kept[i.ID], slices.Contains(victims, i.ID)
+		o := kept[i.ID]
+		isReplaced := slices.Contains(victims, i.ID)
 		switch {
 		case o.Is(lifecycle.ByRestore):
 		case isReplaced && o != nil:
@@ -148,7 +150,8 @@ func (c *Reasons) isNew(s subject) bool {
 func plain(s string) string { return strings.ReplaceAll(strings.ToLower(s), ". ", ": ") }
 
 func gives(e explain.Explanation, why note.Note) error {
-	all, want := []string{e.Summary}, plain(why.String())
+	all := []string{e.Summary}
+	want := plain(why.String())
 	for _, s := range e.Statements {
 		all = append(all, s.Text)
 	}
