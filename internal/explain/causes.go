@@ -43,6 +43,7 @@ var causeTable = []causeRow{
 	{class: "pool", like: note.PoolProblem("", "", ""), word: unusablePool},
 	{class: "list", like: note.ListProblem("", "", ""), word: unusableList},
 	{class: "host", like: note.HostIsLost(""), word: lostHost},
+	{class: "host", like: note.HostIsSilent(""), word: lostHost},
 
 	{class: "image", pattern: regexp.MustCompile(`secret (\S+) must be USER:PASSWORD`), word: malformedLogin},
 	{class: "image", pattern: regexp.MustCompile(`host (\S+): (?:pull|look up) (\S+): (.*)`), word: failedPull},
@@ -190,8 +191,13 @@ var (
 	unknownPull = regexp.MustCompile(`(?i)not found|(manifest|name) unknown|does not have it|no matching manifest`)
 )
 
+var pullNoise = strings.NewReplacer(
+	"Error response from daemon: ", "",
+	"manifest unknown: manifest unknown", "manifest unknown",
+)
+
 func failedPull(f failure, values []string) cause {
-	host, image, why := values[0], values[1], values[2]
+	host, image, why := values[0], values[1], pullNoise.Replace(values[2])
 	c := cause{
 		sentence: fmt.Sprintf("image %s cannot be pulled on host %s: %s", image, host, why),
 		command:  f.updateCommand("--image", "IMAGE"),

@@ -99,8 +99,11 @@ func instanceFailure(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 	return failureOf(r, g, r.ConfigurationVersion(i.Configuration, i.Version), n)
 }
 
-// checkFailure returns the last error of a check of the instance.
+// checkFailure returns the last error of a check of the instance, or the silence of its host, which explains that.
 func checkFailure(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) failure {
+	if h := r.Host(i.Provider, i.Host); h != nil && h.IsSilent() {
+		return instanceFailure(r, g, i, note.HostIsSilent(h.ID))
+	}
 	f := instanceFailure(r, g, i, i.HealthMessage())
 	f.origin = cmp.Or(f.origin, fromCheck)
 	if pool := i.FailingPool(); pool != nil {

@@ -115,11 +115,11 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 }
 
 // adviseOnLaunches is explainBy for a failed launch. If the version that a rollback returns to no longer starts, the
-// way out is the version that the group names.
+// way out is the version that the group names, unless that has failed too.
 func (f *finder) adviseOnLaunches(found *Finding, g *autoscaling.Group, why note.Note) {
 	failed := launchFailure(f.Reader, g, why)
 	found.explainBy(failed)
-	if f.sourceFails(g) && !failed.lacksDependency() {
+	if f.sourceFails(g) && !failed.lacksDependency() && f.targetFailure(g) == nil {
 		found.Advice = fmt.Sprintf("the earlier version %s no longer starts, so deploy the group's version again",
 			g.Refresh.Source)
 		found.Command = asctl(g.Namespace, "group", "refresh", g.ID, "--wait")
@@ -160,18 +160,30 @@ func (f *finder) adviseOnRollback(found *Finding, g *autoscaling.Group) {
 	found.Cause = r.Cause.String()
 	mayWorkNextTime := g.PreDeploys.Failure != "" || r.Is(autoscaling.RefreshCancelled) ||
 		slices.ContainsFunc(blameless, r.Cause.SameCode)
-	if mayWorkNextTime || f.sourceFails(g) {
+	if mayWorkNextTime {
 		return
 	}
 	pin := asctl(g.Namespace, "group", "update", g.ID, "--configuration", r.Source.String())
-	found.Advice = "apply a corrected manifest, or keep the earlier version"
-	found.Command = pin
-	target := f.ConfigurationVersion(r.Target.Configuration, r.Target.Version)
-	failed := failureOf(f.Reader, g, target, r.Cause)
-	if failed.note != r.Cause && failed.cause().advice != "" {
-		found.explainBy(failed)
-		found.Next += "; to keep the earlier version, run `" + pin + "`"
+	if failed := f.targetFailure(g); failed != nil {
+		found.explainBy(*failed)
+		found.class = "deploy" // the earlier version may fail in the same class, for another reason
+		found.Advice = cmp.Or(found.Advice, "apply a corrected manifest")
+		if !f.sourceFails(g) {
+			found.Next += "; to keep the earlier version, run `" + pin + "`"
+		}
+	} else if !f.sourceFails(g) {
+		found.Advice = "apply a corrected manifest, or keep the earlier version"
+		found.Command = pin
 	}
+}
+
+// targetFailure returns the error of the new instance for which the group's refresh has failed, or nil.
+func (f *finder) targetFailure(g *autoscaling.Group) *failure {
+	r := g.Refresh
+	if _, isOfInstance := r.Cause.Find(note.RefreshInstanceFailed("", "")); !isOfInstance {
+		return nil
+	}
+	return new(failureOf(f.Reader, g, f.ConfigurationVersion(r.Target.Configuration, r.Target.Version), r.Cause))
 }
 
 // adviseOnProvider proposes to give the machines up only if the provider has lost its data.

@@ -48,7 +48,9 @@ func (f *finder) failing(g *autoscaling.Group, i *autoscaling.Instance, add func
 		Problem: fmt.Sprintf("instance %s fails %s", i.ID, check), Since: i.FailingSince(),
 	}
 	found.explainBy(checkFailure(f.Reader, g, i))
-	found.Command = asctl(g.Namespace, "instance", "logs", g.ID+"/"+string(i.ID), "--tail", "20")
+	if found.class != "host" {
+		found.Command = asctl(g.Namespace, "instance", "logs", g.ID+"/"+string(i.ID), "--tail", "20")
+	}
 	switch byMachine := i.Check == autoscaling.CheckFailing; {
 	case byMachine && !i.HeedsCheck:
 		found.Next = "it stays in service, because its version of the configuration is from before the upgrade; " +

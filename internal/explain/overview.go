@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
@@ -22,16 +23,21 @@ type overviewParts struct {
 var firstProblems = []string{
 	string(autoscaling.ConditionDegraded), KindHostSilent, string(autoscaling.ConditionProviderDown),
 	string(autoscaling.ConditionNoConfiguration), "PRE_DEPLOY_FAILED", kindObstacle, kindFailure,
-	string(autoscaling.ConditionNotRolledOut), KindOutOfMemory, KindHostOutOfMemory, KindHostsNotJoining,
+	string(autoscaling.ConditionNotRolledOut), kindEarlierFailure,
+	KindOutOfMemory, KindHostOutOfMemory, KindHostsNotJoining,
 	KindQueueHidden, KindCPUShortage,
 }
 
 // The kinds of the problems that only an overview has.
 const (
-	kindObstacle = "obstacle"
-	kindFailure  = "failure"
-	kindWait     = "wait"
+	kindObstacle       = "obstacle"
+	kindFailure        = "failure"
+	kindEarlierFailure = "earlier failure" // of the version that a failed deploy was to replace
+	kindWait           = "wait"
 )
+
+// deployLeadsFor is how long the cause of a failed deploy comes before a failure of the version that runs.
+const deployLeadsFor = 15 * time.Minute
 
 // symptoms are the kinds of findings whose problem the count of instances shows. An overview has only their cause.
 var symptoms = []string{
@@ -141,6 +147,9 @@ func (t *explainer) failingInstances() []Finding {
 		return nil
 	}
 	found := Finding{Kind: kindFailure, Severity: Warning}
+	if r := t.group.Refresh; r != nil && r.HoldsBack && t.now.Sub(r.EndTime) < deployLeadsFor {
+		found.Kind = kindEarlierFailure
+	}
 	found.explainBy(*failed)
 	if crashed := recentCrashes(t.Reader, t.group, t.now); len(crashed) > 0 {
 		found.Problem = fmt.Sprintf("%s failed in service in the last %.0f minutes, most recently %s ago",

@@ -263,3 +263,25 @@ func TestAdviceOnADependencyFollowsWhatIsMissing(t *testing.T) {
 		}
 	}
 }
+
+func TestACheckOnASilentHostAdvisesTheHost(t *testing.T) {
+	s := newSite(t)
+	s.want(1)
+	s.Drive()
+	s.failProbe(s.nth(1), "no answer within 1s")
+	s.Write(func(tx *fsm.Tx) {
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", UnreachableSince: tx.Now()})
+		i := *s.nth(1)
+		i.Host = "h1"
+		tx.PutInstance(&i)
+	})
+	found := GroupFindings(s.View().Reader, s.Group("web"), s.Now.Add(failingAfter))
+	for _, f := range found {
+		if f.Command != "asctl host describe sim/h1" {
+			t.Error(findingsText(found))
+		}
+	}
+	if e := s.overview(); len(found) == 0 || !strings.HasPrefix(e.Overview[0], "Host h1 does not respond") {
+		t.Errorf("%d findings:\n%s", len(found), overviewText(e))
+	}
+}

@@ -44,6 +44,9 @@ func joinWords(words []string) string {
 
 // capitalize returns the text with a capital first letter.
 func capitalize(s string) string {
+	if strings.HasPrefix(s, "i-") { // an id keeps its case
+		return "Instance " + s
+	}
 	if s == "" || s[0] < 'a' || s[0] > 'z' {
 		return s
 	}

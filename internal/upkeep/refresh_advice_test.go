@@ -104,3 +104,19 @@ func TestAdviceAfterAMissedApprovalIsToTryAgain(t *testing.T) {
 	d.run("advance 24h")
 	d.wantAdvice("NOT_ROLLED_OUT", "asctl group refresh web --wait")
 }
+
+func TestAFailedFixIsToldBeforeTheFailureThatItWasToFix(t *testing.T) {
+	d := newDeployment(t, "desired=1", nil)
+	d.LaunchFails = func(i *autoscaling.Instance) string { return "error of " + d.image(i) }
+	d.run("set-desired web 2")
+	d.apply("v2")
+	for range 20 {
+		d.run("advance 10s")
+	}
+	r, g := d.View().Reader, d.Group("web")
+	e := explain.Group(r, g, d.Now)
+	e.AddFindings(g, explain.GroupFindings(r, g, d.Now))
+	if !strings.Contains(e.Overview[0], "error of v2") || !strings.Contains(strings.Join(e.Overview, " "), "error of v1") {
+		t.Errorf("the overview is %q", e.Overview)
+	}
+}
