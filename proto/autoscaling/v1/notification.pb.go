@@ -411,7 +411,7 @@ type Webhook struct {
 	Secrets []*Webhook_SecretVersion `protobuf:"bytes,4,rep,name=secrets,proto3" json:"secrets,omitempty"`
 	// The format of a request's body; default `CLOUDEVENTS`, which reads show as unset.
 	Format Webhook_Format `protobuf:"varint,5,opt,name=format,proto3,enum=autoscaling.v1.Webhook_Format" json:"format,omitempty"`
-	// Id of a secret in the target's namespace that holds the URL, in place of `url`. Default: none.
+	// Id of a secret in the target's namespace that holds the URL, in place of `url`.
 	UrlSecret     string `protobuf:"bytes,6,opt,name=url_secret,json=urlSecret,proto3" json:"url_secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
