@@ -139,7 +139,12 @@ func TestTargetsForAlertsOnARealNode(t *testing.T) {
 	n.wantRequest("team", `POST /planted {"text":"[`)
 
 	n.want(true, update+"team --url RECEIVER/planted-revoked")
-	n.want(false, "notification test --timeout 1m team", "404 Not Found: the URL is wrong or was revoked")
+	for range 2 {
+		n.want(false, "notification test --timeout 1m team", "404 Not Found: the URL is wrong or was revoked")
+	}
+	if tests := n.want(true, "notification-target deliveries team"); strings.Count(tests, "NOTIFICATION_TEST") > 1 {
+		t.Errorf("a test waits behind one that has failed:\n%s", tests)
+	}
 	n.want(true, update+"team --clear findings")
 
 	n.want(true, create+"alive --url RECEIVER/planted-alive --heartbeat 1m")

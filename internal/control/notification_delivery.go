@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -23,6 +24,9 @@ func (o Operations) TestNotificationTarget(tx *fsm.Tx, req TestNotificationTarge
 	if err != nil {
 		return nil, err
 	}
+	if t.Level4Field() != "" {
+		forgetFailedTests(tx, t.UID)
+	}
 	if n := pendingTests(tx, t.UID); n >= autoscaling.MaxPendingTests {
 		err := autoscaling.Errorf(autoscaling.LimitExceeded,
 			"limit reached: %d tests of notification target %s are pending", n, t.ID)
@@ -40,6 +44,17 @@ func (o Operations) TestNotificationTarget(tx *fsm.Tx, req TestNotificationTarge
 	}
 	tx.PutDelivery(d)
 	return d, nil
+}
+
+// forgetFailedTests deletes the tests that a new one supersedes. It would wait behind a pending one without an error of
+// its own, and a dead one would cause an alert after the target was corrected.
+func forgetFailedTests(tx *fsm.Tx, target autoscaling.UID) {
+	earlier := slices.AppendSeq(slices.Collect(tx.LaneDeliveries(target, "", "")), tx.DeadLetters(target))
+	for _, d := range earlier {
+		if d.IsTest() && d.LastError != "" {
+			tx.DeleteDelivery(target, d.ID)
+		}
+	}
 }
 
 func pendingTests(tx *fsm.Tx, target autoscaling.UID) int {
