@@ -16,6 +16,8 @@ const (
 	// killReplay is how far back a watch asks for events, so that a new leader learns of the kills that its predecessor
 	// had not recorded. An engine remembers only its last 256 events.
 	killReplay = 5 * time.Minute
+	// sameKill is how close the events of one kill are: with cgroup v1, each thread that finds no memory may cause one.
+	sameKill = 100 * time.Millisecond
 )
 
 // noteKill remembers an oom event by its time on the host. A watch that begins again repeats events.
@@ -23,7 +25,7 @@ func (e *engine) noteKill(id string, mark int64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	marks := e.kills[id]
-	if len(marks) > 0 && mark <= marks[len(marks)-1] {
+	if len(marks) > 0 && mark < marks[len(marks)-1]+int64(sameKill) {
 		return
 	}
 	if e.kills == nil {
