@@ -127,7 +127,8 @@ func (w endWords) finding(end autoscaling.ForcedEnd) Finding {
 			Problem: fmt.Sprintf("the stop timeout of %s has killed %s of group %s, %s: %s",
 				end.Timeout, countOf(end.Count, "instance"), g.ID, last, end.Instance),
 			Cause:   "the program was still at work, or ignores the stop signal, as a shell that starts it without exec does",
-			Next:    "what it was doing is lost; raise stopTimeout above its longest task, or let it exit on SIGTERM",
+			Next:    "what the program was doing is lost",
+			Advice:  "raise stopTimeout above the longest task, or let the program exit on SIGTERM",
 			Command: w.update("--stop-timeout", min(max(4*end.Timeout, time.Minute), maxStopTimeout).String()),
 		}
 	case autoscaling.EndDrainTimeout:
@@ -135,8 +136,9 @@ func (w endWords) finding(end autoscaling.ForcedEnd) Finding {
 			Kind: KindDrainTimedOut, Severity: Notice, // a WebSocket outlasts any timeout
 			Problem: fmt.Sprintf("the drain timeout of %s in pool %s has passed for %s of group %s, %s: %s",
 				end.Timeout, end.Place, countOf(end.Count, "instance"), g.ID, last, end.Instance),
-			Cause: "requests or connections were still open, sticky clients kept coming, or the balancer did not respond",
-			Next:  "what was open ended with the instance; if it needs longer, raise drainTimeout in the group's balancers",
+			Cause:  "requests or connections were still open, sticky clients kept coming, or the balancer did not respond",
+			Next:   "what was still open has ended with the instance",
+			Advice: "if requests need longer, raise drainTimeout in the group's balancers",
 		}
 	}
 	removal := strings.TrimPrefix(end.Message.String(), "warning: ")
@@ -144,7 +146,7 @@ func (w endWords) finding(end autoscaling.ForcedEnd) Finding {
 		Kind:    KindVolumeWasRemoved,
 		Problem: fmt.Sprintf("instance %s of group %s started without its data: %s", end.Instance, g.ID, removal),
 		Cause:   "something else removed the volume while no container used it, as `docker volume prune` does",
-		Next:    "if you need the data, restore the volume from a backup; do not prune volumes on the hosts of this group",
+		Advice:  "if you need the data, restore the volume from a backup; do not prune volumes on the hosts of this group",
 	}
 }
 
