@@ -198,6 +198,9 @@ func (w *volumeWorld) describe() string {
 		for _, c := range g.Conditions {
 			lines = append(lines, c.Message.String())
 		}
+		for _, end := range g.ForcedEnds {
+			lines = append(lines, "counted "+string(end.Kind))
+		}
 		if f := g.Refresh; f != nil {
 			lines = append(lines, fmt.Sprintf("refresh %s: %s", f.State, f.Message()))
 		}

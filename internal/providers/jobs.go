@@ -6,7 +6,7 @@ type JobSpec struct {
 	FreshImage bool
 }
 
-// Exit is how the command of a job ended.
+// Exit is how the command of a machine ended.
 type Exit struct {
 	Known bool
 	Code  int32 // 128 + N after signal N

@@ -164,3 +164,21 @@ func TestALinkLeadsToNoOtherCommand(t *testing.T) {
 		t.Errorf("other/tool is allowed: %v", err)
 	}
 }
+
+func TestKillsAreListedWhileTheInstanceRuns(t *testing.T) {
+	p := newLimitingNode(t, newDirectory(t))
+	spec := shell(`for n in 1 2; do dd if=/dev/zero of=/dev/null bs=200M count=1; done; echo ready; sleep 300`)
+	spec.MemoryMiB = 32
+	mustRun(t, p, spec)
+	awaitLog(t, p, "ready")
+	m := mustList(t, p)[0]
+	if m.State != providers.MachineRunning || m.MemoryKills.Last() != 2 || m.MemoryKills.LimitMiB != 32 {
+		t.Errorf("%s with %+v", m.State, m.MemoryKills)
+	}
+	if killed, err := p.StopOrKill(t.Context(), fenceOf(1), "", testInstance, time.Minute); killed || err != nil {
+		t.Errorf("killed %t: %v", killed, err)
+	}
+	if err := p.Remove(t.Context(), fenceOf(1), "", testInstance); err != nil {
+		t.Fatal(err)
+	}
+}

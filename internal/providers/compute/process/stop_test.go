@@ -46,8 +46,8 @@ func TestStopKillsAProcessThatIgnoresSIGTERM(t *testing.T) {
 	mustRun(t, p, shell(`trap '' TERM; echo ready; while :; do sleep 0.01; done`))
 	awaitLog(t, p, "ready")
 	begun := time.Now()
-	if err := p.Stop(t.Context(), fenceOf(1), "", testInstance, 100*time.Millisecond); err != nil {
-		t.Fatal(err)
+	if killed, err := p.StopOrKill(t.Context(), fenceOf(1), "", testInstance, 100*time.Millisecond); err != nil || !killed {
+		t.Fatalf("killed %t: %v", killed, err)
 	}
 	if took := time.Since(begun); took < 100*time.Millisecond {
 		t.Errorf("killed after %s, before its time was over", took)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"os/signal"
 	"strconv"
 	"strings"
@@ -50,6 +51,12 @@ func main() {
 				}
 				filled = append(filled, page)
 			}
+		case "overfill": // children, one after the other, each beyond any limit of the tests
+			for range n {
+				_ = exec.Command("/proc/self/exe", "fill", "300").Run()
+			}
+		case "ignore": // SIGTERM, for n seconds
+			time.Sleep(time.Duration(n) * time.Second)
 		case "spin": // milliseconds of each second
 			gateway, _ := net.Dial("udp", "198.18.0.1:9")
 			for {
