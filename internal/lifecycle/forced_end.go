@@ -9,7 +9,7 @@ import (
 )
 
 // CountForcedEnd adds ends to the group's count of their kind, from which findings follow. The count begins again
-// after a quiet time, and with another limit. The state level must be 4, or only the instance has a record of them.
+// after a quiet time, and with another limit. Below state level 4, nothing is counted.
 func CountForcedEnd(tx *fsm.Tx, i *autoscaling.Instance, end autoscaling.ForcedEnd) {
 	if !tx.HasLevel(4) {
 		return
