@@ -45,12 +45,12 @@ var causeTable = []causeRow{
 	{class: "host", like: note.HostIsLost(""), word: lostHost},
 	{class: "host", like: note.HostIsSilent(""), word: lostHost},
 
-	{class: "image", pattern: regexp.MustCompile(`secret (\S+) must be USER:PASSWORD`), word: malformedLogin},
+	{class: "secret", pattern: regexp.MustCompile(`secret (\S+) must be USER:PASSWORD`), word: malformedLogin},
 	{class: "image", pattern: regexp.MustCompile(`host (\S+): (?:pull|look up) (\S+): (.*)`), word: failedPull},
 	{class: "command", pattern: cannotExecute, word: wrongCommand},
 	{class: "provider", pattern: anything, word: otherError},
 
-	{class: "memory", origin: fromProgram, pattern: regexp.MustCompile(`out of memory`), word: outOfMemory},
+	{class: "memory", origin: fromProgram, pattern: regexp.MustCompile(`; out of memory`), word: outOfMemory},
 	{class: "command", origin: fromProgram, pattern: cannotExecute, word: wrongCommand},
 	{class: "exit", origin: fromProgram, pattern: regexp.MustCompile(`^exit status 137|^signal: killed`), word: killed},
 	{class: "exit", origin: fromProgram, pattern: regexp.MustCompile(`^exit status (\d+)(.*)`), word: exited},
@@ -293,7 +293,7 @@ func ended(f failure, _ []string) cause {
 
 // pathField names the field that has the path of the check.
 func (f failure) pathField() string {
-	if len(f.group.Balancers) == 0 {
+	if f.isOfProbe || len(f.group.Balancers) == 0 {
 		return "`healthCheck.probe.http` in group " + f.group.ID
 	}
 	return "`healthPath` in the `balancers` of group " + f.group.ID
@@ -316,6 +316,13 @@ func closedPort(f failure, _ []string) cause {
 	port := "the program's port"
 	if f.port != 0 {
 		port = fmt.Sprint("port ", f.port)
+	}
+	if f.hasServed {
+		return cause{
+			sentence: fmt.Sprintf("the program no longer accepts connections on %s (%s)", port, f.text),
+			advice:   "read the program's log; if you have changed the port of the pool or the probe, check that",
+			command:  f.logsCommand(),
+		}
 	}
 	return cause{
 		sentence: fmt.Sprintf("nothing accepts connections on %s: the program listens on another port "+

@@ -34,6 +34,8 @@ type failure struct {
 	configuration string             // its id
 	template      autoscaling.Template
 	port          int32 // at which the check fails; 0: unknown
+	isOfProbe     bool  // and not of a pool
+	hasServed     bool  // the instance was in service, so its port and address were right
 }
 
 // wrappers are the notes that have an error as one of their values, the outer ones first.
@@ -67,6 +69,8 @@ func failureOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 			f.configuration = c.ID
 		}
 	}
+	_, f.isOfProbe = n.Find(note.ProbesFailed("", ""))
+	_, f.hasServed = n.Find(note.UnhealthyLoop("", "", ""))
 	for _, w := range wrappers {
 		values, _ := f.note.Find(w.like)
 		if w.value >= len(values) || values[w.value] == "" {
@@ -96,7 +100,9 @@ func launchFailure(r fsm.Reader, g *autoscaling.Group, n note.Note) failure {
 
 // instanceFailure is failureOf for the version of the instance.
 func instanceFailure(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, n note.Note) failure {
-	return failureOf(r, g, r.ConfigurationVersion(i.Configuration, i.Version), n)
+	f := failureOf(r, g, r.ConfigurationVersion(i.Configuration, i.Version), n)
+	f.hasServed = i.Served
+	return f
 }
 
 // checkFailure returns the last error of a check of the instance, or the silence of its host, which explains that.
@@ -144,6 +150,7 @@ func presentFailure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *f
 		return nil
 	}
 	var starting *failure
+	serving := servingVersions(r, g)
 	n := 0
 	for i := range r.NewestInstances(g.UID) {
 		if n++; n > maxExamined {
@@ -159,7 +166,7 @@ func presentFailure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *f
 		if !mayBeStarting {
 			return &f
 		}
-		if hasServingTwin(r, g, i) {
+		if serving[versionOf(i)] {
 			continue
 		}
 		if answered.MatchString(f.text) {
@@ -184,15 +191,19 @@ func isShort(r fsm.Reader, g *autoscaling.Group) bool {
 	return c.Serving < g.Desired || c.Unhealthy > 0
 }
 
-// hasServingTwin reports whether an instance of the same version is in service and passes its checks.
-func hasServingTwin(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	for other := range r.Instances(g.UID) {
-		isTwin := other.Configuration == i.Configuration && other.Version == i.Version
-		if isTwin && other.State == autoscaling.InService && !other.FailsCheck() {
-			return true
+func versionOf(i *autoscaling.Instance) autoscaling.VersionRef {
+	return autoscaling.VersionRef{Configuration: i.Configuration, Version: i.Version}
+}
+
+// servingVersions returns the versions of which an instance is in service and passes its checks.
+func servingVersions(r fsm.Reader, g *autoscaling.Group) map[autoscaling.VersionRef]bool {
+	serving := map[autoscaling.VersionRef]bool{}
+	for i := range r.Instances(g.UID) {
+		if i.State == autoscaling.InService && !i.FailsCheck() {
+			serving[versionOf(i)] = true
 		}
 	}
-	return false
+	return serving
 }
 
 // recentCrashes returns the instances of the group's version that have lately failed in service, the latest first.
@@ -203,7 +214,8 @@ func recentCrashes(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (cr
 	}
 	add := func(i *autoscaling.Instance) {
 		isRecent := i.UnhealthySince() != 0 && now.Sub(i.UnhealthySince()) < crashToldFor
-		if isRecent && i.Health == autoscaling.HealthUnhealthy && r.SameVersion(v, i.Configuration, i.Version) {
+		hasFailed := i.Health == autoscaling.HealthUnhealthy && !lifecycle.HasFinished(i.UnhealthyReason())
+		if isRecent && hasFailed && r.SameVersion(v, i.Configuration, i.Version) {
 			crashed = append(crashed, i)
 		}
 	}

@@ -70,6 +70,10 @@ func (f *finder) adviseOnShortage(found *Finding, g *autoscaling.Group, message 
 	if slices.ContainsFunc([]note.Note{note.CrashLoop("", ""), note.UnhealthyLoop("", "", "")}, why.SameCode) {
 		found.Problem = fmt.Sprintf("instances of group %s fail soon after they enter service", g.ID)
 	}
+	if _, hasFinished := why.Find(note.MachineFinished("")); hasFinished {
+		found.Problem = fmt.Sprintf("instances of group %s exit soon after they start", g.ID)
+		found.Next = "launches continue after a pause"
+	}
 	if why != message || reportsFailure(why) {
 		f.adviseOnObstacle(found, g, why)
 	}
@@ -140,8 +144,7 @@ func (f *finder) adviseOnDependency(found *Finding, g *autoscaling.Group, messag
 		found.Command = asctl(g.Namespace, "configuration", "describe", g.Configuration.ID)
 	}
 	c := f.Counts(g.UID)
-	isOfHosts := found.class != "pool" && found.class != "list"
-	if isOfHosts && c.ByState[autoscaling.InService] > c.Unhealthy {
+	if found.class == "image" && c.ByState[autoscaling.InService] > c.Unhealthy {
 		found.Severity = Warning
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/reports"
 )
 
@@ -101,6 +102,12 @@ func exitsInService(message string) func(*story) {
 	}
 }
 
+func listenerDies(s *story) {
+	s.want(1)
+	s.Drive()
+	s.failProbe(s.nth(1), refusal)
+}
+
 const (
 	refusal = "10.0.0.1:8080: connect: connection refused"
 	logs    = "asctl instance logs web --tail 20"
@@ -152,6 +159,11 @@ var mistakes = []struct {
 		"Connection refused", "its database", logs,
 	},
 	{"a worker that is killed", exitsInService("signal: killed"), "was killed", "SIGKILL", logs},
+	{
+		"an exit long after a child was killed", exitsAtStart("exit status 2; one of its processes had run out of memory"),
+		"exited with status 2", "log", logs,
+	},
+	{"a listener that has died", listenerDies, "no longer accepts connections on port 8080", "log", logs},
 	{"a program that forks", exitsAtStart("exit status 0"), "status 0", "foreground", logs},
 }
 
@@ -170,7 +182,7 @@ func TestFirstSentenceNamesTheCause(t *testing.T) {
 		}
 		found := GroupFindings(s.View().Reader, s.Group("web"), s.Now.Add(startPatience))
 		for _, f := range found {
-			if f.Cause != e.Overview[0] || f.Command != m.command {
+			if f.Cause != e.Overview[0] || strings.Replace(f.Command, "/i-00000000000000001", "", 1) != m.command {
 				t.Errorf("%s: doctor differs:\n%s", m.name, findingsText(found))
 			}
 		}
@@ -249,7 +261,7 @@ func TestAdviceOnADependencyFollowsWhatIsMissing(t *testing.T) {
 		advice   string
 	}{
 		{note.All(note.Text("host h1: pull shop:2: unexpected EOF")), Warning, "`imagePullSecret`"},
-		{note.All(note.SecretMissing("login")), Warning, "Create the secret"},
+		{note.All(note.SecretMissing("login")), Error, "Create the secret"},
 		{note.All(note.PoolProblem("edge", "db", "it is not configured")), Error, "pool db in `asserver.yaml`"},
 		{note.All(note.ListProblem("pg", "app", "no route")), Error, "`accessLists`"},
 	} {
@@ -283,5 +295,18 @@ func TestACheckOnASilentHostAdvisesTheHost(t *testing.T) {
 	}
 	if e := s.overview(); len(found) == 0 || !strings.HasPrefix(e.Overview[0], "Host h1 does not respond") {
 		t.Errorf("%d findings:\n%s", len(found), overviewText(e))
+	}
+}
+
+func TestAWorkerThatHasFinishedIsNoProblem(t *testing.T) {
+	s := newSite(t)
+	s.want(1)
+	s.Drive()
+	s.Advance(time.Hour)
+	i := s.nth(1)
+	s.Write(func(tx *fsm.Tx) { lifecycle.EndMachineFor(tx, i.Group, i.ID, note.MachineFinished("exit status 0")) })
+	s.Drive()
+	if e := s.overview(); e.Overview[0] != "Group web has 1 instance in service." || e.Command != "" {
+		t.Error(overviewText(e))
 	}
 }

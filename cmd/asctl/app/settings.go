@@ -148,7 +148,10 @@ func (a *App) Given(context contexts.Context) error {
 			delete(context, s.flag)
 			continue
 		}
-		if s.file && !client.IsPEM(value) {
+		if s.file {
+			if client.IsPEM(value) { // the file of contexts holds no keys
+				return Usagef("--%s: a context needs the name of a file, not its text", s.flag)
+			}
 			var err error
 			if value, err = filepath.Abs(a.Path(value)); err != nil {
 				return err
