@@ -118,7 +118,7 @@ test-units:
 # -count=1: Go's test cache does not know the sources of the binaries that a test builds.
 test-processes:
 	@$(TEST) -count=1 -parallel 3 ./test/cluster \
-		-run '^(TestWorkflowIsInTheEventLogInOrder|TestReadmeAndTourWork|TestWaitsOutliveTheLeader)$$'
+		-run $(call named,WorkflowIsInTheEventLogInOrder $(EARLIER))
 
 .PHONY: test-long-steps
 test-long: ## Run the unit, simulation and virtual-time tests that take longest. Needs only Go, git and make.
@@ -139,8 +139,18 @@ NEMESIS := $(GO) test -vet=off -count=1 -parallel 10 ./test/nemesis
 # -v shows the grid also if the tests pass.
 PROGRAMS := $(TEST) -count=1 -v ./test/programs
 SERVERS  := dockerd iptables ip tini gunicorn puma uvicorn python3-websockets node tomcat nginx php-fpm \
-	chromium python3-django python3-whitenoise
+	chromium python3-django python3-whitenoise docker-registry redis-server python3-rq celery
 NODE_PROGRAMS := npm ci --prefix test/programs/node --no-audit --no-fund
+
+# Joins words into a pattern that matches the tests with these names.
+named = '^Test($(shell echo $(1) | tr ' ' '|'))$$'
+# Long tests of real processes that only `make soak` runs. Each has a relative in `make test-real` or in virtual time.
+SOAK_ONLY := LeaderKilledWhileHooksHold LeaderKilledInTheMiddleOfEachMove LeaderKilledWhileZonesAreRebalanced \
+	LeaderKilledWhileMachinesChange GroupsConvergeWhateverTheirEngineDoes GroupsConvergeWhateverTheirPartsDo \
+	RandomKillsEndInOrder FloodsOfUnfinishedRequestsAreBounded InterruptedSetupIsFinishedAndCertificatesAreRenewed \
+	DebianPackageNeedsNothingElse IncusSurvivesFaults
+# `make test` runs these.
+EARLIER   := ReadmeAndTourWork WaitsOutliveTheLeader
 
 # CI=true fails a test whose program is missing. More tests at a time would overload two cores. The virtual
 # machines need both, and so do the demos, whose requests have five seconds.
@@ -156,7 +166,8 @@ test-real-steps:
 	@status=0; \
 	$(TEST) -race -count=1 -p 2 -parallel 2 $(OUTSIDE) || status=1; \
 	tools/test-newest.sh || status=1; \
-	$(TEST) -race -count=1 -p 2 -parallel 2 ./test/cluster ./test/setup ./test/containers ./test/packages ./test/clouds || status=1; \
+	$(TEST) -race -count=1 -p 2 -parallel 2 -skip $(call named,$(SOAK_ONLY) $(EARLIER)) \
+		./test/cluster ./test/setup ./test/containers ./test/packages ./test/clouds || status=1; \
 	$(TEST) -count=1 -p 1 ./examples/demo ./test/vms || status=1; \
 	$(PROGRAMS) || status=1; \
 	$(MAKE) --no-print-directory test-console || status=1; \
@@ -175,7 +186,7 @@ test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own client
 	test/dialects/run.sh $(TEST) -count=1 -parallel 10 .
 
 .PHONY: test-programs
-test-programs: ## Take real servers through overload and deploys, and print what visitors got; a part of soak (root; installs the servers; ONLY).
+test-programs: ## Take real servers through overload, deploys and mistakes, and print what visitors got; a part of soak (root; installs the servers; ONLY).
 	tools/install.sh $(SERVERS)
 	$(NODE_PROGRAMS)
 	CI=true SOAK=1 $(PROGRAMS) -timeout 2h -run '$(or $(ONLY),TestPrograms)'
