@@ -22,7 +22,7 @@ const providers = `
 providers:
   compute:
     local: {type: process, directory: {{.Shared}}/instances, address-pool: 127.%d.0.0/16, cgroups: required}
-    containers: {type: docker, pull: never, hosts: {h1: {zone: a, endpoint: "%s", address: %s}}}
+    containers: {type: docker, pull: %s, hosts: {h1: {zone: a, endpoint: "%s", address: %s}}}
   balancer:
     edge: {type: builtin, pools: {web: {listen: "{{.Balancer}}", mode: http}}}
 `
@@ -32,23 +32,28 @@ type cluster struct {
 	*nodes.Cluster
 	binaries string
 	gateway  string // the address at which containers and processes reach the test
+	engine   *client.Client
 }
 
 // clusters counts the clusters, so that their addresses differ.
 var clusters atomic.Int32
 
 func startCluster(t *testing.T, binaries string) *cluster {
+	return startClusterThatPulls(t, binaries, "never")
+}
+
+func startClusterThatPulls(t *testing.T, binaries, pull string) *cluster {
 	number := int(clusters.Add(1))
-	host, err := dockertest.StartHost(t.Context(), number)
+	host, err := dockertest.StartHost(t.Context(), number, "--insecure-registry=198.19.0.0/16")
 	must(t, err)
 	t.Cleanup(host.Close)
 	importImage(t, host.Client)
 
-	c := &cluster{binaries: binaries, gateway: fmt.Sprintf("198.19.%d.1", number)}
+	c := &cluster{binaries: binaries, gateway: fmt.Sprintf("198.19.%d.1", number), engine: host.Client}
 	c.Cluster, err = nodes.New(nodes.Options{
 		Binary:    filepath.Join(binaries, "asserver"),
 		Dir:       t.TempDir(),
-		Providers: fmt.Sprintf(providers, number, host.Endpoint(), host.Address),
+		Providers: fmt.Sprintf(providers, number, pull, host.Endpoint(), host.Address),
 	})
 	must(t, err)
 	t.Cleanup(func() {

@@ -16,6 +16,12 @@
 // the request's query string and "&bytes=" with the size of the body. The test plays the database, so it decides how
 // long a request takes. With STATUS, the applications for gunicorn and Node respond with that status to all but /up.
 //
+// # Mistakes
+//
+// Other tests apply needy.py with an ordinary mistake, as a site or as a worker under RQ or Celery. They read the first
+// sentence of `asctl explain group`, follow its advice, and wait until the application works. Without SOAK=1 two of
+// them run.
+//
 // # Browsers
 //
 // Other tests have headless Chromium as the visitor, and nginx gives its requests to the three nodes in turn. They take

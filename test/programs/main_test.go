@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 		defer os.RemoveAll(binaries)
 	}
 	m.Run()
-	fmt.Print(grid, comparisons, deploys, assetGrid, browserDeploys)
+	fmt.Print(grid, comparisons, deploys, assetGrid, browserDeploys, repairs)
 }
 
 // needMachine skips a test that this machine cannot run, and prepares the network.
