@@ -20,6 +20,7 @@ var epilogue = regexp.MustCompile(strings.Join([]string{
 	`Application startup failed`,
 	// Node.js and npm
 	`^([}\]]$|Emitted 'error' event|Node\.js v\d|npm (ERR!|error|notice))`,
+	`^(-+ Native stack trace -+$|\d+: 0x)`,
 	// Go
 	`^(goroutine \d+ |created by |\[signal |exit status \d+$|[\w./*()\[\]-]+\([^()]*\)$)`,
 	// Rust, and PHP

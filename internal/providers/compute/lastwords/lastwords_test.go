@@ -44,6 +44,11 @@ Emitted 'error' event on Socket instance at:
 
 Node.js v20.20.2
 npm error Lifecycle script start failed`,
+	"node without memory": `> FATAL ERROR: Reached heap limit Allocation failed - JavaScript heap out of memory
+----- Native stack trace -----
+
+ 1: 0xb76db1 node::OOMErrorHandler(char const*, v8::OOMDetails const&) [node]
+12: 0x195e476  [node]`,
 	"puma": "> config.ru:1:in `fetch': key not found: \"SECRET\" (KeyError)\n\tfrom config.ru:1:in `<main>'\n",
 	"java": "Exception in thread \"main\"\n\tat Main.main(Main.java:5)\n" +
 		"> Caused by: java.net.ConnectException: Connection refused\n\tat Net.connect(Net.java:579)\n\t... 12 more\n",
