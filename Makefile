@@ -161,7 +161,7 @@ test-real-steps:
 	tools/install.sh gcc curl ip nft mkfs.ext4 haproxy socat nginx caddy postgres mariadbd prometheus systemctl rpm man ps mmdebstrap \
 		dockerd iptables docker-compose libvirtd virsh qemu-system-x86_64 qemu-img dnsmasq tini \
 		guest-kernel busybox syslinux mcopy mkfs.vfat chromium node podman gunicorn python3-django python3-psycopg2 \
-		ssh sshd sudo docker-registry pebble redis-server python3-rq lxd guest-cloud-init $(SERVERS)
+		ssh sshd sudo docker-registry pebble python3-aiosmtpd lxd guest-cloud-init $(SERVERS)
 	$(NODE_PROGRAMS)
 	@status=0; \
 	$(TEST) -race -count=1 -p 2 -parallel 2 $(OUTSIDE) || status=1; \
