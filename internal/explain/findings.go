@@ -13,10 +13,14 @@ import (
 // by resource. An empty namespace means all namespaces.
 func Findings(r fsm.Reader, namespace string, now autoscaling.Time) []Finding {
 	f := &finder{Reader: r, now: now}
-	for g := range r.Groups(namespace) {
+	return f.inNamespace(namespace)
+}
+
+func (f *finder) inNamespace(namespace string) []Finding {
+	for g := range f.Groups(namespace) {
 		f.inGroup(g)
 	}
-	for t := range r.NotificationTargets(namespace) {
+	for t := range f.NotificationTargets(namespace) {
 		f.target(t)
 	}
 	f.orphans(namespace)
@@ -40,6 +44,8 @@ type finder struct {
 	fsm.Reader
 	now   autoscaling.Time
 	found []Finding
+	// endpoints takes the place of the method unreachable, if it is set.
+	endpoints func(*autoscaling.Group, *autoscaling.Instance, func(Finding))
 }
 
 func (f *finder) add(found Finding) {

@@ -25,10 +25,14 @@ func (f *finder) instances(g *autoscaling.Group) {
 		}
 	}
 	kept := upkeep.WhyUnhealthyStay(f.Reader, g, f.now)
+	endpoints := f.unreachable
+	if f.endpoints != nil {
+		endpoints = f.endpoints
+	}
 	for i := range f.Instances(g.UID) {
 		f.instance(t, i, kept[i.ID], add)
 		f.failing(g, i, add)
-		f.unreachable(g, i, add)
+		endpoints(g, i, add)
 	}
 	f.allFailing(g)
 	for _, m := range more {
@@ -62,10 +66,10 @@ func describeOthers(n int, kind string) string {
 // instance adds the findings of one instance. keptBy is its obstacle if it is unhealthy and stays.
 func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecycle.Obstacle, add func(Finding)) {
 	g := t.group
-	name := autoscaling.InstanceResource(g.Namespace, g.ID, i.ID)
+	name := func() string { return autoscaling.InstanceResource(g.Namespace, g.ID, i.ID) } // few instances need it
 	if late, since := t.overdue(i); late {
 		add(Finding{
-			Kind: KindInstanceOverdue, Severity: Error, Resource: name,
+			Kind: KindInstanceOverdue, Severity: Error, Resource: name(),
 			Problem: fmt.Sprintf("instance %s is past its deadline %s", i.ID, describePosition(i)),
 			Cause:   i.StatusReason.String(), Next: f.afterLate(g, i), Command: f.helpfulCommand(g, i), Since: i.StateTime, Deadline: since,
 		})
@@ -74,7 +78,7 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecyc
 	}
 	if i.MissingSince() != 0 {
 		add(Finding{
-			Kind: KindMachineMissing, Severity: Warning, Resource: name,
+			Kind: KindMachineMissing, Severity: Warning, Resource: name(),
 			Problem: fmt.Sprintf("the provider does not list the machine of instance %s", i.ID),
 			Cause:   "the machine no longer exists, or the provider's listing is outdated",
 			Next:    "the instance is replaced if the next listing lacks its machine too", Since: i.MissingSince(),
@@ -82,7 +86,7 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecyc
 	}
 	if keptBy.Is(^lifecycle.ByDeletion) && !t.takesItsTurn(keptBy) {
 		add(Finding{
-			Kind: KindUnhealthyKept, Severity: Warning, Resource: name,
+			Kind: KindUnhealthyKept, Severity: Warning, Resource: name(),
 			Problem: withReason(fmt.Sprintf("instance %s is unhealthy", i.ID), i.UnhealthyReason().String()),
 			Cause:   describeStay(keptBy), Next: "the instance stays until that changes or its checks pass", Since: i.UnhealthySince(),
 			Command: f.replaceCommand(g, i, keptBy),

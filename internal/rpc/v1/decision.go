@@ -79,7 +79,10 @@ func (s decisionService) ListFindings(
 		if err != nil {
 			return nil, err
 		}
-		reader := audience{namespace: namespace, sees: call.Sees, listsTokens: call.May(pb.Permission_ADMINISTER, "")}
+		reader := audience{
+			namespace: namespace, sees: call.Sees, listsTokens: call.May(pb.Permission_ADMINISTER, ""),
+			watcher: &explain.Watcher{},
+		}
 		found := s.findings(v, reader, s.node.Now())
 		all = slices.Concat(found.Stored, found.Observed, s.held.findings(ctx, v, namespace))
 	} else {

@@ -2,13 +2,16 @@ package v1_test
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/alerting/lookout"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/rpc"
@@ -62,6 +65,43 @@ func TestAlertsHaveTheFindingsOfDoctor(t *testing.T) {
 	}
 }
 
+func TestAlertsFindASharedEndpointInALargeClusterAndKeepFindingIt(t *testing.T) {
+	c := rpctest.Start(t, 1)
+	n := c.Nodes[0]
+	rpctest.SetUp(t, n)
+	c.Drive()
+	c.Do(func(tx *fsm.Tx) error { return fillIdleCluster(tx, 2, 600) })
+	source := alertSource(t, c, n)
+	conflicts := func(source alerting.Source) int {
+		isOther := func(f explain.Finding) bool { return f.Kind != explain.KindEndpointUnusable }
+		return len(slices.DeleteFunc(source(n.View(), "", n.Now()).Stored, isOther))
+	}
+	if got := conflicts(source); got != 0 {
+		t.Fatalf("%d conflicts at the start", got)
+	}
+	c.Do(func(tx *fsm.Tx) error {
+		all := slices.Collect(tx.Instances(tx.GroupByID("default", "copy-1").UID))
+		last := *all[len(all)-1]
+		last.Addresses = all[0].Addresses
+		tx.PutInstance(&last)
+		return nil
+	})
+	var got []int
+	for range 6 {
+		got = append(got, conflicts(source))
+	}
+	if ofNewLeader := conflicts(alertSource(t, c, n)); !slices.Equal(got, []int{1, 2, 2, 2, 2, 2}) || ofNewLeader != 2 {
+		t.Errorf("the checks find %v, and a new leader finds %d", got, ofNewLeader)
+	}
+}
+
+// cpuTime returns the CPU time of this process, which other processes do not lengthen.
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
 // BenchmarkAlertCheck measures one check of an idle cluster with 100,000 instances, and its share of a core.
 func BenchmarkAlertCheck(b *testing.B) {
 	for _, groups := range []int{100, 10_000} {
@@ -72,12 +112,16 @@ func BenchmarkAlertCheck(b *testing.B) {
 			c.Drive()
 			c.Do(func(tx *fsm.Tx) error { return fillIdleCluster(tx, groups, 100_000/groups) })
 			l := lookout.Lookout{Node: n, Findings: alertSource(b, c, n)}
+			l.Plan(time.Hour) // the first check of a leader does more
+			runtime.GC()
+			before := cpuTime()
 			for b.Loop() {
 				if writes := l.Plan(time.Hour); len(writes) > 0 {
 					b.Fatalf("the cluster is not idle: %+v", l.Findings(n.View(), "", n.Now()).Stored[0])
 				}
 			}
-			cost := b.Elapsed() / time.Duration(b.N)
+			cost := (cpuTime() - before) / time.Duration(b.N)
+			b.ReportMetric(float64(cost.Milliseconds()), "cpu-ms/op")
 			b.ReportMetric(100*cost.Seconds()/(cost+lookout.PauseAfter(cost)).Seconds(), "%core")
 		})
 	}

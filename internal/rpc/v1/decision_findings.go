@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"sync"
 
 	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/autoscaling"
@@ -18,13 +19,14 @@ type audience struct {
 	namespace   string // empty: all
 	sees        func(resource string) bool
 	listsTokens bool
+	watcher     *explain.Watcher // a new one, unless the audience asks regularly
 }
 
 // findings is the one source of what `asctl doctor` lists and alerts tell. Its caller drops the findings of resources
 // that the audience does not see. A held state has more findings, and no alerts.
 func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) alerting.Findings {
 	stored := slices.Concat(
-		explain.Findings(v.Reader, a.namespace, now),
+		a.watcher.Findings(v.Reader, a.namespace, now),
 		explain.StoredCertificateFindings(v.Reader, now),
 		explain.ProviderFindings(v.Reader, s.operations.Platform.HasCompute),
 	)
@@ -39,10 +41,19 @@ func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) 
 	)}
 }
 
-// alertFindings returns the findings for the notification targets of a scope.
-func (s decisionService) alertFindings(v fsm.View, scope string, now autoscaling.Time) alerting.Findings {
-	sees := func(resource string) bool { return alerting.Sees(scope, resource) }
-	return s.findings(v, audience{namespace: scope, sees: sees, listsTokens: scope == ""}, now)
+// alertSource returns the findings for the notification targets of each scope.
+func (s decisionService) alertSource() alerting.Source {
+	var mu sync.Mutex
+	watchers := map[string]*explain.Watcher{} // by scope
+	return func(v fsm.View, scope string, now autoscaling.Time) alerting.Findings {
+		mu.Lock()
+		defer mu.Unlock()
+		if watchers[scope] == nil {
+			watchers[scope] = &explain.Watcher{}
+		}
+		sees := func(resource string) bool { return alerting.Sees(scope, resource) }
+		return s.findings(v, audience{namespace: scope, sees: sees, listsTokens: scope == "", watcher: watchers[scope]}, now)
+	}
 }
 
 // groupFindings is the one source of a group's problems, for its findings and its explanation.

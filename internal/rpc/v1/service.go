@@ -150,7 +150,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 	} {
 		server.Register(s.desc, s.service)
 	}
-	return decisions.alertFindings
+	return decisions.alertSource()
 }
 
 // refresh looks at the dependencies of a request; see Config.Refresh.

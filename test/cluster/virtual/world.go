@@ -45,7 +45,7 @@ type Options struct {
 	// than the service waits for a drain. Machines may then be stopped while they get traffic,
 	// unless they are recorded as removed from the pool.
 	Lenient bool
-	// Findings, if set, lets each leader send alerts. It gets the findings of the state and of the nodes, and may add some.
+	// Findings, if set, lets each leader send alerts. It gets the findings of the state and the nodes, and may add some.
 	Findings func(found *alerting.Findings, inOffice time.Duration)
 }
 
