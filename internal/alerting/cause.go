@@ -120,6 +120,18 @@ func (o outages) causeOf(f explain.Finding) string {
 	if i == nil || i.Host == "" {
 		return o.blamed[f.Group]
 	}
+	return o.silentHostOf(i.ID)
+}
+
+// silentHostOf returns the full name of the instance's host if that is silent, and otherwise "".
+func (o outages) silentHostOf(id autoscaling.InstanceID) string {
+	if id == "" || len(o.guests) == 0 {
+		return ""
+	}
+	i := o.reader.FindInstance(id)
+	if i == nil {
+		return ""
+	}
 	host := autoscaling.HostResource(i.Provider, i.Host)
 	if _, isSilent := o.guests[host]; !isSilent {
 		return ""

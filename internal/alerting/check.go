@@ -26,6 +26,8 @@ type Check struct {
 	Time        autoscaling.Time
 	LeaderSince autoscaling.Time
 	sightings   map[string]sighting // by key
+	// onSilentHosts has the kind and resource of each finding of an instance whose host is silent.
+	onSilentHosts map[string]bool
 }
 
 // sighting is a finding of a check. It stands for all findings with its key.
@@ -51,7 +53,9 @@ func Sees(scope, resource string) bool {
 
 // NewCheck selects the warnings and errors of a scope, and finds out which of them a silent host causes.
 func NewCheck(r fsm.Reader, scope string, found Findings, now, leaderSince autoscaling.Time) Check {
-	c := Check{Scope: scope, Time: now, LeaderSince: leaderSince, sightings: map[string]sighting{}}
+	c := Check{
+		Scope: scope, Time: now, LeaderSince: leaderSince, sightings: map[string]sighting{}, onSilentHosts: map[string]bool{},
+	}
 	var hosts outages
 	if scope == "" {
 		hosts = findOutages(r, now)
@@ -75,9 +79,13 @@ func (c Check) add(f explain.Finding, hosts outages, isObserved bool) {
 		f.Next = strings.TrimSpace(hosts.describeGuests(f.Resource) + " " + f.Next)
 	}
 	s := sighting{key: keyOf(f.Kind, f.Resource), finding: alertFinding(f), host: hosts.causeOf(f), isObserved: isObserved}
-	// Instances come and go while their problem stays, so their findings are followed by group.
-	if instanceOf(f) != "" {
-		s.key = strings.TrimSpace(keyOf(f.Kind, f.Group) + " " + s.host)
+	// Instances come and go while their problem stays, so their findings are followed by group. Those on a silent host
+	// are kept apart, or they would hide the others.
+	if host := hosts.silentHostOf(instanceOf(f)); host != "" {
+		c.onSilentHosts[s.key] = true
+		s.key = keyOf(f.Kind, f.Group) + " " + host
+	} else if instanceOf(f) != "" {
+		s.key = keyOf(f.Kind, f.Group)
 	}
 	if other, exists := c.sightings[s.key]; exists {
 		s = fold(other, s)

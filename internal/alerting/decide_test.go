@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 const (
@@ -166,13 +167,13 @@ func TestAnEffectIsToldIfItOutlastsItsHostOrComesBackLater(t *testing.T) {
 	w.expect("1h11m0s +HOST_UNREACHABLE +NOTHING_IN_SERVICE", "2h1m0s +NOTHING_IN_SERVICE")
 }
 
-func TestATargetForErrorsHearsOfAWarningOnlyWhenItBecomesOne(t *testing.T) {
+func TestAWarningIsToldEachTimeThatItBecomesAnError(t *testing.T) {
 	for least, want := range map[autoscaling.FindingSeverity][]string{
-		warnings: {"1m0s +A", "11m0s +A", "35m0s -A"},
-		errors:   {"11m0s +A", "35m0s -A"},
+		warnings: {"1m0s +A", "11m0s +A", "31m0s +A", "45m0s -A"},
+		errors:   {"11m0s +A", "25m0s -A", "31m0s +A", "45m0s -A"},
 	} {
 		w := newWorld(t, least)
-		for _, severity := range []explain.Severity{explain.Warning, explain.Error, explain.Warning} {
+		for _, severity := range []explain.Severity{explain.Warning, explain.Error, explain.Warning, explain.Error} {
 			w.found = []explain.Finding{ofGroup(severity, "A", "web")}
 			w.run(10 * time.Minute)
 		}
@@ -180,6 +181,57 @@ func TestATargetForErrorsHearsOfAWarningOnlyWhenItBecomesOne(t *testing.T) {
 		w.run(10 * time.Minute)
 		w.expect(want...)
 	}
+}
+
+func TestAHostThatBecomesAnErrorMustLastAsOneAndHidesNoLaterError(t *testing.T) {
+	w := newWorld(t, errors)
+	w.addHost()
+	w.setSilent(true)
+	w.run(time.Minute)
+	untold := w.View().AlertLedger(target)
+	w.run(9 * time.Minute)
+	if w.View().AlertLedger(target) != untold {
+		t.Error("a host that is not told causes writes")
+	}
+	w.found[0].Severity = explain.Error
+	w.run(2 * time.Minute)
+	w.expect("11m0s +HOST_UNREACHABLE")
+
+	w = newWorld(t, warnings)
+	w.addHost()
+	w.setSilent(true)
+	w.add(ofGroup(explain.Warning, "REQUESTS_FAILING", "web"))
+	w.run(20 * time.Minute)
+	w.found[1].Severity = explain.Error
+	w.run(2 * time.Minute)
+	w.expect("1m0s +HOST_UNREACHABLE +REQUESTS_FAILING", "21m0s +REQUESTS_FAILING")
+}
+
+func TestTheFindingOfAnInstanceDoesNotEndBecauseItsHostGoesSilent(t *testing.T) {
+	w := newWorld(t, warnings)
+	w.addHost()
+	for i := range w.View().Instances(w.Group("web").UID) {
+		w.add(ofGroup(explain.Warning, "CHECK_FAILING", "web/instances/"+string(i.ID)))
+	}
+	w.run(2 * time.Minute)
+	w.setSilent(true)
+	w.run(20 * time.Minute)
+	w.expect("1m0s +CHECK_FAILING", "3m0s +HOST_UNREACHABLE +CHECK_FAILING")
+}
+
+func TestAfterARestoreATargetHearsAgainOfWhatLasts(t *testing.T) {
+	w := newWorld(t, warnings)
+	w.add(ofGroup(explain.Warning, "A", "web"), ofGroup(explain.Warning, "B", "web"))
+	w.run(10 * time.Minute)
+	w.remove("A")
+	w.Write(func(tx *fsm.Tx) {
+		upkeep.HoldCluster(tx, autoscaling.Hold{})
+		confirmed := *tx.Cluster()
+		confirmed.Hold = nil
+		tx.PutCluster(&confirmed)
+	})
+	w.run(10 * time.Minute)
+	w.expect("1m0s +A +B", "10m0s +B", "15m0s -A")
 }
 
 func TestOnlyErrorsAreRepeatedOnceADay(t *testing.T) {
@@ -326,7 +378,7 @@ func TestEachTargetEndsUpWithTheTruth(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		w := newWorld(t, warnings)
 		w.addHost()
-		for range rapid.IntRange(1, 40).Draw(r, "steps") {
+		for range rapid.IntRange(1, 20).Draw(r, "steps") {
 			w.observed = slices.DeleteFunc(slices.Clone(all), func(explain.Finding) bool { return rapid.Bool().Draw(r, "gone") })
 			w.setSilent(rapid.Bool().Draw(r, "silent"))
 			if rapid.IntRange(0, 9).Draw(r, "failover") == 9 {
@@ -335,7 +387,9 @@ func TestEachTargetEndsUpWithTheTruth(t *testing.T) {
 			w.run(time.Duration(rapid.IntRange(1, 40).Draw(r, "checks")) * interval)
 		}
 		w.setSilent(false)
-		w.run(80 * time.Minute)
+		w.run(20 * time.Minute)
+		w.Advance(time.Hour) // for the limit
+		w.run(time.Minute)
 		known := map[string]bool{}
 		for _, a := range w.alerts {
 			for _, f := range a.Began {

@@ -55,10 +55,10 @@ func (d *decision) follow(sightings []sighting) {
 	for _, s := range sightings { // hosts come first, so their effects find them
 		e := d.entries[s.key]
 		isWanted := s.finding.Severity >= d.least
-		isHost := s.finding.Kind == explain.KindHostSilent // also if it is not wanted, it may explain what is
-		isReported := e != nil && e.isReported()
+		isHost := s.finding.Kind == explain.KindHostSilent       // also if it is not wanted, it may explain what is
+		wasWanted := e != nil && e.Told != 0 && e.Told < d.least // before the target was changed
 		switch {
-		case !isWanted && !isHost && !isReported:
+		case !isWanted && !isHost && !wasWanted:
 		case e != nil, len(d.entries) < limitOf(s):
 			d.see(s)
 		case isWanted:
@@ -105,14 +105,7 @@ func (d *decision) see(s sighting) {
 	if e.Host != "" && d.hasBeenGone(e, EndsAfter) {
 		e.AlertEntry = autoscaling.AlertEntry{Key: s.key, SeenSince: d.Time, ToldTime: e.ToldTime}
 	}
-	// A finding that becomes worse must last again.
-	isWorse := e.Confirmed != 0 && s.finding.Severity > e.Confirmed
-	isChanged := e.GoneSince != 0 || s.finding.Severity != e.Finding.Severity
-	isBack := e.Confirmed == 0 && e.GoneSince != 0
-	isWorseNow := isWorse && isChanged
-	if isWorseNow || isBack {
-		e.SeenSince = d.Time
-	}
+	d.followSeverity(e, s)
 	s.finding.Since = cmp.Or(s.finding.Since, e.Finding.Since, d.Time)
 	e.Finding = s.finding
 	e.Observed = s.isObserved
@@ -126,9 +119,33 @@ func (d *decision) see(s sighting) {
 	}
 }
 
-// mayMiss reports whether the check says nothing about a finding that it does not have: the leader is new, or the
-// finding is of a node that does not respond.
+// followSeverity restarts the clock of an entry whose severity changes. A finding that becomes worse must last again,
+// and one that has been milder for EndsAfter is news when it becomes worse.
+func (d *decision) followSeverity(e *entry, s sighting) {
+	severity := s.finding.Severity
+	isChanged := e.GoneSince != 0 || severity != e.Finding.Severity
+	wasLasting := e.GoneSince == 0 && e.Finding.Severity >= d.least
+	switch {
+	case isChanged && e.Confirmed == 0 && !wasLasting:
+		e.SeenSince = d.Time
+	case e.Confirmed == 0, severity == e.Confirmed:
+	case isChanged && severity > e.Confirmed:
+		e.SeenSince = d.Time
+		e.Host = s.host // the host that caused the milder finding may have nothing to do with this
+	case isChanged:
+		e.SeenSince = d.Time
+	case severity < e.Confirmed && d.Time.Sub(e.SeenSince) >= EndsAfter:
+		e.Confirmed = severity
+		e.Told = min(e.Told, severity)
+	}
+}
+
+// mayMiss reports whether the check says nothing about a finding that it does not have: the leader is new, the
+// finding is of a node that does not respond, or it has moved to the key of its instance's silent host.
 func (d *decision) mayMiss(e *entry) bool {
+	if d.onSilentHosts[keyOf(e.Finding.Kind, e.Finding.Resource)] {
+		return true
+	}
 	if !e.Observed {
 		return false
 	}

@@ -21,6 +21,20 @@ func HoldCluster(tx *fsm.Tx, hold autoscaling.Hold, former ...autoscaling.UID) {
 	c.AcceptedIncarnations = slices.Compact(c.AcceptedIncarnations)
 	c.Incarnation = autoscaling.NextIncarnation(tx.Now(), tx.NewUID(), c.AcceptedIncarnations...)
 	tx.PutCluster(&c)
+	doubtAlerts(tx)
+}
+
+// doubtAlerts lets targets be told again of the findings that last, since their alerts may not have been delivered.
+func doubtAlerts(tx *fsm.Tx) {
+	for l := range tx.AlertLedgers() {
+		next := *l
+		next.Entries = slices.Clone(l.Entries)
+		for n := range next.Entries {
+			next.Entries[n].Confirmed = 0
+			next.Entries[n].Told = 0
+		}
+		tx.PutAlertLedger(&next)
+	}
 }
 
 // holdRecords adapts the records of a state that is to be held: each group says so,

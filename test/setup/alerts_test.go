@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
 )
 
@@ -42,6 +43,7 @@ type inbox func() []string
 // TestADeadHostIsToldOnce takes about 12 minutes.
 func TestADeadHostIsToldOnce(t *testing.T) {
 	needSoak(t)
+	contracttest.NeedProgram(t, "aiosmtpd", "python3-aiosmtpd")
 	s := newSite(t, 1, 2, 3)
 	inboxes := map[string]inbox{"chat": s.startChat(), "mail": s.startMailServer()}
 	s.you(s.up())
@@ -60,7 +62,8 @@ func TestADeadHostIsToldOnce(t *testing.T) {
 	powerOn, err := s.CutPower(victim + 1)
 	s.must(err)
 	cut := time.Now()
-	s.awaitMessages(inboxes, 1, cut.Add(3*time.Minute), `\[main\] ERROR: Host `+host, `(?s)HOST_UNREACHABLE.*shop.*NODE_UNREACHABLE`)
+	s.awaitMessages(inboxes, 1, cut.Add(3*time.Minute),
+		`\[main\] ERROR: Host `+host, `(?s)HOST_UNREACHABLE.*shop.*NODE_UNREACHABLE`)
 	s.Logf("both had their message %s after the power was cut", time.Since(cut).Round(time.Second))
 
 	leader, _ := s.roles()
@@ -124,9 +127,6 @@ func (s *site) startChat() inbox {
 }
 
 func (s *site) startMailServer() inbox {
-	if _, err := os.Stat("/usr/lib/python3/dist-packages/aiosmtpd"); err != nil {
-		s.Fatal("install the Debian package python3-aiosmtpd: ", err)
-	}
 	s.must(s.Resolve(s.Context(), "mail.example.com", s.Services))
 	s.on(s.Services, `printf %s "$1" >/srv/mail.py; systemd-run -u mail /usr/bin/python3 /srv/mail.py`, mailServer)
 	s.must(rig.Retry(s.Context(), func() error {
