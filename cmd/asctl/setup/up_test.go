@@ -117,6 +117,15 @@ func TestAnUpgradeWaitsWhileAnotherNodeIsDown(t *testing.T) {
 	})
 }
 
+func TestARunEndsBySayingHowToGetAlerts(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.mustUp()
+		if last := w.output[len(w.output)-1]; !strings.Contains(last, "asctl notification-target create") {
+			t.Error(last)
+		}
+	})
+}
+
 func TestACMEStaysWithoutItsFlags(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.options.ACME = ACME{Email: "ops@example.com", Directory: "https://acme.test/dir", CA: "PEM"}
