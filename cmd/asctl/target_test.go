@@ -168,6 +168,13 @@ func TestTargetsForAlertsOnARealNode(t *testing.T) {
 	if code, output := n.run(exported, "apply --prune -f -"); code != 0 || strings.Count(output, "unchanged") != 4 {
 		t.Errorf("%s\n%s", exported, output)
 	}
+	for _, c := range [][2]string{{"url: " + n.receiver, "apply --prune -f -"}, {"urlSecret: ops-url", "apply -f -"}} {
+		webhook, apply := c[0], c[1]
+		manifest := "{apiVersion: autoscaling/v1, kind: NotificationTarget, metadata: {name: ops}, spec: {webhook: {" + webhook + "}}}"
+		if code, output := n.run(manifest, apply); code != 0 || !strings.Contains(output, "updated") {
+			t.Errorf("%s: %s", webhook, output)
+		}
+	}
 	if n.shown.has("planted") {
 		t.Error("a URL or a password was logged or printed")
 	}

@@ -156,6 +156,9 @@ func (d *Document) completePaths() {
 	if r, ok := d.Spec.(*pb.Rule); ok && lacksFromQueue(r) {
 		add("from_queue")
 	}
+	if slices.Contains(paths, "webhook.url_secret") { // it takes the place of the URL
+		add("webhook.url")
+	}
 	if d.Kind.Name == "ScheduledTask" {
 		for _, path := range []string{"start_time", "cron", "time_zone", "end_time"} {
 			add(path)
