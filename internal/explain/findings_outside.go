@@ -18,6 +18,11 @@ func (f *finder) target(t *autoscaling.NotificationTarget) {
 			Next:    fmt.Sprintf("dead letters are deleted after %s", formatDuration(autoscaling.DeadLetterRetention)),
 			Command: asctl(t.Namespace, "notification-target", "redeliver", t.ID, "--all"),
 		}
+		if t.Mail != nil {
+			found.Advice = "If the mail server refused a recipient, correct mail.to. A redelivery goes to all recipients, " +
+				"also to those that got the message."
+			found.Command = asctl(t.Namespace, "notification-target", "dead-letters", t.ID)
+		}
 		for d := range f.DeadLetters(t.UID) {
 			found.Since, found.Cause = d.EndTime, d.LastError.String() // the oldest
 			break

@@ -13,7 +13,15 @@ import (
 // maxTitle bounds a title, in bytes.
 const maxTitle = 250
 
-var webPrefix = regexp.MustCompile(`(?i)\b(www)\.`)
+var (
+	webPrefix = regexp.MustCompile(`(?i)\b(www)\.`)
+	// Mail readers also link a domain with a path.
+	lastDot = regexp.MustCompile(`\.(\pL{2,}(:\d+)?[/?])`)
+	command = regexp.MustCompile(`^ +do: +asctl `)
+)
+
+// IsCommand reports whether a line has the command that an alert advises. People copy it, so its names stay whole.
+func IsCommand(line string) bool { return command.MatchString(line) }
 
 // Title returns one short line without links.
 func Title(s string) string {
@@ -35,21 +43,34 @@ func Text(s string) string {
 		return r
 	}, s)
 	s = strings.ReplaceAll(s, "://", "[:]//")
-	return webPrefix.ReplaceAllString(strings.TrimRight(s, "\n"), "${1}[.]")
+	lines := strings.Split(strings.TrimRight(s, "\n"), "\n")
+	for n, line := range lines {
+		if !IsCommand(line) {
+			lines[n] = lastDot.ReplaceAllString(webPrefix.ReplaceAllString(line, "${1}[.]"), "[.]${1}")
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
-// cutMark stands for the lines that Fit leaves out.
-const cutMark = "\n(The rest is left out: the message would be too long.)"
+const (
+	// cutMark stands for the lines that Fit leaves out.
+	cutMark     = "\n(Lines are left out here: the message would be too long.)"
+	maxLastLine = 300 // bytes
+)
 
-// Fit returns as many of the first lines as fit into limit bytes, and says so if there are more. It cuts within a line
-// only if the first one is too long.
+// Fit returns as many of the first lines as fit into limit bytes, and says so if there are more. It keeps a short last
+// line, where an alert says that others are held back. It cuts within a line only if the first one is too long.
 func Fit(s string, limit int) string {
 	if len(s) <= limit {
 		return s
 	}
-	s = s[:limit-len(cutMark)]
+	tail := cutMark
+	if start := strings.LastIndexByte(s, '\n'); start > 0 && len(s)-start <= maxLastLine {
+		tail += s[start:]
+	}
+	s = s[:limit-len(tail)]
 	if end := strings.LastIndexByte(s, '\n'); end > 0 {
 		s = s[:end]
 	}
-	return strings.ToValidUTF8(s, "") + cutMark
+	return strings.ToValidUTF8(s, "") + tail
 }

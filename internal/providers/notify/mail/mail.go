@@ -204,7 +204,11 @@ func (s *session) send(m *message) error {
 	if len(refused) == len(m.recipients) {
 		return refused[0]
 	}
-	if err := s.write(m.content); err != nil {
+	err := s.write(m.content)
+	if isPermanent(err) { // a filter may refuse this text alone, and the next message must not wait for it
+		return providers.Errorf(providers.Gone, "%w", refusal("the message", err, quote))
+	}
+	if err != nil {
 		return refusal("the message", err, quote)
 	}
 	if len(refused) > 0 {

@@ -96,6 +96,10 @@ func TestARefusedRecipientCostsNoMessage(t *testing.T) {
 		t.Errorf("the second message went to %v", got.To)
 	}
 
+	spam := notice
+	spam.Text = "lottery"
+	wantError(t, local.Notify(t.Context(), s.anonymous(ops), spam), providers.Gone, "refused the message (554 5.7.1 spam)")
+
 	slow := s.anonymous("slow@example.com")
 	slow.Timeout = 300 * time.Millisecond
 	wantError(t, local.Notify(t.Context(), slow, notice), providers.UnknownOutcome, "no answer within 300ms")
@@ -122,7 +126,7 @@ func TestUsersTextAddsNoHeaderAndNoLink(t *testing.T) {
 	body, err := io.ReadAll(quotedprintable.NewReader(m.Body))
 	must(t, err)
 	text := string(body)
-	if !strings.HasPrefix(text, "see https[:]//example.net/login") || strings.Count(text, "é") != 3000 || len(got.To) != 1 {
+	if !strings.HasPrefix(text, "see https[:]//example[.]net/login") || strings.Count(text, "é") != 3000 || len(got.To) != 1 {
 		t.Errorf("to %v: %.200q", got.To, text)
 	}
 }

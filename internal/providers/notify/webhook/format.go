@@ -50,14 +50,12 @@ var (
 	mention = regexp.MustCompile(`(^|[^\pL\pN])(@+)([\pL\pN])`)
 	// Slack links a bare domain, too.
 	domainDot = regexp.MustCompile(`\.(\pL\pL)`)
-	command   = regexp.MustCompile(`^ +do: +asctl `)
 )
 
 func unmention(s string) string { return mention.ReplaceAllString(s, "${1}${2}"+gap+"${3}") }
 
-// chatLine leaves the names in a command whole, because people copy it.
 func chatLine(line string) string {
-	if !command.MatchString(line) {
+	if !inert.IsCommand(line) {
 		line = domainDot.ReplaceAllString(line, "."+gap+"${1}")
 	}
 	return unmention(markup.Replace(line))

@@ -49,7 +49,7 @@ func TestFormatsForPeopleHaveTheTitleAndTheText(t *testing.T) {
 }
 
 func TestUsersTextMentionsNobodyAndLinksNothing(t *testing.T) {
-	const line = "``` <!channel> <@U1> @here x.@all @@everyone @\u200bchannel <https://evil.example|a> [a](//evil.example) www.evil.example \x1b[2J\u202e"
+	const line = "``` <!channel> <@U1> @here x.@all @@everyone @\u200bchannel <https://evil.example|a> [a](//evil.example) www.evil.example evil.example/reset \x1b[2J\u202e"
 	slack := arrival(t, autoscaling.FormatSlack, line+"\n@channel", line)
 	for _, active := range []string{"<", ">", "@here", "@all", "@everyone", "@channel", "://", "](", "evil.example", "\x1b", "\u202e"} {
 		if strings.Contains(slack, active) {
@@ -60,7 +60,7 @@ func TestUsersTextMentionsNobodyAndLinksNothing(t *testing.T) {
 		t.Errorf("the text ends its block: %q", slack)
 	}
 	plain := arrival(t, autoscaling.FormatText, line, line)
-	for _, active := range []string{"@here", "://", "www.", "\x1b"} {
+	for _, active := range []string{"@here", "://", "www.", "evil.example/", "\x1b"} {
 		if strings.Contains(plain, active) {
 			t.Errorf("text has %q: %q", active, plain)
 		}
@@ -71,10 +71,24 @@ func TestALongMessageIsCutToWhatReceiversTake(t *testing.T) {
 	for _, format := range []autoscaling.WebhookFormat{autoscaling.FormatSlack, autoscaling.FormatText} {
 		for _, text := range []string{strings.Repeat("界", 50_000), strings.Repeat("a & b\n", 10_000)} {
 			got := arrival(t, format, strings.Repeat("&", 1000), text)
-			if len(got) > maxMessage+1 || !utf8.ValidString(got) || !strings.Contains(got, "The rest is left out") {
+			if len(got) > maxMessage+1 || !utf8.ValidString(got) || !strings.Contains(got, "Lines are left out") {
 				t.Errorf("%s: %d bytes that end with %q", format, len(got), got[len(got)-80:])
 			}
 		}
+	}
+}
+
+func TestALongMessageKeepsItsLastLine(t *testing.T) {
+	if got := arrival(t, autoscaling.FormatText, "title", strings.Repeat("line\n", 2000)+"3 are held back\n"); !strings.HasSuffix(got, ")\n3 are held back\n") {
+		t.Error(got[len(got)-100:])
+	}
+}
+
+func TestAMessageThatAChatRefusesIsNotSentAgain(t *testing.T) {
+	to := receiver(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadRequest) })
+	to.Format = autoscaling.FormatSlack
+	if err := client(t).Notify(t.Context(), to, notice); providers.ClassOf(err) != providers.Gone {
+		t.Error(err)
 	}
 }
 

@@ -32,6 +32,8 @@ class Handler:
         return "250 OK"
 
     async def handle_DATA(self, server, session, envelope):
+        if b"lottery" in envelope.content:
+            return "554 5.7.1 spam"
         print(json.dumps({
             "Hello": session.host_name,
             "TLS": server.transport.get_extra_info("ssl_object") is not None,
