@@ -85,7 +85,8 @@ type endWords struct {
 func (w endWords) isRaised(end autoscaling.ForcedEnd) bool {
 	switch end.Kind {
 	case autoscaling.EndMemoryLimit:
-		return w.template.MemoryMiB > end.MemoryMiB
+		isUnlimited := w.template.Provider != "" && w.template.MemoryMiB == 0
+		return isUnlimited || w.template.MemoryMiB > end.MemoryMiB
 	case autoscaling.EndStopTimeout:
 		return cmp.Or(w.template.StopTimeout, autoscaling.DefaultStopTimeout) > end.Timeout
 	case autoscaling.EndDrainTimeout:
@@ -107,7 +108,7 @@ func (w endWords) finding(end autoscaling.ForcedEnd) Finding {
 			Kind: KindOutOfMemory,
 			Problem: fmt.Sprintf("the memory limit of %d MiB has killed %s of group %s, %s in instance %s",
 				end.MemoryMiB, countProcesses(end.Count), g.ID, last, end.Instance),
-			Cause:   "the processes of an instance together needed more than the configuration's memoryMib",
+			Cause:   "the processes of an instance together needed more than memoryMib; if they stayed far below it, the host ran out",
 			Next:    "a killed process loses its requests or its task; an instance whose first process is killed is replaced",
 			Advice:  fmt.Sprintf("raise memoryMib, for example to %d, or run fewer workers in an instance", 2*end.MemoryMiB),
 			Command: w.update("--memory-mib", strconv.Itoa(2*int(end.MemoryMiB))),
@@ -155,7 +156,7 @@ func (w endWords) update(flag, value string) string {
 	if w.g.Configuration.ID == "" {
 		return ""
 	}
-	return asctl(w.g.Namespace, "configuration update", w.g.Configuration.ID, flag, value)
+	return failure{group: w.g, configuration: w.g.Configuration.ID}.updateCommand(flag, value)
 }
 
 func countProcesses(n int32) string {

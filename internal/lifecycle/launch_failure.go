@@ -69,7 +69,7 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	if i.State == autoscaling.Initial {
 		return
 	}
-	if HasFinished(reason) && isWorker(tx.Group(i.Group), i) {
+	if HasFinished(reason) && IsWorker(tx.Group(i.Group), i) {
 		pauseAfterFinish(tx, i, reason)
 		return
 	}
@@ -87,10 +87,10 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	})
 }
 
-// isWorker reports whether nothing waits for the instance to respond. A server that exits before it does has failed,
-// whatever its exit status.
-func isWorker(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return len(i.Balancers) == 0 && ProbeOf(g, i) == nil
+// IsWorker reports whether nothing expects the instance to respond. A server that exits early has failed, whatever its
+// exit status.
+func IsWorker(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return len(g.Balancers) == 0 && ProbeOf(g, i) == nil && i.Check == autoscaling.CheckNone
 }
 
 // pauseAfterFinish holds the placement of a worker that found nothing to do and exited before its min_uptime. The pause

@@ -198,6 +198,7 @@ func TestAServerThatExitsWithZeroBeforeItServesHasFailed(t *testing.T) {
 
 func TestAStormOfKillsIsCountedOnceAndFloodsNothing(t *testing.T) {
 	withProgram(t, roomyHosts, behavior{}, func(t *testing.T, f *fixture, cloud *programCloud) {
+		f.editApp(func(t *autoscaling.Template) { t.MemoryMiB = 128 })
 		g := f.group("web", 1, nil)
 		f.eventually(time.Minute, "it serves", func() bool { return f.inState(g, autoscaling.InService) == 1 })
 		was, revisions := f.instances(g)[0], map[uint64]bool{}

@@ -61,13 +61,13 @@ func holdAfterEarlyFailures(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		return 0, nil
 	}
 	slices.SortStableFunc(failures, func(a, b *autoscaling.Instance) int { return int(b.UnhealthySince() - a.UnhealthySince()) })
-	if hasFinished(failures[0]) {
+	if hasFinished(g, failures[0]) {
 		return holdAfterFinishes(g, failures, now)
 	}
 	row, waves := 1, int32(1)
 	for ; row < len(failures); row++ {
 		apart := failures[row-1].UnhealthySince().Sub(failures[row].UnhealthySince())
-		if apart > failureMemory || hasFinished(failures[row]) {
+		if apart > failureMemory || hasFinished(g, failures[row]) {
 			break
 		}
 		if apart > wavePause {
@@ -85,8 +85,10 @@ func holdAfterEarlyFailures(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	return until, newest
 }
 
-// hasFinished reports whether the instance's program exited with status 0.
-func hasFinished(i *autoscaling.Instance) bool { return lifecycle.HasFinished(i.UnhealthyReason()) }
+// hasFinished reports whether the instance is a worker that exited with status 0.
+func hasFinished(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return lifecycle.HasFinished(i.UnhealthyReason()) && lifecycle.IsWorker(g, i)
+}
 
 // holdAfterFinishes keeps workers that exit with status 0 from spinning: in each BackoffBase, the group replaces as many
 // as it wants to have. The pause never grows. ended has the newest instance first.
@@ -186,7 +188,8 @@ func awaitsProof(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 	}
 	var newest *autoscaling.Instance
 	consider := func(i *autoscaling.Instance) {
-		if failedEarly(g, version, i) && (newest == nil || i.UnhealthySince() > newest.UnhealthySince()) {
+		isNewer := newest == nil || i.UnhealthySince() > newest.UnhealthySince()
+		if isNewer && failedEarly(g, version, i) && !hasFinished(g, i) {
 			newest = i
 		}
 	}
