@@ -201,14 +201,15 @@ test-openstack: ## Test the provider against real OpenStack services (root, Debi
 soak: ## Attack clusters for half an hour with faults of a new seed, flood one, kill leaders at every moment, upgrade in every order, and simulate more seeds (root; SOAK_TIME, SOAK_SEED).
 	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy|Job|Host)?Simulation$$' -sim.seeds=10 -sim.deploys=1000 -sim.jobs=1500 -sim.hosts=1000
 	$(TEST) -count=1 ./internal/plan -run '^Test(Rental|Volume)Simulation$$' -sim.rentals=1500 -sim.volumes=1500
-	tools/install.sh celery redis-server python3-rq tini postgres podman
+	$(TEST) -count=1 ./internal/plan -run 'Simulation$$' -sim.reasons
+	tools/install.sh celery redis-server python3-rq tini postgres podman python3-aiosmtpd
 	SOAK=1 $(TEST) -count=1 -run TestCloud ./internal/scheduler
 	@$(MAKE) --no-print-directory bench-short
 	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
 	SOAK=1 $(TEST) -count=1 -timeout 2h -p 1 -parallel 2 ./test/setup ./test/packages ./test/clouds
-	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance|OneImage' ./test/containers ./internal/providers/compute/docker
+	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance|OneImage|WhatALimit' ./test/containers ./internal/providers/compute/docker
 	@$(MAKE) --no-print-directory test-programs ONLY=.
 	@$(MAKE) --no-print-directory test-openstack
 	$(NEMESIS) -v -timeout 2h -nemesis.time=$(or $(SOAK_TIME),30m) -nemesis.seed=$(or $(SOAK_SEED),0)

@@ -258,35 +258,6 @@ func killed(f failure, _ []string) cause {
 	}
 }
 
-// What programs write when they cannot reach a service. A rejected login is no outage, although it may read like one.
-var (
-	unreachable = regexp.MustCompile(`(?i)connection ?refused|ECONNREFUSED|ENOTFOUND|ConnectionError|timed out|` +
-		`(could not|can.?t|cannot|unable to|failed to) (connect|translate host)|no route to host|service not known`)
-	rejected = regexp.MustCompile(`(?i)password|authentication|access denied`)
-)
-
-// lacksDependency reports whether the program has exited because it could not reach a service.
-func (f failure) lacksDependency() bool {
-	return f.origin == fromProgram && unreachable.MatchString(f.output) && !rejected.MatchString(f.output)
-}
-
-func exited(f failure, values []string) cause {
-	status, rest := values[0], values[1]
-	c := cause{sentence: f.withOutput("the program exited with status " + status + rest), command: f.logsCommand()}
-	switch {
-	case status == "0":
-		c.advice = "keep the program in the foreground, or run it as a job if it is meant to end; see " +
-			f.field("command")
-	case f.lacksDependency():
-		c.advice = "start the service that the program connects to, such as its database; if that runs, " +
-			"correct its address in `secretEnv` or " + f.field("env")
-	default:
-		c.advice = "read the program's log; if a setting is missing or wrong, correct the secret's value, " +
-			"`secretEnv` or " + f.field("env")
-	}
-	return c
-}
-
 func ended(f failure, _ []string) cause {
 	return cause{sentence: f.withOutput("the machine of an instance has ended: " + f.text), command: f.logsCommand()}
 }
@@ -328,7 +299,7 @@ func closedPort(f failure, _ []string) cause {
 		sentence: fmt.Sprintf("nothing accepts connections on %s: the program listens on another port "+
 			"or only on 127.0.0.1, or it is not ready (%s)", port, f.text),
 		advice: fmt.Sprintf("set %s to the port that the program listens on, and let it listen on 0.0.0.0, "+
-			"or on $AS_ADDRESS if it is no container", f.field("ports")),
+			"or on $AS_ADDRESS if it is no container; if it only starts slowly, wait", f.field("ports")),
 		command: f.logsCommand(),
 	}
 }

@@ -75,6 +75,7 @@ func (f *finder) sorted() []Finding {
 func (f *finder) inGroup(g *autoscaling.Group) {
 	f.conditions(g)
 	f.serving(g)
+	f.crashing(g)
 	f.hostGroup(g)
 	f.uselessHosts(g)
 	f.waste(g)

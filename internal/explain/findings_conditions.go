@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -57,6 +58,9 @@ func (f *finder) condition(g *autoscaling.Group, c autoscaling.Condition) Findin
 	return found
 }
 
+// fraction matches the part of a second that a time in a note has.
+var fraction = regexp.MustCompile(`\.\d+`)
+
 // adviseOnShortage words why a group has less than its desired capacity.
 func (f *finder) adviseOnShortage(found *Finding, g *autoscaling.Group, message note.Note) {
 	why := message
@@ -65,7 +69,8 @@ func (f *finder) adviseOnShortage(found *Finding, g *autoscaling.Group, message 
 		why = values[1]
 	}
 	if values, _ := why.Find(note.NextLaunch("", "")); len(values) > 0 {
-		found.Next = "the next launch is at " + values[0].String() + ", and the pause grows with each failure"
+		when := fraction.ReplaceAllString(values[0].String(), "")
+		found.Next = "the next launch is at " + when + ", and the pause grows with each failure"
 	}
 	if slices.ContainsFunc([]note.Note{note.CrashLoop("", ""), note.UnhealthyLoop("", "", "")}, why.SameCode) {
 		found.Problem = fmt.Sprintf("instances of group %s fail soon after they enter service", g.ID)

@@ -41,7 +41,7 @@ const deployLeadsFor = 15 * time.Minute
 
 // symptoms are the kinds of findings whose problem the count of instances shows. An overview has only their cause.
 var symptoms = []string{
-	KindNothingServes, KindCheckFailing, KindStepFailing, string(autoscaling.ConditionBelowDesired),
+	KindNothingServes, KindCheckFailing, KindStepFailing, KindCrashing, string(autoscaling.ConditionBelowDesired),
 	string(autoscaling.ConditionNoCapacity), string(autoscaling.ConditionDependencyMissing),
 }
 
@@ -152,9 +152,7 @@ func (t *explainer) failingInstances() []Finding {
 	}
 	found.explainBy(*failed)
 	if crashed := recentCrashes(t.Reader, t.group, t.now); len(crashed) > 0 {
-		found.Problem = fmt.Sprintf("%s failed in service in the last %.0f minutes, most recently %s ago",
-			countOf(len(crashed), "instance"), crashToldFor.Minutes(),
-			formatDuration(t.now.Sub(crashed[0].UnhealthySince())))
+		found.Problem = describeCrashes(crashed, t.now)
 	}
 	if found.Cause == "" {
 		return nil

@@ -164,6 +164,14 @@ var mistakes = []struct {
 		"exited with status 2", "log", logs,
 	},
 	{"a listener that has died", listenerDies, "no longer accepts connections on port 8080", "log", logs},
+	{"a script from Windows", exitsAtStart(`exit status 1; last output: "exec /start.sh: no such file or directory"`),
+		"/start.sh", "CRLF", logs},
+	{"an image for another CPU", exitsAtStart(`exit status 1; last output: "exec /app: exec format error"`),
+		"exec format error", "--platform", logs},
+	{"a full heap", exitsAtStart(`exit status 134; last output: "FATAL ERROR: JavaScript heap out of memory"`),
+		"heap out of memory", "`memoryMib`", logs},
+	{"a missing module", exitsAtStart(`exit status 3; last output: "ModuleNotFoundError: No module named 'shop'"`),
+		"No module named", "Add the module", logs},
 	{"a program that forks", exitsAtStart("exit status 0"), "status 0", "foreground", logs},
 }
 
