@@ -47,13 +47,14 @@ func TestAnExclusiveGroupStartsWhereItsDataIs(t *testing.T) {
 			"two volumes apart":  "DB mount=logs on=h3 n=1; 1m; DB n=0; 1m; DB mount=data+logs anywhere exclusive n=1; 5m; ? elsewhere",
 			"a deploy adds it":   "DB mount=logs on=h0 exclusive n=1; 1m; DB mount=data+logs; 10m; ? ROLLED_BACK, db serves 1",
 			"gone from its host": "DB exclusive n=1; 1m; DB n=0; 1m; stranger h3; rm h1; DB n=1; 5m; ? is gone from host h1",
-			"gone everywhere":    "DB exclusive n=1; 1m; reboot h1; rm h1; 2m; ? db serves 1, was removed from host h1, counted VOLUME_REMOVED",
+			"gone everywhere":    "DB exclusive n=1; 1m; reboot h1; rm h1; 2m; ? db serves 1, was removed from host h1",
 			"pruned at size 0":   "DB exclusive n=1; 1m; DB n=0; 1m; rm h1; DB n=1; 1m; ? was removed from host h1",
 			"kept apart":         "DB on=h1 n=1; 1m; CACHE mount=data on=h0 exclusive; 1m; ? cache@h0",
 		})
 	}
 	playVolumes(t, 4, "DB mount=data on=h1; 1m; DB n=0; 1m; DB anywhere", map[string]string{
 		"on a silent host":   "silence h1; DB exclusive n=1; 10m; ? starts [db@h1], is on host h1; heal; 2m; ? [db@h1 db@h1]",
+		"counted for doctor": "DB exclusive n=1; 1m; reboot h1; rm h1; 2m; ? counted VOLUME_REMOVED",
 		"another is silent":  "silence h4; DB exclusive n=1; 1m; ? starts [db@h1 db@h1]",
 		"another tenant's":   "DB delete; 1m; APP mount=data exclusive; 1m; ? app serves 1; - app@h1",
 		"ordinary and empty": "DB on=h0 n=1; 1m; ? db serves 1, new and empty on host h0",
