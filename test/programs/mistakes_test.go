@@ -60,7 +60,8 @@ var mistakes = []mistake{
 	{
 		name: "Celery with a wrong module", right: celery,
 		make:  func(s *setup) { s.command = strings.Replace(s.command, "needy", "shop", 1) },
-		cause: `exited with status 2.*The module shop was not found`, logs: `Unable to load celery application`,
+		cause: `exited with status 2.*No module named 'shop'`, field: "command",
+		logs: `ModuleNotFoundError`,
 	},
 	{
 		name: "Celery with too little memory", right: celery, make: useLittleMemory, latent: true,
