@@ -24,7 +24,8 @@ func TestTopPrintsAFrameWithAndWithoutALeader(t *testing.T) {
 			return nil
 		})
 	}
-	shows(`^The group is as wanted.*web +2 of 2 +##\|\.+ +[=#] .*web +scale out 0->2 +successful`, "top", "-A")
+	// The history has a lower mark first if a new interval began during the launch.
+	shows(`^The group is as wanted.*web +2 of 2 +##\|\.+ +\S?[=#] .*web +scale out 0->2 +successful`, "top", "-A")
 	shows(`^web is ACTIVE.*(i-\w+ +in service.*){2}scale out 0->2 +successful`, "top", "web")
 	w.Nodes[0].Kill()
 	w.Nodes[1].Kill()
