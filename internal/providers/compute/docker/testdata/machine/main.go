@@ -54,6 +54,7 @@ func main() {
 		case "overfill": // children, one after the other, each beyond any limit of the tests
 			for range n {
 				_ = exec.Command("/proc/self/exe", "fill", "300").Run()
+				time.Sleep(300 * time.Millisecond) // events within 100 ms count as one kill
 			}
 		case "ignore": // SIGTERM, for n seconds
 			time.Sleep(time.Duration(n) * time.Second)
