@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -30,6 +31,7 @@ func arrival(t *testing.T, format autoscaling.WebhookFormat, title, text string)
 		got <- string(body)
 	})
 	to.Format = format
+	to.Timeout = time.Minute // includes the rendering of long texts
 	if err := client(t).Notify(t.Context(), to, providers.Notice{ID: "msg_1", Title: title, Text: text}); err != nil {
 		t.Fatal(err)
 	}
