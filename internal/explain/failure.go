@@ -176,7 +176,8 @@ func presentFailure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *f
 			starting = &f
 		}
 	}
-	if g.LaunchFailures > 0 && (isShort(r, g) || g.Refresh.Runs()) {
+	needsLaunches := isShort(r, g) || g.Refresh.Runs()
+	if g.LaunchFailures > 0 && needsLaunches {
 		return new(launchFailure(r, g, g.LastLaunchError))
 	}
 	if crashed := recentCrashes(r, g, now); len(crashed) > 0 {

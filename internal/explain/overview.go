@@ -65,7 +65,8 @@ func (e *Explanation) writeOverview(findings []Finding) {
 		first := all[n]
 		for _, f := range findings { // which knows more than the failure, such as that a rollback is stuck
 			if f.class != "" && f.class == first.class && f.Cause == first.Cause {
-				first.Advice, first.Command = f.Advice, f.Command
+				first.Advice = f.Advice
+				first.Command = f.Command
 				break
 			}
 		}
