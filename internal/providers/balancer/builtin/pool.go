@@ -168,7 +168,7 @@ func (p *pool) observe(key targetKey, health providers.TargetHealth) {
 	}
 	t.down.Store(health == providers.TargetUnhealthy)
 	if health == providers.TargetHealthy && !t.admitted.Swap(true) {
-		t.worked() // it may have refused a second try while it started
+		t.endSkip() // it may have refused a second try while it started
 		p.holder.changed.ring()
 	}
 	p.wakeQueuesOf(t)

@@ -140,6 +140,19 @@ func TestHungTargetIsFoundWithoutAPathToCheck(t *testing.T) {
 	awaitRank(t, s, hung.Target, rankHealthy)
 }
 
+func TestFirstCheckDoesNotHideARequestWithoutResponse(t *testing.T) {
+	s, hung := serve(t, PoolConfig{HealthCheck: HealthCheck{Interval: time.Hour}}), listenRaw(t)
+	s.SetTargets(web, 1, []providers.Target{hung.Target})
+	awaitRank(t, s, hung.Target, rankHealthy)
+	target := s.pools[web].find(keyOf(hung.Target))
+	target.admitted.Store(false)
+	target.asked(time.Now())
+	s.pools[web].observe(target.key, providers.TargetHealthy)
+	if !target.silentFor(0) {
+		t.Error("the check, which only connects, counts as the response to a request")
+	}
+}
+
 func TestTargetsAreKnownByInstanceAndEndpoint(t *testing.T) {
 	s := serve(t, PoolConfig{HealthCheck: quickCheck})
 	var broken atomic.Bool

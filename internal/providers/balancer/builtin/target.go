@@ -175,11 +175,16 @@ func (t *target) failed(now time.Time) {
 }
 
 func (t *target) worked() {
+	t.endSkip()
+	t.askedAt.Store(0)
+}
+
+// endSkip lets a target that was left out get requests again.
+func (t *target) endSkip() {
 	if t.skipped.Load() != 0 {
 		t.skipped.Store(0)
 		t.skipUntil.Store(0)
 	}
-	t.askedAt.Store(0)
 }
 
 func (t *target) asked(now time.Time) { t.askedAt.CompareAndSwap(0, now.UnixNano()) }
