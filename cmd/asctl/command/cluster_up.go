@@ -18,13 +18,17 @@ import (
 func clusterUpVerb() verb {
 	var o setup.Options
 	var caFile string
+	var proxyProtocol bool
 	return verb{
 		name: "up", short: "Create, upgrade or repair a cluster over SSH",
 		long: `Each of one, three or five hosts becomes a node and a Docker host. asctl runs your ssh, and needs root, or sudo without a
 password. It checks all hosts before it changes one; --dry-run prints the steps.
 
 Running it again finishes what was interrupted, renews certificates, and applies another asserver or your settings in
-~/.config/as/clusters/NAME/asserver.yaml, one node at a time. The flags of ACME are remembered. It removes nothing.`,
+~/.config/as/clusters/NAME/asserver.yaml, one node at a time. It removes no node and no host.
+
+The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. To take the last three back, give
+--virtual-ip none, --behind none or --proxy-protocol=false.`,
 		examples: []string{"cluster up root@10.0.0.11 root@10.0.0.12 root@10.0.0.13 --acme-email $EMAIL"},
 		args:     []argument{targetsTo(&o.Targets, true)},
 		setup: func(c *call) {
@@ -33,6 +37,8 @@ Running it again finishes what was interrupted, renews certificates, and applies
 			flags.StringVar(&o.ACME.Email, "acme-email", "", "get certificates with this email `address`, and accept the authority's terms")
 			flags.StringVar(&o.ACME.Directory, "acme-directory", "", "`url` of the ACME directory (default: that of Let's Encrypt)")
 			flags.StringVar(&caFile, "acme-ca-file", "", "trust the directory's server if an authority in `file` has signed its certificate")
+			flags.StringSliceVar(&o.Door.Behind, "behind", nil, "trust the balancer or CDN in these `networks`, and restart nodes slowly enough for its checks")
+			flags.BoolVar(&proxyProtocol, "proxy-protocol", false, "expect the PROXY protocol from the networks of --behind")
 			flags.StringVar(&o.Asserver, "asserver", "", "upload this `file` (default: the asserver beside asctl or on the PATH)")
 			flags.BoolVar(&o.AllowPublicAddress, "allow-public-address", false, publicAddressUsage)
 		},
@@ -42,6 +48,8 @@ Running it again finishes what was interrupted, renews certificates, and applies
 				return errors.New("--context does not choose the cluster here; --name does")
 			case c.command.Flags().Changed("acme-email") && o.ACME.Email == "":
 				return errors.New("--acme-email must not be empty")
+			case c.command.Flags().Changed("behind") && len(o.Door.Behind) == 0:
+				return errors.New("--behind must not be empty; to trust no proxy, give --behind none")
 			}
 			return cmp.Or(checkName(o.Name), plainOnly(c))
 		},
@@ -52,6 +60,9 @@ Running it again finishes what was interrupted, renews certificates, and applies
 					return err
 				}
 				o.ACME.CA = string(content)
+			}
+			if c.command.Flags().Changed("proxy-protocol") {
+				o.Door.ProxyProtocol = &proxyProtocol
 			}
 			if o.Asserver != "" {
 				o.Asserver = c.Path(o.Asserver)

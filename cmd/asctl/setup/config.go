@@ -37,6 +37,7 @@ type nodeConfig struct {
 	fingerprint string
 	// listeners are the addresses on which the node listens.
 	listeners []string
+	web       webPool
 }
 
 // configure returns the configuration of a node.
@@ -49,6 +50,10 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 	if err != nil {
 		return nodeConfig{}, fmt.Errorf("%s: %w", u.dir.path(settingsFile), err)
 	}
+	containers := mapping{"type": "docker"}
+	if u.hostLostAfter != "" {
+		containers["host-lost-after"] = u.hostLostAfter
+	}
 	settings := mapping{
 		"node-id": n.id, "cluster-name": u.Name, "data-dir": "/var/lib/as",
 		"grpc-addr": ":" + grpcPort, "advertise-grpc-addr": endpoint(n.address, grpcPort),
@@ -58,7 +63,7 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 		"master-key":       mapping{"file": masterKeyFile},
 		"backup-directory": "/var/lib/as/backup", "audit-file": "/var/log/as/audit.jsonl",
 		"providers": mapping{
-			"compute":  mapping{"containers": mapping{"type": "docker"}},
+			"compute":  mapping{"containers": containers},
 			"balancer": mapping{"edge": mapping{"type": "builtin", "pools": u.pools(n, files)}},
 		},
 	}
@@ -73,7 +78,19 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 	fingerprint := checksum(fmt.Appendf(nil, "%s %q %q %q", u.binary.checksum, deploy.Unit, text, files))
 	files[settingsFile] = fmt.Appendf(nil, "%s%s%s\n", configHead, text, u.membership(n))
 	files[writtenFile] = files[settingsFile]
-	return nodeConfig{files: files, fingerprint: fingerprint, listeners: listeners(settings)}, nil
+	return nodeConfig{files: files, fingerprint: fingerprint, listeners: listeners(settings), web: readWebPool(text)}, nil
+}
+
+func readWebPool(settings []byte) webPool {
+	var file struct {
+		Providers struct {
+			Balancer struct {
+				Edge struct{ Pools struct{ Web webPool } }
+			}
+		}
+	}
+	_ = yaml.Unmarshal(settings, &file) // asserver explains what is wrong when it validates the file
+	return file.Providers.Balancer.Edge.Pools.Web
 }
 
 // pools returns the pools of the balancer "edge", and adds the file that they name.
@@ -88,7 +105,9 @@ func (u *up) pools(n *node, files map[string][]byte) mapping {
 	if u.ACME.CA != "" {
 		acme["ca-file"], files["acme-ca.pem"] = "acme-ca.pem", []byte(u.ACME.CA)
 	}
-	pools := mapping{"web": mapping{"mode": "http", "listen": ":443", "redirect-from": ":80", "tls": tls}}
+	web := mapping{"mode": "http", "listen": ":443", "redirect-from": ":80", "tls": tls}
+	u.addDoorKeys(web, n)
+	pools := mapping{"web": web}
 	switch {
 	case autoscaling.IsPrivateAddress(n.address):
 		pools["internal"] = mapping{"mode": "http", "listen": endpoint(n.address, internalPort)}

@@ -30,6 +30,8 @@ const (
 	adminKeyFile     = "admin-key.pem"
 	settingsFile     = "asserver.yaml"
 	acmeFile         = "acme.yaml"
+	// clusterFile has the defaults with which the cluster was created, and the flags of its front door.
+	clusterFile = "cluster.yaml"
 	// nodesFile has the name by which asctl reaches each node. It exists once the cluster has had a leader.
 	nodesFile = "nodes.yaml"
 )
@@ -84,14 +86,19 @@ func (d directory) shared() (map[string][]byte, error) {
 	return files, nil
 }
 
-// createAuthority creates the authority, and a master key unless the user has put one there. ca.pem comes last, since it
-// shows that all of this is done.
+// createAuthority creates the authority, and a master key and the record of a new cluster unless the user has put them
+// there. ca.pem comes last, since it shows that all of this is done.
 func (d directory) createAuthority(cluster string) error {
 	if err := cmp.Or(os.MkdirAll(string(d), 0o700), os.Chmod(string(d), 0o700)); err != nil {
 		return err
 	}
 	if _, err := os.Stat(d.path(masterKeyFile)); errors.Is(err, fs.ErrNotExist) {
 		if err := d.write(masterKeyFile, []byte(secret.NewKey()+"\n")); err != nil {
+			return err
+		}
+	}
+	if _, err := os.Stat(d.path(clusterFile)); errors.Is(err, fs.ErrNotExist) {
+		if err := d.writeYAML(clusterFile, newClusterRecord()); err != nil {
 			return err
 		}
 	}

@@ -30,16 +30,21 @@ type node struct {
 	// Its clock is ahead of this computer's by an amount between these two.
 	leastAhead, mostAhead time.Duration
 
-	needs needs
+	// level is the highest state level of its asserver: of the installed one, until another is uploaded.
+	level int
+	// servesSince is the time from which a balancer's checks of it can have passed.
+	servesSince time.Time
+
+	config nodeConfig
+	needs  needs
 	// dropsKey reports that it has a master key which the cluster's directory lacks.
 	dropsKey bool
 	// host adds it as a Docker host.
 	host *pb.CreateHostRequest
 
 	// What steps leave for later ones.
-	issued      pair
-	uploaded    bool
-	fingerprint string
+	issued   pair
+	uploaded bool
 }
 
 // name is what asctl reaches the node by.
@@ -61,6 +66,8 @@ func (u *up) inspectNode(ctx context.Context, n *node) error {
 	if err := n.readClock(ctx); err != nil {
 		return err
 	}
+	n.level, _ = strconv.Atoi(n.facts["installed-level"]) // earlier versions do not tell theirs
+	n.readUptime()
 	n.installed = shareCertificate(u.authority, []byte(n.facts[authorityFile]))
 	used := n.facts.has(authorityFile) || n.facts.has("data") || n.running()
 	switch {

@@ -26,6 +26,9 @@ func (u *up) observe(ctx context.Context) error {
 	if err := u.readCluster(ctx); err != nil {
 		return err
 	}
+	if u.amend != nil {
+		u.amend()
+	}
 	if err := cmp.Or(u.checkLine(), u.identify(), u.checkCount()); err != nil {
 		return err
 	}
@@ -141,7 +144,7 @@ func nameTaken(id, by string) error {
 
 func (u *up) checkCount() error {
 	grows := !u.exists || slices.ContainsFunc(u.nodes, u.lacksMember)
-	if grows && !slices.Contains([]int{1, 3, 5}, len(u.nodes)) {
+	if grows && u.amend == nil && !slices.Contains([]int{1, 3, 5}, len(u.nodes)) {
 		return fmt.Errorf("a cluster has 1, 3 or 5 nodes, not %d: name all of them, and add other hosts with \"asctl host add\"", len(u.nodes))
 	}
 	return nil
@@ -180,6 +183,7 @@ func (u *up) compareNode(n *node) error {
 	if err != nil {
 		return err
 	}
+	n.config = config
 	n.needs = needs{
 		binary:      n.facts["binary"] != u.binary.checksum,
 		certificate: n.certificateIsDue(),

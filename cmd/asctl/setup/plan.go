@@ -14,6 +14,7 @@ const (
 	upload          action = "upload asserver"
 	validate        action = "validate the configuration"
 	saveACME        action = "save the settings of ACME"
+	saveDoor        action = "save the settings of the front door"
 	installDocker   action = "install Docker"
 	startDocker     action = "start Docker"
 	issueNode       action = "issue the node's certificate"
@@ -50,7 +51,7 @@ type situation struct {
 	leader string
 	exists bool
 	// What the cluster's directory and the contexts need.
-	needsAuthority, needsAdmin, needsACME, needsContext bool
+	needsAuthority, needsAdmin, needsACME, needsDoor, needsContext bool
 }
 
 // step is an action on a node, or on the whole cluster if node is nil.
@@ -96,6 +97,7 @@ func (s situation) plan() (preparation, changes plan) {
 	preparation.together(validate, s.nodes, needs.installs)
 
 	changes.once(saveACME, s.needsACME)
+	changes.once(saveDoor, s.needsDoor)
 	for _, what := range []action{installDocker, startDocker} {
 		changes.together(what, s.nodes, func(n needs) bool { return slices.Contains(n.engine, what) })
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/asctl/as/deploy"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -49,6 +50,8 @@ func (u *up) do(ctx context.Context, s step) (err error) {
 		return cmp.Or(u.dir.issueAdmin(), u.reconnect())
 	case saveACME:
 		return u.dir.writeYAML(acmeFile, u.ACME)
+	case saveDoor:
+		return u.dir.writeYAML(clusterFile, record{u.hostLostAfter, u.Door})
 	case issueNode:
 		n.issued, err = u.dir.issueNode(n.id, u.namesOf(n))
 	case upload:
@@ -97,6 +100,7 @@ func (u *up) upload(ctx context.Context, n *node) error {
 	if needed := max(leastLevel, int(u.status.GetStateLevel())); level < needed {
 		return fmt.Errorf("%s lacks state level %d, which the cluster needs: give a newer one with --asserver", u.binary.path, needed)
 	}
+	n.level = level
 	n.uploaded = true
 	return nil
 }
@@ -114,11 +118,14 @@ var mergedPosition = regexp.MustCompile(`/etc/as\.new/asserver\.yaml: |line \d+:
 
 // validate stages the node's files, and has the binary that will read them check them.
 func (u *up) validate(ctx context.Context, n *node) error {
+	if err := u.checkLevel(n); err != nil {
+		return err
+	}
 	config, err := u.configure(n)
 	if err != nil {
 		return err
 	}
-	n.fingerprint = config.fingerprint
+	n.config = config
 	if n.needs.certificate {
 		config.files["node.pem"], config.files["node-key.pem"] = n.issued.certificate, n.issued.key
 	}
@@ -142,11 +149,14 @@ func (u *up) install(ctx context.Context, n *node, restarts bool) error {
 }
 
 func (u *up) start(ctx context.Context, n *node) error {
-	return n.run(ctx, u.Terminal, script{name: "start", variables: map[string]string{"fingerprint": n.fingerprint}})
+	return n.run(ctx, u.Terminal, script{name: "start", variables: map[string]string{"fingerprint": n.config.fingerprint}})
 }
 
 // restart installs what is staged and restarts the node, once the cluster can do without it.
 func (u *up) restart(ctx context.Context, n *node) error {
+	if err := u.awaitBalancer(ctx, n); err != nil {
+		return err
+	}
 	if err := u.awaitCluster(ctx, n.label, func(status *pb.ClusterStatus) error { return checkDispensable(status, n.id) }); err != nil {
 		return err
 	}
@@ -190,6 +200,7 @@ func (u *up) awaitNode(ctx context.Context, n *node) error {
 		case joins && !m.Voter:
 			return errors.New("it does not vote yet")
 		}
+		n.servesSince = time.Now()
 		return nil
 	})
 }

@@ -17,9 +17,7 @@ const leastUsableMiB = 512
 
 // summarize says how to use the cluster, and what is left to do.
 func (u *up) summarize(ctx context.Context) {
-	var records []string
 	for _, n := range u.nodes {
-		records = append(records, n.dnsRecord())
 		if memory, _ := strconv.Atoi(n.facts["memory"]); memory < reservedMiB+leastUsableMiB {
 			u.Print("warning: %s has %d MiB, of which a node reserves %d; see asctl host update --help", n.label, memory, reservedMiB)
 		}
@@ -28,9 +26,10 @@ func (u *up) summarize(ctx context.Context) {
 		}
 	}
 	status, _ := u.clusterStatus(ctx) // all steps have succeeded, whatever happens now
-	for _, warning := range status.GetWarnings() {
+	for _, warning := range append(u.doorWarnings(), status.GetWarnings()...) {
 		u.Print("warning: %s", warning)
 	}
+	u.warnOfOtherMembers(status)
 	use := "is the current one"
 	if u.Contexts.Current != u.Name {
 		use = "is not the current one: asctl context use " + u.Name
@@ -38,7 +37,7 @@ func (u *up) summarize(ctx context.Context) {
 	u.Print("\nContext  %s %s", u.Name, use)
 	u.Print("Console  https://%s/ui/", net.JoinHostPort(u.nodes[0].name(), httpPort))
 	u.Print("Token    asctl token create --description console --grant 'operator@*'")
-	u.Print("DNS      for each host name of your applications: %s", strings.Join(records, ", "))
+	u.describeDoor()
 	if u.ACME.Email == "" {
 		u.Print("HTTPS    run this again with --acme-email, or see asctl certificate set --help")
 	}
@@ -47,6 +46,50 @@ func (u *up) summarize(ctx context.Context) {
 		u.Print("Upgrade  once you will not go back: asctl cluster finalize-upgrade")
 	}
 	u.Print("Alerts   asctl notification-target create team --url SLACK_WEBHOOK --format slack --findings error; --help also shows mail")
+}
+
+// warnOfOtherMembers says what to do about the members that are not on the command line.
+func (u *up) warnOfOtherMembers(status *pb.ClusterStatus) {
+	for _, m := range status.GetNodes() {
+		switch {
+		case u.isOnLine(m.Id):
+		case m.Health != pb.ClusterStatus_Node_HEALTHY:
+			u.Print("warning: node %s is not healthy; if its host is gone: asctl cluster replace-host %[1]s root@NEW", m.Id)
+		case len(status.Nodes)%2 == 0:
+			u.Print("warning: node %s is not on the command line; to remove it: asctl cluster down root@%s",
+				m.Id, addressOf(m.RaftAddress))
+		}
+	}
+}
+
+func (u *up) isOnLine(id string) bool {
+	return slices.ContainsFunc(u.nodes, func(n *node) bool { return n.id == id })
+}
+
+// describeDoor says how visitors get to the nodes.
+func (u *up) describeDoor() {
+	var records, addresses []string
+	for _, n := range u.nodes {
+		records = append(records, n.dnsRecord())
+		addresses = append(addresses, n.address.String())
+	}
+	if virtual := u.Door.virtualIP(); virtual.IsValid() {
+		records = []string{addressRecord(virtual)}
+		addresses = []string{virtual.String()}
+	}
+	if len(u.Door.proxies()) == 0 {
+		u.Print("DNS      for each host name of your applications: %s", strings.Join(records, ", "))
+		return
+	}
+	u.Print("DNS      for each host name of your applications: the address of your balancer")
+	u.describeBalancer(strings.Join(addresses, ", "))
+}
+
+func addressRecord(a netip.Addr) string {
+	if a.Is6() {
+		return "AAAA " + a.String()
+	}
+	return "A " + a.String()
 }
 
 // dnsRecord returns the record by which users most likely reach the node. Behind NAT, the host does not know its public
@@ -58,11 +101,8 @@ func (n *node) dnsRecord() string {
 			return "A " + a.String()
 		}
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return "the address of " + n.name()
-	case login.Is6():
-		return "AAAA " + n.name()
 	}
-	return "A " + n.name()
+	return addressRecord(login)
 }

@@ -23,6 +23,8 @@ type Options struct {
 	Targets []string
 	// ACME has the settings that are given. The others stay as the last run had them.
 	ACME ACME
+	// Door has the flags that are given, too.
+	Door FrontDoor
 	// Asserver is the file to upload. Empty: the default.
 	Asserver           string
 	AllowPublicAddress bool
@@ -41,11 +43,17 @@ type up struct {
 	connect func(client.TLSFiles, []string) (connection, error)
 	conn    connection
 
+	// amend, if set, corrects what the cluster has said before the hosts are compared with it. The caller then answers
+	// for the number of nodes.
+	amend func()
+
 	// What this computer had at the start.
 	dir        directory
 	binary     binary
 	authority  []byte
 	savedNames map[string]string
+	// hostLostAfter is empty for a cluster that leaves it to asserver.
+	hostLostAfter string
 
 	// What the cluster said at the start. status is nil if no member has responded, and the others need a leader.
 	status *pb.ClusterStatus
@@ -119,7 +127,7 @@ func (u *up) readLocal() error {
 	u.needsAuthority, u.needsACME = u.authority == nil, u.ACME != saved
 	u.needsAdmin = u.needsAuthority || u.dir.adminIsDue()
 	u.binary, err = readBinary(u.Asserver)
-	return cmp.Or(u.ACME.check(), u.checkContext(), err)
+	return cmp.Or(u.ACME.check(), u.readRecord(), u.checkContext(), err)
 }
 
 func (u *up) confirm(ctx context.Context) error {

@@ -233,7 +233,7 @@ providers:
 		w.mustUp()
 		text := strings.Join(strings.Fields(w.host(1).files[settingsFile]), " ")
 		for _, want := range []string{
-			"audit-file: audit.jsonl backup-directory: /mnt/backup", "containers: type: docker", `redis: listen: "10.0.0.1:6379" mode: tcp`,
+			"audit-file: audit.jsonl backup-directory: /mnt/backup", "containers: host-lost-after: 60s type: docker", `redis: listen: "10.0.0.1:6379" mode: tcp`,
 			`other: listen: ":1" mode: tcp`, "web: health-check: host: 1.10 listen: :443", "file: own-my+token",
 		} {
 			if !strings.Contains(text, want) {

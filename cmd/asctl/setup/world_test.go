@@ -257,6 +257,7 @@ func (h *fakeHost) healthy() bool {
 
 func (h *fakeHost) inspect() facts {
 	found := facts{"engine": h.engine, "binary": checksum([]byte(h.binary)), "time": fmt.Sprint(time.Now().UnixNano())}
+	found["installed-level"], found["uptime"] = strings.TrimPrefix(h.binary, "level "), fmt.Sprint(int(time.Since(h.readyAt).Seconds()))
 	for name, content := range h.files {
 		found[name], found["enabled"] = content, ""
 		found["checksums"] += checksum([]byte(content)) + "  ./" + name + "\n"

@@ -4,6 +4,8 @@ if [ -n "$(ls -A /var/lib/as 2>/dev/null | grep -vx 'backup\|lost+found')" ]; th
 if systemctl -q is-active asserver; then say status "$(systemctl show --value -p StatusText asserver)"; fi
 if systemctl -q is-enabled asserver; then say enabled; fi
 if [ -f /usr/bin/asserver ]; then say binary "$(sha256sum </usr/bin/asserver | cut -d' ' -f1)"; fi
+say installed-level "$(/usr/bin/asserver version --state-level 2>/dev/null || true)"
+if [ -f /etc/as/started ]; then say uptime $(($(date +%s) - $(stat -c %Y /etc/as/started))); fi
 cd /etc/as 2>/dev/null || exit 0
 say checksums "$(find . -maxdepth 1 -type f -exec sha256sum {} +)"
 if [ -f master-key ]; then

@@ -1,0 +1,191 @@
+package setup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+)
+
+// None is the value by which a flag of the front door is taken back.
+const None = "none"
+
+// FrontDoor is how visitors reach the nodes. A zero field was never given.
+type FrontDoor struct {
+	// VirtualIP is the address that keepalived moves between the nodes, or None.
+	VirtualIP string `yaml:"virtual-ip,omitempty"`
+	// Behind has the networks of the proxies in front of the nodes, or only None.
+	Behind []string `yaml:"behind,omitempty,flow"`
+	// ProxyProtocol reports that these proxies send a PROXY header.
+	ProxyProtocol *bool `yaml:"proxy-protocol,omitempty"`
+}
+
+// record is the content of clusterFile. A cluster that is older than a field lacks it, and so keeps its behavior.
+type record struct {
+	HostLostAfter string `yaml:"host-lost-after,omitempty"`
+	FrontDoor     `yaml:",inline"`
+}
+
+// newClusterRecord returns what a cluster gets when its directory is created.
+func newClusterRecord() record {
+	return record{HostLostAfter: "60s", FrontDoor: FrontDoor{Behind: []string{None}}}
+}
+
+const (
+	readyPath = "/_as/ready"
+	// doorLevel is the state level of the first asserver that knows ready-path, stop-delay and proxy-protocol.
+	doorLevel = 4
+	// keepalivedDelay outlasts two failed checks of keepalived, and the move of the address.
+	keepalivedDelay = 5 * time.Second
+	// balancerDelay outlasts three checks of a balancer that checks every 5 s.
+	balancerDelay = 20 * time.Second
+)
+
+// over returns the settings that are given, and the saved ones for the others.
+func (d FrontDoor) over(saved FrontDoor) FrontDoor {
+	if slices.Contains(d.Behind, None) {
+		saved.ProxyProtocol = nil
+	}
+	if d.Behind == nil {
+		d.Behind = saved.Behind
+	}
+	d.VirtualIP = cmp.Or(d.VirtualIP, saved.VirtualIP)
+	d.ProxyProtocol = cmp.Or(d.ProxyProtocol, saved.ProxyProtocol)
+	return d
+}
+
+func (d FrontDoor) check() error {
+	for _, text := range d.proxies() {
+		if _, ok := parseNetwork(text); !ok {
+			return fmt.Errorf("--behind must be networks or addresses, such as 10.0.0.0/28,10.0.1.2, or only %s; not %q",
+				None, text)
+		}
+	}
+	if d.hasProxyProtocol() && len(d.proxies()) == 0 {
+		return errors.New("--proxy-protocol needs --behind, with the addresses of the balancer that sends it")
+	}
+	isOff := d.VirtualIP == "" || d.VirtualIP == None
+	if !isOff && !d.virtualIP().IsValid() {
+		return fmt.Errorf("--virtual-ip must be a unicast address without a mask, such as 10.0.0.100, or %s; not %q",
+			None, d.VirtualIP)
+	}
+	return nil
+}
+
+// parseNetwork parses a network or a single address.
+func parseNetwork(text string) (network netip.Prefix, ok bool) {
+	network, err := netip.ParsePrefix(text)
+	if address, addressErr := netip.ParseAddr(text); addressErr == nil {
+		network, err = address.Prefix(address.BitLen())
+	}
+	return network, err == nil && !network.Addr().Is4In6()
+}
+
+// proxies returns the networks that the pool "web" trusts.
+func (d FrontDoor) proxies() []string {
+	if slices.Equal(d.Behind, []string{None}) {
+		return []string{}
+	}
+	return d.Behind
+}
+
+func (d FrontDoor) hasProxyProtocol() bool { return d.ProxyProtocol != nil && *d.ProxyProtocol }
+
+// virtualIP returns the zero value if there is none.
+func (d FrontDoor) virtualIP() netip.Addr {
+	address, err := netip.ParseAddr(d.VirtualIP)
+	if err != nil || !address.IsGlobalUnicast() || address.Is4In6() || address.Zone() != "" {
+		return netip.Addr{}
+	}
+	return address
+}
+
+// followsNodes reports whether something in front of the nodes checks which of them serve.
+func (d FrontDoor) followsNodes() bool { return len(d.proxies()) > 0 || d.virtualIP().IsValid() }
+
+// readRecord combines the flags with what the cluster's directory remembers.
+func (u *up) readRecord() error {
+	var saved record
+	if u.needsAuthority {
+		saved = newClusterRecord()
+	}
+	if err := u.dir.readYAML(clusterFile, &saved); err != nil {
+		return err
+	}
+	u.hostLostAfter = saved.HostLostAfter
+	u.Door = u.Door.over(saved.FrontDoor)
+	u.needsDoor = u.Door.VirtualIP != saved.VirtualIP || !slices.Equal(u.Door.Behind, saved.Behind) ||
+		u.Door.hasProxyProtocol() != saved.hasProxyProtocol()
+	return u.Door.check()
+}
+
+// addDoorKeys adds the keys of the front door to the pool "web", as far as the node's asserver knows them.
+func (u *up) addDoorKeys(web mapping, n *node) {
+	if u.Door.Behind != nil {
+		web["trusted-proxies"] = u.Door.proxies()
+	}
+	if !u.Door.followsNodes() || n.level < doorLevel {
+		return
+	}
+	web["ready-path"] = readyPath
+	if u.Door.hasProxyProtocol() {
+		web["proxy-protocol"] = true
+	}
+	switch {
+	case len(u.members) == 1: // no other node could take over, so a delay would only prolong the outage
+	case len(u.Door.proxies()) > 0:
+		web["stop-delay"] = balancerDelay.String()
+	default:
+		web["stop-delay"] = keepalivedDelay.String()
+	}
+}
+
+// checkLevel refuses an asserver that would take each PROXY header for a broken request.
+func (u *up) checkLevel(n *node) error {
+	if u.Door.hasProxyProtocol() && n.level < doorLevel {
+		return errors.New("this asserver is too old for the PROXY protocol: give a newer one with --asserver, " +
+			"or turn the protocol off in your balancer and add --proxy-protocol=false")
+	}
+	return nil
+}
+
+// webPool is what the front door relies on of the pool "web", after the user's own settings have been merged.
+type webPool struct {
+	RedirectFrom   string        `yaml:"redirect-from"`
+	ReadyPath      string        `yaml:"ready-path"`
+	StopDelay      time.Duration `yaml:"stop-delay"`
+	TrustedProxies []string      `yaml:"trusted-proxies"`
+	ProxyProtocol  bool          `yaml:"proxy-protocol"`
+}
+
+func (p webPool) trusts(address netip.Addr) bool {
+	return slices.ContainsFunc(p.TrustedProxies, func(text string) bool {
+		network, _ := parseNetwork(text) // the zero value contains nothing
+		return network.Contains(address)
+	})
+}
+
+// doorWarnings returns what is doubtful about the front door.
+func (u *up) doorWarnings() (warnings []string) {
+	n := u.nodes[0]
+	trusted := n.config.web.TrustedProxies
+	switch {
+	case trusted == nil:
+		warnings = append(warnings, "any visitor can choose the address that your programs see in X-Forwarded-For: "+
+			"run this again with --behind none, or with --behind NETWORK if a proxy is in front of the nodes")
+	case len(u.Door.proxies()) > 0 && !slices.Equal(trusted, u.Door.proxies()):
+		warnings = append(warnings, fmt.Sprintf("trusted-proxies in %s replaces --behind %s",
+			u.dir.path(settingsFile), strings.Join(u.Door.Behind, ",")))
+	case len(u.Door.proxies()) > 0 && n.config.web.trusts(n.address):
+		warnings = append(warnings, fmt.Sprintf("--behind includes %s, so the hosts and their containers count as proxies: "+
+			"name only the balancer's addresses if you can", n.address))
+	}
+	if u.Door.followsNodes() && n.level < doorLevel {
+		warnings = append(warnings, "this asserver does not answer "+readyPath+" and redirects all requests to port 80, "+
+			"so some requests fail while a node restarts, and a balancer must check and use port 443")
+	}
+	return warnings
+}
