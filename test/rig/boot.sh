@@ -1,7 +1,8 @@
 #!/bin/sh
-# Boots systemd on a copy of this host's files in memory, below a directory. It runs as process 1 of new namespaces, and
+# Boots systemd on a copy of a system's files in memory, below a directory. It runs as process 1 of new namespaces, and
 # all that it changes ends with it.
 # usage: boot.sh DIRECTORY NAME [DISK]
+# SYSTEM is the directory of the system's files: / for this host's own.
 # DISK is /run/rig/disk of a machine that is off. This one then has its files.
 # CGROUPS has a line for each cgroup of the machine: its directory, its mount point, and the arguments of mount.
 set -e
@@ -11,7 +12,7 @@ cd "$1"
 mkdir upper work root docker
 [ -z "$3" ] || cp -a "$3/upper" "$3/docker" .
 exec 3<&-
-mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
+mount -t overlay overlay -o lowerdir="$SYSTEM",upperdir=upper,workdir=work root
 
 # Docker's overlays cannot be on an overlay. This keeps them on the same disk.
 mkdir -p root/var/lib/docker
@@ -52,5 +53,7 @@ exec unshare --cgroup /bin/sh -ec '
 	mount --bind .. run/rig/disk
 	pivot_root . run/host
 	umount -l run/host
-	exec env -i container=test PATH="$PATH" /lib/systemd/systemd --unit=basic.target
+	# From version 256 on, systemd accepts cgroup v1 only if it is told to.
+	[ -e sys/fs/cgroup/cgroup.procs ] || legacy="systemd.unified_cgroup_hierarchy=0 SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"
+	exec env -i container=test PATH="$PATH" /lib/systemd/systemd --unit=basic.target $legacy
 '

@@ -25,7 +25,7 @@ const Timeout = 2 * time.Minute
 //go:embed boot.sh
 var bootScript string
 
-// Machine is a system with a copy of this computer's files, and a systemd and a network of its own.
+// Machine has a copy of the files of this computer or of Debian 13, and a systemd and a network of its own.
 type Machine struct {
 	Name    string
 	Address string // in the network of a Rig
@@ -34,13 +34,26 @@ type Machine struct {
 	PowerOff func()
 
 	process *os.Process
+	system  string
+}
+
+// ownSystem is the directory of this computer's files.
+const ownSystem = "/"
+
+// disk is what a machine boots from.
+type disk struct {
+	// system is the directory of the files that the machine begins with. It is never written to.
+	system string
+	// written is what an earlier machine has changed in them. It is nil at the first boot.
+	written *os.File
 }
 
 // Boot boots a machine without a network. The caller must power it off.
-func Boot(ctx context.Context, name string) (*Machine, error) { return boot(ctx, name, nil) }
+func Boot(ctx context.Context, name string) (*Machine, error) {
+	return boot(ctx, name, disk{system: ownSystem})
+}
 
-// boot boots from the disk of an earlier machine, or from a new one if that is nil.
-func boot(ctx context.Context, name string, disk *os.File) (*Machine, error) {
+func boot(ctx context.Context, name string, from disk) (*Machine, error) {
 	directory, err := os.MkdirTemp("", "as-machine-")
 	if err != nil {
 		return nil, err
@@ -51,9 +64,10 @@ func boot(ctx context.Context, name string, disk *os.File) (*Machine, error) {
 	}
 	var console bytes.Buffer
 	c := exec.Command("/bin/sh", "-c", bootScript, "boot.sh", directory, name)
-	c.Env = append(os.Environ(), "CGROUPS="+groups.table)
-	if disk != nil {
-		c.Args, c.ExtraFiles = append(c.Args, "/proc/self/fd/3"), []*os.File{disk}
+	c.Env = append(os.Environ(), "CGROUPS="+groups.table, "SYSTEM="+from.system)
+	if from.written != nil {
+		c.Args = append(c.Args, "/proc/self/fd/3")
+		c.ExtraFiles = []*os.File{from.written}
 	}
 	c.Stdout, c.Stderr = &console, &console
 	c.SysProcAttr = &syscall.SysProcAttr{
@@ -63,7 +77,7 @@ func boot(ctx context.Context, name string, disk *os.File) (*Machine, error) {
 	if err := c.Start(); err != nil {
 		return nil, errors.Join(err, os.Remove(directory), groups.remove())
 	}
-	m := &Machine{Name: name, PID: strconv.Itoa(c.Process.Pid), process: c.Process}
+	m := &Machine{Name: name, PID: strconv.Itoa(c.Process.Pid), process: c.Process, system: from.system}
 	m.PowerOff = sync.OnceFunc(func() {
 		_ = c.Process.Kill()
 		_ = c.Wait()
@@ -84,7 +98,7 @@ func (m *Machine) checkBooted(ctx context.Context) error {
 	if program, _ := os.ReadFile(filepath.Join("/proc", m.PID, "comm")); string(program) != "systemd\n" {
 		return errors.New("systemd has not started")
 	}
-	_, err := m.Run(ctx, "systemctl is-system-running; ip link set lo up")
+	_, err := m.Run(ctx, "systemctl is-system-running || { systemctl --failed; false; }; ip link set lo up")
 	return err
 }
 

@@ -84,7 +84,7 @@ func (r *Rig) prepare(ctx context.Context, binaries Binaries) error {
 	if _, err := r.Services.Run(ctx, servicesScript, RegistryLogin); err != nil {
 		return err
 	}
-	if r.You, err = r.connect(ctx, "you", 10, nil); err != nil {
+	if r.You, err = r.connect(ctx, "you", 10, disk{system: ownSystem}); err != nil {
 		return err
 	}
 	_, err = r.You.Run(ctx, "ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; cp "+TrustStore+" pebble-ca.pem")
@@ -102,8 +102,8 @@ func (r *Rig) Close() {
 }
 
 // connect boots a machine at 10.0.0.n, and powers off the one that had that address.
-func (r *Rig) connect(ctx context.Context, name string, n int, disk *os.File) (*Machine, error) {
-	m, err := boot(ctx, name, disk)
+func (r *Rig) connect(ctx context.Context, name string, n int, from disk) (*Machine, error) {
+	m, err := boot(ctx, name, from)
 	if err != nil {
 		return nil, err
 	}
@@ -135,10 +135,14 @@ func (r *Rig) connect(ctx context.Context, name string, n int, disk *os.File) (*
 
 // BootHosts boots hosts concurrently: 1 is h1 at 10.0.0.11. A host that exists is installed anew, with other keys.
 func (r *Rig) BootHosts(ctx context.Context, numbers ...int) ([]*Machine, error) {
+	return bootEach(numbers, func(n int) (*Machine, error) { return r.bootHost(ctx, n, disk{system: ownSystem}) })
+}
+
+func bootEach(numbers []int, boot func(n int) (*Machine, error)) ([]*Machine, error) {
 	hosts, errs := make([]*Machine, len(numbers)), make([]error, len(numbers))
 	var booting sync.WaitGroup
 	for i, n := range numbers {
-		booting.Go(func() { hosts[i], errs[i] = r.bootHost(ctx, n, nil) })
+		booting.Go(func() { hosts[i], errs[i] = boot(n) })
 	}
 	booting.Wait()
 	return hosts, errors.Join(errs...)
@@ -158,32 +162,39 @@ func (r *Rig) CutPower(n int) (powerOn func(context.Context) (*Machine, error), 
 	r.mu.Lock()
 	host := r.machines[10+n]
 	r.mu.Unlock()
-	disk, err := os.Open(host.Path("/run/rig/disk"))
+	written, err := os.Open(host.Path("/run/rig/disk"))
 	if err != nil {
 		return nil, err
 	}
 	host.PowerOff()
 	return func(ctx context.Context) (*Machine, error) {
-		defer disk.Close()
-		return r.bootHost(ctx, n, disk)
+		defer written.Close()
+		return r.bootHost(ctx, n, disk{system: host.system, written: written})
 	}, nil
 }
 
-func (r *Rig) bootHost(ctx context.Context, n int, disk *os.File) (*Machine, error) {
-	m, err := r.connect(ctx, "h"+strconv.Itoa(n), 10+n, disk)
+// startOwnSystem starts only what a host needs, since this computer may have enabled anything.
+const startOwnSystem = `
+	if systemctl is-enabled asserver; then node=asserver; fi
+	systemctl start systemd-user-sessions ssh docker $node`
+
+func (r *Rig) bootHost(ctx context.Context, n int, from disk) (*Machine, error) {
+	m, err := r.connect(ctx, "h"+strconv.Itoa(n), 10+n, from)
 	if err != nil {
 		return nil, err
 	}
 	if err := m.Copy(r.You.Path("/root/.ssh/id_ed25519.pub"), "/root/.ssh/authorized_keys"); err != nil {
 		return nil, err
 	}
+	start := startDebian13
+	if from.system == ownSystem {
+		start = startOwnSystem
+	}
 	if _, err := m.Run(ctx, `
 		for type in ecdsa ed25519; do
 			key=/etc/ssh/ssh_host_${type}_key
 			[ -e $key ] || ssh-keygen -q -t $type -N '' -f $key
-		done
-		if systemctl is-enabled asserver; then node=asserver; fi
-		systemctl start systemd-user-sessions ssh docker $node`); err != nil {
+		done`+start); err != nil {
 		return nil, err
 	}
 	return m, r.TrustHostKey(ctx, m)
