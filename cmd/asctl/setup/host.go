@@ -26,6 +26,20 @@ const hostTimeout = 90 * time.Second
 // AddHost prepares a machine, and adds it as a Docker host. What the request leaves out comes from the machine. A dry run
 // returns the host that would be added.
 func AddHost(ctx context.Context, t Terminal, conn grpc.ClientConnInterface, target string, r *pb.CreateHostRequest) (*pb.Host, error) {
+	m, err := loginFunc(loginBySSH).open(ctx, target)
+	if err != nil {
+		return nil, err
+	}
+	defer m.shell.close()
+	host, err := m.add(ctx, t, conn, r)
+	if err == nil {
+		m.warnAboutEngine(t)
+	}
+	return host, err
+}
+
+// add is AddHost after the login.
+func (m *machine) add(ctx context.Context, t Terminal, conn grpc.ClientConnInterface, r *pb.CreateHostRequest) (*pb.Host, error) {
 	api := pb.NewHostServiceClient(conn)
 	key, err := api.EnsureHostSshKey(ctx, &pb.EnsureHostSshKeyRequest{})
 	if err != nil {
@@ -42,11 +56,6 @@ func AddHost(ctx context.Context, t Terminal, conn grpc.ClientConnInterface, tar
 	if err != nil {
 		return nil, err
 	}
-	m, err := loginFunc(loginBySSH).open(ctx, target)
-	if err != nil {
-		return nil, err
-	}
-	defer m.shell.close()
 	peer, _, _ := net.SplitHostPort(member(status, status.Leader).GetRaftAddress())
 	if err := m.inspect(ctx, t, peer); err != nil {
 		return nil, failedAt(m.label, checkHost, err)
@@ -55,7 +64,7 @@ func AddHost(ctx context.Context, t Terminal, conn grpc.ClientConnInterface, tar
 		return nil, failedAt(m.label, checkHost, err)
 	}
 	for _, what := range m.engineSteps() {
-		if err := t.take(m.label, what, func() error { return m.run(ctx, t, script{name: engineScripts[what]}) }); err != nil {
+		if err := t.take(m.label, what, func() error { return m.takeEngineStep(ctx, t, what) }); err != nil {
 			return nil, err
 		}
 	}
@@ -89,13 +98,6 @@ func listHosts(ctx context.Context, api pb.HostServiceClient, parent string) (al
 			return all, err
 		}
 	}
-}
-
-var engineScripts = map[action]string{installDocker: "install-docker", startDocker: "start-docker"}
-
-// engineSteps returns the steps after which the machine has a running engine.
-func (m *machine) engineSteps() []action {
-	return map[string][]action{"missing": {installDocker, startDocker}, "stopped": {startDocker}}[m.facts["engine"]]
 }
 
 // complete adds the machine's name, address and SSH server to a request.
@@ -145,8 +147,23 @@ func (m *machine) isPinnedIn(h *pb.Host) bool {
 	return slices.Contains(m.hostKeys(), h.GetSsh().GetHostKey())
 }
 
-// join admits the cluster's key, creates the host unless it exists, and waits until it is READY.
+// join admits the cluster's key, creates the host unless it exists, and waits until it is READY. sshd does not tell the
+// nodes why it refuses them, so an error has what its log says.
 func (m *machine) join(ctx context.Context, t Terminal, api pb.HostServiceClient, r *pb.CreateHostRequest) (*pb.Host, error) {
+	start := time.Now()
+	host, err := m.tryToJoin(ctx, t, api, r)
+	if err == nil {
+		return host, nil
+	}
+	seconds := fmt.Sprint(int(time.Since(start).Seconds()) + 1)
+	found, _ := m.shell.run(ctx, script{name: "refusals", variables: map[string]string{"seconds": seconds}})
+	if found["refusals"] == "" {
+		return host, err
+	}
+	return host, fmt.Errorf("%w\nthe log of sshd there says:\n%s", err, found["refusals"])
+}
+
+func (m *machine) tryToJoin(ctx context.Context, t Terminal, api pb.HostServiceClient, r *pb.CreateHostRequest) (*pb.Host, error) {
 	key, err := api.EnsureHostSshKey(ctx, &pb.EnsureHostSshKeyRequest{})
 	if err != nil {
 		return nil, err

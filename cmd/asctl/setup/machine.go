@@ -58,7 +58,10 @@ func (m *machine) inspect(ctx context.Context, t Terminal, peer string) error {
 	case m.facts["host-keys"] == "":
 		return errors.New(`OpenSSH has no host key: run "ssh-keygen -A"`)
 	}
-	return checkSSHD(m.facts["sshd"], m.facts["engine-group"])
+	if err := checkSSHD(m.facts["sshd"], m.facts["engine-group"]); err != nil {
+		return err
+	}
+	return m.inspectEngine(ctx, t, false)
 }
 
 // checkSSHD returns an error if the output of "sshd -T" shows that the nodes could not reach the engine.

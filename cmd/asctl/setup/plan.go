@@ -95,10 +95,11 @@ func (s situation) plan() (preparation, changes plan) {
 	preparation.together(issueNode, s.nodes, func(n needs) bool { return n.certificate })
 	preparation.together(upload, s.nodes, func(n needs) bool { return n.binary })
 	preparation.together(validate, s.nodes, needs.installs)
+	preparation.together(downloadDocker, s.nodes, func(n needs) bool { return slices.Contains(n.engine, downloadDocker) })
 
 	changes.once(saveACME, s.needsACME)
 	changes.once(saveDoor, s.needsDoor)
-	for _, what := range []action{installDocker, startDocker} {
+	for _, what := range []action{installDocker, startDocker, enableLiveRestore} {
 		changes.together(what, s.nodes, func(n needs) bool { return slices.Contains(n.engine, what) })
 	}
 	changes.together(writeConfig, s.nodes, func(n needs) bool { return n.installs() && !n.restart })

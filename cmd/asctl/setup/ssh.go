@@ -26,6 +26,8 @@ var scripts embed.FS
 // script is one run of a file in scripts, or of a script of hostinit.
 type script struct {
 	name string
+	// library is a file in scripts with functions that the script calls. It may be empty.
+	library string
 	// variables are the only way by which text gets into a script.
 	variables map[string]string
 	input     io.Reader
@@ -171,7 +173,8 @@ func (s script) text() []byte {
 	} else if err != nil {
 		panic(err)
 	}
-	text := []byte(prelude)
+	library, _ := scripts.ReadFile("scripts/" + s.library + ".sh")
+	text := append([]byte(prelude), library...)
 	for name, value := range s.variables {
 		text = fmt.Appendf(text, "%s='%s'\n", name, strings.ReplaceAll(value, "'", `'\''`))
 	}

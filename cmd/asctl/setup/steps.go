@@ -58,8 +58,8 @@ func (u *up) do(ctx context.Context, s step) (err error) {
 		return u.upload(ctx, n)
 	case validate:
 		return u.validate(ctx, n)
-	case installDocker, startDocker:
-		return n.run(ctx, u.Terminal, script{name: engineScripts[s.action]})
+	case downloadDocker, installDocker, startDocker, enableLiveRestore:
+		return n.takeEngineStep(ctx, u.Terminal, s.action)
 	case writeConfig:
 		return u.install(ctx, n, n.needs.start)
 	case startNode:

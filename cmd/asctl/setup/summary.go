@@ -21,6 +21,7 @@ func (u *up) summarize(ctx context.Context) {
 		if memory, _ := strconv.Atoi(n.facts["memory"]); memory < reservedMiB+leastUsableMiB {
 			u.Print("warning: %s has %d MiB, of which a node reserves %d; see asctl host update --help", n.label, memory, reservedMiB)
 		}
+		n.warnAboutEngine(u.Terminal)
 		if rules := n.ufwRules(); rules != "" && !n.installed {
 			u.Print("warning: %s runs ufw; users, hosts and containers need these rules:%s", n.label, rules)
 		}

@@ -97,6 +97,7 @@ func (w *world) installAnew(i int, key string) *fakeHost {
 	address := fmt.Sprint("10.0.0.", i)
 	w.hosts[address] = &fakeHost{w: w, address: address, engine: "missing", files: map[string]string{}, facts: facts{
 		"hostname": fmt.Sprint("h", i), "addresses": address, "host-keys": fmt.Sprint("ssh-ed25519 ", key, i), "memory": "4096",
+		"engine-flags": "--live-restore",
 	}}
 	return w.hosts[address]
 }
@@ -203,6 +204,9 @@ func (h *fakeHost) run(_ context.Context, s script) (facts, error) {
 	case "discard":
 		h.staged, h.uploaded = nil, ""
 	case "install-docker":
+		if s.variables["download_only"] != "" {
+			return found, nil
+		}
 		h.engine = "stopped"
 	case "start-docker":
 		h.engine = "running"

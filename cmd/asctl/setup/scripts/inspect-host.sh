@@ -8,9 +8,10 @@ say hostname "$(uname -n)"
 say architecture "$(uname -m)"
 say memory "$(awk '/^MemTotal/ {print int($2 / 1024)}' /proc/meminfo)"
 # The first address of each interface comes first: a further one may be a cloud's anchor, or move between hosts.
-say addresses "$(ip -o addr show up scope global | awk '
-	$2 ~ /^(lo$|docker|br-[0-9a-f]+$|virbr|lxdbr|incusbr|cni|podman)/ || /temporary/ {next}
-	{sub("/.*", "", $4); if (seen[$2 $3]++) further = further " " $4; else print $4}
+say addresses "$(ip -o addr show up scope global | awk -v virtual="$(cat /etc/as/virtual-ip/address 2>/dev/null)" '
+	{sub("/.*", "", $4)}
+	$2 ~ /^(lo$|docker|br-[0-9a-f]+$|virbr|lxdbr|incusbr|cni|podman)/ || /temporary/ || $4 == virtual {next}
+	{if (seen[$2 $3]++) further = further " " $4; else print $4}
 	END {print further}')"
 if [ -n "$peer" ]; then
 	peer=$(getent ahosts -- "$peer" | awk '{print $1; exit}')
