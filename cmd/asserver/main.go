@@ -33,6 +33,13 @@ func main() {
 	}
 }
 
+// secondSignal returns a channel for the signals that follow the one that has ended ctx.
+func secondSignal(ctx context.Context) <-chan os.Signal {
+	signals := make(chan os.Signal, 1)
+	context.AfterFunc(ctx, func() { signal.Notify(signals, os.Interrupt, syscall.SIGTERM) })
+	return signals
+}
+
 // usageError is a mistake in the flags, the environment or the configuration file.
 type usageError struct{ error }
 
@@ -82,6 +89,7 @@ func command() *cobra.Command {
 				log.Warn("backups will fail", "error", err)
 			}
 			c.Server.Reload = reload
+			c.Server.StopNow = secondSignal(cmd.Context())
 			defer heap.Manage()()
 			node, err := server.New(c.Server, log)
 			if err != nil {

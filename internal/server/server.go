@@ -320,6 +320,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	if failure == nil {
 		n.log.Info("stopping", "node", n.config.NodeID)
 	}
+	n.delayStop(ctx)
 	// The order matters: first the next leader takes over, then calls and watches end, then traffic, which needs the
 	// applied state, and Raft last.
 	n.handOver()

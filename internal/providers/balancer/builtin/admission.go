@@ -37,7 +37,8 @@ func (f *httpFront) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer memory.release()
 		defer conn.chargeHead(head) // the server keeps it while it waits for the client
 	}
-	if !f.pool.answerChallenge(w, r) {
+	isAnswered := f.answerPlain(w, r) || f.answerReady(w, r) || f.pool.answerChallenge(w, r)
+	if !isAnswered {
 		f.respond(w, r, cost, refusal)
 	}
 }

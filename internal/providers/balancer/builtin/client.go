@@ -29,6 +29,8 @@ type socket interface {
 type clientListener struct {
 	net.Listener
 	pool *pool
+	// unexpectedHeader is told of a connection of HTTP that begins with a PROXY header which the pool does not read.
+	unexpectedHeader func(sender net.Addr)
 }
 
 func (l clientListener) Accept() (net.Conn, error) {
@@ -40,6 +42,9 @@ func (l clientListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := &clientConn{socket: conn.(socket), pool: l.pool, head: headMeter{serving: l.pool.config.Mode == ModeTCP}}
+	if l.pool.config.Mode == ModeHTTP { // in mode tcp, a header may be meant for the target
+		c.unexpectedHeader = l.unexpectedHeader
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.check = time.AfterFunc(l.pool.config.SendTimeout/sendChecks, c.checkProgress)
@@ -50,7 +55,8 @@ func (l clientListener) Accept() (net.Conn, error) {
 // or if its unfinished request takes memory that is needed.
 type clientConn struct {
 	socket
-	pool *pool
+	pool             *pool
+	unexpectedHeader func(sender net.Addr) // nil after the first read
 
 	mu     sync.Mutex
 	closed bool
@@ -67,6 +73,15 @@ func clientOf(conn net.Conn) *clientConn {
 	}
 	c, _ := conn.(*clientConn)
 	return c
+}
+
+// checkFirstBytes reports a proxy that sends the PROXY protocol in vain, since its clients only get status 400.
+func (c *clientConn) checkFirstBytes(data []byte) {
+	_, hadHeader := c.RemoteAddr().(proxiedClient)
+	if !hadHeader && beginsWithProxyHeader(data) {
+		c.unexpectedHeader(c.RemoteAddr())
+	}
+	c.unexpectedHeader = nil
 }
 
 func (c *clientConn) Close() error {

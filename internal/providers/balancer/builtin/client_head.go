@@ -56,6 +56,9 @@ func (c *clientConn) Read(p []byte) (int, error) {
 		return 0, &net.OpError{Op: "read", Err: errNoMemory}
 	}
 	n, err := c.socket.Read(p)
+	if c.unexpectedHeader != nil {
+		c.checkFirstBytes(p[:n])
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {

@@ -138,7 +138,7 @@ func (x *exchange) sendHead(reuse bool, chance secondChance) error {
 		}
 		x.conn = newTargetConn(tcp)
 	}
-	if err := writeHead(x.conn.out, x.request, x.target.hostPort, x.pool.trusted); err != nil {
+	if err := writeHead(x.conn.out, x.request, x.target.hostPort, x.pool.forwarding); err != nil {
 		return err
 	}
 	now := time.Now()

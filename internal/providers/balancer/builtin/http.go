@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"runtime/debug"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -36,10 +37,17 @@ type httpFront struct {
 	serving  gauge         // requests
 	conns    gauge         // of clients, until they are closed or upgraded
 	streams  atomic.Int64  // requests of HTTP/2
+
+	beginStopping func() // closes stopping
+	idle          *idleClients
+	redirect      http.HandlerFunc // nil unless the port is redirect-from
 }
 
 func newHTTPFront(p *pool, logger hclog.Logger) *httpFront {
-	return &httpFront{pool: p, logger: logger, stopping: make(chan struct{}), aborted: make(chan struct{})}
+	f := &httpFront{pool: p, logger: logger, stopping: make(chan struct{}), aborted: make(chan struct{})}
+	f.beginStopping = sync.OnceFunc(func() { close(f.stopping) })
+	f.idle = newIdleClients(p.config)
+	return f
 }
 
 func debugLog(logger hclog.Logger) *log.Logger {
@@ -199,7 +207,10 @@ func (f *httpFront) serve(ctx context.Context, listener net.Listener, grace time
 		DisableGeneralOptionsHandler: true, // OPTIONS * is for the targets
 	}
 	ended := make(chan error, 1)
-	if f.pool.certificates != nil {
+	if f.pool.config.StopDelay > 0 {
+		go f.windDown(base.Done())
+	}
+	if f.pool.certificates != nil && f.redirect == nil {
 		server.TLSConfig = &tls.Config{
 			GetCertificate: f.pool.chooseCertificate, GetConfigForClient: meterEncrypted, MinVersion: tls.VersionTLS12,
 		}
@@ -217,7 +228,7 @@ func (f *httpFront) serve(ctx context.Context, listener net.Listener, grace time
 	}
 	_ = listener.Close() // no new connection is accepted, whatever it returns
 	<-ended
-	close(f.stopping)
+	f.beginStopping()
 	drain, cancel := context.WithTimeout(base, grace)
 	defer cancel()
 	f.awaitClients(drain)
@@ -230,6 +241,7 @@ func (f *httpFront) serve(ctx context.Context, listener net.Listener, grace time
 }
 
 func (f *httpFront) countConn(conn net.Conn, state http.ConnState) {
+	f.idle.observe(conn, state)
 	switch state {
 	case http.StateNew:
 		f.conns.begin()

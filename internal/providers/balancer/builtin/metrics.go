@@ -46,7 +46,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		}, []string{"pool"}),
 		cut: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "autoscaling_balancer_clients_cut_total",
-			Help: "Connections and streams cut off, by pool and reason: send_timeout or header_memory.",
+			Help: "Connections and streams cut off, by pool and reason: send_timeout, header_memory or proxy_header.",
 		}, []string{"pool", "reason"}),
 	}
 	if r == nil {
@@ -68,6 +68,8 @@ type poolMetrics struct {
 	refused  prometheus.Counter
 	stalled  prometheus.Counter
 	evicted  prometheus.Counter
+
+	invalidHeader prometheus.Counter
 }
 
 func (m *metrics) of(pool string) poolMetrics {
@@ -81,6 +83,8 @@ func (m *metrics) of(pool string) poolMetrics {
 		refused:  m.refused.WithLabelValues(pool),
 		stalled:  m.cut.WithLabelValues(pool, "send_timeout"),
 		evicted:  m.cut.WithLabelValues(pool, "header_memory"),
+
+		invalidHeader: m.cut.WithLabelValues(pool, "proxy_header"),
 	}
 	for i, class := range statusClasses {
 		p.status[i] = m.requests.WithLabelValues(pool, class)

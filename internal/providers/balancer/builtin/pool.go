@@ -21,19 +21,22 @@ type pool struct {
 	metrics poolMetrics
 	bell    *bell
 	node    *node
-	trusted trustedProxies
 	rest    *route                                 // of the groups without host names
 	table   atomic.Pointer[routeTable]             // replaced under mu
 	boards  atomic.Pointer[map[string]*scoreboard] // by group; replaced under mu
 	holder  holder
 
 	background background
+	forwarding forwarding
 
 	certificates certificates
 	stored       atomic.Pointer[Stored]
 
 	known    chan struct{} // closed when the targets are, even if there are none
 	setKnown func()
+
+	stopAnnounced chan struct{} // closed when the node is about to stop
+	announceStop  func()
 
 	index      atomic.Uint64 // of the applied state that the targets belong to, or newer
 	requests   atomic.Uint64
@@ -56,7 +59,7 @@ type pool struct {
 
 func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *pool {
 	p := &pool{name: name, config: config, metrics: metrics, bell: bell, targets: make(map[targetKey]*target)}
-	p.trusted, _ = parseTrustedProxies(config.TrustedProxies)    // validated
+	p.forwarding = newForwarding(config)
 	p.node = newNode(math.MaxInt64, func() bool { return true }) // until ShareNode
 	p.rest = newRoute(config.MaxRequestsPerTarget)
 	p.table.Store(&routeTable{rest: p.rest, all: []*route{p.rest}})
@@ -66,6 +69,8 @@ func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *p
 	p.queues = map[string]*providers.Queue{}
 	p.known = make(chan struct{})
 	p.setKnown = sync.OnceFunc(func() { close(p.known) })
+	p.stopAnnounced = make(chan struct{})
+	p.announceStop = sync.OnceFunc(func() { close(p.stopAnnounced) })
 	return p
 }
 

@@ -1,51 +1,54 @@
 package builtin
 
 import (
-	"context"
 	"net"
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/asctl/as/internal/intake"
 )
 
-// maxRedirectConnections bounds the connections to a pool's redirect-from, which are closed after one response.
+// maxRedirectConnections bounds the connections to a redirect-from that closes each after one response.
 const maxRedirectConnections = 256
 
-// startRedirect answers plain HTTP on the pool's redirect-from, if it has one, until stop is called. to is the address of
-// its HTTPS.
-func (p *pool) startRedirect(ctx context.Context, to net.Addr, logger hclog.Logger) (stop func(), err error) {
-	if p.config.RedirectFrom == "" {
-		return func() {}, nil
+// redirectLimits returns the limits of redirect-from. Behind a proxy that terminates TLS, it carries the pool's traffic.
+func (p *pool) redirectLimits() intake.Limits {
+	if len(p.config.TrustedProxies) > 0 {
+		return intake.Limits{Total: p.config.MaxConnections, PerSource: p.config.MaxPerSource}
 	}
-	bare, err := new(net.ListenConfig).Listen(ctx, "tcp", p.config.RedirectFrom)
-	if err != nil {
-		return nil, err
-	}
+	return intake.Limits{Total: maxRedirectConnections, PerSource: maxRedirectConnections / 2}
+}
+
+// newRedirectFront returns the front of redirect-from. to is the address of the pool's HTTPS.
+func newRedirectFront(p *pool, to net.Addr, logger hclog.Logger) *httpFront {
 	_, port, _ := net.SplitHostPort(to.String()) // that of a listener
-	server := &http.Server{
-		Handler: p.redirect(port), ReadTimeout: readHeaderTimeout, WriteTimeout: readHeaderTimeout, MaxHeaderBytes: clientMaxHeaders,
-		ErrorLog: debugLog(logger),
+	f := newHTTPFront(p, logger)
+	f.redirect = p.redirect(port)
+	return f
+}
+
+// answerPlain responds to a request on redirect-from, unless a trusted proxy has received it with HTTPS.
+func (f *httpFront) answerPlain(w http.ResponseWriter, r *http.Request) (answered bool) {
+	if f.redirect == nil || f.pool.forwarding.markedScheme(r) == "https" {
+		return false
 	}
-	server.SetKeepAlivesEnabled(false)
-	limits := intake.Limits{Total: maxRedirectConnections, PerSource: maxRedirectConnections / 2}
-	listener := clientListener{intake.Listen(bare, limits, nil, p.metrics.refused.Inc), p}
-	var serving sync.WaitGroup
-	serving.Go(func() { _ = server.Serve(listener) }) // until it is closed
-	return func() {
-		_ = server.Close()
-		serving.Wait()
-	}, nil
+	w.Header().Set("Connection", "close")
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(readHeaderTimeout)) // for the body
+	if !f.answerReady(w, r) {
+		f.redirect(w, r)
+	}
+	return true
 }
 
 // redirect sends clients to the same URL with HTTPS at the port. Status 308 keeps the method and the body.
 func (p *pool) redirect(port string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if p.answerChallenge(w, r) {
+		asksAboutServer := r.Method == http.MethodOptions && r.RequestURI == "*"
+		if asksAboutServer || p.answerChallenge(w, r) {
 			return
 		}
 		host := (&url.URL{Host: r.Host}).Hostname()

@@ -13,12 +13,12 @@ import (
 
 // writeHead writes the request's line and headers as they came, but for those of this hop. The server has validated them.
 // A request of HTTP/1.0 may lack a host, and then gets the target's.
-func writeHead(out *bufio.Writer, r *http.Request, target string, trusted trustedProxies) error {
+func writeHead(out *bufio.Writer, r *http.Request, target string, forwarding forwarding) error {
 	header := r.Header.Clone()
 	delete(header, "Host") // HTTP/2 may have it beside the authority
 	removeHopByHop(header)
 	removeOwnCookies(header)
-	trusted.forward(header, r)
+	forwarding.forward(header, r)
 	if httpguts.HeaderValuesContainsToken(r.Header["Te"], "trailers") {
 		header["Te"] = []string{"trailers"}
 	}

@@ -3,16 +3,15 @@ package builtin
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/providers"
@@ -95,6 +94,7 @@ func (s *Server) Run(ctx context.Context) error {
 
 func (s *Server) serve(ctx context.Context, p *pool) {
 	context.AfterFunc(ctx, p.holder.stop)
+	context.AfterFunc(ctx, p.announceStop)
 	defer p.background.begin(ctx)() // requests need it until the last one has ended
 	if s.config.AwaitTargets {
 		s.awaitTargets(ctx, p)
@@ -144,43 +144,32 @@ func (s *Server) awaitTargets(ctx context.Context, p *pool) {
 	}
 }
 
-// serveOnce serves the pool until ctx ends or the listener fails.
+// serveOnce serves the pool until ctx ends or a listener fails.
 func (s *Server) serveOnce(ctx context.Context, p *pool) error {
-	var config net.ListenConfig
-	config.SetMultipathTCP(false) // emptyBacklog needs a plain TCP socket
-	bare, err := config.Listen(ctx, "tcp", p.config.Listen)
-	if err != nil {
-		return err
-	}
-	limits := intake.Limits{Total: p.config.MaxConnections, PerSource: p.config.MaxPerSource}
-	listener := clientListener{intake.Listen(bare, limits, nil, p.metrics.refused.Inc), p}
-	defer listener.Close()
-	stopRedirect, err := p.startRedirect(ctx, bare.Addr(), s.config.Logger)
-	if err != nil {
-		return err
-	}
-	defer stopRedirect()
-	p.listening(listener.Addr().String(), "")
-	defer p.listening("", "")
 	logger := s.config.Logger
-	accepting, stop := context.WithCancel(context.WithoutCancel(ctx))
-	defer stop()
-	unwatch := context.AfterFunc(ctx, func() {
-		defer stop()
-		if err := emptyBacklog(bare.(*net.TCPListener)); err != nil {
-			logger.Warn("new connections may be reset while the pool stops", "pool", p.name, "error", err)
+	limits := intake.Limits{Total: p.config.MaxConnections, PerSource: p.config.MaxPerSource}
+	main, err := p.openPort(ctx, p.config.Listen, limits, logger)
+	if err != nil {
+		return err
+	}
+	defer main.Close()
+	serving, ctx := errgroup.WithContext(ctx)
+	if p.config.RedirectFrom != "" {
+		plain, err := p.openPort(ctx, p.config.RedirectFrom, p.redirectLimits(), logger)
+		if err != nil {
+			return err
 		}
-	})
-	defer unwatch()
-	if p.config.Mode == ModeTCP {
-		err = (&tcpFront{p, logger}).serve(accepting, listener, s.config.StopGrace)
-	} else {
-		err = newHTTPFront(p, logger).serve(accepting, listener, s.config.StopGrace)
+		defer plain.Close()
+		serving.Go(func() error { return plain.serve(ctx, newRedirectFront(p, main.Addr(), logger), s.config.StopGrace) })
 	}
-	if errors.Is(err, net.ErrClosed) {
-		return nil
+	p.listening(main.Addr().String(), "")
+	defer p.listening("", "")
+	var f front = &tcpFront{p, logger}
+	if p.config.Mode == ModeHTTP {
+		f = newHTTPFront(p, logger)
 	}
-	return err
+	serving.Go(func() error { return main.serve(ctx, f, s.config.StopGrace) })
+	return serving.Wait()
 }
 
 // SetTargets makes the pool serve exactly these targets, read from the applied state at index. It is cheap when nothing

@@ -48,9 +48,20 @@ type PoolConfig struct {
 	IdleTimeout time.Duration `json:"idle-timeout,omitempty"`
 	// Time after which a client is cut off that takes none of the data that waits for it.
 	SendTimeout time.Duration `json:"-" yaml:"send-timeout"`
-	// Networks or addresses of proxies in front of the pool, in mode http. Their forwarding headers are kept, and those of
-	// all other clients are replaced.
+	// Networks or addresses of proxies in front of the pool. Their forwarding headers are believed, and those of all other
+	// clients are replaced. Mode tcp has it only for proxy-protocol.
 	TrustedProxies []string `json:"trusted-proxies,omitzero"`
+	// What targets get of a trusted proxy's forwarding headers. `keep`: all, as they came. `replace`: only the client's
+	// address, in X-Forwarded-For and X-Real-IP, and its scheme. Not set: `keep`, or `replace` with proxy-protocol.
+	ForwardedHeaders ForwardedHeaders `json:"-" yaml:"forwarded-headers"`
+	// Connections from trusted-proxies must begin with a PROXY header of version 1 or 2, which names the client. No
+	// forwarding header is believed then.
+	ProxyProtocol bool `json:"-" yaml:"proxy-protocol"`
+	// Path that the node answers itself, for any host name and also on redirect-from: with status 200 while it serves the
+	// pool, and with 503 when it is about to stop. Only in mode http. Not set: none.
+	ReadyPath string `json:"-" yaml:"ready-path"`
+	// Time for which the node keeps serving after SIGTERM while ready-path gives 503, at most 30s.
+	StopDelay time.Duration `json:"-" yaml:"stop-delay"`
 	// Makes the pool serve HTTPS, with HTTP/1.1 and HTTP/2, in mode http.
 	TLS *TLS `json:"-" yaml:"tls"`
 	// Address on which this node redirects plain HTTP to the pool's HTTPS, as `host:port`.
@@ -139,11 +150,8 @@ func (c PoolConfig) validate() (errs []error) {
 	if c.SendTimeout != 0 && c.SendTimeout < minSendTimeout {
 		errs = append(errs, fmt.Errorf("send-timeout: %s must be at least %s", c.SendTimeout, minSendTimeout))
 	}
-	if _, err := parseTrustedProxies(c.TrustedProxies); err != nil {
-		errs = append(errs, fmt.Errorf("trusted-proxies: %w", err))
-	} else if c.TrustedProxies != nil && c.Mode == ModeTCP {
-		errs = append(errs, errors.New("trusted-proxies: mode tcp has no headers; remove the key or use mode http"))
-	}
+	errs = append(errs, c.validateProxies()...)
+	errs = append(errs, c.validateReadiness()...)
 	errs = append(errs, c.validateTLS()...)
 	h := c.HealthCheck
 	if !httpguts.ValidHostHeader(h.Host) {
