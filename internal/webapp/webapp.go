@@ -47,6 +47,11 @@ func Run(ctx context.Context, visit func(context.Context) error) error {
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, "# TYPE webapp_requests_total counter\nwebapp_requests_total %d\n", requests.Load())
 	})
+	mux.HandleFunc("GET /client", func(w http.ResponseWriter, r *http.Request) {
+		for _, name := range []string{"X-Forwarded-For", "X-Forwarded-Proto", "X-Real-IP"} {
+			fmt.Fprintf(w, "%s: %s\n", name, r.Header.Get(name))
+		}
+	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		if burn(r.Context(), work) != nil {

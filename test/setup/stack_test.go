@@ -24,12 +24,15 @@ const (
 		`-e 's/perInstance: 10/&, period: 2s, scaleInWindow: 2s, idleAfter: 2s/'`
 )
 
+// stackPrograms maps the programs that the stack needs to their packages.
+var stackPrograms = map[string]string{
+	"django-admin": "python3-django", "gunicorn": "gunicorn", "pg_createcluster": "postgresql",
+	"redis-server": "redis-server", "rq": "python3-rq",
+}
+
 // TestStack runs "asctl example stack" by the commands of docs/recipes.md, with the application in testdata/stack.
 func TestStack(t *testing.T) {
-	for program, debian := range map[string]string{
-		"django-admin": "python3-django", "gunicorn": "gunicorn", "pg_createcluster": "postgresql",
-		"redis-server": "redis-server", "rq": "python3-rq",
-	} {
+	for program, debian := range stackPrograms {
 		contracttest.NeedProgram(t, program, debian)
 	}
 	s := newSite(t, 1, 2, 3)

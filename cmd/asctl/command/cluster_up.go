@@ -37,6 +37,7 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 			flags.StringVar(&o.ACME.Email, "acme-email", "", "get certificates with this email `address`, and accept the authority's terms")
 			flags.StringVar(&o.ACME.Directory, "acme-directory", "", "`url` of the ACME directory (default: that of Let's Encrypt)")
 			flags.StringVar(&caFile, "acme-ca-file", "", "trust the directory's server if an authority in `file` has signed its certificate")
+			flags.StringVar(&o.Door.VirtualIP, "virtual-ip", "", "keep this unused `address` of the hosts' subnet on a node that serves, with keepalived")
 			flags.StringSliceVar(&o.Door.Behind, "behind", nil, "trust the balancer or CDN in these `networks`, and restart nodes slowly enough for its checks")
 			flags.BoolVar(&proxyProtocol, "proxy-protocol", false, "expect the PROXY protocol from the networks of --behind")
 			flags.StringVar(&o.Asserver, "asserver", "", "upload this `file` (default: the asserver beside asctl or on the PATH)")
@@ -48,6 +49,8 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 				return errors.New("--context does not choose the cluster here; --name does")
 			case c.command.Flags().Changed("acme-email") && o.ACME.Email == "":
 				return errors.New("--acme-email must not be empty")
+			case c.command.Flags().Changed("virtual-ip") && o.Door.VirtualIP == "":
+				return errors.New("--virtual-ip must not be empty; to remove the address, give --virtual-ip none")
 			case c.command.Flags().Changed("behind") && len(o.Door.Behind) == 0:
 				return errors.New("--behind must not be empty; to trust no proxy, give --behind none")
 			}

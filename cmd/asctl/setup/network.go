@@ -25,6 +25,9 @@ func (u *up) chooseAddresses(ctx context.Context) error {
 		if candidates[n], err = u.candidates(n); err != nil {
 			return failedAt(n.label, checkNetwork, err)
 		}
+		if n.isIsolated { // its address does not exist yet
+			continue
+		}
 		for _, address := range candidates[n] {
 			for _, port := range n.peerPorts() {
 				endpoints = append(endpoints, address.String()+"/"+port)
@@ -118,7 +121,7 @@ func (u *up) reachedByAll(n *node, address netip.Addr) error {
 		for _, port := range n.peerPorts() {
 			if problem := from.facts[address.String()+"/"+port]; problem != "" {
 				return fmt.Errorf("%s cannot connect to %s (%s): in the firewall, open the TCP ports %s, 7500 and 32768 to 60999 between the hosts%s",
-					from.label, endpoint(address, port), problem, strings.Join(n.peerPorts(), ", "), n.ufwRules())
+					from.label, endpoint(address, port), problem, strings.Join(n.peerPorts(), ", "), u.ufwRules(n))
 			}
 		}
 	}
@@ -131,16 +134,7 @@ func (u *up) reachedFromHere(ctx context.Context, n *node) error {
 	}
 	if err := u.dial(ctx, net.JoinHostPort(n.name(), grpcPort)); err != nil {
 		return fmt.Errorf("asctl cannot connect to the API (%w): in the firewall, open the TCP port %s to this computer, "+
-			"or run asctl within the hosts' network%s", err, grpcPort, n.ufwRules())
+			"or run asctl within the hosts' network%s", err, grpcPort, u.ufwRules(n))
 	}
 	return nil
-}
-
-// ufwRules returns further lines with the rules that the node needs, if it runs ufw.
-func (n *node) ufwRules() string {
-	if !n.facts.has("ufw") {
-		return ""
-	}
-	return "\nufw allow 80,443,7400,7480/tcp\nufw prepend allow from NETWORK   # that of the hosts" +
-		"\nufw allow in on docker0 to any port 7400,7480,7500 proto tcp"
 }

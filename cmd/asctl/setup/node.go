@@ -2,6 +2,7 @@ package setup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,9 @@ type node struct {
 	id string
 	// address is where the other nodes reach it.
 	address netip.Addr
+	// writtenAddress is the address in its file. isIsolated reports that its address is ownPrivateAddress.
+	writtenAddress netip.Addr
+	isIsolated     bool
 	// installed reports that it has files of this cluster.
 	installed bool
 	// Its clock is ahead of this computer's by an amount between these two.
@@ -63,7 +67,10 @@ func (u *up) inspectNode(ctx context.Context, n *node) error {
 	if err := n.run(ctx, u.Terminal, script{name: "inspect-node"}); err != nil {
 		return err
 	}
-	if err := n.readClock(ctx); err != nil {
+	if err := n.run(ctx, u.Terminal, script{name: "inspect-network"}); err != nil {
+		return err
+	}
+	if err := cmp.Or(n.checkLogin(), n.readClock(ctx)); err != nil {
 		return err
 	}
 	n.level, _ = strconv.Atoi(n.facts["installed-level"]) // earlier versions do not tell theirs
@@ -103,8 +110,9 @@ func (n *node) readIdentity() {
 	}
 	_ = yaml.Unmarshal([]byte(n.facts[writtenFile]), &written) // without the file, both are found as for a new node
 	n.id = written.ID
-	if address := addressOf(written.Raft); slices.Contains(n.addresses(), address) {
-		n.address = address
+	n.writtenAddress = addressOf(written.Raft)
+	if slices.Contains(n.addresses(), n.writtenAddress) {
+		n.address = n.writtenAddress
 	}
 }
 

@@ -53,7 +53,10 @@ func (u *up) observe(ctx context.Context) error {
 	if _, err := u.configure(u.nodes[0]); err != nil { // once, and not for each host
 		return err
 	}
-	return u.check(checkHost, func(n *node) error { return cmp.Or(u.compareNode(n), u.compareHost(n)) })
+	if err := u.check(checkHost, func(n *node) error { return cmp.Or(u.compareNode(n), u.compareHost(n)) }); err != nil {
+		return err
+	}
+	return u.compareVirtualIP(ctx)
 }
 
 // check makes a check on all hosts.
@@ -174,7 +177,7 @@ func (u *up) checkBeforeNetwork(n *node) error {
 			return err
 		}
 	}
-	return cmp.Or(n.checkClock(u.nodes), n.checkPorts([]string{":" + grpcPort, ":" + raftPort}))
+	return cmp.Or(u.choosePrivateAddress(n), n.checkClock(u.nodes), n.checkPorts([]string{":" + grpcPort, ":" + raftPort}))
 }
 
 // compareNode finds what a host needs to be a node.
@@ -193,6 +196,7 @@ func (u *up) compareNode(n *node) error {
 		recovery:    n.running() && !n.ready(),
 		engine:      n.engineSteps(),
 	}
+	n.needs.privateAddress = n.lacksPrivateAddress()
 	outdated := n.needs.binary || n.facts["started"] != config.fingerprint
 	serves := n.running() && u.exists && !n.needs.membership
 	isBrokenAlone := len(u.members) == 1 && !n.ready() // a restart would wait for a leader

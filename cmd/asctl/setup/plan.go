@@ -6,8 +6,9 @@ import "slices"
 type action string
 
 const (
-	checkHost    action = "check the host"
-	checkNetwork action = "check the network"
+	checkHost      action = "check the host"
+	checkNetwork   action = "check the network"
+	checkVirtualIP action = "check the virtual address"
 
 	createAuthority action = "create the authority and master-key"
 	issueAdmin      action = "issue the administrator's certificate"
@@ -27,6 +28,14 @@ const (
 	addNode         action = "add the node"
 	awaitNode       action = "wait until the node is ready"
 	addHost         action = "add the host"
+
+	addPrivateAddress  action = "add a private address"
+	downloadKeepalived action = "download keepalived"
+	installKeepalived  action = "install keepalived"
+	stopKeepalived     action = "stop keepalived"
+	reloadKeepalived   action = "update keepalived"
+	startKeepalived    action = "start keepalived"
+	awaitHolder        action = "wait until one node has the virtual address"
 )
 
 // needs is how a node differs from what it is to be.
@@ -40,6 +49,9 @@ type needs struct {
 	recovery bool
 	host     bool
 	engine   []action
+
+	privateAddress bool
+	keepalived     keepalivedNeeds
 }
 
 func (n needs) installs() bool { return n.binary || n.certificate || n.files || n.start || n.restart }
@@ -96,12 +108,15 @@ func (s situation) plan() (preparation, changes plan) {
 	preparation.together(upload, s.nodes, func(n needs) bool { return n.binary })
 	preparation.together(validate, s.nodes, needs.installs)
 	preparation.together(downloadDocker, s.nodes, func(n needs) bool { return slices.Contains(n.engine, downloadDocker) })
+	preparation.together(downloadKeepalived, s.nodes, func(n needs) bool { return n.keepalived.install })
 
 	changes.once(saveACME, s.needsACME)
 	changes.once(saveDoor, s.needsDoor)
 	for _, what := range []action{installDocker, startDocker, enableLiveRestore} {
 		changes.together(what, s.nodes, func(n needs) bool { return slices.Contains(n.engine, what) })
 	}
+	changes.together(installKeepalived, s.nodes, func(n needs) bool { return n.keepalived.install })
+	changes.together(addPrivateAddress, s.nodes, func(n needs) bool { return n.privateAddress })
 	changes.together(writeConfig, s.nodes, func(n needs) bool { return n.installs() && !n.restart })
 	changes.together(startNode, s.nodes, func(n needs) bool { return n.start })
 	changes.once(awaitLeader, s.leader == "")
@@ -116,15 +131,19 @@ func (s situation) plan() (preparation, changes plan) {
 	changes.inTurn(addNode, s.nodes, func(n needs) bool { return n.membership })
 	changes.together(awaitNode, s.nodes, func(n needs) bool { return n.membership })
 	changes.together(addHost, s.nodes, func(n needs) bool { return n.host })
+	changes.planVirtualIP(s.nodes)
 	return preparation, changes
 }
 
-// restartOrder puts nodes that are not ready first, since the others wait for them, and the leader last.
+// restartOrder puts nodes that are not ready first, since the others wait for them, and the leader last. Only the
+// holder of the virtual address comes after it, so that the address moves once.
 func (s situation) restartOrder() []*node {
 	rank := func(n *node) int {
 		switch {
 		case n.needs.recovery:
 			return 0
+		case n.holdsVirtualIP():
+			return 3
 		case n.id == s.leader:
 			return 2
 		}

@@ -176,10 +176,13 @@ func (s script) text() []byte {
 	library, _ := scripts.ReadFile("scripts/" + s.library + ".sh")
 	text := append([]byte(prelude), library...)
 	for name, value := range s.variables {
-		text = fmt.Appendf(text, "%s='%s'\n", name, strings.ReplaceAll(value, "'", `'\''`))
+		text = fmt.Appendf(text, "%s=%s\n", name, quote(value))
 	}
 	return fmt.Appendf(text, "(\n%s)\nsay done\n", body)
 }
+
+// quote returns a text as one word of the shell.
+func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 // read collects the marked lines of the output, and the last other one as "unmarked".
 func (s script) read(output io.Reader) facts {

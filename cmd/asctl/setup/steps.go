@@ -84,9 +84,29 @@ func (u *up) do(ctx context.Context, s step) (err error) {
 	case addHost:
 		_, err = n.join(ctx, u.Terminal, pb.NewHostServiceClient(u.conn), n.host)
 	default:
-		panic("no step: " + s.action)
+		return u.doAddressStep(ctx, s)
 	}
 	return err
+}
+
+// doAddressStep takes a step for the private or the virtual address.
+func (u *up) doAddressStep(ctx context.Context, s step) error {
+	switch n := s.node; s.action {
+	case addPrivateAddress:
+		unit := map[string]string{"unit": n.privateAddressUnit()}
+		return n.run(ctx, u.Terminal, script{name: "add-private-address", variables: unit})
+	case downloadKeepalived, installKeepalived:
+		download := map[string]string{"download": flag(s.action == downloadKeepalived)}
+		return n.run(ctx, u.Terminal, script{name: "install-keepalived", variables: download})
+	case stopKeepalived:
+		return n.run(ctx, u.Terminal, script{name: "stop-keepalived"})
+	case reloadKeepalived, startKeepalived:
+		return u.startKeepalived(ctx, n)
+	case awaitHolder:
+		return u.awaitHolder(ctx, u.place(s))
+	default:
+		panic("no step: " + s.action)
+	}
 }
 
 func (u *up) upload(ctx context.Context, n *node) error {

@@ -22,12 +22,10 @@ func (u *up) summarize(ctx context.Context) {
 			u.Print("warning: %s has %d MiB, of which a node reserves %d; see asctl host update --help", n.label, memory, reservedMiB)
 		}
 		n.warnAboutEngine(u.Terminal)
-		if rules := n.ufwRules(); rules != "" && !n.installed {
-			u.Print("warning: %s runs ufw; users, hosts and containers need these rules:%s", n.label, rules)
-		}
 	}
+	u.warnOfUFW()
 	status, _ := u.clusterStatus(ctx) // all steps have succeeded, whatever happens now
-	for _, warning := range append(u.doorWarnings(), status.GetWarnings()...) {
+	for _, warning := range slices.Concat(u.doorWarnings(), u.virtualIPWarnings(), status.GetWarnings()) {
 		u.Print("warning: %s", warning)
 	}
 	u.warnOfOtherMembers(status)

@@ -64,6 +64,8 @@ type up struct {
 
 	// members are the addresses of the present and the new nodes, by id.
 	members map[string]netip.Addr
+	// peers are the addresses at which their keepalived reach each other, if there is a virtual address.
+	peers map[string]netip.Addr
 }
 
 // Up creates, upgrades or repairs a cluster.

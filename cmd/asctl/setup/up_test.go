@@ -27,7 +27,8 @@ var stories = map[string]func(*world){
 		w.installAnew(2, "second").facts["hostname"] = "debian"
 		w.release("level 4")
 	},
-	"renewal": func(w *world) { w.mustUp(); time.Sleep(250 * 24 * time.Hour) },
+	"virtual address": func(w *world) { w.line(1); w.upWithVirtualIP(); w.line(3) },
+	"renewal":         func(w *world) { w.mustUp(); time.Sleep(250 * 24 * time.Hour) },
 }
 
 func TestTheNextRunFinishesOneThatWasInterruptedAtAnyStep(t *testing.T) {

@@ -59,6 +59,7 @@ type fakeHost struct {
 	process map[string]any
 	readyAt time.Time
 	data    bool
+	fakeNetwork
 }
 
 func newWorld(t *testing.T, hosts int) *world {
@@ -91,6 +92,11 @@ func (w *world) host(i int) *fakeHost {
 		return h
 	}
 	return w.installAnew(i, "first")
+}
+
+// at returns the host of an endpoint. Only the first host ever has another address than that of its login.
+func (w *world) at(endpoint string) *fakeHost {
+	return cmp.Or(w.hosts[addressOf(endpoint).String()], w.hosts["10.0.0.1"])
 }
 
 func (w *world) installAnew(i int, key string) *fakeHost {
@@ -224,10 +230,16 @@ func (h *fakeHost) run(_ context.Context, s script) (facts, error) {
 		h.files["started"] = s.variables["fingerprint"]
 	case "authorize":
 		h.authorized = s.variables["line"]
+	case "connect":
+		found = maps.Clone(h.facts)
+		maps.DeleteFunc(found, func(key, _ string) bool { return !strings.Contains(key, "/") })
+		return found, nil
 	case "revoke":
 		h.authorized = ""
 	default:
-		return h.inspect(), nil
+		if isEffect, err := h.runNetworkScript(s); !isEffect || err != nil {
+			return h.inspect(), err
+		}
 	}
 	w.effect(s.name, h.facts["hostname"])
 	return found, nil
@@ -247,7 +259,7 @@ func (h *fakeHost) start() {
 	members := map[string]string{}
 	for founder := range strings.SplitSeq(founders, ",") {
 		id, address, _ := strings.Cut(founder, "=")
-		if w.hosts[addressOf(address).String()].process["initial-cluster"] != founders {
+		if w.at(address).process["initial-cluster"] != founders {
 			return
 		}
 		members[id] = address
@@ -282,6 +294,7 @@ func (h *fakeHost) inspect() facts {
 		found["status"] = statusReady
 	}
 	maps.Copy(found, h.facts)
+	h.inspectNetwork(found)
 	return found
 }
 
@@ -289,7 +302,7 @@ func (w *world) status() *pb.ClusterStatus {
 	s := &pb.ClusterStatus{StateLevel: 3, MayLose: -int32(len(w.members)/2 + 1)}
 	for _, id := range slices.Sorted(maps.Keys(w.members)) {
 		n := &pb.ClusterStatus_Node{Id: id, RaftAddress: w.members[id], Voter: true}
-		if w.hosts[addressOf(n.RaftAddress).String()].healthy() {
+		if w.at(n.RaftAddress).healthy() {
 			n.Health = pb.ClusterStatus_Node_HEALTHY
 			s.MayLose++
 		}
@@ -346,7 +359,7 @@ func (w *world) Invoke(_ context.Context, _ string, request, reply any, _ ...grp
 	}
 	for _, record := range w.records {
 		record.State = pb.Host_UNREACHABLE
-		if h := w.hosts[record.Address]; h.engine == "running" && h.authorized != "" && h.facts["host-keys"] == record.Ssh.HostKey {
+		if h := w.at(record.Ssh.Address); h.engine == "running" && h.authorized != "" && h.facts["host-keys"] == record.Ssh.HostKey {
 			record.State = pb.Host_READY
 		}
 	}

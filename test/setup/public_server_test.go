@@ -1,0 +1,89 @@
+package setup_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/rig"
+)
+
+// The rig's internet is a network that is reserved for documentation.
+const (
+	publicIP  = "203.0.113.11"
+	privateIP = "10.255.254.1"
+)
+
+func TestOneServerWithOnlyAPublicAddress(t *testing.T) {
+	needSoak(t)
+	for program, debian := range stackPrograms {
+		contracttest.NeedProgram(t, program, debian)
+	}
+	s := newDoorSite(t, publicIP, 1)
+	s.on(s.Services, "ip address add 203.0.113.1/24 dev lan")
+	s.on(s.You, "ip address add 203.0.113.10/24 dev eth0")
+	s.moveToInternet()
+	s.must(s.nodes[0].Install(s.Context(), "ufw"))
+	s.step("the stack starts", func(s *site) {
+		s.prepareStack()
+		s.on(s.Services, `echo host all all "$1/32" trust | tee -a /etc/postgresql/*/stack/pg_hba.conf
+			systemctl reload 'postgresql@*-stack'`, publicIP)
+		oneHost := strings.NewReplacer("root@10.0.0.11 root@10.0.0.12 root@10.0.0.13", "root@"+publicIP,
+			"example stack", "example stack | "+adaptStack)
+		s.followSection("recipes.md", "Prepare the cluster", oneHost)
+		s.followRecipe("Run the stack")
+		s.await(s.You, getShop, "^v1$")
+		s.you(getShop + "enqueue/1") // through Redis
+		s.secondRunChangesNothing()
+	})
+	s.try("no container is reachable", (*site).containersAreClosed)
+	s.try("a reboot", func(s *site) {
+		var err error
+		s.nodes[0], err = s.Reboot(s.Context(), 1)
+		s.must(err)
+		s.moveToInternet()
+		s.await(s.You, getShop+"enqueue/1 && echo served", "served")
+		s.containersAreClosed()
+		s.you(s.up(), "nothing to change")
+	})
+	s.try("the rules for ufw are enough", func(s *site) {
+		s.on(s.nodes[0], "ufw allow 22/tcp; ufw --force enable")
+		output, err := s.terminal(s.up(), func(string) {})
+		s.must(err)
+		s.match(output, "docker0 to any port 6379,")
+		for line := range strings.Lines(output) {
+			if strings.HasPrefix(line, "ufw ") {
+				s.on(s.nodes[0], line)
+			}
+		}
+		s.you(getShop + "enqueue/1")
+		s.you("asctl job run worker -- redis-cli -h as.internal ping", "NOAUTH")
+	})
+	s.try("growth is refused", func(s *site) {
+		more, err := s.BootDebian13(s.Context(), 2, 3)
+		s.must(err)
+		s.refused(s.up()+" --yes "+rig.Logins(more...), "cannot grow")
+	})
+}
+
+// moveToInternet replaces the address of the only node.
+func (s *site) moveToInternet() {
+	host := s.nodes[0]
+	s.on(host, `ip -4 address flush dev eth0; ip address add "$1/24" dev eth0; ip route add default via 203.0.113.1`, publicIP)
+	host.Address = publicIP
+	s.must(s.TrustHostKey(s.Context(), host))
+}
+
+// containersAreClosed tries the published ports and the private pools from the server's own subnet, at both addresses.
+func (s *site) containersAreClosed() {
+	published := s.on(s.nodes[0], `docker ps --format '{{.Ports}}' | grep -o '[^ ]*->' | tr -d '>-'`)
+	s.match(published, `^(`+privateIP+`:\d+\s*){2,}$`)
+	s.on(s.You, `ip route replace "$1" via "$2"`, privateIP, publicIP)
+	const connect = `timeout 1 bash -c 'exec 3<>/dev/tcp/$0/$1' "$@" 2>/dev/null && echo open || echo closed`
+	for port := range strings.FieldsSeq(strings.ReplaceAll(published, privateIP+":", "") + " 6379 7490 7500") {
+		for _, address := range []string{publicIP, privateIP} {
+			s.match(address+":"+port+" "+s.on(s.You, connect, address, port), "closed")
+		}
+	}
+	s.match(s.on(s.You, connect, publicIP, "443"), "open")
+}
