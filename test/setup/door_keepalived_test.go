@@ -65,10 +65,12 @@ func (s *site) wrongAddressesAreRefused() {
 	s.refused(s.up()+" --virtual-ip 10.0.1.100", `none of its subnets, \[10.0.0.0/24`)
 	s.refused(s.up()+" --virtual-ip 10.0.0.12", "10.0.0.12 is its own address")
 	s.refused(s.up()+" --virtual-ip 10.0.0.2", "in use by the machine with the MAC address 02:00:00:00:00:01")
+	s.must(s.nodes[1].Install(s.Context(), "docker.io", "docker-cli")) // so that only keepalived needs apt
+	s.on(s.nodes[2], "touch /var/log/dpkg.log")
 	unblock, err := s.nodes[1].BlockApt(s.Context())
 	s.must(err)
 	defer func() { s.must(unblock()) }()
-	s.refused(s.up()+" --virtual-ip "+virtualIP, "10.0.0.12: .*apt-get cannot install")
+	s.refused(s.up()+" --virtual-ip "+virtualIP, "10.0.0.12: .*apt-get cannot install keepalived")
 	s.match(s.on(s.You, "grep -c virtual-ip "+clusterDirectory+"/cluster.yaml || true"), "^0$")
 }
 

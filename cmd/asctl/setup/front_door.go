@@ -36,7 +36,7 @@ func newClusterRecord() record {
 
 const (
 	readyPath = "/_as/ready"
-	// doorLevel is the state level of the first asserver that knows ready-path, stop-delay and proxy-protocol.
+	// doorLevel is the state level of the first asserver that knows the keys of addDoorKeys, beside trusted-proxies.
 	doorLevel = 4
 	// keepalivedDelay outlasts two failed checks of keepalived, and the move of the address.
 	keepalivedDelay = 5 * time.Second
@@ -124,10 +124,14 @@ func (u *up) readRecord() error {
 
 // addDoorKeys adds the keys of the front door to the pool "web", as far as the node's asserver knows them.
 func (u *up) addDoorKeys(web mapping, n *node) {
+	knowsKeys := n.level >= doorLevel
 	if u.Door.Behind != nil {
 		web["trusted-proxies"] = u.Door.proxies()
 	}
-	if !u.Door.followsNodes() || n.level < doorLevel {
+	if u.Door.Behind != nil && knowsKeys {
+		web["forwarded-headers"] = "replace"
+	}
+	if !u.Door.followsNodes() || !knowsKeys {
 		return
 	}
 	web["ready-path"] = readyPath
@@ -180,8 +184,12 @@ func (u *up) doorWarnings() (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("trusted-proxies in %s replaces --behind %s",
 			u.dir.path(settingsFile), strings.Join(u.Door.Behind, ",")))
 	case len(u.Door.proxies()) > 0 && n.config.web.trusts(n.address):
-		warnings = append(warnings, fmt.Sprintf("--behind includes %s, so the hosts and their containers count as proxies: "+
-			"name only the balancer's addresses if you can", n.address))
+		harm := "can forge a visitor's address"
+		if n.config.web.ProxyProtocol {
+			harm += ", and their own requests to a node fail without a PROXY header"
+		}
+		warnings = append(warnings, fmt.Sprintf("--behind includes %s, so the hosts and their containers %s: "+
+			"name only the balancer's addresses", n.address, harm))
 	}
 	if u.Door.followsNodes() && n.level < doorLevel {
 		warnings = append(warnings, "this asserver does not answer "+readyPath+" and redirects all requests to port 80, "+

@@ -82,6 +82,7 @@ func TestTheFlagsOfABalancerAreRememberedAndCanBeTakenBack(t *testing.T) {
 		w.upWith(behind(true, "10.0.1.0/28"))
 		w.checkComplete()
 		w.wantSettings("trusted-proxies: - 10.0.1.0/28", "proxy-protocol: true", "ready-path: /_as/ready", "stop-delay: 20s")
+		w.wantSettings("forwarded-headers: replace")
 		w.wantOutput("to 10.0.0.1, 10.0.0.2, 10.0.0.3, with the PROXY protocol", "GET /_as/ready", "!warning")
 
 		w.upWith(FrontDoor{Behind: []string{"10.0.0.0/24"}})
@@ -121,7 +122,7 @@ func TestADowngradeLeavesOutTheKeysThatTheBinaryLacks(t *testing.T) {
 		}
 		w.upWith(behind(false))
 		w.checkComplete()
-		w.wantSettings("trusted-proxies: - 10.0.1.2", "!ready-path", "!stop-delay")
+		w.wantSettings("trusted-proxies: - 10.0.1.2", "!ready-path", "!stop-delay", "!forwarded-headers")
 		w.wantOutput("does not answer /_as/ready")
 
 		w.release("level 4")
