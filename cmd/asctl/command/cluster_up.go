@@ -40,7 +40,7 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 			flags.StringVar(&o.Door.VirtualIP, "virtual-ip", "", "keep this unused `address` of the hosts' subnet on a node that serves, with keepalived")
 			flags.StringSliceVar(&o.Door.Behind, "behind", nil, "trust the balancer or CDN in these `networks`, and restart nodes slowly enough for its checks")
 			flags.BoolVar(&proxyProtocol, "proxy-protocol", false, "expect the PROXY protocol from the networks of --behind")
-			flags.StringVar(&o.Asserver, "asserver", "", "upload this `file` (default: the asserver beside asctl or on the PATH)")
+			flags.StringVar(&o.Asserver, "asserver", "", "upload this `file`, or the one for each host from an unpacked archive (default: beside asctl, on the PATH or in Go's bin)")
 			flags.BoolVar(&o.AllowPublicAddress, "allow-public-address", false, publicAddressUsage)
 		},
 		check: func(c *call) error {

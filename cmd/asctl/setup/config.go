@@ -75,7 +75,7 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 	if err != nil {
 		return nodeConfig{}, err
 	}
-	fingerprint := checksum(fmt.Appendf(nil, "%s %q %q %q", u.binary.checksum, deploy.Unit, text, files))
+	fingerprint := checksum(fmt.Appendf(nil, "%s %q %q %q", n.binary.checksum, deploy.Unit, text, files))
 	files[settingsFile] = fmt.Appendf(nil, "%s%s%s\n", configHead, text, u.membership(n))
 	files[writtenFile] = files[settingsFile]
 	return nodeConfig{files: files, fingerprint: fingerprint, listeners: listeners(settings), web: readWebPool(text)}, nil

@@ -29,6 +29,8 @@ type node struct {
 	// writtenAddress is the address in its file. isIsolated reports that its address is ownPrivateAddress.
 	writtenAddress netip.Addr
 	isIsolated     bool
+	// binary is the asserver for its architecture.
+	binary binary
 	// installed reports that it has files of this cluster.
 	installed bool
 	// Its clock is ahead of this computer's by an amount between these two.
@@ -87,7 +89,9 @@ func (u *up) inspectNode(ctx context.Context, n *node) error {
 	case n.installed:
 		n.readIdentity()
 	}
-	return u.binary.checkFor(n.facts["architecture"])
+	var err error
+	n.binary, err = u.binaries.forArchitecture(n.facts["architecture"])
+	return err
 }
 
 // shareCertificate reports whether two PEM texts have a certificate in common.

@@ -188,7 +188,7 @@ func (u *up) compareNode(n *node) error {
 	}
 	n.config = config
 	n.needs = needs{
-		binary:      n.facts["binary"] != u.binary.checksum,
+		binary:      n.facts["binary"] != n.binary.checksum,
 		certificate: n.certificateIsDue(),
 		files:       !n.hasFiles(config.files) || !n.facts.has("enabled"),
 		membership:  u.lacksMember(n),

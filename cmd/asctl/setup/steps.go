@@ -110,15 +110,15 @@ func (u *up) doAddressStep(ctx context.Context, s step) error {
 }
 
 func (u *up) upload(ctx context.Context, n *node) error {
-	if err := n.run(ctx, u.Terminal, script{name: "upload", input: bytes.NewReader(u.binary.compressed())}); err != nil {
+	if err := n.run(ctx, u.Terminal, script{name: "upload", input: bytes.NewReader(n.binary.compressed())}); err != nil {
 		return err
 	}
 	if n.facts.has("failure") {
-		return fmt.Errorf("%s does not run there (%s): %s", u.binary.path, lastLines(n.facts["failure"], 1), howToBuild(n.facts["architecture"]))
+		return fmt.Errorf("%s does not run there (%s): %s", n.binary.path, lastLines(n.facts["failure"], 1), howToBuild(n.facts["architecture"]))
 	}
 	level, _ := strconv.Atoi(n.facts["level"]) // earlier versions do not tell theirs
 	if needed := max(leastLevel, int(u.status.GetStateLevel())); level < needed {
-		return fmt.Errorf("%s lacks state level %d, which the cluster needs: give a newer one with --asserver", u.binary.path, needed)
+		return fmt.Errorf("%s lacks state level %d, which the cluster needs: give a newer one with --asserver", n.binary.path, needed)
 	}
 	n.level = level
 	n.uploaded = true

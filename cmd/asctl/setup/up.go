@@ -25,7 +25,7 @@ type Options struct {
 	ACME ACME
 	// Door has the flags that are given, too.
 	Door FrontDoor
-	// Asserver is the file to upload. Empty: the default.
+	// Asserver is the file to upload, or a directory that has it. Empty: the default.
 	Asserver           string
 	AllowPublicAddress bool
 	// Contexts gets the cluster's context. The cluster's directory is beside it.
@@ -49,7 +49,7 @@ type up struct {
 
 	// What this computer had at the start.
 	dir        directory
-	binary     binary
+	binaries   *binaries
 	authority  []byte
 	savedNames map[string]string
 	// hostLostAfter is empty for a cluster that leaves it to asserver.
@@ -128,7 +128,7 @@ func (u *up) readLocal() error {
 	u.authority, u.ACME, u.exists = shared[authorityFile], u.ACME.over(saved), len(u.savedNames) > 0
 	u.needsAuthority, u.needsACME = u.authority == nil, u.ACME != saved
 	u.needsAdmin = u.needsAuthority || u.dir.adminIsDue()
-	u.binary, err = readBinary(u.Asserver)
+	u.binaries, err = newBinaries(u.Asserver)
 	return cmp.Or(u.ACME.check(), u.readRecord(), u.checkContext(), err)
 }
 
