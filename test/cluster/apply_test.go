@@ -123,6 +123,7 @@ func TestATokenForOneGroupDeploysIt(t *testing.T) {
 	w.manifestCommand(shopManifest+"---\nkind: Group\nmetadata: {name: blog}\n"+
 		"spec: {maxSize: 0, balancers: [{provider: edge, pool: web, hostnames: ['*.blog.example.com']}]}", "apply --wait "+admin, 0)
 	token := w.token(strings.Fields("token create --description ci --grant editor@default/shop " + admin)...)
+	w.checkTokenVariables(admin)
 	w.env = []string{trusting, "AS_TOKEN=" + token}
 
 	w.manifestCommand(shopManifest, "apply --wait --prune", 0, "configuration/shop unchanged")

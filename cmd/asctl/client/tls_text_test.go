@@ -25,6 +25,17 @@ func TestTheTextOfACertificateServesAsItsFile(t *testing.T) {
 	if err != nil || len(config.Certificates) != 1 {
 		t.Errorf("%v, %d certificates of the client", err, len(config.Certificates))
 	}
+	line, err := TLSFiles{Authority: key + text + text}.AuthorityLine()
+	if err != nil || strings.Contains(line, "\n") || strings.Contains(line, "KEY") || strings.Count(line, "BEGIN") != 2 {
+		t.Errorf("as one line: %q, %v", line, err)
+	}
+	for _, lineBreak := range []string{" ", "", `\n`, "\r\n"} {
+		joined := strings.NewReplacer("\n", lineBreak).Replace
+		other, err := TLSFiles{Authority: line, Certificate: joined(text), Key: joined(key)}.Config()
+		if err != nil || !other.RootCAs.Equal(config.RootCAs) {
+			t.Errorf("with %q for line breaks: %v", lineBreak, err)
+		}
+	}
 	if _, err := (TLSFiles{Authority: key}).Config(); err == nil || strings.Contains(err.Error(), "BEGIN") {
 		t.Errorf("a key in the place of the authority: %v", err)
 	}

@@ -43,11 +43,13 @@ func tokenVerbs() []verb {
 
 func createTokenVerb() verb {
 	var grants, rules []string
+	var asVariables bool
 	return verb{
 		name: "create", short: "Create a token and show its text, once",
 		long: "A grant is " + autoscaling.GrantSyntax + ".\nROLE is one of " + autoscaling.RoleNames() + ".",
 		examples: []string{
 			"token create --description ci --grant executor@default/web --rule add-two --ttl 30d",
+			"token create --description ci --grant editor@default/shop --env",
 			"token create --description prometheus --grant viewer@*",
 		},
 		method: "CreateToken",
@@ -58,11 +60,15 @@ func createTokenVerb() verb {
 		setup: func(c *call) {
 			c.command.Flags().StringSliceVar(&grants, "grant", nil, "`role` in a namespace, such as editor@default; may be repeated")
 			c.command.Flags().StringSliceVar(&rules, "rule", nil, "limit the role executor to a `rule`; may be repeated")
+			c.command.Flags().BoolVar(&asVariables, "env", false, "show all environment variables that asctl needs in CI, as commands of a shell")
 		},
 		check: func(c *call) error {
 			token := c.request.(*pb.CreateTokenRequest).Token
 			if token.GetDescription() == "" || len(grants) == 0 {
 				return errors.New("--description and --grant are required")
+			}
+			if asVariables && c.Flags.FormatGiven {
+				return errors.New("--env and --output are two formats: give one of them")
 			}
 			limited := false
 			for _, text := range grants {
@@ -81,7 +87,12 @@ func createTokenVerb() verb {
 			}
 			return nil
 		},
-		show: showNewToken,
+		show: func(ctx context.Context, c *call, m proto.Message) error {
+			if t := m.(*pb.Token); asVariables && t.Token != "" {
+				return showTokenVariables(c, t)
+			}
+			return showNewToken(ctx, c, m)
+		},
 	}
 }
 
