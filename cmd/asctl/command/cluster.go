@@ -58,6 +58,8 @@ The command is refused while the wall clocks of a majority of the nodes differ b
 		},
 		confirmRestoreVerb(),
 		clusterUpVerb(),
+		clusterReplaceHostVerb(),
+		clusterDownVerb(),
 	}...)
 }
 

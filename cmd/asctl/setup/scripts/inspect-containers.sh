@@ -1,0 +1,11 @@
+# Reports the engine's containers and volumes, one on each line.
+has docker || fail "the program docker is missing: install Docker's command line"
+export DOCKER_HOST=unix:///var/run/docker.sock
+containers=$(docker ps -a --format '{{.Names}}|{{.State}}|{{.Label "as.instance"}}|{{.Label "as.cluster"}}')
+volumes=$(docker volume ls --format '{{.Name}}|{{.Label "as.end"}}|{{.Label "as.mount.volume"}}|{{.Label "as.mount.path"}}')
+say containers "$containers"
+say volumes "$volumes"
+# A cluster that runs may remove a volume between the two commands.
+say records "$(docker volume ls --format '{{.Name}} {{printf "%.3s" .Labels}}' | sed -n 's/^\(as-[^ ]*\) as\.$/\1/p' |
+	xargs -r docker volume inspect --format '{{.Name}} {{.Driver}} {{.Options}}' 2>/dev/null |
+	sed -n 's/ local map\[device:tmpfs type:tmpfs\]$//p')"
