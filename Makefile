@@ -126,11 +126,12 @@ test-long-steps:
 	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -p $(JOBS) $(addprefix ./,$(LONG))
 
 # -short samples the exhaustive loops and properties that `make test` and `make test-long` run in full. Whole nodes
-# get the detector as real processes in `make test-real`, and in virtual time in `make soak`.
+# get the detector as real processes in `make test-real`, and in virtual time in `make soak`. That also has the tests of
+# internal/cluster, whose code runs here below those of the scheduler, the API and the server.
 .PHONY: test-race-steps
 test-race: ## Run the tests of packages with goroutines or unsafe code under the race detector (gcc).
 test-race-steps:
-	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -race -short -p $(JOBS) $(call listed,$(SLOWEST) ./...,$(HEAVY)|$(SERIAL)|test/cluster/virtual)
+	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -race -short -p $(JOBS) $(call listed,$(SLOWEST) ./...,$(HEAVY)|$(SERIAL)|test/cluster/virtual|internal/cluster)
 
 # Clusters on network namespaces and disks of their own, under faults drawn from a seed. Most faults are waiting,
 # so the clusters are attacked side by side.
