@@ -5,20 +5,30 @@ BUILD := $(GO) build
 help: ## Show the targets.
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
+.PHONY: linux-only
+linux-only:
+	@test "$$($(GO) env GOOS)" = linux || { \
+		echo "asserver runs only on Linux, so use a Linux machine for this target."; \
+		echo "To manage Linux hosts from here, run: make release PLATFORMS=$$($(GO) env GOOS)/$$($(GO) env GOARCH)"; \
+		exit 1; }
+
 .PHONY: build
-build: ## Build asserver, asctl and the examples into bin/.
+build: linux-only ## Build asserver, asctl and the examples into bin/.
 	$(BUILD) -o bin/ ./cmd/asserver ./cmd/asctl
 	CGO_ENABLED=0 $(BUILD) -o bin/as-webapp ./examples/webapp
 	$(BUILD) -o bin/as-receiver ./examples/receiver
 	$(BUILD) -o bin/as-provider-shell ./examples/provider-shell
 
-# The version that released binaries tell, from the last tag or commit.
-RELEASE ?= $(shell git describe --tags 2>/dev/null || git log -1 --date=format:%Y%m%d%H%M%S --format=0.0.0-%cd.%h)
+# The version that released binaries tell.
+RELEASE ?= $(shell sed -n 's/^const Number = "\(.*\)"/\1/p' internal/version/version.go)
 
 .PHONY: static
-static:
-	CGO_ENABLED=0 $(BUILD) -trimpath -ldflags "-s -w -X github.com/asctl/as/internal/version.release=$(RELEASE:v%=%)" \
-		-o bin/static/ ./cmd/asserver ./cmd/asctl
+static: linux-only
+	tools/build-static.sh $(RELEASE:v%=%) bin/static ./cmd/asserver ./cmd/asctl
+
+.PHONY: release
+release: ## Build archives for Linux and macOS, with checksums, into bin/release (RELEASE; PLATFORMS, such as darwin/arm64).
+	$(FAST) tools/release.sh $(RELEASE:v%=%) bin/release $(PLATFORMS)
 
 .PHONY: packages
 packages: static ## Build a .deb and an .rpm for this architecture into bin/packages (RELEASE).
@@ -95,7 +105,7 @@ LONG     := test/cluster/virtual internal/cluster internal/plan internal/schedul
 
 # These targets run their steps below a program that ends a failed run with the names of the failed tests.
 .PHONY: test test-long test-race test-real
-test test-long test-race test-real:
+test test-long test-race test-real: linux-only
 	@$(FAST) $(BUILD) -o bin/as-failures ./tools/failures
 	@bin/as-failures $(MAKE) --no-print-directory $@-steps
 
@@ -203,13 +213,13 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy|Job|Host)?Simulation$$' -sim.seeds=10 -sim.deploys=1000 -sim.jobs=1500 -sim.hosts=1000
 	$(TEST) -count=1 ./internal/plan -run '^Test(Rental|Volume)Simulation$$' -sim.rentals=1500 -sim.volumes=1500
 	$(TEST) -count=1 ./internal/plan -run 'Simulation$$' -sim.reasons
-	tools/install.sh celery redis-server python3-rq tini postgres podman python3-aiosmtpd
+	tools/install.sh celery redis-server python3-rq tini postgres podman python3-aiosmtpd mmdebstrap haproxy
 	SOAK=1 $(TEST) -count=1 -run TestCloud ./internal/scheduler
 	@$(MAKE) --no-print-directory bench-short
 	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
-	SOAK=1 $(TEST) -count=1 -timeout 2h -p 1 -parallel 2 ./test/setup ./test/packages ./test/clouds
+	SOAK=1 $(TEST) -count=1 -timeout 3h -p 1 -parallel 2 ./test/setup ./test/packages ./test/clouds
 	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance|OneImage|WhatALimit' ./test/containers ./internal/providers/compute/docker
 	@$(MAKE) --no-print-directory test-programs ONLY=.
 	@$(MAKE) --no-print-directory test-openstack
