@@ -141,6 +141,8 @@ type GroupStatus struct {
 	Images []ImagePin `cbor:"89,keyasint,omitempty" level:"4"`
 	// ForcedEnds has at most one entry of each kind.
 	ForcedEnds []ForcedEnd `cbor:"110,keyasint,omitempty" level:"4"`
+	// Mismatches are where its images cannot run. They are forgotten together with its launch failures.
+	Mismatches []Mismatch `cbor:"111,keyasint,omitempty" level:"4"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -60,6 +60,8 @@ type Host struct {
 	// SharedAddress is set if its new machines are reached at the host's address instead. State level 2.
 	Networks      string `cbor:"23,keyasint,omitempty" level:"2"`
 	SharedAddress bool   `cbor:"24,keyasint,omitempty" level:"2"`
+	// Architecture is that of its CPU, as images name it, such as amd64; "": unknown.
+	Architecture string `cbor:"40,keyasint,omitempty" level:"4"`
 	// Added is zero unless a caller added the host.
 	Added AddedHost `cbor:"30,keyasint,omitempty" level:"3"`
 	// Bought is zero unless the host belongs to a host group.

@@ -74,15 +74,10 @@ func allocatable(capacity int64, overcommit float64, reserved int64) int64 {
 // IsOvercommitted reports whether instances take more of the host than they may: it has shrunk.
 func (h *Host) IsOvercommitted(taken Resources) bool { return !h.Allocatable().Hold(taken) }
 
-// HasLabels reports whether the host has all of the labels.
+// HasLabels reports whether the host has all of the labels, including ArchitectureLabel.
 func (h *Host) HasLabels(wanted map[string]string) bool {
-	for key, value := range wanted {
-		if h.Settings == nil {
-			return false
-		}
-		if is, ok := h.Settings.Labels[key]; !ok || is != value {
-			return false
-		}
+	if h.Settings == nil {
+		return MatchesSelector(wanted, nil, h.Architecture)
 	}
-	return true
+	return MatchesSelector(wanted, h.Settings.Labels, h.Architecture)
 }

@@ -32,19 +32,20 @@ func (o Operations) PauseGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group
 
 // ResumeGroup ends a pause. The cooldown is cleared, changes that were made meanwhile
 // take effect, and alarms in ALARM execute their rules again. If the group is not
-// paused, ResumeGroup only clears the cooldown. It also ends a pause after wasted machines.
+// paused, ResumeGroup only clears the cooldown. It also ends a pause after wasted machines, and
+// lets the group try the hosts again that could not run its image.
 func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group, error) {
 	was, err := changeableGroup(tx, req.Name)
 	if err != nil {
 		return nil, err
 	}
-	hasWaste := lifecycle.HasWaste(tx.Reader, was)
-	if was.State != autoscaling.GroupPaused && was.CooldownUntil <= tx.Now() && !hasWaste {
+	isHeldBack := lifecycle.HasWaste(tx.Reader, was) || len(was.Mismatches) > 0
+	if was.State != autoscaling.GroupPaused && was.CooldownUntil <= tx.Now() && !isHeldBack {
 		return was, nil
 	}
 	g := tx.ChangeGroup(was.UID, func(g *autoscaling.Group) bool {
 		g.CooldownUntil, g.CooldownCause = 0, ""
-		if hasWaste {
+		if isHeldBack {
 			lifecycle.ResetLaunchFailures(tx, g)
 		}
 		if g.State != autoscaling.GroupActive {

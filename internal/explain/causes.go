@@ -30,9 +30,10 @@ type causeRow struct {
 }
 
 var (
-	anything = regexp.MustCompile(``)
-	refused  = regexp.MustCompile(`connection (refused|reset)|EOF$`)
-	answered = regexp.MustCompile(`GET \S+ answered (\d)(\d\d)`)
+	foreignImage = regexp.MustCompile(`^the image is for \S+, but host \S+ is (\w+)`)
+	anything     = regexp.MustCompile(``)
+	refused      = regexp.MustCompile(`connection (refused|reset)|EOF$`)
+	answered     = regexp.MustCompile(`GET \S+ answered (\d)(\d\d)`)
 )
 
 // causeTable is the one place where advice follows from an error. The first row that matches counts. Each origin ends
@@ -46,10 +47,12 @@ var causeTable = []causeRow{
 	{class: "host", like: note.HostIsSilent(""), word: lostHost},
 
 	{class: "secret", pattern: regexp.MustCompile(`secret (\S+) must be USER:PASSWORD`), word: malformedLogin},
+	{class: "image", pattern: regexp.MustCompile(`image \S+ is not built for (\w+)`), word: wrongArchitecture},
 	{class: "image", pattern: regexp.MustCompile(`host (\S+): (?:pull|look up) (\S+): (.*)`), word: failedPull},
 	{class: "command", pattern: cannotExecute, word: wrongCommand},
 	{class: "provider", pattern: anything, word: otherError},
 
+	{class: "image", origin: fromProgram, pattern: foreignImage, word: wrongArchitecture},
 	{class: "memory", origin: fromProgram, pattern: regexp.MustCompile(`; out of memory`), word: outOfMemory},
 	{class: "command", origin: fromProgram, pattern: cannotExecute, word: wrongCommand},
 	{class: "exit", origin: fromProgram, pattern: regexp.MustCompile(`^exit status 137|^signal: killed`), word: killed},
@@ -203,6 +206,10 @@ func failedPull(f failure, values []string) cause {
 		command:  f.updateCommand("--image", "IMAGE"),
 	}
 	switch {
+	case strings.HasPrefix(why, "rate limit"):
+		c.advice = "log in to the registry, which raises its limit: put USER:PASSWORD in the secret that " +
+			"`imagePullSecret` names, or in `registries` of the provider on each node; or wait"
+		c.command = f.describeCommand()
 	case deniedPull.MatchString(why): // registries also deny what does not exist
 		c.advice = "correct " + f.field("image") + "; if the image is private, put the registry's USER:PASSWORD " +
 			"in the secret that `imagePullSecret` names, or in `registries` of the provider on each node"
@@ -217,6 +224,14 @@ func failedPull(f failure, values []string) cause {
 		c.command = f.describeCommand()
 	}
 	return c
+}
+
+func wrongArchitecture(f failure, values []string) cause {
+	return cause{
+		sentence: f.text,
+		advice:   fmt.Sprintf("build the image with `--platform linux/%s`, or correct %s", values[0], f.field("image")),
+		command:  f.updateCommand("--image", "IMAGE"),
+	}
 }
 
 func wrongCommand(f failure, _ []string) cause {

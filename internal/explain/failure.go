@@ -216,7 +216,8 @@ func recentCrashes(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (cr
 	add := func(i *autoscaling.Instance) {
 		isRecent := i.UnhealthySince() != 0 && now.Sub(i.UnhealthySince()) < crashToldFor
 		hasFailed := i.Health == autoscaling.HealthUnhealthy && !lifecycle.HasFinished(i.UnhealthyReason())
-		if isRecent && hasFailed && r.SameVersion(v, i.Configuration, i.Version) {
+		isOwnFault := !lifecycle.IsInterruption(i.UnhealthyReason())
+		if isRecent && hasFailed && isOwnFault && r.SameVersion(v, i.Configuration, i.Version) {
 			crashed = append(crashed, i)
 		}
 	}

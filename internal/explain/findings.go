@@ -80,6 +80,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.uselessHosts(g)
 	f.waste(g)
 	f.retiredTypes(g)
+	f.mismatches(g)
 	f.outdated(g)
 	f.refresh(g)
 	f.failedJobs(g)

@@ -14,6 +14,7 @@ import (
 // WorkloadOf returns what instances of the version need of a host.
 func WorkloadOf(hosts *autoscaling.HostGroup, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
 	w := hostplan.NewWorkload(g.Namespace+"/"+g.ID, &g.GroupSpec, v)
+	w.Mismatches = g.MismatchesOf(v)
 	if !hosts.Serves(g.Namespace) {
 		w.FixedOnly = true
 		w.Unlisted = g.Namespace
@@ -40,7 +41,10 @@ func whyFixedOnly(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 
 // ShapeOf returns the shape of a host.
 func ShapeOf(h *autoscaling.Host) hostplan.Shape {
-	return hostplan.Shape{Zone: h.Zone, Labels: cmp.Or(h.Settings, &autoscaling.HostSettings{}).Labels, Capacity: h.Allocatable()}
+	return hostplan.Shape{
+		Zone: h.Zone, Labels: cmp.Or(h.Settings, &autoscaling.HostSettings{}).Labels, Capacity: h.Allocatable(),
+		Site: h.Site(),
+	}
 }
 
 // hostOfType returns the host that a machine of the host group would be. Its size is from the catalog, or else from the
@@ -49,6 +53,7 @@ func hostOfType(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuration
 	t := r.Catalog(v.Template.Provider).Type(instanceType, zone)
 	h := g.HostGroup.NewHost(cmp.Or(t.CPUMillis, v.Template.CPUMillis), cmp.Or(t.MemoryMiB, v.Template.MemoryMiB))
 	h.Zone, h.Bought.Group = zone, g.UID
+	h.Architecture = t.Architecture
 	return h
 }
 
@@ -89,6 +94,7 @@ func MarketOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (m Marke
 				continue
 			}
 			offer := hostplan.Offer{Shape: ShapeOf(h), Type: t.Type}
+			offer.Site.Type = t.Type
 			m.all = append(m.all, offer)
 			if ground.HaveRoom(z.Name) && !placement.BackoffHolds(g.Backoffs, v.Template.Provider, z.Name, t.Type, now) {
 				m.Offers = append(m.Offers, offer)
@@ -163,7 +169,7 @@ func isRoomComing(r fsm.Reader, hosts *autoscaling.Group, w *hostplan.Workload) 
 		h := HostOf(r, i)
 		isLaunching, isEmptying := h == nil && i.State.Launching(), h != nil && h.Bought.Emptying
 		opensSoon := isLaunching || isEmptying
-		if opensSoon && w.Suits(ShapeOf(FutureHost(r, i))) {
+		if opensSoon && w.Suits(ShapeOf(cmp.Or(h, FutureHost(r, i)))) {
 			return true
 		}
 	}

@@ -20,7 +20,7 @@ func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 	hasHosts = hasHosts || r.HostGroup(v.Template.Provider) != nil
 	for h := range r.Hosts(v.Template.Provider) {
 		hasHosts = hasHosts || !h.Missing
-		if !pin.allows(h) || h.Rests(now) || !h.HasLabels(v.Template.HostSelector) ||
+		if !pin.allows(h) || h.Rests(now) || !g.MayRunOn(v, h) ||
 			slices.ContainsFunc(tried, func(p autoscaling.Placement) bool { return p.Host == h.ID }) {
 			continue
 		}
@@ -110,6 +110,8 @@ func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *
 		return note.HostRests(h.ID, h.RetryTime)
 	case !h.HasLabels(v.Template.HostSelector):
 		return note.HostLacksLabels(h.ID)
+	case g.CannotRunOn(v, h):
+		return note.HostCannotRunImage(h.ID, h.Architecture)
 	case need.OnePerHost && own.Instances > 0:
 		return note.HostHasOne(h.ID)
 	case !(autoscaling.Resources{MemoryMiB: limit.MemoryMiB}).Hold(after):
@@ -147,7 +149,7 @@ func HasFullZone(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	h, v := r.Host(i.Provider, i.Host), ConfigurationOf(r, g)
 	if h == nil || v == nil || v.Template.Provider != i.Provider || !pinOf(r, g, v).allows(h) || h.Rests(now) ||
-		!h.HasLabels(v.Template.HostSelector) || h.Zone != "" && !WithZones(r, g).HasZone(h.Zone) {
+		!g.MayRunOn(v, h) || h.Zone != "" && !WithZones(r, g).HasZone(h.Zone) {
 		return false
 	}
 	taken, own := r.HostUse(g.UID, h.Provider, h.ID)

@@ -10,7 +10,7 @@ import (
 // FailLaunch gives up an instance on its way into service. What was done for it is
 // undone, further launches in its placement are held for a while, and its activity
 // goes on with the other instances. The failure of an instance that has served
-// before, that was attached, or whose host is broken, holds back no launches.
+// before, that was attached, or whose host is at fault, holds back no launches.
 func FailLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	failLaunch(tx, i, reason, true)
 }
@@ -30,9 +30,11 @@ func failLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, blameVers
 	c.Moving = 0
 	if !c.Served {
 		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Failure = reason })
-		if c.Warm {
+		switch {
+		case IsInterruption(reason), mayRunElsewhere(tx.Reader, &c):
+		case c.Warm:
 			countWarmFailure(tx, &c, reason)
-		} else if c.Origin != autoscaling.OriginAttached && !tx.Host(c.Provider, c.Host).IsBroken() {
+		case c.Origin != autoscaling.OriginAttached && !tx.Host(c.Provider, c.Host).IsBroken():
 			countLaunchFailure(tx, &c, reason)
 			if blameVersion {
 				CountRefreshFailure(tx, &c, reason)
@@ -73,7 +75,8 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 		pauseAfterFinish(tx, i, reason)
 		return
 	}
-	onlyHost := !reason.SameCode(note.LaunchRefused("")) && blameHost(tx, i, reason)
+	mayBeHost := !reason.SameCode(note.LaunchRefused("")) && !isMismatched(tx.Reader, i)
+	onlyHost := mayBeHost && blameHost(tx, i, reason)
 	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
 		g.LaunchFailures++
 		g.LastLaunchError = reason
@@ -132,7 +135,7 @@ func forgetLaunchFailures(tx *fsm.Tx, i *autoscaling.Instance) {
 
 // HasFailures reports whether ResetLaunchFailures has something to forget.
 func HasFailures(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.LaunchFailures+g.WarmFailures > 0 || len(g.Backoffs) > 0 || HasWaste(r, g)
+	return g.LaunchFailures+g.WarmFailures > 0 || len(g.Backoffs)+len(g.Mismatches) > 0 || HasWaste(r, g)
 }
 
 // ResetLaunchFailures forgets the failed launches of the caller's own copy of a group,
@@ -142,6 +145,7 @@ func ResetLaunchFailures(tx *fsm.Tx, g *autoscaling.Group) {
 	if tx.HasLevel(4) && countsWaste(tx.Reader, g) {
 		g.WasteResetTime = tx.Now()
 	}
+	g.Mismatches = nil
 	g.RebalanceTime = 0
 	g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
 	ClearCondition(tx, g, autoscaling.ConditionLaunchSuspended)

@@ -36,6 +36,10 @@ func EndMachineFor(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID,
 	case autoscaling.Pending, autoscaling.PendingWait, autoscaling.PendingProceed:
 		FailLaunch(tx, &c, reason)
 	case autoscaling.Parking, autoscaling.Warmed:
+		if IsInterruption(reason) && !c.Arriving() {
+			EnterState(tx, &c, autoscaling.Terminating, reason)
+			return
+		}
 		FailWarm(tx, &c, reason)
 	case autoscaling.EnteringStandby:
 		by := awaitingActivity(i)
@@ -61,6 +65,10 @@ func EndMachineFor(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID,
 		PutInstance(tx, &c)
 	}
 }
+
+// IsInterruption reports whether the reason is a restart of the machine's engine or host, which says nothing about its
+// program.
+func IsInterruption(reason note.Note) bool { return reason.SameCode(note.MachineInterrupted("")) }
 
 // endMachineDetaching continues the detachment of an instance whose machine has
 // ended: it waits neither for hooks nor for open requests.

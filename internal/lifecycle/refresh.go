@@ -133,6 +133,9 @@ func CountRefreshFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) 
 	if g == nil || !g.Refresh.Advances() || i.HostLost || i.Warm || i.CreateTime < g.Refresh.StartTime {
 		return
 	}
+	if IsInterruption(reason) || mayRunElsewhere(tx.Reader, i) {
+		return
+	}
 	if goal := MatchRefreshGoal(tx.Reader, g.Refresh); !goal.Matches(i) {
 		return
 	}

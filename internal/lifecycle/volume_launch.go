@@ -7,9 +7,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// Reaches reports whether the group's zones and the version's selector allow the host.
+// Reaches reports whether the group's zones and the version's selector and image allow the host.
 func Reaches(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, h *autoscaling.Host) bool {
-	return isInZones(r, g, h) && h.HasLabels(v.Template.HostSelector)
+	return isInZones(r, g, h) && g.MayRunOn(v, h)
 }
 
 // ObstacleToMove returns why a launch cannot follow its volume to another host; "": it can. A cordon is no obstacle.

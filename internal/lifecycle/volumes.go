@@ -201,7 +201,7 @@ func canStayWith(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 	}
 	all, own := r.HostUse(g.UID, h.Provider, h.ID)
 	fits := h.Allocatable().Hold(all.Plus(own, -1).Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, 1))
-	return fits && isInZones(r, g, h) && h.HasLabels(v.Template.HostSelector)
+	return fits && isInZones(r, g, h) && g.MayRunOn(v, h)
 }
 
 func isInZones(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bool {

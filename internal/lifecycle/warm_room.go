@@ -35,7 +35,7 @@ func WarmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n i
 			return false
 		}
 		return h != nil && i.Provider == v.Template.Provider && h.IsOpen() && !h.Rests(now) &&
-			h.HasLabels(v.Template.HostSelector) && slices.ContainsFunc(zones, h.IsIn)
+			g.MayRunOn(v, h) && slices.ContainsFunc(zones, h.IsIn)
 	})
 	return makeRoomOnHosts(r, g, v, all, n)
 }

@@ -31,7 +31,9 @@ func killReport(i *autoscaling.Instance, m *providers.Machine) reports.MemoryKil
 func instanceExited(i *autoscaling.Instance, m providers.Machine) Fact {
 	kills := killReport(i, &m)
 	reason := note.MachineEnded(note.Text(m.Message))
-	if m.Exit.Known && m.Exit.Code == 0 {
+	if m.Interrupted {
+		reason = note.MachineInterrupted(note.Text(m.Message))
+	} else if m.Exit.Known && m.Exit.Code == 0 {
 		reason = note.MachineFinished(note.Text(m.Message))
 	}
 	return func(tx *fsm.Tx) {

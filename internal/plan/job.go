@@ -70,9 +70,17 @@ func specifyJob(s *providers.MachineSpec, j *autoscaling.Instance) {
 
 // exited returns the fact that a machine has ended by itself, with the exit code if it is a job's.
 func exited(i *autoscaling.Instance, m providers.Machine) Fact {
-	if !i.ID.IsJob() {
-		return instanceExited(i, m)
+	end := instanceExited
+	if i.ID.IsJob() {
+		end = jobExited
 	}
+	if m.WrongArchitecture {
+		return afterMismatch(i, end(i, m))
+	}
+	return end(i, m)
+}
+
+func jobExited(i *autoscaling.Instance, m providers.Machine) Fact {
 	message := note.Text(m.Message)
 	if !m.Exit.Known {
 		return gone(i, false, message)

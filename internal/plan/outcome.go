@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
 )
@@ -155,7 +156,19 @@ func (m Machine) launchFailed(message note.Note, cause error) Fact {
 		Blocked:       errors.Is(cause, providers.ErrFrozen),
 		JobMayRun:     m.mayHaveStartedJob(cause),
 	}
-	return func(tx *fsm.Tx) { reports.RecordLaunchFailed(tx, r) }
+	failed := func(tx *fsm.Tx) { reports.RecordLaunchFailed(tx, r) }
+	if errors.Is(cause, providers.ErrWrongArchitecture) {
+		return afterMismatch(m.Instance, failed)
+	}
+	return failed
+}
+
+// afterMismatch returns the failure, preceded by the fact that the instance's host cannot run its image.
+func afterMismatch(i *autoscaling.Instance, failure Fact) Fact {
+	return func(tx *fsm.Tx) {
+		lifecycle.RecordMismatch(tx, i.Group, i.ID, i.Host)
+		failure(tx)
+	}
 }
 
 // RetryAfter returns the pause that the provider asked for, or 0.

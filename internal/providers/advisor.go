@@ -9,6 +9,13 @@ type Advisor interface {
 	Remarks() []Remark
 }
 
+// RestartAdvisor is implemented by compute providers whose hosts run an engine.
+type RestartAdvisor interface {
+	// WithoutLiveRestore returns the hosts on which a restart of the engine ends all machines, by this node's last
+	// listings.
+	WithoutLiveRestore() []string
+}
+
 // Remark is what is unusual about the machine of an instance.
 type Remark struct {
 	Instance       string

@@ -9,6 +9,9 @@ import (
 // with ExactImage.
 var ErrImageGone = errors.New("is gone from the registry and from the host")
 
+// ErrWrongArchitecture is the cause of an error if the image has no variant for the host's architecture.
+var ErrWrongArchitecture = errors.New("the image is not built for the host's architecture")
+
 // ResolvedImage is what the tag of a specification names on a host.
 type ResolvedImage struct {
 	// Digest gets the same image on every host. It is empty if launches are to follow the tag.

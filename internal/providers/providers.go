@@ -114,6 +114,10 @@ type Machine struct {
 	MinUptime time.Duration
 	// Exit is set if the machine is STOPPED and the provider knows how its command ended.
 	Exit Exit `json:",omitzero"`
+	// Interrupted is set if it is STOPPED because its platform or its host has restarted, which Message says.
+	Interrupted bool `json:",omitempty"`
+	// WrongArchitecture is set if it is STOPPED because its host cannot execute the programs of its image.
+	WrongArchitecture bool `json:",omitempty"`
 	// MemoryKills is nil unless processes of the machine were killed for memory. It may still run.
 	MemoryKills *MemoryKills `json:",omitempty"`
 	// ImageDigest identifies the image from which the machine was created, alike on all hosts; "": unknown. ImageGone is
@@ -149,6 +153,8 @@ type Listing struct {
 	Networks []netip.Prefix
 	// SharedAddress is set if new machines are reached at the host's address, and not in its networks.
 	SharedAddress bool
+	// Architecture is that of the host's CPU, as images name it, such as amd64; "": unknown.
+	Architecture string `json:",omitempty"`
 }
 
 // Capacity is what a host has for machines. 0 is no limit.

@@ -25,6 +25,7 @@ type Dependencies struct {
 	Name    string // of the provider in the configuration file
 	Logger  hclog.Logger
 	Metrics prometheus.Registerer
+	Dev     bool // the node runs with --dev
 
 	// For compute providers. SecretsOf returns the current secrets of an instance; it may be nil.
 	OpenSecret OpenSecret

@@ -44,6 +44,7 @@ func CleanCatalog(c autoscaling.Catalog) autoscaling.Catalog {
 	for n := range c.Types {
 		t := &c.Types[n]
 		t.Name, t.Zone = text.Short(t.Name, maxName), text.Short(t.Zone, maxName)
+		t.Architecture = text.Short(t.Architecture, maxName)
 		if t.HourlyPrice <= 0 || math.IsNaN(t.HourlyPrice) || math.IsInf(t.HourlyPrice, 0) {
 			t.HourlyPrice = 0
 		}

@@ -18,6 +18,7 @@ func CatalogToRecord(r fsm.Reader, provider string, offered autoscaling.Catalog)
 	if !r.HasLevel(4) {
 		for n := range c.Types {
 			c.Types[n].Retired = false
+			c.Types[n].Architecture = ""
 		}
 		return c
 	}

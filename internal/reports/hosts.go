@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -61,6 +62,9 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 		if !r.HasLevel2() {
 			h.Networks, h.SharedAddress = "", false
 		}
+		if !r.HasLevel(4) {
+			h.Architecture = ""
+		}
 		was := r.Host(provider, h.ID)
 		if isOutdated(&h, was) {
 			continue
@@ -77,6 +81,7 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 		case h.Store != "":
 			next.Store, next.Capacity, next.Unlimited = h.Store, h.Capacity, h.Unlimited
 			next.Networks, next.SharedAddress = h.Networks, h.SharedAddress
+			next.Architecture = cmp.Or(h.Architecture, was.Architecture)
 			next.Respond(now)
 			if was.IsBought() {
 				next.Capacity = was.Capacity // the one that it was bought for

@@ -31,6 +31,8 @@ func (e fakeEngines) ListVolumes(_ context.Context, _, host string) ([]v1.HostVo
 	return volumes, nil
 }
 
+func (fakeEngines) WithoutLiveRestore() map[string][]string { return nil }
+
 func (fakeEngines) Remarks() map[autoscaling.InstanceID]explain.Remark { return nil }
 
 func (fakeEngines) TemplateWarnings(*autoscaling.Template) []string { return nil }

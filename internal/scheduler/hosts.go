@@ -119,6 +119,7 @@ func (o *observer) recordHosts(ctx context.Context, v fsm.View, listed []answer)
 			h.Store, h.Unlimited = text.Line(l.Store), note.Text(l.Unlimited)
 			h.Capacity = autoscaling.Resources{CPUMillis: l.Capacity.CPUMillis, MemoryMiB: l.Capacity.MemoryMiB, Instances: l.Capacity.Instances}
 			h.Networks, h.SharedAddress = joinNetworks(l.Networks), l.SharedAddress
+			h.Architecture = text.Line(l.Architecture)
 		} else if watched.isDown() {
 			h.Problem, h.StoreChanged = note.Text(watched.err.Error()), errors.Is(watched.err, errOtherStore)
 		}

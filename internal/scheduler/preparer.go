@@ -74,6 +74,7 @@ type preparing struct {
 	busy, done bool
 	next       time.Time // the earliest next attempt
 	problem    note.Note // of the last attempt; empty: none
+	isMismatch bool      // the problem is the host's architecture
 }
 
 func newPreparer(t *term) *preparer { return &preparer{t: t, states: map[preparation]*preparing{}} }
@@ -195,13 +196,15 @@ func (p *preparer) end(key preparation, s *preparing, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.busy, s.done, s.problem = false, err == nil, ""
+	s.isMismatch = errors.Is(err, providers.ErrWrongArchitecture)
 	if err != nil {
 		s.next, s.problem = time.Now().Add(prepareAgain), note.Text(err.Error())
 		p.t.log.Debug("host is not prepared", "provider", key.provider, "host", key.host, "error", err)
 	}
 }
 
-// problems returns why hosts are not prepared for the group's launches of the version.
+// problems returns why hosts are not prepared for the group's launches of the version. An image need not be built for
+// the architectures of all hosts.
 func (p *preparer) problems(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (problems []any) {
 	o := p.t.observed[v.Template.Provider]
 	if o == nil {
@@ -210,11 +213,18 @@ func (p *preparer) problems(g *autoscaling.Group, v *autoscaling.ConfigurationVe
 	hosts, spec := o.responding(), preparedSpec(g, v)
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	var mismatches []any
 	for _, host := range hosts {
-		s := p.states[preparationOf(v, spec, host)]
-		if s != nil && s.problem != "" {
+		switch s := p.states[preparationOf(v, spec, host)]; {
+		case s == nil || s.problem == "":
+		case s.isMismatch:
+			mismatches = append(mismatches, s.problem)
+		default:
 			problems = append(problems, s.problem)
 		}
+	}
+	if len(mismatches) == len(hosts) {
+		return mismatches
 	}
 	return problems
 }

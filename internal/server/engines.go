@@ -60,6 +60,16 @@ func (e engines) Remarks() map[autoscaling.InstanceID]explain.Remark {
 	return remarks
 }
 
+func (e engines) WithoutLiveRestore() map[string][]string {
+	hosts := map[string][]string{}
+	for name, compute := range e {
+		if advisor, ok := compute.(providers.RestartAdvisor); ok {
+			hosts[name] = advisor.WithoutLiveRestore()
+		}
+	}
+	return hosts
+}
+
 func (e engines) TemplateWarnings(t *autoscaling.Template) []string {
 	advisor, ok := e[t.Provider].(providers.Advisor)
 	if !ok {

@@ -160,6 +160,9 @@ func failedEarly(g *autoscaling.Group, version *autoscaling.ConfigurationVersion
 	if i.UnhealthySince() == 0 || i.Configuration != version.Configuration || i.Version != version.Version {
 		return false
 	}
+	if lifecycle.IsInterruption(i.UnhealthyReason()) {
+		return false
+	}
 	served, ok := lifecycle.FirstServed(i.Timeline)
 	return ok && i.UnhealthySince() < served.Add(provingTime(g.For(i), i.UnhealthySource()))
 }

@@ -107,6 +107,7 @@ func describeHost(d *output.Description, m proto.Message) {
 	if o := h.Overcommit; o != nil {
 		d.Fact("Overcommit", fmt.Sprintf("%g of the cores, %g of the memory", cmp.Or(o.Cpu, 1), cmp.Or(o.Memory, 1)))
 	}
+	d.Fact("Architecture", h.Architecture)
 	d.Fact("Labels", labels(h.Labels))
 	for _, c := range h.Conditions {
 		d.Fact(c.Type, c.Message)

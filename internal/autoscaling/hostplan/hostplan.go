@@ -15,6 +15,7 @@ type Workload struct {
 	Size       autoscaling.Resources // of one instance
 	Zones      []string              // nil: any
 	Selector   map[string]string
+	Mismatches []autoscaling.Mismatch // of its image
 	OnePerHost bool
 	FixedOnly  bool // never on a bought host
 	// Unlisted is its namespace if that is why it is FixedOnly.
@@ -37,6 +38,7 @@ type Shape struct {
 	Zone     string // "": every zone
 	Labels   map[string]string
 	Capacity autoscaling.Resources // allocatable
+	Site     autoscaling.Site
 }
 
 // HasCapacity reports whether the reserved CPU and memory leave any. Host.Allocatable is 1 otherwise.
@@ -126,10 +128,12 @@ func (w *Workload) Obstacle(offers []Offer) note.Note {
 		return note.NeedsFixedHost()
 	case w.Size.CPUMillis+w.Size.MemoryMiB == 0:
 		return note.StatesNoSize()
-	case !slices.ContainsFunc(offers, func(o Offer) bool { return w.Suits(o.Shape) }):
-		return note.FitsNoHostType()
+	case slices.ContainsFunc(offers, func(o Offer) bool { return w.Suits(o.Shape) }):
+		return ""
+	case slices.ContainsFunc(offers, func(o Offer) bool { return w.fits(o.Shape) }):
+		return note.ImageRunsOnNoHostType()
 	}
-	return ""
+	return note.FitsNoHostType()
 }
 
 // Suits reports whether an empty host of the shape can take an instance. Any with capacity suits nil.
@@ -137,10 +141,13 @@ func (w *Workload) Suits(s Shape) bool {
 	if w == nil {
 		return s.HasCapacity()
 	}
-	for key, value := range w.Selector {
-		if is, ok := s.Labels[key]; !ok || is != value {
-			return false
-		}
+	return w.fits(s) && !slices.ContainsFunc(w.Mismatches, func(m autoscaling.Mismatch) bool { return m.Excludes(s.Site) })
+}
+
+// fits is Suits for an image that runs anywhere.
+func (w *Workload) fits(s Shape) bool {
+	if !autoscaling.MatchesSelector(w.Selector, s.Labels, s.Site.Architecture) {
+		return false
 	}
 	isInZone := w.Zones == nil || s.Zone == "" || slices.Contains(w.Zones, s.Zone)
 	return isInZone && s.Capacity.Hold(w.Size)

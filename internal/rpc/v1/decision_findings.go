@@ -19,6 +19,7 @@ type audience struct {
 	namespace   string // empty: all
 	sees        func(resource string) bool
 	listsTokens bool
+	isAlerted   bool             // it gets no advice about setups that work
 	watcher     *explain.Watcher // a new one, unless the audience asks regularly
 }
 
@@ -32,6 +33,9 @@ func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) 
 	)
 	if s.server.HasAccessControl() {
 		stored = append(stored, explain.TokenFindings(v.Reader, s.operations.Ownership, now, a.listsTokens)...)
+	}
+	if !a.isAlerted {
+		stored = append(stored, explain.LiveRestoreFindings(v.Reader, s.withoutLiveRestore())...)
 	}
 	status := s.node.Status()
 	return alerting.Findings{Stored: stored, Observed: slices.Concat(
@@ -52,7 +56,8 @@ func (s decisionService) alertSource() alerting.Source {
 			watchers[scope] = &explain.Watcher{}
 		}
 		sees := func(resource string) bool { return alerting.Sees(scope, resource) }
-		return s.findings(v, audience{namespace: scope, sees: sees, listsTokens: scope == "", watcher: watchers[scope]}, now)
+		targets := audience{namespace: scope, sees: sees, listsTokens: scope == "", isAlerted: true, watcher: watchers[scope]}
+		return s.findings(v, targets, now)
 	}
 }
 

@@ -16,6 +16,8 @@ type Engines interface {
 	ListVolumes(ctx context.Context, provider, host string) ([]HostVolume, error)
 	// Remarks returns what this node's last listings showed. Only the leader lists hosts.
 	Remarks() map[autoscaling.InstanceID]explain.Remark
+	// WithoutLiveRestore returns the hosts whose engines lack it, by provider. It rests on the same listings.
+	WithoutLiveRestore() map[string][]string
 	// TemplateWarnings returns what the provider finds doubtful in a valid template.
 	TemplateWarnings(t *autoscaling.Template) []string
 }
@@ -46,6 +48,13 @@ func (a *api) remarks() map[autoscaling.InstanceID]explain.Remark {
 		return nil
 	}
 	return a.engines.Remarks()
+}
+
+func (a *api) withoutLiveRestore() map[string][]string {
+	if a.engines == nil {
+		return nil
+	}
+	return a.engines.WithoutLiveRestore()
 }
 
 func (a *api) warnOfTemplate(ctx context.Context, configuration string, t *autoscaling.Template) {

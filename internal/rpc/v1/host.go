@@ -137,6 +137,7 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Ho
 		Allocated:  resourcesMessage(taken),
 		UpdateTime: timestamp(h.UpdateTime), UnreachableTime: timestamp(h.UnreachableSince), Problem: explain.HostProblem(h),
 		Conditions: convertAll(lifecycle.HostConditions(r, h), conditionMessage), Etag: h.Etag(), Bought: boughtMessage(r, h),
+		Architecture: h.Architecture,
 	}
 	showHostSettings(h.Settings, m)
 	if a := h.Added; h.IsAdded() {

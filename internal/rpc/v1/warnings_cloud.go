@@ -20,10 +20,25 @@ func (a *api) warnOfProvider(ctx context.Context, g *autoscaling.Group) {
 	if stored := a.node.View().GroupByID(g.Namespace, g.ID); stored != nil && a.namesCloud(g) {
 		a.warnOfStoredUsage(ctx, stored)
 	}
+	a.warnOfMixedTypes(ctx, g)
 	if v, _ := lifecycle.NamedVersion(a.node.View().Reader, g); v != nil && a.doubts != nil {
 		for _, warning := range a.doubts(v.Template.Provider, &g.GroupSpec) {
 			rpc.Warn(ctx, "group "+g.ID+": "+warning)
 		}
+	}
+}
+
+// warnOfMixedTypes warns of a host group that may rent hosts of several architectures.
+func (a *api) warnOfMixedTypes(ctx context.Context, g *autoscaling.Group) {
+	r := a.node.View().Reader
+	v, _ := lifecycle.NamedVersion(r, g)
+	if g.HostGroup == nil || v == nil {
+		return
+	}
+	if first, other, isMixed := lifecycle.MixedTypes(r, v); isMixed {
+		rpc.Warn(ctx, fmt.Sprintf("group %s: type %s is %s, but %s is %s: build your images for both, "+
+			"set %s in the hostSelector of their configurations, or remove a type",
+			g.ID, first.Name, first.Architecture, other.Name, other.Architecture, autoscaling.ArchitectureLabel))
 	}
 }
 
@@ -43,10 +58,14 @@ func (a *api) warnOfCloudMetric(ctx context.Context, resource string, metric *pb
 	}
 }
 
-// warnOfCloudGroups warns of the first group that the configuration leaves without the metrics that it scales on.
+// warnOfCloudGroups warns of the first group that the configuration leaves without the metrics that it scales on,
+// and of host groups whose types it mixes.
 func (a *api) warnOfCloudGroups(ctx context.Context, c *pb.Configuration) {
 	for g := range a.node.View().GroupsUsing(autoscaling.UID(c.GetUid())) {
 		visible := rpc.CallOf(ctx).Sees(autoscaling.GroupResource(g.Namespace, g.ID))
+		if visible {
+			a.warnOfMixedTypes(ctx, g)
+		}
 		if visible && a.namesCloud(g) && a.warnOfStoredUsage(ctx, g) {
 			return
 		}

@@ -129,7 +129,10 @@ type Host struct {
 	// Set for added hosts. Only CreateHost sets it, and requires it.
 	Ssh *Host_Ssh `protobuf:"bytes,19,opt,name=ssh,proto3" json:"ssh,omitempty"`
 	// Unset for a fixed host.
-	Bought        *BoughtHost `protobuf:"bytes,20,opt,name=bought,proto3" json:"bought,omitempty"`
+	Bought *BoughtHost `protobuf:"bytes,20,opt,name=bought,proto3" json:"bought,omitempty"`
+	// The architecture of its CPU, such as `amd64` or `arm64`, if the provider reports it. `host_selector` matches it as
+	// the label `as.architecture`, unless `labels` has that key.
+	Architecture  string `protobuf:"bytes,30,opt,name=architecture,proto3" json:"architecture,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -302,6 +305,13 @@ func (x *Host) GetBought() *BoughtHost {
 		return x.Bought
 	}
 	return nil
+}
+
+func (x *Host) GetArchitecture() string {
+	if x != nil {
+		return x.Architecture
+	}
+	return ""
 }
 
 // A host that is an instance of a host group.
@@ -2074,7 +2084,7 @@ var File_autoscaling_v1_host_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc8\x0e\n" +
+	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf1\x0e\n" +
 	"\x04Host\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -2102,7 +2112,8 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\aaddress\x18\x12 \x01(\tB\n" +
 	"\xe0A\x05\xbaH\x04r\x02\x18@R\aaddress\x12/\n" +
 	"\x03ssh\x18\x13 \x01(\v2\x18.autoscaling.v1.Host.SshB\x03\xe0A\x05R\x03ssh\x127\n" +
-	"\x06bought\x18\x14 \x01(\v2\x1a.autoscaling.v1.BoughtHostB\x03\xe0A\x03R\x06bought\x1ag\n" +
+	"\x06bought\x18\x14 \x01(\v2\x1a.autoscaling.v1.BoughtHostB\x03\xe0A\x03R\x06bought\x12'\n" +
+	"\farchitecture\x18\x1e \x01(\tB\x03\xe0A\x03R\farchitecture\x1ag\n" +
 	"\tResources\x12\x1d\n" +
 	"\n" +
 	"cpu_millis\x18\x01 \x01(\x05R\tcpuMillis\x12\x1d\n" +

@@ -186,7 +186,9 @@ func TestProject(t *testing.T) {
 	run(t, "the catalog has net prices by location", func(f *fixture) {
 		c, err := f.open().(providers.Vendor).Catalog(f.Context())
 		check(f.T, err)
-		want := autoscaling.MachineType{Name: "cx23", Zone: "nbg1", CPUMillis: 2000, MemoryMiB: 4096, HourlyPrice: 0.02}
+		want := autoscaling.MachineType{
+			Name: "cx23", Zone: "nbg1", CPUMillis: 2000, MemoryMiB: 4096, HourlyPrice: 0.02, Architecture: "amd64",
+		}
 		if c.Currency != "EUR" || c.BillingPeriod != time.Hour || c.Type("cx23", "nbg1") != want {
 			f.Errorf("catalog %+v", c)
 		}

@@ -67,6 +67,9 @@ func (p *platform) Store(ctx context.Context) (string, error) {
 	})
 }
 
+// architectures has the names that images use.
+var architectures = map[hcloud.Architecture]string{hcloud.ArchitectureX86: "amd64", hcloud.ArchitectureARM: "arm64"}
+
 func (p *platform) Catalog(ctx context.Context) (autoscaling.Catalog, error) {
 	types, err := p.api.ServerType.All(ctx)
 	pricing, _, pricingErr := p.api.Pricing.Get(ctx)
@@ -77,7 +80,7 @@ func (p *platform) Catalog(ctx context.Context) (autoscaling.Catalog, error) {
 			c.Types = append(c.Types, autoscaling.MachineType{
 				Name: t.Name, Zone: offer.Location.Name, HourlyPrice: price,
 				CPUMillis: int32(t.Cores * 1000), MemoryMiB: int32(t.Memory * 1024),
-				Retired: !isSupported(t, offer.Location.Name),
+				Retired: !isSupported(t, offer.Location.Name), Architecture: architectures[t.Architecture],
 			})
 		}
 	}
