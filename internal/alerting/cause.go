@@ -2,7 +2,6 @@ package alerting
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -52,7 +51,7 @@ func findOutages(r fsm.Reader, now autoscaling.Time) outages {
 		}
 		host := autoscaling.HostResource(h.Provider, h.ID)
 		for n := range r.Nodes() {
-			if runsOn(n, h) {
+			if explain.RunsOn(n, h) {
 				o.blamed["nodes/"+n.ID] = host
 			}
 		}
@@ -68,25 +67,6 @@ func findOutages(r fsm.Reader, now autoscaling.Time) outages {
 		}
 	}
 	return o
-}
-
-// runsOn reports whether the node has the name or an address of the host. `asctl cluster up` gives it both.
-func runsOn(n *autoscaling.Node, h *autoscaling.Host) bool {
-	if n.ID == h.ID {
-		return true
-	}
-	address := hostPart(n.RaftAddress)
-	ip, _ := netip.ParseAddr(address) // a name is no loopback address
-	if address == "" || ip.IsLoopback() {
-		return false
-	}
-	return address == h.Added.Address || address == hostPart(h.Added.SSHAddress)
-}
-
-// hostPart returns the HOST of HOST:PORT.
-func hostPart(address string) string {
-	host := address[:max(strings.LastIndexByte(address, ':'), 0)]
-	return strings.Trim(host, "[]")
 }
 
 // guestsOf returns the groups with instances or volumes on the host, and the host group that rents it.

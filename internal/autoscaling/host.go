@@ -37,6 +37,9 @@ type Host struct {
 	LostSince Time `cbor:"13,keyasint,omitempty" time:"since"`
 	// Fenced is set if a caller said that no machine of a lost host runs any more.
 	Fenced bool `cbor:"14,keyasint,omitempty"`
+	// Unconfirmed is set if the host is lost by its silence alone: neither a health check nor a caller has confirmed
+	// it. Groups to which a second instance might do harm wait for that. State level 4.
+	Unconfirmed bool `cbor:"25,keyasint,omitempty" level:"4"`
 	// LostBefore is when the host was lost the last time before it responded again.
 	LostBefore Time `cbor:"15,keyasint,omitempty" time:"since"`
 	// Settings are what callers set; nil: nothing. A change makes new ones.
@@ -135,6 +138,7 @@ func (h *Host) Respond(now Time) {
 		h.LostBefore = h.LostSince
 	}
 	h.UnreachableSince, h.Problem, h.Doubt, h.LostSince, h.Fenced, h.StoreChanged = 0, "", "", 0, false, false
+	h.Unconfirmed = false
 }
 
 // IsIn reports whether instances of the zone may be placed on the host.

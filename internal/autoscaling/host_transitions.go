@@ -63,6 +63,15 @@ func (h *Host) ForceDrain(deadline Time) {
 func (h *Host) Lose(now Time) {
 	h.LostSince = cmp.Or(h.LostSince, now)
 	h.Doubt = ""
+	h.Unconfirmed = false
+}
+
+// PresumeLost is Lose for a host whose loss nothing confirms. Lose confirms it later.
+func (h *Host) PresumeLost(now Time) {
+	if h.LostSince == 0 {
+		h.Lose(now)
+		h.Unconfirmed = true
+	}
 }
 
 // Fence records that the host is lost, and that none of its machines runs.
@@ -83,6 +92,10 @@ func (h *Host) IllegalState() string {
 		return "is given back, but not drained"
 	case h.Fenced && h.LostSince == 0:
 		return "is fenced, but not lost"
+	case h.Unconfirmed && h.LostSince == 0:
+		return "is not lost, but that is unconfirmed"
+	case h.Unconfirmed && h.Fenced:
+		return "is fenced, but its loss is unconfirmed"
 	case h.Doubt != "" && h.LostSince != 0:
 		return "is lost, but that is in doubt"
 	}

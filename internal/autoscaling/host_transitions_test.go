@@ -21,6 +21,7 @@ func TestNoSequenceOfTransitionsLeadsToAnIllegalHost(t *testing.T) {
 		"empty":    unlessLeaving(func(h *Host) { h.BeginEmptying(1) }),
 		"leave":    func(h *Host) { h.BeginLeaving(HostDrain{StartTime: 1}) },
 		"lose":     func(h *Host) { h.Lose(1) },
+		"presume":  func(h *Host) { h.PresumeLost(1) },
 		"fence":    func(h *Host) { h.Fence(1) },
 		"respond":  func(h *Host) { h.Respond(1) },
 	}
@@ -47,6 +48,7 @@ func TestIllegalHostsAreNamed(t *testing.T) {
 		"no host group": {Cordoned: true, Drain: &HostDrain{}, Bought: BoughtHost{Leaving: true}},
 		"not drained":   {Cordoned: true, Bought: BoughtHost{Group: "hosts", Emptying: true}},
 		"not lost":      {Fenced: true},
+		"unconfirmed":   {LostSince: 1, Fenced: true, Unconfirmed: true},
 		"in doubt":      {LostSince: 1, Doubt: "no witness"},
 	} {
 		if got := h.IllegalState(); !strings.Contains(got, want) {

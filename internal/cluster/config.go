@@ -87,6 +87,8 @@ type Config struct {
 	// Parcel handles what another node sent with SendParcel and returns the reply.
 	// Nil: parcels are not taken.
 	Parcel func(from string, parcel []byte) []byte
+	// Reach tells the leader whether this node reaches the engine of a host. It does not wait, and may be nil.
+	Reach func(provider, host string) autoscaling.Reach
 
 	Logger  hclog.Logger          // nil: none
 	Metrics prometheus.Registerer // nil: none

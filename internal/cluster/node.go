@@ -139,7 +139,7 @@ func New(cfg Config) (*Node, error) {
 		Agree: n.agree, Admit: n.admit, Voters: n.voters,
 		Removed: n.removedPeer, Dismissed: func(why string) { n.fail(&RemovedError{Why: why}) },
 		Standing: n.standing, Leader: n.leaderID, Term: n.term, Silence: n.sinceLeader, Campaign: n.campaign,
-		Reports: cfg.Reports, ReportsChanged: cfg.ReportsChanged, Parcel: cfg.Parcel, Pace: cfg.Pace,
+		Reports: cfg.Reports, ReportsChanged: cfg.ReportsChanged, Parcel: cfg.Parcel, Reach: cfg.Reach, Pace: cfg.Pace,
 		TermEnds: n.termEnds, Fatal: n.fail, Logger: n.log.Named("peer"),
 	})
 	if err := n.register(cfg.Metrics); err != nil {

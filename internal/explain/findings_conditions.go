@@ -93,6 +93,17 @@ func reportsFailure(why note.Note) bool {
 	return slices.ContainsFunc(holds, why.SameCode)
 }
 
+// awaitedHost returns the host whose volume or machine keeps an exclusive group from launching, or "".
+func awaitedHost(why note.Note) string {
+	if values, _ := why.Find(note.VolumeStays("", "")); len(values) > 1 {
+		return values[1].String()
+	}
+	if values, _ := why.Find(note.ExclusiveNeedsFence("")); len(values) > 0 {
+		return values[0].String()
+	}
+	return ""
+}
+
 // adviseOnObstacle gives the finding the cause that keeps launches back, and the advice for it.
 func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note.Note) {
 	if reportsFailure(why) {
@@ -102,7 +113,9 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 	found.Cause = why.String()
 	found.class = classObstacle
 	provider := lifecycle.ProviderOf(f.Reader, g)
-	if values, _ := why.Find(note.VolumeStays("", "")); len(values) > 1 {
+	if h := f.Host(provider, awaitedHost(why)); h != nil && h.IsSilent() && !h.StoreChanged {
+		found.Advice, found.Command = adviseOnSilence(f.Reader, h, waitOfGroup(f.Reader, g, h))
+	} else if values, _ := why.Find(note.VolumeStays("", "")); len(values) > 1 {
 		host := values[1].String()
 		found.Command = asctl("default", "host", "describe", provider+"/"+host)
 		if h := f.Host(provider, host); h == nil || h.LostSince != 0 {

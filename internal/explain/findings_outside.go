@@ -118,31 +118,9 @@ func (f *finder) hosts() {
 		}
 		f.unknownHost(h)
 		f.publicHost(h)
-		if !h.IsSilent() {
-			continue
+		if h.IsSilent() {
+			f.add(silentHost(f.Reader, h))
 		}
-		found := Finding{
-			Kind: KindHostSilent, Severity: Warning, Resource: autoscaling.HostResource(h.Provider, h.ID),
-			Problem: fmt.Sprintf("host %s does not respond", name), Cause: h.Problem.String(), Since: h.UnreachableSince,
-			Next:    "if it stays silent and health checks confirm that it is lost, its instances are replaced on other hosts",
-			Command: asctl("default", "host", "describe", name),
-		}
-		switch {
-		case h.StoreChanged:
-			found.Severity = Error
-			found.Problem = fmt.Sprintf("host %s responds, but not with the machines that it had", name)
-			found.Next = "it is used again when its data are back, or when you forget its machines; instances whose machines are " +
-				"really gone are then replaced"
-			found.Command = asctl("default", "provider", "forget-machines", h.Provider)
-		case h.LostSince != 0:
-			found.Problem = fmt.Sprintf("host %s is lost", name)
-			found.Next = "its instances are replaced on other hosts; what was replaced is removed when it responds"
-		case h.Doubt != "":
-			found.Severity = Error
-			found.Next = "its instances are not replaced: " + h.Doubt.String()
-			found.Command = asctl("default", "host", "lost", name)
-		}
-		f.add(found)
 	}
 }
 

@@ -25,6 +25,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.warmPool()
 	t.sleep()
 	t.restraints()
+	t.hostSilence()
 	t.brokenHosts()
 	t.forcedEnds()
 	t.exclusiveWait()
@@ -162,7 +163,8 @@ func (t *explainer) capacity() {
 	case autoscaling.GroupPaused:
 		t.add(Problem, "it is paused: running work finishes, and nothing new starts until it is resumed", 0)
 	case autoscaling.GroupActive:
-		if c.Capacity == g.Desired && c.Counted == c.ByState[autoscaling.InService] && len(g.Conditions) == 0 {
+		isSettled := c.Capacity == g.Desired && c.Counted == c.ByState[autoscaling.InService] && len(g.Conditions) == 0
+		if isSettled && !t.countsOnSilentHost() {
 			t.add(Present, "it has its desired capacity, and no launch is running", 0)
 		}
 	}

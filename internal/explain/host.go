@@ -66,6 +66,9 @@ func HostProblem(h *autoscaling.Host) string {
 	}
 	problem := sentence(h.Problem.String())
 	switch {
+	case h.Unconfirmed:
+		return problem + " Its instances are replaced on other hosts. No health check confirms the loss, so groups wait " +
+			"for `asctl host lost` if they write a volume or have max_size 1."
 	case h.LostSince != 0:
 		return problem + " Its instances are replaced on other hosts."
 	case h.Doubt != "":

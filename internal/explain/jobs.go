@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -68,7 +69,11 @@ func (t *explainer) exclusiveWait() {
 		return
 	}
 	for i := range t.Instances(t.group.UID) {
-		if h := t.Host(i.Provider, i.Host); h != nil && h.IsSilent() {
+		h := t.Host(i.Provider, i.Host)
+		isSilent := h != nil && h.IsSilent()
+		if isSilent && isNodeOfClusterUp(t.Reader, h) { // its host has better advice than to fence it
+			t.add(Problem, note.ExclusiveWaits(i.ID).String(), h.UnreachableSince)
+		} else if isSilent {
 			t.add(Problem, lifecycle.DescribePredecessor(t.Reader, t.group, "").String(), h.UnreachableSince)
 		} else if stepKeepsFailing(i) {
 			t.add(Problem, withReason("instance "+string(i.ID)+" waits", i.StatusReason.String()), i.StateTime)

@@ -2,7 +2,6 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -199,23 +198,4 @@ func (t *explainer) blindRules(statuses []autoscaling.RuleStatus) (found []Findi
 		}
 	}
 	return found
-}
-
-// silentHosts returns the first host with instances of the group that does not respond.
-func (t *explainer) silentHosts() []Finding {
-	provider := lifecycle.ProviderOf(t.Reader, t.group)
-	for h := range t.Hosts(provider) {
-		if h.Provider != provider || !h.IsSilent() {
-			continue
-		}
-		if _, own := t.HostUse(t.group.UID, provider, h.ID); own.Instances > 0 && !t.group.Exclusive {
-			return []Finding{Finding{
-				Kind: KindHostSilent, Severity: Warning, Advice: "check the host's power, its network and its engine",
-				Problem: fmt.Sprintf("host %s does not respond, and has %s of the group",
-					h.ID, countOf(own.Instances, "instance")),
-				Command: asctl("default", "host", "describe", provider+"/"+h.ID),
-			}.inSentences()}
-		}
-	}
-	return nil
 }

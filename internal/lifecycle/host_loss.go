@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -21,7 +23,54 @@ func isGivenUp(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool 
 	case !i.Served && i.State.LeavingForGood():
 		return true
 	}
-	return h.LostSince != 0 && !WaitsForFence(r.Group(i.Group), h)
+	return h.LostSince != 0 && !WaitsForFence(r.Group(i.Group), h) && WhyConfirmationIsNeeded(r, h, i) == ""
+}
+
+// WhyConfirmationIsNeeded returns why an instance or job stays until a health check or a caller confirms the loss of
+// its host; "": it need not, or the loss is confirmed.
+func WhyConfirmationIsNeeded(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) note.Note {
+	if !h.Unconfirmed {
+		return ""
+	}
+	return WhyTwoMightHarm(r, i)
+}
+
+// WhyTwoMightHarm returns why it might do harm to replace the instance while its machine still runs, or "".
+func WhyTwoMightHarm(r fsm.Reader, i *autoscaling.Instance) note.Note {
+	g := r.Group(i.Group)
+	volumes := r.ConfigurationVersion(i.Configuration, i.Version).WritableVolumes()
+	switch {
+	case len(volumes) > 0:
+		return note.GroupWritesVolume(volumes[0])
+	case g.KeepUnknown:
+		return note.GroupKeepsUnknown()
+	case g.Max == 1:
+		return note.GroupHasMaxOne()
+	}
+	return ""
+}
+
+// AwaitsConfirmation reports whether an instance or job that may still work on the host waits until its loss is
+// confirmed. Such a host is neither switched off nor given back.
+func AwaitsConfirmation(r fsm.Reader, h *autoscaling.Host) bool {
+	if !h.Unconfirmed {
+		return false
+	}
+	waits := func(i *autoscaling.Instance) bool { return IsStaying(i) && !i.Warm && WhyTwoMightHarm(r, i) != "" }
+	for i := range r.InstancesOnHost(h.Provider, h.ID) {
+		if waits(i) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(r.JobsOnHost(h.Provider, h.ID), waits)
+}
+
+// MissedStop reports whether the instance has passed the step STOP only because its host was lost. If the host
+// returns, the machine is stopped before it is removed, so that a worker can finish its task.
+func MissedStop(i *autoscaling.Instance) bool {
+	isPastStop := i.Step == autoscaling.StepRevoke || i.Step == autoscaling.StepDelete
+	mayWork := i.Served && i.MachineRunning && !i.Stopped && !leavesAlive(i)
+	return i.HostLost && i.State == autoscaling.TerminatingProceed && isPastStop && mayWork
 }
 
 // WaitsForFence reports whether the group's instances on a lost host stay until a caller says that
@@ -87,6 +136,10 @@ func FollowHost(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	}
 	c := *i
 	c.HostLost = isGivenUp(tx.Reader, h, i)
+	if !c.HostLost && MissedStop(i) {
+		c.RetryTime = 0
+		beginStep(tx, tx.Group(group), &c, autoscaling.StepStop)
+	}
 	if c.HostLost && c.State == autoscaling.TerminatingProceed && (c.Step == autoscaling.StepStop || c.Step == autoscaling.StepDelete && h.Fenced) {
 		FinishStep(tx, &c, note.HostIsLost(h.ID)) // the machine is removed when the host responds
 	} else {

@@ -52,10 +52,12 @@ func WarmFitnessOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) War
 // Objection returns why the instance must not stay in the pool, or enter it; "" if it may.
 func (f WarmFitness) Objection(i *autoscaling.Instance) note.Note {
 	h, end := f.r.Host(i.Provider, i.Host), LifetimeEnd(f.g, i)
+	isSilentForLong := h != nil && h.IsSilent() && h.Doubt != ""
+	isPresumedLost := h != nil && h.Unconfirmed
 	switch {
 	case f.isOutdated(i):
 		return note.WarmOutdated()
-	case i.HostLost || h != nil && h.IsSilent() && h.Doubt != "": // parked machines cannot show that their host is alive
+	case i.HostLost, isSilentForLong, isPresumedLost: // parked machines cannot show that their host is alive
 		return note.HostIsSilent(i.Host)
 	case h != nil && h.Drain != nil:
 		return note.LeavesHost(h.ID, h.Drain.Reason)

@@ -147,6 +147,8 @@ func (w *hostWorld) requestAbout(tx *fsm.Tx, i *autoscaling.Instance, verb, opti
 			w.cloud.off[id] = true
 			return errorOf(o.LoseHost(tx, control.LoseHostRequest{HostRequest: hostRequest(id)}))
 		}
+	case "hang":
+		return w.hang(tx, i)
 	case "respond":
 		delete(w.cloud.off, id)
 		responds := autoscaling.Host{ID: id, Added: tx.Host("sim", id).Added, Store: "store"}

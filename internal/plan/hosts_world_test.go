@@ -30,6 +30,7 @@ type hostWorld struct {
 	soldOut  map[string]bool // types and zones
 	forecast int32           // for the group "web"
 	failing  string          // the group whose new containers fail, whatever their image
+	hung     []string        // the hosts that the leader gives up by itself
 	onRental func(*autoscaling.Instance)
 	passes   map[autoscaling.UID]lastPass
 	serving  map[autoscaling.UID]int32
@@ -135,6 +136,7 @@ func (w *hostWorld) wait(d time.Duration) {
 // round makes the passes that are due and answers their calls. It reports whether anything changed.
 func (w *hostWorld) round() bool {
 	before := w.index
+	w.loseHungHosts()
 	for _, g := range w.groups() {
 		if !w.chance(30) {
 			w.passOver(g)

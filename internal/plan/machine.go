@@ -128,6 +128,8 @@ func actionOf(i *autoscaling.Instance) Action {
 		return Start
 	case i.State == autoscaling.TerminatingProceed && i.Step == autoscaling.StepStop:
 		return Stop
+	case lifecycle.MissedStop(i):
+		return 0 // a call that waited for the host would kill the machine
 	case i.State == autoscaling.TerminatingProceed && i.Step == autoscaling.StepDelete:
 		return Remove
 	case i.Step == autoscaling.StepRelease:

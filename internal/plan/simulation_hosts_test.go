@@ -79,7 +79,7 @@ func (s *simulation) reportHosts() {
 	s.do("hosts", func(tx *fsm.Tx) error { reports.RecordHosts(tx, "sim", hosts); return nil })
 	for _, id := range slices.Sorted(maps.Keys(s.cloud.off)) {
 		s.do("host "+id+" may be lost", func(tx *fsm.Tx) error {
-			upkeep.LoseHost(tx, s.ops.Platform, "sim", id, hostLostAfter)
+			upkeep.LoseHost(tx, s.ops.Platform, "sim", id, upkeep.Silence{LostAfter: hostLostAfter})
 			return nil
 		})
 	}

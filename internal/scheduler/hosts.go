@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/text"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/upkeep"
@@ -156,6 +157,9 @@ func (o *observer) fenceHosts(ctx context.Context) {
 		if record == nil || record.LostSince == 0 || record.Fenced || !h.isDown() || time.Since(h.fenced) < fencePause {
 			continue
 		}
+		if lifecycle.AwaitsConfirmation(v.Reader, record) {
+			continue // an instance that must not run twice may still work there
+		}
 		h.fenced = time.Now()
 		o.t.calls.Go(func() {
 			calling, cancel := context.WithTimeout(ctx, fencePause)
@@ -176,19 +180,5 @@ func (o *observer) blockDrains() {
 		if upkeep.DrainBlockedDue(v.Reader, h, o.t.Now()) {
 			o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { upkeep.BlockDrain(tx, h.Provider, h.ID) }})
 		}
-	}
-}
-
-// loseHosts gives up hosts that have been silent for too long, both by the record, which has outlived
-// leaders, and for this leader, whose clock is not set.
-func (o *observer) loseHosts() {
-	v, platform := o.t.State.View(), o.t.Operations.Platform
-	for id, h := range o.hosts {
-		if id == "" || !h.isDown() || time.Since(h.silent) < h.lostAfter ||
-			!upkeep.HostLossDue(v.Reader, platform, v.Host(o.provider, id), o.t.Now(), h.lostAfter) {
-			continue
-		}
-		after := h.lostAfter
-		o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { upkeep.LoseHost(tx, o.t.Operations.Platform, o.provider, id, after) }})
 	}
 }

@@ -31,6 +31,7 @@ type watchedHost struct {
 
 	added     autoscaling.AddedHost
 	lostAfter time.Duration
+	peers     *peerAnswers
 	fenced    time.Time // the last attempt to fence it
 	err       error     // of the last listing
 }
@@ -114,7 +115,7 @@ func (o *observer) findHosts(ctx context.Context) {
 		id := text.Line(found.ID)
 		h := was[id]
 		if h == nil || h.added != found.Added {
-			h = &watchedHost{id: id, added: found.Added, unwatch: o.watch(ctx, id)}
+			h = &watchedHost{id: id, added: found.Added, peers: new(peerAnswers), unwatch: o.watch(ctx, id)}
 		}
 		h.zone, h.lostAfter = text.Line(found.Zone), cmp.Or(found.LostAfter, providers.DefaultHostLostAfter)
 		o.hosts[id] = h

@@ -117,7 +117,7 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	answers = o.accept(ctx, answers)
 	o.judge()
 	o.tell()
-	o.loseHosts()
+	o.loseHosts(ctx)
 	o.fenceHosts(ctx)
 	o.blockDrains()
 	o.removeHosts()

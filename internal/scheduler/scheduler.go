@@ -47,6 +47,8 @@ type Config struct {
 	Index func() uint64
 	// Replaced is told a later incarnation of the cluster that a provider has seen, and ends the context of Run. It may be nil.
 	Replaced func(by autoscaling.UID)
+	// Peers are asked before a host counts as lost. Nil: there are none.
+	Peers Peers
 
 	Compute     map[string]providers.Compute
 	Balancers   map[string]providers.Balancer

@@ -58,6 +58,7 @@ type Node struct {
 	traffic      *traffic
 	acmePools    []*acme.Pool
 	scheduler    *scheduler.Scheduler
+	witness      *scheduler.Witness
 	backups      *backup.Schedule
 	audit        *audit.Log // nil: none
 	api          *rpc.Server
@@ -123,6 +124,7 @@ func (n *Node) build() error {
 	n.backups = backup.NewSchedule(c.Backup, now, n.savedState, n.log.Named("backup"), n.registry)
 	n.backups.Master = &n.keys.Keyring
 	n.backups.IsCurrent = n.hasCurrentState
+	n.witness = scheduler.NewWitness(n.outside.compute, func() fsm.View { return n.cluster.View() })
 	n.cluster, err = cluster.New(cluster.Config{
 		NodeID: c.NodeID, DataDir: c.DataDir, RaftAddr: c.RaftAddr, AdvertiseRaft: c.AdvertiseRaftAddr,
 		InitialCluster: c.InitialCluster, ClusterName: c.ClusterName, Secrets: secrets,
@@ -134,7 +136,7 @@ func (n *Node) build() error {
 		Join: n.joining(), AutoJoin: c.AutoJoin, AutoFinalize: c.AutoFinalize,
 		DiskTimeout: c.DiskTimeout, Lead: n.lead, Postpone: upkeep.PostponeWaits,
 		Reports: func() []peer.Report { return poolReports(n.outside.edges) }, ReportsChanged: n.reports,
-		Problems: n.problems, Parcel: n.takeSamples, MasterKeys: n.keys.IDs, Lacks: n.lacks,
+		Problems: n.problems, Parcel: n.takeSamples, Reach: n.witness.Reach, MasterKeys: n.keys.IDs, Lacks: n.lacks,
 		Logger: n.log, Metrics: n.registry,
 	})
 	if err != nil {
@@ -163,7 +165,7 @@ func (n *Node) build() error {
 		Compute: n.outside.compute, Balancers: n.outside.balancers, AccessLists: n.outside.accessLists,
 		MetricSources: n.outside.metricSources, Notifier: notify.Sender{Webhooks: n.outside.webhooks}, OpenSecret: n.keys.Open,
 		Checks: n.platform, Samples: store, Measured: n.shipper.PutMeasured, Logger: n.log, Metrics: n.registry,
-		Tracer: n.tracer, Replaced: n.cluster.MeetIncarnation,
+		Tracer: n.tracer, Replaced: n.cluster.MeetIncarnation, Peers: n.cluster,
 	})
 	if err != nil {
 		return err
@@ -280,6 +282,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	r.start("gates", n.gates.run)
 	r.start("master keys", n.watchMasterKeys)
 	r.start("lacks", n.watchLacks)
+	r.start("witness", n.witness.Run)
 	r.start("expiry", n.watchExpiry)
 	r.start("traffic", n.traffic.Run)
 	r.start("own reports", func(ctx context.Context) error { signalReports(ctx, n.outside.edges, n.reports); return nil })

@@ -44,7 +44,7 @@ func followInstance(r fsm.Reader, g *autoscaling.Group, h autoscaling.Host, now 
 		return nil
 	case lifecycle.DrainsHost(i):
 		return followDrain(r, g, *i, h, isEmpty, now)
-	case h.LostSince != 0 && lifecycle.IsStaying(i) && mayRemoveLost(g, i):
+	case isAbandoned(r, &h) && lifecycle.IsStaying(i) && mayRemoveLost(g, i):
 		return func(tx *fsm.Tx) {
 			why := note.HostIsLost(h.ID)
 			removeHosts(tx, *tx.Group(g.UID), []*autoscaling.Host{&h}, why, func(*autoscaling.Host) note.Note { return why })
@@ -54,6 +54,11 @@ func followInstance(r fsm.Reader, g *autoscaling.Group, h autoscaling.Host, now 
 		return func(tx *fsm.Tx) { tx.PutHost(&h) }
 	}
 	return nil
+}
+
+// isAbandoned reports whether the host is lost, and nothing on it waits for a person to confirm that.
+func isAbandoned(r fsm.Reader, h *autoscaling.Host) bool {
+	return h.LostSince != 0 && !lifecycle.AwaitsConfirmation(r, h)
 }
 
 func mayRemoveLost(g *autoscaling.Group, i *autoscaling.Instance) bool {
@@ -72,7 +77,7 @@ func followDrain(r fsm.Reader, g *autoscaling.Group, i autoscaling.Instance, h a
 	case isEmpty:
 		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined = false })
 		return func(tx *fsm.Tx) { deleteHost(tx, &h); lifecycle.FinishStep(tx, &i, "") }
-	case h.LostSince != 0, isOverdue:
+	case isAbandoned(r, &h), isOverdue:
 		return func(tx *fsm.Tx) { lifecycle.FinishStep(tx, &i, note.HostIsLost(h.ID)) }
 	case mustForce && !h.Drain.Force:
 		return func(tx *fsm.Tx) { lifecycle.ForceHostDrain(tx, h) }

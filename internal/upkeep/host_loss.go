@@ -9,28 +9,54 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// HostLossDue reports whether LoseHost has something to write: the host has not responded for the
-// time after which it counts as lost.
-func HostLossDue(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, now autoscaling.Time, after time.Duration) bool {
-	if h == nil || h.Missing || h.UnreachableSince == 0 || h.LostSince != 0 || now < h.UnreachableSince.Add(after) {
+// loneRentalTimeout is how long a provider's only host may be silent if it is rented. No other host can show that the
+// network works, and it is paid for meanwhile.
+const loneRentalTimeout = 15 * time.Minute
+
+// Silence is what the leader knows about a host that it does not reach, besides the state.
+type Silence struct {
+	LostAfter  time.Duration
+	ReachedBy  string // a node that has reached the engine within LostAfter
+	Unanswered string // a node that runs, but cannot say whether it reaches the engine
+}
+
+// lossVerdict says what follows from the silence of a host.
+type lossVerdict struct {
+	Doubt     note.Note // why the host may not be lost; "": it is
+	Confirmed bool      // it is lost, and a health check agrees
+}
+
+// HostLossDue reports whether LoseHost has something to write: the host has not responded for the time after which it
+// counts as lost, or a health check confirms its loss only now.
+func HostLossDue(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, now autoscaling.Time, s Silence) bool {
+	if h == nil || h.Missing || h.UnreachableSince == 0 || now < h.UnreachableSince.Add(s.LostAfter) {
 		return false
 	}
-	doubt := doubtLoss(r, platform, h, after)
+	if h.LostSince != 0 {
+		return h.Unconfirmed && judgeLoss(r, platform, h, now, s).Confirmed
+	}
+	doubt := judgeLoss(r, platform, h, now, s).Doubt
 	return doubt == "" || doubt != h.Doubt
 }
 
 // LoseHost records that the host is lost, or why that is doubtful. The passes over the groups then
 // replace its instances.
-func LoseHost(tx *fsm.Tx, platform lifecycle.Platform, provider, id string, after time.Duration) {
+func LoseHost(tx *fsm.Tx, platform lifecycle.Platform, provider, id string, s Silence) {
 	was := tx.Host(provider, id)
-	if !HostLossDue(tx.Reader, platform, was, tx.Now(), after) {
+	if !HostLossDue(tx.Reader, platform, was, tx.Now(), s) {
 		return
 	}
 	h := *was
 	h.UpdateTime = tx.Now()
-	if h.Doubt = doubtLoss(tx.Reader, platform, was, after); h.Doubt == "" {
+	switch v := judgeLoss(tx.Reader, platform, was, tx.Now(), s); {
+	case v.Doubt != "":
+		h.Doubt = v.Doubt
+	case v.Confirmed:
 		h.Lose(tx.Now())
 		lifecycle.EmitHost(tx, &h, note.HostGivenUp(h.ID, h.UnreachableSince))
+	default:
+		h.PresumeLost(tx.Now())
+		lifecycle.EmitHost(tx, &h, note.HostPresumedLost(h.ID, h.UnreachableSince))
 	}
 	tx.PutHost(&h)
 }
@@ -48,11 +74,36 @@ func RecordFenced(tx *fsm.Tx, provider, id string) {
 	lifecycle.EmitHost(tx, &h, note.HostFenced(provider, id))
 }
 
-// doubtLoss returns why the silent host may not be lost; "": it is.
+// judgeLoss weighs what speaks for and against the loss of a silent host.
 //
-// If many hosts are silent, the network is more likely broken than the hosts. A silent engine is no
-// dead host either: its machines may go on. So the health checks of the instances have to agree.
-func doubtLoss(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, after time.Duration) note.Note {
+// A silent engine is no dead host: its machines may go on, or only the leader's way to it is broken. So any sign of
+// life outweighs the silence. Without a health check that confirms the loss, all nodes that run have to agree.
+func judgeLoss(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, now autoscaling.Time,
+	s Silence) lossVerdict {
+	if s.ReachedBy != "" {
+		return lossVerdict{Doubt: note.NodeReachesHost(s.ReachedBy)}
+	}
+	if doubt := doubtNetwork(r, h, now, s.LostAfter); doubt != "" {
+		return lossVerdict{Doubt: doubt}
+	}
+	healthy, unhealthy := countChecked(r, platform, h)
+	awaitsData := h.StoreChanged && !h.IsBought() // its engine responds, and its owner may bring the data back
+	switch {
+	case healthy > 0:
+		return lossVerdict{Doubt: note.EngineDown(healthy)}
+	case unhealthy > 0:
+		return lossVerdict{Confirmed: true}
+	case awaitsData, !r.HasLevel(4):
+		return lossVerdict{Doubt: note.NoWitness()}
+	case s.Unanswered != "":
+		return lossVerdict{Doubt: note.NodeHasNotSaid(s.Unanswered)}
+	}
+	return lossVerdict{}
+}
+
+// doubtNetwork returns why the network is more likely broken than the host, or "": most hosts are silent, or another
+// one fell silent at about the same time.
+func doubtNetwork(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, after time.Duration) note.Note {
 	hosts, silent, together := 0, 0, false
 	for other := range r.Hosts(h.Provider) {
 		if other.Missing {
@@ -64,12 +115,22 @@ func doubtLoss(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, a
 		}
 		silent++
 		apart := other.UnreachableSince.Sub(h.UnreachableSince).Abs()
-		together = together || other.ID != h.ID && apart < after
+		if other.ID != h.ID && apart < after {
+			together = true
+		}
+	}
+	isLoneRental := hosts == 1 && h.IsBought()
+	if isLoneRental && now.Sub(h.UnreachableSince) >= loneRentalTimeout {
+		return ""
 	}
 	if 2*silent > hosts || together {
 		return note.HostsSilent(silent, hosts)
 	}
-	healthy, unhealthy := 0, 0
+	return ""
+}
+
+// countChecked counts the instances on the host that pass their health checks, and those that fail them.
+func countChecked(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host) (healthy, unhealthy int) {
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		switch is, known := checkedHealth(platform, r.Group(i.Group), i); {
 		case known && is:
@@ -78,13 +139,7 @@ func doubtLoss(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, a
 			unhealthy++
 		}
 	}
-	switch {
-	case healthy > 0:
-		return note.EngineDown(healthy)
-	case unhealthy == 0:
-		return note.NoWitness()
-	}
-	return ""
+	return healthy, unhealthy
 }
 
 // checkedHealth returns what the checks of balancers and of the service itself find about an

@@ -42,6 +42,8 @@ type response struct {
 	// Removed is why the caller is not a member of the cluster any more. Only the
 	// leader says so.
 	Removed string `cbor:"9,keyasint,omitempty"`
+	// Reach answers the question of a ping about a host.
+	Reach autoscaling.Reach `cbor:"10,keyasint,omitempty"`
 }
 
 // hello opens a connection, in both directions.
@@ -61,6 +63,8 @@ type ping struct {
 	Withheld bool `cbor:"3,keyasint,omitempty"`
 	// TermEnds are the recent ones that the node knows of. A leader that stops cannot wait to be asked for them.
 	TermEnds []TermEnd `cbor:"4,keyasint,omitempty"`
+	// Host is nil unless the leader asks about a host that it does not reach.
+	Host *hostQuestion `cbor:"5,keyasint,omitempty"`
 }
 
 // State is what a node reports about itself in every pong.

@@ -62,6 +62,7 @@ func (s *Service) answerAll(ctx context.Context, conn net.Conn, other string) {
 			state := s.cfg.State()
 			res.Pong = &state
 			res.Removed = s.removed(from)
+			res.Reach = s.answerAboutHost(req.Ping.Host)
 		case req.Term:
 			res.Term = s.cfg.Term()
 		case req.Ask != nil:

@@ -53,6 +53,8 @@ type Config struct {
 	// Parcel handles a parcel from another node and returns the reply. If it is nil,
 	// parcels are not taken.
 	Parcel func(from string, parcel []byte) []byte
+	// Reach tells the leader whether this node reaches the engine of a host. It does not wait, and may be nil.
+	Reach func(provider, host string) autoscaling.Reach
 
 	Pace int // stretches the intervals and time-outs of pings and silence; 0: 1
 

@@ -39,7 +39,7 @@ func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) 
 	}
 	status := s.node.Status()
 	return alerting.Findings{Stored: stored, Observed: slices.Concat(
-		explain.AdviseOnHold(v.Hold(), explain.StatusFindings(status)),
+		explain.AdviseOnHold(v.Hold(), explain.AdviseOnDeadNodes(v.Reader, explain.StatusFindings(status))),
 		explain.ClockFindings(status.TimeAhead, now),
 		s.observedFindings(v.Reader, v.Groups(a.namespace), now, a.sees),
 	)}

@@ -29,7 +29,7 @@ type Call struct {
 	Node  string
 	Epoch uint64 // 0 for calls that change nothing
 	Op    Op
-	Key   string // instance, list, pool or URL
+	Key   string // instance, host, list, pool or URL
 }
 
 // faults has the functions with which tests make calls fail.

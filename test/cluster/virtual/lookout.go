@@ -22,7 +22,8 @@ func (r *run) lookOut(ctx context.Context) {
 	began := time.Now()
 	source := func(v fsm.View, scope string, now autoscaling.Time) alerting.Findings {
 		found := alerting.Findings{
-			Stored: explain.Findings(v.Reader, scope, now), Observed: explain.StatusFindings(r.state.Status()),
+			Stored:   explain.Findings(v.Reader, scope, now),
+			Observed: explain.AdviseOnDeadNodes(v.Reader, explain.StatusFindings(r.state.Status())),
 		}
 		r.w.opts.Findings(&found, time.Since(began))
 		return found

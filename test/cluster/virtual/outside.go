@@ -55,7 +55,7 @@ func (c compute) Remove(ctx context.Context, fence providers.Fence, host, instan
 }
 
 func (c compute) List(ctx context.Context, host, cluster string) (l providers.Listing, err error) {
-	err = c.r.call(ctx, Call{Op: List}, func(ctx context.Context) (err error) {
+	err = c.r.call(ctx, Call{Op: List, Key: host}, func(ctx context.Context) (err error) {
 		l, err = c.r.w.Cloud.List(ctx, host, cluster)
 		l.Capacity = c.r.w.capacities.of(host, l.Capacity)
 		return err

@@ -30,11 +30,18 @@ type run struct {
 	samples   *metrics.Store
 	shipper   *metrics.Shipper
 	err       error
+
+	witness *scheduler.Witness
+	end     context.CancelFunc // of the witness
 }
 
 func newRun(w *World, node string, log hclog.Logger) *run {
 	r := &run{w: w, node: node, log: log}
 	r.gate.init()
+	r.witness = scheduler.NewWitness(map[string]providers.Compute{CloudName: compute{r}}, r.view)
+	var ctx context.Context
+	ctx, r.end = context.WithCancel(context.Background())
+	go func() { _ = r.witness.Run(ctx) }() // ends with the world, and returns nil
 	return r
 }
 
@@ -74,7 +81,7 @@ func (r *run) built() {
 			AccessLists: map[string]providers.AccessList{ListsName: accessList{r}},
 			Notifier:    notifier{r},
 			Checks:      platform{r.w}, Samples: r.samples, Limits: r.w.opts.Limits, Logger: r.log,
-			Measured: r.shipper.PutMeasured, Replaced: r.state.MeetIncarnation,
+			Measured: r.shipper.PutMeasured, Replaced: r.state.MeetIncarnation, Peers: r.state,
 		})
 	})
 }
@@ -107,6 +114,12 @@ func (r *run) parcel(from string, parcel []byte) []byte {
 		return nil
 	}
 	return r.shipper.Receive(from, parcel)
+}
+
+// reach answers the leader's question about a host.
+func (r *run) reach(provider, host string) autoscaling.Reach {
+	r.built() // a leader asks only after the world is ready
+	return r.witness.Reach(provider, host)
 }
 
 // carrier sends parcels of samples to the other nodes, unless the process was killed or is
@@ -148,6 +161,9 @@ func wantsList(v fsm.View, id, list string) bool {
 	i := v.FindInstance(autoscaling.InstanceID(id))
 	if i == nil || i.State.Final() || i.State == autoscaling.Detaching || i.State == autoscaling.TerminatingProceed && i.OnlyReleased() {
 		return false
+	}
+	if h := v.Host(i.Provider, i.Host); h != nil && i.State.LeavingForGood() && max(h.LostSince, h.LostBefore) != 0 {
+		return false // a machine on a lost host cannot be stopped first
 	}
 	g := v.Group(i.Group)
 	return g != nil && slices.ContainsFunc(g.AccessLists, func(l autoscaling.AccessListRef) bool { return l.List == list })

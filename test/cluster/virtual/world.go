@@ -123,6 +123,7 @@ func (w *World) release() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, r := range w.all {
+		r.end()
 		close(r.gate.over)
 		r.gate.open()
 	}
@@ -139,6 +140,7 @@ func (w *World) configure(cfg *cluster.Config) {
 	w.storage[cfg.NodeID] = cfg.Storage
 	w.mu.Unlock()
 	cfg.Lead, cfg.Parcel, cfg.Pace = r.lead, r.parcel, w.opts.Pace
+	cfg.Reach = r.reach
 	cfg.Postpone = upkeep.PostponeWaits
 }
 
