@@ -50,6 +50,7 @@ func TestAVirtualAddressHasOneHolder(t *testing.T) {
 	s.try("the holder is frozen", func(s *site) { s.holderComesBack("nomaster") })
 	s.try("the holder's cable is pulled", func(s *site) { s.holderComesBack("down") })
 	s.try("asserver is stopped on the holder", (*site).addressDoesNotMoveBack)
+	s.try("a host gets its own address late", (*site).lateAddressIsAwaited)
 	s.try("IPv6", (*site).addressChangesToIPv6)
 	s.try("it is taken back", func(s *site) {
 		s.you(s.up() + " --virtual-ip none")
@@ -127,6 +128,21 @@ func (s *site) addressDoesNotMoveBack() {
 	s.awaitReady(first.Address)
 	time.Sleep(6 * time.Second)
 	s.wantHolder(second)
+}
+
+// lateAddressIsAwaited starts keepalived as a boot does on which DHCP is slow.
+func (s *site) lateAddressIsAwaited() {
+	late := s.nodes[2]
+	s.on(late, `systemctl stop as-virtual-ip; ip address delete "$1/24" dev eth0
+		systemctl start --no-block as-virtual-ip; sleep 3
+		ip address add "$1/24" dev eth0; ip route replace default via 10.0.0.1`, late.Address)
+	for _, other := range s.nodes[:2] {
+		s.on(other, "systemctl stop as-virtual-ip")
+		defer s.on(other, "systemctl start as-virtual-ip")
+	}
+	s.await(late, "ip -o address", virtualIP)
+	s.awaitHealthy()
+	s.wantHolder(late)
 }
 
 func (s *site) addressChangesToIPv6() {

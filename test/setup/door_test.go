@@ -46,12 +46,28 @@ func TestVisitorsOfAVirtualAddress(t *testing.T) {
 			shop, virtualIP), "200 OK")
 	})
 	s.followTable(virtualIP, (*site).wantOneMove, func(s *site) *rig.Machine { return s.holder(virtualIP) })
+	holder := s.holder(virtualIP)
 	s.try("the holder shuts down", func(s *site) {
-		holder := s.holder(virtualIP)
 		s.wantOneMove(s.visitDuring(shop, virtualIP, func() {
 			s.on(holder, "systemctl stop asserver as-virtual-ip") // in the order of a shutdown
 		}))
 	})
+	s.try("its host is replaced", func(s *site) { s.replacementLeavesAddress(holder) })
+}
+
+func (s *site) replacementLeavesAddress(old *rig.Machine) {
+	s.setPort(old, "nomaster")
+	old.PowerOff()
+	fourth, err := s.BootDebian13(s.Context(), 4)
+	s.must(err)
+	s.nodes[slices.Index(s.nodes, old)] = fourth[0]
+	holder := s.holder(virtualIP)
+	s.wantNoFailure(s.visitDuring(shop, virtualIP, func() {
+		s.you("asctl cluster replace-host --yes "+old.Name+" "+rig.Logins(fourth...), "start keepalived")
+	}))
+	s.wantHolder(holder)
+	s.match(s.on(holder, "cat /etc/as/virtual-ip/keepalived.conf"), "10.0.0.14 # node h4")
+	s.you(s.up(), "nothing to change")
 }
 
 // haproxyHead has HAProxy's default health checks: every 2 s, down after three, and up after two.

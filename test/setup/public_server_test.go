@@ -63,6 +63,7 @@ func TestOneServerWithOnlyAPublicAddress(t *testing.T) {
 		more, err := s.BootDebian13(s.Context(), 2, 3)
 		s.must(err)
 		s.refused(s.up()+" --yes "+rig.Logins(more...), "cannot grow")
+		s.you("asctl host add --dry-run "+rig.Logins(more[0]), "cannot use as.internal")
 	})
 }
 
@@ -85,5 +86,8 @@ func (s *site) containersAreClosed() {
 			s.match(address+":"+port+" "+s.on(s.You, connect, address, port), "closed")
 		}
 	}
+	container := s.on(s.nodes[0], `docker inspect -f '{{.NetworkSettings.IPAddress}}' $(docker ps -qf expose=6379)`)
+	s.on(s.You, `ip route replace "$1" via "$2"`, container, publicIP)
+	s.match(s.on(s.You, connect, container, "6379"), "closed")
 	s.match(s.on(s.You, connect, publicIP, "443"), "open")
 }

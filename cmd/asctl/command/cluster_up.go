@@ -27,7 +27,7 @@ password. It checks all hosts before it changes one; --dry-run prints the steps.
 Running it again finishes what was interrupted, renews certificates, and applies another asserver or your settings in
 ~/.config/as/clusters/NAME/asserver.yaml, one node at a time. It removes no node and no host.
 
-The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. To take the last three back, give
+The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. To turn the last three off, give
 --virtual-ip none, --behind none or --proxy-protocol=false.`,
 		examples: []string{"cluster up root@10.0.0.11 root@10.0.0.12 root@10.0.0.13 --acme-email $EMAIL"},
 		args:     []argument{targetsTo(&o.Targets, true)},

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// None is the value by which a flag of the front door is taken back.
+// None is the value that turns a flag of the front door off.
 const None = "none"
 
 // FrontDoor is how visitors reach the nodes. A zero field was never given.
@@ -116,10 +116,36 @@ func (u *up) readRecord() error {
 		return err
 	}
 	u.hostLostAfter = saved.HostLostAfter
+	u.givenDoor = u.Door
 	u.Door = u.Door.over(saved.FrontDoor)
-	u.needsDoor = u.Door.VirtualIP != saved.VirtualIP || !slices.Equal(u.Door.Behind, saved.Behind) ||
-		u.Door.hasProxyProtocol() != saved.hasProxyProtocol()
+	u.needsDoor = !u.Door.equal(saved.FrontDoor)
 	return u.Door.check()
+}
+
+func (d FrontDoor) equal(other FrontDoor) bool {
+	hasSameProxies := slices.Equal(d.Behind, other.Behind) && d.hasProxyProtocol() == other.hasProxyProtocol()
+	return hasSameProxies && d.VirtualIP == other.VirtualIP
+}
+
+// checkRecord refuses to change a node's front door without a flag. The directory may be a colleague's outdated copy,
+// and the change would lock out all visitors.
+func (u *up) checkRecord(n *node) error {
+	const format = "it has %s, unlike %s, which may be an outdated copy: add %[1]s to keep that, or the flag that you want"
+	has := n.virtualIP()
+	if u.givenDoor.VirtualIP == "" && has.IsValid() && has != u.Door.virtualIP() {
+		return fmt.Errorf(format, "--virtual-ip "+has.String(), u.dir.path(clusterFile))
+	}
+	written := readWebPool([]byte(n.facts[writtenFile]))
+	wanted := n.config.web
+	isGiven := u.givenDoor.Behind != nil || u.givenDoor.ProxyProtocol != nil
+	isOwnSetting := !slices.Equal(wanted.TrustedProxies, u.Door.proxies()) || wanted.ProxyProtocol != u.Door.hasProxyProtocol()
+	isBehind := written.ReadyPath != "" && len(written.TrustedProxies) > 0
+	isKept := slices.Equal(written.TrustedProxies, wanted.TrustedProxies) && written.ProxyProtocol == wanted.ProxyProtocol
+	if isGiven || isOwnSetting || !isBehind || isKept {
+		return nil
+	}
+	flags := fmt.Sprintf("--behind %s --proxy-protocol=%t", strings.Join(written.TrustedProxies, ","), written.ProxyProtocol)
+	return fmt.Errorf(format, flags, u.dir.path(clusterFile))
 }
 
 // addDoorKeys adds the keys of the front door to the pool "web", as far as the node's asserver knows them.

@@ -100,6 +100,19 @@ func TestTheFlagsOfABalancerAreRememberedAndCanBeTakenBack(t *testing.T) {
 	})
 }
 
+func TestAnOutdatedCopyOfTheDirectoryDoesNotLockOutTheBalancer(t *testing.T) {
+	for _, outdated := range []string{"", "behind: [none]", "behind: [10.0.1.2]", "{behind: [10.0.1.3], proxy-protocol: true}"} {
+		inWorld(t, 1, func(w *world) {
+			w.release("level 4")
+			w.upWith(behind(true, "10.0.1.2"))
+			w.write(clusterFile, outdated)
+			w.want(fmt.Sprint(w.up()), []string{"add --behind 10.0.1.2 --proxy-protocol=true to keep that"})
+			w.upWith(behind(true, "10.0.1.2"))
+			w.checkComplete()
+		})
+	}
+}
+
 func TestOwnSettingsWinOverTheFrontDoor(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.release("level 4")

@@ -60,6 +60,7 @@ func (m *machine) add(ctx context.Context, t Terminal, conn grpc.ClientConnInter
 	if err := m.inspect(ctx, t, peer); err != nil {
 		return nil, failedAt(m.label, checkHost, err)
 	}
+	m.warnOfIsolatedNode(t, peer)
 	if err := cmp.Or(m.checkOwner(key.PublicKey), m.complete(r), m.checkAgainst(hosts, r)); err != nil {
 		return nil, failedAt(m.label, checkHost, err)
 	}

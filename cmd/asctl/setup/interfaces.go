@@ -16,7 +16,7 @@ type assignment struct {
 func assignments(found facts) (all []assignment) {
 	for line := range strings.Lines(found["networks"]) {
 		device, text, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if prefix, err := netip.ParsePrefix(text); err == nil {
+		if prefix, ok := parseNetwork(text); ok { // a point-to-point address has no mask
 			all = append(all, assignment{device, prefix})
 		}
 	}

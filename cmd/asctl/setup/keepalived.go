@@ -13,7 +13,8 @@ import (
 )
 
 // keepalivedUnit runs beside the package's own unit, with other PID files. It stops before asserver does, so the address
-// leaves a host that shuts down. Its last line is for a keepalived that was killed.
+// leaves a host that shuts down. It is retried until the host has its own address, which DHCP may bring late: keepalived
+// would never bind to it afterwards. ExecStopPost is for a keepalived that was killed.
 const keepalivedUnit = `[Unit]
 Description=Virtual address of AS
 Wants=network-online.target
@@ -23,6 +24,7 @@ StartLimitIntervalSec=0
 [Service]
 Type=notify
 RuntimeDirectory=as-virtual-ip
+ExecStartPre=/bin/sh -c 'ip -o address show to %s -tentative | grep -q .'
 ExecStart=keepalived --dont-fork --vrrp --use-file /etc/as/virtual-ip/keepalived.conf \
   --pid /run/as-virtual-ip/main.pid --vrrp_pid /run/as-virtual-ip/vrrp.pid
 ExecReload=/bin/sh -c 'kill -HUP $MAINPID'
@@ -114,7 +116,7 @@ func (u *up) keepalivedFilesOf(n *node) keepalivedFiles {
 	}
 	priority := max(1, highest-distance*slices.Index(ids, n.id))
 	return keepalivedFiles{
-		unit:   fmt.Sprintf(keepalivedUnit, alone),
+		unit:   fmt.Sprintf(keepalivedUnit, link.Addr(), alone),
 		config: fmt.Sprintf(keepalivedConfig, link.device, routerID(address), priority, link.Addr(), &peers, alone),
 		check:  u.checkScript(n.config.web),
 	}

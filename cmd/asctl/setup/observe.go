@@ -208,7 +208,7 @@ func (u *up) compareNode(n *node) error {
 	if n.dropsKey = dropped > 0; n.dropsKey && kept == 0 {
 		return fmt.Errorf("%s has none of the node's master keys: add the lines of /etc/as/master-key to it", u.dir.path(masterKeyFile))
 	}
-	return n.checkPorts(config.listeners)
+	return cmp.Or(u.checkRecord(n), n.checkPorts(config.listeners))
 }
 
 // compareHost finds what a node needs to be a Docker host. It may be one already, under another name.

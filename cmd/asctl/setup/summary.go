@@ -37,6 +37,9 @@ func (u *up) summarize(ctx context.Context) {
 	u.Print("Console  https://%s/ui/", net.JoinHostPort(u.nodes[0].name(), httpPort))
 	u.Print("Token    asctl token create --description console --grant 'operator@*'")
 	u.describeDoor()
+	if n := u.nodes[0]; n.isIsolated && !n.installed {
+		u.Print("Private  %s, which only this host reaches; a cluster that is to grow needs a private network", n.address)
+	}
 	if u.ACME.Email == "" {
 		u.Print("HTTPS    run this again with --acme-email, or see asctl certificate set --help")
 	}
@@ -70,7 +73,7 @@ func (u *up) describeDoor() {
 	var records, addresses []string
 	for _, n := range u.nodes {
 		records = append(records, n.dnsRecord())
-		addresses = append(addresses, n.address.String())
+		addresses = append(addresses, n.forwardingAddress())
 	}
 	if virtual := u.Door.virtualIP(); virtual.IsValid() {
 		records = []string{addressRecord(virtual)}
@@ -82,6 +85,16 @@ func (u *up) describeDoor() {
 	}
 	u.Print("DNS      for each host name of your applications: the address of your balancer")
 	u.describeBalancer(strings.Join(addresses, ", "))
+}
+
+// forwardingAddress returns the address at which a balancer reaches the node.
+func (n *node) forwardingAddress() string {
+	for _, a := range n.addresses() {
+		if n.isIsolated && !autoscaling.IsPrivateAddress(a) {
+			return a.String()
+		}
+	}
+	return n.address.String()
 }
 
 func addressRecord(a netip.Addr) string {

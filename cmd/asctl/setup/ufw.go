@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -18,17 +17,17 @@ func (u *up) ufwRules(n *node) string {
 	}
 	rules := "\nufw allow 80,443,7400,7480/tcp"
 	link, _ := n.linkTo(n.address)
-	network := link.Masked()
+	knowsNetwork := autoscaling.IsPrivateAddress(link.Addr()) && !link.IsSingleIP()
 	switch {
 	case n.isIsolated:
-	case autoscaling.IsPrivateAddress(link.Addr()) && !network.IsSingleIP():
-		rules += fmt.Sprintf("\nufw prepend allow from %s   # the hosts, with all protocols", network)
+	case knowsNetwork:
+		rules += fmt.Sprintf("\nufw prepend allow from %s   # the hosts, with all protocols", link.Masked())
 	default:
-		network = netip.Prefix{}
 		rules += "\nufw prepend allow from NETWORK   # that of the hosts"
 	}
 	for _, id := range slices.Sorted(maps.Keys(u.peers)) {
-		if len(u.peers) > 1 && !network.Contains(u.peers[id]) {
+		isAllowed := knowsNetwork && link.Contains(u.peers[id])
+		if len(u.peers) > 1 && !isAllowed {
 			rules += fmt.Sprintf("\nufw prepend allow from %s   # VRRP of %s", u.peers[id], id)
 		}
 	}

@@ -52,6 +52,8 @@ type up struct {
 	binaries   *binaries
 	authority  []byte
 	savedNames map[string]string
+	// givenDoor has only the flags of this run. Door gets the remembered ones, too.
+	givenDoor FrontDoor
 	// hostLostAfter is empty for a cluster that leaves it to asserver.
 	hostLostAfter string
 

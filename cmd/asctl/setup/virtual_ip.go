@@ -84,10 +84,6 @@ func (u *up) compareVirtualIP(ctx context.Context) error {
 // checkLink returns an error unless the node can hold the virtual address.
 func (u *up) checkLink(n *node) error {
 	address := u.Door.virtualIP()
-	if u.Door.VirtualIP == "" && n.virtualIP().IsValid() {
-		return fmt.Errorf("it has the virtual address %s, which %s does not record: add --virtual-ip %[1]s to keep it, "+
-			"or --virtual-ip none", n.virtualIP(), u.dir.path(clusterFile))
-	}
 	if !address.IsValid() {
 		return nil
 	}
@@ -182,6 +178,7 @@ func (u *up) startKeepalived(ctx context.Context, n *node) error {
 
 // awaitHolder waits until the virtual address works. If it does not, the nodes that this run has given it lose it again.
 func (u *up) awaitHolder(ctx context.Context, place string) error {
+	earlier := u.nodes[0].virtualIP() // the checks below replace the facts
 	if err := client.Sleep(ctx, electionTime); err != nil {
 		return err
 	}
@@ -190,6 +187,9 @@ func (u *up) awaitHolder(ctx context.Context, place string) error {
 	err := u.await(limited, place, func() error { return u.checkHolder(limited) })
 	if err == nil || ctx.Err() != nil {
 		return err
+	}
+	if earlier.IsValid() && earlier != u.Door.virtualIP() {
+		err = errors.Join(err, fmt.Errorf("to get the earlier address back, add --virtual-ip %s", earlier))
 	}
 	return errors.Join(err, each(u.nodes, func(n *node) error {
 		if !n.needs.keepalived.start {
@@ -208,11 +208,8 @@ func (u *up) checkHolder(ctx context.Context) error {
 		return err
 	}
 	holders := u.holders()
-	if len(holders) == 0 {
-		return fmt.Errorf(`no node has taken %s: see "journalctl -u as-virtual-ip" on the nodes`, address)
-	}
-	if len(holders) > 1 {
-		return u.severalHoldersError(holders)
+	if len(holders) != 1 {
+		return u.holdersError(holders)
 	}
 	_, port, _ := net.SplitHostPort(holders[0].config.web.RedirectFrom)
 	target := address.String() + "/" + port
@@ -231,7 +228,11 @@ func (u *up) holders() []*node {
 	return slices.DeleteFunc(slices.Clone(u.nodes), func(n *node) bool { return !hasAddress(n.facts, u.Door.virtualIP()) })
 }
 
-func (u *up) severalHoldersError(holders []*node) error {
+// holdersError explains why there is not exactly one holder.
+func (u *up) holdersError(holders []*node) error {
+	if len(holders) == 0 {
+		return fmt.Errorf(`no node has taken %s: see "journalctl -u as-virtual-ip" on the nodes`, u.Door.virtualIP())
+	}
 	var labels []string
 	for _, n := range holders {
 		labels = append(labels, n.label)
@@ -241,13 +242,17 @@ func (u *up) severalHoldersError(holders []*node) error {
 		strings.Join(labels, " and "), u.Door.virtualIP(), u.ufwRules(holders[0]))
 }
 
-// virtualIPWarnings returns what is wrong with a virtual address that this run has not been able to correct.
+// virtualIPWarnings returns what is wrong with the virtual address, and this run has not corrected.
 func (u *up) virtualIPWarnings() (warnings []string) {
-	if holders := u.holders(); len(holders) > 1 {
-		warnings = append(warnings, u.severalHoldersError(holders).Error())
-	}
 	changed := slices.ContainsFunc(u.nodes, func(n *node) bool { return n.needs.keepalived.changes() })
-	if changed && len(u.members) > len(u.nodes) {
+	allServed := !slices.ContainsFunc(u.nodes, func(n *node) bool { return !n.ready() })
+	seesAll := len(u.members) == len(u.nodes)
+	holders := u.holders()
+	lacksHolder := u.Door.virtualIP().IsValid() && len(holders) == 0 && allServed && seesAll
+	if len(holders) > 1 || lacksHolder {
+		warnings = append(warnings, u.holdersError(holders).Error())
+	}
+	if changed && !seesAll {
 		warnings = append(warnings, "keepalived is unchanged on the nodes that are not on the line: "+
 			"if one comes back, run this again with all of them")
 	}

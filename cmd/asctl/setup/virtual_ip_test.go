@@ -172,6 +172,10 @@ func TestBlockedVRRPIsFoundAndLeavesNoSecondHolder(t *testing.T) {
 		w.host(2).holds = true
 		w.mustUp()
 		w.wantOutput("warning: 10.0.0.1 and 10.0.0.2 have all taken")
+		w.host(1).holds = false
+		w.host(2).holds = false
+		w.mustUp()
+		w.wantOutput("warning: no node has taken")
 	})
 }
 
@@ -225,7 +229,9 @@ func TestAnOutdatedCopyOfTheDirectoryDoesNotRemoveTheAddress(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.upWithVirtualIP()
 		os.Remove(w.dir().path(clusterFile))
-		w.want(fmt.Sprint(w.up()), []string{"add --virtual-ip 10.0.0.100 to keep it"})
+		w.want(fmt.Sprint(w.up()), []string{"add --virtual-ip 10.0.0.100 to keep that"})
+		w.write(clusterFile, "virtual-ip: 10.0.0.99")
+		w.want(fmt.Sprint(w.up()), []string{"add --virtual-ip 10.0.0.100 to keep that"})
 	})
 }
 
@@ -246,7 +252,12 @@ func TestASinglePublicHostGetsAPrivateAddress(t *testing.T) {
 		w.checkComplete()
 		w.wantSettings("10.255.254.1:6379", "10.255.254.1:7500", "!203.0.113.1")
 		w.wantOutput("A 203.0.113.1")
-		w.want(h.privateUnit, []string{"-I PREROUTING -t raw -i eth0 -d 10.255.254.1 -j DROP"})
+		w.want(h.privateUnit, []string{"-I PREROUTING -t raw -i eth0 -d 10.255.254.1,172.17.0.0/16 -j DROP"})
+
+		delete(h.files, writtenFile) // as after an interrupted installation
+		w.upWith(behind(false, "198.51.100.0/24"))
+		w.wantSettings("10.255.254.1:7490")
+		w.wantOutput("HTTP to port 80 of 203.0.113.1,")
 
 		h.privateUnit = ""
 		if w.mustUp(); !slices.Equal(w.effects, []string{"add-private-address h1"}) {
