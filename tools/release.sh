@@ -1,6 +1,7 @@
 #!/bin/sh
 # Builds an archive for each platform, and SHA256SUMS. Each archive has asctl for its platform, and asserver for the
 # hosts of both architectures, where "asctl cluster up" looks for it. DESTINATION changes only if all was built.
+# Other archives that it has stay, and are in SHA256SUMS too.
 # usage: release.sh VERSION DESTINATION [OS/ARCH...]
 set -eu
 all="linux/amd64 linux/arm64 darwin/amd64 darwin/arm64"
@@ -58,12 +59,12 @@ for platform in $platforms; do
 	COPYFILE_DISABLE=1 tar $owner -C "$work" -czf "$work/$name.tar.gz" "$name"
 done
 
-cd "$work"
+mv "$work"/*.tar.gz "$destination"
+cd "$destination"
 if command -v sha256sum >/dev/null; then
-	sha256sum -- *.tar.gz >SHA256SUMS
+	sha256sum as_*.tar.gz >SHA256SUMS
 else
-	shasum -a 256 -- *.tar.gz >SHA256SUMS
+	shasum -a 256 as_*.tar.gz >SHA256SUMS
 fi
-rm -f "$destination"/as_*_*_*.tar.gz # those of an earlier run have no checksum any more
-mv -- *.tar.gz SHA256SUMS "$destination"
-ls "$destination"/as_*_*_*.tar.gz "$destination/SHA256SUMS"
+echo "$destination/SHA256SUMS:"
+cat SHA256SUMS

@@ -31,59 +31,70 @@ var architectures = map[string]struct {
 // binary is the asserver that a node gets.
 type binary struct {
 	path, checksum string
-	commit         string // that it was built from; empty: unknown
+	commit         string      // that it was built from; empty: unknown
+	machine        elf.Machine // EM_NONE if it is no program for Linux
 	compressed     func() []byte
 }
 
 // binaries finds the asserver for each architecture of the hosts.
 type binaries struct {
-	file        string   // the only one; empty: those in the directories
+	given       binary   // the only one; zero: those in the directories
 	directories []string // in order
+	// strayFound is told of a file in one of the directories elsewhere, since that may be left from another version.
+	elsewhere  []string
+	strayFound func(path string)
 
 	mu    sync.Mutex
 	found map[string]binary // by architecture
 }
 
 // newBinaries takes the value of --asserver: a file, a directory, or nothing for the usual places.
-func newBinaries(path string) (*binaries, error) {
-	b := &binaries{found: map[string]binary{}}
+func newBinaries(path string, t Terminal) (*binaries, error) {
 	if path == "" {
 		self, _ := os.Executable()
-		b.directories = usualDirectories(self)
+		return usualBinaries(self, t), nil
+	}
+	b := &binaries{found: map[string]binary{}}
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		b.directories = []string{path}
 		return b, nil
 	}
-	info, err := os.Stat(path)
-	switch {
-	case err != nil:
+	var err error
+	b.given, err = readBinary(path)
+	if err != nil {
 		return nil, fmt.Errorf("--asserver: %w", err)
-	case info.IsDir():
-		b.directories = []string{path}
-	default:
-		b.file = path
 	}
 	return b, nil
 }
 
-// usualDirectories returns the directory of asctl, that of the asserver on the PATH, and that of "go install".
-func usualDirectories(asctl string) (directories []string) {
+// usualBinaries looks beside asctl, beside the asserver on the PATH, and where "go install" puts programs.
+func usualBinaries(asctl string, t Terminal) *binaries {
+	beside := directoriesOf(asctl)
 	onPath, _ := exec.LookPath("asserver")
-	for _, program := range []string{asctl, onPath} {
-		if program == "" {
-			continue
-		}
-		directories = append(directories, filepath.Dir(program))
-		if target, err := filepath.EvalSymlinks(program); err == nil {
-			directories = append(directories, filepath.Dir(target))
-		}
-	}
+	others := directoriesOf(onPath)
 	goPath := filepath.SplitList(os.Getenv("GOPATH"))
 	if home, err := os.UserHomeDir(); err == nil {
 		goPath = append(goPath, filepath.Join(home, "go")) // Go's default
 	}
 	if len(goPath) > 0 {
-		directories = append(directories, filepath.Join(goPath[0], "bin"))
+		others = append(others, filepath.Join(goPath[0], "bin"))
 	}
-	return slices.Compact(directories)
+	others = slices.DeleteFunc(others, func(directory string) bool { return slices.Contains(beside, directory) })
+	return &binaries{
+		directories: slices.Concat(beside, others), elsewhere: others, found: map[string]binary{},
+		strayFound: func(path string) {
+			t.Print("warning: using %s, which is not beside asctl and may be of another version; --asserver names another", path)
+		},
+	}
+}
+
+// directoriesOf returns the directory of a program, and that of its target if it is a link.
+func directoriesOf(program string) []string {
+	target, err := filepath.EvalSymlinks(program)
+	if program == "" || err != nil {
+		return nil
+	}
+	return slices.Compact([]string{filepath.Dir(program), filepath.Dir(target)})
 }
 
 // forArchitecture returns the asserver for a host, by the output of its "uname -m".
@@ -93,11 +104,7 @@ func (b *binaries) forArchitecture(architecture string) (binary, error) {
 	if known, ok := b.found[architecture]; ok {
 		return known, nil
 	}
-	path, err := b.find(architecture)
-	if err != nil {
-		return binary{}, err
-	}
-	chosen, err := readBinary(path)
+	chosen, err := b.find(architecture)
 	if err != nil {
 		return binary{}, err
 	}
@@ -108,53 +115,56 @@ func (b *binaries) forArchitecture(architecture string) (binary, error) {
 				"build both again, or use an archive of \"make release\"", other.path, chosen.path)
 		}
 	}
+	holdsIt := func(dir string) bool { return slices.Contains(placesIn(dir, architecture), chosen.path) }
+	if slices.ContainsFunc(b.elsewhere, holdsIt) {
+		b.strayFound(chosen.path)
+	}
 	b.found[architecture] = chosen
 	return chosen, nil
 }
 
-// find returns the first file that is a program for the architecture. Archives and "go install" put those for other
-// platforms into directories such as linux_arm64.
-func (b *binaries) find(architecture string) (string, error) {
-	wanted, isKnown := architectures[architecture]
-	candidates := []string{b.file}
-	for _, directory := range b.directories {
-		platform := "linux_" + goarchOf(architecture)
-		candidates = append(candidates, filepath.Join(directory, "asserver"), filepath.Join(directory, platform, "asserver"))
-	}
-	var unfit string
-	for _, path := range candidates {
-		if info, err := os.Stat(path); err != nil || info.IsDir() {
-			continue
-		}
-		machine, err := machineOf(path)
-		if err != nil {
-			return "", err
-		}
-		if !isKnown || machine == wanted.machine {
-			return path, nil
-		}
-		unfit = cmp.Or(unfit, path)
-	}
-	if unfit != "" {
-		return "", fmt.Errorf("its architecture is %s, and %s is no Linux program for that: %s",
-			architecture, unfit, howToBuild(architecture))
-	}
-	return "", fmt.Errorf("there is no asserver for %s in %s: %s",
-		architecture, strings.Join(b.directories, " or "), howToBuild(architecture))
+// placesIn returns the paths that an asserver may have. Archives and "go install" put those for other platforms into
+// directories such as linux_arm64.
+func placesIn(directory, architecture string) []string {
+	platform := "linux_" + goarchOf(architecture)
+	return []string{filepath.Join(directory, "asserver"), filepath.Join(directory, platform, "asserver")}
 }
 
-// machineOf returns EM_NONE for a file that is no program for Linux.
-func machineOf(path string) (elf.Machine, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return elf.EM_NONE, err
+// find returns the first file that is a program for the architecture.
+func (b *binaries) find(architecture string) (binary, error) {
+	if b.given.path != "" {
+		return b.given, b.given.checkFor(architecture)
 	}
-	defer func() { _ = file.Close() }()
-	machine := elf.EM_NONE
-	if program, err := elf.NewFile(file); err == nil {
-		machine = program.Machine
+	var firstUnfit error
+	for _, directory := range b.directories {
+		for _, path := range placesIn(directory, architecture) {
+			if info, err := os.Stat(path); err != nil || info.IsDir() {
+				continue
+			}
+			candidate, err := readBinary(path)
+			if err != nil {
+				return binary{}, err
+			}
+			unfit := candidate.checkFor(architecture)
+			if unfit == nil {
+				return candidate, nil
+			}
+			firstUnfit = cmp.Or(firstUnfit, unfit)
+		}
 	}
-	return machine, nil
+	none := fmt.Errorf("there is no asserver for %s in %s: %s",
+		architecture, strings.Join(b.directories, " or "), howToBuild(architecture))
+	return binary{}, cmp.Or(firstUnfit, none)
+}
+
+// checkFor returns an error unless the binary is for an architecture.
+func (b binary) checkFor(architecture string) error {
+	wanted, isKnown := architectures[architecture]
+	if isKnown && wanted.machine != b.machine {
+		return fmt.Errorf("its architecture is %s, and %s is no Linux program for that: %s",
+			architecture, b.path, howToBuild(architecture))
+	}
+	return nil
 }
 
 func readBinary(path string) (binary, error) {
@@ -169,6 +179,9 @@ func readBinary(path string) (binary, error) {
 		_ = w.Close()
 		return packed.Bytes()
 	})}
+	if program, err := elf.NewFile(bytes.NewReader(content)); err == nil {
+		b.machine = program.Machine
+	}
 	if info, err := buildinfo.Read(bytes.NewReader(content)); err == nil {
 		for _, setting := range info.Settings {
 			if setting.Key == "vcs.revision" {
@@ -184,8 +197,8 @@ func goarchOf(architecture string) string {
 }
 
 func howToBuild(architecture string) string {
-	return fmt.Sprintf("run asctl from its unpacked archive, or build one in a clone of AS and add --asserver asserver\n"+
-		"CGO_ENABLED=0 GOOS=linux GOARCH=%s go build ./cmd/asserver", goarchOf(architecture))
+	return fmt.Sprintf("run asctl from its unpacked archive, or build one in a clone of AS and add --asserver .\n"+
+		"CGO_ENABLED=0 GOOS=linux GOARCH=%[1]s go build -o linux_%[1]s/ ./cmd/asserver", goarchOf(architecture))
 }
 
 func checksum(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(content)) }

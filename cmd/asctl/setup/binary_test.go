@@ -62,9 +62,14 @@ func TestEachHostGetsTheAsserverOfItsArchitecture(t *testing.T) {
 			if err := os.Symlink("as/asctl", link); err != nil {
 				t.Fatal(err)
 			}
-			all := &binaries{directories: usualDirectories(link), found: map[string]binary{}}
+			var warned string
+			all := usualBinaries(link, Terminal{Print: func(_ string, args ...any) { warned = args[0].(string) }})
 			for architecture, want := range map[string]string{"x86_64": test.forAMD, "aarch64": test.forARM} {
 				b, err := all.forArchitecture(architecture)
+				isStray := err == nil && !strings.HasPrefix(want, "as/")
+				if isStray != (err == nil && warned == b.path) {
+					t.Errorf("%s: got %q, and a warning of %q", architecture, b.path, warned)
+				}
 				isFound := err == nil && strings.HasSuffix(b.path, want)
 				isRefused := err != nil && !strings.HasSuffix(want, "/asserver") && strings.Contains(err.Error(), want)
 				if !isFound && !isRefused {
@@ -80,7 +85,7 @@ func TestTheFlagAsserverTakesAFileOrADirectory(t *testing.T) {
 	file := filepath.Join(archive, "linux_arm64", "asserver")
 	writeProgram(t, file, elf.EM_AARCH64)
 	for _, given := range []string{archive, file} {
-		all, err := newBinaries(given)
+		all, err := newBinaries(given, Terminal{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +96,7 @@ func TestTheFlagAsserverTakesAFileOrADirectory(t *testing.T) {
 			t.Errorf("%s: x86_64 gets %s", given, b.path)
 		}
 	}
-	if _, err := newBinaries(file + "x"); err == nil {
+	if _, err := newBinaries(file+"x", Terminal{}); err == nil {
 		t.Error("a missing file is accepted")
 	}
 }

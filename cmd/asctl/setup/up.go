@@ -130,7 +130,7 @@ func (u *up) readLocal() error {
 	u.authority, u.ACME, u.exists = shared[authorityFile], u.ACME.over(saved), len(u.savedNames) > 0
 	u.needsAuthority, u.needsACME = u.authority == nil, u.ACME != saved
 	u.needsAdmin = u.needsAuthority || u.dir.adminIsDue()
-	u.binaries, err = newBinaries(u.Asserver)
+	u.binaries, err = newBinaries(u.Asserver, u.Terminal)
 	return cmp.Or(u.ACME.check(), u.readRecord(), u.checkContext(), err)
 }
 
