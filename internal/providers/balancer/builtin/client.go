@@ -93,8 +93,10 @@ func (c *clientConn) Close() error {
 	return c.socket.Close()
 }
 
-// tcpInfo returns zeros for a closed connection.
-func (c *clientConn) tcpInfo() (info unix.TCPInfo) {
+func (c *clientConn) tcpInfo() unix.TCPInfo { return tcpInfoOf(c) }
+
+// tcpInfoOf returns zeros for a closed connection.
+func tcpInfoOf(c syscall.Conn) (info unix.TCPInfo) {
 	if raw, err := c.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) {
 			if got, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {

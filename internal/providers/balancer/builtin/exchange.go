@@ -76,7 +76,10 @@ func (x *exchange) send(w wish) (*http.Response, error) {
 			continue
 		}
 		x.attempt = x.startAttempt(cohort, begin)
+		awaited := x.conn.tcp
+		t.awaiting.add(awaited)
 		response, err := x.awaitHead(w)
+		t.awaiting.remove(awaited)
 		x.attempt.head(response, err)
 		if x.clientLeft() {
 			x.noteLostClient()

@@ -172,6 +172,9 @@ func (p *pool) observe(key targetKey, health providers.TargetHealth) {
 		return
 	}
 	t.down.Store(health == providers.TargetUnhealthy)
+	if health == providers.TargetUnhealthy {
+		t.awaiting.closeSilent()
+	}
 	if health == providers.TargetHealthy && !t.admitted.Swap(true) {
 		t.endSkip() // it may have refused a second try while it started
 		p.holder.changed.ring()

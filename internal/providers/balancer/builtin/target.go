@@ -41,6 +41,7 @@ type target struct {
 	hostPort string
 	dialer   net.Dialer
 	idle     idleConns
+	awaiting awaitingConns
 	drained  func() // called when the last open request of a draining target ends
 
 	open     atomic.Int32
