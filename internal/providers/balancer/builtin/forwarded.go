@@ -71,7 +71,7 @@ func (f forwarding) forward(header http.Header, r *http.Request) {
 	switch {
 	case f.replaces:
 		client, _ = f.findClient(r)
-		removeForwarding(header, cdnClientHeaders)
+		removeForwarding(header, clientHeaders)
 		header["X-Real-Ip"] = []string{client.String()}
 		if scheme := f.markedScheme(r); scheme != "" {
 			header["X-Forwarded-Proto"] = []string{scheme}
@@ -162,22 +162,20 @@ func (c PoolConfig) clientScheme() probe.Scheme {
 	return probe.HTTP
 }
 
-// clientHeaders are those beside X-Forwarded-* from which frameworks take the client's address.
+// clientHeaders are further headers from which frameworks take the client's address. Programs behind a CDN may rely on
+// them in a pool that does not list the CDN, so only forwarded-headers: replace removes them.
 var clientHeaders = []string{
-	"Forwarded", "X-Real-Ip", "Client-Ip", "Forwarded-For", "True-Client-Ip", "X-Client-Ip", "X-Cluster-Client-Ip",
-	"X-Forwarded", "X-Original-Forwarded-For",
+	"Cf-Connecting-Ip", "Client-Ip", "Fastly-Client-Ip", "Forwarded-For", "True-Client-Ip", "X-Client-Ip",
+	"X-Cluster-Client-Ip", "X-Forwarded", "X-Original-Forwarded-For",
 }
-
-// cdnClientHeaders have the client's address if one CDN sends them. Programs behind it may rely on them in a pool that
-// does not list the CDN, so only forwarded-headers: replace removes them.
-var cdnClientHeaders = []string{"Cf-Connecting-Ip", "Fastly-Client-Ip"}
 
 // removeForwarding removes the headers that programs take for a proxy's, and the others. CGI and its successors
 // read "_" as "-".
 func removeForwarding(header http.Header, others []string) {
 	for name := range header {
 		asRead := http.CanonicalHeaderKey(strings.ReplaceAll(name, "_", "-"))
-		if strings.HasPrefix(asRead, "X-Forwarded-") || slices.Contains(clientHeaders, asRead) || slices.Contains(others, asRead) {
+		isForwarding := asRead == "Forwarded" || asRead == "X-Real-Ip" || strings.HasPrefix(asRead, "X-Forwarded-")
+		if isForwarding || slices.Contains(others, asRead) {
 			delete(header, name)
 		}
 	}

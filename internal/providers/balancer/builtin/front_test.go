@@ -17,7 +17,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-const readyPath = "/.as/ready"
+const readyPath = "/_as/ready"
 
 // tellClient responds with what a program learns about its client.
 func tellClient(w http.ResponseWriter, r *http.Request) {
@@ -115,6 +115,37 @@ func TestReadyPathIsAnsweredInAnOverload(t *testing.T) {
 	}
 }
 
+func TestSilentConnectionsDoNotKeepTheReadyPathFromAnswering(t *testing.T) {
+	_, plain := serveBothPorts(t, PoolConfig{})
+	var silent []net.Conn
+	for n := range maxRedirectConnections + 10 {
+		silent = append(silent, dialFrom(t, fmt.Sprintf("127.0.0.%d", 2+n%3), plain))
+	}
+	expectAnswer(t, dialFrom(t, "127.0.0.1", plain), request("GET "+readyPath), "200 ready")
+	for _, conn := range []net.Conn{silent[0], silent[len(silent)-1]} { // none had to time out
+		expectAnswer(t, conn, request("GET /"), "308")
+	}
+}
+
+func TestBothPortsShareMaxConnections(t *testing.T) {
+	s, plain := serveBothPorts(t, PoolConfig{MaxConnections: 1, TrustedProxies: []string{"127.0.0.2"}})
+	probe := request("GET "+readyPath, "X-Forwarded-Proto: https")
+	proxy := dialFrom(t, "127.0.0.2", plain)
+	expectAnswer(t, proxy, probe, "200 ready")
+	answers := make(chan string)
+	waiting := withTLS(dialFrom(t, "127.0.0.3", s.Addr(web)))
+	go func() { answers <- askOn(waiting, probe) }()
+	select {
+	case got := <-answers:
+		t.Fatalf("got %q beyond the limit", got)
+	case <-time.After(100 * time.Millisecond):
+	}
+	_ = proxy.Close()
+	if got := <-answers; got != "200 ready" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestStopDelayWindsConnectionsDownAndFollowsTargets(t *testing.T) {
 	t.Parallel()
 	s := serve(t, PoolConfig{StopDelay: 5 * time.Second})
@@ -179,11 +210,13 @@ func TestReplacedHeadersNameOnlyTheClient(t *testing.T) {
 	}
 }
 
-func TestPoolThatTrustsNobodyRemovesRelativesOfForwardedFor(t *testing.T) {
-	s, target := serveRaw(t, PoolConfig{TrustedProxies: []string{}})
-	dialRaw(t, s.Addr(web)).send(request("GET /", "True-Client-IP: forged", "Client_IP: forged", "X-Client-IP: forged"))
-	if got := target.accept(t).readUntil(t, "\r\n\r\n"); strings.Contains(got, "forged") {
-		t.Errorf("the target got %q", got)
+func TestRelativesOfForwardedForAreRemovedOnlyOnRequest(t *testing.T) {
+	for value, want := range map[ForwardedHeaders]int{"": 3, ReplaceHeaders: 0} {
+		s, target := serveRaw(t, PoolConfig{TrustedProxies: []string{}, ForwardedHeaders: value})
+		dialRaw(t, s.Addr(web)).send(request("GET /", "True-Client-IP: forged", "Client_IP: forged", "X-Client-IP: forged"))
+		if got := target.accept(t).readUntil(t, "\r\n\r\n"); strings.Count(got, "forged") != want {
+			t.Errorf("with %q, the target got %q", value, got)
+		}
 	}
 }
 

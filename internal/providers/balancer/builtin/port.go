@@ -29,24 +29,64 @@ type front interface {
 	serve(ctx context.Context, listener net.Listener, grace time.Duration) error
 }
 
-func (p *pool) openPort(ctx context.Context, address string, limits intake.Limits, logger hclog.Logger) (*port, error) {
+// portLimits bound the connections of a port.
+type portLimits struct {
+	own       int   // for this port alone
+	shared    slots // with the pool's other port; nil: none
+	perSource int
+}
+
+// portLimits returns the limits of listen and of redirect-from. The latter shares max-connections if it carries the traffic
+// of a proxy that terminates TLS, or if a flood of a few hundred connections would make the ready-path fail.
+func (c PoolConfig) portLimits() (main, plain portLimits) {
+	main = portLimits{own: c.MaxConnections, perSource: c.MaxPerSource}
+	plain = portLimits{own: maxRedirectConnections, perSource: maxRedirectConnections / 2}
+	hasProxies := len(c.TrustedProxies) > 0
+	needsMore := hasProxies || c.ReadyPath != ""
+	if c.RedirectFrom != "" && needsMore {
+		main.own = 0
+		main.shared = make(slots, c.MaxConnections)
+		plain.shared = main.shared
+	}
+	if hasProxies {
+		plain.perSource = max(plain.perSource, c.MaxPerSource)
+	}
+	return main, plain
+}
+
+func listenTCP(ctx context.Context, address string) (*net.TCPListener, error) {
 	var config net.ListenConfig
 	config.SetMultipathTCP(false) // emptyBacklog needs a plain TCP socket
 	bare, err := config.Listen(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	var limited net.Listener
+	return bare.(*net.TCPListener), nil
+}
+
+// openPort stacks the listeners of a port. The limit for one source comes after the PROXY header, which names the source.
+func (p *pool) openPort(bare *net.TCPListener, limits portLimits, logger hclog.Logger) *port {
+	var first intake.Limits
+	if limits.shared == nil {
+		first.Total = limits.own
+	}
+	if !p.config.ProxyProtocol {
+		first.PerSource = limits.perSource
+	}
+	var listener net.Listener = intake.Listen(bare, first, nil, p.metrics.refused.Inc)
+	if limits.shared != nil {
+		listener = &sharingListener{
+			Listener: listener, shared: limits.shared, reserve: make(slots, limits.own), closed: make(chan struct{}),
+		}
+	}
 	if p.config.ProxyProtocol {
 		proxied := &proxyListener{
-			Listener: intake.Listen(bare, intake.Limits{Total: limits.Total}, nil, nil),
-			proxies:  p.forwarding.proxies, timeout: readHeaderTimeout, invalid: p.invalidHeaderReporter(logger),
+			Listener: listener, proxies: p.forwarding.proxies, timeout: readHeaderTimeout,
+			invalid: p.invalidHeaderReporter(logger),
 		}
-		limited = proxied.start(limits.PerSource, p.metrics.refused.Inc)
-	} else {
-		limited = intake.Listen(bare, limits, nil, p.metrics.refused.Inc)
+		listener = proxied.start(limits.perSource, p.metrics.refused.Inc)
 	}
-	return &port{clientListener{limited, p, p.unexpectedHeaderReporter(logger)}, bare.(*net.TCPListener), logger}, nil
+	return &port{clientListener{listener, p, p.unexpectedHeaderReporter(logger)}, bare, logger}
 }
 
 // invalidHeaderReporter returns a function that counts each invalid PROXY header, and logs some.
@@ -58,7 +98,8 @@ func (p *pool) invalidHeaderReporter(logger hclog.Logger) func(net.Addr, error) 
 			err = fmt.Errorf("it is not complete after %s", readHeaderTimeout)
 		}
 		sometimes.Do(func() {
-			logger.Warn("connection without a valid PROXY header closed", "pool", p.name, "sender", proxy.String(), "error", err,
+			logger.Warn("connection without a valid PROXY header closed",
+				"pool", p.name, "sender", proxy.String(), "error", err,
 				"advice", "turn the PROXY protocol on in the proxy, also for its health checks, or turn proxy-protocol off")
 		})
 	}

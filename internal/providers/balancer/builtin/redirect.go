@@ -8,20 +8,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-
-	"github.com/asctl/as/internal/intake"
 )
 
-// maxRedirectConnections bounds the connections to a redirect-from that closes each after one response.
+// maxRedirectConnections is the number of connections that a pool's redirect-from has for itself.
 const maxRedirectConnections = 256
-
-// redirectLimits returns the limits of redirect-from. Behind a proxy that terminates TLS, it carries the pool's traffic.
-func (p *pool) redirectLimits() intake.Limits {
-	if len(p.config.TrustedProxies) > 0 {
-		return intake.Limits{Total: p.config.MaxConnections, PerSource: p.config.MaxPerSource}
-	}
-	return intake.Limits{Total: maxRedirectConnections, PerSource: maxRedirectConnections / 2}
-}
 
 // newRedirectFront returns the front of redirect-from. to is the address of the pool's HTTPS.
 func newRedirectFront(p *pool, to net.Addr, logger hclog.Logger) *httpFront {

@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -147,21 +146,24 @@ func (s *Server) awaitTargets(ctx context.Context, p *pool) {
 // serveOnce serves the pool until ctx ends or a listener fails.
 func (s *Server) serveOnce(ctx context.Context, p *pool) error {
 	logger := s.config.Logger
-	limits := intake.Limits{Total: p.config.MaxConnections, PerSource: p.config.MaxPerSource}
-	main, err := p.openPort(ctx, p.config.Listen, limits, logger)
+	mainLimits, plainLimits := p.config.portLimits()
+	bare, err := listenTCP(ctx, p.config.Listen)
 	if err != nil {
 		return err
 	}
-	defer main.Close()
 	serving, ctx := errgroup.WithContext(ctx)
 	if p.config.RedirectFrom != "" {
-		plain, err := p.openPort(ctx, p.config.RedirectFrom, p.redirectLimits(), logger)
+		barePlain, err := listenTCP(ctx, p.config.RedirectFrom)
 		if err != nil {
+			_ = bare.Close()
 			return err
 		}
+		plain := p.openPort(barePlain, plainLimits, logger)
 		defer plain.Close()
-		serving.Go(func() error { return plain.serve(ctx, newRedirectFront(p, main.Addr(), logger), s.config.StopGrace) })
+		serving.Go(func() error { return plain.serve(ctx, newRedirectFront(p, bare.Addr(), logger), s.config.StopGrace) })
 	}
+	main := p.openPort(bare, mainLimits, logger)
+	defer main.Close()
 	p.listening(main.Addr().String(), "")
 	defer p.listening("", "")
 	var f front = &tcpFront{p, logger}

@@ -25,7 +25,8 @@ func (c PoolConfig) validateProxies() (errs []error) {
 	case c.ProxyProtocol && len(c.TrustedProxies) == 0:
 		errs = append(errs, errors.New("proxy-protocol: it needs trusted-proxies, the addresses that send the header"))
 	case c.TrustedProxies != nil && c.Mode == ModeTCP && !c.ProxyProtocol:
-		errs = append(errs, errors.New("trusted-proxies: mode tcp has no headers; remove the key, or use proxy-protocol or mode http"))
+		errs = append(errs, errors.New("trusted-proxies: mode tcp has no headers; "+
+			"remove the key, or use proxy-protocol or mode http"))
 	}
 	switch value := c.ForwardedHeaders; {
 	case value == "":
@@ -34,7 +35,8 @@ func (c PoolConfig) validateProxies() (errs []error) {
 	case c.Mode == ModeTCP:
 		errs = append(errs, errors.New("forwarded-headers: mode tcp has no headers; remove the key or use mode http"))
 	case value == KeepHeaders && c.ProxyProtocol:
-		errs = append(errs, errors.New("forwarded-headers: with proxy-protocol the headers are a client's own, and cannot be kept; remove the key"))
+		errs = append(errs, errors.New("forwarded-headers: with proxy-protocol the headers are a client's own, "+
+			"and cannot be kept; remove the key"))
 	}
 	return errs
 }
@@ -47,9 +49,10 @@ func (c PoolConfig) validateReadiness() (errs []error) {
 	case c.Mode == ModeTCP:
 		errs = append(errs, errors.New("ready-path: mode tcp has no paths; remove the key, and probe /readyz on http-addr"))
 	case !isPlainPath:
-		errs = append(errs, fmt.Errorf("ready-path: %q must be a path without a query, spaces or escapes, such as /.as/ready", c.ReadyPath))
+		errs = append(errs, fmt.Errorf("ready-path: %q must be a path without a query, spaces or escapes, "+
+			"such as /_as/ready", c.ReadyPath))
 	case c.ReadyPath == "/":
-		errs = append(errs, errors.New(`ready-path: "/" would hide the first page of every site; use a path such as /.as/ready`))
+		errs = append(errs, errors.New(`ready-path: "/" would hide the first page of every site; use one such as /_as/ready`))
 	}
 	if c.StopDelay < 0 || c.StopDelay > maxStopDelay {
 		errs = append(errs, fmt.Errorf("stop-delay: %s must be from 0s to %s", c.StopDelay, maxStopDelay))
