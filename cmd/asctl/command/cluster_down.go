@@ -11,8 +11,9 @@ func clusterDownVerb() verb {
 	var o setup.Options
 	return verb{
 		name: "down", short: "Remove AS from hosts over SSH",
-		long: `It removes the node, AS's users, keys and containers, and what AS has changed in Docker's settings. Docker and your volumes
-stay. Instances first move to other hosts. A node is refused unless three healthy voters remain.
+		long: `It removes the node with its backups and audit log, AS's users, keys and containers, and what AS has changed in Docker's
+settings. Docker and your volumes stay. Instances first move to other hosts.
+A node is refused unless three healthy voters remain.
 
 If all nodes are named, the cluster ends and its applications stop. That is refused while a machine is rented. A snapshot is
 first saved in ~/.config/as/clusters/NAME.

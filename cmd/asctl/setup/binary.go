@@ -172,6 +172,10 @@ func readBinary(path string) (binary, error) {
 	if err != nil {
 		return binary{}, err
 	}
+	return newBinary(path, content), nil
+}
+
+func newBinary(path string, content []byte) binary {
 	b := binary{path: path, checksum: checksum(content), compressed: sync.OnceValue(func() []byte {
 		var packed bytes.Buffer
 		w, _ := gzip.NewWriterLevel(&packed, gzip.BestSpeed) // nothing fails in memory
@@ -189,7 +193,7 @@ func readBinary(path string) (binary, error) {
 			}
 		}
 	}
-	return b, nil
+	return b
 }
 
 func goarchOf(architecture string) string {

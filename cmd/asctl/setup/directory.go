@@ -57,6 +57,14 @@ func (d directory) write(name string, content []byte) error {
 	})
 }
 
+// remove deletes a file if it exists.
+func (d directory) remove(name string) error {
+	if err := os.Remove(d.path(name)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
 func (d directory) readYAML(name string, to any) error {
 	text, err := d.read(name)
 	if err = cmp.Or(err, yaml.Unmarshal(text, to)); err != nil {

@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -103,18 +101,21 @@ func (d *down) question() string {
 	switch {
 	case labels == nil:
 		return ""
-	case d.ends && d.status == nil:
-		return fmt.Sprintf("Cluster %s does not run, so no snapshot is saved now. Remove AS and its containers from %s?",
-			d.Name, hosts)
+	case d.lacksSnapshot():
+		return fmt.Sprintf("Cluster %s does not run, so no snapshot is saved. Only the backups in /var/lib/as/backup stay. "+
+			"Remove AS with its containers, its state and its audit log from %s?", d.Name, hosts)
 	case d.ends:
-		return fmt.Sprintf("This ends cluster %s and stops its applications. Your volumes stay. Remove AS from %s?",
-			d.Name, hosts)
-	case slices.ContainsFunc(d.leavers, (*leaver).isMember):
+		return fmt.Sprintf("This ends cluster %s and stops its applications. Your volumes and a snapshot stay. "+
+			"Remove AS with its backups and its audit log from %s?", d.Name, hosts)
+	case slices.ContainsFunc(d.leavers, func(l *leaver) bool { return l.installed }):
 		return fmt.Sprintf("A node that leaves no longer serves visitors, so take it out of DNS or your balancer first. "+
-			"Move the instances away, and remove AS from %s?", hosts)
+			"Move the instances away, and remove AS with its backups and its audit log from %s?", hosts)
 	}
 	return fmt.Sprintf("Move the instances away, and remove AS from %s?", hosts)
 }
+
+// lacksSnapshot reports that neither this run nor an earlier one saves the state. The nodes' backups may be its last copies.
+func (d *down) lacksSnapshot() bool { return d.ClusterID == "" }
 
 func (l *leaver) isMember() bool { return l.member != nil }
 
@@ -242,14 +243,17 @@ func (d *down) clean(ctx context.Context) error {
 		return err
 	}
 	return d.together(uninstall, func(*leaver) bool { return true }, func(l *leaver) error {
-		return l.run(ctx, d.Terminal, script{name: "uninstall", variables: map[string]string{"node": flag(l.installed)}})
+		variables := map[string]string{"node": flag(l.installed), "keep_backups": flag(d.lacksSnapshot())}
+		return l.run(ctx, d.Terminal, script{name: "uninstall", variables: variables})
 	})
 }
 
 // updateContext makes this computer forget the nodes that are gone. The keys and settings stay: a snapshot needs them.
 func (d *down) updateContext(context.Context) error {
 	if d.ends {
-		if d.Contexts.Contexts[d.Name] == nil && len(d.savedNames) == 0 {
+		endsNow := len(d.savedNames) > 0 || len(d.leavers) > 0
+		isRemembered := len(d.savedNames) > 0 || d.Contexts.Contexts[d.Name] != nil
+		if !endsNow || !isRemembered {
 			return nil
 		}
 		return d.take("cluster "+d.Name, deleteContext, d.forgetCluster)
@@ -270,10 +274,7 @@ func (d *down) forgetCluster() error {
 	if err := d.Contexts.Write(); err != nil {
 		return err
 	}
-	if err := os.Remove(d.dir.path(nodesFile)); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
+	return d.dir.remove(nodesFile)
 }
 
 // summarizeRemoval says what stays.

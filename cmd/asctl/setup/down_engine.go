@@ -3,6 +3,7 @@ package setup
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -29,6 +30,8 @@ func (d *down) inspectContainers(ctx context.Context, l *leaver) error {
 	}
 	return nil
 }
+
+var unnamedVolume = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 // rows returns the lines of a fact, each with that many columns.
 func rows(fact string, columns int) [][]string {
@@ -67,16 +70,23 @@ func divideEngine(found facts, cluster string) engineContent {
 		}
 	}
 	records := strings.Fields(found["records"])
+	unnamed := 0
 	for _, row := range volumes {
 		name := row[0]
 		// Without these records, the next run would take a detached container for the cluster's.
 		marksDetached := slices.ContainsFunc(detached, func(of string) bool { return strings.HasPrefix(name, of+"-") })
+		mount := mountOf(name, volumes)
 		switch {
+		case mount == "" && unnamedVolume.MatchString(name):
+			unnamed++
 		case !slices.Contains(records, name):
-			c.staying = append(c.staying, "volume "+name+" stays"+mountOf(name, volumes))
+			c.staying = append(c.staying, "volume "+name+" stays"+mount)
 		case !marksDetached:
 			c.records = append(c.records, name)
 		}
+	}
+	if unnamed > 0 {
+		c.staying = append(c.staying, fmt.Sprintf("unnamed volumes that stay: %d", unnamed))
 	}
 	return c
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -29,7 +30,8 @@ func (d *down) observeLeavers(ctx context.Context) error {
 	}
 	d.leavers = slices.DeleteFunc(d.leavers, func(l *leaver) bool {
 		isKnown := l.isMember() || l.record != nil
-		isMarked := l.installed || l.admits(d.SSHKey) || len(l.engine.containers) > 0
+		isHalfDone := l.facts["daemon-json-recorded"] != "" || l.facts.has("private-address")
+		isMarked := l.installed || l.admits(d.SSHKey) || len(l.engine.containers) > 0 || isHalfDone
 		if !isKnown && !isMarked {
 			d.Print("%s: it has nothing of cluster %s", l.label, d.Name)
 		}
@@ -156,8 +158,8 @@ func (d *down) checkHasEnded(silence error) error {
 	}
 	for _, name := range slices.Sorted(maps.Values(d.savedNames)) {
 		if !slices.ContainsFunc(d.leavers, func(l *leaver) bool { return l.name() == name }) {
-			return fmt.Errorf("cluster %s does not respond. To finish its removal, name all of its nodes, also %s",
-				d.Name, name)
+			return fmt.Errorf("cluster %s does not respond: %w\n"+
+				"If you are removing the whole cluster, name all of its nodes, also %s", d.Name, silence, name)
 		}
 	}
 	return nil
@@ -197,7 +199,9 @@ func (d *down) checkClusterContinues(ctx context.Context) error {
 	}
 	toEnd := "To end the whole cluster, also name " + strings.Join(others, ", ")
 	if d.status.Leader == "" {
-		return fmt.Errorf("cluster %s has no leader, so no host can leave it: start a majority of its nodes\n%s", d.Name, toEnd)
+		return fmt.Errorf("cluster %s has no leader, so no host can leave it: start a majority of its nodes\n%s.\n"+
+			"If these are lost, first recover the cluster from a node that is left: see \"Most hosts die\" in docs/failures.md",
+			d.Name, toEnd)
 	}
 	voter := first(d.leavers, func(l *leaver) bool { return l.member.GetVoter() })
 	isSafe := healthy >= leastVoters && healthy > voters/2
@@ -259,7 +263,8 @@ func (d *down) checkNothingIsRented(ctx context.Context) error {
 	for _, i := range instances {
 		group := first(groups, func(g *pb.Group) bool { return strings.HasPrefix(i.Name, g.Name+"/") })
 		hasHosts := slices.ContainsFunc(d.hosts, func(h *pb.Host) bool { return h.Provider == i.Provider })
-		if group.GetHostGroup() != nil || !hasHosts {
+		isInCloud := !hasHosts && i.Provider != path.Base(hostsParent)
+		if group.GetHostGroup() != nil || isInCloud {
 			rented[shortGroup(i.Name)]++
 		}
 	}

@@ -147,7 +147,10 @@ func nameTaken(id, by string) error {
 
 func (u *up) checkCount() error {
 	grows := !u.exists || slices.ContainsFunc(u.nodes, u.lacksMember)
-	if grows && u.amend == nil && !slices.Contains([]int{1, 3, 5}, len(u.nodes)) {
+	// To move a node, the new one joins before the old one leaves. keepalived then needs both on the line.
+	members := len(u.status.GetNodes())
+	moves := u.Door.virtualIP().IsValid() && members >= leastVoters && len(u.nodes) == members+1
+	if grows && !moves && u.amend == nil && !slices.Contains([]int{1, 3, 5}, len(u.nodes)) {
 		return fmt.Errorf("a cluster has 1, 3 or 5 nodes, not %d: name all of them, and add other hosts with \"asctl host add\"", len(u.nodes))
 	}
 	return nil

@@ -97,7 +97,8 @@ func (r *replacement) findOld(ctx context.Context) (err error) {
 	}
 	r.cluster, err = r.askNodes(ctx)
 	if err != nil {
-		return fmt.Errorf("cluster %s does not respond: %w", r.Name, err)
+		return fmt.Errorf("cluster %s does not respond: %w\n"+
+			"If all of its nodes are lost, see \"All nodes lose their data\" in docs/failures.md", r.Name, err)
 	}
 	if r.cluster.Leader == "" {
 		return fmt.Errorf("cluster %s has no leader: start a majority of its nodes, and run this again. "+
@@ -362,6 +363,7 @@ func (r *replacement) finishVolumes(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, errRunAgain)
 	}
+	released := map[string]bool{} // one request releases all volumes of a group
 	for _, v := range lost {
 		if !r.given.ReleaseVolumes {
 			r.Print("warning: group %s stays down, because its volume %s was on %s. To start it without that data, "+
@@ -369,6 +371,10 @@ func (r *replacement) finishVolumes(ctx context.Context) error {
 			continue
 		}
 		err := r.take(v.String(), releaseVolume, func() error {
+			if released[v.group] {
+				return nil
+			}
+			released[v.group] = true
 			_, err := pb.NewGroupServiceClient(r.conn).ReleaseVolume(ctx, &pb.ReleaseVolumeRequest{Name: v.group})
 			return err
 		})

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
 	"strings"
 
@@ -29,13 +28,13 @@ func (r *replacement) replaceNode(ctx context.Context) error {
 			}
 		}
 	}()
-	if err := r.checkRemainingCount(); err != nil {
+	if err := cmp.Or(r.checkRemainingCount(), r.readLocal()); err != nil {
 		return err
 	}
 	if err := r.logInToOthers(ctx); err != nil {
 		return err
 	}
-	if err := r.readLocalWithClusterBuild(ctx); err != nil {
+	if err := r.useClusterBuild(ctx); err != nil {
 		return err
 	}
 	others := r.nodes
@@ -156,46 +155,43 @@ func (r *replacement) checkIsOther(ctx context.Context, n *node) error {
 	return nil
 }
 
-// readLocalWithClusterBuild is readLocal with the asserver that the other nodes have, unless one is given. The one on
-// this computer may be of another release, and an outage is no time for an unplanned upgrade.
-func (r *replacement) readLocalWithClusterBuild(ctx context.Context) error {
+// useClusterBuild chooses the asserver that the other nodes have, unless one is given. The one on this computer may be of
+// another release, and an outage is no time for an unplanned upgrade. It is used only for a further architecture.
+func (r *replacement) useClusterBuild(ctx context.Context) error {
 	if r.Asserver != "" {
-		return r.readLocal()
+		return nil
 	}
-	source := r.nodes[0]
 	for _, n := range r.nodes {
+		architecture := n.facts["architecture"]
+		source := first(r.nodes, func(other *node) bool { return other.facts["architecture"] == architecture })
 		if n.facts["binary"] != source.facts["binary"] {
 			return fmt.Errorf("%s and %s have different builds of asserver: choose the one for all nodes with --asserver",
 				source.label, n.label)
 		}
+		if n != source {
+			continue
+		}
+		r.Print("%s: %s", n.label, copyBinary)
+		copied, err := n.download(ctx)
+		if err != nil {
+			return failedAt(n.label, copyBinary, err)
+		}
+		r.binaries.found[architecture] = copied
 	}
-	r.Print("%s: %s", source.label, copyBinary)
-	temporary, err := os.MkdirTemp("", "asctl")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(temporary) }() // readLocal keeps the content
-	r.Asserver = directory(temporary).path("asserver-of-" + source.id)
-	if err := source.download(ctx, r.Asserver); err != nil {
-		return failedAt(source.label, copyBinary, err)
-	}
-	return r.readLocal()
+	return nil
 }
 
-func (n *node) download(ctx context.Context, to string) error {
+func (n *node) download(ctx context.Context) (binary, error) {
 	found, err := n.shell.run(ctx, script{name: "download"})
 	if err != nil {
-		return err
+		return binary{}, err
 	}
 	packed, err := gzip.NewReader(strings.NewReader(found["asserver"]))
 	if err != nil {
-		return err
+		return binary{}, err
 	}
 	content, err := io.ReadAll(packed)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(to, content, 0o600)
+	return newBinary("the asserver of "+n.label, content), err
 }
 
 // forgetOld takes the old machine out of what the cluster has said, unless the new one has its address. In that case "up"
@@ -248,14 +244,12 @@ func restartQuestion(others []*node) string {
 	return ""
 }
 
-// exchange takes the steps of "up" in another order. If apt fails, nothing has been removed. Restarts wait until the new
-// node votes, since each would take the majority before. The context comes last: see predecessor.saved.
+// exchange takes the steps of "up" in another order. Restarts wait until the new node votes, since each would take the
+// majority before. The context comes last: see predecessor.saved.
 func (r *replacement) exchange(ctx context.Context, successor *node, changes plan) error {
-	var packages, joining, restarts, saving plan
+	var joining, restarts, saving plan
 	for _, stage := range changes {
 		switch what := stage[0].action; {
-		case what == installKeepalived:
-			packages = append(packages, stage)
 		case what == restartNode:
 			restarts = append(restarts, stage)
 		case what == saveContext:
@@ -263,9 +257,6 @@ func (r *replacement) exchange(ctx context.Context, successor *node, changes pla
 		default:
 			joining = append(joining, stage)
 		}
-	}
-	if err := r.execute(ctx, packages); err != nil {
-		return err
 	}
 	if err := r.fence(ctx); err != nil {
 		return err

@@ -1,5 +1,5 @@
 // Package setup turns bare hosts into nodes and Docker hosts, through the user's ssh. It inspects the hosts, plans steps
-// from what it finds, and takes them. It never removes a node or a host, and keeps no record of its progress.
+// from what it finds, and takes them. It keeps no record of its progress. Only ReplaceHost and Down remove a node or a host.
 package setup
 
 import (

@@ -191,14 +191,13 @@ func (u *up) restart(ctx context.Context, n *node) error {
 
 // checkDispensable returns an error if the cluster would have no majority without the node.
 func checkDispensable(status *pb.ClusterStatus, id string) error {
-	const leastRedundant = 3 // fewer nodes can never lose one
 	var unwell []string
 	for _, m := range status.Nodes {
 		if m.Health != pb.ClusterStatus_Node_HEALTHY || !m.Voter {
 			unwell = append(unwell, m.Id)
 		}
 	}
-	if status.MayLose > 0 || len(status.Nodes) < leastRedundant || slices.Contains(unwell, id) {
+	if status.MayLose > 0 || len(status.Nodes) < leastVoters || slices.Contains(unwell, id) {
 		return nil
 	}
 	return fmt.Errorf("the cluster needs this node until %s is a healthy voter; see asctl cluster status", strings.Join(unwell, " or "))

@@ -105,7 +105,7 @@ func (u *up) run(ctx context.Context) error {
 	}
 	if err := u.execute(ctx, changes); err != nil {
 		u.discard(ctx)
-		return errors.Join(err, errors.New("to continue, run the same command again"))
+		return errors.Join(err, errRunAgain)
 	}
 	if len(preparation)+len(changes) == 0 {
 		u.Print("nothing to change")

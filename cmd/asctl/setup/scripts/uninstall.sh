@@ -1,12 +1,15 @@
 # Removes what the setup has put on a host, by name: /var/lib/as* would also match other programs.
 # node: not empty if the host has the files of a node. The key and ca.pem go last, since they mark it as the cluster's.
+# keep_backups: not empty if they are the last copies of the state.
 lock
-# A directory may be a mount point, or have one. Another file system below it is not ours to empty.
+# usage: remove_tree DIRECTORY [KEPT]
+# The directory may be a disk of its own. What is mounted or linked below it, such as a share for backups, is not ours.
 remove_tree() {
-	[ -e "$1" ] || return 0
-	find -H "$1" -xdev -mindepth 1 ! -type d -delete
-	find -H "$1" -xdev -depth -type d -empty ! -name lost+found -delete 2>/dev/null || true
-	[ ! -e "$1" ] || say note "$1 stays, because it is or has a mount point or a link"
+	for entry in "$1"/* "$1"/.[!.]*; do
+		if [ "$entry" = "${2-}" ] || [ "${entry##*/}" = lost+found ] || mountpoint -q "$entry"; then continue; fi
+		rm -rf --one-file-system "$entry"
+	done
+	[ ! -e "$1" ] || [ -n "${2-}" ] || rmdir "$1" 2>/dev/null || say note "$1 stays, because it is or has a mount point or a link"
 }
 # A user of that name with another home is a person.
 remove_user() {
@@ -24,23 +27,25 @@ remove_unit() {
 }
 
 rm -rf $stage $new_binary
+remove_unit /etc/systemd/system/as-virtual-ip.service
+remove_unit /etc/systemd/system/as-private-address.service
 if [ -n "$node" ]; then
-	remove_unit /etc/systemd/system/as-virtual-ip.service
-	remove_unit /etc/systemd/system/as-private-address.service
 	if dpkg -S /usr/bin/asserver >/dev/null 2>&1; then
 		say note "asserver stays, because a package has installed it: remove that with apt"
 	else
 		remove_unit /usr/lib/systemd/system/asserver.service
 		rm -f /usr/bin/asserver
 	fi
-	systemctl daemon-reload
-	remove_tree /var/lib/as
+	remove_tree /var/lib/as ${keep_backups:+/var/lib/as/backup}
+	# The next system user may get the number of as.
+	[ -z "$keep_backups" ] || [ ! -d /var/lib/as ] || chown -R root:root /var/lib/as
 	remove_tree /var/log/as
 	remove_user as /var/lib/as
 fi
+systemctl daemon-reload
 remove_user as-engine /var/lib/as-engine
 remove_tree /var/lib/as-engine
 if [ -n "$node" ]; then
-	find -H /etc/as -xdev -mindepth 1 ! -type d ! -path /etc/as/ca.pem -delete
+	remove_tree /etc/as /etc/as/ca.pem
 	remove_tree /etc/as
 fi
