@@ -8,4 +8,6 @@ for container in $containers; do
 		fail "Docker cannot remove container $container; see \"journalctl -u docker\""
 done
 echo "$records" | xargs -r docker volume rm -f >/dev/null
-docker image rm as-disk-check >/dev/null 2>&1 || true # it is left only by an interrupted check
+# These are left only if a node has stopped while it checked the engine.
+docker ps -aq --filter 'name=^as-probe$' --filter ancestor=as-probe | xargs -r docker rm -f >/dev/null 2>&1 || true
+docker image rm as-probe as-disk-check >/dev/null 2>&1 || true
