@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -24,13 +23,17 @@ func LiveRestoreFindings(r fsm.Reader, hosts map[string][]string) []Finding {
 			if h == nil || h.Missing || h.IsSilent() {
 				continue
 			}
+			reload := "sudo systemctl reload docker"
+			if h.IsAdded() {
+				reload = "ssh " + h.Added.Address + " " + reload
+			}
 			f.add(Finding{
 				Kind: KindNoLiveRestore, Severity: Warning, Resource: autoscaling.HostResource(provider, id),
 				Problem: fmt.Sprintf("a restart or an upgrade of Docker stops all containers on host %s/%s", provider, id),
 				Cause:   "its engine runs without live-restore",
 				Advice: `add "live-restore": true to /etc/docker/daemon.json on the host, and reload Docker, ` +
 					"which stops no container; a member of a Swarm cannot have it",
-				Command: "ssh " + cmp.Or(h.Added.Address, id) + " sudo systemctl reload docker",
+				Command: reload,
 			})
 		}
 	}

@@ -21,7 +21,11 @@ func SetRefresh(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.RefreshStatus) {
 			f.EndTime, f.WaitTime, f.FrozenTime, f.Owed, f.Approved = tx.Now(), 0, 0, 0, false
 		}
 		if isNew || !f.Advances() && f.State != autoscaling.RefreshRolledBack {
+			mismatches := g.Mismatches
 			ResetLaunchFailures(tx, g) // they were those of another version
+			if !isNew {
+				g.Mismatches = mismatches // each names its version
+			}
 		}
 		e := GroupEvent(g, autoscaling.EventRefreshChanged, "", note.RefreshEntered(f.ID, f.Source.String(), f.Target.String(),
 			string(f.State), f.Message()))
