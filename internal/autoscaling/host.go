@@ -133,7 +133,7 @@ func (h *Host) Respond(now Time) {
 	if h.IsSilent() {
 		h.OpenSince = now
 	}
-	if h.LostSince != 0 {
+	if h.LostSince != 0 && !h.Unconfirmed { // an ordinary reboot may take longer than host-lost-after
 		h.Cordoned = h.Cordoned || h.LostBefore != 0 && h.LostSince.Sub(h.LostBefore) < lostAgain
 		h.LostBefore = h.LostSince
 	}

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -64,7 +65,8 @@ func heldOn(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) (held []*au
 	}
 	for i := range r.InstancesAndJobs(g.UID) {
 		isHere := i.Provider == h.Provider && i.Host == h.ID
-		matters := lifecycle.IsStaying(i) || g.Exclusive
+		holdsNextRun := i.ID.IsJob() && i.JobIsUnderWay()
+		matters := lifecycle.IsStaying(i) || g.Exclusive || holdsNextRun
 		if isHere && matters && !i.Warm {
 			held = append(held, i)
 		}
@@ -243,6 +245,7 @@ func (t *explainer) describeRecovery(h *autoscaling.Host, waiting []waitingGroup
 func (t *explainer) hostSilence() {
 	for _, f := range t.silentHosts() {
 		t.add(Problem, f.Problem, f.Since)
-		t.add(Next, fmt.Sprintf("%s %s", f.Next, strings.TrimSpace(f.Advice+" The command is `"+f.Command+"`")), 0)
+		t.add(Next, f.Next, 0)
+		t.add(Next, withReason(strings.TrimSuffix(cmp.Or(f.Advice, "the remedy"), "."), "`"+f.Command+"`"), 0)
 	}
 }

@@ -147,7 +147,7 @@ func (t *explainer) hostProblem(i *autoscaling.Instance) {
 	case lifecycle.WaitsForFence(t.group, h):
 		t.add(Problem, fmt.Sprintf("its host is lost; replace_unknown is off, so that it stays until 'asctl host lost %s/%s --fenced'",
 			h.Provider, h.ID), h.LostSince)
-	case lifecycle.WhyConfirmationIsNeeded(t.Reader, h, i) != "":
+	case lifecycle.NeedsConfirmation(t.Reader, h, i) && lifecycle.WhyTwoMightHarm(t.Reader, i) != "":
 		t.add(Problem, fmt.Sprintf("no health check confirms the loss of its host, and its group %s: it stays until "+
 			"'asctl host lost %s/%s'", lifecycle.WhyTwoMightHarm(t.Reader, i).String(), h.Provider, h.ID), h.LostSince)
 	case h.IsSilent():

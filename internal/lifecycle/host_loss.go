@@ -23,16 +23,21 @@ func isGivenUp(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool 
 	case !i.Served && i.State.LeavingForGood():
 		return true
 	}
-	return h.LostSince != 0 && !WaitsForFence(r.Group(i.Group), h) && WhyConfirmationIsNeeded(r, h, i) == ""
+	return h.LostSince != 0 && !WaitsForFence(r.Group(i.Group), h) && !NeedsConfirmation(r, h, i)
 }
 
-// WhyConfirmationIsNeeded returns why an instance or job stays until a health check or a caller confirms the loss of
-// its host; "": it need not, or the loss is confirmed.
-func WhyConfirmationIsNeeded(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) note.Note {
-	if !h.Unconfirmed {
-		return ""
+// NeedsConfirmation reports whether an instance or job is not given up before a health check or a caller confirms the
+// loss of its host. Any job that may run is waited for, but its timeout bounds that.
+func NeedsConfirmation(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
+	switch {
+	case !h.Unconfirmed:
+		return false
+	case !i.ID.IsJob() && !IsStaying(i): // its group does not count on it any more
+		return false
+	case i.ID.IsJob() && IsStaying(i) && JobMayHaveStarted(i):
+		return true
 	}
-	return WhyTwoMightHarm(r, i)
+	return WhyTwoMightHarm(r, i) != ""
 }
 
 // WhyTwoMightHarm returns why it might do harm to replace the instance while its machine still runs, or "".
@@ -50,8 +55,8 @@ func WhyTwoMightHarm(r fsm.Reader, i *autoscaling.Instance) note.Note {
 	return ""
 }
 
-// AwaitsConfirmation reports whether an instance or job that may still work on the host waits until its loss is
-// confirmed. Such a host is neither switched off nor given back.
+// AwaitsConfirmation reports whether an instance or job on the host waits for a person, because a second one might do
+// harm. If the host is rented, it is not given back meanwhile.
 func AwaitsConfirmation(r fsm.Reader, h *autoscaling.Host) bool {
 	if !h.Unconfirmed {
 		return false

@@ -239,6 +239,39 @@ func TestAReplacedWorkerIsStoppedBeforeItIsRemovedWhenItsHostReturns(t *testing.
 	})
 }
 
+func TestAHostThatRebootsTwiceIsNotCordoned(t *testing.T) {
+	testUnchecked(t, "without a check", 4, func(t *testing.T, u *unchecked) {
+		for range 2 {
+			u.sim.SwitchOff("h1", true)
+			u.eventually(afterLoss, "it is lost", func() bool { return u.hostIs("h1").LostSince != 0 })
+			u.sim.SwitchOff("h1", false)
+			u.eventually(time.Minute, "it is open", func() bool { return u.hostIs("h1").IsOpen() })
+		}
+	})
+}
+
+func TestAJobOnASilentHostHasUntilItsTimeout(t *testing.T) {
+	testUnchecked(t, "and then holds up no other", 4, func(t *testing.T, u *unchecked) {
+		u.must(func(tx *fsm.Tx) error {
+			spec := autoscaling.JobSpec{Command: []string{"sleep", "7200"}, Timeout: 3 * afterLoss}
+			_, err := u.ops.RunJob(tx, control.RunJobRequest{Group: control.GroupName{Namespace: "default", ID: "worker"}, Spec: spec})
+			return err
+		})
+		job := func() *autoscaling.Instance { return slices.Collect(u.View().Jobs(u.workers))[0] }
+		u.eventually(time.Minute, "it runs", func() bool { return job().State == autoscaling.InService })
+		u.sim.SwitchOff(job().Host, true)
+		time.Sleep(2 * afterLoss)
+		u.expectWorkers(job().Host, 3, "beside the job")
+		if !job().JobIsUnderWay() || job().Job.Result != "" {
+			t.Errorf("before its timeout: %+v", job().Job)
+		}
+		time.Sleep(2 * afterLoss)
+		if job().JobIsUnderWay() || job().Job.Result != autoscaling.JobUnknown {
+			t.Errorf("after its timeout: %+v", job().Job)
+		}
+	})
+}
+
 func TestAWitnessListsTheHostItself(t *testing.T) {
 	testUnchecked(t, "sim", 4, func(t *testing.T, u *unchecked) {
 		cloud := &emptiedHost{Cloud: u.sim}

@@ -13,7 +13,6 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/text"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/upkeep"
@@ -157,8 +156,8 @@ func (o *observer) fenceHosts(ctx context.Context) {
 		if record == nil || record.LostSince == 0 || record.Fenced || !h.isDown() || time.Since(h.fenced) < fencePause {
 			continue
 		}
-		if lifecycle.AwaitsConfirmation(v.Reader, record) {
-			continue // an instance that must not run twice may still work there
+		if record.Unconfirmed {
+			continue // silence alone is no reason to cut its power
 		}
 		h.fenced = time.Now()
 		o.t.calls.Go(func() {

@@ -59,7 +59,7 @@ func jobEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autosc
 	switch {
 	case !lifecycle.IsStaying(j):
 		return "", ""
-	case h.LostSince != 0 && lifecycle.WhyConfirmationIsNeeded(r, h, j) == "":
+	case h.LostSince != 0 && !lifecycle.NeedsConfirmation(r, h, j):
 		return autoscaling.JobUnknown, note.HostIsLost(h.ID)
 	case late && started && h.IsSilent():
 		return autoscaling.JobUnknown, note.HostIsSilent(h.ID)

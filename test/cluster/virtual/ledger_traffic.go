@@ -30,7 +30,8 @@ func (l *Ledger) listed(node string, epoch uint64, list string, was, is []provid
 		if m == nil || slices.ContainsFunc(is, func(x providers.Entry) bool { return x.Instance == e.Instance }) {
 			continue
 		}
-		l.must(!l.runs(m) || !wanted(e.Instance), "node %s took machine %s out of list %s while it ran", node, e.Instance, list)
+		mustStay := l.runs(m) && !m.cutOff && wanted(e.Instance) // one on a lost host cannot be stopped first
+		l.must(!mustStay, "node %s took machine %s out of list %s while it ran", node, e.Instance, list)
 		m.did(Unlisted)
 	}
 }

@@ -162,9 +162,6 @@ func wantsList(v fsm.View, id, list string) bool {
 	if i == nil || i.State.Final() || i.State == autoscaling.Detaching || i.State == autoscaling.TerminatingProceed && i.OnlyReleased() {
 		return false
 	}
-	if h := v.Host(i.Provider, i.Host); h != nil && i.State.LeavingForGood() && max(h.LostSince, h.LostBefore) != 0 {
-		return false // a machine on a lost host cannot be stopped first
-	}
 	g := v.Group(i.Group)
 	return g != nil && slices.ContainsFunc(g.AccessLists, func(l autoscaling.AccessListRef) bool { return l.List == list })
 }

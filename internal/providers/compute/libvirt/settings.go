@@ -32,7 +32,7 @@ type Settings struct {
 	Attach providers.Attachable `json:"attach,omitzero"`
 	// Number of virtual machines that each host creates, starts or removes at a time.
 	Concurrency int `json:"concurrency"`
-	// Time after which instances of a host that does not respond are replaced on others, if health checks agree.
+	// Time after which instances of a host that does not respond are replaced on others, unless it shows signs of life.
 	HostLostAfter time.Duration `json:"host-lost-after"`
 }
 
