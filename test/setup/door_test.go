@@ -210,7 +210,9 @@ func (s *site) thirdServesAlone(address string, third *rig.Machine) {
 	for _, host := range others {
 		s.setPort(host, connected)
 	}
-	s.wantShortOutage(all)
+	// HAProxy needs 12 s to take silent nodes out. Until then, all attempts of a request can go to those two.
+	settled := all[0].start.Add(15 * time.Second)
+	s.wantNoFailure(all.where(func(v visit) bool { return v.start.After(settled) }))
 }
 
 func (s *site) losePower(address string, host *rig.Machine) {

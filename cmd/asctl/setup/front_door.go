@@ -130,18 +130,21 @@ func (d FrontDoor) equal(other FrontDoor) bool {
 // checkRecord refuses to change a node's front door without a flag. The directory may be a colleague's outdated copy,
 // and the change would lock out all visitors.
 func (u *up) checkRecord(n *node) error {
-	const format = "it has %s, unlike %s, which may be an outdated copy: add %[1]s to keep that, or the flag that you want"
+	const format = "it has %s, unlike %s: get the current copy of that file, or run cluster up with the flags that you want"
 	has := n.virtualIP()
 	if u.givenDoor.VirtualIP == "" && has.IsValid() && has != u.Door.virtualIP() {
 		return fmt.Errorf(format, "--virtual-ip "+has.String(), u.dir.path(clusterFile))
 	}
 	written := readWebPool([]byte(n.facts[writtenFile]))
 	wanted := n.config.web
-	isGiven := u.givenDoor.Behind != nil || u.givenDoor.ProxyProtocol != nil
 	isOwnSetting := !slices.Equal(wanted.TrustedProxies, u.Door.proxies()) || wanted.ProxyProtocol != u.Door.hasProxyProtocol()
 	isBehind := written.ReadyPath != "" && len(written.TrustedProxies) > 0
-	isKept := slices.Equal(written.TrustedProxies, wanted.TrustedProxies) && written.ProxyProtocol == wanted.ProxyProtocol
-	if isGiven || isOwnSetting || !isBehind || isKept {
+	if isOwnSetting || !isBehind || slices.Contains(u.givenDoor.Behind, None) {
+		return nil
+	}
+	proxiesAgree := u.givenDoor.Behind != nil || slices.Equal(written.TrustedProxies, wanted.TrustedProxies)
+	protocolAgrees := u.givenDoor.ProxyProtocol != nil || written.ProxyProtocol == wanted.ProxyProtocol
+	if proxiesAgree && protocolAgrees {
 		return nil
 	}
 	flags := fmt.Sprintf("--behind %s --proxy-protocol=%t", strings.Join(written.TrustedProxies, ","), written.ProxyProtocol)

@@ -106,7 +106,12 @@ func TestAnOutdatedCopyOfTheDirectoryDoesNotLockOutTheBalancer(t *testing.T) {
 			w.release("level 4")
 			w.upWith(behind(true, "10.0.1.2"))
 			w.write(clusterFile, outdated)
-			w.want(fmt.Sprint(w.up()), []string{"add --behind 10.0.1.2 --proxy-protocol=true to keep that"})
+			w.want(fmt.Sprint(w.up()), []string{"it has --behind 10.0.1.2 --proxy-protocol=true, unlike"})
+			w.options.Door.Behind = []string{"10.0.1.4"}
+			keepsProtocol := strings.Contains(outdated, "true")
+			if accepted := w.up() == nil; accepted != keepsProtocol {
+				t.Errorf("--behind alone, with %q: %q", outdated, w.effects)
+			}
 			w.upWith(behind(true, "10.0.1.2"))
 			w.checkComplete()
 		})

@@ -229,9 +229,9 @@ func TestAnOutdatedCopyOfTheDirectoryDoesNotRemoveTheAddress(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.upWithVirtualIP()
 		os.Remove(w.dir().path(clusterFile))
-		w.want(fmt.Sprint(w.up()), []string{"add --virtual-ip 10.0.0.100 to keep that"})
+		w.want(fmt.Sprint(w.up()), []string{"it has --virtual-ip 10.0.0.100, unlike"})
 		w.write(clusterFile, "virtual-ip: 10.0.0.99")
-		w.want(fmt.Sprint(w.up()), []string{"add --virtual-ip 10.0.0.100 to keep that"})
+		w.want(fmt.Sprint(w.up()), []string{"it has --virtual-ip 10.0.0.100, unlike"})
 	})
 }
 
