@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// downloadDocker changes nothing that a host uses, and shows that its apt works before any host is changed.
+	// downloadDocker shows that a host's apt works, before any host gets Docker or a node.
 	downloadDocker    action = "download Docker"
 	enableLiveRestore action = "turn on Docker's live-restore"
 )

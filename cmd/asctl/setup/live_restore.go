@@ -53,11 +53,12 @@ func (s engineSettings) decideLiveRestore() liveRestoreDecision {
 	isSetElsewhere := hasFlag || otherFile != "" || s.isUnmanaged
 	isSet := isSetElsewhere || isOnInFile
 	mayBeOn := s.isOn || s.isIdle
-	isReadByEngineOnly := err != nil && !s.isNewer // newer engines also read UTF-16
+	staysOn := mayBeOn && isSet
+	isOnByUnparsedFile := s.isOn && err != nil && !s.isNewer // newer engines also read UTF-16
 
 	var obstacle string
 	switch {
-	case mayBeOn && isSet, s.isOn && isReadByEngineOnly:
+	case staysOn, isOnByUnparsedFile:
 	case s.isSilent:
 		obstacle = `"docker info" fails there, so it is unknown whether it is on: correct that, and run this again`
 	case s.inSwarm:
@@ -82,7 +83,7 @@ func (s engineSettings) decideLiveRestore() liveRestoreDecision {
 	case s.file == "read-only":
 		obstacle = "the file is read-only: " + liveRestoreByHand
 	case s.isNewer && !s.isOn:
-		obstacle = "a reload would also apply what has changed in the file since Docker started: check that, " +
+		obstacle = "a reload would also apply whatever else may have changed in the file since Docker started: check that, " +
 			liveRestoreByHand
 	default:
 		return liveRestoreDecision{content: withLiveRestore(s.content)}

@@ -174,7 +174,8 @@ func (s script) text() []byte {
 		panic(err)
 	}
 	library, _ := scripts.ReadFile("scripts/" + s.library + ".sh")
-	text := append([]byte(prelude), library...)
+	apt, _ := hostinit.Script("apt")
+	text := append([]byte(prelude+apt), library...)
 	for name, value := range s.variables {
 		text = fmt.Appendf(text, "%s=%s\n", name, quote(value))
 	}

@@ -8,6 +8,7 @@ import (
 	"embed"
 	"encoding/base64"
 	"encoding/hex"
+	"regexp"
 	"strings"
 	"text/template"
 )
@@ -18,10 +19,19 @@ const User = "as-engine"
 //go:embed scripts
 var scripts embed.FS
 
-// Script returns the text of a script. The script "prelude" must run before the others.
+// Script returns the text of a script. The script "prelude" must run before the others, and "apt" before
+// those that install packages.
 func Script(name string) (string, error) {
 	text, err := scripts.ReadFile("scripts/" + name + ".sh")
 	return string(text), err
+}
+
+var commentLine = regexp.MustCompile(`(?m)^\t*# .*\n`)
+
+// compact returns a script without its comments. Clouds limit user data, and the rest of it is the user's.
+func compact(name string) (string, error) {
+	text, err := Script(name)
+	return commentLine.ReplaceAllString(text, ""), err
 }
 
 // Proof returns the value that only the instance's machine is given. Any leader can derive it, also after a restore.
@@ -37,7 +47,7 @@ type Boothook struct{ Instance, Line, Proof string }
 // UserData returns a MIME message for cloud-init with the user's own data, if any, and the boothook. A cloud-config
 // would not do: its keys and the user's would replace each other.
 func (b Boothook) UserData(own string) (string, error) {
-	hook := template.Must(template.New("").Funcs(template.FuncMap{"script": Script}).ParseFS(scripts, "*/boothook.sh"))
+	hook := template.Must(template.New("").Funcs(template.FuncMap{"script": compact}).ParseFS(scripts, "*/boothook.sh"))
 	var m strings.Builder
 	m.WriteString("MIME-Version: 1.0\nContent-Type: multipart/mixed; boundary=as-" + b.Instance + "\n")
 	boundary := "\n--as-" + b.Instance

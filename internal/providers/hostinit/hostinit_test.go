@@ -10,7 +10,7 @@ import (
 
 // The script runs with a PATH of its own, on which apt-get is a stand-in that unpacks sshd, and then fails once.
 func TestAMachineWithoutSSHDInstallsItUntilThatSucceeds(t *testing.T) {
-	script, err := Script("install-sshd")
+	script, err := compact("install-sshd")
 	if err != nil {
 		t.Fatal(err)
 	}

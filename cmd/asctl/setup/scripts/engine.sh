@@ -7,16 +7,18 @@ engine_info() {
 		curl -fs -m 10 --unix-socket /var/run/docker.sock http://docker/info
 	fi 2>/dev/null || true
 }
+discard_new() {
+	rm -f "$new"
+	return 1
+}
 # Replaces daemon.json in one step by the standard input. A link, the owner and the mode stay.
 write_daemon_json() {
 	target=$(readlink -f $daemon_json)
-	rm -f "$target.as-new"
-	if { [ ! -e "$target" ] || cp -a "$target" "$target.as-new"; } &&
-		cat >"$target.as-new" && sync "$target.as-new" && mv "$target.as-new" "$target"; then
-		return
-	fi
-	rm -f "$target.as-new"
-	return 1
+	new=$target.as-new
+	rm -f "$new"
+	if [ -e "$target" ]; then cp -a "$target" "$new" || discard_new || return; fi
+	cat >"$new" && sync "$new" && mv "$new" "$target" && return
+	discard_new
 }
 # Puts back what the record has, and deletes that.
 restore_daemon_json() {

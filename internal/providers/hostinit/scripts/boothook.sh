@@ -29,6 +29,7 @@ cat >/run/as-join.sh <<'END'
 instance='{{.Instance}}' proof='{{.Proof}}'
 {{script "prelude"}}
 fail() { echo "$1" && exit 1; }
+{{script "apt"}}
 {{script "install-sshd"}}
 if [ -e $installing_docker ] || ! has dockerd; then
 {{script "install-docker"}}
