@@ -3,6 +3,12 @@ sh -c "$1"
 result=as.proof=$proof
 status=$(cloud-init status --wait --long 2>&1) || [ $? = 2 ] || # 2: it has only warned
 	result="as.failure=$(echo "$status" | sed '1,/^detail:/{/^detail: ./!d}' | head -c 400)"
+# The image may have had Docker. It gets live-restore unless somebody has configured it in a way that could conflict.
+flags=$(systemctl cat docker; cat /etc/default/docker /etc/sysconfig/docker 2>/dev/null || true)
+if [ ! -e $daemon_json ] && [ ! -L $daemon_json ] && ! echo "$flags" | grep -Eq '^[^#]*--(live-restore|config-file)' &&
+	[ "$(docker info -f '{{.Swarm.LocalNodeState}}')" = inactive ]; then
+	{ mkdir -p /etc/docker && echo '{"live-restore": true}' >$daemon_json && systemctl reload docker; } || true
+fi
 # The image may be a snapshot of another host.
 docker ps -aq --filter label=as.instance | xargs -r docker rm -fv
 for label in as.ledger as.host; do docker volume ls -q --filter label=$label | xargs -r docker volume rm; done
