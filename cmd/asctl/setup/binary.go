@@ -127,7 +127,7 @@ func (b *binaries) forArchitecture(architecture string) (binary, error) {
 // directories such as linux_arm64.
 func placesIn(directory, architecture string) []string {
 	platform := "linux_" + goarchOf(architecture)
-	return []string{filepath.Join(directory, "asserver"), filepath.Join(directory, platform, "asserver")}
+	return []string{filepath.Join(directory, platform, "asserver"), filepath.Join(directory, "asserver")}
 }
 
 // find returns the first file that is a program for the architecture.

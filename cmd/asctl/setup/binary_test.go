@@ -36,11 +36,11 @@ func TestEachHostGetsTheAsserverOfItsArchitecture(t *testing.T) {
 		forAMD, forARM string // the path, or a part of the error
 	}{
 		"an archive": {
-			files{"as/linux_amd64/asserver": amd, "as/linux_arm64/asserver": arm, "path/asserver": amd},
+			files{"as/linux_amd64/asserver": amd, "as/linux_arm64/asserver": arm, "as/asserver": amd},
 			"as/linux_amd64/asserver", "as/linux_arm64/asserver",
 		},
 		"beside asctl first": {
-			files{"as/asserver": amd, "as/linux_amd64/asserver": amd, "path/asserver": arm},
+			files{"as/asserver": amd, "path/linux_amd64/asserver": amd, "path/asserver": arm},
 			"as/asserver", "path/asserver",
 		},
 		"go install": {
