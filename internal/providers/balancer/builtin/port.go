@@ -48,8 +48,8 @@ func (c PoolConfig) portLimits() (main, plain portLimits) {
 		main.shared = make(slots, c.MaxConnections)
 		plain.shared = main.shared
 	}
-	if hasProxies {
-		plain.perSource = max(plain.perSource, c.MaxPerSource)
+	if hasProxies && !c.ProxyProtocol { // each port counts a source apart, and one must not get all of max-connections
+		plain.perSource = max(plain.perSource, c.MaxPerSource/2)
 	}
 	return main, plain
 }
