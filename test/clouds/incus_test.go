@@ -56,7 +56,7 @@ func TestIncusSurvivesFaults(t *testing.T) {
 func TestIncusExplainsErrors(t *testing.T) {
 	s, f := newLXD(t, 2)
 	r := start(t, f)
-	r.explainsError("image", "image: nope", "Image alias not found")
+	r.explainsError("image", "image: nope", `has no image "nope"`)
 	lxc(t, s, "profile device add default eth1 nic nictype=macvlan parent=nope")
 	r.explainsError("start", "", "Failed to start device")
 	r.awaitMachines(nil)
@@ -68,7 +68,7 @@ func TestIncusExample(t *testing.T) {
 	s, f := newLXD(t, 3)
 	cert, key := contracttest.Certificate(t)
 	lxc(t, s, "config set core.https_address "+s.Address+":8443")
-	lxc(t, s, "config trust add "+cert)
+	check(t, s.Trust(cert))
 	f.Provider = fmt.Sprintf(`{type: incus, url: "https://%s:8443", tls: {ca-file: %s, cert-file: %s, key-file: %s}}`,
 		s.Address, s.Path("lxd/server.crt"), cert, key)
 	f.Others = fmt.Sprintf(`  balancer:

@@ -30,7 +30,8 @@ import tiny
 rm -r sbin etc/inittab
 ln -s usr/sbin .
 cp -a /etc/{alternatives,debian_version,login.defs,nsswitch.conf,os-release,pam.d,protocols,security} etc
-cp -a /opt/cloud-init/etc/cloud ../../resolv.conf etc
+cp -a $cloud_init/etc/cloud ../../resolv.conf etc
+rm -f etc/cloud/cloud-init.disabled
 grep -E '^(root|nobody|sshd):' /etc/passwd >etc/passwd
 grep -E '^(root|adm|nogroup|docker|tty|utmp):' /etc/group >etc/group
 echo 'root:*:1::::::' >etc/shadow
@@ -38,7 +39,7 @@ echo '127.0.0.1 localhost' >etc/hosts
 touch etc/machine-id
 mkdir -p etc/ssh/sshd_config.d etc/systemd/system
 cp /usr/share/openssh/sshd_config etc/ssh
-cp /opt/cloud-init/lib/systemd/system/cloud-* etc/systemd/system
+cp $cloud_init/lib/systemd/system/cloud-* etc/systemd/system
 cat >etc/cloud/cloud.cfg.d/99-test.cfg <<END
 datasource_list: [LXD] # a socket; the other sources would ask the network
 network: {config: disabled}
@@ -49,7 +50,7 @@ END
 cat >etc/systemd/system/dhcp.service <<END
 [Unit]
 DefaultDependencies=no
-Before=cloud-init.service network-online.target
+Before=cloud-init.service cloud-init-network.service network-online.target
 [Service]
 Type=oneshot
 ExecStart=$dhcp
@@ -59,7 +60,9 @@ systemctl --root . mask systemd-{binfmt,logind,udevd,udev-trigger}.service ldcon
 wants=etc/systemd/system/multi-user.target.wants
 mkdir $wants
 ln -s /lib/systemd/system/ssh.service ../{dhcp.service,cloud-init.target} $wants
-systemctl --root . enable cloud-{init-local,init,config,final}.service
+for stage in init-main init-local init init-network config final; do # each version has some of them
+	[ ! -f etc/systemd/system/cloud-$stage.service ] || systemctl --root . enable cloud-$stage.service
+done
 import debian
 
 ln -s /lib/systemd/system/docker.service $wants

@@ -1,4 +1,5 @@
 // Package lxdtest runs a real LXD for tests and demos. Neither it nor its machines have a route beyond 198.18.0.0/15.
+// On a computer that has Incus and no LXD, it runs Incus.
 package lxdtest
 
 import (
@@ -33,6 +34,16 @@ var (
 	imagesScript string
 )
 
+// incusd is where Debian has the server of Incus.
+const incusd = "/usr/libexec/incus/incusd"
+
+func isInstalled(program string) bool {
+	_, err := exec.LookPath(program)
+	return err == nil
+}
+
+func usesIncus() bool { return isInstalled(incusd) && !isInstalled("lxd") }
+
 // Server is a host with LXD. Its machines are in 198.18.NUMBER.0/24, on the network br0.
 type Server struct {
 	*hosttest.Host
@@ -49,6 +60,9 @@ func Start(ctx context.Context, number int) (*Server, error) {
 	s := &Server{Host: host, Address: fmt.Sprintf("198.19.%d.2", number)}
 	if err = host.Route(number); err == nil {
 		argv := s.Command("bash", "-ec", serveScript+imagesScript, "bash", s.Path(""), strconv.Itoa(number)).Args
+		if usesIncus() {
+			argv = append(argv, incusd)
+		}
 		_, err = output(exec.CommandContext(ctx, argv[0], argv[1:]...))
 	}
 	if err != nil {
@@ -60,15 +74,19 @@ func Start(ctx context.Context, number int) (*Server, error) {
 
 // IsWanted reports whether tests may use LXD, so that TestMain has to call hosttest.EnterOwnNetwork.
 func IsWanted() bool {
-	_, err := exec.LookPath("lxd")
-	return err == nil && os.Getenv("AS_TEST_OUTSIDE") != "skip"
+	hasServer := isInstalled("lxd") || usesIncus()
+	return hasServer && os.Getenv("AS_TEST_OUTSIDE") != "skip"
 }
 
 // Need skips the test if no server can start.
 func Need(t testing.TB) {
 	t.Helper()
-	contracttest.NeedProgram(t, "lxd", "lxd")
-	contracttest.NeedProgram(t, "/opt/cloud-init/usr/bin/cloud-init", "cloud-init, by tools/install.sh guest-cloud-init")
+	if usesIncus() {
+		contracttest.NeedProgram(t, "cloud-init", "cloud-init")
+	} else {
+		contracttest.NeedProgram(t, "lxd", "lxd")
+		contracttest.NeedProgram(t, "/opt/cloud-init/usr/bin/cloud-init", "cloud-init, by tools/install.sh guest-cloud-init")
+	}
 	if os.Geteuid() != 0 {
 		t.Skip("LXD needs root")
 	}
@@ -92,11 +110,26 @@ func (s *Server) Socket() string { return s.Path("lxd/unix.socket") }
 // URL returns the provider's setting url.
 func (s *Server) URL() string { return "unix://" + s.Socket() }
 
-// LXC runs LXD's own client, and returns its trimmed output.
+// LXC runs the server's own client, and returns its trimmed output.
 func (s *Server) LXC(args ...string) (string, error) {
-	command := s.Command(append([]string{"lxc"}, args...)...)
-	command.Env = append(os.Environ(), "LXD_DIR="+s.Path("lxd"), "LXD_CONF="+s.Path("client"))
+	client := "lxc"
+	if usesIncus() {
+		client = "incus"
+	}
+	command := s.Command(append([]string{client}, args...)...)
+	command.Env = append(os.Environ(), "LXD_DIR="+s.Path("lxd"), "LXD_CONF="+s.Path("client"),
+		"INCUS_DIR="+s.Path("lxd"), "INCUS_CONF="+s.Path("client"))
 	return output(command)
+}
+
+// Trust lets the client with the certificate in that file use the server.
+func (s *Server) Trust(certificate string) error {
+	verb := "add"
+	if usesIncus() {
+		verb = "add-certificate"
+	}
+	_, err := s.LXC("config", "trust", verb, certificate)
+	return err
 }
 
 // Share gives each machine a read-only file.

@@ -1,8 +1,18 @@
-# Starts LXD on a host of hosttest. Arguments: its directory and its number.
+# Starts LXD on a host of hosttest. Arguments: its directory, its number, and the server of Incus to start that.
 cd "$1"
 umask 022
 chmod 711 .
 export LXD_DIR=$PWD/lxd LXD_CONF=$PWD/client
+server=lxd
+init='lxd init'
+cloud_init=/opt/cloud-init # where its package is unpacked
+if [ -n "${3-}" ]; then
+	export INCUS_DIR=$LXD_DIR INCUS_CONF=$LXD_CONF
+	lxc() { incus "$@"; }
+	server=$3
+	init='incus admin init'
+	cloud_init=
+fi
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 
 # At each start, LXD calls a public image server. It gets no route, no resolver and no proxy for that.
@@ -18,11 +28,15 @@ mount -t sysfs sysfs /sys
 mount --rbind cgroups /sys/fs/cgroup
 
 # The machines share the programs of this one, so that an image is built and copied in no time.
-mount -t overlay overlay -o lowerdir=/opt/cloud-init/usr:/usr usr
+if [ -n "$cloud_init" ]; then
+	mount -t overlay overlay -o lowerdir=$cloud_init/usr:/usr usr
+else
+	mount --bind /usr usr
+fi
 
-setsid lxd --group root >log 2>&1 &
-lxd waitready --timeout 60 || { cat log >&2 && exit 1; }
-lxd init --preseed <<END
+setsid $server --group root >log 2>&1 &
+$server waitready --timeout 60 || { cat log >&2 && exit 1; }
+$init --preseed <<END
 config: {core.proxy_https: "http://127.0.0.1:1", images.auto_update_interval: "0"}
 storage_pools: [{name: default, driver: dir}]
 networks:

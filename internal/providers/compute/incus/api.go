@@ -119,6 +119,10 @@ func (p *platform) change(ctx context.Context, method, url string, body any) err
 	err := p.call(ctx, method, url, body, &o)
 	if err == nil {
 		err = p.call(ctx, http.MethodGet, "/operations/"+o.ID+"/wait?timeout=10", nil, &o)
+		// Incus reports the failure of an operation as one of the wait. The operation itself tells them apart.
+		if err != nil && providers.ClassOf(err) == providers.UnknownOutcome {
+			_ = p.call(ctx, http.MethodGet, "/operations/"+o.ID, nil, &o) // otherwise the outcome stays unknown
+		}
 	}
 	if o.Err != "" {
 		err = failure(o.Err)

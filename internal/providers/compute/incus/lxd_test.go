@@ -103,7 +103,7 @@ func TestLXD(t *testing.T) {
 
 func (l lxd) errorsHaveClasses(t *testing.T) {
 	for words, change := range map[string]func(*providers.MachineSpec){
-		"Image alias not found":              func(s *providers.MachineSpec) { s.Image = "nope" },
+		`has no image "nope"`:                func(s *providers.MachineSpec) { s.Image = "nope" },
 		"Image not provided":                 func(s *providers.MachineSpec) { s.Image = "0123456789ab" },
 		"Network not found":                  func(s *providers.MachineSpec) { s.Network = "nope" },
 		"Target only allowed when clustered": func(s *providers.MachineSpec) { s.Zone = "a" },
@@ -143,7 +143,7 @@ func (l lxd) needsTrust(t *testing.T) {
 		return err
 	}
 	wantError(t, list(l.Path("lxd/server.crt")), providers.Unauthorized, "not authorized")
-	l.lxc(t, "config trust add", cert)
+	check(t, l.Trust(cert))
 	check(t, list(l.Path("lxd/server.crt")))
 	wantError(t, list(cert), providers.UnknownOutcome, "x509")
 }
@@ -155,7 +155,9 @@ func (l lxd) usesFields(t *testing.T) {
 	spec.Network, spec.CPUMillis, spec.MemoryMiB = "br1", 1500, 64
 	spec.Labels, spec.UserData = map[string]string{"team": "shop"}, strings.Repeat("#", 100_000)
 	m, err := launch(t, p, spec)
-	check(t, err)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, l.lxc(t, "info --show-log as-i-3"))
+	}
 	got := l.lxc(t, "list as-i-3 --format=csv --columns=limits.cpu,limits.cpu.allowance,limits.memory,user.label.team")
 	if got != "2,150ms/100ms,64MiB,shop" || !strings.HasPrefix(m.Addresses[0], "198.18.99.") {
 		t.Errorf("%s at %v", got, m.Addresses)

@@ -73,6 +73,9 @@ func (p *platform) Get(ctx context.Context, name string) (s cloud.Server, err er
 	var i instance
 	var ops operations
 	err = p.call(ctx, http.MethodGet, "/instances/"+name+"?recursion=1", nil, &i)
+	if matches(err, noProject) { // it has no machines, so a launch that has failed for that can be cleaned up
+		return s, providers.Errorf(providers.NotFound, "%s", err)
+	}
 	if isGone(err) || i.mayBeChanging() {
 		err = cmp.Or(p.call(ctx, http.MethodGet, "/operations?recursion=1", nil, &ops), err)
 	}
@@ -88,6 +91,16 @@ func (p *platform) Get(ctx context.Context, name string) (s cloud.Server, err er
 }
 
 func isGone(err error) bool { return providers.ClassOf(err) == providers.NotFound }
+
+var (
+	noProject = regexp.MustCompile(`Project not found`)
+	// noImage is what LXD and Incus say of an unknown image. Neither names it.
+	noImage = regexp.MustCompile(`Image alias not found|Image not provided`)
+)
+
+func matches(err error, words *regexp.Regexp) bool {
+	return err != nil && words.MatchString(err.Error())
+}
 
 type object = map[string]any
 
@@ -130,7 +143,11 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 	if spec.Zone != "default" {
 		path += "?target=" + url.QueryEscape("@"+spec.Zone)
 	}
-	return cloud.Server{ID: name, State: cloud.Building}, p.change(ctx, http.MethodPost, path, body)
+	err := p.change(ctx, http.MethodPost, path, body)
+	if matches(err, noImage) {
+		err = providers.Errorf(providers.InvalidConfiguration, "the server has no image %q, so copy it there (%s)", spec.Image, err)
+	}
+	return cloud.Server{ID: name, State: cloud.Building}, err
 }
 
 func configOf(spec providers.MachineSpec) map[string]string {

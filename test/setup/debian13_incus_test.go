@@ -1,0 +1,49 @@
+package setup_test
+
+import (
+	"os/exec"
+	"testing"
+
+	"github.com/asctl/as/internal/providers/contracttest"
+)
+
+// TestDebian13Incus runs the tests that need LXD on a host that has Incus instead.
+func TestDebian13Incus(t *testing.T) {
+	s := newDebian13Site(t)
+	contracttest.NeedProgram(t, "busybox", "busybox-static")
+	host := s.booted(s.BootDebian13(s.Context(), 1))[0]
+	s.must(host.Install(s.Context(), "incus-base", "incus-client", "dnsmasq-base", "docker.io", "docker-cli"))
+	s.Log("Incus", s.on(host, "incus --version"))
+	// The kernel gives an unprivileged container a /proc only if nothing hides a part of the host's.
+	s.on(host, "umount /proc/meminfo; mkdir -p /srv/examples /srv/test/clouds")
+	busybox, err := exec.LookPath("busybox")
+	s.must(err)
+	binaries, err := build()
+	s.must(err)
+	s.must(host.Copy(busybox, "/usr/bin/busybox"))
+	s.must(host.Copy(binaries.Asctl, "/srv"))
+	s.must(host.Copy(binaries.Asserver, "/srv"))
+	s.must(host.Copy("../../examples/incus.yaml", "/srv/examples"))
+
+	for _, tests := range []struct{ name, directory, pattern string }{
+		{"provider", "../../internal/providers/compute/incus", "^TestContract|^TestLXD"},
+		{"clusters", "../clouds", "^(TestIncus|TestOnlyTheRightMachineJoins)"},
+	} {
+		s.try(tests.name, func(s *site) {
+			program := s.TempDir() + "/" + tests.name
+			compile := exec.CommandContext(s.Context(), "go", "test", "-c", "-vet=off", "-o", program,
+				"-ldflags", "-s -w -linkmode external -extldflags -static", tests.directory)
+			if output, err := compile.CombinedOutput(); err != nil {
+				s.Fatalf("%s: %v: %s", compile, err, output)
+			}
+			s.must(host.Copy(program, "/srv"))
+			// As a service, it is in the host's cgroups, which Incus needs for limits. With CI, it skips nothing.
+			output, err := host.Run(s.Context(), `cd /srv/test/clouds
+				systemd-run --pipe --same-dir -p Delegate=yes -p TasksMax=infinity -E HOME=/root -E CI=1 -E AS_BINARIES=/srv \
+					"/srv/$1" -test.v -test.timeout 10m -test.run "$2"`, tests.name, tests.pattern)
+			s.must(err)
+			s.Log(output)
+			s.match(output, "--- PASS: ")
+		})
+	}
+}
