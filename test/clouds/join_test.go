@@ -80,6 +80,7 @@ func TestOnlyTheRightMachineJoinsAfterCloudInit(t *testing.T) {
 	r.boot("bad", lxdtest.Docker, "#!/bin/sh\nexit 3")
 	r.mustJoin("good")
 	r.shell("good", "grep grüß /root/done")
+	r.shell("good", `timeout 60 sh -c 'until docker info | grep "Live Restore Enabled: true"; do sleep 1; done'`)
 	if _, err := r.join("bad", "bad", timeout); !errors.Is(err, providers.ErrBootFailed) {
 		t.Errorf("after a failed script: %v", err)
 	} else {

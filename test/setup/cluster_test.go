@@ -24,6 +24,7 @@ func TestThreeHosts(t *testing.T) {
 		s.step("the host leaves", func(s *site) { s.hostLeaves(fourth) })
 		s.step("launches avoid a full disk", func(s *site) { s.launchesAvoidFullDisk(fourth) })
 	})
+	s.try("Docker restarts", (*site).dockerRestartsEndNoContainer)
 	s.try("upgrade", (*site).upgradeFailsNoRequest)
 	s.step("the leader is killed during an order", (*site).orderOutlivesLeader)
 	s.try("no key is readable", (*site).keysAreUnreadable)
