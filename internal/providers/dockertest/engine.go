@@ -20,6 +20,7 @@ type Engine struct {
 	Directory string
 	Network   *os.File // its namespace
 	Client    *client.Client
+	Flags     []string // of dockerd, from the next Start on; they override the usual ones
 
 	command *exec.Cmd
 	podman  bool
@@ -75,6 +76,7 @@ func (e *Engine) Start() error {
 	defer func() { _ = log.Close() }()
 	argv := []string{"dockerd", "--data-root", e.Path("data"), "--exec-root", e.Path("exec"), "-p", e.Path("pid"),
 		"-H", e.Endpoint(), "--bip", "198.18.0.1/16", "--live-restore", "--insecure-registry", "198.18.0.0/16"}
+	argv = append(argv, e.Flags...)
 	if e.podman {
 		argv = e.Podman("system", "service", "--time", "0", e.Endpoint()).Args
 	}
@@ -126,6 +128,14 @@ func (e *Engine) containerd() (pid int, err error) {
 		return 0, err
 	}
 	return strconv.Atoi(strings.TrimSpace(string(text)))
+}
+
+// Stop shuts the engine down as systemd does, and waits for that.
+func (e *Engine) Stop() error {
+	if err := e.command.Process.Signal(syscall.SIGTERM); err != nil {
+		return err
+	}
+	return e.command.Wait()
 }
 
 // Freeze stops the engine, and lets it go on. The containers run on.

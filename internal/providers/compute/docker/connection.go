@@ -22,11 +22,23 @@ func (c *connection) client() *client.Client { return c.latest.Load() }
 
 // renewClient replaces the client, without a call to the engine. Calls that are under way finish with the old one.
 func (c *connection) renewClient() error {
+	next, err := c.newClient()
+	if err != nil {
+		return err
+	}
+	if old := c.latest.Swap(next); old != nil {
+		return old.Close() // only its idle connections
+	}
+	return nil
+}
+
+// newClient returns a client without connections.
+func (c *connection) newClient() (*client.Client, error) {
 	var options []client.Opt
 	if c.settings.TLS.CAFile != "" {
 		config, err := secret.ClientTLS(c.settings.TLS)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		options = append(options, client.WithHTTPClient(&http.Client{
 			Transport: &http.Transport{TLSClientConfig: config}, CheckRedirect: client.CheckRedirect,
@@ -36,12 +48,5 @@ func (c *connection) renewClient() error {
 	if c.tunnel != nil { // after WithHost, which sets a dialer, too
 		options = append(options, client.WithDialContext(c.dialSSH))
 	}
-	next, err := client.New(options...)
-	if err != nil {
-		return err
-	}
-	if old := c.latest.Swap(next); old != nil {
-		return old.Close() // only its idle connections
-	}
-	return nil
+	return client.New(options...)
 }

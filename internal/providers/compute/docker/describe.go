@@ -49,13 +49,28 @@ func (e *engine) describe(c *container.InspectResponse, owner entry) providers.M
 	return m
 }
 
-// report is describe with the last output of a container that has failed.
-func (e *engine) report(ctx context.Context, c *container.InspectResponse, owner entry) providers.Machine {
+// report is describe with the cause of a container's end, and the last output of one that has failed.
+func (e *engine) report(ctx context.Context, c *container.InspectResponse, owner entry) (providers.Machine, error) {
 	m := e.describe(c, owner)
-	if c.State.ExitCode != 0 && (m.State == providers.MachineStopped || c.State.Status == container.StateRestarting) {
+	isStopped := m.State == providers.MachineStopped
+	if isStopped {
+		var err error
+		m.Interrupted, err = e.endedByRestart(ctx, c)
+		if err != nil {
+			return providers.Machine{}, err
+		}
+	}
+	switch {
+	case m.Interrupted:
+		m.Message = fmt.Sprintf("Docker restarted, or host %s rebooted (exit status %d)", e.host, c.State.ExitCode)
+	case c.State.ExitCode == 0:
+	case isStopped:
+		m.Message += e.lastWords(ctx, c)
+		e.addMismatch(ctx, c, &m)
+	case c.State.Status == container.StateRestarting:
 		m.Message += e.lastWords(ctx, c)
 	}
-	return m
+	return m, nil
 }
 
 // machine returns what an inspection and a listing have in common. Listings have seconds.

@@ -39,12 +39,21 @@ func (e *engine) checkDisk(ctx context.Context) error {
 }
 
 func (e *engine) importCheckImage(ctx context.Context) error {
+	if err := e.importImage(ctx, checkImage, ownFile("data", strings.Repeat("x", checkBytes))); err != nil {
+		return err
+	}
+	_, _ = e.client().ImageRemove(ctx, checkImage, client.ImageRemoveOptions{}) // the disk works either way
+	return nil
+}
+
+// importImage creates an image of one file.
+func (e *engine) importImage(ctx context.Context, name string, only file) error {
 	var packed bytes.Buffer // small, so that it is sent before the engine fails and closes the connection
 	w := gzip.NewWriter(&packed)
-	_, _ = w.Write(fileArchive(ownFile("data", strings.Repeat("x", checkBytes)))) // memory does not fail
+	_, _ = w.Write(fileArchive(only)) // memory does not fail
 	_ = w.Close()
 	source := client.ImageImportSource{Source: &packed, SourceName: "-"}
-	response, err := e.client().ImageImport(ctx, source, checkImage, client.ImageImportOptions{})
+	response, err := e.client().ImageImport(ctx, source, name, client.ImageImportOptions{})
 	if err != nil {
 		return err
 	}
@@ -53,7 +62,6 @@ func (e *engine) importCheckImage(ctx context.Context) error {
 	if bytes.Contains(messages, []byte(`"errorDetail"`)) {
 		return errors.New(string(messages))
 	}
-	_, _ = e.client().ImageRemove(ctx, checkImage, client.ImageRemoveOptions{}) // the disk works either way
 	return err
 }
 

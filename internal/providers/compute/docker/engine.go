@@ -12,6 +12,7 @@ import (
 
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/system"
 	"github.com/moby/moby/client"
 	"golang.org/x/sync/singleflight"
 
@@ -41,10 +42,14 @@ type engine struct {
 	diskChecks singleflight.Group
 	recordings sync.Map // of running commands: *recording by job
 	sizeChecks singleflight.Group
+	probes     singleflight.Group
 
 	mu        sync.Mutex
 	capacity  providers.Capacity
+	facts     facts
 	measured  time.Time
+	probed    probed
+	lastStart confirmedStart
 	networks  networks
 	last      lastListing
 	inspected map[string]inspection // by container
@@ -85,10 +90,41 @@ func (e *engine) inspect(ctx context.Context, name string) (*container.InspectRe
 	return &found.Container, nil
 }
 
+// facts are what an engine reports of its setup.
+type facts struct {
+	architecture string
+	versions     string // of the engine and its runtimes, whose upgrades may change what containers get
+	logDriver    string
+	liveRestore  bool
+}
+
+func factsOf(info system.Info) facts {
+	return facts{
+		architecture: imageArchitecture(info.Architecture), logDriver: info.LoggingDriver,
+		versions:    info.ServerVersion + " " + info.ContainerdCommit.ID + " " + info.RuncCommit.ID,
+		liveRestore: info.LiveRestoreEnabled,
+	}
+}
+
+// knownFacts returns the zero value before the first call of measure.
+func (e *engine) knownFacts() facts {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.facts
+}
+
+// forgetSetup is for an engine that may have restarted with other settings.
+func (e *engine) forgetSetup() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.measured = time.Time{}
+	e.probed = probed{}
+}
+
 // capacityMemory is how long a capacity is remembered: the engine starts other programs to report it.
 const capacityMemory = time.Minute
 
-// measure returns what the host has, and notes whether its engine is Podman.
+// measure returns what the host has, and notes its facts and whether its engine is Podman.
 func (e *engine) measure(ctx context.Context) (providers.Capacity, error) {
 	e.mu.Lock()
 	capacity, measured := e.capacity, e.measured
@@ -108,6 +144,7 @@ func (e *engine) measure(ctx context.Context) (providers.Capacity, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.capacity, e.measured = capacity, time.Now()
+	e.facts = factsOf(info.Info)
 	return capacity, nil
 }
 

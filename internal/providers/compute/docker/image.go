@@ -53,6 +53,8 @@ func (e *engine) pullImage(ctx context.Context, spec providers.MachineSpec, stal
 		return "", providers.Errorf(providers.Failed, "host %s: pull %s: no progress for %s", e.host, image, stall)
 	case notSent(err):
 		return "", e.failed(err, "pull %s", image)
+	case noVariant.MatchString(err.Error()):
+		return "", e.lacksVariant(image)
 	case isByDigest(image) && unknownImage.MatchString(err.Error()):
 		return "", providers.Errorf(providers.Failed, "host %s: pull %s: %w: %s",
 			e.host, image, errUnknownImage, login.explain(err))

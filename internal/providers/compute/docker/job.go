@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -91,36 +90,6 @@ func (e *engine) awaitExit(ctx context.Context, id string) {
 	case <-wait.Result:
 	case <-wait.Error:
 	}
-}
-
-// completeOutput adds what the engine leaves out of a followed log: before version 23, it may stop at the container's
-// exit with lines unsent. The log is opened again right at the exit, because an open one survives the removal.
-func (e *engine) completeOutput(ctx context.Context, c *container.InspectResponse, head io.ReadCloser) io.ReadCloser {
-	ctx, cancel := context.WithCancel(ctx)
-	reopened := make(chan io.Reader, 1)
-	go func() { // ends with ctx, which also closes the log
-		defer close(reopened)
-		e.awaitExit(ctx, c.ID)
-		if whole, err := e.openOutput(ctx, c, providers.LogOptions{Tail: -1}); err == nil {
-			reopened <- whole
-		}
-	}()
-	r, w := io.Pipe()
-	go func() { // ends with the logs, or when r is closed
-		defer cancel()
-		defer head.Close()
-		sent, err := io.Copy(w, head)
-		if err != nil {
-			cancel()
-		}
-		if whole := <-reopened; whole != nil && err == nil {
-			if _, err = io.CopyN(io.Discard, whole, sent); err == nil { // a rotated log is shorter
-				_, err = io.Copy(w, whole)
-			}
-		}
-		w.CloseWithError(err)
-	}()
-	return r
 }
 
 // cannotStart returns why a command did not start, without the layers of the runtime that passed it on.

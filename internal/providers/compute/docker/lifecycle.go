@@ -81,6 +81,7 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 	if spec.Job != nil {
 		configureJob(options)
 	}
+	e.correctDefaults(ctx, options.HostConfig)
 	for { // ends when the container exists, at the latest with the context
 		err := e.changes.Do(ctx, e.host, func() error {
 			_, err := e.client().ContainerCreate(ctx, options)
@@ -136,7 +137,7 @@ func (e *engine) start(ctx context.Context, fence providers.Fence, instance stri
 			return providers.Machine{}, e.notStarted(failure, h)
 		}
 	}
-	return e.report(ctx, h.container, h.last()), nil
+	return e.report(ctx, h.container, h.last())
 }
 
 func (e *engine) startContainer(ctx context.Context, c *container.InspectResponse, instance string) error {
@@ -154,6 +155,10 @@ func (e *engine) startContainer(ctx context.Context, c *container.InspectRespons
 func (e *engine) notStarted(err error, h holding) error {
 	instance, address := h.last().instance, h.container.Config.Labels[labelAddress]
 	switch {
+	case isUlimitRefused(err):
+		e.forgetSetup() // the limit may be from a probe
+		return providers.Errorf(providers.Failed, "host %s does not allow the ulimits of %s: lower them in providerConfig, "+
+			"or raise the engine's own hard limits: %w", e.host, instance, err)
 	case isJob(h.container.Config.Labels) && h.container.State.Error != "":
 		return cannotStart(h.container.State.Error)
 	case address != "" && strings.Contains(err.Error(), syscall.EADDRNOTAVAIL.Error()): // the engine has no code for it

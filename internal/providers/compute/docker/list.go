@@ -33,6 +33,7 @@ func (e *engine) list(ctx context.Context, cluster string) (providers.Listing, e
 	if l.Capacity, err = e.measure(ctx); err != nil {
 		return l, err
 	}
+	l.Architecture = e.knownFacts().architecture
 	owned, err := e.owned(ctx, cluster, records)
 	if err != nil {
 		return l, err

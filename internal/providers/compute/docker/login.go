@@ -56,9 +56,18 @@ func newLogin(domain, text, advice string) (login, error) {
 // rejection matches the ways in which engines report missing or wrong credentials. They have no code for that.
 var rejection = regexp.MustCompile(`(?i)access denied|denied:|unauthorized|forbidden|auth\w* (credentials|required)`)
 
+// rateLimit matches the response of Docker Hub to too many pulls, which a login allows more of.
+var rateLimit = regexp.MustCompile(`(?i)toomanyrequests|too many requests|pull rate limit`)
+
 // explain returns the message for a failed pull. The advice comes first, because long messages are cut.
 func (l login) explain(err error) string {
 	message := l.mask.Apply(err.Error())
+	switch isLimited := rateLimit.MatchString(err.Error()); {
+	case isLimited && l.header == "":
+		return "rate limit (log in to raise it: " + l.advice + "): " + message
+	case isLimited:
+		return "rate limit (of the account that is logged in): " + message
+	}
 	if rejection.MatchString(err.Error()) {
 		return "denied (" + l.advice + "): " + message
 	}

@@ -30,11 +30,14 @@ func (e *engine) readLog(ctx context.Context, instance string, options providers
 		return providers.Log{}, err
 	}
 	if h.container != nil {
-		output, err := e.openOutput(ctx, h.container, options)
+		var output io.ReadCloser
 		fromStart := options.Tail < 0 && options.Since.IsZero()
+		if followsJob && fromStart && h.container.State.Running {
+			output, err = e.followJob(ctx, h.container)
+		} else {
+			output, err = e.openOutput(ctx, h.container, options)
+		}
 		switch {
-		case err == nil && followsJob && fromStart && h.container.State.Running:
-			return providers.Log{ReadCloser: e.completeOutput(ctx, h.container, output)}, nil
 		case err == nil:
 			return providers.Log{ReadCloser: output}, nil
 		case errdefs.IsNotImplemented(err):

@@ -29,7 +29,10 @@ const (
 
 // spare returns a context for work on output, which a call can do without. It leaves the call at least half of its time.
 func spare(ctx context.Context) (context.Context, context.CancelFunc) {
-	timeout := outputTimeout
+	return spareUpTo(ctx, outputTimeout)
+}
+
+func spareUpTo(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)/2)
 	}

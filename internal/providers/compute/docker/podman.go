@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
@@ -77,19 +78,43 @@ func (e *engine) neverRunsCheck(c *container.InspectResponse) bool {
 // pulledDigest returns the digest by which Podman has pulled the image. Its Docker API also lists that of the host's
 // variant, which a host of another architecture cannot run, and does not say which is which.
 func (e *engine) pulledDigest(ctx context.Context, id string) (string, error) {
+	var found struct{ Digest string }
+	err := e.inspectInPodman(ctx, "image", id, &found)
+	return found.Digest, err
+}
+
+// inspectPodmanDefaults is inspectDefaults for Podman, whose Docker API omits the size of a log.
+func (e *engine) inspectPodmanDefaults(ctx context.Context, id string) (corrections, error) {
+	var found struct {
+		HostConfig struct {
+			LogConfig struct{ Type, Size string }
+			Ulimits   []*container.Ulimit
+		}
+	}
+	err := e.inspectInPodman(ctx, "container", id, &found)
+	for _, limit := range found.HostConfig.Ulimits {
+		limit.Name = strings.ToLower(strings.TrimPrefix(limit.Name, "RLIMIT_"))
+	}
+	log := found.HostConfig.LogConfig
+	isFile := log.Type == "k8s-file" || log.Type == "json-file"
+	isUnlimited := log.Size == "0B" || log.Size == "-1B"
+	return corrections{boundsLogs: isFile && isUnlimited, ulimits: found.HostConfig.Ulimits}, err
+}
+
+// inspectInPodman reads an image or a container from Podman's own API.
+func (e *engine) inspectInPodman(ctx context.Context, kind, id string, into any) error {
 	dial := e.client().Dialer()
 	transport := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }}
 	defer transport.CloseIdleConnections()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://podman/v4.0.0/libpod/images/"+id+"/json", nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://podman/v4.0.0/libpod/"+kind+"s/"+id+"/json", nil)
 	if err != nil {
-		return "", err
+		return err
 	}
 	response, err := transport.RoundTrip(request)
 	if err != nil {
-		return "", e.failed(err, "look for image %s", id)
+		return e.failed(err, "look for %s %s", kind, id)
 	}
 	defer response.Body.Close()
-	var found struct{ Digest string }
-	_ = json.NewDecoder(response.Body).Decode(&found) // a proxy before the socket may forbid the question
-	return found.Digest, nil
+	_ = json.NewDecoder(response.Body).Decode(into) // a proxy before the socket may forbid the question
+	return nil
 }

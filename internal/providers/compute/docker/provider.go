@@ -43,6 +43,7 @@ var (
 	_ providers.ImageResolver = (*Provider)(nil)
 	_ providers.Advisor       = (*Provider)(nil)
 
+	_ providers.RestartAdvisor   = (*Provider)(nil)
 	_ providers.EndpointReporter = (*Provider)(nil)
 )
 
@@ -135,7 +136,10 @@ func (p *Provider) Watch(ctx context.Context, host string, changed func()) error
 
 // Prepare implements providers.Preparer.
 func (p *Provider) Prepare(ctx context.Context, host string, spec providers.MachineSpec) error {
-	return p.change(host, func(e *engine) error { return e.prepare(ctx, spec) })
+	return p.change(host, func(e *engine) error {
+		e.corrections(ctx) // so that no launch waits for the probe
+		return e.prepare(ctx, spec)
+	})
 }
 
 // List implements providers.Compute.

@@ -104,7 +104,8 @@ func (e *engine) prepare(ctx context.Context, spec providers.MachineSpec) (err e
 		return e.pullVersion(ctx, spec, 0)
 	}
 	if err := e.pullVersion(ctx, spec, prepareStall); err != nil {
-		return providers.Errorf(providers.ClassOf(err), "%w; the host launches the image that it has", err)
+		return providers.Errorf(providers.ClassOf(err), "%w; the host launches the image that it has; "+
+			"if you load images yourself, set `pull: never` in the provider", err)
 	}
 	return nil
 }

@@ -119,7 +119,8 @@ func TestAHostLaunchesItsImageWhileTheRegistryFails(t *testing.T) {
 		r.wantLaunch(t, p, "web@2", "0", false)
 	}
 	p := r.leader(t, pullMissing)
-	contracttest.WantError(t, p.Prepare(t.Context(), testHost, r.spec("web@2")), providers.Failed, "launches the image that it has")
+	contracttest.WantError(t, p.Prepare(t.Context(), testHost, r.spec("web@2")), providers.Failed, "launches the image that it has",
+		"`pull: never`")
 	r.down.Store(false)
 	if err := p.Prepare(t.Context(), testHost, r.spec("web@2")); err != nil {
 		t.Fatal(err)

@@ -35,7 +35,8 @@ type Settings struct {
 	Attach providers.Attachable `json:"attach,omitzero"`
 	// Number of containers that each engine creates, starts or removes at a time.
 	Concurrency int `json:"concurrency"`
-	// Time after which instances of an engine that does not respond are replaced on other hosts, if health checks agree.
+	// Time after which instances of an engine that does not respond are replaced on other hosts, unless it shows
+	// signs of life.
 	HostLostAfter time.Duration `json:"host-lost-after"`
 }
 

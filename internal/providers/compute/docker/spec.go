@@ -52,6 +52,7 @@ type extras struct {
 	Init       *bool    `json:"init"`       // the engine's init is process 1
 	ShmSizeMiB *uint32  `json:"shmSizeMib"` // of /dev/shm
 	ExtraHosts []string `json:"extraHosts"` // NAME:ADDRESS, for /etc/hosts
+	Ulimits    ulimits  `json:"ulimits"`
 }
 
 // ValidateSpec checks what can be checked without the engines.
@@ -92,7 +93,7 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 			return providers.NeedsUpgrade("a volume with :rw")
 		}
 	}
-	return cmp.Or(p.checkRuntimeKeys(x), checkFilePaths(spec, path.Clean))
+	return cmp.Or(p.checkRuntimeKeys(x), p.checkUlimits(x.Ulimits), checkFilePaths(spec, path.Clean))
 }
 
 var hostName = regexp.MustCompile(`^[a-zA-Z0-9_][a-zA-Z0-9_.-]*$`)
@@ -119,7 +120,7 @@ func invalid(format string, args ...any) error {
 }
 
 func extrasOf(spec providers.MachineSpec) (x extras, err error) {
-	return x, spec.DecodeConfig(&x, "docker", "network, volumes, user, healthcheck, init, shmSizeMib and extraHosts")
+	return x, spec.DecodeConfig(&x, "docker", "network, volumes, user, healthcheck, init, shmSizeMib, extraHosts and ulimits")
 }
 
 var volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]+$`)
@@ -189,6 +190,7 @@ func createOptions(fence providers.Fence, spec providers.MachineSpec, home strin
 		host.ShmSize = int64(*x.ShmSizeMiB) << 20
 	}
 	host.Mounts = namedMounts(spec)
+	host.Ulimits, _ = x.Ulimits.parse()
 	return client.ContainerCreateOptions{Name: containerName(spec.Instance), Config: config, HostConfig: host}
 }
 

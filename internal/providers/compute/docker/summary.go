@@ -70,7 +70,10 @@ func (e *engine) summarize(ctx context.Context, c ownedContainer) (providers.Mac
 	if err != nil {
 		return providers.Machine{}, err
 	}
-	m := e.report(ctx, found, owner)
+	m, err := e.report(ctx, found, owner)
+	if err != nil {
+		return providers.Machine{}, err
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.inspected == nil {

@@ -31,6 +31,7 @@ func (e *engine) watch(ctx context.Context, changed func()) error {
 			}
 			changed()
 		case err := <-stream.Err:
+			e.forgetSetup()
 			return e.failed(err, "watch containers")
 		}
 	}

@@ -135,6 +135,18 @@ func run(name string, n int, ended <-chan os.Signal) int {
 				time.Sleep(time.Millisecond)
 			}
 		}
+	case "pages": // numbered lines of 1 KiB, after SIGUSR1
+		start := make(chan os.Signal, 1)
+		signal.Notify(start, syscall.SIGUSR1)
+		fmt.Println("ready")
+		<-start
+		for i := range n {
+			fmt.Printf("%01023d\n", i+1)
+			if i%100 == 0 { // Docker 20.10 repeats a file to a follower that is two rotations behind
+				time.Sleep(10 * time.Millisecond)
+			}
+		}
+		return 0
 	case "cat":
 		copied, _ := io.Copy(os.Stdout, os.Stdin)
 		fmt.Fprint(os.Stderr, copied)
