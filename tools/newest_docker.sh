@@ -1,0 +1,39 @@
+#!/bin/sh
+# Runs a command with the Docker Engine, containerd and runc of Debian's testing release first in PATH:
+#
+#   tools/newest_docker.sh go test ./internal/providers/compute/docker
+#
+# They are only unpacked, below /opt/newest-docker. Remove that directory to get newer ones.
+set -eu
+
+root=/opt/newest-docker
+
+unpack() {
+	command -v patchelf >/dev/null || "$(dirname "$0")/install.sh" patchelf
+	work=$(mktemp -d)
+	mkdir -p "$work/lists/partial"
+	: >"$work/status"
+	mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' | grep -m 1 '/debian/$')
+	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror testing main" >"$work/sources.list"
+	set -- -q -o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=/dev/null \
+		-o Dir::State::Lists="$work/lists" -o Dir::State::status="$work/status" -o Dir::Cache="$work" -o APT::Sandbox::User=root
+	apt-get "$@" update
+	(cd "$work" && apt-get "$@" download docker.io containerd runc libc6 libseccomp2)
+	rm -rf $root
+	for package in "$work"/*.deb; do
+		dpkg-deb --extract "$package" $root
+	done
+	rm -r "$work"
+
+	# runc needs a newer C library than this system may have. It executes itself, so a wrapper would not do.
+	loader=$(find $root/usr/lib -type f -name 'ld-linux-*')
+	patchelf --set-interpreter "$loader" --force-rpath --set-rpath "$(dirname "$loader")" $root/usr/sbin/runc
+	touch $root/complete
+}
+
+[ -e $root/complete ] || unpack
+PATH=$root/usr/sbin:$root/usr/bin:$PATH
+dockerd --version
+containerd --version
+runc --version | sed 1q
+exec "$@"
