@@ -213,14 +213,16 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy|Job|Host)?Simulation$$' -sim.seeds=10 -sim.deploys=1000 -sim.jobs=1500 -sim.hosts=1000
 	$(TEST) -count=1 ./internal/plan -run '^Test(Rental|Volume)Simulation$$' -sim.rentals=1500 -sim.volumes=1500
 	$(TEST) -count=1 ./internal/plan -run 'Simulation$$' -sim.reasons
-	tools/install.sh celery redis-server python3-rq tini postgres podman python3-aiosmtpd mmdebstrap haproxy
+	tools/install.sh celery redis-server python3-rq tini postgres podman python3-aiosmtpd mmdebstrap haproxy qemu-aarch64
 	SOAK=1 $(TEST) -count=1 -run TestCloud ./internal/scheduler
 	@$(MAKE) --no-print-directory bench-short
 	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
 	SOAK=1 $(TEST) -count=1 -timeout 3h -p 1 -parallel 2 ./test/setup ./test/packages ./test/clouds
-	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance|OneImage|WhatALimit' ./test/containers ./internal/providers/compute/docker
+	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance|OneImage|WhatALimit|PlainEngines' ./test/containers
+	SOAK=1 $(TEST) -count=1 ./internal/providers/compute/docker
+	SOAK=1 tools/newest_docker.sh $(TEST) -count=1 ./internal/providers/compute/docker
 	@$(MAKE) --no-print-directory test-programs ONLY=.
 	@$(MAKE) --no-print-directory test-openstack
 	$(NEMESIS) -v -timeout 2h -nemesis.time=$(or $(SOAK_TIME),30m) -nemesis.seed=$(or $(SOAK_SEED),0)

@@ -80,6 +80,7 @@ for program; do
 	node) package="nodejs npm" ;;
 	postgres) package=postgresql ;;
 	ps) package=procps ;;
+	qemu-aarch64) package=qemu-user ;;
 	qemu-img) package=qemu-utils ;;
 	qemu-system-x86_64) package=qemu-system-x86 ;;
 	redis-server) package=$program units="$units redis-server.service" ;;
