@@ -20,6 +20,7 @@ var debian13Script string
 // startDebian13 finishes the boot once the machine has its network. All enabled units start, as on a server.
 const startDebian13 = `
 	[ -d /var/lib/cloud/seed/nocloud ] || touch /etc/cloud/cloud-init.disabled
+	touch /var/log/dpkg.log # a server has it, and tests compare that directory
 	systemctl start multi-user.target`
 
 // BootDebian13 is BootHosts for hosts of Debian 13 without Docker. Their apt can install Docker, keepalived, ufw and

@@ -97,14 +97,14 @@ func (s *site) refusedLoginsAreExplained() {
 	for _, o := range []obstacle{
 		{
 			cause:  "echo DenyUsers as-engine >/etc/ssh/sshd_config.d/deny.conf" + restartSSH,
-			repair: "rm /etc/ssh/sshd_config.d/deny.conf" + restartSSH, remedy: "listed in DenyUsers",
+			repair: "rm /etc/ssh/sshd_config.d/deny.conf", remedy: "listed in DenyUsers",
 		},
 		{cause: "usermod -e 1 as-engine", repair: "usermod -e '' as-engine", remedy: "account as-engine has expired"},
 		{cause: "chown nobody " + home, repair: "chown root " + home, remedy: "bad ownership or modes for directory " + home},
 	} {
 		s.on(host, o.cause)
 		s.refused("asctl host add "+rig.Logins(host), "(?s)the log of sshd there says:.*"+o.remedy)
-		s.on(host, o.repair)
+		s.on(host, o.repair+restartSSH) // which forgets its penalties for the refusals
 	}
 	s.on(host, "usermod --shell /usr/sbin/nologin as-engine; test ! -e /usr/sbin/nologin") // as version 0.4.0 left it
 	s.hostJoins(host)

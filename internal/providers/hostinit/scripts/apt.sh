@@ -14,7 +14,7 @@ update_apt() {
 	[ -z "${unfetched+set}" ] || return 0
 	unlocked dpkg --configure -a || true
 	apt_get update || true
-	unfetched=$(echo "$output" | grep '^[EW]: ' | head -n 3)
+	unfetched=$(echo "$output" | grep '^[EW]: ' | head -n 1)
 	case $unfetched in *'Failed to fetch'*) say note "apt cannot reach all of its sources, and tries without them" ;; esac
 }
 # usage: install_packages WHAT [--download-only] PACKAGE...
@@ -25,5 +25,6 @@ install_packages() {
 	update_apt
 	apt_get install -y --no-install-recommends --no-remove "$@" ||
 		fail "apt-get cannot install $what: give the host a mirror that it can reach, correct what apt reports, or install it yourself
-$(printf '%s\n' "$unfetched" "$output" | grep -v '^$\|^Reading \|^Building ' | tail -n 6)"
+${unfetched:+$unfetched
+}$(echo "$output" | grep -Ev '^($|Reading |Building |Get:|E: Couldn.t find)' | tail -n 5)"
 }
