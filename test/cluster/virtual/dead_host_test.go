@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/cluster/clustertest"
@@ -16,13 +17,14 @@ import (
 const loginTimeout = 8 * time.Second
 
 // withStack has the web servers and workers of examples/stack.yaml on three hosts with the names of the nodes.
-func withStack(t *testing.T, test func(*testing.T, *World)) {
+func withStack(t *testing.T, options Options, test func(*testing.T, *World)) {
 	host := sim.HostSettings{Zone: "default", Instances: 9}
-	cloud := sim.Settings{
+	options.Lenient = true
+	options.Cloud = sim.Settings{
 		Hosts:         map[string]sim.HostSettings{"n1": host, "n2": host, "n3": host},
 		HostLostAfter: time.Minute, LaunchDelay: 5 * time.Second,
 	}
-	inWorld(t, Options{Pace: 4, Lenient: true, Cloud: cloud}, func(t *testing.T, w *World) {
+	inWorld(t, options, func(t *testing.T, w *World) {
 		w.must("finalize", func(tx *fsm.Tx) (string, error) { tx.RaiseStateLevel(4, "test"); return "", nil })
 		w.Configure("worker", func(t *autoscaling.Template) { t.StopTimeout = 5 * time.Minute })
 		w.Group("shop", 2, func(g *autoscaling.GroupSpec) { g.Max = 8 })
@@ -50,7 +52,7 @@ func (w *World) servingBeside(group, host string) (n int) {
 func TestTheStackIsWholeTwoMinutesAfterAPowerCut(t *testing.T) {
 	for _, id := range []string{"n1", "n2", "n3"} { // one leads, and one has no web server
 		t.Run(id, func(t *testing.T) {
-			withStack(t, func(t *testing.T, w *World) { cutPower(t, w, w.Member(id)) })
+			withStack(t, Options{Pace: 4}, func(t *testing.T, w *World) { cutPower(t, w, w.Member(id)) })
 		})
 	}
 }
@@ -86,7 +88,7 @@ func cutPower(t *testing.T, w *World, m *clustertest.Member) {
 }
 
 func TestAHostThatOnlyTheLeaderCannotReachIsNotLost(t *testing.T) {
-	withStack(t, func(t *testing.T, w *World) {
+	withStack(t, Options{Pace: 4}, func(t *testing.T, w *World) {
 		leader := w.Leader()
 		for _, host := range w.hostIDs() {
 			if w.servingBeside("shop", host) < 2 {
@@ -108,5 +110,27 @@ func TestAHostThatOnlyTheLeaderCannotReachIsNotLost(t *testing.T) {
 			return
 		}
 		t.Fatal("each host has a web server")
+	})
+}
+
+// The host is lost at about the time at which its finding has lasted long enough to be told.
+func TestAHostThatDiesWithItsNodeIsToldOnce(t *testing.T) {
+	options := Options{Pace: 25, Limits: alertLimits, Findings: func(*alerting.Findings, time.Duration) {}}
+	withStack(t, options, func(t *testing.T, w *World) {
+		messages := w.alertTarget()
+		m := w.Followers()[0]
+		w.Kill(m)
+		w.PowerOff(m.ID)
+		w.Advance(3 * time.Minute)
+		w.expectMessages(messages, 1, "after three minutes")
+		if h := w.Leader().View().Host(CloudName, m.ID); h.LostSince == 0 {
+			t.Errorf("it is not lost: %+v", h)
+		}
+		w.Advance(12 * time.Minute)
+		w.expectMessages(messages, 1, "while the host is off")
+		w.RestartAll()
+		w.SwitchOn(m.ID)
+		w.Advance(12 * time.Minute)
+		w.expectMessages(messages, 2, "after its return")
 	})
 }
