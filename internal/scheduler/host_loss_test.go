@@ -17,6 +17,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 // afterLoss is a time by which a silent host is lost, and its instances are replaced.
@@ -236,6 +237,25 @@ func TestAReplacedWorkerIsStoppedBeforeItIsRemovedWhenItsHostReturns(t *testing.
 			t.Errorf("the calls were %v", calls)
 		}
 		u.expectWorkers("h1", 3, "after its return")
+	})
+}
+
+func TestARestoredSilenceDoesNotMakeAHostLost(t *testing.T) {
+	testUnchecked(t, "its time starts again", 4, func(t *testing.T, u *unchecked) {
+		u.sim.SwitchOff("h1", true)
+		time.Sleep(time.Minute)
+		saved := u.View()
+		u.sim.SwitchOff("h1", false)
+		time.Sleep(2 * afterLoss)
+		u.resign()
+		u.replace(upkeep.Restore(saved))
+		u.replace(upkeep.ConfirmRestore(true, u.scheduler.ListHeld(t.Context(), u.View())))
+		u.sim.SwitchOff("h1", true)
+		u.lead()
+		time.Sleep(time.Minute)
+		u.expectWorkers("h1", 2, "a minute after the restore")
+		time.Sleep(afterLoss)
+		u.expectWorkers("h1", 3, "after the time")
 	})
 }
 
