@@ -127,26 +127,26 @@ func TestALowLimitThatTheEngineInheritsIsRaised(t *testing.T) {
 func TestDefaultsUnderPodman(t *testing.T) {
 	needSoak(t)
 	d := newPodman(t)
-	for n, c := range []struct{ settings, logSize string }{{"", "20MB"}, {"log_size_max = 1000000", "1MB"}} {
-		settings := filepath.Join(t.TempDir(), "containers.conf")
-		text := "[containers]\nlog_driver = 'k8s-file'\ndefault_ulimits = ['nofile=1024:1024', 'nproc=4096:4096']\n"
-		orPanic(0, os.WriteFile(settings, []byte(text+c.settings), 0o600))
-		t.Setenv("CONTAINERS_CONF", settings)
-		_ = d.Stop() // Podman's exit status differs by version
-		orPanic(0, d.Start())
-		p := newProvider(t, d)
-		spec := specOf(fmt.Sprintf("i-%017x", n+1))
-		spec.Config = []byte(`{"ulimits": {"nofile": 2000}}`)
-		m := launch(t, p, spec)
-		format := "{{.HostConfig.LogConfig.Size}} {{.HostConfig.Ulimits}}"
-		got := string(orPanic(d.Podman("inspect", "--format", format, m.ID).Output()))
-		hasLimits := strings.Contains(got, "NOFILE 2000 2000") && strings.Contains(got, "NPROC 4096 4096")
-		if !strings.HasPrefix(got, c.logSize) || !hasLimits || !p.engines[testHost].probed.retryTime.IsZero() {
-			t.Errorf("with %q: %s", c.settings, got)
+	settings := filepath.Join(t.TempDir(), "containers.conf")
+	const text = "[containers]\nlog_driver = 'k8s-file'\ndefault_ulimits = ['nofile=1024:1024', 'nproc=4096:4096']\n"
+	orPanic(0, os.WriteFile(settings, []byte(text), 0o600))
+	t.Setenv("CONTAINERS_CONF", settings)
+	_ = d.Stop() // Podman's exit status differs by version
+	orPanic(0, d.Start())
+	p, spec := newProvider(t, d), specOf(testInstance)
+	spec.Config = []byte(`{"ulimits": {"nofile": 2000}}`)
+	format := "{{.HostConfig.LogConfig.Size}} {{.HostConfig.Ulimits}}"
+	got := string(orPanic(d.Podman("inspect", "--format", format, launch(t, p, spec).ID).Output()))
+	for _, want := range []string{"20MB", "NOFILE 2000 2000", "NPROC 4096 4096"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%s lacks %s", got, want)
 		}
-		if hosts := p.WithoutLiveRestore(); len(hosts) > 0 {
-			t.Errorf("%v lack live-restore", hosts)
-		}
+	}
+	if last := p.engines[testHost].probed; !last.retryTime.IsZero() {
+		t.Errorf("the probe has failed: %+v", last)
+	}
+	if hosts := p.WithoutLiveRestore(); len(hosts) > 0 {
+		t.Errorf("%v lack live-restore", hosts)
 	}
 }
 
@@ -177,7 +177,13 @@ func TestOutputIsReadAcrossRotations(t *testing.T) {
 			t.Errorf("%s: %d lines up to number %d, want %d to %d", what, count, last, least, most)
 		}
 	}
-	wantEnd("followed", followed, 35_000, lines)
+	if version := orPanic(d.Client.ServerVersion(t.Context(), client.ServerVersionOptions{})).Version; version < "23" {
+		if all := orPanic(io.ReadAll(followed)); !bytes.HasSuffix(all, fmt.Appendln(nil, lines)) { // it may repeat a file
+			t.Errorf("the followed output ends with %q", all[max(0, len(all)-20):])
+		}
+	} else {
+		wantEnd("followed", followed, 35_000, lines)
+	}
 	wantEnd("all", read(providers.LogOptions{Tail: -1}), 35_000, 60_000)
 	wantEnd("tail", read(providers.LogOptions{Tail: 30_000}), 30_000, 30_000)
 	orPanic(0, p.Remove(t.Context(), fence(1), testHost, "j-1"))

@@ -142,9 +142,6 @@ func run(name string, n int, ended <-chan os.Signal) int {
 		<-start
 		for i := range n {
 			fmt.Printf("%01023d\n", i+1)
-			if i%100 == 0 { // Docker 20.10 repeats a file to a follower that is two rotations behind
-				time.Sleep(10 * time.Millisecond)
-			}
 		}
 		return 0
 	case "cat":
