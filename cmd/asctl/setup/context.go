@@ -56,8 +56,5 @@ func (u *up) saveContext() error {
 	if err := u.Contexts.Write(); err != nil {
 		return err
 	}
-	if err := u.dir.remove(downFile); err != nil { // it is about an earlier cluster
-		return err
-	}
 	return u.dir.writeYAML(nodesFile, names)
 }

@@ -23,7 +23,13 @@ func (d *down) inspectContainers(ctx context.Context, l *leaver) error {
 	if err != nil {
 		return err
 	}
-	l.engine = divideEngine(found, d.ClusterID)
+	isOurHost := l.installed || l.admits(d.SSHKey)
+	l.engine = divideEngine(found, func(cluster string) bool {
+		if d.ClusterID == "" { // no node has told it, so the host decides
+			return isOurHost
+		}
+		return cluster == d.ClusterID
+	})
 	if l.engine.foreign != nil {
 		return fmt.Errorf("it has containers of another cluster than %s; if that cluster is gone, remove them there\n"+
 			"docker rm -f %s", d.Name, strings.Join(l.engine.foreign, " "))
@@ -49,7 +55,7 @@ func rows(fact string, columns int) [][]string {
 // A name proves nothing, since a user may call a volume "as-data". Nor does a label, which a container inherits from an
 // image that was committed from one of ours. A container is ours if its name agrees with its label. A volume is ours if it
 // also is a tmpfs, which cannot hold data that would outlast a container.
-func divideEngine(found facts, cluster string) engineContent {
+func divideEngine(found facts, isOurs func(cluster string) bool) engineContent {
 	var c engineContent
 	volumes := rows(found["volumes"], 4)
 	var detached []string
@@ -63,7 +69,7 @@ func divideEngine(found facts, cluster string) engineContent {
 		case slices.ContainsFunc(volumes, isReleased):
 			detached = append(detached, name)
 			c.staying = append(c.staying, "container "+name+" stays, because it was detached from its group")
-		case owner == cluster:
+		case isOurs(owner):
 			c.containers = append(c.containers, name)
 		default:
 			c.foreign = append(c.foreign, name)

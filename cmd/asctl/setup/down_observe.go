@@ -85,6 +85,7 @@ func (d *down) readMembership(ctx context.Context) error {
 	status, err := d.askNodes(ctx, running...)
 	if err != nil {
 		d.ends = true
+		d.readKeyFromNodes()
 		return cmp.Or(ctx.Err(), d.checkHasEnded(err))
 	}
 	d.status = status
@@ -136,12 +137,17 @@ func (d *down) readClusterIdentity(ctx context.Context) error {
 		d.SSHKey = key.GetPublicKey()
 		return err
 	}
-	for _, l := range d.leavers { // only a leader tells the key, but the nodes' own hosts have it
-		if l.isMember() && l.installed {
+	d.readKeyFromNodes()
+	return nil
+}
+
+// readKeyFromNodes finds the SSH key if it is unknown. Only a leader tells it, but the nodes' own hosts have it.
+func (d *down) readKeyFromNodes() {
+	for _, l := range d.leavers {
+		if l.installed {
 			d.SSHKey = cmp.Or(d.SSHKey, lastLines(l.facts["authorized"], 1))
 		}
 	}
-	return nil
 }
 
 // checkHasEnded returns an error if a cluster that does not respond may still run, or start again.

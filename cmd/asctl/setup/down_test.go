@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -156,8 +157,26 @@ func TestAClusterThatDoesNotStartCanBeGivenUp(t *testing.T) {
 	withCluster(t, func(w *laterWorld) {
 		w.crashNodes()
 		w.must(os.Remove(w.dir().path(nodesFile)))
-		w.must(w.down(Options{}, 1, 2, 3))
-		w.checkClean(1, 2, 3)
+		w.addHost(4)
+		for address := range w.hosts {
+			w.containers[address] = ourContainer
+		}
+		w.must(w.down(Options{}, 1, 2, 3, 4))
+		w.checkClean(1, 2, 3, 4)
+	})
+}
+
+func TestANodeMovesByThreeCommands(t *testing.T) {
+	withCluster(t, func(w *laterWorld) {
+		w.options.Targets[2] = "root@" + w.host(5).address
+		w.mustUp()
+		w.must(w.down(Options{}, 3))
+		w.write(downFile, "cluster-id: earlier")
+		w.mustUp()
+		stale, _ := w.dir().read(downFile)
+		if file := w.host(1).files[settingsFile]; strings.Contains(file, "10.0.0.3") || stale != nil {
+			t.Errorf("h1 has\n%s\nand %s has %q", file, downFile, stale)
+		}
 	})
 }
 
@@ -193,7 +212,7 @@ as-mount-1||kept-db-1|/var/lib/db
 as-data|||
 kept-db-1|||`,
 		"records": "as-store\nas-i-1-0\nas-i-2-0\nas-i-20-0\nas-mount-1",
-	}, "ours")
+	}, func(cluster string) bool { return cluster == "ours" })
 	want := engineContent{
 		containers: []string{"as-i-1", "as-reader-ABC"},
 		records:    []string{"as-store", "as-i-1-0", "as-i-20-0", "as-mount-1"},

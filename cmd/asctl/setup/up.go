@@ -110,10 +110,11 @@ func (u *up) run(ctx context.Context) error {
 	if len(preparation)+len(changes) == 0 {
 		u.Print("nothing to change")
 	}
-	if !u.DryRun {
-		u.summarize(ctx)
+	if u.DryRun {
+		return nil
 	}
-	return nil
+	u.summarize(ctx)
+	return u.dir.remove(downFile) // the cluster runs, whatever an earlier "down" has begun
 }
 
 // readLocal reads the cluster's directory and the binary.

@@ -38,7 +38,9 @@ if [ -n "$node" ]; then
 	fi
 	remove_tree /var/lib/as ${keep_backups:+/var/lib/as/backup}
 	# The next system user may get the number of as.
-	[ -z "$keep_backups" ] || [ ! -d /var/lib/as ] || chown -R root:root /var/lib/as
+	if [ -n "$keep_backups" ] && ! mountpoint -q /var/lib/as/backup; then
+		find /var/lib/as -xdev -user as -exec chown -h root:root {} + 2>/dev/null || true
+	fi
 	remove_tree /var/log/as
 	remove_user as /var/lib/as
 fi
