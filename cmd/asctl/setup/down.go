@@ -108,8 +108,8 @@ func (d *down) question() string {
 		return fmt.Sprintf("This ends cluster %s and stops its applications. Your volumes and a snapshot stay. "+
 			"Remove AS with its backups and its audit log from %s?", d.Name, hosts)
 	case slices.ContainsFunc(d.leavers, func(l *leaver) bool { return l.installed }):
-		return fmt.Sprintf("A node that leaves no longer serves visitors, so take it out of DNS or your balancer first. "+
-			"Move the instances away, and remove AS with its backups and its audit log from %s?", hosts)
+		return fmt.Sprintf("A node that leaves no longer serves visitors, so take it out of DNS or your "+
+			"balancer first. Move the instances away, and remove AS with its backups and its audit log from %s?", hosts)
 	}
 	return fmt.Sprintf("Move the instances away, and remove AS from %s?", hosts)
 }

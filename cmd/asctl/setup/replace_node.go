@@ -283,6 +283,10 @@ func (r *replacement) summarizeReplacement(successor *node) {
 	for _, warning := range r.virtualIPWarnings() {
 		r.Print("warning: %s", warning)
 	}
+	if successor.id == r.old.id { // so it has the old address, too
+		r.Print("\nNode      %s runs at %s again. If its public address is new, update DNS", successor.id, successor.address)
+		return
+	}
 	r.Print("\nNode      %s at %s has the place of %s", successor.id, successor.address, r.old.id)
 	switch virtual := r.Door.virtualIP(); {
 	case len(r.Door.proxies()) > 0:

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -194,6 +195,49 @@ func TestAnotherBuildIsAnnouncedAndReachesTheOthersAfterTheNewNode(t *testing.T)
 		}
 		if !slices.Equal(w.where("start"), []string{"h5", "h2", "h1"}) || !strings.Contains(w.questions[0], "Upgrade") {
 			t.Errorf("%q after %q", w.effects, w.questions)
+		}
+	})
+}
+
+func TestAReplacementContinuesWhenTheLeaderIsBack(t *testing.T) {
+	withCluster(t, func(w *laterWorld) {
+		w.cutPower(3)
+		o := ReplaceOptions{Old: "h3", New: "root@" + w.host(5).address}
+		process := w.host(1).process
+		err := w.command(o.Options, func(ctx context.Context, u *up) error {
+			show := u.Print
+			u.Print = func(format string, args ...any) {
+				show(format, args...)
+				if slices.Contains(args, any(addNode)) {
+					w.host(1).process = nil
+				}
+			}
+			return (&replacement{up: u, given: o}).replace(ctx)
+		})
+		if !strings.Contains(fmt.Sprint(err), "run the same command again") {
+			t.Fatalf("without a majority: %v", err)
+		}
+		w.host(1).process = process
+		w.must(w.replace(o))
+		if len(w.members) != 3 || w.members["h5"] == "" || len(w.records) != 3 {
+			t.Errorf("nodes %v, hosts %v", w.members, w.records)
+		}
+	})
+}
+
+func TestTwoDeadNodesOfFiveAreReplacedInTurnWithTheDirectoryOfAnEarlierRelease(t *testing.T) {
+	withCluster(t, func(w *laterWorld) {
+		w.must(w.dir().remove(clusterFile))
+		w.line(5)
+		w.mustUp()
+		w.cutPower(4)
+		w.cutPower(5)
+		w.must(w.replace(ReplaceOptions{Old: "h4", New: "root@" + w.host(6).address}))
+		w.wantOutput("node h5 does not respond either")
+		w.must(w.replace(ReplaceOptions{Old: "h5", New: "root@" + w.host(7).address}))
+		nodes := strings.Join(slices.Sorted(maps.Keys(w.members)), " ")
+		if nodes != "h1 h2 h3 h6 h7" || !slices.Equal(w.where("start"), []string{"h7"}) {
+			t.Errorf("the nodes are %s after %q", nodes, w.effects)
 		}
 	})
 }
