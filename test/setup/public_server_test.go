@@ -47,7 +47,7 @@ func TestOneServerWithOnlyAPublicAddress(t *testing.T) {
 		s.you(s.up(), "nothing to change")
 	})
 	s.try("the rules for ufw are enough", func(s *site) {
-		s.on(s.nodes[0], "ufw allow 22/tcp; ufw --force enable")
+		s.on(s.nodes[0], "ufw allow 22,7400/tcp; ufw --force enable")
 		output, err := s.terminal(s.up(), func(string) {})
 		s.must(err)
 		s.match(output, "docker0 to any port 6379,")
