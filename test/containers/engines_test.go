@@ -29,7 +29,7 @@ func TestPlainEnginesRestartWithoutCrashes(t *testing.T) {
 	w.asctl("configuration", "create", "worker", "--provider", "containers", "--image", "worker", "--stop-timeout", "1s",
 		"--", "/busybox", "sleep", "1000")
 	w.asctl("group", "create", "worker", "--configuration", "worker", "--zone", "a", "--min", "2", "--max", "2", "--wait")
-	w.awaitOutput("a restart or an upgrade of Docker stops all containers on host containers/h1", "doctor")
+	w.awaitOutput("upgrade of Docker stops all containers on host containers/h1", "doctor")
 	t.Log(w.asctl("doctor")) // which exits with 0
 	h := w.hosts["h1"]
 	for n := range 4 {
