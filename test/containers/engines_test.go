@@ -38,6 +38,7 @@ func TestPlainEnginesRestartWithoutCrashes(t *testing.T) {
 			w.run(h.Command("sh", "-c", `kill $(cat "$0"); while [ -e "$0" ]; do sleep 0.1; done`, h.Path("pid")))
 		}
 		h.PowerOff()
+		_ = exec.Command("ip", "link", "delete", "host1").Run() // the kernel may not have removed it yet
 		w.must(h.Boot())
 		w.must(h.Serve(w.Context()))
 		w.awaitOutput("Docker restarted, or host h1 rebooted", "instance", "describe", first)
