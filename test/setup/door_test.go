@@ -58,6 +58,7 @@ func TestVisitorsOfAVirtualAddress(t *testing.T) {
 func (s *site) replacementLeavesAddress(old *rig.Machine) {
 	s.setPort(old, "nomaster")
 	old.PowerOff()
+	s.await(s.You, listHosts, old.Name+" UNREACHABLE")
 	fourth, err := s.BootDebian13(s.Context(), 4)
 	s.must(err)
 	s.nodes[slices.Index(s.nodes, old)] = fourth[0]
