@@ -37,10 +37,13 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 			flags.StringVar(&o.ACME.Email, "acme-email", "", "get certificates with this email `address`, and accept the authority's terms")
 			flags.StringVar(&o.ACME.Directory, "acme-directory", "", "`url` of the ACME directory (default: that of Let's Encrypt)")
 			flags.StringVar(&caFile, "acme-ca-file", "", "trust the directory's server if an authority in `file` has signed its certificate")
-			flags.StringVar(&o.Door.VirtualIP, "virtual-ip", "", "keep this unused `address` of the hosts' subnet on a node that serves, with keepalived")
-			flags.StringSliceVar(&o.Door.Behind, "behind", nil, "trust the balancer or CDN in these `networks`, and restart nodes slowly enough for its checks")
+			flags.StringVar(&o.Door.VirtualIP, "virtual-ip", "",
+				"keep this unused `address` of the hosts' subnet on a node that serves, with keepalived")
+			flags.StringSliceVar(&o.Door.Behind, "behind", nil,
+				"trust the balancer or CDN in these `networks`, and restart nodes slowly enough for its checks")
 			flags.BoolVar(&proxyProtocol, "proxy-protocol", false, "expect the PROXY protocol from the networks of --behind")
-			flags.StringVar(&o.Asserver, "asserver", "", "upload this `file`, or the one for each host from an unpacked archive (default: beside asctl, on the PATH or in Go's bin)")
+			flags.StringVar(&o.Asserver, "asserver", "",
+				"upload this `file`, or the one for each host from an unpacked archive (default: beside asctl, on the PATH or in Go's bin)")
 			flags.BoolVar(&o.AllowPublicAddress, "allow-public-address", false, publicAddressUsage)
 		},
 		check: func(c *call) error {

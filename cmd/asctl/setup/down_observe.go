@@ -180,7 +180,7 @@ func (d *down) checkHostIsOurs(ctx context.Context, l *leaver) error {
 	case admitsOnlyOthers && !l.installed:
 		return fmt.Errorf("it is a host of another cluster than %s: use that cluster's --name and directory", d.Name)
 	case l.facts["engine"] == "stopped":
-		return errors.New(`Docker does not run, so its containers are unknown: run "systemctl start docker" there`)
+		return errors.New(`its Docker does not run, so its containers are unknown: run "systemctl start docker" there`)
 	case l.facts["engine"] != "running":
 		return l.inspectEngine(ctx, d.Terminal, false)
 	}
