@@ -36,7 +36,8 @@ type probed struct {
 }
 
 func (p probed) holds(current facts) bool {
-	return p.facts == current && (p.retryTime.IsZero() || time.Now().Before(p.retryTime))
+	isRetryDue := !p.retryTime.IsZero() && !time.Now().Before(p.retryTime)
+	return p.facts == current && !isRetryDue
 }
 
 // correctDefaults bounds the logs of a new container and raises its limit of open files, as far as its engine needs
