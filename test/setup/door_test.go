@@ -177,7 +177,8 @@ func (s *site) clientIsKnown() {
 func (s *site) forgedProxyLineFails(address string) {
 	for _, to := range []string{address, s.nodes[0].Address} {
 		s.match(s.on(s.You, `bash -c 'exec 3<>/dev/tcp/$0/80
-			printf "PROXY TCP4 $1 $0 1 80\r\nGET /client HTTP/1.0\r\nHost: $2\r\nX-Forwarded-Proto: https\r\n\r\n" >&3
+			printf "PROXY TCP4 $1 $0 1 80\r\nGET /client HTTP/1.0\r\nHost: $2\r\nX-Forwarded-Proto: https\r\n\r\n" >request
+			cat request >&3 # in one write, since the node may close after the first line
 			head -n 1 <&3' "$@"`, to, forged, shop), "400 Bad Request")
 	}
 }
@@ -214,6 +215,7 @@ func (s *site) thirdServesAlone(address string, third *rig.Machine) {
 	// HAProxy needs 12 s to take silent nodes out. Until then, all attempts of a request can go to those two.
 	settled := all[0].start.Add(15 * time.Second)
 	s.wantNoFailure(all.where(func(v visit) bool { return v.start.After(settled) }))
+	s.awaitRecovery() // until their next advertisement, all three have a virtual address
 }
 
 func (s *site) losePower(address string, host *rig.Machine) {
