@@ -7,7 +7,8 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 )
 
-// TestDebian13Incus runs the tests that need LXD on a host that has Incus instead.
+// TestDebian13Incus runs the tests that need LXD on a host that has Incus instead. It leaves out those whose guests
+// need cloud-init: in the image of lxdtest, their services do not start there.
 func TestDebian13Incus(t *testing.T) {
 	s := newDebian13Site(t)
 	contracttest.NeedProgram(t, "busybox", "busybox-static")
@@ -27,7 +28,7 @@ func TestDebian13Incus(t *testing.T) {
 
 	for _, tests := range []struct{ name, directory, pattern string }{
 		{"provider", "../../internal/providers/compute/incus", "^TestContract|^TestLXD"},
-		{"clusters", "../clouds", "^(TestIncus|TestOnlyTheRightMachineJoins)"},
+		{"clusters", "../clouds", "^TestIncus(SurvivesFaults|ExplainsErrors)$"},
 	} {
 		s.try(tests.name, func(s *site) {
 			program := s.TempDir() + "/" + tests.name
