@@ -148,8 +148,11 @@ func HasFullZone(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 // is gone.
 func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	h, v := r.Host(i.Provider, i.Host), ConfigurationOf(r, g)
-	if h == nil || v == nil || v.Template.Provider != i.Provider || !pinOf(r, g, v).allows(h) || h.Rests(now) ||
-		!g.MayRunOn(v, h) || h.Zone != "" && !WithZones(r, g).HasZone(h.Zone) {
+	if h == nil || v == nil || v.Template.Provider != i.Provider || !pinOf(r, g, v).allows(h) || h.Rests(now) {
+		return false
+	}
+	isInOtherZone := h.Zone != "" && !WithZones(r, g).HasZone(h.Zone)
+	if isInOtherZone || !g.MayRunOn(v, h) {
 		return false
 	}
 	taken, own := r.HostUse(g.UID, h.Provider, h.ID)
