@@ -71,6 +71,10 @@ type GroupSpec struct {
 	Exclusive bool `cbor:"43,keyasint,omitempty" level:"3"`
 	// HostGroup is set from its creation on if the instances are hosts.
 	HostGroup *HostGroup `cbor:"45,keyasint,omitempty" level:"3"`
+	// ServiceNames are the names by which the machines of the namespace reach the instances.
+	ServiceNames []string `cbor:"46,keyasint,omitempty" level:"4"`
+	// SharedVolumes may be written by all groups of the namespace that list them.
+	SharedVolumes []string `cbor:"47,keyasint,omitempty" level:"4"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.

@@ -29,6 +29,10 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 		}
 	}
 	switch {
+	case len(g.ServiceNames) > 0:
+		return needLevel(r, 4, "service_names")
+	case len(g.SharedVolumes) > 0:
+		return needLevel(r, 4, "shared_volumes")
 	case slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.SlowStart != 0 }):
 		return needLevel(r, 3, "slow_start")
 	case slices.Contains(g.TerminationPolicies, autoscaling.TerminateClosestToNextHour):

@@ -12,7 +12,6 @@ package providers
 
 import (
 	"context"
-	"io"
 	"net/netip"
 	"time"
 
@@ -65,6 +64,8 @@ type MachineSpec struct {
 	// if others have moved it on the host, or if the digest cannot be had. With ExactImage it never does.
 	ImageDigest string `json:"-"`
 	ExactImage  bool   `json:"-"`
+	// Names is nil unless the machine's namespace has service names; see NameKeeper.
+	Names *NameSpec `json:"-"`
 }
 
 // Disk is one disk of a machine.
@@ -366,29 +367,6 @@ type Adopter interface {
 	Inspect(ctx context.Context, host, machineID string) (Machine, error)
 	Adopt(ctx context.Context, fence Fence, spec AdoptSpec) (Machine, error)
 	Release(ctx context.Context, fence Fence, host, instance string) error
-}
-
-// LogOptions selects a part of a machine's output.
-type LogOptions struct {
-	Tail   int  // the last lines; below 0: all that is kept
-	Follow bool // go on with new output until the machine is removed
-	// Since leaves out what was written before it; zero: nothing.
-	Since time.Time
-}
-
-// LogReader is implemented by compute providers that keep what their machines write to standard output and error.
-//
-// ReadLog returns the output of an instance's machine, also for some time after its removal. Reads end when ctx does.
-// It returns NotFound if no output is kept.
-type LogReader interface {
-	ReadLog(ctx context.Context, host, instance string, options LogOptions) (Log, error)
-}
-
-// Log is the output of a machine.
-type Log struct {
-	io.ReadCloser
-	File             string // its path on the nodes' host; empty if it has none
-	WorkingDirectory string // that of the machine; empty if it is removed
 }
 
 // MetricSource measures what the service cannot see, such as the length of a queue.

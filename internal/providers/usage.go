@@ -49,3 +49,17 @@ func (b *NetworkBytes) Since(earlier *NetworkBytes, elapsed time.Duration) (in, 
 	}
 	return float64(b.In-earlier.In) / elapsed.Seconds(), float64(b.Out-earlier.Out) / elapsed.Seconds()
 }
+
+// HostUsage is what all programs on a host use, whether they are machines of the provider or not.
+type HostUsage struct {
+	CPUPercent       float64 // of all cores together
+	MemoryUsedBytes  int64   // without the caches that the kernel can drop
+	MemoryTotalBytes int64
+	DiskUsedBytes    int64
+	DiskTotalBytes   int64
+}
+
+// HostMeter is implemented by compute providers that can measure a whole host. A call takes about a second.
+type HostMeter interface {
+	MeasureHost(ctx context.Context, host string) (HostUsage, error)
+}

@@ -98,6 +98,8 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		ScaleToZero:            scaleToZeroMessage(g.ScaleToZero),
 		Exclusive:              g.Exclusive,
 		HostGroup:              hostGroupMessage(g.HostGroup),
+		ServiceNames:           g.ServiceNames,
+		SharedVolumes:          g.SharedVolumes,
 	}
 	if g.MaxInstanceLifetime > 0 {
 		m.MaxInstanceLifetime = duration(g.MaxInstanceLifetime)

@@ -25,10 +25,12 @@ type LogOptions struct {
 	Tail   int       // the last lines; below 0: all that is kept
 	Follow bool      // go on with new output until the machine is removed
 	Since  time.Time // leave out what is known to be older; zero: nothing
+	// Timestamps asks for the time of each line before it.
+	Timestamps bool
 }
 
 func logOptions(req *pb.StreamInstanceLogsRequest) (LogOptions, error) {
-	options := LogOptions{Tail: -1, Follow: req.GetFollow()}
+	options := LogOptions{Tail: -1, Follow: req.GetFollow(), Timestamps: req.GetTimestamps()}
 	if req.TailLines != nil {
 		options.Tail = int(req.GetTailLines())
 	}
@@ -45,6 +47,7 @@ func logOptions(req *pb.StreamInstanceLogsRequest) (LogOptions, error) {
 type Log struct {
 	io.ReadCloser
 	File, WorkingDirectory string
+	Timestamps             bool // the lines have their times
 }
 
 // logs opens logs, a bounded number at once: each holds a file.
@@ -135,7 +138,7 @@ func (a *api) untilStopping(ctx context.Context) (context.Context, context.Cance
 // sendLog sends the log as text until it ends, with its paths in the first message. It does not split characters.
 func sendLog(log Log, stream grpc.ServerStreamingServer[pb.StreamInstanceLogsResponse]) error {
 	buffer, held := make([]byte, maxLogPart), 0
-	part := &pb.StreamInstanceLogsResponse{File: log.File, WorkingDirectory: log.WorkingDirectory}
+	part := &pb.StreamInstanceLogsResponse{File: log.File, WorkingDirectory: log.WorkingDirectory, Timestamps: log.Timestamps}
 	for { // ends with the log or its context
 		n, err := log.Read(buffer[held:])
 		n += held

@@ -815,10 +815,16 @@ type Group struct {
 	Exclusive bool `protobuf:"varint,47,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
 	// Makes the instances hosts of a provider, and lets the service set the desired capacity. Needs `admin@*`. It cannot
 	// be added to a group or taken from it.
-	HostGroup  *HostGroup    `protobuf:"bytes,48,opt,name=host_group,json=hostGroup,proto3" json:"host_group,omitempty"`
-	State      Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
-	Conditions []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
-	Counts     *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
+	HostGroup *HostGroup `protobuf:"bytes,48,opt,name=host_group,json=hostGroup,proto3" json:"host_group,omitempty"`
+	// Names by which all containers of the namespace reach the group's instances, as `NAME:PORT`, on each TCP port of the
+	// configuration and each that the image declares with `EXPOSE`; at most 16. No two groups of a namespace have the same.
+	ServiceNames []string `protobuf:"bytes,70,rep,name=service_names,json=serviceNames,proto3" json:"service_names,omitempty"`
+	// Named volumes that the groups of the namespace which list them may write together; at most 64. The group runs only on
+	// the host of these volumes.
+	SharedVolumes []string      `protobuf:"bytes,71,rep,name=shared_volumes,json=sharedVolumes,proto3" json:"shared_volumes,omitempty"`
+	State         Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
+	Conditions    []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
+	Counts        *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
 	// Unset if there is no cooldown.
 	CooldownUntil *timestamppb.Timestamp `protobuf:"bytes,53,opt,name=cooldown_until,json=cooldownUntil,proto3" json:"cooldown_until,omitempty"`
 	// Number of changes of the fields that callers set.
@@ -1187,6 +1193,20 @@ func (x *Group) GetExclusive() bool {
 func (x *Group) GetHostGroup() *HostGroup {
 	if x != nil {
 		return x.HostGroup
+	}
+	return nil
+}
+
+func (x *Group) GetServiceNames() []string {
+	if x != nil {
+		return x.ServiceNames
+	}
+	return nil
+}
+
+func (x *Group) GetSharedVolumes() []string {
+	if x != nil {
+		return x.SharedVolumes
 	}
 	return nil
 }
@@ -3808,7 +3828,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xa78\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x9d9\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3864,7 +3884,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\rscale_to_zero\x18. \x01(\v2\x1b.autoscaling.v1.ScaleToZeroR\vscaleToZero\x12\x1c\n" +
 	"\texclusive\x18/ \x01(\bR\texclusive\x128\n" +
 	"\n" +
-	"host_group\x180 \x01(\v2\x19.autoscaling.v1.HostGroupR\thostGroup\x126\n" +
+	"host_group\x180 \x01(\v2\x19.autoscaling.v1.HostGroupR\thostGroup\x128\n" +
+	"\rservice_names\x18F \x03(\tB\x13\xbaH\x10\x92\x01\r\x10\x10\x18\x01\"\ar\x05\x10\x01\x18\xfd\x01R\fserviceNames\x12:\n" +
+	"\x0eshared_volumes\x18G \x03(\tB\x13\xbaH\x10\x92\x01\r\x10@\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\rsharedVolumes\x126\n" +
 	"\x05state\x182 \x01(\x0e2\x1b.autoscaling.v1.Group.StateB\x03\xe0A\x03R\x05state\x12>\n" +
 	"\n" +
 	"conditions\x183 \x03(\v2\x19.autoscaling.v1.ConditionB\x03\xe0A\x03R\n" +

@@ -132,7 +132,9 @@ type Host struct {
 	Bought *BoughtHost `protobuf:"bytes,20,opt,name=bought,proto3" json:"bought,omitempty"`
 	// The architecture of its CPU, such as `amd64` or `arm64`, if the provider reports it. `host_selector` matches it as
 	// the label `as.architecture`, unless `labels` has that key.
-	Architecture  string `protobuf:"bytes,30,opt,name=architecture,proto3" json:"architecture,omitempty"`
+	Architecture string `protobuf:"bytes,30,opt,name=architecture,proto3" json:"architecture,omitempty"`
+	// Only in ListHosts with `measure_usage`. Unset if the host cannot be measured.
+	Usage         *Host_Usage `protobuf:"bytes,31,opt,name=usage,proto3" json:"usage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -312,6 +314,13 @@ func (x *Host) GetArchitecture() string {
 		return x.Architecture
 	}
 	return ""
+}
+
+func (x *Host) GetUsage() *Host_Usage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
 }
 
 // A host that is an instance of a host group.
@@ -630,7 +639,9 @@ type ListHostsRequest struct {
 	// Fields to sort by, e.g. `zone`.
 	OrderBy string `protobuf:"bytes,6,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
 	// How fresh the answer must be; default `LINEARIZABLE`.
-	Consistency   Consistency `protobuf:"varint,7,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
+	Consistency Consistency `protobuf:"varint,7,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
+	// Measure the `usage` of each Docker host. That takes about a second.
+	MeasureUsage  bool `protobuf:"varint,8,opt,name=measure_usage,json=measureUsage,proto3" json:"measure_usage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -712,6 +723,13 @@ func (x *ListHostsRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+func (x *ListHostsRequest) GetMeasureUsage() bool {
+	if x != nil {
+		return x.MeasureUsage
+	}
+	return false
 }
 
 type ListHostsResponse struct {
@@ -1807,6 +1825,87 @@ func (x *Host_Resources) GetInstances() int32 {
 	return 0
 }
 
+// What all programs on a host use, whether they are instances or not.
+type Host_Usage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of all cores together, from 0 to 100.
+	CpuPercent float64 `protobuf:"fixed64,1,opt,name=cpu_percent,json=cpuPercent,proto3" json:"cpu_percent,omitempty"`
+	// Memory that is not available to programs, in MiB. Caches that the kernel can drop do not count.
+	MemoryUsedMib  int32 `protobuf:"varint,2,opt,name=memory_used_mib,json=memoryUsedMib,proto3" json:"memory_used_mib,omitempty"`
+	MemoryTotalMib int32 `protobuf:"varint,3,opt,name=memory_total_mib,json=memoryTotalMib,proto3" json:"memory_total_mib,omitempty"`
+	// Of the file system on which the host keeps images and containers, in MiB.
+	DiskUsedMib int32 `protobuf:"varint,4,opt,name=disk_used_mib,json=diskUsedMib,proto3" json:"disk_used_mib,omitempty"`
+	// What is used and what is still available to programs, in MiB.
+	DiskTotalMib  int32 `protobuf:"varint,5,opt,name=disk_total_mib,json=diskTotalMib,proto3" json:"disk_total_mib,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Host_Usage) Reset() {
+	*x = Host_Usage{}
+	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Host_Usage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Host_Usage) ProtoMessage() {}
+
+func (x *Host_Usage) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Host_Usage.ProtoReflect.Descriptor instead.
+func (*Host_Usage) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 1}
+}
+
+func (x *Host_Usage) GetCpuPercent() float64 {
+	if x != nil {
+		return x.CpuPercent
+	}
+	return 0
+}
+
+func (x *Host_Usage) GetMemoryUsedMib() int32 {
+	if x != nil {
+		return x.MemoryUsedMib
+	}
+	return 0
+}
+
+func (x *Host_Usage) GetMemoryTotalMib() int32 {
+	if x != nil {
+		return x.MemoryTotalMib
+	}
+	return 0
+}
+
+func (x *Host_Usage) GetDiskUsedMib() int32 {
+	if x != nil {
+		return x.DiskUsedMib
+	}
+	return 0
+}
+
+func (x *Host_Usage) GetDiskTotalMib() int32 {
+	if x != nil {
+		return x.DiskTotalMib
+	}
+	return 0
+}
+
 // What other programs on the host need.
 type Host_Reserved struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1820,7 +1919,7 @@ type Host_Reserved struct {
 
 func (x *Host_Reserved) Reset() {
 	*x = Host_Reserved{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1832,7 +1931,7 @@ func (x *Host_Reserved) String() string {
 func (*Host_Reserved) ProtoMessage() {}
 
 func (x *Host_Reserved) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1845,7 +1944,7 @@ func (x *Host_Reserved) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host_Reserved.ProtoReflect.Descriptor instead.
 func (*Host_Reserved) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 1}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 2}
 }
 
 func (x *Host_Reserved) GetCpuMillis() int32 {
@@ -1875,7 +1974,7 @@ type Host_Overcommit struct {
 
 func (x *Host_Overcommit) Reset() {
 	*x = Host_Overcommit{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1887,7 +1986,7 @@ func (x *Host_Overcommit) String() string {
 func (*Host_Overcommit) ProtoMessage() {}
 
 func (x *Host_Overcommit) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1900,7 +1999,7 @@ func (x *Host_Overcommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host_Overcommit.ProtoReflect.Descriptor instead.
 func (*Host_Overcommit) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 2}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 3}
 }
 
 func (x *Host_Overcommit) GetCpu() float64 {
@@ -1939,7 +2038,7 @@ type Host_Drain struct {
 
 func (x *Host_Drain) Reset() {
 	*x = Host_Drain{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1951,7 +2050,7 @@ func (x *Host_Drain) String() string {
 func (*Host_Drain) ProtoMessage() {}
 
 func (x *Host_Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1964,7 +2063,7 @@ func (x *Host_Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host_Drain.ProtoReflect.Descriptor instead.
 func (*Host_Drain) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 3}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 4}
 }
 
 func (x *Host_Drain) GetStartTime() *timestamppb.Timestamp {
@@ -2031,7 +2130,7 @@ type Host_Ssh struct {
 
 func (x *Host_Ssh) Reset() {
 	*x = Host_Ssh{}
-	mi := &file_autoscaling_v1_host_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +2142,7 @@ func (x *Host_Ssh) String() string {
 func (*Host_Ssh) ProtoMessage() {}
 
 func (x *Host_Ssh) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_host_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_host_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +2155,7 @@ func (x *Host_Ssh) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Host_Ssh.ProtoReflect.Descriptor instead.
 func (*Host_Ssh) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 4}
+	return file_autoscaling_v1_host_proto_rawDescGZIP(), []int{0, 5}
 }
 
 func (x *Host_Ssh) GetAddress() string {
@@ -2084,7 +2183,7 @@ var File_autoscaling_v1_host_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf1\x0e\n" +
+	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xef\x10\n" +
 	"\x04Host\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -2113,13 +2212,21 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\xe0A\x05\xbaH\x04r\x02\x18@R\aaddress\x12/\n" +
 	"\x03ssh\x18\x13 \x01(\v2\x18.autoscaling.v1.Host.SshB\x03\xe0A\x05R\x03ssh\x127\n" +
 	"\x06bought\x18\x14 \x01(\v2\x1a.autoscaling.v1.BoughtHostB\x03\xe0A\x03R\x06bought\x12'\n" +
-	"\farchitecture\x18\x1e \x01(\tB\x03\xe0A\x03R\farchitecture\x1ag\n" +
+	"\farchitecture\x18\x1e \x01(\tB\x03\xe0A\x03R\farchitecture\x125\n" +
+	"\x05usage\x18\x1f \x01(\v2\x1a.autoscaling.v1.Host.UsageB\x03\xe0A\x03R\x05usage\x1ag\n" +
 	"\tResources\x12\x1d\n" +
 	"\n" +
 	"cpu_millis\x18\x01 \x01(\x05R\tcpuMillis\x12\x1d\n" +
 	"\n" +
 	"memory_mib\x18\x02 \x01(\x05R\tmemoryMib\x12\x1c\n" +
-	"\tinstances\x18\x03 \x01(\x05R\tinstances\x1aZ\n" +
+	"\tinstances\x18\x03 \x01(\x05R\tinstances\x1a\xc4\x01\n" +
+	"\x05Usage\x12\x1f\n" +
+	"\vcpu_percent\x18\x01 \x01(\x01R\n" +
+	"cpuPercent\x12&\n" +
+	"\x0fmemory_used_mib\x18\x02 \x01(\x05R\rmemoryUsedMib\x12(\n" +
+	"\x10memory_total_mib\x18\x03 \x01(\x05R\x0ememoryTotalMib\x12\"\n" +
+	"\rdisk_used_mib\x18\x04 \x01(\x05R\vdiskUsedMib\x12$\n" +
+	"\x0edisk_total_mib\x18\x05 \x01(\x05R\fdiskTotalMib\x1aZ\n" +
 	"\bReserved\x12&\n" +
 	"\n" +
 	"cpu_millis\x18\x01 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\tcpuMillis\x12&\n" +
@@ -2179,7 +2286,7 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\tproviders\x18\x03 \x03(\tR\tproviders\"\x9f\x01\n" +
 	"\x0eGetHostRequest\x12D\n" +
 	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xc9\x02\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xee\x02\n" +
 	"\x10ListHostsRequest\x129\n" +
 	"\x06parent\x18\x01 \x01(\tB!\xbaH\x1er\x1c2\x1a^(hosts/[a-z0-9-]{1,63})?$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
@@ -2188,7 +2295,8 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x04skip\x18\x04 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x04skip\x12 \n" +
 	"\x06filter\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x10R\x06filter\x12#\n" +
 	"\border_by\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x02R\aorderBy\x12G\n" +
-	"\vconsistency\x18\a \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\x9a\x01\n" +
+	"\vconsistency\x18\a \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\x12#\n" +
+	"\rmeasure_usage\x18\b \x01(\bR\fmeasureUsage\"\x9a\x01\n" +
 	"\x11ListHostsResponse\x12*\n" +
 	"\x05hosts\x18\x01 \x03(\v2\x14.autoscaling.v1.HostR\x05hosts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
@@ -2312,7 +2420,7 @@ func file_autoscaling_v1_host_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_host_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_autoscaling_v1_host_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_autoscaling_v1_host_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_autoscaling_v1_host_proto_goTypes = []any{
 	(Host_State)(0),                 // 0: autoscaling.v1.Host.State
 	(*Host)(nil),                    // 1: autoscaling.v1.Host
@@ -2336,78 +2444,80 @@ var file_autoscaling_v1_host_proto_goTypes = []any{
 	(*LoseHostRequest)(nil),         // 19: autoscaling.v1.LoseHostRequest
 	(*ForgetHostRequest)(nil),       // 20: autoscaling.v1.ForgetHostRequest
 	(*Host_Resources)(nil),          // 21: autoscaling.v1.Host.Resources
-	(*Host_Reserved)(nil),           // 22: autoscaling.v1.Host.Reserved
-	(*Host_Overcommit)(nil),         // 23: autoscaling.v1.Host.Overcommit
-	(*Host_Drain)(nil),              // 24: autoscaling.v1.Host.Drain
-	(*Host_Ssh)(nil),                // 25: autoscaling.v1.Host.Ssh
-	nil,                             // 26: autoscaling.v1.Host.LabelsEntry
-	nil,                             // 27: autoscaling.v1.HostGroup.LabelsEntry
-	(*timestamppb.Timestamp)(nil),   // 28: google.protobuf.Timestamp
-	(*Condition)(nil),               // 29: autoscaling.v1.Condition
-	(*durationpb.Duration)(nil),     // 30: google.protobuf.Duration
-	(Consistency)(0),                // 31: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),   // 32: google.protobuf.FieldMask
+	(*Host_Usage)(nil),              // 22: autoscaling.v1.Host.Usage
+	(*Host_Reserved)(nil),           // 23: autoscaling.v1.Host.Reserved
+	(*Host_Overcommit)(nil),         // 24: autoscaling.v1.Host.Overcommit
+	(*Host_Drain)(nil),              // 25: autoscaling.v1.Host.Drain
+	(*Host_Ssh)(nil),                // 26: autoscaling.v1.Host.Ssh
+	nil,                             // 27: autoscaling.v1.Host.LabelsEntry
+	nil,                             // 28: autoscaling.v1.HostGroup.LabelsEntry
+	(*timestamppb.Timestamp)(nil),   // 29: google.protobuf.Timestamp
+	(*Condition)(nil),               // 30: autoscaling.v1.Condition
+	(*durationpb.Duration)(nil),     // 31: google.protobuf.Duration
+	(Consistency)(0),                // 32: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),   // 33: google.protobuf.FieldMask
 }
 var file_autoscaling_v1_host_proto_depIdxs = []int32{
 	0,  // 0: autoscaling.v1.Host.state:type_name -> autoscaling.v1.Host.State
 	21, // 1: autoscaling.v1.Host.capacity:type_name -> autoscaling.v1.Host.Resources
 	21, // 2: autoscaling.v1.Host.allocated:type_name -> autoscaling.v1.Host.Resources
-	24, // 3: autoscaling.v1.Host.drain:type_name -> autoscaling.v1.Host.Drain
-	28, // 4: autoscaling.v1.Host.update_time:type_name -> google.protobuf.Timestamp
-	28, // 5: autoscaling.v1.Host.unreachable_time:type_name -> google.protobuf.Timestamp
-	26, // 6: autoscaling.v1.Host.labels:type_name -> autoscaling.v1.Host.LabelsEntry
-	22, // 7: autoscaling.v1.Host.reserved:type_name -> autoscaling.v1.Host.Reserved
-	23, // 8: autoscaling.v1.Host.overcommit:type_name -> autoscaling.v1.Host.Overcommit
-	29, // 9: autoscaling.v1.Host.conditions:type_name -> autoscaling.v1.Condition
+	25, // 3: autoscaling.v1.Host.drain:type_name -> autoscaling.v1.Host.Drain
+	29, // 4: autoscaling.v1.Host.update_time:type_name -> google.protobuf.Timestamp
+	29, // 5: autoscaling.v1.Host.unreachable_time:type_name -> google.protobuf.Timestamp
+	27, // 6: autoscaling.v1.Host.labels:type_name -> autoscaling.v1.Host.LabelsEntry
+	23, // 7: autoscaling.v1.Host.reserved:type_name -> autoscaling.v1.Host.Reserved
+	24, // 8: autoscaling.v1.Host.overcommit:type_name -> autoscaling.v1.Host.Overcommit
+	30, // 9: autoscaling.v1.Host.conditions:type_name -> autoscaling.v1.Condition
 	21, // 10: autoscaling.v1.Host.allocatable:type_name -> autoscaling.v1.Host.Resources
-	25, // 11: autoscaling.v1.Host.ssh:type_name -> autoscaling.v1.Host.Ssh
+	26, // 11: autoscaling.v1.Host.ssh:type_name -> autoscaling.v1.Host.Ssh
 	2,  // 12: autoscaling.v1.Host.bought:type_name -> autoscaling.v1.BoughtHost
-	27, // 13: autoscaling.v1.HostGroup.labels:type_name -> autoscaling.v1.HostGroup.LabelsEntry
-	22, // 14: autoscaling.v1.HostGroup.reserved:type_name -> autoscaling.v1.Host.Reserved
-	22, // 15: autoscaling.v1.HostGroup.spare:type_name -> autoscaling.v1.Host.Reserved
-	30, // 16: autoscaling.v1.HostGroup.scale_in_after:type_name -> google.protobuf.Duration
-	31, // 17: autoscaling.v1.GetHostRequest.consistency:type_name -> autoscaling.v1.Consistency
-	31, // 18: autoscaling.v1.ListHostsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	1,  // 19: autoscaling.v1.ListHostsResponse.hosts:type_name -> autoscaling.v1.Host
-	31, // 20: autoscaling.v1.ListOfferingsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	8,  // 21: autoscaling.v1.ListOfferingsResponse.offerings:type_name -> autoscaling.v1.Offering
-	1,  // 22: autoscaling.v1.CreateHostRequest.host:type_name -> autoscaling.v1.Host
-	1,  // 23: autoscaling.v1.UpdateHostRequest.host:type_name -> autoscaling.v1.Host
-	32, // 24: autoscaling.v1.UpdateHostRequest.update_mask:type_name -> google.protobuf.FieldMask
-	28, // 25: autoscaling.v1.DrainHostRequest.deadline:type_name -> google.protobuf.Timestamp
-	28, // 26: autoscaling.v1.Host.Drain.start_time:type_name -> google.protobuf.Timestamp
-	28, // 27: autoscaling.v1.Host.Drain.deadline:type_name -> google.protobuf.Timestamp
-	5,  // 28: autoscaling.v1.HostService.GetHost:input_type -> autoscaling.v1.GetHostRequest
-	6,  // 29: autoscaling.v1.HostService.ListHosts:input_type -> autoscaling.v1.ListHostsRequest
-	9,  // 30: autoscaling.v1.HostService.ListOfferings:input_type -> autoscaling.v1.ListOfferingsRequest
-	11, // 31: autoscaling.v1.HostService.CreateHost:input_type -> autoscaling.v1.CreateHostRequest
-	12, // 32: autoscaling.v1.HostService.DeleteHost:input_type -> autoscaling.v1.DeleteHostRequest
-	13, // 33: autoscaling.v1.HostService.EnsureHostSshKey:input_type -> autoscaling.v1.EnsureHostSshKeyRequest
-	14, // 34: autoscaling.v1.HostService.UpdateHost:input_type -> autoscaling.v1.UpdateHostRequest
-	15, // 35: autoscaling.v1.HostService.CordonHost:input_type -> autoscaling.v1.CordonHostRequest
-	16, // 36: autoscaling.v1.HostService.UncordonHost:input_type -> autoscaling.v1.UncordonHostRequest
-	17, // 37: autoscaling.v1.HostService.DrainHost:input_type -> autoscaling.v1.DrainHostRequest
-	18, // 38: autoscaling.v1.HostService.CancelHostDrain:input_type -> autoscaling.v1.CancelHostDrainRequest
-	19, // 39: autoscaling.v1.HostService.LoseHost:input_type -> autoscaling.v1.LoseHostRequest
-	20, // 40: autoscaling.v1.HostService.ForgetHost:input_type -> autoscaling.v1.ForgetHostRequest
-	1,  // 41: autoscaling.v1.HostService.GetHost:output_type -> autoscaling.v1.Host
-	7,  // 42: autoscaling.v1.HostService.ListHosts:output_type -> autoscaling.v1.ListHostsResponse
-	10, // 43: autoscaling.v1.HostService.ListOfferings:output_type -> autoscaling.v1.ListOfferingsResponse
-	1,  // 44: autoscaling.v1.HostService.CreateHost:output_type -> autoscaling.v1.Host
-	1,  // 45: autoscaling.v1.HostService.DeleteHost:output_type -> autoscaling.v1.Host
-	4,  // 46: autoscaling.v1.HostService.EnsureHostSshKey:output_type -> autoscaling.v1.HostSshKey
-	1,  // 47: autoscaling.v1.HostService.UpdateHost:output_type -> autoscaling.v1.Host
-	1,  // 48: autoscaling.v1.HostService.CordonHost:output_type -> autoscaling.v1.Host
-	1,  // 49: autoscaling.v1.HostService.UncordonHost:output_type -> autoscaling.v1.Host
-	1,  // 50: autoscaling.v1.HostService.DrainHost:output_type -> autoscaling.v1.Host
-	1,  // 51: autoscaling.v1.HostService.CancelHostDrain:output_type -> autoscaling.v1.Host
-	1,  // 52: autoscaling.v1.HostService.LoseHost:output_type -> autoscaling.v1.Host
-	1,  // 53: autoscaling.v1.HostService.ForgetHost:output_type -> autoscaling.v1.Host
-	41, // [41:54] is the sub-list for method output_type
-	28, // [28:41] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	22, // 13: autoscaling.v1.Host.usage:type_name -> autoscaling.v1.Host.Usage
+	28, // 14: autoscaling.v1.HostGroup.labels:type_name -> autoscaling.v1.HostGroup.LabelsEntry
+	23, // 15: autoscaling.v1.HostGroup.reserved:type_name -> autoscaling.v1.Host.Reserved
+	23, // 16: autoscaling.v1.HostGroup.spare:type_name -> autoscaling.v1.Host.Reserved
+	31, // 17: autoscaling.v1.HostGroup.scale_in_after:type_name -> google.protobuf.Duration
+	32, // 18: autoscaling.v1.GetHostRequest.consistency:type_name -> autoscaling.v1.Consistency
+	32, // 19: autoscaling.v1.ListHostsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	1,  // 20: autoscaling.v1.ListHostsResponse.hosts:type_name -> autoscaling.v1.Host
+	32, // 21: autoscaling.v1.ListOfferingsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	8,  // 22: autoscaling.v1.ListOfferingsResponse.offerings:type_name -> autoscaling.v1.Offering
+	1,  // 23: autoscaling.v1.CreateHostRequest.host:type_name -> autoscaling.v1.Host
+	1,  // 24: autoscaling.v1.UpdateHostRequest.host:type_name -> autoscaling.v1.Host
+	33, // 25: autoscaling.v1.UpdateHostRequest.update_mask:type_name -> google.protobuf.FieldMask
+	29, // 26: autoscaling.v1.DrainHostRequest.deadline:type_name -> google.protobuf.Timestamp
+	29, // 27: autoscaling.v1.Host.Drain.start_time:type_name -> google.protobuf.Timestamp
+	29, // 28: autoscaling.v1.Host.Drain.deadline:type_name -> google.protobuf.Timestamp
+	5,  // 29: autoscaling.v1.HostService.GetHost:input_type -> autoscaling.v1.GetHostRequest
+	6,  // 30: autoscaling.v1.HostService.ListHosts:input_type -> autoscaling.v1.ListHostsRequest
+	9,  // 31: autoscaling.v1.HostService.ListOfferings:input_type -> autoscaling.v1.ListOfferingsRequest
+	11, // 32: autoscaling.v1.HostService.CreateHost:input_type -> autoscaling.v1.CreateHostRequest
+	12, // 33: autoscaling.v1.HostService.DeleteHost:input_type -> autoscaling.v1.DeleteHostRequest
+	13, // 34: autoscaling.v1.HostService.EnsureHostSshKey:input_type -> autoscaling.v1.EnsureHostSshKeyRequest
+	14, // 35: autoscaling.v1.HostService.UpdateHost:input_type -> autoscaling.v1.UpdateHostRequest
+	15, // 36: autoscaling.v1.HostService.CordonHost:input_type -> autoscaling.v1.CordonHostRequest
+	16, // 37: autoscaling.v1.HostService.UncordonHost:input_type -> autoscaling.v1.UncordonHostRequest
+	17, // 38: autoscaling.v1.HostService.DrainHost:input_type -> autoscaling.v1.DrainHostRequest
+	18, // 39: autoscaling.v1.HostService.CancelHostDrain:input_type -> autoscaling.v1.CancelHostDrainRequest
+	19, // 40: autoscaling.v1.HostService.LoseHost:input_type -> autoscaling.v1.LoseHostRequest
+	20, // 41: autoscaling.v1.HostService.ForgetHost:input_type -> autoscaling.v1.ForgetHostRequest
+	1,  // 42: autoscaling.v1.HostService.GetHost:output_type -> autoscaling.v1.Host
+	7,  // 43: autoscaling.v1.HostService.ListHosts:output_type -> autoscaling.v1.ListHostsResponse
+	10, // 44: autoscaling.v1.HostService.ListOfferings:output_type -> autoscaling.v1.ListOfferingsResponse
+	1,  // 45: autoscaling.v1.HostService.CreateHost:output_type -> autoscaling.v1.Host
+	1,  // 46: autoscaling.v1.HostService.DeleteHost:output_type -> autoscaling.v1.Host
+	4,  // 47: autoscaling.v1.HostService.EnsureHostSshKey:output_type -> autoscaling.v1.HostSshKey
+	1,  // 48: autoscaling.v1.HostService.UpdateHost:output_type -> autoscaling.v1.Host
+	1,  // 49: autoscaling.v1.HostService.CordonHost:output_type -> autoscaling.v1.Host
+	1,  // 50: autoscaling.v1.HostService.UncordonHost:output_type -> autoscaling.v1.Host
+	1,  // 51: autoscaling.v1.HostService.DrainHost:output_type -> autoscaling.v1.Host
+	1,  // 52: autoscaling.v1.HostService.CancelHostDrain:output_type -> autoscaling.v1.Host
+	1,  // 53: autoscaling.v1.HostService.LoseHost:output_type -> autoscaling.v1.Host
+	1,  // 54: autoscaling.v1.HostService.ForgetHost:output_type -> autoscaling.v1.Host
+	42, // [42:55] is the sub-list for method output_type
+	29, // [29:42] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_host_proto_init() }
@@ -2427,7 +2537,7 @@ func file_autoscaling_v1_host_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_host_proto_rawDesc), len(file_autoscaling_v1_host_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   27,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1823,7 +1823,10 @@ type StreamInstanceLogsRequest struct {
 	// Begin with this number of lines from the end. Not set: with all that is kept.
 	TailLines *int32 `protobuf:"varint,3,opt,name=tail_lines,json=tailLines,proto3,oneof" json:"tail_lines,omitempty"`
 	// Leave out what was written before this time.
-	SinceTime     *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=since_time,json=sinceTime,proto3" json:"since_time,omitempty"`
+	SinceTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=since_time,json=sinceTime,proto3" json:"since_time,omitempty"`
+	// Put before each line the time at which it was written, as in `2026-01-02T15:04:05.000000000Z`, and a space. Not all
+	// providers know these times: see `timestamps` of the response.
+	Timestamps    bool `protobuf:"varint,5,opt,name=timestamps,proto3" json:"timestamps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1886,6 +1889,13 @@ func (x *StreamInstanceLogsRequest) GetSinceTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *StreamInstanceLogsRequest) GetTimestamps() bool {
+	if x != nil {
+		return x.Timestamps
+	}
+	return false
+}
+
 type StreamInstanceLogsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The next part of the output, at most 64 KiB. Bytes that are not UTF-8 are replaced by U+FFFD.
@@ -1894,8 +1904,10 @@ type StreamInstanceLogsResponse struct {
 	File string `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`
 	// Only in the first message: the path of the working directory of the machine, while it exists.
 	WorkingDirectory string `protobuf:"bytes,3,opt,name=working_directory,json=workingDirectory,proto3" json:"working_directory,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Only in the first message: each line begins with its time, as the request has asked.
+	Timestamps    bool `protobuf:"varint,4,opt,name=timestamps,proto3" json:"timestamps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StreamInstanceLogsResponse) Reset() {
@@ -1947,6 +1959,13 @@ func (x *StreamInstanceLogsResponse) GetWorkingDirectory() string {
 		return x.WorkingDirectory
 	}
 	return ""
+}
+
+func (x *StreamInstanceLogsResponse) GetTimestamps() bool {
+	if x != nil {
+		return x.Timestamps
+	}
+	return false
 }
 
 type ExecInstanceRequest struct {
@@ -2573,19 +2592,25 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x14respect_grace_period\x18\x03 \x01(\bR\x12respectGracePeriod\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\x97\x02\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xb7\x02\n" +
 	"\x19StreamInstanceLogsRequest\x12k\n" +
 	"\x04name\x18\x01 \x01(\tBW\xe0A\x02\xbaHQrO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12\x16\n" +
 	"\x06follow\x18\x02 \x01(\bR\x06follow\x12+\n" +
 	"\n" +
 	"tail_lines\x18\x03 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00H\x00R\ttailLines\x88\x01\x01\x129\n" +
 	"\n" +
-	"since_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tsinceTimeB\r\n" +
-	"\v_tail_lines\"q\n" +
+	"since_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tsinceTime\x12\x1e\n" +
+	"\n" +
+	"timestamps\x18\x05 \x01(\bR\n" +
+	"timestampsB\r\n" +
+	"\v_tail_lines\"\x91\x01\n" +
 	"\x1aStreamInstanceLogsResponse\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12+\n" +
-	"\x11working_directory\x18\x03 \x01(\tR\x10workingDirectory\"\xab\x02\n" +
+	"\x11working_directory\x18\x03 \x01(\tR\x10workingDirectory\x12\x1e\n" +
+	"\n" +
+	"timestamps\x18\x04 \x01(\bR\n" +
+	"timestamps\"\xab\x02\n" +
 	"\x13ExecInstanceRequest\x12n\n" +
 	"\x04name\x18\x01 \x01(\tBZ\xe0A\x02\xbaHTrR2P^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}(/instances/[a-z0-9-]{1,63})?$R\x04name\x12#\n" +
 	"\acommand\x18\x02 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\x80\bR\acommand\x12\x1a\n" +
