@@ -94,6 +94,7 @@ var rules = []rule{
 	{"test/deploytest", []string{"test/cluster/nodes"}, "it deploys as a user does, with asctl"},
 	{"test/dialects", nil, "it calls nodes from outside, with the clouds' clients"},
 	{"test/nemesis", nil, "it attacks clusters from outside"},
+	{"test/transcript", nil, "it compares text"},
 	{"test/rig", nil, "it boots machines with programs that are not ours"},
 	{"test/containers", []string{"internal/providers/contracttest", "internal/providers/dockertest", "internal/providers/hosttest", "test/cluster/nodes", "test/deploytest"},
 		"it runs binaries and containers"},

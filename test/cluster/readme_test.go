@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/transcript"
 )
 
 // TestReadmeAndTourWork follows the README's quick start, the tour, and the pages that the tour leads to.
@@ -119,7 +120,7 @@ func (r *reader) check(c shownCommand) error {
 	if strings.Contains(c.line, "continue-refresh") && strings.Contains(out, "waits for approval") {
 		r.Error("asctl asks for the approval that it has given")
 	}
-	return compareOutput(c.output, out)
+	return transcript.Compare(c.output, out)
 }
 
 func (r *reader) checkOnce(c shownCommand) {

@@ -4,6 +4,8 @@ import (
 	"os"
 	"regexp"
 	"strings"
+
+	"github.com/asctl/as/test/transcript"
 )
 
 // pageCommand matches a command of a page, with its input until END.
@@ -29,12 +31,24 @@ func (s *site) followSection(file, heading string, adapt *strings.Replacer) stri
 	return s.runCommands(adapt.Replace(between(s.page("docs/"+file), "\n## "+heading+"\n", "\n## ")))
 }
 
+// shownOutput returns what a page shows as the output of a command, from the text that follows the command.
+func shownOutput(rest string) string {
+	block, _, _ := strings.Cut(rest, "\n```")
+	output, _, _ := strings.Cut(block, "\nyou$ ")
+	return output
+}
+
+// runCommands runs the commands in a part of a page, and compares their output with what the page shows.
 func (s *site) runCommands(text string) (output string) {
 	s.Helper()
 	s.match(text, pageCommand.String())
-	for _, found := range pageCommand.FindAllStringSubmatch(text, -1) {
-		printed, err := s.terminal(found[1], func(string) {})
+	for _, at := range pageCommand.FindAllStringSubmatchIndex(text, -1) {
+		command := text[at[2]:at[3]]
+		printed, err := s.terminal(command, func(string) {})
 		s.must(err)
+		if err := transcript.Compare(shownOutput(text[at[1]:]), printed); err != nil {
+			s.Errorf("%s: %v", command, err)
+		}
 		output += printed
 	}
 	return output
