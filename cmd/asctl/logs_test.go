@@ -39,9 +39,29 @@ func withLogs(f *fake, logs map[string]string) *fake {
 		case r.TailLines != nil && *r.TailLines == 0:
 			text = ""
 		}
+		if strings.HasPrefix(text, "2026-") {
+			return timedLog(r, text), nil
+		}
 		return &pb.StreamInstanceLogsResponse{Text: text}, nil
 	}
 	return f
+}
+
+// timedLog returns what a node sends of a log whose lines begin with their times.
+func timedLog(r *pb.StreamInstanceLogsRequest, log string) *pb.StreamInstanceLogsResponse {
+	response := &pb.StreamInstanceLogsResponse{Timestamps: r.Timestamps}
+	for line := range strings.Lines(log) {
+		stamp, text, _ := strings.Cut(line, " ")
+		written, _ := time.Parse(time.RFC3339Nano, stamp)
+		switch {
+		case written.Before(r.SinceTime.AsTime()):
+		case r.Timestamps:
+			response.Text += line
+		default:
+			response.Text += text
+		}
+	}
+	return response
 }
 
 // startLogs runs `instance logs` until ctx ends.
@@ -122,5 +142,55 @@ func TestFollowingAGroupPicksUpNewInstances(t *testing.T) {
 		if strings.Contains(sent, "crashed") && strings.Contains(sent, "tailLines") {
 			t.Errorf("a new instance is not printed from its start: %s", sent)
 		}
+	}
+}
+
+func TestLogsAreMergedAndCutByTime(t *testing.T) {
+	instances := []proto.Message{loggingInstance("a", pb.Instance_IN_SERVICE, 1), loggingInstance("b", pb.Instance_IN_SERVICE, 2)}
+	timed := map[string]string{
+		"a": "2026-01-31T18:00:01Z one\n2026-01-31T18:00:04Z four\n",
+		"b": "2026-01-31T18:00:02Z two\n2026-01-31T18:00:03.25Z three\n2026-01-31T18:00:05Z five",
+	}
+	untimed := map[string]string{"a": "one\n", "b": "two\n"}
+	for _, test := range []struct {
+		args     string
+		logs     map[string]string
+		code     int
+		out, err string
+	}{
+		{"web", timed, 0, "a  one\nb  two\nb  three\na  four\nb  five\n", ""},
+		{"web --until 2026-01-31T18:00:02Z --timestamps", timed, 0, "a  2026-01-31T18:00:01.000Z one\nb  2026-01-31T18:00:02.000Z two\n", ""},
+		{"web --until 2026-01-31T18:00:03.5Z --tail 1", timed, 0, "a  one\nb  three\n", ""},
+		{"web/b --since 2026-01-31T18:00:03Z --until 2026-01-31T18:00:04Z --timestamps", timed, 0, "2026-01-31T18:00:03.250Z three\n", ""},
+		{"web/a", timed, 0, "one\nfour\n", ""},
+		{"web --timestamps", untimed, 0, "a  one\nb  two\n", "only containers have a time"},
+		{"web/a --until 1h", untimed, 0, "one\n", "only containers have a time"},
+		{"web --until 1h -f", nil, 2, "", "exclude each other"},
+		{"web --since 1h --until 2h", nil, 2, "", "--until is before --since"},
+		{"web --until soon", nil, 2, "", `--until: "soon" is neither`},
+	} {
+		out, err, exit := startLogs(t.Context(), t, withLogs(newFake(instances...), test.logs), strings.Fields(test.args)...)
+		code := <-exit
+		saysWhy := strings.Contains(err.String(), test.err) && (test.err == "") == (err.String() == "")
+		if code != test.code || out.String() != test.out || !saysWhy {
+			t.Errorf("%s: exit code %d\n%s\n%s", test.args, code, out, err)
+		}
+	}
+}
+
+func TestAFollowedLogWithTimesContinuesWhereItEnded(t *testing.T) {
+	logs := map[string]string{"a": "2026-01-31T18:00:01Z one\n2026-01-31T18:00:03Z three\n", "b": "2026-01-31T18:00:02Z two\n"}
+	f := withLogs(newFake(loggingInstance("a", pb.Instance_IN_SERVICE, 1), loggingInstance("b", pb.Instance_IN_SERVICE, 2)), logs)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	out, _, code := startLogs(ctx, t, f, "web", "-f")
+	out.eventually(t, "a  three\n")
+	f.mu.Lock()
+	logs["b"] += "2026-01-31T18:00:04Z four\n"
+	f.mu.Unlock()
+	out.eventually(t, "b  four\n")
+	cancel()
+	if <-code; out.String() != "a  one\nb  two\na  three\nb  four\n" {
+		t.Errorf("printed:\n%s", out)
 	}
 }

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
@@ -28,22 +28,22 @@ const (
 	maxFollowed = 100
 	// logsInterval is how often a followed group is checked for new instances.
 	logsInterval = time.Second
-	// maxLogLine is the length at which a line is printed without waiting for its end.
-	maxLogLine = 64 << 10
 )
 
 // groupLogs prints the output of a group's instances, each line with the instance's id.
 type groupLogs struct {
 	*call
 	group   string
+	view    *logView
 	request *pb.StreamInstanceLogsRequest // without a name
 	ended   time.Time                     // instances that ended before it are left out
 
 	output sync.Mutex // for Out and Err
 }
 
-func printGroupLogs(ctx context.Context, c *call, group string) error {
-	g := &groupLogs{call: c, group: group, request: c.request.(*pb.StreamInstanceLogsRequest), ended: c.Now().Add(-endedWithin)}
+func printGroupLogs(ctx context.Context, c *call, group string, view *logView) error {
+	g := &groupLogs{call: c, group: group, view: view, request: c.request.(*pb.StreamInstanceLogsRequest)}
+	g.ended = cmp.Or(view.until, c.Now()).Add(-endedWithin)
 	if g.request.SinceTime != nil {
 		g.ended = g.request.SinceTime.AsTime()
 	}
@@ -57,7 +57,8 @@ func printGroupLogs(ctx context.Context, c *call, group string) error {
 		return err
 	}
 	older := 0
-	for g.request.SinceTime == nil && older+endedShown < len(instances) && !isLive(instances[older+endedShown]) {
+	isOfAnyTime := g.request.SinceTime == nil && view.until.IsZero()
+	for isOfAnyTime && older+endedShown < len(instances) && !isLive(instances[older+endedShown]) {
 		older++
 	}
 	if g.request.Follow {
@@ -94,17 +95,24 @@ func (g *groupLogs) list(ctx context.Context) ([]*pb.Instance, error) {
 	return append(ended, live...), err
 }
 
-// printAll prints one instance after the other. One that fails does not keep the others from being printed.
+// printAll prints what the instances have written so far. One that fails does not keep the others from being printed.
 func (g *groupLogs) printAll(ctx context.Context, instances []*pb.Instance) error {
+	if len(instances) > maxFollowed {
+		g.Note("only %d instances are merged by time; the next ones follow them", maxFollowed)
+	}
 	var failed, missing []error
-	for _, i := range instances {
-		switch _, err := g.print(ctx, i.Name, g.request); {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case status.Code(err) == codes.NotFound:
-			missing = append(missing, err)
-		case err != nil:
-			failed = append(failed, fmt.Errorf("%s: %w", resource.ShortName(i.Name), err))
+	for chunk := range slices.Chunk(instances, maxFollowed) {
+		logs, err := g.merge(ctx, chunk, false)
+		if err != nil || ctx.Err() != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		for _, l := range logs {
+			switch {
+			case status.Code(l.err) == codes.NotFound:
+				missing = append(missing, l.err)
+			case l.err != nil:
+				failed = append(failed, fmt.Errorf("%s: %w", resource.ShortName(l.instance.Name), l.err))
+			}
 		}
 	}
 	switch len(instances) {
@@ -116,32 +124,35 @@ func (g *groupLogs) printAll(ctx context.Context, instances []*pb.Instance) erro
 	return errors.Join(failed...)
 }
 
-// print prints the log of an instance in whole lines, and reports whether it had any.
-func (g *groupLogs) print(ctx context.Context, instance string, like *pb.StreamInstanceLogsRequest) (printed bool, err error) {
-	r := proto.CloneOf(like)
-	r.Name = instance
+// write prints a line with the id of its instance.
+func (g *groupLogs) write(instance string, line logLine) error {
+	g.view.warnOfMissingTimes(line, g.note)
 	_, id := resource.SplitName(instance)
-	write := func(text string) error {
-		var lines []byte
-		for line := range strings.Lines(text) {
-			lines, printed = fmt.Appendf(lines, "%s  %s\n", id, strings.TrimSuffix(line, "\n")), true
+	g.output.Lock()
+	defer g.output.Unlock()
+	return g.WriteLog(id + "  " + g.view.format(line))
+}
+
+// print prints the log of an instance, and returns its last line, or nil if it has none.
+func (g *groupLogs) print(ctx context.Context, r *pb.StreamInstanceLogsRequest) (last *logLine, _ error) {
+	for line, err := range g.view.lines(ctx, g.call, r) {
+		if err == nil {
+			err = g.write(r.Name, line)
 		}
-		g.output.Lock()
-		defer g.output.Unlock()
-		return g.WriteLog(string(lines))
+		if err != nil {
+			return last, err
+		}
+		last = &line
 	}
-	rest := ""
-	err = readLog(ctx, g.call, r, func(part *pb.StreamInstanceLogsResponse) error {
-		text := rest + part.Text
-		end := strings.LastIndexByte(text, '\n') + 1
-		if len(text)-end >= maxLogLine {
-			end = len(text)
-		}
-		rest = text[end:]
-		return write(text[:end])
-	})
-	err = cmp.Or(err, write(rest))
-	return printed, err
+	return last, nil
+}
+
+// requestAfter returns the request that continues a log after a line of that time.
+func requestAfter(printed time.Time) *pb.StreamInstanceLogsRequest {
+	if printed.IsZero() { // a log without times has no positions to continue at
+		return &pb.StreamInstanceLogsRequest{TailLines: proto.Int32(0)}
+	}
+	return &pb.StreamInstanceLogsRequest{SinceTime: timestamppb.New(printed.Add(time.Nanosecond))}
 }
 
 // followedLog is the log of an instance of a followed group. While it is being read, the reader owns it.
@@ -160,6 +171,19 @@ func (g *groupLogs) follow(ctx context.Context, instances, older []*pb.Instance)
 	logs := map[string]*followedLog{}
 	for _, i := range older {
 		logs[i.Name] = &followedLog{}
+	}
+	merged, err := g.merge(ctx, instances[:min(len(instances), maxFollowed)], true)
+	if err != nil {
+		return err
+	}
+	for _, l := range merged {
+		switch {
+		case l.printed.IsZero():
+		case isLive(l.instance):
+			logs[l.instance.Name] = &followedLog{request: requestAfter(l.printed)}
+		default:
+			logs[l.instance.Name] = &followedLog{}
+		}
 	}
 	slots, full := make(chan struct{}, maxFollowed), false
 	request := g.request
@@ -202,14 +226,14 @@ func (g *groupLogs) read(ctx context.Context, i *pb.Instance, l *followedLog) {
 		return
 	}
 	r := proto.CloneOf(l.request)
+	r.Name = i.Name
 	r.Follow = isLive(i)
-	printed, err := g.print(ctx, i.Name, r)
+	last, err := g.print(ctx, r)
 	switch {
 	case !isLive(i):
 		l.request = nil
-	case printed: // a log has no positions to continue at
-		r.TailLines = proto.Int32(0)
-		l.request = r
+	case last != nil:
+		l.request = requestAfter(last.time)
 	}
 	expected := status.Code(err) == codes.NotFound && i.State != pb.Instance_IN_SERVICE
 	if err != nil && !expected && ctx.Err() == nil && err.Error() != l.problem {

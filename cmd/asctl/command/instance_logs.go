@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -21,21 +22,28 @@ import (
 
 func logsVerb() verb {
 	var tail int32
-	var group, since string
+	var group, since, until string
+	var view logView
 	return verb{
 		name: "logs", short: "Print what an instance, or all instances of a group, wrote to standard output and error",
 		long: `Output is also kept for some time after the instance has ended. For a group, each line begins with the id of its
-instance, and the last five instances that ended within an hour come first; with --since, all that ended since then.
+instance. The last five instances that ended within an hour are included; with --since, all that ended since then.
 
-Only containers have a time for each line. For other machines, --since may print older lines, too.`,
-		examples: []string{"instance logs web/i-0123456789abcdef0 --tail 20", "instance logs web --since 10m -f"},
-		request:  &pb.StreamInstanceLogsRequest{},
-		args:     []argument{groupOrInstance(&group)},
+Only containers have a time for each line, so that a group's lines are merged by time. Other machines are printed one
+after the other, and --since may print older lines, too.`,
+		examples: []string{
+			"instance logs web/i-0123456789abcdef0 --tail 20", "instance logs web --since 10m -f",
+			"instance logs web --since 9h --until 8h --timestamps",
+		},
+		request: &pb.StreamInstanceLogsRequest{},
+		args:    []argument{groupOrInstance(&group)},
 		setup: func(c *call) {
 			flags := c.command.Flags()
 			flags.BoolP("follow", "f", false, "go on with new output until the instance is gone; for a group, also with new instances")
 			flags.Int32Var(&tail, "tail", -1, "begin with the last `lines` of each instance; -1: all that is kept")
 			flags.StringVar(&since, "since", "", "leave out what was written before this `time`, such as 10m (ago) or 2026-01-31T18:00:00Z")
+			flags.StringVar(&until, "until", "", "leave out what was written after this `time`; --tail then counts back from it")
+			flags.BoolVar(&view.showsTimes, "timestamps", false, "print the time of each line, in UTC")
 		},
 		check: func(c *call) (err error) {
 			r := c.request.(*pb.StreamInstanceLogsRequest)
@@ -47,13 +55,19 @@ Only containers have a time for each line. For other machines, --since may print
 				r.TailLines = &tail
 			}
 			if since != "" {
-				r.SinceTime, err = parseSince(since, c.Now())
+				r.SinceTime, err = parsePast("--since", since, c.Now())
+			}
+			if until != "" && err == nil {
+				view.until, err = parseUntil(until, r, c.Now())
 			}
 			return err
 		},
 		run: func(ctx context.Context, c *call) error {
 			if group != "" {
-				return printGroupLogs(ctx, c, group)
+				return printGroupLogs(ctx, c, group, &view)
+			}
+			if view.needsTimes() {
+				return printLogLines(ctx, c, &view)
 			}
 			return printLogs(ctx, c)
 		},
@@ -77,14 +91,40 @@ func groupOrInstance(group *string) argument {
 	return arg
 }
 
-func parseSince(text string, now time.Time) (*timestamppb.Timestamp, error) {
+func parsePast(flag, text string, now time.Time) (*timestamppb.Timestamp, error) {
 	if age, err := units.ParseDuration(text); err == nil && age >= 0 {
 		return timestamppb.New(now.Add(-age)), nil
 	}
 	if t, err := resource.ParseTime(text); err == nil {
 		return t, nil
 	}
-	return nil, fmt.Errorf("--since: %q is neither an age, such as 10m, nor a time, such as 2026-01-31T18:00:00Z", text)
+	return nil, fmt.Errorf("%s: %q is neither an age, such as 10m, nor a time, such as 2026-01-31T18:00:00Z", flag, text)
+}
+
+func parseUntil(text string, r *pb.StreamInstanceLogsRequest, now time.Time) (time.Time, error) {
+	until, err := parsePast("--until", text, now)
+	switch {
+	case err != nil:
+		return time.Time{}, err
+	case r.Follow:
+		return time.Time{}, errors.New("--until and --follow exclude each other")
+	case r.SinceTime != nil && until.AsTime().Before(r.SinceTime.AsTime()):
+		return time.Time{}, errors.New("--until is before --since; for the hour before the last, use --since 2h --until 1h")
+	}
+	return until.AsTime(), nil
+}
+
+func printLogLines(ctx context.Context, c *call, view *logView) error {
+	for line, err := range view.lines(ctx, c, c.request.(*pb.StreamInstanceLogsRequest)) {
+		if err != nil {
+			return err
+		}
+		view.warnOfMissingTimes(line, c.Note)
+		if err := c.WriteLog(view.format(line)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func printLogs(ctx context.Context, c *call) error {

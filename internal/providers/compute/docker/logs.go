@@ -31,7 +31,7 @@ func (e *engine) readLog(ctx context.Context, instance string, options providers
 	}
 	if h.container != nil {
 		var output io.ReadCloser
-		fromStart := options.Tail < 0 && options.Since.IsZero()
+		fromStart := options.Tail < 0 && options.Since.IsZero() && !options.Timestamps
 		if followsJob && fromStart && h.container.State.Running {
 			output, err = e.followJob(ctx, h.container)
 		} else {
@@ -39,7 +39,7 @@ func (e *engine) readLog(ctx context.Context, instance string, options providers
 		}
 		switch {
 		case err == nil:
-			return providers.Log{ReadCloser: output}, nil
+			return providers.Log{ReadCloser: output, Timestamps: options.Timestamps}, nil
 		case errdefs.IsNotImplemented(err):
 			return providers.Log{}, providers.Errorf(providers.NotFound, "host %s has no output of %s: %w", e.host, instance, err)
 		case !errdefs.IsNotFound(err) && !errdefs.IsConflict(err): // else it is being removed
@@ -50,7 +50,11 @@ func (e *engine) readLog(ctx context.Context, instance string, options providers
 	if err != nil {
 		return providers.Log{}, err
 	}
-	return providers.Log{ReadCloser: io.NopCloser(strings.NewReader(end.text(options.Tail, options.Since)))}, nil
+	if options.Timestamps {
+		end = end.withTimes()
+	}
+	text := strings.NewReader(end.text(options.Tail, options.Since))
+	return providers.Log{ReadCloser: io.NopCloser(text), Timestamps: options.Timestamps}, nil
 }
 
 // openOutput opens the engine's log of a container. The engine follows it until the container ends.
@@ -62,7 +66,11 @@ func (e *engine) openOutput(ctx context.Context, c *container.InspectResponse, o
 	if since := options.Since; since.Unix() > 0 {
 		request.Since = fmt.Sprintf("%d.%09d", since.Unix(), since.Nanosecond())
 	}
+	request.Timestamps = options.Timestamps
 	output, err := e.client().ContainerLogs(ctx, c.ID, request)
+	if err == nil && options.Timestamps {
+		return newTimedLines(output, c.Config.Tty), nil
+	}
 	if err != nil || c.Config.Tty {
 		return output, err
 	}
