@@ -31,6 +31,10 @@ func (e fakeEngines) ListVolumes(_ context.Context, _, host string) ([]v1.HostVo
 	return volumes, nil
 }
 
+func (fakeEngines) MeasureHost(context.Context, string, string) (v1.HostUsage, bool) {
+	return v1.HostUsage{CPUPercent: 40, MemoryUsedBytes: 1 << 30, MemoryTotalBytes: 4 << 30}, true
+}
+
 func (fakeEngines) WithoutLiveRestore() map[string][]string { return nil }
 
 func (fakeEngines) Remarks() map[autoscaling.InstanceID]explain.Remark { return nil }
@@ -112,5 +116,21 @@ func TestVolumesAreListedOverREST(t *testing.T) {
 	c.Nodes[0].HTTP.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "http://localhost/v1/namespaces/-/volumes?filter=size_bytes%3D3", nil))
 	if body := response.Body.String(); response.Code != http.StatusOK || !strings.Contains(body, `"v3"`) || strings.Contains(body, `"v2"`) {
 		t.Errorf("%d: %s", response.Code, body)
+	}
+}
+
+func TestHostsAreMeasuredOnlyOnRequest(t *testing.T) {
+	c := rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.V1.Engines = fakeEngines{} })
+	c.Do(func(tx *fsm.Tx) error {
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1"})
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h2", Missing: true})
+		return nil
+	})
+	hosts := pb.NewHostServiceClient(c.Nodes[0].Server.Channel())
+	for measures, want := range map[bool]int32{false: 0, true: 1024} {
+		list := rpctest.OK[*pb.ListHostsResponse](t)(hosts.ListHosts(t.Context(), &pb.ListHostsRequest{MeasureUsage: measures}))
+		if list.Hosts[0].Usage.GetMemoryUsedMib() != want || list.Hosts[1].Usage != nil {
+			t.Errorf("with measure_usage %t: %v", measures, list)
+		}
 	}
 }

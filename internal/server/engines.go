@@ -42,6 +42,15 @@ func (e engines) ListVolumes(ctx context.Context, provider, host string) (volume
 	return volumes, err
 }
 
+func (e engines) MeasureHost(ctx context.Context, provider, host string) (v1.HostUsage, bool) {
+	meter, ok := e[provider].(providers.HostMeter)
+	if !ok {
+		return v1.HostUsage{}, false
+	}
+	usage, err := meter.MeasureHost(ctx, host)
+	return v1.HostUsage(usage), err == nil
+}
+
 func (e engines) Remarks() map[autoscaling.InstanceID]explain.Remark {
 	remarks := map[autoscaling.InstanceID]explain.Remark{}
 	for _, compute := range e {

@@ -60,6 +60,9 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 		case resource.Instances:
 			flags.BoolVar(&query.IncludeFinal, "all", false, "include instances that are gone")
 			flags.StringVar(&host, "host", "", "list only instances on this `host`, by its id")
+		case resource.Hosts:
+			flags.BoolVar(&query.MeasureUsage, "usage", false,
+				"measure the CPU, memory and disk in use on Docker hosts, which takes a second (default: true for a table)")
 		case resource.Offerings:
 			flags.StringVar(&configuration, "configuration", "", "`configuration` of the instances; required")
 		case resource.Activities:
@@ -83,6 +86,9 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 			}
 		}
 		query.Consistency = c.consistency()
+		if k == resource.Hosts && !c.command.Flags().Changed("usage") {
+			query.MeasureUsage = !c.AsDocument() && c.Printer().Format != output.Name && !c.Flags.Watch
+		}
 		if k == resource.AccessKeys {
 			query.Filter = andFilter(query.Filter, "access_key = true")
 		}

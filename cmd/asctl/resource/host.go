@@ -47,7 +47,26 @@ var Hosts = &Kind{
 	), []output.Column{
 		output.ColIfSet("COST", costOfHost),
 		output.ColIfSet("STAYS", func(h *pb.Host) string { return h.Bought.GetStays() }),
+	}, []output.Column{
+		usageColumn("CPU-USED", func(u *pb.Host_Usage) string { return fmt.Sprintf("%.0f%%", u.CpuPercent) }),
+		usageColumn("MEMORY-USED", func(u *pb.Host_Usage) string { return partInGiB(u.MemoryUsedMib, u.MemoryTotalMib) }),
+		usageColumn("DISK-USED", func(u *pb.Host_Usage) string { return partInGiB(u.DiskUsedMib, u.DiskTotalMib) }),
 	}),
+}
+
+// usageColumn returns a column that is shown if a host was measured.
+func usageColumn(title string, format func(*pb.Host_Usage) string) output.Column {
+	return output.ColIfSet(title, func(h *pb.Host) string {
+		if h.Usage == nil {
+			return ""
+		}
+		return format(h.Usage)
+	})
+}
+
+// partInGiB formats a part and its whole, which are in MiB: 1.2/3.8Gi.
+func partInGiB(part, whole int32) string {
+	return fmt.Sprintf("%.1f/%.1fGi", float64(part)/1024, float64(whole)/1024)
 }
 
 func costOfHost(h *pb.Host) string {

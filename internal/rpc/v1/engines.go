@@ -14,6 +14,8 @@ type Engines interface {
 	HasVolumes(provider string) bool
 	// ListVolumes asks a host for its volumes with their sizes. It returns when ctx ends.
 	ListVolumes(ctx context.Context, provider, host string) ([]HostVolume, error)
+	// MeasureHost returns false if the host or its provider cannot be measured. It returns when ctx ends.
+	MeasureHost(ctx context.Context, provider, host string) (HostUsage, bool)
 	// Remarks returns what this node's last listings showed. Only the leader lists hosts.
 	Remarks() map[autoscaling.InstanceID]explain.Remark
 	// WithoutLiveRestore returns the hosts whose engines lack it, by provider. It rests on the same listings.

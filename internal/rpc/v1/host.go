@@ -48,6 +48,9 @@ func (s hostService) ListHosts(ctx context.Context, req *pb.ListHostsRequest) (*
 		Key:     func(h *autoscaling.Host) rpc.Key { return rpc.Key{Text: h.Provider + "\x00" + h.ID} },
 		Message: func(h *autoscaling.Host) *pb.Host { return hostMessage(v.Reader, h, v.Stamp()) },
 	})
+	if req.GetMeasureUsage() {
+		s.addUsage(ctx, v.Reader, page.Rows)
+	}
 	return &pb.ListHostsResponse{Hosts: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
 }
 

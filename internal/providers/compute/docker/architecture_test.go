@@ -19,7 +19,7 @@ import (
 
 func TestOnlyAForeignImageThatCannotBeExecutedIsAMismatch(t *testing.T) {
 	foreign := map[string]string{"amd64": "arm64", "arm64": "amd64"}[runtime.GOARCH]
-	noCPU := string(executable(elf.EM_VAX, []byte{0})) // not even a host with emulators runs it
+	noCPU := string(executable(elf.EM_VAX, []byte{0}, 1)) // not even a host with emulators runs it
 	for name, c := range map[string]struct {
 		says, program string
 		isMismatch    bool

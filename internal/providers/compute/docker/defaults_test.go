@@ -238,6 +238,10 @@ func TestTheProbeRunsOnBothArchitectures(t *testing.T) {
 		if want := orPanic(binary.Append(nil, binary.LittleEndian, []uint64{300, 700})); !bytes.Equal(got, want) {
 			t.Errorf("%s prints %v, want %v", architecture, got, want)
 		}
+		orPanic(0, os.WriteFile(program, meterProgram(architecture), 0o700))
+		var output meterOutput
+		orPanic(binary.Decode(orPanic(exec.Command(emulator, program).Output()), binary.LittleEndian, &output))
+		wantUsageOfThisMachine(t, orPanic(output.usage()), "/")
 	}
 }
 

@@ -44,6 +44,8 @@ type engine struct {
 	sizeChecks singleflight.Group
 	probes     singleflight.Group
 
+	lastMeasurement atomic.Pointer[hostMeasurement]
+
 	mu        sync.Mutex
 	capacity  providers.Capacity
 	facts     facts

@@ -1,11 +1,9 @@
 package docker
 
 import (
-	"archive/tar"
 	"context"
 	"encoding/binary"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
@@ -13,11 +11,18 @@ import (
 )
 
 const (
-	// probeName is that of the probe's image and of its containers. The next probe removes what a node has left.
 	probeName    = "as-probe"
 	probeTimeout = 30 * time.Second
-	probeRemoval = 5 * time.Second
 )
+
+// openFilesLimit is the output of limitsProgram.
+type openFilesLimit struct{ Soft, Hard uint64 }
+
+// limitsProgram returns a Linux executable that prints its limit of open files, or nil for an unknown architecture.
+func limitsProgram(architecture string) []byte {
+	const rlimitNofile = 7
+	return program(architecture, binary.Size(openFilesLimit{}), systemCall{"getrlimit", [3]any{rlimitNofile, outputAt(0)}})
+}
 
 // probe finds out what containers get by default, which no call of an engine reports, by creating some. With an error it
 // returns what it knows by then.
@@ -26,88 +31,48 @@ func (e *engine) probe(ctx context.Context, f facts) (corrections, error) {
 	probing, cancel := spareUpTo(ctx, probeTimeout)
 	defer cancel()
 	program := limitsProgram(f.architecture)
-	e.removeProbeContainer(probing)
-	defer func() {
-		removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeRemoval)
-		defer cancel()
-		e.removeProbeContainer(removing)
-		_, _ = e.client().ImageRemove(removing, probeName, client.ImageRemoveOptions{})
-	}()
-	if err := e.importImage(probing, probeName, file{tar.Header{Name: probeName, Mode: 0o555}, string(program)}); err != nil {
+	image := probeImage{e, probeName}
+	defer image.unload(ctx)
+	if err := image.load(probing, program); err != nil {
 		return c, err
 	}
-	inspected, err := e.inspectDefaults(probing)
+	inspected, err := image.inspectDefaults(probing)
 	if err != nil {
 		return c, err
 	}
 	if program == nil {
 		return inspected, nil
 	}
-	soft, hard, err := e.readOpenFiles(probing, nil)
-	raised := inspected
-	raised.openFiles = raisedOpenFiles(soft, hard)
-	if err != nil || raised.openFiles == nil {
-		return inspected, err
+	var limit openFilesLimit
+	if err := image.run(probing, nil, &limit); err != nil {
+		return inspected, fmt.Errorf("read the limit of open files: %w", err)
 	}
-	if _, _, err := e.readOpenFiles(probing, raised.completeUlimits(nil)); err != nil { // a launch would fail likewise
-		return inspected, err
+	raised := inspected
+	raised.openFiles = raisedOpenFiles(limit.Soft, limit.Hard)
+	if raised.openFiles == nil {
+		return inspected, nil
+	}
+	if err := image.run(probing, raised.completeUlimits(nil), &limit); err != nil { // a launch would fail likewise
+		return inspected, fmt.Errorf("raise the limit of open files: %w", err)
 	}
 	return raised, nil
 }
 
-func (e *engine) createProbeContainer(ctx context.Context, host container.HostConfig) (id string, _ error) {
-	host.NetworkMode = "none"
-	created, err := e.client().ContainerCreate(ctx, client.ContainerCreateOptions{
-		Name: probeName, HostConfig: &host,
-		Config: &container.Config{Image: probeName, Entrypoint: []string{"/" + probeName}, AttachStdout: true},
-	})
-	return created.ID, err
-}
-
-func (e *engine) removeProbeContainer(ctx context.Context) {
-	_, _ = e.client().ContainerRemove(ctx, probeName, client.ContainerRemoveOptions{Force: true}) // mostly there is none
-}
-
 // inspectDefaults returns the corrections that follow from a container that is only created. An engine copies its
 // default log options into it.
-func (e *engine) inspectDefaults(ctx context.Context) (corrections, error) {
-	id, err := e.createProbeContainer(ctx, container.HostConfig{})
+func (p probeImage) inspectDefaults(ctx context.Context) (corrections, error) {
+	id, err := p.createContainer(ctx, container.HostConfig{})
 	if err != nil {
 		return corrections{}, err
 	}
-	defer e.removeProbeContainer(ctx)
-	if e.podman.Load() {
-		return e.inspectPodmanDefaults(ctx, id)
+	defer p.removeContainer(ctx)
+	if p.podman.Load() {
+		return p.inspectPodmanDefaults(ctx, id)
 	}
-	found, err := e.client().ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	found, err := p.client().ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
 		return corrections{}, err
 	}
 	log := found.Container.HostConfig.LogConfig
 	return corrections{boundsLogs: log.Type == "json-file" && log.Config["max-size"] == ""}, nil
-}
-
-// readOpenFiles returns the limit of open files of a container that is created with the limits.
-func (e *engine) readOpenFiles(ctx context.Context, limits []*container.Ulimit) (soft, hard uint64, _ error) {
-	id, err := e.createProbeContainer(ctx, container.HostConfig{
-		LogConfig: container.LogConfig{Type: "none"}, Resources: container.Resources{Ulimits: limits},
-	})
-	if err != nil {
-		return 0, 0, err
-	}
-	defer e.removeProbeContainer(ctx)
-	attached, err := e.client().ContainerAttach(ctx, id, client.ContainerAttachOptions{Stream: true, Stdout: true})
-	if err != nil {
-		return 0, 0, err
-	}
-	defer attached.Close()
-	defer context.AfterFunc(ctx, attached.Close)()
-	if _, err := e.client().ContainerStart(ctx, id, client.ContainerStartOptions{}); err != nil {
-		return 0, 0, err
-	}
-	var limit struct{ Soft, Hard uint64 }
-	if err := binary.Read(&frames{ReadCloser: io.NopCloser(attached.Reader)}, binary.LittleEndian, &limit); err != nil {
-		return 0, 0, fmt.Errorf("read the limit of open files: %w", err)
-	}
-	return limit.Soft, limit.Hard, nil
 }
