@@ -2,16 +2,11 @@ package rig
 
 import (
 	"context"
-	"crypto/sha256"
 	_ "embed"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
-
-	"golang.org/x/sys/unix"
 )
 
 //go:embed debian13.sh
@@ -77,43 +72,16 @@ func (m *Machine) BlockApt(ctx context.Context) (unblock func() error, _ error) 
 	return func() error { return os.WriteFile(m.Path(file), sources, 0o644) }, err
 }
 
-// debian13 returns the directory of that system. It is built once for each version of the script, and kept in the
-// user's cache. Concurrent callers, also in other processes, wait for the one that builds it.
+// debian13 returns the directory of that system.
 func debian13(ctx context.Context) (string, error) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", err
-	}
-	system := filepath.Join(cache, "as-rig", fmt.Sprintf("debian13-%.6x", sha256.Sum256([]byte(debian13Script))))
-	if err := os.MkdirAll(filepath.Dir(system), 0o700); err != nil {
-		return "", err
-	}
-	lock, err := os.Create(system + ".lock")
-	if err != nil {
-		return "", err
-	}
-	defer lock.Close()
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
-		return "", err
-	}
-	if _, err := os.Stat(system); !errors.Is(err, os.ErrNotExist) {
-		return system, err
-	}
-	return system, buildDebian13(ctx, system)
-}
-
-// buildDebian13 gives the directory its name only when it is complete.
-func buildDebian13(ctx context.Context, system string) error {
-	partial := system + ".partial"
-	if err := os.RemoveAll(partial); err != nil {
-		return err
-	}
-	// With its own mounts, a build that is killed leaves no /dev or /proc of this computer in what is removed above.
-	// With its own PIDs, it leaves no process.
-	c := exec.CommandContext(ctx, "unshare", "--mount-proc", "--pid", "--kill-child",
-		"/bin/sh", "-c", debian13Script, "debian13.sh", partial)
-	if output, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("build Debian 13 (\"tools/install.sh mmdebstrap\" installs the tool): %w\n%s", err, output)
-	}
-	return os.Rename(partial, system)
+	return cached("debian13", debian13Script, func(directory string) error {
+		// With its own mounts, a build that is killed leaves no /dev or /proc of this computer in what the next removes.
+		// With its own PIDs, it leaves no process.
+		c := exec.CommandContext(ctx, "unshare", "--mount-proc", "--pid", "--kill-child",
+			"/bin/sh", "-c", debian13Script, "debian13.sh", directory)
+		if output, err := c.CombinedOutput(); err != nil {
+			return fmt.Errorf("build Debian 13 (\"tools/install.sh mmdebstrap\" installs the tool): %w\n%s", err, output)
+		}
+		return nil
+	})
 }

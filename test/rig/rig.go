@@ -37,7 +37,7 @@ const (
 var Programs = map[string]string{
 	"curl": "curl", "dnsmasq": "dnsmasq-base", "docker-registry": "docker-registry", "dockerd": "docker.io",
 	"ip": "iproute2", "iptables": "iptables", "pebble": "pebble", "ssh": "openssh-client", "sshd": "openssh-server",
-	"sudo": "sudo", "systemctl": "systemd",
+	"sudo": "sudo", "systemctl": "systemd", "busybox": "busybox-static", "haproxy": "haproxy",
 }
 
 //go:embed services.sh
@@ -82,6 +82,15 @@ func (r *Rig) prepare(ctx context.Context, binaries Binaries) error {
 		return err
 	}
 	if _, err := r.Services.Run(ctx, servicesScript, RegistryLogin); err != nil {
+		return err
+	}
+	for _, tag := range []string{"1", "2"} {
+		settings := `{"Entrypoint": ["/webapp"], "Env": ["VERSION=v` + tag + `", "PORT=8080", "WORK=0s"]}`
+		if _, err := r.Services.Run(ctx, pushScript, "shop:"+tag, settings, "/srv/webapp.gz"); err != nil {
+			return err
+		}
+	}
+	if err := r.PushOfficial(ctx, RelayImage); err != nil {
 		return err
 	}
 	if r.You, err = r.connect(ctx, "you", 10, disk{system: ownSystem}); err != nil {

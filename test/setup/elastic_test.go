@@ -70,7 +70,7 @@ func (s elasticSite) connectCloud() {
 	s.lxc("network set br0 ipv4.address 10.0.1.1/24")
 	s.must(s.cloud.Command("ip", "route", "add", "10.0.0.0/24", "via", "198.19.1.1").Run())
 	s.on(s.Services, `echo 1 >/proc/sys/net/ipv4/ip_forward; ip route add 10.0.1.0/24 via "$1"`, s.cloud.Address)
-	s.must(s.cloud.Share("/etc/hosts", []byte("127.0.0.1 localhost\n10.0.0.1 registry.example.com\n")))
+	s.must(s.cloud.Share("/etc/hosts", []byte("127.0.0.1 localhost\n"+s.on(s.Services, "cat /srv/names/services")+"\n")))
 	s.must(s.cloud.Share(rig.TrustStore, []byte(s.on(s.Services, "cat /srv/ca.pem"))))
 	image := s.lxc("image list docker --format=csv --columns=f")
 	s.lxc("image alias create docker-1 " + image)

@@ -1,0 +1,104 @@
+package rig
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// RelayImage is the default image of the relays of service names. Every rig has it.
+const RelayImage = "haproxy:3.2-alpine"
+
+//go:embed images
+var imageScripts embed.FS
+
+//go:embed push.sh
+var pushScript string
+
+// PushOfficial lets the hosts pull stand-ins for official images by their short names, such as "postgres:15". The
+// directory images has a script for each name. It takes the programs of this computer, whatever the tag says.
+func (r *Rig) PushOfficial(ctx context.Context, images ...string) error {
+	for _, image := range images {
+		name, _, _ := strings.Cut(image, ":")
+		built, err := officialImage(ctx, name)
+		if err != nil {
+			return err
+		}
+		settings, err := os.ReadFile(filepath.Join(built, "config.json"))
+		if err != nil {
+			return err
+		}
+		if err := r.push(ctx, "library/"+image, string(settings), filepath.Join(built, "layer.gz")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// PushApplication pushes registry.example.com/IMAGE, which has the files of an official image and those below a
+// directory. settings is the JSON of its entry point, its variables and the like.
+func (r *Rig) PushApplication(ctx context.Context, image, official, directory, settings string) error {
+	built, err := officialImage(ctx, official)
+	if err != nil {
+		return err
+	}
+	layer, err := os.CreateTemp("", "as-layer-")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(layer.Name())
+	pack := exec.CommandContext(ctx, "tar", "-cz", "--mode", "a+rX", "-C", directory, ".")
+	pack.Stdout = layer
+	if err := errors.Join(pack.Run(), layer.Close()); err != nil {
+		return fmt.Errorf("%s: %w", pack, err)
+	}
+	return r.push(ctx, image, settings, filepath.Join(built, "layer.gz"), layer.Name())
+}
+
+func (r *Rig) push(ctx context.Context, image, settings string, layers ...string) error {
+	directory, err := os.MkdirTemp(r.Services.Path("/tmp"), "")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(directory)
+	args := []string{image, settings}
+	for i, layer := range layers {
+		inside := fmt.Sprintf("/tmp/%s/%d.gz", filepath.Base(directory), i)
+		if err := r.Services.Copy(layer, inside); err != nil {
+			return err
+		}
+		args = append(args, inside)
+	}
+	_, err = r.Services.Run(ctx, pushScript, args...)
+	return err
+}
+
+// officialImage returns the directory with the layer and the settings of an image.
+func officialImage(ctx context.Context, name string) (string, error) {
+	scripts, err := fs.Sub(imageScripts, "images")
+	if err != nil {
+		return "", err
+	}
+	var recipe []byte
+	for _, file := range []string{"common.sh", name + ".sh", name + "-entrypoint.sh"} {
+		text, _ := fs.ReadFile(scripts, file) // not every image has an entry point
+		recipe = append(recipe, text...)
+	}
+	return cached(name, string(recipe), func(directory string) error {
+		if err := os.CopyFS(directory, scripts); err != nil {
+			return err
+		}
+		build := exec.CommandContext(ctx, "/bin/sh", "common.sh", name)
+		build.Dir = directory
+		if output, err := build.CombinedOutput(); err != nil {
+			return fmt.Errorf("build the image %s: %w\n%s", name, err, output)
+		}
+		return nil
+	})
+}
