@@ -1,6 +1,9 @@
 package autoscaling
 
-import "slices"
+import (
+	"encoding/json"
+	"slices"
+)
 
 // ImagePin is the image that a group launches for the versions with one content, whatever their tag names later.
 type ImagePin struct {
@@ -36,6 +39,15 @@ func (g *Group) MustResolveImage(v *ConfigurationVersion) bool {
 		return !pin.Resolved
 	}
 	return v.PinsImage
+}
+
+// KeepsImage reports whether a template's ProviderConfig has keepImage: only another tag, or a refresh of all instances,
+// changes the image.
+func KeepsImage(providerConfig []byte) bool {
+	var config struct {
+		KeepImage bool `json:"keepImage"`
+	}
+	return json.Unmarshal(providerConfig, &config) == nil && config.KeepImage
 }
 
 // GoesBack reports whether the refresh has turned away from its target. f may be nil.

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -19,9 +20,13 @@ func PinImage(tx *fsm.Tx, group autoscaling.UID, v *autoscaling.ConfigurationVer
 		if g.PinOf(v.Digest) != asked || tx.ConfigurationVersion(v.Configuration, v.Version) == nil {
 			return false
 		}
-		setPin(tx.Reader, g, autoscaling.ImagePin{
+		pin := autoscaling.ImagePin{
 			Version: RefOf(tx.Reader, v), Refresh: asked.Refresh, Resolved: true, ImageDigest: imageDigest,
-		})
+		}
+		if asked.Refresh == 0 && imageDigest != "" {
+			pin.ImageDigest = cmp.Or(sharedDigest(tx.Reader, g, v), imageDigest)
+		}
+		setPin(tx.Reader, g, pin)
 		return true
 	})
 }
@@ -62,8 +67,13 @@ func runsContent(r fsm.Reader, g *autoscaling.Group, content string) bool {
 	return false
 }
 
-// renewPin has the next launch of the version resolve its tag again, if it has a pin. g is the caller's own copy.
+// renewPin has the next launch of the version resolve its tag again, if it has a pin and does not keep its image. g is
+// the caller's own copy.
 func renewPin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {
+	if autoscaling.KeepsImage(v.Template.ProviderConfig) {
+		keepPin(r, g, v)
+		return
+	}
 	if pin := g.PinOf(v.Digest); pin.Resolved {
 		setPin(r, g, autoscaling.ImagePin{Version: RefOf(r, v), Refresh: pin.Refresh})
 	}
@@ -74,9 +84,7 @@ func renewPin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 func inheritPin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {
 	pinned := g.PinOf(v.Digest).Version
 	isOwn := pinned.Configuration == v.Configuration && pinned.Version == v.Version
-	mayReturn := g.Refresh.Advances() || g.Refresh.GoesBack()
-	isSource := mayReturn && g.Refresh.Source.Digest == v.Digest
-	if !isOwn && !isSource && !runsContent(r, g, v.Digest) {
+	if !isOwn && !isInUse(r, g, v.Digest) {
 		renewPin(r, g, v)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 // StartJob records a job of the version, and begins its launch if there is a place for it.
 func StartJob(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, job autoscaling.Job) autoscaling.InstanceID {
+	keepPinForJob(tx, g.UID, v)
 	spec := newSpec(tx, g, v)
 	spec.Job, spec.InstanceType = &job, typesOf(v)[0].Type
 	j := autoscaling.Instance{InstanceSpec: spec, ID: autoscaling.JobID(tx.NewInstanceID()), CreateTime: tx.Now()}

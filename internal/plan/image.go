@@ -17,6 +17,7 @@ func PinnedSpec(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) provi
 	s, pin := VersionSpec(v), g.PinOf(v.Digest)
 	s.ImageDigest = pin.ImageDigest
 	if pin.Refresh != 0 {
+		s.RenewImage = true
 		s.Version += "#" + string(g.UID) + "/" + strconv.Itoa(int(pin.Refresh)) // hosts pull the image once more
 	}
 	return s

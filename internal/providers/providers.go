@@ -64,6 +64,8 @@ type MachineSpec struct {
 	// if others have moved it on the host, or if the digest cannot be had. With ExactImage it never does.
 	ImageDigest string `json:"-"`
 	ExactImage  bool   `json:"-"`
+	// RenewImage is set if a refresh of all instances has asked for what the tag names in the registry.
+	RenewImage bool `json:"-"`
 	// Names is nil unless the machine's namespace has service names; see NameKeeper.
 	Names *NameSpec `json:"-"`
 }

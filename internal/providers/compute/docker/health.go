@@ -38,6 +38,9 @@ func (e *engine) checkOf(c *container.InspectResponse) (providers.MachineCheck, 
 	}
 	last := health.Log[len(health.Log)-1]
 	why := "the image's HEALTHCHECK fails"
+	if c.Config.Labels[labelOwnCheck] == "true" {
+		why = "healthCommand fails"
+	}
 	if last.ExitCode > 0 { // else it could not run, or timed out
 		why += fmt.Sprintf(": exit status %d", last.ExitCode)
 	}

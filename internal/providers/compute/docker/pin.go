@@ -190,7 +190,8 @@ func (e *engine) providePinned(
 		return chosen, err
 	}
 	if tagged != nil && !hasDigest(tagged, spec.ImageDigest) && !spec.ExactImage {
-		isOthers, err := e.isMovedByOthers(ctx, spec.Image, tagged, provided != nil)
+		heedsPulls := provided != nil && !e.keepsImage(spec)
+		isOthers, err := e.isMovedByOthers(ctx, spec.Image, tagged, heedsPulls)
 		if err != nil {
 			return chosen, err
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/distribution/reference"
 	"github.com/moby/moby/api/types/image"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -61,6 +62,8 @@ func (e *engine) stockOf(ctx context.Context, spec providers.MachineSpec) (stock
 		return imageMissing, nil
 	case err != nil:
 		return imageMissing, e.failed(err, "look for image %s", spec.Image)
+	case e.keepsImage(spec) && !spec.RenewImage:
+		return imageCurrent, nil
 	case spec.Job != nil && spec.Job.FreshImage && isPulledTag(spec.Image, found.InspectResponse):
 		return imageUnusable, nil
 	case e.pull == pullAlways && spec.Version == "":
@@ -72,6 +75,11 @@ func (e *engine) stockOf(ctx context.Context, spec providers.MachineSpec) (stock
 		return imageStale, err
 	}
 	return imageCurrent, nil
+}
+
+// keepsImage reports whether the host's image stays although its tag may have moved in the registry.
+func (e *engine) keepsImage(spec providers.MachineSpec) bool {
+	return e.pull != pullAlways && autoscaling.KeepsImage(spec.Config)
 }
 
 // isPulledTag reports whether the name is a tag, and the image came from its repository. With containerd's image store,

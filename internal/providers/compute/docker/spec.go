@@ -53,6 +53,14 @@ type extras struct {
 	ShmSizeMiB *uint32  `json:"shmSizeMib"` // of /dev/shm
 	ExtraHosts []string `json:"extraHosts"` // NAME:ADDRESS, for /etc/hosts
 	Ulimits    ulimits  `json:"ulimits"`
+
+	HealthCommand *healthCommand `json:"healthCommand"`
+	WorkingDir    *string        `json:"workingDir"`
+	Hostname      *string        `json:"hostname"`
+	StopSignal    *string        `json:"stopSignal"`
+	Entrypoint    *bool          `json:"entrypoint"`   // false clears the image's
+	PortVariable  *bool          `json:"portVariable"` // false leaves PORT to env and the image
+	KeepImage     *bool          `json:"keepImage"`    // see autoscaling.KeepsImage
 }
 
 // ValidateSpec checks what can be checked without the engines.
@@ -72,11 +80,11 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 			return invalid("env: %s is set by the provider", name)
 		}
 	}
-	if err := spec.CheckPortVariable(); err != nil {
-		return err
-	}
 	x, err := extrasOf(spec)
 	if err != nil {
+		return err
+	}
+	if err := spec.CheckPortVariable(); err != nil && !isOff(x.PortVariable) {
 		return err
 	}
 	if x.Healthcheck != nil && !spec.Endpoints {
@@ -93,7 +101,7 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 			return providers.NeedsUpgrade("a volume with :rw")
 		}
 	}
-	return cmp.Or(p.checkRuntimeKeys(x), p.checkUlimits(x.Ulimits), checkFilePaths(spec, path.Clean))
+	return cmp.Or(p.checkRuntimeKeys(x), p.checkUlimits(x.Ulimits), p.checkProcessKeys(x), checkFilePaths(spec, path.Clean))
 }
 
 var hostName = regexp.MustCompile(`^[a-zA-Z0-9_][a-zA-Z0-9_.-]*$`)
@@ -120,7 +128,8 @@ func invalid(format string, args ...any) error {
 }
 
 func extrasOf(spec providers.MachineSpec) (x extras, err error) {
-	return x, spec.DecodeConfig(&x, "docker", "network, volumes, user, healthcheck, init, shmSizeMib, extraHosts and ulimits")
+	return x, spec.DecodeConfig(&x, "docker", "network, volumes, user, healthcheck, healthCommand, init, shmSizeMib, "+
+		"extraHosts, ulimits, workingDir, hostname, stopSignal, entrypoint, portVariable and keepImage")
 }
 
 var volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]+$`)
@@ -168,9 +177,7 @@ func createOptions(fence providers.Fence, spec providers.MachineSpec, home strin
 	if len(spec.Secrets) > 0 {
 		config.Labels[labelSecrets] = strings.Join(slices.Sorted(maps.Keys(spec.Secrets)), ",")
 	}
-	if x.Healthcheck != nil && !*x.Healthcheck {
-		config.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
-	}
+	x.configureProcess(config)
 	for _, number := range spec.Ports {
 		port, _ := network.PortFrom(uint16(number), network.TCP)
 		config.ExposedPorts[port] = struct{}{}
@@ -207,7 +214,8 @@ func environment(spec providers.MachineSpec) []string {
 	if spec.UserData != "" {
 		variables[envUserData] = spec.UserData
 	}
-	if len(spec.Ports) > 0 {
+	x, _ := extrasOf(spec) // was validated
+	if len(spec.Ports) > 0 && !isOff(x.PortVariable) {
 		variables[envPort] = strconv.Itoa(int(spec.Ports[0]))
 	}
 	var list []string

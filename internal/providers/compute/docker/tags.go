@@ -101,10 +101,10 @@ func (e *engine) notePull(name string) (done func()) {
 	}
 }
 
-// isMovedByOthers reports whether someone else has given the tag to the image: by loading or building it, or by a pull
-// since the host was given the version's image. A copy that was pulled before that is merely old.
+// isMovedByOthers reports whether someone else has given the tag to the image: by loading or building it, or with
+// heedsPulls by a pull. A copy that was pulled before the host was given the version's image is merely old.
 func (e *engine) isMovedByOthers(
-	ctx context.Context, tag string, found *image.InspectResponse, hasVersion bool,
+	ctx context.Context, tag string, found *image.InspectResponse, heedsPulls bool,
 ) (bool, error) {
 	if !isPulledTag(tag, *found) {
 		return true, nil
@@ -112,7 +112,7 @@ func (e *engine) isMovedByOthers(
 	e.mu.Lock()
 	mayLackRecord := e.pulling[longTag(tag)] > 0
 	e.mu.Unlock()
-	if !hasVersion || mayLackRecord {
+	if !heedsPulls || mayLackRecord {
 		return false, nil
 	}
 	record, err := e.volumeLabels(ctx, tagRecordName(tag, found.ID))
