@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"cmp"
 	"maps"
 	"slices"
@@ -40,6 +41,8 @@ type SetSecretRequest struct {
 	Name   SecretName
 	KeyID  string
 	Sealed []byte
+	// Same is what the secret had sealed when it was found to have this value already. It then stays as it is.
+	Same []byte
 }
 
 // SetSecret creates a secret or replaces its value. Groups whose launches failed, perhaps of the old value, try again.
@@ -58,6 +61,9 @@ func (o Operations) SetSecret(tx *fsm.Tx, req SetSecretRequest) (*autoscaling.Se
 	}
 	s := autoscaling.Secret{Namespace: req.Name.Namespace, ID: req.Name.ID, CreateTime: tx.Now()}
 	if was := tx.Secret(s.Namespace, s.ID); was != nil {
+		if req.Same != nil && bytes.Equal(was.Sealed, req.Same) {
+			return was, nil
+		}
 		s = *was
 	} else if err := checkLimit("secrets", tx.Secrets(s.Namespace), MaxSecrets); err != nil {
 		return nil, err

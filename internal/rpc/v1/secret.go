@@ -56,9 +56,15 @@ func (s secretService) SetSecret(ctx context.Context, req *pb.SetSecretRequest) 
 	if err != nil {
 		return nil, err
 	}
+	var same []byte
+	if req.GetNameByValue() {
+		if name.ID, same, err = s.nameByValue(key, name, req.GetValue()); err != nil {
+			return nil, err
+		}
+	}
 	sealed, err := key.Seal(autoscaling.SecretResource(name.Namespace, name.ID), req.GetValue())
 	if err != nil {
-		return nil, autoscaling.Errorf(autoscaling.DependencyMissing, "the leader cannot seal secrets: %s", err)
+		return nil, cannotSeal(err)
 	}
 	// The state remembers a hash of the request. With the value in it, guesses could be tested against a snapshot.
 	remembered := proto.CloneOf(req)
@@ -66,10 +72,14 @@ func (s secretService) SetSecret(ctx context.Context, req *pb.SetSecretRequest) 
 	show := func(tx *fsm.Tx, stored *autoscaling.Secret) (*pb.Secret, error) {
 		return secretMessage(tx.Reader, stored, control.SecretUsers(tx.Reader, stored.Namespace)), nil
 	}
-	request := control.SetSecretRequest{Name: name, KeyID: sealed.KeyID, Sealed: sealed.Box}
+	request := control.SetSecretRequest{Name: name, KeyID: sealed.KeyID, Sealed: sealed.Box, Same: same}
 	return change(ctx, s.api, remembered, s.operations.SetSecret, request, answer[*autoscaling.Secret, *pb.Secret]{
 		of: show, again: func(tx *fsm.Tx, _ string) (*pb.Secret, error) { return readSecret(tx.Reader, name) },
 	})
+}
+
+func cannotSeal(err error) error {
+	return autoscaling.Errorf(autoscaling.DependencyMissing, "the leader cannot seal secrets: %s", err)
 }
 
 func (s secretService) GetSecret(ctx context.Context, req *pb.GetSecretRequest) (*pb.Secret, error) {

@@ -134,7 +134,11 @@ type SetSecretRequest struct {
 	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
 	RequestId string `protobuf:"bytes,3,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Dry run: all checks are made and the response is returned, but nothing is changed.
-	ValidateOnly  bool `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	ValidateOnly bool `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Gives each value a secret of its own. The id in `name`, of at most 50 characters, is then a prefix: the secret's id
+	// is that, a hyphen and 12 hexadecimal digits, which follow from the value and the master key. Without that key they
+	// tell nothing about the value. If a secret with such an id has the value already, it is returned and stays as it is.
+	NameByValue   bool `protobuf:"varint,5,opt,name=name_by_value,json=nameByValue,proto3" json:"name_by_value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -193,6 +197,13 @@ func (x *SetSecretRequest) GetRequestId() string {
 func (x *SetSecretRequest) GetValidateOnly() bool {
 	if x != nil {
 		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *SetSecretRequest) GetNameByValue() bool {
+	if x != nil {
+		return x.NameByValue
 	}
 	return false
 }
@@ -490,13 +501,14 @@ const file_autoscaling_v1_secret_proto_rawDesc = "" +
 	"updateTime\x12\x1a\n" +
 	"\x06key_id\x18\x05 \x01(\tB\x03\xe0A\x03R\x05keyId\x12\x1b\n" +
 	"\x06groups\x18\x06 \x03(\tB\x03\xe0A\x03R\x06groups\x126\n" +
-	"\x14notification_targets\x18\a \x03(\tB\x03\xe0A\x03R\x13notificationTargets\"\xd8\x01\n" +
+	"\x14notification_targets\x18\a \x03(\tB\x03\xe0A\x03R\x13notificationTargets\"\xfc\x01\n" +
 	"\x10SetSecretRequest\x12U\n" +
 	"\x04name\x18\x01 \x01(\tBA\xe0A\x02\xbaH;\xc8\x01\x01r624^namespaces/[a-z0-9-]{1,63}/secrets/[a-z0-9-]{1,63}$R\x04name\x12\x1f\n" +
 	"\x05value\x18\x02 \x01(\fB\t\xe0A\x02\xe0A\x04\x80\x01\x01R\x05value\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xb2\x01\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\x12\"\n" +
+	"\rname_by_value\x18\x05 \x01(\bR\vnameByValue\"\xb2\x01\n" +
 	"\x10GetSecretRequest\x12U\n" +
 	"\x04name\x18\x01 \x01(\tBA\xe0A\x02\xbaH;\xc8\x01\x01r624^namespaces/[a-z0-9-]{1,63}/secrets/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xd3\x02\n" +
