@@ -24,6 +24,8 @@ type JobSpec struct {
 	Timeout time.Duration `cbor:"2,keyasint,omitempty"`
 	// InInstance runs the command in an instance that is in service.
 	InInstance bool `cbor:"3,keyasint,omitempty" level:"4"`
+	// OwnCommand runs what an instance of the version would run. Command is then empty.
+	OwnCommand bool `cbor:"4,keyasint,omitempty" level:"4"`
 }
 
 // TimeoutOrDefault returns how long the command may run.
@@ -33,6 +35,9 @@ func (s *JobSpec) TimeoutOrDefault() time.Duration { return cmp.Or(s.Timeout, De
 func ValidateJob(prefix string, s *JobSpec) error {
 	if s == nil {
 		return nil
+	}
+	if s.OwnCommand {
+		return FieldErrorf(prefix+"own_command", "is only for rollout.pre_deploy: set command instead")
 	}
 	if len(s.Command) == 0 || s.Command[0] == "" {
 		return FieldErrorf(prefix+"command", "is required")
@@ -146,6 +151,12 @@ func checkPreDeploy(g *GroupSpec) error {
 	if g.PreDeploy() != nil && g.PreDeploy().InInstance {
 		return FieldErrorf("rollout.pre_deploy.in_instance",
 			"must not be set: the job runs before the new version has an instance")
+	}
+	if job := g.PreDeploy(); job != nil && job.OwnCommand {
+		if len(job.Command) > 0 {
+			return FieldErrorf("rollout.pre_deploy.command", "must not be set together with own_command")
+		}
+		return checkRange("rollout.pre_deploy.timeout", job.Timeout, 0, MaxJobTimeout)
 	}
 	return ValidateJob("rollout.pre_deploy.", g.PreDeploy())
 }

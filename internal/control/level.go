@@ -33,6 +33,8 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 		return needLevel(r, 4, "service_names")
 	case len(g.SharedVolumes) > 0:
 		return needLevel(r, 4, "shared_volumes")
+	case g.PreDeploy() != nil && g.PreDeploy().OwnCommand:
+		return needLevel(r, 4, "own_command")
 	case slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.SlowStart != 0 }):
 		return needLevel(r, 3, "slow_start")
 	case slices.Contains(g.TerminationPolicies, autoscaling.TerminateClosestToNextHour):

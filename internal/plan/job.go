@@ -57,9 +57,11 @@ func (l *look) addJobs() {
 
 // specifyJob turns the specification of an instance into that of the job.
 func specifyJob(s *providers.MachineSpec, j *autoscaling.Instance) {
-	if len(s.Command) > 0 {
+	switch {
+	case j.Job.Spec.OwnCommand:
+	case len(s.Command) > 0:
 		s.Command, s.Args = j.Job.Spec.Command, nil
-	} else {
+	default:
 		s.Args = j.Job.Spec.Command // the image's entry point stays
 	}
 	env := map[string]string{}

@@ -32,6 +32,7 @@ func readJob(m *pb.JobSpec) *autoscaling.JobSpec {
 	}
 	return &autoscaling.JobSpec{
 		Command: m.GetCommand(), Timeout: m.GetTimeout().AsDuration(), InInstance: m.GetInInstance(),
+		OwnCommand: m.GetOwnCommand(),
 	}
 }
 

@@ -162,13 +162,14 @@ func jobMessage(r fsm.Reader, j *autoscaling.Instance) *pb.Job {
 }
 
 func jobSpecMessage(s *autoscaling.JobSpec) *pb.JobSpec {
-	switch {
-	case s == nil:
+	if s == nil {
 		return nil
-	case s.Timeout == 0:
-		return &pb.JobSpec{Command: s.Command, InInstance: s.InInstance}
 	}
-	return &pb.JobSpec{Command: s.Command, Timeout: duration(s.Timeout), InInstance: s.InInstance}
+	m := &pb.JobSpec{Command: s.Command, InInstance: s.InInstance, OwnCommand: s.OwnCommand}
+	if s.Timeout != 0 {
+		m.Timeout = duration(s.Timeout)
+	}
+	return m
 }
 
 func preDeployMessage(r fsm.Reader, g *autoscaling.Group) *pb.Group_PreDeployStatus {

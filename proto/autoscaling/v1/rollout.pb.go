@@ -283,13 +283,16 @@ func (x *Rollout) GetPreDeploy() *JobSpec {
 type JobSpec struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required. Replaces `command` and `args` of the configuration. If that has no `command`, the image's entry point
-	// stays.
+	// stays. With `own_command` it is left out.
 	Command []string `protobuf:"bytes,1,rep,name=command,proto3" json:"command,omitempty"`
 	// Time after which the command is stopped and has failed; up to 7 days, default 1 h.
 	Timeout *durationpb.Duration `protobuf:"bytes,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Runs the command in the group's newest instance in service, as `asctl instance exec` does, and not in a new
 	// machine. It needs the provider `docker`, and is not for `pre_deploy`. Default false.
-	InInstance    bool `protobuf:"varint,3,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
+	InInstance bool `protobuf:"varint,3,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
+	// Runs what an instance would run: `command` and `args` of the configuration, or those of the image. It takes the
+	// place of `command`, and is only for `pre_deploy`. Default false. Needs state level 4.
+	OwnCommand    bool `protobuf:"varint,4,opt,name=own_command,json=ownCommand,proto3" json:"own_command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -341,6 +344,13 @@ func (x *JobSpec) GetTimeout() *durationpb.Duration {
 func (x *JobSpec) GetInInstance() bool {
 	if x != nil {
 		return x.InInstance
+	}
+	return false
+}
+
+func (x *JobSpec) GetOwnCommand() bool {
+	if x != nil {
+		return x.OwnCommand
 	}
 	return false
 }
@@ -697,12 +707,14 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\aREFRESH\x10\x02B\v\n" +
 	"\t_canariesB\x14\n" +
 	"\x12_max_error_percentB\x10\n" +
-	"\x0e_auto_rollback\"\x83\x01\n" +
+	"\x0e_auto_rollback\"\xa4\x01\n" +
 	"\aJobSpec\x12\x18\n" +
 	"\acommand\x18\x01 \x03(\tR\acommand\x12=\n" +
 	"\atimeout\x18\x02 \x01(\v2\x19.google.protobuf.DurationB\b\xbaH\x05\xaa\x01\x02*\x00R\atimeout\x12\x1f\n" +
 	"\vin_instance\x18\x03 \x01(\bR\n" +
-	"inInstance\"@\n" +
+	"inInstance\x12\x1f\n" +
+	"\vown_command\x18\x04 \x01(\bR\n" +
+	"ownCommand\"@\n" +
 	"\x10VersionReference\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x05R\aversion\"\xb3\b\n" +
