@@ -15,10 +15,12 @@ type VolumeHome struct {
 	// Store is the host's. With another one, the host has lost its data. Without one, Host is only where a launch was
 	// placed, and the engines have not confirmed it.
 	Store string `cbor:"4,keyasint,omitempty"`
-	// Group is the exclusive group that mounted the volume last.
+	// Group is the exclusive group that mounted the volume last, or one of those that share it.
 	Group UID `cbor:"5,keyasint,omitempty"`
 	// Released lets the next launch go elsewhere if this host cannot take it.
 	Released bool `cbor:"6,keyasint,omitempty"`
+	// Namespace is set for a shared volume. All groups of that namespace which list the volume follow the record.
+	Namespace string `cbor:"7,keyasint,omitempty" level:"4"`
 }
 
 // IsOn reports whether the host has the volume's data.
@@ -62,8 +64,11 @@ func (g *GroupSpec) HealthyPercents() (least, most int32) {
 	return g.Maintenance.Percents()
 }
 
-// ValidateExclusive refuses the settings that an exclusive group cannot have.
+// ValidateExclusive refuses the settings that a group cannot have if it is exclusive or shares volumes.
 func ValidateExclusive(g *GroupSpec) error {
+	if err := checkSharedVolumes(g); err != nil {
+		return err
+	}
 	switch {
 	case !g.Exclusive:
 		return nil

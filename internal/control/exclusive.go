@@ -7,7 +7,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// ReleaseVolume lets an exclusive group start on another host than that of its volumes. Their data stay there.
+// ReleaseVolume lets a group start on another host than that of its volumes. Their data stay there.
 func (o Operations) ReleaseVolume(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group, error) {
 	g, err := changeableGroup(tx, req.Name)
 	if err != nil {
@@ -18,6 +18,9 @@ func (o Operations) ReleaseVolume(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 		for _, home := range lifecycle.VolumeHomes(tx.Reader, g, v) {
 			if lifecycle.IsVolumeTaken(tx.Reader, g, home) {
 				continue
+			}
+			if err := checkSharersHaveLeft(tx.Reader, home); err != nil {
+				return nil, err
 			}
 			if found = true; home.Released {
 				continue
@@ -56,8 +59,11 @@ func checkBecomesExclusive(r fsm.Reader, g *autoscaling.Group, old *autoscaling.
 	}
 	named, _ := lifecycle.NamedVersion(r, g)
 	for _, home := range lifecycle.VolumeHomes(r, g, named) {
-		if lifecycle.IsVolumeTaken(r, g, home) && r.Group(home.Group).State != autoscaling.GroupDeleting {
-			return autoscaling.Refusal(autoscaling.InUse, note.VolumeTaken(home.Name))
+		if g.Shares(home.Name) || old.Shares(home.Name) {
+			continue // the same apply may change the other groups next
+		}
+		if rival := lifecycle.RivalOf(r, g, home); rival != nil && rival.State != autoscaling.GroupDeleting {
+			return autoscaling.Refusal(autoscaling.InUse, lifecycle.DescribeRival(r, g, home))
 		}
 	}
 	return nil

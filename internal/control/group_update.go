@@ -88,9 +88,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	if g.Configuration != was.Configuration || mayEndWaste(tx.Reader, &g, was) {
 		lifecycle.ResetLaunchFailures(tx, &g)
 	}
-	if !was.Exclusive {
-		lifecycle.RecordRunningVolumes(tx, &g)
-	}
+	lifecycle.RecordRunningVolumes(tx, was, &g)
 	lifecycle.EnforceLowerMax(tx, &g, was.Max)
 	followPreDeploy(tx.Reader, was, &g)
 	followNamedVersion(tx, &g, versionsOf(tx.Reader, was))

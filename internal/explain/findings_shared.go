@@ -54,7 +54,7 @@ func SharingFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], p owners
 		s.routes(g)
 		s.lists(g)
 		for _, m := range mounts {
-			if other := s.rival(g, m.Volume); other != nil {
+			if other := s.volumeRival(g, m.Volume); other != nil {
 				s.warn(g, KindVolumeShared, "shares volume %s with %s", m.Name, s.name(other))
 			}
 		}
@@ -100,6 +100,14 @@ func (s *sharing) editorsDiffer(a, b *autoscaling.Group) bool {
 // rival returns a user of the thing with other editors than g, or nil.
 func (s *sharing) rival(g *autoscaling.Group, thing any) *autoscaling.Group {
 	return firstGroup(slices.Values(s.users[thing]), func(o *autoscaling.Group) bool { return s.editorsDiffer(g, o) })
+}
+
+// volumeRival is rival without the groups that share the volume with g on purpose.
+func (s *sharing) volumeRival(g *autoscaling.Group, v ownership.Volume) *autoscaling.Group {
+	return firstGroup(slices.Values(s.users[v]), func(o *autoscaling.Group) bool {
+		isIntended := o.Namespace == g.Namespace && o.Shares(v.ID) && g.Shares(v.ID)
+		return s.editorsDiffer(g, o) && !isIntended
+	})
 }
 
 // foreigner returns a user of the thing in another namespace than g, or nil.
@@ -179,7 +187,7 @@ func (s *sharing) name(g *autoscaling.Group) string {
 
 var sharingAdvice = map[string]string{
 	KindRequestsShared:      "their editors differ; unless that is intended, give one of them another pool or host name",
-	KindVolumeShared:        "their editors differ; unless that is intended, give one of them another volume",
+	KindVolumeShared:        "their editors differ; give one of them another volume, or share it within a namespace by `sharedVolumes`",
 	KindAccessListShared:    "if that is intended, name both namespaces in the list's setting namespaces",
 	KindPublicWildcard:      "other namespaces can have no name below it; replace it by domains of your own",
 	KindNamespaceNotAllowed: "it keeps working; take the group out, or add its namespace to the setting namespaces",

@@ -120,7 +120,7 @@ func groupBlocker(o *lifecycle.Obstacle) string {
 // VolumeBlocker returns which volume keeps the group on the host, even without an instance; "" if none does.
 func VolumeBlocker(r fsm.Reader, g *autoscaling.Group, provider, host string) string {
 	for _, home := range lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)) {
-		if !home.Released && home.Provider == provider && home.Host == host {
+		if home.Provider == provider && home.Host == host && lifecycle.KeepsOnHost(r, home) {
 			return note.VolumeStays(home.Name, host).String()
 		}
 	}

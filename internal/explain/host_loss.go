@@ -39,7 +39,7 @@ func waitOfGroup(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) []wait
 	w := waitingGroup{Group: g}
 	for _, home := range lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)) {
 		isHere := home.Provider == h.Provider && home.IsOn(h)
-		if isHere && !home.Released && !lifecycle.IsTentative(r, home) {
+		if isHere && lifecycle.Binds(r, home, "") {
 			w.volumes = append(w.volumes, home.Name)
 			w.why = note.GroupWritesVolume(home.Name)
 		}

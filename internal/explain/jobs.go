@@ -63,20 +63,21 @@ func (f *finder) canAttach(o *autoscaling.Orphan) bool {
 	return !o.Instance.IsJob()
 }
 
-// exclusiveWait says what holds up the only instance of an exclusive group.
+// exclusiveWait says what holds up the only instance of an exclusive group, or a launch that waits for a shared volume.
 func (t *explainer) exclusiveWait() {
-	if !t.group.Exclusive {
+	if !t.group.FollowsVolumes() {
 		return
 	}
 	for i := range t.Instances(t.group.UID) {
 		h := t.Host(i.Provider, i.Host)
-		isSilent := h != nil && h.IsSilent()
+		isSilent := t.group.Exclusive && h != nil && h.IsSilent()
 		if isSilent && isNodeOfClusterUp(t.Reader, h) { // its host has better advice than to fence it
 			t.add(Problem, note.ExclusiveWaits(i.ID).String(), h.UnreachableSince)
 		} else if isSilent {
 			t.add(Problem, lifecycle.DescribePredecessor(t.Reader, t.group, "").String(), h.UnreachableSince)
 		} else if stepKeepsFailing(i) {
 			t.add(Problem, withReason("instance "+string(i.ID)+" waits", i.StatusReason.String()), i.StateTime)
+			return // the others wait for the same
 		}
 	}
 }

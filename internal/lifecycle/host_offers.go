@@ -33,7 +33,7 @@ func whyFixedOnly(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 	case hosts == nil:
 	case !hosts.HostGroup.Serves(g.Namespace):
 		return note.NamespaceMayNotRent(g.Namespace)
-	case len(v.WritableVolumes()) > 0:
+	case len(v.WritableVolumes())+len(g.SharedVolumes) > 0:
 		return note.NeedsFixedHost()
 	}
 	return ""

@@ -51,6 +51,10 @@ func ZoneBalanceOf(r fsm.Reader, g *autoscaling.Group) ZoneBalance {
 		z.spread.Group = new(*z.spread.Group)
 		z.spread.Group.ZonePolicy = autoscaling.ZonePriority
 	}
+	if v := ConfigurationOf(r, g); v != nil && len(g.SharedVolumes) > 0 { // the zone of their host is its only one
+		z.spread.Group = new(*z.spread.Group)
+		z.spread.Group.Zones = zonesFor(r, g, v)
+	}
 	replaced := BeingReplaced(r, g.UID)
 	for i := range r.Instances(g.UID) {
 		if i.Counted() && !replaced[i.ID] {

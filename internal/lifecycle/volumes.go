@@ -10,12 +10,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// VolumeHomes returns the records of the volumes that an exclusive group writes with the version, which may be nil.
+// VolumeHomes returns the records of the volumes that the group follows with the version, which may be nil.
 func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (homes []*autoscaling.VolumeHome) {
-	if !g.Exclusive {
+	if !g.FollowsVolumes() {
 		return nil
 	}
-	for _, name := range v.WritableVolumes() {
+	for _, name := range g.FollowedVolumes(v) {
 		if home := r.VolumeHome(v.Template.Provider, name); home != nil {
 			homes = append(homes, home)
 		}
@@ -23,8 +23,8 @@ func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 	return homes
 }
 
-// RecordVolumes records the host of an exclusive group's instance or job under the names of its volumes. A new host is
-// tentative until the instance has a machine there, or ConfirmVolumes is called.
+// RecordVolumes records the host of an instance or job under the names of the volumes that its group follows. A new
+// host is tentative until a machine writes the volume there, or ConfirmVolumes is called.
 func RecordVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	for _, home := range changedHomes(tx.Reader, g, i, false) {
 		tx.PutVolumeHome(home)
@@ -45,22 +45,28 @@ func AreVolumesConfirmed(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Inst
 
 func changedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
 	checked bool) (changed []*autoscaling.VolumeHome) {
-	if g == nil || !g.Exclusive {
+	if g == nil || !g.FollowsVolumes() {
 		return nil
 	}
 	h := r.Host(i.Provider, i.Host)
-	if h == nil {
+	if h == nil || SharedVolumeElsewhere(r, g, i) != nil {
 		return nil
 	}
-	for _, name := range r.ConfigurationVersion(i.Configuration, i.Version).WritableVolumes() {
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	for _, name := range g.FollowedVolumes(v) {
 		was := cmp.Or(r.VolumeHome(i.Provider, name), &autoscaling.VolumeHome{})
-		home := autoscaling.VolumeHome{Provider: i.Provider, Name: name, Host: h.ID, Store: h.Store, Group: g.UID}
+		home := autoscaling.VolumeHome{Provider: i.Provider, Name: name, Host: h.ID, Store: h.Store}
+		nameUser(r, g, &home, was)
+		// A reader may have created an empty volume, which is the data only after a release.
+		mounts, writes := v.Mounts(name)
+		startsAnew := mounts && was.Released
+		showsData := writes || startsAnew
 		// A release lasts until the group has moved, or serves again on a host that it need not leave.
 		switch {
 		case was.IsOn(h) && !IsTentative(r, was):
 			hasSettled := i.State == autoscaling.InService && !h.Cordoned
 			home.Released = was.Released && !hasSettled
-		case i.MachineID != "":
+		case i.MachineID != "" && showsData:
 			wasReleasedHere := was.Released && was.IsOn(h)
 			home.Released = wasReleasedHere && h.Cordoned
 		case was.Released, !checked:
@@ -81,35 +87,61 @@ func IsTentative(r fsm.Reader, home *autoscaling.VolumeHome) bool {
 	return home.Store == "" && !hasNeverResponded
 }
 
-// RecordRunningVolumes is RecordVolumes for the machines that a group has when it becomes exclusive. It may have
-// written on any host until now, so older records become tentative.
-func RecordRunningVolumes(tx *fsm.Tx, g *autoscaling.Group) {
-	if !g.Exclusive {
+// RecordRunningVolumes is RecordVolumes for the machines that a group has when it becomes exclusive or lists other
+// volumes. It may have written on any host until now, so older records that no group follows become tentative.
+func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
+	isUnchanged := g.Exclusive == was.Exclusive && slices.Equal(g.SharedVolumes, was.SharedVolumes)
+	if isUnchanged || !g.FollowsVolumes() {
 		return
 	}
 	for _, home := range VolumeHomes(tx.Reader, g, ConfigurationOf(tx.Reader, g)) {
 		// Below level 4, a launch would not know what a silent host has.
-		if !IsVolumeTaken(tx.Reader, g, home) && tx.HasLevel(4) {
-			tentative := *home
-			tentative.Store = ""
-			tx.PutVolumeHome(&tentative)
+		if IsVolumeTaken(tx.Reader, g, home) || !tx.HasLevel(4) {
+			continue
 		}
+		next := *home
+		if !isVolumeInUse(tx.Reader, home) {
+			next.Store = ""
+		}
+		if g.Shares(home.Name) {
+			next.Namespace = g.Namespace
+		}
+		tx.PutVolumeHome(&next)
 	}
 	for i := range tx.InstancesAndJobs(g.UID) {
-		RecordVolumes(tx, g, i)
+		// A machine that leaves may have one of several copies of a shared volume.
+		if len(g.SharedVolumes) == 0 || IsStaying(i) {
+			RecordVolumes(tx, g, i)
+		}
 	}
 }
 
-// RecordListedVolumes is RecordVolumes for a machine that is newer than the restored state.
+// RecordListedVolumes is RecordVolumes for a machine that is newer than the restored state. If it mounts a shared
+// volume on another host than the state knows, the group's shared volumes have moved there since.
 func RecordListedVolumes(tx *fsm.Tx, g *autoscaling.Group, m ListedMachine) {
-	if v := ConfigurationOf(tx.Reader, g); v != nil && v.Template.Provider == m.Provider {
-		RecordVolumes(tx, g, &autoscaling.Instance{InstanceSpec: newSpec(tx, g, v), Host: m.Host, MachineID: m.ID})
+	v := ConfigurationOf(tx.Reader, g)
+	if v == nil || v.Template.Provider != m.Provider {
+		return
 	}
+	mountsShared := slices.ContainsFunc(g.SharedVolumes, func(name string) bool {
+		mounts, _ := v.Mounts(name)
+		return mounts
+	})
+	for _, home := range VolumeHomes(tx.Reader, g, v) {
+		hasMoved := mountsShared && g.Shares(home.Name) && home.Host != m.Host
+		if h := tx.Host(m.Provider, m.Host); h != nil && hasMoved && !IsVolumeTaken(tx.Reader, g, home) {
+			moved := *home
+			moved.Host = h.ID
+			moved.Store = h.Store
+			tx.PutVolumeHome(&moved)
+		}
+	}
+	RecordVolumes(tx, g, &autoscaling.Instance{InstanceSpec: newSpec(tx, g, v), Host: m.Host, MachineID: m.ID})
 }
 
 // FailLaunchWithoutVolume gives up a restored launch on a host that the group has left since. It would serve old data.
 func FailLaunchWithoutVolume(tx *fsm.Tx, g *autoscaling.Group) {
-	if !g.Exclusive {
+	if !g.FollowsVolumes() {
 		return
 	}
 	for _, i := range slices.Collect(tx.Instances(g.UID)) {
@@ -131,25 +163,17 @@ func VersionsInUse(r fsm.Reader, g *autoscaling.Group) []*autoscaling.Configurat
 	return versions
 }
 
-// IsVolumeTaken reports whether another exclusive group still writes the volume, or will with its next launch.
+// IsVolumeTaken reports whether another group keeps g from the volume; see RivalOf.
 func IsVolumeTaken(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
-	return home.Group != g.UID && isVolumeInUse(r, home)
+	return RivalOf(r, g, home) != nil
 }
 
-func isVolumeInUse(r fsm.Reader, home *autoscaling.VolumeHome) bool {
-	owner := r.Group(home.Group)
-	if owner == nil || owner.State == autoscaling.GroupDeleted {
-		return false
-	}
-	return slices.ContainsFunc(VersionsInUse(r, owner), func(v *autoscaling.ConfigurationVersion) bool {
-		return slices.Contains(VolumeHomes(r, owner, v), home)
-	})
-}
+func isVolumeInUse(r fsm.Reader, home *autoscaling.VolumeHome) bool { return len(usersOf(r, home)) > 0 }
 
 // VolumeHolding returns a volume that keeps the instance on its host through any drain, or nil.
 func VolumeHolding(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.VolumeHome {
 	for _, home := range VolumeHomes(r, g, r.ConfigurationVersion(i.Configuration, i.Version)) {
-		if !home.Released && home.Host == i.Host {
+		if home.Host == i.Host && KeepsOnHost(r, home) {
 			return home
 		}
 	}
@@ -160,7 +184,7 @@ func VolumeHolding(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) 
 func VolumesKeeping(r fsm.Reader, h *autoscaling.Host) (homes []*autoscaling.VolumeHome) {
 	for home := range r.VolumeHomes() {
 		isHere := home.Provider == h.Provider && home.IsOn(h) && !h.Fenced
-		if isHere && !home.Released && isVolumeInUse(r, home) {
+		if isHere && KeepsOnHost(r, home) && isVolumeInUse(r, home) {
 			homes = append(homes, home)
 		}
 	}
@@ -181,7 +205,7 @@ func pinOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersi
 		if IsVolumeTaken(r, g, home) {
 			p.taken = home
 		}
-		if !home.Released && !IsTentative(r, home) {
+		if Binds(r, home, "") {
 			p.homes = append(p.homes, home)
 		}
 	}
@@ -189,6 +213,12 @@ func pinOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersi
 		if len(p.homes) == 0 && !IsTentative(r, home) && canStayWith(r, g, v, home) {
 			p.homes = append(p.homes, home)
 		}
+	}
+	if len(p.homes) > 0 {
+		return p
+	}
+	if home := homeOfCompanion(r, g, v); home != nil {
+		p.homes = append(p.homes, home)
 	}
 	return p
 }
@@ -237,7 +267,7 @@ func describePin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 	p := pinOf(r, g, v)
 	switch {
 	case p.taken != nil:
-		return note.VolumeTaken(p.taken.Name)
+		return DescribeRival(r, g, p.taken)
 	case len(p.homes) == 0:
 		return ""
 	}

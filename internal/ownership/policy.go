@@ -50,7 +50,8 @@ func (p Policy) CheckGroup(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if err := cmp.Or(p.checkLists(tx, g, was), p.checkClouds(tx, g, was)); err != nil {
 		return err
 	}
-	if g.Configuration == was.Configuration && slices.Equal(g.Zones, was.Zones) {
+	sameShares := slices.Equal(g.SharedVolumes, was.SharedVolumes)
+	if g.Configuration == was.Configuration && slices.Equal(g.Zones, was.Zones) && sameShares {
 		return nil
 	}
 	return p.GuardVolumes(tx, was)(g)

@@ -82,6 +82,9 @@ func (x uses) of(g *autoscaling.Group) *use {
 			u.choices = append(u.choices, fmt.Sprint(v.Template.Provider, volumes, v.Template.HostSelector, g.Zones))
 		}
 	}
+	if named != nil && len(g.SharedVolumes) > 0 {
+		u.choices = append(u.choices, fmt.Sprint(named.Template.Provider, g.SharedVolumes, named.Template.HostSelector, g.Zones))
+	}
 	return u
 }
 
@@ -115,7 +118,7 @@ func (x uses) all(changed []*autoscaling.Group) []*use {
 // namesVolumes reports whether a version that the group may launch has volumes, even if no host suits it now.
 func (p Policy) namesVolumes(r fsm.Reader, g *autoscaling.Group) bool {
 	hasVolumes := func(v *autoscaling.ConfigurationVersion) bool { return len(p.VolumesOf(v)) > 0 }
-	return slices.ContainsFunc(launchVersions(r, g), hasVolumes)
+	return len(g.SharedVolumes) > 0 || slices.ContainsFunc(launchVersions(r, g), hasVolumes)
 }
 
 // VolumesOf returns the volumes of a version, which may be nil, and whether each is writable.

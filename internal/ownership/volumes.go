@@ -57,6 +57,7 @@ func (p Policy) eachMount(r fsm.Reader, groups []*autoscaling.Group, visit func(
 		}
 	}
 	for _, g := range groups {
+		p.eachListed(r, g, visit)
 		for _, v := range launchVersions(r, g) {
 			if hasVolumes(v) {
 				place(v, launchHosts(r, g, &v.Template)...)
@@ -66,6 +67,23 @@ func (p Policy) eachMount(r fsm.Reader, groups []*autoscaling.Group, visit func(
 			if v := r.ConfigurationVersion(i.Configuration, i.Version); hasVolumes(v) {
 				place(v, i.Host)
 			}
+		}
+	}
+}
+
+// eachListed visits the group's shared volumes as if it read them. Listing one decides where other groups can run, so
+// it needs the same rights.
+func (p Policy) eachListed(r fsm.Reader, g *autoscaling.Group, visit func(Mount)) {
+	if len(g.SharedVolumes) == 0 {
+		return
+	}
+	v, _ := lifecycle.NamedVersion(r, g)
+	if v == nil || p.Volumes[v.Template.Provider] == nil {
+		return
+	}
+	for _, host := range launchHosts(r, g, &v.Template) {
+		for _, id := range g.SharedVolumes {
+			visit(Mount{Volume: Volume{Name{v.Template.Provider, id}, host}})
 		}
 	}
 }

@@ -43,7 +43,7 @@ type Verdict struct {
 	Warning Fact
 }
 
-// Applies reports whether the effect needs a check: its group is exclusive, or its machine has volumes.
+// Applies reports whether the effect needs a check: its group follows volumes, or its machine has some.
 func (c *LaunchCheck) Applies(m Machine) bool {
 	if m.Action != Ensure && m.Action != Start && m.Action != Resume {
 		return false
@@ -54,7 +54,7 @@ func (c *LaunchCheck) Applies(m Machine) bool {
 		c.version = c.Reader.ConfigurationVersion(i.Configuration, i.Version)
 		c.writable = c.Policy.VolumesOf(c.version)
 	}
-	return c.group.Exclusive || len(c.writable) > 0
+	return c.group.FollowsVolumes() || len(c.writable) > 0
 }
 
 // Judge decides whether the call of an effect is made.
@@ -63,13 +63,21 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 		return Verdict{}
 	}
 	l := launchCheck{LaunchCheck: c, m: m, i: m.Instance, engines: engines, names: slices.Sorted(maps.Keys(c.writable))}
+	l.listed = slices.Concat(l.names, c.group.SharedVolumes)
+	slices.Sort(l.listed)
+	l.listed = slices.Compact(l.listed)
 	l.here, l.hereErr = l.volumesOn(l.i.Host)
 	if l.hasStarted() {
 		return Verdict{}
 	}
-	instead := l.refuseForeignVolume()
+	instead := l.joinSharers()
+	if instead == nil {
+		instead = l.refuseForeignVolume()
+	}
 	if instead == nil && c.group.Exclusive {
 		instead = l.holdExclusive()
+	} else if instead == nil && c.group.FollowsVolumes() {
+		instead = l.holdShared()
 	}
 	if instead == nil {
 		instead = l.recordUse()
@@ -86,16 +94,17 @@ type launchCheck struct {
 	m       Machine
 	i       *autoscaling.Instance
 	engines Engines
-	names   []string
+	names   []string                     // of the volumes that it mounts
+	listed  []string                     // these, and those that its group lists
 	here    map[string]*providers.Volume // on the instance's host
 	hereErr error                        // why those are not known
 }
 
 func (l *launchCheck) volumesOn(host string) (map[string]*providers.Volume, error) {
-	if len(l.names) == 0 {
+	if len(l.listed) == 0 {
 		return nil, nil
 	}
-	listed, err := l.engines.Volumes(host, l.names)
+	listed, err := l.engines.Volumes(host, l.listed)
 	found := map[string]*providers.Volume{}
 	for n := range listed {
 		found[listed[n].Name] = &listed[n]
@@ -123,11 +132,13 @@ func (l *launchCheck) holdExclusive() Fact {
 		if instead := l.awaitUnrecorded(); instead != nil {
 			return instead
 		}
+	}
+	if l.m.Action == Ensure || len(l.group.SharedVolumes) > 0 {
 		if instead := l.followData(); instead != nil {
 			return instead
 		}
 	}
-	if volume, writer := l.otherWriter(); writer != nil {
+	if volume, writer := l.otherWriter(l.follows); writer != nil {
 		return l.wait(note.VolumeHasWriter(writer.Name, volume, l.i.Host))
 	}
 	return nil
@@ -161,16 +172,17 @@ func (l *launchCheck) resource() string {
 	return autoscaling.GroupResource(l.group.Namespace, l.group.ID)
 }
 
-// otherWriter returns a running container that writes a volume which the launch would write. The instances of a group
-// that is not exclusive are meant to run side by side.
-func (l *launchCheck) otherWriter() (volume string, writer *providers.VolumeUser) {
+// otherWriter returns a running container that writes a chosen volume which the launch would write. The instances of a
+// group that is not exclusive are meant to run side by side, and so are those of groups that share the volume.
+func (l *launchCheck) otherWriter(chosen func(volume string) bool) (volume string, writer *providers.VolumeUser) {
 	for _, name := range l.names {
-		if !l.writable[name] || l.here[name] == nil {
+		if !l.writable[name] || l.here[name] == nil || !chosen(name) {
 			continue
 		}
 		for _, u := range l.here[name].Users {
 			isSibling := !l.group.Exclusive && u.Group == l.resource()
-			if u.Running && u.Writable && u.Instance != string(l.i.ID) && !isSibling {
+			isExpected := isSibling || l.isPartner(u, name)
+			if u.Running && u.Writable && u.Instance != string(l.i.ID) && !isExpected {
 				return name, &u
 			}
 		}
@@ -180,7 +192,7 @@ func (l *launchCheck) otherWriter() (volume string, writer *providers.VolumeUser
 
 // doubt returns why a launch may not find the data that its user expects, or "".
 func (l *launchCheck) doubt() note.Note {
-	if volume, writer := l.otherWriter(); writer != nil {
+	if volume, writer := l.otherWriter(func(string) bool { return true }); writer != nil {
 		return note.VolumeWrittenToo(writer.Name, volume, l.i.Host)
 	}
 	if volume, last := l.removedVolume(); last != nil {

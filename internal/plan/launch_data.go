@@ -11,17 +11,26 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// followData keeps an exclusive group from starting on an empty volume while its data is elsewhere. It moves the launch
+// hostVolumes has the volumes that engines have reported, by host and name.
+type hostVolumes map[string]map[string]*providers.Volume
+
+// follows reports whether the launch has to run on the host of the volume.
+func (l *launchCheck) follows(name string) bool {
+	writesAlone := l.group.Exclusive && l.writable[name]
+	return writesAlone || l.group.Shares(name)
+}
+
+// followData keeps a group from starting on an empty volume while its data is elsewhere. It moves the launch
 // to the one host that has the data, or lets it wait. It returns nil if the launch is in the right place.
 func (l *launchCheck) followData() Fact {
 	own := l.Reader.Host(l.i.Provider, l.i.Host)
 	if own == nil {
 		return nil
 	}
-	listings := map[string]map[string]*providers.Volume{own.ID: l.here}
+	listings := hostVolumes{own.ID: l.here}
 	var target *autoscaling.Host
 	var decisive string // the volume that is on target
-	for _, name := range l.names {
+	for _, name := range l.listed {
 		holder, instead := l.findData(name, own, listings)
 		switch {
 		case instead != nil:
@@ -34,8 +43,23 @@ func (l *launchCheck) followData() Fact {
 		target = holder
 		decisive = name
 	}
+	if target == nil && !l.group.Exclusive {
+		var err error
+		if target, decisive, err = l.findOwnData(listings); err != nil {
+			return l.retry(err)
+		}
+	}
 	if target == nil || target == own {
 		return nil
+	}
+	return l.moveTo(target, decisive)
+}
+
+// moveTo returns the fact that takes the launch to the host of a volume, or why that cannot be.
+func (l *launchCheck) moveTo(target *autoscaling.Host, decisive string) Fact {
+	if l.m.Action != Ensure { // its machine is elsewhere
+		why := note.VolumeStays(decisive, target.ID)
+		return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) { lifecycle.RefuseLaunch(tx, i, why) })
 	}
 	if slices.ContainsFunc(l.i.Tried(), func(p autoscaling.Placement) bool { return p.Host == target.ID }) {
 		why := note.VolumeStays(decisive, target.ID, l.i.StatusReason) // which says why the launch has left it
@@ -50,20 +74,24 @@ func (l *launchCheck) followData() Fact {
 }
 
 // findData returns the host on which the volume needs the launch, nil if any will do, or what to do instead of it.
-func (l *launchCheck) findData(name string, own *autoscaling.Host,
-	listings map[string]map[string]*providers.Volume) (*autoscaling.Host, Fact) {
+func (l *launchCheck) findData(name string, own *autoscaling.Host, listings hostVolumes) (*autoscaling.Host, Fact) {
 	home := l.Reader.VolumeHome(own.Provider, name)
-	if !l.writable[name] {
+	if !l.follows(name) {
 		return nil, nil
 	}
 	isTied := l.isTied(name, own)
-	mustStay := slices.ContainsFunc(l.names, func(other string) bool { return l.isTied(other, own) })
+	_, isMounted := l.writable[name]
+	mustStay := slices.ContainsFunc(l.listed, func(other string) bool { return l.isTied(other, own) })
 	switch {
 	case home == nil:
 	case lifecycle.IsVolumeTaken(l.Reader, l.group, home):
-		return nil, l.wait(note.VolumeTaken(name))
+		return nil, l.wait(lifecycle.DescribeRival(l.Reader, l.group, home))
+	case home.Released && home.IsOn(own) && lifecycle.Binds(l.Reader, home, l.i.ID):
+		return own, nil
 	case home.Released:
 		return nil, nil
+	case isTied && !isMounted:
+		return own, nil
 	case mustStay && l.here[name] != nil:
 		if left := l.leftForLeftover(name); left != nil {
 			return nil, l.wait(note.VolumeOnSeveralHosts(nameHosts([]*autoscaling.Host{left, own}), name))
@@ -75,6 +103,8 @@ func (l *launchCheck) findData(name string, own *autoscaling.Host,
 	switch {
 	case err != nil:
 		return nil, l.retry(err)
+	case len(holders) == 0 && isTied && l.group.Shares(name): // other groups follow its record
+		return own, nil
 	case len(holders) == 0:
 		return nil, nil
 	case isTied: // the others may be outdated copies
@@ -90,7 +120,7 @@ func (l *launchCheck) findData(name string, own *autoscaling.Host,
 // isTied reports whether the volume holds the group on the host.
 func (l *launchCheck) isTied(name string, h *autoscaling.Host) bool {
 	home := l.Reader.VolumeHome(h.Provider, name)
-	if home == nil || !l.writable[name] {
+	if home == nil || !l.follows(name) {
 		return false
 	}
 	return home.IsOn(h) && !home.Released && !lifecycle.IsTentative(l.Reader, home)
@@ -117,8 +147,7 @@ func (l *launchCheck) reaches(h *autoscaling.Host) bool {
 
 // holders returns the hosts that have the volume, unless it is plainly another group's there. A silent host counts if a
 // group is known to have mounted the volume on it.
-func (l *launchCheck) holders(name string,
-	listings map[string]map[string]*providers.Volume) (holders []*autoscaling.Host, err error) {
+func (l *launchCheck) holders(name string, listings hostVolumes) (holders []*autoscaling.Host, err error) {
 	for h := range l.Reader.Hosts(l.i.Provider) {
 		if h.Missing || h.IsBought() {
 			continue
@@ -147,8 +176,12 @@ func (l *launchCheck) isForeign(owner *autoscaling.VolumeOwner, h *autoscaling.H
 	if owner == nil || owner.Is(l.group) {
 		return false
 	}
+	g := l.Reader.GroupByID(owner.Namespace, owner.Group)
+	if g != nil && g.Namespace == l.group.Namespace && g.Shares(owner.Name) && l.group.Shares(owner.Name) {
+		return false
+	}
 	isKeptApart := !l.reaches(h) && l.Policy.StillNames(l.Reader, owner)
-	return isKeptApart || !l.Policy.MayMount(l.Reader, l.group, owner, true)
+	return isKeptApart || !l.Policy.MayMount(l.Reader, l.group, owner, l.writable[owner.Name])
 }
 
 // maxHostsNamed bounds the hosts in a message.
@@ -169,7 +202,7 @@ func nameHosts(hosts []*autoscaling.Host) string {
 // asks no engine, because a large group would ask all of them for each launch.
 func (l *launchCheck) dataLeftBehind() (volume, host string) {
 	for _, name := range l.names {
-		if !l.writable[name] || l.here[name] != nil || l.hereErr != nil {
+		if !l.writable[name] || l.here[name] != nil || l.hereErr != nil || l.group.Shares(name) {
 			continue
 		}
 		for h := range l.Reader.Hosts(l.i.Provider) {
@@ -182,11 +215,11 @@ func (l *launchCheck) dataLeftBehind() (volume, host string) {
 	return "", ""
 }
 
-// removedVolume returns a volume that the launch creates although an exclusive group's last instance wrote it on the
-// same host, as after `docker volume prune`, and that instance.
+// removedVolume returns a volume that the launch creates although the group follows it, and its last instance wrote
+// it on the same host, as after `docker volume prune`, and that instance.
 func (l *launchCheck) removedVolume() (volume string, last *autoscaling.Instance) {
-	isNew := func(name string) bool { return l.writable[name] && l.here[name] == nil }
-	if !l.group.Exclusive || !slices.ContainsFunc(l.names, isNew) {
+	isNew := func(name string) bool { return l.writable[name] && l.follows(name) && l.here[name] == nil }
+	if !slices.ContainsFunc(l.names, isNew) {
 		return "", nil
 	}
 	last = l.lastServed()
@@ -201,7 +234,7 @@ func (l *launchCheck) removedVolume() (volume string, last *autoscaling.Instance
 	return "", nil
 }
 
-// lastServed returns the instance that an exclusive group had in service last, or nil. Its record may not be final yet.
+// lastServed returns the instance that the group has in service or had last, or nil. Its record may not be final yet.
 func (l *launchCheck) lastServed() *autoscaling.Instance {
 	for i := range l.Reader.Instances(l.group.UID) {
 		if i.Served {

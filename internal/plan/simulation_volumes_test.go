@@ -77,7 +77,11 @@ func TestTheVolumeSimulationNoticesLaunchesWithoutACheck(t *testing.T) {
 func (w *volumeWorld) run() {
 	w.calm = w.rng.IntN(3) == 0
 	for range 120 {
-		w.disturb()
+		if w.sharing {
+			w.disturbSharers()
+		} else {
+			w.disturb()
+		}
 		w.wait(time.Duration(1+w.rng.IntN(4)) * time.Second)
 		if w.rng.IntN(8) == 0 {
 			w.count()

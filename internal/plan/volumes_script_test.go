@@ -77,6 +77,17 @@ func (w *volumeWorld) act(step string) {
 	case "silence":
 		w.cloud.off[arg] = true
 		w.reportHosts()
+	case "cordon":
+		w.do(step, func(tx *fsm.Tx) error { return errorOf(w.ops.CordonHost(tx, hostRequest(arg))) })
+	case "drain":
+		req := control.DrainHostRequest{HostRequest: hostRequest(arg), Force: true, Deadline: w.now.Add(time.Minute)}
+		w.do(step, func(tx *fsm.Tx) error { return errorOf(w.ops.DrainHost(tx, req)) })
+	case "fence":
+		w.cloud.powerOff(arg)
+		req := control.LoseHostRequest{HostRequest: hostRequest(arg), Fenced: true}
+		w.do(step, func(tx *fsm.Tx) error { return errorOf(w.ops.LoseHost(tx, req)) })
+	case "lead":
+		w.lead()
 	case "heal":
 		clear(w.cloud.off)
 		w.reportHosts()
@@ -162,6 +173,8 @@ func (w *volumeWorld) applyConfiguration(tx *fsm.Tx, group control.GroupName, se
 				t.HostSelector = map[string]string{value: "yes"}
 			case "anywhere":
 				t.HostSelector = nil
+			case "cpu":
+				t.CPUMillis = numberOf(value)
 			case "image":
 				t.Image = value
 			}
@@ -188,6 +201,8 @@ func (w *volumeWorld) applyGroup(tx *fsm.Tx, name control.GroupName, settings []
 				spec.Max = max(1, spec.Desired)
 			case "exclusive":
 				spec.Exclusive = value != "no"
+			case "share": // names joined by +, or none
+				spec.SharedVolumes = strings.FieldsFunc(value, func(r rune) bool { return r == '+' })
 			case "zones":
 				spec.Zones = nil
 				for _, zone := range value {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
@@ -23,6 +24,7 @@ type volumeWorld struct {
 	images  map[string]upkeep.ImageStatus // by name; others are present
 	refusal error                         // of the last request
 	seen    map[string]int
+	sharing bool // its random groups list shared volumes
 
 	mounted  map[hostVolume][]string // the groups whose machines have run with each
 	written  map[hostVolume]bool
@@ -71,6 +73,10 @@ func (w *volumeWorld) onStart(m *providers.Machine, late bool) {
 			w.checkIsAlone(m, v)
 			w.checkHasItsData(m, v, spec.Group)
 		}
+		if w.lists(spec.Group, name) && !late {
+			w.checkIsWithSharers(m, v, spec.Group)
+			w.checkHasItsData(m, v, spec.Group)
+		}
 		if !slices.Contains(w.mounted[v], spec.Group) {
 			w.mounted[v] = append(w.mounted[v], spec.Group)
 		}
@@ -87,6 +93,10 @@ func (w *volumeWorld) checkIsAlone(m *providers.Machine, v hostVolume) {
 		return // since the machine was created
 	}
 	for _, u := range w.usersOf(v) {
+		isPartner := u.Group != w.disks.specs[m.Instance].Group && w.lists(u.Group, v.name)
+		if isPartner && w.view().Group(i.Group).Shares(v.name) {
+			continue
+		}
 		if u.Running && u.Writable && u.Instance != m.Instance {
 			w.fail("%s is exclusive, and starts while %s writes %v", m.Instance, u.Instance, v)
 		}
@@ -99,7 +109,7 @@ func (w *volumeWorld) checkHasItsData(m *providers.Machine, v hostVolume, group 
 	}
 	for other, groups := range w.mounted {
 		if other.name == v.name && other != v && w.written[other] && slices.Equal(groups, []string{group}) {
-			w.fail("%s is exclusive, and starts on the empty %v while its data is on %s", m.Instance, v, other.host)
+			w.fail("%s starts on the empty %v while its data is on %s", m.Instance, v, other.host)
 		}
 	}
 }
@@ -198,6 +208,9 @@ func (w *volumeWorld) describe() string {
 		for _, c := range g.Conditions {
 			lines = append(lines, c.Message.String())
 		}
+		if len(g.SharedVolumes) > 0 {
+			lines = append(lines, fmt.Sprint(g.ID, " is on ", w.hostsOf(g)), fmt.Sprint(explain.Group(v.Reader, g, w.now)))
+		}
 		for _, end := range g.ForcedEnds {
 			lines = append(lines, "counted "+string(end.Kind))
 		}
@@ -205,6 +218,7 @@ func (w *volumeWorld) describe() string {
 			lines = append(lines, fmt.Sprintf("refresh %s: %s", f.State, f.Message()))
 		}
 	}
+	lines = append(lines, fmt.Sprint("hosts in use: ", len(w.hostsOf(w.groups()...))))
 	for h := range v.Hosts("sim") {
 		if h.LaunchFailures > 0 {
 			lines = append(lines, "blamed "+h.ID)

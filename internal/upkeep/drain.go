@@ -16,7 +16,7 @@ type drains map[hostKey]*autoscaling.Host
 
 func drainsOf(r fsm.Reader, group autoscaling.UID) (found drains) {
 	for h := range r.HostsOfGroup(group) {
-		if h.Drain == nil || staysWithVolume(r, r.Group(group)) {
+		if h.Drain == nil || staysWithVolume(r, r.Group(group), h) {
 			continue
 		}
 		if found == nil {
@@ -27,10 +27,15 @@ func drainsOf(r fsm.Reader, group autoscaling.UID) (found drains) {
 	return found
 }
 
-// staysWithVolume reports whether a volume holds the instance of an exclusive group.
-func staysWithVolume(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.Exclusive && slices.ContainsFunc(slices.Collect(r.Instances(g.UID)), func(i *autoscaling.Instance) bool {
-		return lifecycle.VolumeHolding(r, g, i) != nil
+// staysWithVolume reports whether a volume holds the group's instances on the host. An exclusive group removes the
+// instance of a fenced host without a drain.
+func staysWithVolume(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bool {
+	isGone := h.Fenced && !g.Exclusive
+	if isGone || !g.FollowsVolumes() {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(r.Instances(g.UID)), func(i *autoscaling.Instance) bool {
+		return i.Host == h.ID && lifecycle.VolumeHolding(r, g, i) != nil
 	})
 }
 

@@ -128,6 +128,10 @@ func WhyShort(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecyc
 		return o
 	}
 	if counts.ToLaunch > 0 {
+		// A refresh that has removed an instance first launches its own version, which may wait for its job.
+		if o := lifecycle.PreDeployBarrier(r, lifecycle.AtRefreshGoal(g)); o != nil {
+			return o
+		}
 		return launchIsDue(g)
 	}
 	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.DesiredWillFall()}

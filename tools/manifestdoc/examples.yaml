@@ -115,6 +115,8 @@ spec:
   maxSize: 1
   configuration: web
   exclusive: true
+  sharedVolumes: [uploads]
+  serviceNames: [db]
 ---
 kind: Group
 metadata: {name: hosts}

@@ -152,6 +152,9 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	d.Fact("  Failure", g.PreDeployStatus.GetFailure())
 	if g.Exclusive {
 		d.Fact("Exclusive", "true")
+	}
+	d.Fact("Shared volumes", strings.Join(g.SharedVolumes, ", "))
+	if g.Exclusive || len(g.SharedVolumes) > 0 {
 		d.Fact("Volume hosts", labels(g.VolumeHosts))
 	}
 	d.Fact("Zones", join(g.Zones, (*pb.Group_Zone).GetZone))
@@ -159,6 +162,7 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	if names := hostnamesOfGroup(g); names != "" {
 		d.Fact("Host names", names)
 	}
+	d.Fact("Service names", strings.Join(g.ServiceNames, ", "))
 	d.Fact("Access lists", accessListsOfGroup(g))
 	d.Fact("Health checks", join(g.GetHealthCheck().GetTypes(), pb.HealthCheck_Type.String))
 	if m := g.Maintenance; m != nil {

@@ -29,7 +29,7 @@ type Workload struct {
 func NewWorkload(name string, g *autoscaling.GroupSpec, v *autoscaling.ConfigurationVersion) *Workload {
 	return &Workload{
 		Group: name, Size: placement.DemandOf(g, &v.Template).Size, Selector: v.Template.HostSelector,
-		OnePerHost: g.OnePerHost, FixedOnly: len(v.WritableVolumes()) > 0,
+		OnePerHost: g.OnePerHost, FixedOnly: len(v.WritableVolumes())+len(g.SharedVolumes) > 0,
 	}
 }
 

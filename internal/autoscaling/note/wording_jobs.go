@@ -33,6 +33,8 @@ var (
 			"without the data")
 	VolumeHostChanged  = define("VOLUME_HOST_CHANGED", "that host was removed or has lost its data")
 	VolumeHostExcluded = define("VOLUME_HOST_EXCLUDED", "the group's zones or other volumes are elsewhere")
-	VolumeTaken        = define("VOLUME_TAKEN", "another exclusive group writes volume {volume}: choose another name")
-	VolumeReleased     = define("VOLUME_RELEASED", "{caller} released volume {volume}, whose data stay on host {host}")
+	VolumeTaken        = define("VOLUME_TAKEN",
+		"another exclusive group writes volume {volume}: choose another name, "+
+			"or share it within a namespace by `sharedVolumes`")
+	VolumeReleased = define("VOLUME_RELEASED", "{caller} released volume {volume}, whose data stay on host {host}")
 )

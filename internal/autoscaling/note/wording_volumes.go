@@ -15,6 +15,14 @@ var (
 	VolumeNotShared = define("VOLUME_NOT_SHARED",
 		"volume {volume} on host {host} belongs to a group that has not shared it: choose another name, "+
 			"or ask an editor of both groups")
+	VolumeHasStranger = define("VOLUME_HAS_STRANGER",
+		"container {container} writes volume {volume} on host {host}, and is of no group that lists it in "+
+			"`sharedVolumes`: stop it there")
+	VolumeNotListed = define("VOLUME_NOT_LISTED",
+		"group {group} writes volume {volume}, too: list it in `sharedVolumes` of both groups, or choose another name")
+	VolumeOfOtherNamespace = define("VOLUME_OF_OTHER_NAMESPACE",
+		"a group of another namespace has volume {volume}, and only groups of one namespace can share it: "+
+			"choose another name")
 	MovedToVolume     = define("MOVED_TO_VOLUME", "placed on host {host}, which has its volumes")
 	VolumeWrittenToo  = define("VOLUME_WRITTEN_TOO", "warning: container {container} also writes volume {volume} on host {host}")
 	VolumeStartsEmpty = define("VOLUME_STARTS_EMPTY",

@@ -221,7 +221,7 @@ func groupCounts(c fsm.Counts, outdated int32) *pb.Group_Counts {
 
 func volumeHosts(r fsm.Reader, g *autoscaling.Group) (hosts *map[string]string) {
 	for _, home := range lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)) {
-		if hosts = cmp.Or(hosts, &map[string]string{}); !home.Released {
+		if hosts = cmp.Or(hosts, &map[string]string{}); lifecycle.KeepsOnHost(r, home) {
 			(*hosts)[home.Name] = home.Host
 		}
 	}

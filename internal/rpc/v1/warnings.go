@@ -3,6 +3,7 @@ package v1
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -80,7 +81,7 @@ func (a *api) warnOfVolumesOnHost(ctx context.Context, h control.HostName) {
 	for g := range r.Groups("") {
 		if why := explain.VolumeBlocker(r, g, h.Provider, h.ID); why != "" {
 			warnings = append(warnings, fmt.Sprintf("group %s stays: %s", g.ID, why))
-		} else if _, own := r.HostUse(g.UID, h.Provider, h.ID); own.Instances > 0 && !g.Exclusive {
+		} else if _, own := r.HostUse(g.UID, h.Provider, h.ID); own.Instances > 0 && !g.FollowsVolumes() {
 			for _, name := range lifecycle.ConfigurationOf(r, g).WritableVolumes() {
 				warnings = append(warnings,
 					fmt.Sprintf("group %s is not exclusive, and moves without the data of volume %s", g.ID, name))
@@ -92,15 +93,16 @@ func (a *api) warnOfVolumesOnHost(ctx context.Context, h control.HostName) {
 	}
 }
 
-// warnOfVersion warns if the group gets no suitable hosts, or mounts a writable volume and is not exclusive.
+// warnOfVersion warns if the group gets no suitable hosts, or writes a volume that it does not follow.
 func warnOfVersion(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
 	v, _ := lifecycle.NamedVersion(r, g)
 	visible := rpc.CallOf(ctx).Sees(autoscaling.GroupResource(g.Namespace, g.ID))
 	if warning := explain.HostWarning(r, g); warning != "" && visible {
 		rpc.Warn(ctx, "group "+g.ID+": "+warning)
 	}
-	if volumes := v.WritableVolumes(); len(volumes) > 0 && !g.Exclusive && visible {
+	volumes := slices.DeleteFunc(v.WritableVolumes(), g.Shares)
+	if len(volumes) > 0 && !g.Exclusive && visible {
 		rpc.Warn(ctx, fmt.Sprintf("group %s writes volume %s: without `exclusive: true`, a deploy runs two writers, "+
-			"and a drain leaves the data behind", g.ID, volumes[0]))
+			"and a drain leaves the data behind; if several writers are safe, list it in `sharedVolumes`", g.ID, volumes[0]))
 	}
 }

@@ -1,0 +1,221 @@
+package lifecycle
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// A shared volume has one record of its host, like an exclusive group's volume. Several groups follow that record, so
+// a launch that is placed elsewhere never moves it: the launch moves instead.
+
+// SharersOf returns the groups of the namespace that list the volume, in order. A group without a configuration counts.
+func SharersOf(r fsm.Reader, namespace, provider, volume string) (sharers []*autoscaling.Group) {
+	if namespace == "" {
+		return nil
+	}
+	for g := range r.Groups(namespace) {
+		if !g.Shares(volume) {
+			continue
+		}
+		if own := ProviderOf(r, g); own == "" || own == provider {
+			sharers = append(sharers, g)
+		}
+	}
+	return sharers
+}
+
+// SharersOnHost returns the groups that list the volume and have an instance or a job on its host, other than except.
+// A fenced host has none.
+func SharersOnHost(r fsm.Reader, home *autoscaling.VolumeHome, except autoscaling.InstanceID) []*autoscaling.Group {
+	h := r.Host(home.Provider, home.Host)
+	if h == nil || h.Fenced || !home.IsOn(h) {
+		return nil
+	}
+	isAbsent := func(g *autoscaling.Group) bool {
+		for i := range r.InstancesAndJobs(g.UID) {
+			isHere := i.Provider == h.Provider && i.Host == h.ID
+			if isHere && i.ID != except && IsStaying(i) {
+				return false
+			}
+		}
+		return true
+	}
+	return slices.DeleteFunc(SharersOf(r, home.Namespace, home.Provider, home.Name), isAbsent)
+}
+
+// Binds reports whether launches have to go to the record's host. The release of a shared volume has no effect while
+// any of its groups runs there, or they would write two copies. The launch except does not count as running.
+func Binds(r fsm.Reader, home *autoscaling.VolumeHome, except autoscaling.InstanceID) bool {
+	if home.Released {
+		return len(SharersOnHost(r, home, except)) > 0
+	}
+	return !IsTentative(r, home)
+}
+
+// KeepsOnHost reports whether the record keeps its groups from leaving its host. An exclusive group's tentative record
+// does, because its only launch is there.
+func KeepsOnHost(r fsm.Reader, home *autoscaling.VolumeHome) bool {
+	if home.Namespace == "" {
+		return !home.Released
+	}
+	return Binds(r, home, "")
+}
+
+// SharedVolumeElsewhere returns a volume that the group lists and that binds it to another host than the instance's.
+func SharedVolumeElsewhere(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.VolumeHome {
+	h := r.Host(i.Provider, i.Host)
+	for _, name := range g.SharedVolumes {
+		home := r.VolumeHome(i.Provider, name)
+		if home == nil || h == nil || home.IsOn(h) {
+			continue
+		}
+		if Binds(r, home, i.ID) {
+			return home
+		}
+	}
+	return nil
+}
+
+// usersOf returns the groups that follow the record: the one that it names, and those that share the volume.
+func usersOf(r fsm.Reader, home *autoscaling.VolumeHome) []*autoscaling.Group {
+	users := SharersOf(r, home.Namespace, home.Provider, home.Name)
+	if g := recordedUser(r, home); g != nil && !slices.Contains(users, g) {
+		users = append(users, g)
+	}
+	return users
+}
+
+// recordedUser returns the group that the record names, if that still follows it, or will with its next launch.
+func recordedUser(r fsm.Reader, home *autoscaling.VolumeHome) *autoscaling.Group {
+	g := r.Group(home.Group)
+	if g == nil || g.State == autoscaling.GroupDeleted {
+		return nil
+	}
+	follows := func(v *autoscaling.ConfigurationVersion) bool { return slices.Contains(VolumeHomes(r, g, v), home) }
+	if !slices.ContainsFunc(VersionsInUse(r, g), follows) {
+		return nil
+	}
+	return g
+}
+
+// mayWrite reports whether a version that the group launches or runs writes the volume.
+func mayWrite(r fsm.Reader, g *autoscaling.Group, volume string) bool {
+	return slices.ContainsFunc(VersionsInUse(r, g), func(v *autoscaling.ConfigurationVersion) bool {
+		_, writes := v.Mounts(volume)
+		return writes
+	})
+}
+
+// RivalOf returns a group that keeps g from the volume, or nil. Groups of different namespaces are always rivals. Those
+// of one are if both write it, and not both list it. Of two rivals, the one that the record names has the volume.
+func RivalOf(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) *autoscaling.Group {
+	if home.Group == g.UID {
+		return nil
+	}
+	writes := func(g *autoscaling.Group) bool { return !g.Shares(home.Name) || mayWrite(r, g, home.Name) }
+	for _, other := range usersOf(r, home) {
+		if other.Namespace != g.Namespace {
+			return other
+		}
+		bothList := g.Shares(home.Name) && other.Shares(home.Name)
+		if other.UID != g.UID && !bothList && writes(g) && writes(other) {
+			return other
+		}
+	}
+	return nil
+}
+
+// DescribeRival returns why another group keeps g from the volume, given that one does.
+func DescribeRival(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) note.Note {
+	switch rival := RivalOf(r, g, home); {
+	case !g.Shares(home.Name) && !rival.Shares(home.Name):
+		return note.VolumeTaken(home.Name)
+	case rival.Namespace != g.Namespace:
+		return note.VolumeOfOtherNamespace(home.Name)
+	default:
+		return note.VolumeNotListed(rival.ID, home.Name)
+	}
+}
+
+// nameUser sets whose the record is after a launch of g. Among groups that share the volume it stays with the first
+// writer: if each launch took it, concurrent ones would never find it confirmed.
+func nameUser(r fsm.Reader, g *autoscaling.Group, home, was *autoscaling.VolumeHome) {
+	home.Group = g.UID
+	isShared := was.Namespace == g.Namespace && len(SharersOf(r, g.Namespace, home.Provider, home.Name)) > 0
+	if !isShared && !g.Shares(home.Name) {
+		return
+	}
+	home.Namespace = g.Namespace
+	first := recordedUser(r, was)
+	if first == nil {
+		return
+	}
+	if mayWrite(r, first, home.Name) || !mayWrite(r, g, home.Name) {
+		home.Group = first.UID
+	}
+}
+
+// companionsOf returns the other groups that have to run on one host with g: those that list one of its volumes, and
+// so on along the chain.
+func companionsOf(r fsm.Reader, g *autoscaling.Group, provider string) []*autoscaling.Group {
+	chain := []*autoscaling.Group{g}
+	seenGroups := map[autoscaling.UID]bool{g.UID: true}
+	seenVolumes := map[string]bool{}
+	for n := 0; n < len(chain); n++ { // ends, because no group is added twice
+		for _, volume := range chain[n].SharedVolumes {
+			if seenVolumes[volume] {
+				continue
+			}
+			seenVolumes[volume] = true
+			for _, other := range SharersOf(r, g.Namespace, provider, volume) {
+				if !seenGroups[other.UID] {
+					seenGroups[other.UID] = true
+					chain = append(chain, other)
+				}
+			}
+		}
+	}
+	return chain[1:]
+}
+
+// homeOfCompanion returns a record that leads a group without a host to where a companion is, or nil. It is only a
+// preference: that host has to be able to take the launch, and the launch still follows data that is found elsewhere.
+func homeOfCompanion(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.VolumeHome {
+	if len(g.SharedVolumes) == 0 || v == nil {
+		return nil
+	}
+	for _, other := range companionsOf(r, g, v.Template.Provider) {
+		for _, home := range VolumeHomes(r, other, ConfigurationOf(r, other)) {
+			if home.Released || IsVolumeTaken(r, other, home) {
+				continue
+			}
+			isUsed := !IsTentative(r, home) || len(SharersOnHost(r, home, "")) > 0
+			if isUsed && canStayWith(r, g, v, home) {
+				return home
+			}
+		}
+	}
+	return nil
+}
+
+// HostsOfSharedVolume returns the hosts on which the volume would be in use if g shared it, in order: that of its
+// record, and those on which g or a group that lists it has it mounted. g may be newer than the state.
+func HostsOfSharedVolume(r fsm.Reader, g *autoscaling.Group, provider, volume string) (hosts []string) {
+	if home := r.VolumeHome(provider, volume); home != nil && isVolumeInUse(r, home) && Binds(r, home, "") {
+		hosts = append(hosts, home.Host)
+	}
+	for _, sharer := range append(SharersOf(r, g.Namespace, provider, volume), g) {
+		for i := range r.InstancesAndJobs(sharer.UID) {
+			mounts, _ := r.ConfigurationVersion(i.Configuration, i.Version).Mounts(volume)
+			hasMachine := i.Provider == provider && i.MachineID != ""
+			if mounts && hasMachine && IsStaying(i) {
+				hosts = append(hosts, i.Host)
+			}
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
+}
