@@ -85,7 +85,7 @@ spec:
     maxErrorPercent: 2
     maxLatencyFactor: 1.5
     autoRollback: false
-    preDeploy: {command: [./manage.py, migrate], timeout: 10m, inInstance: false}
+    preDeploy: {command: [./manage.py, migrate], timeout: 10m, inInstance: false, ownCommand: false}
   scaleToZero: {idleTime: 30m, holdTimeout: 1m, quietPaths: [/up]}
   propagatedLabels: [team]
   deletionProtection: FORCE_ONLY
