@@ -29,6 +29,7 @@ func execute() int {
 		ErrTerminal: term.IsTerminal(int(os.Stderr.Fd())),
 		Width:       terminalWidth,
 		Env:         os.Getenv,
+		Environ:     os.Environ,
 		Now:         time.Now,
 	}, os.Args[1:])
 }

@@ -28,7 +28,9 @@ type App struct {
 	Width func() int
 	// Env returns an environment variable.
 	Env func(string) string
-	Now func() time.Time
+	// Environ returns all environment variables, as NAME=VALUE, for Compose files. It may be nil.
+	Environ func() []string
+	Now     func() time.Time
 	// Dir is the directory of relative paths. Empty: the working directory.
 	Dir string
 	// Dial replaces the network in tests.

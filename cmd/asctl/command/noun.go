@@ -71,7 +71,7 @@ func verbsWithoutNoun() []verb {
 	return []verb{
 		doctorVerb(), applyVerb(), diffVerb(), deleteManifestsVerb(), forecastVerb(), simulateVerb(), completionVerb(), versionVerb(),
 		schemaVerb(),
-		exampleVerb(), topVerb(),
+		exampleVerb(), topVerb(), convertVerb(),
 	}
 }
 

@@ -1,0 +1,176 @@
+package command
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/load"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+)
+
+// composeFlags are the flags that only Compose files take.
+type composeFlags struct {
+	name               string
+	profiles, envFiles []string
+	options            translate.Options
+}
+
+// The provider, the balancer and the pool of asctl cluster up.
+const (
+	composeProvider = "containers"
+	composeBalancer = "edge"
+	composePool     = "web"
+)
+
+var composeFlagNames = []string{
+	"project-name", "profile", "env-file", "hostname", "port", "image", "volume", "provider", "balancer", "pool",
+}
+
+// addComposeFlags adds the same flags to each verb that reads Compose files, so that one command line suits them all.
+func addComposeFlags(c *call, f *composeFlags) {
+	flags := c.command.Flags()
+	o := &f.options
+	flags.StringVarP(&f.name, "project-name", "p", "",
+		"Compose: the project's `name`, which is the namespace and the prefix of its volumes (default: as in Compose)")
+	flags.StringArrayVar(&f.profiles, "profile", nil, "Compose: activate the services of the profile `name`; may be repeated")
+	flags.StringArrayVar(&f.envFiles, "env-file", nil, "Compose: read variables from `file` instead of .env; may be repeated")
+	flags.StringArrayVar(&o.Hostnames, "hostname", nil,
+		"Compose: put a service behind the pool, as `SERVICE=NAME[:PORT]`; may be repeated")
+	flags.StringArrayVar(&o.Ports, "port", nil, "Compose: add a port to a service's name, as `SERVICE=PORT`; may be repeated")
+	flags.StringArrayVar(&o.Images, "image", nil, "Compose: set a service's image, as `SERVICE=IMAGE`; may be repeated")
+	flags.StringArrayVar(&o.Volumes, "volume", nil,
+		"Compose: mount a named volume at a path in the container, as `SERVICE:PATH=NAME`; may be repeated")
+	flags.StringVar(&o.Provider, "provider", "", "Compose: the Docker provider's `name` (default "+composeProvider+")")
+	flags.StringVar(&o.Balancer, "balancer", "", "Compose: the `name` of the balancer for host names (default "+composeBalancer+")")
+	flags.StringVar(&o.Pool, "pool", "", "Compose: the `name` of the pool for host names (default "+composePool+")")
+}
+
+// given returns the name of one of the flags that the command line has, or "".
+func (f *composeFlags) given(c *call) string {
+	if i := slices.IndexFunc(composeFlagNames, c.command.Flags().Changed); i >= 0 {
+		return composeFlagNames[i]
+	}
+	return ""
+}
+
+// composeFiles are the Compose files of a command line.
+type composeFiles struct {
+	files []load.File
+	// input is nil until the files are loaded. A pipe that --env-file names can be read only once.
+	input *translate.Input
+}
+
+// readCompose returns the files if one of them is a Compose file, and otherwise nil. It then leaves standard input and
+// pipes as they were, and all errors to the reader of manifests.
+func readCompose(c *call, names []string) (*composeFiles, error) {
+	isCompose := func(name string) bool { return load.FormatOf(peek(c, name)) == load.Compose }
+	if !slices.ContainsFunc(names, isCompose) {
+		return nil, nil
+	}
+	return readComposeFiles(c, names)
+}
+
+// peek returns the beginning of a regular file or of standard input, or nil.
+func peek(c *call, name string) []byte {
+	if name == "-" {
+		head, _ := io.ReadAll(io.LimitReader(c.In, load.MaxFileSize+1))
+		c.In = io.MultiReader(bytes.NewReader(head), c.In)
+		return head
+	}
+	if info, err := os.Stat(c.Path(name)); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	head, _ := readHead(c, name)
+	return head
+}
+
+// readHead reads one byte more than a Compose file may have.
+func readHead(c *call, name string) ([]byte, error) {
+	in := c.In
+	if name != "-" {
+		f, err := os.Open(c.Path(name))
+		if err != nil {
+			return nil, app.FileError(name, err)
+		}
+		defer func() { _ = f.Close() }()
+		in = f
+	}
+	head, err := io.ReadAll(io.LimitReader(in, load.MaxFileSize+1))
+	return head, app.FileError(name, err)
+}
+
+func readComposeFiles(c *call, names []string) (*composeFiles, error) {
+	in := &composeFiles{}
+	for _, name := range names {
+		if info, err := os.Stat(c.Path(name)); name != "-" && err == nil && info.IsDir() {
+			return nil, app.Usagef("%s is a directory: name each Compose file with -f", name)
+		}
+		content, err := readHead(c, name)
+		if err != nil {
+			return nil, err
+		}
+		if load.FormatOf(content) == load.Manifest {
+			return nil, app.Usagef("%s is a manifest, not a Compose file: give it to asctl apply by itself", name)
+		}
+		in.files = append(in.files, load.File{Name: name, Content: content})
+	}
+	return in, nil
+}
+
+// load returns the project and the options for it. Without -p, the namespace of -n is also the project's name, so that
+// two copies of a project do not share their volumes.
+func (in *composeFiles) load(ctx context.Context, c *call, f *composeFlags) (*translate.Input, translate.Options, error) {
+	options := f.options
+	if c.Flags.NamespaceGiven {
+		options.Namespace = c.Flags.Namespace
+	}
+	if in.input != nil {
+		return in.input, options, nil
+	}
+	o := load.Options{
+		Files: in.files, Directory: c.Dir, Name: cmp.Or(f.name, options.Namespace), Profiles: f.profiles, EnvFiles: f.envFiles,
+	}
+	if c.Environ != nil {
+		o.Environment = c.Environ()
+	}
+	var err error
+	in.input, err = load.Load(ctx, o)
+	return in.input, options, err
+}
+
+// translate returns the project as manifests. defaults may name a provider, a balancer and a pool; flags win.
+func (in *composeFiles) translate(
+	ctx context.Context, c *call, f *composeFlags, defaults translate.Options,
+) (*translate.Project, error) {
+	input, o, err := in.load(ctx, c, f)
+	if err != nil {
+		return nil, err
+	}
+	o.Provider = cmp.Or(o.Provider, defaults.Provider, composeProvider)
+	o.Balancer = cmp.Or(o.Balancer, defaults.Balancer, composeBalancer)
+	o.Pool = cmp.Or(o.Pool, defaults.Pool, composePool)
+	project, err := translate.Translate(input, o)
+	if err != nil {
+		return nil, err
+	}
+	if o.Namespace != "" && f.name == "" && len(project.Volumes) > 0 {
+		project.Warnings = append(project.Warnings, fmt.Sprintf("the volumes are named %s_*, after --namespace; "+
+			"for the data of a Compose project with another name, add -p NAME", project.Name))
+	}
+	return project, nil
+}
+
+// outline returns the project's names and the order of its services, whether or not it can be translated.
+func (in *composeFiles) outline(ctx context.Context, c *call, f *composeFlags) (*translate.Project, error) {
+	input, o, err := in.load(ctx, c, f)
+	if err != nil {
+		return nil, err
+	}
+	return translate.Outline(input, o)
+}

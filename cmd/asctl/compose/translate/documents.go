@@ -1,0 +1,180 @@
+package translate
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/structpb"
+
+	"github.com/asctl/as/cmd/asctl/manifest"
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/convert"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+var (
+	configurationKind = manifest.Kind{Name: "Configuration", Empty: &pb.Configuration{}}
+	groupKind         = manifest.Kind{Name: "Group", Empty: &pb.Group{}}
+	ruleKind          = manifest.Kind{Name: "Rule", Empty: &pb.Rule{}, InGroup: true, OneOf: "kind"}
+)
+
+// Manifest returns the service's configuration, its group and its rules as YAML. secretID returns the id that a secret
+// has in the cluster; if it is nil, that is Secret.ID.
+func (s *Service) Manifest(namespace string, secretID func(Secret) string) ([]byte, error) {
+	c := proto.CloneOf(s.Configuration)
+	c.Name = "namespaces/" + namespace + "/configurations/" + s.ID
+	if secretID != nil {
+		s.renameSecrets(c, secretID)
+	}
+	g := proto.CloneOf(s.Group)
+	g.Name = "namespaces/" + namespace + "/groups/" + s.ID
+	if g.Paused { // Write takes it from the state
+		g.State = pb.Group_PAUSED
+	}
+	var texts [][]byte
+	var failures []error
+	write := func(kind manifest.Kind, m proto.Message) {
+		text, err := manifest.Write(kind, m)
+		texts = append(texts, text)
+		failures = append(failures, err)
+	}
+	write(configurationKind, c)
+	write(groupKind, g)
+	for _, rule := range s.Rules {
+		r := proto.CloneOf(rule.Spec)
+		r.Name = g.Name + "/rules/" + rule.ID
+		write(ruleKind, r)
+	}
+	return bytes.Join(texts, []byte("---\n")), errors.Join(failures...)
+}
+
+func (s *Service) renameSecrets(c *pb.Configuration, secretID func(Secret) string) {
+	for _, secret := range s.Secrets {
+		if secret.Variable != "" {
+			c.SecretEnv[secret.Variable] = secretID(secret)
+		}
+		for _, f := range c.Files {
+			if f.Path == secret.Path {
+				f.Secret = secretID(secret)
+			}
+		}
+	}
+}
+
+// Documents returns what Manifest returns as documents, whose position is that of the service.
+func (s *Service) Documents(namespace string, secretID func(Secret) string) ([]*manifest.Document, error) {
+	text, err := s.Manifest(namespace, secretID)
+	if err != nil {
+		return nil, err
+	}
+	documents, err := manifest.Parse(s.At.File, text, []manifest.Kind{configurationKind, groupKind, ruleKind})
+	for i, d := range documents {
+		documents[i] = &manifest.Document{
+			File: s.At.File, Line: s.At.Line, Kind: d.Kind, Namespace: d.Namespace, Group: d.Group, Name: d.Name,
+			Labels: d.Labels, Spec: d.Spec, Paths: d.Paths,
+		}
+	}
+	return documents, err
+}
+
+// Masked returns a copy of the service whose commands have ${NAME} in the place of each of its Credentials.
+func (s *Service) Masked() *Service {
+	var parts [][2]string
+	for _, name := range sortedKeys(s.Credentials) {
+		value := string(s.Credentials[name])
+		parts = append(parts, [2]string{value, "${" + name + "}"})
+		// A command that is written as one string is split into words, which may cut the value.
+		for word := range strings.FieldsFuncSeq(value, func(r rune) bool { return strings.ContainsRune(wordBreaks, r) }) {
+			parts = append(parts, [2]string{word, "${" + name + "}"})
+		}
+	}
+	slices.SortStableFunc(parts, func(a, b [2]string) int { return len(b[0]) - len(a[0]) })
+	var pairs []string
+	for _, part := range parts {
+		pairs = append(pairs, part[:]...)
+	}
+	replacer := strings.NewReplacer(pairs...)
+	masked := *s
+	c := proto.CloneOf(s.Configuration)
+	masked.Configuration = c
+	for _, words := range [][]string{c.Command, c.Args} {
+		for i := range words {
+			words[i] = replacer.Replace(words[i])
+		}
+	}
+	test := c.GetProviderConfig().GetFields()["healthCommand"].GetStructValue().GetFields()["test"].GetListValue()
+	for i := 1; i < len(test.GetValues()); i++ {
+		test.Values[i] = structpb.NewStringValue(replacer.Replace(test.Values[i].GetStringValue()))
+	}
+	return &masked
+}
+
+const wordBreaks = " \t\r\n\"'`\\;&|<>()"
+
+// composeKeys has the key of a service that a field of its manifests comes from.
+var composeKeys = map[string][]string{
+	"image": {"image"}, "command": {"entrypoint"}, "args": {"command"}, "env": {"environment"},
+	"secretEnv": {"environment"}, "files": {"volumes"}, "ports": {"ports"}, "balancers": {"x-as", "hostnames"},
+	"sharedVolumes": {"volumes"}, "shared_volumes": {"volumes"}, "serviceNames": {"networks"}, "service_names": {"networks"},
+}
+
+// finish completes the configuration, and checks the manifests by the server's own rules.
+func (s *service) finish() {
+	var volumes []any
+	for _, m := range s.mounts {
+		volumes = append(volumes, m.String())
+	}
+	if volumes != nil {
+		s.settings["volumes"] = volumes
+	}
+	var err error
+	s.Configuration.ProviderConfig, err = structpb.NewStruct(s.settings)
+	if err != nil || !IsText(strings.Join(slices.Concat(s.Configuration.Command, s.Configuration.Args), "")) {
+		s.refuse(nil, "its command or one of its settings is not text in UTF-8: save the variables' file as UTF-8")
+		return
+	}
+	if !autoscaling.ValidID(s.ID) { // which is refused already
+		return
+	}
+	// The messages quote values, so the check must not see credentials.
+	_, err = s.Masked().Documents("any", nil)
+	if problems, ok := errors.AsType[manifest.Problems](err); ok {
+		for _, p := range problems {
+			s.refuseField(p.Message)
+		}
+		return
+	}
+	if err == nil {
+		err = checkGroup(s.Group)
+	}
+	if err != nil {
+		s.refuseField(err.Error())
+	}
+}
+
+func checkGroup(g *pb.Group) error {
+	spec, err := convert.GroupSpec(g, "any")
+	if err != nil {
+		return err
+	}
+	autoscaling.NormalizeGroup(&spec)
+	spec.Desired = cmp.Or(spec.Desired, spec.Min)
+	return autoscaling.ValidateGroup(&spec)
+}
+
+// refuseField reports a message that begins with a field of a manifest at the key that the field comes from.
+func (s *service) refuseField(message string) {
+	field := message
+	if end := strings.IndexAny(message, ":[. "); end >= 0 {
+		field = message[:end]
+	}
+	key, isKnown := composeKeys[field]
+	if !isKnown {
+		key = at("x-as", "group", field)
+	}
+	s.refuse(key, "AS refuses %s", message)
+}

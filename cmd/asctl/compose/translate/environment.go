@@ -1,0 +1,100 @@
+package translate
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,254}$`)
+
+// reservedVariables are set by the provider.
+var reservedVariables = []string{"AS_INSTANCE", "AS_GROUP", "AS_USER_DATA"}
+
+const maxVariableBytes = 32 << 10
+
+// translateEnvironment keeps a value in the clear only if a Compose file has it as text. All others become secrets.
+func (s *service) translateEnvironment() {
+	c := s.Configuration
+	c.Env = map[string]string{}
+	c.SecretEnv = map[string]string{}
+	for _, name := range sortedKeys(s.compose.Environment) {
+		if s.compose.Environment[name] == nil { // it is passed through, and not set
+			continue
+		}
+		value := *s.compose.Environment[name]
+		origin := s.origin.Find("environment", name)
+		key := at("environment", name)
+		if origin == nil {
+			key = at("env_file")
+		}
+		isPublic := value == "" || origin.isLiteral(value)
+		switch {
+		case !variableName.MatchString(name): // the name may be a part of a value, so it is not quoted
+			s.refuse(key, "a variable has an invalid name: use letters, digits, _, . and -, with a letter or _ first")
+		case slices.Contains(reservedVariables, name):
+			s.refuse(key, "AS sets the variable %s itself: remove it", name)
+		case !IsText(value):
+			s.refuse(key, "the value of %s is not text in UTF-8: save its file as UTF-8, or encode the value", name)
+		case isPublic && len(value) > maxVariableBytes, len(value) > maxSecretBytes:
+			s.refuse(key, "the value of %s is too long, with %d bytes: mount it as a file", name, len(value))
+		case isPublic:
+			c.Env[name] = value
+		default:
+			c.SecretEnv[name] = s.addSecret(Secret{Variable: name, Value: Value(value)})
+		}
+	}
+}
+
+// IsText reports whether AS can store a value.
+func IsText(value string) bool { return utf8.ValidString(value) && !strings.Contains(value, "\x00") }
+
+const maxSecretID = 48
+
+// addSecret returns the id that it gives the secret. An id that is too long or taken ends with a hash of the names.
+func (s *service) addSecret(secret Secret) string {
+	name := secret.Variable + secret.Path
+	secret.ID = slug(s.ID + "-" + strings.TrimPrefix(strings.TrimPrefix(name, secretsDirectory), "/"))
+	if len(secret.ID) > maxSecretID || s.t.secretIDs[secret.ID] {
+		sum := sha256.Sum256([]byte(s.ID + " " + name))
+		secret.ID = fmt.Sprintf("%.*s-%x", maxSecretID-9, secret.ID, sum[:4])
+	}
+	s.t.secretIDs[secret.ID] = true
+	s.Secrets = append(s.Secrets, secret)
+	return secret.ID
+}
+
+var credentialName = regexp.MustCompile(`(?i)pass|secret|token|key|credential|auth|(^|_)pw($|_)|_pwd`)
+
+// minTelling is the length from which a value may give a secret away. Shorter ones are ports, flags and names.
+const minTelling = 8
+
+// findCredentials warns of variables in commands, and notes those whose values must not be printed: they have the name
+// of a credential, or their value is in a secret.
+func (s *service) findCredentials() {
+	all := map[string]Value{}
+	for _, key := range [][]string{at("entrypoint"), at("command"), at("healthcheck", "test")} {
+		variables := s.origin.Find(key...).variables()
+		if len(variables) > 0 {
+			s.warn(key, "%s has the value of %s, which every viewer of the configuration can read; "+
+				"to hide it, set it in environment and let a shell read it, as $$NAME",
+				strings.Join(key, "."), strings.Join(sortedKeys(variables), " and "))
+		}
+		maps.Copy(all, variables)
+	}
+	s.CommandVariables = sortedKeys(all)
+	maps.DeleteFunc(all, func(name string, value Value) bool {
+		return !credentialName.MatchString(name) && !s.t.isInSecret(string(value))
+	})
+	s.Credentials = all
+}
+
+func (t *translator) isInSecret(value string) bool {
+	has := func(secret Secret) bool { return strings.Contains(string(secret.Value), value) }
+	anyHas := func(s *service) bool { return slices.ContainsFunc(s.Secrets, has) }
+	return len(value) >= minTelling && slices.ContainsFunc(t.services, anyHas)
+}

@@ -1,0 +1,113 @@
+// Package translate turns a loaded Compose project into manifests. It is pure: it reads no file, no environment and no
+// network. It never puts the value of a secret into a manifest, a warning or an error.
+package translate
+
+import (
+	"strconv"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// The labels of every configuration, group and rule. Their values are the project's name and the service's id.
+const (
+	ProjectLabel = "compose-project"
+	ServiceLabel = "compose-service"
+)
+
+// Options are what the translation needs besides the files.
+type Options struct {
+	// Namespace takes the place of the project's name as the namespace. It may be empty.
+	Namespace string
+	// Provider is the Docker provider. Balancer and Pool serve the host names.
+	Provider, Balancer, Pool string
+	// Hostnames, Ports, Images and Volumes are the values of --hostname, --port, --image and --volume, as typed.
+	Hostnames, Ports, Images, Volumes []string
+}
+
+// Project is a translated Compose project.
+type Project struct {
+	// Name is the project's name in Compose, which is the prefix of its volumes.
+	Name      string
+	Namespace string
+	// Services are those of the active profiles. Each comes after those that it depends on.
+	Services []*Service
+	// Inactive are the ids of the services that the files have, but no active profile.
+	Inactive []string
+	// Volumes are the names of the named volumes that the services mount, in order.
+	Volumes []string
+	// Warnings begin with their position, if they have one.
+	Warnings []string
+}
+
+// Service is a translated service.
+type Service struct {
+	// Name is the name in the file. ID is the id of its configuration and its group.
+	Name, ID string
+	At       Position
+	// Configuration and Group have no name. The configuration names each secret by its Secret.ID.
+	Configuration *pb.Configuration
+	Group         *pb.Group
+	Rules         []Rule
+	Secrets       []Secret
+	DependsOn     []Dependency
+	// Once reports that the service is a task: its group has size 0, and its command runs once for each version.
+	Once bool
+	// CommandVariables are the variables whose values are in the command, the arguments or the health check.
+	CommandVariables []string
+	// Credentials are those of them whose values must not be printed. Masked replaces them.
+	Credentials map[string]Value
+}
+
+// Rule is a rule from x-as.
+type Rule struct {
+	ID   string
+	Spec *pb.Rule
+}
+
+// Secret is a value that must not be printed. It is the value of a variable or the content of a file.
+type Secret struct {
+	// ID is a valid id of at most 48 characters. It is unique in the project, and does not depend on the value.
+	ID string
+	// Variable is the environment variable, or Path the file in the container. The other is empty.
+	Variable, Path string
+	// File is the file that has the value as its whole content, or "".
+	File  string
+	Value Value
+}
+
+// Value is the value of a secret. It prints as a placeholder; convert it to a string to get the value.
+type Value string
+
+func (Value) String() string   { return "(secret)" }
+func (Value) GoString() string { return "(secret)" }
+
+// Condition is what a service waits for in another.
+type Condition string
+
+// The conditions of depends_on.
+const (
+	Started   Condition = "service_started"
+	Healthy   Condition = "service_healthy"
+	Completed Condition = "service_completed_successfully"
+)
+
+// Dependency is an entry of depends_on. It names an active service of the project.
+type Dependency struct {
+	ID        string
+	Condition Condition
+	// Required is false if a failure of the other service is only worth a warning.
+	Required bool
+}
+
+// Position is a place in a Compose file. Line is 0 if only the file is known.
+type Position struct {
+	File string
+	Line int
+}
+
+func (p Position) String() string {
+	if p.Line == 0 {
+		return p.File
+	}
+	return p.File + ":" + strconv.Itoa(p.Line)
+}
