@@ -32,6 +32,10 @@ type InstanceSpec struct {
 	// because the one that the group has pinned could not be had.
 	ImageDigest string `cbor:"86,keyasint,omitempty" level:"4"`
 	ImageGone   bool   `cbor:"87,keyasint,omitempty" level:"4"`
+	// NameUse is what the machine knows of service names.
+	NameUse NameUse `cbor:"101,keyasint,omitempty" level:"4"`
+	// Naming is nil unless the instance is behind the service names of its group, or joins them.
+	Naming *Naming `cbor:"100,keyasint,omitempty" level:"4"`
 }
 
 // ChangeSpec gives the instance a changed copy of its spec.

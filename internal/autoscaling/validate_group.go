@@ -70,6 +70,7 @@ func ValidateGroup(g *GroupSpec) error {
 		checkRollout(g.Rollout),
 		checkWarmPool(g.WarmPool),
 		checkScaleToZero(g.ScaleToZero),
+		checkServiceNames(g),
 	); err != nil {
 		return err
 	}

@@ -163,6 +163,9 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if err := cmp.Or(o.checkParkMode(g, old, v), o.checkHostVersion(tx.Reader, g, v)); err != nil {
 		return err
 	}
+	if err := o.checkServiceNames(tx, g, old, v); err != nil {
+		return err
+	}
 	if was == nil || attachmentsChanged(g, was) {
 		spec := new(*g)
 		spec.Kept = nil

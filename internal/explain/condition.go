@@ -37,6 +37,11 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		return conditionWords{
 			Error, "the service looks for it every minute; instances that need it continue when it exists", "group describe GROUP",
 		}
+	case autoscaling.ConditionRelayFailing:
+		return conditionWords{
+			Warning, "the service tries again every 15 s; until then, containers on that host may not reach the names, " +
+				"and none of the namespace starts there", "host list",
+		}
 	case autoscaling.ConditionDeletionWaiting:
 		return conditionWords{
 			Warning, "each wait ends when its hook is completed, or at its deadline", "group delete GROUP --force --skip-hooks",

@@ -90,6 +90,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.deleting(g)
 	f.idleWork(g)
 	f.ignoredSettings(g)
+	f.serviceNames(g)
 	if f.Counts(g.UID).Live > 0 {
 		f.instances(g)
 		f.redirectedCheck(g)

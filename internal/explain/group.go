@@ -24,6 +24,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.refresh()
 	t.warmPool()
 	t.sleep()
+	t.serviceNames()
 	t.restraints()
 	t.hostSilence()
 	t.brokenHosts()

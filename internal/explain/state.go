@@ -42,6 +42,7 @@ func (t *explainer) currentState(i *autoscaling.Instance) {
 	}
 	t.add(Present, describeWarm(i), 0)
 	t.add(Present, describeAttachments(i), 0)
+	t.add(Present, describeNaming(t.group, i), 0)
 	t.add(Present, describeKept(t.group, i), 0)
 	switch {
 	case i.State != autoscaling.InService:

@@ -52,6 +52,9 @@ func (st *state) indexGroup(g *autoscaling.Group) {
 		return
 	}
 	edit(&st.groupNames, st.mutable).set(name(g.Namespace, g.ID), g.UID)
+	if len(g.ServiceNames) > 0 {
+		edit(&st.namedGroups, st.mutable).set(name(g.Namespace, g.ID), g.UID)
+	}
 	if g.Configuration.ID != "" {
 		edit(&st.users, st.mutable).set(name(g.Namespace, g.Configuration.ID, g.ID), g.UID)
 	}
@@ -63,6 +66,9 @@ func (st *state) unindexGroup(g *autoscaling.Group) {
 		return
 	}
 	st.groupNames.delete(st.mutable, name(g.Namespace, g.ID))
+	if len(g.ServiceNames) > 0 {
+		st.namedGroups.delete(st.mutable, name(g.Namespace, g.ID))
+	}
 	if g.Configuration.ID != "" {
 		st.users.delete(st.mutable, name(g.Namespace, g.Configuration.ID, g.ID))
 	}
@@ -71,6 +77,7 @@ func (st *state) unindexGroup(g *autoscaling.Group) {
 // sameGroupIndex reports whether both records have the same entries in the indexes.
 func sameGroupIndex(a, b *autoscaling.Group) bool {
 	return a.Namespace == b.Namespace && a.ID == b.ID && a.Configuration.ID == b.Configuration.ID &&
+		(len(a.ServiceNames) > 0) == (len(b.ServiceNames) > 0) &&
 		(a.State == autoscaling.GroupDeleted) == (b.State == autoscaling.GroupDeleted)
 }
 

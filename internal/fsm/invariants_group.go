@@ -39,6 +39,8 @@ func (c *check) groupIndex(g *autoscaling.Group) {
 	c.live++
 	named, _ := c.st.groupNames.get(name(g.Namespace, g.ID))
 	c.must(named == g.UID, "the index by name has uid %q", named)
+	_, hasNames := c.st.namedGroups.get(name(g.Namespace, g.ID))
+	c.must(hasNames == (len(g.ServiceNames) > 0), "the index of groups with service names disagrees")
 	if g.Configuration.ID != "" {
 		c.users++
 		user, _ := c.st.users.get(name(g.Namespace, g.Configuration.ID, g.ID))

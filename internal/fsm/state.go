@@ -34,6 +34,7 @@ type state struct {
 	liveGroups    table[autoscaling.UID, struct{}] // those with instances that are not final
 	warmGroups    table[autoscaling.UID, struct{}] // those with such instances of a warm pool
 	deletedGroups table[string, autoscaling.UID]   // by namespace, id, uid
+	namedGroups   table[string, autoscaling.UID]   // by namespace and id: those with service names, without DELETED ones
 	users         table[string, autoscaling.UID]   // by namespace, configuration's id, group's id; without DELETED groups
 
 	hostUse    table[string, autoscaling.Resources] // by provider, host; without those that hold nothing

@@ -101,6 +101,9 @@ func (l *launcher) instanceOf(m ListedMachine) *autoscaling.Instance {
 	if m.ImageDigest != "" && l.tx.HasLevel(4) {
 		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.ImageDigest = m.ImageDigest })
 	}
+	if l.tx.HasServiceNames(l.group.Namespace) { // it is newer than the state, which has the names
+		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.NameUse = autoscaling.NameUseOf(&l.group.GroupSpec) })
+	}
 	return i
 }
 

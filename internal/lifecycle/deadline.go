@@ -35,6 +35,8 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 		expireWaits(tx, g, &c)
 	case i.State == autoscaling.Initial:
 		FailLaunch(tx, i, note.LaunchNotBegun(LaunchTimeout(g.For(i)), launchObstacle(g)))
+	case mayServeUnnamed(tx.Reader, g, i):
+		JoinNames(tx, &c)
 	case i.State.Launching():
 		FailLaunch(tx, i, describeTimeout(g, i))
 	case i.State == autoscaling.Parking && i.Step != autoscaling.StepDrain:

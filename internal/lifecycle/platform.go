@@ -24,6 +24,8 @@ type Platform interface {
 	RunsJobs(provider string) bool
 	// RunsJobsInInstances reports whether the compute provider runs jobs in the machines of instances.
 	RunsJobsInInstances(provider string) bool
+	// KeepsNames reports whether the machines of the compute provider can have service names.
+	KeepsNames(provider string) bool
 	// ParkModes returns the modes in which the compute provider parks machines.
 	ParkModes(provider string) []autoscaling.ParkMode
 	// Pool returns the last known state of a balancer's pool.

@@ -58,12 +58,12 @@ func isNeeded(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autos
 		return !Suspends(g, autoscaling.ProcessLoadBalancer) &&
 			HasBalancerIn(i, autoscaling.AttachmentPending, autoscaling.AttachmentAdding, autoscaling.AttachmentRemoved)
 	case autoscaling.StepCheck:
-		return !i.ID.IsJob() && !PassedHealthChecks(g, i)
+		isUnchecked := !i.ID.IsJob() && !PassedHealthChecks(g, i)
+		return isUnchecked || joinsNames(g, i)
 	case autoscaling.StepHooks:
 		return isHeldByHooks(tx, g, i)
 	case autoscaling.StepDrain:
-		return i.Joined || HasBalancerIn(i, autoscaling.AttachmentAdding, autoscaling.AttachmentActive,
-			autoscaling.AttachmentDraining, autoscaling.AttachmentRemoving)
+		return i.Joined || IsBehindBalancer(i) || drainsNames(i)
 	case autoscaling.StepStop:
 		return i.MachineID != "" && !i.Stopped && !i.HostLost && !leavesAlive(i)
 	case autoscaling.StepPark:
@@ -89,6 +89,7 @@ func leavesAlive(i *autoscaling.Instance) bool {
 func beginStep(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autoscaling.Step) {
 	now := tx.Now()
 	i.Step = s
+	followStep(g, i)
 	switch s {
 	case autoscaling.StepCreate, autoscaling.StepStart, autoscaling.StepCheck:
 		i.Deadline = i.LaunchDeadline

@@ -82,6 +82,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 		}
 	}
 	l.decideInstances(1)
+	l.decideUnnamed()
 	l.addJobs()
 	l.decideOverdue()
 	l.decideHosts(outside)
@@ -111,6 +112,7 @@ type look struct {
 
 	fitting bool // the group has changed since its instances were fitted to it
 	unfit   []autoscaling.InstanceID
+	unnamed []autoscaling.InstanceID // behind names that the group no longer has
 }
 
 func (l *look) addInstance(i *autoscaling.Instance) {
@@ -156,6 +158,9 @@ func (l *look) addInstance(i *autoscaling.Instance) {
 	}
 	if l.fitting && upkeep.FitInstance(l.r, l.now, l.g, i) != nil {
 		l.unfit = append(l.unfit, i.ID)
+	}
+	if i.Naming != nil && len(l.g.ServiceNames) == 0 {
+		l.unnamed = append(l.unnamed, i.ID)
 	}
 	l.upkeep.Add(i)
 	l.refresh.Add(i)

@@ -29,6 +29,7 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 	s.Zone, s.Host, s.InstanceType = i.Zone, i.Host, i.InstanceType
 	s.StopTimeout = i.StopTimeout
 	s.Exclusive = g.Exclusive
+	s.Names = nameSpec(r, g, i)
 	for _, z := range g.Zones {
 		if z.Name == i.Zone {
 			s.Network = z.Network

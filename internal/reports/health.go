@@ -95,7 +95,8 @@ func trackFailure(tx *fsm.Tx, c *autoscaling.Instance, failed bool) {
 
 // putChecked puts an instance with a new result, which may be the last one that its launch waits for.
 func putChecked(tx *fsm.Tx, c *autoscaling.Instance) {
-	if isAt(c, autoscaling.PendingProceed, autoscaling.StepCheck) && lifecycle.PassedHealthChecks(tx.Group(c.Group), c) {
+	awaitsChecks := isAt(c, autoscaling.PendingProceed, autoscaling.StepCheck) && c.Naming == nil // else the names follow
+	if awaitsChecks && lifecycle.PassedHealthChecks(tx.Group(c.Group), c) {
 		lifecycle.FinishStep(tx, c, "")
 		return
 	}

@@ -89,8 +89,7 @@ func moveTarget(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, pr
 	return &c, moved
 }
 
-// behindBalancer reports whether a pool may still send requests to the instance.
+// behindBalancer reports whether a pool or a relay may still send requests to the instance.
 func behindBalancer(i *autoscaling.Instance) bool {
-	return lifecycle.HasBalancerIn(i, autoscaling.AttachmentAdding, autoscaling.AttachmentActive,
-		autoscaling.AttachmentDraining, autoscaling.AttachmentRemoving)
+	return lifecycle.IsBehindBalancer(i) || i.Naming != nil
 }

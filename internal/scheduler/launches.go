@@ -49,6 +49,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			resolved = true
 			continue
 		}
+		l.recordNameUse(m, &spec)
 		making, specs = append(making, m), append(specs, spec)
 	}
 	if len(making) == 0 {

@@ -78,6 +78,7 @@ func (t *term) markChanged(ctx context.Context, groups []autoscaling.UID) {
 			t.alarms.note(view, uid)
 			t.rules.note(view, uid)
 			t.demand.note(view, uid)
+			t.names.note(view, uid)
 		case isLarge(view.Reader, uid):
 			large = true
 			t.passLater(g)
@@ -224,6 +225,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 	t.alarms.note(view, g.uid)
 	t.rules.note(view, g.uid)
 	t.demand.note(view, g.uid)
+	t.names.note(view, g.uid)
 	return p, nil
 }
 

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -15,6 +16,10 @@ import (
 // if the provider takes batches. Machines stay busy until their outcome is written.
 func (l *lane) perform(ctx context.Context, effects []plan.Machine) {
 	view := l.t.State.View()
+	if view.HasServiceNames("") { // they come first, since the state may change while a host takes them
+		effects = slices.DeleteFunc(effects, func(m plan.Machine) bool { return !l.hasNames(ctx, view.Reader, m) })
+		view = l.t.State.View()
+	}
 	due := make([]plan.Machine, 0, len(effects))
 	for _, m := range effects {
 		if l.isDue(view, &m) {

@@ -16,6 +16,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/probe"
 )
 
 // Writer is the cluster's writer. Do returns when the changes of fn are applied.
@@ -62,6 +63,8 @@ type Config struct {
 	// Measured stores the samples that the leader reads from a source, and does not keep the
 	// slice. Nil: Samples stores them.
 	Measured func(group autoscaling.UID, source string, batch []metrics.Sample) error
+	// Accepts tries a port behind a service name. Nil: probe.Accepts.
+	Accepts func(ctx context.Context, address string, timeout time.Duration) error
 
 	Limits  Limits
 	Logger  hclog.Logger          // nil: none
@@ -155,6 +158,9 @@ func New(c Config) (*Scheduler, error) {
 	}
 	if c.Index == nil {
 		c.Index = func() uint64 { return 0 }
+	}
+	if c.Accepts == nil {
+		c.Accepts = probe.Accepts
 	}
 	if c.Samples == nil {
 		c.Samples = metrics.NewStore(c.Now, nil)

@@ -31,6 +31,7 @@ type term struct {
 	queries  *queries
 	preparer *preparer
 	images   *successorImages
+	names    *nameKeeper
 	cohorts  cohorts
 
 	responses responses
@@ -67,6 +68,7 @@ func newTerm(s *Scheduler, fence providers.Fence) *term {
 	t.queries = newQueries(t)
 	t.preparer = newPreparer(t)
 	t.images = newSuccessorImages(t)
+	t.names = newNameKeeper(t)
 	for name, c := range s.Compute {
 		t.observed[name] = newObserver(t, name, c)
 	}
@@ -94,6 +96,7 @@ func (t *term) run(ctx context.Context) error {
 	start(t.queries.run)
 	start(t.preparer.run)
 	start(t.images.run)
+	start(t.names.run)
 	start(t.adoptVolumes)
 	for name, compute := range t.Compute {
 		if keeper, ok := compute.(providers.HostKeeper); ok {

@@ -83,6 +83,11 @@ func (p *platform) RunsJobsInInstances(provider string) bool {
 	return runs
 }
 
+func (p *platform) KeepsNames(provider string) bool {
+	_, keeps := p.outside.compute[provider].(providers.NameKeeper)
+	return keeps
+}
+
 func (p *platform) ParkModes(provider string) []autoscaling.ParkMode {
 	return plan.ParkModes(p.outside.compute[provider])
 }

@@ -66,6 +66,9 @@ func (p *Platform) RunsJobsInInstances(provider string) bool {
 	return p.RunsJobs(provider) && provider != "local"
 }
 
+// KeepsNames is false for the providers "vms" and "local".
+func (p *Platform) KeepsNames(provider string) bool { return p.RunsJobsInInstances(provider) }
+
 // ParkModes implements lifecycle.Platform.
 func (p *Platform) ParkModes(provider string) []autoscaling.ParkMode { return p.Parks[provider] }
 

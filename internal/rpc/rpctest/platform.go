@@ -106,6 +106,8 @@ func (platform) RunsJobs(string) bool { return true }
 
 func (platform) RunsJobsInInstances(string) bool { return true }
 
+func (platform) KeepsNames(string) bool { return true }
+
 func (platform) ParkModes(string) []autoscaling.ParkMode {
 	return []autoscaling.ParkMode{autoscaling.ParkPaused, autoscaling.ParkStopped}
 }

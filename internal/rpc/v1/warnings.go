@@ -34,6 +34,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 			warnOfVersion(ctx, a.node.View().Reader, &autoscaling.Group{Meta: meta, GroupSpec: spec})
 		}
 		a.warnOfSleep(ctx, groupName(m.GetName()))
+		a.warnOfNames(ctx, m, groupName(m.GetName()))
 	case *pb.Rule:
 		a.warnOfMetric(ctx, m)
 		a.warnOfSleep(ctx, groupOf(childName(m.GetName())))

@@ -77,3 +77,5 @@ func sentence(err error) note.Note {
 func (platform) RunsJobs(string) bool { return true }
 
 func (platform) RunsJobsInInstances(string) bool { return true }
+
+func (platform) KeepsNames(string) bool { return true }

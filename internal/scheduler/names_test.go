@@ -1,0 +1,412 @@
+package scheduler
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/upkeep"
+)
+
+func TestNameWorksOnAllHostsWhenItsInstanceIsInService(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, web := f.withClients(0, nil)
+		f.wantNames(0, "db[]")
+		f.setDesired("db", 1)
+		i := f.serving(3*time.Second, db, 1)[0]
+		f.wantNames(0, leadsTo("db", i))
+		own, client := f.relays.specs[string(i.ID)], f.relays.specs[string(f.instances(web)[0].ID)]
+		if !slices.Equal(own.Own, []string{"db"}) || client.Namespace != "default" || client.Own != nil {
+			t.Errorf("db has %+v, web %+v", own, client)
+		}
+		if targets := plan.NamedTargets(f.View().Reader, "default", "DB", 5432); len(targets) != 1 {
+			t.Errorf("targets: %v", targets)
+		}
+
+		writes := f.relays.writes
+		time.Sleep(time.Hour)
+		f.relays.with(func() {
+			if n := f.relays.writes - writes; f.relays.dials != 1 || n > 2*240 {
+				t.Errorf("%d dials, and %d writes in an idle hour", f.relays.dials, n)
+			}
+			f.relays.names["h2"] = nil
+		})
+		f.wantNames(repairNamesEvery+time.Second, leadsTo("db", i))
+		if found := explain.Findings(f.View().Reader, "", f.Now()); len(found) > 0 {
+			t.Errorf("findings: %+v", found)
+		}
+	})
+}
+
+func TestClusterWithoutNamesWritesNone(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		i := f.serving(5*time.Second, f.group("web", 1, nil), 1)[0]
+		time.Sleep(time.Minute)
+		if f.relays.writes+f.relays.dials > 0 || f.relays.specs[string(i.ID)] != nil {
+			t.Errorf("%d writes and %d dials", f.relays.writes, f.relays.dials)
+		}
+	})
+}
+
+func TestPortIsATargetOnlyAfterItHasAccepted(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.relays.listen(false)
+		db, _ := f.withClients(1, nil)
+		f.wantNames(20*time.Second, "db[]")
+		f.relays.listen(true)
+		f.wantNames(2*time.Second, leadsTo("db", f.instances(db)...))
+	})
+}
+
+func TestPortThatNeverOpensIsTriedRarelyAndReported(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.relays.listen(false)
+		db, _ := f.withClients(2, nil)
+		f.refresh("db")
+		time.Sleep(time.Hour)
+		if refresh := f.View().Group(db).Refresh; !refresh.Is(autoscaling.RefreshSuccessful) {
+			t.Errorf("the refresh of workers: %+v", refresh)
+		}
+		before := f.relays.dials
+		time.Sleep(10 * time.Minute)
+		if n := f.relays.dials - before; n < 2 || n > 2*21 {
+			t.Errorf("%d dials in ten minutes", n)
+		}
+		if got := f.finding(explain.KindNameWithoutPort).Problem; !strings.Contains(got, "listens on port 5432") {
+			t.Errorf("finding: %q", got)
+		}
+	})
+}
+
+func TestInstanceWithAPassingCheckWaitsForItsFirstPort(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.relays.listen(false)
+		db, _ := f.withClients(0, withPoolAndList)
+		f.setDesired("db", 1)
+		time.Sleep(8 * time.Second)
+		if i := f.instances(db)[0]; i.Step != autoscaling.StepCheck || !strings.Contains(i.HealthMessage().String(), "5432") {
+			t.Fatalf("it is %s: %s", i.State, i.HealthMessage())
+		}
+		f.relays.listen(true)
+		i := f.serving(2*time.Second, db, 1)[0]
+		f.wantNames(0, leadsTo("db", i))
+		if i.HealthMessage() != "" {
+			t.Errorf("it keeps the message %q", i.HealthMessage())
+		}
+	})
+}
+
+func TestWaitForPortsFailsNoLaunchOfAScaleOut(t *testing.T) {
+	for _, timeout := range []time.Duration{10 * time.Second, 5 * time.Minute} {
+		testNames(t, func(t *testing.T, f namesFixture) {
+			db, _ := f.withClients(1, func(s *autoscaling.GroupSpec) { s.LaunchTimeout = timeout })
+			first := f.instances(db)[0]
+			f.relays.listenOnlyWhereAccepted()
+			f.setDesired("db", 2)
+			f.serving(min(timeout, time.Minute)+3*time.Second, db, 2)
+			f.wantNames(time.Second, leadsTo("db", first))
+		})
+	}
+}
+
+func (f namesFixture) refresh(group string) {
+	f.must(func(tx *fsm.Tx) error {
+		name := control.GroupName{Namespace: "default", ID: group}
+		_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: name, All: true, Fast: true})
+		return err
+	})
+}
+
+func TestDeployKeepsOldInstancesUntilNewOnesAccept(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(2, nil)
+		old := f.instances(db)
+		f.relays.listenOnlyWhereAccepted()
+		f.refresh("db")
+		f.wantNames(2*time.Minute, leadsTo("db", old...))
+		changes := f.changesDuring(func() {
+			f.relays.listen(true)
+			time.Sleep(5 * time.Minute)
+		})
+		now := f.serving(0, db, 2)
+		f.wantNames(0, leadsTo("db", now...))
+		if now[0].ID <= old[1].ID || slices.Contains(changes["h1"], "db[]") {
+			t.Errorf("changes: %v", changes)
+		}
+	})
+}
+
+func TestDrainWaitsForConnectionsForAShortTime(t *testing.T) {
+	for name, test := range map[string]struct {
+		exclusive     bool
+		closeAfter    time.Duration
+		least, before time.Duration
+	}{
+		"they close": {false, 3 * time.Second, 3 * time.Second, 4 * time.Second},
+		"they stay":  {false, time.Hour, nameDrainTimeout, nameDrainTimeout + time.Second},
+		"exclusive":  {true, time.Hour, 0, time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testNames(t, func(t *testing.T, f namesFixture) {
+				db, _ := f.withClients(1, func(s *autoscaling.GroupSpec) { s.Max, s.Exclusive = 1, test.exclusive })
+				f.relays.with(func() { f.relays.connections = 1 })
+				defer time.AfterFunc(test.closeAfter, func() { f.relays.with(func() { f.relays.connections = 0 }) }).Stop()
+				began := time.Now()
+				f.setDesired("db", 0)
+				f.eventually(test.before, "drained", func() bool { return f.inState(db, autoscaling.Terminating) == 0 })
+				f.wantNames(0, "db[]")
+				if took := time.Since(began); took < test.least {
+					t.Errorf("the drain took only %s", took)
+				}
+			})
+		})
+	}
+}
+
+func TestUnhealthyInstanceIsATargetOnlyWithoutAHealthyOne(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(2, func(s *autoscaling.GroupSpec) {
+			s.Suspended = []autoscaling.Process{autoscaling.ProcessReplaceUnhealthy, autoscaling.ProcessLoadBalancer}
+		})
+		all := f.instances(db)
+		mark := func(i *autoscaling.Instance) {
+			f.must(func(tx *fsm.Tx) error {
+				c := *tx.Instance(db, i.ID)
+				c.Health = autoscaling.HealthUnhealthy
+				c.SetUnhealthy(autoscaling.SourceReport, "reported", tx.Now())
+				tx.PutInstance(&c)
+				return nil
+			})
+		}
+		mark(all[0])
+		f.wantNames(time.Second, leadsTo("db", all[1]))
+		mark(all[1])
+		f.wantNames(time.Second, leadsTo("db", all...))
+	})
+}
+
+func TestSilentHostLosesItsTargetsAndCatchesUp(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(2, nil)
+		f.relays.SwitchOff("h2", true)
+		f.eventually(time.Minute, "silent", func() bool { return f.hostIs("h2").IsSilent() })
+		time.Sleep(time.Second)
+		if got, want := f.relays.on("h1"), leadsTo("db", f.on(db, "h1")...); got != want {
+			t.Errorf("h1 has %s, want %s", got, want)
+		}
+		f.setDesired("db", 3)
+		all := f.serving(3*time.Second, db, 3)
+		f.relays.SwitchOff("h2", false)
+		f.eventually(time.Minute, "back", func() bool { return !f.hostIs("h2").IsSilent() })
+		f.wantNames(time.Second, leadsTo("db", all...))
+	})
+}
+
+func TestHostThatHangsInSetNamesDelaysOthersOnlyOnce(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(0, nil)
+		f.cordon("h2", true)
+		f.relays.with(func() {
+			f.relays.fault = func(ctx context.Context, host string) error {
+				if host != "h2" {
+					return nil
+				}
+				<-ctx.Done()
+				return ctx.Err()
+			}
+		})
+		f.setDesired("db", 1)
+		f.serving(slowSite+2*time.Second, db, 1)
+		for range 50 {
+			f.setDesired("db", 2)
+			f.serving(2*time.Second, db, 2)
+			f.setDesired("db", 1)
+			f.serving(2*time.Second, db, 1)
+			time.Sleep(5 * time.Second)
+		}
+		if got := f.condition(db, autoscaling.ConditionRelayFailing); !strings.Contains(got, "host h2") {
+			t.Errorf("condition: %q", got)
+		}
+	})
+}
+
+func TestRelayThatFailsIsTheReasonOfALaunch(t *testing.T) {
+	for _, class := range []providers.Class{providers.Failed, providers.Unavailable} {
+		testNames(t, func(t *testing.T, f namesFixture) {
+			f.relays.with(func() {
+				f.relays.fault = func(context.Context, string) error { return providers.Errorf(class, "no image haproxy") }
+			})
+			db := f.group("db", 1, withNames("db"))
+			time.Sleep(20 * time.Second)
+			reason := f.View().Group(db).LastLaunchError
+			if class == providers.Unavailable {
+				reason = f.instances(db)[0].StatusReason
+			}
+			found := f.finding(string(autoscaling.ConditionRelayFailing))
+			if !strings.Contains(reason.String(), "no image haproxy") || found.Severity != explain.Warning {
+				t.Errorf("%s: the reason is %q, the finding %+v", class, reason, found)
+			}
+			f.relays.with(func() { f.relays.fault = nil })
+			f.serving(2*time.Minute, db, 1)
+			f.eventually(time.Minute, "cleared", func() bool { return f.condition(db, autoscaling.ConditionRelayFailing) == "" })
+		})
+	}
+}
+
+func TestNamesAreAddedMovedAndRemoved(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		a, b := f.group("a", 2, nil), f.group("b", 2, nil)
+		f.serving(5*time.Second, a, 2)
+		f.serving(5*time.Second, b, 2)
+		f.update(a, withNames("db", "Old_name"))
+		f.wantNames(time.Second, leadsTo("Old_name", f.instances(a)...)+" "+leadsTo("db", f.instances(a)...))
+		if found := f.finding(explain.KindNamesNotResolved); !strings.Contains(found.Command, "group refresh") {
+			t.Errorf("finding: %+v", found)
+		}
+		f.update(a, withNames())
+		f.update(b, withNames("db"))
+		f.wantNames(time.Second, leadsTo("db", f.instances(b)...))
+		f.refresh("a")
+		f.refresh("b")
+		time.Sleep(5 * time.Minute)
+		if found := f.finding(explain.KindNamesNotResolved); found.Kind != "" {
+			t.Errorf("after the refreshes: %+v", found)
+		}
+		f.update(b, withNames())
+		f.wantNames(time.Second, "")
+		if i := f.instances(b)[0]; i.Naming != nil {
+			t.Errorf("%s keeps %+v", i.ID, i.Naming)
+		}
+	})
+}
+
+func TestRemovingNamesEndsTheWaitsForThem(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(1, nil)
+		f.relays.listenOnlyWhereAccepted()
+		f.setDesired("db", 2)
+		time.Sleep(5 * time.Second)
+		f.resign()
+		f.update(db, withNames())
+		f.lead()
+		f.serving(time.Second, db, 2)
+		f.wantNames(repairNamesEvery+time.Second, "")
+	})
+}
+
+func TestRelaysLeaveAHostWithItsLastContainer(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.withClients(0, nil)
+		f.setDesired("web", 0)
+		f.wantNames(relayLinger/2, "db[]")
+		f.wantNames(relayLinger, "")
+	})
+}
+
+func TestJobOfANamedGroupIsAClient(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.group("db", 0, withNames("db"))
+		var job *autoscaling.Instance
+		f.must(func(tx *fsm.Tx) (err error) {
+			job, err = f.ops.RunJob(tx, control.RunJobRequest{
+				Group: control.GroupName{Namespace: "default", ID: "db"},
+				Spec:  autoscaling.JobSpec{Command: []string{"sleep", "60"}, Timeout: time.Hour},
+			})
+			return err
+		})
+		time.Sleep(5 * time.Second)
+		spec := f.relays.specs[string(job.ID)]
+		if got := f.relays.on(job.Host); spec == nil || spec.Own != nil || got != "db[]" {
+			t.Errorf("the job has %+v, its host %q", spec, got)
+		}
+	})
+}
+
+func TestWarmInstanceIsNoTargetAndIsNotFrozenWithConnections(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(0, func(s *autoscaling.GroupSpec) { warmPool(1, true)(s); s.Max = 1 })
+		f.waitForPool(db, 0, 1)
+		f.wantNames(time.Second, "db[]")
+		f.setDesired("db", 1)
+		i := f.serving(3*time.Second, db, 1)[0]
+		f.wantNames(0, leadsTo("db", i))
+		f.setDesired("db", 0)
+		f.wantNames(3*time.Second, "db[]")
+		if now := f.View().Instance(db, i.ID); now.State != autoscaling.Warmed {
+			t.Fatalf("without connections, it is %s", now.State)
+		}
+		f.setDesired("db", 1)
+		f.serving(3*time.Second, db, 1)
+		f.relays.with(func() { f.relays.connections = 1 })
+		f.setDesired("db", 0)
+		time.Sleep(2 * nameDrainTimeout)
+		if now := f.View().Instance(db, i.ID); now.State != autoscaling.Terminated {
+			t.Errorf("with connections, it is %s", now.State)
+		}
+	})
+}
+
+func TestNewLeaderChangesNoTarget(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.withClients(2, nil)
+		changes := f.changesDuring(func() {
+			f.lead()
+			time.Sleep(time.Minute)
+		})
+		if len(changes) > 0 || f.relays.dials != 2 {
+			t.Errorf("changes: %v; %d dials", changes, f.relays.dials)
+		}
+	})
+}
+
+func TestLeadersThatDieFinishADeploy(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(2, nil)
+		changes := f.changesDuring(func() {
+			for n := range 12 {
+				f.setDesired("db", int32(3-n%2))
+				time.Sleep(time.Duration(n) * 70 * time.Millisecond)
+				f.lead()
+				f.serving(5*time.Second, db, 3-n%2)
+				f.wantNames(0, leadsTo("db", f.instances(db)...))
+			}
+		})
+		if slices.Contains(changes["h1"], "db[]") {
+			t.Errorf("changes: %v", changes)
+		}
+	})
+}
+
+func TestRestoreTakesNoTargetAway(t *testing.T) {
+	for _, most := range []int32{3} {
+		testNames(t, func(t *testing.T, f namesFixture) {
+			db, _ := f.withClients(1, func(s *autoscaling.GroupSpec) { s.Max = most })
+			saved := f.View()
+			f.setDesired("db", 0)
+			f.serving(time.Minute, db, 0)
+			f.setDesired("db", 1)
+			newer := f.serving(time.Minute, db, 1)[0]
+			changes := f.changesDuring(func() {
+				f.replace(upkeep.Restore(saved))
+				f.lead()
+				time.Sleep(time.Minute)
+				f.resign()
+				f.replace(upkeep.ConfirmRestore(most > 1, f.scheduler.ListHeld(t.Context(), f.View())))
+				f.lead()
+				time.Sleep(time.Minute)
+			})
+			if slices.Contains(changes["h1"], "db[]") || slices.Contains(changes["h1"], "") {
+				t.Errorf("%s served, and the changes are %v", newer.ID, changes)
+			}
+			f.wantNames(5*time.Minute, leadsTo("db", f.serving(time.Minute, db, 1)...))
+		})
+	}
+}
