@@ -17,13 +17,18 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	`(\d{4}-\d\d-\d\dT)?\d\d:\d\d:[\d.]+Z?`,
 	`\b(\d[\d.]*(ms|s|m|h))+\b`,
 	`\b127(\.\d+){3}(:\d+)?`,
+	// Tokens, and the numbers of activities.
+	`\bas_[0-9a-f]{8}_\S*`,
+	`/\d+ SCALE_`,
+	// What is measured, or computed from measurements. A busy host may not be measured in time.
+	` CPU-USED .*`,
+	`an hour\) stays: .*`,
 	`CPU is at [\d.]+ %`,
-	// What is computed from measurements.
 	`(recommendation,|would recommend) \d.*`,
 	`; too little traffic .*`,
 	`REQ/S .*|[\d.]+ +[\d.]+ +\d+ms$`,
 	// The states of a refresh that may pass before asctl sees them. It prints a failure in the first that it sees.
-	`^web refresh \d+ (CANARY|REPLACING|BAKING),.*`,
+	`^\w+ refresh \d+ (CANARY|REPLACING|BAKING),.*`,
 	`: i-[0-9a-f]{17} failed: .*`,
 	// The mark of an omission.
 	`\.\.\.$`,
