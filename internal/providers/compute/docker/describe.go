@@ -108,6 +108,9 @@ func addresses(mode container.NetworkMode, networks map[string]*network.Endpoint
 	for _, name := range slices.SortedFunc(maps.Keys(networks), func(a, b string) int {
 		return cmp.Or(rank(a != home)-rank(b != home), cmp.Compare(a, b))
 	}) {
+		if isServiceNetwork(name) { // only relays use that address, and other hosts have it too
+			continue
+		}
 		for _, address := range []netip.Addr{networks[name].IPAddress, networks[name].GlobalIPv6Address} {
 			if address.IsValid() {
 				all = append(all, address.String())

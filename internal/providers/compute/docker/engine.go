@@ -32,6 +32,10 @@ type engine struct {
 	network string
 	pull    string
 	attach  providers.Attachable
+	// relayImage and serviceSubnet are the settings of service names.
+	relayImage    string
+	serviceSubnet netip.Prefix
+	verified      verifiedRelays
 	// registries has the credentials for registries, by domain.
 	registries map[string]secret.Source
 	cgroups    string // where control groups are mounted
@@ -73,6 +77,7 @@ func newEngine(id string, h Host, s *Settings) (*engine, error) {
 	e := &engine{
 		host: id, zone: h.Zone, address: h.address(), network: s.Network, pull: s.Pull, registries: s.Registries,
 		attach: s.Attach, connection: connection{settings: h},
+		relayImage: s.relayImage(), serviceSubnet: s.serviceSubnet(),
 		cgroups: cgroup.Mount, changes: make(providers.Semaphore, s.Concurrency),
 		capacity:  providers.Capacity{Instances: h.Instances},
 		pullStall: pullStall, failedPulls: map[failedPull]time.Time{}, pulling: map[string]int{},

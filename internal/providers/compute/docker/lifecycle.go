@@ -52,6 +52,9 @@ func (e *engine) complete(ctx context.Context, h holding, spec providers.Machine
 			return err
 		}
 	}
+	if err := e.joinNames(ctx, h, spec.Names); err != nil {
+		return err
+	}
 	return e.giveFiles(ctx, h.container, spec)
 }
 
@@ -71,6 +74,12 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 	}
 	options.HostConfig.Mounts = mounts
 	if err := e.addCluster(ctx, options, spec); err != nil {
+		return err
+	}
+	if err := e.checkOwnNetwork(ctx, options.HostConfig.NetworkMode); err != nil {
+		return err
+	}
+	if err := e.exposeDeclared(ctx, options.Config, spec); err != nil {
 		return err
 	}
 	if spec.Endpoints {
@@ -233,8 +242,11 @@ func (e *engine) remove(ctx context.Context, h holding) error {
 	if err != nil {
 		return err
 	}
-	id := h.container.ID
 	options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: h.last().machine == "" && !hasKept}
+	return e.removeContainer(ctx, h.container.ID, options)
+}
+
+func (e *engine) removeContainer(ctx context.Context, id string, options client.ContainerRemoveOptions) error {
 	return e.changes.Do(ctx, e.host, func() error {
 		for { // ends when the container is gone, at the latest with the context
 			_, err := e.client().ContainerRemove(ctx, id, options)

@@ -138,7 +138,11 @@ func (p *Provider) Watch(ctx context.Context, host string, changed func()) error
 func (p *Provider) Prepare(ctx context.Context, host string, spec providers.MachineSpec) error {
 	return p.change(host, func(e *engine) error {
 		e.corrections(ctx) // so that no launch waits for the probe
-		return e.prepare(ctx, spec)
+		err := e.prepare(ctx, spec)
+		if err != nil || spec.Names == nil {
+			return err
+		}
+		return e.prepareRelayImage(ctx)
 	})
 }
 

@@ -66,6 +66,7 @@ func publishes(n *network.Summary) bool {
 func share(m *providers.Machine, labels map[string]string, ports []container.PortSummary) {
 	address, err := netip.ParseAddr(labels[labelAddress])
 	if err != nil {
+		m.Endpoints = declaredEndpoints(*m, labels)
 		return
 	}
 	m.Addresses, m.SharedAddress = []string{address.String()}, true

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/distribution/reference"
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -31,6 +33,12 @@ type Settings struct {
 	// Credentials for registries, by domain, such as `registry.example.com:5000` or `docker.io`: the file or the
 	// environment variable with `USER:PASSWORD`.
 	Registries map[string]secret.Source `json:"-" yaml:"registries"`
+	// Image of the containers that forward connections to service names. It needs HAProxy 2.6 or later and BusyBox.
+	// Not set: `haproxy:3.2-alpine`.
+	RelayImage string `json:"relay-image,omitempty"`
+	// IPv4 range from which each namespace with service names gets a /24 on each host. Containers cannot reach other
+	// machines in these subnets. Not set: `10.213.0.0/16`.
+	ServiceSubnet string `json:"service-subnet,omitempty"`
 	// Containers that callers may attach, besides those that were released in their namespace. Not set: no others.
 	Attach providers.Attachable `json:"attach,omitzero"`
 	// Number of containers that each engine creates, starts or removes at a time.
@@ -60,6 +68,25 @@ const (
 	pullAlways  = "always"
 	pullNever   = "never"
 )
+
+// SetDefaults leaves these out, so that the digest of the settings is that of nodes which do not know them.
+const (
+	defaultRelayImage = "haproxy:3.2-alpine"
+	// defaultServiceSubnet is outside Docker's pools, and the default ranges of clouds, VPNs and Kubernetes.
+	defaultServiceSubnet = "10.213.0.0/16"
+)
+
+func (s *Settings) relayImage() string { return cmp.Or(s.RelayImage, defaultRelayImage) }
+
+// serviceSubnet returns the zero value unless the setting is valid.
+func (s *Settings) serviceSubnet() netip.Prefix {
+	p, err := netip.ParsePrefix(cmp.Or(s.ServiceSubnet, defaultServiceSubnet))
+	hasValidSize := p.Bits() >= 8 && p.Bits() <= serviceNetworkBits
+	if err != nil || !hasValidSize || !p.Addr().Is4() || !p.Addr().IsGlobalUnicast() || p != p.Masked() {
+		return netip.Prefix{}
+	}
+	return p
+}
 
 // SetDefaults implements the defaults of providers.Settings.
 func (s *Settings) SetDefaults() {
@@ -96,6 +123,13 @@ func (s *Settings) Validate(int) (errs []error) {
 		if err := s.Registries[domain].Validate(); err != nil {
 			errs = append(errs, fmt.Errorf("registries.%s: %w", domain, err))
 		}
+	}
+	if _, err := reference.ParseNormalizedNamed(s.relayImage()); err != nil {
+		errs = append(errs, fmt.Errorf("relay-image: %q must be [REGISTRY/]NAME[:TAG][@DIGEST]", s.RelayImage))
+	}
+	if !s.serviceSubnet().IsValid() {
+		errs = append(errs, fmt.Errorf("service-subnet: %q must be an IPv4 network from /8 to /24, such as %s",
+			s.ServiceSubnet, defaultServiceSubnet))
 	}
 	errs = append(errs, s.Attach.Validate()...)
 	if s.Concurrency < 1 {

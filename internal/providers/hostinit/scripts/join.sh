@@ -10,7 +10,7 @@ if [ ! -e $daemon_json ] && [ ! -L $daemon_json ] && ! echo "$flags" | grep -Eq 
 	{ mkdir -p /etc/docker && echo '{"live-restore": true}' >$daemon_json && systemctl reload docker; } || true
 fi
 # The image may be a snapshot of another host.
-docker ps -aq --filter label=as.instance | xargs -r docker rm -fv
+for label in as.instance as.relay; do docker ps -aq --filter label=$label | xargs -r docker rm -fv; done
 for label in as.ledger as.host; do docker volume ls -q --filter label=$label | xargs -r docker volume rm; done
 # "docker volume prune" spares a volume that has options.
 docker volume create -o type=tmpfs -o device=tmpfs --label "as.host=$instance" --label "$result" as-join

@@ -1,0 +1,230 @@
+package docker
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/internal/providers/dockertest"
+)
+
+func TestANameLeadsToItsTargetsAndAChangeCutsNothing(t *testing.T) {
+	s, _ := newNameSite(t)
+	s.set(named("db"))
+	app := s.launch(s.spec())
+	s.wantRefused(app, "db", 5432)
+
+	first := s.launch(s.spec("db"))
+	second := s.launch(s.spec("db"))
+	old := s.serve(first, 5432)
+	next := s.serve(second, 5432)
+	if l := s.connect(second, "db", 5432); l.instance != second.Instance {
+		t.Errorf("its own name leads %s to %s", second.Instance, l.instance)
+	}
+	s.set(named("db", old))
+	held := s.connect(app, "db", 5432)
+	s.set(named("db", next))
+	s.wantReached(app, "db", 5432, second)
+
+	s.set(named("db", s.serve(second, 80))) // a reload
+	s.wantRefused(app, "db", 5432)
+	s.wantReached(app, "db", 80, second)
+	s.wantAlive(held)
+	counts, err := s.p.NameConnections(t.Context(), testHost, "test", "shop", "db", []providers.NameTarget{old, next})
+	if !slices.Equal(counts, []int{1, 0}) {
+		t.Errorf("connections %v, error %v", counts, err)
+	}
+
+	l := orPanic(s.p.List(t.Context(), testHost, "test"))
+	if len(l.Machines) != 3 || len(l.Networks) != 1 {
+		t.Errorf("listed %+v, want neither the relay nor its network", l)
+	}
+	_, err = s.p.Inspect(t.Context(), testHost, s.relay("db").ID)
+	contracttest.WantError(t, err, providers.Conflict, "is the relay of service name db")
+
+	s.set()
+	if got := orPanic(s.p.NamespacesWithNames(t.Context(), testHost, "test")); s.relay("db") != nil || len(got) != 1 {
+		t.Errorf("namespaces %v, want no relay, and the network for its containers", got)
+	}
+	s.remove(app, first, second)
+	s.set()
+	if got := orPanic(s.p.NamespacesWithNames(t.Context(), testHost, "test")); len(got) != 0 {
+		t.Errorf("namespaces %v", got)
+	}
+}
+
+func TestContainersKeepTheirNetworksBesideTheServiceNetwork(t *testing.T) {
+	needSoak(t)
+	s, d := newNameSite(t)
+	s.set(named("db"))
+	app := s.launch(s.spec())
+	db := s.launch(s.spec("db"))
+	target := s.serve(db, 5432)
+	s.set(named("db", target))
+
+	s.run("the default route and published ports stay", func(s nameSite) {
+		route := orPanic(inside(db, func() (net.Conn, error) { return net.Dial("udp", "198.19.0.1:9") })) // sends nothing
+		defer route.Close()
+		if from := route.LocalAddr().String(); !strings.HasPrefix(from, "198.18.0.") {
+			s.Errorf("the default route is from %s", from)
+		}
+		host := member{network: d.Network}
+		s.wantAlive(orPanic(host.dialAddress(target.Address)))
+	})
+	s.run("a network of the configuration", func(s nameSite) {
+		orPanic(d.Client.NetworkCreate(s.Context(), "own", client.NetworkCreateOptions{}))
+		spec := s.spec("cache")
+		spec.Config = []byte(`{"network": "own"}`)
+		m := s.launch(spec)
+		s.wantReached(m, "db", 5432, db)
+		s.set(named("db", target), named("cache", s.serve(m, 80)))
+		s.wantReached(app, "cache", 80, m)
+	})
+	s.run("no network", func(s nameSite) {
+		spec := s.spec()
+		spec.Config = []byte(`{"network": "none"}`)
+		if m := s.launch(spec); len(m.Addresses) > 0 {
+			s.Errorf("addresses %v", m.Addresses)
+		}
+	})
+	s.run("a job", func(s nameSite) {
+		spec := s.spec()
+		spec.Job = &providers.JobSpec{}
+		s.wantReached(s.launch(spec), "db", 5432, db)
+	})
+	s.run("a target from before the names", func(s nameSite) {
+		spec := s.spec()
+		spec.Names = nil
+		m := s.launch(spec)
+		s.set(named("db", target), named("Old_db.example", s.serve(m, 5432)))
+		s.wantReached(app, "Old_db.example", 5432, m)
+		s.wantReached(app, "old_db.example", 5432, m)
+	})
+	s.run("the service network is not a configuration's", func(s nameSite) {
+		n := orPanic(s.engine().ensureServiceNetwork(s.Context(), s.scope()))
+		for _, name := range []string{n.Name, n.ID, n.ID[:12], scope{"test", "later"}.networkName()} {
+			spec := s.spec()
+			spec.Config = fmt.Appendf(nil, `{"network": %q}`, name)
+			_, err := s.p.Ensure(s.Context(), fence(1), spec)
+			contracttest.WantError(s.T, err, providers.InvalidConfiguration, "service names")
+		}
+	})
+	s.run("a parked container keeps the network", func(s nameSite) {
+		s.namespace = "parked"
+		s.set(named("db"))
+		m := s.launch(s.spec())
+		orPanic(s.p.Park(s.Context(), fence(1), testHost, m.Instance, providers.ParkStopped, 0))
+		s.set()
+		if m, err := s.p.Resume(s.Context(), fence(1), testHost, m.Instance); !isRunning(m) {
+			s.Errorf("%+v, error %v", m, err)
+		}
+	})
+	s.run("declared ports", func(s nameSite) { s.checkDeclaredPorts(d, app) })
+}
+
+func (s nameSite) checkDeclaredPorts(d *daemon, app member) {
+	orPanic(d.Client.ContainerCommit(s.Context(), app.ID, client.ContainerCommitOptions{
+		Reference: "declaring", Changes: []string{"EXPOSE 6379 53/udp"},
+	}))
+	ports := func(m providers.Machine) (numbers []int32) {
+		for _, e := range m.Endpoints {
+			numbers = append(numbers, e.Port)
+		}
+		return numbers
+	}
+	launchAs := func(own ...string) member {
+		spec := s.spec(own...)
+		spec.Image = "declaring"
+		spec.Ports = nil
+		return s.launch(spec)
+	}
+	if m := launchAs(); len(m.Endpoints) > 0 {
+		s.Errorf("without a name: %v", m.Endpoints)
+	}
+	for _, p := range []*Provider{s.p, newProvider(s.T, d)} { // the second host has no address
+		s.p = p
+		m := launchAs("redis")
+		inList := listed(s.T, p, m.Instance, isRunning)
+		if !slices.Equal(ports(m.Machine), []int32{80, 5432, 6379}) || !slices.Equal(inList.Endpoints, m.Endpoints) {
+			s.Errorf("endpoints %v, listed %v", m.Endpoints, inList.Endpoints)
+		}
+		if len(inList.Addresses) != 1 || !strings.HasPrefix(inList.Addresses[0], "198.18.") {
+			s.Errorf("addresses %v", inList.Addresses)
+		}
+		s.set(named("redis", s.serve(m, 6379)))
+		s.wantReached(app, "redis", 6379, m)
+	}
+}
+
+func TestFortyNamespacesHaveTheSameName(t *testing.T) {
+	needSoak(t)
+	s, _ := newNameSite(t)
+	errs := make(chan error)
+	for n := range 40 {
+		go func() {
+			errs <- s.p.SetNames(t.Context(), fence(1), testHost, fmt.Sprint("n", n), []providers.ServiceName{named("db")})
+		}()
+	}
+	for range 40 {
+		if err := <-errs; err != nil {
+			t.Error(err)
+		}
+	}
+	for n := range 40 {
+		s.namespace = fmt.Sprint("n", n)
+		m := s.launch(s.spec())
+		s.set(named("db", s.serve(m, 5432)))
+		s.wantReached(m, "db", 5432, m)
+		if got := orPanic(m.resolve("db")); len(got) != 1 {
+			t.Errorf("db has the addresses %v in %s", got, s.namespace)
+		}
+	}
+	if got := orPanic(s.p.NamespacesWithNames(t.Context(), testHost, "test")); len(got) != 40 {
+		t.Errorf("namespaces %v", got)
+	}
+	if got := orPanic(s.p.NamespacesWithNames(t.Context(), testHost, "other")); len(got) != 0 {
+		t.Errorf("namespaces of another cluster: %v", got)
+	}
+}
+
+func TestNamesThatCannotWorkSayWhy(t *testing.T) {
+	needSoak(t)
+	s, _ := newNameSite(t)
+	try := func(s nameSite) error {
+		return s.p.SetNames(s.Context(), fence(1), testHost, s.namespace, []providers.ServiceName{named("db")})
+	}
+	e := s.engine()
+	s.run("a missing image, a wrong one, and the right one", func(s nameSite) {
+		e.relayImage = "missing"
+		contracttest.WantError(s.T, try(s), providers.Failed, "`relay-image`", "missing")
+		e.relayImage = testImage
+		contracttest.WantError(s.T, try(s), providers.Failed, "`relay-image`", "haproxy")
+		e.relayImage = dockertest.RelayImage
+		s.set(named("db"))
+	})
+	s.run("the range is used up", func(s nameSite) {
+		e.serviceSubnet = netip.MustParsePrefix("10.99.0.0/24")
+		s.namespace = "fits"
+		s.set(named("db"))
+		s.namespace = "too-many"
+		contracttest.WantError(s.T, try(s), providers.Failed, "no free /24 in 10.99.0.0/24", "`service-subnet`")
+	})
+	s.run("Podman", func(s nameSite) {
+		contracttest.NeedProgram(s.T, "podman", "podman")
+		d := startDaemon(s.T, dockertest.NewPodman)
+		defer d.Close()
+		s.p = newProvider(s.T, d)
+		contracttest.WantError(s.T, try(s), providers.Failed, "runs Podman")
+		if got, err := s.p.NamespacesWithNames(s.Context(), testHost, "test"); len(got) > 0 || err != nil {
+			s.Errorf("namespaces %v, error %v", got, err)
+		}
+		s.set()
+	})
+}
