@@ -183,6 +183,8 @@ func mayBeIgnored(m protoreflect.Message, f protoreflect.FieldDescriptor) bool {
 		return f.Name() == "deferred" // an older leader refuses what it would have to defer
 	case *pb.Host:
 		return f.Name() == "zone" // callers send it back in updates, which never change it
+	case *pb.ListHostsRequest:
+		return f.Name() == "measure_usage" // any host may lack its usage
 	case *pb.Rule:
 		return f.Name() == "mode" && m.GetMode() == pb.Rule_ACTIVE
 	}

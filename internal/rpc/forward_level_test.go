@@ -112,3 +112,11 @@ func TestPermissionComesBeforeTheLeadersVersion(t *testing.T) {
 	_, err = w.as("bob", "admin@*").CreateToken(t.Context(), request)
 	wantTooNew(t, err, "access_key")
 }
+
+func TestHostsAreListedWithoutUsageByAnOlderLeader(t *testing.T) {
+	c := rpctest.Start(t, 2)
+	c.Nodes[1].LeaderLevel.Store(3)
+	if err := invokeJSON(t, c.Nodes[1], "ListHosts", `"measureUsage": true`); err != nil {
+		t.Error(err)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -32,6 +33,7 @@ func (l *mergedLog) advance() {
 // holds one line of each log. Logs without times come first, one after the other, unless onlyTimed leaves them out.
 func (g *groupLogs) merge(ctx context.Context, instances []*pb.Instance, onlyTimed bool) ([]*mergedLog, error) {
 	var logs []*mergedLog
+	var opening sync.WaitGroup
 	for _, i := range instances {
 		r := proto.CloneOf(g.request)
 		r.Name = i.Name
@@ -39,12 +41,15 @@ func (g *groupLogs) merge(ctx context.Context, instances []*pb.Instance, onlyTim
 		l := &mergedLog{instance: i}
 		l.read, l.stop = iter.Pull2(g.view.lines(ctx, g.call, r))
 		defer l.stop()
-		l.advance()
-		if onlyTimed && l.next.time.IsZero() {
-			l.hasNext = false
-		}
 		logs = append(logs, l)
+		opening.Go(func() { // concurrently, because each log on a dead host takes a timeout
+			l.advance()
+			if onlyTimed && l.next.time.IsZero() {
+				l.hasNext = false
+			}
+		})
 	}
+	opening.Wait()
 	for open := slices.Clone(logs); ; { // each round prints a line
 		open = slices.DeleteFunc(open, func(l *mergedLog) bool { return !l.hasNext })
 		if len(open) == 0 {
