@@ -18,6 +18,7 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 )
 
@@ -141,7 +142,7 @@ type namesFixture struct {
 
 func testNames(t *testing.T, test func(t *testing.T, f namesFixture)) {
 	bubble.Test(t, func(t *testing.T) {
-		host := simHosts{"": {Zone: "default", Instances: 20}}[""]
+		host := sim.HostSettings{Zone: "default", Instances: 20}
 		c := &relayCloud{
 			Cloud: cloudWithHosts(t, simHosts{"h1": host, "h2": host}), t: t, names: map[string][]providers.ServiceName{},
 			writing: map[string]bool{}, history: map[string][]string{}, specs: map[string]*providers.NameSpec{},

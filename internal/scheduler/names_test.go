@@ -385,21 +385,31 @@ func TestLeadersThatDieFinishADeploy(t *testing.T) {
 	})
 }
 
+// The machine that is newer than the saved state is a stand-in after a restore, and an instance after a take-over.
 func TestRestoreTakesNoTargetAway(t *testing.T) {
-	for _, most := range []int32{3} {
+	for _, takeOver := range []bool{false, true} {
 		testNames(t, func(t *testing.T, f namesFixture) {
-			db, _ := f.withClients(1, func(s *autoscaling.GroupSpec) { s.Max = most })
+			db, _ := f.withClients(1, nil)
 			saved := f.View()
 			f.setDesired("db", 0)
 			f.serving(time.Minute, db, 0)
 			f.setDesired("db", 1)
 			newer := f.serving(time.Minute, db, 1)[0]
 			changes := f.changesDuring(func() {
-				f.replace(upkeep.Restore(saved))
+				f.resign()
+				restore := upkeep.Restore(saved)
+				if takeOver {
+					o := &outdated{fixture: f.fixture}
+					o.loseAllData(t)
+					*f.fixture = *o.fixture
+					f.scheduler.Accepts = f.relays.accepts
+					f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
+					restore = upkeep.TakeOver(saved, nil)
+				}
+				f.replace(restore)
 				f.lead()
 				time.Sleep(time.Minute)
-				f.resign()
-				f.replace(upkeep.ConfirmRestore(most > 1, f.scheduler.ListHeld(t.Context(), f.View())))
+				f.replace(upkeep.ConfirmRestore(true, f.scheduler.ListHeld(t.Context(), f.View())))
 				f.lead()
 				time.Sleep(time.Minute)
 			})
@@ -409,4 +419,71 @@ func TestRestoreTakesNoTargetAway(t *testing.T) {
 			f.wantNames(5*time.Minute, leadsTo("db", f.serving(time.Minute, db, 1)...))
 		})
 	}
+}
+
+func TestInstanceOnStandbyIsNoTarget(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(2, nil)
+		all := f.instances(db)
+		group, ids := control.GroupName{Namespace: "default", ID: "db"}, []string{string(all[0].ID)}
+		f.must(func(tx *fsm.Tx) error {
+			_, err := f.ops.EnterStandby(tx, control.EnterStandbyRequest{Group: group, Instances: ids, Decrement: true})
+			return err
+		})
+		f.eventually(2*time.Second, "on standby", func() bool { return f.inState(db, autoscaling.Standby) == 1 })
+		f.wantNames(0, leadsTo("db", all[1]))
+		f.must(func(tx *fsm.Tx) error {
+			_, err := f.ops.ExitStandby(tx, control.ExitStandbyRequest{Group: group, Instances: ids})
+			return err
+		})
+		f.serving(2*time.Second, db, 2)
+		f.wantNames(0, leadsTo("db", all...))
+	})
+}
+
+func TestDrainedHostLosesItsRelaysWithoutDelay(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		_, web := f.withClients(0, nil)
+		f.must(func(tx *fsm.Tx) error {
+			name := control.HostName{Provider: "sim", ID: "h2"}
+			_, err := f.ops.DrainHost(tx, control.DrainHostRequest{HostRequest: control.HostRequest{Name: name}})
+			return err
+		})
+		keeper := f.scheduler.current.Load().names
+		if !keeper.hasRelays("sim", "h2") {
+			t.Error("h2 could be deleted with its relays")
+		}
+		f.eventually(time.Minute, "h2 is empty", func() bool { return len(f.on(web, "h2")) == 0 })
+		time.Sleep(time.Second)
+		if got := f.relays.on("h2"); got != "" || keeper.hasRelays("sim", "h2") {
+			t.Errorf("h2 has %q", got)
+		}
+	})
+}
+
+func TestNameWithoutTargetIsReportedOnlyIfItIsNeeded(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.withClients(0, nil)
+		time.Sleep(5 * time.Minute)
+		if found := f.finding(explain.KindNameWithoutTarget); found.Kind != "" {
+			t.Errorf("nobody needs it: %+v", found)
+		}
+		f.editApp(func(t *autoscaling.Template) { t.Env = map[string]string{"URL": "postgres://db/shop"} })
+		if got := f.finding(explain.KindNameWithoutTarget).Problem; !strings.Contains(got, "no instance is in service") {
+			t.Errorf("finding: %q", got)
+		}
+	})
+}
+
+func TestDeployFailsIfNewInstancesNeverAccept(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(2, func(s *autoscaling.GroupSpec) { s.LaunchTimeout = 30 * time.Second })
+		old := f.instances(db)
+		f.relays.listenOnlyWhereAccepted()
+		f.refresh("db")
+		f.wantNames(35*time.Second, leadsTo("db", old...))
+		if got := f.View().Group(db).LastLaunchError.String(); !strings.Contains(got, "accepts connections yet (tried: 5432)") {
+			t.Errorf("the error is %q", got)
+		}
+	})
 }
