@@ -109,3 +109,21 @@ func TestGrantForAGroupAddsOnlyItsID(t *testing.T) {
 	wantRefusal(t, limited("db"), "PERMISSION_DENIED")
 	wantRefusal(t, limited(), "")
 }
+
+func TestGrantForAGroupSetsNoHostname(t *testing.T) {
+	s := newNamed()
+	s.Ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
+	set := func(isLimited bool, config string) error {
+		return s.Do(func(tx *fsm.Tx) error {
+			tx.LimitedToGroups = isLimited
+			name := control.ConfigurationName{Namespace: "default", ID: "web"}
+			edit := func(t *autoscaling.Template) { t.ProviderConfig = []byte(config) }
+			_, _, err := s.Ops.UpdateConfiguration(tx, controltest.EditConfiguration(tx.Reader, name, edit))
+			return err
+		})
+	}
+	wantRefusal(t, set(true, `{"hostname": "db"}`), "may not set the hostname db")
+	wantRefusal(t, set(false, `{"hostname": "shop"}`), "")
+	wantRefusal(t, set(true, `{"hostname": "shop", "init": true}`), "")
+	wantRefusal(t, set(true, `{"HostName": "db"}`), "PERMISSION_DENIED")
+}

@@ -39,8 +39,9 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		}
 	case autoscaling.ConditionRelayFailing:
 		return conditionWords{
-			Warning, "the service tries again every 15 s; until then, containers on that host may not reach the names, " +
-				"and none of the namespace starts there", "host list",
+			Warning, "no container of the namespace starts on that host, and those that run there may not reach the names; " +
+				"the service tries again every 15 s; if the relay's image is missing, load it there, " +
+				"set the provider's relay-image, or remove all service names of the namespace", "host list",
 		}
 	case autoscaling.ConditionDeletionWaiting:
 		return conditionWords{

@@ -10,8 +10,11 @@ import (
 )
 
 // CheckCommand refuses a caller that is limited to groups a version that runs something else than was, if its provider
-// has lock-commands. was may be nil.
+// has lock-commands, or that has another hostname. was may be nil.
 func (p Policy) CheckCommand(tx *fsm.Tx, v, was *autoscaling.ConfigurationVersion) error {
+	if err := p.checkHostname(tx, v, was); err != nil {
+		return err
+	}
 	if !tx.LimitedToGroups || !p.Locked[v.Template.Provider] {
 		return nil
 	}

@@ -146,13 +146,19 @@ func (m Machine) NeedsNames() bool {
 }
 
 // NamesFailure returns the fact that the effect is not carried out, because the host does not take the names. That
-// says nothing about the instance's version.
+// says nothing about the instance's version, and another host may do.
 func (m Machine) NamesFailure(namespace string, err error) Fact {
 	i := m.Instance
 	message := note.RelayFailed(namespace, i.Host, err.Error())
 	if !FailsLaunch(err) {
 		return m.Failure(message, RetryAfter(err))
 	}
-	r := reports.LaunchFailure{Group: i.Group, Instance: i.ID, Message: message, Blocked: true}
-	return func(tx *fsm.Tx) { reports.RecordLaunchFailed(tx, r) }
+	r := reports.LaunchFailure{Group: i.Group, Instance: i.ID, Message: message, Blocked: true, OutOfCapacity: true}
+	broken := HostBroken(i.Provider, i.Host, err)
+	return func(tx *fsm.Tx) {
+		if broken != nil {
+			broken(tx)
+		}
+		reports.RecordLaunchFailed(tx, r)
+	}
 }

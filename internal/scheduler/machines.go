@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -16,8 +15,9 @@ import (
 // if the provider takes batches. Machines stay busy until their outcome is written.
 func (l *lane) perform(ctx context.Context, effects []plan.Machine) {
 	view := l.t.State.View()
+	responded := true
 	if view.HasServiceNames("") { // they come first, since the state may change while a host takes them
-		effects = slices.DeleteFunc(effects, func(m plan.Machine) bool { return !l.hasNames(ctx, view.Reader, m) })
+		effects, responded = l.provideNames(ctx, view.Reader, effects)
 		view = l.t.State.View()
 	}
 	due := make([]plan.Machine, 0, len(effects))
@@ -31,7 +31,7 @@ func (l *lane) perform(ctx context.Context, effects []plan.Machine) {
 	due = l.checkStarts(ctx, view, due)
 	switch {
 	case len(due) == 0:
-		l.breaker.done(true)
+		l.breaker.done(responded)
 	case due[0].Action == plan.Ensure:
 		l.launch(ctx, view, due)
 	case due[0].Action == plan.Start:

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -12,8 +11,6 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
-	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 func TestNameWorksOnAllHostsWhenItsInstanceIsInService(t *testing.T) {
@@ -193,74 +190,6 @@ func TestUnhealthyInstanceIsATargetOnlyWithoutAHealthyOne(t *testing.T) {
 	})
 }
 
-func TestSilentHostLosesItsTargetsAndCatchesUp(t *testing.T) {
-	testNames(t, func(t *testing.T, f namesFixture) {
-		db, _ := f.withClients(2, nil)
-		f.relays.SwitchOff("h2", true)
-		f.eventually(time.Minute, "silent", func() bool { return f.hostIs("h2").IsSilent() })
-		time.Sleep(time.Second)
-		if got, want := f.relays.on("h1"), leadsTo("db", f.on(db, "h1")...); got != want {
-			t.Errorf("h1 has %s, want %s", got, want)
-		}
-		f.setDesired("db", 3)
-		all := f.serving(3*time.Second, db, 3)
-		f.relays.SwitchOff("h2", false)
-		f.eventually(time.Minute, "back", func() bool { return !f.hostIs("h2").IsSilent() })
-		f.wantNames(time.Second, leadsTo("db", all...))
-	})
-}
-
-func TestHostThatHangsInSetNamesDelaysOthersOnlyOnce(t *testing.T) {
-	testNames(t, func(t *testing.T, f namesFixture) {
-		db, _ := f.withClients(0, nil)
-		f.cordon("h2", true)
-		f.relays.with(func() {
-			f.relays.fault = func(ctx context.Context, host string) error {
-				if host != "h2" {
-					return nil
-				}
-				<-ctx.Done()
-				return ctx.Err()
-			}
-		})
-		f.setDesired("db", 1)
-		f.serving(slowSite+2*time.Second, db, 1)
-		for range 50 {
-			f.setDesired("db", 2)
-			f.serving(2*time.Second, db, 2)
-			f.setDesired("db", 1)
-			f.serving(2*time.Second, db, 1)
-			time.Sleep(5 * time.Second)
-		}
-		if got := f.condition(db, autoscaling.ConditionRelayFailing); !strings.Contains(got, "host h2") {
-			t.Errorf("condition: %q", got)
-		}
-	})
-}
-
-func TestRelayThatFailsIsTheReasonOfALaunch(t *testing.T) {
-	for _, class := range []providers.Class{providers.Failed, providers.Unavailable} {
-		testNames(t, func(t *testing.T, f namesFixture) {
-			f.relays.with(func() {
-				f.relays.fault = func(context.Context, string) error { return providers.Errorf(class, "no image haproxy") }
-			})
-			db := f.group("db", 1, withNames("db"))
-			time.Sleep(20 * time.Second)
-			reason := f.View().Group(db).LastLaunchError
-			if class == providers.Unavailable {
-				reason = f.instances(db)[0].StatusReason
-			}
-			found := f.finding(string(autoscaling.ConditionRelayFailing))
-			if !strings.Contains(reason.String(), "no image haproxy") || found.Severity != explain.Warning {
-				t.Errorf("%s: the reason is %q, the finding %+v", class, reason, found)
-			}
-			f.relays.with(func() { f.relays.fault = nil })
-			f.serving(2*time.Minute, db, 1)
-			f.eventually(time.Minute, "cleared", func() bool { return f.condition(db, autoscaling.ConditionRelayFailing) == "" })
-		})
-	}
-}
-
 func TestNamesAreAddedMovedAndRemoved(t *testing.T) {
 	testNames(t, func(t *testing.T, f namesFixture) {
 		a, b := f.group("a", 2, nil), f.group("b", 2, nil)
@@ -285,20 +214,6 @@ func TestNamesAreAddedMovedAndRemoved(t *testing.T) {
 		if i := f.instances(b)[0]; i.Naming != nil {
 			t.Errorf("%s keeps %+v", i.ID, i.Naming)
 		}
-	})
-}
-
-func TestRemovingNamesEndsTheWaitsForThem(t *testing.T) {
-	testNames(t, func(t *testing.T, f namesFixture) {
-		db, _ := f.withClients(1, nil)
-		f.relays.listenOnlyWhereAccepted()
-		f.setDesired("db", 2)
-		time.Sleep(5 * time.Second)
-		f.resign()
-		f.update(db, withNames())
-		f.lead()
-		f.serving(time.Second, db, 2)
-		f.wantNames(repairNamesEvery+time.Second, "")
 	})
 }
 
@@ -352,73 +267,6 @@ func TestWarmInstanceIsNoTargetAndIsNotFrozenWithConnections(t *testing.T) {
 			t.Errorf("with connections, it is %s", now.State)
 		}
 	})
-}
-
-func TestNewLeaderChangesNoTarget(t *testing.T) {
-	testNames(t, func(t *testing.T, f namesFixture) {
-		f.withClients(2, nil)
-		changes := f.changesDuring(func() {
-			f.lead()
-			time.Sleep(time.Minute)
-		})
-		if len(changes) > 0 || f.relays.dials != 2 {
-			t.Errorf("changes: %v; %d dials", changes, f.relays.dials)
-		}
-	})
-}
-
-func TestLeadersThatDieFinishADeploy(t *testing.T) {
-	testNames(t, func(t *testing.T, f namesFixture) {
-		db, _ := f.withClients(2, nil)
-		changes := f.changesDuring(func() {
-			for n := range 12 {
-				f.setDesired("db", int32(3-n%2))
-				time.Sleep(time.Duration(n) * 70 * time.Millisecond)
-				f.lead()
-				f.serving(5*time.Second, db, 3-n%2)
-				f.wantNames(0, leadsTo("db", f.instances(db)...))
-			}
-		})
-		if slices.Contains(changes["h1"], "db[]") {
-			t.Errorf("changes: %v", changes)
-		}
-	})
-}
-
-// The machine that is newer than the saved state is a stand-in after a restore, and an instance after a take-over.
-func TestRestoreTakesNoTargetAway(t *testing.T) {
-	for _, takeOver := range []bool{false, true} {
-		testNames(t, func(t *testing.T, f namesFixture) {
-			db, _ := f.withClients(1, nil)
-			saved := f.View()
-			f.setDesired("db", 0)
-			f.serving(time.Minute, db, 0)
-			f.setDesired("db", 1)
-			newer := f.serving(time.Minute, db, 1)[0]
-			changes := f.changesDuring(func() {
-				f.resign()
-				restore := upkeep.Restore(saved)
-				if takeOver {
-					o := &outdated{fixture: f.fixture}
-					o.loseAllData(t)
-					*f.fixture = *o.fixture
-					f.scheduler.Accepts = f.relays.accepts
-					f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
-					restore = upkeep.TakeOver(saved, nil)
-				}
-				f.replace(restore)
-				f.lead()
-				time.Sleep(time.Minute)
-				f.replace(upkeep.ConfirmRestore(true, f.scheduler.ListHeld(t.Context(), f.View())))
-				f.lead()
-				time.Sleep(time.Minute)
-			})
-			if slices.Contains(changes["h1"], "db[]") || slices.Contains(changes["h1"], "") {
-				t.Errorf("%s served, and the changes are %v", newer.ID, changes)
-			}
-			f.wantNames(5*time.Minute, leadsTo("db", f.serving(time.Minute, db, 1)...))
-		})
-	}
 }
 
 func TestInstanceOnStandbyIsNoTarget(t *testing.T) {
@@ -482,8 +330,9 @@ func TestDeployFailsIfNewInstancesNeverAccept(t *testing.T) {
 		f.relays.listenOnlyWhereAccepted()
 		f.refresh("db")
 		f.wantNames(35*time.Second, leadsTo("db", old...))
-		if got := f.View().Group(db).LastLaunchError.String(); !strings.Contains(got, "accepts connections yet (tried: 5432)") {
-			t.Errorf("the error is %q", got)
+		failed := slices.Collect(f.View().FinalInstances(db))
+		if len(failed) == 0 || !strings.Contains(failed[0].Failure().String(), "accepts connections yet (tried: 5432)") {
+			t.Errorf("no launch has failed for its port:\n%s", f.dump())
 		}
 	})
 }

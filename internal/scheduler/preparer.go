@@ -51,11 +51,14 @@ type preparation struct {
 	version        int32
 	// pin tells apart the images that groups have pinned for the version; "": its tag.
 	pin string
+	// hasNames is set if the host is to fetch what relays need, too.
+	hasNames bool
 }
 
 // preparationOf returns the preparation of the version on the host. spec has what a group has pinned, if anything.
 func preparationOf(v *autoscaling.ConfigurationVersion, spec *providers.MachineSpec, host string) preparation {
 	key := preparation{provider: v.Template.Provider, host: host, configuration: v.Configuration, version: v.Version}
+	key.hasNames = spec.Names != nil
 	if spec.ImageDigest != "" {
 		key.pin = spec.Version + " " + spec.ImageDigest
 	}
@@ -64,10 +67,14 @@ func preparationOf(v *autoscaling.ConfigurationVersion, spec *providers.MachineS
 
 // preparedSpec returns what hosts fetch for the group's launches of the version. g may be nil.
 func preparedSpec(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *providers.MachineSpec {
+	spec := plan.VersionSpec(v)
 	if g != nil && g.ImageDigest(v) != "" {
-		return new(plan.PinnedSpec(g, v))
+		spec = plan.PinnedSpec(g, v)
 	}
-	return new(plan.VersionSpec(v))
+	if g != nil && len(g.ServiceNames) > 0 {
+		spec.Names = &providers.NameSpec{Namespace: g.Namespace}
+	}
+	return &spec
 }
 
 type preparing struct {
