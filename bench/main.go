@@ -84,7 +84,7 @@ func main() {
 	if o.short {
 		o.shorten()
 	}
-	if o.only[wakeContainerGoal] || o.only[launchSSHGoal] {
+	if o.only[wakeContainerGoal] || o.only[launchSSHGoal] || o.only[serviceNamesGoal] {
 		if err := enterOwnNetwork(); err != nil {
 			fmt.Fprintln(os.Stderr, "bench:", err)
 			os.Exit(1)
@@ -134,6 +134,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{wakeGoal}, measureWake},
 		{[]string{wakeContainerGoal}, measureWakeContainer},
 		{[]string{launchSSHGoal}, measureLaunchSSH},
+		{[]string{serviceNamesGoal}, measureServiceNames},
 		{[]string{jobGoal}, measureJob},
 		{[]string{warmGoal}, measureWarm},
 		{[]string{refreshGoal}, measureRefresh},

@@ -8,10 +8,12 @@ import (
 	"strings"
 )
 
-// engineContent divides the containers and volumes of an engine into the cluster's and the user's.
+// engineContent divides the containers, networks and volumes of an engine into the cluster's and the user's.
 type engineContent struct {
 	// containers and records are to be removed. A record is a volume that exists only for its labels.
 	containers, records []string
+	// networks are those of service names. They are removed too.
+	networks []string
 	// foreign are the containers of other clusters.
 	foreign []string
 	// staying has a sentence for each thing of the user that AS has worked with, or may have.
@@ -37,7 +39,11 @@ func (d *down) inspectContainers(ctx context.Context, l *leaver) error {
 	return nil
 }
 
-var unnamedVolume = regexp.MustCompile(`^[0-9a-f]{64}$`)
+var (
+	unnamedVolume  = regexp.MustCompile(`^[0-9a-f]{64}$`)
+	relayName      = regexp.MustCompile(`^as-relay-[0-9a-f]{12}[-_]`)
+	serviceNetwork = regexp.MustCompile(`^as-names-[0-9a-f]{12}$`)
+)
 
 // rows returns the lines of a fact, each with that many columns.
 func rows(fact string, columns int) [][]string {
@@ -62,17 +68,24 @@ func divideEngine(found facts, isOurs func(cluster string) bool) engineContent {
 	for _, row := range rows(found["containers"], 4) {
 		name, state, instance, owner := row[0], row[1], row[2], row[3]
 		isReleased := func(v []string) bool { return v[1] == "released" && strings.HasPrefix(v[0], "as-"+instance+"-") }
+		isInstance := instance != "" && name == "as-"+instance
+		isRelay := instance == "" && owner != "" && relayName.MatchString(name)
 		switch {
 		case strings.HasPrefix(name, "as-reader-") && state == "created":
 			c.containers = append(c.containers, name)
-		case instance == "" || name != "as-"+instance:
-		case slices.ContainsFunc(volumes, isReleased):
+		case !isInstance && !isRelay:
+		case isInstance && slices.ContainsFunc(volumes, isReleased):
 			detached = append(detached, name)
 			c.staying = append(c.staying, "container "+name+" stays, because it was detached from its group")
 		case isOurs(owner):
 			c.containers = append(c.containers, name)
 		default:
 			c.foreign = append(c.foreign, name)
+		}
+	}
+	for _, row := range rows(found["networks"], 2) {
+		if serviceNetwork.MatchString(row[0]) && isOurs(row[1]) {
+			c.networks = append(c.networks, row[0])
 		}
 	}
 	records := strings.Fields(found["records"])
@@ -110,5 +123,6 @@ func mountOf(name string, volumes [][]string) string {
 func (c engineContent) removal() script {
 	return script{name: "remove-containers", variables: map[string]string{
 		"containers": strings.Join(c.containers, " "), "records": strings.Join(c.records, " "),
+		"networks": strings.Join(c.networks, " "),
 	}}
 }

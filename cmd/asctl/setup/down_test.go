@@ -203,6 +203,9 @@ as-i-3|exited|i-3|theirs
 as-reader-ABC|created||
 as-reader-of-mail|running||
 as-proxy|running||
+as-relay-0123456789ab-db|running||ours
+as-relay-ba9876543210-db|running||theirs
+as-relay-of-mail|running||ours
 from-a-committed-image|running|i-1|ours`,
 		"volumes": `as-store|||
 as-i-1-0|||
@@ -211,12 +214,14 @@ as-i-20-0|removed||
 as-mount-1||kept-db-1|/var/lib/db
 as-data|||
 kept-db-1|||`,
-		"records": "as-store\nas-i-1-0\nas-i-2-0\nas-i-20-0\nas-mount-1",
+		"networks": "as-names-0123456789ab|ours\nas-names-ba9876543210|theirs\nas-names-of-mine|ours",
+		"records":  "as-store\nas-i-1-0\nas-i-2-0\nas-i-20-0\nas-mount-1",
 	}, func(cluster string) bool { return cluster == "ours" })
 	want := engineContent{
-		containers: []string{"as-i-1", "as-reader-ABC"},
+		containers: []string{"as-i-1", "as-reader-ABC", "as-relay-0123456789ab-db"},
+		networks:   []string{"as-names-0123456789ab"},
 		records:    []string{"as-store", "as-i-1-0", "as-i-20-0", "as-mount-1"},
-		foreign:    []string{"as-i-3"},
+		foreign:    []string{"as-i-3", "as-relay-ba9876543210-db"},
 		staying: []string{
 			"container as-i-2 stays, because it was detached from its group",
 			"volume as-data stays", "volume kept-db-1 stays; it was mounted at /var/lib/db",

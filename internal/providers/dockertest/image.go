@@ -20,14 +20,7 @@ func Import(ctx context.Context, engine *client.Client, program, image string) e
 	if err != nil {
 		return err
 	}
-	source := client.ImageImportSource{Source: bytes.NewReader(archive), SourceName: "-"}
-	response, err := engine.ImageImport(ctx, source, image, client.ImageImportOptions{})
-	if err != nil {
-		return err
-	}
-	defer func() { _ = response.Close() }()
-	_, err = io.Copy(io.Discard, response) // it ends when the image is there
-	return err
+	return importArchive(ctx, engine, archive, image)
 }
 
 // LoadAs makes an image of a single file, which says that it is for the architecture. Before version 23, an import

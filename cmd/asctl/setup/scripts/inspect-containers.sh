@@ -1,8 +1,10 @@
-# Reports the engine's containers and volumes, one on each line.
+# Reports the engine's containers, volumes and networks, one on each line.
 has docker || fail "the program docker is missing: install Docker's command line"
 export DOCKER_HOST=unix:///var/run/docker.sock
 containers=$(docker ps -a --format '{{.Names}}|{{.State}}|{{.Label "as.instance"}}|{{.Label "as.cluster"}}')
 volumes=$(docker volume ls --format '{{.Name}}|{{.Label "as.end"}}|{{.Label "as.mount.volume"}}|{{.Label "as.mount.path"}}')
+networks=$(docker network ls --filter label=as.cluster --format '{{.Name}}|{{.Label "as.cluster"}}')
+say networks "$networks"
 say containers "$containers"
 say volumes "$volumes"
 # A cluster that runs may remove a volume between the two commands.

@@ -1,4 +1,4 @@
-# Removes the containers, each after its own time to stop, and then the volumes in records.
+# Removes the containers, each after its own time to stop, and then the networks and the volumes in records.
 # No volume goes with its container: an unnamed one may have the data of an exclusive group.
 lock
 export DOCKER_HOST=unix:///var/run/docker.sock
@@ -7,7 +7,17 @@ for container in $containers; do
 	docker rm -f "$container" >/dev/null || ! docker container inspect "$container" >/dev/null 2>&1 ||
 		fail "Docker cannot remove container $container; see \"journalctl -u docker\""
 done
+for network in $networks; do
+	# A container that stays, such as a detached one, could not start without a network that it has joined.
+	for container in $(docker ps -aq --filter "network=$network"); do
+		docker network disconnect -f "$network" "$container" || true
+	done
+	docker network rm "$network" >/dev/null || ! docker network inspect "$network" >/dev/null 2>&1 ||
+		fail "Docker cannot remove network $network; see \"journalctl -u docker\""
+done
 echo "$records" | xargs -r docker volume rm -f >/dev/null
 # These are left only if a node has stopped while it checked the engine.
-docker ps -aq --filter 'name=^as-probe$' --filter ancestor=as-probe | xargs -r docker rm -f >/dev/null 2>&1 || true
-docker image rm as-probe as-disk-check >/dev/null 2>&1 || true
+for name in as-probe as-meter; do
+	docker ps -aq --filter "name=^$name\$" --filter "ancestor=$name" | xargs -r docker rm -f >/dev/null 2>&1 || true
+done
+docker image rm as-probe as-meter as-disk-check >/dev/null 2>&1 || true

@@ -90,6 +90,9 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 	if spec.Job != nil {
 		configureJob(options)
 	}
+	if spec.Job != nil && spec.Names != nil {
+		options.Config.Hostname = "" // the engine's DNS would give the job's address for a service name that equals it
+	}
 	e.correctDefaults(ctx, options.HostConfig)
 	for { // ends when the container exists, at the latest with the context
 		err := e.changes.Do(ctx, e.host, func() error {

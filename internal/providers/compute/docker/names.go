@@ -5,8 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"net/netip"
-	"regexp"
 	"slices"
 	"sync"
 
@@ -193,87 +191,4 @@ func (e *engine) nameConnections(ctx context.Context, s scope, name providers.Se
 		counts[n] = open[address]
 	}
 	return counts, nil
-}
-
-// namesView has the relays of a namespace on a host, and the containers there that are targets.
-type namesView struct {
-	scope
-	home       string                        // the network of the settings
-	containers map[string]*container.Summary // by name
-}
-
-func (e *engine) viewNames(ctx context.Context, s scope, names ...providers.ServiceName) (namesView, error) {
-	filters := client.Filters{}.Add("name", relayPrefix+s.key())
-	for _, name := range names {
-		for _, t := range name.Targets {
-			if t.Host == e.host {
-				filters.Add("name", regexp.QuoteMeta(containerName(t.Instance)))
-			}
-		}
-	}
-	v := namesView{scope: s, home: e.network, containers: map[string]*container.Summary{}}
-	listed, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
-	if err != nil {
-		return v, e.failed(err, "list the relays of namespace %s", s.namespace)
-	}
-	for _, c := range listed.Items {
-		for _, name := range c.Names {
-			v.containers[name] = &c
-		}
-	}
-	return v, nil
-}
-
-// relay returns nil if the name has none.
-func (v namesView) relay(name string) *container.Summary {
-	return v.containers["/"+v.relayName(name)]
-}
-
-// relays returns the relays by service name.
-func (v namesView) relays() map[string]*container.Summary {
-	relays := map[string]*container.Summary{}
-	for name, c := range v.containers {
-		if isRelay(name, c.Labels) {
-			relays[c.Labels[labelRelay]] = c
-		}
-	}
-	return relays
-}
-
-// routes returns where the relay of the name sends connections.
-func (v namesView) routes(name providers.ServiceName) routes {
-	all := routes{}
-	for _, t := range name.Targets {
-		address, runs := v.addressOf(t)
-		port := uint16(t.Port)
-		if runs && !slices.Contains(all[port], address) {
-			all[port] = append(all[port], address)
-		}
-	}
-	return all
-}
-
-// addressOf returns where a relay reaches the target. A container on its own host is reached directly: its published
-// port leads through Docker's userland proxy, which stops with the engine and which firewalls block.
-func (v namesView) addressOf(t providers.NameTarget) (_ netip.AddrPort, runs bool) {
-	c := v.containers["/"+containerName(t.Instance)]
-	if c == nil {
-		return t.Address, true
-	}
-	if c.State != container.StateRunning && c.State != container.StatePaused {
-		return t.Address, false // another container may get its addresses
-	}
-	direct := cmp.Or(addressIn(c, v.networkName()), addressIn(c, v.home))
-	if !direct.IsValid() {
-		return t.Address, true
-	}
-	return netip.AddrPortFrom(direct, uint16(t.Port)), true
-}
-
-// addressIn returns the zero value unless the container runs in the network.
-func addressIn(c *container.Summary, network string) netip.Addr {
-	if c.NetworkSettings == nil || c.NetworkSettings.Networks[network] == nil {
-		return netip.Addr{}
-	}
-	return c.NetworkSettings.Networks[network].IPAddress
 }

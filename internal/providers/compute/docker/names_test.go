@@ -97,7 +97,11 @@ func TestContainersKeepTheirNetworksBesideTheServiceNetwork(t *testing.T) {
 	s.run("a job", func(s nameSite) {
 		spec := s.spec()
 		spec.Job = &providers.JobSpec{}
+		spec.Config = []byte(`{"hostname": "db"}`)
 		s.wantReached(s.launch(spec), "db", 5432, db)
+		if got := orPanic(app.resolve("db")); len(got) != 1 {
+			s.Errorf("db has the addresses %v", got)
+		}
 	})
 	s.run("a target from before the names", func(s nameSite) {
 		spec := s.spec()
@@ -107,6 +111,12 @@ func TestContainersKeepTheirNetworksBesideTheServiceNetwork(t *testing.T) {
 		s.wantReached(app, "Old_db.example", 5432, m)
 		s.wantReached(app, "old_db.example", 5432, m)
 	})
+	s.checkSeparation(app, db)
+	s.run("declared ports", func(s nameSite) { s.checkDeclaredPorts(d, app) })
+}
+
+func (s nameSite) checkSeparation(app, db member) {
+	target := db.target(5432)
 	s.run("the service network is not a configuration's", func(s nameSite) {
 		n := orPanic(s.engine().ensureServiceNetwork(s.Context(), s.scope()))
 		for _, name := range []string{n.Name, n.ID, n.ID[:12], scope{"test", "later"}.networkName()} {
@@ -114,6 +124,21 @@ func TestContainersKeepTheirNetworksBesideTheServiceNetwork(t *testing.T) {
 			spec.Config = fmt.Appendf(nil, `{"network": %q}`, name)
 			_, err := s.p.Ensure(s.Context(), fence(1), spec)
 			contracttest.WantError(s.T, err, providers.InvalidConfiguration, "service names")
+		}
+	})
+	s.run("another host's container address is not dialled here", func(s nameSite) {
+		c := orPanic(s.engine().inspect(s.Context(), db.ID))
+		same := netip.AddrPortFrom(c.NetworkSettings.Networks["bridge"].IPAddress, 5432)
+		s.set(named("db", target), named("far", providers.NameTarget{Port: 5432, Host: "h2", Address: same}))
+		s.wantRefused(app, "far", 5432)
+	})
+	s.run("a name like another namespace's relay", func(s nameSite) {
+		other := s
+		other.namespace = "other"
+		other.set(named(s.scope().relayName("x")))
+		s.set(named("db", target))
+		if other.relay(s.scope().relayName("x")) == nil {
+			s.Error("its relay was removed")
 		}
 	})
 	s.run("a parked container keeps the network", func(s nameSite) {
@@ -126,7 +151,6 @@ func TestContainersKeepTheirNetworksBesideTheServiceNetwork(t *testing.T) {
 			s.Errorf("%+v, error %v", m, err)
 		}
 	})
-	s.run("declared ports", func(s nameSite) { s.checkDeclaredPorts(d, app) })
 }
 
 func (s nameSite) checkDeclaredPorts(d *daemon, app member) {
@@ -196,7 +220,7 @@ func TestFortyNamespacesHaveTheSameName(t *testing.T) {
 
 func TestNamesThatCannotWorkSayWhy(t *testing.T) {
 	needSoak(t)
-	s, _ := newNameSite(t)
+	s, d := newNameSite(t)
 	try := func(s nameSite) error {
 		return s.p.SetNames(s.Context(), fence(1), testHost, s.namespace, []providers.ServiceName{named("db")})
 	}
@@ -204,7 +228,8 @@ func TestNamesThatCannotWorkSayWhy(t *testing.T) {
 	s.run("a missing image, a wrong one, and the right one", func(s nameSite) {
 		e.relayImage = "missing"
 		contracttest.WantError(s.T, try(s), providers.Failed, "`relay-image`", "missing")
-		e.relayImage = testImage
+		orPanic(0, dockertest.Import(s.Context(), d.Client, "/bin/busybox", "busybox"))
+		e.relayImage = "busybox"
 		contracttest.WantError(s.T, try(s), providers.Failed, "`relay-image`", "haproxy")
 		e.relayImage = dockertest.RelayImage
 		s.set(named("db"))
@@ -218,7 +243,7 @@ func TestNamesThatCannotWorkSayWhy(t *testing.T) {
 	})
 	s.run("Podman", func(s nameSite) {
 		contracttest.NeedProgram(s.T, "podman", "podman")
-		d := startDaemon(s.T, dockertest.NewPodman)
+		d := &daemon{orPanic(dockertest.NewPodman())}
 		defer d.Close()
 		s.p = newProvider(s.T, d)
 		contracttest.WantError(s.T, try(s), providers.Failed, "runs Podman")

@@ -37,6 +37,8 @@ type nameSite struct {
 
 func needRelayPrograms(t *testing.T) {
 	t.Helper()
+	contracttest.NeedProgram(t, "dockerd", "docker.io")
+	contracttest.NeedProgram(t, "iptables", "iptables")
 	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	contracttest.NeedProgram(t, "busybox", "busybox-static")
 	if os.Getenv("AS_ENGINE") == "podman" {
@@ -48,7 +50,11 @@ func needRelayPrograms(t *testing.T) {
 func newNameSite(t *testing.T) (nameSite, *daemon) {
 	t.Helper()
 	needRelayPrograms(t)
-	d := newDaemon(t)
+	engine, err := dockertest.New()
+	if errors.Is(err, dockertest.ErrNotRoot) {
+		t.Skip("NOT TESTED: ", err)
+	}
+	d := &daemon{orPanic(engine, err)}
 	t.Cleanup(d.Close)
 	orPanic(0, dockertest.ImportRelay(t.Context(), d.Client))
 	return nameSite{t, publishing(t, d, bridgeAddress), testHost, "shop", "/proc"}, d
@@ -95,7 +101,9 @@ type member struct {
 var members atomic.Int64
 
 func (s nameSite) spec(own ...string) providers.MachineSpec {
-	spec := specOf(fmt.Sprintf("i-%017x", members.Add(1)))
+	spec := specOf(fmt.Sprintf("i-%017x", members.Add(1)), "3600")
+	spec.Image = dockertest.RelayImage
+	spec.Command = []string{"sleep"}
 	spec.Host = s.host
 	spec.Endpoints = true
 	spec.Ports = []int32{80, 5432}
@@ -231,7 +239,7 @@ func (s nameSite) wantReached(from member, name string, port uint16, wanted ...m
 	var got, want []string
 	for _, m := range wanted {
 		want = append(want, m.Instance)
-		for range 3 {
+		for range 20 { // a server that was just enabled may have to wait for the next round
 			l := s.connect(from, name, port)
 			got = append(got, l.instance)
 			_ = l.Close()
@@ -239,8 +247,9 @@ func (s nameSite) wantReached(from member, name string, port uint16, wanted ...m
 	}
 	slices.Sort(got)
 	slices.Sort(want)
-	if !slices.Equal(slices.Compact(got), want) {
-		s.Errorf("%s:%d leads to %v, want %v", name, port, slices.Compact(got), want)
+	got = slices.Compact(got)
+	if !slices.Equal(got, want) {
+		s.Errorf("%s:%d leads to %v, want %v", name, port, got, want)
 	}
 }
 

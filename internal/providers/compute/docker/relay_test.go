@@ -100,9 +100,11 @@ func TestARelayCarriesConnections(t *testing.T) {
 		})
 	})
 	s.run("targets that refuse or are silent are skipped", func(s relaySite) {
-		silent := providers.NameTarget{Port: 5432, Instance: "i-far", Address: netip.MustParseAddrPort("198.18.9.9:1")}
+		silent := providers.NameTarget{Port: 5432, Host: testHost, Address: netip.MustParseAddrPort("198.18.9.9:1")}
 		s.set(named("db", s.app.target(5432), silent, s.toB))
-		s.wantReached(s.app, "db", 5432, s.b)
+		for range 4 {
+			s.wantAlive(s.connect(s.app, "db", 5432))
+		}
 	})
 	s.run("thousands of connections", func(s relaySite) {
 		address := netip.AddrPortFrom(orPanic(s.app.resolve("db"))[0], 5432)
@@ -157,6 +159,21 @@ func (s relaySite) checkChangesUnderLoad() {
 	}
 }
 
+func TestARelayClosesConnectionsToADeadTargetButNoIdleOnes(t *testing.T) {
+	s, _ := newRelaySite(t)
+	t.Parallel() // it waits for three minutes
+	s.set(named("db", s.toB))
+	idle := s.connect(s.app, "db", 5432)
+	s.set(named("db", s.toA))
+	dead := s.connect(s.app, "db", 5432)
+	s.remove(s.a) // its sockets are the test's, so they send no FIN
+	orPanic(0, dead.SetReadDeadline(time.Now().Add(5*time.Minute)))
+	if _, err := dead.lines.ReadByte(); errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Error("the connection is still open")
+	}
+	s.wantAlive(idle)
+}
+
 func TestARelayIsRepairedAtItsAddress(t *testing.T) {
 	s, d := newRelaySite(t)
 	address := orPanic(s.app.resolve("db"))
@@ -200,6 +217,7 @@ func TestARelayIsRepairedAtItsAddress(t *testing.T) {
 		s.wantReached(s.app, "db", 80, s.b)
 		s.set(named("db", s.toA))
 	})
+	s.run("its file cannot be written", func(s relaySite) { s.checkUnwritableFile() })
 	s.run("another image waits until the relay is stopped", func(s relaySite) {
 		orPanic(d.Client.ImageTag(ctx, client.ImageTagOptions{Source: dockertest.RelayImage, Target: "newer"}))
 		held := s.connect(s.app, "db", 5432)
@@ -221,7 +239,6 @@ func TestARelayIsRepairedAtItsAddress(t *testing.T) {
 		s.wantAlive(held)
 		s.set(named("db", s.toB))
 		s.wantReached(s.app, "db", 5432, s.b)
-		s.wantReached(s.a, "db", 5432, s.a)
 	})
 	if got := orPanic(s.app.resolve("db")); !slices.Equal(got, address) {
 		t.Errorf("db has moved from %v to %v", address, got)
@@ -229,6 +246,18 @@ func TestARelayIsRepairedAtItsAddress(t *testing.T) {
 	if log := s.relay("db").HostConfig.LogConfig; log.Config["max-size"] == "" {
 		t.Errorf("its log is unbounded: %+v", log)
 	}
+}
+
+func (s relaySite) checkUnwritableFile() {
+	path := fmt.Sprintf("/proc/%d/root/%s", s.relay("db").State.Pid, relayFile)
+	orPanic(0, os.Remove(path))
+	orPanic(0, os.Mkdir(path, 0o755)) // the engine replaces no directory with a file
+	err := s.p.SetNames(s.Context(), fence(1), testHost, "shop", []providers.ServiceName{named("db", s.toB)})
+	if err == nil {
+		s.Error("no error")
+	}
+	s.wantReached(s.app, "db", 5432, s.b)
+	orPanic(0, os.Remove(path))
 }
 
 func TestRepeatingNamesIsOneCallAndADeposedLeaderChangesNone(t *testing.T) {
@@ -266,7 +295,6 @@ func procOf(t *testing.T, h *dockertest.Host) string {
 func TestNamesLeadToOtherHostsAlsoAfterAPowerCut(t *testing.T) {
 	needSoak(t)
 	needRelayPrograms(t)
-	d := sharedDaemon(t)
 	contracttest.NeedProgram(t, "tini", "tini")
 	runtime.LockOSThread() // the thread and its network end with the test
 	orPanic(0, unix.Unshare(unix.CLONE_NEWNET))
@@ -278,7 +306,6 @@ func TestNamesLeadToOtherHostsAlsoAfterAPowerCut(t *testing.T) {
 	for n, name := range []string{"h1", "h2"} {
 		h := orPanic(dockertest.StartHost(t.Context(), n+1, "--live-restore"))
 		defer h.Close()
-		orPanic(0, dockertest.Import(t.Context(), h.Client, d.Path("machine"), testImage))
 		orPanic(0, dockertest.ImportRelay(t.Context(), h.Client))
 		orPanic(h.Command("iptables", "-A", "INPUT", "!", "-i", "lo", "-p", "tcp", "--syn", "-j", "DROP").Output()) // as ufw
 		hosts = append(hosts, h)

@@ -33,6 +33,7 @@ const (
 func (e *engine) configureRelay(ctx context.Context, id string, r relay) error {
 	var commands []string
 	var reloaded time.Time
+	var unwritten error // on a full disk, the worker still gets its targets
 	deadline := time.Now().Add(relayTimeout)
 	for round := 0; ; round++ { // ends at the deadline
 		report, complaint, err := e.runInRelay(ctx, id, relayReport, commands...)
@@ -40,18 +41,18 @@ func (e *engine) configureRelay(ctx context.Context, id string, r relay) error {
 			return e.unlessRelayExited(ctx, id, r, err)
 		}
 		state := parseRelayState(report)
-		if !state.hasFileOf(r) {
-			if err := e.writeRelayFile(ctx, id, r); err != nil {
-				return err
-			}
+		if !state.hasFileOf(r) && unwritten == nil {
+			unwritten = e.writeRelayFile(ctx, id, r)
 		}
 		commands = nil
 		switch {
 		case state.layout == r.layout():
 			commands = state.commandsFor(r.routes)
 			if len(commands) == 0 && state.listensAs(r) {
-				return nil
+				return unwritten
 			}
+		case unwritten != nil:
+			return unwritten
 		case state.layout != "" && time.Since(reloaded) >= reloadRetry:
 			// A signal through the engine's API would count as a manual stop, and suspend the restart policy.
 			if _, _, err := e.runInRelay(ctx, id, "kill -USR2 1"); err != nil {

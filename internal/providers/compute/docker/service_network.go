@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"hash/crc32"
+	"iter"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -161,17 +162,19 @@ func (e *engine) chooseSubnet(ctx context.Context, s scope, refused []netip.Pref
 
 // probeOrder returns the numbers below count, from one that depends on the key. So what is created again mostly gets
 // the place that it had, and concurrent calls seldom choose the same.
-func probeOrder(key string, count uint32) []uint32 {
+func probeOrder(key string, count uint32) iter.Seq[uint32] {
 	first := crc32.ChecksumIEEE([]byte(key)) % count
-	order := make([]uint32, count)
-	for n := range count {
-		order[n] = (first + n) % count
+	return func(yield func(uint32) bool) {
+		for n := range count {
+			if !yield((first + n) % count) {
+				return
+			}
+		}
 	}
-	return order
 }
 
 func freeSubnet(pool netip.Prefix, key string, taken []netip.Prefix) (_ netip.Prefix, found bool) {
-	for _, n := range probeOrder(key, 1<<(serviceNetworkBits-pool.Bits())) {
+	for n := range probeOrder(key, 1<<(serviceNetworkBits-pool.Bits())) {
 		subnet := netip.PrefixFrom(offset(pool.Addr(), n<<(32-serviceNetworkBits)), serviceNetworkBits)
 		if !slices.ContainsFunc(taken, subnet.Overlaps) {
 			return subnet, true
@@ -181,7 +184,7 @@ func freeSubnet(pool netip.Prefix, key string, taken []netip.Prefix) (_ netip.Pr
 }
 
 func freeRelayAddress(subnet netip.Prefix, name string, taken []netip.Addr) (_ netip.Addr, found bool) {
-	for _, n := range probeOrder(name, relayHosts) {
+	for n := range probeOrder(name, relayHosts) {
 		address := offset(subnet.Addr(), firstRelayHost+n)
 		if !slices.Contains(taken, address) {
 			return address, true
