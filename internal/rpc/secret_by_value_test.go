@@ -51,7 +51,7 @@ func TestASecretThatIsNamedByItsValue(t *testing.T) {
 	}
 
 	useKeys(newKey, oldKey)
-	if kept := set("one", false); kept.Name != one.Name || kept.Version != 3 {
+	if kept := set("one", false); kept.Name != one.Name || kept.KeyId == one.KeyId {
 		t.Errorf("with a new master key: %v", kept)
 	}
 	if set("two", true).Name == two.Name {

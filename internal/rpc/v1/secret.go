@@ -58,7 +58,8 @@ func (s secretService) SetSecret(ctx context.Context, req *pb.SetSecretRequest) 
 	}
 	var same []byte
 	if req.GetNameByValue() {
-		if name.ID, same, err = s.nameByValue(key, name, req.GetValue()); err != nil {
+		name.ID, same, err = s.nameByValue(key, name, req.GetValue())
+		if err != nil {
 			return nil, err
 		}
 	}
