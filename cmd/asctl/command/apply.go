@@ -23,8 +23,9 @@ import (
 func applyVerb() verb {
 	var files []string
 	var prune bool
+	var compose composeFlags
 	return verb{
-		name: "apply", short: "Create or update the resources that manifests describe",
+		name: "apply", short: "Create or update the resources that manifests or Compose files describe",
 		long: `Manifests are YAML documents with kind, metadata {name, namespace, group, labels} and spec, which has the API's fields.
 All documents are checked, also by a dry run on the server, before anything is changed. Their order does not matter. A group
 that is being deleted is refused; with --wait it is created again when it is gone.
@@ -43,14 +44,32 @@ The desired capacity of a group that exists is not changed, since scaling contro
 
   metadata:
     annotations:
-      autoscaling/apply-desired: "true"`,
-		examples: []string{"apply -f web.yaml", "apply -f *.yaml --prune --wait", "apply -R -f manifests/ --dry-run"},
-		args:     moreFiles(&files),
+      autoscaling/apply-desired: "true"
+
+A file with the key services is a Compose file. Each service becomes a configuration and a group, in the namespace that has
+the project's name unless you give -n. A service changes when those that it depends on are ready; --wait waits for all.
+What the files omit returns to its default, and a deploy that has failed or was rolled back is tried again. A service that
+the files no longer have stays. asctl convert prints the manifests.`,
+		examples: []string{
+			"apply -f web.yaml", "apply -f *.yaml --prune --wait", "apply -R -f manifests/ --dry-run",
+			"apply -f compose.yaml --hostname web=shop.example.com --wait",
+			"apply -f compose.yaml -f compose.as.yaml -p staging --env-file staging.env",
+		},
+		args: moreFiles(&files),
 		setup: func(c *call) {
 			addManifestFlags(c, &files)
 			addPrune(c, &prune)
+			addComposeFlags(c, &compose)
 		},
-		run: func(ctx context.Context, c *call) error { return applyFiles(ctx, c, files, prune) },
+		run: func(ctx context.Context, c *call) error {
+			switch in, err := composeInput(c, files, &compose); {
+			case err != nil:
+				return err
+			case in != nil:
+				return applyCompose(ctx, c, in, &compose)
+			}
+			return applyFiles(ctx, c, files, prune)
+		},
 	}
 }
 
@@ -122,6 +141,8 @@ type applier struct {
 	changed map[string]*pb.Group
 	// results are shown together, as one JSON document.
 	results []proto.Message
+	// beforeCheck changes the copy of a resource that a dry run sends. It may be nil.
+	beforeCheck func(proto.Message)
 }
 
 // noteUnapplied names the resources that come after an error. The error names its own, and the output has the others.
@@ -144,8 +165,7 @@ func (a *applier) showResults() error {
 }
 
 func (a *applier) apply(ctx context.Context, s *step) error {
-	k, name, d := s.kind, s.name, s.document
-	if d == nil {
+	if s.document == nil {
 		return a.delete(ctx, s)
 	}
 	result, what, err := a.change(ctx, s)
@@ -153,8 +173,14 @@ func (a *applier) apply(ctx context.Context, s *step) error {
 		err = a.retryPreDeploy(ctx, s)
 	}
 	if err != nil {
-		return atDocument(d, err)
+		return atDocument(s.document, err)
 	}
+	return a.show(ctx, s, result, what)
+}
+
+// show prints what a step has done, or keeps it for showResults.
+func (a *applier) show(ctx context.Context, s *step, result proto.Message, what string) error {
+	k, name, d := s.kind, s.name, s.document
 	if result == nil { // a dry run that the server cannot check
 		a.Done(k.Noun, name, what)
 		return nil

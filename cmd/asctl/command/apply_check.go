@@ -77,6 +77,9 @@ func (a *applier) checkStep(ctx context.Context, s *step, earlier map[string]*st
 	if parent := earlier[group]; d.Kind.InGroup && parent != nil && parent.current == nil {
 		return checkLocally(d)
 	}
+	if a.beforeCheck != nil {
+		a.beforeCheck(spec)
+	}
 	var err error
 	if s.checked, err = send(ctx, dryRun{a.conn}, s, spec, s.paths); err == nil {
 		return nil

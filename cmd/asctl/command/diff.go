@@ -26,19 +26,29 @@ var errDiffers = errors.New("")
 func diffVerb() verb {
 	var files []string
 	var prune bool
+	var compose composeFlags
 	return verb{
 		name: "diff", short: "Show what apply would change",
 		long: "Only the fields that the manifests set are compared, unless --prune is given. What the server would refuse is an error.\n" +
-			"Exit codes: 0 no differences, 1 differences, above 1 an error (the usual codes, with 2 in place of 1).",
-		examples: []string{"diff -f web.yaml"},
+			"Exit codes: 0 no differences, 1 differences, above 1 an error (the usual codes, with 2 in place of 1).\n" +
+			"Of Compose files, all fields are compared. A changed value of a secret shows as a changed name.",
+		examples: []string{"diff -f web.yaml", "diff -f compose.yaml --hostname web=shop.example.com"},
 		args:     moreFiles(&files),
 		setup: func(c *call) {
 			addManifestFlags(c, &files)
 			addPrune(c, &prune)
+			addComposeFlags(c, &compose)
 		},
 		check: formatIgnored,
 		run: func(ctx context.Context, c *call) error {
-			err := diffFiles(ctx, c, files, prune)
+			in, err := composeInput(c, files, &compose)
+			switch {
+			case err != nil:
+			case in != nil:
+				err = diffCompose(ctx, c, in, &compose)
+			default:
+				err = diffFiles(ctx, c, files, prune)
+			}
 			if app.ExitCode(err) == app.ExitError && !errors.Is(err, errDiffers) {
 				return errors.Join(app.Exit{Code: exitDiffFailed}, err)
 			}
@@ -60,23 +70,37 @@ func diffFiles(ctx context.Context, c *call, files []string, prune bool) error {
 	if err := a.plan(ctx); err != nil {
 		return err
 	}
-	differs := false
-	for _, s := range a.steps {
+	texts, err := diffTexts(a.steps)
+	if err != nil {
+		return err
+	}
+	return showDiff(c, texts, a.check(ctx))
+}
+
+// diffTexts returns a text for each step that changes something.
+func diffTexts(steps []*step) (texts []string, err error) {
+	for _, s := range steps {
 		text := fmt.Sprintf("--- server %s %s\n+++ pruned\n", s.kind.Manifest, resource.ShortName(s.name))
 		if s.document != nil {
 			if text, err = s.document.Diff(s.current); err != nil {
-				return err
+				return nil, err
 			}
 		}
 		if text != "" {
-			differs = true
-			if c.InColor(c.OutTerminal) {
-				text = colorDiff(text)
-			}
-			fmt.Fprint(c.Out, text)
+			texts = append(texts, text)
 		}
 	}
-	failures := a.check(ctx)
+	return texts, nil
+}
+
+// showDiff prints the differences, and returns the result of the command. failures are those of the dry runs.
+func showDiff(c *call, texts []string, failures []error) error {
+	for _, text := range texts {
+		if c.InColor(c.OutTerminal) {
+			text = colorDiff(text)
+		}
+		fmt.Fprint(c.Out, text)
+	}
 	denied := func(err error) bool { return status.Code(err) == codes.PermissionDenied }
 	if i := slices.IndexFunc(failures, denied); i >= 0 { // viewers may compare
 		c.Note("note: not checked by the server: %v", failures[i])
@@ -84,7 +108,7 @@ func diffFiles(ctx context.Context, c *call, files []string, prune bool) error {
 	if failures = slices.DeleteFunc(failures, denied); len(failures) > 0 {
 		return errors.Join(failures...)
 	}
-	if differs {
+	if len(texts) > 0 {
 		return app.Exit{Code: exitDiffers, Err: errDiffers}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // manifestKinds are the kinds of manifests in the order of apply: a resource comes after those that it refers to.
@@ -89,8 +90,13 @@ func loadManifests(c *call, files []string) ([]*manifest.Document, error) {
 	return documents, nil
 }
 
+// applyOrder puts groups with service names before the others, whose containers may need the names when they start.
 func applyOrder(d *manifest.Document) int {
-	return slices.IndexFunc(manifestKinds, func(k manifest.Kind) bool { return k.Name == d.Kind.Name })
+	order := 2 * slices.IndexFunc(manifestKinds, func(k manifest.Kind) bool { return k.Name == d.Kind.Name })
+	if g, _ := d.Spec.(*pb.Group); len(g.GetServiceNames()) > 0 {
+		order--
+	}
+	return order
 }
 
 // setNamespaces sets the namespace of each document that has none, and returns the documents that contradict --namespace

@@ -1,0 +1,201 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// retryTimeout is how long the launches of a group may fail. A program often exits while its database still starts,
+// and the group's next attempts come after 5, 10 and 20 s.
+const retryTimeout = 30 * time.Second
+
+// Readiness follows a group until it serves the version that it names. No check blocks, so that one loop can follow
+// several groups.
+type Readiness struct {
+	app   *App
+	group string
+	// start is when the wait began, and read when the cluster last responded.
+	start, read time.Time
+	// deployed is when a refresh or a preDeploy job was last seen. They have time limits of their own.
+	deployed time.Time
+	// stalled is when the group first lacked instances and launched none.
+	stalled time.Time
+	// old has the activities that had ended at the first check. It is nil before that.
+	old map[string]bool
+	// warned has the warnings that were printed.
+	warned map[string]bool
+}
+
+// Progress is the result of a check of a Readiness.
+type Progress struct {
+	Ready bool
+	// Failing reports that the deploy has failed, and its rollback is still to end.
+	Failing bool
+	// Reason is what the group waits for. It may be empty.
+	Reason string
+}
+
+// FollowReadiness begins to follow the group with the full name.
+func (a *App) FollowReadiness(group string) *Readiness {
+	now := a.Now()
+	return &Readiness{app: a, group: group, start: now, read: now, deployed: now, warned: map[string]bool{}}
+}
+
+// Check reads the group. An error means that the group will not be ready, or has not been in time.
+func (r *Readiness) Check(ctx context.Context) (Progress, error) {
+	p, err := r.check(ctx)
+	now := r.app.Now()
+	switch {
+	case ExitCode(err) == ExitUnavailable && now.Sub(r.read) < outageTimeout:
+		return Progress{Reason: "waiting for the cluster to respond"}, nil
+	case err != nil, p.Ready:
+		return p, err
+	}
+	r.read = now
+	since := r.deployed
+	if r.app.Flags.Timeout > 0 {
+		since = r.start
+	}
+	if timeout := cmp.Or(r.app.Flags.Timeout, waitPatience); now.Sub(since) > timeout {
+		what := strings.TrimSuffix(fmt.Sprintf("not ready after %s: %s", timeout, p.Reason), ": ")
+		follow := resource.CommandOn(r.group, "group get", "--wait")
+		return p, Exit{ExitTimedOut, fmt.Errorf("%s; it goes on: %s", what, follow)}
+	}
+	return p, nil
+}
+
+func (r *Readiness) check(ctx context.Context) (Progress, error) {
+	conn, err := r.app.Connect()
+	if err != nil {
+		return Progress{}, err
+	}
+	g, err := pb.NewGroupServiceClient(conn).GetGroup(ctx, &pb.GetGroupRequest{Name: r.group})
+	if err != nil {
+		return Progress{}, err
+	}
+	activities, err := r.activities(ctx)
+	if err != nil {
+		return Progress{}, err
+	}
+	refreshes := resource.RefreshRuns(g.Refresh)
+	deploys := refreshes || g.PreDeployStatus.GetWaitReason() != ""
+	lacksInstances := healthy(g.Counts) < g.GetDesiredCapacity()
+	isUnfinished := deploys || lacksInstances
+	switch {
+	case g.State == pb.Group_DELETING:
+		return Progress{}, errors.New("its group is being deleted")
+	case g.State == pb.Group_PAUSED && isUnfinished:
+		return Progress{}, fmt.Errorf("its group is paused: %s", resource.CommandOn(g.Name, "group resume"))
+	case deploys:
+		r.deployed = r.app.Now()
+		reason := cmp.Or(g.PreDeployStatus.GetWaitReason(), r.launchDelay(ctx), describeRefresh(g.Refresh))
+		return Progress{Reason: reason, Failing: g.Refresh.GetState() == pb.Refresh_ROLLING_BACK}, nil
+	case g.PreDeployStatus.GetFailure() != "":
+		return Progress{}, r.app.withJobOutput(ctx, g, errors.New(g.PreDeployStatus.Failure))
+	case IsHeldBack(g):
+		return Progress{}, (&refreshView{goal: pb.Refresh_SUCCESSFUL}).outcome(g)
+	case serves(g):
+		return Progress{Ready: true}, nil
+	}
+	return r.checkLaunches(ctx, g, activities)
+}
+
+// IsHeldBack reports whether the group does not go to the version that it names before another refresh starts.
+func IsHeldBack(g *pb.Group) bool {
+	notRolledOut := slices.ContainsFunc(g.GetConditions(), func(c *pb.Condition) bool {
+		return c.Type == "NOT_ROLLED_OUT" && c.Status == pb.Condition_TRUE
+	})
+	return notRolledOut || g.GetRefresh().GetState() == pb.Refresh_ROLLING_BACK || g.GetPreDeployStatus().GetFailure() != ""
+}
+
+func describeRefresh(f *pb.Refresh) string {
+	return strings.TrimSuffix(fmt.Sprintf("refresh %d is %s: %s", f.GetId(), f.GetState(), f.GetMessage()), ": ")
+}
+
+// activities returns the activities that have run during the wait, the newest first, and prints their warnings.
+func (r *Readiness) activities(ctx context.Context) ([]*pb.Activity, error) {
+	query := resource.Query{Parent: r.group, Filter: "status != REJECTED"}
+	_, items, err := resource.Activities.List(ctx, r.app.conn, query, activitiesFollowed)
+	if err != nil {
+		return nil, err
+	}
+	isFirst := r.old == nil
+	if isFirst {
+		r.old = map[string]bool{}
+	}
+	var activities []*pb.Activity
+	for _, m := range items {
+		activity := m.(*pb.Activity)
+		if isFirst && activity.Status != pb.Activity_IN_PROGRESS {
+			r.old[activity.Name] = true
+		}
+		if r.old[activity.Name] {
+			continue
+		}
+		activities = append(activities, activity)
+		for _, note := range activity.Notes {
+			if isWarning(note) && !r.warned[note] {
+				r.warned[note] = true
+				r.app.Note("%s", note)
+			}
+		}
+	}
+	return activities, nil
+}
+
+// checkLaunches judges a group that lacks instances.
+func (r *Readiness) checkLaunches(ctx context.Context, g *pb.Group, activities []*pb.Activity) (Progress, error) {
+	if n := slices.IndexFunc(g.Conditions, isWait); n >= 0 {
+		return Progress{Reason: g.Conditions[n].Message}, nil
+	}
+	launches := slices.ContainsFunc(activities, func(a *pb.Activity) bool {
+		return a.Status == pb.Activity_IN_PROGRESS && a.Kind != pb.Activity_WARM_POOL
+	})
+	if launches {
+		return Progress{Reason: r.launchDelay(ctx)}, nil
+	}
+	reasons, _ := blockedBy(g)
+	if n := slices.IndexFunc(activities, func(a *pb.Activity) bool { return a.Status == pb.Activity_FAILED }); n >= 0 {
+		reasons = slices.Insert(reasons, 0, outcome(activities[n]).Error())
+	}
+	now := r.app.Now()
+	if r.stalled.IsZero() {
+		r.stalled = now
+	}
+	if now.Sub(r.stalled) > retryTimeout {
+		more := "to see more: " + resource.CommandOn(g.Name, "explain")
+		return Progress{}, errors.New(strings.Join(slices.Concat([]string{shortage(g)}, reasons, []string{more}), "\n  "))
+	}
+	if len(reasons) == 0 {
+		return Progress{}, nil
+	}
+	return Progress{Reason: reasons[0]}, nil
+}
+
+// launchDelay returns why an instance is late, or "". It never fails: waiting works without it.
+func (r *Readiness) launchDelay(ctx context.Context) string {
+	query := resource.Query{Parent: r.group, Filter: "state != IN_SERVICE"}
+	_, items, _ := resource.Instances.List(ctx, r.app.conn, query, movingRead)
+	for _, m := range items {
+		i := m.(*pb.Instance)
+		if hooks := resource.HeldBy(i); hooks != "" {
+			return fmt.Sprintf("instance %s is held by %s", output.Last(i.Name), hooks)
+		}
+		if stageOf(i) == i.StatusReason {
+			return i.StatusReason
+		}
+		if reason := reasonOf(i, r.app.Now()); reason != "" {
+			return reason
+		}
+	}
+	return ""
+}

@@ -1,0 +1,156 @@
+package command
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// deleteCompose is delete for Compose files. It needs only the names of the services and their order.
+func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *composeFlags, how resource.Deletion) error {
+	for n, f := range in.files {
+		in.files[n].Content = withoutRequirements(f.Content)
+	}
+	model, err := in.outline(ctx, c, flags)
+	if err != nil {
+		return err
+	}
+	p, err := newProject(ctx, c, model)
+	if err != nil {
+		return err
+	}
+	if !p.hasNamespace {
+		c.Done(resource.Namespaces.Noun, p.namespace, "does not exist")
+		return nil
+	}
+	services := p.servicesToDelete()
+	if err := p.checkDeletions(ctx, services, how); err != nil {
+		c.Note("nothing was deleted")
+		return err
+	}
+	question := fmt.Sprintf("Delete the %d services of project %s (namespace %s), and keep their volumes?",
+		len(services), model.Name, model.Namespace)
+	if err := c.Confirm(ctx, question); err != nil {
+		return err
+	}
+	_, volumes, _ := resource.Volumes.List(ctx, p.conn, resource.Query{Parent: p.namespace}, 0) // only for the note
+	for _, s := range services {
+		if err := p.deleteService(ctx, s, how); err != nil {
+			return err
+		}
+	}
+	if !c.Flags.DryRun {
+		if err := p.deleteUnusedSecrets(ctx, "deleted"); err != nil {
+			return err
+		}
+	}
+	p.noteRemovedServices()
+	kept := map[string]bool{}
+	for _, m := range volumes {
+		kept[m.(*pb.Volume).Id] = true
+	}
+	p.noteWhatStays(slices.Sorted(maps.Keys(kept)))
+	return nil
+}
+
+// requiredVariable matches ${NAME:?message} and ${NAME?message}.
+var requiredVariable = regexp.MustCompile(`\$\{(\w+:?)\?[^}\n]*\}`)
+
+// withoutRequirements gives required variables a default that suits a port and an image, so that a project can be
+// deleted when its .env is gone. The project's name still needs its variables.
+func withoutRequirements(content []byte) (changed []byte) {
+	for line := range bytes.Lines(content) {
+		if !bytes.HasPrefix(line, []byte("name:")) {
+			line = requiredVariable.ReplaceAll(line, []byte("$${${1}-65535}"))
+		}
+		changed = append(changed, line...)
+	}
+	return changed
+}
+
+// servicesToDelete returns the services in reverse order, without those whose group has another origin.
+func (p *project) servicesToDelete() (services []*translate.Service) {
+	for _, s := range slices.Backward(p.model.Services) {
+		if g := p.groups[s.ID]; g != nil && !p.owns(g.Labels) {
+			p.Note("warning: group %s stays: it does not come from project %s", s.ID, p.model.Name)
+			continue
+		}
+		services = append(services, s)
+	}
+	return services
+}
+
+// checkDeletions makes a dry run for each group, so that a refusal leaves the project whole.
+func (p *project) checkDeletions(ctx context.Context, services []*translate.Service, how resource.Deletion) error {
+	var failures []error
+	var running []string
+	for _, s := range services {
+		g := p.groups[s.ID]
+		switch {
+		case g == nil, g.State == pb.Group_DELETING:
+		case !how.Force && g.Counts.GetTotal() > 0:
+			running = append(running, s.Name)
+		default:
+			if _, err := resource.Groups.Delete(ctx, dryRun{p.conn}, g.Name, how); err != nil {
+				failures = append(failures, atDocument(p.documentOf(resource.Groups, s), err))
+			}
+		}
+	}
+	if len(running) > 0 {
+		failures = append(failures, app.Exit{Code: app.ExitConflict, Err: fmt.Errorf(
+			"these services have instances: %s; --force terminates them, and keeps their volumes", strings.Join(running, ", "))})
+	}
+	return errors.Join(failures...)
+}
+
+// deleteService waits until the group is gone, so that the services which it depends on outlast it.
+func (p *project) deleteService(ctx context.Context, s *translate.Service, how resource.Deletion) error {
+	group := p.documentOf(resource.Groups, s)
+	resumes := p.groups[s.ID].GetState() == pb.Group_DELETING && !how.SkipHooks
+	if !resumes {
+		if err := deleteDocument(ctx, p.call, group, how, !p.Flags.DryRun); err != nil {
+			return atDocument(group, err)
+		}
+	}
+	if !p.Flags.DryRun {
+		a := applier{call: p.call, conn: p.conn}
+		if err := a.awaitDeletion(ctx, p.groupName(s.ID)); err != nil {
+			return atDocument(group, err)
+		}
+	}
+	configuration := p.documentOf(resource.Configurations, s)
+	if !p.ownsConfiguration(s.ID) {
+		return nil
+	}
+	if p.Flags.DryRun { // the server would refuse, since the group is still there
+		p.Done(resource.Configurations.Noun, documentName(configuration), "deleted")
+		return nil
+	}
+	if err := deleteDocument(ctx, p.call, configuration, how, false); err != nil {
+		return atDocument(configuration, err)
+	}
+	return nil
+}
+
+func (p *project) noteWhatStays(volumes []string) {
+	for _, id := range p.model.Inactive {
+		if p.owns(p.groups[id].GetLabels()) {
+			p.Note("warning: service %s stays, since its profile is not active; to delete it, add --profile", id)
+		}
+	}
+	names := ""
+	if len(volumes) > 0 {
+		names = ": " + strings.Join(volumes, ", ")
+	}
+	p.Note("the volumes stay on their hosts, and the next apply finds their data%s", names)
+}

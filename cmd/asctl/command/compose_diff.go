@@ -1,0 +1,54 @@
+package command
+
+import (
+	"context"
+	"fmt"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/resource"
+)
+
+// diffCompose is diff for Compose files.
+func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeFlags) error {
+	p, err := openProject(ctx, c, in, flags)
+	if err != nil {
+		return err
+	}
+	p.warnLostHostnames()
+	defer p.noteRemovedServices()
+	switch err := p.nameSecrets(ctx); {
+	case status.Code(err) == codes.PermissionDenied:
+		c.Note("note: the values of secrets are not compared: that needs the role editor in the whole namespace")
+	case err != nil:
+		return err
+	}
+	a, err := p.plan(ctx, c, p.model.Services...)
+	if err != nil {
+		return err
+	}
+	texts, err := diffTexts(p.maskedSteps(a.steps))
+	if err != nil {
+		return err
+	}
+	return showDiff(c, append(texts, p.otherDifferences()...), p.check(ctx, a))
+}
+
+// otherDifferences returns what apply would do although the manifests agree.
+func (p *project) otherDifferences() (texts []string) {
+	for _, service := range p.model.Services {
+		for _, s := range p.unsetSecrets(service) {
+			if p.secrets[s.ID].exists {
+				texts = append(texts, fmt.Sprintf("--- server Secret %s has another value or master key\n+++ is set again\n",
+					p.secretID(s)))
+			}
+		}
+		if g := p.groups[service.ID]; app.IsHeldBack(g) {
+			texts = append(texts, fmt.Sprintf("--- server Group %s launches %s, and its last deploy is %s\n+++ is deployed again\n",
+				service.ID, resource.VersionName(g.LaunchConfiguration), g.Refresh.GetState()))
+		}
+	}
+	return texts
+}

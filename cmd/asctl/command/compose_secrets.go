@@ -1,0 +1,210 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+const (
+	// maxSecretPrefix is what SetSecret allows with name_by_value.
+	maxSecretPrefix = 50
+	// unnamedSuffix stands for the digits of a secret that the server has not named.
+	unnamedSuffix = "-new"
+)
+
+// projectSecretID matches the ids of the secrets that apply has created, and no others are ever deleted.
+var projectSecretID = regexp.MustCompile(`^(compose-.*)-[0-9a-f]{12}$`)
+
+// projectSecret is the secret for one value of a project.
+type projectSecret struct {
+	id string
+	// exists reports that there is a secret with this id, and isSet that it has the value.
+	exists, isSet bool
+}
+
+func secretPrefix(s translate.Secret) string {
+	prefix := "compose-" + s.ID
+	return strings.TrimRight(prefix[:min(len(prefix), maxSecretPrefix)], "-")
+}
+
+func (p *project) secretID(s translate.Secret) string { return p.secrets[s.ID].id }
+
+// secretsIn returns the ids of the secrets that a configuration names. It may be nil.
+func secretsIn(c *pb.Configuration) []string {
+	ids := slices.Sorted(maps.Values(c.GetSecretEnv()))
+	for _, f := range c.GetFiles() {
+		ids = append(ids, f.Secret)
+	}
+	return append(ids, c.GetImagePullSecret())
+}
+
+// assumeSecrets takes each value for unchanged. It is for when the server cannot be asked.
+func (p *project) assumeSecrets() {
+	p.secrets = map[string]projectSecret{}
+	for _, service := range p.model.Services {
+		for _, s := range service.Secrets {
+			c := p.configurations[service.ID]
+			id := c.GetSecretEnv()[s.Variable]
+			if n := slices.IndexFunc(c.GetFiles(), func(f *pb.File) bool { return f.Path == s.Path }); n >= 0 {
+				id = c.Files[n].Secret
+			}
+			p.secrets[s.ID] = projectSecret{id: secretPrefix(s) + unnamedSuffix}
+			if projectSecretID.MatchString(id) {
+				p.secrets[s.ID] = projectSecret{id: id, exists: true, isSet: true}
+			}
+		}
+	}
+}
+
+// nameSecrets asks the server for the id of each value. Only the server can tell it, since it has the key.
+func (p *project) nameSecrets(ctx context.Context) error {
+	p.assumeSecrets()
+	if !p.hasNamespace {
+		return nil
+	}
+	stored, err := listByID[*pb.Secret](ctx, p.conn, resource.Secrets, p.namespace)
+	if err != nil {
+		return err
+	}
+	named := map[string]projectSecret{}
+	for _, service := range p.model.Services {
+		for _, s := range service.Secrets {
+			planned, err := p.sendSecret(ctx, service, s, true)
+			if err != nil {
+				return err
+			}
+			id := output.Last(planned.Name)
+			if !projectSecretID.MatchString(id) {
+				return errors.New("the servers are too old for Compose files: upgrade them with asctl cluster up")
+			}
+			named[s.ID] = projectSecret{id: id, exists: stored[id] != nil, isSet: stored[id].GetVersion() == planned.Version}
+		}
+	}
+	p.secrets = named
+	return nil
+}
+
+func (p *project) sendSecret(ctx context.Context, service *translate.Service, s translate.Secret, dryRun bool,
+) (*pb.Secret, error) {
+	secret, err := pb.NewSecretServiceClient(p.conn).SetSecret(ctx, &pb.SetSecretRequest{
+		Name: p.namespace + "/secrets/" + secretPrefix(s), Value: []byte(s.Value), NameByValue: true, ValidateOnly: dryRun,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("service %s: the secret for %s: %w", service.Name, s.Variable+s.Path, err)
+	}
+	return secret, nil
+}
+
+// unsetSecrets returns the secrets of a service that do not have their values yet.
+func (p *project) unsetSecrets(service *translate.Service) []translate.Secret {
+	return slices.DeleteFunc(slices.Clone(service.Secrets), func(s translate.Secret) bool { return p.secrets[s.ID].isSet })
+}
+
+// setSecrets stores the values of a service.
+func (p *project) setSecrets(ctx context.Context, service *translate.Service) error {
+	for _, s := range p.unsetSecrets(service) {
+		id := p.secretID(s)
+		if !p.Flags.DryRun {
+			secret, err := p.sendSecret(ctx, service, s, false)
+			if err != nil {
+				return err
+			}
+			id = output.Last(secret.Name)
+		}
+		p.secrets[s.ID] = projectSecret{id: id, exists: true, isSet: true}
+		p.report(resource.Secrets, p.namespace+"/secrets/"+id, "set")
+	}
+	return nil
+}
+
+// withoutNewSecrets takes the secrets that do not exist yet from a configuration, so that a dry run accepts it.
+func (p *project) withoutNewSecrets(c *pb.Configuration) {
+	isNew := map[string]bool{}
+	for _, s := range p.secrets {
+		isNew[s.id] = !s.exists
+	}
+	maps.DeleteFunc(c.SecretEnv, func(_, id string) bool { return isNew[id] })
+	for _, f := range c.Files {
+		if isNew[f.Secret] {
+			f.Secret = ""
+		}
+	}
+	if isNew[c.ImagePullSecret] {
+		c.ImagePullSecret = ""
+	}
+}
+
+// deleteUnusedSecrets deletes the secrets of Compose files that no group can run or roll back to.
+func (p *project) deleteUnusedSecrets(ctx context.Context, word string) error {
+	stored, err := listByID[*pb.Secret](ctx, p.conn, resource.Secrets, p.namespace)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(stored, func(id string, s *pb.Secret) bool { return !projectSecretID.MatchString(id) || len(s.Groups) > 0 })
+	if len(stored) == 0 {
+		return nil
+	}
+	needed, err := p.neededSecrets(ctx)
+	if err != nil {
+		return err
+	}
+	for _, id := range slices.Sorted(maps.Keys(stored)) {
+		if slices.Contains(needed, id) {
+			continue
+		}
+		_, err := resource.Secrets.Delete(ctx, p.conn, stored[id].Name, resource.Deletion{})
+		switch {
+		case status.Code(err) == codes.NotFound, client.Reason(err) == "IN_USE": // another command was faster
+		case err != nil:
+			return fmt.Errorf("delete secret %s: %w", id, err)
+		default:
+			p.report(resource.Secrets, stored[id].Name, word)
+		}
+	}
+	return nil
+}
+
+// neededSecrets returns the secrets of the newest versions, and of those that asctl group rollback returns to.
+func (p *project) neededSecrets(ctx context.Context) (ids []string, err error) {
+	configurations, err := listByID[*pb.Configuration](ctx, p.conn, resource.Configurations, p.namespace)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range configurations {
+		ids = append(ids, secretsIn(c)...)
+	}
+	groups, err := listByID[*pb.Group](ctx, p.conn, resource.Groups, p.namespace)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range groups {
+		source := g.Refresh.GetSource()
+		c := configurations[output.Last(source.GetName())]
+		if c == nil {
+			continue
+		}
+		request := &pb.ListConfigurationVersionsRequest{Parent: c.Name, Filter: fmt.Sprintf("version = %d", source.Version)}
+		response, err := pb.NewConfigurationServiceClient(p.conn).ListConfigurationVersions(ctx, request)
+		if err != nil {
+			return nil, err
+		}
+		for _, v := range response.Versions {
+			ids = append(ids, secretsIn(v)...)
+		}
+	}
+	return ids, nil
+}

@@ -1,0 +1,160 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+)
+
+// sequence applies the services of a project in the order of depends_on. Each is changed as soon as those that it
+// depends on are ready, so independent services start together.
+type sequence struct {
+	*project
+	whole *applier
+	turns []*turn
+	// tolerated are the failures of services that none requires.
+	tolerated []error
+}
+
+// turn is the state of one service in a sequence.
+type turn struct {
+	*translate.Service
+	// changes reports whether the command has anything to do for the service.
+	changes bool
+	// isAwaited reports whether the command waits for it, and isRequired whether its failure ends the command.
+	isAwaited, isRequired bool
+	applied, ended        bool
+	readiness             *app.Readiness
+	progress              app.Progress
+	// told is the last reason that was printed.
+	told string
+}
+
+func newSequence(p *project, whole *applier) *sequence {
+	q := &sequence{project: p, whole: whole}
+	for _, service := range p.model.Services {
+		hasSteps := slices.ContainsFunc(whole.steps, func(s *step) bool { return serviceOf(s) == service.ID && s.changes() })
+		q.turns = append(q.turns, &turn{
+			Service: service, changes: hasSteps || app.IsHeldBack(p.groups[service.ID]), isAwaited: p.Flags.Wait,
+		})
+	}
+	isOptional := map[*turn]bool{}
+	for _, t := range slices.Backward(q.turns) { // a service comes before those that depend on it
+		t.isRequired = t.isRequired || !isOptional[t]
+		for _, d := range t.DependsOn {
+			other := q.turn(d.ID)
+			other.isAwaited = other.isAwaited || t.isAwaited || t.changes
+			other.isRequired = other.isRequired || d.Required
+			isOptional[other] = isOptional[other] || !d.Required
+		}
+	}
+	return q
+}
+
+func (q *sequence) turn(id string) *turn {
+	return q.turns[slices.IndexFunc(q.turns, func(t *turn) bool { return t.ID == id })]
+}
+
+func (q *sequence) run(ctx context.Context) error {
+	for { // ends, since each wait has a time limit
+		err := q.advance(ctx)
+		if err == nil && !slices.ContainsFunc(q.turns, func(t *turn) bool { return !t.ended }) {
+			return errors.Join(q.tolerated...)
+		}
+		if err == nil {
+			err = client.Sleep(ctx, 2*app.PollInterval)
+		}
+		if err != nil {
+			q.noteUnapplied()
+			return errors.Join(append(q.tolerated, err)...)
+		}
+	}
+}
+
+// advance checks the services that are awaited, and applies those whose turn has come.
+func (q *sequence) advance(ctx context.Context) error {
+	for _, t := range q.turns {
+		if err := q.check(ctx, t); err != nil {
+			return err
+		}
+	}
+	if slices.ContainsFunc(q.turns, func(t *turn) bool { return t.progress.Failing && t.isRequired }) {
+		return nil
+	}
+	for _, t := range q.turns {
+		waits := slices.ContainsFunc(t.DependsOn, func(d translate.Dependency) bool { return !q.turn(d.ID).ended })
+		if t.applied || waits {
+			continue
+		}
+		if err := q.applyService(ctx, q.whole, t.Service); err != nil {
+			return err
+		}
+		t.applied = true
+		t.ended = !t.isAwaited
+		t.readiness = q.FollowReadiness(q.groupName(t.ID))
+		if err := q.check(ctx, t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// check reads how far a service is, and prints what is new.
+func (q *sequence) check(ctx context.Context, t *turn) (err error) {
+	if !t.applied || t.ended {
+		return nil
+	}
+	t.progress, err = t.readiness.Check(ctx)
+	t.ended = err != nil || t.progress.Ready
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil && t.isRequired:
+		return fmt.Errorf("service %s: %w", t.Name, err)
+	case err != nil && q.Flags.Wait:
+		q.tolerated = append(q.tolerated, fmt.Errorf("service %s: %w", t.Name, err))
+	case err != nil:
+		q.Note("warning: service %s, which none requires: %v", t.Name, err)
+	default:
+		q.tell(t)
+	}
+	return nil
+}
+
+func (q *sequence) tell(t *turn) {
+	news := t.progress.Reason
+	isSilent := t.told == "" && !t.changes
+	switch {
+	case t.progress.Ready && isSilent:
+		return
+	case t.progress.Ready && t.Once:
+		news = "completed"
+	case t.progress.Ready:
+		news = "ready"
+	case news == "" && t.told == "":
+		news = "starting"
+	}
+	if news != "" && news != t.told {
+		t.told = news
+		q.Note("%s: %s", t.Name, news)
+	}
+}
+
+func (q *sequence) noteUnapplied() {
+	var names []string
+	for _, t := range q.turns {
+		if t.changes && !t.applied {
+			names = append(names, t.Name)
+		}
+	}
+	if len(names) > 0 {
+		q.Note("not applied: %s (%d of %d services); repeat the command to continue",
+			strings.Join(names, ", "), len(names), len(q.turns))
+	}
+}

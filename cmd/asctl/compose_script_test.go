@@ -1,0 +1,217 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/command"
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/internal/rpc/rpctest"
+	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/upkeep"
+)
+
+// TestComposeScripts runs command lines against the real API and the real decisions, with machines that only exist in
+// the state. Time passes, and machines move, whenever asctl reads its clock. The commands:
+//
+//	exits CODE asctl...     run it and check its exit code
+//	twice CODE asctl...     run it two times concurrently
+//	settle                  let five minutes pass
+//	break|hold|mend GROUP   its machines fail, or wait for a volume, or work again
+//	started [GROUP...]      check which machines have started since the last time, in order; GROUP=VALUE has the secret KEY
+//	frozen asctl...         run it, and check that it succeeds and changes nothing
+func TestComposeScripts(t *testing.T) {
+	fault := func(kind string) func(*testscript.TestScript, bool, []string) {
+		return func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).faults[args[0]] = kind }
+	}
+	testscript.Run(t, testscript.Params{
+		Dir: "testdata/compose_apply",
+		Setup: func(env *testscript.Env) error {
+			env.Values["world"] = newComposeWorld(env.T().(testing.TB))
+			return nil
+		},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){
+			"exits":   func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 1, args) },
+			"twice":   func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 2, args) },
+			"settle":  func(ts *testscript.TestScript, _ bool, _ []string) { worldOf(ts).pass(60) },
+			"started": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).wantStarted(ts, args) },
+			"frozen":  func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).runFrozen(ts, args) },
+			"break":   fault("break"),
+			"hold":    fault("hold"),
+			"mend":    fault(""),
+		},
+	})
+}
+
+type composeWorld struct {
+	*rpctest.Cluster
+	keys   *secret.Keyring
+	faults map[string]string // by the group's id
+	frozen bool
+	// started is written by the cluster's writer.
+	started []string
+}
+
+func worldOf(ts *testscript.TestScript) *composeWorld { return ts.Value("world").(*composeWorld) }
+
+func newComposeWorld(t testing.TB) *composeWorld {
+	w := &composeWorld{keys: &secret.Keyring{}, faults: map[string]string{}}
+	if err := w.keys.Set(secret.NewKey()); err != nil {
+		t.Fatal(err)
+	}
+	w.Cluster = rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.V1.Keys = w.keys })
+	w.Do(func(tx *fsm.Tx) error {
+		tx.RaiseStateLevel(fsm.StateLevel, "test")
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", Zone: autoscaling.DefaultZone})
+		return nil
+	})
+	return w
+}
+
+// pass lets the cluster work for a number of steps of 5 s.
+func (w *composeWorld) pass(steps int) {
+	for range steps {
+		w.Now.Add(int64(5 * time.Second / time.Microsecond))
+		for range 4 {
+			w.Decide()
+			w.Do(func(tx *fsm.Tx) error {
+				for _, g := range slices.Collect(tx.Groups("")) {
+					for _, portion := range upkeep.Portions(tx.Reader, w.Operations().Platform, g.UID, tx.Now()) {
+						portion(tx)
+					}
+					for _, i := range slices.Collect(tx.InstancesAndJobs(g.UID)) {
+						w.move(tx, g, i)
+					}
+				}
+				return nil
+			})
+		}
+	}
+}
+
+func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
+	isBroken := w.faults[g.ID] == "break"
+	starts := i.Step == autoscaling.StepStart
+	switch {
+	case i.ID.IsJob() && i.State == autoscaling.Initial: // a decision places it
+	case i.ID.IsJob() && i.State == autoscaling.InService && isBroken:
+		lifecycle.ExitJob(tx, g.UID, i.ID, 3, "exit code 3")
+	case i.ID.IsJob() && i.State == autoscaling.InService:
+		lifecycle.ExitJob(tx, g.UID, i.ID, 0, "")
+	case starts && w.faults[g.ID] == "hold":
+		held := *i
+		held.StatusReason = "waiting: container old-db writes the volume"
+		lifecycle.PutInstance(tx, &held)
+	case starts && isBroken && !i.ID.IsJob():
+		reports.RecordLaunchFailed(tx, reports.LaunchFailure{Group: g.UID, Instance: i.ID, Message: "it has crashed"})
+	default:
+		if starts {
+			w.started = append(w.started, w.describe(tx.Reader, g, i))
+		}
+		controltest.Answer(tx, w.Operations(), i)
+		reports.RecordNameUse(tx, g.UID, i.ID, autoscaling.NameUseOf(&g.GroupSpec))
+		reports.RecordNamesJoined(tx, g.UID, i.ID)
+	}
+}
+
+// describe names a machine that starts. It adds the value of its variable KEY, and the name in PEER if no group has it.
+func (w *composeWorld) describe(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) string {
+	template := r.ConfigurationVersion(i.Configuration, i.Version).Template
+	text := g.ID
+	if s := r.Secret(g.Namespace, template.SecretEnv["KEY"]); s != nil {
+		value, _ := w.keys.Open(autoscaling.SecretResource(s.Namespace, s.ID), s.KeyID, s.Sealed)
+		text += "=" + value
+	}
+	hasPeer := func(other *autoscaling.Group) bool { return slices.Contains(other.ServiceNames, template.Env["PEER"]) }
+	if template.Env["PEER"] != "" && !slices.ContainsFunc(slices.Collect(r.Groups(g.Namespace)), hasPeer) {
+		text += "(cannot resolve " + template.Env["PEER"] + ")"
+	}
+	return text
+}
+
+func (w *composeWorld) wantStarted(ts *testscript.TestScript, want []string) {
+	if !slices.Equal(w.started, want) {
+		ts.Fatalf("started %v, want %v", w.started, want)
+	}
+	w.started = nil
+}
+
+func (w *composeWorld) runFrozen(ts *testscript.TestScript, args []string) {
+	records := func() string {
+		var text strings.Builder
+		v := w.Nodes[0].View()
+		for g := range v.Groups("") {
+			fmt.Fprintf(&text, "%p ", g) // a change replaces the record
+			for c := range v.Configurations(g.Namespace) {
+				fmt.Fprintf(&text, "%s:%d ", c.ID, c.Revision)
+			}
+			for s := range v.Secrets(g.Namespace) {
+				fmt.Fprintf(&text, "%s:%d ", s.ID, s.Version)
+			}
+		}
+		return text.String()
+	}
+	w.frozen = true
+	before := records()
+	w.run(ts, 1, append([]string{"0"}, args...))
+	w.frozen = false
+	if after := records(); after != before {
+		ts.Fatalf("the records have changed:\n%s\n%s", before, after)
+	}
+}
+
+func (w *composeWorld) run(ts *testscript.TestScript, times int, args []string) {
+	want, err := strconv.Atoi(args[0])
+	ts.Check(err)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	var variables []string
+	for _, name := range []string{"TAG", "PASSWORD"} {
+		if value := ts.Getenv(name); value != "" {
+			variables = append(variables, name+"="+value)
+		}
+	}
+	results := make([]ran, times)
+	var commands sync.WaitGroup
+	for n := range results {
+		r := &results[n]
+		a := &app.App{
+			In: strings.NewReader(""), Out: &r.out, Err: &r.err, Env: ts.Getenv, Dir: ts.MkAbs("."), Now: w.readClock,
+			Environ: func() []string { return variables },
+			Dial:    func(ctx context.Context, _ string) (net.Conn, error) { return w.Nodes[0].Dial(ctx) },
+		}
+		commands.Go(func() { r.code = command.Run(ctx, a, args[2:]) })
+	}
+	commands.Wait()
+	for _, r := range results {
+		fmt.Fprint(ts.Stdout(), r.out.String())
+		fmt.Fprint(ts.Stderr(), r.err.String())
+		if strings.Contains(r.out.String()+r.err.String(), "hunter") {
+			ts.Fatalf("the output has the value of a secret")
+		}
+		if r.code != want {
+			ts.Fatalf("exit code %d, want %d", r.code, want)
+		}
+	}
+}
+
+func (w *composeWorld) readClock() time.Time {
+	if !w.frozen {
+		w.pass(2)
+	}
+	return time.UnixMicro(w.Now.Load())
+}
