@@ -10,31 +10,40 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// checkSharedVolumes refuses to list a volume that another namespace has, or of which several copies are in use. A
-// group of the same namespace that does not list it yet is no reason: one apply changes them one after the other.
+// checkSharedVolumes refuses to list a volume that another namespace has, and volumes that are in use on different
+// hosts. A group of the same namespace that does not list one yet is no reason: one apply changes them in turn.
 func checkSharedVolumes(r fsm.Reader, g *autoscaling.Group, old *autoscaling.GroupSpec) error {
-	if len(g.SharedVolumes) == 0 {
+	isNew := func(name string) bool { return !old.Shares(name) || old.Configuration.ID == "" }
+	if !slices.ContainsFunc(g.SharedVolumes, isNew) {
 		return nil
 	}
 	v, _ := lifecycle.NamedVersion(r, g)
 	if v == nil {
 		return nil
 	}
+	var firstVolume, firstHost string
 	for _, name := range g.SharedVolumes {
-		if old.Shares(name) && old.Configuration.ID != "" {
-			continue
-		}
 		if home := r.VolumeHome(v.Template.Provider, name); home != nil {
 			rival := lifecycle.RivalOf(r, g, home)
 			if rival != nil && rival.Namespace != g.Namespace && rival.State != autoscaling.GroupDeleting {
 				return autoscaling.Refusal(autoscaling.InUse, note.VolumeOfOtherNamespace(name))
 			}
 		}
-		if hosts := lifecycle.HostsOfSharedVolume(r, g, v.Template.Provider, name); len(hosts) > 1 {
-			return autoscaling.Errorf(autoscaling.WrongState,
-				"group %s cannot share volume %s: hosts %s and %s each have a copy of it in use; "+
-					"first stop the instances on all hosts but the one whose data you want to keep",
-				g.ID, name, hosts[0], hosts[1])
+		for _, host := range lifecycle.HostsOfSharedVolume(r, g, v.Template.Provider, name) {
+			switch {
+			case firstHost == "":
+				firstVolume = name
+				firstHost = host
+			case firstVolume == name:
+				return autoscaling.Errorf(autoscaling.WrongState,
+					"group %s cannot share volume %s: hosts %s and %s each have a copy of it in use; "+
+						"first stop the instances on all hosts but the one whose data you want to keep",
+					g.ID, name, firstHost, host)
+			case firstHost != host:
+				return autoscaling.Errorf(autoscaling.WrongState,
+					"group %s cannot share both volume %s on host %s and volume %s on host %s: first move the data "+
+						"of one, and release it with `asctl group release-volume`", g.ID, firstVolume, firstHost, name, host)
+			}
 		}
 	}
 	return nil

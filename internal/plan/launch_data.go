@@ -45,7 +45,8 @@ func (l *launchCheck) followData() Fact {
 	}
 	if target == nil && !l.group.Exclusive {
 		var err error
-		if target, decisive, err = l.findOwnData(listings); err != nil {
+		target, decisive, err = l.findOwnData(listings)
+		if err != nil {
 			return l.retry(err)
 		}
 	}

@@ -43,6 +43,9 @@ func (w *volumeWorld) checkIsWithSharers(m *providers.Machine, v hostVolume, gro
 			if i == nil || !u.Running || !lifecycle.IsStaying(i) || h.ID == v.host {
 				continue
 			}
+			if i.ID.IsJob() && i.Job.Result != "" {
+				continue // a restore has brought its record back
+			}
 			if w.lists(u.Group, v.name) && namespaceOfResource(u.Group) == namespaceOfResource(group) {
 				w.fail("%s starts on %v while %s has the copy on %s", m.Instance, v, u.Instance, h.ID)
 			}
@@ -73,7 +76,9 @@ func TestGroupsThatShareAVolumeChooseOneHost(t *testing.T) {
 		"a chain that is known": `DB mount=data+logs share=data+logs n=0; WEB BOTH; WORKER mount=logs share=logs zones=ba;
 			1m; DB n=1` + together,
 		"a chain that is apart": `WEB BOTH on=h0; WORKER mount=logs share=logs on=h1; 1m;
-			DB mount=data+logs share=data+logs; 5m; ? db serves 0, other volumes are elsewhere`,
+			DB mount=data+logs share=data+logs; ! data on host h0 and volume logs on host h1`,
+		"a chain that comes apart": `DB mount=data+logs share=data+logs n=0; WEB BOTH on=h0; WORKER mount=logs share=logs on=h1;
+			1m; DB n=1; 5m; ? db serves 0, other volumes are elsewhere`,
 		"selectors that conflict": "WEB BOTH on=h0; 1m; WORKER BOTH on=h1; 5m; ? worker serves 0, is on host h0; - worker@",
 		"a job of size 0":         "WEB BOTH on=h1; 1m; WORKER BOTH n=0 migrating; 1m; ? starts [web@h1 worker@h1]",
 		"a job first":             "WORKER BOTH n=0 on=h1 migrating; 1m; WEB BOTH; 1m; ? starts [worker@h1 web@h1]",
