@@ -101,7 +101,7 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 			return err
 		}
 	}
-	if err := o.checkMetricSource(a.Metric); err != nil {
+	if err := o.checkMetricSource(g, a.Metric); err != nil {
 		return err
 	}
 	if err := checkMetricLevel(tx.Reader, a.Metric); err != nil {
@@ -119,15 +119,19 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 	return nil
 }
 
-// checkMetricSource refuses a source that the cluster does not have, and a query that it does
-// not take.
-func (o Operations) checkMetricSource(m autoscaling.Metric) error {
+// checkMetricSource refuses a source that the cluster does not have or keeps for another namespace, and a query that
+// it does not take.
+func (o Operations) checkMetricSource(g *autoscaling.Group, m autoscaling.Metric) error {
 	if autoscaling.HasNames(m.Source) {
 		return nil
 	}
+	reader := o.Ownership.Sources[m.Source]
 	switch source := o.Platform.MetricSource(m.Source); {
 	case !source.Exists:
 		return autoscaling.FieldErrorf("metric.source", "metric source %q does not exist", m.Source)
+	case reader != "" && reader != g.Namespace:
+		return autoscaling.FieldErrorf("metric.source", "metric source %q reads a service of another namespace than %s: "+
+			"add a source for this one, or set `shared: true` in the nodes' settings of the source", m.Source, g.Namespace)
 	case m.Name != "" || m.Namespace != "" || len(m.Dimensions) > 0:
 		return autoscaling.FieldErrorf("metric.name", "must be empty, as well as namespace and dimensions: "+
 			"the configuration of the metric source %q, or a query, says what it measures", m.Source)

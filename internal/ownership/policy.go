@@ -27,6 +27,8 @@ type Policy struct {
 	OnNodes, Locked map[string]bool
 	// Clouds has the compute providers that rent machines, with the namespaces that each serves.
 	Clouds map[string][]string
+	// Sources has the only namespace that may read each metric source. One without it is open to all.
+	Sources map[string]string
 }
 
 // Name names a pool, an access list or a volume.

@@ -3,6 +3,7 @@ package providers
 import (
 	"context"
 	"crypto/ed25519"
+	"net/netip"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -40,6 +41,10 @@ type Dependencies struct {
 	// ClusterAccess tells how machines reach the nodes, and HasLevel whether the state has a level. Both may be nil.
 	ClusterAccess func() ClusterAccess
 	HasLevel      func(level int32) bool
+
+	// For metric sources. ServiceEndpoints returns those of the ready instances behind a port of a service name, or why
+	// there is none.
+	ServiceEndpoints func(namespace, name string, port int32) ([]netip.AddrPort, error)
 
 	// For balancers whose pools the nodes serve themselves.
 	PoolConnections int // the most that one pool may have on this node

@@ -18,7 +18,12 @@ func (p *Providers) ownership() ownership.Policy {
 	policy := ownership.Policy{
 		Pools: p.Balancer.namespaces("Pools"), Lists: p.AccessList.namespaces("Lists"),
 		Volumes: map[string]func([]byte) map[string]bool{}, OnNodes: map[string]bool{}, Locked: map[string]bool{},
-		Clouds: map[string][]string{},
+		Clouds: map[string][]string{}, Sources: map[string]string{},
+	}
+	for name, settings := range p.MetricSource {
+		if s, ok := settings.(interface{ ReservedFor() string }); ok {
+			policy.Sources[name] = s.ReservedFor()
+		}
 	}
 	for name, settings := range p.Compute {
 		switch s := settings.(type) {

@@ -90,6 +90,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	dependencies.AddedHosts, dependencies.SSHKey, dependencies.EnsureSSHKey = n.addedHosts, n.sshKey, n.ensureSSHKey
 	dependencies.ClusterAccess, dependencies.HasLevel = n.clusterAccess, n.hasLevel
 	dependencies.RecordedMachine = n.recordedMachine
+	dependencies.ServiceEndpoints = n.serviceEndpoints
 	dependencies.Dev = config.Dev
 	if n.outside, err = openProviders(config.Providers, n.webhookReach(), reports, dependencies); err != nil {
 		return nil, err

@@ -37,12 +37,12 @@ func (s *Settings) Validate(nodes int) []error {
 }
 
 // Open implements providers.Settings.
-func (s *Settings) Open(providers.Dependencies) (providers.MetricSource, error) {
+func (s *Settings) Open(d providers.Dependencies) (providers.MetricSource, error) {
 	code, err := compile(s.JQ)
 	if err != nil {
 		return nil, fmt.Errorf("jq: %w", err)
 	}
-	transport, err := s.RoundTripper()
+	transport, err := s.RoundTripper(d)
 	if err != nil {
 		return nil, err
 	}

@@ -23,8 +23,8 @@ type Settings struct {
 }
 
 // Open implements providers.Settings.
-func (s *Settings) Open(providers.Dependencies) (providers.MetricSource, error) {
-	transport, err := s.RoundTripper()
+func (s *Settings) Open(d providers.Dependencies) (providers.MetricSource, error) {
+	transport, err := s.RoundTripper(d)
 	if err != nil {
 		return nil, err
 	}

@@ -2,9 +2,12 @@
 package redis
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"regexp"
 	"time"
 
@@ -12,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/metricsource/service"
 	"github.com/asctl/as/internal/secret"
 )
 
@@ -29,6 +33,7 @@ type Settings struct {
 	Password secret.Source `json:"-" yaml:"password"`
 	// Certificates for `rediss://`. Without `ca-file`, the host's authorities are trusted.
 	TLS secret.ClientFiles `json:"-" yaml:"tls"`
+	service.Options
 }
 
 // Validate implements providers.Settings. It does not quote the URL, which may contain a password.
@@ -48,11 +53,11 @@ func (s *Settings) Validate(int) (errs []error) {
 	if (s.TLS.CertFile == "") != (s.TLS.KeyFile == "") {
 		errs = append(errs, errors.New("tls: cert-file and key-file belong together"))
 	}
-	return errs
+	return append(errs, s.Check()...)
 }
 
 // Open implements providers.Settings. It does not connect, since the server may be an instance of this cluster.
-func (s *Settings) Open(providers.Dependencies) (providers.MetricSource, error) {
+func (s *Settings) Open(d providers.Dependencies) (providers.MetricSource, error) {
 	logging.Disable() // the library would print each failure that it returns
 	options, err := redis.ParseURL(s.URL)
 	if err != nil {
@@ -63,7 +68,32 @@ func (s *Settings) Open(providers.Dependencies) (providers.MetricSource, error) 
 	if options.TLSConfig != nil {
 		options.TLSConfig, err = secret.ClientTLS(s.TLS)
 	}
+	if dial := s.Dialer(d); dial != nil {
+		options.Dialer = withTLS(dial, options.TLSConfig)
+	}
 	return &source{options: *options, password: s.Password}, err
+}
+
+// withTLS adds the handshake, which the library leaves to a dialer that is not its own. config may be nil.
+func withTLS(dial service.Dial, config *tls.Config) service.Dial {
+	if config == nil {
+		return dial
+	}
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		name, _, _ := net.SplitHostPort(address) // dial has checked it
+		named := config.Clone()
+		named.ServerName = cmp.Or(named.ServerName, name)
+		secured := tls.Client(conn, named)
+		if err := secured.HandshakeContext(ctx); err != nil {
+			_ = conn.Close()
+			return nil, err
+		}
+		return secured, nil
+	}
 }
 
 type source struct {

@@ -2,9 +2,15 @@ package redis_test
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"net"
+	"net/http/httptest"
+	"net/netip"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -101,6 +107,12 @@ func TestQueriesOfARealServer(t *testing.T) {
 		t.Errorf("the missing keys are %q, %v", missing, err)
 	}
 
+	named := redis.Settings{URL: "redis://queue", Password: password}
+	named.Namespace = "shop"
+	if value, err := openNamed(t, named, port).Query(t.Context(), "LLEN list"); err != nil || value != 3 {
+		t.Errorf("by a service name: %v, %v", value, err)
+	}
+
 	_, err = open(t, redis.Settings{URL: "redis://127.0.0.1:" + port}).Query(t.Context(), "LLEN list")
 	contracttest.WantError(t, err, providers.Unavailable, "NOAUTH")
 	t.Setenv(password.Env, "wrong")
@@ -122,6 +134,37 @@ func TestRestrictedUserReadsAnotherDatabaseOverTLS(t *testing.T) {
 	contracttest.Queries(t, query, map[string]float64{"LLEN jobs": 2}, map[string]contracttest.Failure{
 		"LLEN jobs + LLEN mail": contracttest.Fails(providers.Unavailable, "NOPERM"),
 	})
+}
+
+func TestTheCertificateMustBeForTheServiceName(t *testing.T) {
+	donor := httptest.NewTLSServer(nil) // its certificate is for example.com
+	donor.Close()
+	key, err := x509.MarshalPKCS8PrivateKey(donor.TLS.Certificates[0].PrivateKey)
+	must(t, err)
+	file := filepath.Join(t.TempDir(), "redis.pem")
+	must(t, os.WriteFile(file, slices.Concat(
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: donor.Certificate().Raw}),
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})), 0o600))
+	port := freePort(t)
+	run := serve(t, "--port", "0", "--tls-port", port, "--tls-cert-file", file, "--tls-key-file", file, "--tls-auth-clients", "no")
+	run("RPUSH jobs a b")
+	settings := redis.Settings{URL: "rediss://queue", Password: password, TLS: secret.ClientFiles{CAFile: file}}
+	settings.Namespace = "shop"
+	_, err = openNamed(t, settings, port).Query(t.Context(), "LLEN jobs")
+	contracttest.WantError(t, err, providers.Unavailable, "not queue")
+	settings.URL = "rediss://example.com"
+	if value, err := openNamed(t, settings, port).Query(t.Context(), "LLEN jobs"); err != nil || value != 2 {
+		t.Errorf("by the name of its certificate: %v, %v", value, err)
+	}
+}
+
+// openNamed opens a source whose service has one instance, at that port.
+func openNamed(t *testing.T, s redis.Settings, port string) providers.MetricSource {
+	source, err := s.Open(providers.Dependencies{ServiceEndpoints: func(string, string, int32) ([]netip.AddrPort, error) {
+		return []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:" + port)}, nil
+	}})
+	must(t, err)
+	return source
 }
 
 func TestSilentServerFailsTheQuery(t *testing.T) {

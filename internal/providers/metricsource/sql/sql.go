@@ -7,15 +7,18 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
-	_ "github.com/go-sql-driver/mysql" // registers "mysql"
+	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/metricsource/service"
 	"github.com/asctl/as/internal/secret"
 )
 
@@ -32,6 +35,7 @@ type Settings struct {
 	Query string `json:"query"`
 	// How long the query may take.
 	Timeout time.Duration `json:"timeout"`
+	service.Options
 }
 
 // SetDefaults implements the defaults of providers.Settings.
@@ -51,15 +55,18 @@ func (s *Settings) Validate(int) (errs []error) {
 	if s.Timeout <= 0 || s.Timeout > time.Minute {
 		errs = append(errs, fmt.Errorf("timeout: %s must be from 1ms to 1m", s.Timeout))
 	}
-	return errs
+	return append(errs, s.Check()...)
 }
 
 // Open implements providers.Settings. The database may be down.
-func (s *Settings) Open(providers.Dependencies) (providers.MetricSource, error) {
-	return &source{settings: *s}, nil
+func (s *Settings) Open(d providers.Dependencies) (providers.MetricSource, error) {
+	return &source{settings: *s, dial: s.Dialer(d)}, nil
 }
 
-type source struct{ settings Settings }
+type source struct {
+	settings Settings
+	dial     service.Dial // nil: that of the driver
+}
 
 func (s *source) TakesQueries() bool { return false }
 
@@ -94,11 +101,7 @@ func (s *source) Query(ctx context.Context, _ string) (value float64, err error)
 
 func (s *source) open(dsn string) (*sql.DB, error) {
 	if s.settings.Driver == "mariadb" {
-		db, err := sql.Open("mysql", dsn)
-		if err != nil {
-			return nil, fmt.Errorf("%s cannot be read as a data source name", s.settings.DSN)
-		}
-		return db, nil
+		return s.openMariaDB(dsn)
 	}
 	config, err := pgx.ParseConfig(dsn)
 	if err != nil { // the error may quote the password
@@ -108,7 +111,41 @@ func (s *source) open(dsn string) (*sql.DB, error) {
 	if config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement {
 		config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	}
+	if s.dial != nil {
+		config.DialFunc = withCancels(s.dial)
+		config.LookupFunc = func(_ context.Context, name string) ([]string, error) { return []string{name}, nil }
+	}
 	return stdlib.OpenDB(*config), nil
+}
+
+// withCancels also dials the addresses that the name has led to. The driver cancels a query over a second connection,
+// for which it takes the peer's address of the first.
+func withCancels(dial service.Dial) service.Dial {
+	var peers sync.Map
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if _, isPeer := peers.Load(address); isPeer {
+			return new(net.Dialer).DialContext(ctx, network, address)
+		}
+		conn, err := dial(ctx, network, address)
+		if err == nil {
+			peers.Store(conn.RemoteAddr().String(), true)
+		}
+		return conn, err
+	}
+}
+
+func (s *source) openMariaDB(dsn string) (*sql.DB, error) {
+	unreadable := fmt.Errorf("%s cannot be read as a data source name", s.settings.DSN) // without the password
+	config, err := mysql.ParseDSN(dsn)
+	if err != nil {
+		return nil, unreadable
+	}
+	config.DialFunc = s.dial
+	connector, err := mysql.NewConnector(config)
+	if err != nil {
+		return nil, unreadable
+	}
+	return sql.OpenDB(connector), nil
 }
 
 // limitStatements makes MariaDB or MySQL stop a query after the timeout, because their driver only closes its socket. A

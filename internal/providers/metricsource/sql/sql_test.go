@@ -3,6 +3,7 @@ package sql_test
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -44,6 +45,7 @@ func TestQueriesOfARealPostgreSQL(t *testing.T) {
 		"create table t (n int)":                          contracttest.Fails(providers.Unavailable, "read-only"),
 		"select 1 from pg_sleep(60)":                      contracttest.Fails(providers.Unavailable, ""),
 	})
+	checkServiceName(t, "postgres", "postgres://postgres@db/postgres", 5432, int(server.Port))
 	server.Kill()
 	if _, err := query("select 1"); providers.ClassOf(err) != providers.Unavailable {
 		t.Errorf("after its end: %v", err)
@@ -85,6 +87,8 @@ func TestQueriesOfARealMariaDB(t *testing.T) {
 		"select sleep(60)":                 contracttest.Fails(providers.Unavailable, ""),
 	})
 
+	checkServiceName(t, "mariadb", "root@tcp(db)/shop", 3306, int(server.Port))
+
 	// Unlike sleep(), a join does not notice that its client has left.
 	query := queryOf(t, "mariadb")
 	const slow = "select sum(a.seq ^ b.seq) as no_sleep from seq_1_to_1000000 a, seq_1_to_1000000 b"
@@ -103,6 +107,46 @@ func TestQueriesOfARealMariaDB(t *testing.T) {
 	t.Setenv("AS_TEST_DSN", os.Getenv("AS_TEST_DSN")+"?max_statement_time=3")
 	if limit, err := query("select @@max_statement_time"); err != nil || limit != 3 {
 		t.Errorf("a shorter limit of the session became %v: %v", limit, err)
+	}
+}
+
+// checkServiceName asks the database at a port of this machine by the service name db and the driver's usual port.
+func checkServiceName(t *testing.T, driver, dsn string, usual int32, port int) {
+	t.Setenv("AS_TEST_NAMED_DSN", dsn)
+	s := &sql.Settings{Driver: driver, DSN: secret.Source{Env: "AS_TEST_NAMED_DSN"}, Query: "select 4"}
+	s.SetDefaults()
+	s.Namespace = "shop"
+	lookUp := func(namespace, name string, asked int32) ([]netip.AddrPort, error) {
+		if namespace != "shop" || name != "db" || asked != usual {
+			return nil, fmt.Errorf("no service %s:%d in %s", name, asked, namespace)
+		}
+		return []netip.AddrPort{netip.MustParseAddrPort(fmt.Sprint("127.0.0.1:", port))}, nil
+	}
+	source, err := s.Open(providers.Dependencies{ServiceEndpoints: lookUp})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if value, err := source.Query(t.Context(), ""); err != nil || value != 4 {
+		t.Errorf("by a service name: %v, %v", value, err)
+	}
+	if driver != "postgres" {
+		return
+	}
+	s.Query = "select 1 from pg_sleep(59)"
+	s.Timeout = time.Second
+	if source, err = s.Open(providers.Dependencies{ServiceEndpoints: lookUp}); err != nil {
+		t.Fatal(err)
+	}
+	_, err = source.Query(t.Context(), "")
+	contracttest.WantError(t, err, providers.Unavailable, "")
+	const running = "select count(*) from pg_stat_activity where state = 'active' and query like 'select 1 %(59)'"
+	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+		if n, err := queryOf(t, driver)(running); err == nil && n == 0 {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatal("a query by a service name runs on after its timeout")
+		}
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/metricsource/service"
 	"github.com/asctl/as/internal/secret"
 )
 
@@ -32,6 +33,7 @@ type Settings struct {
 	// Certificates for https. Without `ca-file`, an authority that the host trusts must have signed the source's
 	// certificate. The others are for sources that ask for one.
 	TLS secret.ClientFiles `json:"-" yaml:"tls"`
+	service.Options
 }
 
 // SetDefaults implements the defaults of providers.Settings.
@@ -65,12 +67,12 @@ func (s *Settings) Validate(int) (errs []error) {
 	if (s.TLS.CertFile == "") != (s.TLS.KeyFile == "") {
 		errs = append(errs, errors.New("tls: cert-file and key-file belong together"))
 	}
-	return errs
+	return append(errs, s.Check()...)
 }
 
 // RoundTripper returns a transport that adds the headers and the credentials to each request to the source. A redirect to
 // another address gets neither.
-func (s *Settings) RoundTripper() (http.RoundTripper, error) {
+func (s *Settings) RoundTripper(d providers.Dependencies) (http.RoundTripper, error) {
 	source, err := url.Parse(s.URL)
 	if err != nil {
 		return nil, err
@@ -81,6 +83,11 @@ func (s *Settings) RoundTripper() (http.RoundTripper, error) {
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = config
+	if dial := s.Dialer(d); dial != nil {
+		transport.DialContext = dial
+		transport.Proxy = nil              // it would not know the name
+		transport.DisableKeepAlives = true // an open connection would stay with an instance that has left the name
+	}
 	return &authenticated{settings: s, source: source, next: transport}, nil
 }
 

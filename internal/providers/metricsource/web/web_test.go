@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/secret"
 )
 
@@ -17,7 +18,7 @@ func TestHeadersAreSent(t *testing.T) {
 	}))
 	defer server.Close()
 	s := Settings{URL: server.URL, Timeout: time.Second, Headers: map[string]string{"x-scope-orgid": "shop", "host": "metrics.test"}}
-	transport, err := s.RoundTripper()
+	transport, err := s.RoundTripper(providers.Dependencies{})
 	if errs := s.Validate(1); err != nil || errs != nil {
 		t.Fatal(err, errs)
 	}
@@ -49,7 +50,7 @@ func TestRedirectTakesCredentialsOnlyToTheSource(t *testing.T) {
 	defer other.Close()
 	t.Setenv("AS_TEST_TOKEN", "token")
 	s := Settings{URL: source.URL, BearerToken: secret.Source{Env: "AS_TEST_TOKEN"}, Headers: map[string]string{"X-Api-Key": ", key"}}
-	transport, err := s.RoundTripper()
+	transport, err := s.RoundTripper(providers.Dependencies{})
 	if err != nil {
 		t.Fatal(err)
 	}
