@@ -98,6 +98,8 @@ var rules = []rule{
 	{"test/rig", nil, "it boots machines with programs that are not ours"},
 	{"test/containers", []string{"internal/providers/contracttest", "internal/providers/dockertest", "internal/providers/hosttest", "test/cluster/nodes", "test/deploytest"},
 		"it runs binaries and containers"},
+	{"test/compose", []string{"internal/providers/contracttest", "internal/providers/dockertest", "internal/providers/hosttest", "test/cluster/nodes"},
+		"it compares the containers of asctl with those of Docker Compose"},
 	{"test/programs", []string{"internal/providers/contracttest", "internal/providers/dockertest", "internal/providers/hosttest", "test/cluster/nodes"},
 		"it runs binaries, and servers that are not ours"},
 	{"test/vms", []string{"internal/providers/hosttest", "internal/providers/libvirttest", "test/cluster/nodes"}, "it runs binaries and virtual machines"},

@@ -67,6 +67,10 @@ func (r *reader) refuseSyntax(at translate.Position, content []byte, err error) 
 	switch {
 	case strings.Contains(message, "UTF-"):
 		message += ": save the file as UTF-8"
+	case strings.Contains(message, "Unicode character escape"):
+		message += `: write the character itself, not a pair such as \ud83d\ude00`
+	case bytes.HasPrefix(content, []byte("```")):
+		message += ": remove the lines with ```"
 	case bytes.Contains(content, []byte("\n\t")):
 		message += " (the file is indented with tabs, and YAML needs spaces)"
 	case bytes.Contains(content, []byte("\u00a0")):

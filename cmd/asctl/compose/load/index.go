@@ -3,6 +3,7 @@ package load
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -129,7 +130,7 @@ func identify(list string, item *translate.Origin) string {
 			return path.Clean(value("target"))
 		}
 		mount, _ := format.ParseVolume(item.Value) // compose-go reports a mistake
-		set(item, "source", &translate.Origin{At: item.At, Text: item.Text, Value: mount.Source})
+		set(item, "source", &translate.Origin{At: item.At, Text: item.Text, Value: mount.Source, Variables: item.Variables})
 		return path.Clean(mount.Target)
 	}
 	return ""
@@ -142,7 +143,7 @@ func (r *reader) interpolate(o *translate.Origin, node *yaml.Node, s scope) {
 	if !r.spend(o.At, interpolationCost(node.Value)) {
 		return
 	}
-	if node.Tag == "!!int" || node.Tag == "!!float" || node.Tag == "!!bool" {
+	if slices.Contains([]string{"!!int", "!!float", "!!bool", "!!timestamp"}, node.Tag) {
 		var typed any
 		if node.Decode(&typed) == nil {
 			o.Value = fmt.Sprint(typed)

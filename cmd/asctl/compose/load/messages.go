@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/compose-spec/compose-go/v2/schema"
 	"github.com/compose-spec/compose-go/v2/template"
 
 	"github.com/asctl/as/cmd/asctl/compose/translate"
@@ -63,19 +64,34 @@ func (r *reader) noteLog(origin *translate.Origin) {
 func (r *reader) explain(err error, origin *translate.Origin) {
 	message := strings.ReplaceAll(err.Error(), r.current+string(os.PathSeparator), "")
 	message = strings.TrimSuffix(message, ": invalid compose project")
-	message = validating.ReplaceAllString(message, "")
+	message = preamble.ReplaceAllString(message, "")
 	at := locate(message, origin)
+	if m := falseSchema.FindStringSubmatch(message); m != nil {
+		message = fmt.Sprintf("%s has no key %.80q%s", m[1], m[2], manifest.Suggest(m[2], serviceKeys()))
+	}
 	if at.Line == 0 {
 		at = locateValue(message, origin.Find("services"), at)
 	}
 	r.refuse(at, "%.*s", maxMessage, strings.Join(strings.Fields(r.redactWords(message)), " "))
 }
 
+// serviceKeys returns the keys that Compose allows in a service.
+func serviceKeys() (keys []string) {
+	for _, path := range schema.AttributePaths() {
+		if parts := path.Parts(); len(parts) == 3 && parts[0] == "services" {
+			keys = append(keys, parts[2])
+		}
+	}
+	return keys
+}
+
 var (
-	validating = regexp.MustCompile(`^validating [^\n]*?: `)
-	keyPath    = regexp.MustCompile(`\b(services|volumes|networks|configs|secrets)[.\[][\w.\[\]-]+`)
-	namedKey   = regexp.MustCompile(`\b(service|volume|network|config|secret) "([^"]+)"`)
-	unknownKey = regexp.MustCompile(`additional properties '([^']+)'`)
+	falseSchema = regexp.MustCompile(`^(services\..+)\.([^.]+) false schema$`)
+	preamble    = regexp.MustCompile(`^(validating [^\n]*?: |decoding failed due to the following error\(s\):\s*)`)
+	undefined   = regexp.MustCompile(`refers to undefined (volume|network|config|secret) `)
+	keyPath     = regexp.MustCompile(`\b(services|volumes|networks|configs|secrets)[.\[][\w.\[\]-]+`)
+	namedKey    = regexp.MustCompile(`\b(service|volume|network|config|secret) "([^"]+)"`)
+	unknownKey  = regexp.MustCompile(`additional properties '([^']+)'`)
 )
 
 // locate returns the position of the key that a message of compose-go names.
@@ -83,6 +99,9 @@ func locate(message string, origin *translate.Origin) translate.Position {
 	var path []string
 	if m := namedKey.FindStringSubmatch(message); m != nil {
 		path = []string{m[1] + "s", m[2]}
+	}
+	if m := undefined.FindStringSubmatch(message); m != nil {
+		return origin.Position(append(path, m[1]+"s")...)
 	}
 	if m := keyPath.FindString(message); m != "" {
 		path = strings.FieldsFunc(m, func(r rune) bool { return strings.ContainsRune(".[]", r) })
@@ -93,13 +112,17 @@ func locate(message string, origin *translate.Origin) translate.Position {
 	return origin.Position(path...)
 }
 
-// locateValue returns the position of a port or a mount whose text the message ends with or quotes, or else otherwise.
+// locateValue returns the position of the health check, port or mount that a message without a key is about.
 func locateValue(message string, services *translate.Origin, otherwise translate.Position) translate.Position {
 	if services == nil {
 		return otherwise
 	}
 	last := message[strings.LastIndexByte(message, ' ')+1:]
 	for _, name := range sortedKeys(services.Below) {
+		first := services.Find(name, "healthcheck", "test", "0")
+		if first != nil && strings.HasPrefix(message, "healthcheck.test") && !strings.Contains(message, `"`+first.Value+`"`) {
+			return first.At
+		}
 		for _, list := range []string{"ports", "volumes"} {
 			items := services.Find(name, list)
 			if items == nil {
@@ -117,16 +140,13 @@ func locateValue(message string, services *translate.Origin, otherwise translate
 	return otherwise
 }
 
-// minTelling is the length from which a value in one of our messages may give a secret away.
-const minTelling = 8
-
 // redactValues replaces each long value of a variable by ${NAME}. It is for our own messages, which quote only whole
 // values of keys such as paths and images.
 func (r *reader) redactValues(message string) string {
 	values := sortedKeys(r.values)
 	slices.SortStableFunc(values, func(a, b string) int { return len(b) - len(a) })
 	for _, value := range values {
-		if len(value) < minTelling {
+		if len(value) < translate.MinTelling {
 			break
 		}
 		quoted := strconv.Quote(value)

@@ -35,6 +35,7 @@ func (r *reader) scan(path string, s scope) *translate.Origin {
 			break
 		}
 		own := r.index(d.root, d.at(d.root), d, s, "")
+		r.checkNames(own)
 		tree := &translate.Origin{}
 		for _, entry := range items(own.Find("include")) {
 			merge(tree, r.include(entry, s))
@@ -44,6 +45,20 @@ func (r *reader) scan(path string, s scope) *translate.Origin {
 		merge(all, tree)
 	}
 	return all
+}
+
+// checkNames refuses a variable in the name of a declaration, which compose-go reports without a remedy.
+func (r *reader) checkNames(document *translate.Origin) {
+	for _, section := range []string{"services", "volumes", "networks", "configs", "secrets"} {
+		if document.Find(section) == nil {
+			continue
+		}
+		for _, name := range sortedKeys(document.Below[section].Below) {
+			if strings.Contains(name, "$") {
+				r.refuse(document.Position(section, name), "Compose expands no variable in a key: write a fixed name in the place of %.80s", name)
+			}
+		}
+	}
 }
 
 // items returns the items of a list, or a scalar as a list of one. o may be nil.

@@ -93,6 +93,9 @@ func (r *reader) readVariables(f envFile, variables types.Mapping, lookUp dotenv
 	case bytes.IndexByte(content, 0) >= 0:
 		r.refuse(at, "the file is not UTF-8: save it as UTF-8")
 		return
+	case loneReturn.Match(content) && !bytes.Contains(content, []byte("\n")):
+		r.refuse(at, "its lines end with a carriage return alone: save it with line feeds")
+		return
 	case !r.spend(at, interpolationCost(string(content))):
 		return
 	}
@@ -117,6 +120,8 @@ func (r *reader) readVariables(f envFile, variables types.Mapping, lookUp dotenv
 	}
 	r.reportVariables(at, string(content), err)
 }
+
+var loneReturn = regexp.MustCompile(`\r[^\n]`)
 
 // parseRaw reads the format raw, that of docker run --env-file: a value is the rest of its line.
 func parseRaw(content []byte, variables types.Mapping, lookUp dotenv.LookupFn) {

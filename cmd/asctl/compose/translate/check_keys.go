@@ -99,7 +99,10 @@ func (w keyWalk) inside(name string, value any, place []string) {
 	m, _ := value.(map[string]any)
 	if slices.Contains(namedByUser, w.prefix+name) {
 		for _, key := range sortedKeys(m) {
-			w.mapping(below(m, key), name+".", append(slices.Clone(place), key))
+			inner := append(slices.Clone(place), key)
+			if w.origin.Find(inner...) != nil { // compose-go adds entries for links
+				w.mapping(below(m, key), name+".", inner)
+			}
 		}
 		return
 	}
@@ -107,12 +110,12 @@ func (w keyWalk) inside(name string, value any, place []string) {
 	items, _ := value.([]any)
 	for _, item := range items {
 		entry, _ := item.(map[string]any)
-		w.mapping(entry, name+".", append(slices.Clone(place), ItemKey(name, entry)))
+		w.mapping(entry, name+".", append(slices.Clone(place), itemKey(name, entry)))
 	}
 }
 
-// ItemKey returns what identifies an item of a service's list in its long syntax, or "".
-func ItemKey(list string, item map[string]any) string {
+// itemKey returns what identifies an item of a service's list in its long syntax, or "".
+func itemKey(list string, item map[string]any) string {
 	field := map[string]string{"volumes": "target", "ports": "target", "configs": "source", "secrets": "source"}[list]
 	if item[field] == nil {
 		return ""

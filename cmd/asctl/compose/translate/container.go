@@ -3,12 +3,15 @@ package translate
 import (
 	"cmp"
 	"math"
+	"net/netip"
 	"path"
+	"regexp"
 	"slices"
 	"time"
 
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/distribution/reference"
+	"github.com/mattn/go-shellwords"
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
@@ -40,8 +43,25 @@ func (s *service) translateContainer() {
 	if c.Init != nil {
 		s.settings["init"] = *c.Init
 	}
-	if len(c.ExtraHosts) > 0 {
-		s.settings["extraHosts"] = anyList(sortedSet(c.ExtraHosts.AsList(":")))
+	s.translateExtraHosts()
+}
+
+var hostName = regexp.MustCompile(`^[a-zA-Z0-9_][a-zA-Z0-9_.-]*$`)
+
+func (s *service) translateExtraHosts() {
+	var entries []string
+	for _, name := range sortedKeys(s.compose.ExtraHosts) {
+		for _, address := range s.compose.ExtraHosts[name] {
+			_, err := netip.ParseAddr(address)
+			isAddress := err == nil || address == "host-gateway"
+			if !isAddress || !hostName.MatchString(name) {
+				s.refuse(at("extra_hosts"), "each entry of extra_hosts must be NAME:IP or NAME:host-gateway")
+			}
+			entries = append(entries, name+":"+address)
+		}
+	}
+	if entries != nil {
+		s.settings["extraHosts"] = anyList(entries)
 	}
 }
 
@@ -73,6 +93,12 @@ func (s *service) translateCommand() {
 		s.settings["entrypoint"] = false
 	}
 	s.Configuration.Args = s.compose.Command
+	for _, key := range []string{"entrypoint", "command"} {
+		words := shellwords.NewParser()
+		if _, err := words.Parse(valueOf(s.origin.Find(key)).Value); err == nil && words.Position >= 0 {
+			s.warn(at(key), "%s ends before its first ;, &, |, < or >, as in Compose: no shell runs it; write sh -c '…'", key)
+		}
+	}
 }
 
 // Compose's default for stop_grace_period, and the longest that AS allows.

@@ -89,7 +89,9 @@ func (s *Service) Masked() *Service {
 		parts = append(parts, [2]string{value, "${" + name + "}"})
 		// A command that is written as one string is split into words, which may cut the value.
 		for word := range strings.FieldsFuncSeq(value, func(r rune) bool { return strings.ContainsRune(wordBreaks, r) }) {
-			parts = append(parts, [2]string{word, "${" + name + "}"})
+			if len(word) >= minWord {
+				parts = append(parts, [2]string{word, "${" + name + "}"})
+			}
 		}
 	}
 	slices.SortStableFunc(parts, func(a, b [2]string) int { return len(b[0]) - len(a[0]) })
@@ -164,6 +166,14 @@ func checkGroup(g *pb.Group) error {
 	autoscaling.NormalizeGroup(&spec)
 	spec.Desired = cmp.Or(spec.Desired, spec.Min)
 	return autoscaling.ValidateGroup(&spec)
+}
+
+func checkRule(m *pb.Rule) error {
+	var rule autoscaling.Rule
+	if err := convert.Rule(m, &rule); err != nil {
+		return err
+	}
+	return autoscaling.ValidateRule(&rule)
 }
 
 // refuseField reports a message that begins with a field of a manifest at the key that the field comes from.

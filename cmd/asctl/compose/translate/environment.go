@@ -44,10 +44,21 @@ func (s *service) translateEnvironment() {
 			s.refuse(key, "the value of %s is too long, with %d bytes: mount it as a file", name, len(value))
 		case isPublic:
 			c.Env[name] = value
+			if isRewritten(origin, name) {
+				s.warn(key, "environment: YAML reads %s as %.40q, as in Compose: put the value in quotes", name, value)
+			}
 		default:
 			c.SecretEnv[name] = s.addSecret(Secret{Variable: name, Value: Value(value)})
 		}
 	}
+}
+
+// isRewritten reports whether YAML has taken a value for a number or a date, and so changed it, as 1.10 to 1.1.
+func isRewritten(o *Origin, name string) bool {
+	if o == nil || o.Value == "" || strings.Contains(o.Text, "$") {
+		return false
+	}
+	return !strings.EqualFold(o.Text, o.Value) && o.Text != name+"="+o.Value
 }
 
 // IsText reports whether AS can store a value.
@@ -68,10 +79,14 @@ func (s *service) addSecret(secret Secret) string {
 	return secret.ID
 }
 
-var credentialName = regexp.MustCompile(`(?i)pass|secret|token|key|credential|auth|(^|_)pw($|_)|_pwd`)
+var credentialName = regexp.MustCompile(`(?i)pass(w|phrase|_|$)|secret|token|key(_|$)|credential|auth$|(^|_)pw(_|$)|_pwd`)
 
-// minTelling is the length from which a value may give a secret away. Shorter ones are ports, flags and names.
-const minTelling = 8
+const (
+	// MinTelling is the length from which any value may give a secret away. Shorter ones are ports, flags and names.
+	MinTelling = 8
+	// minWord is that length for a value that is known to be a credential, and for each of its words.
+	minWord = 3
+)
 
 // findCredentials warns of variables in commands, and notes those whose values must not be printed: they have the name
 // of a credential, or their value is in a secret.
@@ -88,7 +103,9 @@ func (s *service) findCredentials() {
 	}
 	s.CommandVariables = sortedKeys(all)
 	maps.DeleteFunc(all, func(name string, value Value) bool {
-		return !credentialName.MatchString(name) && !s.t.isInSecret(string(value))
+		isFlag := len(value) < minWord || value == "true" || value == "false"
+		isCredential := credentialName.MatchString(name) && !isFlag
+		return !isCredential && !s.t.isInSecret(string(value))
 	})
 	s.Credentials = all
 }
@@ -96,5 +113,5 @@ func (s *service) findCredentials() {
 func (t *translator) isInSecret(value string) bool {
 	has := func(secret Secret) bool { return strings.Contains(string(secret.Value), value) }
 	anyHas := func(s *service) bool { return slices.ContainsFunc(s.Secrets, has) }
-	return len(value) >= minTelling && slices.ContainsFunc(t.services, anyHas)
+	return len(value) >= MinTelling && slices.ContainsFunc(t.services, anyHas)
 }

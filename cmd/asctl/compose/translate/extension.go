@@ -13,7 +13,6 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -146,7 +145,7 @@ func (s *service) readRules(value any) {
 			rule, _ := d.Spec.(*pb.Rule)
 			rule.Labels = s.labels()
 			s.Rules = append(s.Rules, Rule{ID: id, Spec: rule})
-			if err := convert.Rule(rule, &autoscaling.Rule{}); err != nil {
+			if err := checkRule(rule); err != nil {
 				s.refuse(key, "x-as.rules: %v", err)
 			}
 		}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -23,15 +23,16 @@ const (
 // project. Its content on the user's machine says nothing, and is not read.
 func IsHostPath(source Origin) bool {
 	isInProject := strings.HasPrefix(source.Text, "$PWD/") || strings.HasPrefix(source.Text, "${PWD}/")
-	isAbsolute := path.IsAbs(source.Value) || filepath.IsAbs(source.Value) || strings.HasPrefix(source.Value, "~")
-	return isAbsolute && !isInProject
+	return absolutePath.MatchString(source.Value) && !isInProject
 }
+
+var absolutePath = regexp.MustCompile(`^([/\\~]|[A-Za-z]:)`)
 
 // translateBind copies a bound file or directory into the configuration.
 func (s *service) translateBind(v types.ServiceVolumeConfig) {
 	key := at("volumes", v.Target)
 	content := s.t.Contents[v.Source]
-	asVolume := fmt.Sprintf("--volume %s:%s=%s", s.Name, v.Target, s.ID+"-"+slug(path.Base(v.Target)))
+	asVolume := fmt.Sprintf("--volume %s:%s=%s", s.Name, v.Target, s.suggestVolume(v))
 	switch {
 	case strings.HasSuffix(v.Source, "/docker.sock"):
 		s.refuse(key, "AS gives no container Docker's socket: its pools route requests, and it replaces unhealthy "+
@@ -52,6 +53,15 @@ func (s *service) translateBind(v types.ServiceVolumeConfig) {
 	default:
 		s.copyBound(key, v, content)
 	}
+}
+
+// suggestVolume returns a name that depends only on the source, so that services which bind one directory get one volume.
+func (s *service) suggestVolume(v types.ServiceVolumeConfig) string {
+	source := s.writtenSource(v)
+	if len(source.Variables) > 0 { // a message does not repeat their values
+		return slug(strings.Join(sortedKeys(source.Variables), "-"))
+	}
+	return cmp.Or(slug(source.Value), "project")
 }
 
 // isPlaceholder reports whether a directory has only what keeps it in a repository.
@@ -76,11 +86,12 @@ func (s *service) copyBound(key []string, v types.ServiceVolumeConfig, content *
 	}
 	subject := s.Name + ":" + v.Target
 	if content.IsDirectory {
-		s.t.warn(s.origin.Position(key...), subject, "the directory's files are copied in, beside those that the image has there")
+		s.t.warn(s.origin.Position(key...), subject,
+			"the bound directory is copied in, and does not hide the files that the image has there")
 	}
 	if !v.ReadOnly {
 		s.t.warn(s.origin.Position(key...), subject,
-			"each container gets a copy, and what it writes there is lost; add :ro if it only reads")
+			"a bind mount becomes a copy, so what the container writes there is lost; add :ro if it only reads")
 	}
 }
 
@@ -133,7 +144,7 @@ func (s *service) translateSecrets() {
 			f.path = path.Join(secretsDirectory, f.path)
 		}
 		if declared.External {
-			f.external = serviceID(declared.Name)
+			f.external = idOf("secret", declared.Name)
 			s.warn(key, "the secret %s is external: set it with asctl secret set -n %s %s",
 				use.Source, s.t.project.Namespace, f.external)
 		}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/types"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -19,6 +18,8 @@ func (s *service) decideOnce() {
 	mayEnd := policy == "no" || policy == "none" || strings.HasPrefix(policy, "on-failure")
 	s.Once = isAwaited || valueOf(s.x.once)
 	switch {
+	case !mayEnd && !slices.Contains([]string{"", "always", "unless-stopped", "any"}, policy):
+		s.refuse(key, "%s %.40q must be always, unless-stopped, on-failure or no", key[len(key)-1], policy)
 	case isAwaited && s.x.once != nil && !*s.x.once:
 		s.refuse(at("x-as", "once"), "others wait for it to complete, so it must run once: remove once: false")
 	case s.Once || s.x.once != nil:
@@ -103,6 +104,9 @@ func (s *service) translateTask() {
 	g.Rollout.CheckpointDelay = cmp.Or(g.Rollout.CheckpointDelay, durationpb.New(0))
 	g.Rollout.BakeTime = cmp.Or(g.Rollout.BakeTime, durationpb.New(0))
 	g.Rollout.PreDeploy = cmp.Or(g.Rollout.PreDeploy, &pb.JobSpec{OwnCommand: true})
+	if !g.Rollout.PreDeploy.OwnCommand {
+		s.refuse(at("x-as", "group", "rollout", "preDeploy"), "it runs once, as its group's preDeploy: remove this one")
+	}
 	s.notePublished()
 }
 
@@ -128,12 +132,10 @@ func (s *service) decideExclusive(own *mount) {
 		s.refuse(at("x-as", "group"), "it is the only writer of the volume at %s, so it cannot scale: move that data "+
 			"elsewhere, or add exclusive: false to x-as.group if several containers may write it, all on one host", own.target)
 	}
-	mayLoseData := !g.Exclusive && !s.scales() && len(s.mounts) == 0 && g.GetMaxSize() > 0
-	if mayLoseData {
-		s.warn(at("image"), "if its image declares a VOLUME, that data is lost with each deploy; "+
-			"--volume SERVICE:PATH=NAME keeps it")
+	isSingle := !s.scales() && g.GetMaxSize() > 0
+	s.ExclusiveIfImageKeepsData = isSingle && !g.Exclusive && !slices.Contains(s.x.groupPaths, "exclusive")
+	if s.ExclusiveIfImageKeepsData && slices.ContainsFunc(s.mounts, func(m mount) bool { return !m.readOnly }) {
+		s.warn(at("volumes"), "in a deploy, the old and the new container both write its volumes; "+
+			"if they must not, add x-as: {group: {exclusive: true}}")
 	}
 }
-
-// isBind reports whether a mount names a path of the user's machine.
-func isBind(v types.ServiceVolumeConfig) bool { return v.Type == types.VolumeTypeBind }

@@ -49,7 +49,7 @@ func (s *service) translateHealthCheck() {
 	}
 	s.settings["healthCommand"] = check
 	if !s.Once {
-		s.warn(at("healthcheck"), "AS replaces a container that fails its health check; Docker only marks it")
+		s.warn(at("healthcheck"), "AS replaces a container that fails its healthcheck; Docker only marks it")
 	}
 }
 

@@ -32,10 +32,8 @@ type Section struct {
 }
 
 const (
-	tmpfsEffect  = "the files go to the container's disk"
-	removeIt     = "remove it, or run that service outside AS"
-	ownerEffect  = "the file belongs to the container's user"
-	deployEffect = "set rollout in x-as.group"
+	tmpfsEffect = "the files go to the container's disk"
+	removeIt    = "remove it, or run that service outside AS"
 )
 
 // Keys decides what becomes of each key of a Compose file. docs/compose-keys.md is generated from it.
@@ -102,7 +100,7 @@ var serviceKeys = []Key{
 		"AS retries with its own backoff", ""},
 	{"depends_on depends_on.condition depends_on.required", Translated,
 		"the order of `apply`; a service that others await with `service_completed_successfully` runs once for each version", ""},
-	{"depends_on.restart", Unneeded, "a service name follows its group to a new container", ""},
+	{"depends_on.restart", Ignored, "the service runs on when the other one is replaced", ""},
 	{"ports ports.target ports.protocol expose", Translated, "`ports`, behind the service's names; UDP gets a warning", ""},
 	{"ports.published ports.host_ip ports.mode ports.name ports.app_protocol", Unneeded,
 		"a port is not published, and gets a warning; `--hostname` puts it behind the pool", ""},
@@ -121,13 +119,14 @@ var serviceKeys = []Key{
 	{"volumes_from", Refused, "declare named volumes, and mount them in both services", ""},
 	{"configs configs.source configs.target configs.mode secrets secrets.source secrets.target secrets.mode", Translated,
 		"`files`; those of `secrets` come from a secret", ""},
-	{"configs.uid configs.gid secrets.uid secrets.gid", Ignored, ownerEffect, ""},
+	{"configs.uid configs.gid secrets.uid secrets.gid", Ignored, "the file belongs to the container's user", ""},
 	{"x-as", Translated, "see [x-as](#x-as)", ""},
 	{"extends profiles", Unneeded, "resolved first, as by Compose", ""},
-	{"tty stdin_open attach develop", Unneeded, "for work at a terminal; the container has none", ""},
+	{"attach develop", Unneeded, "only for `docker compose` itself", ""},
+	{"tty stdin_open", Ignored, "the container has no terminal", ""},
 	{"labels label_file annotations deploy.labels", Ignored, "the container gets only the labels of AS", ""},
-	{"logging", Ignored, "the provider's settings apply; asctl group logs shows the output", ""},
-	{"pull_policy pull_refresh_after", Ignored, "an unchanged tag keeps its digest; asctl group refresh --all pulls it again",
+	{"logging", Ignored, "the provider's settings apply; asctl instance logs shows the output", ""},
+	{"pull_policy pull_refresh_after", Ignored, "an unchanged tag keeps its digest; asctl group refresh GROUP --all pulls it again",
 		"missing if_not_present"},
 	{"platform", Ignored, "a host pulls the image for its own platform; x-as.hostSelector chooses hosts", ""},
 	{"tmpfs", Ignored, tmpfsEffect, ""},
@@ -141,7 +140,7 @@ var serviceKeys = []Key{
 	{"runtime isolation credential_spec", Ignored, "the engine's default applies", "runc default"},
 	{"deploy.mode deploy.endpoint_mode deploy.placement deploy.resources.reservations.generic_resources", Ignored,
 		"AS places replicas itself; x-as.hostSelector chooses hosts", "replicated vip"},
-	{"deploy.update_config deploy.rollback_config", Ignored, deployEffect, ""},
+	{"deploy.update_config deploy.rollback_config", Ignored, "set rollout in x-as.group", ""},
 	{"pre_start", Ignored, "it does not run; set rollout.preDeploy in x-as.group", ""},
 	{"post_start pre_stop", Ignored, "it does not run; put it into the command", ""},
 	{"network_mode", Refused, "remove it, and reach other services by their names", ""},

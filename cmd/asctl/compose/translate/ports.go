@@ -130,14 +130,18 @@ func (s *service) translateBalancer() {
 func (s *service) notePublished() {
 	var unserved []string
 	for _, port := range s.published() {
-		isServed := slices.ContainsFunc(s.Group.Balancers, func(b *pb.Group_Balancer) bool { return b.Port == port })
-		if !isServed {
+		isFirst := slices.Index(s.Configuration.Ports, port) == 0
+		serves := func(b *pb.Group_Balancer) bool {
+			byDefault := b.Port == 0 && isFirst
+			return b.Port == port || byDefault
+		}
+		if !slices.ContainsFunc(s.Group.Balancers, serves) {
 			unserved = append(unserved, fmt.Sprint(port))
 		}
 	}
 	if len(unserved) > 0 {
 		s.t.warn(s.origin.Position("ports"), s.Name+":"+strings.Join(unserved, ","),
-			"not published; --hostname SERVICE=NAME[:PORT] puts a service behind the pool "+s.t.options.Pool)
+			"ports are not published; --hostname SERVICE=NAME[:PORT] puts a service behind the pool "+s.t.options.Pool)
 	}
 	for _, p := range s.compose.Ports {
 		if p.Target == httpsPort || p.Published == strconv.Itoa(httpsPort) {

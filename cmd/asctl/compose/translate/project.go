@@ -52,6 +52,9 @@ type Service struct {
 	DependsOn     []Dependency
 	// Once reports that the service is a task: its group has size 0, and its command runs once for each version.
 	Once bool
+	// ExclusiveIfImageKeepsData reports that the group is not exclusive only because it is behind a pool. If its image
+	// declares a VOLUME that no mount covers, it must be, or each deploy loses that data. Only a cluster can tell.
+	ExclusiveIfImageKeepsData bool
 	// CommandVariables are the variables whose values are in the command, the arguments or the health check.
 	CommandVariables []string
 	// Credentials are those of them whose values must not be printed. Masked replaces them.

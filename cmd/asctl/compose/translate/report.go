@@ -36,6 +36,9 @@ func (r *report) warn(at Position, subject, text string) {
 		r.warnings = append(r.warnings, &warning{at: at, text: text})
 	}
 	w := r.warnings[i]
+	if at.File == w.at.File && at.Line < w.at.Line {
+		w.at = at
+	}
 	if subject != "" && !slices.Contains(w.subjects, subject) {
 		w.subjects = append(w.subjects, subject)
 	}

@@ -22,6 +22,8 @@ type translator struct {
 	// services are in the order of depends_on.
 	services  []*service
 	secretIDs map[string]bool
+	// boundAs has the volume that --volume has made of each bound path.
+	boundAs map[string]string
 }
 
 // service is a service while it is translated.
@@ -91,10 +93,13 @@ func Outline(in *Input, options Options) (*Project, error) {
 }
 
 func newTranslator(in *Input, options Options) *translator {
-	t := &translator{Input: in, report: report{redact: in.Redact}, options: options, secretIDs: map[string]bool{}}
+	t := &translator{
+		Input: in, report: report{redact: in.Redact}, options: options,
+		secretIDs: map[string]bool{}, boundAs: map[string]string{},
+	}
 	t.project = &Project{
 		Name:      in.Project.Name,
-		Namespace: cmp.Or(options.Namespace, slug(in.Project.Name)),
+		Namespace: cmp.Or(options.Namespace, idOf("project", in.Project.Name)),
 	}
 	if !autoscaling.ValidID(t.project.Namespace) {
 		t.refuse(in.Origin.Position("name"), "the project's name %q cannot be a namespace, which has %s: choose one with -n",
@@ -205,11 +210,13 @@ func slug(name string) string {
 	}, strings.ToLower(name)), "-")
 }
 
-// serviceID returns the id of a service. An id begins with a letter.
-func serviceID(name string) string {
+func serviceID(name string) string { return idOf("service", name) }
+
+// idOf returns a name as an id. That begins with a letter, so a name that begins with a digit gets its kind before it.
+func idOf(kind, name string) string {
 	id := slug(name)
 	if id != "" && id[0] <= '9' {
-		return "service-" + id
+		return kind + "-" + id
 	}
 	return id
 }

@@ -23,7 +23,7 @@ func (s *service) translateMounts() {
 		switch {
 		case isNamedByFlag:
 			s.addMount(key, mount{s.t.volumeName(name), v.Target, v.ReadOnly})
-		case isBind(v):
+		case v.Type == types.VolumeTypeBind:
 			binds = append(binds, v)
 		case v.Type == types.VolumeTypeTmpfs:
 			s.warn(key, "a mount of type tmpfs is ignored: %s", tmpfsEffect)
@@ -61,13 +61,22 @@ func (s *service) takeVolumeFlag(v types.ServiceVolumeConfig) (string, bool) {
 			continue
 		}
 		delete(s.flags.volumes, place)
-		if isBind(v) {
+		if v.Type == types.VolumeTypeBind {
+			s.t.noteBoundAs(s, v, name)
 			s.warn(at("volumes", v.Target), "--volume copies no data: if the bound directory has some, "+
 				"copy it into the volume before the first start")
 		}
 		return name, true
 	}
 	return "", false
+}
+
+// noteBoundAs warns if --volume gives two names to a directory that two services share in Compose.
+func (t *translator) noteBoundAs(s *service, v types.ServiceVolumeConfig, name string) {
+	if other := t.boundAs[v.Source]; other != "" && other != name {
+		s.warn(at("volumes", v.Target), "--volume makes two volumes of one directory, %s and %s: they share no data", other, name)
+	}
+	t.boundAs[v.Source] = name
 }
 
 // writtenSource returns the source of a mount before it was made absolute. It is empty if that is not known.
