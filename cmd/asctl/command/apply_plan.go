@@ -172,8 +172,8 @@ func (a *applier) warnScheduledSizes(group *step, tasks []proto.Message) {
 	}
 }
 
-// deployPaths returns the paths by which the step changes preDeploy, makes a group exclusive or shares another volume,
-// and those they need.
+// deployPaths returns the paths by which the step changes preDeploy, makes a group exclusive, shares another volume
+// or gives the first service name, and those they need.
 func deployPaths(s *step) []string {
 	below := func(prefixes ...string) []string {
 		return slices.DeleteFunc(slices.Clone(s.paths), func(path string) bool {
@@ -187,9 +187,13 @@ func deployPaths(s *step) []string {
 	if slices.Contains(s.paths, "exclusive") && s.document.Spec.(*pb.Group).Exclusive {
 		paths = append(paths, below("exclusive", "min_size", "max_size", "warm_pool", "maintenance")...)
 	}
-	if have, ok := s.current.(*pb.Group); ok && slices.Contains(s.paths, "shared_volumes") {
-		if all := union(have.SharedVolumes, s.document.Spec.(*pb.Group).SharedVolumes); len(all) > len(have.SharedVolumes) {
-			paths = append(paths, "shared_volumes")
+	if have, ok := s.current.(*pb.Group); ok {
+		want := s.document.Spec.(*pb.Group)
+		if len(union(have.SharedVolumes, want.SharedVolumes)) > len(have.SharedVolumes) {
+			paths = append(paths, below("shared_volumes")...)
+		}
+		if len(have.ServiceNames) == 0 {
+			paths = append(paths, below("service_names")...)
 		}
 	}
 	return paths

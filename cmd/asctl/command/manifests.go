@@ -86,17 +86,28 @@ func loadManifests(c *call, files []string) ([]*manifest.Document, error) {
 		}
 		c.noteReferences(d.Spec)
 	}
-	slices.SortStableFunc(documents, func(x, y *manifest.Document) int { return applyOrder(x) - applyOrder(y) })
+	sortDocuments(documents)
 	return documents, nil
 }
 
-// applyOrder puts groups with service names before the others, whose containers may need the names when they start.
-func applyOrder(d *manifest.Document) int {
-	order := 2 * slices.IndexFunc(manifestKinds, func(k manifest.Kind) bool { return k.Name == d.Kind.Name })
-	if g, _ := d.Spec.(*pb.Group); len(g.GetServiceNames()) > 0 {
-		order--
+// sortDocuments sorts by kind. Groups with service names, and their configurations, come before the other
+// configurations, whose changes start containers that need the names.
+func sortDocuments(documents []*manifest.Document) {
+	isEarly := map[string]bool{}
+	for _, d := range documents {
+		if g, _ := d.Spec.(*pb.Group); len(g.GetServiceNames()) > 0 {
+			isEarly[documentName(d)] = true
+			isEarly[references(d, g)[0]] = true
+		}
 	}
-	return order
+	order := func(d *manifest.Document) int {
+		n := slices.IndexFunc(manifestKinds, func(k manifest.Kind) bool { return k.Name == d.Kind.Name })
+		if isEarly[documentName(d)] || d.Kind.Name == resource.NotificationTargets.Manifest {
+			return n - len(manifestKinds)
+		}
+		return n
+	}
+	slices.SortStableFunc(documents, func(x, y *manifest.Document) int { return order(x) - order(y) })
 }
 
 // setNamespaces sets the namespace of each document that has none, and returns the documents that contradict --namespace
