@@ -26,6 +26,7 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 	if err := p.awaitDeletions(ctx); err != nil {
 		return err
 	}
+	p.decideExclusive(ctx)
 	p.warnLostHostnames()
 	defer p.noteRemovedServices() // also after an error, which may be about what they still have
 	whole, err := p.prepare(ctx)

@@ -17,6 +17,7 @@ func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeF
 	if err != nil {
 		return err
 	}
+	p.decideExclusive(ctx)
 	p.warnLostHostnames()
 	defer p.noteRemovedServices()
 	switch err := p.nameSecrets(ctx); {

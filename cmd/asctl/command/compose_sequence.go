@@ -40,9 +40,10 @@ func newSequence(p *project, whole *applier) *sequence {
 	q := &sequence{project: p, whole: whole}
 	for _, service := range p.model.Services {
 		hasSteps := slices.ContainsFunc(whole.steps, func(s *step) bool { return serviceOf(s) == service.ID && s.changes() })
-		q.turns = append(q.turns, &turn{
-			Service: service, changes: hasSteps || app.IsHeldBack(p.groups[service.ID]), isAwaited: p.Flags.Wait,
-		})
+		t := &turn{Service: service, changes: hasSteps || app.IsHeldBack(p.groups[service.ID])}
+		decidesExclusive := t.changes && p.undecided[t.ID]
+		t.isAwaited = p.Flags.Wait || decidesExclusive
+		q.turns = append(q.turns, t)
 	}
 	isOptional := map[*turn]bool{}
 	for _, t := range slices.Backward(q.turns) { // a service comes before those that depend on it
@@ -111,6 +112,9 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 		return nil
 	}
 	t.progress, err = t.readiness.Check(ctx)
+	if t.progress.Ready {
+		err = q.settleExclusive(ctx, t.Service)
+	}
 	t.ended = err != nil || t.progress.Ready
 	switch {
 	case ctx.Err() != nil:
