@@ -196,6 +196,7 @@ type volumePin struct {
 	homes     []*autoscaling.VolumeHome
 	taken     *autoscaling.VolumeHome // by another group, so that no host is left
 	fixedOnly bool                    // a bought host would take the volume with it
+	last      *autoscaling.Host       // without homes, the only host that is left; see lastHost
 }
 
 // pinOf keeps a released volume, too, as long as its host can take the launch: nobody wants to lose data for nothing.
@@ -219,14 +220,20 @@ func pinOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersi
 	}
 	if home := homeOfCompanion(r, g, v); home != nil {
 		p.homes = append(p.homes, home)
+		return p
 	}
+	p.last = lastHost(r, g, v)
 	return p
 }
 
 // canStayWith reports whether the volume's host can take the version once the group's instance is gone.
 func canStayWith(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, home *autoscaling.VolumeHome) bool {
 	h := r.Host(home.Provider, home.Host)
-	if h == nil || !home.IsOn(h) || !h.IsOpen() || h.IsDegraded() {
+	return h != nil && home.IsOn(h) && canStayOn(r, g, v, h)
+}
+
+func canStayOn(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, h *autoscaling.Host) bool {
+	if !h.IsOpen() || h.IsDegraded() {
 		return false
 	}
 	all, own := r.HostUse(g.UID, h.Provider, h.ID)
@@ -244,6 +251,8 @@ func (p volumePin) allows(h *autoscaling.Host) bool {
 	switch {
 	case p.taken != nil, p.fixedOnly && h.IsBought():
 		return false
+	case p.last != nil:
+		return h.ID == p.last.ID
 	case len(p.homes) == 0:
 		return h.IsOpen()
 	}
@@ -254,7 +263,11 @@ func (p volumePin) allows(h *autoscaling.Host) bool {
 // zonesFor returns the zones in which the version can launch. With other zones than its volume's, a backoff there
 // would look like a lack of capacity.
 func zonesFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []autoscaling.Zone {
-	for _, home := range pinOf(r, g, v).homes {
+	pin := pinOf(r, g, v)
+	if pin.last != nil && pin.last.Zone != "" {
+		return []autoscaling.Zone{{Name: pin.last.Zone}}
+	}
+	for _, home := range pin.homes {
 		if h := r.Host(home.Provider, home.Host); h != nil && h.Zone != "" && isInZones(r, g, h) {
 			return []autoscaling.Zone{{Name: h.Zone}}
 		}

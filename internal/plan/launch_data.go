@@ -223,7 +223,7 @@ func (l *launchCheck) removedVolume() (volume string, last *autoscaling.Instance
 	if !slices.ContainsFunc(l.names, isNew) {
 		return "", nil
 	}
-	last = l.lastServed()
+	last = lifecycle.LastServed(l.Reader, l.group)
 	if last == nil || last.Provider != l.i.Provider || last.Host != l.i.Host {
 		return "", nil
 	}
@@ -233,19 +233,4 @@ func (l *launchCheck) removedVolume() (volume string, last *autoscaling.Instance
 		}
 	}
 	return "", nil
-}
-
-// lastServed returns the instance that the group has in service or had last, or nil. Its record may not be final yet.
-func (l *launchCheck) lastServed() *autoscaling.Instance {
-	for i := range l.Reader.Instances(l.group.UID) {
-		if i.Served {
-			return i
-		}
-	}
-	for i := range l.Reader.FinalInstances(l.group.UID) { // the newest first
-		if i.Served {
-			return i
-		}
-	}
-	return nil
 }

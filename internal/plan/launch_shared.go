@@ -17,7 +17,8 @@ func (l *launchCheck) holdShared() Fact {
 	if instead := l.followData(); instead != nil {
 		return instead
 	}
-	if volume, writer := l.otherWriter(l.group.Shares); writer != nil && l.lastServed() == nil {
+	volume, writer := l.otherWriter(l.group.Shares)
+	if writer != nil && lifecycle.LastServed(l.Reader, l.group) == nil {
 		return l.wait(note.VolumeHasStranger(writer.Name, volume, l.i.Host))
 	}
 	return nil

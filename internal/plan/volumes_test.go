@@ -116,3 +116,19 @@ func TestAnExclusiveGroupStopsOnlyWhenTheNextImageIsThere(t *testing.T) {
 		"lifetime":     "DB manual mortal; unknown v2; DB image=v2; 5m; ? starts [db@h0]; pulled; 1m; ? [db@h0 db@h0]",
 	})
 }
+
+// Its image may declare a VOLUME, whose data only that host has.
+func TestAnExclusiveGroupWithoutANamedVolumeStaysWhileItsHostCanTakeIt(t *testing.T) {
+	const elsewhere = "; - @h0, @h1, @h4"
+	playVolumes(t, 4, "DB exclusive on=h3 manual; 1m; DB anywhere", map[string]string{
+		"stopped":  "DB n=0; 1m; DB n=1; 1m; ? starts [db@h3 db@h3]",
+		"rebooted": "reboot h3; 3m; ? starts [db@h3 db@h3]",
+		"drained":  "drain h3; 3m; ? db serves 1; - IN_SERVICE on h3",
+		"fenced":   "silence h3; 1m; fence h3; 5m; ? db serves 1; - IN_SERVICE on h3",
+	})
+	playVolumes(t, 4, "DB exclusive on=h3; 1m; DB anywhere; 2m", map[string]string{
+		"a deploy":     "DB image=v2; 2m; ? refresh SUCCESSFUL" + elsewhere,
+		"a rollback":   "DB image=crashes; 10m; ? ROLLED_BACK, db serves 1" + elsewhere,
+		"another host": "DB on=h1; 2m; ? IN_SERVICE on h1",
+	})
+}

@@ -1,0 +1,38 @@
+package lifecycle
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// LastServed returns an instance that the group has in service, or had last; or nil. Its record may not be final yet.
+func LastServed(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
+	for i := range r.Instances(g.UID) {
+		if i.Served {
+			return i
+		}
+	}
+	for i := range r.FinalInstances(g.UID) { // the newest first
+		if i.Served {
+			return i
+		}
+	}
+	return nil
+}
+
+// lastHost returns the fixed host on which an exclusive group has served last, if that can take the version; or nil.
+// The state does not know the volumes that a provider keeps for an image's VOLUME, so it moves no such group needlessly.
+func lastHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Host {
+	if !g.Exclusive || v == nil {
+		return nil
+	}
+	last := LastServed(r, g)
+	if last == nil || last.Provider != v.Template.Provider {
+		return nil
+	}
+	h := r.Host(last.Provider, last.Host)
+	if h == nil || h.IsBought() || !canStayOn(r, g, v, h) {
+		return nil
+	}
+	return h
+}
