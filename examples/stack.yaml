@@ -2,10 +2,8 @@
 #
 # docs/recipes.md has the steps, and creates the secrets. These lines belong in the cluster's asserver.yaml:
 #> providers:
-#>   balancer:
-#>     edge: {pools: {redis: {mode: tcp, listen: "${NODE_ADDRESS}:6379"}}}
 #>   metric-source:
-#>     queues: {type: redis, url: "redis://${NODE_ADDRESS}:6379", password: {file: redis-password}}
+#>     queues: {type: redis, url: "redis://redis:6379", namespace: default, password: {file: redis-password}}
 kind: Configuration
 metadata: {name: redis}
 spec:
@@ -26,7 +24,7 @@ spec:
   maxSize: 1
   exclusive: true # never two at a time, and always on the host of the volume
   configuration: redis
-  balancers: [{provider: edge, pool: redis, drainTimeout: 1s}]
+  serviceNames: [redis] # the other containers reach it at redis:6379
   rollout: {onChange: refresh}
 ---
 kind: Configuration

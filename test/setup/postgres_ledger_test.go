@@ -13,9 +13,10 @@ import (
 	"github.com/asctl/as/test/rig"
 )
 
-// ledger is a client that inserts numbers through the pool db, and remembers those whose commit was acknowledged.
+// ledger is a client that inserts numbers by the service name db, and remembers those whose commit was acknowledged.
 type ledger struct {
 	config *pgx.ConnConfig
+	relays *nameDialer
 	stop   func()
 
 	mu      sync.Mutex
@@ -24,12 +25,14 @@ type ledger struct {
 
 func (s *site) startLedger() *ledger {
 	config, err := pgx.ParseConfig("postgres://postgres:" + s.on(s.You, "cat db-password") +
-		"@10.0.0.11,10.0.0.12,10.0.0.13/shop?sslmode=disable&connect_timeout=3")
+		"@db/shop?sslmode=disable&connect_timeout=10")
 	s.must(err)
-	config.DialFunc = func(ctx context.Context, _, address string) (net.Conn, error) { return s.You.Dial(ctx, address) }
+	relays := s.newNameDialer("db", "5432")
+	config.LookupFunc = func(_ context.Context, name string) ([]string, error) { return []string{name}, nil }
+	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return relays.dial(ctx, 0) }
 	ctx, cancel := context.WithCancel(s.Context())
 	var writing sync.WaitGroup
-	l := &ledger{config: config, stop: func() {
+	l := &ledger{config: config, relays: relays, stop: func() {
 		cancel()
 		writing.Wait()
 	}}

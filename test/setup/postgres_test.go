@@ -49,6 +49,7 @@ func TestPostgreSQL(t *testing.T) {
 				rebooted, err := s.Reboot(s.Context(), n+1)
 				s.must(err)
 				s.nodes[n] = rebooted
+				l.relays.replace(n, rebooted)
 				l.expectAll(s)
 			})
 			s.try("dumps by hand", func(s *site) { s.onlyWholeDumpsCount(store) })
@@ -91,9 +92,6 @@ func (s *site) startDatabase(mount string) {
 	// The rig reaches neither Docker Hub nor Debian's archive. Its image has ssh already.
 	s.saveBlock("Build the image", "dockerfile", "/root/db.Dockerfile", "FROM ", "FROM registry.example.com/", "RUN apt-get", "#")
 	s.followPostgres("Build the image")
-	s.saveBlock("Add a pool", "yaml", "/root/pool.yaml")
-	s.on(s.You, "cat pool.yaml >>"+clusterDirectory+"/asserver.yaml")
-	s.followPostgres("Add a pool")
 	s.saveBlock("Run the database", "yaml", "/root/db.yaml",
 		"db:/var/lib/postgresql/data", mount, "onChange: refresh", "onChange: refresh, checkpointDelay: 1s, bakeTime: 1s")
 	s.followPostgres("Run the database")

@@ -50,14 +50,15 @@ func TestOneServerWithOnlyAPublicAddress(t *testing.T) {
 		s.on(s.nodes[0], "ufw allow 22,7400/tcp; ufw --force enable")
 		output, err := s.terminal(s.up(), func(string) {})
 		s.must(err)
-		s.match(output, "docker0 to any port 6379,")
+		s.match(output, "docker0 to any port .*7500")
 		for line := range strings.Lines(output) {
 			if strings.HasPrefix(line, "ufw ") {
 				s.on(s.nodes[0], line)
 			}
 		}
 		s.you(getShop + "enqueue/1")
-		s.you("asctl job run worker -- redis-cli -h as.internal ping", "NOAUTH")
+		s.you("asctl job run worker -- redis-cli -h redis ping", "NOAUTH")
+		s.you(`asctl job run worker -- python3 -c 'import socket; socket.create_connection(("as.internal", 7500), 5)'`)
 	})
 	s.try("growth is refused", func(s *site) {
 		more, err := s.BootDebian13(s.Context(), 2, 3)
@@ -81,7 +82,7 @@ func (s *site) containersAreClosed() {
 	s.match(published, `^(`+privateIP+`:\d+\s*){2,}$`)
 	s.on(s.You, `ip route replace "$1" via "$2"`, privateIP, publicIP)
 	const connect = `timeout 1 bash -c 'exec 3<>/dev/tcp/$0/$1' "$@" 2>/dev/null && echo open || echo closed`
-	for port := range strings.FieldsSeq(strings.ReplaceAll(published, privateIP+":", "") + " 6379 7490 7500") {
+	for port := range strings.FieldsSeq(strings.ReplaceAll(published, privateIP+":", "") + " 7490 7500") {
 		for _, address := range []string{publicIP, privateIP} {
 			s.match(address+":"+port+" "+s.on(s.You, connect, address, port), "closed")
 		}

@@ -15,17 +15,17 @@ import (
 	"github.com/asctl/as/test/rig"
 )
 
-// startCounter increments a key through each node in turn until the test ends, and fails it if a value does not rise.
-// The function that it returns waits for further values.
-func (s *site) startCounter() (awaitMore func(*site)) {
+// startCounter increments a key through the relay of each host in turn until the test ends, and fails it if a value does
+// not rise. The function that it returns waits for further values.
+func (s *site) startCounter(relays *nameDialer) (awaitMore func(*site)) {
 	logging.Disable()
 	password := s.on(s.You, "cat "+clusterDirectory+"/redis-password")
 	var clients []*redis.Client
-	for n, node := range s.nodes {
+	for n := range s.nodes {
 		client := redis.NewClient(&redis.Options{
-			Addr: node.Address + ":6379", Password: password, Protocol: 2, MaxRetries: -1, DialerRetries: 1,
-			ConnMaxLifetime: time.Duration(n) * time.Second, // the first stays with its server, the others find new ones
-			Dialer:          func(ctx context.Context, _, address string) (net.Conn, error) { return s.You.Dial(ctx, address) },
+			Addr: "redis:6379", Password: password, Protocol: 2, MaxRetries: -1, DialerRetries: 1,
+			ConnMaxLifetime: time.Duration(n) * 3 * time.Second, // the first stays with its server, the others find new ones
+			Dialer:          func(ctx context.Context, _, _ string) (net.Conn, error) { return relays.dial(ctx, n) },
 		})
 		s.Cleanup(func() { client.Close() })
 		clients = append(clients, client)
@@ -68,13 +68,15 @@ func (s *site) redisHost() int {
 func (s *site) counterNeverRepeats() {
 	n := s.redisHost()
 	host := "containers/" + s.nodes[n].Name
-	s.you("redis-cli -h 10.0.0.11 incr counter", "NOAUTH")
-	awaitMore := s.startCounter()
+	s.you("asctl job run worker -- redis-cli -h redis incr counter", "NOAUTH")
+	relays := s.newNameDialer("redis", "6379")
+	awaitMore := s.startCounter(relays)
 	awaitMore(s)
 	s.step("deploy", func(s *site) {
 		s.you(`sed -i 's/appendonly yes/&\\nmaxclients 500/' stack.yaml; ` + applyStack)
 		s.you("asctl instance exec redis -- redis-cli config get maxclients", "\n500\n")
 		awaitMore(s)
+		s.await(s.You, explainWorkers, `missing key "rq:queue:default"`) // the metric source has found the new instance
 	})
 	s.step("drain", func(s *site) {
 		defer s.unchanged(instancesOf("redis"), s.You)()
@@ -86,6 +88,7 @@ func (s *site) counterNeverRepeats() {
 		rebooted, err := s.Reboot(s.Context(), n+1)
 		s.must(err)
 		s.nodes[n] = rebooted
+		relays.replace(n, rebooted)
 		awaitMore(s)
 		s.await(s.You, hostsOf("redis"), "^"+rebooted.Name+"$")
 		s.await(s.You, getShop, "^v2$")
@@ -98,6 +101,7 @@ func (s *site) redisStartsElsewhere() {
 	host.PowerOff()
 	s.await(s.You, listHosts, host.Name+" UNREACHABLE")
 	s.you("asctl host lost --fenced --yes containers/" + host.Name)
+	s.await(s.You, explainWorkers, "has the service name redis, but no ready instance")
 	s.you("asctl group release-volume --yes redis")
 	s.await(s.You, "asctl instance exec redis -- redis-cli exists counter", "^0$")
 }

@@ -10,16 +10,15 @@ import (
 
 const (
 	applyStack     = "asctl apply -f stack.yaml --wait"
+	explainWorkers = "asctl explain group worker --verbose | tr -s ' \\n' ' '"
 	getShop        = "curl -fsS https://" + shop + "/"
 	databaseServer = "postgres://postgres@10.0.0.1/"
 	migrations     = "select string_agg(version::text, ' ' order by version) from commands where name = 'migrate'"
 	// asCI gives the next command only a token with the grant that the page names.
 	asCI = "AS_TOKEN=$(asctl token create --description ci --grant editor@default/shop+worker+redis --jq .token) " +
 		"AS_ADDR=10.0.0.11:7400 AS_CACERT=" + clusterDirectory + "/ca.pem HOME=/tmp "
-	// adaptStack takes Redis from the rig's registry, and shortens the waits.
-	// The rule on CPU only observes, since the test compares the shop's instances.
-	adaptStack = `sed -e 's|image: redis|image: registry.example.com/redis|' ` +
-		`-e 's/onChange: refresh/&, checkpointDelay: 1s, bakeTime: 1s/' ` +
+	// adaptStack shortens the waits. The rule on CPU only observes, since the test compares the shop's instances.
+	adaptStack = `sed -e 's/onChange: refresh/&, checkpointDelay: 1s, bakeTime: 1s/' ` +
 		`-e 's/  targetTracking/  mode: observe\n&/' ` +
 		`-e 's/perInstance: 10/&, period: 2s, scaleInWindow: 2s, idleAfter: 2s/'`
 )
@@ -47,9 +46,7 @@ func TestStack(t *testing.T) {
 		}
 		s.await(s.You, getShop, "^v1$")
 		s.match(s.on(s.You, psql(migrations)), "^1$")
-		// The metric source has asked for Redis before it ran, and the pool counts that for a minute. The machine
-		// may be busy.
-		const expected = "^ |group/redis *REQUESTS_FAILING|CPU_SHORTAGE|FREQUENT_ELECTIONS"
+		const expected = "^ |CPU_SHORTAGE|FREQUENT_ELECTIONS" // the machine may be busy
 		s.await(s.You, "asctl doctor | sed -E '\\,"+expected+",d'", "^(nothing is late.*)?$")
 	})
 	s.try("a slow upload", (*site).slowUploadsBlockNobody)
@@ -83,6 +80,7 @@ func (s *site) prepareStack() {
 		_, err := s.You.Run(s.Context(), "sh stack/images.sh")
 		built <- err
 	}()
+	s.must(s.PushOfficial(s.Context(), "redis:7"))
 	s.on(s.Services, `version=$(ls /usr/lib/postgresql | tail -n 1)
 		rm -rf /etc/postgresql/*
 		pg_createcluster --locale C.UTF-8 -o listen_addresses=10.0.0.1,127.0.0.1 -o ssl=off $version stack
@@ -142,10 +140,9 @@ func (s *site) commandsRun() {
 }
 
 func (s *site) workersLoseNoTask() {
-	const explain = "asctl explain group worker --verbose | tr -s ' \\n' ' '"
 	progress := psql("select count(*) filter (where done), count(distinct worker) filter (where not done) from tasks")
 	s.match(s.on(s.You, instancesOf("worker")), "^$")
-	s.await(s.You, explain, `missing key "rq:queue:default"`)
+	s.await(s.You, explainWorkers, `missing key "rq:queue:default"`)
 	s.exits("[12]", "sed s/LLEN/DEL/ stack.yaml | asctl apply -f - --dry-run", `"DEL" is not one of LLEN`)
 	s.you(getShop + "enqueue/25")
 	s.await(s.You, progress, `^0\|3$`)
@@ -154,7 +151,7 @@ func (s *site) workersLoseNoTask() {
 	s.step("a failing query removes none", func(s *site) {
 		defer s.unchanged(instancesOf("worker"), s.You)()
 		s.you("sed s/ZCARD/LLEN/ stack.yaml | asctl apply -f -")
-		s.await(s.You, explain, `key "rq:wip:default" is not a list`)
+		s.await(s.You, explainWorkers, `key "rq:wip:default" is not a list`)
 		s.on(s.You, "sleep 5") // longer than the rule waits before a scale-in
 		s.you("asctl apply -f stack.yaml")
 	})
@@ -176,20 +173,24 @@ func (s *site) stagingIsSeparate() {
 	defer s.unchanged("asctl instance exec redis -- redis-cli get orders", s.You)()
 	s.must(s.Resolve(s.Context(), "staging.example.com", s.nodes...))
 	s.on(s.You, psql("create database staging")+`
-		sed -e 's/shop.example/staging.example/; s|redis:/data|staging-&|; s/pool: redis/pool: staging-redis/' \
+		sed -e 's/shop.example/staging.example/; s|redis:/data|staging-&|' \
+			-e 's/serviceNames.*/&\n  balancers: [{provider: edge, pool: redis}]/' \
 			-e 's/source: queues/source: staging-queues/' \
 			-e 's|/up}|&, {provider: edge, pool: internal, hostnames: [billing]}|' stack.yaml >staging.yaml
 		cd "$1"; umask 077; echo other >staging-password
-		sed -i -e 's/pools: {/&staging-redis: {mode: tcp, listen: "${NODE_ADDRESS}:6380"}, /' \
-			-e '/queues/{p; s/queues/staging-&/; s/6379/6380/; s/redis-password/staging-password/}' asserver.yaml
+		sed -i '/queues/{p; s/queues/staging-&/; s/default/staging/; s/redis-password/staging-password/}' asserver.yaml
+		echo '  balancer: {edge: {pools: {redis: {mode: tcp, listen: "${NODE_ADDRESS}:6379"}}}}' >>asserver.yaml
 		asctl namespace create staging
 		echo other | asctl -n staging secret set redis-password
-		echo redis://:other@as.internal:6380 | asctl -n staging secret set redis-url
+		echo redis://:other@redis:6379 | asctl -n staging secret set redis-url
 		echo "$2"staging | asctl -n staging secret set database-url`, clusterDirectory, databaseServer)
 	s.you(s.up())
 	s.you("asctl -n staging apply -f staging.yaml --wait")
+	s.exits("[12]", "sed s/staging-queues/queues/ staging.yaml | asctl -n staging apply -f - --dry-run", "another namespace")
 	s.you("curl -fsS https://staging.example.com/", "^v2\n$")
 	s.you(`asctl job run worker -- python3 -c 'from urllib.request import Request, urlopen
 print(urlopen(Request("http://as.internal:7500/", headers={"Host": "billing"})).read())'`, "v2")
 	s.you("asctl -n staging instance exec redis -- redis-cli get orders", "^2\n$")
+	s.you(`asctl job run worker -- python3 -c 'from redis import Redis
+print("orders", Redis("as.internal", password="other").get("orders"))'`, "orders b'2'")
 }

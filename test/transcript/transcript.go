@@ -11,8 +11,8 @@ import (
 
 // varying matches what differs from run to run. It is removed from both the page and the real output.
 var varying = regexp.MustCompile(strings.Join([]string{
-	// Ids of instances and of requests, times, durations and addresses.
-	`\bi-[0-9a-f]{17}\b`,
+	// Ids of instances, jobs and requests, times, durations and addresses.
+	`\b[ij]-[0-9a-f]{17}\b`,
 	`\b[0-9a-f]{8}-[0-9a-f.-]{27,}`,
 	`(\d{4}-\d\d-\d\dT)?\d\d:\d\d:[\d.]+Z?`,
 	`\b(\d[\d.]*(ms|s|m|h))+\b`,

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Builds and pushes redis:7 and shop:1 to shop:3, from the files of this machine's Debian packages.
+# Builds and pushes shop:1 to shop:3, from the files of this machine's Debian packages.
 set -eu
 cd "$(dirname "$0")"
 systemctl start docker
-chmod +x app/manage.py docker-entrypoint.sh
+chmod +x app/manage.py
 
 python=$(readlink -f /usr/bin/python3)
-programs="/usr/bin/python3 $(for p in sh env chown setpriv gunicorn rq redis-server redis-cli; do echo /usr/bin/$p; done)"
+programs="/usr/bin/python3 $(for p in sh env gunicorn rq redis-cli; do echo /usr/bin/$p; done)"
 modules=$(
 	echo "/usr/lib/${python##*/}"
 	for name in asgiref async_timeout click django gunicorn packaging pkg_resources psycopg2 pytz redis rq sqlparse; do
@@ -29,8 +29,6 @@ push() {
 	printf '%s\n' "$@" | docker build -q -t "$image" -f - .
 	docker push -q "$image"
 }
-push redis:7 'FROM base' 'COPY docker-entrypoint.sh /usr/local/bin/' 'VOLUME /data' 'WORKDIR /data' \
-	'ENTRYPOINT ["docker-entrypoint.sh"]' 'CMD ["redis-server"]'
 push shop:1 'FROM base' 'COPY app /app' 'WORKDIR /app' 'ENV VERSION=1 DATABASE_URL=unset RQ_REDIS_URL=redis://unset' \
 	'CMD ["gunicorn", "--bind", ":8080", "shop.wsgi"]'
 for n in 2 3; do
