@@ -102,8 +102,7 @@ func (l *leaving) checkAsBefore(s *site, host *rig.Machine) {
 func (l *leaving) startStack(s *site) {
 	s.you(s.up() + " --virtual-ip " + leaveAddress)
 	s.prepareStack()
-	s.followRecipe("Prepare the cluster")
-	s.followRecipe("Run the stack")
+	s.startStackAlone()
 	s.you("asctl group update shop --min 3 --wait; asctl group update worker --min 3 --wait")
 	s.await(s.You, getShop, "^v1$")
 }

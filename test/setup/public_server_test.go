@@ -28,10 +28,7 @@ func TestOneServerWithOnlyAPublicAddress(t *testing.T) {
 		s.prepareStack()
 		s.on(s.Services, `echo host all all "$1/32" trust | tee -a /etc/postgresql/*/stack/pg_hba.conf
 			psql "$2" -c 'select pg_reload_conf()'`, publicIP, databaseServer+"shop")
-		oneHost := strings.NewReplacer("root@10.0.0.11 root@10.0.0.12 root@10.0.0.13", "root@"+publicIP,
-			"example stack", "example stack | "+adaptStack)
-		s.followSection("recipes.md", "Prepare the cluster", oneHost)
-		s.followRecipe("Run the stack")
+		s.startStackAlone()
 		s.await(s.You, getShop, "^v1$")
 		s.you(getShop + "enqueue/1") // through Redis
 		s.secondRunChangesNothing()

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/rig"
 )
 
 const (
@@ -101,11 +102,22 @@ func (s *site) deployReadme() {
 	s.you(getShop + "up")
 }
 
+var adaptRecipes = strings.NewReplacer("$DATABASE_URL", databaseServer+"shop", "example stack", "example stack | "+adaptStack)
+
 // followRecipe runs the commands of a section of docs/recipes.md, and returns their output.
 func (s *site) followRecipe(heading string) string {
 	s.Helper()
-	adapt := strings.NewReplacer("$DATABASE_URL", databaseServer+"shop", "example stack", "example stack | "+adaptStack)
-	return s.followSection("recipes.md", heading, adapt)
+	return s.followSection("recipes.md", heading, adaptRecipes)
+}
+
+// startStackAlone runs the page's first commands on any nodes, and without the README's shop. So they print other
+// lines than the page shows.
+func (s *site) startStackAlone() {
+	s.Helper()
+	text := between(s.page("docs/recipes.md"), "\n## Prepare the cluster\n", "\n## Serve slow visitors\n")
+	commands := strings.Join(pageCommand.FindAllString(text, -1), "\n")
+	commands = strings.ReplaceAll(commands, "root@10.0.0.11 root@10.0.0.12 root@10.0.0.13", rig.Logins(s.nodes...))
+	s.runCommands(adaptRecipes.Replace(commands))
 }
 
 // exits runs a command in the terminal that must end with that exit code.
