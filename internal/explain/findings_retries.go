@@ -28,6 +28,9 @@ func (f *finder) stepFailing(g *autoscaling.Group, i *autoscaling.Instance) Find
 		Cause:   i.StatusReason.String(), Since: i.StateTime,
 		Next: "the service tries again at " + formatTime(max(i.RetryTime, f.now)), Command: f.inspectCommand(g, i),
 	}
+	if i.StatusReason.SameCode(note.LaunchWaits("")) {
+		found.Problem = fmt.Sprintf("instance %s is held %s", i.ID, describePosition(i))
+	}
 	if failed := instanceFailure(f.Reader, g, i, i.StatusReason); failed.cause().advice != "" {
 		found.explainBy(failed)
 	}

@@ -76,7 +76,8 @@ func (t *explainer) exclusiveWait() {
 		} else if isSilent {
 			t.add(Problem, lifecycle.DescribePredecessor(t.Reader, t.group, "").String(), h.UnreachableSince)
 		} else if stepKeepsFailing(i) {
-			t.add(Problem, withReason("instance "+string(i.ID)+" waits", i.StatusReason.String()), i.StateTime)
+			why := strings.TrimPrefix(i.StatusReason.String(), "waiting: ")
+			t.add(Problem, withReason("instance "+string(i.ID)+" waits", why), i.StateTime)
 			return // the others wait for the same
 		}
 	}

@@ -102,7 +102,7 @@ func (w *world) sharersDeployAndScaleOnTheirHost() {
 	}
 	w.wantSharersOn("h2", 3)
 	w.awaitOutput("uploads=h2", "group", "describe", "web")
-	w.awaitOutput("default/web, default/worker", "volume", "list")
+	w.awaitOutput("default/web,default/worker", "volume", "list")
 	w.Log(w.asctl("group", "describe", "web"), w.asctl("volume", "list"))
 }
 
