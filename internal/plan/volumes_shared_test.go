@@ -90,11 +90,12 @@ func TestGroupsThatShareAVolumeChooseOneHost(t *testing.T) {
 
 func TestSharersFindTheDataThatIsThere(t *testing.T) {
 	playShared(t, "stranger h1; stop-stranger", map[string]string{
-		"a writer":      "WEB BOTH n=3; 2m; ? web serves 3, web is on [h1]; - @h0, @h3, @h4, warning",
-		"a reader":      "WEB mount=data:ro share=data; 1m; ? starts [web@h1]",
-		"not mounted":   "WEB share=data; 1m; ? starts [web@h1]",
-		"two copies":    "stranger h3; stop-stranger; WEB BOTH; 5m; ? hosts h1, h3 each; WEB on=h3; 2m; ? starts [web@h3]",
-		"still written": "stranger h1; WEB BOTH; 10m; ? web serves 0, stranger writes; - waits: waiting, has failed; stop-stranger; 2m; ? web serves 1",
+		"a writer":    "WEB BOTH n=3; 2m; ? web serves 3, web is on [h1]; - @h0, @h3, @h4, warning",
+		"a reader":    "WEB mount=data:ro share=data; 1m; ? starts [web@h1]",
+		"not mounted": "WEB share=data; 1m; ? starts [web@h1]",
+		"two copies":  "stranger h3; stop-stranger; WEB BOTH; 5m; ? hosts h1, h3 each; WEB on=h3; 2m; ? starts [web@h3]",
+		"still written": `stranger h1; WEB BOTH; 10m; ? web serves 0, stranger writes; - waits: waiting, has failed;
+			stop-stranger; 2m; ? web serves 1`,
 		"written later": "WEB BOTH; 1m; stranger h1; WEB n=2; 1m; ? web serves 2, stranger also writes",
 		"exclusive":     "WEB BOTH exclusive; 1m; stranger h1; WEB n=0; 1m; WEB n=1; 10m; ? web serves 0, stranger writes",
 		"its own data":  "WEB mount=data+logs share=logs; 1m; WORKER mount=logs share=logs; 1m; ? starts [web@h1 worker@h1]",

@@ -26,11 +26,13 @@ func whyNoEndpoint(r fsm.Reader, namespace, name string, port int32) error {
 		switch {
 		case !g.HasServiceName(name):
 		case r.Counts(g.UID).Serving == 0:
-			return fmt.Errorf("group %s of namespace %s has the service name %s, but no ready instance", g.ID, namespace, name)
+			return fmt.Errorf("group %s of namespace %s has the service name %s, but no ready instance",
+				g.ID, namespace, name)
 		default:
 			return fmt.Errorf("no ready instance of group %s of namespace %s has port %d: name a port of its configuration",
 				g.ID, namespace, port)
 		}
 	}
-	return fmt.Errorf("no group of namespace %s has the service name %s: add it to a group's `serviceNames`", namespace, name)
+	return fmt.Errorf("no group of namespace %s has the service name %s: add it to a group's `serviceNames`",
+		namespace, name)
 }

@@ -84,8 +84,13 @@ func (s *site) containersAreClosed() {
 			s.match(address+":"+port+" "+s.on(s.You, connect, address, port), "closed")
 		}
 	}
-	container := s.on(s.nodes[0], `docker inspect -f '{{.NetworkSettings.IPAddress}}' $(docker ps -qf expose=6379)`)
-	s.on(s.You, `ip route replace "$1" via "$2"`, container, publicIP)
-	s.match(s.on(s.You, connect, container, "6379"), "closed")
+	// Redis and the relay of its name, in each of their networks.
+	addresses := s.on(s.nodes[0], `docker inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}' `+
+		`$(docker ps -qf expose=6379) $(docker ps -qf label=as.relay=redis)`)
+	s.match(addresses, `^([\d.]+\s*){2,}$`)
+	for address := range strings.FieldsSeq(addresses) {
+		s.on(s.You, `ip route replace "$1" via "$2"`, address, publicIP)
+		s.match(address+" "+s.on(s.You, connect, address, "6379"), "closed")
+	}
 	s.match(s.on(s.You, connect, publicIP, "443"), "open")
 }
