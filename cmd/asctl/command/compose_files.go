@@ -38,16 +38,20 @@ func addComposeFlags(c *call, f *composeFlags) {
 	o := &f.options
 	flags.StringVarP(&f.name, "project-name", "p", "",
 		"Compose: the project's `name`, which is the namespace and the prefix of its volumes (default: as in Compose)")
-	flags.StringArrayVar(&f.profiles, "profile", nil, "Compose: activate the services of the profile `name`; may be repeated")
-	flags.StringArrayVar(&f.envFiles, "env-file", nil, "Compose: read variables from `file` instead of .env; may be repeated")
+	flags.StringArrayVar(&f.profiles, "profile", nil,
+		"Compose: activate the services of the profile `name`; may be repeated")
+	flags.StringArrayVar(&f.envFiles, "env-file", nil,
+		"Compose: read variables from `file` instead of .env; may be repeated")
 	flags.StringArrayVar(&o.Hostnames, "hostname", nil,
 		"Compose: put a service behind the pool, as `SERVICE=NAME[:PORT]`; may be repeated")
-	flags.StringArrayVar(&o.Ports, "port", nil, "Compose: add a port to a service's name, as `SERVICE=PORT`; may be repeated")
+	flags.StringArrayVar(&o.Ports, "port", nil,
+		"Compose: add a port to a service's name, as `SERVICE=PORT`; may be repeated")
 	flags.StringArrayVar(&o.Images, "image", nil, "Compose: set a service's image, as `SERVICE=IMAGE`; may be repeated")
 	flags.StringArrayVar(&o.Volumes, "volume", nil,
 		"Compose: mount a named volume at a path in the container, as `SERVICE:PATH=NAME`; may be repeated")
 	flags.StringVar(&o.Provider, "provider", "", "Compose: the Docker provider's `name` (default "+composeProvider+")")
-	flags.StringVar(&o.Balancer, "balancer", "", "Compose: the `name` of the balancer for host names (default "+composeBalancer+")")
+	flags.StringVar(&o.Balancer, "balancer", "",
+		"Compose: the `name` of the balancer for host names (default "+composeBalancer+")")
 	flags.StringVar(&o.Pool, "pool", "", "Compose: the `name` of the pool for host names (default "+composePool+")")
 }
 
@@ -125,7 +129,9 @@ func readComposeFiles(c *call, names []string) (*composeFiles, error) {
 
 // load returns the project and the options for it. Without -p, the namespace of -n is also the project's name, so that
 // two copies of a project do not share their volumes.
-func (in *composeFiles) load(ctx context.Context, c *call, f *composeFlags) (*translate.Input, translate.Options, error) {
+func (in *composeFiles) load(
+	ctx context.Context, c *call, f *composeFlags,
+) (*translate.Input, translate.Options, error) {
 	options := f.options
 	if c.Flags.NamespaceGiven {
 		options.Namespace = c.Flags.Namespace
@@ -134,7 +140,8 @@ func (in *composeFiles) load(ctx context.Context, c *call, f *composeFlags) (*tr
 		return in.input, options, nil
 	}
 	o := load.Options{
-		Files: in.files, Directory: c.Dir, Name: cmp.Or(f.name, options.Namespace), Profiles: f.profiles, EnvFiles: f.envFiles,
+		Files: in.files, Directory: c.Dir, Name: cmp.Or(f.name, options.Namespace), Profiles: f.profiles,
+		EnvFiles: f.envFiles,
 	}
 	if c.Environ != nil {
 		o.Environment = c.Environ()

@@ -19,10 +19,10 @@ func convertVerb() verb {
 	var flags composeFlags
 	return verb{
 		name: "convert", short: "Print a Compose project as manifests",
-		long: `It needs no cluster. Variables, .env, env_file, extends, include, profiles and several -f mean what they mean to
+		long: `It needs no cluster. Variables, .env, env_file, extends, include, profiles and several -f mean the same as in
 Docker Compose. Each key that AS does not follow gets a warning, and all refusals are listed together.
 
-A value that comes from a variable or from env_file becomes a secret, and is not printed. The comment at the top lists the
+A value that comes from a variable or from env_file becomes a secret, and is not printed. The first comment lists the
 commands that create the namespace and set the secrets. Manifests have no order: asctl apply -f compose.yaml follows
 depends_on, and sets the secrets itself.`,
 		examples: []string{
@@ -104,7 +104,8 @@ func convertedHeader(p *translate.Project) []string {
 		}
 	}
 	if hasOrder {
-		notes = append(notes, "Manifests have no depends_on: all groups start and deploy together, and AS restarts what exits.")
+		notes = append(notes,
+			"Manifests have no depends_on: all groups start and deploy together, and AS restarts what exits.")
 	}
 	if slices.ContainsFunc(p.Services, func(s *translate.Service) bool { return len(s.Secrets) > 0 }) {
 		notes = append(notes, "A changed secret starts no deploy: run asctl group refresh GROUP --all.")
@@ -117,7 +118,7 @@ func convertedHeader(p *translate.Project) []string {
 
 func maskedNote(s *translate.Service) string {
 	names := "${" + strings.Join(slices.Sorted(maps.Keys(s.Credentials)), "}, ${") + "}"
-	return fmt.Sprintf("%s has %s in a command, in the place of a secret: write the value there, unless a shell expands it",
+	return fmt.Sprintf("%s has %s in a command, for a secret: write the value there, unless a shell expands it",
 		s.Name, names)
 }
 

@@ -49,7 +49,8 @@ func (r *reader) parse(path string, content []byte) {
 		}
 		d := &document{name: at.File, root: node.Content[0]}
 		if d.root.Kind != yaml.MappingNode {
-			r.refuse(d.at(d.root), "a document of a Compose file must be a mapping, as in services: {…}; remove a --- that nothing follows")
+			r.refuse(d.at(d.root),
+				"a document of a Compose file must be a mapping, as in services: {…}; remove a --- that nothing follows")
 			return
 		}
 		documents = append(documents, d)

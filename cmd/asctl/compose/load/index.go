@@ -43,6 +43,7 @@ func (r *reader) index(node *yaml.Node, at translate.Position, d *document, s sc
 	}
 	if node.Tag == "!reset" || node.Tag == "!override" {
 		set(o, replaces, &translate.Origin{At: at})
+		r.spend(at, cost{resets: 1})
 	}
 	return o
 }
@@ -98,6 +99,9 @@ func (r *reader) indexList(o *translate.Origin, node *yaml.Node, d *document, s 
 	}
 	for i, item := range node.Content {
 		below := r.index(item, d.at(item), d, s, "")
+		if name == "ports" {
+			r.spend(below.At, cost{ports: portsIn(below)})
+		}
 		key := identify(name, below)
 		if key == "" {
 			key = strconv.Itoa(i)
@@ -142,6 +146,9 @@ func (r *reader) interpolate(o *translate.Origin, node *yaml.Node, s scope) {
 	o.Value = node.Value
 	if !r.spend(o.At, interpolationCost(node.Value)) {
 		return
+	}
+	if node.Tag == "!!binary" { // compose-go would decode it, and then read a file that the scan has not seen
+		r.refuse(o.At, "!!binary is not possible: write the value as text")
 	}
 	if slices.Contains([]string{"!!int", "!!float", "!!bool", "!!timestamp"}, node.Tag) {
 		var typed any

@@ -1,6 +1,8 @@
 package load
 
 import (
+	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/compose/translate"
@@ -18,16 +20,25 @@ const (
 	// Values and bytes count after aliases, extends and variables are expanded.
 	maxValues = 100_000
 	maxBytes  = 16 << 20
+	// compose-go turns a range of ports into one mapping for each port.
+	maxPorts = 20_000
+	// compose-go validates all values again for each document, and holds each against each !reset and !override.
+	// resetsPerVisit of those take as long as the validation.
+	maxVisits      = 1_000_000
+	resetsPerVisit = 10
 )
 
 // cost is what reading takes.
-type cost struct{ documents, values, bytes int }
+type cost struct{ documents, values, bytes, ports, resets, visits int }
 
 // spend reports whether reading may go on.
 func (r *reader) spend(at translate.Position, c cost) bool {
 	r.spent.documents += c.documents
 	r.spent.values += c.values
 	r.spent.bytes += c.bytes
+	r.spent.ports += c.ports
+	r.spent.resets += c.resets
+	r.spent.visits += c.visits
 	switch {
 	case r.spent.documents > maxDocuments:
 		r.stop(at, "the project reads more than %d files and documents: include fewer", maxDocuments)
@@ -35,6 +46,10 @@ func (r *reader) spend(at translate.Position, c cost) bool {
 		r.stop(at, "with its aliases and extends expanded, the project has more than %d values: repeat less", maxValues)
 	case r.spent.bytes > maxBytes:
 		r.stop(at, "with its aliases and variables expanded, the project is larger than %d MiB: repeat less", maxBytes>>20)
+	case r.spent.ports > maxPorts:
+		r.stop(at, "the project has more than %d ports: shorten its ranges", maxPorts)
+	case r.spent.visits > maxVisits:
+		r.stop(at, "the project is too large for its number of files, !reset and !override: repeat less")
 	}
 	return !r.isStopped
 }
@@ -43,6 +58,39 @@ func (r *reader) spend(at translate.Position, c cost) bool {
 func (r *reader) stop(at translate.Position, format string, args ...any) {
 	r.refuse(at, format, args...)
 	r.isStopped = true
+}
+
+// mergeCost returns what it takes to merge one more document with all that was read so far.
+func (r *reader) mergeCost() cost {
+	return cost{visits: r.spent.values * (1 + r.spent.resets/resetsPerVisit)}
+}
+
+var portRange = regexp.MustCompile(`(\d{1,9})-(\d{1,9})`)
+
+// portsIn returns the length of the longest range in an item of ports.
+func portsIn(item *translate.Origin) int {
+	ports := 1
+	for _, m := range portRange.FindAllStringSubmatch(item.Value, -1) {
+		first, _ := strconv.Atoi(m[1]) // they are digits
+		last, _ := strconv.Atoi(m[2])
+		ports = max(ports, last-first+1)
+	}
+	return ports
+}
+
+// costOf returns the cost of a copy of a value. name is the key that has it.
+func costOf(name string, o *translate.Origin) cost {
+	sum := cost{values: 1, bytes: len(o.Value)}
+	for key, below := range o.Below {
+		c := costOf(key, below)
+		sum.values += c.values
+		sum.bytes += c.bytes
+		sum.ports += c.ports
+		if name == "ports" {
+			sum.ports += portsIn(below)
+		}
+	}
+	return sum
 }
 
 // interpolationCost returns the bytes that compose-go reads: for each ${, the rest of its line.

@@ -41,30 +41,34 @@ func convert(t testing.TB, all files, environment ...string) (*translate.Project
 // web returns a Compose file with one service that has further keys.
 func web(keys string) string { return "services:\n  web:\n    image: shop\n    " + keys + "\n" }
 
-func repeat(n int, line func(i int) string) string {
+// repeat returns a format n times, with the arguments i and i+1.
+func repeat(n int, format string) string {
 	var b strings.Builder
 	for i := range n {
-		b.WriteString(line(i))
+		fmt.Fprintf(&b, format, i, i+1)
 	}
 	return b.String()
 }
 
 func TestCostlyFilesAreRefusedHoweverTheyAreReached(t *testing.T) {
-	bomb := "x-0: &a0 [a, a]\n" + repeat(40, func(i int) string { return fmt.Sprintf("x-%d: &a%[1]d [*a%d, *a%[2]d]\n", i+1, i) })
+	bomb := "x-0: &a0 [a, a]\n" + repeat(40, "x-%[2]d: &a%[2]d [*a%[1]d, *a%[1]d]\n")
 	wide := "x-0: &a " + strings.Repeat("a", 100_000) + "\nx-1: [" + strings.Repeat("*a, ", 1000) + "]\n"
 	costly := map[string]struct{ content, want string }{
 		"large":      {web("") + strings.Repeat("# padding\n", 200_000), "larger than"},
 		"alias bomb": {web("") + bomb, "repeat less"},
 		"long alias": {web("") + wide, "repeat less"},
+		"ports":      {web("ports: ['1-65535:1-65535']"), "more than 20000 ports"},
+		"resets":     {web("") + "x-a: &a {a: !reset , b: 1}\nx-b: [" + strings.Repeat("*a, ", 1999) + "]", "!reset"},
 		"own anchor": {web("") + "x-a: &a [*a]\n", "inside its own anchor"},
 		"variables":  {web("user: '" + strings.Repeat("${A:-a}", 50_000) + "'"), "repeat less"},
 		"documents":  {web("") + strings.Repeat("---\nx-a: 1\n", 5000), "files and documents"},
-		"keys":       {web("") + repeat(50_000, func(i int) string { return fmt.Sprintf("x-%d: 1\n", i) }), "more than 2000 keys"},
+		"keys":       {web("") + repeat(50_000, "x-%d: %d\n"), "more than 2000 keys"},
 	}
 	for name, c := range costly {
 		for way, project := range map[string]files{
 			"directly": {"compose.yaml": c.content},
-			"include":  {"compose.yaml": "include: [sub/a.yaml]\n", "sub/a.yaml": "include: [b.yaml]\n", "sub/b.yaml": c.content},
+			"include": {"compose.yaml": "include: [sub/a.yaml]\n", "sub/a.yaml": "include: [b.yaml]\n",
+				"sub/b.yaml": c.content},
 			"extends": {
 				"compose.yaml": web("extends: {file: sub/a.yaml, service: web}"),
 				"sub/a.yaml":   web("extends: {file: '${FILE:-b.yaml}', service: web}"), "sub/b.yaml": c.content,
@@ -78,7 +82,7 @@ func TestCostlyFilesAreRefusedHoweverTheyAreReached(t *testing.T) {
 }
 
 func TestLoopsAndUnreadableFilesAreRefused(t *testing.T) {
-	doubling := "A0=aaaaaaaa\n" + repeat(60, func(i int) string { return fmt.Sprintf("A%d=${A%d}${A%[2]d}\n", i+1, i) })
+	doubling := "A0=aaaaaaaa\n" + repeat(60, "A%[2]d=${A%[1]d}${A%[1]d}\n")
 	diamonds := files{"compose.yaml": "include: [0.yaml]\n", "30.yaml": web("")}
 	for i := range 30 {
 		diamonds[fmt.Sprintf("%d.yaml", i)] = fmt.Sprintf("include: [%d.yaml, %[1]d.yaml]\n", i+1)
@@ -91,8 +95,10 @@ func TestLoopsAndUnreadableFilesAreRefused(t *testing.T) {
 		},
 		"extends has a loop": {
 			{"compose.yaml": web("extends: web")},
-			{"compose.yaml": web("extends: {file: a.yaml, service: web}"), "a.yaml": web("extends: {file: compose.yaml, service: web}")},
+			{"compose.yaml": web("extends: {file: a.yaml, service: web}"),
+				"a.yaml": web("extends: {file: compose.yaml, service: web}")},
 		},
+		"shorten its ranges":    {{"compose.yaml": web("ports: [1-9000]") + repeat(3, "  s%[1]d: {extends: web}\n")}},
 		"depends_on has a loop": {{"compose.yaml": web("depends_on: [web]")}},
 		"files and documents":   {diamonds},
 		"repeat less": {
@@ -104,8 +110,10 @@ func TestLoopsAndUnreadableFilesAreRefused(t *testing.T) {
 		"is not a regular file": {
 			{"compose.yaml": web("env_file: /dev/zero")},
 			{"compose.yaml": "include: [/dev/zero]\n"},
+			{"compose.yaml": web("") + "jobs: {a: {extends: {file: /dev/zero, service: web}}}\n"},
 		},
-		"carriage return alone": {{"compose.yaml": web(""), ".env": "A=1\rB=2\r"}},
+		"carriage return alone":   {{"compose.yaml": web(""), ".env": "A=1\rB=2\r"}},
+		"write the value as text": {{"compose.yaml": "include: [!!binary L2Rldi96ZXJv]\n", "L2Rldi96ZXJv": web("")}},
 		"no remote files": {
 			{"compose.yaml": "include: ['oci://registry.example.com/a']\n"},
 			{"compose.yaml": web("extends: {file: 'https://example.com/a.yaml', service: web}")},
@@ -121,15 +129,16 @@ func TestLoopsAndUnreadableFilesAreRefused(t *testing.T) {
 
 // There are 2^58 paths from the last service to the first.
 func TestDenseDependenciesAreOrdered(t *testing.T) {
-	text := "services:\n" + repeat(60, func(i int) string {
-		return fmt.Sprintf("  s%d: {image: a, depends_on: [%s]}\n", 99-i, repeat(i, func(j int) string { return fmt.Sprintf("s%d, ", 99-j) }))
-	})
+	text := "services:\n"
+	for i := range 60 {
+		text += fmt.Sprintf("  s%d: {image: a, depends_on: [%s]}\n", i, repeat(i, "s%[1]d, "))
+	}
 	project, err := convert(t, files{"compose.yaml": text})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if first, last := project.Services[0].ID, project.Services[59].ID; first != "s99" || last != "s40" {
-		t.Errorf("the order is from %s to %s, want from s99 to s40", first, last)
+	if first, last := project.Services[0].ID, project.Services[59].ID; first != "s0" || last != "s59" {
+		t.Errorf("the order is from %s to %s, want from s0 to s59", first, last)
 	}
 }
 
@@ -163,23 +172,27 @@ func TestValuesOfVariablesBecomeSecrets(t *testing.T) {
 		"passed through":      {"compose.yaml": web("environment: [A]"), ".env": "A=" + canary},
 		"passed through null": {"compose.yaml": web("environment: {A: }"), ".env": "A=" + canary},
 		"env_file":            {"compose.yaml": web("env_file: a.env"), "a.env": "A=" + canary},
-		"raw env_file":        {"compose.yaml": web("env_file: [{path: a.env, format: raw}]"), "a.env": "A=" + canary + "\r\n"},
-		"anchor":              {"compose.yaml": "x-e: &e {A: $V}\n" + web("environment: {<<: *e}")},
-		"alias":               {"compose.yaml": "x-e: &e $V\n" + web("environment: {A: *e}")},
-		"second document":     {"compose.yaml": web("environment: {A: a}") + "---\n" + web("environment: [A=$V]")},
+		"raw env_file": {"compose.yaml": web("env_file: [{path: a.env, format: raw}]"),
+			"a.env": "A=" + canary + "\r\n"},
+		"anchor":          {"compose.yaml": "x-e: &e {A: $V}\n" + web("environment: {<<: *e}")},
+		"alias":           {"compose.yaml": "x-e: &e $V\n" + web("environment: {A: *e}")},
+		"second document": {"compose.yaml": web("environment: {A: a}") + "---\n" + web("environment: [A=$V]")},
 		"reset": {
 			"compose.yaml": web("environment: {A: "+canary+"}") + "---\n" + web("environment: !reset {}\n    env_file: a.env"),
 			"a.env":        "A=" + canary,
 		},
-		"extends":                {"compose.yaml": web("extends: {file: a.yaml, service: web}"), "a.yaml": web("environment: [A=$V]")},
-		"include":                {"compose.yaml": "include: [a/a.yaml]\n", "a/a.yaml": web("environment: [A=$W]"), "a/.env": "W=" + canary},
+		"extends": {"compose.yaml": web("extends: {file: a.yaml, service: web}"),
+			"a.yaml": web("environment: [A=$V]")},
+		"include": {"compose.yaml": "include: [a/a.yaml]\n", "a/a.yaml": web("environment: [A=$W]"),
+			"a/.env": "W=" + canary},
 		"config":                 {"compose.yaml": web("configs: [c]") + "configs: {c: {content: 'key = $V'}}\n"},
 		"config from a variable": {"compose.yaml": web("configs: [c]") + "configs: {c: {environment: V}}\n"},
 		"secret from a variable": {"compose.yaml": web("secrets: [s]") + "secrets: {s: {environment: V}}\n"},
 		"secret from a file":     {"compose.yaml": web("secrets: [s]") + "secrets: {s: {file: s.txt}}\n", "s.txt": canary},
 		"bound .env":             {"compose.yaml": web("volumes: [./.env:/app/settings]"), ".env": "W=" + canary},
-		"bound key":              {"compose.yaml": web("volumes: [./tls:/tls]"), "tls/a.pem": "-----BEGIN PRIVATE KEY-----\n" + canary},
-		"also in a command":      {"compose.yaml": web("environment: [A=$V]\n    command: serve --with=$V")},
+		"bound key": {"compose.yaml": web("volumes: [./tls:/tls]"),
+			"tls/a.pem": "-----BEGIN PRIVATE KEY-----\n" + canary},
+		"also in a command": {"compose.yaml": web("environment: [A=$V]\n    command: serve --with=$V")},
 	} {
 		p, err := convert(t, project, "V="+canary)
 		if err != nil {
@@ -218,11 +231,14 @@ func TestTextOfComposeFilesStaysInTheClear(t *testing.T) {
 func TestMessagesHaveNoValueOfAVariable(t *testing.T) {
 	var projects []files
 	for _, keys := range []string{
-		"ports: [$V]", "ports: ['$V:80']", "expose: [$V]", "volumes: ['$V:/a']", "volumes: [{type: bind, source: ./$V, target: /a}]", "volumes: ['$V::']",
+		"ports: [$V]", "ports: ['$V:80']", "expose: [$V]", "volumes: ['$V:/a']",
+		"volumes: [{type: bind, source: ./$V, target: /a}]", "volumes: ['$V::']",
 		"mem_limit: $V", "cpus: $V", "init: $V", "stop_grace_period: $V", "deploy: {replicas: $V}", "working_dir: $V",
 		"pull_policy: $V", "depends_on: [$V]", "networks: [$V]", "secrets: [$V]", "env_file: $V", "extends: $V",
-		"extends: {file: $V, service: web}", "extra_hosts: ['a b $V']", "user: '${NONE:?not $V}'", "x-as: {group: {maxSize: $V}}",
-		"x-as: {group: {rollout: {bakeTime: $V}}}", "x-as: {rules: [{name: '-$V'}]}", "command: ['" + strings.Repeat("$V", 900) + "']",
+		"extends: {file: $V, service: web}", "extra_hosts: ['a b $V']", "user: '${NONE:?not $V}'",
+		"x-as: {group: {maxSize: $V}}",
+		"x-as: {group: {rollout: {bakeTime: $V}}}", "x-as: {rules: [{name: '-$V'}]}", "command: ['" + strings.Repeat("$V",
+			900) + "']",
 		"healthcheck: {test: $V, interval: $V}",
 	} {
 		for _, value := range []string{canary, "9" + canary + ":" + canary, "'a \"" + canary + "/é'"} {
@@ -254,7 +270,8 @@ func messages(project *translate.Project, err error) string {
 
 func TestCredentialsInCommandsAreMasked(t *testing.T) {
 	for _, keys := range []string{
-		"command: serve --password $DB_PASSWORD", `command: [serve, "$DB_PASSWORD"]`, `entrypoint: sh -c "serve $DB_PASSWORD"`,
+		"command: serve --password $DB_PASSWORD", `command: [serve, "$DB_PASSWORD"]`,
+		`entrypoint: sh -c "serve $DB_PASSWORD"`,
 		"healthcheck: {test: check $DB_PASSWORD}",
 	} {
 		p, err := convert(t, files{"compose.yaml": web(keys)}, "DB_PASSWORD=first "+canary)
@@ -274,7 +291,8 @@ func TestCredentialsInCommandsAreMasked(t *testing.T) {
 func TestFormatOf(t *testing.T) {
 	for text, want := range map[string]Format{
 		"services: {}": Compose, "\ufeffinclude: [a]": Compose, `{"services": {}}`: Compose, "  services: {}": Compose,
-		"a: 1\rservices:\r": Compose, "services:\n\tweb: [": Compose, "\xff\xfes\x00e\x00r\x00v\x00i\x00c\x00e\x00s\x00:\x00": Compose,
+		"a: 1\rservices:\r": Compose, "services:\n\tweb: [": Compose,
+		"\xff\xfes\x00e\x00r\x00v\x00i\x00c\x00e\x00s\x00:\x00": Compose,
 		"kind: Group": Manifest, `{"kind": "Group"}`: Manifest, "kind: Group\nservices: {}": Manifest,
 		"volumes: {a: {}}": Unknown, "[services, a]": Unknown, "": Unknown,
 	} {
@@ -301,7 +319,8 @@ func FuzzConvert(f *testing.F) {
 		if strings.Contains(strings.ToLower(text), canary) {
 			t.Skip()
 		}
-		p, err := convert(t, files{"compose.yaml": text, "a.yaml": web("environment: [D=$V]"), "a.env": "E=" + canary}, "V="+canary)
+		p, err := convert(t, files{"compose.yaml": text, "a.yaml": web("environment: [D=$V]"), "a.env": "E=" + canary},
+			"V="+canary)
 		if text := messages(p, err); strings.Contains(text, canary) {
 			t.Fatalf("a message has the value: %s", text)
 		}

@@ -163,9 +163,10 @@ var word = regexp.MustCompile(`\$\{\w+\}|[\pL\pN]+`)
 
 // redactWords also replaces each word of each value. It is for the messages of compose-go, which quote any part of one.
 func (r *reader) redactWords(message string) string {
+	isSeparator := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsNumber(c) }
 	names := map[string]string{}
 	for _, value := range sortedKeys(r.values) {
-		for part := range strings.FieldsFuncSeq(value, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsNumber(c) }) {
+		for part := range strings.FieldsFuncSeq(value, isSeparator) {
 			names[strings.ToLower(part)] = r.values[value]
 			// A size or a duration is reported without its number.
 			names[strings.ToLower(strings.TrimLeft(part, "0123456789"))] = r.values[value]

@@ -41,8 +41,10 @@ func (r *reader) scan(path string, s scope) *translate.Origin {
 			merge(tree, r.include(entry, s))
 		}
 		merge(tree, own)
-		r.extendAll(path, tree, s)
+		r.extendAll(path, tree.Find("services"), s)
+		r.extendAll(path, tree.Find("jobs"), s)
 		merge(all, tree)
+		r.spend(d.at(d.root), r.mergeCost())
 	}
 	return all
 }
@@ -55,7 +57,8 @@ func (r *reader) checkNames(document *translate.Origin) {
 		}
 		for _, name := range sortedKeys(document.Below[section].Below) {
 			if strings.Contains(name, "$") {
-				r.refuse(document.Position(section, name), "Compose expands no variable in a key: write a fixed name in the place of %.80s", name)
+				r.refuse(document.Position(section, name),
+					"Compose expands no variable in a key: write a fixed name in the place of %.80s", name)
 			}
 		}
 	}
@@ -146,8 +149,7 @@ type extender struct {
 	bases map[string]*translate.Origin
 }
 
-func (r *reader) extendAll(path string, tree *translate.Origin, s scope) {
-	services := tree.Find("services")
+func (r *reader) extendAll(path string, services *translate.Origin, s scope) {
 	if services == nil {
 		return
 	}
@@ -192,7 +194,7 @@ func (e extender) extend(services *translate.Origin, name, path, directory strin
 		e.refuse(link.At, "%s extends %.80q, which is no service of %s", name, e.redactValues(baseName), e.shown(path))
 		return
 	}
-	if !e.spend(link.At, costOf(base)) {
+	if !e.spend(link.At, costOf("", base)) {
 		return
 	}
 	extended := &translate.Origin{At: service.At}
@@ -211,19 +213,10 @@ func (e extender) servicesOf(path string) *translate.Origin {
 	for _, d := range e.documents[path] {
 		e.spend(d.at(d.root), cost{documents: 1})
 		merge(tree, e.index(d.root, d.at(d.root), d, e.scope, ""))
+		e.spend(d.at(d.root), e.mergeCost())
 	}
 	e.bases[path] = tree.Find("services")
 	return e.bases[path]
-}
-
-func costOf(o *translate.Origin) cost {
-	sum := cost{values: 1, bytes: len(o.Value)}
-	for _, below := range o.Below {
-		c := costOf(below)
-		sum.values += c.values
-		sum.bytes += c.bytes
-	}
-	return sum
 }
 
 func absolute(directory, path string) string {

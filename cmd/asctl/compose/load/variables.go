@@ -156,13 +156,15 @@ func (r *reader) reportVariables(at translate.Position, content string, err erro
 	unset := r.log.takeUnset()
 	for _, name := range unset[:min(len(unset), 10)] {
 		r.warn(lineOf("${"+name+"}", "$"+name),
-			"a value names a variable that is not set, and so loses that part; if the $ is meant, put the value in single quotes")
+			"a value names a variable that is not set, and so loses that part; "+
+				"if the $ is meant, put the value in single quotes")
 	}
 	if err == nil {
 		return
 	}
 	if missing, ok := errors.AsType[*template.MissingRequiredError](err); ok {
-		r.refuse(lineOf("${"+missing.Variable), "a value needs a variable that is not set: set it, or put the value in single quotes")
+		r.refuse(lineOf("${"+missing.Variable),
+			"a value needs a variable that is not set: set it, or put the value in single quotes")
 		return
 	}
 	if invalid, ok := errors.AsType[*template.InvalidTemplateError](err); ok {

@@ -121,7 +121,8 @@ const wordBreaks = " \t\r\n\"'`\\;&|<>()"
 var composeKeys = map[string][]string{
 	"image": {"image"}, "command": {"entrypoint"}, "args": {"command"}, "env": {"environment"},
 	"secretEnv": {"environment"}, "files": {"volumes"}, "ports": {"ports"}, "balancers": {"x-as", "hostnames"},
-	"sharedVolumes": {"volumes"}, "shared_volumes": {"volumes"}, "serviceNames": {"networks"}, "service_names": {"networks"},
+	"sharedVolumes": {"volumes"}, "shared_volumes": {"volumes"}, "serviceNames": {"networks"},
+	"service_names": {"networks"},
 }
 
 // finish completes the configuration, and checks the manifests by the server's own rules.

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,254}$`)
+var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
 
 // reservedVariables are set by the provider.
 var reservedVariables = []string{"AS_INSTANCE", "AS_GROUP", "AS_USER_DATA"}
@@ -34,7 +34,7 @@ func (s *service) translateEnvironment() {
 		}
 		isPublic := value == "" || origin.isLiteral(value)
 		switch {
-		case !variableName.MatchString(name): // the name may be a part of a value, so it is not quoted
+		case !variableName.MatchString(name) || len(name) > 255: // not quoted: it may be a part of a value
 			s.refuse(key, "a variable has an invalid name: use letters, digits, _, . and -, with a letter or _ first")
 		case slices.Contains(reservedVariables, name):
 			s.refuse(key, "AS sets the variable %s itself: remove it", name)
@@ -79,7 +79,8 @@ func (s *service) addSecret(secret Secret) string {
 	return secret.ID
 }
 
-var credentialName = regexp.MustCompile(`(?i)pass(w|phrase|_|$)|secret|token|key(_|$)|credential|auth$|(^|_)pw(_|$)|_pwd`)
+var credentialName = regexp.MustCompile(
+	`(?i)pass(w|phrase|_|$)|secret|token|key(_|$)|credential|auth$|(^|_)pw(_|$)|_pwd`)
 
 const (
 	// MinTelling is the length from which any value may give a secret away. Shorter ones are ports, flags and names.

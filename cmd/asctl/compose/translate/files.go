@@ -55,7 +55,7 @@ func (s *service) translateBind(v types.ServiceVolumeConfig) {
 	}
 }
 
-// suggestVolume returns a name that depends only on the source, so that services which bind one directory get one volume.
+// suggestVolume returns a name that follows the source, so that services which bind one directory get one volume.
 func (s *service) suggestVolume(v types.ServiceVolumeConfig) string {
 	source := s.writtenSource(v)
 	if len(source.Variables) > 0 { // a message does not repeat their values

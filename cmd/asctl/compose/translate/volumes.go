@@ -74,7 +74,8 @@ func (s *service) takeVolumeFlag(v types.ServiceVolumeConfig) (string, bool) {
 // noteBoundAs warns if --volume gives two names to a directory that two services share in Compose.
 func (t *translator) noteBoundAs(s *service, v types.ServiceVolumeConfig, name string) {
 	if other := t.boundAs[v.Source]; other != "" && other != name {
-		s.warn(at("volumes", v.Target), "--volume makes two volumes of one directory, %s and %s: they share no data", other, name)
+		s.warn(at("volumes", v.Target), "--volume makes two volumes of one directory, %s and %s: they share no data", other,
+			name)
 	}
 	t.boundAs[v.Source] = name
 }
