@@ -32,7 +32,8 @@ import (
 //	twice CODE asctl...     run it two times concurrently
 //	settle                  let five minutes pass
 //	break|hold|mend GROUP   its machines fail, or wait for a volume, or work again
-//	started [GROUP...]      check which machines have started since the last time, in order; GROUP=VALUE has the secret KEY
+//	slow GROUP OTHER        for ten minutes, the machines of the first wait and those of the other fail
+//	started [GROUP...]      check which machines have started since the last time; GROUP=VALUE has the secret KEY
 //	frozen asctl...         run it, and check that it succeeds and changes nothing
 func TestComposeScripts(t *testing.T) {
 	fault := func(kind string) func(*testscript.TestScript, bool, []string) {
@@ -50,6 +51,7 @@ func TestComposeScripts(t *testing.T) {
 			"settle":  func(ts *testscript.TestScript, _ bool, _ []string) { worldOf(ts).pass(60) },
 			"started": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).wantStarted(ts, args) },
 			"frozen":  func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).runFrozen(ts, args) },
+			"slow":    func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).slow(args[0], args[1]) },
 			"break":   fault("break"),
 			"hold":    fault("hold"),
 			"mend":    fault(""),
@@ -61,7 +63,9 @@ type composeWorld struct {
 	*rpctest.Cluster
 	keys   *secret.Keyring
 	faults map[string]string // by the group's id
-	frozen bool
+	// mendTime is when all faults end, if it is not 0.
+	mendTime int64
+	frozen   bool
 	// started is written by the cluster's writer.
 	started []string
 }
@@ -80,6 +84,12 @@ func newComposeWorld(t testing.TB) *composeWorld {
 		return nil
 	})
 	return w
+}
+
+func (w *composeWorld) slow(group, other string) {
+	w.faults[group] = "hold"
+	w.faults[other] = "break"
+	w.mendTime = w.Now.Load() + (10 * time.Minute).Microseconds()
 }
 
 // pass lets the cluster work for a number of steps of 5 s.
@@ -104,6 +114,9 @@ func (w *composeWorld) pass(steps int) {
 }
 
 func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
+	if w.mendTime != 0 && w.Now.Load() > w.mendTime {
+		clear(w.faults)
+	}
 	isBroken := w.faults[g.ID] == "break"
 	starts := i.Step == autoscaling.StepStart
 	switch {

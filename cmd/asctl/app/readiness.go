@@ -29,6 +29,9 @@ type Readiness struct {
 	deployed time.Time
 	// stalled is when the group first lacked instances and launched none.
 	stalled time.Time
+	// failed is the newest activity that has failed, and excused the one that had when Excuse was last called.
+	failed, excused string
+	hasStalled      bool
 	// old has the activities that had ended at the first check. It is nil before that.
 	old map[string]bool
 	// warned has the warnings that were printed.
@@ -50,6 +53,19 @@ func (a *App) FollowReadiness(group string) *Readiness {
 	return &Readiness{app: a, group: group, start: now, read: now, deployed: now, warned: map[string]bool{}}
 }
 
+// HasStalled reports whether the group has lacked instances and launched none at some time of the wait.
+func (r *Readiness) HasStalled() bool { return r.hasStalled }
+
+// Excuse disregards the failed launches until now, since something that they may need was not there yet. The group
+// gets its time again, and at least one more attempt.
+func (r *Readiness) Excuse() {
+	if r.failed != "" {
+		r.excused = r.failed
+		r.stalled = time.Time{}
+		r.deployed = r.app.Now()
+	}
+}
+
 // Check reads the group. An error means that the group will not be ready, or has not been in time.
 func (r *Readiness) Check(ctx context.Context) (Progress, error) {
 	p, err := r.check(ctx)
@@ -66,9 +82,8 @@ func (r *Readiness) Check(ctx context.Context) (Progress, error) {
 		since = r.start
 	}
 	if timeout := cmp.Or(r.app.Flags.Timeout, waitPatience); now.Sub(since) > timeout {
-		what := strings.TrimSuffix(fmt.Sprintf("not ready after %s: %s", timeout, p.Reason), ": ")
-		follow := resource.CommandOn(r.group, "group get", "--wait")
-		return p, Exit{ExitTimedOut, fmt.Errorf("%s; it goes on: %s", what, follow)}
+		why := cmp.Or(p.Reason, "see "+resource.CommandOn(r.group, "explain group"))
+		return p, Exit{ExitTimedOut, fmt.Errorf("not ready after %s: %s", timeout, why)}
 	}
 	return p, nil
 }
@@ -114,7 +129,8 @@ func IsHeldBack(g *pb.Group) bool {
 	notRolledOut := slices.ContainsFunc(g.GetConditions(), func(c *pb.Condition) bool {
 		return c.Type == "NOT_ROLLED_OUT" && c.Status == pb.Condition_TRUE
 	})
-	return notRolledOut || g.GetRefresh().GetState() == pb.Refresh_ROLLING_BACK || g.GetPreDeployStatus().GetFailure() != ""
+	rollsBack := g.GetRefresh().GetState() == pb.Refresh_ROLLING_BACK
+	return notRolledOut || rollsBack || g.GetPreDeployStatus().GetFailure() != ""
 }
 
 func describeRefresh(f *pb.Refresh) string {
@@ -155,6 +171,9 @@ func (r *Readiness) activities(ctx context.Context) ([]*pb.Activity, error) {
 // checkLaunches judges a group that lacks instances.
 func (r *Readiness) checkLaunches(ctx context.Context, g *pb.Group, activities []*pb.Activity) (Progress, error) {
 	if n := slices.IndexFunc(g.Conditions, isWait); n >= 0 {
+		if r.failed != "" && g.Conditions[n].Reason == "EXCLUSIVE" { // the failed instance is being removed
+			return Progress{}, nil
+		}
 		return Progress{Reason: g.Conditions[n].Message}, nil
 	}
 	launches := slices.ContainsFunc(activities, func(a *pb.Activity) bool {
@@ -164,21 +183,24 @@ func (r *Readiness) checkLaunches(ctx context.Context, g *pb.Group, activities [
 		return Progress{Reason: r.launchDelay(ctx)}, nil
 	}
 	reasons, _ := blockedBy(g)
+	progress := Progress{Reason: strings.Join(reasons, "; ")}
 	if n := slices.IndexFunc(activities, func(a *pb.Activity) bool { return a.Status == pb.Activity_FAILED }); n >= 0 {
-		reasons = slices.Insert(reasons, 0, outcome(activities[n]).Error())
+		r.failed = activities[n].Name
+		failure := outcome(activities[n]).Error()
+		reasons = slices.Insert(reasons, 0, failure)
+		progress.Reason = "has failed, and starts again: " + cmp.Or(activities[n].Message, failure)
 	}
 	now := r.app.Now()
 	if r.stalled.IsZero() {
 		r.stalled = now
 	}
-	if now.Sub(r.stalled) > retryTimeout {
-		more := "to see more: " + resource.CommandOn(g.Name, "explain")
+	r.hasStalled = true
+	awaitsAttempt := r.failed != "" && r.failed == r.excused
+	if now.Sub(r.stalled) > retryTimeout && !awaitsAttempt {
+		more := "to see more: " + resource.CommandOn(g.Name, "explain group")
 		return Progress{}, errors.New(strings.Join(slices.Concat([]string{shortage(g)}, reasons, []string{more}), "\n  "))
 	}
-	if len(reasons) == 0 {
-		return Progress{}, nil
-	}
-	return Progress{Reason: reasons[0]}, nil
+	return progress, nil
 }
 
 // launchDelay returns why an instance is late, or "". It never fails: waiting works without it.
@@ -193,7 +215,8 @@ func (r *Readiness) launchDelay(ctx context.Context) string {
 		if stageOf(i) == i.StatusReason {
 			return i.StatusReason
 		}
-		if reason := reasonOf(i, r.app.Now()); reason != "" {
+		hasJustStarted := strings.Contains(i.StatusReason, "has to stay up for")
+		if reason := reasonOf(i, r.app.Now()); reason != "" && !hasJustStarted {
 			return reason
 		}
 	}

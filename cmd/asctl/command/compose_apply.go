@@ -23,11 +23,13 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 	if err != nil {
 		return err
 	}
+	if c.command.Flags().Changed("prune") {
+		c.Note("note: --prune has no effect on Compose files: omitted keys are always reset, and services never deleted")
+	}
 	if err := p.awaitDeletions(ctx); err != nil {
 		return err
 	}
 	p.decideExclusive(ctx)
-	p.warnLostHostnames()
 	defer p.noteRemovedServices() // also after an error, which may be about what they still have
 	whole, err := p.prepare(ctx)
 	if err != nil {
@@ -131,12 +133,12 @@ func (p *project) applyStep(ctx context.Context, whole *applier, s *step) error 
 		result = proto.Clone(s.document.Spec)
 		resource.SetText(result, "name", s.name)
 	}
-	wasToChange := slices.ContainsFunc(whole.steps, func(first *step) bool { return first.name == s.name && first.changes() })
+	wasToChange := func(first *step) bool { return first.name == s.name && first.changes() }
 	switch { // reserveNames has done a part of a group's change
 	case s.kind != resource.Groups:
 	case p.isNew(serviceOf(s)):
 		what = "created"
-	case wasToChange:
+	case slices.ContainsFunc(whole.steps, wasToChange):
 		what = "updated"
 	}
 	return whole.show(ctx, s, masked(p.service(serviceOf(s)), result), what)

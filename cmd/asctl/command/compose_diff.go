@@ -18,7 +18,6 @@ func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeF
 		return err
 	}
 	p.decideExclusive(ctx)
-	p.warnLostHostnames()
 	defer p.noteRemovedServices()
 	switch err := p.nameSecrets(ctx); {
 	case status.Code(err) == codes.PermissionDenied:
@@ -47,8 +46,9 @@ func (p *project) otherDifferences() (texts []string) {
 			}
 		}
 		if g := p.groups[service.ID]; app.IsHeldBack(g) {
-			texts = append(texts, fmt.Sprintf("--- server Group %s launches %s, and its last deploy is %s\n+++ is deployed again\n",
-				service.ID, resource.VersionName(g.LaunchConfiguration), g.Refresh.GetState()))
+			const format = "--- server Group %s launches %s, and its last deploy is %s\n+++ is deployed again\n"
+			launched := resource.VersionName(g.LaunchConfiguration)
+			texts = append(texts, fmt.Sprintf(format, service.ID, launched, g.Refresh.GetState()))
 		}
 	}
 	return texts

@@ -39,7 +39,7 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 	return nil
 }
 
-// noteSites says where visitors reach the project. The API does not tell a pool's address, but a certificate means HTTPS.
+// noteSites says where visitors reach the project. The API has no pool's address. A certificate means HTTPS.
 func (p *project) noteSites(ctx context.Context) {
 	if !slices.ContainsFunc(p.model.Services, func(s *translate.Service) bool { return len(s.Group.Balancers) > 0 }) {
 		p.Note("no service has a host name, so visitors reach none; to give one a name: --hostname SERVICE=NAME")
@@ -95,17 +95,6 @@ func (p *project) noteRemovedServices() {
 			command += " && " + resource.CommandOn(c.Name, "configuration delete")
 		}
 		p.Note("warning: service %s is not in the files, and stays; to delete it: %s", id, command)
-	}
-}
-
-// warnLostHostnames warns of host names that go, since --hostname is easily forgotten the second time.
-func (p *project) warnLostHostnames() {
-	for _, s := range p.model.Services {
-		had := hostnamesOf(p.groups[s.ID])
-		if len(had) > 0 && len(hostnamesOf(s.Group)) == 0 {
-			p.Note("warning: service %s loses its host name; to keep it, give --hostname %[1]s=%s each time, "+
-				"or put it into x-as.hostnames", s.Name, had[0])
-		}
 	}
 }
 

@@ -101,16 +101,13 @@ func (p *project) check(ctx context.Context, a *applier) []error {
 	return failures
 }
 
-// flagsToCure returns the flags that help if the server lacks the provider or the pool.
+// flagsToCure returns the flags that help if the server lacks the provider or the pool. Other refusals have the same
+// reasons and fields, so only the text tells. Nothing but the hint depends on it.
 func flagsToCure(err error) string {
-	s, _ := app.APIStatus(err)
-	isMissing := strings.Contains(s.Message(), "does not exist") || strings.Contains(s.Message(), " no ")
-	switch {
-	case !isMissing:
-		return ""
-	case strings.Contains(s.Message(), "balancer"):
+	switch text := err.Error(); {
+	case strings.Contains(text, " of balancer "):
 		return "--balancer and --pool"
-	case strings.HasPrefix(s.Message(), "provider"):
+	case strings.Contains(text, "compute provider"):
 		return "--provider"
 	}
 	return ""

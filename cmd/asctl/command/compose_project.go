@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +62,8 @@ func newProject(ctx context.Context, c *call, model *translate.Project) (*projec
 }
 
 // openProject translates the files for the cluster, and prints the warnings.
-func openProject(ctx context.Context, c *call, in *composeFiles, flags *composeFlags) (*project, error) {
+func openProject(ctx context.Context, c *call, in *composeFiles, typed *composeFlags) (*project, error) {
+	flags := typed.withoutRemovals()
 	model, err := in.translate(ctx, c, flags, translate.Options{})
 	if err != nil {
 		return nil, err
@@ -83,7 +85,8 @@ func openProject(ctx context.Context, c *call, in *composeFiles, flags *composeF
 	for _, warning := range p.model.Warnings {
 		c.Note("warning: %s", warning)
 	}
-	return p, p.checkOwnership()
+	p.recordFlags(flags.options)
+	return p, cmp.Or(p.checkOwnership(), p.checkForgottenFlags(typed.options))
 }
 
 func (p *project) read(ctx context.Context) error {
@@ -185,7 +188,8 @@ func (p *project) findProvider(ctx context.Context) (string, error) {
 	case len(names) == 1:
 		return names[0], nil
 	}
-	return "", app.Usagef("the providers %s have hosts: name the one of type docker with --provider", strings.Join(names, ", "))
+	return "", app.Usagef("the providers %s have hosts: name the one of type docker with --provider",
+		strings.Join(names, ", "))
 }
 
 // findPool returns the pool that serves the project's host names, or else the only one that serves any. It returns ""

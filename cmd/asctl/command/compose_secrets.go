@@ -154,7 +154,9 @@ func (p *project) deleteUnusedSecrets(ctx context.Context, word string) error {
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(stored, func(id string, s *pb.Secret) bool { return !projectSecretID.MatchString(id) || len(s.Groups) > 0 })
+	maps.DeleteFunc(stored, func(id string, s *pb.Secret) bool {
+		return !projectSecretID.MatchString(id) || len(s.Groups) > 0
+	})
 	if len(stored) == 0 {
 		return nil
 	}

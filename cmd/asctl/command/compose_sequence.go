@@ -36,6 +36,11 @@ type turn struct {
 	told string
 }
 
+func (t *turn) isFollowed() bool { return t.applied && !t.ended }
+
+// isOnItsWay reports whether the service is starting, and has had no trouble of its own.
+func (t *turn) isOnItsWay() bool { return t.isFollowed() && !t.readiness.HasStalled() }
+
 func newSequence(p *project, whole *applier) *sequence {
 	q := &sequence{project: p, whole: whole}
 	for _, service := range p.model.Services {
@@ -84,6 +89,10 @@ func (q *sequence) advance(ctx context.Context) error {
 		if err := q.check(ctx, t); err != nil {
 			return err
 		}
+		mayBeNeeded := func(other *turn) bool { return other != t && other.isOnItsWay() }
+		if t.isFollowed() && slices.ContainsFunc(q.turns, mayBeNeeded) {
+			t.readiness.Excuse() // many files lack depends_on, and rely on restarts
+		}
 	}
 	if slices.ContainsFunc(q.turns, func(t *turn) bool { return t.progress.Failing && t.isRequired }) {
 		return nil
@@ -108,7 +117,7 @@ func (q *sequence) advance(ctx context.Context) error {
 
 // check reads how far a service is, and prints what is new.
 func (q *sequence) check(ctx context.Context, t *turn) (err error) {
-	if !t.applied || t.ended {
+	if !t.isFollowed() {
 		return nil
 	}
 	t.progress, err = t.readiness.Check(ctx)
@@ -141,6 +150,11 @@ func (q *sequence) tell(t *turn) {
 		news = "completed"
 	case t.progress.Ready:
 		news = "ready"
+	case t.Once && news != "":
+		news = strings.Replace(news, "waiting for the preDeploy job", "running as job", 1)
+		if news == "running as job" { // which has no id yet
+			news = "starting"
+		}
 	case news == "" && t.told == "":
 		news = "starting"
 	}

@@ -1,0 +1,100 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/types/known/structpb"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+)
+
+// A flag is easily forgotten the second time. Without --hostname a site would go down, and without --volume a service
+// would start without its data. So labels of the group record these flags, and apply refuses to drop what they gave.
+const (
+	hostnameLabel = "compose-hostname"
+	// volumeLabel is followed by a number.
+	volumeLabel   = "compose-volume-"
+	maxLabelValue = 256
+)
+
+// withoutRemovals returns the flags without the values that end in "=", which only confirm that something goes.
+func (f composeFlags) withoutRemovals() *composeFlags {
+	isRemoval := func(value string) bool { return strings.HasSuffix(value, "=") }
+	f.options.Hostnames = slices.DeleteFunc(slices.Clone(f.options.Hostnames), isRemoval)
+	f.options.Volumes = slices.DeleteFunc(slices.Clone(f.options.Volumes), isRemoval)
+	return &f
+}
+
+// valuesFor returns what follows the service and the separator in the values of a flag.
+func valuesFor(s *translate.Service, separator string, typed []string) (values []string) {
+	for _, one := range typed {
+		if name, value, _ := strings.Cut(one, separator); name == s.Name || name == s.ID {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
+// recordFlags puts the flags into the labels of the groups.
+func (p *project) recordFlags(given translate.Options) {
+	for _, s := range p.model.Services {
+		record := func(label, value string) {
+			if len(value) <= maxLabelValue {
+				s.Group.Labels[label] = value
+			}
+		}
+		if names := valuesFor(s, "=", given.Hostnames); len(names) > 0 {
+			slices.Sort(names)
+			record(hostnameLabel, names[0]) // stays if all are too long for a label
+			record(hostnameLabel, strings.Join(names, ","))
+		}
+		for n, mount := range slices.Sorted(slices.Values(valuesFor(s, ":", given.Volumes))) {
+			record(volumeLabel+strconv.Itoa(n+1), mount)
+		}
+	}
+}
+
+// checkForgottenFlags refuses to take from a service what a flag has given it, unless a flag asks for that.
+func (p *project) checkForgottenFlags(given translate.Options) error {
+	var failures []error
+	refuse := func(s *translate.Service, what, flag, value string) {
+		failures = append(failures, app.Exit{Code: app.ExitConflict, Err: fmt.Errorf(
+			"service %s would lose %s: repeat %s%s, or put it into the files; to remove it, give %[3]s",
+			s.Name, what, flag, value)})
+	}
+	for _, s := range p.model.Services {
+		if p.isNew(s.ID) {
+			continue
+		}
+		labels := p.groups[s.ID].Labels
+		losesNames := labels[hostnameLabel] != "" && len(hostnamesOf(s.Group)) == 0
+		if losesNames && !slices.Contains(valuesFor(s, "=", given.Hostnames), "") {
+			flag := "--hostname " + s.Name + "="
+			refuse(s, "its host name", flag, strings.ReplaceAll(labels[hostnameLabel], ",", " "+flag))
+		}
+		for _, label := range slices.Sorted(maps.Keys(labels)) {
+			target, volume, _ := strings.Cut(labels[label], "=")
+			losesMount := strings.HasPrefix(label, volumeLabel) && !mountsAt(s, target)
+			if losesMount && !slices.Contains(valuesFor(s, ":", given.Volumes), target+"=") {
+				refuse(s, "its volume at "+target, "--volume "+s.Name+":"+target+"=", volume)
+			}
+		}
+	}
+	return errors.Join(failures...)
+}
+
+// mountsAt reports whether the service has a volume at the path.
+func mountsAt(s *translate.Service, target string) bool {
+	volumes := s.Configuration.GetProviderConfig().GetFields()["volumes"].GetListValue().GetValues()
+	return slices.ContainsFunc(volumes, func(v *structpb.Value) bool {
+		_, at, _ := strings.Cut(v.GetStringValue(), ":")
+		return strings.TrimSuffix(at, ":ro") == path.Clean(target)
+	})
+}
