@@ -13,8 +13,8 @@ import (
 // nowhere, so the ports that containers publish there are closed to all other machines.
 var ownPrivateAddress = netip.MustParseAddr("10.255.254.1")
 
-// dockerNetwork is that of the bridge docker0, unless the engine's owner has chosen another.
-const dockerNetwork = "172.17.0.0/16"
+// containerNetworks are that of the bridge docker0, and those of service names, unless the owner has chosen others.
+const containerNetworks = "172.17.0.0/16,10.213.0.0/16"
 
 // privateAddressUnit uses a bridge, since each host with Docker can create one.
 const privateAddressUnit = `[Unit]
@@ -46,7 +46,7 @@ func (n *node) privateAddressUnit() string {
 	slices.Sort(uplinks)
 	var rules strings.Builder
 	for _, device := range slices.Compact(uplinks) {
-		rule := fmt.Sprintf("PREROUTING -t raw -i %s -d %s,%s -j DROP", device, ownPrivateAddress, dockerNetwork)
+		rule := fmt.Sprintf("PREROUTING -t raw -i %s -d %s,%s -j DROP", device, ownPrivateAddress, containerNetworks)
 		fmt.Fprintf(&rules, "ExecStart=iptables -w -I %s\nExecStopPost=-iptables -w -D %[1]s\n", rule)
 	}
 	return fmt.Sprintf(privateAddressUnit, ownPrivateAddress, &rules)

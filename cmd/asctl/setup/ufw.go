@@ -31,7 +31,10 @@ func (u *up) ufwRules(n *node) string {
 			rules += fmt.Sprintf("\nufw prepend allow from %s   # VRRP of %s", u.peers[id], id)
 		}
 	}
-	return rules + fmt.Sprintf("\nufw allow in on docker0 to any port %s proto tcp", strings.Join(n.containerPorts(), ","))
+	for _, bridge := range []string{"docker0", "as-+"} { // the second matches the networks of service names
+		rules += fmt.Sprintf("\nufw allow in on %s to any port %s proto tcp", bridge, strings.Join(n.containerPorts(), ","))
+	}
+	return rules
 }
 
 // containerPorts returns the ports that containers use on their own node, without those that are open to all.

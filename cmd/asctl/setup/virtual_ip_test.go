@@ -252,7 +252,7 @@ func TestASinglePublicHostGetsAPrivateAddress(t *testing.T) {
 		w.checkComplete()
 		w.wantSettings("10.255.254.1:6379", "10.255.254.1:7500", "!203.0.113.1")
 		w.wantOutput("A 203.0.113.1")
-		w.want(h.privateUnit, []string{"-I PREROUTING -t raw -i eth0 -d 10.255.254.1,172.17.0.0/16 -j DROP"})
+		w.want(h.privateUnit, []string{"-I PREROUTING -t raw -i eth0 -d 10.255.254.1,172.17.0.0/16,10.213.0.0/16 -j DROP"})
 
 		delete(h.files, writtenFile) // as after an interrupted installation
 		w.upWith(behind(false, "198.51.100.0/24"))
@@ -286,6 +286,7 @@ func TestEachRunPrintsTheRulesOfUFW(t *testing.T) {
 		w.write(settingsFile, `providers: {balancer: {edge: {pools: {redis: {mode: tcp, listen: "${NODE_ADDRESS}:6379"}}}}}`)
 		w.upWithVirtualIP()
 		w.mustUp()
-		w.wantOutput("ufw is active on 10.0.0.1, 10.0.0.3;", "allow from 10.0.0.0/24", "docker0 to any port 6379,7400,7480,7500 ")
+		w.wantOutput("ufw is active on 10.0.0.1, 10.0.0.3;", "allow from 10.0.0.0/24", "docker0 to any port 6379,7400,7480,7500 ",
+			"as-+ to any port 6379,7400,7480,7500 ")
 	})
 }

@@ -52,7 +52,7 @@ func (e *engine) complete(ctx context.Context, h holding, spec providers.Machine
 			return err
 		}
 	}
-	if err := e.joinNames(ctx, h, spec.Names); err != nil {
+	if err := e.joinNames(ctx, h, spec); err != nil {
 		return err
 	}
 	return e.giveFiles(ctx, h.container, spec)
@@ -76,10 +76,7 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 	if err := e.addCluster(ctx, options, spec); err != nil {
 		return err
 	}
-	if err := e.checkOwnNetwork(ctx, options.HostConfig.NetworkMode); err != nil {
-		return err
-	}
-	if err := e.exposeDeclared(ctx, options.Config, spec); err != nil {
+	if err := e.addNames(ctx, &options, fence.Cluster, spec); err != nil {
 		return err
 	}
 	if spec.Endpoints {
@@ -89,9 +86,6 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 	}
 	if spec.Job != nil {
 		configureJob(options)
-	}
-	if spec.Job != nil && spec.Names != nil {
-		options.Config.Hostname = "" // the engine's DNS would give the job's address for a service name that equals it
 	}
 	e.correctDefaults(ctx, options.HostConfig)
 	for { // ends when the container exists, at the latest with the context

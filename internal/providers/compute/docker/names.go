@@ -120,8 +120,8 @@ func (e *engine) setNames(ctx context.Context, fence providers.Fence, s scope, n
 	return cmp.Or(errs...)
 }
 
-// admitNames checks the fence of a call that changes names, and records it if it is that of a new leader. All namespaces
-// of a cluster share one ledger.
+// admitNames checks the fence of a call that changes names, and records it if it is that of a new leader. All
+// namespaces of a cluster share one ledger.
 func (e *engine) admitNames(ctx context.Context, fence providers.Fence) error {
 	key := "names-" + shortHash(fence.Cluster)
 	next := entry{instance: key, cluster: fence.Cluster, incarnation: fence.Incarnation, epoch: fence.Epoch}

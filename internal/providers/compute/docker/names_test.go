@@ -1,11 +1,14 @@
 package docker
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/moby/moby/client"
@@ -60,23 +63,25 @@ func TestANameLeadsToItsTargetsAndAChangeCutsNothing(t *testing.T) {
 	}
 }
 
-func TestContainersKeepTheirNetworksBesideTheServiceNetwork(t *testing.T) {
+func TestAllKindsOfContainersHaveNames(t *testing.T) {
 	needSoak(t)
 	s, d := newNameSite(t)
+	d.restartWith("--mtu", "1400", "--dns", bridgeAddress)
+	s.serveDNS(d)
 	s.set(named("db"))
 	app := s.launch(s.spec())
 	db := s.launch(s.spec("db"))
 	target := s.serve(db, 5432)
 	s.set(named("db", target))
 
-	s.run("the default route and published ports stay", func(s nameSite) {
-		route := orPanic(inside(db, func() (net.Conn, error) { return net.Dial("udp", "198.19.0.1:9") })) // sends nothing
-		defer route.Close()
-		if from := route.LocalAddr().String(); !strings.HasPrefix(from, "198.18.0.") {
-			s.Errorf("the default route is from %s", from)
+	s.run("one network with the engine's MTU", func(s nameSite) {
+		devices := orPanic(inside(db, net.Interfaces))
+		devices = slices.DeleteFunc(devices, func(i net.Interface) bool { return !strings.HasPrefix(i.Name, "eth") })
+		if len(devices) != 1 || devices[0].MTU != 1400 {
+			s.Errorf("interfaces %v", devices)
 		}
-		host := member{network: d.Network}
-		s.wantAlive(orPanic(host.dialAddress(target.Address)))
+		s.wantOutside(db)
+		s.wantAlive(orPanic(member{network: d.Network}.dialAddress(target.Address)))
 	})
 	s.run("a network of the configuration", func(s nameSite) {
 		orPanic(d.Client.NetworkCreate(s.Context(), "own", client.NetworkCreateOptions{}))
@@ -87,11 +92,14 @@ func TestContainersKeepTheirNetworksBesideTheServiceNetwork(t *testing.T) {
 		s.set(named("db", target), named("cache", s.serve(m, 80)))
 		s.wantReached(app, "cache", 80, m)
 	})
-	s.run("no network", func(s nameSite) {
-		spec := s.spec()
-		spec.Config = []byte(`{"network": "none"}`)
-		if m := s.launch(spec); len(m.Addresses) > 0 {
-			s.Errorf("addresses %v", m.Addresses)
+	s.run("no network, or an internal one", func(s nameSite) {
+		orPanic(d.Client.NetworkCreate(s.Context(), "closed", client.NetworkCreateOptions{Internal: true}))
+		for _, name := range []string{"none", "closed"} {
+			spec := s.spec()
+			spec.Config = fmt.Appendf(nil, `{"network": %q}`, name)
+			if c := orPanic(s.engine().inspect(s.Context(), s.launch(spec).ID)); len(c.NetworkSettings.Networks) != 1 {
+				s.Errorf("networks %v", c.NetworkSettings.Networks)
+			}
 		}
 	})
 	s.run("a job", func(s nameSite) {
@@ -115,6 +123,33 @@ func TestContainersKeepTheirNetworksBesideTheServiceNetwork(t *testing.T) {
 	s.run("declared ports", func(s nameSite) { s.checkDeclaredPorts(d, app) })
 }
 
+// serveDNS is the host's name server, in which every name has the address 198.18.0.1.
+func (s nameSite) serveDNS(d *daemon) {
+	listen := func() (net.PacketConn, error) { return net.ListenPacket("udp4", bridgeAddress+":53") }
+	server := orPanic(inside(member{network: d.Network}, listen))
+	s.Cleanup(func() { _ = server.Close() })
+	go func() {
+		for query := make([]byte, 512); ; {
+			n, from, err := server.ReadFrom(query)
+			if err != nil {
+				return
+			}
+			question := query[12 : 12+bytes.IndexByte(query[12:n], 0)+5]
+			header := []byte{query[0], query[1], 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0}
+			record := []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 1, 0, 4, 198, 18, 0, 1}
+			_, _ = server.WriteTo(slices.Concat(header, question, record), from)
+		}
+	}()
+}
+
+// wantOutside checks that the member resolves other names, and reaches its host, as it does a node at as.internal.
+func (s nameSite) wantOutside(m member) {
+	s.Helper()
+	if _, err := m.dial("outside.test", 9); !errors.Is(err, syscall.ECONNREFUSED) {
+		s.Errorf("error %v, want the host to refuse the connection", err)
+	}
+}
+
 func (s nameSite) checkSeparation(app, db member) {
 	target := db.target(5432)
 	s.run("the service network is not a configuration's", func(s nameSite) {
@@ -127,8 +162,7 @@ func (s nameSite) checkSeparation(app, db member) {
 		}
 	})
 	s.run("another host's container address is not dialled here", func(s nameSite) {
-		c := orPanic(s.engine().inspect(s.Context(), db.ID))
-		same := netip.AddrPortFrom(c.NetworkSettings.Networks["bridge"].IPAddress, 5432)
+		same := netip.AddrPortFrom(s.relay("db").NetworkSettings.Networks["bridge"].IPAddress, 5432)
 		s.set(named("db", target), named("far", providers.NameTarget{Port: 5432, Host: "h2", Address: same}))
 		s.wantRefused(app, "far", 5432)
 	})
@@ -174,6 +208,8 @@ func (s nameSite) checkDeclaredPorts(d *daemon, app member) {
 	}
 	for _, p := range []*Provider{s.p, newProvider(s.T, d)} { // the second host has no address
 		s.p = p
+		s.namespace += "-declared"
+		app := s.launch(s.spec())
 		m := launchAs("redis")
 		inList := listed(s.T, p, m.Instance, isRunning)
 		if !slices.Equal(ports(m.Machine), []int32{80, 5432, 6379}) || !slices.Equal(inList.Endpoints, m.Endpoints) {
@@ -184,6 +220,8 @@ func (s nameSite) checkDeclaredPorts(d *daemon, app member) {
 		}
 		s.set(named("redis", s.serve(m, 6379)))
 		s.wantReached(app, "redis", 6379, m)
+		s.wantReached(m, "redis", 6379, m)
+		s.wantOutside(app)
 	}
 }
 

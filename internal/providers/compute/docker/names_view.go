@@ -18,31 +18,24 @@ import (
 type namesView struct {
 	scope
 	host       string
-	home       string                        // the network of the settings
+	home       *network.Summary              // the network of the settings; nil if it does not exist
 	containers map[string]*container.Summary // by name
-	// homeNetwork is nil unless there are targets on other hosts.
-	homeNetwork *network.Summary
 }
 
 func (e *engine) viewNames(ctx context.Context, s scope, names ...providers.ServiceName) (namesView, error) {
+	v := namesView{scope: s, host: e.host, containers: map[string]*container.Summary{}}
+	known, err := e.networksWith(ctx, e.network)
+	if err != nil {
+		return v, err
+	}
+	v.home = known.find(e.network)
 	filters := client.Filters{}.Add("name", "^/?"+relayPrefix+s.key())
-	hasRemote := false
 	for _, name := range names {
 		for _, t := range name.Targets {
 			if t.Host == e.host {
 				filters.Add("name", "^/?"+regexp.QuoteMeta(containerName(t.Instance))+"$")
-			} else {
-				hasRemote = true
 			}
 		}
-	}
-	v := namesView{scope: s, host: e.host, home: e.network, containers: map[string]*container.Summary{}}
-	if hasRemote {
-		known, err := e.networksWith(ctx, e.network)
-		if err != nil {
-			return v, err
-		}
-		v.homeNetwork = known.find(e.network)
 	}
 	listed, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	if err != nil {
@@ -89,7 +82,7 @@ func (v namesView) routes(name providers.ServiceName) routes {
 // port leads through Docker's userland proxy, which stops with the engine and which firewalls block.
 func (v namesView) addressOf(t providers.NameTarget) (_ netip.AddrPort, reachable bool) {
 	if t.Host != v.host {
-		return t.Address, !isAssignedBy(v.homeNetwork, t.Address.Addr())
+		return t.Address, !isAssignedBy(v.home, t.Address.Addr())
 	}
 	c := v.containers["/"+containerName(t.Instance)]
 	if c == nil {
@@ -98,7 +91,10 @@ func (v namesView) addressOf(t providers.NameTarget) (_ netip.AddrPort, reachabl
 	if c.State != container.StateRunning && c.State != container.StatePaused {
 		return t.Address, false // another container may get its addresses
 	}
-	direct := cmp.Or(addressIn(c, v.networkName()), addressIn(c, v.home))
+	direct := addressIn(c, v.networkName())
+	if v.home != nil && v.home.Options[iccOption] != "false" {
+		direct = cmp.Or(addressIn(c, v.home.Name), direct) // the endpoint leads there, and the program may listen on no other
+	}
 	if !direct.IsValid() {
 		return t.Address, true
 	}

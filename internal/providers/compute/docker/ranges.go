@@ -68,7 +68,7 @@ func (e *engine) addNetworks(ctx context.Context, l *providers.Listing, owned []
 	if err != nil && providers.ClassOf(err) != providers.Unauthorized { // a proxy for the socket may hide networks
 		return err
 	}
-	for _, name := range names {
+	for _, name := range slices.DeleteFunc(names, isServiceNetwork) { // no instance has its address in those
 		l.Networks = append(l.Networks, ownRanges(known.find(name))...)
 	}
 	slices.SortFunc(l.Networks, netip.Prefix.Compare)

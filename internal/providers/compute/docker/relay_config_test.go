@@ -28,7 +28,8 @@ func TestServersAreReusedAndEnabledBeforeOthersAreDisabled(t *testing.T) {
 }
 
 func TestOnlyOpenSocketsCountAsConnections(t *testing.T) {
-	got := connectionsByPeer(`  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
+	got := connectionsByPeer(`
+  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
    0: 020012C6:A000 0B00000A:8000 01 00000000:00000000 02:00001234 00000000    99        0 11 2
    1: 020012C6:A001 0B00000A:8000 06 00000000:00000000 03:00001234 00000000     0        0 0 2
    0: 000000FD000000000000000001000000:A002 000000FD000000000000000005000000:0050 08 0:0 00:0 0 99 0 12 1

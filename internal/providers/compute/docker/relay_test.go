@@ -56,7 +56,8 @@ func (s relaySite) run(name string, step func(relaySite)) {
 
 // memoryMiB returns the anonymous memory of the relay's processes, and their number.
 func (s relaySite) memoryMiB() (mib float64, processes int) {
-	for line := range strings.Lines(s.inRelay("db", "for p in $(pidof haproxy); do grep Pss_Anon /proc/$p/smaps_rollup; done")) {
+	const script = "for p in $(pidof haproxy); do grep Pss_Anon /proc/$p/smaps_rollup; done"
+	for line := range strings.Lines(s.inRelay("db", script)) {
 		mib += orPanic(strconv.ParseFloat(strings.Fields(line)[1], 64)) / 1024
 		processes++
 	}

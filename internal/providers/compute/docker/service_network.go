@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"hash/crc32"
@@ -18,8 +19,8 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// A service network connects the containers of a namespace with its relays. It is internal, so it is never the default
-// route of a container: addresses, published ports, the MTU and the rules of firewalls stay those of its own network.
+// A service network connects the containers of a namespace with its relays. Where it can, it takes the place of the
+// engine's default network. On other hosts it is internal, and a container's second network.
 const (
 	serviceNetworkPrefix = "as-names-"
 	serviceNetworkBits   = 24
@@ -28,54 +29,19 @@ const (
 	relayHosts     = 127
 )
 
+// The options of a bridge network.
+const (
+	bridgeNameOption = "com.docker.network.bridge.name"
+	iccOption        = "com.docker.network.bridge.enable_icc" // its containers reach each other
+	masqueradeOption = "com.docker.network.bridge.enable_ip_masquerade"
+	mtuOption        = "com.docker.network.driver.mtu"
+)
+
 var serviceNetworkName = regexp.MustCompile(`^` + serviceNetworkPrefix + `[0-9a-f]{12}$`)
 
 func isServiceNetwork(name string) bool { return serviceNetworkName.MatchString(name) }
 
 func (s scope) networkName() string { return serviceNetworkPrefix + s.key() }
-
-// checkOwnNetwork refuses a service network as the container's own, by its name or its id.
-func (e *engine) checkOwnNetwork(ctx context.Context, mode container.NetworkMode) error {
-	name := string(mode)
-	if name == e.network {
-		return nil
-	}
-	known, err := e.networksWith(ctx, name)
-	if err != nil && providers.ClassOf(err) != providers.Unauthorized { // a proxy for the socket may hide networks
-		return err
-	}
-	if found := known.find(name); found != nil {
-		name = found.Name
-	}
-	if isServiceNetwork(name) {
-		return invalid("provider_config: network %q belongs to the service names of a namespace: choose another", mode)
-	}
-	return nil
-}
-
-// joinNames connects a container that never ran to the service network of its namespace.
-func (e *engine) joinNames(ctx context.Context, h holding, names *providers.NameSpec) error {
-	c := h.container
-	if names == nil || c.State.Status != container.StateCreated || c.HostConfig.NetworkMode.IsNone() {
-		return nil
-	}
-	s := scope{h.last().cluster, names.Namespace}
-	if c.NetworkSettings.Networks[s.networkName()] != nil {
-		return nil
-	}
-	if _, err := e.ensureServiceNetwork(ctx, s); err != nil {
-		return err
-	}
-	endpoint := &network.EndpointSettings{}
-	for _, name := range names.Own { // only this container sees its links, and they win over the relays' aliases
-		endpoint.Links = append(endpoint.Links, containerName(h.last().instance)+":"+name)
-	}
-	options := client.NetworkConnectOptions{Container: c.ID, EndpointConfig: endpoint}
-	if _, err := e.client().NetworkConnect(ctx, s.networkName(), options); err != nil {
-		return e.failed(err, "connect %s to the service names of namespace %s", h.last().instance, s.namespace)
-	}
-	return nil
-}
 
 // checkNamesWork refuses hosts whose containers cannot have service names.
 func (e *engine) checkNamesWork(ctx context.Context) error {
@@ -121,16 +87,34 @@ func (e *engine) createServiceNetwork(ctx context.Context, s scope, subnet netip
 	if err := e.checkNamesWork(ctx); err != nil {
 		return err
 	}
-	_, err := e.client().NetworkCreate(ctx, s.networkName(), client.NetworkCreateOptions{
+	known, err := e.networksWith(ctx, e.network)
+	if err != nil {
+		return err
+	}
+	options := client.NetworkCreateOptions{
 		Driver: "bridge", Internal: true, EnableIPv6: new(false), Labels: s.labels(),
 		IPAM: &network.IPAM{Config: []network.IPAMConfig{{Subnet: subnet}}},
-		// Before version 25, Docker allows two networks of one name, but not of one bridge.
-		Options: map[string]string{"com.docker.network.bridge.name": "as-" + s.key()},
-	})
+		// The rule for ufw names the prefix. Also, Docker before 25 allows two networks of one name, but not of one bridge.
+		Options: map[string]string{bridgeNameOption: "as-" + s.key()},
+	}
+	if home := known.find(e.network); e.canReplace(home) {
+		options.Internal = false
+		options.Options[mtuOption] = cmp.Or(home.Options[mtuOption], "1500") // the engine's setting is for its default only
+	}
+	_, err = e.client().NetworkCreate(ctx, s.networkName(), options)
 	if err == nil || errdefs.IsConflict(err) || networkTaken.MatchString(err.Error()) {
 		return nil
 	}
 	return e.failed(err, "create a network for the service names of namespace %s", s.namespace)
+}
+
+// canReplace reports whether containers lose nothing without the network of the settings: it is the engine's default
+// network as it is installed, and they are not reached at their addresses in it.
+func (e *engine) canReplace(home *network.Summary) bool {
+	if home == nil || !e.address.IsValid() {
+		return false
+	}
+	return home.Options[defaultBridgeOption] == "true" && home.Options[masqueradeOption] != "false" && !home.EnableIPv6
 }
 
 // networkTaken matches the errors for a subnet or a bridge that is in use. Their code is that of a missing permission.
