@@ -98,7 +98,7 @@ ROOT     := internal/audit internal/providers/compute/process
 OUTSIDE   = $(addprefix ./,$(sort $(LISTS) $(ROOT) $(patsubst %/,%,$(dir $(shell grep -rlE --include='*_test.go' \
 	'Need(Outside|Program|Guests)|(libvirt|lxd|prometheus)test\.' bench cmd internal plugin)))))
 # The programs of test/rig.
-RIG      := curl dnsmasq docker-registry dockerd ip iptables pebble ssh sshd sudo systemctl
+RIG      := busybox curl dnsmasq docker-registry dockerd haproxy ip iptables pebble ssh sshd sudo systemctl
 # Packages that take longest to compile or to run are left to `make test-long`.
 LONG     := test/cluster/virtual internal/cluster internal/plan internal/scheduler internal/fsm bench bench/quality \
 	examples/demo tools/failures
@@ -213,7 +213,8 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy|Job|Host)?Simulation$$' -sim.seeds=10 -sim.deploys=1000 -sim.jobs=1500 -sim.hosts=1000
 	$(TEST) -count=1 ./internal/plan -run '^Test(Rental|Volume)Simulation$$' -sim.rentals=1500 -sim.volumes=1500
 	$(TEST) -count=1 ./internal/plan -run 'Simulation$$' -sim.reasons
-	tools/install.sh celery redis-server python3-rq tini postgres podman python3-aiosmtpd mmdebstrap haproxy qemu-aarch64
+	tools/install.sh celery redis-server python3-rq tini postgres podman python3-aiosmtpd mmdebstrap qemu-aarch64 $(RIG) \
+		docker-compose mariadbd nginx gunicorn python3-django python3-psycopg2
 	SOAK=1 $(TEST) -count=1 -run TestCloud ./internal/scheduler
 	@$(MAKE) --no-print-directory bench-short
 	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Generates the Go code and the OpenAPI document beside the .proto files, and in docs the page and the picture of the
-# lifecycle and the references of the configuration, of manifests, of asctl, of the dialects and of findings. With
-# --check nothing is written: it fails when what is there differs from what would be generated.
+# lifecycle and the references of the configuration, of manifests, of Compose keys, of asctl, of the dialects and of
+# findings. With --check nothing is written: it fails when what is there differs from what would be generated.
 set -eu
 cd "$(dirname -- "$0")/.."
 
@@ -21,11 +21,12 @@ go run ./tools/manifestdoc "$fresh/docs"
 go run ./tools/asctldoc "$fresh/docs"
 go run ./tools/dialectdoc "$fresh/docs"
 go run ./tools/findingsdoc "$fresh/docs"
+go run ./tools/composedoc "$fresh/docs"
 
 generated() {
 	(cd "$1" && find proto docs -name '*.pb.go' -o -name '*.pb.gw.go' -o -name openapi.json -o -name 'lifecycle.*' \
 		-o -name configuration.md -o -name asctl.md -o -name dialect-operations.md -o -name findings.md \
-		-o -name manifest-reference.md) | LC_ALL=C sort
+		-o -name manifest-reference.md -o -name compose-keys.md) | LC_ALL=C sort
 }
 
 if [ "${1-}" = --check ]; then
