@@ -202,6 +202,11 @@ test-programs: ## Take real servers through overload, deploys and mistakes, and 
 	$(NODE_PROGRAMS)
 	CI=true SOAK=1 $(PROGRAMS) -timeout 2h -run '$(or $(ONLY),TestPrograms)'
 
+.PHONY: check-compose
+check-compose: linux-only ## Compare the containers of AS with those of Docker Compose, for the files of a directory; a part of soak (root; FILES, AT_LEAST).
+	tools/install.sh dockerd iptables ip tini haproxy busybox docker-registry docker-compose
+	CI=true COMPOSE_FILES=$(abspath $(FILES)) COMPOSE_AT_LEAST=$(AT_LEAST) $(TEST) -count=1 -v -parallel 6 -timeout 30m ./test/compose
+
 .PHONY: test-openstack
 test-openstack: ## Test the provider against real OpenStack services (root, Debian 12; downloads them to ~/.cache/as-openstack).
 	tools/install.sh curl ip
@@ -225,6 +230,7 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	SOAK=1 $(TEST) -count=1 ./internal/providers/compute/docker
 	SOAK=1 tools/newest_docker.sh $(TEST) -count=1 ./internal/providers/compute/docker
 	@$(MAKE) --no-print-directory test-programs ONLY=.
+	@$(MAKE) --no-print-directory check-compose
 	@$(MAKE) --no-print-directory test-openstack
 	$(NEMESIS) -v -timeout 2h -nemesis.time=$(or $(SOAK_TIME),30m) -nemesis.seed=$(or $(SOAK_SEED),0)
 
@@ -247,10 +253,10 @@ bench: build ## Measure three nodes, and report what is worse by a quarter than 
 
 .PHONY: bench-short
 bench-short: build ## Check in a few minutes that every measurement works; a part of soak (root; installs what is missing).
-	tools/install.sh caddy haproxy $(RIG)
+	tools/install.sh caddy redis-server $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --short --before bin/asserver
-	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB
+	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -280,6 +286,12 @@ bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one; a l
 	tools/install.sh $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --only CLUSTER-UP,LAUNCH-SSH,JOB
+
+.PHONY: bench-names
+bench-names: build ## Measure queries to Redis through a service name, beside a pool, and a relay's memory (root; installs what is missing).
+	tools/install.sh dockerd iptables ip haproxy busybox redis-server
+	$(BUILD) -o bin/as-bench ./bench
+	bin/as-bench --only SERVICE-NAMES --repeat 15
 
 .PHONY: bench-quality
 bench-quality: ## Compare the predictive rule with models of other autoscalers on the *.csv of a directory (TRACES; QUICK=1).
