@@ -1,6 +1,7 @@
 package containers_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -25,6 +26,8 @@ func TestContainersReachEachOtherByServiceNames(t *testing.T) {
 	for _, h := range w.hosts {
 		w.must(dockertest.ImportRelay(w.Context(), h.Client))
 	}
+	// The hosts reach each other through the test's own network.
+	w.must(os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0))
 	published := strings.ReplaceAll(providers, "# address", "address")
 	w.startCluster(fmt.Sprintf(published, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address))
 	for _, step := range []func(){
@@ -76,7 +79,7 @@ func (w *world) nameRefusesUntilItsPortOpens() {
 		w.eventually("both instances answer on "+c.Host, func() error {
 			out, err := w.onClient(c, "for n in 1 2 3 4; do /busybox wget -qO- http://old_API.shop:8080/ || exit; done")
 			if answers := slices.Compact(slices.Sorted(strings.Lines(out))); err != nil || len(answers) != 2 {
-				return fmt.Errorf("%q: %w", out, err)
+				return errors.Join(err, errors.New(out))
 			}
 			return nil
 		})
