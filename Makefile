@@ -87,7 +87,7 @@ MODULE   := github.com/asctl/as
 listed    = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1) | grep -Ev '^$(MODULE)/($(2))$$')
 # Packages whose tests all need real processes, root or outside programs.
 LISTS    := $(addprefix internal/providers/accesslist/,mariadb nftables postgres)
-HEAVY    := test/(clouds|cluster|containers|nemesis|packages|programs|setup|vms)|$(shell echo $(LISTS) | tr ' ' '|')
+HEAVY    := test/(clouds|cluster|compose|containers|nemesis|packages|programs|setup|vms)|$(shell echo $(LISTS) | tr ' ' '|')
 # Packages whose tests run on one goroutine.
 SERIAL   := internal|internal/(access|autoscaling.*|control.*|explain|lifecycle|plan|reports|simulate|upkeep)|cmd/asctl/(command|manifest|resource)|proto/.*|tools/.*
 # The slowest packages start first. Those that mostly wait come next, while the cores have other work.
