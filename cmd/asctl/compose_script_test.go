@@ -2,8 +2,11 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"net"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,9 +23,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	"github.com/asctl/as/internal/secret"
 	"github.com/asctl/as/internal/upkeep"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // TestComposeScripts runs command lines against the real API and the real decisions, with machines that only exist in
@@ -30,6 +35,7 @@ import (
 //
 //	exits CODE asctl...     run it and check its exit code
 //	twice CODE asctl...     run it two times concurrently
+//	as ROLE NAMESPACE       use a token with this grant from now on; at first it is that of an administrator
 //	settle                  let five minutes pass
 //	break|hold|mend GROUP   its machines fail, or wait for a volume, or work again
 //	slow GROUP OTHER        for ten minutes, the machines of the first wait and those of the other fail
@@ -42,12 +48,16 @@ func TestComposeScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/compose_apply",
 		Setup: func(env *testscript.Env) error {
-			env.Values["world"] = newComposeWorld(env.T().(testing.TB))
-			return nil
+			w := newComposeWorld(env.T().(testing.TB))
+			env.Values["world"] = w
+			return w.useToken(env.Setenv, "admin", "*")
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exits":   func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 1, args) },
-			"twice":   func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 2, args) },
+			"exits": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 1, args) },
+			"twice": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 2, args) },
+			"as": func(ts *testscript.TestScript, _ bool, args []string) {
+				ts.Check(worldOf(ts).useToken(ts.Setenv, args[0], args[1]))
+			},
 			"settle":  func(ts *testscript.TestScript, _ bool, _ []string) { worldOf(ts).pass(60) },
 			"started": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).wantStarted(ts, args) },
 			"frozen":  func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).runFrozen(ts, args) },
@@ -77,13 +87,28 @@ func newComposeWorld(t testing.TB) *composeWorld {
 	if err := w.keys.Set(secret.NewKey()); err != nil {
 		t.Fatal(err)
 	}
-	w.Cluster = rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.V1.Keys = w.keys })
+	w.Cluster = rpctest.Start(t, 1, func(cfg *rpctest.Config) {
+		cfg.V1.Keys = w.keys
+		cfg.Auth = rpc.Auth{Enabled: true, Cluster: "main"}
+	})
 	w.Do(func(tx *fsm.Tx) error {
 		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", Zone: autoscaling.DefaultZone})
 		return nil
 	})
 	return w
+}
+
+func (w *composeWorld) useToken(setenv func(name, value string), role, namespace string) error {
+	admin := &x509.Certificate{NotAfter: time.Now().Add(time.Hour)}
+	admin.URIs = []*url.URL{{Scheme: "as", Opaque: "grant:admin@*"}}
+	admin.Subject.CommonName = "root"
+	connection := &tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{admin}}}
+	ctx := rpc.WithConnection(context.Background(), "192.0.2.1:1", connection)
+	wanted := &pb.Token{Description: role, Grants: []*pb.Grant{{Role: role, Namespace: namespace}}}
+	token, err := rpctest.NewClients(w.Nodes[0].Server.Channel()).CreateToken(ctx, &pb.CreateTokenRequest{Token: wanted})
+	setenv("AS_TOKEN", token.GetToken())
+	return err
 }
 
 func (w *composeWorld) slow(group, other string) {
