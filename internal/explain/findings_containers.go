@@ -94,8 +94,8 @@ func unnamedVolumeFinding(g *autoscaling.Group, i *autoscaling.Instance, v Unnam
 		found.Problem += ", not to volume " + v.Below
 	}
 	if g.Exclusive {
-		found.Cause = fmt.Sprintf("the image declares VOLUME %s; to name the volume that has the data, add %q to volumes",
-			v.Path, v.Name+":"+v.Path)
+		found.Cause = fmt.Sprintf("the image declares VOLUME %s; to name the volume that has the data, add %q to volumes"+
+			" (in a Compose file, also declare it with `external: true`)", v.Path, v.Name+":"+v.Path)
 		found.Next = "the data is kept across deploys on that host, but a copy of the named volumes does not have it"
 	}
 	return found
