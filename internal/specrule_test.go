@@ -18,6 +18,9 @@ func TestSpecsOfInstancesAreChangedOnlyByChangeSpec(t *testing.T) {
 	c := &typeChecker{fset: token.NewFileSet(), standard: importer.Default(), packages: map[string]*types.Package{}}
 	c.info.Selections = map[*ast.SelectorExpr]*types.Selection{}
 	for _, pkg := range pure { // only these write the state
+		if !within(pkg, "internal") { // asctl has no state
+			continue
+		}
 		if _, err := c.Import(module + pkg); err != nil {
 			t.Fatal(err)
 		}
