@@ -1,0 +1,68 @@
+package containers_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/moby/moby/client"
+)
+
+const keptImageManifest = `
+kind: Configuration
+metadata: {name: shop}
+spec:
+  provider: containers
+  image: %q
+  ports: [8080]
+  env: {X: %q}
+  providerConfig: {keepImage: true, volumes: ["shop_data:/data"]}
+---
+kind: Group
+metadata: {name: shop}
+spec:
+  minSize: 1
+  maxSize: 1
+  exclusive: true
+  configuration: {name: shop}
+  zones: [{zone: a}]
+  rollout: {onChange: REFRESH, checkpointDelay: 1s, bakeTime: 1s}
+`
+
+// TestKeepImageUpgradesOnlyOnPurpose starts where Docker Compose has left h2: with the data, and an image whose tag has
+// moved in the registry since.
+func TestKeepImageUpgradesOnlyOnPurpose(t *testing.T) {
+	if os.Getenv("SOAK") == "" {
+		t.Skip("NOT TESTED: it takes a minute; set SOAK=1")
+	}
+	w := startHosts(t, "./testdata/app")
+	h1, h2 := w.hosts["h1"], w.hosts["h2"]
+	r := w.startRegistry()
+	r.push("A")
+	pull, err := h2.Client.ImagePull(t.Context(), reusedTag, client.ImagePullOptions{})
+	w.must(err)
+	w.must(pull.Wait(t.Context()))
+	_, err = h2.Client.VolumeCreate(t.Context(), client.VolumeCreateOptions{Name: "shop_data"})
+	w.must(err)
+	r.push("B")
+	w.startCluster(fmt.Sprintf(tagProviders, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address))
+	w.awaitOutput("h2", "host", "list")
+	apply := func(variable string) {
+		file := filepath.Join(t.TempDir(), "shop.yaml")
+		w.must(os.WriteFile(file, fmt.Appendf(nil, keptImageManifest, reusedTag, variable), 0o600))
+		t.Log(w.asctl("apply", "-f", file, "--wait"))
+	}
+
+	apply("1")
+	r.wantServed("h2:A")
+	apply("2")
+	r.wantServed("h2:A")
+	w.asctl("group", "refresh", "shop", "--all", "--wait")
+	r.wantServed("h2:B")
+	r.push("C")
+	apply("1")
+	r.wantServed("h2:B")
+	w.asctl("group", "rollback", "shop", "--wait")
+	r.wantServed("h2:B")
+}
