@@ -90,6 +90,9 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 	if x.Healthcheck != nil && !spec.Endpoints {
 		return providers.NeedsUpgrade("healthcheck")
 	}
+	if isServiceNetwork(x.Network) {
+		return invalid("provider_config: network %q belongs to the service names of a namespace: choose another", x.Network)
+	}
 	if x.Network == "host" || strings.Contains(x.Network, ":") { // container:NAME
 		return invalid("provider_config: network %q must be a network of the engine", x.Network)
 	}
