@@ -1,0 +1,3 @@
+services:
+  base:
+    x-as: {hostnames: [tools.example.com], healthPath: /up}
