@@ -1,9 +1,10 @@
 package containers_test
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,8 +23,8 @@ providers:
     engines:
       type: docker
       hosts:
-        h1: {endpoint: %q, address: %s}
-        h2: {endpoint: %q, address: %s}
+        h1: {zone: default, endpoint: %q, address: %s}
+        h2: {zone: default, endpoint: %q, address: %s}
   balancer:
     edge:
       type: builtin
@@ -173,8 +174,11 @@ func (p composeProject) applyTwiceAndKillTheLeader(await func()) {
 
 func (p composeProject) wantPage(want string) {
 	p.Helper()
-	viaPool := http.ProxyURL(&url.URL{Scheme: "http", Host: p.Nodes[0].Balancer})
-	visitor := &http.Client{Timeout: browser.Timeout, Transport: &http.Transport{Proxy: viaPool, DisableKeepAlives: true}}
+	toPool := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, p.Nodes[0].Balancer)
+	}
+	transport := &http.Transport{DialContext: toPool, DisableKeepAlives: true}
+	visitor := &http.Client{Timeout: browser.Timeout, Transport: transport}
 	p.eventually("the page is "+want, func() error {
 		page, err := fetch(visitor, "http://shop.example.com/")
 		if page != want {
