@@ -219,19 +219,7 @@ func TestARelayIsRepairedAtItsAddress(t *testing.T) {
 		s.set(named("db", s.toA))
 	})
 	s.run("its file cannot be written", func(s relaySite) { s.checkUnwritableFile() })
-	s.run("another image waits until the relay is stopped", func(s relaySite) {
-		orPanic(d.Client.ImageTag(ctx, client.ImageTagOptions{Source: dockertest.RelayImage, Target: "newer"}))
-		held := s.connect(s.app, "db", 5432)
-		s.p = publishing(s.T, d, bridgeAddress)
-		s.engine().relayImage = "newer"
-		s.set(named("db", s.toA))
-		s.wantAlive(held)
-		s.kill(s.relay("db").ID)
-		s.set(named("db", s.toA))
-		if image := s.relay("db").Config.Image; image != "newer" {
-			s.Errorf("image %s", image)
-		}
-	})
+	s.run("another image waits until the relay is stopped", func(s relaySite) { s.checkOtherImage(d) })
 	s.run("the engine restarts", func(s relaySite) {
 		held := s.connect(s.app, "db", 5432)
 		orPanic(0, d.Stop())
@@ -246,6 +234,20 @@ func TestARelayIsRepairedAtItsAddress(t *testing.T) {
 	}
 	if log := s.relay("db").HostConfig.LogConfig; log.Config["max-size"] == "" {
 		t.Errorf("its log is unbounded: %+v", log)
+	}
+}
+
+func (s relaySite) checkOtherImage(d *daemon) {
+	orPanic(d.Client.ImageTag(s.Context(), client.ImageTagOptions{Source: dockertest.RelayImage, Target: "newer"}))
+	held := s.connect(s.app, "db", 5432)
+	s.p = publishing(s.T, d, bridgeAddress)
+	s.engine().relayImage = "newer"
+	s.set(named("db", s.toA))
+	s.wantAlive(held)
+	s.kill(s.relay("db").ID)
+	s.set(named("db", s.toA))
+	if image := s.relay("db").Config.Image; image != "newer" {
+		s.Errorf("image %s", image)
 	}
 }
 
