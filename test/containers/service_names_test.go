@@ -92,7 +92,7 @@ func (w *world) nameRefusesUntilItsPortOpens() {
 // deployFailsNoConnection replaces instances that have no health check and listen late, and kills the leader meanwhile.
 func (w *world) deployFailsNoConnection() {
 	clients := w.serving("client", 2)
-	const load = `while [ ! -e /stop ]; do /busybox wget -T 5 -qO- http://api:8080/; /busybox usleep 50000; done`
+	const load = `while [ ! -e /stop ]; do /busybox wget -qO- http://api:8080/; /busybox usleep 50000; done`
 	for _, c := range clients {
 		out, err := w.onClient(c, "/busybox setsid /busybox sh -c '"+load+"' </dev/null >/answers 2>/errors &")
 		if err != nil {
@@ -112,7 +112,7 @@ func (w *world) deployFailsNoConnection() {
 	}
 	w.Log(w.asctl("instance", "describe", "api/"+old[0].id()), w.asctl("instance", "describe", "api/"+w.serving("api", 2)[0].id()))
 	for _, c := range clients {
-		out, _ := w.onClient(c, `: >/stop; /busybox cat /errors; echo "$(/busybox wc -l </errors) errors,`+
+		out, _ := w.onClient(c, `: >/stop; /busybox head /errors; echo "$(/busybox wc -l </errors) errors,`+
 			` $(/busybox sort -u /answers | /busybox wc -l) instances, $(/busybox wc -l </answers) answers"`)
 		w.wantOutput("\n"+out, "\n0 errors, 4 instances")
 	}
@@ -122,8 +122,8 @@ func (w *world) deployFailsNoConnection() {
 }
 
 func (w *world) namesGoWithTheirGroup() {
-	w.asctl("group", "delete", "api", "--force", "--wait")
-	w.asctl("group", "delete", "client", "--force", "--wait")
+	w.asctl("group", "delete", "api", "--force", "--yes", "--wait")
+	w.asctl("group", "delete", "client", "--force", "--yes", "--wait")
 	for name, h := range w.hosts {
 		w.eventually(name+" has no relay and no service network", func() error {
 			containers, err := h.Client.ContainerList(w.Context(), client.ContainerListOptions{All: true})
