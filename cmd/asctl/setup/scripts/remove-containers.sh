@@ -8,10 +8,10 @@ for container in $containers; do
 		fail "Docker cannot remove container $container; see \"journalctl -u docker\""
 done
 for network in $networks; do
-	# A container that stays, such as a detached one, could not start without a network that it has joined.
-	for container in $(docker ps -aq --filter "network=$network"); do
-		docker network disconnect -f "$network" "$container" || true
-	done
+	if [ -n "$(docker ps -aq --filter "network=$network")" ]; then # such as a detached one, which has no other network
+		say note "network $network stays, because a container that stays uses it"
+		continue
+	fi
 	docker network rm "$network" >/dev/null || ! docker network inspect "$network" >/dev/null 2>&1 ||
 		fail "Docker cannot remove network $network; see \"journalctl -u docker\""
 done
