@@ -173,7 +173,7 @@ func (s *service) addDeclared(key []string, f copied, declared types.FileObjectC
 		file := content.Files[0]
 		f.text = file.Text
 		f.source = content.Name
-		f.mode |= uint32(file.Mode.Perm() & 0o111) // Docker binds the file, so a script stays executable
+		f.mode = uint32(file.Mode.Perm()) // Compose binds the file
 		f.isSecret = f.isSecret || file.IsSecret || isEnvFile(content.Name) || hasPrivateKey(file.Text)
 	}
 	if mode != nil {

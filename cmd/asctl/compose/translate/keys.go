@@ -120,7 +120,7 @@ var serviceKeys = []Key{
 	{"volumes.volume.subpath", Refused, "mount the whole volume, or declare one for each directory", ""},
 	{"volumes_from", Refused, "declare named volumes, and mount them in both services", ""},
 	{"configs configs.source configs.target configs.mode secrets secrets.source secrets.target secrets.mode", Translated,
-		"`files`; those of `secrets` come from a secret", ""},
+		"`files`, by default with the mode of their source; those of `secrets` come from a secret", ""},
 	{"configs.uid configs.gid secrets.uid secrets.gid", Ignored, "the file belongs to the container's user", ""},
 	{"x-as", Translated, "see [x-as](#x-as)", ""},
 	{"extends profiles", Unneeded, "resolved first, as by Compose", ""},
