@@ -62,6 +62,9 @@ func doctorVerb() verb {
 			if err := showFindings(c, response, items, where); err != nil {
 				return err
 			}
+			if group == "" {
+				c.noteElsewhere(ctx, conn, resource.Findings, query.Consistency)
+			}
 			if slices.ContainsFunc(items, func(m proto.Message) bool { return m.(*pb.Finding).Severity == pb.Finding_ERROR }) {
 				return app.Exit{Code: app.ExitError}
 			}

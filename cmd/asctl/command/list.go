@@ -174,6 +174,9 @@ func showList(ctx context.Context, c *call, k *resource.Kind, query resource.Que
 	switch total := resource.TotalSize(response); {
 	case len(items) == 0 && c.ErrTerminal:
 		c.Note("none")
+		if k == resource.Groups && query.Filter == "" {
+			c.noteElsewhere(ctx, conn, k, query.Consistency)
+		}
 	case c.command.Flags().Changed("limit") || !resource.IsCutOff(response):
 	case total > 0:
 		c.Note("%d of %d; --limit 0 shows all", len(items), total)
