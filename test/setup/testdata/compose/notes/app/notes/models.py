@@ -1,0 +1,6 @@
+from django.db import models
+
+
+class Note(models.Model):
+    file = models.FileField()
+    words = models.IntegerField(null=True)
