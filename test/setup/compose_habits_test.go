@@ -79,7 +79,7 @@ func (s *site) databaseKeepsRows() {
 		s.on(node, "docker ps -q --filter volume=shop_data | xargs -r docker kill")
 	}
 	awaitRow()
-	s.you("asctl delete --yes --wait -f shop/compose.yaml")
+	s.you("asctl delete --force --yes --wait -f shop/compose.yaml")
 	s.you(applyProject("shop"))
 	awaitRow()
 
