@@ -38,12 +38,12 @@ services:
     image: app
     command: [db]
     expose: [5432]
-    environment: {PEERS: web migrate}
+    environment: {PEERS: web blog}
     volumes: [data:/data]
   migrate:
     image: app
     command: [migrate]
-    environment: {SCHEMA: "${SCHEMA:?}"}
+    environment: {SCHEMA: "${SCHEMA:?}", URL: "${URL:?}"}
     depends_on: [db]
   web:
     image: app
@@ -111,7 +111,7 @@ func TestAComposeProjectOutlastsInterruptions(t *testing.T) {
 	p.wantPage("beta schema-1 schema-2")
 
 	p.setVariables("bad", "gamma")
-	p.want(1, "| the column exists already", "apply", "--wait")
+	p.want(1, "| the column exists already in ***", "apply", "--wait")
 	p.want(1, "not applied: web", "apply", "--wait")
 	p.wantPage("beta schema-1 schema-2 schema-bad schema-bad")
 
@@ -123,7 +123,8 @@ func TestAComposeProjectOutlastsInterruptions(t *testing.T) {
 }
 
 func (p composeProject) setVariables(schema, key string) {
-	p.must(os.WriteFile(filepath.Join(p.dir, ".env"), fmt.Appendf(nil, "SCHEMA=%s\nKEY=%s\n", schema, key), 0o600))
+	text := fmt.Appendf(nil, "SCHEMA=%s\nKEY=%s\nURL=postgres://shop:hunter2@db\n", schema, key)
+	p.must(os.WriteFile(filepath.Join(p.dir, ".env"), text, 0o600))
 }
 
 func (p composeProject) command(args ...string) *exec.Cmd {

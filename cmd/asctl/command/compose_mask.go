@@ -1,13 +1,16 @@
 package command
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/structpb"
 
+	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/internal/providers"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -61,6 +64,33 @@ func wordsOf(list *structpb.ListValue) (words []string) {
 		words = append(words, v.GetStringValue())
 	}
 	return words
+}
+
+// withoutValues hides the project's secrets where an error, which may be nil, quotes the output of a job. Other lines
+// stay, since a value may also be the name of a service, and so a part of a command.
+func (p *project) withoutValues(err error) error {
+	const quote = "  | "
+	if err == nil || !strings.Contains(err.Error(), quote) {
+		return err
+	}
+	var mask providers.Mask
+	for _, service := range p.model.Services {
+		for _, s := range service.Secrets {
+			if len(s.Value) >= minHiddenValue {
+				mask.Add(string(s.Value))
+			}
+		}
+		for _, value := range service.Credentials {
+			mask.Add(string(value))
+		}
+	}
+	lines := strings.Split(err.Error(), "\n")
+	for n, line := range lines {
+		if output, isQuoted := strings.CutPrefix(line, quote); isQuoted {
+			lines[n] = quote + mask.Apply(output)
+		}
+	}
+	return app.Exit{Code: app.ExitCode(err), Err: errors.New(strings.Join(lines, "\n"))}
 }
 
 // maskedSteps returns copies of the steps for a diff.

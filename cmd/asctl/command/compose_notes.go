@@ -29,6 +29,7 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 		return err
 	}
 	p.warnDifferentImages(groups)
+	p.warnOfLoops(groups)
 	p.noteNoFirewall(ctx)
 	state := "is applied; to follow it: asctl group list -n " + p.model.Namespace + " --watch"
 	if p.Flags.Wait {
@@ -95,6 +96,17 @@ func (p *project) noteRemovedServices() {
 			command += " && " + resource.CommandOn(c.Name, "configuration delete")
 		}
 		p.Note("warning: service %s is not in the files, and stays; to delete it: %s", id, command)
+	}
+}
+
+// warnOfLoops names the services whose containers fail soon after they are ready, and so may have passed the wait.
+func (p *project) warnOfLoops(groups []*pb.Group) {
+	for _, g := range groups {
+		for _, c := range g.Conditions {
+			if c.Reason == "CRASH_LOOP" || c.Reason == "UNHEALTHY_LOOP" {
+				p.Note("warning: service %s: %s", output.Last(g.Name), c.Message)
+			}
+		}
 	}
 }
 

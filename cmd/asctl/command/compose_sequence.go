@@ -121,6 +121,7 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 		return nil
 	}
 	t.progress, err = t.readiness.Check(ctx)
+	err = q.withoutValues(err)
 	if t.progress.Ready {
 		err = q.settleExclusive(ctx, t.Service)
 	}

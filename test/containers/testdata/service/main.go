@@ -42,7 +42,7 @@ func main() {
 		schema := os.Getenv("SCHEMA")
 		_ = must(http.Post(database, "text/plain", strings.NewReader(" schema-"+schema))).Body.Close()
 		if schema == "bad" {
-			log.Fatal("the column exists already")
+			log.Fatal("the column exists already in ", os.Getenv("URL"))
 		}
 		time.Sleep(5 * time.Second)
 	case "web":
