@@ -121,7 +121,8 @@ func (p *project) applyStep(ctx context.Context, whole *applier, s *step) error 
 	result, what, err := whole.change(ctx, s)
 	if s.current == nil && status.Code(err) == codes.AlreadyExists { // another apply runs
 		var again *step
-		if again, err = whole.planDocument(ctx, s.document); err == nil {
+		again, err = whole.planDocument(ctx, s.document)
+		if err == nil {
 			result, what, err = whole.change(ctx, again)
 		}
 	}

@@ -82,7 +82,8 @@ func diffTexts(steps []*step) (texts []string, err error) {
 	for _, s := range steps {
 		text := fmt.Sprintf("--- server %s %s\n+++ pruned\n", s.kind.Manifest, resource.ShortName(s.name))
 		if s.document != nil {
-			if text, err = s.document.Diff(s.current); err != nil {
+			text, err = s.document.Diff(s.current)
+			if err != nil {
 				return nil, err
 			}
 		}
