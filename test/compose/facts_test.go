@@ -21,6 +21,7 @@ import (
 
 const (
 	defaultStopSeconds = 10
+	shortID            = 12 // characters, which are the default host name
 	unnamedVolume      = "a volume of its own"
 )
 
@@ -69,7 +70,7 @@ func (f facts) addProcess(c *container.InspectResponse) {
 	f.set("tty", c.Config.Tty)
 	f.set("stdin_open", c.Config.OpenStdin)
 	f.set("job", c.Config.Labels["as.job"] != "")
-	if !strings.HasPrefix(c.ID, c.Config.Hostname) {
+	if c.Config.Hostname != c.ID[:shortID] {
 		f.set("hostname", c.Config.Hostname)
 	}
 	for _, variable := range c.Config.Env {

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/distribution/reference"
 )
 
 const (
@@ -110,7 +112,7 @@ func (w *world) createImages(projects []*project) {
 	images := map[string]*standIn{}
 	for _, p := range projects {
 		for name, s := range p.model.Services {
-			image := p.model.imageOf(name)
+			image := longName(p.model.imageOf(name))
 			images[image] = cmp.Or(images[image], &standIn{})
 			images[image].add(s)
 		}
@@ -136,9 +138,18 @@ func (w *world) createImages(projects []*project) {
 	}
 	for _, p := range projects {
 		for _, s := range p.model.Services {
-			s.pushed = pushed[s.Image]
+			s.pushed = pushed[longName(s.Image)]
 		}
 	}
+}
+
+// longName returns the same text for all spellings of an image, such as postgres and postgres:latest.
+func longName(image string) string {
+	named, err := reference.ParseNormalizedNamed(image)
+	if err != nil {
+		return image
+	}
+	return reference.TagNameOnly(named).String()
 }
 
 // push returns the image's digest.
