@@ -48,7 +48,7 @@ func (p *project) factsOf(id string, s *service) facts {
 	volumes := p.addMounts(f, c)
 	for _, target := range s.fileTargets() {
 		if !slices.Contains(volumes, target) {
-			p.addFiles(f, id, target, s.modeMask(target))
+			p.addFiles(f, id, target)
 		}
 	}
 	return f
@@ -155,7 +155,7 @@ func (p *project) addMounts(f facts, c *container.InspectResponse) (targets []st
 }
 
 // addFiles adds the mode and the content of a file in the container, or of all files below a directory.
-func (p *project) addFiles(f facts, id, target string, mask int64) {
+func (p *project) addFiles(f facts, id, target string) {
 	found, err := p.world.host.Client.CopyFromContainer(p.Context(), id, client.CopyFromContainerOptions{SourcePath: target})
 	if errdefs.IsNotFound(err) {
 		return
@@ -172,7 +172,7 @@ func (p *project) addFiles(f facts, id, target string, mask int64) {
 		content, err := io.ReadAll(archive)
 		p.must(err)
 		if header.Typeflag != tar.TypeDir {
-			f["file "+path.Join(path.Dir(target), header.Name)] = fmt.Sprintf("%04o %q", header.Mode&mask, content)
+			f["file "+path.Join(path.Dir(target), header.Name)] = fmt.Sprintf("%04o %q", header.Mode&0o7777, content)
 		}
 	}
 }

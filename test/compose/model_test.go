@@ -64,14 +64,6 @@ func (s *service) fileTargets() (targets []string) {
 	return targets
 }
 
-// modeMask returns the bits that count in the modes of a target's files. Secrets and configs are mounted read-only.
-func (s *service) modeMask(target string) int64 {
-	if slices.ContainsFunc(s.Volumes, func(v volume) bool { return path.Clean(v.Target) == target }) {
-		return 0o7777
-	}
-	return 0o7555
-}
-
 // below returns the absolute path of a name, which may be relative to the directory.
 func below(directory, name string) string {
 	if path.IsAbs(name) {
