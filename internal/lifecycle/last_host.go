@@ -31,8 +31,28 @@ func lastHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 		return nil
 	}
 	h := r.Host(last.Provider, last.Host)
-	if h == nil || h.IsBought() || !canStayOn(r, g, v, h) {
+	if h == nil || h.IsBought() || !canStayOn(r, g, v, h) || keepsFailingOn(r, g, v, h) {
 		return nil
 	}
 	return h
+}
+
+// keepsFailingOn reports whether the host has repeatedly failed to create a machine of the version since an instance
+// served. That never degrades the host, because no other instance of the group shows that the host is at fault. A program
+// that crashes does not count: it may refuse its data, and would start elsewhere without it.
+func keepsFailingOn(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, h *autoscaling.Host) bool {
+	failures := 0
+	for i := range r.FinalInstances(g.UID) { // the newest first
+		if i.Served {
+			return false
+		}
+		gotNoMachine := i.MachineID == "" && i.Failure() != ""
+		if gotNoMachine && i.Host == h.ID && r.ConfigurationVersion(i.Configuration, i.Version) == v {
+			failures++
+		}
+		if failures == autoscaling.DegradedAfter {
+			return true
+		}
+	}
+	return false
 }

@@ -86,6 +86,8 @@ func (w *volumeWorld) act(step string) {
 		w.cloud.powerOff(arg)
 		req := control.LoseHostRequest{HostRequest: hostRequest(arg), Fenced: true}
 		w.do(step, func(tx *fsm.Tx) error { return errorOf(w.ops.LoseHost(tx, req)) })
+	case "overfill": // a zone, in which the provider then refuses launches
+		w.cloud.full[arg] = true
 	case "lead":
 		w.lead()
 	case "heal":

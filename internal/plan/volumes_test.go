@@ -124,6 +124,8 @@ func TestAnExclusiveGroupWithoutANamedVolumeStaysWhileItsHostCanTakeIt(t *testin
 		"stopped":  "DB n=0; 1m; DB n=1; 1m; ? starts [db@h3 db@h3]",
 		"rebooted": "reboot h3; 3m; ? starts [db@h3 db@h3]",
 		"drained":  "drain h3; 3m; ? db serves 1; - IN_SERVICE on h3",
+		"failing":  "overfill a; reboot h3; 15m; ? db serves 1; - IN_SERVICE on h3",
+		"crashing": "DB image=crashes; reboot h3; 30m; ? db serves 0" + elsewhere,
 		"fenced":   "silence h3; 1m; fence h3; 5m; ? db serves 1; - IN_SERVICE on h3",
 	})
 	playVolumes(t, 4, "DB exclusive on=h3; 1m; DB anywhere; 2m", map[string]string{
