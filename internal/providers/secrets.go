@@ -33,6 +33,10 @@ func (s MachineSpec) Variables() map[string]string {
 // program may print only the password of a URL.
 const maskWindow = 8
 
+// minMasked is the length of the shortest line that is masked. Masking a value such as 1 garbles every address and
+// status in a text, and thereby gives the value away.
+const minMasked = 4
+
 // Mask hides secrets in texts. The zero value hides nothing.
 type Mask struct {
 	parts map[string]struct{} // every maskWindow bytes of each line of a secret; shorter lines as they are
@@ -45,7 +49,7 @@ func (m *Mask) Add(value string) {
 	}
 	for line := range strings.Lines(value) {
 		line = strings.TrimSpace(line)
-		for i, n := 0, min(len(line), maskWindow); n > 0 && i+n <= len(line); i++ {
+		for i, n := 0, min(len(line), maskWindow); n >= minMasked && i+n <= len(line); i++ {
 			m.parts[line[i:i+n]] = struct{}{}
 		}
 	}

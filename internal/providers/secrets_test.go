@@ -9,6 +9,8 @@ func TestAMaskHidesValuesAndTheirParts(t *testing.T) {
 		{"pg://u:correct-horse@db", `bad password "correct-horse"`, `bad password "***"`},
 		{"correct-horse-battery", "cut: correct-hor", "cut: ***"},
 		{"first line\r\nsecond line\n", "got second line", "got ***"},
+		{"1", "dial 10.0.0.11:5432", "dial 10.0.0.11:5432"},
+		{"1234", "pin 1234", "pin ***"},
 		{"", "text", "text"},
 	} {
 		var m Mask

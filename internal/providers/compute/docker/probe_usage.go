@@ -62,7 +62,9 @@ type hostMeasurement struct {
 func (p *Provider) MeasureHost(ctx context.Context, host string) (providers.HostUsage, error) {
 	return call(p, host, func(e *engine) (providers.HostUsage, error) {
 		// A caller that leaves does not end the measurement: the next one gets it.
-		measured := e.probes.DoChan(meterName, func() (any, error) { return e.recentMeasurement(context.WithoutCancel(ctx)), nil })
+		measured := e.probes.DoChan(meterName, func() (any, error) {
+			return e.recentMeasurement(context.WithoutCancel(ctx)), nil
+		})
 		select {
 		case result := <-measured:
 			m := result.Val.(*hostMeasurement)
