@@ -26,6 +26,7 @@ function settingsOf(g: Group) {
     Zones: g.zones?.length ? `${list(g.zones.map((z) => z.zone))} (${words(g.zonePolicy)})` : "",
     Placement: list([words(g.placement), g.antiAffinity === "HOST" && "one for each host"]),
     Pools: list(g.balancers?.map(poolOf) ?? [], "; "),
+    "Service names": list(g.serviceNames ?? []),
     "Access lists": list(g.accessLists?.map((l) => `${l.provider}/${l.list}`) ?? []),
     "Health checks": list([
       ...(check.types ?? []).map(words),
@@ -43,6 +44,7 @@ function settingsOf(g: Group) {
     ]),
     "Before a deploy": rollout.preDeploy?.command?.join(" "),
     Exclusive: g.exclusive && list(["never two at a time", pairs(g.volumeHosts)]),
+    "Shared volumes": list(g.sharedVolumes ?? []),
     Lifetime: seconds(g.maxInstanceLifetime) > 0 && duration(g.maxInstanceLifetime),
     "Warm pool": warmPool?.size ? `${warmPool.size}, ${words(warmPool.mode)}` : "",
     "Scale to zero": idle && `after ${duration(scaleToZero?.idleTime)} without requests`,
