@@ -83,8 +83,11 @@ func readCompose(c *call, names []string) (*composeFiles, error) {
 // peek returns the beginning of a regular file or of standard input, or nil.
 func peek(c *call, name string) []byte {
 	if name == "-" {
-		head, _ := io.ReadAll(io.LimitReader(c.In, load.MaxFileSize+1))
-		c.In = io.MultiReader(bytes.NewReader(head), c.In)
+		head, err := io.ReadAll(io.LimitReader(c.In, load.MaxFileSize+1))
+		if len(head) <= load.MaxFileSize {
+			err = cmp.Or(err, io.EOF)
+		}
+		c.In = &replay{head: bytes.NewReader(head), end: err, rest: c.In}
 		return head
 	}
 	if info, err := os.Stat(c.Path(name)); err != nil || !info.Mode().IsRegular() {
@@ -92,6 +95,25 @@ func peek(c *call, name string) []byte {
 	}
 	head, _ := readHead(c, name)
 	return head
+}
+
+// replay repeats what was read from an input, with the error that ended it, and then reads on. A terminal reports the
+// end of a file only once, and may have the answer to a question after it.
+type replay struct {
+	head *bytes.Reader
+	end  error
+	rest io.Reader
+}
+
+func (r *replay) Read(p []byte) (int, error) {
+	if r.head.Len() > 0 {
+		return r.head.Read(p)
+	}
+	if end := r.end; end != nil {
+		r.end = nil
+		return 0, end
+	}
+	return r.rest.Read(p)
 }
 
 // readHead reads one byte more than a Compose file may have.
