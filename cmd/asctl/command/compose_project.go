@@ -73,12 +73,14 @@ func openProject(ctx context.Context, c *call, in *composeFiles, typed *composeF
 		return nil, err
 	}
 	var found translate.Options
-	if found.Provider, err = p.findProvider(ctx); err != nil {
+	found.Provider, err = p.findProvider(ctx)
+	if err != nil {
 		return nil, err
 	}
 	found.Balancer, found.Pool = p.findPool(ctx)
 	if found.Provider != "" || found.Pool != "" {
-		if p.model, err = in.translate(ctx, c, flags, found); err != nil {
+		p.model, err = in.translate(ctx, c, flags, found)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -98,7 +100,8 @@ func (p *project) read(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("namespace %s of project %s: %w", p.model.Namespace, p.model.Name, err)
 	}
-	if p.groups, err = listByID[*pb.Group](ctx, p.conn, resource.Groups, p.namespace); err != nil {
+	p.groups, err = listByID[*pb.Group](ctx, p.conn, resource.Groups, p.namespace)
+	if err != nil {
 		return err
 	}
 	p.configurations, err = listByID[*pb.Configuration](ctx, p.conn, resource.Configurations, p.namespace)
@@ -142,7 +145,9 @@ func (p *project) ownsConfiguration(id string) bool {
 func (p *project) checkOwnership() error {
 	var failures []error
 	for _, s := range p.model.Services {
-		switch g, c := p.groups[s.ID], p.configurations[s.ID]; {
+		g := p.groups[s.ID]
+		c := p.configurations[s.ID]
+		switch {
 		case g != nil && !p.owns(g.Labels):
 			failures = append(failures, p.refuseForeign(resource.Groups, g.Name, g.Labels))
 		case c != nil && !p.ownsConfiguration(s.ID):
@@ -199,7 +204,8 @@ func (p *project) findPool(ctx context.Context) (balancer, pool string) {
 	if !slices.ContainsFunc(p.model.Services, isPublic) {
 		return "", ""
 	}
-	own, all := map[[2]string]bool{}, map[[2]string]bool{}
+	own := map[[2]string]bool{}
+	all := map[[2]string]bool{}
 	everywhere := resource.Query{Parent: resource.NamespaceName(resource.AllNamespaces)}
 	_, groups, _ := resource.Groups.List(ctx, p.conn, everywhere, 0) // the default may do without them
 	for _, m := range groups {

@@ -9,8 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"google.golang.org/protobuf/types/known/structpb"
-
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 )
@@ -81,8 +79,12 @@ func (p *project) checkForgottenFlags(given translate.Options) error {
 		}
 		for _, label := range slices.Sorted(maps.Keys(labels)) {
 			target, volume, _ := strings.Cut(labels[label], "=")
-			losesMount := strings.HasPrefix(label, volumeLabel) && !mountsAt(s, target)
-			if losesMount && !slices.Contains(valuesFor(s, ":", given.Volumes), target+"=") {
+			// The flag may name the mount's source, which the configuration does not have.
+			isKept := mountsAt(s, target) || hasVolume(s, p.model.Name+"_"+volume)
+			isGiven := slices.ContainsFunc(valuesFor(s, ":", given.Volumes), func(value string) bool {
+				return strings.HasPrefix(value, target+"=")
+			})
+			if strings.HasPrefix(label, volumeLabel) && !isKept && !isGiven {
 				refuse(s, "its volume at "+target, "--volume "+s.Name+":"+target+"=", volume)
 			}
 		}
@@ -90,11 +92,18 @@ func (p *project) checkForgottenFlags(given translate.Options) error {
 	return errors.Join(failures...)
 }
 
+func volumesOf(s *translate.Service) []string {
+	return wordsOf(s.Configuration.GetProviderConfig().GetFields()["volumes"].GetListValue())
+}
+
 // mountsAt reports whether the service has a volume at the path.
 func mountsAt(s *translate.Service, target string) bool {
-	volumes := s.Configuration.GetProviderConfig().GetFields()["volumes"].GetListValue().GetValues()
-	return slices.ContainsFunc(volumes, func(v *structpb.Value) bool {
-		_, at, _ := strings.Cut(v.GetStringValue(), ":")
+	return slices.ContainsFunc(volumesOf(s), func(mount string) bool {
+		_, at, _ := strings.Cut(mount, ":")
 		return strings.TrimSuffix(at, ":ro") == path.Clean(target)
 	})
+}
+
+func hasVolume(s *translate.Service, name string) bool {
+	return slices.ContainsFunc(volumesOf(s), func(mount string) bool { return strings.HasPrefix(mount, name+":") })
 }
