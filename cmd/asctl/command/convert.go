@@ -118,8 +118,8 @@ func convertedHeader(p *translate.Project) []string {
 
 func maskedNote(s *translate.Service) string {
 	names := "${" + strings.Join(slices.Sorted(maps.Keys(s.Credentials)), "}, ${") + "}"
-	return fmt.Sprintf("%s has %s in a command, for a secret: write the value there, unless a shell expands it",
-		s.Name, names)
+	return fmt.Sprintf("a command of %s is printed with %s in place of what may be a secret: "+
+		"put the value back before you apply the manifest", s.Name, names)
 }
 
 var plainWord = regexp.MustCompile(`^[\w./-]+$`)

@@ -111,10 +111,12 @@ func (r *reader) readContent(name string) *translate.Content {
 	switch {
 	case err != nil:
 		err = fileError(err)
+		content.IsMissing = errors.Is(err, errMissing)
 	case info.IsDir():
 		content.IsDirectory = true
 		err = c.directory("")
 	default:
+		content.IsFile = true
 		err = c.file("")
 	}
 	if err != nil {
@@ -159,8 +161,8 @@ func (c *copier) directory(relative string) error {
 		case entry.Type()&fs.ModeSymlink != 0 && !isInside(c.root, filepath.Join(c.root, name)):
 			return fmt.Errorf("has %s, a link to a path outside it", name)
 		default:
-			if err = c.file(name); err != nil {
-				err = fmt.Errorf("has %s, which %w", name, err)
+			if err := c.file(name); err != nil {
+				return fmt.Errorf("has %s, which %w", name, err)
 			}
 		}
 		if err != nil {

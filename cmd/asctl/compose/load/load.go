@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -87,6 +88,7 @@ func Load(ctx context.Context, o Options) (*translate.Input, error) {
 		return nil, r.problems
 	}
 	r.noteLog(origin)
+	r.noteOtherFiles(top, files)
 	r.noteProfiles(in.Project, profiles)
 	r.noteUnset(in)
 	r.resolveEnvironments(in)
@@ -199,6 +201,28 @@ func clone(value any) any {
 	return value
 }
 
+// noteOtherFiles names the files that docker compose reads when it has no -f. They may have the project's volumes.
+func (r *reader) noteOtherFiles(top scope, files []types.ConfigFile) {
+	first := translate.Position{File: r.shown(files[0].Filename)}
+	isRead := func(path string) bool { return r.documents[path] != nil }
+	if list := top.variables[consts.ComposeFilePath]; list != "" {
+		separator := cmp.Or(top.variables[consts.ComposePathSeparator], string(os.PathListSeparator))
+		for name := range strings.SplitSeq(list, separator) {
+			if path := absolute(top.directory, name); !isRead(path) {
+				r.warn(first, "COMPOSE_FILE names %s, which asctl does not read; if the project needs it, add -f %[1]s",
+					r.shown(path))
+			}
+		}
+		return
+	}
+	stem := strings.TrimSuffix(files[0].Filename, filepath.Ext(files[0].Filename))
+	for _, path := range []string{stem + ".override.yaml", stem + ".override.yml"} {
+		if _, err := os.Stat(path); err == nil && !isRead(path) {
+			r.warn(first, "docker compose without -f also reads %s; if the project needs it, add -f %[1]s", r.shown(path))
+		}
+	}
+}
+
 func (r *reader) noteProfiles(project *types.Project, profiles []string) {
 	known := []string{"*"}
 	for _, service := range project.AllServices() {
@@ -239,7 +263,8 @@ func (r *reader) noteUnset(in *translate.Input) {
 
 func splitList(list string) (items []string) {
 	for item := range strings.SplitSeq(list, ",") {
-		if item = strings.TrimSpace(item); item != "" {
+		item = strings.TrimSpace(item)
+		if item != "" {
 			items = append(items, item)
 		}
 	}

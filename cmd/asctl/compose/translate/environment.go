@@ -79,8 +79,7 @@ func (s *service) addSecret(secret Secret) string {
 	return secret.ID
 }
 
-var credentialName = regexp.MustCompile(
-	`(?i)pass(w|phrase|_|$)|secret|token|key(_|$)|credential|auth$|(^|_)pw(_|$)|_pwd`)
+var credentialName = regexp.MustCompile(`(?i)pass|secret|token|key|credential|auth$|(^|_)(pw|pin)(\d|_|$)|_pwd`)
 
 const (
 	// MinTelling is the length from which any value may give a secret away. Shorter ones are ports, flags and names.
@@ -90,7 +89,7 @@ const (
 )
 
 // findCredentials warns of variables in commands, and notes those whose values must not be printed: they have the name
-// of a credential, or their value is in a secret.
+// of a credential, or are long enough to hold one, as a URL may.
 func (s *service) findCredentials() {
 	all := map[string]Value{}
 	for _, key := range [][]string{at("entrypoint"), at("command"), at("healthcheck", "test")} {
@@ -98,7 +97,7 @@ func (s *service) findCredentials() {
 		if len(variables) > 0 {
 			s.warn(key, "%s has the value of %s, which every viewer of the configuration can read; "+
 				"to hide it, set it in environment and let a shell read it, as $$NAME",
-				strings.Join(key, "."), strings.Join(sortedKeys(variables), " and "))
+				strings.Join(key, "."), strings.Join(sortedKeys(variables), ", "))
 		}
 		maps.Copy(all, variables)
 	}
@@ -106,13 +105,7 @@ func (s *service) findCredentials() {
 	maps.DeleteFunc(all, func(name string, value Value) bool {
 		isFlag := len(value) < minWord || value == "true" || value == "false"
 		isCredential := credentialName.MatchString(name) && !isFlag
-		return !isCredential && !s.t.isInSecret(string(value))
+		return !isCredential && len(value) < MinTelling
 	})
 	s.Credentials = all
-}
-
-func (t *translator) isInSecret(value string) bool {
-	has := func(secret Secret) bool { return strings.Contains(string(secret.Value), value) }
-	anyHas := func(s *service) bool { return slices.ContainsFunc(s.Secrets, has) }
-	return len(value) >= MinTelling && slices.ContainsFunc(t.services, anyHas)
 }

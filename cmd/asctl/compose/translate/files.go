@@ -32,19 +32,35 @@ var absolutePath = regexp.MustCompile(`^([/\\~]|[A-Za-z]:)`)
 func (s *service) translateBind(v types.ServiceVolumeConfig) {
 	key := at("volumes", v.Target)
 	content := s.t.Contents[v.Source]
+	source := s.writtenSource(v)
+	isOnHost := IsHostPath(source) || content == nil
 	asVolume := fmt.Sprintf("--volume %s:%s=%s", s.Name, v.Target, s.suggestVolume(v))
 	switch {
 	case strings.HasSuffix(v.Source, "/docker.sock"):
 		s.refuse(key, "AS gives no container Docker's socket: its pools route requests, and it replaces unhealthy "+
 			"containers. Remove the mount, or leave the service out by giving it a profile")
 	case v.Source == "/etc/localtime" || v.Source == "/etc/timezone":
-		s.refuse(key, "AS mounts no path of a host: remove %s, and set TZ in environment", v.Source)
-	case IsHostPath(s.writtenSource(v)) || content == nil:
+		s.warn(key, "%s is not mounted, so the image's time zone applies, usually UTC; for another, set TZ in environment",
+			v.Source)
+	case v.Source == "/dev/shm":
+		s.refuse(key, "AS mounts no path of a host: remove /dev/shm, and set shm_size")
+	case isOnHost && looksLikeFile(v):
+		s.refuse(key, "AS mounts no path of a host, such as %s: "+
+			"put the file beside the Compose file and bind it by a relative path", source.Value)
+	case isOnHost:
 		s.refuse(key, "AS mounts no path of a host, such as %s: for data, add %s; for settings, "+
-			"put the file beside the Compose file and bind it by a relative path", s.writtenSource(v).Value, asVolume)
+			"put the file beside the Compose file and bind it by a relative path", source.Value, asVolume)
+	case content.IsMissing && looksLikeFile(v):
+		s.refuse(key, "%s does not exist: put the file there, since AS copies it from this machine", content.Name)
+	case content.IsMissing:
+		s.refuse(key, "%s does not exist: for data, add %s; for settings, put the files there, since AS copies them "+
+			"from this machine", content.Name, asVolume)
+	case content.Fault != "" && !content.IsFile:
+		s.refuse(key, "%s %s, so AS cannot copy it to %s: for code or a site, COPY it into the image and remove the "+
+			"mount; for data, add %s", content.Name, content.Fault, v.Target, asVolume)
 	case content.Fault != "":
-		s.refuse(key, "%s %s, so AS cannot copy it to %s: for data, add %s; other files belong in the image",
-			content.Name, content.Fault, v.Target, asVolume)
+		s.refuse(key, "%s %s, so AS cannot copy it to %s: remove the mount, and COPY it into the image or, for data, "+
+			"mount a named volume at its directory", content.Name, content.Fault, v.Target)
 	case content.IsDirectory && isPlaceholder(content.Files):
 		s.refuse(key, "%s is empty, and its data may be on the server: add %s", content.Name, asVolume)
 	case !content.IsDirectory && content.Files[0].Text == "" && !v.ReadOnly:
@@ -53,6 +69,14 @@ func (s *service) translateBind(v types.ServiceVolumeConfig) {
 	default:
 		s.copyBound(key, v, content)
 	}
+}
+
+// fileName matches a path that ends like nginx.conf, but not like conf.d, .cache or 8.4.
+var fileName = regexp.MustCompile(`[^/]\.[a-zA-Z]\w+$`)
+
+// looksLikeFile guesses what a source that cannot be read is. A volume is a directory, and so no remedy for a file.
+func looksLikeFile(v types.ServiceVolumeConfig) bool {
+	return fileName.MatchString(v.Source) && fileName.MatchString(v.Target)
 }
 
 // suggestVolume returns a name that follows the source, so that services which bind one directory get one volume.
@@ -77,10 +101,11 @@ func (s *service) copyBound(key []string, v types.ServiceVolumeConfig, content *
 		if s.isCovered(v.Target, target) {
 			continue
 		}
-		source := ""
+		source := path.Join(content.Name, f.Path)
+		isNamedSecret := credentialFile.MatchString(source) || credentialFile.MatchString(target)
 		isSecret := f.IsSecret || isEnvFile(target) || isEnvFile(content.Name) || hasPrivateKey(f.Text)
-		if isSecret {
-			source = path.Join(content.Name, f.Path)
+		if isNamedSecret && len(f.Text) <= maxSecretBytes { // a guess refuses no file
+			isSecret = true
 		}
 		s.addFile(key, copied{path: target, mode: uint32(f.Mode.Perm()), text: f.Text, isSecret: isSecret, source: source})
 	}
@@ -91,7 +116,8 @@ func (s *service) copyBound(key []string, v types.ServiceVolumeConfig, content *
 	}
 	if !v.ReadOnly {
 		s.t.warn(s.origin.Position(key...), subject,
-			"a bind mount becomes a copy, so what the container writes there is lost; add :ro if it only reads")
+			"a bind mount becomes a copy, so what the container writes there is lost; add :ro if it only reads, "+
+				"or keep a directory's data with --volume SERVICE:PATH=NAME")
 	}
 }
 
@@ -101,6 +127,9 @@ func (s *service) isCovered(directory, file string) bool {
 		return len(other.Target) > len(directory) && strings.HasPrefix(file+"/", other.Target+"/")
 	})
 }
+
+// credentialFile matches the paths of files that probably hold a credential.
+var credentialFile = regexp.MustCompile(`(?i)secret|passw|credential|token|\.(key|pgpass|netrc)$`)
 
 func isEnvFile(name string) bool {
 	return strings.HasSuffix(name, ".env") || strings.HasPrefix(path.Base(name), ".env.")
@@ -159,15 +188,20 @@ func (s *service) addDeclared(key []string, f copied, declared types.FileObjectC
 	content := s.t.Contents[declared.File]
 	_, isSet := s.t.Project.Environment[declared.Environment]
 	declaration := s.t.Origin.Position(key...)
+	subject := strings.TrimSuffix(key[0], "s") + " " + key[1]
+	limit := MaxFileBytes
+	if f.isSecret {
+		limit = maxSecretBytes
+	}
 	switch {
 	case f.external != "":
 	case declared.Environment != "" && declared.Content == "" && !isSet:
-		s.t.refuse(declaration, "%s %s: set the variable %s", key[0], key[1], declared.Environment)
+		s.t.refuse(declaration, "%s: set the variable %s", subject, declared.Environment)
 		return
 	case content == nil:
 	case content.Fault != "" || content.IsDirectory:
-		s.t.refuse(declaration, "%s %s: %s %s: name a text file of at most %d KiB",
-			key[0], key[1], content.Name, cmp.Or(content.Fault, "is a directory"), MaxFileBytes>>10)
+		s.t.refuse(declaration, "%s: %s %s: name a text file of at most %d KiB",
+			subject, content.Name, cmp.Or(content.Fault, "is a directory"), limit>>10)
 		return
 	default:
 		file := content.Files[0]
@@ -215,7 +249,7 @@ func (s *service) fileFault(f copied) string {
 		return "is managed by the engine: remove it; extra_hosts adds names to /etc/hosts"
 	case onVolume >= 0:
 		return "lies in the volume at " + s.mounts[onVolume].target + ", where AS writes no files: " +
-			"mount it elsewhere, or copy it into the volume"
+			"mount it elsewhere, or remove its mount and copy it into " + s.mounts[onVolume].volume + " on the host"
 	case slices.ContainsFunc(s.Configuration.Files, func(other *pb.File) bool { return overlaps(other.Path) }):
 		return "is mounted twice: remove one"
 	case f.mode > 0o777:

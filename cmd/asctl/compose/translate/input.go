@@ -89,8 +89,9 @@ const (
 // Content is what a path on the user's machine holds.
 type Content struct {
 	// Name is the path for messages.
-	Name        string
-	IsDirectory bool
+	Name string
+	// None of these holds if the path cannot be examined.
+	IsDirectory, IsFile, IsMissing bool
 	// Files has the file itself, or those of a directory. It is empty if there is a Fault.
 	Files []File
 	// Fault says why the content cannot be copied, such as "does not exist".

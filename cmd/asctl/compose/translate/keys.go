@@ -147,7 +147,7 @@ var serviceKeys = []Key{
 	{"deploy.update_config deploy.rollback_config", Ignored, "set rollout in x-as.group", ""},
 	{"pre_start", Ignored, "it does not run; set rollout.preDeploy in x-as.group", ""},
 	{"post_start pre_stop", Ignored, "it does not run; put it into the command", ""},
-	{"network_mode", Refused, "remove it, and reach other services by their names", ""},
+	{"network_mode", Refused, "remove it, and reach other services by their names", "bridge"},
 	{"privileged pid ipc uts cgroup use_api_socket", Refused, "a container gets no access to its host; " + removeIt,
 		"private shareable"},
 	{"devices device_cgroup_rules gpus deploy.resources.reservations.devices", Refused,

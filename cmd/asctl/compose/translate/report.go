@@ -69,8 +69,13 @@ func (r *report) sortedWarnings() []string {
 // at returns the path of a key below a service.
 func at(path ...string) []string { return path }
 
+// refuse names the variables that the key lacks. They are often the cause, and no warning is printed with a refusal.
 func (s *service) refuse(path []string, format string, args ...any) {
-	s.t.refuse(s.origin.Position(path...), "%s: %s", s.Name, fmt.Sprintf(format, args...))
+	message := fmt.Sprintf(format, args...)
+	if unset := valueOf(s.origin.Find(path...)).Unset; len(unset) > 0 {
+		message += " (not set: " + strings.Join(sortedSet(unset), ", ") + ")"
+	}
+	s.t.refuse(s.origin.Position(path...), "%s: %s", s.Name, message)
 }
 
 func (s *service) warn(path []string, format string, args ...any) {

@@ -44,7 +44,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 	t := newTranslator(in, options)
 	t.problems = append(t.problems, in.Problems...)
 	if len(t.services) == 0 {
-		t.refuse(in.Origin.Position("services"), "no service is active: name a profile with --profile")
+		t.refuseEmpty()
 	}
 	t.readFlags()
 	t.checkProjectKeys()
@@ -72,6 +72,19 @@ func Translate(in *Input, options Options) (*Project, error) {
 	}
 	t.project.Warnings = append(slices.Clone(in.Warnings), t.sortedWarnings()...)
 	return t.project, nil
+}
+
+func (t *translator) refuseEmpty() {
+	var profiles []string
+	for _, s := range t.Project.DisabledServices {
+		profiles = append(profiles, s.Profiles...)
+	}
+	position := t.Origin.Position("services")
+	if len(profiles) == 0 {
+		t.refuse(position, "the project has no service: add one under services")
+		return
+	}
+	t.refuse(position, "no service is active: add --profile with one of %s", strings.Join(sortedSet(profiles), ", "))
 }
 
 // Outline returns the project's names, its volumes and the order of its services, without manifests. It refuses only

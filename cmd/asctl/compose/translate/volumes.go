@@ -63,12 +63,24 @@ func (s *service) takeVolumeFlag(v types.ServiceVolumeConfig) (string, bool) {
 		delete(s.flags.volumes, place)
 		if v.Type == types.VolumeTypeBind {
 			s.t.noteBoundAs(s, v, name)
-			s.warn(at("volumes", v.Target), "--volume copies no data: if the bound directory has some, "+
-				"copy it into the volume before the first start")
+			s.noteReplacedBind(v, name)
 		}
 		return name, true
 	}
 	return "", false
+}
+
+// noteReplacedBind says how the data of a bound directory gets into the volume that takes its place.
+func (s *service) noteReplacedBind(v types.ServiceVolumeConfig, name string) {
+	key := at("volumes", v.Target)
+	if content := s.t.Contents[v.Source]; content != nil && content.IsFile {
+		s.refuse(key, "%s is a file, and --volume would mount a directory at %s: remove the mount, and give --volume "+
+			"the directory above", content.Name, v.Target)
+		return
+	}
+	s.warn(key, "--volume copies no data: if the bound directory has some, stop its writers and run this in it, on its "+
+		"host, before the first apply: docker run --rm -v \"$PWD\":/from:ro -v %s:/to busybox cp -a /from/. /to",
+		s.t.volumeName(name))
 }
 
 // noteBoundAs warns if --volume gives two names to a directory that two services share in Compose.
