@@ -30,6 +30,8 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	// The states of a refresh that may pass before asctl sees them. It prints a failure in the first that it sees.
 	`^\w+ refresh \d+ (CANARY|REPLACING|BAKING),.*`,
 	`: i-[0-9a-f]{17} failed: .*`,
+	// All of a resource's JSON after its name. The encoder varies its spaces from build to build.
+	`, ?"ari":.*`,
 	// The mark of an omission.
 	`\.\.\.$`,
 }, "|"))
