@@ -88,7 +88,9 @@ func openProject(ctx context.Context, c *call, in *composeFiles, typed *composeF
 		c.Note("warning: %s", warning)
 	}
 	p.recordFlags(flags.options)
-	return p, cmp.Or(p.checkOwnership(), p.checkForgottenFlags(typed.options))
+	files := in.baseNames()
+	p.recordFiles(files)
+	return p, cmp.Or(p.checkOwnership(), p.checkForgottenFlags(typed.options), p.checkForgottenFiles(files, typed.options))
 }
 
 func (p *project) read(ctx context.Context) error {
