@@ -1,7 +1,6 @@
 package setup_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -76,7 +75,7 @@ func (*heldConnection) namesWorkAfterReboot(s *site) {
 // rentedProject has a service that fits only on a rented host. Its first act is to use a name, and it does not retry.
 const rentedProject = `name: rented
 services:
-  redis: {image: "redis:7", restart: always}
+  redis: {image: "redis:7", restart: always, volumes: [data:/data]}
   client:
     image: redis:7
     restart: always
@@ -84,22 +83,23 @@ services:
     init: true
     depends_on: [redis]
     command: sh -ec 'test "$$(redis-cli -h redis incr starts)" = 1; exec sleep 3600'
-    x-as: {group: {minSize: 0, maxSize: 1, desiredCapacity: 0}}`
+    x-as: {group: {minSize: 0, maxSize: 2}}
+volumes: {data: }`
 
 func TestRentedHostResolvesServiceNames(t *testing.T) {
 	needSoak(t)
-	s := elasticSite{site: newSite(t, 1)}
+	s := elasticSite{site: newSite(t, 1, 2, 3)}
 	s.needLimits()
 	s.must(s.Services.InNetwork(func() error { s.cloud = lxdtest.New(t, 1); return nil }))
 	s.step("cloud and cluster", func(s elasticSite) {
 		s.must(s.PushOfficial(s.Context(), "redis:7"))
 		s.you(s.up())
+		s.followRecipe("Prepare the cluster")
 		s.follow("Prepare the cloud")
 		s.connectCloud()
-		s.followSection("elastic-hosts.md", "Add the provider",
-			strings.NewReplacer("<<END\n  compute:", "<<END\nproviders:\n  compute:", " root@10.0.0.12 root@10.0.0.13", ""))
+		s.follow("Add the provider")
 		s.follow("Create the host group")
-		s.you("asctl host update containers/h1 --reserved-memory-mib 3300")
+		s.you("for host in h1 h2 h3; do asctl host update containers/$host --reserved-memory-mib 3300; done")
 	})
 	s.step("the first container resolves a name", func(s elasticSite) {
 		s.on(s.You, `echo "$1" >compose.yaml`, rentedProject)
@@ -111,9 +111,9 @@ func TestRentedHostResolvesServiceNames(t *testing.T) {
 	})
 	s.step("the host is given back", func(s elasticSite) {
 		s.you("asctl -n rented group set-desired client 0 --wait")
-		s.you("sed 's/provider: containers/&, scaleInAfter: 1s/' hosts.yaml | asctl apply -f -")
+		s.you("sed 's/provider: containers/&, scaleInAfter: 1s, namespaces: [rented]/' hosts.yaml | asctl apply -f -")
 		s.awaitMachines(0)
-		s.await(s.You, listHosts, "^h1 READY$")
+		s.await(s.You, listHosts, "^h1 READY, h2 READY, h3 READY$")
 		s.doctorIsClean()
 	})
 }
