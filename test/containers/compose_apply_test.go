@@ -84,6 +84,8 @@ func TestAComposeProjectOutlastsInterruptions(t *testing.T) {
 		w.must(dockertest.ImportRelay(w.Context(), h.Client))
 		w.importImage(h, "keeper", "VOLUME /data")
 	}
+	// The hosts reach each other through the test's own network.
+	w.must(os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0))
 	w.startCluster(fmt.Sprintf(interruptedProviders, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address))
 	w.awaitOutput("h2", "host", "list")
 	p := composeProject{world: w, dir: w.TempDir()}
