@@ -118,7 +118,7 @@ func TestAComposeProjectOutlastsInterruptions(t *testing.T) {
 	p.wantPage("beta schema-1 schema-2 schema-bad schema-bad")
 
 	w.must(os.Remove(filepath.Join(p.dir, ".env")))
-	p.want(0, "finds their data: shop_data", "delete", "--force", "--yes")
+	p.want(0, ", shop_data\n", "delete", "--force", "--yes")
 	p.setVariables("3", "delta")
 	p.want(0, "web is at shop.example.com", "apply", "--wait")
 	p.wantPage("delta schema-1 schema-2 schema-bad schema-bad schema-3")

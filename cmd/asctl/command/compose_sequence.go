@@ -152,7 +152,9 @@ func (q *sequence) tell(t *turn) {
 	case t.progress.Ready:
 		news = "ready"
 	case t.Once && news != "":
-		news = strings.Replace(news, "waiting for the preDeploy job", "running as job", 1)
+		if _, job, isJob := strings.Cut(news, "waiting for the preDeploy job"); isJob {
+			news = "running as job" + job
+		}
 		if news == "running as job" { // which has no id yet
 			news = "starting"
 		}
