@@ -28,6 +28,8 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		OnePerHost:      true,
 		KeepUnknown:     true,
 		Exclusive:       true,
+		ServiceNames:    []string{"db"},
+		SharedVolumes:   []string{"uploads"},
 		ZoneRebalance:   true,
 		DefaultCooldown: time.Minute, CooldownScope: autoscaling.CooldownAll, DefaultWarmup: 5 * time.Second,
 		HealthCheck: autoscaling.HealthCheck{
@@ -61,7 +63,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		Rollout: &autoscaling.Rollout{
 			OnChange: true, Canaries: 2, Checkpoints: []int32{10, 50}, CheckpointDelay: time.Second, RequireApproval: true,
 			BakeTime: time.Minute, MaxErrorPercent: 0.5, MaxLatencyFactor: 1.5,
-			PreDeploy: &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: time.Minute, InInstance: true},
+			PreDeploy: &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: time.Minute, InInstance: true, OwnCommand: true},
 		},
 		WarmPool:    &autoscaling.WarmPoolSpec{Size: 2, Mode: autoscaling.ParkSaved, Reuse: true},
 		ScaleToZero: &autoscaling.ScaleToZero{IdleTime: time.Hour, HoldTimeout: time.Second, QuietPaths: []string{"/up"}},
