@@ -226,7 +226,7 @@ soak: ## Attack clusters for half an hour with faults of a new seed, flood one, 
 	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
 	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
 	SOAK=1 $(TEST) -count=1 -timeout 3h -p 1 -parallel 2 ./test/setup ./test/packages ./test/clouds
-	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance|OneImage|WhatALimit|PlainEngines' ./test/containers
+	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance|OneImage|WhatALimit|PlainEngines|ServiceNames|KeepImage|Compose' ./test/containers
 	SOAK=1 $(TEST) -count=1 ./internal/providers/compute/docker
 	SOAK=1 tools/newest_docker.sh $(TEST) -count=1 ./internal/providers/compute/docker
 	@$(MAKE) --no-print-directory test-programs ONLY=.

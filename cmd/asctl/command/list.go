@@ -77,12 +77,8 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 			query.Parent = c.ParentOf(k)
 		}
 		if k == resource.Offerings {
-			if configuration == "" {
-				return errors.New("--configuration is required")
-			}
-			var err error
-			if query.Parent, err = c.FullName(resource.Configurations, configuration); err != nil {
-				return fmt.Errorf("--configuration: %w", err)
+			if err := selectConfiguration(c, &query, configuration); err != nil {
+				return err
 			}
 		}
 		query.Consistency = c.consistency()
@@ -111,6 +107,19 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 	}
 	v.run = func(ctx context.Context, c *call) error { return showList(ctx, c, k, query, limit) }
 	return v
+}
+
+// selectConfiguration makes the value of --configuration the parent of the list.
+func selectConfiguration(c *call, query *resource.Query, configuration string) error {
+	if configuration == "" {
+		return errors.New("--configuration is required")
+	}
+	name, err := c.FullName(resource.Configurations, configuration)
+	if err != nil {
+		return fmt.Errorf("--configuration: %w", err)
+	}
+	query.Parent = name
+	return nil
 }
 
 // listsAllGroups reports whether the kind can be listed without a group. Activities cannot: their order is by time.
