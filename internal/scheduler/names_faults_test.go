@@ -103,8 +103,8 @@ func TestNewLeaderChangesNoTarget(t *testing.T) {
 			f.lead()
 			time.Sleep(time.Minute)
 		})
-		if len(changes) > 0 || f.relays.dials != 2 {
-			t.Errorf("changes: %v; %d dials", changes, f.relays.dials)
+		if len(changes) > 0 || f.relays.countDials() != 2 {
+			t.Errorf("changes: %v; %d dials", changes, f.relays.countDials())
 		}
 	})
 }

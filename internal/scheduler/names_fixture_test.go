@@ -46,6 +46,21 @@ func (c *relayCloud) with(change func()) {
 	change()
 }
 
+func (c *relayCloud) countWrites() (n int) {
+	c.with(func() { n = c.writes })
+	return n
+}
+
+func (c *relayCloud) countDials() (n int) {
+	c.with(func() { n = c.dials })
+	return n
+}
+
+func (c *relayCloud) specOf(id autoscaling.InstanceID) (spec *providers.NameSpec) {
+	c.with(func() { spec = c.specs[string(id)] })
+	return spec
+}
+
 func (c *relayCloud) SetNames(ctx context.Context, _ providers.Fence, host, _ string, names []providers.ServiceName) error {
 	var fault func(context.Context, string) error
 	c.with(func() {

@@ -20,7 +20,8 @@ func TestNameWorksOnAllHostsWhenItsInstanceIsInService(t *testing.T) {
 		f.setDesired("db", 1)
 		i := f.serving(3*time.Second, db, 1)[0]
 		f.wantNames(0, leadsTo("db", i))
-		own, client := f.relays.specs[string(i.ID)], f.relays.specs[string(f.instances(web)[0].ID)]
+		own := f.relays.specOf(i.ID)
+		client := f.relays.specOf(f.instances(web)[0].ID)
 		if !slices.Equal(own.Own, []string{"db"}) || client.Namespace != "default" || client.Own != nil {
 			t.Errorf("db has %+v, web %+v", own, client)
 		}
@@ -28,7 +29,7 @@ func TestNameWorksOnAllHostsWhenItsInstanceIsInService(t *testing.T) {
 			t.Errorf("targets: %v", targets)
 		}
 
-		writes := f.relays.writes
+		writes := f.relays.countWrites()
 		time.Sleep(time.Hour)
 		f.relays.with(func() {
 			if n := f.relays.writes - writes; f.relays.dials != 1 || n > 2*240 {
@@ -47,8 +48,8 @@ func TestClusterWithoutNamesWritesNone(t *testing.T) {
 	testNames(t, func(t *testing.T, f namesFixture) {
 		i := f.serving(5*time.Second, f.group("web", 1, nil), 1)[0]
 		time.Sleep(time.Minute)
-		if f.relays.writes+f.relays.dials > 0 || f.relays.specs[string(i.ID)] != nil {
-			t.Errorf("%d writes and %d dials", f.relays.writes, f.relays.dials)
+		if f.relays.countWrites()+f.relays.countDials() > 0 || f.relays.specOf(i.ID) != nil {
+			t.Errorf("%d writes and %d dials", f.relays.countWrites(), f.relays.countDials())
 		}
 	})
 }
@@ -72,9 +73,9 @@ func TestPortThatNeverOpensIsTriedRarelyAndReported(t *testing.T) {
 		if refresh := f.View().Group(db).Refresh; !refresh.Is(autoscaling.RefreshSuccessful) {
 			t.Errorf("the refresh of workers: %+v", refresh)
 		}
-		before := f.relays.dials
+		before := f.relays.countDials()
 		time.Sleep(10 * time.Minute)
-		if n := f.relays.dials - before; n < 2 || n > 2*21 {
+		if n := f.relays.countDials() - before; n < 2 || n > 2*21 {
 			t.Errorf("%d dials in ten minutes", n)
 		}
 		if got := f.finding(explain.KindNameWithoutPort).Problem; !strings.Contains(got, "listens on port 5432") {
@@ -238,7 +239,7 @@ func TestJobOfANamedGroupIsAClient(t *testing.T) {
 			return err
 		})
 		time.Sleep(5 * time.Second)
-		spec := f.relays.specs[string(job.ID)]
+		spec := f.relays.specOf(job.ID)
 		if got := f.relays.on(job.Host); spec == nil || spec.Own != nil || got != "db[]" {
 			t.Errorf("the job has %+v, its host %q", spec, got)
 		}
