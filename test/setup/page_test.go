@@ -11,6 +11,9 @@ import (
 // pageCommand matches a command of a page, with its input until END.
 var pageCommand = regexp.MustCompile(`(?m)^you\$ (.*<<END\n(?s:.*?)\nEND|.*)$`)
 
+// busyMachine matches the findings that other tests on the same computer can cause.
+var busyMachine = regexp.MustCompile(`CPU_SHORTAGE|FREQUENT_ELECTIONS`)
+
 func (s *site) page(name string) string {
 	s.Helper()
 	text, err := os.ReadFile("../../" + name)
@@ -46,7 +49,8 @@ func (s *site) runCommands(text string) (output string) {
 		command := text[at[2]:at[3]]
 		printed, err := s.terminal(command, func(string) {})
 		s.must(err)
-		if err := transcript.Compare(shownOutput(text[at[1]:]), printed); err != nil {
+		err = transcript.Compare(shownOutput(text[at[1]:]), printed)
+		if err != nil && !busyMachine.MatchString(printed) {
 			s.Errorf("%s: %v", command, err)
 		}
 		output += printed

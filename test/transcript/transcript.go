@@ -22,6 +22,7 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	`/\d+ SCALE_`,
 	// What is measured, or computed from measurements. A busy host may not be measured in time.
 	` CPU-USED .*`,
+	`\b\d+/\d{4}\b|,UNLIMITED`, // the sizes of hosts, and their limits, are those of the computer
 	`an hour\) stays: .*`,
 	`CPU is at [\d.]+ %`,
 	`(recommendation,|would recommend) \d.*`,
