@@ -8,9 +8,11 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/asctl/as/internal/fsm"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -32,6 +34,10 @@ func exchangeOneByOne(t *testing.T, from *release) {
 	w.useAdminCertificate()
 	w.createConfiguration(webConfiguration())
 	w.createGroup("web", webGroup(2))
+	w.awaitSettled("web", 2)
+	w.exchange(w.Nodes[0], next)
+	w.transfer(w.Nodes[0])
+	w.tellsNewNoteInWords(w.Nodes[1])
 	h := w.callRegister("register", 2, 1)
 	moving, stop := context.WithCancel(t.Context())
 	var mover sync.WaitGroup
@@ -68,6 +74,34 @@ func exchangeOneByOne(t *testing.T, from *release) {
 	w.expectDone(dynamic...)
 	w.refusesToStart(w.Followers(w.leader())[0], old,
 		fmt.Sprintf("the cluster's state has level %d, and this version of asserver knows level %d", fsm.StateLevel, from.level))
+}
+
+// tellsNewNoteInWords lets an instance exit with status 0, for which no release has a note, and reads the event at a
+// node of a release. The instance is a new one, because only the node that has started a process learns its status.
+func (w *world) tellsNewNoteInWords(older *nodes.Node) {
+	w.Helper()
+	earlier := w.processes()
+	w.setDesired("web", 3)
+	w.awaitSettled("web", 3)
+	request := &pb.WatchEventsRequest{AfterIndex: w.feed.last()}
+	for id, pids := range w.processes() {
+		if earlier[id] != nil {
+			continue
+		}
+		if err := syscall.Kill(pids[0], syscall.SIGTERM); err != nil {
+			w.Fatal(err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(w.Context(), patience)
+	defer cancel()
+	events, err := pb.NewEventServiceClient(w.conns[older]).WatchEvents(ctx, request)
+	var e *pb.Event
+	for err == nil && !strings.Contains(e.GetMessage(), "unhealthy (PROVIDER)") {
+		e, err = events.Recv()
+	}
+	if !strings.Contains(e.GetMessage(), "the machine ended: ") {
+		w.Errorf("%s tells of the end: %q, %v", older.ID, e.GetMessage(), err)
+	}
 }
 
 // exchange restarts a node with another binary, and waits until the next one may follow.

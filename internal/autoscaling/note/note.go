@@ -107,6 +107,18 @@ func (n Note) String() string {
 	return b.String()
 }
 
+// AsText returns the note's sentence as a note without a code, which every version shows alike.
+func (n Note) AsText() Note {
+	if !n.isData() {
+		return n
+	}
+	s := text.Short(n.String(), text.MaxLine)
+	if strings.HasPrefix(s, dataBegins) {
+		return quoted(s)
+	}
+	return Note(s)
+}
+
 // SameCode reports whether two notes differ at most in their values.
 func (n Note) SameCode(other Note) bool {
 	return n.isData() && other.isData() && valuesOf(string(n), nil)[0] == valuesOf(string(other), nil)[0]
