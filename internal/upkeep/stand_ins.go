@@ -13,7 +13,9 @@ import (
 func setStandIns(tx *fsm.Tx, group autoscaling.UID, machines []lifecycle.ListedMachine) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
 		had := g.StandIns != nil // of an earlier restore
-		if g.StandIns = nil; len(g.Balancers)+len(g.AccessLists)+len(g.ServiceNames) == 0 || len(machines) == 0 {
+		g.StandIns = nil
+		isReached := len(g.Balancers)+len(g.AccessLists)+len(g.ServiceNames) > 0
+		if !isReached || len(machines) == 0 {
 			return had
 		}
 		port := int32(0)

@@ -82,9 +82,7 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 			}
 		}
 		query.Consistency = c.consistency()
-		if k == resource.Hosts && !c.command.Flags().Changed("usage") {
-			query.MeasureUsage = !c.AsDocument() && c.Printer().Format != output.Name && !c.Flags.Watch
-		}
+		query.MeasureUsage = query.MeasureUsage || measuresByDefault(c, k)
 		if k == resource.AccessKeys {
 			query.Filter = andFilter(query.Filter, "access_key = true")
 		}
@@ -107,6 +105,12 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 	}
 	v.run = func(ctx context.Context, c *call) error { return showList(ctx, c, k, query, limit) }
 	return v
+}
+
+// measuresByDefault reports whether the list is a table of hosts that is printed once, and --usage is not given.
+func measuresByDefault(c *call, k *resource.Kind) bool {
+	isTable := !c.AsDocument() && c.Printer().Format != output.Name
+	return k == resource.Hosts && isTable && !c.Flags.Watch && !c.command.Flags().Changed("usage")
 }
 
 // selectConfiguration makes the value of --configuration the parent of the list.
