@@ -86,7 +86,10 @@ func (s *Server) awaitHolder(ctx context.Context, c *Call) (holder, error) {
 			return holder{}, err
 		}
 	}
-	if err != nil && s.waitForNews(ctx) {
+	if err != nil {
+		waiting, cancel := context.WithTimeout(ctx, tokenNews)
+		defer cancel()
+		s.node.CatchUp(waiting)
 		h, err = s.findHolder(c)
 	}
 	if isUnauthenticated(err) && !c.forwarded {
@@ -177,25 +180,6 @@ func (s *Server) readSecret(c *Call) bool {
 
 // ResetPrincipal begins the principal of callers with the secret of a reset; its id follows.
 const ResetPrincipal = "reset:"
-
-// waitForNews waits until this node has the state of now, at most for tokenNews. It reports
-// whether there was anything to wait for.
-func (s *Server) waitForNews(ctx context.Context) bool {
-	start := time.Now()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for waited := false; ; waited = true { // ends with tokenNews
-		since := time.Since(start)
-		if _, age := s.node.Applied(); age <= since || since > tokenNews {
-			return waited
-		}
-		select {
-		case <-ctx.Done():
-			return waited
-		case <-tick.C:
-		}
-	}
-}
 
 func isUnauthenticated(err error) bool {
 	refused, ok := err.(*autoscaling.Error)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
-	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
@@ -65,7 +64,7 @@ func TestAWSRejectsBadCredentialsAndKeepsNoSecret(t *testing.T) {
 		t.Errorf("a request that was signed 20 minutes ago: %v", err)
 	}
 
-	viewerKey := w.replicatedKey("viewer@default")
+	viewerKey := w.newKey("viewer@default")
 	viewer := user(viewerKey, nil)
 	viewer.call("autoscaling.DescribeAutoScalingGroups", `{"AutoScalingGroupNames": ["web"]}`).has("AutoScalingGroups.MaxSize", "4")
 	viewer.rejected("AccessDenied", set, setTwo)
@@ -80,7 +79,7 @@ func TestAWSRejectsBadCredentialsAndKeepsNoSecret(t *testing.T) {
 
 	// The key selects the namespace, so the groups of others do not exist for it.
 	w.asctl("namespace", "create", "other")
-	otherKey := w.replicatedKey("editor@other")
+	otherKey := w.newKey("editor@other")
 	other := user(otherKey, nil)
 	other.call("autoscaling.DescribeAutoScalingGroups", `{}`).has("AutoScalingGroups", "")
 	other.rejected("ValidationError", set, setTwo)
@@ -89,25 +88,6 @@ func TestAWSRejectsBadCredentialsAndKeepsNoSecret(t *testing.T) {
 		t.Errorf("after rejected calls, desired is %d and %v were launched", desired, launched)
 	}
 	w.checkNowhere(append(signatures, w.key.Secret, viewerKey.Secret, otherKey.Secret))
-}
-
-// replicatedKey returns a new key once all nodes have it. A follower that lags rejects a key that is a moment old.
-func (w *world) replicatedKey(grant string) accessKey {
-	w.Helper()
-	key := w.newKey(grant)
-	for _, n := range w.Nodes {
-		w.eventually("each node has the new key", func() error {
-			var tokens json.RawMessage
-			if err := n.Get(w.Context(), "/v1/tokens?consistency=STALE", &tokens); err != nil {
-				return err
-			}
-			if !bytes.Contains(tokens, []byte(key.ID)) {
-				return errors.New("one lacks it")
-			}
-			return nil
-		})
-	}
-	return key
 }
 
 type doer func(*http.Request) (*http.Response, error)

@@ -151,6 +151,9 @@ func (n *Node) Applied() (uint64, time.Duration) {
 	return n.applied.Load(), cmp.Or(time.Duration(n.Age.Load()), 7*time.Millisecond)
 }
 
+// CatchUp returns immediately, because all nodes apply each change together.
+func (n *Node) CatchUp(context.Context) {}
+
 func (n *Node) Now() autoscaling.Time        { return autoscaling.Time(n.cluster.Now.Load()) }
 func (n *Node) Subscribe() *fsm.Subscription { return n.machine.Subscribe() }
 
