@@ -291,7 +291,7 @@ bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one; a l
 bench-names: build ## Measure queries to Redis through a service name, beside a pool, and a relay's memory (root; installs what is missing).
 	tools/install.sh dockerd iptables ip haproxy busybox redis-server
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --only SERVICE-NAMES --repeat 3
+	bin/as-bench --only SERVICE-NAMES --repeat 15
 
 .PHONY: bench-quality
 bench-quality: ## Compare the predictive rule with models of other autoscalers on the *.csv of a directory (TRACES; QUICK=1).
