@@ -15,9 +15,11 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	`\b[ij]-[0-9a-f]{17}\b`,
 	`\b[0-9a-f]{8}-[0-9a-f.-]{27,}`,
 	`(\d{4}-\d\d-\d\dT)?\d\d:\d\d:[\d.]+Z?`,
+	`\d{8}T\d{6}Z`,
 	`\b(\d[\d.]*(ms|s|m|h))+\b`,
 	`\b127(\.\d+){3}(:\d+)?`,
-	// Tokens, and the numbers of activities.
+	// Digests, tokens, and the numbers of activities.
+	`\b[0-9a-f]{64}\b`,
 	`\bas_[0-9a-f]{8}_\S*`,
 	`/\d+ SCALE_`,
 	// What is measured, or computed from measurements. A busy host may not be measured in time.
