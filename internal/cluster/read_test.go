@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"strconv"
 	"testing"
 
 	"github.com/asctl/as/internal/bubble"
@@ -19,21 +18,6 @@ func TestEntriesOnTheirWayToTheMachineAreNotApplied(t *testing.T) {
 		c.EnsureSame()
 		if got := f.AppliedIndexBehind(before); got != before || f.AppliedIndex() <= before {
 			t.Errorf("%d entries are said to be applied, want %d; then %d", got, before, f.AppliedIndex())
-		}
-	})
-}
-
-func TestAFollowerCatchesUpWithWhatWasAcknowledged(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		c, _ := withBrokenDisks(t, 3)
-		for round := range 40 {
-			f := c.Followers()[round%2]
-			c.Write(put("x", strconv.Itoa(round)))
-			acknowledged := c.Leader().AppliedIndex()
-			f.CatchUp(t.Context())
-			if got := f.AppliedIndex(); got < acknowledged {
-				t.Errorf("round %d: %d entries are applied, want %d", round, got, acknowledged)
-			}
 		}
 	})
 }

@@ -36,6 +36,9 @@ type Config struct {
 	// LeaderWait is how long a call waits for a leader, within the caller's own
 	// deadline. 0: 2 s.
 	LeaderWait time.Duration
+	// TokenWait is how long a follower waits for a newer state if a token is unknown, since it may be new, or if its
+	// state is too old to judge tokens, as after a restart. 0: 1 s.
+	TokenWait time.Duration
 }
 
 // Check is the state of one part of the process, a line of /livez or /readyz.

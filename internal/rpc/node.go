@@ -12,7 +12,6 @@ import (
 type Node interface {
 	Writer
 	States
-	Follower
 	Leadership
 }
 
@@ -41,12 +40,6 @@ type States interface {
 	Now() autoscaling.Time
 	// Subscribe reports applied changes.
 	Subscribe() *fsm.Subscription
-}
-
-// Follower waits for the leader's state.
-type Follower interface {
-	// CatchUp returns when View has the changes that were acknowledged before the call, or when ctx ends.
-	CatchUp(ctx context.Context)
 }
 
 // Leadership returns and changes the leader.

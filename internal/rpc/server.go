@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -40,6 +41,7 @@ type Server struct {
 	node       Node
 	auth       Auth
 	leaderWait time.Duration
+	tokenWait  time.Duration
 	logger     hclog.Logger
 	validator  protovalidate.Validator
 	metrics    *callMetrics
@@ -90,6 +92,7 @@ func New(cfg Config) (*Server, error) {
 		lastKnown:  cfg.LastKnown,
 		auth:       cfg.Auth,
 		leaderWait: cfg.LeaderWait,
+		tokenWait:  cmp.Or(cfg.TokenWait, defaultTokenWait),
 		logger:     cfg.Logger,
 		validator:  validator,
 		metrics:    newMetrics(cfg.Registerer),

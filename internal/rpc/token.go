@@ -20,9 +20,8 @@ const (
 	// tokenDoubt is how long a node accepts tokens without news from the leader: a token may have
 	// been revoked meanwhile.
 	tokenDoubt = 5 * time.Second
-	// tokenNews is how long a call waits for the newest state if its token is unknown, since it may be
-	// new, or if the state is too old to judge tokens, as after a restart.
-	tokenNews = time.Second
+	// defaultTokenWait covers the time in which a follower learns of a commit; see Config.TokenWait.
+	defaultTokenWait = time.Second
 )
 
 // tokens is what a node remembers about the use of tokens.
@@ -77,7 +76,7 @@ func (s *Server) readToken(ctx context.Context, c *Call) error {
 	return nil
 }
 
-// awaitHolder is findHolder with a second attempt on the newest state. Only failed attempts are limited, so that
+// awaitHolder is findHolder with further attempts on newer states. Only failed attempts are limited, so that
 // a program with a wrong token does not lock out others at the same address.
 func (s *Server) awaitHolder(ctx context.Context, c *Call) (holder, error) {
 	h, err := s.findHolder(c)
@@ -87,10 +86,7 @@ func (s *Server) awaitHolder(ctx context.Context, c *Call) (holder, error) {
 		}
 	}
 	if err != nil {
-		waiting, cancel := context.WithTimeout(ctx, tokenNews)
-		defer cancel()
-		s.node.CatchUp(waiting)
-		h, err = s.findHolder(c)
+		h, err = s.findHolderInNews(ctx, c)
 	}
 	if isUnauthenticated(err) && !c.forwarded {
 		s.tokens.failures.add(c.Source, time.Now())
@@ -180,6 +176,26 @@ func (s *Server) readSecret(c *Call) bool {
 
 // ResetPrincipal begins the principal of callers with the secret of a reset; its id follows.
 const ResetPrincipal = "reset:"
+
+// findHolderInNews repeats findHolder until it succeeds, at most for TokenWait. Only the leader knows that its state is
+// the newest: a follower's heartbeats do not say what is committed.
+func (s *Server) findHolderInNews(ctx context.Context, c *Call) (holder, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.tokenWait)
+	defer cancel()
+	tick := time.NewTicker(10 * time.Millisecond)
+	defer tick.Stop()
+	for { // ends with ctx
+		_, age := s.node.Applied()
+		h, err := s.findHolder(c)
+		if err == nil || age == 0 || ctx.Err() != nil {
+			return h, err
+		}
+		select {
+		case <-ctx.Done():
+		case <-tick.C:
+		}
+	}
+}
 
 func isUnauthenticated(err error) bool {
 	refused, ok := err.(*autoscaling.Error)

@@ -42,7 +42,6 @@ type Peer struct {
 	Claim       Claim
 	Skew        time.Duration // its wall clock minus this node's
 	LastContact time.Time     // by this node's wall clock
-	Pongs       uint64        // how many pings it has answered, one after the other
 	UpSince     time.Time     // when it last responded to a hello
 	Failure     string        // why it is not up; empty until an attempt has failed
 }
@@ -242,7 +241,6 @@ func (l *link) heard(s State, roundTrip time.Duration, sentWall time.Time, msg *
 	changed := l.peer.State.Leads != s.Leads || (l.peer.State.Mute == "") != (s.Mute == "") ||
 		l.peer.Identity != s.Identity || l.peer.Claim.differs(s.Claim)
 	l.peer.State = s
-	l.peer.Pongs++
 	l.takeClaim(s.Identity, s.Claim)
 	l.peer.LastContact = l.service.cfg.Clock()
 	if roundTrip <= maxRoundTrip && s.Clock != 0 {

@@ -66,7 +66,7 @@ func (n *Node) start(configure []func(*Config), dial func(context.Context, strin
 	registry := prometheus.NewRegistry()
 	cfg := Config{
 		Config: rpc.Config{
-			Node: n, Registerer: registry, LeaderWait: 500 * time.Millisecond,
+			Node: n, Registerer: registry, LeaderWait: 500 * time.Millisecond, TokenWait: 10 * time.Millisecond,
 			DialOptions: []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithContextDialer(dial)},
 		},
 		V1:   v1.Config{Operations: n.cluster.Operations(), Samples: n.Samples, Registerer: registry},
@@ -150,9 +150,6 @@ func (n *Node) Applied() (uint64, time.Duration) {
 	}
 	return n.applied.Load(), cmp.Or(time.Duration(n.Age.Load()), 7*time.Millisecond)
 }
-
-// CatchUp returns immediately, because all nodes apply each change together.
-func (n *Node) CatchUp(context.Context) {}
 
 func (n *Node) Now() autoscaling.Time        { return autoscaling.Time(n.cluster.Now.Load()) }
 func (n *Node) Subscribe() *fsm.Subscription { return n.machine.Subscribe() }
