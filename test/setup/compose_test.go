@@ -166,7 +166,7 @@ func (s *site) webScalesOut() {
 
 func (s *site) doctorIsClean() {
 	// WordPress has no named volume, and the machine may be busy.
-	const expected = "^ |^$|wordpress +VOLUME_UNNAMED|CPU_SHORTAGE|FREQUENT_ELECTIONS"
+	const expected = "^ |^$|wordpress +VOLUME_UNNAMED|" + busyMachine
 	s.you("asctl doctor -A || true") // for the log
 	s.await(s.You, "asctl doctor -A | sed -E '/"+expected+"/d'", "^(nothing is late.*)?$")
 }

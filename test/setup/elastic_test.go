@@ -127,8 +127,7 @@ func (s elasticSite) newImageFailsNoRequest() {
 	s.follow("Replace hosts")
 	s.awaitMachines(2, old...)
 	s.awaitShop(14)
-	// The machine may be busy.
-	const expected = "^ |CPU_SHORTAGE|FREQUENT_ELECTIONS"
+	const expected = "^ |" + busyMachine
 	s.await(s.You, "asctl doctor | sed -E '/"+expected+"/d'", "^(nothing is late.*)?$")
 }
 
@@ -158,6 +157,7 @@ func (s elasticSite) deployAndJobBuyHosts() {
 	s.await(s.You, "asctl job list shop", "RUNNING")
 	s.awaitMachines(4)
 	s.you("asctl job cancel --yes $(asctl job list shop --jq '.jobs[0].name')")
+	s.you("asctl group update shop --min 14 --desired 14 --wait") // the size from which the page scales in
 }
 
 // silentMachineIsDeleted boots an image without sshd.

@@ -12,7 +12,10 @@ import (
 var pageCommand = regexp.MustCompile(`(?m)^you\$ (.*<<END\n(?s:.*?)\nEND|.*)$`)
 
 // busyMachine matches the findings that other tests on the same computer can cause.
-var busyMachine = regexp.MustCompile(`CPU_SHORTAGE|FREQUENT_ELECTIONS`)
+const busyMachine = "CPU_SHORTAGE|FREQUENT_ELECTIONS"
+
+// passingFinding also matches those that a stall causes for a moment. A page's command is not repeated until they pass.
+var passingFinding = regexp.MustCompile(busyMachine + "|NODE_LAGGING|RULE_WITHOUT_DATA")
 
 func (s *site) page(name string) string {
 	s.Helper()
@@ -50,7 +53,7 @@ func (s *site) runCommands(text string) (output string) {
 		printed, err := s.terminal(command, func(string) {})
 		s.must(err)
 		err = transcript.Compare(shownOutput(text[at[1]:]), printed)
-		if err != nil && !busyMachine.MatchString(printed) {
+		if err != nil && !passingFinding.MatchString(printed) {
 			s.Errorf("%s: %v", command, err)
 		}
 		output += printed

@@ -47,7 +47,7 @@ func TestStack(t *testing.T) {
 		}
 		s.await(s.You, getShop, "^v1$")
 		s.match(s.on(s.You, psql(migrations)), "^1$")
-		const expected = "^ |CPU_SHORTAGE|FREQUENT_ELECTIONS" // the machine may be busy
+		const expected = "^ |" + busyMachine
 		s.await(s.You, "asctl doctor | sed -E '\\,"+expected+",d'", "^(nothing is late.*)?$")
 	})
 	s.try("a slow upload", (*site).slowUploadsBlockNobody)
