@@ -37,9 +37,7 @@ type sshWorld struct {
 
 func startSSH(t *testing.T) *sshWorld {
 	contracttest.NeedProgram(t, "sshd", "openssh-server")
-	if os.Getenv("SOAK") == "" {
-		t.Skip("it takes a minute: set SOAK=1")
-	}
+	needSoak(t)
 	w := &sshWorld{world: startHosts(t, "./testdata/app"), keys: map[string]string{}}
 	w.startCluster(withoutHosts)
 	w.line = w.asctl("host", "ssh-key")
@@ -112,10 +110,7 @@ func TestAnAddedHostRunsContainersAndLeaves(t *testing.T) {
 	}
 
 	w.rest(http.MethodDelete, "/v1/hosts/containers/h1", "", "it is being removed")
-	leader, err := w.Leader(w.Context())
-	w.must(err)
-	leader.Kill()
-	w.startNodes()
+	w.killLeader()
 	w.awaitOutput("REMOVING", "host", "list")
 	w.awaitAnswers(w.serving("shop", 2)...)
 	w.underLoad(w.Nodes[0], func() {

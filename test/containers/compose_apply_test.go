@@ -74,9 +74,7 @@ type composeProject struct {
 // TestAComposeProjectOutlastsInterruptions kills asctl and the leader while a migration runs. The page has a word for
 // each run of the migration.
 func TestAComposeProjectOutlastsInterruptions(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("NOT TESTED: it takes minutes; set SOAK=1")
-	}
+	needSoak(t)
 	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	w := startHosts(t, "./testdata/service")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
@@ -169,10 +167,7 @@ func (p composeProject) applyTwiceAndKillTheLeader(await func()) {
 	if await != nil {
 		await()
 	}
-	leader, err := p.Leader(p.Context())
-	p.must(err)
-	leader.Kill()
-	p.startNodes()
+	p.killLeader()
 }
 
 func (p composeProject) wantPage(want string) {

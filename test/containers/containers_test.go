@@ -55,10 +55,7 @@ func (w *world) publishedPortsServe() {
 		w.Errorf("a pool on a port that is not published: %v: %s", err, out)
 	}
 	w.asctl(append(create, "--balancer", "edge/web")...)
-	leader, err := w.Leader(w.Context())
-	w.must(err)
-	leader.Kill()
-	w.startNodes()
+	w.killLeader()
 	shop := w.serving("shop", 4)
 	w.awaitAnswers(shop...)
 	if got, want := w.listed(), []string{w.hosts["h1"].Address, w.hosts["h2"].Address}; !slices.Equal(got, want) {

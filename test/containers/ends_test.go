@@ -2,16 +2,13 @@ package containers_test
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 )
 
 func TestWhatALimitOrATimeoutKillsCanBeLearned(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("runs with SOAK=1")
-	}
+	needSoak(t)
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("worker")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]

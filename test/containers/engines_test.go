@@ -2,7 +2,6 @@ package containers_test
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"runtime"
 	"strings"
@@ -13,9 +12,7 @@ import (
 
 // startPlainEngines runs a cluster on two engines without any settings.
 func startPlainEngines(t *testing.T) *world {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("runs with SOAK=1")
-	}
+	needSoak(t)
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("worker")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]

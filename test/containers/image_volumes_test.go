@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -18,9 +17,7 @@ import (
 
 // The group becomes exclusive after its launch, so its container is one like those of the fourth release.
 func TestDataInAVolumeOfTheImageOutlastsDeploys(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("runs with SOAK=1")
-	}
+	needSoak(t)
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("db", "VOLUME /data/pg")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]

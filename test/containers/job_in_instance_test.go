@@ -15,9 +15,7 @@ import (
 )
 
 func TestJobsRunInTheInstanceOfAnExclusiveGroup(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("it waits for the runs of a task, for minutes: set SOAK=1")
-	}
+	needSoak(t)
 	w := start(t)
 	w.startDatabaseBox()
 	w.jobsHaveCodeAndOutput()
@@ -121,10 +119,7 @@ func (w *world) taskSurvivesItsLeader() {
 	w.asctl("apply", "-f", manifest)
 	first := w.awaitJob("RUNNING")
 	w.awaitOutput("working", "job", "logs", first.name())
-	leader, err := w.Leader(w.Context())
-	w.must(err)
-	leader.Kill()
-	w.startNodes()
+	w.killLeader()
 	w.awaitOutput("previous job", "scheduled-task", "list", "db", "-o", "wide")
 	w.asctl("scheduled-task", "delete", "db/dump", "--yes")
 

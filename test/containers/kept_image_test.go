@@ -33,9 +33,7 @@ spec:
 // TestKeepImageUpgradesOnlyOnPurpose starts where Docker Compose has left h2: with the data, and an image whose tag has
 // moved in the registry since.
 func TestKeepImageUpgradesOnlyOnPurpose(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("NOT TESTED: it takes a minute; set SOAK=1")
-	}
+	needSoak(t)
 	w := startHosts(t, "./testdata/app")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	r := w.startRegistry()

@@ -16,9 +16,7 @@ import (
 )
 
 func TestContainersReachEachOtherByServiceNames(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("runs with SOAK=1")
-	}
+	needSoak(t)
 	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("box", "EXPOSE 8080 7000") // nothing ever listens on 7000
@@ -43,14 +41,6 @@ func (w *world) onClient(i instance, script string) (string, error) {
 	return w.try("instance", "exec", "client/"+i.id(), "--", "/busybox", "sh", "-c", script)
 }
 
-func (w *world) wantOutput(out, text string) {
-	w.Helper()
-	if !strings.Contains(out, text) {
-		w.Errorf("want %q in:\n%s", text, out)
-	}
-	w.Log(out)
-}
-
 func (w *world) olderClientsAreToldOfNames() {
 	for name := range w.hosts {
 		w.awaitOutput(name, "host", "list")
@@ -63,18 +53,18 @@ func (w *world) olderClientsAreToldOfNames() {
 		"--", "/busybox", "sh", "-c", "/busybox hostname >/index.html; /busybox sleep 20; exec /busybox httpd -f -p 8080")
 	out := w.asctl("group", "create", "api", "--configuration", "api", "--zone", "a", "--zone", "b",
 		"--min", "0", "--max", "4", "--service-name", "api", "--service-name", "Old_api.shop")
-	w.wantOutput(out, "asctl group refresh client --all")
+	w.wantText(out, "asctl group refresh client --all")
 	out, _ = w.try("doctor") // it exits with a status for warnings
-	w.wantOutput(out, "NAMES_NOT_RESOLVED")
+	w.wantText(out, "NAMES_NOT_RESOLVED")
 	w.asctl("group", "refresh", "client", "--all", "--fast", "--wait")
 }
 
 func (w *world) nameRefusesUntilItsPortOpens() {
 	clients := w.serving("client", 2)
 	w.asctl("group", "set-desired", "api", "2", "--wait")
-	w.wantOutput(w.asctl("explain", "group", "api"), "no instance listens on ports 7000 and 8080")
+	w.wantText(w.asctl("explain", "group", "api"), "no instance listens on ports 7000 and 8080")
 	out, _ := w.onClient(clients[0], "/busybox wget -qO- http://api:8080/") // it fails
-	w.wantOutput(out, "Connection refused")
+	w.wantText(out, "Connection refused")
 	for _, c := range clients {
 		w.eventually("both instances answer on "+c.Host, func() error {
 			out, err := w.onClient(c, "for n in 1 2 3 4; do /busybox wget -qO- http://old_API.shop:8080/ || exit; done")
@@ -84,8 +74,8 @@ func (w *world) nameRefusesUntilItsPortOpens() {
 			return nil
 		})
 	}
-	w.wantOutput(w.asctl("explain", "group", "api"), "go to 2 instances, on port 8080; none listens on port 7000")
-	w.wantOutput(w.asctl("job", "run", "api", "--", "/busybox", "sh", "-c",
+	w.wantText(w.asctl("explain", "group", "api"), "go to 2 instances, on port 8080; none listens on port 7000")
+	w.wantText(w.asctl("job", "run", "api", "--", "/busybox", "sh", "-c",
 		"/busybox wget -qO/dev/null http://api:8080/ && echo reached"), "reached")
 }
 
@@ -103,10 +93,7 @@ func (w *world) deployFailsNoConnection() {
 	w.asctl("configuration", "update", "api", "--env", "VERSION=2")
 	w.asctl("group", "refresh", "api", "--fast")
 	w.awaitOutput("PENDING_PROCEED", "instance", "list", "api")
-	leader, err := w.Leader(w.Context())
-	w.must(err)
-	leader.Kill()
-	w.startNodes()
+	w.killLeader()
 	for _, i := range old {
 		w.awaitOutput("TERMINATED", "instance", "get", "api/"+i.id())
 	}
@@ -114,7 +101,7 @@ func (w *world) deployFailsNoConnection() {
 	for _, c := range clients {
 		out, _ := w.onClient(c, `: >/stop; /busybox head /errors; echo "$(/busybox wc -l </errors) errors,`+
 			` $(/busybox sort -u /answers | /busybox wc -l) instances, $(/busybox wc -l </answers) answers"`)
-		w.wantOutput("\n"+out, "\n0 errors, 4 instances")
+		w.wantText("\n"+out, "\n0 errors, 4 instances")
 	}
 	if out, _ := w.try("doctor"); strings.Contains(out, "NAME") || strings.Contains(out, "RELAY") {
 		w.Errorf("doctor:\n%s", out)

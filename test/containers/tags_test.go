@@ -58,9 +58,7 @@ providers:
 
 // TestAVersionIsOneImage pushes to one tag again and again, and judges by what the containers serve.
 func TestAVersionIsOneImage(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("NOT TESTED: it takes minutes; set SOAK=1")
-	}
+	needSoak(t)
 	w := startHosts(t, "./testdata/app")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	r := w.startRegistry()
@@ -109,13 +107,6 @@ func (r *registry) pruneImages(hosts ...string) {
 	}
 }
 
-func (r *registry) killLeader() {
-	leader, err := r.Leader(r.Context())
-	r.must(err)
-	leader.Kill()
-	r.startNodes()
-}
-
 func (r *registry) awaitRefresh(state string) {
 	r.Helper()
 	r.eventually("the refresh is "+state, func() error {
@@ -128,14 +119,6 @@ func (r *registry) awaitRefresh(state string) {
 		}
 		return nil
 	})
-}
-
-func (r *registry) wantText(out, text string) {
-	r.Helper()
-	if !strings.Contains(out, text) {
-		r.Fatalf("%q is not in:\n%s", text, out)
-	}
-	r.Log(out)
 }
 
 func (r *registry) scaleOutRunsTheOldImage(digest string) {

@@ -26,9 +26,7 @@ providers:
 // TestLaunchesAskTheEnginesAboutVolumes runs groups with volumes on two engines, as an administrator unless it says
 // otherwise.
 func TestLaunchesAskTheEnginesAboutVolumes(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("it takes a minute: set SOAK=1")
-	}
+	needSoak(t)
 	w := startHosts(t, "./testdata/app")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	var err error

@@ -1,0 +1,30 @@
+package containers_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+func needSoak(t *testing.T) {
+	t.Helper()
+	if os.Getenv("SOAK") == "" {
+		t.Skip("NOT TESTED: it takes minutes; set SOAK=1")
+	}
+}
+
+// killLeader kills the leader, and starts it again.
+func (w *world) killLeader() {
+	leader, err := w.Leader(w.Context())
+	w.must(err)
+	leader.Kill()
+	w.startNodes()
+}
+
+func (w *world) wantText(out, text string) {
+	w.Helper()
+	if !strings.Contains(out, text) {
+		w.Fatalf("%q is not in:\n%s", text, out)
+	}
+	w.Log(out)
+}
