@@ -223,6 +223,8 @@ func applySettings(g *autoscaling.GroupSpec, t *autoscaling.Template, settings s
 			t.HostSelector = map[string]string{"disk": value}
 		case "volume":
 			t.ProviderConfig = []byte(`{"volumes":["data:/data"]}`)
+		case "shares":
+			g.SharedVolumes = []string{"data"}
 		case "types":
 			t.InstanceTypes = nil
 			for name := range strings.SplitSeq(value, ",") {
