@@ -88,6 +88,9 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 		configureJob(options)
 	}
 	e.correctDefaults(ctx, options.HostConfig)
+	if err := e.clearEntrypoint(ctx, options.Config, spec); err != nil {
+		return err
+	}
 	for { // ends when the container exists, at the latest with the context
 		err := e.changes.Do(ctx, e.host, func() error {
 			_, err := e.client().ContainerCreate(ctx, options)

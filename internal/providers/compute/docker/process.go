@@ -2,12 +2,15 @@ package docker
 
 import (
 	"cmp"
+	"context"
 	"path"
 	"regexp"
 	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
+
+	"github.com/asctl/as/internal/providers"
 )
 
 // labelOwnCheck is "true" if the container's health check is that of its configuration, and not the image's.
@@ -111,6 +114,29 @@ func (x extras) configureProcess(config *container.Config) {
 	if isOff(x.Healthcheck) {
 		config.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
 	}
+}
+
+// clearEntrypoint makes the command the entry point if that is to be empty. Podman takes an empty one for none given.
+func (e *engine) clearEntrypoint(ctx context.Context, config *container.Config, spec providers.MachineSpec) error {
+	x, _ := extrasOf(spec) // was validated
+	isCleared := isOff(x.Entrypoint) && len(config.Entrypoint) == 0
+	if !isCleared || !e.podman.Load() {
+		return nil
+	}
+	config.Entrypoint = config.Cmd
+	config.Cmd = nil
+	if len(config.Entrypoint) > 0 {
+		return nil
+	}
+	image, err := e.findImage(ctx, config.Image)
+	switch {
+	case err != nil:
+		return err
+	case image == nil || image.Config == nil || len(image.Config.Cmd) == 0:
+		return invalid("provider_config: with entrypoint: false, image %s has no command: set args", config.Image)
+	}
+	config.Entrypoint = image.Config.Cmd
+	return nil
 }
 
 func textOf(key *string) string {

@@ -63,6 +63,8 @@ func TestPortVariableFalseLeavesPortToEnv(t *testing.T) {
 	}
 }
 
+const exitOfGoAfterQuit = 2
+
 func TestAContainerIsCheckedAndStoppedAsItsConfigurationSays(t *testing.T) {
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
@@ -77,7 +79,6 @@ func TestAContainerIsCheckedAndStoppedAsItsConfigurationSays(t *testing.T) {
 
 	succeed(t, p.Stop(t.Context(), fence(1), testHost, testInstance, time.Minute))
 	c := orPanic(p.engines[testHost].inspect(t.Context(), m.ID))
-	const exitOfGoAfterQuit = 2
 	if c.State.ExitCode != exitOfGoAfterQuit || c.Config.WorkingDir != "/srv/shop" || c.Config.Hostname != "shop" {
 		t.Errorf("exit status %d with %+v", c.State.ExitCode, c.Config)
 	}
@@ -148,4 +149,39 @@ func TestKeepImagePullsOnlyWhatIsMissingOrRenewed(t *testing.T) {
 
 	r.removeImages(t)
 	r.wantRelease(t, p, kept("db@3"), "2")
+}
+
+func TestTheKeysOfAProcessUnderPodman(t *testing.T) {
+	needSoak(t)
+	d := newPodman(t)
+	p := newProvider(t, d)
+	spec := specOf(testInstance)
+	spec.Image = d.build(t, `ENTRYPOINT ["/missing"]`+"\n"+`CMD ["/machine"]`)
+	spec.Command = nil
+	spec.Config = []byte(`{"workingDir": "/srv/shop", "hostname": "shop", "stopSignal": "SIGQUIT", "entrypoint": false,
+		"healthCommand": {"test": ["CMD", "/machine", "check"], "interval": "1h", "retries": 1}}`)
+	m := launch(t, p, spec)
+	_ = d.Podman("healthcheck", "run", m.ID).Run() // as its timer would; the check fails
+	listed(t, p, testInstance,
+		hasCheck(providers.CheckFailing, `healthCommand fails: exit status 1; last output: "not ready"`))
+
+	succeed(t, p.Stop(t.Context(), fence(1), testHost, testInstance, time.Minute))
+	c := orPanic(p.engines[testHost].inspect(t.Context(), m.ID))
+	if c.State.ExitCode != exitOfGoAfterQuit || c.Config.WorkingDir != "/srv/shop" || c.Config.Hostname != "shop" {
+		t.Errorf("exit status %d with %+v", c.State.ExitCode, c.Config)
+	}
+
+	spec.Image = d.build(t, `ENTRYPOINT ["/missing"]`)
+	spec.Instance = "i-0000000000000000b"
+	if _, err := p.Ensure(t.Context(), fence(1), spec); err == nil || !strings.Contains(err.Error(), "has no command") {
+		t.Errorf("an image without a command: %v", err)
+	}
+	spec.Args = []string{"/machine"}
+	launch(t, p, spec)
+	spec.Instance = "i-0000000000000000c"
+	spec.Config = nil
+	made := orPanic(p.Ensure(t.Context(), fence(1), spec))
+	if c := orPanic(p.engines[testHost].inspect(t.Context(), made.ID)); c.Path != "/missing" {
+		t.Errorf("without the key, the container runs %s", c.Path)
+	}
 }
