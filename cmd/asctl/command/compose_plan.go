@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -98,7 +99,21 @@ func (p *project) check(ctx context.Context, a *applier) []error {
 			failures[n] = fmt.Errorf("%w; choose another with %s", err, flags)
 		}
 	}
+	if slices.ContainsFunc(failures, func(err error) bool { return flagsToCure(err) == "" }) {
+		p.noteGuessedProvider()
+	}
 	return failures
+}
+
+// noteGuessedProvider says that the provider was only the one with hosts. The API does not tell its type, and one that
+// runs no containers refuses the services for reasons that do not say so.
+func (p *project) noteGuessedProvider() {
+	provider := p.model.Services[0].Configuration.Provider
+	hasRun := slices.ContainsFunc(slices.Collect(maps.Keys(p.configurations)), p.ownsConfiguration)
+	if provider != composeProvider && !hasRun && !p.command.Flags().Changed("provider") {
+		p.Note("note: the provider is %s, the only one with hosts; Compose files need one of type docker, "+
+			"which asctl cluster up sets up", provider)
+	}
 }
 
 // flagsToCure returns the flags that help if the server lacks the provider or the pool. Other refusals have the same
