@@ -90,7 +90,7 @@ func (w *world) exclusiveGroupFindsItsData() {
 	w.asctl("host", "cordon", "containers/h1")
 	w.asctl("apply", "--wait", "-f", w.manifest("db", "image: app", "minSize: 1"))
 	w.asctl("host", "uncordon", "containers/h1")
-	w.asctl("group", "update", "db", "--min", "0", "--desired", "0", "--wait")
+	w.asctl("group", "delete", "db", "--force", "--yes", "--wait") // otherwise its last instance tells the host
 	w.asctl("apply", "--wait", "-f", w.manifest("db", "image: app", serves))
 	if db := w.serving("db", 1)[0]; db.Host != "h2" {
 		w.Fatalf("it runs on %s, and its data is on h2", db.Host)
