@@ -95,6 +95,8 @@ var rules = []rule{
 	{"test/dialects", nil, "it calls nodes from outside, with the clouds' clients"},
 	{"test/nemesis", nil, "it attacks clusters from outside"},
 	{"test/transcript", nil, "it compares text"},
+	{"test/tier", nil, "any test states its tier"},
+	{"test/binaries", nil, "it builds the programs that tests run"},
 	{"test/rig", nil, "it boots machines with programs that are not ours"},
 	{"test/containers", []string{"internal/providers/contracttest", "internal/providers/dockertest", "internal/providers/hosttest", "test/cluster/nodes", "test/deploytest"},
 		"it runs binaries and containers"},
