@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"time"
@@ -23,6 +24,9 @@ type meter struct {
 	last   sample
 
 	limitMiB int32 // of memory; 0: none
+	// isVisible says that /proc shows the container's processes. The unit of the packages hides them, and only the engine
+	// then knows their traffic.
+	isVisible bool
 }
 
 // sample is what a container used at a time, and the CPU time and the traffic until then.
@@ -43,8 +47,8 @@ const (
 	statsCalls = 64
 )
 
-// usage measures each running container since the last call. It reads the control groups of containers on the node's
-// own machine, for less than a tenth of the cost, and asks the engine about others, but not at each call.
+// usage measures each running container since the last call. It reads the control groups of containers that the node
+// can see, for less than a tenth of the cost, and asks the engine about others, but not at each call.
 func (e *engine) usage(ctx context.Context, cluster string) ([]providers.Usage, error) {
 	containers, err := e.lastOwned(ctx, cluster)
 	if err != nil {
@@ -64,9 +68,9 @@ func (e *engine) usage(ctx context.Context, cluster string) ([]providers.Usage, 
 		switch {
 		case err != nil:
 			return nil, err
-		case m == nil, m.group == nil && !ask:
+		case m == nil, !m.isVisible && !ask:
 			continue
-		case m.group == nil:
+		case !m.isVisible:
 			asked++
 		}
 		measuring.Go(func() (err error) {
@@ -149,9 +153,12 @@ func (e *engine) meter(ctx context.Context, id string) (*meter, error) {
 	}
 	if group, err := cgroup.OfProcess(e.cgroups, c.State.Pid, id); err == nil {
 		m.group = group
+		m.isVisible = true
 		if !c.HostConfig.NetworkMode.IsHost() {
 			m.pid = c.State.Pid
 		}
+	} else {
+		m.group = cgroup.OfContainer(e.cgroups, id)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -165,7 +172,7 @@ func (e *engine) meter(ctx context.Context, id string) (*meter, error) {
 // read returns nil if the container has just ended.
 func (e *engine) read(ctx context.Context, c ownedContainer, m *meter) (*providers.Usage, error) {
 	var now sample
-	if m.group != nil {
+	if m.isVisible {
 		used, err := m.group.Usage()
 		if err != nil {
 			return nil, nil
@@ -176,7 +183,7 @@ func (e *engine) read(ctx context.Context, c ownedContainer, m *meter) (*provide
 	} else {
 		now = sample{
 			stats.Read, time.Duration(stats.CPUStats.CPUUsage.TotalUsage), memoryOf(stats.MemoryStats), sumOf(stats.Networks),
-			waitsOf(stats.CPUStats.ThrottlingData),
+			m.waits(stats.CPUStats.ThrottlingData),
 		}
 	}
 	e.mu.Lock()
@@ -222,6 +229,14 @@ func (e *engine) stats(ctx context.Context, id string) (*container.StatsResponse
 		return nil, nil
 	}
 	return &stats, nil
+}
+
+// waits prefers the cgroup's count to the engine's, which has only throttling.
+func (m *meter) waits(t container.ThrottlingData) *cgroup.Waits {
+	if m.group == nil {
+		return waitsOf(t)
+	}
+	return cmp.Or(m.group.Waits(), waitsOf(t))
 }
 
 // waitsOf returns nil for a container without a CPU limit: the engine does not tell how long one waits for a busy host.
