@@ -59,6 +59,7 @@ func Notice(c *autoscaling.Cluster, d *autoscaling.Delivery) (providers.Notice, 
 		Type:   NoticeType(d.EventType),
 		Time:   d.EventTime.Std(),
 		Data:   data,
+		Alert:  d.Alert,
 		Title:  title,
 		Text:   body,
 	}

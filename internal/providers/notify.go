@@ -32,6 +32,8 @@ type Notice struct {
 	Data    []byte // a JSON object
 	// Title and Text are the notice for people: one line, and the lines below it. Both may contain any text of users.
 	Title, Text string
+	// Alert is set if Text is that of an alert, so that a short message can list fewer findings. It is read-only.
+	Alert *autoscaling.Alert
 }
 
 // Notifier sends notices. Notify makes one attempt. It returns nil when the endpoint has accepted the notice, Gone when

@@ -63,6 +63,9 @@ func TestAReceiverThatFailsLosesNoAlertAndDelaysNoOther(t *testing.T) {
 				order := ""
 				for _, n := range r.taken(badURL) {
 					order += n.Title[:3]
+					if n.Alert == nil {
+						t.Errorf("%s lacks the findings, from which a shorter message is written", n.Title)
+					}
 				}
 				if order != "[a][b][c]" {
 					t.Errorf("came %s", order)

@@ -54,20 +54,30 @@ func Text(s string) string {
 
 const (
 	// cutMark stands for the lines that Fit leaves out.
-	cutMark     = "\n(Lines are left out here: the message would be too long.)"
-	maxLastLine = 300 // bytes
+	cutMark   = "\n(Lines are left out here: the message would be too long.)"
+	maxEnding = 300 // bytes
 )
 
-// Fit returns as many of the first lines as fit into limit bytes, and says so if there are more. It keeps a short last
-// line, where an alert says that others are held back. It cuts within a line only if the first one is too long.
+// ending returns the last paragraphs of s, or else its last line, as far as they fit into maxEnding.
+func ending(s string) string {
+	s = s[max(0, len(s)-maxEnding):]
+	if start := strings.Index(s, "\n\n"); start >= 0 {
+		return s[start:]
+	}
+	if start := strings.LastIndexByte(s, '\n'); start >= 0 {
+		return s[start:]
+	}
+	return ""
+}
+
+// Fit returns as many of the first lines as fit into limit bytes, and says so if there are more. It keeps a short
+// ending, where an alert counts the findings that it does not list or holds back. It cuts within a line only if the
+// first one is too long. The limit must be at least 400.
 func Fit(s string, limit int) string {
 	if len(s) <= limit {
 		return s
 	}
-	tail := cutMark
-	if start := strings.LastIndexByte(s, '\n'); start > 0 && len(s)-start <= maxLastLine {
-		tail += s[start:]
-	}
+	tail := cutMark + ending(s)
 	s = s[:limit-len(tail)]
 	if end := strings.LastIndexByte(s, '\n'); end > 0 {
 		s = s[:end]

@@ -66,30 +66,52 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Notify implements providers.Notifier.
+// Notify implements providers.Notifier. If the receiver refuses a long message for people, it sends a shorter one.
 func (c *Client) Notify(ctx context.Context, to providers.Endpoint, n providers.Notice) error {
 	ctx, cancel := context.WithTimeout(ctx, to.Timeout)
 	defer cancel()
-	req, err := newRequest(ctx, to, n)
-	if err != nil {
-		return providers.Errorf(providers.InvalidConfiguration, "%w", err)
+	var answer *http.Response
+	var refusedLength int64
+	for _, limit := range messageLimits {
+		req, err := newRequest(ctx, to, n, limit)
+		if err != nil {
+			return providers.Errorf(providers.InvalidConfiguration, "%w", err)
+		}
+		if answer != nil && req.ContentLength >= refusedLength {
+			continue
+		}
+		answer, err = c.send(req, to)
+		if err != nil {
+			return err
+		}
+		if !refusesBody(answer) {
+			break
+		}
+		refusedLength = req.ContentLength
 	}
-	req.Header.Set("User-Agent", "asserver")
-	answer, err := c.transport.RoundTrip(req)
-	if err != nil && to.Hidden {
-		return withoutHost(unanswered(err, to.Timeout), err)
-	}
-	if err != nil {
-		return unanswered(err, to.Timeout)
-	}
-	drain(answer.Body, cancel)
 	if refused := judgeURL(answer, to); refused != nil {
 		return refused
 	}
 	return judge(answer)
 }
 
-func newRequest(ctx context.Context, to providers.Endpoint, n providers.Notice) (*http.Request, error) {
+// send makes one request, and returns the response with its body closed.
+func (c *Client) send(req *http.Request, to providers.Endpoint) (*http.Response, error) {
+	ctx, cancel := context.WithCancel(req.Context())
+	defer cancel()
+	req.Header.Set("User-Agent", "asserver")
+	answer, err := c.transport.RoundTrip(req.WithContext(ctx))
+	if err != nil && to.Hidden {
+		return nil, withoutHost(unanswered(err, to.Timeout), err)
+	}
+	if err != nil {
+		return nil, unanswered(err, to.Timeout)
+	}
+	drain(answer.Body, cancel)
+	return answer, nil
+}
+
+func newRequest(ctx context.Context, to providers.Endpoint, n providers.Notice, limit int) (*http.Request, error) {
 	invalid := errors.New("the target's URL is invalid") // the error of NewRequest would quote it
 	if to.Heartbeat {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, to.URL, nil)
@@ -98,7 +120,7 @@ func newRequest(ctx context.Context, to providers.Endpoint, n providers.Notice) 
 		}
 		return req, nil
 	}
-	body, mediaType, err := render(to.Format, n)
+	body, mediaType, err := render(to.Format, n, limit)
 	if err != nil {
 		return nil, fmt.Errorf("the event cannot be written as JSON: %w", err)
 	}

@@ -47,9 +47,10 @@ func judgeURL(answer *http.Response, to providers.Endpoint) error {
 	if to.Format == "" && !to.Heartbeat {
 		return nil
 	}
-	switch answer.StatusCode {
-	case http.StatusBadRequest, http.StatusRequestEntityTooLarge: // the next message must not wait for this one
+	if refusesBody(answer) { // the next message must not wait for this one
 		return providers.Errorf(providers.Gone, "it answered %s: check the URL and the format", status(answer.StatusCode))
+	}
+	switch answer.StatusCode {
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound:
 		return providers.Errorf(providers.Unauthorized, "it answered %s: the URL is wrong or was revoked", status(answer.StatusCode))
 	}
