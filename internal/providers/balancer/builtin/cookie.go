@@ -81,30 +81,6 @@ func mayPassACache(request *http.Request) bool {
 	return request.TLS == nil || isProxied
 }
 
-// isShared reports whether a shared cache may use the response for other clients without asking. With
-// "public, max-age=0", which Express sends with each file, it has to ask.
-func isShared(header http.Header) bool {
-	directives := map[string]string{}
-	for _, line := range header["Cache-Control"] {
-		for directive := range strings.SplitSeq(strings.ToLower(line), ",") {
-			name, value, _ := strings.Cut(strings.TrimSpace(directive), "=")
-			directives[name] = strings.Trim(value, `"`)
-		}
-	}
-	_, isPublic := directives["public"]
-	_, isPrivate := directives["private"]
-	if isPrivate && !isPublic {
-		return false
-	}
-	for _, name := range []string{"s-maxage", "max-age"} {
-		seconds, err := strconv.ParseFloat(directives[name], 64)
-		if err == nil {
-			return seconds > 0
-		}
-	}
-	return isPublic
-}
-
 // removeOwnCookies removes the cookies of all groups from a copy of a request's header, and leaves the others as they
 // are. Browsers send a host's cookies to each of its ports.
 func removeOwnCookies(header http.Header) {
