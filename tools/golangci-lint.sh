@@ -1,19 +1,7 @@
 #!/bin/sh
-# Runs golangci-lint, in the version below. It is installed into tools/bin: from conda-forge where micromamba is
-# present, otherwise from its Go module (several minutes, once).
+# Runs golangci-lint, in the version below.
 set -eu
-version=2.12.2
-tools=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
-prefix=$tools/bin/golangci-lint-$version # conda-forge's build does not report its version
-binary=$prefix/bin/golangci-lint
-
-if [ ! -x "$binary" ] && command -v micromamba >/dev/null; then
-	# Without dependencies: it must use the Go that builds the project.
-	micromamba create -y -q --no-deps -p "$prefix" --override-channels -c conda-forge "golangci-lint=$version" >&2 || true
-fi
-if [ ! -x "$binary" ]; then
-	GOBIN="$prefix/bin" GOFLAGS='' go install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$version" >&2
-fi
+prefix=$("$(dirname -- "$0")/go-tool.sh" github.com/golangci/golangci-lint/v2/cmd/golangci-lint 2.12.2)
 
 # Cached findings have absolute paths, so clones must not share a cache.
-GOLANGCI_LINT_CACHE=$prefix/cache exec "$binary" "$@"
+GOLANGCI_LINT_CACHE=$prefix/cache exec "$prefix/bin/golangci-lint" "$@"

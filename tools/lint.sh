@@ -1,6 +1,7 @@
 #!/bin/sh
 # Runs every static check, prints the time of each, and fails if any of them fails.
-# usage: tools/lint.sh [CHECK...]    CHECK: format, synctest, build, vet, golangci, dialects, protos, generated, console
+# usage: tools/lint.sh [CHECK...]
+# CHECK: format, synctest, build, vet, golangci, dialects, protos, generated, console, workflows
 set -eu
 cd "$(dirname -- "$0")/.."
 
@@ -77,7 +78,13 @@ check_generated() { tools/generate.sh --check; }
 
 check_console() { tools/console.sh check; }
 
-[ $# -gt 0 ] || set -- format synctest build vet golangci dialects protos generated console
+check_workflows() {
+	prefix=$(tools/go-tool.sh github.com/rhysd/actionlint/cmd/actionlint 1.7.12)
+	# Without the optional linters, the result does not depend on what else is installed.
+	"$prefix/bin/actionlint" -shellcheck= -pyflakes=
+}
+
+[ $# -gt 0 ] || set -- format synctest build vet golangci dialects protos generated console workflows
 failed=
 for check; do
 	start=$(date +%s)
