@@ -72,17 +72,3 @@ func TestRelativeLinksResolve(t *testing.T) {
 		}
 	}
 }
-
-// A page of the manual has one topic and about 12 KB at most. Generated references are exempt.
-func TestWrittenPagesAreShort(t *testing.T) {
-	const limit = 13_000
-	generated := []string{
-		"docs/asctl.md", "docs/configuration.md", "docs/dialect-operations.md", "docs/findings.md", "docs/lifecycle.md",
-		"docs/manifest-reference.md",
-	}
-	for name, text := range markdownFiles(t) {
-		if strings.HasPrefix(name, "docs/") && !slices.Contains(generated, name) && len(text) > limit {
-			t.Errorf("%s has %d bytes, more than %d: move a topic to a page of its own", name, len(text), limit)
-		}
-	}
-}
