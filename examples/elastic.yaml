@@ -1,4 +1,4 @@
-# Containers that outgrow their fixed host, and a host group that buys more hosts from LXD.
+# Containers that outgrow their fixed host, and a host group that rents more hosts from LXD.
 # `make demo-elastic` runs it. docs/elastic-hosts.md has a manifest for production.
 kind: Configuration
 metadata: {name: host}
@@ -49,7 +49,7 @@ spec:
   targetTracking:
     metric: {source: balancer, name: requests_per_target}
     target: 10
-    # These make the rule quick to watch. By default it forecasts load, and hosts are bought ahead of it.
+    # These make the rule quick to watch. By default it forecasts load, and hosts are rented ahead of it.
     predictive: false
     period: 2s
     scaleInWindow: 10s

@@ -45,13 +45,13 @@ func (m *measurements) hostBars() []bar {
 	}
 	return []bar{
 		{"hosts: bill / fixed fleet", math.Cbrt(bill), 0.8},
-		{"hosts: waiting / without buying ahead", waiting / waitingLate, 0.5},
-		{"hosts: bill / without buying ahead", math.Cbrt(extra), 1.05},
+		{"hosts: waiting / without renting ahead", waiting / waitingLate, 0.5},
+		{"hosts: bill / without renting ahead", math.Cbrt(extra), 1.05},
 	}
 }
 
 func (m *measurements) printHosts(w io.Writer) {
-	fmt.Fprintln(w, "\nHost groups; in parentheses without buying ahead")
+	fmt.Fprintln(w, "\nHost groups; in parentheses without renting ahead")
 	fmt.Fprintln(w, "\tbilled hours\tunserved %\tcontainer-minutes waiting\tfixed hosts\tbill / fixed")
 	for n, h := range m.hosts {
 		ahead, late := h.ahead.Hosts, h.late.Hosts

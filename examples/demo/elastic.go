@@ -87,7 +87,7 @@ func (t *teller) tellOfElasticHosts(ctx context.Context) error {
 	defer endQuiet()
 
 	const firstStep = 25
-	t.screen.say("%d requests/s: further containers fit nowhere, so a host is bought", quietRate+firstStep)
+	t.screen.say("%d requests/s: further containers fit nowhere, so a host is rented", quietRate+firstStep)
 	endBusy := t.loading(ctx, firstStep)
 	defer endBusy()
 	if err := t.until(ctx, timeout, serving(3)); err != nil {
@@ -135,7 +135,7 @@ func (t *teller) printBill(ctx context.Context, cloud *lxdtest.Server) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("hosts bought       %d\nleft in the cloud  %d\n", len(hosts.Instances), len(left))
+	fmt.Printf("hosts rented       %d\nleft in the cloud  %d\n", len(hosts.Instances), len(left))
 	fmt.Printf("bill               %.4f EUR (%.0f host-seconds at %.2f EUR an hour)\n",
 		paid.Hours()*hourlyPrice, paid.Seconds(), hourlyPrice)
 	if len(left) > 0 {
@@ -147,6 +147,6 @@ func (t *teller) printBill(ctx context.Context, cloud *lxdtest.Server) error {
 // describeHosts returns the screen's line about a host group.
 func describeHosts(g *pb.Group) string {
 	counts := g.GetCounts()
-	return fmt.Sprintf("%d bought, %d booting, %d leaving, %.2f EUR/h",
+	return fmt.Sprintf("%d rented, %d booting, %d leaving, %.2f EUR/h",
 		counts.GetInService(), counts.GetInitial()+counts.GetPending(), counts.GetTerminating(), g.GetCost().GetHourly())
 }

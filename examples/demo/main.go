@@ -29,7 +29,7 @@ func main() {
 	manifest := flag.String("manifest", "examples/web.yaml", "what to apply")
 	real := flag.Bool("real", false, "use containers, HAProxy, PostgreSQL and Prometheus (needs root)")
 	hosts := flag.Bool("hosts", false, "use hosts with containers and virtual machines (needs root)")
-	elastic := flag.Bool("elastic", false, "buy hosts for containers from LXD (needs root)")
+	elastic := flag.Bool("elastic", false, "rent hosts for containers from LXD (needs root)")
 	flag.Parse()
 	// However the demo ends, it stops what it has started, also when its terminal closes or after `make demo | head`.
 	signal.Ignore(syscall.SIGPIPE)

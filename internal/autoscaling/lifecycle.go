@@ -213,7 +213,7 @@ var Lifecycle = [...]Row{
 		Owner:   byBalancers,
 		Next:    "the instance gets no new traffic, is drained and deregistered",
 		Deadline: "the longest drain_timeout plus 30 s for the load balancer; " +
-			"then the instance goes on, unless it is a bought host",
+			"then the instance goes on, unless it is a rented host",
 		Exits: []Exit{
 			{To: TerminatingWait, Auto: true, When: "deregistered or the deadline passes, and terminate hooks hold the instance"},
 			{To: TerminatingProceed, Auto: true, When: "deregistered or the deadline passes, and no terminate hook holds the instance"},

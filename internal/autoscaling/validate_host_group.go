@@ -28,7 +28,7 @@ func checkHostGroup(g *GroupSpec) error {
 	case len(g.Balancers) > 0:
 		return FieldErrorf("balancers", refused, "requests go to the groups that run on its hosts")
 	case g.Exclusive:
-		return FieldErrorf("exclusive", refused, "it buys a new host before it drains the old one")
+		return FieldErrorf("exclusive", refused, "it rents a new host before it drains the old one")
 	case g.PreDeploy() != nil:
 		return FieldErrorf("rollout.pre_deploy", refused, "its machines run no jobs")
 	case g.DesiredMode == DesiredFollows:

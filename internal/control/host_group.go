@@ -11,7 +11,7 @@ import (
 // Why a host group refuses a request.
 const (
 	followsNeed  = "its desired capacity follows the need for hosts; change min_size, max_size or host_group.spare"
-	ownsMachines = "it buys and deletes its machines itself; `asctl host add` adds a fixed host"
+	ownsMachines = "it rents and deletes its machines itself; `asctl host add` adds a fixed host"
 )
 
 // checkNoHostGroup refuses a request that a host group does not take.

@@ -91,7 +91,7 @@ func (f *finder) hostGroup(g *autoscaling.Group) {
 	if lifecycle.StandingCapacity(f.Reader, g.UID) >= g.Max && f.lacksHosts(g.HostGroup.Provider) {
 		f.add(Finding{
 			Kind: KindHostsAtMax, Severity: Warning, Resource: name, Group: name,
-			Problem: "instances fit on no host, and group " + g.ID + " buys none", Cause: note.HostsAtMax(g.Max).String(),
+			Problem: "instances fit on no host, and group " + g.ID + " rents none", Cause: note.HostsAtMax(g.Max).String(),
 			Next:    "they wait until capacity is free",
 			Command: asctl(g.Namespace, "group update", g.ID, "--max", strconv.Itoa(int(g.Max)+1)),
 		})
@@ -125,15 +125,15 @@ func HostWarning(r fsm.Reader, g *autoscaling.Group) string {
 	switch v, _ := lifecycle.NamedVersion(r, g); {
 	case g.HostGroup != nil && awaitsCatalog(r, v):
 	case g.HostGroup != nil && lifecycle.MarketOf(r, g, 0).Obstacle == note.HostSizeUnknown():
-		return "it buys no host while " + note.HostSizeUnknown().String() +
+		return "it rents no host while " + note.HostSizeUnknown().String() +
 			": check instanceTypes, or state cpuMillis and memoryMib"
 	case g.HostGroup != nil && lifecycle.ReservesAll(r, g):
 		return note.ReservedLeavesNone().String() + ": lower it, or choose a larger type"
 	case v == nil, r.HostGroup(v.Template.Provider) == nil:
 	case whyBuysNoHost(r, g, v) != "":
-		return "the host group buys no host for it: " + whyBuysNoHost(r, g, v).String()
+		return "the host group rents no host for it: " + whyBuysNoHost(r, g, v).String()
 	case v.Template.CPUMillis == 0, v.Template.MemoryMiB == 0:
-		return "state both cpuMillis and memoryMib in its configuration: hosts are bought and packed by them"
+		return "state both cpuMillis and memoryMib in its configuration: hosts are rented and packed by them"
 	}
 	return ""
 }

@@ -64,7 +64,7 @@ func (c Candidate) validateHosts(o HostOptions) error {
 		return autoscaling.FieldErrorf("host-monthly-cap", "%g is less than the %g of one hour: give the price of a month",
 			o.MonthlyCap, o.HourlyPrice)
 	case obstacle != "":
-		return autoscaling.Errorf(autoscaling.InvalidArgument, "the host group buys no host: %s", obstacle)
+		return autoscaling.Errorf(autoscaling.InvalidArgument, "the host group rents no host: %s", obstacle)
 	}
 	return nil
 }

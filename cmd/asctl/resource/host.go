@@ -109,7 +109,7 @@ func describeHost(d *output.Description, m proto.Message) {
 	d.Fact("Name", h.Name)
 	d.Fact("State", hostState(h))
 	d.Fact("Zone", h.Zone)
-	d.Fact("Bought as", h.Bought.GetInstance())
+	d.Fact("Rented as", h.Bought.GetInstance())
 	d.Fact("  Cause", h.Bought.GetCause())
 	d.Fact("  Stays", h.Bought.GetStays())
 	d.Fact("  Cost", costOfHost(h))

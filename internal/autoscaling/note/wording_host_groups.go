@@ -2,12 +2,12 @@ package note
 
 // Why hosts are bought, or are not.
 var (
-	BuysHosts       = define("BUYS_HOSTS", "buying {n} host(s): {why...; }")
+	BuysHosts       = define("BUYS_HOSTS", "renting {n} host(s): {why...; }")
 	HostForPending  = define("HOST_FOR_PENDING", "group {group} has instances or jobs that fit on no host")
 	HostForForecast = define("HOST_FOR_FORECAST", "group {group} is expected to grow within the launch time of a host")
 	HostForSpare    = define("HOST_FOR_SPARE", "less than the spare capacity is free")
 	HostIsComing    = define("HOST_IS_COMING", "waiting for a host of group {group}")
-	NoHostBought    = define("NO_HOST_BOUGHT", "{full}; host group {group} buys none: {why}")
+	NoHostBought    = define("NO_HOST_BOUGHT", "{full}; host group {group} rents none: {why}")
 	StatesNoSize    = define("STATES_NO_SIZE", "the configuration states neither CPU nor memory")
 	NeedsFixedHost  = define("NEEDS_FIXED_HOST", "a writable volume needs a fixed host")
 	FitsNoHostType  = define("FITS_NO_HOST_TYPE", "none of its types and zones has the size, zone and labels that are needed")
@@ -38,5 +38,5 @@ var (
 	HostDrainEnds    = define("HOST_DRAIN_ENDS", "host {host} takes instances again: {why}")
 	HostIsNeedless   = define("HOST_IS_NEEDLESS", "the host is empty, and has been needless since {time:time}")
 	GivesHostsBack   = define("GIVES_HOSTS_BACK", "giving back {n} needless host(s)")
-	OnEmptiestHost   = define("ON_EMPTIEST_HOST", "to empty a bought host")
+	OnEmptiestHost   = define("ON_EMPTIEST_HOST", "to empty a rented host")
 )

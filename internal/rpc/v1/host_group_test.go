@@ -110,5 +110,5 @@ func TestABoughtHostShowsItsInstanceAndCause(t *testing.T) {
 	expect("GET /v1/hosts/box/"+id, "", "groups/hosts/instances/"+id, `"cause":`)
 	expect("POST ~/groups?groupId=web", `{"maxSize": 2}`, "<200>")
 	expect("GET /v1/namespaces/-/groups?filter=host_group:*", "", "groups/hosts", "!groups/web")
-	expect("PATCH ~/configurations/host", `{"cpuMillis": 0}`, "group hosts: it buys no host")
+	expect("PATCH ~/configurations/host", `{"cpuMillis": 0}`, "group hosts: it rents no host")
 }
