@@ -1,9 +1,11 @@
 GO    := go
 BUILD := $(GO) build
 
+EVERYDAY := build run demo test test-long test-real lint generate console soak
+
 .PHONY: help
 help: ## Show the targets.
-	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F':.*## ' -v everyday='$(EVERYDAY)' -f tools/help.awk $(MAKEFILE_LIST)
 
 .PHONY: linux-only
 linux-only:
@@ -69,122 +71,37 @@ run: build ## Run three nodes on loopback and a group under a varying load, to w
 	$(BUILD) -o bin/as-demo ./examples/demo
 	@PATH="$(CURDIR)/bin:$$PATH" bin/as-demo --load
 
-# Property tests draw the same cases in each run, so that they fail for what was changed. `make explore` draws new ones.
-export RAPID_SEED   ?= 1
-export RAPID_CHECKS ?= 50
-# Go's test cache does not see these two, so other values bypass it.
-RERUN := $(if $(filter-out 1/50,$(RAPID_SEED)/$(RAPID_CHECKS)),-count=1)
-
-# Many tests wait, so more packages run at a time than there are cores. `make lint` runs vet.
-JOBS ?= $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
-TEST := $(GO) test -vet=off -timeout 40m $(RERUN)
+TEST := $(GO) test -vet=off -timeout 40m
 # Fewer garbage collections make the compiler and the linker faster.
 FAST := GOGC=400
-# A program with the race detector would sleep for a second when it exits.
-export GORACE ?= atexit_sleep_ms=0
-
-MODULE   := github.com/asctl/as
-listed    = $(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1) | grep -Ev '^$(MODULE)/($(2))$$')
-# Packages whose tests all need real processes, root or outside programs.
-LISTS    := $(addprefix internal/providers/accesslist/,mariadb nftables postgres)
-HEAVY    := test/(clouds|cluster|compose|containers|nemesis|packages|programs|setup|vms)|$(shell echo $(LISTS) | tr ' ' '|')
-# Packages whose tests run on one goroutine.
-SERIAL   := internal|internal/(access|autoscaling.*|control.*|explain|lifecycle|plan|reports|simulate|upkeep)|cmd/asctl/(command|manifest|resource)|proto/.*|tools/.*
-# The slowest packages start first. Those that mostly wait come next, while the cores have other work.
-SLOWEST  := ./test/cluster/virtual ./internal/cluster ./internal/rpc ./internal/providers/compute/process ./internal/server \
-	./internal/providers/balancer/builtin ./internal/plan ./internal/scheduler ./internal/fsm ./internal/control ./internal/upkeep
-# Packages with a test that needs root or runs an outside program.
-ROOT     := internal/audit internal/providers/compute/process
-OUTSIDE   = $(addprefix ./,$(sort $(LISTS) $(ROOT) $(patsubst %/,%,$(dir $(shell grep -rlE --include='*_test.go' \
-	'Need(Outside|Program|Guests)|(libvirt|lxd|prometheus)test\.' bench cmd internal plugin)))))
 # The programs of test/rig.
-RIG      := busybox curl dnsmasq docker-registry dockerd haproxy ip iptables pebble ssh sshd sudo systemctl
-# Packages that take longest to compile or to run are left to `make test-long`.
-LONG     := test/cluster/virtual internal/cluster internal/plan internal/scheduler internal/fsm bench bench/quality \
-	examples/demo tools/failures
+RIG  := busybox curl dnsmasq docker-registry dockerd haproxy ip iptables pebble ssh sshd sudo systemctl
+# It selects tests by their tier. ONLY narrows them, as -run of go test does.
+SUITE = tools/suite.sh -only '$(value ONLY)'
 
-# These targets run their steps below a program that ends a failed run with the names of the failed tests.
-.PHONY: test test-long test-race test-real
-test test-long test-race test-real: linux-only
-	@$(FAST) $(BUILD) -o bin/as-failures ./tools/failures
-	@bin/as-failures $(MAKE) --no-print-directory $@-steps
+.PHONY: test
+test: linux-only ## Run unit tests, and a few on real processes. Needs only Go, git and make.
+	@$(SUITE) run test
 
-.PHONY: test-steps test-units test-processes
-test: ## Run unit tests, and a few on real processes. Needs only Go, git and make.
-test-steps:
-	@# Both of the following need these, and would compile them twice.
-	$(FAST) $(BUILD) ./internal/server ./cmd/asctl/command
-	@$(MAKE) --no-print-directory -j2 -k test-units test-processes
-	@echo "Left to other targets:"
-	@echo "  make test-long   simulations, clusters in virtual time, the scheduler, the replicated state"
-	@echo "  make lint        format, vet, golangci-lint, the protos, generated files, the console"
-	@echo "  make test-race   the race detector"
-	@echo "  make test-real   clusters of real processes, outside programs, packages, demos, virtual machines, faults (root)"
-	@echo "  make soak        more seeds, exhaustive loops under the race detector, half an hour of faults (root)"
+.PHONY: test-long
+test-long: linux-only ## Run the simulations, and the other tests that take long. Needs only Go, git and make.
+	@$(SUITE) run test-long
 
-test-units:
-	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -p $(JOBS) $(call listed,$(SLOWEST) ./...,$(HEAVY)|$(shell echo $(LONG) | tr ' ' '|'))
+.PHONY: test-race
+test-race: linux-only ## Run the tests of packages with goroutines or unsafe code under the race detector (gcc).
+	@$(SUITE) run race
 
-# -count=1: Go's test cache does not know the sources of the binaries that a test builds.
-test-processes:
-	@$(TEST) -count=1 -parallel 3 ./test/cluster \
-		-run $(call named,WorkflowIsInTheEventLogInOrder $(EARLIER))
+.PHONY: test-real
+test-real: linux-only ## Test with real clusters, outside programs, packages, virtual machines and faults (root; installs what is missing).
+	@$(SUITE) run test-real
 
-.PHONY: test-long-steps
-test-long: ## Run the unit, simulation and virtual-time tests that take longest. Needs only Go, git and make.
-test-long-steps:
-	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -p $(JOBS) $(addprefix ./,$(LONG))
+.PHONY: soak
+soak: linux-only ## Run the parts of soak that have not passed on this commit, which takes hours (root; PART runs one; SOAK_TIME, SOAK_SEED).
+	@$(SUITE) $(if $(PART),run $(PART),resume soak)
 
-# -short samples the exhaustive loops and properties that `make test` and `make test-long` run in full. Whole nodes
-# get the detector as real processes in `make test-real`, and in virtual time in `make soak`. That also has the tests of
-# internal/cluster, whose code runs here below those of the scheduler, the API and the server.
-.PHONY: test-race-steps
-test-race: ## Run the tests of packages with goroutines or unsafe code under the race detector (gcc).
-test-race-steps:
-	@AS_TEST_OUTSIDE=skip $(FAST) $(TEST) -race -short -p $(JOBS) $(call listed,$(SLOWEST) ./...,$(HEAVY)|$(SERIAL)|test/cluster/virtual|internal/cluster)
-
-# Clusters on network namespaces and disks of their own, under faults drawn from a seed. Most faults are waiting,
-# so the clusters are attacked side by side.
-NEMESIS := $(GO) test -vet=off -count=1 -parallel 10 ./test/nemesis
-
-# -v shows the grid also if the tests pass.
-PROGRAMS := $(TEST) -count=1 -v ./test/programs
-SERVERS  := dockerd iptables ip tini gunicorn puma uvicorn python3-websockets node tomcat nginx php-fpm \
-	chromium python3-django python3-whitenoise docker-registry redis-server python3-rq celery
-NODE_PROGRAMS := npm ci --prefix test/programs/node --no-audit --no-fund
-
-# Joins words into a pattern that matches the tests with these names.
-named = '^Test($(shell echo $(1) | tr ' ' '|'))$$'
-# Long tests of real processes that only `make soak` runs. Each has a relative in `make test-real` or in virtual time.
-SOAK_ONLY := LeaderKilledWhileHooksHold LeaderKilledInTheMiddleOfEachMove LeaderKilledWhileZonesAreRebalanced \
-	LeaderKilledWhileMachinesChange GroupsConvergeWhateverTheirEngineDoes GroupsConvergeWhateverTheirPartsDo \
-	RandomKillsEndInOrder FloodsOfUnfinishedRequestsAreBounded InterruptedSetupIsFinishedAndCertificatesAreRenewed \
-	DebianPackageNeedsNothingElse IncusSurvivesFaults
-# `make test` runs these.
-EARLIER   := ReadmeAndTourWork WaitsOutliveTheLeader
-
-# CI=true fails a test whose program is missing. More tests at a time would overload two cores. The virtual
-# machines need both, and so do the demos, whose requests have five seconds.
-.PHONY: test-real-steps
-test-real: ## Test with real clusters, outside programs, packages, demos, virtual machines and faults (root; installs what is missing).
-test-real-steps: export CI := true
-test-real-steps:
-	tools/install.sh gcc curl ip nft mkfs.ext4 haproxy socat nginx caddy postgres mariadbd prometheus systemctl rpm man ps mmdebstrap \
-		dockerd iptables docker-compose libvirtd virsh qemu-system-x86_64 qemu-img dnsmasq tini \
-		guest-kernel busybox syslinux mcopy mkfs.vfat chromium node podman gunicorn python3-django python3-psycopg2 \
-		ssh sshd sudo docker-registry pebble python3-aiosmtpd lxd guest-cloud-init $(SERVERS)
-	$(NODE_PROGRAMS)
-	@status=0; \
-	$(TEST) -race -count=1 -p 2 -parallel 2 $(OUTSIDE) || status=1; \
-	tools/test-newest.sh || status=1; \
-	$(TEST) -race -count=1 -p 2 -parallel 2 -skip $(call named,$(SOAK_ONLY) $(EARLIER)) \
-		./test/cluster ./test/setup ./test/containers ./test/packages ./test/clouds || status=1; \
-	$(TEST) -count=1 -p 1 ./examples/demo ./test/vms || status=1; \
-	$(PROGRAMS) || status=1; \
-	$(MAKE) --no-print-directory test-console || status=1; \
-	$(MAKE) --no-print-directory test-dialects || status=1; \
-	$(NEMESIS) -timeout 20m || status=1; \
-	exit $$status
+.PHONY: soak-parts
+soak-parts: ## Print the names of the parts of soak.
+	@$(SUITE) list soak
 
 .PHONY: test-console
 test-console: ## Test the web console in a browser, against three nodes; a part of test-real (Node.js, Chromium).
@@ -192,47 +109,20 @@ test-console: ## Test the web console in a browser, against three nodes; a part 
 	tools/console.sh run vitest run
 
 .PHONY: test-dialects
-test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own clients; a part of test-real (root; installs the clients).
-	tools/install.sh aws-clients python3-boto3 prometheus ip
-	test/dialects/run.sh $(TEST) -count=1 -parallel 10 .
+test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own clients; a part of soak (root; installs the clients).
+	@$(SUITE) run dialects
 
 .PHONY: test-programs
-test-programs: ## Take real servers through overload, deploys and mistakes, and print what visitors got; a part of soak (root; installs the servers; ONLY).
-	tools/install.sh $(SERVERS)
-	$(NODE_PROGRAMS)
-	CI=true SOAK=1 $(PROGRAMS) -timeout 2h -run '$(or $(ONLY),TestPrograms)'
+test-programs: ## Take real servers through overload, deploys and mistakes, and print what visitors got; parts of soak (root; installs the servers; ONLY).
+	@$(SUITE) run programs mistakes browsers comparisons
 
 .PHONY: check-compose
 check-compose: linux-only ## Compare the containers of AS with those of Docker Compose, for the files of a directory; a part of soak (root; FILES, AT_LEAST).
-	tools/install.sh dockerd iptables ip tini haproxy busybox docker-registry docker-compose
-	CI=true COMPOSE_FILES=$(abspath $(FILES)) COMPOSE_AT_LEAST=$(AT_LEAST) $(TEST) -count=1 -v -parallel 6 -timeout 30m ./test/compose
+	@COMPOSE_FILES=$(abspath $(FILES)) COMPOSE_AT_LEAST=$(AT_LEAST) $(SUITE) run compose-files
 
 .PHONY: test-openstack
-test-openstack: ## Test the provider against real OpenStack services (root, Debian 12; downloads them to ~/.cache/as-openstack).
-	tools/install.sh curl ip
-	$(GO) list -deps -test ./test/clouds ./cmd/... >/dev/null # downloads modules: the tests have no network
-	tools/openstack/run.sh $(GO) test -vet=off -count=1 -timeout 40m -v -run OpenStack ./test/clouds
-
-.PHONY: soak
-soak: ## Attack clusters for half an hour with faults of a new seed, flood one, kill leaders at every moment, upgrade in every order, and simulate more seeds (root; SOAK_TIME, SOAK_SEED).
-	$(TEST) -count=1 ./internal/plan -run '^Test(Deploy|Job|Host)?Simulation$$' -sim.seeds=10 -sim.deploys=1000 -sim.jobs=1500 -sim.hosts=1000
-	$(TEST) -count=1 ./internal/plan -run '^Test(Rental|Volume)Simulation$$' -sim.rentals=1500 -sim.volumes=1500
-	$(TEST) -count=1 ./internal/plan -run 'Simulation$$' -sim.reasons
-	tools/install.sh celery redis-server python3-rq tini postgres podman python3-aiosmtpd mmdebstrap qemu-aarch64 $(RIG) \
-		docker-compose mariadbd nginx gunicorn python3-django python3-psycopg2
-	SOAK=1 $(TEST) -count=1 -run TestCloud ./internal/scheduler
-	@$(MAKE) --no-print-directory bench-short
-	$(GO) test -vet=off -race -count=1 -timeout 2h ./internal/cluster ./internal/fsm ./internal/metrics ./internal/scheduler ./test/cluster/virtual
-	SOAK=1 $(GO) test -count=1 -timeout 1h -v -run 'TestFloods|TestLeaderKilled|TestNodesAreExchanged' ./test/cluster
-	SOAK=1 $(GO) test -vet=off -race -count=1 -timeout 2h -parallel 2 -skip TestFloods ./test/cluster
-	SOAK=1 $(TEST) -count=1 -timeout 3h -p 1 -parallel 2 ./test/setup ./test/packages ./test/clouds
-	SOAK=1 $(TEST) -count=1 -run 'AddedHost|OverSSH|Volume|InTheInstance|OneImage|WhatALimit|PlainEngines|ServiceNames|KeepImage|Compose' ./test/containers
-	SOAK=1 $(TEST) -count=1 ./internal/providers/compute/docker
-	SOAK=1 tools/newest_docker.sh $(TEST) -count=1 ./internal/providers/compute/docker
-	@$(MAKE) --no-print-directory test-programs ONLY=.
-	@$(MAKE) --no-print-directory check-compose
-	@$(MAKE) --no-print-directory test-openstack
-	$(NEMESIS) -v -timeout 2h -nemesis.time=$(or $(SOAK_TIME),30m) -nemesis.seed=$(or $(SOAK_SEED),0)
+test-openstack: ## Test the provider against real OpenStack services; a part of soak (root, Debian 12; downloads them to ~/.cache/as-openstack).
+	@$(SUITE) run openstack
 
 .PHONY: explore
 explore: ## Look for new failures: property tests and simulations from seeds of their own, until one fails.

@@ -5,9 +5,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestCompareNamesWhatBecameWorse(t *testing.T) {
+	tier.Long(t)
 	before := &report{Start: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)}
 	now := &report{}
 	both := func(what, unit string, was, is row) {
@@ -58,6 +61,7 @@ func TestCompareNamesWhatBecameWorse(t *testing.T) {
 }
 
 func TestCommittedResultsAreComparedUnderPlainNames(t *testing.T) {
+	tier.Long(t)
 	last, err := readEarlier("results")
 	if err != nil {
 		t.Fatal(err)

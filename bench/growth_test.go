@@ -4,9 +4,12 @@ import (
 	"math"
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestExponentTellsHowCostsGrow(t *testing.T) {
+	tier.Long(t)
 	var r report
 	for _, s := range []shape{{1, 1000}, {1, 10_000}, {1, 100_000}, {1000, 1}} {
 		n := float64(s.instances())
@@ -33,6 +36,7 @@ func TestExponentTellsHowCostsGrow(t *testing.T) {
 }
 
 func TestShapesAreRead(t *testing.T) {
+	tier.Long(t)
 	shapes, err := parseShapes("1x1000,10000x100")
 	if err != nil || len(shapes) != 2 || shapes[1] != (shape{10_000, 100}) {
 		t.Errorf("%v, %v", shapes, err)

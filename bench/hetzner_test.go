@@ -11,10 +11,12 @@ import (
 	"github.com/asctl/as/internal/providers/compute/hetzner"
 	"github.com/asctl/as/internal/providers/hetznertest"
 	"github.com/asctl/as/test/cluster/virtual"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestHetznerRequests counts the requests of three nodes with default settings. Only a test can have virtual time.
 func TestHetznerRequests(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("simulates two hours")
 	}

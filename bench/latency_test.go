@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -30,6 +32,7 @@ const (
 
 // TestLatencyRule runs all its cases at the same time, as groups of one cluster of three real nodes.
 func TestLatencyRule(t *testing.T) {
+	tier.Long(t)
 	bin := os.Getenv("BENCH_LATENCY_BIN")
 	if bin == "" {
 		t.Skip("takes 25 minutes: make bench-latency")

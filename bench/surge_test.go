@@ -9,6 +9,8 @@ import (
 	"testing"
 	"text/tabwriter"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -109,6 +111,7 @@ func fixedGoals(g *surgeGroup, peers []*surgeGroup) []surgeGoal {
 
 // TestSurge runs its cases at the same time, as groups of one cluster of three real nodes. README.md has the method.
 func TestSurge(t *testing.T) {
+	tier.Long(t)
 	bin := os.Getenv("BENCH_SURGE_BIN")
 	if bin == "" {
 		t.Skip("takes 7 minutes: make bench-surge")

@@ -68,6 +68,8 @@ var rules = []rule{
 	{"internal/cluster", with(state, "internal/beat", "internal/intake", "internal/pki", "internal/throttle"), "replication does not know what it replicates"},
 	{"internal/metrics", []string{"internal/autoscaling", "internal/beat"}, "samples are not state"},
 	{"internal/providers", []string{"internal/certs", "internal/autoscaling", "internal/intake", "internal/secret", "internal/units"}, "providers carry out, they decide nothing"},
+	{"internal/providers/contracttest", []string{"internal/autoscaling", "internal/providers", "test/tier"}, "it tests providers, and knows which tests may run their programs"},
+	{"internal/providers/lxdtest", []string{"internal/providers", "test/tier"}, "it runs LXD for the tests that may have it"},
 	{"internal/providers/compute/plugin", []string{"internal/providers", "internal/secret", "proto/provider"}, "it translates calls into those of another program"},
 	{"internal/scheduler", with(decisions, "internal/plan", "internal/providers", "internal/metrics"), "the scheduler and the API meet in the state, not in each other"},
 	{"internal/rpc", with(decisions, "internal/access", "internal/alerting", "internal/audit", "internal/beat", "internal/certs", "internal/console", "internal/pki", "internal/backup", "internal/explain", "internal/intake", "internal/metrics", "internal/oidc", "internal/secret", "internal/violation", "proto"), "the API and the scheduler meet in the state, not in each other"},

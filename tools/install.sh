@@ -1,127 +1,177 @@
 #!/bin/sh
-# Installs the Debian packages of the named programs that are missing. The servers among them are not started: tests and
-# demos start their own.
+# Installs those of the named programs that are missing, and first says what that takes. The servers among them are not
+# started: tests and demos start their own.
+# usage: tools/install.sh [--dry-run] PROGRAM...
 set -eu
+cd "$(dirname -- "$0")/.."
+
+aws_clients=${AS_CLIENTS:-/opt/aws-clients}
+guest_kernel=${XDG_CACHE_HOME:-$HOME/.cache}/as-guest-kernel
+pebble_release=v2.10.3 # that of Debian 12 has neither renewal information nor short lifetimes
+
+is_installed() {
+	case $1 in
+	aws-clients) [ -x "$aws_clients/bin/ansible" ] ;;
+	chromium) command -v "${CHROMIUM:-chromium}" ;;
+	console-modules) cmp console/package-lock.json console/node_modules/.installed ;;
+	docker-compose) docker compose version ;;
+	guest-cloud-init) [ -d /opt/cloud-init ] ;;
+	guest-kernel) ls "$guest_kernel"/boot/vmlinuz-*-cloud-* ;;
+	node) node -e 'const [a, b] = process.versions.node.split(".").map(Number); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)' ;;
+	node-programs) cmp test/programs/node/package-lock.json test/programs/node/node_modules/.installed ;;
+	pebble) go version -m "$(command -v pebble)" | grep "pebble/v2.$pebble_release" ;;
+	php-fpm) ls /usr/sbin/php-fpm[0-9]* ;;
+	postgres) ls /usr/lib/postgresql/*/bin/postgres ;;
+	python3-*) [ -d "/usr/lib/python3/dist-packages/${1#python3-}" ] ;;
+	tomcat) [ -d /usr/share/tomcat10/etc ] ;;
+	*) command -v "$1" ;;
+	esac >/dev/null 2>&1
+}
+
+# Prints where a program comes from and goes to, unless Debian's packages are all that it needs.
+other_source() {
+	case $1 in
+	aws-clients) echo "OpenTofu, Ansible, the aws CLI and boto3 from conda-forge, with micromamba, into $aws_clients" ;;
+	console-modules) echo "npm packages into console/node_modules" ;;
+	# Debian 12 has the predecessor of Compose, and Node.js 18. The console needs 20.19.
+	docker-compose | node) ! command -v micromamba >/dev/null || echo "$1 from conda-forge, into /opt/$1 and /usr/local" ;;
+	guest-cloud-init) echo "Debian's cloud-init, only unpacked, into /opt/cloud-init" ;;
+	guest-kernel) echo "Debian's cloud kernel, only unpacked, into $guest_kernel" ;;
+	node-programs) echo "npm packages into test/programs/node/node_modules" ;;
+	pebble) echo "pebble $pebble_release from its Go module, into /usr/local/bin" ;;
+	esac
+}
+
+debian_packages() {
+	case $1 in
+	busybox) echo busybox-static ;;
+	dnsmasq) echo dnsmasq-base ;;
+	dockerd) echo docker.io ;;
+	gcc) echo gcc libc6-dev ;;
+	guest-cloud-init) printf 'python3-%s ' configobj jinja2 jsonpatch jsonschema netifaces oauthlib requests serial yaml ;;
+	ip) echo iproute2 ;;
+	libvirtd) echo libvirt-daemon libvirt-daemon-driver-qemu ;;
+	lxd) echo lxd lxd-client ;;
+	mariadbd) echo mariadb-server ;;
+	man) echo man-db ;;
+	mcopy) echo mtools ;;
+	mkfs.ext4) echo e2fsprogs ;;
+	mkfs.vfat) echo dosfstools ;;
+	nft) echo nftables ;;
+	nginx) echo nginx-light ;;
+	node) [ -n "$(other_source node)" ] || echo nodejs npm ;;
+	postgres) echo postgresql ;;
+	ps) echo procps ;;
+	qemu-aarch64) echo qemu-user ;;
+	qemu-img) echo qemu-utils ;;
+	qemu-system-x86_64) echo qemu-system-x86 ;;
+	ssh) echo openssh-client ;;
+	sshd) echo openssh-server ;;
+	systemctl) echo systemd ;;
+	tomcat) echo tomcat10 ;;
+	virsh) echo libvirt-clients ;;
+	*) [ -n "$(other_source "$1")" ] || echo "$1" ;;
+	esac
+}
+
+# Prints the units of a program that would listen on all addresses after the next boot.
+units() {
+	case $1 in
+	docker-registry | redis-server) echo "$1.service" ;;
+	lxd) echo lxd.service lxd.socket lxd-containers.service lxcfs.service ;;
+	sshd) echo ssh.service ;;
+	tomcat) echo tomcat10.service ;;
+	esac
+}
+
+install_debian() (
+	policy=/usr/sbin/policy-rc.d # tells packages whether they may start their servers
+	if [ ! -e $policy ]; then
+		trap 'rm -f $policy' EXIT
+		printf '#!/bin/sh\nexit 101\n' >$policy
+		chmod +x $policy
+	fi
+	apt-get update -q
+	DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@"
+)
+
+# usage: unpack PACKAGE DIRECTORY
+unpack() (
+	cd "$(mktemp -d)"
+	trap 'rm -r "$PWD"' EXIT
+	apt-get download "$1"
+	mkdir -p "$2"
+	dpkg-deb --extract ./*.deb "$2"
+)
+
+install_modules() {
+	npm ci --prefix "$1" --no-audit --no-fund
+	cp "$1/package-lock.json" "$1/node_modules/.installed"
+}
+
+install_other() {
+	case $1 in
+	aws-clients)
+		micromamba create -y -q -p "$aws_clients" -c conda-forge \
+			opentofu=1.11.5 terraform-provider-aws=6.46.0 awscli=2.36.47 boto3=1.43.107 ansible=13.4.0
+		;;
+	console-modules) install_modules console ;;
+	docker-compose)
+		micromamba create -y -q -p /opt/docker-compose -c conda-forge docker-compose
+		mkdir -p /usr/local/lib/docker/cli-plugins
+		ln -sf /opt/docker-compose/bin/docker-compose /usr/local/lib/docker/cli-plugins
+		;;
+	guest-cloud-init) # installed, it would configure this machine at its next boot
+		unpack cloud-init /opt/cloud-init
+		/usr/bin/python3 -m compileall -q /opt/cloud-init/usr/lib/python3
+		;;
+	guest-kernel)
+		apt-get update -q
+		image=$(apt-cache depends "linux-image-cloud-$(dpkg --print-architecture)" | sed -n 's/.*Depends: \(linux-image-[^ ]*\).*/\1/p')
+		unpack "$image" "$guest_kernel"
+		;;
+	node)
+		micromamba create -y -q -p /opt/node -c conda-forge 'nodejs>=20.19'
+		ln -sf /opt/node/bin/node /opt/node/bin/npm /usr/local/bin
+		;;
+	node-programs) install_modules test/programs/node ;;
+	pebble) GOBIN=/usr/local/bin go install github.com/letsencrypt/pebble/v2/cmd/pebble@$pebble_release ;;
+	esac
+}
+
+dry_run=false
+if [ "${1-}" = --dry-run ]; then
+	dry_run=true
+	shift
+fi
+
+# Parts of the tests run side by side, and apt does not wait for another apt.
+exec 9<tools/install.sh
+flock 9
 
 missing=
-kernel=
-cloudinit=
-units=
-for program; do
-	case $program in
-	postgres) ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 && continue ;;
-	guest-kernel)
-		ls /boot/vmlinuz-*-cloud-* >/dev/null 2>&1 || kernel=linux-image-cloud-$(dpkg --print-architecture)
-		continue
-		;;
-	guest-cloud-init) [ -d /opt/cloud-init ] && continue ;;
-	docker-compose) # Debian 12 has only its predecessor
-		docker compose version >/dev/null 2>&1 && continue
-		if command -v micromamba >/dev/null; then
-			plugins=/usr/local/lib/docker/cli-plugins
-			mkdir -p $plugins
-			micromamba create -y -q -p /opt/docker-compose -c conda-forge docker-compose
-			ln -sf /opt/docker-compose/bin/docker-compose $plugins
-			continue
-		fi
-		;;
-	node) # the console needs 20.19, and Debian 12 has 18
-		node -e 'const [a, b] = process.versions.node.split(".").map(Number); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)' \
-			2>/dev/null && continue
-		if command -v micromamba >/dev/null; then
-			micromamba create -y -q -p /opt/nodejs -c conda-forge 'nodejs>=20.19'
-			ln -sf /opt/nodejs/bin/node /opt/nodejs/bin/npm /usr/local/bin
-			continue
-		fi
-		;;
-	aws-clients) # for test/dialects, which skips what is missing unless CI is set
-		clients=${AS_CLIENTS:-/opt/aws-clients}
-		[ -x "$clients/bin/ansible" ] && continue
-		if command -v micromamba >/dev/null; then
-			micromamba create -y -q -p "$clients" -c conda-forge \
-				opentofu=1.11.5 terraform-provider-aws=6.46.0 awscli=2.36.47 boto3=1.43.107 ansible=13.4.0
-		else
-			echo "OpenTofu, Ansible, the aws CLI and boto3 come from conda-forge: install micromamba" >&2
-		fi
-		continue
-		;;
-	pebble) # that of Debian 12 has neither renewal information nor short lifetimes
-		release=v2.10.3
-		go version -m "$(command -v pebble)" 2>/dev/null | grep -q "pebble/v2.$release" ||
-			GOBIN=/usr/local/bin GOFLAGS='' go install github.com/letsencrypt/pebble/v2/cmd/pebble@$release
-		continue
-		;;
-	php-fpm) ls /usr/sbin/php-fpm[0-9]* >/dev/null 2>&1 && continue ;;
-	tomcat) [ -d /usr/share/tomcat10/etc ] && continue ;;
-	python3-*) [ -d "/usr/lib/python3/dist-packages/${program#python3-}" ] && continue ;;
-	chromium) command -v "${CHROMIUM:-chromium}" >/dev/null && continue ;;
-	*) command -v "$program" >/dev/null && continue ;;
-	esac
-	case $program in
-	busybox) package=busybox-static ;;
-	dnsmasq) package=dnsmasq-base ;;
-	docker-registry) package=$program units="$units docker-registry.service" ;;
-	dockerd) package=docker.io ;;
-	gcc) package="gcc libc6-dev" ;;
-	guest-cloud-init)
-		cloudinit=/opt/cloud-init
-		package=$(printf 'python3-%s ' configobj jinja2 jsonpatch jsonschema netifaces oauthlib requests serial yaml)
-		;;
-	ip) package=iproute2 ;;
-	libvirtd) package="libvirt-daemon libvirt-daemon-driver-qemu" ;;
-	lxd) package="lxd lxd-client" units="$units lxd.service lxd.socket lxd-containers.service lxcfs.service" ;;
-	mariadbd) package=mariadb-server ;;
-	man) package=man-db ;;
-	mcopy) package=mtools ;;
-	mkfs.ext4) package=e2fsprogs ;;
-	mkfs.vfat) package=dosfstools ;;
-	nft) package=nftables ;;
-	nginx) package=nginx-light ;;
-	node) package="nodejs npm" ;;
-	postgres) package=postgresql ;;
-	ps) package=procps ;;
-	qemu-aarch64) package=qemu-user ;;
-	qemu-img) package=qemu-utils ;;
-	qemu-system-x86_64) package=qemu-system-x86 ;;
-	redis-server) package=$program units="$units redis-server.service" ;;
-	ssh) package=openssh-client ;;
-	sshd) package=openssh-server units="$units ssh.service" ;;
-	systemctl) package=systemd ;;
-	tomcat) package=tomcat10 units="$units tomcat10.service" ;;
-	virsh) package=libvirt-clients ;;
-	*) package=$program ;;
-	esac
-	missing="$missing $package"
+packages=
+for program in $(printf '%s\n' "$@" | awk '!seen[$0]++'); do
+	is_installed "$program" && continue
+	missing="$missing $program"
+	for package in $(debian_packages "$program"); do
+		packages="$packages $package"
+	done
 done
-[ -n "$missing$kernel" ] || exit 0
+[ -n "$missing" ] || exit 0
 
-policy=/usr/sbin/policy-rc.d # tells packages whether they may start their servers
-if [ ! -e $policy ]; then
-	trap 'rm -f $policy' EXIT
-	printf '#!/bin/sh\nexit 101\n' >$policy
-	chmod +x $policy
-fi
-apt-get update -q
+echo "tools/install.sh will install:"
+[ -z "$packages" ] || echo "  Debian's packages$packages"
+for program in $missing; do
+	other_source "$program" | sed 's/^/  /'
+done
+! $dry_run || exit 0
+
 # shellcheck disable=SC2086 # these are several words
-[ -z "$missing" ] || DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends $missing
-# These would listen on all addresses after the next boot.
-for unit in $units; do
-	! command -v systemctl >/dev/null || systemctl disable "$unit"
+[ -z "$packages" ] || install_debian $packages 9<&-
+for program in $missing; do
+	for unit in $(units "$program"); do
+		! command -v systemctl >/dev/null || systemctl disable "$unit"
+	done
+	[ -z "$(other_source "$program")" ] || install_other "$program" 9<&-
 done
-
-# Guests of tests run cloud-init. It is only unpacked, because it would configure this machine at its next boot.
-if [ -n "$cloudinit" ]; then
-	cd "$(mktemp -d)"
-	apt-get download cloud-init
-	dpkg-deb --extract ./*.deb $cloudinit
-	/usr/bin/python3 -m compileall -q $cloudinit/usr/lib/python3
-	rm -r "$PWD"
-fi
-
-# Guests of tests boot this kernel. It is only unpacked, because this machine does not boot it.
-if [ -n "$kernel" ]; then
-	cd "$(mktemp -d)"
-	apt-get download "$(apt-cache depends "$kernel" | sed -n 's/.*Depends: \(linux-image-[^ ]*\).*/\1/p')"
-	dpkg-deb --fsys-tarfile ./*.deb | tar -x -C / ./boot ./lib/modules
-	rm -r "$PWD"
-fi

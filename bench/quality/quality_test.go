@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/simulate"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestBaselinesAreOverloadedByTheStepAsDescribed(t *testing.T) {
+	tier.Long(t)
 	results, err := stepRuns()
 	if err != nil {
 		t.Fatal(err)
@@ -26,6 +28,7 @@ func TestBaselinesAreOverloadedByTheStepAsDescribed(t *testing.T) {
 }
 
 func TestHourlyFloorRisesBeforeTheBusyHourOfEarlierDays(t *testing.T) {
+	tier.Long(t)
 	floor := newHourlyFloor(setting{workload: &simulate.Workload{LaunchSteps: 10 * stepsPerMinute}, target: 0.5})
 	var changes []string
 	var last int32
@@ -44,6 +47,7 @@ func TestHourlyFloorRisesBeforeTheBusyHourOfEarlierDays(t *testing.T) {
 }
 
 func TestNoScheduleIsCheaperThanTheCheapest(t *testing.T) {
+	tier.Long(t)
 	const launchSteps, sizes = 2, 3
 	loads := []float64{2.5, 0.5, 2.9, 1.2, 0.1, 1, 0.3, 2.2}
 	for _, price := range []float64{1.5, 4, 50} {
@@ -64,6 +68,7 @@ func TestNoScheduleIsCheaperThanTheCheapest(t *testing.T) {
 }
 
 func TestBaselineIsChargedTheFixedSizeAtMost(t *testing.T) {
+	tier.Long(t)
 	o := outcome{rule: simulate.Result{InstanceHours: 50}, hours: map[string]float64{"fixed": 100, "HPA": 80, "KPA": math.Inf(1)}}
 	if hpa, kpa := o.ratio("HPA"), o.ratio("KPA"); hpa != 0.625 || kpa != 0.5 {
 		t.Errorf("the ratios are %v and %v, want 0.625 and 0.5", hpa, kpa)
@@ -81,6 +86,7 @@ func writeTrace(t *testing.T, name, rows string) (dir string) {
 
 // No headroom prepares for a load that is suddenly 500 times as high.
 func TestMissedBarFailsTheRun(t *testing.T) {
+	tier.Long(t)
 	const rows = "2030-01-01T00:00:00Z,1\n2030-01-03T00:30:00Z,1\n2030-01-03T00:30:15Z,500\n2030-01-03T01:00:00Z,500\n"
 	var out strings.Builder
 	err := run(&out, writeTrace(t, "jump.csv", rows), true)
@@ -90,6 +96,7 @@ func TestMissedBarFailsTheRun(t *testing.T) {
 }
 
 func TestUnfitTracesAreRefused(t *testing.T) {
+	tier.Long(t)
 	for want, dir := range map[string]string{
 		"TRACES=DIR":     "",
 		"no file":        t.TempDir(),

@@ -6,9 +6,12 @@ import (
 	"net/http/httptest"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestFailuresAreCountedByCause(t *testing.T) {
+	tier.Long(t)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/busy":

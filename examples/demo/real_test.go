@@ -10,10 +10,12 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/libvirttest"
 	"github.com/asctl/as/internal/providers/lxdtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // No request may fail and no instance may be refused by the database, although the leader is killed during the scale-out.
 func TestContainersBehindRealPartsServeWithoutAFailure(t *testing.T) {
+	tier.Real(t)
 	needPrograms(t, map[string]string{"prometheus": "prometheus", "pg_createcluster": "postgresql"})
 	if failed := failures(t, "demo-real"); failed > 0 {
 		t.Errorf("%d requests failed", failed)
@@ -22,6 +24,7 @@ func TestContainersBehindRealPartsServeWithoutAFailure(t *testing.T) {
 
 // Only requests that are under way on the host that loses power may fail: hardly ever more than one.
 func TestHostsAreLostAndDrainedWithoutOtherFailures(t *testing.T) {
+	tier.Soak(t, "demos")
 	needPrograms(t, nil)
 	libvirttest.NeedGuests(t)
 	if failed := failures(t, "demo-hosts"); failed > 2 {
@@ -31,6 +34,7 @@ func TestHostsAreLostAndDrainedWithoutOtherFailures(t *testing.T) {
 
 // The demo itself fails if it leaves a machine in the cloud.
 func TestHostsAreBoughtAndGivenBackWithoutAFailure(t *testing.T) {
+	tier.Soak(t, "demos")
 	needPrograms(t, map[string]string{"sshd": "openssh-server"})
 	lxdtest.Need(t)
 	if failed := failures(t, "demo-elastic"); failed > 0 {

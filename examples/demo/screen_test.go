@@ -5,9 +5,12 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestThePictureFitsTheTerminal(t *testing.T) {
+	tier.Long(t)
 	head := []string{"AS demo", strings.Repeat("long ", 30), "", "cluster", "capacity", "load"}
 	lines := func(n int) []string { return slices.Repeat([]string{strings.Repeat("x", 100)}, n) }
 	for _, test := range []struct{ instances, events, width, height, want int }{

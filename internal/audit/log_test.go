@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/asctl/as/internal/audit"
+	"github.com/asctl/as/test/tier"
 )
 
 // start runs a log until the test ends or stop is called.
@@ -78,6 +79,7 @@ func TestEveryChangeHasOneLineWhateverItsNamesAre(t *testing.T) {
 }
 
 func TestARequiredLogRefusesOnAFullDiskBeforeTheChange(t *testing.T) {
+	tier.Real(t)
 	disk := t.TempDir()
 	if err := unix.Mount("none", disk, "tmpfs", 0, "size=1m"); err != nil {
 		t.Skip("this needs a disk of its own:", err)

@@ -3,8 +3,8 @@ package autoscaling
 import (
 	"archive/zip"
 	"fmt"
-	"go/build"
 	"io/fs"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -15,7 +15,11 @@ import (
 
 // everyZone returns each zone twice: from the system's data, and from Go's, which lists fewer transitions.
 func everyZone(t *testing.T) (zones []*time.Location) {
-	archive, err := zip.OpenReader(filepath.Join(build.Default.GOROOT, "lib/time/zoneinfo.zip"))
+	root, err := exec.Command("go", "env", "GOROOT").Output() // a build with -trimpath does not know it
+	if err != nil {
+		t.Fatal(err)
+	}
+	archive, err := zip.OpenReader(filepath.Join(strings.TrimSpace(string(root)), "lib/time/zoneinfo.zip"))
 	if err != nil {
 		t.Skip("NOT TESTED: this distribution of Go has no zone data: ", err)
 	}

@@ -6,10 +6,12 @@ import (
 
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // A token may have been revoked while the node was down.
 func TestTheStateOfARestartedNodeIsOldUntilItHasCaughtUp(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))

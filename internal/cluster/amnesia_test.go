@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // leaderless reports an error when any member serves within the time.
@@ -66,6 +67,7 @@ func voters(c *clustertest.Cluster, want int) {
 }
 
 func TestAWipedNodeComesBackAndVotesAgain(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -93,6 +95,7 @@ func TestAWipedNodeComesBackAndVotesAgain(t *testing.T) {
 // While B is away, the leader L and A acknowledge a write. Then L dies and A loses its data.
 // If A voted for B now, the write would be lost.
 func TestAWipedNodeDoesNotVote(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -120,6 +123,7 @@ func TestAWipedNodeDoesNotVote(t *testing.T) {
 }
 
 func TestANodeWithAnOlderCopyDoesNotVoteAndComesBack(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -152,6 +156,7 @@ func TestANodeWithAnOlderCopyDoesNotVoteAndComesBack(t *testing.T) {
 }
 
 func TestTwoWipedNodesOfThreeFoundNothing(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -177,6 +182,7 @@ func TestTwoWipedNodesOfThreeFoundNothing(t *testing.T) {
 
 // The logs of two clusters can look alike to Raft, with the same terms at the same indexes.
 func TestTwoClustersDoNotMix(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -215,6 +221,7 @@ func TestTwoClustersDoNotMix(t *testing.T) {
 }
 
 func TestOfTwoVotersWithOneWipedNothingIsServed(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 2})
 		c.Write(put("x", "1"))
@@ -232,6 +239,7 @@ func TestOfTwoVotersWithOneWipedNothingIsServed(t *testing.T) {
 }
 
 func TestTwoOfFiveWipedAtOnceComeBack(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 5})
 		c.Write(put("x", "1"))

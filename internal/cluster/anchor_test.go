@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // storeTerms stores entries with the terms, from index on.
@@ -18,6 +19,7 @@ func storeTerms(t *testing.T, logs raft.LogStore, index uint64, terms ...uint64)
 }
 
 func TestALogFollowsItsNewestSnapshot(t *testing.T) {
+	tier.Long(t)
 	for name, test := range map[string]struct {
 		before      func(raft.LogStore)
 		first, last uint64
@@ -61,6 +63,7 @@ func TestALogFollowsItsNewestSnapshot(t *testing.T) {
 
 // A leader that did not get a response sends a snapshot that the follower has long passed.
 func TestEntriesAfterAnOlderSnapshotAreAppliedAgain(t *testing.T) {
+	tier.Long(t)
 	dir := t.TempDir() + "/data"
 	n, stop := lone(t, dir)
 	writeTo(t, n, "x")

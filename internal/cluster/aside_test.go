@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/asctl/as/internal/cluster/peer"
+	"github.com/asctl/as/test/tier"
 )
 
 func nullLogger() hclog.Logger { return hclog.NewNullLogger() }
@@ -25,6 +26,7 @@ func asideOf(t *testing.T, dir string) string {
 }
 
 func TestDataThatIsSetAsideIsKeptAndNotUsed(t *testing.T) {
+	tier.Long(t)
 	for name, crash := range map[string]func(t *testing.T, dir string){
 		"in one go": func(*testing.T, string) {},
 		"with a crash before the log was moved": func(t *testing.T, dir string) {
@@ -75,6 +77,7 @@ func TestDataThatIsSetAsideIsKeptAndNotUsed(t *testing.T) {
 
 // What the node makes anew after the move must not be moved, too.
 func TestANodeThatLostItsJournalStartsAgainAndAgainAfterItsDataWasSetAside(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	must(t, os.Remove(dir+"/journal-0"))
 	d := &directory{path: dir}
@@ -87,6 +90,7 @@ func TestANodeThatLostItsJournalStartsAgainAndAgainAfterItsDataWasSetAside(t *te
 }
 
 func TestADamagedIdentityIsSetAsideWithTheRest(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	must(t, os.WriteFile(dir+"/identity", []byte("nonsense"), 0o600))
 	_, err := openDirectory(dir, "n1", nullLogger())
@@ -109,6 +113,7 @@ func TestADamagedIdentityIsSetAsideWithTheRest(t *testing.T) {
 }
 
 func TestWhatSpeaksAgainstADirectory(t *testing.T) {
+	tier.Long(t)
 	known := remembered{Directory: "d1", Admitted: 5, Start: 3, Nonce: "c", Mark: 100}
 	now := peer.Claim{Phase: peer.Member, Admitted: 5, Start: 4, Nonce: "d", Last: 120}
 	for name, c := range map[string]struct {
@@ -136,6 +141,7 @@ func TestWhatSpeaksAgainstADirectory(t *testing.T) {
 }
 
 func TestTheNodeAllowsOthersToBeMissing(t *testing.T) {
+	tier.Long(t)
 	dir := filepath.Join(t.TempDir(), "data")
 	initial := map[string]string{"n1": "a:1", "n2": "b:1", "n3": "c:1"}
 	for want, without := range map[string][]string{
@@ -158,6 +164,7 @@ func TestTheNodeAllowsOthersToBeMissing(t *testing.T) {
 }
 
 func TestRaftIsRefusedFromADirectoryThatWasReplaced(t *testing.T) {
+	tier.Long(t)
 	n, err := New(Config{NodeID: "n1", RaftAddr: "a:1"})
 	must(t, err)
 	id := newIdentity("n1")
@@ -175,6 +182,7 @@ func TestRaftIsRefusedFromADirectoryThatWasReplaced(t *testing.T) {
 }
 
 func TestAllDataThatWasSetAsideIsRemoved(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	for i := range 2 { // damaged again before it voted
 		d := &directory{path: dir}
@@ -189,6 +197,7 @@ func TestAllDataThatWasSetAsideIsRemoved(t *testing.T) {
 }
 
 func TestAKillWhileTheNewJournalGetsItsNamesIsMended(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	d := &directory{path: dir}
 	must(t, d.takeLock())
@@ -207,6 +216,7 @@ func TestAKillWhileTheNewJournalGetsItsNamesIsMended(t *testing.T) {
 }
 
 func TestDataThatWasSetAsideCanBePutBack(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	d, err := openDirectory(dir, "n1", nullLogger())
 	must(t, err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func asksToJoin(c *clustertest.Cluster, m *clustertest.Member) bool {
@@ -16,6 +17,7 @@ func asksToJoin(c *clustertest.Cluster, m *clustertest.Member) bool {
 
 // The leader keeps a removed node as its peer for up to a second.
 func TestANodeThatStartsEmptyRightAfterItsRemovalAsksToJoin(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))

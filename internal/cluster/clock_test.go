@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster/peer"
+	"github.com/asctl/as/test/tier"
 )
 
 // fakeClock is a wall clock that can be set and a monotonic one that cannot.
@@ -32,6 +33,7 @@ func wantTime(t *testing.T, got autoscaling.Time, want time.Time) {
 }
 
 func TestReplicatedTimeIsWallTime(t *testing.T) {
+	tier.Long(t)
 	f, c := newFakeClock()
 	for range 3 {
 		wantTime(t, c.now(0, 0), f.wall)
@@ -40,6 +42,7 @@ func TestReplicatedTimeIsWallTime(t *testing.T) {
 }
 
 func TestReplicatedTimeGoesOnWhereAnEarlierLeaderWas(t *testing.T) {
+	tier.Long(t)
 	f, c := newFakeClock()
 	start := f.wall
 	stamp := autoscaling.TimeOf(start.Add(time.Hour)) // its clock was an hour ahead
@@ -56,6 +59,7 @@ func TestReplicatedTimeGoesOnWhereAnEarlierLeaderWas(t *testing.T) {
 // If the leader's clock is set forward, the cluster's time does not follow it before the
 // other nodes had time to report whether it is right.
 func TestAClockThatIsSetForwardIsNotFollowedAtOnce(t *testing.T) {
+	tier.Long(t)
 	f, c := newFakeClock()
 	right := f.wall
 	pass := func(d time.Duration) { f.pass(d); right = right.Add(d) }
@@ -85,6 +89,7 @@ func TestAClockThatIsSetForwardIsNotFollowedAtOnce(t *testing.T) {
 // If all clocks of a quorum are set forward, the cluster's time follows them after a while.
 // The larger the step, the longer the while.
 func TestAStepOfAllClocksIsFollowedAfterAWhile(t *testing.T) {
+	tier.Long(t)
 	for step, patience := range map[time.Duration]time.Duration{
 		500 * time.Millisecond: 0, 10 * time.Second: stepPatience, time.Hour: leapPatience, 10 * 24 * time.Hour: leapPatience,
 	} {
@@ -103,6 +108,7 @@ func TestAStepOfAllClocksIsFollowedAfterAWhile(t *testing.T) {
 
 // A wrong clock that is set right within leapPatience has no lasting effect.
 func TestAStepThatIsTakenBackLeavesNoTrace(t *testing.T) {
+	tier.Long(t)
 	f, c := newFakeClock()
 	c.now(0, 0)
 	f.wall = f.wall.Add(10 * 24 * time.Hour)
@@ -119,6 +125,7 @@ func TestAStepThatIsTakenBackLeavesNoTrace(t *testing.T) {
 // A minority whose clocks are ahead cannot move the cluster's time forward by a leap,
 // whether or not the clocks of the other nodes are known.
 func TestALeapNeedsAQuorumOfWalls(t *testing.T) {
+	tier.Long(t)
 	for name, peers := range map[string][]peer.Peer{
 		"the other two are not known":     {{}, {}},
 		"the others have not replied yet": {{Up: true}, {Up: true}},
@@ -143,6 +150,7 @@ func TestALeapNeedsAQuorumOfWalls(t *testing.T) {
 // A cluster that was off continues with the present time at once. If it seems to have been
 // off for years it waits, because a clock with an empty battery is as likely.
 func TestAClusterThatWasOffComesToThePresent(t *testing.T) {
+	tier.Long(t)
 	for off, patience := range map[time.Duration]time.Duration{
 		time.Minute: 0, 2 * time.Hour: 0, 20 * 24 * time.Hour: 0, 10 * 365 * 24 * time.Hour: leapPatience,
 	} {
@@ -159,6 +167,7 @@ func TestAClusterThatWasOffComesToThePresent(t *testing.T) {
 // A node that does not know yet how late it is goes on from the newest stamp, and
 // what its wall clock shows meanwhile binds nothing.
 func TestAClockThatIsNotSettledFollowsNoWall(t *testing.T) {
+	tier.Long(t)
 	f, c := newFakeClock()
 	c.settled = false
 	right := f.wall
@@ -173,6 +182,7 @@ func TestAClockThatIsNotSettledFollowsNoWall(t *testing.T) {
 }
 
 func TestReplicatedTimeDoesNotFreezeUnderFrequentReading(t *testing.T) {
+	tier.Long(t)
 	f, c := newFakeClock()
 	start := f.wall
 	stamp := autoscaling.TimeOf(start.Add(time.Hour))
@@ -185,6 +195,7 @@ func TestReplicatedTimeDoesNotFreezeUnderFrequentReading(t *testing.T) {
 }
 
 func TestReplicatedTimeSurvivesAClockThatIsSetBack(t *testing.T) {
+	tier.Long(t)
 	f, c := newFakeClock()
 	before := c.now(0, 0)
 	f.wall = f.wall.Add(-time.Hour)
@@ -207,6 +218,7 @@ func skewed(skews ...time.Duration) []peer.Peer {
 }
 
 func TestAClockThatIsOffIsNotFollowed(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]struct {
 		peers []peer.Peer
 		want  time.Duration // what is added to our own clock

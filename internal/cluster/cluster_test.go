@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // put writes a record that a test can find again.
@@ -29,6 +30,7 @@ func version(v fsm.View, id string) string {
 }
 
 func TestAWriteReachesEveryNode(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -47,6 +49,7 @@ func TestAWriteReachesEveryNode(t *testing.T) {
 }
 
 func TestAFollowerRefusesWritesAndLinearizableReads(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		f := c.Followers()[0]
@@ -62,6 +65,7 @@ func TestAFollowerRefusesWritesAndLinearizableReads(t *testing.T) {
 }
 
 func TestASecondNodeWithTheSameIdIsTurnedAway(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Leader()
@@ -84,6 +88,7 @@ func TestASecondNodeWithTheSameIdIsTurnedAway(t *testing.T) {
 }
 
 func TestAOneNodeClusterLeadsAtOnce(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		c := clustertest.New(t, clustertest.Options{Nodes: 1})

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/cluster/peer"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestStatesAreComparedByAMajorityOfAllVoters(t *testing.T) {
+	tier.Long(t)
 	at := func(sum string) peer.Digest { return peer.Digest{Index: 7, Sum: []byte(sum), Build: "1"} }
 	three, five := []string{"n1", "n2", "n3"}, []string{"n1", "n2", "n3", "n4", "n5"}
 	for name, c := range map[string]struct {

@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // withDigests makes a cluster that compares its states every five seconds.
@@ -53,6 +54,7 @@ func wantOdd(t *testing.T, c *clustertest.Cluster, m *clustertest.Member) {
 }
 
 func TestANodeWhoseStateDiffersEndsAndComesBackWithoutItsData(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := withDigests(t, nil)
 		leader, odd := c.Leader(), c.Followers()[0]
@@ -82,6 +84,7 @@ func TestANodeWhoseStateDiffersEndsAndComesBackWithoutItsData(t *testing.T) {
 
 // It looks at the node's files, so the nodes have real directories.
 func TestTheDataOfANodeWhoseStateDiffersIsKeptUntilItVotesAgain(t *testing.T) {
+	tier.Long(t)
 	dirs := map[string]string{}
 	c := clustertest.New(t, clustertest.Options{TCP: true, Configure: func(cfg *cluster.Config) {
 		cfg.DigestEvery, dirs[cfg.NodeID] = time.Second, cfg.DataDir
@@ -106,6 +109,7 @@ func TestTheDataOfANodeWhoseStateDiffersIsKeptUntilItVotesAgain(t *testing.T) {
 }
 
 func TestALeaderWhoseStateDiffersDoesNothingMore(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := withDigests(t, nil)
 		odd := c.Leader()
@@ -124,6 +128,7 @@ func TestALeaderWhoseStateDiffersDoesNothingMore(t *testing.T) {
 }
 
 func TestStatesThatDifferWithoutAMajorityAreReported(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := withDigests(t, nil)
 		followers := c.Followers()
@@ -145,6 +150,7 @@ func TestStatesThatDifferWithoutAMajorityAreReported(t *testing.T) {
 
 // With one node away, the two others differ and neither state has a majority.
 func TestOneStateAgainstOneWaitsForTheThird(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := withDigests(t, nil)
 		odd, away := c.Followers()[0], c.Followers()[1]
@@ -161,6 +167,7 @@ func TestOneStateAgainstOneWaitsForTheThird(t *testing.T) {
 }
 
 func TestNodesOfDifferentVersionsAreNotCompared(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := withDigests(t, func(cfg *cluster.Config) { cfg.Record.Version = "of " + cfg.NodeID })
 		alter(c.Followers()[0], "flipped")
@@ -267,6 +274,7 @@ func (h *history) load(changes int) {
 }
 
 func TestDigestsAgreeOverRandomHistories(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(2) {
 		bubble.Test(t, func(t *testing.T) {
 			h := &history{t: t, rand: rand.New(rand.NewPCG(7, seed)), taken: map[uint64]map[string]string{}}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // lone is a cluster of one over TCP with a data directory.
@@ -82,6 +83,7 @@ func refusal(t *testing.T, dir string) string {
 }
 
 func TestANodeFindsItsDataAgain(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	info, err := os.Stat(dir)
 	if err != nil || info.Mode().Perm() != 0o700 {
@@ -100,6 +102,7 @@ func TestANodeFindsItsDataAgain(t *testing.T) {
 }
 
 func TestADataDirectoryServesOneProcess(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	n, stop := lone(t, dir)
 	defer stop()
@@ -111,6 +114,7 @@ func TestADataDirectoryServesOneProcess(t *testing.T) {
 }
 
 func TestDamagedDataIsRefusedWithAReason(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]struct {
 		damage func(t *testing.T, dir string)
 		want   string
@@ -197,6 +201,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestALogThatBeginsAfterTheSnapshotIsRefused(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	d, err := openDirectory(dir, "n1", hclog.NewNullLogger())
 	must(t, err)
@@ -211,6 +216,7 @@ func TestALogThatBeginsAfterTheSnapshotIsRefused(t *testing.T) {
 }
 
 func TestAnEntryThatCannotBeAppliedStopsTheNode(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	n, stop := lone(t, dir)
 	writeTo(t, n, "z")
@@ -225,6 +231,7 @@ func TestAnEntryThatCannotBeAppliedStopsTheNode(t *testing.T) {
 }
 
 func TestANewerLogIsNamed(t *testing.T) {
+	tier.Long(t)
 	var got error
 	g := &guard{machine: fsm.NewMachine(), fatal: func(err error) { got = err }}
 	g.stop(&fsm.UnreadableError{Index: 7, Older: true, Cause: fmt.Errorf("record kind 99")})
@@ -237,6 +244,7 @@ func TestANewerLogIsNamed(t *testing.T) {
 }
 
 func TestConfigurationIsRefusedWithAReason(t *testing.T) {
+	tier.Long(t)
 	base := Config{NodeID: "n1", RaftAddr: "127.0.0.1:0", AdvertiseRaft: "127.0.0.1:1"}
 	for name, c := range map[string]struct {
 		change func(*Config)
@@ -278,6 +286,7 @@ func TestConfigurationIsRefusedWithAReason(t *testing.T) {
 }
 
 func TestAPortInUseIsNamed(t *testing.T) {
+	tier.Long(t)
 	taken, err := tcp{}.Listen("127.0.0.1:0")
 	must(t, err)
 	defer taken.Close()
@@ -291,6 +300,7 @@ func TestAPortInUseIsNamed(t *testing.T) {
 }
 
 func TestTheInitialClusterIsIgnoredOnceThereIsData(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	n, err := New(Config{
 		NodeID: "n1", DataDir: dir, RaftAddr: "127.0.0.1:0", AdvertiseRaft: "127.0.0.1:1",
@@ -308,6 +318,7 @@ func TestTheInitialClusterIsIgnoredOnceThereIsData(t *testing.T) {
 // After a failed write the journal's content is unknown until it is read again. Until
 // then the node serves its state from memory and takes no part in the cluster.
 func TestANodeWhoseJournalCannotBeWrittenOpensItAgain(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t) // it has a snapshot, which must not bring old state back
 	n, err := New(Config{NodeID: "n1", DataDir: dir, RaftAddr: "127.0.0.1:0", AdvertiseRaft: "127.0.0.1:1"})
 	must(t, err)

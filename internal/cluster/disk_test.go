@@ -15,6 +15,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // brokenDisk is a storage all of whose writes hang or fail while it is told so.
@@ -82,6 +83,7 @@ func wantNotReady(t *testing.T, m *clustertest.Member, reason string) {
 }
 
 func TestALeaderWhoseDiskHangsIsReplaced(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		old := c.Leader()
@@ -121,6 +123,7 @@ func TestALeaderWhoseDiskHangsIsReplaced(t *testing.T) {
 }
 
 func TestAFollowerWhoseDiskHangsDisturbsNothing(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		leader, follower := c.Leader(), c.Followers()[0]
@@ -141,6 +144,7 @@ func TestAFollowerWhoseDiskHangsDisturbsNothing(t *testing.T) {
 
 // All nodes may share the disk of one host. Then no other node would be a better leader.
 func TestAllDisksHangForAMoment(t *testing.T) {
+	tier.Long(t)
 	for _, nodes := range []int{1, 3} {
 		bubble.Test(t, func(t *testing.T) {
 			c, disks := withBrokenDisks(t, nodes)
@@ -172,6 +176,7 @@ func TestAllDisksHangForAMoment(t *testing.T) {
 }
 
 func TestANodeWhoseWriteFailedServesOldReadsAndReturns(t *testing.T) {
+	tier.Long(t)
 	for name, who := range map[string]func(c *clustertest.Cluster) *clustertest.Member{
 		"leader":   func(c *clustertest.Cluster) *clustertest.Member { return c.Leader() },
 		"follower": func(c *clustertest.Cluster) *clustertest.Member { return c.Followers()[0] },
@@ -218,6 +223,7 @@ func TestANodeWhoseWriteFailedServesOldReadsAndReturns(t *testing.T) {
 
 // A term that cannot be written makes Raft panic. The node goes on without Raft.
 func TestATermThatCannotBeWrittenDoesNotEndTheNode(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		f := c.Followers()[0]
@@ -239,6 +245,7 @@ func TestATermThatCannotBeWrittenDoesNotEndTheNode(t *testing.T) {
 // When the disk works again, Raft would run with a state machine that applies
 // nothing.
 func TestANodeThatCannotApplyAnEntryEndsAlthoughItsDiskFailsToo(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		f := c.Followers()[0]
@@ -254,6 +261,7 @@ func TestANodeThatCannotApplyAnEntryEndsAlthoughItsDiskFailsToo(t *testing.T) {
 }
 
 func TestAllDisksFailForAMoment(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		for _, d := range disks {
@@ -277,6 +285,7 @@ func TestAllDisksFailForAMoment(t *testing.T) {
 // The followers still send heartbeats, so the leader leads on, and its entry is
 // never committed.
 func TestALeaderStopsWhileTheDisksOfItsFollowersHang(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		leader, followers := c.Leader(), c.Followers()

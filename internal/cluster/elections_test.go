@@ -11,9 +11,11 @@ import (
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/cluster/peer"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestOnlyFrequentUnplannedElectionsAreReported(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) { cfg.Pace = 4 }})
 		expect := func(when, text string) {
@@ -63,6 +65,7 @@ func TestOnlyFrequentUnplannedElectionsAreReported(t *testing.T) {
 
 // A member may serve a pool although it cannot be reached. A leader that never had its report must know that it lacks one.
 func TestNewLeaderListsAMemberThatIsDown(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
 			cfg.Reports = func() []peer.Report { return []peer.Report{{Pool: "web"}} }
@@ -84,6 +87,7 @@ func TestNewLeaderListsAMemberThatIsDown(t *testing.T) {
 
 // A former leader keeps the reports that it had. If it leads again, they must not pass for current counts.
 func TestReportsAgeOnNodesThatDoNotLead(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
 			cfg.Reports = func() []peer.Report { return []peer.Report{{Pool: "web", Requests: 7}} }

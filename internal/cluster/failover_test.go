@@ -10,9 +10,11 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAKilledLeaderIsReplacedBeforeAnyTimeout(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		old := c.Leader()
@@ -34,6 +36,7 @@ func TestAKilledLeaderIsReplacedBeforeAnyTimeout(t *testing.T) {
 }
 
 func TestAPartitionedLeaderIsReplacedAndServesNoReads(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		old := c.Leader()
@@ -68,6 +71,7 @@ func TestAPartitionedLeaderIsReplacedAndServesNoReads(t *testing.T) {
 }
 
 func TestAWriteCaughtByAPartitionHasAnUnknownOutcome(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		old := c.Leader()
@@ -81,6 +85,7 @@ func TestAWriteCaughtByAPartitionHasAnUnknownOutcome(t *testing.T) {
 }
 
 func TestABrokenLinkToALiveLeaderCausesNoElection(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		leader := c.Leader()
@@ -107,6 +112,7 @@ func TestABrokenLinkToALiveLeaderCausesNoElection(t *testing.T) {
 }
 
 func TestADeadFollowerCausesNoElection(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		leader := c.Leader()
@@ -125,6 +131,7 @@ func TestADeadFollowerCausesNoElection(t *testing.T) {
 }
 
 func TestANodeThatReturnsCatchesUpAtOnce(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		f := c.Followers()[0]
@@ -142,6 +149,7 @@ func TestANodeThatReturnsCatchesUpAtOnce(t *testing.T) {
 
 // All nodes must see a restarted node at once, so that they notice if it fails again.
 func TestANodeThatReturnsIsSeenAtOnce(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Leader()
@@ -163,6 +171,7 @@ func TestANodeThatReturnsIsSeenAtOnce(t *testing.T) {
 }
 
 func TestAllNodesRestartAtOnce(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -182,6 +191,7 @@ func TestAllNodesRestartAtOnce(t *testing.T) {
 }
 
 func TestRollingRestartLosesNoWrite(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		for i, m := range c.Members {
@@ -196,6 +206,7 @@ func TestRollingRestartLosesNoWrite(t *testing.T) {
 }
 
 func TestAStretchedClusterElectsAndStaysQuiet(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) { cfg.Pace = 10 }})
 		before, _ := c.Leader().Leader()

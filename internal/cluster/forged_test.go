@@ -11,6 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // plainText sends Raft's messages as earlier versions did, before connections were
@@ -38,6 +39,7 @@ func (p plainText) Addr() net.Addr            { return &net.TCPAddr{} }
 // An outsider that reaches the Raft address sends what a leader of a later term
 // would send: an entry of its own in the place of one that is committed.
 func TestForgedEntriesFromOutsideChangeNothing(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		leader := c.Leader()

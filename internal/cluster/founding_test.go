@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // dying is a node's identity at whose n-th change the node dies, before the change
@@ -37,6 +38,7 @@ func (d *dying) Save(b []byte) error {
 // A founder, or another node, dies at each step of a founding, and comes back
 // with its data or without. In the end there is one cluster with all nodes.
 func TestAFoundingSurvivesADeathAtEachStep(t *testing.T) {
+	tier.Long(t)
 	n := 0
 	for _, who := range []int{0, 2} {
 		for step := int64(1); step <= 5; step++ {
@@ -93,6 +95,7 @@ func dieAtStep(t *testing.T, who int, step int64, after, wiped bool) {
 }
 
 func TestNoClusterIsFoundedWhileANodeIsMissing(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Stop()
@@ -118,6 +121,7 @@ func TestNoClusterIsFoundedWhileANodeIsMissing(t *testing.T) {
 // The leader dies at some moment of an admission. The next one goes on, and in the
 // end the node votes; what was acknowledged is there.
 func TestAnAdmissionGoesOnUnderTheNextLeader(t *testing.T) {
+	tier.Long(t)
 	for n, moment := range []time.Duration{
 		0, time.Millisecond, 3 * time.Millisecond, 10 * time.Millisecond, 50 * time.Millisecond, 300 * time.Millisecond,
 		time.Second, 4900 * time.Millisecond, 5500 * time.Millisecond, 6100 * time.Millisecond, 6500 * time.Millisecond,

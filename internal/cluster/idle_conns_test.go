@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestConnectionsAreReadyBeforeTheyAreNeeded(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var mu sync.Mutex // guards what the test and keep share
 		far := map[string][]net.Conn{}

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestInstanceIDsAscendFromARandomStart(t *testing.T) {
+	tier.Long(t)
 	ids := &RandomIDs{}
 	first := ids.InstanceID()
 	if len(first) != len("i-0123456789abcdef0") || autoscaling.InstanceUID(first) == "" {
@@ -27,6 +29,7 @@ func TestInstanceIDsAscendFromARandomStart(t *testing.T) {
 }
 
 func TestInstanceIDsStartElsewhereAtTheEndOfTheNumbers(t *testing.T) {
+	tier.Long(t)
 	ids := &RandomIDs{rest: math.MaxUint64}
 	if id := ids.InstanceID(); ids.rest < idDistance {
 		t.Errorf("%s is near the beginning", id)

@@ -3,9 +3,12 @@ package cluster
 import (
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestLagIsSinceTheOldestEntryThatIsMissing(t *testing.T) {
+	tier.Long(t)
 	start := time.Unix(1000, 0)
 	at := func(s int) time.Time { return start.Add(time.Duration(s) * time.Second) }
 	var l lag

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // versions has the state level that the version of each node knows. Nodes that are not named know level 1.
@@ -41,6 +42,7 @@ func finalize(c *clustertest.Cluster) error {
 func level(c *clustertest.Cluster) int32 { return c.Leader().View().StateLevel().Level }
 
 func TestNodesAreUpgradedOneByOneAndBackUntilTheLevelRises(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		v := versions{}
 		c := clustertest.New(t, clustertest.Options{Configure: v.configure})
@@ -81,6 +83,7 @@ func TestNodesAreUpgradedOneByOneAndBackUntilTheLevelRises(t *testing.T) {
 }
 
 func TestTheLevelRisesByItselfSomeTimeAfterTheLastUpgrade(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		v := versions{}
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
@@ -103,6 +106,7 @@ func TestTheLevelRisesByItselfSomeTimeAfterTheLastUpgrade(t *testing.T) {
 }
 
 func TestAVoterThatIsTooOldIsRefused(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		v := versions{"n1": 2}
 		c := clustertest.New(t, clustertest.Options{Nodes: 1, Configure: v.configure})

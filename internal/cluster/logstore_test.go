@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/test/tier"
 )
 
 // counting counts the entries of each deletion.
@@ -24,6 +25,7 @@ func (c *counting) DeleteRange(from, to uint64) error {
 }
 
 func TestTheLogCacheAnswersLikeItsStore(t *testing.T) {
+	tier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		store := raft.NewInmemStore()
 		cache := newLogCache(store)
@@ -90,6 +92,7 @@ func TestTheLogCacheAnswersLikeItsStore(t *testing.T) {
 }
 
 func TestTheBeginningOfALogIsDeletedInChunks(t *testing.T) {
+	tier.Long(t)
 	store := &counting{InmemStore: raft.NewInmemStore()}
 	for i := range uint64(1000) {
 		store.StoreLog(&raft.Log{Index: i + 1})
@@ -124,6 +127,7 @@ func (s *slowlyDeleting) DeleteRange(from, to uint64) error {
 }
 
 func TestDiskThatDeletesManyEntriesDoesNotCountAsHanging(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		store := &slowlyDeleting{InmemStore: raft.NewInmemStore(), disk: newDisk(nil)}
 		for i := range uint64(11 * deleteChunk) {

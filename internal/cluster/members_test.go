@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // change asks the leader for a change until it is neither refused nor without a leader.
@@ -45,6 +46,7 @@ func ended(t *testing.T, c *clustertest.Cluster, m *clustertest.Member) {
 }
 
 func TestAClusterGrowsFromOneNodeToFiveAndShrinksUnderLoad(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 1})
 		nodes := new(sync.Map)
@@ -95,6 +97,7 @@ func TestAClusterGrowsFromOneNodeToFiveAndShrinksUnderLoad(t *testing.T) {
 }
 
 func TestARemovedNodeThatWasAwayLearnsIt(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -125,6 +128,7 @@ func TestARemovedNodeThatWasAwayLearnsIt(t *testing.T) {
 }
 
 func TestADemotedNodeStaysSo(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -143,6 +147,7 @@ func TestADemotedNodeStaysSo(t *testing.T) {
 }
 
 func TestANodeWithItsDataIsTakenBackAtANewAddress(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.Write(put("x", "1"))
@@ -178,6 +183,7 @@ func TestANodeWithItsDataIsTakenBackAtANewAddress(t *testing.T) {
 }
 
 func TestANodeAloneTakesANewAddress(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 1})
 		c.Write(put("x", "1"))
@@ -192,6 +198,7 @@ func TestANodeAloneTakesANewAddress(t *testing.T) {
 }
 
 func TestAnOldAddressInTheSettingsOfALeaderIsNotUsed(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		stale := map[string]bool{}
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
@@ -218,6 +225,7 @@ func TestAnOldAddressInTheSettingsOfALeaderIsNotUsed(t *testing.T) {
 }
 
 func TestTheLastVoterStays(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 1})
 		for _, wish := range []autoscaling.SuffrageWish{autoscaling.WishNonvoter, autoscaling.WishRemoved} {
@@ -228,6 +236,7 @@ func TestTheLastVoterStays(t *testing.T) {
 }
 
 func TestANodeThatWasNotAddedWaitsUnlessNodesMayJoinByThemselves(t *testing.T) {
+	tier.Long(t)
 	for _, auto := range []bool{false, true} {
 		bubble.Test(t, func(t *testing.T) {
 			c := clustertest.New(t, clustertest.Options{Nodes: 1, Configure: func(cfg *cluster.Config) { cfg.AutoJoin = auto }})
@@ -248,6 +257,7 @@ func TestANodeThatWasNotAddedWaitsUnlessNodesMayJoinByThemselves(t *testing.T) {
 }
 
 func TestANodeOfAnotherClusterDoesNotJoin(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		foreign := clustertest.New(t, clustertest.Options{Nodes: 2})
 		foreign.Write(put("x", "2"))
@@ -272,6 +282,7 @@ func TestANodeOfAnotherClusterDoesNotJoin(t *testing.T) {
 }
 
 func TestDeadNodesAreRemovedOnlyIfAsked(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 5})
 		c.Write(put("x", "1"))

@@ -10,11 +10,13 @@ import (
 
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestRaftsMetricsAppear runs in a process of its own, because Raft's metrics are global and
 // other tests run in virtual time.
 func TestRaftsMetricsAppear(t *testing.T) {
+	tier.Long(t)
 	if os.Getenv("CLUSTER_TEST_METRICS") == "" {
 		cmd := exec.Command(os.Args[0], "-test.run=^TestRaftsMetricsAppear$", "-test.v")
 		cmd.Env = append(os.Environ(), "CLUSTER_TEST_METRICS=1")

@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestMain runs a node instead of the tests if the environment asks for it, because some
@@ -53,6 +54,7 @@ func runNode(spec string) {
 // Two nodes run in this process. The third leads and writes in a process of its own, which
 // is killed.
 func TestTheDeathOfALeadersProcessIsNoticedAtOnce(t *testing.T) {
+	tier.Long(t)
 	initial := map[string]string{}
 	for _, id := range []string{"n1", "n2", "n3"} {
 		initial[id] = clustertest.FreeAddress(t)
@@ -138,6 +140,7 @@ func eventually(t *testing.T, what string, condition func() bool) {
 }
 
 func TestThreeNodesOverTCP(t *testing.T) {
+	tier.Long(t)
 	c := clustertest.New(t, clustertest.Options{TCP: true})
 	c.Write(put("x", "1"))
 	c.EnsureSame()

@@ -16,12 +16,14 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // The tests here are of faults that meet in a rare order: each once lost data, or
 // left a node or a cluster without service.
 
 func TestANodeWhoseDiskWasFullIsNotAnOlderCopyOfItself(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		for range 5 {
@@ -41,6 +43,7 @@ func TestANodeWhoseDiskWasFullIsNotAnOlderCopyOfItself(t *testing.T) {
 }
 
 func TestAllNodesServeAgainAfterAllDisksWereFullAndTheNetworkFailed(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		for range 5 {
@@ -96,6 +99,7 @@ func (l lateIdentity) Save(b []byte) error {
 // A node that agreed to a founding dies; the others found the cluster and lead; it
 // comes back, and founds by itself before or while the leader admits it.
 func TestANodeThatDiedWhileFoundingVotesWhenItReturns(t *testing.T) {
+	tier.Long(t)
 	for _, admittedFirst := range []bool{false, true} {
 		t.Run(fmt.Sprintf("admitted first %t", admittedFirst), func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -158,6 +162,7 @@ func (f failOnce) StoreLogs(l []*raft.Log) error {
 }
 
 func TestAClusterIsFoundedAfterADeathBetweenItsFirstTermAndItsFirstEntry(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		tries := 0
 		c := clustertest.New(t, clustertest.Options{Nodes: 1, Configure: func(cfg *cluster.Config) {
@@ -180,6 +185,7 @@ func TestAClusterIsFoundedAfterADeathBetweenItsFirstTermAndItsFirstEntry(t *test
 // Of five nodes one lags behind. Two lose their data, are taken back and die before
 // they have the log; then the two nodes that have everything are lost.
 func TestNodesWithoutTheLogElectNoLeaderThatLags(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var c *clustertest.Cluster
 		armed := map[string]chan struct{}{}
@@ -256,6 +262,7 @@ func TestNodesWithoutTheLogElectNoLeaderThatLags(t *testing.T) {
 
 // Raft ended between storing a snapshot from the leader and handing it to the state.
 func TestASnapshotNewerThanTheStateIsReadWhenTheStorageIsOpenedAnew(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		f, l := c.Followers()[0], c.Leader()
@@ -293,6 +300,7 @@ func TestASnapshotNewerThanTheStateIsReadWhenTheStorageIsOpenedAnew(t *testing.T
 // A volume may come back from a copy that lacks its last writes. One other node lags,
 // so together they would elect a leader without an acknowledged change.
 func TestADiskThatComesBackWithoutItsLastEntriesIsNotUsed(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 3)
 		leader, f, lagging := c.Leader(), c.Followers()[0], c.Followers()[1]

@@ -4,10 +4,12 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/test/tier"
 )
 
 // A node that took such entries for applied would open its pools with an empty state.
 func TestEntriesOnTheirWayToTheMachineAreNotApplied(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, _ := withBrokenDisks(t, 3)
 		f := c.Followers()[0]

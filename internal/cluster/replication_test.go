@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // faultyLogs is a log store whose writes fail, late, while it is told so.
@@ -49,6 +50,7 @@ func withFaultyLogs(t *testing.T) (*clustertest.Cluster, map[string]*faultyLogs)
 // One append that fails while others are in flight must not end the replication
 // to that follower (hashicorp/raft#612).
 func TestAFollowerThatFailedToAppendCatchesUp(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, stores := withFaultyLogs(t)
 		c.Write(put("x", "1"))
@@ -119,6 +121,7 @@ func health(m, of *clustertest.Member) autoscaling.NodeHealth {
 }
 
 func TestAFollowerIsHealthyOnlyWhileItFollows(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, stores := withHangingLogs(t, 3)
 		c.Write(put("x", "1"))
@@ -153,6 +156,7 @@ func TestAFollowerIsHealthyOnlyWhileItFollows(t *testing.T) {
 }
 
 func TestFollowersApplyALoneChangeSoon(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.WaitApplied()
@@ -168,6 +172,7 @@ func TestFollowersApplyALoneChangeSoon(t *testing.T) {
 }
 
 func TestAWriteGoesOnSoonAfterABrokenConnection(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		c.WaitApplied()

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // resources are the free resources that a test sets for each node.
@@ -38,6 +39,7 @@ func withResources(t *testing.T) (*clustertest.Cluster, *resources) {
 }
 
 func TestALeaderThatRunsShortHandsOverToANodeWithRoom(t *testing.T) {
+	tier.Long(t)
 	for name, left := range map[string]cluster.Resources{
 		"descriptors": {Files: 1200, FilesFree: 3},
 		"disk":        {DiskTotal: 1 << 40, DiskFree: 5 << 20},
@@ -65,6 +67,7 @@ func TestALeaderThatRunsShortHandsOverToANodeWithRoom(t *testing.T) {
 }
 
 func TestLeadershipDoesNotGoInACircleWhenAllRunShort(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, r := withResources(t)
 		for _, m := range c.Members {
@@ -80,6 +83,7 @@ func TestLeadershipDoesNotGoInACircleWhenAllRunShort(t *testing.T) {
 }
 
 func TestOneHandOverInHalfAMinuteWhoeverRunsShort(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, r := withResources(t)
 		before, _ := c.Leader().Leader()

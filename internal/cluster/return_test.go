@@ -15,9 +15,11 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestALeaderWhoseDiskHangsWhileANodeIsTakenBackLetsItsCallersGo(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c, disks := withBrokenDisks(t, 5)
 		leader, w := c.Leader(), c.Followers()[0]
@@ -42,6 +44,7 @@ func TestALeaderWhoseDiskHangsWhileANodeIsTakenBackLetsItsCallersGo(t *testing.T
 }
 
 func TestLeadershipIsHandedToNoNodeThatDoesNotVote(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var low sync.Map
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
@@ -100,6 +103,7 @@ func (d *deafLogs) StoreLogs(logs []*raft.Log) error {
 // Of three nodes one was taken back and votes again, but all die before it learns that.
 // Another one loses its data.
 func TestANodeThatDoesNotKnowYetThatItVotesHelpsToElectALeader(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		stores := map[string]*deafLogs{}
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
@@ -141,6 +145,7 @@ func TestANodeThatDoesNotKnowYetThatItVotesHelpsToElectALeader(t *testing.T) {
 // Before it hears from the leader that took it back, a node could follow one that does
 // not know yet that it was replaced, and help it to commit.
 func TestANodeIsTakenBackInTheTermOfItsLeader(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var c *clustertest.Cluster
 		var back *clustertest.Member

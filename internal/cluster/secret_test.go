@@ -10,10 +10,12 @@ import (
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/cluster/peer"
+	"github.com/asctl/as/test/tier"
 )
 
 // The three rounds of docs/certificates.md.
 func TestTheSecretIsReplacedWhileTheClusterServes(t *testing.T) {
+	tier.Long(t)
 	secrets := func(lines ...string) peer.Secrets {
 		s, err := peer.ParseSecrets(strings.Join(lines, "\n"))
 		if err != nil {

@@ -1,8 +1,13 @@
 package cluster
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/asctl/as/test/tier"
+)
 
 func TestAMarkCountsForItsDirectoryOnly(t *testing.T) {
+	tier.Long(t)
 	s := &self{}
 	s.open(&memoryIdentity{}, &identity{Node: "n1", Peers: map[string]remembered{"n2": {Directory: "old", Mark: 10}}})
 	s.mark("n2", "old", 4581) // not stored yet when the node comes back without its data

@@ -13,9 +13,11 @@ import (
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/cluster/peer"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestASkewedLeaderNeitherFiresNorFreezesDeadlines(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Skew: map[string]time.Duration{"n1": time.Hour}})
 		ahead := c.Members[0]
@@ -59,6 +61,7 @@ func TestASkewedLeaderNeitherFiresNorFreezesDeadlines(t *testing.T) {
 }
 
 func TestClockSkewAndDifferentProvidersAreReported(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{
 			Skew: map[string]time.Duration{"n1": 2500 * time.Millisecond},
@@ -88,6 +91,7 @@ func TestClockSkewAndDifferentProvidersAreReported(t *testing.T) {
 }
 
 func TestStatusAndReadiness(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		if ok, reasons := c.Members[0].Ready(); ok || len(reasons) == 0 {
@@ -141,6 +145,7 @@ func TestStatusAndReadiness(t *testing.T) {
 }
 
 func TestReportsReachTheLeader(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		open := map[string]int32{} // by node

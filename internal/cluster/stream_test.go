@@ -6,9 +6,12 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAConnectionThatIsBeingMadeWhenTheNodeIsShutOutIsNotUsed(t *testing.T) {
+	tier.Long(t)
 	var open atomic.Bool
 	open.Store(true)
 	var s *stream

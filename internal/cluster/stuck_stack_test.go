@@ -1,8 +1,13 @@
 package cluster
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/asctl/as/test/tier"
+)
 
 func TestTheOutermostOperationNamesAStack(t *testing.T) {
+	tier.Long(t)
 	const stack = `goroutine 7 [runnable]:
 github.com/asctl/as/internal/lifecycle.(*launcher).launch(0x1)
 	as/internal/lifecycle/launcher.go:1 +0x1

@@ -15,6 +15,7 @@ import (
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // blocking returns a function that writes, and then blocks until ctx ends.
@@ -28,6 +29,7 @@ func blocking(ctx context.Context) func(*fsm.Tx) error {
 }
 
 func TestAnotherNodeLeadsWithinAMinuteOfAStuckOperation(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		var logging sync.Mutex
@@ -66,6 +68,7 @@ func TestAnotherNodeLeadsWithinAMinuteOfAStuckOperation(t *testing.T) {
 }
 
 func TestWritesGoOnAfterAnOperationWasStuckOnEveryNode(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		for range c.Members {
@@ -85,6 +88,7 @@ func TestWritesGoOnAfterAnOperationWasStuckOnEveryNode(t *testing.T) {
 }
 
 func TestANodeStopsWhileItsWriterIsStuck(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 1})
 		m := c.Leader()
@@ -95,6 +99,7 @@ func TestANodeStopsWhileItsWriterIsStuck(t *testing.T) {
 }
 
 func TestALoneNodeWritesOnUntilTooManyOperationsAreStuck(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Nodes: 1})
 		m := c.Leader()
@@ -109,6 +114,7 @@ func TestALoneNodeWritesOnUntilTooManyOperationsAreStuck(t *testing.T) {
 }
 
 func TestSlowOperationsAndALongRestoreAreNotStuck(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		m := clustertest.New(t, clustertest.Options{Nodes: 1}).Leader()
 		slow := func(*fsm.Tx) error { time.Sleep(29 * time.Second); return nil }
@@ -123,6 +129,7 @@ func TestSlowOperationsAndALongRestoreAreNotStuck(t *testing.T) {
 }
 
 func TestLeadershipGoesToTheNodeThatLacksLeastAndStays(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var lacks, short sync.Map
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
@@ -148,6 +155,7 @@ func TestLeadershipGoesToTheNodeThatLacksLeastAndStays(t *testing.T) {
 
 // Without the state, a node would seem to lack less than a leader with the same keys.
 func TestANodeTellsWhatItLacksOnlyWhenItHasCaughtUp(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		m := c.Followers()[0]

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/cluster/peer"
+	"github.com/asctl/as/test/tier"
 )
 
 // earlier unpacks a data directory that a version without identities wrote: one node, one
@@ -47,6 +48,7 @@ const (
 )
 
 func TestTheIdentityOfAnEarlierVersionIsTakenOver(t *testing.T) {
+	tier.Long(t)
 	dir := earlier(t)
 	lineage := ""
 	for run := range 2 {
@@ -87,6 +89,7 @@ func TestTheIdentityOfAnEarlierVersionIsTakenOver(t *testing.T) {
 
 // The directory does not name its cluster, so its node must neither found nor join one.
 func TestADirectoryOfAnEarlierVersionWithoutAClusterIsRefused(t *testing.T) {
+	tier.Long(t)
 	dir := earlier(t)
 	d, err := openDirectory(dir, "n1", nullLogger())
 	must(t, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // wallClocks are the wall clocks of a cluster's nodes, which can be set.
@@ -49,6 +50,7 @@ func wantRightTime(t *testing.T, c *clustertest.Cluster, what string) {
 // Clocks that are wrong for a moment do not change the cluster's time, whether a minority,
 // a majority or all of them are wrong, and whichever node leads meanwhile.
 func TestClocksThatAreWrongForAMomentLeaveNoTrace(t *testing.T) {
+	tier.Long(t)
 	for name, w := range map[string]struct {
 		nodes int
 		wrong []int
@@ -88,6 +90,7 @@ func TestClocksThatAreWrongForAMomentLeaveNoTrace(t *testing.T) {
 
 // A node starts with its clock ten years ahead, alone or in a cluster of three.
 func TestANodeThatStartsInAnotherYearDoesNotLeadTimeAway(t *testing.T) {
+	tier.Long(t)
 	for _, nodes := range []int{1, 3} {
 		bubble.Test(t, func(t *testing.T) {
 			var walls wallClocks
@@ -110,6 +113,7 @@ func TestANodeThatStartsInAnotherYearDoesNotLeadTimeAway(t *testing.T) {
 }
 
 func TestAClusterThatWasOffForDaysComesToThePresentAtOnce(t *testing.T) {
+	tier.Long(t)
 	for _, nodes := range []int{1, 3} {
 		bubble.Test(t, func(t *testing.T) {
 			c := clustertest.New(t, clustertest.Options{Nodes: nodes})
@@ -128,6 +132,7 @@ func TestAClusterThatWasOffForDaysComesToThePresentAtOnce(t *testing.T) {
 
 // The node whose clock is behind may found the cluster.
 func TestAFreshClusterIsStampedWithTheMiddleClock(t *testing.T) {
+	tier.Long(t)
 	founders := 0
 	for range 6 {
 		bubble.Test(t, func(t *testing.T) {
@@ -152,6 +157,7 @@ func TestAFreshClusterIsStampedWithTheMiddleClock(t *testing.T) {
 
 // The service cannot correct this by itself, so it reports it.
 func TestTimeThatIsAheadOfTheClocksIsReported(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var walls wallClocks
 		walls.set(2*time.Hour, 1, 2, 3)
@@ -182,6 +188,7 @@ func setTime(c *clustertest.Cluster, force bool) error {
 // Time that went astray is set back on every node, for every leader, and after
 // restarts. The leader's work begins anew.
 func TestTimeIsSetBack(t *testing.T) {
+	tier.Long(t)
 	for _, nodes := range []int{1, 3} {
 		bubble.Test(t, func(t *testing.T) {
 			var walls wallClocks
@@ -255,6 +262,7 @@ func TestTimeIsSetBack(t *testing.T) {
 }
 
 func TestTimeIsNotSetWhileTheClocksOfAMajorityDisagree(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var walls wallClocks
 		walls.set(10*time.Hour, 1, 2, 3)

@@ -9,11 +9,13 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // A caller that asks for a transfer again and again changes the leader five times
 // and then once in 5 s, whichever nodes lead.
 func TestTransfersOnRequestAreLimitedInTheWholeCluster(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		before, _ := c.Leader().Leader()
@@ -50,6 +52,7 @@ func TestTransfersOnRequestAreLimitedInTheWholeCluster(t *testing.T) {
 
 // The refusal says when to come back, and then the transfer is accepted.
 func TestARefusedTransferIsAcceptedWhenItSaid(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		for tries := 0; ; tries++ {
@@ -72,6 +75,7 @@ func TestARefusedTransferIsAcceptedWhenItSaid(t *testing.T) {
 
 // A node that is alone refuses at once: no write waits for it, and no budget is used.
 func TestATransferWithoutASuccessorHoldsNoWrite(t *testing.T) {
+	tier.Long(t)
 	for name, nodes := range map[string]int{"a single node": 1, "the other is cut off": 3} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -101,6 +105,7 @@ func TestATransferWithoutASuccessorHoldsNoWrite(t *testing.T) {
 
 // A dry run gives the error that the transfer would give, and uses up no budget.
 func TestADryRunOfATransferTellsWhetherItIsPossible(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		leader, demoted, voter := c.Leader(), c.Followers()[0], c.Followers()[1]

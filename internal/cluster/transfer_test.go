@@ -13,9 +13,11 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestLeadershipIsTransferredOnRequest(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		for range 4 {
@@ -39,6 +41,7 @@ func TestLeadershipIsTransferredOnRequest(t *testing.T) {
 }
 
 func TestATransferThatCannotBeIsRefusedAndChangesNothing(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		leader, f := c.Leader(), c.Followers()[0]
@@ -60,6 +63,7 @@ func TestATransferThatCannotBeIsRefusedAndChangesNothing(t *testing.T) {
 }
 
 func TestWritesAreHeldDuringATransfer(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		leader, f := c.Leader(), c.Followers()[0]
@@ -85,6 +89,7 @@ func TestWritesAreHeldDuringATransfer(t *testing.T) {
 }
 
 func TestLeadIsCalledOncePerTermAndWaitedFor(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		running, most := map[string]int{}, 0 // of one node: another may lead before a deposed one knows
@@ -130,6 +135,7 @@ func TestLeadIsCalledOncePerTermAndWaitedFor(t *testing.T) {
 }
 
 func TestALeaderWhoseWorkFailsHandsOver(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
 			good := cfg.NodeID == "n2"

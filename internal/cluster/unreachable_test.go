@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func wantConditionOf(t *testing.T, m *clustertest.Member, other, text string) {
@@ -30,6 +31,7 @@ func wantConditionOf(t *testing.T, m *clustertest.Member, other, text string) {
 }
 
 func TestANewNodeBehindAFirewallNamesAddressAndCause(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
@@ -61,6 +63,7 @@ func TestANewNodeBehindAFirewallNamesAddressAndCause(t *testing.T) {
 }
 
 func TestALostNodeIsNamedWithItsAddressAndTheLatestCause(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		c := clustertest.New(t, clustertest.Options{})
 		leader, lost := c.Leader(), c.Followers()[0]

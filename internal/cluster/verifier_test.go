@@ -7,9 +7,11 @@ import (
 	"testing/synctest"
 
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestVerificationIsSharedButNeverWithOneUnderWay(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		rounds := 0
 		gate := make(chan error)
@@ -43,6 +45,7 @@ func TestVerificationIsSharedButNeverWithOneUnderWay(t *testing.T) {
 }
 
 func TestNoVerificationIsLeftWithoutAnAnswer(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		v := newVerifier(func() error { return nil })
 		ctx, cancel := context.WithCancel(t.Context())

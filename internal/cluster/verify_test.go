@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/cluster/integrity"
+	"github.com/asctl/as/test/tier"
 )
 
 // only returns the one file that matches.
@@ -56,6 +57,7 @@ func shorten(t *testing.T, dir string, keep uint64) {
 }
 
 func TestAFlippedBitInTheDataIsRefused(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]struct {
 		damage func(t *testing.T, dir string)
 		want   string
@@ -121,6 +123,7 @@ func TestAFlippedBitInTheDataIsRefused(t *testing.T) {
 
 // A damaged snapshot is not needed while the log has all of its entries.
 func TestADamagedSnapshotThatTheLogCoversIsPutAside(t *testing.T) {
+	tier.Long(t)
 	for name, damage := range map[string]func(t *testing.T, dir string){
 		"state":       func(t *testing.T, dir string) { must(t, os.Truncate(only(t, dir+"/snapshots/*/state.bin"), 3)) },
 		"description": func(t *testing.T, dir string) { flip(t, only(t, dir+"/snapshots/*/meta.json"), `"Index":`) },
@@ -142,6 +145,7 @@ func TestADamagedSnapshotThatTheLogCoversIsPutAside(t *testing.T) {
 }
 
 func TestASnapshotThatWasNeverFinishedIsRemoved(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	finished := only(t, dir+"/snapshots/*")
 	must(t, os.CopyFS(dir+"/snapshots/2-9-1.tmp", os.DirFS(finished)))
@@ -153,6 +157,7 @@ func TestASnapshotThatWasNeverFinishedIsRemoved(t *testing.T) {
 
 // A damaged entry can be dropped if a snapshot covers it, as Raft would delete it later anyway.
 func TestADamagedEntryThatASnapshotHasIsDropped(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	flip(t, dir+"/raft.db", "label of x")
 	d := opened(t, dir)
@@ -197,6 +202,7 @@ func legacy(t *testing.T, dir string) {
 }
 
 func TestADirectoryOfAnEarlierVersionIsTakenOver(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	legacy(t, dir)
 	for range 2 {
@@ -223,6 +229,7 @@ func TestADirectoryOfAnEarlierVersionIsTakenOver(t *testing.T) {
 
 // Once the record of term and vote exists, the older separate values are not trusted.
 func TestTheRecordOfTermAndVoteIsMissed(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	legacy(t, dir)
 	must(t, opened(t, dir).close())
@@ -234,6 +241,7 @@ func TestTheRecordOfTermAndVoteIsMissed(t *testing.T) {
 
 // If the log is damaged while the node runs, the process ends before Raft reads the damage.
 func TestDamageAtRunTimeEndsTheProcess(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	d := opened(t, dir)
 	defer d.close()
@@ -252,6 +260,7 @@ func TestDamageAtRunTimeEndsTheProcess(t *testing.T) {
 }
 
 func TestADamagedEntryIsNotApplied(t *testing.T) {
+	tier.Long(t)
 	store := raft.NewInmemStore()
 	logs := &integrity.Log{LogStore: store}
 	l := &raft.Log{Index: 1, Term: 1, Data: []byte("data")}
@@ -266,6 +275,7 @@ func TestADamagedEntryIsNotApplied(t *testing.T) {
 
 // bbolt would panic over these pages, in another goroutine.
 func TestADamagedPageOfTheLogFileIsRefused(t *testing.T) {
+	tier.Long(t)
 	dir := filled(t)
 	good, err := os.ReadFile(dir + "/raft.db")
 	must(t, err)
@@ -292,6 +302,7 @@ func TestADamagedPageOfTheLogFileIsRefused(t *testing.T) {
 
 // An entry that arrives damaged does not mean that this node's disk failed.
 func TestARefusedEntryIsNotADiskFailure(t *testing.T) {
+	tier.Long(t)
 	d := newDisk(func(err error) { t.Error("the disk failed: ", err) })
 	logs := &integrity.Log{LogStore: raft.NewInmemStore()}
 	l := &raft.Log{Index: 1, Term: 1, Data: []byte("data")}

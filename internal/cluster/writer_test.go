@@ -17,9 +17,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestACallReturnsWhenItsEntryIsApplied(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		a := b.write("x")
 		if a.came() {
@@ -34,6 +36,7 @@ func TestACallReturnsWhenItsEntryIsApplied(t *testing.T) {
 }
 
 func TestARefusalBesideAWriteLeavesWhenTheEntryIsApplied(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		first, second := b.write("a"), b.write("b") // both places in flight are taken
 		x, no := b.write("x"), b.refuse()
@@ -51,6 +54,7 @@ func TestARefusalBesideAWriteLeavesWhenTheEntryIsApplied(t *testing.T) {
 }
 
 func TestARefusalAloneLeavesAfterAVerification(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.holding = make(chan struct{})
 		no := b.refuse()
@@ -66,6 +70,7 @@ func TestARefusalAloneLeavesAfterAVerification(t *testing.T) {
 }
 
 func TestARefusalThatCannotBeVerifiedIsNoRefusal(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.verify = raft.ErrNotLeader
 		b.wantReason(b.refuse(), autoscaling.NoLeader)
@@ -73,6 +78,7 @@ func TestARefusalThatCannotBeVerifiedIsNoRefusal(t *testing.T) {
 }
 
 func TestARefusalThatRestsOnAnEntryInFlightWaitsForIt(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("x")
 		no := b.do(context.Background(), func(tx *fsm.Tx) error {
@@ -90,6 +96,7 @@ func TestARefusalThatRestsOnAnEntryInFlightWaitsForIt(t *testing.T) {
 }
 
 func TestARefusalThatRestsOnALostEntryIsNoRefusal(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		x, no := b.write("x"), b.refuse()
 		b.fail(b.proposed()[0], raft.ErrLeadershipLost)
@@ -99,6 +106,7 @@ func TestARefusalThatRestsOnALostEntryIsNoRefusal(t *testing.T) {
 }
 
 func TestAFunctionThatPanicsFailsAlone(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b")
@@ -119,6 +127,7 @@ func TestAFunctionThatPanicsFailsAlone(t *testing.T) {
 }
 
 func TestASkippedEntryWroteNothingAndTheNextStartsFromWhatIsApplied(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		x, y := b.write("x"), b.write("y")
 		f := b.proposed()
@@ -138,6 +147,7 @@ func TestASkippedEntryWroteNothingAndTheNextStartsFromWhatIsApplied(t *testing.T
 }
 
 func TestAFailedEntryWroteNothingOrHasAnUnknownOutcome(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		for err, want := range map[error]autoscaling.Reason{
 			raft.ErrNotLeader:                    autoscaling.NoLeader, // the entry was not taken
@@ -155,6 +165,7 @@ func TestAFailedEntryWroteNothingOrHasAnUnknownOutcome(t *testing.T) {
 }
 
 func TestTwoEntriesAreInFlightWhatComesThenIsOne(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		var all []*answer
 		for i := range 10 {
@@ -175,6 +186,7 @@ func TestTwoEntriesAreInFlightWhatComesThenIsOne(t *testing.T) {
 }
 
 func TestAnEntryHasRoomFor512Functions(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b")
@@ -191,6 +203,7 @@ func TestAnEntryHasRoomFor512Functions(t *testing.T) {
 
 // Later functions would change the state that is about to be replaced.
 func TestAnEntryThatReplacesTheStateTakesNoMoreFunctions(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b")
@@ -206,6 +219,7 @@ func TestAnEntryThatReplacesTheStateTakesNoMoreFunctions(t *testing.T) {
 }
 
 func TestAFullEntryTakesNoMoreFunctions(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b")
@@ -224,6 +238,7 @@ func TestAFullEntryTakesNoMoreFunctions(t *testing.T) {
 }
 
 func TestAChangeThatFitsNoEntryIsRefused(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		a := b.do(context.Background(), func(tx *fsm.Tx) error {
 			tx.PutRequest(&autoscaling.Request{ID: "x", Answer: make([]byte, maxEntry+1)})
@@ -238,6 +253,7 @@ func TestAChangeThatFitsNoEntryIsRefused(t *testing.T) {
 
 // Otherwise, a request would wait for everything that another caller or the leader does.
 func TestRequestsTakeTurnsWithBatchesAndBackgroundWork(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b") // both places in flight are taken
@@ -260,6 +276,7 @@ func TestRequestsTakeTurnsWithBatchesAndBackgroundWork(t *testing.T) {
 }
 
 func TestAnEntryTakesNoMoreFunctionsAfterAWhile(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b")
@@ -280,6 +297,7 @@ func TestAnEntryTakesNoMoreFunctionsAfterAWhile(t *testing.T) {
 }
 
 func TestWhatDoesNotFitInTheQueueIsRefused(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b")
@@ -297,6 +315,7 @@ func TestWhatDoesNotFitInTheQueueIsRefused(t *testing.T) {
 }
 
 func TestAnOperationWhoseCallerGivesUpInTheQueueIsNotRun(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b")
@@ -313,6 +332,7 @@ func TestAnOperationWhoseCallerGivesUpInTheQueueIsNotRun(t *testing.T) {
 }
 
 func TestACallerThatGivesUpLaterGetsAnUnknownOutcome(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		ctx, cancel := context.WithCancel(context.Background())
 		a := b.do(ctx, func(tx *fsm.Tx) error { tx.PutNode(&autoscaling.Node{ID: "x"}); return nil })
@@ -322,6 +342,7 @@ func TestACallerThatGivesUpLaterGetsAnUnknownOutcome(t *testing.T) {
 }
 
 func TestAClosedWriterRefusesWhatWaitsAndWhatComes(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b")
@@ -333,6 +354,7 @@ func TestAClosedWriterRefusesWhatWaitsAndWhatComes(t *testing.T) {
 }
 
 func TestAStoppedWriterAnswersWhatItProposedAndKeepsTheRest(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		b := newBench(t)
 		x, y := b.write("x"), b.write("y")
@@ -357,6 +379,7 @@ func TestAStoppedWriterAnswersWhatItProposedAndKeepsTheRest(t *testing.T) {
 }
 
 func TestFunctionsOfABatchShareAnEntryAndFailAlone(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b") // both places in flight are taken
@@ -394,6 +417,7 @@ func TestFunctionsOfABatchShareAnEntryAndFailAlone(t *testing.T) {
 }
 
 func TestABatchWithoutACallerEndsBeforeItReturns(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b")
@@ -409,6 +433,7 @@ func TestABatchWithoutACallerEndsBeforeItReturns(t *testing.T) {
 }
 
 func TestBatchesLeaveRoomForSingleChanges(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		b.write("a")
 		b.write("b") // both places in flight are taken
@@ -433,6 +458,7 @@ func TestBatchesLeaveRoomForSingleChanges(t *testing.T) {
 }
 
 func TestFollowersAreToldOnceThatAnEntryIsCommitted(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		time.Sleep(quietAfter)
 		synctest.Wait()
@@ -455,6 +481,7 @@ func TestFollowersAreToldOnceThatAnEntryIsCommitted(t *testing.T) {
 }
 
 func TestFollowersAreToldAgainAfterALateCommit(t *testing.T) {
+	tier.Long(t)
 	withWriter(t, func(t *testing.T, b *bench) {
 		for entries := 1; entries <= maxInFlight; entries++ {
 			time.Sleep(time.Minute)

@@ -1,9 +1,14 @@
 package fsm
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/asctl/as/test/tier"
+)
 
 // Each launch looks its address up and then adds it.
 func TestALookupByAddressDoesNotMakeTheNextPutCopyTheIndex(t *testing.T) {
+	tier.Long(t)
 	l, groups := fleet(t, 1, 1000)
 	l.do(func(tx *Tx) {
 		n := 1000

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestFunctionsSeeWhatEarlierOnesWroteAndViewsDoNotUntilApplied(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	b := l.m.Begin(1, l.now, &l.ids)
@@ -43,6 +45,7 @@ func TestFunctionsSeeWhatEarlierOnesWroteAndViewsDoNotUntilApplied(t *testing.T)
 }
 
 func TestFailingFunctionLeavesNothingBehind(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	other := l.putGroup("other")
@@ -116,6 +119,7 @@ func TestFailingFunctionLeavesNothingBehind(t *testing.T) {
 }
 
 func TestRecordWrittenSeveralTimesIsEncodedOnce(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	b := l.m.Begin(1, l.now, &l.ids)
@@ -139,6 +143,7 @@ func TestRecordWrittenSeveralTimesIsEncodedOnce(t *testing.T) {
 }
 
 func TestGroupMadeAgainUnderItsUIDAfterDeleteHasNoOldChildren(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	l.do(func(tx *Tx) { tx.PutInstance(serving(uid, "i-1")) })
@@ -164,6 +169,7 @@ func TestGroupMadeAgainUnderItsUIDAfterDeleteHasNoOldChildren(t *testing.T) {
 }
 
 func TestForbiddenTransitionPanics(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	l.do(func(tx *Tx) { tx.PutInstance(serving(uid, "i-1")) })

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestOnlyTheNewestEventsAreKept(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("it needs many records")
 	}
@@ -45,6 +47,7 @@ func TestOnlyTheNewestEventsAreKept(t *testing.T) {
 }
 
 func TestEventsAfterAnIndex(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	if l.m.View().FirstEvent() != 0 || l.m.View().LastEvent() != 0 {
 		t.Error("there are events at the beginning")
@@ -69,6 +72,7 @@ func TestEventsAfterAnIndex(t *testing.T) {
 }
 
 func TestOldestRequestsAreForgottenByEveryReplica(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("it fills a table to its limit")
 	}
@@ -106,6 +110,7 @@ func TestOldestRequestsAreForgottenByEveryReplica(t *testing.T) {
 }
 
 func TestLongAnswersAreForgottenByEveryReplica(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("it fills a table to its limit")
 	}
@@ -137,6 +142,7 @@ func TestLongAnswersAreForgottenByEveryReplica(t *testing.T) {
 }
 
 func TestARequestIsNotForgottenForItself(t *testing.T) {
+	tier.Long(t)
 	b := NewMachine().Begin(1, 1_000, nil)
 	err := b.Run(func(tx *Tx) error {
 		answer := make([]byte, autoscaling.MaxAnswer)

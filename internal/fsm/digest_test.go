@@ -7,10 +7,12 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // A node of a version that does not know marks goes on as if there was none.
 func TestADigestMarkIsSkippedAndChangesNothing(t *testing.T) {
+	tier.Long(t)
 	var ids countedIDs
 	leader, follower := NewMachine(), NewMachine()
 	b := leader.Begin(1, 1, &ids)

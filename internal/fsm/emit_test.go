@@ -7,9 +7,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestEventsHoldSentencesUntilTheUpgradeIsFinalized(t *testing.T) {
+	tier.Long(t)
 	long := strings.Repeat("x", 900)
 	for _, message := range []note.Note{
 		note.MachineFinished("exit status 0"),

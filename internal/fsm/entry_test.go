@@ -10,11 +10,13 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm/codec/codectest"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestRecordsComeOutOfAnEntryAsTheyWentIn puts random records, with strings that
 // repeat within and between them, into one entry.
 func TestRecordsComeOutOfAnEntryAsTheyWentIn(t *testing.T) {
+	tier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))
 		var changes []change
@@ -51,6 +53,7 @@ func TestRecordsComeOutOfAnEntryAsTheyWentIn(t *testing.T) {
 }
 
 func TestRepeatedStringIsWrittenOnceInAnEntry(t *testing.T) {
+	tier.Long(t)
 	const message = "a message of some length that both events have"
 	put := func(n uint64) change {
 		return change{key: recordKey{kindEvent, key{n: n}}, op: opPut, record: &autoscaling.Event{Index: n, Message: message, GroupID: "ab", Subject: "ab"}}

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestOnlyOldEventsArePacked(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	const all = (freshChunks + 3) * eventsPerChunk
 	emit := func(tx *Tx, n int) {
@@ -48,6 +50,7 @@ func TestOnlyOldEventsArePacked(t *testing.T) {
 
 // The writer may still emit events when another leader's entry is applied, and readers have older states.
 func TestDroppedBatchLeavesTheEventsOfOthersAlone(t *testing.T) {
+	tier.Long(t)
 	emit := func(name string, count int) func(tx *Tx) {
 		return func(tx *Tx) {
 			for range count {

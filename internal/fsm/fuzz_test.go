@@ -5,11 +5,14 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // FuzzEntry checks that an entry is applied as a whole, or stops the machine and changes nothing. Each state that comes
 // of it can be saved and read again.
 func FuzzEntry(f *testing.F) {
+	tier.Long(f)
 	l := small(f)
 	for _, entry := range l.log { // each once more, as the next one
 		head, changes := decodeEntry(f, entry)

@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm/codec"
 	"github.com/asctl/as/internal/fsm/codec/codectest"
+	"github.com/asctl/as/test/tier"
 )
 
 // The golden files are what version 1 of the formats looks like. They are never
@@ -55,6 +56,7 @@ func golden(t *testing.T, file string) []byte {
 // TestGoldenEntriesAreReadAndWrittenInTheSameBytes decodes each change and
 // encodes it again.
 func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
+	tier.Long(t)
 	if *update {
 		writeGolden(t)
 	}
@@ -81,6 +83,7 @@ func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
 }
 
 func TestGoldenLogAndSnapshotGiveTheSameState(t *testing.T) {
+	tier.Long(t)
 	m := NewMachine()
 	applyEntry(t, m, golden(t, goldenPuts))
 	again := restored(t, golden(t, goldenSnapshot))

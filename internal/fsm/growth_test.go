@@ -9,10 +9,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // Instances are launched in portions, with ascending ids, and each changes a few times until it serves.
 func TestAGrowingGroupKeepsFewOldVersionsInMemory(t *testing.T) {
+	tier.Long(t)
 	const portions, portion = 150, 100
 	m := fsm.NewMachine()
 	do := func(index int, fn func(tx *fsm.Tx)) {

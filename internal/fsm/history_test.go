@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/test/tier"
 )
 
 // putPast puts an ended activity and a final instance of about a kilobyte each.
@@ -34,6 +35,7 @@ func pastOf(v View, group autoscaling.UID) (activities, instances int) {
 }
 
 func TestHistoryOfAGroupIsBounded(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	busy, quiet := l.putGroup("busy"), l.putGroup("quiet")
 	l.do(func(tx *Tx) { putPast(tx, quiet) })
@@ -72,6 +74,7 @@ func TestHistoryOfAGroupIsBounded(t *testing.T) {
 }
 
 func TestWhatEndedInThisMomentIsNotForgotten(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	web := l.putGroup("web")
 	l.do(func(tx *Tx) {
@@ -93,6 +96,7 @@ func TestWhatEndedInThisMomentIsNotForgotten(t *testing.T) {
 }
 
 func TestFullClusterSharesItsHistoryEqually(t *testing.T) {
+	tier.Long(t)
 	st := (&state{}).fork()
 	for n := range 1000 {
 		st.putGroup(group(autoscaling.UID(strings.Repeat("x", n+1)), strings.Repeat("x", n+1)))

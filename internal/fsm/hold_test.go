@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/test/tier"
 )
 
 // hold puts the cluster's record with a hold.
@@ -14,6 +15,7 @@ func hold(tx *Tx) {
 }
 
 func TestWhatIsHeldCannotBeChanged(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	l.do(hold)
@@ -39,6 +41,7 @@ func TestWhatIsHeldCannotBeChanged(t *testing.T) {
 }
 
 func TestEventsOfAHeldStateAreNotDelivered(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	l.do(func(tx *Tx) {
@@ -54,6 +57,7 @@ func TestEventsOfAHeldStateAreNotDelivered(t *testing.T) {
 }
 
 func TestADraftChangesWhatIsHeldAndNothingElse(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	l.do(hold)

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestFilesForOutsideHaveNoKeysOfInstances(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	l.putGroup("web")
 	l.do(func(tx *Tx) {
@@ -26,6 +28,7 @@ func TestFilesForOutsideHaveNoKeysOfInstances(t *testing.T) {
 }
 
 func TestEventsNameTheCallerThatCausedThem(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	l.do(func(tx *Tx) {
 		tx.Principal = "cert:alice"

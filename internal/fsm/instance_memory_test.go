@@ -8,10 +8,12 @@ import (
 	"unsafe"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestLiveInstancesAreSmall fails if a new field, or one in another place, makes every instance larger.
 func TestLiveInstancesAreSmall(t *testing.T) {
+	tier.Long(t)
 	const groups, perGroup, most = 100, 100, 720
 	l, _ := fleet(t, groups, perGroup)
 	snapshot := snapshotOf(t, l.m)
@@ -26,6 +28,7 @@ func TestLiveInstancesAreSmall(t *testing.T) {
 }
 
 func TestInstancesShareEqualAttachmentsUntilOneChanges(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	web := l.putGroup("web")
 	l.do(func(tx *Tx) {
@@ -56,6 +59,7 @@ func TestInstancesShareEqualAttachmentsUntilOneChanges(t *testing.T) {
 }
 
 func TestInstancesShareEqualSpecsUntilOneChanges(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	web := l.putGroup("web")
 	for n, id := range []autoscaling.InstanceID{"i-a", "i-b", "i-c"} {
@@ -84,6 +88,7 @@ func TestInstancesShareEqualSpecsUntilOneChanges(t *testing.T) {
 
 // Only the race detector sees this.
 func TestPutDoesNotWriteIntoSharedParts(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	i := typical(l.putGroup("web"), 1)
 	i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Zone = "zürich" })

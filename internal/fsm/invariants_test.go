@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm/codec"
+	"github.com/asctl/as/test/tier"
 )
 
 // sound makes a state in which everything that has an invariant is there.
@@ -75,6 +76,7 @@ func hookWait(hook string, deadline, start autoscaling.Time) autoscaling.HookWai
 }
 
 func TestSoundStateBreaksNoInvariant(t *testing.T) {
+	tier.Long(t)
 	l, _ := sound(t)
 	for name, m := range map[string]*Machine{"empty": NewMachine(), "leader": l.m, "follower": replay(t, l.log), "restored": restored(t, snapshotOf(t, l.m))} {
 		if broken := m.View().CheckInvariants(); len(broken) > 0 {
@@ -84,6 +86,7 @@ func TestSoundStateBreaksNoInvariant(t *testing.T) {
 }
 
 func TestEachBrokenInvariantIsReported(t *testing.T) {
+	tier.Long(t)
 	group := func(change func(g *autoscaling.Group)) func(tx *Tx, uid autoscaling.UID) {
 		return func(tx *Tx, uid autoscaling.UID) {
 			g := *tx.Group(uid)
@@ -248,6 +251,7 @@ func changeLatest(tx *Tx, latest int32) {
 
 // A lowered max size leaves surplus instances, which are removed one by one.
 func TestLoweredMaxSizeBreaksNoInvariant(t *testing.T) {
+	tier.Long(t)
 	l, uid := sound(t)
 	l.do(func(tx *Tx) {
 		g := *tx.Group(uid)

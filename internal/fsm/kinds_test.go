@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/fsm/codec"
+	"github.com/asctl/as/test/tier"
 )
 
 // decoded returns a record that a state has stored.
@@ -21,6 +22,7 @@ func decoded(k kind, stored any) any {
 }
 
 func TestTableHasEveryKindWithAllItsAttributes(t *testing.T) {
+	tier.Long(t)
 	names := map[string]bool{}
 	for number := kindCluster; number < kindCount; number++ {
 		k := lookup(uint64(number))
@@ -41,6 +43,7 @@ func TestTableHasEveryKindWithAllItsAttributes(t *testing.T) {
 // TestRecordsOfEveryKindAreFoundAndRemovedByTheirKey uses the table alone, as log and
 // snapshot do.
 func TestRecordsOfEveryKindAreFoundAndRemovedByTheirKey(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	l.do(func(tx *Tx) { putEachKind(tx, rand.New(rand.NewPCG(1, 1))) })
 	st := l.m.View().st.fork()
@@ -67,6 +70,7 @@ func TestRecordsOfEveryKindAreFoundAndRemovedByTheirKey(t *testing.T) {
 // TestKindIsNamedOnlyInTheTableAndByItsOperations keeps new kinds cheap: log, snapshot,
 // subscriptions and undo know them by the table.
 func TestKindIsNamedOnlyInTheTableAndByItsOperations(t *testing.T) {
+	tier.Long(t)
 	files, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)

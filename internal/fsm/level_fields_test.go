@@ -10,9 +10,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestParanoidMachineNoticesAFieldBelowItsLevel(t *testing.T) {
+	tier.Long(t)
 	type (
 		group    = autoscaling.Group
 		instance = autoscaling.Instance
@@ -51,6 +53,7 @@ func TestParanoidMachineNoticesAFieldBelowItsLevel(t *testing.T) {
 }
 
 func TestALevelIsFoundWithinAFieldOfALowerOne(t *testing.T) {
+	tier.Long(t)
 	type inner struct {
 		New int `level:"3"`
 	}
@@ -134,6 +137,7 @@ func (s storedKeys) problems(path string, t reflect.Type, nextLevel int32) (foun
 }
 
 func TestEveryKeyIsReleasedOrHasTheNextLevel(t *testing.T) {
+	tier.Long(t)
 	const file = "released-keys.json"
 	type release struct {
 		Level int32
@@ -169,6 +173,7 @@ func TestEveryKeyIsReleasedOrHasTheNextLevel(t *testing.T) {
 }
 
 func TestKeysThatTheReleaseCannotReadAreFound(t *testing.T) {
+	tier.Long(t)
 	type inner struct {
 		Released int `cbor:"1,keyasint,omitempty"`
 		Right    int `cbor:"2,keyasint,omitempty" level:"3"`

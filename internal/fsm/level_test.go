@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // raised returns a leader of a version that knows level 2, whose state has it.
@@ -20,6 +21,7 @@ func raised(t *testing.T) *leader {
 }
 
 func TestRecordsOfANewLevelWaitForIt(t *testing.T) {
+	tier.Long(t)
 	k := byNumber[kindBootstrap]
 	k.level = 2
 	defer func() { k.level = 0 }()
@@ -50,6 +52,7 @@ func TestRecordsOfANewLevelWaitForIt(t *testing.T) {
 }
 
 func TestAVersionThatIsTooOldNamesTheOneThatIsNeeded(t *testing.T) {
+	tier.Long(t)
 	l := raised(t)
 	wants := func(err error) {
 		t.Helper()
@@ -80,6 +83,7 @@ func TestAVersionThatIsTooOldNamesTheOneThatIsNeeded(t *testing.T) {
 }
 
 func TestTheLevelNeverFalls(t *testing.T) {
+	tier.Long(t)
 	l := raised(t)
 	defer func() {
 		if recover() == nil {

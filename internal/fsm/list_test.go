@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // checkList compares a list, entered at every place, with the records that it must have.
@@ -51,6 +52,7 @@ func checkIDs[T any, ID comparable](t *rapid.T, name string, l List[T], records 
 }
 
 func TestListsHaveTheRecordsFromEveryPlaceOn(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("it needs many records")
 	}
@@ -100,6 +102,7 @@ func TestListsHaveTheRecordsFromEveryPlaceOn(t *testing.T) {
 
 // A table of several levels has the counts that a list relies on, also after deletes.
 func TestListsOfLongTables(t *testing.T) {
+	tier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		var numbers table[int, int]
 		e := new(epoch)

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestLiveGroupsAreThoseWithInstancesThatAreNotFinal(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	l.do(func(tx *Tx) {
 		for id, states := range map[string][]autoscaling.InstanceState{
@@ -34,6 +36,7 @@ func TestLiveGroupsAreThoseWithInstancesThatAreNotFinal(t *testing.T) {
 }
 
 func TestSameInstancesTellsWhetherInstancesHaveChanged(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	a, b := l.putGroup("a"), l.putGroup("b")
 	l.do(func(tx *Tx) { tx.PutInstance(serving(a, "i-1")); tx.PutInstance(serving(b, "i-2")) })
@@ -48,6 +51,7 @@ func TestSameInstancesTellsWhetherInstancesHaveChanged(t *testing.T) {
 }
 
 func TestFewLiveGroupsAreFoundAmongMany(t *testing.T) {
+	tier.Long(t)
 	l, uids := fleet(t, 40, 0)
 	l.do(func(tx *Tx) {
 		for _, n := range []int{30, 5, 20, 10} {

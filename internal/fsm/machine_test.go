@@ -11,11 +11,13 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func readerOf(b []byte) *bufio.Reader { return bufio.NewReader(bytes.NewReader(b)) }
 
 func TestEntryThatCannotBeReadStopsTheMachineAndChangesNothing(t *testing.T) {
+	tier.Long(t)
 	l := small(t)
 	good := l.log[len(l.log)-1]
 	head, changes := decodeEntry(t, good)
@@ -76,6 +78,7 @@ func TestEntryThatCannotBeReadStopsTheMachineAndChangesNothing(t *testing.T) {
 }
 
 func TestChildOfAMissingGroupStopsTheMachine(t *testing.T) {
+	tier.Long(t)
 	b, err := encodeEntry(position{}, position{1, 1}, 1, []change{{
 		key: recordKey{kind: kindInstance}, op: opPut, record: serving("nowhere", "i-1"),
 	}})
@@ -88,6 +91,7 @@ func TestChildOfAMissingGroupStopsTheMachine(t *testing.T) {
 }
 
 func TestStampNeverGoesBack(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	l.putGroup("web")
 	stamp := l.m.View().Stamp()
@@ -103,6 +107,7 @@ func TestStampNeverGoesBack(t *testing.T) {
 }
 
 func TestActivityNumbersAreNotReusedAfterTheActivityIsGone(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	l.do(func(tx *Tx) { tx.PutActivity(&autoscaling.Activity{ID: tx.NewActivityID(), Group: uid}) })
@@ -121,6 +126,7 @@ func TestActivityNumbersAreNotReusedAfterTheActivityIsGone(t *testing.T) {
 }
 
 func TestIterationShowsTheRecordsOfWhenItBegan(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	l.do(func(tx *Tx) {
@@ -149,6 +155,7 @@ func TestIterationShowsTheRecordsOfWhenItBegan(t *testing.T) {
 
 // TestReadersNeverWaitForNorDisturbTheWriter is for the race detector.
 func TestReadersNeverWaitForNorDisturbTheWriter(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	l.do(func(tx *Tx) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // putTarget makes a notification target in a batch of its own.
@@ -44,6 +45,7 @@ func due(r Reader, target autoscaling.UID, now autoscaling.Time) []uint64 {
 }
 
 func TestEventsGoToTheTargetsThatWantThem(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	web, other := l.putGroup("web"), l.putGroup("other")
 	all, some, hooks, off := l.putTarget("all"), l.putTarget("some"), l.putTarget("hooks"), l.putTarget("off")
@@ -92,6 +94,7 @@ func TestEventsGoToTheTargetsThatWantThem(t *testing.T) {
 }
 
 func TestDeliveriesOfAnInstanceAreDueOneAfterAnother(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	web, target := l.putGroup("web"), l.putTarget("all")
 	l.subscribe(web, "all", "all")
@@ -138,6 +141,7 @@ func TestDeliveriesOfAnInstanceAreDueOneAfterAnother(t *testing.T) {
 }
 
 func TestFullOutboxTakesNoMoreAndForgetsTheOldestDead(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("it fills a table to its limit")
 	}
@@ -171,6 +175,7 @@ func TestFullOutboxTakesNoMoreAndForgetsTheOldestDead(t *testing.T) {
 }
 
 func TestTargetTakesItsDeliveriesAlong(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	web, target := l.putGroup("web"), l.putTarget("all")
 	l.subscribe(web, "all", "all")
@@ -193,6 +198,7 @@ func TestTargetTakesItsDeliveriesAlong(t *testing.T) {
 }
 
 func TestSubscriptionNamesTheTargetsThatHaveSomethingNew(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	web, target := l.putGroup("web"), l.putTarget("all")
 	l.putTarget("idle")
@@ -210,6 +216,7 @@ func TestSubscriptionNamesTheTargetsThatHaveSomethingNew(t *testing.T) {
 }
 
 func TestSubscriptionToTargetsIsNotWokenByAnythingElse(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	web, target := l.putGroup("web"), l.putTarget("all")
 	s := l.m.Subscribe().OnlyTargets()
@@ -230,6 +237,7 @@ func TestSubscriptionToTargetsIsNotWokenByAnythingElse(t *testing.T) {
 }
 
 func TestSubscriptionToEventsIsNotWokenByAnythingElse(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	s := l.m.Subscribe().OnlyEvents()
 	defer s.Close()
@@ -249,6 +257,7 @@ func TestSubscriptionToEventsIsNotWokenByAnythingElse(t *testing.T) {
 // A snapshot of an older version has a shorter head, without deliveries. This version writes
 // the same head as long as there was no delivery.
 func TestSnapshotFromBeforeThereWereDeliveriesIsRead(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	l.putGroup("web")
 	if parts := l.m.View().st.appendHead(nil)[0]; parts != 0x85 {

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestParanoidMachineNoticesAChangedRecord(t *testing.T) {
+	tier.Long(t)
 	for name, change := range map[string]func(l *leader, uid autoscaling.UID){
 		"by the function that put it": func(l *leader, uid autoscaling.UID) {
 			l.do(func(tx *Tx) {

@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm/codec"
 	"github.com/asctl/as/internal/fsm/codec/codectest"
+	"github.com/asctl/as/test/tier"
 )
 
 // The library in the mode whose bytes package codec writes.
@@ -78,6 +79,7 @@ func throughLibrary(t tb, k kind, record any) any {
 }
 
 func TestRecordsOfEveryKindAreEncodedAsTheLibraryDoes(t *testing.T) {
+	tier.Long(t)
 	for k := kindCluster; k < kindCount; k++ {
 		t.Run(k.String(), func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
@@ -154,6 +156,7 @@ func BenchmarkCodec(b *testing.B) {
 
 // The estimate must not be far below the size, since it bounds an entry.
 func TestSizeOfATypicalInstanceIsEstimated(t *testing.T) {
+	tier.Long(t)
 	i := typical("0197c3a4-0000-7000-8000-000000000001", 4711)
 	encoded, err := byNumber[kindInstance].codec.Append(nil, i, nil)
 	if err != nil {
@@ -165,6 +168,7 @@ func TestSizeOfATypicalInstanceIsEstimated(t *testing.T) {
 }
 
 func TestTimelinesOfAnyLengthAreEncodedAsTheLibraryDoes(t *testing.T) {
+	tier.Long(t)
 	i := typical("g", 1)
 	for n := range 260 {
 		i.Timeline = i.Timeline.With(autoscaling.TimelineEntry{State: autoscaling.Standby, Time: autoscaling.Time(n)})

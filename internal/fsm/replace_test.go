@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // stage stages the state at a leader.
@@ -20,6 +21,7 @@ func (l *leader) stage(v View) {
 }
 
 func TestARestoreReplacesTheStateOnEachNodeAlike(t *testing.T) {
+	tier.Long(t)
 	saved, running := newLeader(t), newLeader(t)
 	saved.do(func(tx *Tx) { putEachKind(tx, rand.New(rand.NewPCG(1, 1))) })
 	gone := running.putGroup("gone")
@@ -81,6 +83,7 @@ func TestARestoreReplacesTheStateOnEachNodeAlike(t *testing.T) {
 }
 
 func TestAnIncompleteStageIsFoundBeforeItIsUsed(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	l.putGroup("web")
 	l.stage(l.m.View())

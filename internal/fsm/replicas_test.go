@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // cluster is a log with replicas that get there in different ways.
@@ -102,6 +103,7 @@ func (c *cluster) commit(t *rapid.T, entry []byte) {
 // prepared, decoded, replayed or restored the state, show the same and have the same
 // bytes, and no view ever changes.
 func TestReplicasStayEqualHoweverTheyGetThere(t *testing.T) {
+	tier.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		c := &cluster{leader: NewMachine(), rival: NewMachine(), now: 1_000_000, term: 1}
 		c.leader.Paranoid()
@@ -213,6 +215,7 @@ func (c *cluster) checkReplays(t *rapid.T) {
 }
 
 func TestBatchWhoseStateWasDroppedCannotBeSealed(t *testing.T) {
+	tier.Long(t)
 	for name, drop := range map[string]func(l *leader){
 		"discard": func(l *leader) { l.m.Discard() },
 		"foreign entry": func(l *leader) {
@@ -241,6 +244,7 @@ func TestBatchWhoseStateWasDroppedCannotBeSealed(t *testing.T) {
 // If two entries had the same number, a third one that was made after the second could be
 // applied after the first.
 func TestNumberOfABatchIsNeverUsedAgain(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	put := func(id string) []byte {
 		b := l.m.Begin(1, l.now, &l.ids)

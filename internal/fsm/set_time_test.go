@@ -7,11 +7,13 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // An entry that sets time may lower the stamp, on the leader and on a replica that
 // reads it, and so does the snapshot.
 func TestAnEntryThatSetsTimeLowersTheStamp(t *testing.T) {
+	tier.Long(t)
 	leader, follower := NewMachine(), NewMachine()
 	index := uint64(0)
 	apply := func(now autoscaling.Time, fn func(tx *Tx) error) {
@@ -54,6 +56,7 @@ func TestAnEntryThatSetsTimeLowersTheStamp(t *testing.T) {
 }
 
 func TestAFunctionThatFailsDoesNotSetTime(t *testing.T) {
+	tier.Long(t)
 	m := NewMachine()
 	b := m.Begin(1, 1000, &countedIDs{})
 	_ = b.Run(func(tx *Tx) error { tx.PutCluster(&autoscaling.Cluster{ID: "c"}); return nil })

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // firstSlot is in the middle of a block.
@@ -53,6 +54,7 @@ func learnedLoads(r Reader, g autoscaling.UID) (loads []int) {
 }
 
 func TestSlotsAreKeptForTheirRetentionAndSurviveASnapshot(t *testing.T) {
+	tier.Long(t)
 	const day, block = 288, 36
 	l, g := withSlots(t, 15*day)
 	for n := 15 * day; n < 15*day+block; n++ { // each phase of a block
@@ -90,6 +92,7 @@ func TestSlotsAreKeptForTheirRetentionAndSurviveASnapshot(t *testing.T) {
 }
 
 func TestSlotsSurviveARestore(t *testing.T) {
+	tier.Long(t)
 	saved, g := withSlots(t, 50)
 	running := raised(t)
 	running.stage(saved.m.View())
@@ -101,6 +104,7 @@ func TestSlotsSurviveARestore(t *testing.T) {
 }
 
 func TestAnEarlierSlotDropsThoseAfterIt(t *testing.T) {
+	tier.Long(t)
 	l, g := withSlots(t, 100)
 	before := l.m.View()
 	l.do(func(tx *Tx) { putSlots(tx, g, 2); putSlots(tx, g, 5) })
@@ -116,6 +120,7 @@ func TestAnEarlierSlotDropsThoseAfterIt(t *testing.T) {
 }
 
 func TestSlotsGoWithTheirRuleOrGroup(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]struct {
 		change           func(*Tx, autoscaling.UID)
 		learned, history bool
@@ -147,6 +152,7 @@ func TestSlotsGoWithTheirRuleOrGroup(t *testing.T) {
 }
 
 func TestASlotIsNoChangeOfItsGroup(t *testing.T) {
+	tier.Long(t)
 	l, g := withSlots(t, 1)
 	before, changes := l.m.View(), l.m.Subscribe()
 	defer changes.Close()

@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestSnapshotOfAHundredThousandInstancesHasTheSameBytesAfterRestore(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("it needs many records")
 	}
@@ -22,6 +24,7 @@ func TestSnapshotOfAHundredThousandInstancesHasTheSameBytesAfterRestore(t *testi
 }
 
 func TestSnapshotShowsTheStateOfWhenItWasTaken(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	want := snapshotOf(t, l.m)
@@ -55,6 +58,7 @@ func small(t testing.TB) *leader {
 }
 
 func TestDamagedSnapshotIsRefusedAndTheStateKept(t *testing.T) {
+	tier.Long(t)
 	l := small(t)
 	whole := snapshotOf(t, l.m)
 	refused := func(damaged []byte, how string, at int) {
@@ -79,6 +83,7 @@ func TestDamagedSnapshotIsRefusedAndTheStateKept(t *testing.T) {
 }
 
 func TestSnapshotWithoutOneOfItsBlocksIsRefused(t *testing.T) {
+	tier.Long(t)
 	l := small(t)
 	whole := snapshotOf(t, l.m)
 	// The blocks' own checksums are right; only the last block knows.
@@ -106,6 +111,7 @@ func TestSnapshotWithoutOneOfItsBlocksIsRefused(t *testing.T) {
 }
 
 func TestSnapshotOfANewerFormatSaysSo(t *testing.T) {
+	tier.Long(t)
 	err := NewMachine().Restore(io.NopCloser(strings.NewReader("asstate 2\nwhatever")))
 	if err == nil || !isOlder(err) || !strings.Contains(err.Error(), "this node is older than the log") {
 		t.Errorf("error is %v", err)
@@ -113,6 +119,7 @@ func TestSnapshotOfANewerFormatSaysSo(t *testing.T) {
 }
 
 func TestPersistCancelsTheSinkWhenItFails(t *testing.T) {
+	tier.Long(t)
 	s, err := small(t).m.Snapshot()
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 func signalled(s *Subscription) bool {
@@ -23,6 +24,7 @@ func signalled(s *Subscription) bool {
 }
 
 func TestSubscriptionCollectsAppliedChanges(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	a, b := l.putGroup("a"), l.putGroup("b")
 	follower := replay(t, l.log)
@@ -61,6 +63,7 @@ func TestSubscriptionCollectsAppliedChanges(t *testing.T) {
 }
 
 func TestSubscriptionIgnoresBatchesThatAreNotApplied(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	uid := l.putGroup("web")
 	s := l.m.Subscribe()
@@ -87,6 +90,7 @@ func TestSubscriptionIgnoresBatchesThatAreNotApplied(t *testing.T) {
 }
 
 func TestChangesThatAreNotTakenStayBounded(t *testing.T) {
+	tier.Long(t)
 	const groups = 1500
 	var set uidSet
 	for n := range 20 * groups {
@@ -98,6 +102,7 @@ func TestChangesThatAreNotTakenStayBounded(t *testing.T) {
 }
 
 func TestViewHasExactlyTheChangesThatWereTakenWithIt(t *testing.T) {
+	tier.Long(t)
 	const groups = 2000
 	l := newLeader(t)
 	for n := range groups {

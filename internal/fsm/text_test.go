@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
 	"github.com/asctl/as/internal/fsm/codec/codectest"
+	"github.com/asctl/as/test/tier"
 )
 
 // badTexts returns the strings of a record that are not text, by reflection and
@@ -67,6 +68,7 @@ func badTexts(record any) []string {
 }
 
 func TestWhateverIsPutTheStateHoldsText(t *testing.T) {
+	tier.Long(t)
 	bad := 0
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 2))
@@ -99,6 +101,7 @@ func TestWhateverIsPutTheStateHoldsText(t *testing.T) {
 // TestOldStatesWithBadTextAreRead reads the files of version 1, which have it, and
 // finds what they delete again.
 func TestOldStatesWithBadTextAreRead(t *testing.T) {
+	tier.Long(t)
 	written := 0
 	_, changes := decodeEntry(t, golden(t, goldenPuts))
 	for _, c := range changes {
@@ -121,6 +124,7 @@ func TestOldStatesWithBadTextAreRead(t *testing.T) {
 // A record that an older leader wrote under a key that is not valid text is found under the
 // repaired key.
 func TestOldRecordWithABadKeyIsDeleted(t *testing.T) {
+	tier.Long(t)
 	const bad = "a\x00b\xff"
 	m := NewMachine()
 	entry, err := encodeEntry(position{}, position{1, 1}, 1, []change{{
@@ -148,6 +152,7 @@ func TestOldRecordWithABadKeyIsDeleted(t *testing.T) {
 }
 
 func TestTextForMachinesStaysByteForByte(t *testing.T) {
+	tier.Long(t)
 	l := newLeader(t)
 	script := "#!/bin/sh\necho \"\x1b[31mgröße\u009b\"\n"
 	l.do(func(tx *Tx) {

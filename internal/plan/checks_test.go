@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 func checking(ip string, check providers.MachineCheck) providers.Machine {
@@ -39,6 +40,7 @@ func (s *site) report(name, pool string, healthy bool) {
 }
 
 func TestAnInstanceServesOnlyWhileItsMachineCheckPasses(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web grace=0s")
 	s.start("i1", "h1", checking("10.0.0.1", providers.CheckStarting))
 	s.start("i2", "h1", checking("10.0.0.2", providers.CheckPassing))
@@ -60,6 +62,7 @@ func TestAnInstanceServesOnlyWhileItsMachineCheckPasses(t *testing.T) {
 }
 
 func TestALaunchWhoseMachineCheckNeverPassesSaysSo(t *testing.T) {
+	tier.Long(t)
 	for _, pools := range []string{"", "pools=edge/web"} {
 		s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=1 configuration=app "+pools)
 		s.start("i1", "h1", checking("10.0.0.1", providers.CheckStarting))
@@ -71,6 +74,7 @@ func TestALaunchWhoseMachineCheckNeverPassesSaysSo(t *testing.T) {
 }
 
 func TestMachineChecksThatAllFailAreAStorm(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 2, "configuration app", "group web max=4 desired=3 configuration=app grace=0s")
 	names := []string{"i1", "i2", "i3"}
 	for _, name := range names {
@@ -86,6 +90,7 @@ func TestMachineChecksThatAllFailAreAStorm(t *testing.T) {
 }
 
 func TestPoolsAvoidAnInstanceHoweverItFails(t *testing.T) {
+	tier.Long(t)
 	for name, fail := range map[string]func(*site){
 		"report of a caller":        func(s *site) { s.do("health web i1 unhealthy") },
 		"probe in the grace period": func(s *site) { s.report("i1", "", false) },
@@ -101,6 +106,7 @@ func TestPoolsAvoidAnInstanceHoweverItFails(t *testing.T) {
 }
 
 func TestDoctorReportsFailingChecksThatDoNotCount(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web", "drive")
 	s.report("i1", "web", false)
 	s.do("advance 59s")

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // whole returns the list or the pool of the group web.
@@ -21,6 +22,7 @@ func (s *site) whole(kind plan.SetKind) plan.Whole {
 }
 
 func TestTheEntryOfASharedAddressStaysTheSameWhenAnInstanceEnds(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 2, "configuration app ports=80", webGroupOfTwo)
 	s.start("i1", "h1", published("10.0.0.11", 32001))
 	s.start("i2", "h1", published("10.0.0.11", 32002))
@@ -32,6 +34,7 @@ func TestTheEntryOfASharedAddressStaysTheSameWhenAnInstanceEnds(t *testing.T) {
 }
 
 func TestAnInstanceWithoutATargetWaitsForNoDrain(t *testing.T) {
+	tier.Long(t)
 	lose := func(s *site) { s.list("i1", func(m *providers.Machine) { m.Endpoints = nil }) }
 	leave := func(s *site) { s.do("enter-standby web instances=i1 decrement") }
 	for name, steps := range map[string][]func(*site){"before the drain": {lose, leave}, "during the drain": {leave, lose}} {
@@ -54,6 +57,7 @@ func TestAnInstanceWithoutATargetWaitsForNoDrain(t *testing.T) {
 }
 
 func TestAMachineInItsMinimumUptimeKeepsItsEndpoint(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web")
 	m := at("172.17.0.2")
 	m.MinUptime = time.Minute
@@ -67,6 +71,7 @@ func TestAMachineInItsMinimumUptimeKeepsItsEndpoint(t *testing.T) {
 }
 
 func TestAConflictNamesNothingOfAnotherNamespace(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 2, "configuration app ports=80", "group web max=1 desired=1 configuration=app")
 	s.start("i1", "h1", at("172.17.0.2"))
 	spec := autoscaling.DefaultGroupSpec()

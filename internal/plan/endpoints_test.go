@@ -17,6 +17,7 @@ import (
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/test/tier"
 )
 
 // site is a story whose machines are as a test lists them.
@@ -138,6 +139,7 @@ func published(ip string, port int) providers.Machine {
 const webGroupOfTwo = "group web max=4 desired=2 configuration=app pools=edge/web lists=files/db grace=0s"
 
 func TestPoolsGetEndpointsAndListsTheSharedAddressOnce(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 2, "configuration app ports=80", webGroupOfTwo)
 	s.start("i1", "h1", published("10.0.0.11", 32001))
 	s.start("i2", "h1", published("10.0.0.11", 32002))
@@ -158,6 +160,7 @@ func TestPoolsGetEndpointsAndListsTheSharedAddressOnce(t *testing.T) {
 }
 
 func TestALaunchAtAnotherInstancesEndpointFails(t *testing.T) {
+	tier.Long(t)
 	const reached, worker = "configuration=app pools=edge/web", "configuration=worker"
 	for name, c := range map[string]struct {
 		first, second string
@@ -188,6 +191,7 @@ func TestALaunchAtAnotherInstancesEndpointFails(t *testing.T) {
 }
 
 func TestAContainerMayPublishPortsAtItsBoughtHost(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 3, "configuration app ports=80", "configuration host",
 		"group hosts max=1 desired=1 configuration=host", webGroupOfTwo)
 	hosts := *s.World.Group("hosts")
@@ -201,6 +205,7 @@ func TestAContainerMayPublishPortsAtItsBoughtHost(t *testing.T) {
 }
 
 func TestALaunchWaitsForTheEndOfTheMachineWhoseAddressItGot(t *testing.T) {
+	tier.Long(t)
 	for _, ends := range []bool{true, false} {
 		s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web")
 		s.start("i1", "h1", at("172.17.0.2"))
@@ -222,6 +227,7 @@ func TestALaunchWaitsForTheEndOfTheMachineWhoseAddressItGot(t *testing.T) {
 }
 
 func TestInstancesInServiceAtOneAddressAreAFinding(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 2, "configuration app ports=80", webGroupOfTwo)
 	s.start("i1", "h1", at("172.17.0.2"))
 	s.start("i2", "h2", at("172.17.0.3"))
@@ -232,6 +238,7 @@ func TestInstancesInServiceAtOneAddressAreAFinding(t *testing.T) {
 }
 
 func TestPortsThatAConfigurationWithEndpointsLacksAreRejected(t *testing.T) {
+	tier.Long(t)
 	for _, c := range []struct {
 		edit func(*autoscaling.GroupSpec)
 		want string
@@ -258,6 +265,7 @@ func TestPortsThatAConfigurationWithEndpointsLacksAreRejected(t *testing.T) {
 }
 
 func TestOverlappingNetworksAreAFinding(t *testing.T) {
+	tier.Long(t)
 	for _, c := range []struct {
 		second           string
 		shared1, shared2 bool
@@ -280,6 +288,7 @@ func TestOverlappingNetworksAreAFinding(t *testing.T) {
 }
 
 func TestNothingNewIsStoredBelowLevel2(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 1, "configuration app ports=80", webGroupOfTwo)
 	checked := at("172.17.0.2")
 	checked.Check = providers.CheckFailing

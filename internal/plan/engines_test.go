@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/test/tier"
 )
 
 // engineWorld is a hostWorld whose hosts have architectures: arm64 if their name or type contains "arm", and else
@@ -97,6 +98,7 @@ func (w *engineWorld) wantMismatches(most int) {
 }
 
 func TestAnImageIsNotTriedAgainWhereItCannotRun(t *testing.T) {
+	tier.Long(t)
 	w := newEngineWorld(t, "arm", "x86")
 	w.run(`web image=amd64 n=2; 30s; ? web 2/2, fixed [0 2], !BACK_OFF, WRONG_ARCHITECTURE;
 		scale web 5; 5m; ? web 4/5, for which the image is not, !BACK_OFF`)
@@ -109,12 +111,14 @@ func TestAnImageIsNotTriedAgainWhereItCannotRun(t *testing.T) {
 }
 
 func TestAHostThatEmulatesAnImageKeepsGettingIt(t *testing.T) {
+	tier.Long(t)
 	w := newEngineWorld(t, "arm", "emulating-arm")
 	w.run("web image=amd64 n=2; 2m; scale web 4; 1m; ? web 4/4, fixed [0 4]")
 	w.wantMismatches(1)
 }
 
 func TestADeployFailsOnlyIfNoArchitectureRunsItsImage(t *testing.T) {
+	tier.Long(t)
 	w := newEngineWorld(t, "arm", "x86")
 	w.run("web image=both n=2; 1m; web image=amd64; 5m; ? refresh SUCCESSFUL, fixed [0 2], dips 0;" +
 		"scale web 3; 1m; ? fixed [0 3], WRONG_ARCHITECTURE; scale web 2; 1m")
@@ -127,6 +131,7 @@ func TestADeployFailsOnlyIfNoArchitectureRunsItsImage(t *testing.T) {
 }
 
 func TestNoFurtherHostIsRentedThatCannotRunTheImage(t *testing.T) {
+	tier.Long(t)
 	for _, types := range []string{"arm", "unlisted-arm"} {
 		w := newEngineWorld(t)
 		w.run("hosts hasty types=" + types + "; web image=amd64 n=1; 20m; " +
@@ -140,6 +145,7 @@ func TestNoFurtherHostIsRentedThatCannotRunTheImage(t *testing.T) {
 }
 
 func TestASelectorChoosesHostsAndTypesByArchitecture(t *testing.T) {
+	tier.Long(t)
 	w := newEngineWorld(t, "arm", "x86")
 	w.run("hosts types=arm,x86; web image=amd64")
 	w.do("selector", func(tx *fsm.Tx) error {
@@ -156,6 +162,7 @@ func TestASelectorChoosesHostsAndTypesByArchitecture(t *testing.T) {
 }
 
 func TestRestartsOfAnEngineAreNoCrashes(t *testing.T) {
+	tier.Long(t)
 	for isInterrupted, want := range map[bool]string{
 		true:  "? web 2/2, !CRASH_LOOP, !BACK_OFF, !INSTANCES_CRASHING; web image=2; %s; 5m; ? refresh SUCCESSFUL",
 		false: "? INSTANCES_CRASHING; 20m; web image=2; %s; 5m; ? refresh ROLLED_BACK",

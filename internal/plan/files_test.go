@@ -8,9 +8,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAListingDoesNotStartAMachineThatMayLackItsFiles(t *testing.T) {
+	tier.Long(t)
 	for _, needs := range []string{"nothing", "files", "token", "warm"} {
 		s := script.After("configuration web; group web max=1 desired=1 configuration=web; step")
 		i := *s.InstanceNamed("i1")

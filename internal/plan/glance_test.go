@@ -6,11 +6,13 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	controlstory "github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 // Whether launches wait after early failures may depend on all instances of the group. A glance
 // must not read them.
 func TestGlanceLeavesLaunchesThatMayHaveToWaitToPasses(t *testing.T) {
+	tier.Long(t)
 	for leaving, want := range map[string]int{"3": 1, "4": 0} {
 		s := controlstory.Run("configuration web", "group web min=0 max=9 desired="+leaving+" configuration=web cooldown=0s", "drive",
 			"set-desired web 0", "set-desired web 1")

@@ -9,11 +9,13 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 // A replacement that is launched first and held by a back-off begins when the back-off
 // ends. Nothing else wakes the group.
 func TestAHeldReplacementWakesTheGroup(t *testing.T) {
+	tier.Long(t)
 	w := controltest.New()
 	var group autoscaling.UID
 	w.MustDo(func(tx *fsm.Tx) error {

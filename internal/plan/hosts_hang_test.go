@@ -8,9 +8,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestRentedHostsThatHangAreGivenBack(t *testing.T) {
+	tier.Long(t)
 	playHosts(t, "finalize; hosts", map[string]string{
 		"with workers": `web n=8; 20m; hang hosts; 50s; ? bought 2, started 8; 2m;
 			? hosts [4 4], web 8/8, bought 3, started 12, !HOST_UNREACHABLE`,

@@ -3,6 +3,8 @@ package plan_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func playHosts(t *testing.T, opening string, scripts map[string]string) {
@@ -12,6 +14,7 @@ func playHosts(t *testing.T, opening string, scripts map[string]string) {
 }
 
 func TestHostsAreBought(t *testing.T) {
+	tier.Long(t)
 	playHosts(t, "hosts", map[string]string{
 		"and given back": `web n=6; 30s; ? web HOST_ON_ITS_WAY, web SCALE_OUT IN_PROGRESS; 1m;
 			? hosts [2 4], hosts 2/2, web SCALE_OUT SUCCESSFUL; scale web 0; 11m;
@@ -70,6 +73,7 @@ func TestHostsAreBought(t *testing.T) {
 }
 
 func TestHostsAreGivenBack(t *testing.T) {
+	tier.Long(t)
 	playHosts(t, "hosts", map[string]string{
 		"fixed ones fill first": `fixed; hosts min=1; 2m; web n=5; 1m; ? fixed [4], hosts [1]; scale web 4; 15m;
 			? hosts [0], min_size`,
@@ -103,6 +107,7 @@ func TestHostsAreGivenBack(t *testing.T) {
 }
 
 func TestHostsAreDrainedBeforeTheyGo(t *testing.T) {
+	tier.Long(t)
 	playHosts(t, "hosts max=2; web n=8; 2m", map[string]string{
 		"refresh": `hosts image=2; 10m;
 			? hosts refresh SUCCESSFUL, hosts [4 4], bought 4, peak 3, dips 0`,

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // BenchmarkInventory compares listings of 100,000 machines in a hundred groups: the same listing
@@ -95,6 +96,7 @@ func BenchmarkInventory(b *testing.B) {
 
 // A provider may have made two machines for an instance. When one of them goes, the instance is not lost.
 func TestInstanceWithTwoMachinesKeepsTheOther(t *testing.T) {
+	tier.Long(t)
 	s := controltest.New()
 	s.Write(func(tx *fsm.Tx) {
 		g := &autoscaling.Group{Meta: autoscaling.Meta{UID: "g", Namespace: "default", ID: "web"}}
@@ -119,6 +121,7 @@ func TestInstanceWithTwoMachinesKeepsTheOther(t *testing.T) {
 
 // An engine may forget a start that it could not write down.
 func TestMachineWhoseStartIsForgottenIsLost(t *testing.T) {
+	tier.Long(t)
 	s := controltest.New()
 	put := func(running bool) fsm.View {
 		s.Write(func(tx *fsm.Tx) {
@@ -151,6 +154,7 @@ func TestMachineWhoseStartIsForgottenIsLost(t *testing.T) {
 
 // A launch may have gone on elsewhere while the first host was still making its machine.
 func TestMachineOnTheHostOfItsInstanceCounts(t *testing.T) {
+	tier.Long(t)
 	s := controltest.New()
 	s.Write(func(tx *fsm.Tx) {
 		g := &autoscaling.Group{Meta: autoscaling.Meta{UID: "g", Namespace: "default", ID: "web"}}

@@ -6,9 +6,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestWhatAJobRuns(t *testing.T) {
+	tier.Long(t)
 	given := autoscaling.JobSpec{Command: []string{"migrate"}}
 	own := autoscaling.JobSpec{OwnCommand: true}
 	for _, test := range []struct {

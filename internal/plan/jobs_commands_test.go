@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // simCommand is a command in a machine of the cloud.
@@ -113,6 +114,7 @@ func (w *jobWorld) endSimCommands() (next autoscaling.Time) {
 }
 
 func TestJobsInInstances(t *testing.T) {
+	tier.Long(t)
 	playAll(t, 4, "volume; deploy; create exclusive; 1m", map[string]string{
 		"beside the instance": `run; ! exclusive; exec; 15s; ? jobs [RUNNING], machines 1, records 1, pool 1;
 			1m; ? jobs [SUCCEEDED], code 0, starts [v1 exec]`,

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 func playAll(t *testing.T, level int32, opening string, scripts map[string]string) {
@@ -21,6 +22,7 @@ func playAll(t *testing.T, level int32, opening string, scripts map[string]strin
 }
 
 func TestJobs(t *testing.T) {
+	tier.Long(t)
 	playAll(t, 3, "deploy; create empty sleepy hooks", map[string]string{
 		"is no instance": `run; ? jobs [PENDING]; 15s; ? jobs [RUNNING], desired 0, records 0, pool 0; remove; ! j-;
 			1m; ? jobs [SUCCEEDED], code 0, records 0, machines 0; kill; ! has ended`,
@@ -53,6 +55,7 @@ func TestJobs(t *testing.T) {
 }
 
 func TestPreDeployInANewGroup(t *testing.T) {
+	tier.Long(t)
 	playAll(t, 3, "deploy", map[string]string{
 		"needs refreshes": "create migrating manual; ! on_change",
 		"comes first": `create migrating; 20s; ? SCALE_OUT IN_PROGRESS, records 0; run; ! preDeploy;
@@ -69,6 +72,7 @@ func TestPreDeployInANewGroup(t *testing.T) {
 }
 
 func TestPreDeployInARefresh(t *testing.T) {
+	tier.Long(t)
 	playAll(t, 3, "deploy; create migrating; 1m", map[string]string{
 		"once a version": `deploy; 20s; ? refresh CANARY j-; 3m; ? refresh SUCCESSFUL; remove; 1m; refresh all; 3m;
 			revert 1; 3m; ? starts [job1 v1 job2 v2 v2 v2 v1]`,
@@ -88,6 +92,7 @@ func TestPreDeployInARefresh(t *testing.T) {
 }
 
 func TestNoOldLaunchOutlastsAPreDeploy(t *testing.T) {
+	tier.Long(t)
 	w := newJobWorld(t, 1, 3, nil)
 	w.play("deploy never-up; create migrating; 1m; last 0s; deploy")
 	w.settle(w.runningRefresh)
@@ -97,6 +102,7 @@ func TestNoOldLaunchOutlastsAPreDeploy(t *testing.T) {
 }
 
 func TestExclusiveGroups(t *testing.T) {
+	tier.Long(t)
 	playAll(t, 3, "volume; deploy; create exclusive; 1m", map[string]string{
 		"settings":                 "set large; ! must be 1; set warm; ! two machines; set gapless; ! below 100",
 		"standby":                  "standby; ? allows no standby",
@@ -136,6 +142,7 @@ func TestExclusiveGroups(t *testing.T) {
 }
 
 func TestTheMachineOfAJob(t *testing.T) {
+	tier.Long(t)
 	for _, c := range []struct{ configured, command, args []string }{
 		{nil, nil, []string{"work"}},
 		{[]string{"serve"}, []string{"work"}, nil},
@@ -164,6 +171,7 @@ func TestTheMachineOfAJob(t *testing.T) {
 }
 
 func TestAJobFailsToStartOnlyIfThatIsCertain(t *testing.T) {
+	tier.Long(t)
 	for class, want := range map[providers.Class]autoscaling.JobState{
 		providers.Failed: autoscaling.JobFailed, providers.UnknownOutcome: autoscaling.JobUnknown,
 		providers.StaleEpoch: autoscaling.JobUnknown, providers.Unauthorized: autoscaling.JobUnknown,
@@ -185,6 +193,7 @@ func TestAJobFailsToStartOnlyIfThatIsCertain(t *testing.T) {
 }
 
 func TestAWaitingJobIsNotLaunchedAsAnInstance(t *testing.T) {
+	tier.Long(t)
 	w := newJobWorld(t, 1, 3, nil)
 	w.play("deploy; create empty; quota 1; last 1h; run; run; 30s; quota 2; desired 1")
 	group, id := w.group().UID, w.jobs()[1].ID
@@ -198,6 +207,7 @@ func TestAWaitingJobIsNotLaunchedAsAnInstance(t *testing.T) {
 }
 
 func TestTheRemovalOfAHostWaitsForTheVolumeOfAnIdleGroup(t *testing.T) {
+	tier.Long(t)
 	for script, waits := range map[string]bool{"1s": true, "release": false, "delete": false, "silence; fence": false} {
 		w := newJobWorld(t, 1, 3, nil)
 		w.play("volume; deploy; create exclusive; 1m; desired 0; 1m;" + script)

@@ -1,8 +1,13 @@
 package plan_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/asctl/as/test/tier"
+)
 
 func TestAWarmPoolIsPreemptedByJobs(t *testing.T) {
+	tier.Long(t)
 	playAll(t, 3, "deploy; create large warm; 3m; ? machines 3", map[string]string{
 		"on full hosts":  "shrink; run; 90s; ? jobs [SUCCEEDED]; 5m; ? machines 3",
 		"in the quota":   "quota 3; run; 90s; ? jobs [SUCCEEDED]; 5m; ? machines 3",

@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // attached is a world with an attached instance at its first step, and the group.
@@ -62,6 +63,7 @@ func only(t *testing.T, w *controltest.World, group autoscaling.UID, action plan
 }
 
 func TestWhatAnAnswerToAdoptMeans(t *testing.T) {
+	tier.Long(t)
 	running := providers.Machine{ID: "m-1", State: providers.MachineRunning, Addresses: []string{"10.9.0.1"}}
 	for name, c := range map[string]struct {
 		answer  providers.Machine
@@ -100,6 +102,7 @@ func TestWhatAnAnswerToAdoptMeans(t *testing.T) {
 }
 
 func TestAdoptSpecIsThatOfTheMachineThatWasLookedAt(t *testing.T) {
+	tier.Long(t)
 	w, _, i := attached(t, true)
 	want := providers.AdoptSpec{
 		Instance: string(i.ID), Group: "namespaces/default/groups/web", MachineID: "m-1", CreateTime: w.Now.Std(), StopTimeout: 7 * time.Second,
@@ -112,6 +115,7 @@ func TestAdoptSpecIsThatOfTheMachineThatWasLookedAt(t *testing.T) {
 // Listings confirm an attached machine whose adoption got no response, and report
 // attached machines that are missing.
 func TestListingsOfAttachedMachines(t *testing.T) {
+	tier.Long(t)
 	w, group, i := attached(t, false)
 	inventory := plan.Inventory{Provider: "sim", Lag: time.Second}
 	compare := func(at time.Duration, machines ...providers.Machine) (facts []plan.Fact, strangers []providers.Machine) {
@@ -155,6 +159,7 @@ func TestListingsOfAttachedMachines(t *testing.T) {
 }
 
 func TestMachinesOfAnAdoptedIncarnationAreOurs(t *testing.T) {
+	tier.Long(t)
 	w, group, i := attached(t, true)
 	w.Drive()
 	machine := providers.Machine{ID: "m-1", Instance: string(i.ID), Incarnation: "before", State: providers.MachineRunning}
@@ -181,6 +186,7 @@ func TestMachinesOfAnAdoptedIncarnationAreOurs(t *testing.T) {
 }
 
 func TestStrangersAreNotThoseThatWereLetGo(t *testing.T) {
+	tier.Long(t)
 	w, group, i := attached(t, false)
 	incarnation := string(w.View().Cluster().Incarnation)
 	ours := providers.Machine{ID: "m-1", Instance: string(i.ID), Incarnation: incarnation, State: providers.MachineRunning}

@@ -15,6 +15,7 @@ import (
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 var monthDays = flag.Int("sim.days", 30, "days that the simulated month has")
@@ -27,6 +28,7 @@ const monthGroups = 50
 // the whole state once a day, and in the end everything has to come to rest.
 // Replay a month with -sim.seed.
 func TestAMonthOfFiftyGroups(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("a month takes a while")
 	}

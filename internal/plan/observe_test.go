@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 // measuredWorld has one group, which is a minute old, and its samples.
@@ -72,6 +73,7 @@ var (
 )
 
 func TestWhatRulesObserve(t *testing.T) {
+	tier.Long(t)
 	type world = *measuredWorld
 	tracking := func(m autoscaling.Metric, seconds int) *autoscaling.Rule {
 		return &autoscaling.Rule{TargetTracking: &autoscaling.TrackingRule{Metric: m, Period: time.Duration(seconds) * time.Second}}
@@ -133,6 +135,7 @@ func TestWhatRulesObserve(t *testing.T) {
 }
 
 func TestWhatAlarmsObjectTo(t *testing.T) {
+	tier.Long(t)
 	type world = *measuredWorld
 	simple := func(kind autoscaling.AdjustmentType, by int32) autoscaling.Rule {
 		return autoscaling.Rule{Simple: &autoscaling.SimpleRule{AdjustmentType: kind, Adjustment: by}}
@@ -213,6 +216,7 @@ func BenchmarkObserve(b *testing.B) {
 }
 
 func TestARuleOnCPUSeesTheWarmUpAndTheRequests(t *testing.T) {
+	tier.Long(t)
 	w := newMeasuredWorld(t, 2, time.Hour)
 	rule := &autoscaling.Rule{TargetTracking: &autoscaling.TrackingRule{Metric: measuredCPU, Period: 15 * time.Second}}
 	w.sample(autoscaling.Metric{Source: "provider", Name: metrics.GroupMean("cpu_utilization")}, metrics.Warming, 95)

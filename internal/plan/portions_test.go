@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // largest is how many instances one function of the writer may change.
@@ -81,6 +82,7 @@ func (w *watched) settle() {
 // TestNoFunctionChangesALargeGroupAtOnce takes a large group through all changes that
 // concern each of its instances.
 func TestNoFunctionChangesALargeGroupAtOnce(t *testing.T) {
+	tier.Long(t)
 	const size = 2600
 	s := controlstory.Run("configuration web", "group web min=0 max=3000 desired=0 configuration=web",
 		"hook web/slow TERMINATING timeout=600s default=CONTINUE")

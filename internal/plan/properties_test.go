@@ -10,11 +10,13 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 // Without faults, a group reaches its desired capacity within a bounded number of passes
 // after any requests and from any state. Further decisions change nothing.
 func TestWellBehavedProviderReachesDesiredWithinAFewPasses(t *testing.T) {
+	tier.Long(t)
 	// Begin, create, allow, start, register, check; a removal takes as many, and
 	// where the bound is reached launches wait for the removals before them.
 	const passes = 40
@@ -43,6 +45,7 @@ func TestWellBehavedProviderReachesDesiredWithinAFewPasses(t *testing.T) {
 // Launches and removals that are under way count: a new request does not repeat what an
 // earlier one has begun, however many passes there are between them.
 func TestWhatIsUnderWayCountsOnce(t *testing.T) {
+	tier.Long(t)
 	rapid.Check(t, func(r *rapid.T) {
 		s := newSimulation(r, rapid.Uint64().Draw(r, "seed"))
 		s.calm = true
@@ -80,6 +83,7 @@ func TestWhatIsUnderWayCountsOnce(t *testing.T) {
 // The service itself never takes a group below its min, nor above its max and
 // surge, while machines fail as they like.
 func TestNeverBelowMinByOurDoingNorAboveTheBound(t *testing.T) {
+	tier.Long(t)
 	rapid.Check(t, func(r *rapid.T) {
 		s := newSimulation(r, rapid.Uint64().Draw(r, "seed"))
 		g := s.drawGroup(r)
@@ -115,6 +119,7 @@ func TestNeverBelowMinByOurDoingNorAboveTheBound(t *testing.T) {
 
 // Two passes over the same state make the same plan.
 func TestLookDependsOnStateAndTimeOnly(t *testing.T) {
+	tier.Long(t)
 	rapid.Check(t, func(r *rapid.T) {
 		s := newSimulation(r, rapid.Uint64().Draw(r, "seed"))
 		g := s.drawGroup(r)

@@ -6,9 +6,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestTotalsCountOnlyIfTheNewInstancesAloneFailed(t *testing.T) {
+	tier.Long(t)
 	type counts = autoscaling.CohortTraffic
 	g := &autoscaling.Group{}
 	g.Refresh = &autoscaling.RefreshStatus{}

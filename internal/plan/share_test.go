@@ -9,9 +9,11 @@ import (
 	script "github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestTheLeaderAndTheNodesCheckEachPortAsItsGroupSays(t *testing.T) {
+	tier.Long(t)
 	s := script.After("configuration web ports=80; group web min=1 max=5 configuration=web pools=edge/web; drive")
 	s.MustDo(func(tx *fsm.Tx) error {
 		_, err := s.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, control.GroupName{Namespace: "default", ID: "web"},

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // newDeployCase returns a simulation without faults in which the group "web" runs version 2, which is the template.
@@ -42,6 +43,7 @@ func (d *deploys) wantEnd(state autoscaling.RefreshState) {
 }
 
 func TestRefreshReplacesInstancesWhoseWeightsUseUpTheSurge(t *testing.T) {
+	tier.Long(t)
 	heavy := autoscaling.Template{Image: good, InstanceTypes: []autoscaling.InstanceType{{Type: "large", Weight: 2}}}
 	d := newDeployCase(t, heavy, func(g *autoscaling.GroupSpec) { g.Desired = 5 })
 	d.weighted = true
@@ -51,6 +53,7 @@ func TestRefreshReplacesInstancesWhoseWeightsUseUpTheSurge(t *testing.T) {
 }
 
 func TestScaleOutLaunchesTheSourceWhileACanaryWaitsForRoom(t *testing.T) {
+	tier.Long(t)
 	d := newDeployCase(t, autoscaling.Template{Image: good}, func(g *autoscaling.GroupSpec) { g.Desired = 2 })
 	d.tight = true
 	d.setQuotas(autoscaling.Quota{Name: autoscaling.QuotaInstances, Limit: 2})
@@ -69,6 +72,7 @@ func TestScaleOutLaunchesTheSourceWhileACanaryWaitsForRoom(t *testing.T) {
 }
 
 func TestRefreshWithoutRoomEndsAlthoughOldInstancesCrashInALoop(t *testing.T) {
+	tier.Long(t)
 	d := newDeployCase(t, autoscaling.Template{Image: crashes}, func(g *autoscaling.GroupSpec) {
 		g.Desired, g.Maintenance = 1, autoscaling.Maintenance{MinHealthyPercent: 100, MaxHealthyPercent: 200}
 	})
@@ -78,6 +82,7 @@ func TestRefreshWithoutRoomEndsAlthoughOldInstancesCrashInALoop(t *testing.T) {
 }
 
 func TestCanaryWaitsForTheRoomThatIsBeingFreed(t *testing.T) {
+	tier.Long(t)
 	for name, takeRoom := range map[string]func(*deploys){
 		"canary of the refresh before": func(d *deploys) { d.deploy(good) },
 		"warm instance": func(d *deploys) {
@@ -98,6 +103,7 @@ func TestCanaryWaitsForTheRoomThatIsBeingFreed(t *testing.T) {
 }
 
 func TestRefreshOfASleepingGroupWithoutRoomIsNotSuccessful(t *testing.T) {
+	tier.Long(t)
 	d := newDeployCase(t, autoscaling.Template{Image: good}, func(g *autoscaling.GroupSpec) {
 		g.Desired, g.ScaleToZero = 0, &autoscaling.ScaleToZero{IdleTime: time.Minute, HoldTimeout: time.Minute}
 	})
@@ -109,6 +115,7 @@ func TestRefreshOfASleepingGroupWithoutRoomIsNotSuccessful(t *testing.T) {
 }
 
 func TestFrozenRefreshOwesNothingAfterAScaleIn(t *testing.T) {
+	tier.Long(t)
 	d := newDeployCase(t, autoscaling.Template{Image: good}, func(g *autoscaling.GroupSpec) { g.Desired = 2 })
 	d.tight = true
 	d.setQuotas(autoscaling.Quota{Name: autoscaling.QuotaInstances, Limit: 2})
@@ -123,6 +130,7 @@ func TestFrozenRefreshOwesNothingAfterAScaleIn(t *testing.T) {
 }
 
 func TestACanaryThatAFrozenNodeBlocksIsReplaced(t *testing.T) {
+	tier.Long(t)
 	d := newDeployCase(t, autoscaling.Template{Image: good}, func(g *autoscaling.GroupSpec) { g.Desired = 2 })
 	d.deploy(good)
 	for range 5 {

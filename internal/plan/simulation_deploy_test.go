@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -25,6 +26,7 @@ var deploySeedsFlag = flag.Int("sim.deploys", defaultDeploySeeds, "how many seed
 // TestDeploySimulation deploys good and bad versions in the world of TestSimulation. Its seeds are short and many, since
 // a refresh needs a group that is left alone now and then. Replay a seed with -sim.seed.
 func TestDeploySimulation(t *testing.T) {
+	tier.Long(t, "simulations", "reasons")
 	first, last := uint64(1), uint64(*deploySeedsFlag)
 	if *seedFlag != 0 {
 		first, last = *seedFlag, *seedFlag

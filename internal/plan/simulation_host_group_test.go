@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/test/tier"
 )
 
 var hostSeedsFlag = flag.Uint64("sim.hosts", 10, "how many seeds TestHostSimulation runs")
@@ -18,6 +19,7 @@ var tenantGroups = []string{"web", "api", "db"}
 // TestHostSimulation disturbs a hostWorld at random. Even seeds have no faults, so no group may lose capacity in them.
 // Replay one with -sim.seed.
 func TestHostSimulation(t *testing.T) {
+	tier.Long(t, "host-simulations", "reasons")
 	seeds := []uint64{80} // a small container takes the room that a drain had found for a large one
 	for n := range *hostSeedsFlag {
 		seeds = append(seeds, n+1)

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/test/tier"
 )
 
 const defaultJobSeeds = 100
@@ -23,6 +24,7 @@ var jobSeedsFlag = flag.Uint64("sim.jobs", defaultJobSeeds, "how many seeds Test
 // TestJobSimulation disturbs a jobWorld at random. Odd seeds change the leader at every step. Replay one with -sim.seed.
 // Half of the seeds have a max size at which a large group meets its runaway bound. A third have jobs in instances.
 func TestJobSimulation(t *testing.T) {
+	tier.Long(t, "simulations", "reasons")
 	first, last := uint64(1), *jobSeedsFlag
 	if *seedFlag != 0 {
 		first, last = *seedFlag, *seedFlag

@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 var rentalSeedsFlag = flag.Uint64("sim.rentals", 16, "how many seeds TestRentalSimulation runs")
@@ -23,6 +24,7 @@ var uselessImages = []string{"never-joins", "never-starts", "falls-silent", "die
 // TestRentalSimulation checks that after its first hour, a group in which nothing serves rents at most one machine in
 // each billing period. Replay a seed with -sim.seed.
 func TestRentalSimulation(t *testing.T) {
+	tier.Long(t, "host-simulations", "reasons")
 	first, last, judged := uint64(1), *rentalSeedsFlag, 0
 	if *seedFlag != 0 {
 		first = *seedFlag
@@ -47,6 +49,7 @@ func TestRentalSimulation(t *testing.T) {
 
 // Below state level 4, only the backoffs bound the rentals.
 func TestTheRentalSimulationNoticesAMissingLimit(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(10) {
 		w := newRentalWorld(t, seed+1)
 		w.disturb()

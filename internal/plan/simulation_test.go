@@ -18,6 +18,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/fsm/codec"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 var (
@@ -32,6 +33,7 @@ var (
 // change the groups and leaders change. Safety is checked after each step, and the
 // settled state after the faults have ended. Replay a seed with -sim.seed.
 func TestSimulation(t *testing.T) {
+	tier.Long(t, "simulations", "reasons")
 	seeds := make([]uint64, *seedsFlag)
 	for n := range seeds {
 		seeds[n] = uint64(n + 1)

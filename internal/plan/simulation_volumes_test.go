@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 const defaultVolumeSeeds = 20
@@ -17,6 +18,7 @@ var volumeSeedsFlag = flag.Uint64("sim.volumes", defaultVolumeSeeds, "how many s
 // TestVolumeSimulation disturbs a volumeWorld at random, with restores, changes of groups and hosts, silent hosts and
 // failing programs. Replay a seed with -sim.seed.
 func TestVolumeSimulation(t *testing.T) {
+	tier.Long(t, "simulations", "reasons")
 	first, last := uint64(1), *volumeSeedsFlag
 	if *seedFlag != 0 {
 		first, last = *seedFlag, *seedFlag
@@ -50,6 +52,7 @@ func (w *witness) Fatalf(format string, args ...any) {
 }
 
 func TestTheVolumeSimulationNoticesLaunchesWithoutACheck(t *testing.T) {
+	tier.Long(t)
 	missed := map[string]bool{"which is of": true, "starts while": true, "starts on the empty": true}
 	for seed := uint64(1); seed <= 200 && len(missed) > 0; seed++ {
 		found := &witness{}

@@ -8,9 +8,11 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestMachinesGetTheTokenOfTheirInstance(t *testing.T) {
+	tier.Long(t)
 	w := controltest.New()
 	key := &autoscaling.InstanceKey{Number: 1, Secret: []byte("secret")}
 	w.MustDo(func(tx *fsm.Tx) error {
@@ -38,6 +40,7 @@ func TestMachinesGetTheTokenOfTheirInstance(t *testing.T) {
 }
 
 func TestOnlyVersionsFromAfterTheUpgradeArePulledAgain(t *testing.T) {
+	tier.Long(t)
 	for _, upgraded := range []bool{false, true} {
 		if got := plan.VersionSpec(&autoscaling.ConfigurationVersion{Version: 1, HeedsCheck: upgraded}).Version; (got != "") != upgraded {
 			t.Errorf("upgraded %t: version %q", upgraded, got)

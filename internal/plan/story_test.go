@@ -17,6 +17,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/test/tier"
 )
 
 var update = flag.Bool("update", false, "write the golden files of the stories")
@@ -32,6 +33,7 @@ type story struct {
 // TestStories compares what the event log tells of typical lives with
 // testdata/*.txt. They are the workflow of the design, line by line.
 func TestStories(t *testing.T) {
+	tier.Long(t)
 	for name, tell := range map[string]func(*story){
 		"launch":            tellLaunch,
 		"removal":           tellRemoval,

@@ -9,11 +9,13 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 // The decisions of a pass reach the writer in any order. So all tasks of a group that are
 // due at once make one decision, with the sizes of the task that was created last.
 func TestScheduledTasksOfAnInstantAreOneDecision(t *testing.T) {
+	tier.Long(t)
 	w := controltest.New()
 	var group autoscaling.UID
 	w.MustDo(func(tx *fsm.Tx) error {

@@ -12,9 +12,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAFencedHostHoldsNoLaunch(t *testing.T) {
+	tier.Long(t)
 	for name, script := range map[string]string{
 		"at step CREATE": "2s",
 		"not begun":      "0s",
@@ -47,6 +49,7 @@ func TestAFencedHostHoldsNoLaunch(t *testing.T) {
 }
 
 func TestAnOldInstanceSaysThatItWaitsForAnImage(t *testing.T) {
+	tier.Long(t)
 	w := newVolumeWorld(t, 1, 4, map[string]int{})
 	w.play("default/db mount=data exclusive manual mortal; 10s; unknown v2; default/db image=v2; 5m")
 	told := func() string {

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // lists reports whether the group of that full name lists the volume now.
@@ -64,6 +65,7 @@ func playShared(t *testing.T, start string, scripts map[string]string) {
 }
 
 func TestGroupsThatShareAVolumeChooseOneHost(t *testing.T) {
+	tier.Long(t)
 	const together = "; 2m; ? hosts in use: 1; - serves 0, warning, blamed"
 	playShared(t, "0s", map[string]string{
 		"concurrent":       "WEB BOTH n=3; WORKER BOTH n=2" + together + "; ? web serves 3, worker serves 2",
@@ -89,6 +91,7 @@ func TestGroupsThatShareAVolumeChooseOneHost(t *testing.T) {
 }
 
 func TestSharersFindTheDataThatIsThere(t *testing.T) {
+	tier.Long(t)
 	playShared(t, "stranger h1; stop-stranger", map[string]string{
 		"a writer":    "WEB BOTH n=3; 2m; ? web serves 3, web is on [h1]; - @h0, @h3, @h4, warning",
 		"a reader":    "WEB mount=data:ro share=data; 1m; ? starts [web@h1]",
@@ -104,6 +107,7 @@ func TestSharersFindTheDataThatIsThere(t *testing.T) {
 }
 
 func TestAGroupKeepsItsDataWhenItStartsOrStopsSharing(t *testing.T) {
+	tier.Long(t)
 	const stays = "; WEB image=v2; 3m; ? refresh SUCCESSFUL, web serves 1; - @h0, @h3, @h4"
 	playShared(t, "WEB mount=data on=h1 manual; 1m; WEB anywhere", map[string]string{
 		"ordinary, running": "WEB share=data; WORKER BOTH; 1m; WEB n=3; 1m; ? web is on [h1], worker is on [h1]",
@@ -124,6 +128,7 @@ func TestAGroupKeepsItsDataWhenItStartsOrStopsSharing(t *testing.T) {
 }
 
 func TestSharersStayOnTheirHost(t *testing.T) {
+	tier.Long(t)
 	const moved = "WEB n=2; WORKER n=1; 3m; ? web serves 2, worker serves 1; - is on [h0, gone from"
 	playShared(t, "WEB mount=data share=data+logs n=2; WORKER mount=logs share=data+logs exclusive; 1m", map[string]string{
 		"a deploy":            "WEB image=v2; 5m; ? refresh SUCCESSFUL, web is on [h0]; - warning, uneven",
@@ -144,6 +149,7 @@ func TestSharersStayOnTheirHost(t *testing.T) {
 }
 
 func TestOnlyOneNamespaceSharesAVolume(t *testing.T) {
+	tier.Long(t)
 	playShared(t, "WEB BOTH zones=a; WORKER BOTH zones=a; 1m", map[string]string{
 		"listed":               "APP by=admin BOTH; ! another namespace",
 		"listed by its editor": "APP share=data; ! data",
@@ -160,6 +166,7 @@ func TestOnlyOneNamespaceSharesAVolume(t *testing.T) {
 
 // TestSharedVolumeSimulation is TestVolumeSimulation for groups that mostly list their volumes.
 func TestSharedVolumeSimulation(t *testing.T) {
+	tier.Long(t, "reasons")
 	first, last := uint64(1), *volumeSeedsFlag
 	if *seedFlag != 0 {
 		first = *seedFlag

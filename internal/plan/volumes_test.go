@@ -3,6 +3,8 @@ package plan_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // playVolumes runs each script in a world of its own, in which the hosts h0, h1 and h3 have their ids as labels.
@@ -18,6 +20,7 @@ func playVolumes(t *testing.T, level int32, start string, scripts map[string]str
 }
 
 func TestAnExclusiveGroupWaitsForAnyOtherWriter(t *testing.T) {
+	tier.Long(t)
 	const restored = "save; DB delete; 1m; CACHE mount=data exclusive; 1m; "
 	const waits = "; 20m; ? db serves 0, writes volume data on host h0; "
 	for _, level := range []int32{3, 4} {
@@ -35,6 +38,7 @@ func TestAnExclusiveGroupWaitsForAnyOtherWriter(t *testing.T) {
 }
 
 func TestAnExclusiveGroupStartsWhereItsDataIs(t *testing.T) {
+	tier.Long(t)
 	const twice = "DB on=h3 n=1; 1m; DB n=0; 1m; DB anywhere; DB exclusive n=1; 10m; ? db serves 0, hosts h1, h3 each; "
 	for _, level := range []int32{3, 4} {
 		playVolumes(t, level, "DB mount=data on=h1; 1m; DB n=0; 1m; DB anywhere", map[string]string{
@@ -70,6 +74,7 @@ func TestAnExclusiveGroupStartsWhereItsDataIs(t *testing.T) {
 }
 
 func TestNoLaunchMountsAVolumeThatItsEditorsMayNotShare(t *testing.T) {
+	tier.Long(t)
 	const refused = "; 5m; ? starts [db@h0], has not shared it; - blamed"
 	playVolumes(t, 4, "DB mount=data exclusive on=h0; 1m; DB anywhere; 2m; DB n=0; 1m; 0s", map[string]string{
 		"after a restore": "save; APP mount=data on=ssd; DB delete; 1m; restore; label h0 ssd; 2m; - app@",
@@ -99,6 +104,7 @@ func TestNoLaunchMountsAVolumeThatItsEditorsMayNotShare(t *testing.T) {
 }
 
 func TestAnUpgradeKeepsWhatIsSharedAndNothingMore(t *testing.T) {
+	tier.Long(t)
 	playVolumes(t, 3, "DB mount=data on=h0; 1m; DB n=0; 1m", map[string]string{
 		"shared": "APP by=admin mount=data on=h0 n=0; upgrade; APP n=1; 1m; DB n=1; APP zones=a image=v2; 3m; - not shared",
 		"planted before its owner": `APP mount=logs on=ssd; upgrade; CACHE by=admin mount=logs on=h1; 1m; label h1 ssd; 5m;
@@ -108,6 +114,7 @@ func TestAnUpgradeKeepsWhatIsSharedAndNothingMore(t *testing.T) {
 }
 
 func TestAnExclusiveGroupStopsOnlyWhenTheNextImageIsThere(t *testing.T) {
+	tier.Long(t)
 	playVolumes(t, 3, "DB mount=data exclusive; 1m", map[string]string{
 		"slow":         "pulling v2; DB image=v2; 2m; ? db serves 1, until host h0 has the new image; pulled; 2m; ? SUCCESSFUL",
 		"unknown":      "unknown v2; DB image=v2; 2m; ? starts [db@h0], db serves 1, ROLLED_BACK, no such image",
@@ -119,6 +126,7 @@ func TestAnExclusiveGroupStopsOnlyWhenTheNextImageIsThere(t *testing.T) {
 
 // Its image may declare a VOLUME, whose data only that host has.
 func TestAnExclusiveGroupWithoutANamedVolumeStaysWhileItsHostCanTakeIt(t *testing.T) {
+	tier.Long(t)
 	const elsewhere = "; - @h0, @h1, @h4"
 	playVolumes(t, 4, "DB exclusive on=h3 manual; 1m; DB anywhere", map[string]string{
 		"stopped":  "DB n=0; 1m; DB n=1; 1m; ? starts [db@h3 db@h3]",

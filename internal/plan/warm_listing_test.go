@@ -8,9 +8,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestListingsFromBeforeAResumeAreNotBelieved(t *testing.T) {
+	tier.Long(t)
 	s := script.After("configuration web; group web max=1 desired=1 configuration=web warm=1 reuse; drive")
 	inventory := plan.Inventory{Provider: "sim"}
 	list := func(before fsm.View, state providers.MachineState) *autoscaling.Instance {

@@ -3,9 +3,12 @@ package plan_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestWastedMachinesAreRentedSeldom(t *testing.T) {
+	tier.Long(t)
 	playHosts(t, "finalize; hourly", map[string]string{
 		"hosts that fall silent": `hosts image=falls-silent spare=500 max=6; 4m; ? bought 2, MACHINES_WASTED;
 			? 2 machines in a row, they cost 0.1., stopped responding soon; 12h; ? bought 8`,
@@ -33,6 +36,7 @@ func TestWastedMachinesAreRentedSeldom(t *testing.T) {
 }
 
 func TestAFixedGroupRentsAgainImmediately(t *testing.T) {
+	tier.Long(t)
 	for change, want := range map[string]int{
 		"vms image=2": 3, "resume vms": 3, "vms timeout=20m": 3, "vms zones=b": 3, "scale vms 4; vms max=9": 0,
 	} {
@@ -47,6 +51,7 @@ func TestAFixedGroupRentsAgainImmediately(t *testing.T) {
 }
 
 func TestOnlyListedNamespacesCauseRentals(t *testing.T) {
+	tier.Long(t)
 	playHosts(t, "finalize; hosts for=shop", map[string]string{
 		"instances":       "web n=10 apart; 5m; ? bought 0, does not list namespace default; hosts for=default; 2m; ? web 10/10",
 		"jobs":            "web; run web 1m; 5m; ? bought 0",
@@ -66,6 +71,7 @@ func TestOnlyListedNamespacesCauseRentals(t *testing.T) {
 }
 
 func TestUselessHostsAreNotKeptUnseen(t *testing.T) {
+	tier.Long(t)
 	playHosts(t, "hosts", map[string]string{
 		"all is reserved": "hosts reserved=8000 spare=500; web n=1; 5m; ? bought 0, HOSTS_WITHOUT_CAPACITY, leaves no capacity",
 		"on one type":     "hosts types=small,large; hosts reserved=4000 spare=500; 5m; ? machines [a/large]",

@@ -7,9 +7,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAGroupWithoutZonesUsesThoseOfAllHosts(t *testing.T) {
+	tier.Long(t)
 	s := newSite(t, 2, "configuration app")
 	hosts := func(zones ...string) {
 		var all []autoscaling.Host

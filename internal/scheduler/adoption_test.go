@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // outdated is a group of two whose instances were all replaced since its state was saved.
@@ -81,6 +82,7 @@ func (o *outdated) loseAllData(t *testing.T) {
 }
 
 func TestUnknownMachinesServeUntilTheirReplacementsDo(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		o := newOutdated(t, 2)
 		defer func() { o.resign() }()
@@ -114,6 +116,7 @@ func TestUnknownMachinesServeUntilTheirReplacementsDo(t *testing.T) {
 }
 
 func TestAMachineThatWasLaunchingInTheBackupStaysInThePool(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		o := newOutdated(t, 0)
 		defer func() { o.resign() }()
@@ -137,6 +140,7 @@ func TestAMachineThatWasLaunchingInTheBackupStaysInThePool(t *testing.T) {
 }
 
 func TestATakeOverRecordsWhatRunsAndLaunchesNothing(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		o := newOutdated(t, 3)
 		defer func() { o.resign() }()
@@ -178,6 +182,7 @@ func TestATakeOverRecordsWhatRunsAndLaunchesNothing(t *testing.T) {
 }
 
 func TestATakeOverFollowsTheWarmPoolAsItIsNow(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		o := &outdated{fixture: newFixture(t, options{cloud: cloud}), sim: cloud}
@@ -212,6 +217,7 @@ func TestATakeOverFollowsTheWarmPoolAsItIsNow(t *testing.T) {
 }
 
 func TestAClusterWithMachinesOfItsOwnTakesNoOtherOver(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		o := newOutdated(t, 2)
 		o.loseAllData(t)
@@ -227,6 +233,7 @@ func TestAClusterWithMachinesOfItsOwnTakesNoOtherOver(t *testing.T) {
 }
 
 func TestATakeOverAdoptsMachinesThatWereParkedAfterTheBackup(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		o := &outdated{fixture: newFixture(t, options{cloud: cloud}), sim: cloud}

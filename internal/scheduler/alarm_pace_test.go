@@ -8,9 +8,11 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAlarmsAreEvaluatedAsSamplesArriveButNotMoreOften(t *testing.T) {
+	tier.Long(t)
 	const seconds = 100
 	for every, most := range map[time.Duration]int{
 		10 * time.Millisecond:   seconds + 1, // a flood
@@ -52,6 +54,7 @@ func TestAlarmsAreEvaluatedAsSamplesArriveButNotMoreOften(t *testing.T) {
 // TestAlarmsWithoutDataRest looks at the evaluations of an alarm that gets no samples, as a
 // leader may have by the thousand.
 func TestAlarmsWithoutDataRest(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -94,6 +97,7 @@ func TestAlarmsWithoutDataRest(t *testing.T) {
 }
 
 func TestBreachScalesOutBeforeTheNextTick(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{limits: Limits{AlarmInterval: 30 * time.Second}})
 		f.configure()

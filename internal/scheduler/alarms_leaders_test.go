@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/test/tier"
 )
 
 // alarm makes an alarm over the pushed metric "m" with a rule of its own that
@@ -68,6 +69,7 @@ func (f *fixture) wantDesired(g autoscaling.UID, n int32, when string) {
 }
 
 func TestSteadyLoadIsNotScaledInByANewLeader(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -97,6 +99,7 @@ func TestSteadyLoadIsNotScaledInByANewLeader(t *testing.T) {
 }
 
 func TestAlarmAsksOnceAPeriodUnderAnyNumberOfLeaders(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -123,6 +126,7 @@ func TestAlarmAsksOnceAPeriodUnderAnyNumberOfLeaders(t *testing.T) {
 
 // If the maximum of some samples is above the threshold, missing samples cannot change that.
 func TestNewLeaderScalesOutOnWhatMoreSamplesCannotUndo(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -143,6 +147,7 @@ func TestNewLeaderScalesOutOnWhatMoreSamplesCannotUndo(t *testing.T) {
 // A leader does not scale in before it has the samples of a whole window, even if the missing
 // ones could not change the result.
 func TestPartialWindowNeverScalesIn(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

@@ -8,10 +8,12 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // Each alarm is always in ALARM, and maps the metric to a size. The larger size wins, also on the way down.
 func TestAlarmsWithStepRulesAgreeOnTheLargerSize(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/test/tier"
 )
 
 func (f *fixture) ruleAndAlarm(group string) {
@@ -33,6 +34,7 @@ func (f *fixture) ruleAndAlarm(group string) {
 }
 
 func TestBreachOfAPushedMetricScalesOut(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -68,6 +70,7 @@ func TestBreachOfAPushedMetricScalesOut(t *testing.T) {
 
 // Of two alarms that are raised by the same samples, the one that wants more wins, whatever their ids.
 func TestAlarmsThatAreRaisedTogetherAgree(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -96,6 +99,7 @@ func TestAlarmsThatAreRaisedTogetherAgree(t *testing.T) {
 
 // A sum leaves out the current second. So the evaluation on a single sample does not count it yet.
 func TestSumOfASingleSampleRaisesTheAlarm(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -122,6 +126,7 @@ func TestSumOfASingleSampleRaisesTheAlarm(t *testing.T) {
 }
 
 func TestScheduledTaskRunsAtItsTime(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

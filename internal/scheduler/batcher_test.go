@@ -10,9 +10,11 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestBatcherKeepsNoItemThatWasTaken(t *testing.T) {
+	tier.Long(t)
 	b := newBatcher[*[32]byte](nil, "", nil, nil)
 	var items []weak.Pointer[[32]byte]
 	for range 3 * maxFacts {
@@ -32,6 +34,7 @@ func TestBatcherKeepsNoItemThatWasTaken(t *testing.T) {
 }
 
 func TestSlowFactsAreWrittenInSeveralFunctions(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		term := newTerm(f.scheduler, providers.Fence{})

@@ -1,9 +1,14 @@
 package scheduler
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/asctl/as/test/tier"
+)
 
 // A listing ends a long pause early, so a call that waits must notice that.
 func TestCallsDoNotSleepThroughTheWholePauseOfABreaker(t *testing.T) {
+	tier.Long(t)
 	var b breaker
 	for range 2 * breakerLimit { // as many calls fail at the same time
 		b.done(false)

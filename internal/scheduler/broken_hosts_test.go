@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // faultyCloud is a cloud whose host h1 has a fault until it is repaired.
@@ -47,6 +48,7 @@ func fullDisk(class providers.Class) error {
 }
 
 func TestLaunchesLeaveAHostWithALastingError(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]struct {
 		at    simtest.Op
 		fault error
@@ -70,6 +72,7 @@ func TestLaunchesLeaveAHostWithALastingError(t *testing.T) {
 }
 
 func TestTheOnlyHostRecoversUnderAnotherLeader(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		hosts := simHosts{"h1": {Zone: "default", Instances: 99}}
 		f, cloud := withFaultyHost(t, hosts, simtest.OpEnsure, fullDisk(providers.OutOfCapacity))

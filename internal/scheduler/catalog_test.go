@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // untidyVendor fails once, and then returns the same faulty catalog in changing order.
@@ -35,6 +36,7 @@ func (v *untidyVendor) Catalog(context.Context) (autoscaling.Catalog, error) {
 }
 
 func TestCatalogIsAskedSeldomAndWrittenWhenItDiffers(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		vendor := &untidyVendor{Compute: newCloud(t)}
 		f := newFixture(t, options{cloud: vendor, limits: Limits{ObserveInterval: 10 * time.Second}})

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/cloud"
+	"github.com/asctl/as/test/tier"
 )
 
 // cloudFixture has the group "web" on a memoryCloud.
@@ -118,13 +118,14 @@ func onEach(request string, fault cloudFault) func(string) cloudFault {
 }
 
 func soakSize(usual, soak int) int {
-	if os.Getenv("SOAK") != "" {
+	if tier.In("simulations") {
 		return soak
 	}
 	return usual
 }
 
 func TestCloudConvergesUnderRandomFaults(t *testing.T) {
+	tier.Long(t, "simulations")
 	for seed := range uint64(soakSize(6, 200)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random, steps := rand.New(rand.NewPCG(seed, 1)), rand.New(rand.NewPCG(seed, 2))
@@ -166,6 +167,7 @@ func TestCloudConvergesUnderRandomFaults(t *testing.T) {
 }
 
 func TestCloudCreateOfTenMinutesGoesOnAcrossLeaders(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{build: 10 * time.Minute}, 2, func(_ *testing.T, f cloudFixture) {
 		time.Sleep(5 * time.Minute)
 		f.failOver()
@@ -175,6 +177,7 @@ func TestCloudCreateOfTenMinutesGoesOnAcrossLeaders(t *testing.T) {
 }
 
 func TestCloudLaunchThatNeverEndsIsGivenUp(t *testing.T) {
+	tier.Long(t)
 	for words, c := range map[string]*memoryCloud{
 		"still being created": {build: time.Hour},
 		"still off":           {fault: onEach("start", ignoredRequest)},
@@ -190,6 +193,7 @@ func TestCloudLaunchThatNeverEndsIsGivenUp(t *testing.T) {
 }
 
 func TestCloudCreatesOnceDespiteWrongListings(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]*memoryCloud{
 		"empty":   {likeNova: true, build: 5 * time.Minute, hides: hideAll},
 		"lagging": {likeNova: true, lag: 9900 * time.Millisecond, fault: onEach("create", lostResponse)},
@@ -205,6 +209,7 @@ func TestCloudCreatesOnceDespiteWrongListings(t *testing.T) {
 }
 
 func TestCloudCreatesFewExtrasWhileItSeesNothing(t *testing.T) {
+	tier.Long(t)
 	c := &memoryCloud{likeNova: true, hides: hideAll, fault: onEach("create", lostResponse)}
 	onCloud(t, c, 1, func(_ *testing.T, f cloudFixture) {
 		time.Sleep(9 * time.Minute)
@@ -219,6 +224,7 @@ func TestCloudCreatesFewExtrasWhileItSeesNothing(t *testing.T) {
 }
 
 func TestCloudWastesNoRequestsBeyondItsBudget(t *testing.T) {
+	tier.Long(t, "simulations")
 	size := soakSize(100, 500)
 	onCloud(t, &memoryCloud{build: 20 * time.Second}, int32(size), func(t *testing.T, f cloudFixture) {
 		began := time.Now()
@@ -235,6 +241,7 @@ func TestCloudWastesNoRequestsBeyondItsBudget(t *testing.T) {
 }
 
 func TestCloudDeletesBeforeItLaunches(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{}, 11, func(t *testing.T, f cloudFixture) {
 		f.settles(time.Minute, 11)
 		f.group("big", 150, nil)
@@ -247,6 +254,7 @@ func TestCloudDeletesBeforeItLaunches(t *testing.T) {
 }
 
 func TestCloudFallsBackToAnotherTypeInTheZone(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{likeNova: true, soldOut: "small"}, 2, func(t *testing.T, f cloudFixture) {
 		f.settles(time.Minute, 2)
 		f.wantAtMost("create", 4)
@@ -257,6 +265,7 @@ func TestCloudFallsBackToAnotherTypeInTheZone(t *testing.T) {
 }
 
 func TestCloudReplacesAMachineThatIsPoweredOff(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{}, 2, func(t *testing.T, f cloudFixture) {
 		f.settles(time.Minute, 2)
 		f.change(func() { f.servers[0].State = cloud.Off })
@@ -267,6 +276,7 @@ func TestCloudReplacesAMachineThatIsPoweredOff(t *testing.T) {
 }
 
 func TestCloudShowsAnExtraThatItCannotDelete(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{fault: onEach("delete", refusedRequest)}, 1, func(t *testing.T, f cloudFixture) {
 		f.settles(time.Minute, 1)
 		f.copyServer(f.instances(f.web)[0].ID)
@@ -284,6 +294,7 @@ func TestCloudShowsAnExtraThatItCannotDelete(t *testing.T) {
 }
 
 func TestCloudKeepsOrphansAndStandInsThatAListingOmits(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{}, 1, func(t *testing.T, f cloudFixture) {
 		f.settles(time.Minute, 1)
 		f.copyServer("i-unknown")
@@ -313,6 +324,7 @@ func TestCloudKeepsOrphansAndStandInsThatAListingOmits(t *testing.T) {
 }
 
 func TestCloudRestoreConfirmsLosses(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{}, 2, func(t *testing.T, f cloudFixture) {
 		f.settles(time.Minute, 2)
 		f.resign()
@@ -330,6 +342,7 @@ func TestCloudRestoreConfirmsLosses(t *testing.T) {
 }
 
 func TestCloudExclusiveGroupWaitsForAMachineThatStarts(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{}, 1, func(_ *testing.T, f cloudFixture) {
 		f.settles(time.Minute, 1)
 		f.copyServer("i-unknown")
@@ -342,6 +355,7 @@ func TestCloudExclusiveGroupWaitsForAMachineThatStarts(t *testing.T) {
 }
 
 func TestCloudLaunchOutlivesTheServerThatItWaitedFor(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{likeNova: true, build: time.Hour}, 1, func(_ *testing.T, f cloudFixture) {
 		time.Sleep(5 * time.Second)
 		f.copyServer(f.instances(f.web)[0].ID)

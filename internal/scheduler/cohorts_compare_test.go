@@ -15,6 +15,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // reply is what a client gets. The status 0 means that it gives up. The zero value is no request.
@@ -115,6 +116,7 @@ func (r reply) count(c *providers.CohortCounts) {
 }
 
 func TestADeployIsJudgedByWhatClientsGot(t *testing.T) {
+	tier.Long(t)
 	// during gives some of ten requests the reply for a time.
 	during := func(from, to, some int, r reply) program {
 		return func(second, n int) reply {
@@ -171,6 +173,7 @@ func TestADeployIsJudgedByWhatClientsGot(t *testing.T) {
 }
 
 func TestADeployOnAQuietSite(t *testing.T) {
+	tier.Long(t)
 	type burst struct {
 		requests int // to each instance
 		reply

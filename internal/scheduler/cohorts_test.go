@@ -6,9 +6,11 @@ import (
 
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestCohortsCountWhatHappenedWithinTheWindow(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var c cohorts
 		var before map[poolKey]reading
@@ -39,6 +41,7 @@ func TestCohortsCountWhatHappenedWithinTheWindow(t *testing.T) {
 }
 
 func TestANewLeaderKnowsTheErrorsBeforeItsTerm(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		var c cohorts
 		var before map[poolKey]reading

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/test/tier"
 )
 
 // crash ends the machines that have served for a second.
@@ -33,6 +34,7 @@ func (f *fixture) launched(g autoscaling.UID) int {
 // last. Further launches are delayed, a condition gives the reason, and the group recovers
 // when its machines last.
 func TestMachinesThatEndAtOnceAreNotReplacedForEverAtOnce(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

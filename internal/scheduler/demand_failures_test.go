@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // wakeFailures keep a group from serving for the given time.
@@ -36,6 +37,7 @@ func (f sleeping) reportIn(wait time.Duration, d providers.Demand) {
 func (f sleeping) serves() bool { return f.inState(f.web, autoscaling.InService) == 1 }
 
 func TestAHeldRequestGetsALaunchSoonAfterFailures(t *testing.T) {
+	tier.Long(t)
 	for name, fail := range wakeFailures {
 		t.Run(name, func(t *testing.T) {
 			withSleeper(t, 0, func(t *testing.T, f sleeping) {
@@ -51,6 +53,7 @@ func TestAHeldRequestGetsALaunchSoonAfterFailures(t *testing.T) {
 }
 
 func TestAGroupSleepsAgainAfterAFailedWake(t *testing.T) {
+	tier.Long(t)
 	for name, fail := range wakeFailures {
 		t.Run(name, func(t *testing.T) {
 			withSleeper(t, 0, func(t *testing.T, f sleeping) {
@@ -66,6 +69,7 @@ func TestAGroupSleepsAgainAfterAFailedWake(t *testing.T) {
 }
 
 func TestASlowStartOutlastsTheIdleTimeDespiteEarlierFailures(t *testing.T) {
+	tier.Long(t)
 	withSleeper(t, 0, func(t *testing.T, f sleeping) {
 		f.changeGroup(func(g *autoscaling.Group) { g.LaunchFailures, g.MinUptime = 2, new(3*testIdleTime) })
 		f.report(providers.Demand{Requests: 1, Open: 1, Held: 1}, true)

@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 const testIdleTime = 20 * time.Second
@@ -81,6 +82,7 @@ func (f sleeping) wantAfter(d time.Duration, desired int32, when string) {
 }
 
 func TestAGroupSleepsAfterItsIdleTimeWithoutInterruption(t *testing.T) {
+	tier.Long(t)
 	const almost = testIdleTime - time.Second
 	withSleeper(t, 2, func(t *testing.T, f sleeping) {
 		f.wantAfter(almost, 2, "new")
@@ -101,6 +103,7 @@ func TestAGroupSleepsAfterItsIdleTimeWithoutInterruption(t *testing.T) {
 }
 
 func TestAHeldRequestWakesAGroupWithoutDelay(t *testing.T) {
+	tier.Long(t)
 	withSleeper(t, 0, func(t *testing.T, f sleeping) {
 		f.wantAfter(time.Minute+time.Millisecond, 0, "without a request")
 		f.report(providers.Demand{Requests: 1, Open: 1, Held: 1}, true)
@@ -115,6 +118,7 @@ func TestAHeldRequestWakesAGroupWithoutDelay(t *testing.T) {
 }
 
 func TestARefusedWakeIsRecordedOnceAndRetriedSlowly(t *testing.T) {
+	tier.Long(t)
 	withSleeper(t, 0, func(t *testing.T, f sleeping) {
 		f.changeGroup(func(g *autoscaling.Group) { g.Suspended = []autoscaling.Process{autoscaling.ProcessLaunch} })
 		f.report(providers.Demand{Requests: 1, Open: 1, Held: 1}, true)
@@ -128,6 +132,7 @@ func TestARefusedWakeIsRecordedOnceAndRetriedSlowly(t *testing.T) {
 }
 
 func TestAContinuousRuleNeitherWakesAGroupNorTakesItsLastInstance(t *testing.T) {
+	tier.Long(t)
 	withSleeper(t, 0, func(t *testing.T, f sleeping) {
 		rule := followsLoad(10)
 		rule.Load.ScaleInWindow, rule.Load.IdleAfter = 10*time.Second, 10*time.Second
@@ -145,6 +150,7 @@ func TestAContinuousRuleNeitherWakesAGroupNorTakesItsLastInstance(t *testing.T) 
 }
 
 func TestTheTimeAsleepDoesNotCountForABlindRule(t *testing.T) {
+	tier.Long(t)
 	withSleeper(t, 0, func(t *testing.T, f sleeping) {
 		rule := followsLoad(10)
 		rule.WhenBlind = &autoscaling.BlindPolicy{Policy: autoscaling.BlindMax, After: time.Minute}
@@ -157,6 +163,7 @@ func TestTheTimeAsleepDoesNotCountForABlindRule(t *testing.T) {
 }
 
 func TestAWindowWakesAGroupAndKeepsItAwake(t *testing.T) {
+	tier.Long(t)
 	withSleeper(t, 0, func(t *testing.T, f sleeping) {
 		f.createRule("web", "morning", keepsWindow("1 0 * * *", 2*time.Minute, 2))
 		f.wantAfter(59*time.Second, 0, "before the window")

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/test/tier"
 )
 
 func (f *fixture) drain(host string, change func(*control.DrainHostRequest)) {
@@ -37,6 +38,7 @@ func twoHosts(t *testing.T, instances int64) (f *fixture, g autoscaling.UID) {
 }
 
 func TestDrainMovesInstancesAndNeverLowersCapacity(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 9)
 		defer func() { f.resign() }()
@@ -60,6 +62,7 @@ func TestDrainMovesInstancesAndNeverLowersCapacity(t *testing.T) {
 }
 
 func TestDrainWaitsForRoomElsewhere(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 2)
 		defer func() { f.resign() }()
@@ -74,6 +77,7 @@ func TestDrainWaitsForRoomElsewhere(t *testing.T) {
 }
 
 func TestDrainSparesProtectedInstancesUntilItsDeadline(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 9)
 		defer func() { f.resign() }()
@@ -93,6 +97,7 @@ func TestDrainSparesProtectedInstancesUntilItsDeadline(t *testing.T) {
 }
 
 func TestDrainIsBlockedIfItsDeadlinePassesWithoutForce(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 9)
 		defer func() { f.resign() }()
@@ -123,6 +128,7 @@ func TestDrainIsBlockedIfItsDeadlinePassesWithoutForce(t *testing.T) {
 }
 
 func TestADrainNamesTheHookThatHoldsTheHost(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, _ := twoHosts(t, 8)
 		defer func() { f.resign() }()
@@ -144,6 +150,7 @@ func TestADrainNamesTheHookThatHoldsTheHost(t *testing.T) {
 }
 
 func TestForcedDrainLeavesNothingOnTheHost(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 30)
 		defer func() { f.resign() }()
@@ -180,6 +187,7 @@ func TestForcedDrainLeavesNothingOnTheHost(t *testing.T) {
 
 // Each other host has an instance of the group, so that none can take the replacement.
 func TestDrainOfAGroupThatIsKeptApartDependsOnMinHealthy(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := threeRooms(t)
 		defer func() { f.resign() }()
@@ -212,6 +220,7 @@ func TestDrainOfAGroupThatIsKeptApartDependsOnMinHealthy(t *testing.T) {
 
 // Without room for all of them, the others would leave for good.
 func TestDrainRemovesNoMoreThanFitElsewhere(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "default", Instances: 4}, "h2": {Zone: "default", Instances: 4}})
 		f.lead()
@@ -230,6 +239,7 @@ func TestDrainRemovesNoMoreThanFitElsewhere(t *testing.T) {
 }
 
 func TestDrainThatWaitsForRoomKeepsNoOldInstances(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 2)
 		defer func() { f.resign() }()
@@ -255,6 +265,7 @@ func TestDrainThatWaitsForRoomKeepsNoOldInstances(t *testing.T) {
 
 // The group's zones are uneven, too, since zone b has no host.
 func TestDrainUsesRoomThatAnotherGroupFrees(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "a", Instances: 2}, "h2": {Zone: "a", Instances: 2}})
 		f.lead()
@@ -276,6 +287,7 @@ func TestDrainUsesRoomThatAnotherGroupFrees(t *testing.T) {
 }
 
 func TestForcedDrainDoesNotWaitForTheWarmupOfARefresh(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 9)
 		defer func() { f.resign() }()

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // repairs returns the sentences of the events about drift, and forgets them.
@@ -23,6 +24,7 @@ func (f *fixture) repairs(last *uint64) (all []string) {
 }
 
 func TestWhatOthersChangeInListsAndPoolsIsRepairedAndReported(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // emptiedHost is a cloud whose host h1 lost its data while emptied is set.
@@ -30,6 +31,7 @@ func (c *emptiedHost) List(ctx context.Context, host, cluster string) (providers
 
 // An engine that is installed again does not respond at first, and then has no machines.
 func TestHostThatLostItsDataIsUsedAgainWhenItsMachinesAreForgotten(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &emptiedHost{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}, "h2": {Zone: "default", Instances: 9}})}
 		f := hostedBy(t, cloud)

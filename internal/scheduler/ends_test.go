@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // programCloud is a cloud whose machines run a program that exits, is killed for memory, or ignores SIGTERM.
@@ -123,6 +124,7 @@ func (f *fixture) findingOf(g autoscaling.UID, kind string) explain.Finding {
 }
 
 func TestAGroupThatIsDownTriesEachMinuteOnlyIfThatIsFree(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]struct {
 		hosts simHosts
 		after time.Duration
@@ -149,6 +151,7 @@ func TestAGroupThatIsDownTriesEachMinuteOnlyIfThatIsFree(t *testing.T) {
 }
 
 func TestLongPausesEndWhenTheLastInstanceHasLeft(t *testing.T) {
+	tier.Long(t)
 	for name, hosts := range map[string]simHosts{
 		"a backoff":       {"h1": {Zone: "default", Instances: 9}},
 		"a degraded host": {"h1": {Zone: "default", Instances: 1}, "h2": {Zone: "default", Instances: 1}},
@@ -175,6 +178,7 @@ func TestLongPausesEndWhenTheLastInstanceHasLeft(t *testing.T) {
 }
 
 func TestAWorkerThatExitsWithZeroRestartsAtAFixedPace(t *testing.T) {
+	tier.Long(t)
 	for _, after := range []time.Duration{0, 2 * time.Second} { // before and after it enters service
 		withProgram(t, nil, behavior{exits: true, after: after}, func(t *testing.T, f *fixture, cloud *programCloud) {
 			g := f.group("worker", 2, nil)
@@ -190,6 +194,7 @@ func TestAWorkerThatExitsWithZeroRestartsAtAFixedPace(t *testing.T) {
 }
 
 func TestAServerThatExitsWithZeroBeforeItServesHasFailed(t *testing.T) {
+	tier.Long(t)
 	withProgram(t, roomyHosts, behavior{exits: true}, func(t *testing.T, f *fixture, _ *programCloud) {
 		g := f.group("web", 1, withPoolAndList)
 		f.eventually(time.Minute, "failures count", func() bool { return f.View().Group(g).LaunchFailures > 2 })
@@ -197,6 +202,7 @@ func TestAServerThatExitsWithZeroBeforeItServesHasFailed(t *testing.T) {
 }
 
 func TestAStormOfKillsIsCountedOnceAndFloodsNothing(t *testing.T) {
+	tier.Long(t)
 	withProgram(t, roomyHosts, behavior{}, func(t *testing.T, f *fixture, cloud *programCloud) {
 		f.editApp(func(t *autoscaling.Template) { t.MemoryMiB = 128 })
 		g := f.group("web", 1, nil)
@@ -237,6 +243,7 @@ func TestAStormOfKillsIsCountedOnceAndFloodsNothing(t *testing.T) {
 }
 
 func TestTheHostsKillerIsNotTakenForTheLimit(t *testing.T) {
+	tier.Long(t)
 	withProgram(t, roomyHosts, behavior{}, func(t *testing.T, f *fixture, cloud *programCloud) {
 		cloud.change(func() { cloud.kills.Marks = []int64{7} })
 		g := f.group("web", 1, nil)
@@ -248,6 +255,7 @@ func TestTheHostsKillerIsNotTakenForTheLimit(t *testing.T) {
 }
 
 func TestAKillAfterTheStopTimeoutIsCountedOnce(t *testing.T) {
+	tier.Long(t)
 	for _, change := range []func(*autoscaling.GroupSpec){nil, withPoolAndList} {
 		withProgram(t, roomyHosts, behavior{ignoresStop: true}, func(t *testing.T, f *fixture, _ *programCloud) {
 			g := f.group("web", 2, change)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/test/tier"
 )
 
 // logBuffer is a log that is read while it is written.
@@ -39,6 +40,7 @@ func (b *logBuffer) lines(about string) (found []string) {
 }
 
 func TestTheLeaderLogsWhatHappensToGroups(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		log := &logBuffer{}
 		f := newFixture(t, options{log: log})
@@ -71,6 +73,7 @@ func TestTheLeaderLogsWhatHappensToGroups(t *testing.T) {
 
 // A note is data in the state and a sentence in the log, whatever the log's format.
 func TestTheLogInJSONHasSentences(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		log := &logBuffer{}
 		f := newFixture(t, options{log: log, json: true})
@@ -92,6 +95,7 @@ func TestTheLogInJSONHasSentences(t *testing.T) {
 }
 
 func TestGaugesShowGroupsOnTheLeaderOnly(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

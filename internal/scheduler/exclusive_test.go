@@ -15,6 +15,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // mounting is a cloud that accepts volumes.
@@ -84,6 +85,7 @@ func inEachWayBack(t *testing.T, name string, test func(t *testing.T, way string
 }
 
 func TestAWriterThatMovedSinceTheBackupStaysAloneAndWithItsVolume(t *testing.T) {
+	tier.Long(t)
 	for name, age := range map[string]time.Duration{"launching": 0, "serving": time.Minute} {
 		inEachWayBack(t, name, func(t *testing.T, way string) {
 			o := newRestorable(t, true)
@@ -125,6 +127,7 @@ func TestAWriterThatMovedSinceTheBackupStaysAloneAndWithItsVolume(t *testing.T) 
 }
 
 func TestNoJobStartsAgainAfterARestore(t *testing.T) {
+	tier.Long(t)
 	inEachWayBack(t, "after", func(t *testing.T, way string) {
 		o := newRestorable(t, false)
 		defer func() { o.resign() }()

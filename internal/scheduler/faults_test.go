@@ -14,9 +14,11 @@ import (
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestEveryMachineBornBrokenForAnHourStaysInBoundsAndRecovers(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		cloud.BornBroken(true)
@@ -56,6 +58,7 @@ func machines(t *testing.T, f *fixture) int {
 }
 
 func TestMachineThatVanishesIsLostAfterTheLagAndReplaced(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -80,6 +83,7 @@ func TestMachineThatVanishesIsLostAfterTheLagAndReplaced(t *testing.T) {
 }
 
 func TestUnreachableProviderReplacesNothingAndGoesOnAfterwards(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -107,6 +111,7 @@ func TestUnreachableProviderReplacesNothingAndGoesOnAfterwards(t *testing.T) {
 // A group that leaves an unreachable provider for another one goes on, even if the first
 // provider never comes back.
 func TestGroupThatLeavesAnUnreachableProviderGoesOn(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -125,6 +130,7 @@ func TestGroupThatLeavesAnUnreachableProviderGoesOn(t *testing.T) {
 }
 
 func TestLostAnswersMakeNoSecondMachine(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		var lost sync.Map
@@ -152,6 +158,7 @@ func TestLostAnswersMakeNoSecondMachine(t *testing.T) {
 }
 
 func TestOrphanIsQuarantinedAndThenRemoved(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -184,6 +191,7 @@ func TestOrphanIsQuarantinedAndThenRemoved(t *testing.T) {
 }
 
 func TestFullZoneIsLeftForTheNextAtOnce(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud, err := simtest.New(sim.Settings{Seed: 1, Store: "store-1", ZoneCapacity: map[string]int{"a": 0}})
 		if err != nil {

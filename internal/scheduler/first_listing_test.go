@@ -7,9 +7,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestGroupOfUnreachableProviderGetsItsConditionWheneverItIsCreated(t *testing.T) {
+	tier.Long(t)
 	for _, after := range []time.Duration{0, 500 * time.Millisecond, 12 * time.Second} {
 		t.Run(fmt.Sprint(after), func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -31,6 +33,7 @@ func TestGroupOfUnreachableProviderGetsItsConditionWheneverItIsCreated(t *testin
 }
 
 func TestGroupFromBeforeTheFirstListingIsPlacedLikeALaterOne(t *testing.T) {
+	tier.Long(t)
 	one := simHosts{"h1": {Zone: "a", Instances: 9}}
 	two := simHosts{"h1": one["h1"], "h2": one["h1"]}
 	for name, c := range map[string]struct {

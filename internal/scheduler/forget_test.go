@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 func (f *fixture) forgetMachines() control.Forgotten {
@@ -25,6 +26,7 @@ func (f *fixture) forgetMachines() control.Forgotten {
 }
 
 func TestForgottenMachinesOfALostStoreAreReplaced(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -60,6 +62,7 @@ func TestForgottenMachinesOfALostStoreAreReplaced(t *testing.T) {
 }
 
 func TestForgettingMachinesThatAreThereChangesNothing(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -76,6 +79,7 @@ func TestForgettingMachinesThatAreThereChangesNothing(t *testing.T) {
 }
 
 func TestForgottenMachinesOfAProviderThatIsGoneAreLetGo(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

@@ -11,10 +11,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // A pass over a large group takes long. The work on an instance that changes does not wait for it.
 func TestLargeGroupNeedsNoPassForItsChangedInstances(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{quick: true})
 		f.configure()
@@ -55,6 +57,7 @@ func TestLargeGroupNeedsNoPassForItsChangedInstances(t *testing.T) {
 
 // The writes that glances lead to must not keep those of passes from being made.
 func TestDeadlineInALargeGroupThatAlwaysChangesIsKept(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{quick: true})
 		f.configure()
@@ -94,6 +97,7 @@ func TestDeadlineInALargeGroupThatAlwaysChangesIsKept(t *testing.T) {
 }
 
 func TestPanicOfAGlanceDegradesTheGroup(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		term := newTerm(newFixture(t, options{}).scheduler, providers.Fence{})
 		g := term.group("web")

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // loses takes pool and list away from the fixture's leader, as a configuration
@@ -28,6 +29,7 @@ func (f *fixture) loses(how string) {
 }
 
 func TestInstancesLeaveAPoolAndAListThatAreGone(t *testing.T) {
+	tier.Long(t)
 	for _, what := range []string{"the providers", "the pool and the list"} {
 		t.Run(what, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -59,6 +61,7 @@ func TestInstancesLeaveAPoolAndAListThatAreGone(t *testing.T) {
 }
 
 func TestASetThatOnlyThisNodeDoesNotHaveIsNotGone(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // counted counts the calls for listings, with which every term begins.
@@ -26,6 +27,7 @@ func (c *counted) List(ctx context.Context, host, cluster string) (providers.Lis
 }
 
 func TestAHeldStateHasNoEffect(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &counted{Compute: newCloud(t)}
 		f := newFixture(t, options{cloud: cloud})

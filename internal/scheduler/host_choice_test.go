@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 func (f *fixture) updateHost(id string, to autoscaling.HostSettings) {
@@ -37,6 +38,7 @@ func threeRooms(t *testing.T) *fixture {
 }
 
 func TestInstancesGoToHostsWithTheLabelsOfTheirConfiguration(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := threeRooms(t)
 		defer func() { f.resign() }()
@@ -59,6 +61,7 @@ func TestInstancesGoToHostsWithTheLabelsOfTheirConfiguration(t *testing.T) {
 }
 
 func TestGroupPacksItsInstancesOrKeepsThemApart(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := threeRooms(t)
 		defer func() { f.resign() }()
@@ -77,6 +80,7 @@ func TestGroupPacksItsInstancesOrKeepsThemApart(t *testing.T) {
 
 // Where each host has one, no replacement can serve before the old one leaves.
 func TestInstancesThatAreKeptApartLeaveBeforeTheirReplacementsStart(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := threeRooms(t)
 		defer func() { f.resign() }()
@@ -103,6 +107,7 @@ func TestInstancesThatAreKeptApartLeaveBeforeTheirReplacementsStart(t *testing.T
 }
 
 func TestHostThatShrinksKeepsItsInstancesAndGetsNoMore(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := threeRooms(t)
 		defer func() { f.resign() }()
@@ -123,6 +128,7 @@ func TestHostThatShrinksKeepsItsInstancesAndGetsNoMore(t *testing.T) {
 
 // A broken host is the emptiest one, and would get every launch.
 func TestHostOnWhichLaunchesFailGetsOneAtATime(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 99}, "h2": {Zone: "default", Instances: 99}})
 		f := hostedBy(t, cloud)
@@ -157,6 +163,7 @@ func TestHostOnWhichLaunchesFailGetsOneAtATime(t *testing.T) {
 
 // Nothing shows that the host is at fault while no instance of the group serves elsewhere.
 func TestFirstInstanceOfAGroupLeavesBrokenHosts(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		hosts := simHosts{}
 		for _, id := range []string{"h1", "h2", "h3", "h4"} {
@@ -178,6 +185,7 @@ func TestFirstInstanceOfAGroupLeavesBrokenHosts(t *testing.T) {
 }
 
 func TestDrainMovesAsManyInstancesAtATimeAsItIsTold(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud, err := simtest.New(sim.Settings{
 			Seed: 1, Store: "store", LaunchDelay: time.Second, Hosts: simHosts{"h1": {Zone: "default", Instances: 99}, "h2": {Zone: "default", Instances: 99}},
@@ -214,6 +222,7 @@ func TestDrainMovesAsManyInstancesAtATimeAsItIsTold(t *testing.T) {
 }
 
 func TestGroupThatDoesNotReplaceUnknownInstancesWaitsForTheFence(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, cloud, g := threeHosts(t)
 		defer func() { f.resign() }()
@@ -249,6 +258,7 @@ func (c *fencingCloud) FenceHost(_ context.Context, _ providers.Fence, host stri
 }
 
 func TestLostHostIsFencedByAProviderThatCan(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &fencingCloud{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}, "h2": {Zone: "default", Instances: 9}})}
 		f := hostedBy(t, cloud)
@@ -272,6 +282,7 @@ func TestLostHostIsFencedByAProviderThatCan(t *testing.T) {
 }
 
 func TestZonesAreLeftAloneWhileHostsComeBack(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "a", Instances: 9}, "h2": {Zone: "b", Instances: 9}})
 		f.lead()

@@ -18,6 +18,7 @@ import (
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // afterLoss is a time by which a silent host is lost, and its instances are replaced.
@@ -83,6 +84,7 @@ func (u *unchecked) expectWorkers(host string, want int, when string) {
 }
 
 func TestWorkersOfADeadHostAreReplaced(t *testing.T) {
+	tier.Long(t)
 	testUnchecked(t, "after host-lost-after", 4, func(_ *testing.T, u *unchecked) {
 		u.sim.SwitchOff("h1", true)
 		time.Sleep(providers.DefaultHostLostAfter - 10*time.Second)
@@ -122,6 +124,7 @@ func TestWorkersOfADeadHostAreReplaced(t *testing.T) {
 }
 
 func TestOtherNodesHaveASayAboutASilentHost(t *testing.T) {
+	tier.Long(t)
 	testUnchecked(t, "one reaches it", 4, func(t *testing.T, u *unchecked) {
 		u.peer.answer.Store(new(autoscaling.ReachSucceeded))
 		u.sim.SwitchOff("h1", true)
@@ -161,6 +164,7 @@ func checkedByPool(s *autoscaling.GroupSpec) {
 func maxOne(s *autoscaling.GroupSpec) { s.Max = 1 }
 
 func TestGroupsThatASecondInstanceMightHarmWaitForAPerson(t *testing.T) {
+	tier.Long(t)
 	for name, change := range map[string]func(*autoscaling.GroupSpec){
 		"max_size 1":          maxOne,
 		"a volume":            func(s *autoscaling.GroupSpec) { s.Configuration.ID = "data" },
@@ -216,6 +220,7 @@ func TestGroupsThatASecondInstanceMightHarmWaitForAPerson(t *testing.T) {
 }
 
 func TestAReplacedWorkerIsStoppedBeforeItIsRemovedWhenItsHostReturns(t *testing.T) {
+	tier.Long(t)
 	testUnchecked(t, "its machine ran on", 4, func(t *testing.T, u *unchecked) {
 		old := u.on(u.workers, "h1")[0]
 		u.sim.SwitchOff("h1", true)
@@ -241,6 +246,7 @@ func TestAReplacedWorkerIsStoppedBeforeItIsRemovedWhenItsHostReturns(t *testing.
 }
 
 func TestARestoredSilenceDoesNotMakeAHostLost(t *testing.T) {
+	tier.Long(t)
 	testUnchecked(t, "its time starts again", 4, func(t *testing.T, u *unchecked) {
 		u.sim.SwitchOff("h1", true)
 		time.Sleep(time.Minute)
@@ -260,6 +266,7 @@ func TestARestoredSilenceDoesNotMakeAHostLost(t *testing.T) {
 }
 
 func TestAHostThatRebootsTwiceIsNotCordoned(t *testing.T) {
+	tier.Long(t)
 	testUnchecked(t, "without a check", 4, func(t *testing.T, u *unchecked) {
 		for range 2 {
 			u.sim.SwitchOff("h1", true)
@@ -271,6 +278,7 @@ func TestAHostThatRebootsTwiceIsNotCordoned(t *testing.T) {
 }
 
 func TestAJobOnASilentHostHasUntilItsTimeout(t *testing.T) {
+	tier.Long(t)
 	testUnchecked(t, "and then holds up no other", 4, func(t *testing.T, u *unchecked) {
 		u.must(func(tx *fsm.Tx) error {
 			spec := autoscaling.JobSpec{Command: []string{"sleep", "7200"}, Timeout: 3 * afterLoss}
@@ -293,6 +301,7 @@ func TestAJobOnASilentHostHasUntilItsTimeout(t *testing.T) {
 }
 
 func TestAWitnessListsTheHostItself(t *testing.T) {
+	tier.Long(t)
 	testUnchecked(t, "sim", 4, func(t *testing.T, u *unchecked) {
 		cloud := &emptiedHost{Cloud: u.sim}
 		w := NewWitness(map[string]providers.Compute{"sim": cloud}, u.View)

@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 type simHosts = map[string]sim.HostSettings
@@ -78,6 +79,7 @@ func inZones(names string) func(*autoscaling.GroupSpec) {
 }
 
 func TestInstancesSpreadOverHostsUntilTheseAreFull(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		hosts := simHosts{"h1": {Zone: "a", MemoryMiB: 2500}, "h2": {Zone: "a", MemoryMiB: 1500}, "h3": {Zone: "b", MemoryMiB: 1000}, "h4": {Zone: "c", MemoryMiB: 9000}}
 		f := hosted(t, hosts)
@@ -109,6 +111,7 @@ func TestInstancesSpreadOverHostsUntilTheseAreFull(t *testing.T) {
 }
 
 func TestRoomThatAnotherGroupFreesIsUsed(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "default", Instances: 3}})
 		f.lead()
@@ -123,6 +126,7 @@ func TestRoomThatAnotherGroupFreesIsUsed(t *testing.T) {
 }
 
 func TestHostThatIsNoLongerReportedTakesNothingNew(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "default", Instances: 3}, "h2": {Zone: "default", Instances: 3}})
 		f.lead()
@@ -141,6 +145,7 @@ func TestHostThatIsNoLongerReportedTakesNothingNew(t *testing.T) {
 
 // An unhealthy instance must not stay because its replacement has no room beside it.
 func TestGroupThatLaunchesFirstRemovesFirstOnFullHosts(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "default", Instances: 2}})
 		f.lead()
@@ -166,6 +171,7 @@ func TestGroupThatLaunchesFirstRemovesFirstOnFullHosts(t *testing.T) {
 
 // Then it chooses the places itself, as if it had never had hosts.
 func TestProviderMayHaveNoHostsAnyMore(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "default", Instances: 2}})
 		f.lead()
@@ -181,6 +187,7 @@ func TestProviderMayHaveNoHostsAnyMore(t *testing.T) {
 }
 
 func TestZonesBecomeEvenWhenAnotherGroupFreesRoom(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "a", Instances: 9}, "h2": {Zone: "b", Instances: 2}})
 		f.lead()

@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 func (c *faultyCloud) PruneImages(_ context.Context, _ string, needed []string, _ time.Time) error {
@@ -18,6 +19,7 @@ func (c *faultyCloud) PruneImages(_ context.Context, _ string, needed []string, 
 }
 
 func TestHostsKeepTheImagesOfInstancesAndRollbacks(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &faultyCloud{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}})}
 		f := newFixture(t, options{cloud: cloud})

@@ -17,6 +17,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // elastic has the group web on the provider containers. The fixed host and each bought one hold one of its instances.
@@ -133,6 +134,7 @@ func (e *elastic) restore(t *testing.T, takeOver bool) {
 }
 
 func TestHostsJoin(t *testing.T) {
+	tier.Long(t)
 	testElastic(t, "under the next leader", func(t *testing.T, e *elastic) {
 		e.containers.joinErr = errors.New("the port is closed")
 		e.lead()
@@ -163,6 +165,7 @@ func TestHostsJoin(t *testing.T) {
 }
 
 func TestHostThatCannotJoinIsAFailedLaunch(t *testing.T) {
+	tier.Long(t)
 	fails := func(why string, within time.Duration, prepare func(*elastic)) {
 		testElastic(t, why, func(t *testing.T, e *elastic) {
 			prepare(e)
@@ -187,6 +190,7 @@ type withoutFields struct{ providers.Compute }
 func (withoutFields) UsedFields() []string { return nil }
 
 func TestRestoreAdoptsBoughtHosts(t *testing.T) {
+	tier.Long(t)
 	for name, takeOver := range map[string]bool{"restore": false, "take-over": true} {
 		testElastic(t, name+" with kept, removed and new hosts", func(t *testing.T, e *elastic) {
 			e.lead()

@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // keepingCloud notes whose volumes it has kept before it removed the machine.
@@ -54,6 +55,7 @@ func (c *keepingCloud) wantRemoved(t *testing.T, want ...string) {
 }
 
 func TestTheVolumesOfExclusiveGroupsAreKeptBeforeARemoval(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &keepingCloud{Cloud: newCloud(t), kept: map[string]string{}}
 		f := newFixture(t, options{cloud: cloud})

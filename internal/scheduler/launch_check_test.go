@@ -16,6 +16,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // pulling is a cloud whose images take a minute to arrive, except "unknown". It counts the listings of volumes.
@@ -64,6 +65,7 @@ func deployedExclusively(s *autoscaling.GroupSpec) {
 }
 
 func TestARestoredGroupWaitsForTheWriterThatTookItsPlace(t *testing.T) {
+	tier.Long(t)
 	inEachWayBack(t, "after", func(t *testing.T, way string) {
 		o, _ := newWithVolumes(t)
 		defer func() { o.resign() }()
@@ -93,6 +95,7 @@ func TestARestoredGroupWaitsForTheWriterThatTookItsPlace(t *testing.T) {
 }
 
 func TestAnExclusiveInstanceRunsUntilTheNextImageIsThere(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		o, _ := newWithVolumes(t)
 		defer func() { o.resign() }()
@@ -116,6 +119,7 @@ func TestAnExclusiveInstanceRunsUntilTheNextImageIsThere(t *testing.T) {
 }
 
 func TestOnlyLaunchesWithVolumesListThemAndAnUpgradeGivesThemOwners(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		o, cloud := newWithVolumes(t)
 		defer func() { o.resign() }()

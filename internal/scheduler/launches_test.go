@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // batches is a cloud that notes the sizes of batches. While it hangs, starts work, but their
@@ -42,6 +43,7 @@ func (b *batches) StartAll(ctx context.Context, fence providers.Fence, host stri
 func newBatches(t *testing.T) *batches { return &batches{Cloud: newCloud(t)} }
 
 func TestMachinesAreMadeInBatches(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newBatches(t)
 		f := newFixture(t, options{cloud: cloud, quick: true})
@@ -59,6 +61,7 @@ func TestMachinesAreMadeInBatches(t *testing.T) {
 // A leader dies when machines run and their instances are not recorded as started. The next
 // one continues with the same machines.
 func TestNewLeaderFindsStartedMachines(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newBatches(t)
 		cloud.hangs.Store(true)
@@ -91,6 +94,7 @@ func TestNewLeaderFindsStartedMachines(t *testing.T) {
 }
 
 func TestMachinesStartWhenAccessListsHaveThem(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -109,6 +113,7 @@ func TestMachinesStartWhenAccessListsHaveThem(t *testing.T) {
 }
 
 func TestRemovalsThatHangDoNotKeepMachinesFromBeingMade(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud, limits: Limits{Workers: 2}})

@@ -16,9 +16,11 @@ import (
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestLaunchReachesServiceAndRemovalMirrorsIt(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -36,6 +38,7 @@ func TestLaunchReachesServiceAndRemovalMirrorsIt(t *testing.T) {
 }
 
 func TestIdleGroupsAreLeftAlone(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -59,6 +62,7 @@ func TestIdleGroupsAreLeftAlone(t *testing.T) {
 
 // A scheduled task may be due in centuries.
 func TestTheLoopSleepsUntilTheNextWakeOrAnHour(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		now := f.Now()
@@ -78,6 +82,7 @@ func TestTheLoopSleepsUntilTheNextWakeOrAnHour(t *testing.T) {
 }
 
 func TestMachineThatEndsIsReplacedAtOnce(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -102,6 +107,7 @@ func TestMachineThatEndsIsReplacedAtOnce(t *testing.T) {
 }
 
 func TestNewLeaderHoldsReplacementsAndNotLaunches(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -125,6 +131,7 @@ func TestNewLeaderHoldsReplacementsAndNotLaunches(t *testing.T) {
 }
 
 func TestLeaderChangesAtEveryMomentOfALaunch(t *testing.T) {
+	tier.Long(t)
 	for _, moment := range []time.Duration{0, time.Millisecond, 30 * time.Millisecond, 120 * time.Millisecond, 300 * time.Millisecond} {
 		bubble.Test(t, func(t *testing.T) {
 			cloud, err := simtest.New(sim.Settings{Seed: 1, Store: "store-1", LaunchDelay: 100 * time.Millisecond})
@@ -151,6 +158,7 @@ func TestLeaderChangesAtEveryMomentOfALaunch(t *testing.T) {
 }
 
 func TestEmptyStoreIsUnreachableAndRelaunchesNothing(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -180,6 +188,7 @@ func TestEmptyStoreIsUnreachableAndRelaunchesNothing(t *testing.T) {
 }
 
 func TestListThatCannotBeWrittenHoldsTheLaunchAndSaysWhy(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.lists.fail(providers.Errorf(providers.Unavailable, "disk full"))
@@ -210,6 +219,7 @@ func (p *panickyPlatform) Load(autoscaling.InstanceID) (float64, bool) {
 }
 
 func TestGroupOnWhichTheServiceFailsIsQuarantinedAndTheOthersGoOn(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		platform := &panickyPlatform{Platform: controltest.NewPlatform()}
@@ -239,6 +249,7 @@ func TestGroupOnWhichTheServiceFailsIsQuarantinedAndTheOthersGoOn(t *testing.T) 
 
 // A new leader tries a group again although its predecessor failed on it.
 func TestDegradedEndsWithANewLeaderThatDoesNotFail(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -251,6 +262,7 @@ func TestDegradedEndsWithANewLeaderThatDoesNotFail(t *testing.T) {
 }
 
 func TestBalancerHealthReplacesAfterGrace(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -276,6 +288,7 @@ func TestBalancerHealthReplacesAfterGrace(t *testing.T) {
 }
 
 func TestDrainWaitsForOpenRequests(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // threeHosts has a group of six behind a pool, two on each host.
@@ -63,6 +64,7 @@ func (f *fixture) loseHost(id string, fenced bool) {
 func (f *fixture) hostIs(id string) *autoscaling.Host { return f.View().Host("sim", id) }
 
 func TestInstancesOfALostHostAreReplacedAndRemovedWhenItReturns(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, cloud, g := threeHosts(t)
 		defer func() { f.resign() }()
@@ -89,6 +91,7 @@ func TestInstancesOfALostHostAreReplacedAndRemovedWhenItReturns(t *testing.T) {
 }
 
 func TestHostWhoseInstancesAreHealthyIsNotLost(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, cloud, g := threeHosts(t)
 		defer func() { f.resign() }()
@@ -104,6 +107,7 @@ func TestHostWhoseInstancesAreHealthyIsNotLost(t *testing.T) {
 }
 
 func TestManySilentHostsAreNotLostWithoutAPerson(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, cloud, g := threeHosts(t)
 		defer func() { f.resign() }()
@@ -121,6 +125,7 @@ func TestManySilentHostsAreNotLostWithoutAPerson(t *testing.T) {
 }
 
 func TestInstancesOfAHostThatReturnsInTimeStay(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, cloud, g := threeHosts(t)
 		defer func() { f.resign() }()
@@ -149,6 +154,7 @@ func TestInstancesOfAHostThatReturnsInTimeStay(t *testing.T) {
 
 // Without power nothing runs on the host, so that its instances need not wait for it.
 func TestInstancesOfAFencedHostEnd(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, cloud, g := threeHosts(t)
 		defer func() { f.resign() }()
@@ -162,6 +168,7 @@ func TestInstancesOfAFencedHostEnd(t *testing.T) {
 }
 
 func TestLaunchesOnASilentHostAreMovedWithoutAFailure(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, cloud, g := threeHosts(t)
 		defer func() { f.resign() }()
@@ -175,6 +182,7 @@ func TestLaunchesOnASilentHostAreMovedWithoutAFailure(t *testing.T) {
 }
 
 func TestHostThatIsLostAgainAndAgainStaysCordoned(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, cloud, _ := threeHosts(t)
 		defer func() { f.resign() }()

@@ -16,6 +16,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/test/tier"
 )
 
 var theGroup = control.GroupName{Namespace: "default", ID: "web"}
@@ -86,6 +87,7 @@ func (f *fixture) released() (ids []string) {
 // People attach and detach machines while leaders change and responses are lost. Each
 // machine belongs to one instance at most, and detached machines run on.
 func TestLeaderChangesAtEveryMomentOfAttachingAndDetaching(t *testing.T) {
+	tier.Long(t)
 	for _, moment := range []time.Duration{0, time.Millisecond, 20 * time.Millisecond, 120 * time.Millisecond, 400 * time.Millisecond, 3 * time.Second} {
 		bubble.Test(t, func(t *testing.T) {
 			cloud := newCloud(t)
@@ -131,6 +133,7 @@ func TestLeaderChangesAtEveryMomentOfAttachingAndDetaching(t *testing.T) {
 }
 
 func TestLostAnswersOfAdoptionAndRelease(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud, limits: Limits{Workers: 1}}) // the map has one user
@@ -160,6 +163,7 @@ func TestLostAnswersOfAdoptionAndRelease(t *testing.T) {
 // A sweep removes neither released machines nor attached ones that are not entrusted to the
 // service, while they are attached and after their group is gone.
 func TestNoSweepTouchesWhatIsNotOursToEnd(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -194,6 +198,7 @@ func TestNoSweepTouchesWhatIsNotOursToEnd(t *testing.T) {
 
 // The record of a released machine is kept while the machine runs without an instance.
 func TestReleasedMachinesAreForgottenWhenTheyAreGone(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -239,6 +244,7 @@ func TestReleasedMachinesAreForgottenWhenTheyAreGone(t *testing.T) {
 // A provider without Adopt and Release cannot attach machines. A detached machine keeps its
 // mark there, and runs on all the same.
 func TestProviderThatTakesNoMachinesOver(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: struct{ providers.Compute }{cloud}})
@@ -263,6 +269,7 @@ func TestProviderThatTakesNoMachinesOver(t *testing.T) {
 
 // On standby a machine gets no traffic, keeps its access, and is not replaced.
 func TestStandbyIsOutOfThePoolAndInTheList(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})

@@ -12,9 +12,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestSilentHostLosesItsTargetsAndCatchesUp(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, _ := f.withClients(2, nil)
 		f.relays.SwitchOff("h2", true)
@@ -32,6 +34,7 @@ func TestSilentHostLosesItsTargetsAndCatchesUp(t *testing.T) {
 }
 
 func TestHostThatHangsInSetNamesDelaysOthersOnlyOnce(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, _ := f.withClients(0, nil)
 		f.cordon("h2", true)
@@ -60,6 +63,7 @@ func TestHostThatHangsInSetNamesDelaysOthersOnlyOnce(t *testing.T) {
 }
 
 func TestRelayThatFailsIsTheReasonOfALaunch(t *testing.T) {
+	tier.Long(t)
 	for _, class := range []providers.Class{providers.Failed, providers.Unavailable} {
 		testNames(t, func(t *testing.T, f namesFixture) {
 			f.relays.with(func() {
@@ -83,6 +87,7 @@ func TestRelayThatFailsIsTheReasonOfALaunch(t *testing.T) {
 }
 
 func TestRemovingNamesEndsTheWaitsForThem(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, _ := f.withClients(1, nil)
 		f.relays.listenOnlyWhereAccepted()
@@ -97,6 +102,7 @@ func TestRemovingNamesEndsTheWaitsForThem(t *testing.T) {
 }
 
 func TestNewLeaderChangesNoTarget(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		f.withClients(2, nil)
 		changes := f.changesDuring(func() {
@@ -110,6 +116,7 @@ func TestNewLeaderChangesNoTarget(t *testing.T) {
 }
 
 func TestLeadersThatDieFinishADeploy(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, _ := f.withClients(2, nil)
 		changes := f.changesDuring(func() {
@@ -129,6 +136,7 @@ func TestLeadersThatDieFinishADeploy(t *testing.T) {
 
 // The machine that is newer than the saved state is a stand-in after a restore, and an instance after a take-over.
 func TestRestoreTakesNoTargetAway(t *testing.T) {
+	tier.Long(t)
 	for _, takeOver := range []bool{false, true} {
 		testNames(t, func(t *testing.T, f namesFixture) {
 			db, _ := f.withClients(1, nil)
@@ -164,6 +172,7 @@ func TestRestoreTakesNoTargetAway(t *testing.T) {
 }
 
 func TestLaunchMovesFromAHostThatTakesNoNames(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		f.relays.with(func() {
 			f.relays.fault = func(_ context.Context, host string) error {

@@ -11,9 +11,11 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestNameWorksOnAllHostsWhenItsInstanceIsInService(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, web := f.withClients(0, nil)
 		f.wantNames(0, "db[]")
@@ -45,6 +47,7 @@ func TestNameWorksOnAllHostsWhenItsInstanceIsInService(t *testing.T) {
 }
 
 func TestClusterWithoutNamesWritesNone(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		i := f.serving(5*time.Second, f.group("web", 1, nil), 1)[0]
 		time.Sleep(time.Minute)
@@ -55,6 +58,7 @@ func TestClusterWithoutNamesWritesNone(t *testing.T) {
 }
 
 func TestPortIsATargetOnlyAfterItHasAccepted(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		f.relays.listen(false)
 		db, _ := f.withClients(1, nil)
@@ -65,6 +69,7 @@ func TestPortIsATargetOnlyAfterItHasAccepted(t *testing.T) {
 }
 
 func TestPortThatNeverOpensIsTriedRarelyAndReported(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		f.relays.listen(false)
 		db, _ := f.withClients(2, nil)
@@ -85,6 +90,7 @@ func TestPortThatNeverOpensIsTriedRarelyAndReported(t *testing.T) {
 }
 
 func TestInstanceWithAPassingCheckWaitsForItsFirstPort(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		f.relays.listen(false)
 		db, _ := f.withClients(0, withPoolAndList)
@@ -103,6 +109,7 @@ func TestInstanceWithAPassingCheckWaitsForItsFirstPort(t *testing.T) {
 }
 
 func TestWaitForPortsFailsNoLaunchOfAScaleOut(t *testing.T) {
+	tier.Long(t)
 	for _, timeout := range []time.Duration{10 * time.Second, 5 * time.Minute} {
 		testNames(t, func(t *testing.T, f namesFixture) {
 			db, _ := f.withClients(1, func(s *autoscaling.GroupSpec) { s.LaunchTimeout = timeout })
@@ -124,6 +131,7 @@ func (f namesFixture) refresh(group string) {
 }
 
 func TestDeployKeepsOldInstancesUntilNewOnesAccept(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, _ := f.withClients(2, nil)
 		old := f.instances(db)
@@ -143,6 +151,7 @@ func TestDeployKeepsOldInstancesUntilNewOnesAccept(t *testing.T) {
 }
 
 func TestDrainWaitsForConnectionsForAShortTime(t *testing.T) {
+	tier.Long(t)
 	for name, test := range map[string]struct {
 		exclusive     bool
 		closeAfter    time.Duration
@@ -170,6 +179,7 @@ func TestDrainWaitsForConnectionsForAShortTime(t *testing.T) {
 }
 
 func TestUnhealthyInstanceIsATargetOnlyWithoutAHealthyOne(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, _ := f.withClients(2, func(s *autoscaling.GroupSpec) {
 			s.Suspended = []autoscaling.Process{autoscaling.ProcessReplaceUnhealthy, autoscaling.ProcessLoadBalancer}
@@ -192,6 +202,7 @@ func TestUnhealthyInstanceIsATargetOnlyWithoutAHealthyOne(t *testing.T) {
 }
 
 func TestNamesAreAddedMovedAndRemoved(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		a, b := f.group("a", 2, nil), f.group("b", 2, nil)
 		f.serving(5*time.Second, a, 2)
@@ -219,6 +230,7 @@ func TestNamesAreAddedMovedAndRemoved(t *testing.T) {
 }
 
 func TestRelaysLeaveAHostWithItsLastContainer(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		f.withClients(0, nil)
 		f.setDesired("web", 0)
@@ -228,6 +240,7 @@ func TestRelaysLeaveAHostWithItsLastContainer(t *testing.T) {
 }
 
 func TestJobOfANamedGroupIsAClient(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		f.group("db", 0, withNames("db"))
 		var job *autoscaling.Instance
@@ -247,6 +260,7 @@ func TestJobOfANamedGroupIsAClient(t *testing.T) {
 }
 
 func TestWarmInstanceIsNoTargetAndIsNotFrozenWithConnections(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, _ := f.withClients(0, func(s *autoscaling.GroupSpec) { warmPool(1, true)(s); s.Max = 1 })
 		f.waitForPool(db, 0, 1)
@@ -271,6 +285,7 @@ func TestWarmInstanceIsNoTargetAndIsNotFrozenWithConnections(t *testing.T) {
 }
 
 func TestInstanceOnStandbyIsNoTarget(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, _ := f.withClients(2, nil)
 		all := f.instances(db)
@@ -291,6 +306,7 @@ func TestInstanceOnStandbyIsNoTarget(t *testing.T) {
 }
 
 func TestDrainedHostLosesItsRelaysWithoutDelay(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		_, web := f.withClients(0, nil)
 		f.must(func(tx *fsm.Tx) error {
@@ -311,6 +327,7 @@ func TestDrainedHostLosesItsRelaysWithoutDelay(t *testing.T) {
 }
 
 func TestNameWithoutTargetIsReportedOnlyIfItIsNeeded(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		f.withClients(0, nil)
 		time.Sleep(5 * time.Minute)
@@ -325,6 +342,7 @@ func TestNameWithoutTargetIsReportedOnlyIfItIsNeeded(t *testing.T) {
 }
 
 func TestDeployFailsIfNewInstancesNeverAccept(t *testing.T) {
+	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, _ := f.withClients(2, func(s *autoscaling.GroupSpec) { s.LaunchTimeout = 30 * time.Second })
 		old := f.instances(db)

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // inNewOutbox is inOutbox at the state level that alerts need.
@@ -43,6 +44,7 @@ func (f *fixture) queueAlerts(target autoscaling.UID, names ...string) {
 }
 
 func TestAReceiverThatFailsLosesNoAlertAndDelaysNoOther(t *testing.T) {
+	tier.Long(t)
 	throttles := func(context.Context, providers.Notice) error {
 		return &providers.Error{Class: providers.Throttled, Message: "it answered 429", RetryAfter: 10 * time.Minute}
 	}
@@ -76,6 +78,7 @@ func TestAReceiverThatFailsLosesNoAlertAndDelaysNoOther(t *testing.T) {
 }
 
 func TestAURLIsReadFromItsSecretAtEachAttempt(t *testing.T) {
+	tier.Long(t)
 	inNewOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		f.scheduler.OpenSecret = func(_, _ string, sealed []byte) (string, error) { return string(sealed), nil }
 		set := func(value string) {
@@ -107,6 +110,7 @@ func TestAURLIsReadFromItsSecretAtEachAttempt(t *testing.T) {
 }
 
 func TestHeartbeatsComeOnlyFromAWorkingLeader(t *testing.T) {
+	tier.Long(t)
 	inNewOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		_, url := f.addTarget("alive")
 		_, hanging := f.addTarget("hanging")

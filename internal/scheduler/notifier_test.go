@@ -13,9 +13,11 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestEventsAreDeliveredOnceAndInOrderPerInstance(t *testing.T) {
+	tier.Long(t)
 	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		target, url := f.addTarget("ops")
 		web := f.group("web", 0, nil)
@@ -38,6 +40,7 @@ func TestEventsAreDeliveredOnceAndInOrderPerInstance(t *testing.T) {
 }
 
 func TestATargetThatIsDownForAnHourGetsEverythingAfterwards(t *testing.T) {
+	tier.Long(t)
 	for name, fault := range map[string]func(context.Context, providers.Notice) error{"refuses": refuses, "hangs": hangs} {
 		t.Run(name, func(t *testing.T) {
 			inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
@@ -63,6 +66,7 @@ func TestATargetThatIsDownForAnHourGetsEverythingAfterwards(t *testing.T) {
 }
 
 func TestTargetsThatHangHoldUpNeitherOthersNorScaling(t *testing.T) {
+	tier.Long(t)
 	serve := func(t *testing.T, hanging int) (launched time.Duration) {
 		inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 			target, _ := f.addTarget("good")
@@ -103,6 +107,7 @@ func TestTargetsThatHangHoldUpNeitherOthersNorScaling(t *testing.T) {
 }
 
 func TestWhatIsNotTakenForADayIsADeadLetterAndSaidOnce(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("long stretches of virtual time")
 	}
@@ -154,6 +159,7 @@ func TestWhatIsNotTakenForADayIsADeadLetterAndSaidOnce(t *testing.T) {
 }
 
 func TestALeaderThatDiesLosesNoNotificationAndKeepsTheirOrder(t *testing.T) {
+	tier.Long(t)
 	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		target, url := f.addTarget("ops")
 		web := f.group("web", 0, nil)
@@ -174,6 +180,7 @@ func TestALeaderThatDiesLosesNoNotificationAndKeepsTheirOrder(t *testing.T) {
 }
 
 func TestATargetThatWorksAgainGetsAtOnceWhatItDidNotTake(t *testing.T) {
+	tier.Long(t)
 	for name, mend := range map[string]func(f *fixture){
 		"a test of the target": func(f *fixture) {
 			f.must(func(tx *fsm.Tx) error {
@@ -211,6 +218,7 @@ func TestATargetThatWorksAgainGetsAtOnceWhatItDidNotTake(t *testing.T) {
 
 // An event that a target never takes is not tried again with each that it takes.
 func TestAnEventThatIsNeverTakenDoesNotHammerItsTarget(t *testing.T) {
+	tier.Long(t)
 	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		target, url := f.addTarget("ops")
 		web := f.group("web", 0, nil)
@@ -242,6 +250,7 @@ func TestAnEventThatIsNeverTakenDoesNotHammerItsTarget(t *testing.T) {
 }
 
 func TestATargetIsNotAskedBeforeItWantsToBe(t *testing.T) {
+	tier.Long(t)
 	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		target, url := f.addTarget("ops")
 		web := f.group("web", 0, nil)
@@ -262,6 +271,7 @@ func TestATargetIsNotAskedBeforeItWantsToBe(t *testing.T) {
 }
 
 func TestATargetThatIsGoneGetsDeadLettersAtOnce(t *testing.T) {
+	tier.Long(t)
 	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		target, url := f.addTarget("ops")
 		web := f.group("web", 0, nil)
@@ -276,6 +286,7 @@ func TestATargetThatIsGoneGetsDeadLettersAtOnce(t *testing.T) {
 }
 
 func TestADisabledTargetGetsNothingUntilItIsEnabled(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("long stretches of virtual time")
 	}
@@ -313,6 +324,7 @@ func TestADisabledTargetGetsNothingUntilItIsEnabled(t *testing.T) {
 }
 
 func TestATestGoesToATargetThatIsDownOrDisabled(t *testing.T) {
+	tier.Long(t)
 	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		target, url := f.addTarget("ops")
 		web := f.group("web", 0, nil)
@@ -348,6 +360,7 @@ func TestATestGoesToATargetThatIsDownOrDisabled(t *testing.T) {
 
 // The outcome of an attempt that cannot be written is not known: it is made again.
 func TestAnOutcomeThatIsNotWrittenIsFoundOutAgain(t *testing.T) {
+	tier.Long(t)
 	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		target, url := f.addTarget("ops")
 		web := f.group("web", 0, nil)
@@ -368,6 +381,7 @@ func TestAnOutcomeThatIsNotWrittenIsFoundOutAgain(t *testing.T) {
 }
 
 func TestADeletedTargetIsForgotten(t *testing.T) {
+	tier.Long(t)
 	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		target, url := f.addTarget("ops")
 		web := f.group("web", 0, nil)

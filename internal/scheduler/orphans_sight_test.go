@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // goBack restores the state and confirms it. A new leader follows.
@@ -33,6 +34,7 @@ func (f cloudFixture) wantNamed(ids ...string) {
 }
 
 func TestAnAbandonedServerIsNamedUntilItIsGone(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{}, 2, func(_ *testing.T, f cloudFixture) {
 		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 		f.settles(time.Minute, 2)
@@ -68,6 +70,7 @@ func TestAnAbandonedServerIsNamedUntilItIsGone(t *testing.T) {
 }
 
 func TestTheServersOfAGroupThatTheBackupLacksAreNamed(t *testing.T) {
+	tier.Long(t)
 	for _, adopt := range []bool{true, false} {
 		onCloud(t, &memoryCloud{}, 0, func(_ *testing.T, f cloudFixture) {
 			saved := f.View()
@@ -83,6 +86,7 @@ func TestTheServersOfAGroupThatTheBackupLacksAreNamed(t *testing.T) {
 }
 
 func TestAnOrphanThatWasDueStaysInSightAfterARestore(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{}, 1, func(t *testing.T, f cloudFixture) {
 		f.settles(time.Minute, 1)
 		f.copyServer("i-unknown")
@@ -94,6 +98,7 @@ func TestAnOrphanThatWasDueStaysInSightAfterARestore(t *testing.T) {
 }
 
 func TestOfTwoAbandonedServersOfAnInstanceOnlyTheNamedOneIsRemoved(t *testing.T) {
+	tier.Long(t)
 	onCloud(t, &memoryCloud{}, 1, func(t *testing.T, f cloudFixture) {
 		f.settles(time.Minute, 1)
 		f.resign()

@@ -11,11 +11,13 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // A leader dies after it has written some portions of a large change. The next one writes the
 // others, in the same activity.
 func TestNewLeaderContinuesWithPortions(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{quick: true})
 		f.configure()
@@ -62,6 +64,7 @@ func (l *slowLog) Do(ctx context.Context, fn func(*fsm.Tx) error) error {
 }
 
 func TestPortionsRunInOrderWhileOthersAreCommitted(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		w := &slowLog{m: fsm.NewMachine(), last: 5, committed: make(chan struct{})}
 		term := term{Scheduler: &Scheduler{Config: Config{Writer: w}}}
@@ -77,6 +80,7 @@ func TestPortionsRunInOrderWhileOthersAreCommitted(t *testing.T) {
 }
 
 func TestPortionsEndWithTheFirstError(t *testing.T) {
+	tier.Long(t)
 	w := newSolo(t)
 	term := term{Scheduler: &Scheduler{Config: Config{Writer: w}}}
 	ran := 0

@@ -15,6 +15,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // imageCloud is a cloud whose hosts need images.
@@ -51,6 +52,7 @@ func (allUsable) CheckPool(context.Context, string, string) (s lifecycle.PoolSta
 func (allUsable) CheckList(context.Context, string, string) (s lifecycle.ListStatus) { return s }
 
 func TestHostsArePreparedForNewConfigurations(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &imageCloud{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default"}, "h2": {Zone: "default"}}), missing: "v2"}
 		f := newFixture(t, options{cloud: cloud})
@@ -88,6 +90,7 @@ func TestHostsArePreparedForNewConfigurations(t *testing.T) {
 }
 
 func TestPreparerRestsWhileNothingChanges(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &imageCloud{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default"}})}
 		f := hostedBy(t, cloud)

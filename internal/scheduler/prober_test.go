@@ -13,6 +13,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // addressed is a cloud whose machines all have one address.
@@ -38,6 +39,7 @@ func (a addressed) List(ctx context.Context, host, cluster string) (providers.Li
 
 // The only test of the package in real time: virtual time has no sockets.
 func TestProbeDecidesWhenAnInstanceServesAndWhenItIsReplaced(t *testing.T) {
+	tier.Long(t)
 	var sick atomic.Bool
 	sick.Store(true)
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

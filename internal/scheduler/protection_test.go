@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // protectSelf protects an instance as its own token does.
@@ -25,6 +26,7 @@ func (f *fixture) protectSelf(i *autoscaling.Instance, d time.Duration) {
 }
 
 func TestScaleInContinuesWhenAProtectionExpiresUnderANewLeader(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -49,6 +51,7 @@ func TestScaleInContinuesWhenAProtectionExpiresUnderANewLeader(t *testing.T) {
 }
 
 func TestDrainContinuesWhenAProtectionExpires(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 9)
 		defer func() { f.resign() }()

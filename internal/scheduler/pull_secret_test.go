@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // loginCloud records the pull secrets of its calls in the place of images.
@@ -28,6 +29,7 @@ func (c *loginCloud) EnsureAll(ctx context.Context, f providers.Fence, specs []p
 }
 
 func TestPullsWaitForTheKeyOfTheirSecret(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &loginCloud{imageCloud{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default"}})}}
 		f := newFixture(t, options{cloud: cloud})

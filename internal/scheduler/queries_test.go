@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // fakeQueue is a metric source that works, fails or hangs.
@@ -69,6 +70,7 @@ func (f *fixture) scaleBy(group string, metric autoscaling.Metric) {
 }
 
 func TestAGroupFollowsAMetricSource(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		queue := &fakeQueue{}
@@ -115,6 +117,7 @@ func TestAGroupFollowsAMetricSource(t *testing.T) {
 }
 
 func TestSlowAnswersLeaveNoGapsInAnAlarm(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		queue := &fakeQueue{}
@@ -138,6 +141,7 @@ func TestSlowAnswersLeaveNoGapsInAnAlarm(t *testing.T) {
 }
 
 func TestAMetricSourceThatHangsDoesNotDelayOthers(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		queue, prom := &fakeQueue{}, &fakeQueue{}

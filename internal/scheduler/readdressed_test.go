@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // reconnected is a cloud in which others have given a machine another address.
@@ -35,6 +36,7 @@ func (c *reconnected) List(ctx context.Context, host, cluster string) (providers
 }
 
 func TestListsAndPoolsFollowAMachineWithANewAddress(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &reconnected{Cloud: newCloud(t)}
 		f := newFixture(t, options{cloud: cloud})

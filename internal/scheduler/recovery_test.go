@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 func (f *fixture) cordon(id string, on bool) {
@@ -27,6 +28,7 @@ func (f *fixture) cordon(id string, on bool) {
 }
 
 func TestLostInstancesAreReplacedAFewAtATimeWhereNothingServesFirst(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		room := simHosts{"h1": {Zone: "default", Instances: 30}, "h2": {Zone: "default", Instances: 30}, "h3": {Zone: "default", Instances: 30}}
 		cloud, err := simtest.New(sim.Settings{Seed: 1, Store: "store", LaunchDelay: 3 * time.Second, Hosts: room})
@@ -69,6 +71,7 @@ func TestLostInstancesAreReplacedAFewAtATimeWhereNothingServesFirst(t *testing.T
 
 // A host may be lost again and again. At some point a person has to say what became of the machines.
 func TestNoMoreThanMaxSizeInstancesWaitForLostHosts(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{
 			"h1": {Zone: "default", Instances: 9}, "h2": {Zone: "default", Instances: 9}, "h3": {Zone: "default", Instances: 9}, "h4": {Zone: "default", Instances: 9},
@@ -106,6 +109,7 @@ func TestNoMoreThanMaxSizeInstancesWaitForLostHosts(t *testing.T) {
 
 // After a listing that took long, the next one is long in coming.
 func TestMissingMachineIsConfirmedSoonWhereListingsAreSlow(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}})
 		f := hostedBy(t, &slowHost{Cloud: cloud, id: "h1", delay: time.Second})

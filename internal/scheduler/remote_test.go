@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // remote is a platform with a budget, whose listings may be empty or throttled.
@@ -94,6 +95,7 @@ func vanish(t *testing.T, r *remote, instances ...*autoscaling.Instance) {
 }
 
 func TestOnlyALossOfMostMachinesHasToLast(t *testing.T) {
+	tier.Long(t)
 	r := &remote{}
 	onRemote(t, r, 4, func(t *testing.T, f *fixture, g autoscaling.UID) {
 		for range 2 { // the time starts again
@@ -111,6 +113,7 @@ func TestOnlyALossOfMostMachinesHasToLast(t *testing.T) {
 }
 
 func TestAnUnlistedMachineIsAskedFor(t *testing.T) {
+	tier.Long(t)
 	r := &remote{finds: true}
 	onRemote(t, r, 4, func(t *testing.T, f *fixture, g autoscaling.UID) {
 		r.empty.Store(true)
@@ -128,6 +131,7 @@ func TestAnUnlistedMachineIsAskedFor(t *testing.T) {
 }
 
 func TestAThrottledProviderIsLeftAloneAndIsNotDown(t *testing.T) {
+	tier.Long(t)
 	r := &remote{}
 	onRemote(t, r, 2, func(t *testing.T, f *fixture, g autoscaling.UID) {
 		isDown := func() bool { return lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) }
@@ -143,6 +147,7 @@ func TestAThrottledProviderIsLeftAloneAndIsNotDown(t *testing.T) {
 }
 
 func TestLaunchesBeyondTheBudgetWaitAndAnIdleProviderIsListedRarely(t *testing.T) {
+	tier.Long(t)
 	r := &remote{budget: providers.NewBudget(1200)}
 	onRemote(t, r, 100, func(t *testing.T, f *fixture, g autoscaling.UID) {
 		wantReplaced(t, f, g, 59*time.Minute, 0)

@@ -7,11 +7,13 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // A machine that was stopped is removed without waiting until that is recorded, and both are one
 // fact. If the removal takes long, the instance shows meanwhile how far it is.
 func TestStoppedMachineIsRemovedAtOnce(t *testing.T) {
+	tier.Long(t)
 	for _, c := range []struct {
 		takes time.Duration
 		steps int // that are recorded one by one

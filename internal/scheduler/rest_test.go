@@ -9,9 +9,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestPausedGroupWithoutInstancesGetsNoPasses(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

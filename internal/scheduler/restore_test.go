@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // replace replaces the state while no leader works.
@@ -42,6 +43,7 @@ func (f *fixture) unrecorded() (commands []string) {
 }
 
 func TestMachinesUnknownToARestoredStateAreLeftToACaller(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -107,6 +109,7 @@ func TestMachinesUnknownToARestoredStateAreLeftToACaller(t *testing.T) {
 }
 
 func TestAbandonedMachinesAreListedButNotTouched(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})

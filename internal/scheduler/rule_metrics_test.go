@@ -11,9 +11,11 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestARuleAtMaxSizeShowsInGaugesSamplesAndFindingsAcrossLeaders(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		slow := 15 * time.Second
 		f := newFixture(t, options{quick: true, limits: Limits{ObserveInterval: slow, UsageInterval: slow}})

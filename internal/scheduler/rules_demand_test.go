@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // queueingShop is the group "web" of two instances that complete 5 requests a second each, and its balancer on two
@@ -95,6 +96,7 @@ func withQueueingShop(t *testing.T, level int32, test func(*testing.T, *queueing
 }
 
 func TestAQueueSizesItsGroupAndOutlastsTheLeader(t *testing.T) {
+	tier.Long(t)
 	withQueueingShop(t, 4, func(t *testing.T, s *queueingShop) {
 		s.offer(50, math.Inf(1))
 		s.run(10 * time.Second)
@@ -131,6 +133,7 @@ func TestAQueueSizesItsGroupAndOutlastsTheLeader(t *testing.T) {
 }
 
 func TestAFailoverAtTheStartOfASurgeStillTakesOneStep(t *testing.T) {
+	tier.Long(t)
 	withQueueingShop(t, 4, func(t *testing.T, s *queueingShop) {
 		s.offer(50, math.Inf(1))
 		time.Sleep(3 * time.Second)
@@ -144,6 +147,7 @@ func TestAFailoverAtTheStartOfASurgeStillTakesOneStep(t *testing.T) {
 }
 
 func TestBeforeItsStateLevelAQueueIsOnlyMeasured(t *testing.T) {
+	tier.Long(t)
 	withQueueingShop(t, 3, func(t *testing.T, s *queueingShop) {
 		s.offer(50, math.Inf(1))
 		s.run(2 * time.Minute)
@@ -154,6 +158,7 @@ func TestBeforeItsStateLevelAQueueIsOnlyMeasured(t *testing.T) {
 }
 
 func TestALaunchInAnOverloadIsNoLaunchTime(t *testing.T) {
+	tier.Long(t)
 	withQueueingShop(t, 4, func(t *testing.T, s *queueingShop) {
 		s.offer(50, math.Inf(1))
 		s.run(10 * time.Second)
@@ -169,6 +174,7 @@ func TestALaunchInAnOverloadIsNoLaunchTime(t *testing.T) {
 }
 
 func TestGrowthDidNotHelpEndsWithItsGrounds(t *testing.T) {
+	tier.Long(t)
 	idle := control.ChildName{Namespace: "default", Group: "web", ID: "idle"}
 	update := func(change func(*autoscaling.Rule)) func(*queueingShop) {
 		return func(s *queueingShop) {
@@ -208,6 +214,7 @@ func TestGrowthDidNotHelpEndsWithItsGrounds(t *testing.T) {
 }
 
 func TestQueuesAreSummedAcrossRestartsAndDelays(t *testing.T) {
+	tier.Long(t)
 	start := time.Now()
 	key := poolKey{"edge", "web"}
 	counts := func(age time.Duration, arrivals float64) providers.Traffic {

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/test/tier"
 )
 
 // serveUnevenly gives a predictive rule a shortfall to measure.
@@ -19,6 +20,7 @@ func (f ruled) serveUnevenly(minutes int) {
 }
 
 func TestTheForecastIsMadeOnRequestAndReadDuringAnEvaluation(t *testing.T) {
+	tier.Long(t)
 	bounds := func(s *autoscaling.GroupSpec) { s.Max = 100 }
 	withRules(t, options{limits: hoursOfRules, quick: true}, time.Second, 15, bounds, func(t *testing.T, f ruled) {
 		f.createRule("web", "a", tracks(80, true))
@@ -42,6 +44,7 @@ func TestTheForecastIsMadeOnRequestAndReadDuringAnEvaluation(t *testing.T) {
 
 // The instances need no host here, so only the forecast can buy one.
 func TestAHostGroupBuysForTheLeadersForecast(t *testing.T) {
+	tier.Long(t)
 	for _, predictive := range []bool{true, false} {
 		withRules(t, options{limits: hoursOfRules, quick: true}, time.Second, 0, nil, func(t *testing.T, f ruled) {
 			sized := func(id string, size int32) func(*autoscaling.GroupSpec) {

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // slowShop is the group "web" with the latency rule "fast", and its balancer, which passes on 100 requests a second.
@@ -108,6 +109,7 @@ func withSlowShop(t *testing.T, maxSize int32, test func(*testing.T, *slowShop))
 }
 
 func TestAnEpisodeOutlastsItsLeaderNodeAndWitness(t *testing.T) {
+	tier.Long(t)
 	withSlowShop(t, 20, func(t *testing.T, s *slowShop) {
 		s.slowDownDependency()
 		was := s.status()
@@ -127,6 +129,7 @@ func TestAnEpisodeOutlastsItsLeaderNodeAndWitness(t *testing.T) {
 }
 
 func TestWitnessAndConditionEndWithTheirGrounds(t *testing.T) {
+	tier.Long(t)
 	for name, end := range map[string]func(*slowShop){
 		"deleted": func(s *slowShop) {
 			s.f.must(func(tx *fsm.Tx) error { return s.f.ops.DeleteRule(tx, control.ChildRequest{Name: fastRule}) })
@@ -150,6 +153,7 @@ func TestWitnessAndConditionEndWithTheirGrounds(t *testing.T) {
 }
 
 func TestANewObjectiveIsNotJudgedByTheCountsOfTheOldOne(t *testing.T) {
+	tier.Long(t)
 	withSlowShop(t, 20, func(t *testing.T, s *slowShop) {
 		s.slowDownDependency()
 		time.Sleep(6 * time.Second)
@@ -164,6 +168,7 @@ func TestANewObjectiveIsNotJudgedByTheCountsOfTheOldOne(t *testing.T) {
 }
 
 func TestAnOverloadedGroupAtMaxSizeGetsItsWitnessBack(t *testing.T) {
+	tier.Long(t)
 	withSlowShop(t, 3, func(_ *testing.T, s *slowShop) {
 		s.isSlow.Store(true)
 		s.await(10*time.Minute, "a witness", s.hasWitness)

@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 // The leader is killed at every phase of a period and of a slot, with and without samples for its successor.
 func TestAKilledLeaderLosesNothingLearnedAndCausesNoScaleIn(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{limits: hoursOfRules, quick: true}, 0, 4, nil, func(t *testing.T, f ruled) {
 		f.createRule("web", "cpu", tracks(80, true))
 		f.serve(400, 80*time.Minute)
@@ -49,6 +51,7 @@ func TestAKilledLeaderLosesNothingLearnedAndCausesNoScaleIn(t *testing.T) {
 }
 
 func TestANewLeaderScalesInAfterFiveMinutesOfSamples(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]struct {
 		takeOver func(ruled)
 		wait     time.Duration
@@ -74,6 +77,7 @@ func TestANewLeaderScalesInAfterFiveMinutesOfSamples(t *testing.T) {
 }
 
 func TestMaxScaleInHoldsOverAChangeOfLeader(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{}, 0, 10, nil, func(t *testing.T, f ruled) {
 		rule := followsLoad(10)
 		rule.MaxScaleIn = &autoscaling.ScaleInLimit{Count: 2, Window: 10 * time.Minute}

@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 func (f ruled) resetRule(id string) (refusal error) {
@@ -20,6 +21,7 @@ func (f ruled) resetRule(id string) (refusal error) {
 }
 
 func TestAResetRuleForgetsUnderThisLeaderAndTheNext(t *testing.T) {
+	tier.Long(t)
 	for _, failsOver := range []bool{false, true} {
 		withRules(t, options{limits: hoursOfRules, quick: true}, 0, 4, nil, func(t *testing.T, f ruled) {
 			f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
@@ -40,6 +42,7 @@ func TestAResetRuleForgetsUnderThisLeaderAndTheNext(t *testing.T) {
 }
 
 func TestResetAndTimeZoneAreRefusedWhereTheyCannotAct(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{}, 0, 1, nil, func(t *testing.T, f ruled) {
 		f.createRule("web", "cpu", tracks(80, true))
 		f.createRule("web", "jobs", followsLoad(10))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/simulate"
+	"github.com/asctl/as/test/tier"
 )
 
 // wavyTrace has a daily cycle, waves, a fourfold step that saturates a group, and a time without load if idles is set.
@@ -27,6 +28,7 @@ func wavyTrace(start autoscaling.Time, length time.Duration, idles bool) (trace 
 
 // The live group gets the load of each simulated step as a pushed metric, spread over the instances that really serve.
 func TestTheLeaderDecidesAsTheSimulatorDoes(t *testing.T) {
+	tier.Long(t)
 	saturates, limited := tracks(80, true), tracks(70, false)
 	saturates.TargetTracking.Ceiling = 100
 	limited.Spare, limited.MaxScaleIn = 1, &autoscaling.ScaleInLimit{Count: 2, Window: 3 * time.Minute}

@@ -14,9 +14,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestASampleRaisesALoadRuleImmediately(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{}, 0, 0, nil, func(t *testing.T, f ruled) {
 		f.createRule("web", "jobs", followsLoad(20))
 		time.Sleep(time.Second)
@@ -43,6 +45,7 @@ func TestASampleRaisesALoadRuleImmediately(t *testing.T) {
 }
 
 func TestSteadyRulesWriteOnlySlots(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{limits: hoursOfRules}, 0, 4, nil, func(t *testing.T, f ruled) {
 		f.createRule("web", "cpu", tracks(80, true))
 		f.serve(260, 31*time.Minute)
@@ -69,6 +72,7 @@ func TestSteadyRulesWriteOnlySlots(t *testing.T) {
 }
 
 func TestHeldRulesSayWhyAndRecordNoRefusal(t *testing.T) {
+	tier.Long(t)
 	suspend := func(p autoscaling.Process) func(ruled, bool) {
 		return func(f ruled, on bool) {
 			f.changeGroup(func(g *autoscaling.Group) {
@@ -133,6 +137,7 @@ func TestHeldRulesSayWhyAndRecordNoRefusal(t *testing.T) {
 }
 
 func TestAnOutdatedDecisionDoesNoHarm(t *testing.T) {
+	tier.Long(t)
 	setDesired := func(n int32) func(ruled) { return func(f ruled) { f.setDesired("web", n) } }
 	for name, c := range map[string]struct {
 		to, want  int32
@@ -164,6 +169,7 @@ func TestAnOutdatedDecisionDoesNoHarm(t *testing.T) {
 }
 
 func TestAnAlarmScalesInDownToTheLargestRecommendation(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{}, 0, 9, func(s *autoscaling.GroupSpec) { s.DefaultCooldown = 0 }, func(t *testing.T, f ruled) {
 		f.createRule("web", "day", keepsWindow("0 0 * * *", time.Hour, 4))
 		f.alarm("web", "low", -3, func(a *autoscaling.AlarmTask) {
@@ -178,6 +184,7 @@ func TestAnAlarmScalesInDownToTheLargestRecommendation(t *testing.T) {
 }
 
 func TestAScheduleLowersDesiredDownToTheLargestRecommendation(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]struct {
 		after    time.Duration
 		sizes    autoscaling.Capacity
@@ -203,6 +210,7 @@ func TestAScheduleLowersDesiredDownToTheLargestRecommendation(t *testing.T) {
 }
 
 func TestAScheduleWaitsForABlindRule(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{}, 0, 9, nil, func(t *testing.T, f ruled) {
 		rule := tracks(80, false)
 		rule.TargetTracking.DisableScaleIn = true
@@ -217,6 +225,7 @@ func TestAScheduleWaitsForABlindRule(t *testing.T) {
 
 // The group has no continuous rule.
 func TestNoTaskScalesInWhileASourceThatCouldForbidItIsDown(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{}, 0, 5, func(s *autoscaling.GroupSpec) { s.Min, s.Max, s.DefaultCooldown = 1, 5, 0 }, func(t *testing.T, f ruled) {
 		queue := &fakeQueue{}
 		queue.has(500)
@@ -246,6 +255,7 @@ func TestNoTaskScalesInWhileASourceThatCouldForbidItIsDown(t *testing.T) {
 }
 
 func TestAWindowRaisesAndReleasesAGroupWithoutOtherRules(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{}, 0, 1, func(s *autoscaling.GroupSpec) { s.Min = 1 }, func(t *testing.T, f ruled) {
 		f.createRule("web", "day", keepsWindow("2 0 * * *", 10*time.Minute, 6))
 		for _, c := range []struct {
@@ -260,6 +270,7 @@ func TestAWindowRaisesAndReleasesAGroupWithoutOtherRules(t *testing.T) {
 }
 
 func TestDesiredDoesNotFollowTheCapacityUnderAnActiveRule(t *testing.T) {
+	tier.Long(t)
 	w := controltest.New()
 	g := &autoscaling.Group{Meta: autoscaling.Meta{UID: "g", Namespace: "default", ID: "g"}}
 	g.State, g.DesiredMode = autoscaling.GroupActive, autoscaling.DesiredFollows
@@ -274,6 +285,7 @@ func TestDesiredDoesNotFollowTheCapacityUnderAnActiveRule(t *testing.T) {
 }
 
 func TestAMetricThatRisesWithEachInstanceEndsAtMaxSize(t *testing.T) {
+	tier.Long(t)
 	withRules(t, options{limits: hoursOfRules, quick: true}, 20*time.Second, 2, func(s *autoscaling.GroupSpec) { s.Max = 30 }, func(t *testing.T, f ruled) {
 		f.createRule("web", "latency", tracks(80, true))
 		var since autoscaling.Time

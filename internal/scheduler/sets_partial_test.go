@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // firstInstance picks the first instance that it is asked about, until it is cured.
@@ -58,6 +59,7 @@ func (b rejectingBalancer) SetTargets(ctx context.Context, fence providers.Fence
 }
 
 func TestRejectedInstanceHoldsUpNoOther(t *testing.T) {
+	tier.Long(t)
 	for _, name := range []string{"list cured", "list left", "pool cured", "pool left"} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -112,6 +114,7 @@ func (l lingeringLists) SetEntries(ctx context.Context, fence providers.Fence, l
 }
 
 func TestLingeringSessionIsNotedAndItsInstanceLeaves(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.scheduler.AccessLists["files"] = lingeringLists{f.lists}

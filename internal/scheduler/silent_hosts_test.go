@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // hangingHost is a cloud with a host whose listings hang while it is set.
@@ -27,6 +28,7 @@ func (c *hangingHost) List(ctx context.Context, host, cluster string) (providers
 }
 
 func TestHostThatHangsDelaysNoOther(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &hangingHost{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}, "h2": {Zone: "default", Instances: 9}})}
 		f := hostedBy(t, cloud)
@@ -54,6 +56,7 @@ func TestHostThatHangsDelaysNoOther(t *testing.T) {
 
 // A new leader does not know the machines of a host that does not respond, and must not take them for lost.
 func TestSilentHostSaysNothingAboutItsMachines(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}, "h2": {Zone: "default", Instances: 9}})
 		f := hostedBy(t, cloud)

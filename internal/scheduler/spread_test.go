@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 var sixGroups = []string{"g1", "g2", "g3", "g4", "g5", "g6"}
@@ -49,6 +50,7 @@ func (f *fixture) wantTwoOnEachHost(when string) {
 }
 
 func TestSmallGroupsSpreadAndStaySoOverDeploys(t *testing.T) {
+	tier.Long(t)
 	for _, zones := range []string{"abc", "aaa", "aab"} {
 		for _, memory := range []int32{0, 100} {
 			withSixGroups(t, zones, memory, 1, func(f *fixture) {
@@ -68,6 +70,7 @@ func TestSmallGroupsSpreadAndStaySoOverDeploys(t *testing.T) {
 }
 
 func TestGroupsThatScaleInTogetherStaySpread(t *testing.T) {
+	tier.Long(t)
 	for _, zones := range []string{"abc", "aaa"} {
 		withSixGroups(t, zones, 100, 3, func(f *fixture) {
 			for _, id := range sixGroups {
@@ -80,6 +83,7 @@ func TestGroupsThatScaleInTogetherStaySpread(t *testing.T) {
 
 // The newest instance of each group is in the zone that was used most.
 func TestGroupsThatGrowAndShrinkInTurnStaySpread(t *testing.T) {
+	tier.Long(t)
 	withSixGroups(t, "abc", 100, 1, func(f *fixture) {
 		for _, id := range sixGroups {
 			for _, desired := range []int32{2, 3, 2, 1} {
@@ -92,6 +96,7 @@ func TestGroupsThatGrowAndShrinkInTurnStaySpread(t *testing.T) {
 }
 
 func TestSmallGroupsOfADrainedHostSpread(t *testing.T) {
+	tier.Long(t)
 	withSixGroups(t, "abc", 100, 1, func(f *fixture) {
 		f.drain("h1", nil)
 		f.eventually(2*time.Minute, "three on each", func() bool { return f.onHosts() == "map[h2:3 h3:3]" })

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // busyBalancer passes on requests at a rate, by two processes.
@@ -58,6 +59,7 @@ func (b *busyBalancer) Traffic(context.Context, string) ([]providers.Traffic, er
 }
 
 func TestAGroupFollowsItsRequests(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		edge := &busyBalancer{fakeBalancer: f.balancer, since: time.Now()}
@@ -99,6 +101,7 @@ func timed(t providers.Traffic, requests uint64) providers.Traffic {
 }
 
 func TestLatenciesNeedAllProcesses(t *testing.T) {
+	tier.Long(t)
 	start := time.Now()
 	at := func(seconds int, a, b providers.Traffic) reading {
 		return reading{start.Add(time.Duration(seconds) * time.Second), map[string]providers.Traffic{"a": a, "b": b}}
@@ -126,6 +129,7 @@ func TestLatenciesNeedAllProcesses(t *testing.T) {
 }
 
 func TestRatesNeedAReadingBefore(t *testing.T) {
+	tier.Long(t)
 	start := time.Now()
 	at := func(seconds int, all map[string]uint64) reading {
 		r := reading{start.Add(time.Duration(seconds) * time.Second), map[string]providers.Traffic{}}
@@ -154,6 +158,7 @@ func TestRatesNeedAReadingBefore(t *testing.T) {
 }
 
 func TestRatesAreThoseOfAGroupsHostnames(t *testing.T) {
+	tier.Long(t)
 	start := time.Now()
 	at := func(seconds int, total uint64, groups map[string]providers.GroupTraffic) reading {
 		one := providers.Traffic{Process: "a", Requests: total, Groups: groups}

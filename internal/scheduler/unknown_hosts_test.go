@@ -10,9 +10,11 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestInstancesFromBeforeTheFirstListingGetAHost(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "default", MemoryMiB: 4000}, "h2": {Zone: "default", MemoryMiB: 4000}})
 		cloud.Outage(true)
@@ -42,6 +44,7 @@ func (c *slowHost) List(ctx context.Context, host, cluster string) (providers.Li
 
 // Otherwise the first host to respond would get all of them.
 func TestFirstInstancesWaitForTheListingsOfAllHosts(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}, "h2": {Zone: "default", Instances: 9}})
 		f := hostedBy(t, &slowHost{Cloud: cloud, id: "h2", delay: 3 * time.Second})
@@ -56,6 +59,7 @@ func TestFirstInstancesWaitForTheListingsOfAllHosts(t *testing.T) {
 }
 
 func TestLaunchesLeaveAHostThatTheSettingsNoLongerHave(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}, "h2": {Zone: "default", Instances: 9}})
 		f := hostedBy(t, cloud)
@@ -85,6 +89,7 @@ func TestLaunchesLeaveAHostThatTheSettingsNoLongerHave(t *testing.T) {
 }
 
 func TestProviderWithHostsMayReturnAfterItsMachinesWereForgotten(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "default", MemoryMiB: 4000}})
 		f.lead()

@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // inZone counts the group's counted instances in a zone.
@@ -26,6 +27,7 @@ func (f *fixture) inZone(g autoscaling.UID, zone string) (n int) {
 // it. When there is room again the zones are made even, launch first, also by the next
 // leader.
 func TestAZoneThatStaysBrokenIsLeftAloneAndMadeEvenAfterwards(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		full := func(op simtest.Op, _, zone string) error {
@@ -82,6 +84,7 @@ func TestAZoneThatStaysBrokenIsLeftAloneAndMadeEvenAfterwards(t *testing.T) {
 // Ten instances that came together are replaced one by one before they are an hour
 // old, over half a day and many leaders; ten always serve.
 func TestLifetimesEndOneByOneUnderManyLeaders(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("long stretches of virtual time")
 	}

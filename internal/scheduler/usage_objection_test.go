@@ -17,6 +17,7 @@ import (
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // watchWith gives the group a rule that changes nothing, and returns a function that returns what it observes.
@@ -67,6 +68,7 @@ func (c *sharedCPU) shareIn(f *fixture) {
 }
 
 func TestRuleSeesTheSameLoadWhileTheGroupChanges(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &sharedCPU{Cloud: newCloud(t)}
 		f := newFixture(t, options{cloud: cloud})
@@ -97,6 +99,7 @@ func TestRuleSeesTheSameLoadWhileTheGroupChanges(t *testing.T) {
 }
 
 func TestHostThatHangsMakesUsageALowerBound(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &sharedCPU{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 2}, "h2": {Zone: "default", Instances: 2}})}
 		f := hostedBy(t, cloud)
@@ -121,6 +124,7 @@ func TestHostThatHangsMakesUsageALowerBound(t *testing.T) {
 }
 
 func TestMetricThatNoHostMeasuresIsNoObjection(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -141,6 +145,7 @@ func TestMetricThatNoHostMeasuresIsNoObjection(t *testing.T) {
 }
 
 func TestSourceIsAskedForAGroupWithoutAlarms(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		queue := &fakeQueue{}
@@ -160,6 +165,7 @@ func TestSourceIsAskedForAGroupWithoutAlarms(t *testing.T) {
 }
 
 func TestSourceThatIsDownHoldsTheScaleInOfOtherAlarms(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		queue := &fakeQueue{}
@@ -214,6 +220,7 @@ func (b *halfReadBalancer) Traffic(ctx context.Context, pool string) ([]provider
 }
 
 func TestSilentProcessScalesOutButNotIn(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		edge := &halfReadBalancer{busyBalancer: &busyBalancer{fakeBalancer: f.balancer, since: time.Now()}}

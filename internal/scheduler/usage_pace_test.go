@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // averagingCloud measures as the real providers do: since the previous call of the same node. It reports the length of
@@ -54,6 +55,7 @@ func (b *reportingBalancer) Traffic(context.Context, string) ([]providers.Traffi
 }
 
 func TestSamplingContinuesAcrossElections(t *testing.T) {
+	tier.Long(t)
 	for _, length := range []time.Duration{200 * time.Millisecond, time.Second, 3 * time.Second} {
 		t.Run(length.String(), func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) { sampleInTermsOf(t, length) })

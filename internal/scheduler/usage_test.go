@@ -11,10 +11,12 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // Of many instances, only those whose usage leads to decisions are measured often.
 func TestGroupsThatActOnUsageAreMeasuredOften(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -88,6 +90,7 @@ func (r *receiving) Usage(ctx context.Context, host, cluster string) ([]provider
 }
 
 func TestAGroupFollowsWhatItReceives(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &receiving{Compute: newCloud(t)}
 		f := newFixture(t, options{cloud: cloud})

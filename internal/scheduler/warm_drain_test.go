@@ -7,9 +7,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAVictimWithOpenConnectionsIsNotFrozen(t *testing.T) {
+	tier.Long(t)
 	for mode, want := range map[autoscaling.ParkMode]autoscaling.InstanceState{
 		autoscaling.ParkPaused: autoscaling.Terminated, autoscaling.ParkStopped: autoscaling.Warmed,
 	} {

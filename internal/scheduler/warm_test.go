@@ -17,6 +17,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 func warmPool(size int32, reuse bool) func(*autoscaling.GroupSpec) {
@@ -61,6 +62,7 @@ func (f *fixture) machineStates() string {
 }
 
 func TestNoTimerIsBetweenARaisedDesiredAndTheRegistrationOfAWarmInstance(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()
@@ -90,6 +92,7 @@ func TestNoTimerIsBetweenARaisedDesiredAndTheRegistrationOfAWarmInstance(t *test
 
 // The calls take effect, or do not, but the leader that makes them never learns of it.
 func TestANewLeaderContinuesEachStepOfTheWarmPool(t *testing.T) {
+	tier.Long(t)
 	for _, op := range []simtest.Op{simtest.OpEnsure, simtest.OpStart, simtest.OpPark, simtest.OpResume} {
 		for _, worked := range []bool{false, true} {
 			t.Run(fmt.Sprint(op, " worked=", worked), func(t *testing.T) {
@@ -137,6 +140,7 @@ func TestANewLeaderContinuesEachStepOfTheWarmPool(t *testing.T) {
 }
 
 func TestANewLeaderContinuesToParkAReusedInstance(t *testing.T) {
+	tier.Long(t)
 	for _, step := range []autoscaling.Step{autoscaling.StepDrain, autoscaling.StepRevoke} {
 		bubble.Test(t, func(t *testing.T) {
 			f := newFixture(t, options{})
@@ -160,6 +164,7 @@ func TestANewLeaderContinuesToParkAReusedInstance(t *testing.T) {
 }
 
 func TestMachinesThatCannotBeParkedOrResumedOrEndAreReplaced(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})
@@ -198,6 +203,7 @@ func TestMachinesThatCannotBeParkedOrResumedOrEndAreReplaced(t *testing.T) {
 }
 
 func TestWarmInstancesLeaveDrainedAndSilentHosts(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "default"}, "h2": {Zone: "default"}, "h3": {Zone: "default"}})
 		f := hostedBy(t, cloud)
@@ -221,6 +227,7 @@ func TestWarmInstancesLeaveDrainedAndSilentHosts(t *testing.T) {
 }
 
 func TestWarmInstanceThatOthersResumeIsReplaced(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "default"}})
 		f := hostedBy(t, cloud)
@@ -242,6 +249,7 @@ func TestWarmInstanceThatOthersResumeIsReplaced(t *testing.T) {
 }
 
 func TestWarmInstancesGiveWayOnFullHosts(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "default", MemoryMiB: 2000}, "h2": {Zone: "default", MemoryMiB: 2000}})
 		f.lead()
@@ -275,6 +283,7 @@ func (c onLoopback) Start(ctx context.Context, fence providers.Fence, host, inst
 
 // It runs in real time, because it needs a socket.
 func TestAnInstanceIsParkedWhenThePortOfItsBalancerAccepts(t *testing.T) {
+	tier.Long(t)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -318,6 +327,7 @@ func (f *fixture) newVersion(configuration string) {
 }
 
 func TestANewVersionReachesAnIdleWarmPool(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, options{})
 		f.configure()

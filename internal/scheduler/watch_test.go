@@ -10,9 +10,11 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestMachineThatEndsIsNoticedBeforeTheNextListing(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "default"}})
 		f := newFixture(t, options{cloud: cloud, limits: Limits{ObserveInterval: 5 * time.Second}})
@@ -42,6 +44,7 @@ func (c *countingCloud) List(ctx context.Context, host, cluster string) (provide
 }
 
 func TestWatchedHostAtRestIsListedRarely(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &countingCloud{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default"}})}
 		f := newFixture(t, options{cloud: cloud})
@@ -70,6 +73,7 @@ func (c *stormyHost) Watch(ctx context.Context, _ string, changed func()) error 
 }
 
 func TestStormOfChangesLeadsToFewListings(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &stormyHost{countingCloud{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "default"}})}}
 		f := newFixture(t, options{cloud: cloud})
@@ -83,6 +87,7 @@ func TestStormOfChangesLeadsToFewListings(t *testing.T) {
 }
 
 func TestParkedMachineThatTheServiceDidNotParkIsReplaced(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := newCloud(t)
 		f := newFixture(t, options{cloud: cloud})

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // clinging is a cloud that does not let machines go while it is told so.
@@ -48,6 +49,7 @@ func (f *fixture) overdue(state autoscaling.InstanceState) (float64, bool) {
 }
 
 func TestWhatIsPastItsDeadlineIsCountedAndSaidUntilItIsOver(t *testing.T) {
+	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &clinging{Compute: newCloud(t)}
 		f := newFixture(t, options{cloud: cloud})

@@ -13,9 +13,11 @@ import (
 	"github.com/asctl/as/internal/providers/balancer/builtin"
 	"github.com/asctl/as/internal/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestANamespaceLeavesOrdersAtPebbleToOthers(t *testing.T) {
+	tier.Real(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	plain := clustertest.FreeAddress(t)

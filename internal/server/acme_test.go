@@ -28,6 +28,7 @@ import (
 	"github.com/asctl/as/internal/secret"
 	"github.com/asctl/as/internal/upkeep"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
+	"github.com/asctl/as/test/tier"
 )
 
 // startPebble starts an authority for which only shop.test exists, with its port 80 at the address.
@@ -61,6 +62,7 @@ func startPebble(ctx context.Context, t *testing.T, plain string) (*builtin.ACME
 }
 
 func TestACertificateFromPebbleOutlastsARestoreAndATakeOver(t *testing.T) {
+	tier.Real(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	plain := clustertest.FreeAddress(t) // freeAddress would return it again

@@ -14,6 +14,7 @@ import (
 
 	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // monitoring has what Prometheus and Grafana need to watch a cluster.
@@ -85,6 +86,7 @@ func TestDashboardAndAlertsUseMetricsThatExist(t *testing.T) {
 }
 
 func TestPrometheusAcceptsConfigurationAndAlerts(t *testing.T) {
+	tier.Real(t)
 	contracttest.NeedProgram(t, "promtool", "prometheus")
 	work := t.TempDir()
 	if err := os.CopyFS(work, os.DirFS(monitoring)); err != nil {

@@ -97,7 +97,7 @@ func build(name, script string) (string, error) {
 	}
 	shell := exec.Command("sh", "-ec", script)
 	shell.Dir = root
-	shell.Env = append(shell.Environ(), "OUT="+dir)
+	shell.Env = append(shell.Environ(), "OUT="+dir, "GOGC=400") // fewer garbage collections make the compiler faster
 	if out, err := shell.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w\n%s", dir, err, out)
 	}

@@ -6,12 +6,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestHetznerAbandonedServersArePricedNamedAndRemoved(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("needs SOAK=1")
-	}
+	tier.Soak(t, "clouds")
 	f, _ := hetznerFixture(t)
 	r, file := start(t, f), filepath.Join(t.TempDir(), "saved")
 	r.apply("web", 2, "")
@@ -41,9 +41,7 @@ func TestHetznerAbandonedServersArePricedNamedAndRemoved(t *testing.T) {
 }
 
 func TestHetznerHostGroupOfTheManualGetsNoWarning(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("needs SOAK=1")
-	}
+	tier.Soak(t, "clouds")
 	f, _ := hetznerFixture(t)
 	f.Others = "    containers: {type: docker}"
 	page, err := os.ReadFile("../../docs/providers/hetzner.md")

@@ -17,11 +17,11 @@ import (
 	"github.com/hetznercloud/hcloud-go/v2/hcloud/schema"
 
 	"github.com/asctl/as/internal/providers/hetznertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // hetznerFixture has the provider of the manual, on a fake with one foreign server.
 func hetznerFixture(t *testing.T) (fixture, *hetznertest.API) {
-	skipIfShort(t)
 	t.Parallel()
 	api := hetznertest.New(20 * time.Millisecond)
 	api.With(func(p *hetznertest.Project) {
@@ -66,11 +66,13 @@ func hetznerFixture(t *testing.T) (fixture, *hetznertest.API) {
 }
 
 func TestHetznerSurvivesFaults(t *testing.T) {
+	tier.Real(t)
 	f, _ := hetznerFixture(t)
 	survivesFaults(t, f)
 }
 
 func TestHetznerExampleFallsBackToArm(t *testing.T) {
+	tier.Real(t)
 	f, api := hetznerFixture(t)
 	api.With(func(p *hetznertest.Project) {
 		p.SoldOut = []string{"cx23@fsn1", "cx23@nbg1"}
@@ -98,6 +100,7 @@ func TestHetznerExampleFallsBackToArm(t *testing.T) {
 }
 
 func TestHetznerTokenOfAnotherProjectReplacesNothing(t *testing.T) {
+	tier.Real(t)
 	f, api := hetznerFixture(t)
 	r, tokenFile := start(t, f), regexp.MustCompile(`file: (.*?)}`).FindStringSubmatch(f.Provider)[1]
 	r.apply("web", 2, "")
@@ -117,6 +120,7 @@ func TestHetznerTokenOfAnotherProjectReplacesNothing(t *testing.T) {
 }
 
 func TestHetznerExplainsErrors(t *testing.T) {
+	tier.Real(t)
 	f, api := hetznerFixture(t)
 	r := start(t, f)
 	r.explainsError("image", "image: nope, instanceTypes: [{type: cx23}]", "image not found")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/lxdtest"
+	"github.com/asctl/as/test/tier"
 )
 
 func lxc(t *testing.T, s *lxdtest.Server, words string) string {
@@ -23,7 +24,6 @@ func lxc(t *testing.T, s *lxdtest.Server, words string) string {
 }
 
 func newLXD(t *testing.T, number int) (*lxdtest.Server, fixture) {
-	skipIfShort(t)
 	t.Parallel()
 	s := lxdtest.New(t, number)
 	p := newProxy(t, s.URL())
@@ -48,12 +48,14 @@ func newLXD(t *testing.T, number int) (*lxdtest.Server, fixture) {
 }
 
 func TestIncusSurvivesFaults(t *testing.T) {
+	tier.Soak(t, "clouds")
 	s, f := newLXD(t, 1)
 	lxc(t, s, "launch tiny as-other -c user.label.as.instance=other -c user.label.as.cluster=another")
 	survivesFaults(t, f)
 }
 
 func TestIncusExplainsErrors(t *testing.T) {
+	tier.Real(t)
 	s, f := newLXD(t, 2)
 	r := start(t, f)
 	r.explainsError("image", "image: nope", `has no image "nope"`)
@@ -65,6 +67,7 @@ func TestIncusExplainsErrors(t *testing.T) {
 }
 
 func TestIncusExample(t *testing.T) {
+	tier.Real(t)
 	s, f := newLXD(t, 3)
 	cert, key := contracttest.Certificate(t)
 	lxc(t, s, "config set core.https_address "+s.Address+":8443")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/ed25519"
 	"errors"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/docker"
 	"github.com/asctl/as/internal/providers/lxdtest"
+	"github.com/asctl/as/test/tier"
 )
 
 // joinRig boots machines with the user data of a docker provider, without nodes.
@@ -75,6 +75,7 @@ func (r joinRig) mustJoin(name string) providers.Listing {
 }
 
 func TestOnlyTheRightMachineJoinsAfterCloudInit(t *testing.T) {
+	tier.Real(t)
 	r := newJoinRig(t, 21)
 	r.boot("good", lxdtest.Debian, "#!/bin/sh\nsleep 1; echo grüß >/root/done")
 	r.boot("bad", lxdtest.Docker, "#!/bin/sh\nexit 3")
@@ -94,9 +95,7 @@ func TestOnlyTheRightMachineJoinsAfterCloudInit(t *testing.T) {
 }
 
 func TestHostsJoinWithAnyUserDataAndFromSnapshots(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("needs SOAK=1")
-	}
+	tier.Soak(t, "clouds")
 	r := newJoinRig(t, 22)
 	for name, own := range map[string]string{
 		"jinja": "## template: jinja\n#!/bin/sh\ntouch /root/{{ 'do' + 'ne' }}",

@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 	"github.com/asctl/as/internal/providers/compute/openstack"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 var novaFence = providers.Fence{Cluster: "c1", Incarnation: "first", Epoch: 1}
@@ -39,6 +40,7 @@ func (p *openStackProject) wantRefusal(spec providers.MachineSpec, class provide
 }
 
 func TestOpenStackKeepsTheContract(t *testing.T) {
+	tier.Soak(t, "openstack")
 	contracttest.Cloud(t, func(t *testing.T) contracttest.ComputeFixture {
 		p := newOpenStackProject(t)
 		return contracttest.ComputeFixture{
@@ -57,6 +59,7 @@ func TestOpenStackKeepsTheContract(t *testing.T) {
 }
 
 func TestOpenStackErrorsHaveClassesAndLeaveNothing(t *testing.T) {
+	tier.Soak(t, "openstack")
 	p := newOpenStackProject(t)
 	p.addImage("twin")
 	p.addImage("twin")
@@ -98,6 +101,7 @@ func TestOpenStackErrorsHaveClassesAndLeaveNothing(t *testing.T) {
 }
 
 func TestOpenStackLogsInAgainWithRotatedCredentials(t *testing.T) {
+	tier.Soak(t, "openstack")
 	p := newOpenStackProject(t)
 	provider := p.open()
 	var wasRefused atomic.Bool
@@ -119,6 +123,7 @@ func TestOpenStackLogsInAgainWithRotatedCredentials(t *testing.T) {
 }
 
 func TestOpenStackServerHasItsSpecAndOutlivesTwinAndMaintenance(t *testing.T) {
+	tier.Soak(t, "openstack")
 	p, ctx := newOpenStackProject(t), t.Context()
 	p.addNetwork("second net", "10.2.0.0/24")
 	p.addImage("Debian: 12 (x86+)")

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func isNovaListing(r *http.Request) bool { return r.URL.Query().Has("tags") }
@@ -32,6 +34,7 @@ func (p *openStackProject) fixture() fixture {
 }
 
 func TestOpenStackSurvivesFaults(t *testing.T) {
+	tier.Soak(t, "openstack")
 	p := newOpenStackProject(t)
 	f, foreign := p.fixture(), p.addServer("database", "")
 	f.Foreign = func() string { return fmt.Sprint(p.server(foreign)) }
@@ -39,6 +42,7 @@ func TestOpenStackSurvivesFaults(t *testing.T) {
 }
 
 func TestOpenStackErrorsReachTheUser(t *testing.T) {
+	tier.Soak(t, "openstack")
 	p := newOpenStackProject(t)
 	r := start(t, p.fixture())
 	r.explainsError("image", "image: nope, instanceTypes: [{type: a}]", `no image named "nope"`)
@@ -50,12 +54,14 @@ func TestOpenStackErrorsReachTheUser(t *testing.T) {
 }
 
 func TestOpenStackWrongPasswordReachesTheUser(t *testing.T) {
+	tier.Soak(t, "openstack")
 	p := newOpenStackProject(t)
 	p.usePassword(p.password + "x")
 	start(t, p.fixture()).explainsError("web", "", "requires authentication")
 }
 
 func TestOpenStackExampleReplacesADeletedServer(t *testing.T) {
+	tier.Soak(t, "openstack")
 	p := newOpenStackProject(t)
 	p.call("POST", neutron+"/security-groups", `{"security_group": {"name": "web"}}`)
 	p.call("POST", nova+"/os-keypairs", `{"keypair": {"name": "ops"}}`)

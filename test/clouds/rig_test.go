@@ -7,14 +7,13 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/asctl/as/internal/providers/hosttest"
 	"github.com/asctl/as/internal/providers/lxdtest"
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -45,20 +44,6 @@ type fixture struct {
 	Leftovers func() []string
 }
 
-var binaries = os.Getenv("AS_BINARIES")
-
-var build = sync.OnceValue(func() (err error) {
-	if binaries != "" {
-		return nil
-	}
-	if binaries, err = os.MkdirTemp("", "as-test-binaries-"); err != nil {
-		return err
-	}
-	c := exec.Command("go", "build", "-ldflags=-s -w", "-o", binaries+"/", "../../cmd/asserver", "../../cmd/asctl")
-	c.Stderr = os.Stderr
-	return c.Run()
-})
-
 func TestMain(m *testing.M) {
 	// The services of OpenStack are in the present network namespace, which is their own.
 	if lxdtest.IsWanted() && os.Getenv("OPENSTACK_TEST_URL") == "" {
@@ -66,21 +51,12 @@ func TestMain(m *testing.M) {
 		_ = exec.Command("ip", "link", "set", "lo", "up").Run() // without root, it is up already
 	}
 	m.Run()
-	if os.Getenv("AS_BINARIES") == "" {
-		_ = os.RemoveAll(binaries)
-	}
 }
 
 func check(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func skipIfShort(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs real nodes")
 	}
 }
 
@@ -92,10 +68,8 @@ type rig struct {
 }
 
 func start(t *testing.T, f fixture) *rig {
-	skipIfShort(t)
-	check(t, build())
 	c, err := nodes.New(nodes.Options{
-		Binary: filepath.Join(binaries, "asserver"), Dir: t.TempDir(), LogLevel: "debug",
+		Binary: binaries.Path(t, "asserver"), Dir: t.TempDir(), LogLevel: "debug",
 		Providers: fmt.Sprintf("providers:\n  compute:\n    cloud: %s\n%s\n", f.Provider, f.Others),
 	})
 	check(t, err)
@@ -126,7 +100,7 @@ func (r *rig) cleanUp() {
 func (r *rig) try(input string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	c := exec.CommandContext(ctx, filepath.Join(binaries, "asctl"), args...)
+	c := exec.CommandContext(ctx, binaries.Path(r, "asctl"), args...)
 	c.Env = append(os.Environ(), "AS_ADDR="+strings.Join(r.GRPCAddresses(), ","), "NO_COLOR=1")
 	c.Stdin = strings.NewReader(input)
 	out, err := c.CombinedOutput()

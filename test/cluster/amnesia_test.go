@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // forgetful is a cluster whose nodes lose their data while they are stopped.
@@ -182,6 +183,7 @@ func (w forgetful) votesAgain() {
 // What n1 and n3 acknowledged while n2 was away is not lost when n3 comes back
 // without it, or with an older copy, and meets n2 first.
 func TestANodeThatForgotDoesNotVote(t *testing.T) {
+	tier.Real(t)
 	for name, rolledBack := range map[string]bool{"wiped": false, "an older copy": true} {
 		t.Run(name, func(t *testing.T) {
 			w := startForgetful(t)
@@ -227,6 +229,7 @@ func TestANodeThatForgotDoesNotVote(t *testing.T) {
 // Two of three directories are removed. Nothing is served, and the third one's
 // data is as it was.
 func TestAMajorityThatForgotIsSaidToHaveForgotten(t *testing.T) {
+	tier.Real(t)
 	w := startForgetful(t)
 	n1, n2, n3 := w.Nodes[0], w.Nodes[1], w.Nodes[2]
 	w.mustPut(n1, "first")
@@ -256,6 +259,7 @@ func TestAMajorityThatForgotIsSaidToHaveForgotten(t *testing.T) {
 
 // A node of another cluster, whose log looks alike, stands aside.
 func TestClustersDoNotMix(t *testing.T) {
+	tier.Real(t)
 	w := startForgetful(t)
 	n1, n2, n3 := w.Nodes[0], w.Nodes[1], w.Nodes[2]
 	w.mustPut(n1, "first")
@@ -282,6 +286,7 @@ func TestClustersDoNotMix(t *testing.T) {
 
 // A person lets two nodes found the cluster; the third joins when it comes.
 func TestAClusterIsFoundedWithoutANodeOnPurpose(t *testing.T) {
+	tier.Real(t)
 	w := startForgetful(t, 2)
 	n1, n2, n3 := w.Nodes[0], w.Nodes[1], w.Nodes[2]
 	w.warns(n2, `run "asserver bootstrap --without n3" on one of the others`)

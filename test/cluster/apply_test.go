@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // manifestCommand runs asctl on a manifest, and checks its exit code and that its output has the texts.
@@ -59,6 +60,7 @@ providers:
 `
 
 func TestApplyChecksFirstAndPrunes(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Size: 1, Providers: shopProviders})
 	wrong := strings.Replace(shopManifest, "pool: web", "pool: none", 1) +
@@ -104,6 +106,7 @@ func TestApplyChecksFirstAndPrunes(t *testing.T) {
 }
 
 func TestATokenForOneGroupDeploysIt(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "pki")
 	tlsCommand(t, dir, "init", "--cluster", "main")

@@ -9,9 +9,11 @@ import (
 
 	"github.com/asctl/as/internal/backup/archive"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestEveryNodeWritesBackupsUnlessItIsAlone(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: simProviders(0) + "backup: {directory: {{.Dir}}}\n"})
 	backupsOf := func(n *nodes.Node) []string {

@@ -21,6 +21,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // good is a manifest; the bad ones are made from it.
@@ -64,6 +65,7 @@ providers:
 // TestBadInputIsRefusedWithAReasonAndLosesNothing gives the command line, the
 // API and the server what they cannot use.
 func TestBadInputIsRefusedWithAReasonAndLosesNothing(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: badInputProviders})
 	if out, code := w.asctl("apply", "-f", w.file("good.yaml", good)); code != 0 {

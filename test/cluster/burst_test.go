@@ -14,6 +14,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 func simGroup(desired int32) *pb.Group {
@@ -26,6 +27,7 @@ func simGroup(desired int32) *pb.Group {
 // TestOfManyConcurrentExecutionsOneIsAccepted sends 500 requests for the same
 // simple rule at once, to all nodes.
 func TestOfManyConcurrentExecutionsOneIsAccepted(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	const requests, launchDelay = 500, 3 * time.Second
 	w := start(t, nodes.Options{Providers: simProviders(launchDelay)})
@@ -123,8 +125,9 @@ func (w *world) burst(group string, requests int) map[string]int {
 // TestOneRequestIDIsOneActivityAcrossALeaderChange repeats a request before,
 // while and after the leader dies.
 func TestOneRequestIDIsOneActivityAcrossALeaderChange(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Providers: simProviders(time.Second)})
+	w := start(t, nodes.Options{Binary: racedServer(t), Providers: simProviders(time.Second)})
 	w.createConfiguration(&pb.Configuration{Provider: "sim"})
 	w.createGroup("web", simGroup(0))
 	w.createRule("web", "add-one", 1)

@@ -6,11 +6,13 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestLeaderKilledWhileHooksHold kills the leader at each point of a launch and
 // of a removal that hooks hold, and completes each wait once.
 func TestLeaderKilledWhileHooksHold(t *testing.T) {
+	tier.Soak(t, "crashes", "raced-crashes")
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

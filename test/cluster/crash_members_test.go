@@ -14,6 +14,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // move is something that people do to an instance, with the points at which the
@@ -101,6 +102,7 @@ var moves = []move{
 // leader with kill -9 at each point of it. The process is the same all the time:
 // nothing starts another one, and nothing ends it.
 func TestLeaderKilledInTheMiddleOfEachMove(t *testing.T) {
+	tier.Soak(t, "crashes", "raced-crashes")
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

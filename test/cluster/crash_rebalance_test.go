@@ -8,12 +8,14 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestLeaderKilledWhileZonesAreRebalanced kills the leader at each point of a
 // rebalancing: one instance is launched in the empty zone, and only when it
 // serves one of the full zone goes.
 func TestLeaderKilledWhileZonesAreRebalanced(t *testing.T) {
+	tier.Soak(t, "crashes", "raced-crashes")
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

@@ -3,7 +3,6 @@ package cluster_test
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // arrow is a point in the journey of a breach: the leader is killed as soon as
@@ -63,10 +63,10 @@ var removalArrows = []arrow{
 	{"ACTIVITY_ENDED", onType(pb.Event_ACTIVITY_ENDED)},
 }
 
-// sample returns every other arrow, or with SOAK=1 all of them. Tests in virtual time have all fates at all arrows.
+// sample returns every other arrow, or in soak all of them. Tests in virtual time have all fates at all arrows.
 func sample(all []arrow) (some []arrow) {
 	for n, a := range all {
-		if n%2 == 0 || os.Getenv("SOAK") != "" {
+		if n%2 == 0 || tier.In("crashes") {
 			some = append(some, a)
 		}
 	}
@@ -77,6 +77,7 @@ func sample(all []arrow) (some []arrow) {
 // a launch and of a removal. Whatever it had done, its successor does the rest,
 // once. (The same with partitions, in virtual time, is another test.)
 func TestLeaderKilledAfterEachArrow(t *testing.T) {
+	tier.Real(t, "crashes")
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

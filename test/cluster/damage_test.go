@@ -11,6 +11,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // marker is text that is easily found in the files of a node.
@@ -20,6 +21,7 @@ const marker = "aaaaaaaabbbbbbbbcccccccc"
 // the node sets its data aside, has no vote until it has all that it had, and
 // never shows another state than the others.
 func TestANodeWhoseDataIsDamagedIsTakenBack(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name   string
@@ -67,6 +69,7 @@ func TestANodeWhoseDataIsDamagedIsTakenBack(t *testing.T) {
 // TestDamagedDataIsKeptWhileNoLeaderExistsWithoutIt damages two of three nodes: nothing
 // is served, the nodes say whose data is needed, and the data can be mended in place.
 func TestDamagedDataIsKeptWhileNoLeaderExistsWithoutIt(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: simProviders(0)})
 	w.createConfiguration(&pb.Configuration{Provider: "sim", Env: map[string]string{"TEXT": marker}})

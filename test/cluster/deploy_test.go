@@ -9,9 +9,11 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/cluster/nodes"
 	"github.com/asctl/as/test/deploytest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestGoodVersionsRollAndBadOnesAreRolledBack(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	compute, _, _ := strings.Cut(processProviders(), "  balancer:\n")
 	w := start(t, nodes.Options{Providers: compute + deploytest.Balancer()})
@@ -19,6 +21,7 @@ func TestGoodVersionsRollAndBadOnesAreRolledBack(t *testing.T) {
 }
 
 func TestThePageOnDeploysWorks(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	contracttest.NeedProgram(t, "curl", "curl")
 	r := newReader(t)
@@ -55,6 +58,7 @@ curl http://127.0.0.1:7500/ | grep -x 'i-[0-9a-f]*'
 asctl group delete web --force --yes --wait`
 
 func TestTheTableOfCommandsForDeploysHolds(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	rows := regexp.MustCompile("(?m)^\\| `(\\S+ web.*?)`").FindAllStringSubmatch(page(t, "docs/deploys.md"), -1)
 	if len(rows) == 0 {

@@ -15,6 +15,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // onDiskOfItsOwn moves the node's data to a file system that mount makes. It
@@ -148,6 +149,7 @@ func (w *world) createLarge(id string) {
 }
 
 func TestANodeWhoseDiskIsFullSaysSoAndReturns(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	n := w.Followers(w.leader())[0]
@@ -174,6 +176,7 @@ func TestANodeWhoseDiskIsFullSaysSoAndReturns(t *testing.T) {
 
 // A frozen file system holds up everything that syncs all disks, so no other test runs meanwhile.
 func TestALeaderWhoseDiskIsFrozenIsReplaced(t *testing.T) {
+	tier.Real(t)
 	w := start(t, nodes.Options{Providers: processProviders()})
 	image := filepath.Join(t.TempDir(), "disk")
 	if err := errors.Join(os.WriteFile(image, nil, 0o600), os.Truncate(image, 128<<20)); err != nil {

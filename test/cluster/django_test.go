@@ -18,6 +18,7 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/postgrestest"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 const djangoPool = `  balancer:
@@ -54,9 +55,10 @@ spec:
   rollout: {onChange: REFRESH, bakeTime: 5s}
 `
 
-// Each case has a group of its own, and all run concurrently, since they mostly wait. With SOAK=1, the leader is killed
+// Each case has a group of its own, and all run concurrently, since they mostly wait. In soak, the leader is killed
 // while the canaries serve.
 func TestDjangoIsDeployedAndRolledBack(t *testing.T) {
+	tier.Real(t, "crashes")
 	t.Parallel()
 	contracttest.NeedProgram(t, "gunicorn", "gunicorn")
 	contracttest.NeedProgram(t, "django-admin", "python3-django")
@@ -80,7 +82,7 @@ func TestDjangoIsDeployedAndRolledBack(t *testing.T) {
 		})
 	}
 	run("good", steady, func(s *site) {
-		if os.Getenv("SOAK") != "" {
+		if tier.In("crashes") {
 			defer s.whenCanaryServes(leader.Kill)()
 		}
 		s.deployWithoutFailure(8080)

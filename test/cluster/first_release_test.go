@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // firstManifest has what the first release accepted and the second one refused. %s is the file that the instance writes.
@@ -39,6 +40,7 @@ spec: {metric: {source: push, name: load}, period: 3600s, evaluationPeriods: 30,
 `
 
 func TestRequestsOfTheFirstReleaseAreAccepted(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Size: 1, Providers: processProviders()})
 	manifest, seen := filepath.Join(t.TempDir(), "web.yaml"), filepath.Join(t.TempDir(), "seen")

@@ -20,6 +20,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // decodingMemoryMiB is the memory of a small node. The test compares the kernel's high-water mark with it.
@@ -33,9 +34,7 @@ type expandingFlood struct {
 }
 
 func TestFloodsOfRequestsThatGrowWhenDecodedAreBounded(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("needs SOAK=1")
-	}
+	tier.Soak(t, "floods")
 	for _, f := range expandingFloods() {
 		t.Run(f.name, func(t *testing.T) {
 			o := nodes.Options{Size: 1, Providers: processProviders() + "dialects: {enabled: [aws, ess]}\n"}
@@ -52,9 +51,7 @@ func TestFloodsOfRequestsThatGrowWhenDecodedAreBounded(t *testing.T) {
 }
 
 func TestFloodsOfEmptyGRPCMessagesAreBounded(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("needs SOAK=1")
-	}
+	tier.Soak(t, "floods")
 	w := start(t, nodes.Options{Size: 1, Providers: simProviders(0)})
 	g := &pb.Group{MaxSize: new(int32(1))}
 	g.ProtoReflect().SetUnknown(bytes.Repeat([]byte{0x9a, 0x03, 0}, 19_000)) // conditions, which have no max_items
@@ -72,7 +69,7 @@ func TestFloodsOfEmptyGRPCMessagesAreBounded(t *testing.T) {
 	}
 	callers.Wait()
 	peak := highWaterMiB(t, w.Nodes[0].Pid())
-	if t.Logf("at most %d MiB", peak); peak > decodingMemoryMiB && !raceEnabled {
+	if t.Logf("at most %d MiB", peak); peak > decodingMemoryMiB {
 		t.Errorf("want at most %d MiB", decodingMemoryMiB)
 	}
 }
@@ -144,7 +141,7 @@ func (f expandingFlood) run(t *testing.T, n *nodes.Node) {
 				t.Errorf("%s: %v", url, err)
 			}
 		}
-		if peak = highWaterMiB(t, n.Pid()); peak > decodingMemoryMiB && !raceEnabled {
+		if peak = highWaterMiB(t, n.Pid()); peak > decodingMemoryMiB {
 			n.Kill()
 			t.Fatalf("the node took %d MiB, want at most %d", peak, decodingMemoryMiB)
 		}

@@ -19,15 +19,17 @@ import (
 	"golang.org/x/net/http2/hpack"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // floodMemory is what a node may take while it is flooded.
 const floodMemory = 300 << 20
 
 // Floods that cost their sender little: none takes more memory than a node may
-// have, and callers from elsewhere are served meanwhile. With SOAK=1 they are as
+// have, and callers from elsewhere are served meanwhile. In soak they are as
 // large as they were found, without it a part of that.
 func TestFloodsOfUnfinishedRequestsAreBounded(t *testing.T) {
+	tier.Soak(t, "floods")
 	c, err := nodes.New(nodes.Options{Binary: serverFor(t), Dir: t.TempDir(), Size: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -48,16 +50,12 @@ func TestFloodsOfUnfinishedRequestsAreBounded(t *testing.T) {
 	if err := succeeded(honest.Post(api+"configurations?configurationId=large", "application/json", largeConfiguration())); err != nil {
 		t.Fatal(err)
 	}
-	share := 8
-	if os.Getenv("SOAK") != "" {
-		share = 1
-	}
 	for _, f := range []flood{
-		{"bodies without their end", 400 / share, sendBody, n.HTTP},
-		{"announced bodies", 4000 / share, announceBody, n.HTTP},
+		{"bodies without their end", 400, sendBody, n.HTTP},
+		{"announced bodies", 4000, announceBody, n.HTTP},
 		{"calls of headers only", max(10/share, 2), sendHeaders, n.GRPC},
 		{"calls that are cancelled at once", max(10/share, 2), sendResets, n.GRPC},
-		{"silent connections", 1400 / share, func(net.Conn) {}, n.GRPC},
+		{"silent connections", 1400, func(net.Conn) {}, n.GRPC},
 		{"unread responses on one connection", 1, readNothing, n.GRPC},
 		{"unread responses", max(16/share, 2), readNothing, n.GRPC},
 		{"settings", 4, sendSettings, n.GRPC},
@@ -123,7 +121,7 @@ func (f flood) run(t *testing.T, n *nodes.Node, get func() error) {
 	}
 	slices.Sort(times)
 	slow := times[len(times)*99/100]
-	if os.Getenv("SOAK") != "" && slow > time.Second {
+	if slow > time.Second {
 		t.Errorf("one in a hundred honest calls takes %s", slow)
 	}
 	t.Logf("memory at most %d MiB, %d honest calls, p99 %s, slowest %s", most>>20, len(times), slow, times[len(times)-1])

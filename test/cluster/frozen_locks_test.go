@@ -11,10 +11,12 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // The test holds the locks in place of a frozen leader, because a signal cannot be timed to hit them.
 func TestLocksOfAFrozenNodeDoNotStopAScaleOut(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Size: 1, Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

@@ -12,12 +12,14 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestAFrozenLeaderIsReplacedAndDoesNothingTwiceWhenItGoesOn stops the leader's
 // process in the middle of its work: nothing is closed, nothing is reset, and
 // when it goes on it believes for a moment that it still leads.
 func TestAFrozenLeaderIsReplacedAndDoesNothingTwiceWhenItGoesOn(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

@@ -15,6 +15,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestHooksHoldBetweenAccessListAndBalancer walks an instance through its life
@@ -22,8 +23,9 @@ import (
 // reaches the database and gets no traffic; while a terminate hook holds it, it
 // still reaches the database and gets no traffic any more.
 func TestHooksHoldBetweenAccessListAndBalancer(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: racedServer(t), Providers: processProviders()})
 	w.createConfiguration(webConfiguration())
 	w.createGroup("web", webGroup(0))
 	w.createHook("web", "boot", pb.LifecycleHook_LAUNCHING)

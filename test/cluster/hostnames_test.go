@@ -15,11 +15,13 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestASecondApplicationIsAddedWithoutTouchingANode(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: racedServer(t), Providers: processProviders()})
 	run := func(wantCode int, args ...string) string {
 		t.Helper()
 		out, code := w.asctl(args...)

@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAJobRunsAndPrintsOnceOverAChangeOfLeader(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Size: 3, Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: racedServer(t), Size: 3, Providers: processProviders()})
 	w.manifestCommand(fmt.Sprintf(migratingManifest, 1, 0, "", ""), "apply", 0)
 	runs, leader := filepath.Join(t.TempDir(), "runs"), w.leader()
 	addresses := leader.GRPC + "," + w.Followers(leader)[0].GRPC + "," + w.Followers(leader)[1].GRPC
@@ -50,6 +52,7 @@ spec: {minSize: %d, maxSize: 1, minUptime: 0s, configuration: web,
 `
 
 func TestThisAsctlAndTheReleasedOneWaitForPreDeploy(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	old, runs := released.binary(t, "asctl"), filepath.Join(t.TempDir(), "runs")
 	w := start(t, nodes.Options{Size: 1, Providers: processProviders()})

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestTheManifestOfTheManualIsAppliedAndComesBack applies the example of every kind, and then what export and get print.
 func TestTheManifestOfTheManualIsAppliedAndComesBack(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	hooks := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer hooks.Close()

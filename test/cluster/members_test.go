@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestNodesLeaveJoinAndContinueFromTheDataOfOne removes the leader of three nodes, loses one of the two others, and
 // continues the cluster from the data of the last one.
 func TestNodesLeaveJoinAndContinueFromTheDataOfOne(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	o := nodes.Options{Dir: t.TempDir(), Size: 3, Providers: simProviders(0) + "auth-enabled: true\n"}
 	if err := o.UseCertificates(); err != nil {

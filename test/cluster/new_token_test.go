@@ -11,10 +11,12 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // A follower learns of a commit after the caller does, and a heartbeat that arrives meanwhile does not tell it.
 func TestFollowersAcceptATokenThatWasJustCreated(t *testing.T) {
+	tier.Real(t)
 	o := nodes.Options{Dir: t.TempDir(), Size: 3}
 	if err := o.UseCertificates(); err != nil {
 		t.Fatal(err)

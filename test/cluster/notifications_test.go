@@ -18,6 +18,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // mailbox is a webhook that keeps what it takes, in order. While it is down it
@@ -84,6 +85,7 @@ func (b *mailbox) missing(events []*pb.Event) error {
 // The leader is killed again and again while it sends, and the webhook is down for a while.
 // Every notification still arrives, in order for each instance, and no log has the secret.
 func TestNotificationsSurviveKilledLeaders(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: simProviders(20 * time.Millisecond)})
 	box := &mailbox{}

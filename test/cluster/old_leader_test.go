@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // releasedChildren completes releasedManifest with the other kinds that all releases have.
@@ -47,6 +48,7 @@ func (w *world) manifestFile(text string) string {
 }
 
 func TestANewFollowerForwardsOnlyWhatAnOldLeaderKnows(t *testing.T) {
+	tier.Real(t, "upgrades")
 	withEach(t, callThroughNewFollower, secondRelease, thirdRelease, released)
 }
 

@@ -21,11 +21,13 @@ import (
 	"github.com/asctl/as/internal/providers/postgrestest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestGroupsConvergeWhateverTheirPartsDo breaks HAProxy, PostgreSQL and MariaDB in the middle of a scale-out and of a scale-in
 // by 18. Afterwards the group converges by itself. Another group is not delayed, and lines of others stay.
 func TestGroupsConvergeWhateverTheirPartsDo(t *testing.T) {
+	tier.Soak(t, "raced-crashes")
 	t.Parallel()
 	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	database, err := postgrestest.New()

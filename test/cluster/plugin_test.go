@@ -20,6 +20,7 @@ import (
 	"github.com/asctl/as/internal/providers/compute/plugin"
 	"github.com/asctl/as/internal/providers/contracttest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
+	"github.com/asctl/as/test/tier"
 )
 
 // shell is the example of a plug-in. Its machines are processes.
@@ -115,7 +116,7 @@ func (s *shell) faults(w *wire) []fault {
 }
 
 func (s *shell) run() error {
-	s.process = exec.Command(filepath.Join(binaries, "provider-shell"),
+	s.process = exec.Command(filepath.Join(built, "provider-shell"),
 		"--commands", s.path("commands.yaml"), "--directory", s.directory, "--address", "unix://"+s.socket())
 	s.process.Env = append(os.Environ(), "MACHINES="+s.path("machines"), "NETWORK="+s.network)
 	s.process.Stderr = os.Stderr
@@ -141,6 +142,7 @@ func (s *shell) end() {
 
 // TestShellPluginConforms runs the tests that authors of plug-ins run.
 func TestShellPluginConforms(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	s := startShell(t)
 	for began := time.Now(); time.Since(began) < patience; time.Sleep(20 * time.Millisecond) {

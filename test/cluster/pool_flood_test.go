@@ -25,6 +25,7 @@ import (
 
 	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -42,9 +43,7 @@ type poolFlood struct {
 }
 
 func TestFloodsOfAPoolLeaveASmallNodeServingOtherGroups(t *testing.T) {
-	if os.Getenv("SOAK") == "" || raceEnabled {
-		t.Skip("needs SOAK=1, and no race detector, which multiplies memory")
-	}
+	tier.Soak(t, "floods")
 	head := func(fields int, rest string) func(net.Conn, string) {
 		var text bytes.Buffer
 		for n := range fields {

@@ -16,11 +16,13 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestClientsOfAllNodesSeeNoFailure(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: racedServer(t), Providers: processProviders()})
 	w.createConfiguration(webConfiguration())
 	w.createGroup("web", webGroup(3))
 	w.awaitSettled("web", 3)

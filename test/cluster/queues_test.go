@@ -15,6 +15,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 const queueManifest = `
@@ -38,9 +39,7 @@ spec:
 
 // TestQueuesLoseNoTask runs real workers with the queries, commands and settings of the manual.
 func TestQueuesLoseNoTask(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("needs SOAK=1")
-	}
+	tier.Soak(t, "raced-crashes")
 	for program, debian := range map[string]string{"celery": "celery", "redis-server": "redis-server", "rq": "python3-rq", "tini": "tini"} {
 		contracttest.NeedProgram(t, program, debian)
 	}

@@ -15,6 +15,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 var (
@@ -26,6 +27,7 @@ var (
 // them, and instances are killed at random moments. When that is over the group
 // has what it wants, and nothing is left of what it does not.
 func TestRandomKillsEndInOrder(t *testing.T) {
+	tier.Soak(t, "raced-crashes")
 	t.Parallel()
 	seed := *randomSeed
 	if seed == 0 {

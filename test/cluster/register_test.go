@@ -16,12 +16,14 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
 	"github.com/asctl/as/test/cluster/register"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestAcknowledgedWritesSurviveTwentyLeaderKills checks that what clients were
 // told, while the leader was killed again and again, is a linearizable history,
 // and that the last acknowledged write is there in the end.
 func TestAcknowledgedWritesSurviveTwentyLeaderKills(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	const kills, writers, readers = 20, 4, 2
 	w := start(t, nodes.Options{Providers: simProviders(0)})

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 const manifestOfLevel2 = `---
@@ -41,9 +41,10 @@ metadata: {name: fast, group: shop}
 spec: {latency: {objective: 0.3s, timeZone: Europe/Berlin}, mode: OBSERVE}
 `
 
-// TestDataOfEachReleaseOpens lets a release write a data directory and a backup, and opens both with this version. With
-// SOAK=1 the directory has a snapshot of Raft, too.
+// TestDataOfEachReleaseOpens lets a release write a data directory and a backup, and opens both with this version. In
+// soak the directory has a snapshot of Raft, too.
 func TestDataOfEachReleaseOpens(t *testing.T) {
+	tier.Real(t, "upgrades")
 	withEach(t, openReleasedData, firstRelease, secondRelease, thirdRelease, released)
 }
 
@@ -72,7 +73,7 @@ func openReleasedData(t *testing.T, r *release) {
 	}
 	run("apply -f " + w.manifestFile(text))
 	w.awaitSettled("web", 1)
-	if os.Getenv("SOAK") != "" {
+	if tier.In("upgrades") {
 		w.awaitRaftSnapshot(n)
 	}
 	w.setDesired("web", 3)

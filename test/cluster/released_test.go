@@ -1,25 +1,20 @@
 package cluster_test
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // release is a released commit, and the highest state level that it knows.
 type release struct {
 	commit string
 	level  int32
-
-	once sync.Once // builds it
-	dir  string
-	err  error
 }
 
 var (
@@ -35,6 +30,9 @@ func withEach(t *testing.T, test func(*testing.T, *release), releases ...*releas
 	t.Parallel()
 	for _, r := range releases {
 		t.Run(r.commit[:8], func(t *testing.T) {
+			if r != released {
+				tier.Soak(t, "upgrades")
+			}
 			t.Parallel()
 			test(t, r)
 		})
@@ -44,49 +42,7 @@ func withEach(t *testing.T, test func(*testing.T, *release), releases ...*releas
 // binary returns the path of the release's asserver or asctl.
 func (r *release) binary(t *testing.T, name string) string {
 	t.Helper()
-	if r != released && os.Getenv("SOAK") == "" {
-		t.Skip("releases before the previous one are built only with SOAK=1")
-	}
-	if out, err := exec.Command("git", "cat-file", "-e", r.commit+"^{commit}").CombinedOutput(); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatalf("this clone lacks commit %s (git fetch --unshallow): %v: %s", r.commit, err, out)
-		}
-		t.Skipf("NOT TESTED: this clone lacks commit %s (git fetch --unshallow): %v: %s", r.commit, err, out)
-	}
-	r.once.Do(func() { r.dir, r.err = r.build() })
-	if r.err != nil {
-		t.Fatal(r.err)
-	}
-	return filepath.Join(r.dir, name)
-}
-
-// build builds both binaries and returns their directory. The dependencies come from the build cache. The
-// release's own packages are not optimized, which makes them faster to compile.
-func (r *release) build() (string, error) {
-	dir, err := filepath.Abs(filepath.Join(binaries, r.commit[:8]))
-	if err != nil {
-		return "", err
-	}
-	if built, _ := filepath.Glob(filepath.Join(dir, "as*")); len(built) == 2 {
-		return dir, nil // by an earlier run with AS_BINARIES
-	}
-	source, err := os.MkdirTemp("", "as-released-")
-	if err != nil {
-		return "", err
-	}
-	defer os.RemoveAll(source)
-	archive := filepath.Join(source, "source.tar")
-	for _, c := range []*exec.Cmd{
-		exec.Command("git", "-C", filepath.Join("..", ".."), "archive", "--output", archive, r.commit),
-		exec.Command("tar", "-xf", archive, "-C", source),
-		exec.Command("go", "-C", source, "build", "-buildvcs=false", "-gcflags=github.com/asctl/as/...=-N -l",
-			"-o", dir+"/", "./cmd/asserver", "./cmd/asctl"),
-	} {
-		if out, err := c.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("%s: %w\n%s", c, err, out)
-		}
-	}
-	return dir, nil
+	return filepath.Join(binaries.Release(t, r.commit), name)
 }
 
 const releasedManifest = `
@@ -105,6 +61,7 @@ spec: {simple: {adjustmentType: CHANGE_IN_CAPACITY, adjustment: 2}}
 
 // TestReleasedAsctlWorksWithThisServer takes a group from creation to deletion with the asctl of a release.
 func TestReleasedAsctlWorksWithThisServer(t *testing.T) {
+	tier.Real(t, "upgrades")
 	withEach(t, useReleasedAsctl, secondRelease, thirdRelease, released)
 }
 

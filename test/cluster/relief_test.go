@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestALeaderThatCannotWorkHandsOver(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	keys, key := t.TempDir(), rand.Text()+rand.Text()+"\n"
 	setKeys := func(id, text string) {

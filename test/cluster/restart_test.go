@@ -13,11 +13,13 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestEverythingGoesOnAfterAllNodesDieAtOnce kills the three nodes in the middle
 // of a scale-out, while a cooldown runs and a scheduled task is due soon.
 func TestEverythingGoesOnAfterAllNodesDieAtOnce(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	c := webConfiguration()
@@ -113,6 +115,7 @@ func TestEverythingGoesOnAfterAllNodesDieAtOnce(t *testing.T) {
 
 // TestARestartingNodeMissesNothing reads from a follower's own state while it starts. The state is not there at once.
 func TestARestartingNodeMissesNothing(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: simProviders(0)})
 	w.createConfiguration(&pb.Configuration{Provider: "sim"})

@@ -15,6 +15,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // restore restores the file and says what becomes of the machines.
@@ -26,9 +27,10 @@ func (w *world) restore(file, machines string) {
 
 // TestProcessesOutliveRestores restores a state that knows two of three processes, while a client writes.
 func TestProcessesOutliveRestores(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	settings := processProviders()
-	w := start(t, nodes.Options{Providers: settings})
+	w := start(t, nodes.Options{Binary: racedServer(t), Providers: settings})
 	w.createConfiguration(&pb.Configuration{Provider: "local", Command: []string{"sleep", "300"}})
 	w.createGroup("web", simGroup(2))
 	written := simGroup(0)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // The group is paused and empty, so that the rules have a status and launch nothing.
@@ -40,6 +41,7 @@ spec:
 `
 
 func TestRulesOfAllKindsSurviveApplyDiffAndExport(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Size: 1})
 	file := filepath.Join(t.TempDir(), "rules.yaml")

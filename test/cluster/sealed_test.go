@@ -16,11 +16,13 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestASecretIsOnlyInItsInstances plants a secret, launches instances with it through changes of the leader, the state
 // and the keys, and then searches everything that AS has written or shown.
 func TestASecretIsOnlyInItsInstances(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	dir, envOf := t.TempDir(), map[string][]string{}
 	settings := strings.Replace(processProviders(), "  compute:\n", "  compute:\n    sim: {type: sim, directory: {{.Shared}}/sim}\n", 1)

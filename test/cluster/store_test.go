@@ -11,6 +11,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // takeoverGrace is how long a new leader delays replacements for health. A test that
@@ -21,6 +22,7 @@ const takeoverGrace = 10 * time.Second
 // that looks for the instances in the wrong place, and then takes the directory
 // away from under all of them.
 func TestANodeWithAnotherOrEmptyProcessDirectoryRelaunchesNothing(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())
@@ -83,6 +85,7 @@ func TestANodeWithAnotherOrEmptyProcessDirectoryRelaunchesNothing(t *testing.T) 
 // TestInstancesOfALostDirectoryAreReplacedWhenAPersonSaysSo loses the directory of
 // the process provider with all that ran from it, and tells the service.
 func TestInstancesOfALostDirectoryAreReplacedWhenAPersonSaysSo(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // spinningServer builds an asserver whose CreateScheduledTask never returns.
@@ -43,9 +44,7 @@ func hasLogged(n *nodes.Node, text string) error {
 }
 
 func TestAStuckWriter(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("make soak runs it")
-	}
+	tier.Soak(t, "crashes")
 	binary := spinningServer(t)
 	const report = "operation=control.Operations.CreateScheduledTask"
 	spinning := func(t *testing.T, size int) (*world, *nodes.Node) {

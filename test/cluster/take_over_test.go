@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestABackupBringsBackAClusterThatLostAllData restores, under load, first a backup whose instances are all gone, and then
 // one into empty nodes.
 func TestABackupBringsBackAClusterThatLostAllData(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	o := nodes.Options{Dir: t.TempDir(), Size: 3, Providers: processProviders()}
 	if err := o.UseCertificates(); err != nil {

@@ -12,10 +12,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // The directory of a node in memory is removed after the node's instances.
 func TestADevNodeSurvivesSIGHUPAndCleansUpWhenItStops(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	ports, err := nodes.FreePorts(4)
 	if err != nil {

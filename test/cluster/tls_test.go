@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // tlsCommand runs asctl tls in a directory with a certificate authority.
@@ -40,6 +41,7 @@ func trust(t *testing.T, dir string) *tls.Config {
 }
 
 func TestAClusterWithCertificates(t *testing.T) {
+	tier.Real(t)
 	dir := filepath.Join(t.TempDir(), "pki")
 	tlsCommand(t, dir, "init", "--cluster", "main")
 	for _, id := range []string{"n1", "n2", "n3"} {

@@ -7,9 +7,11 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestTopPrintsAFrameWithAndWithoutALeader(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: simProviders(0)})
 	w.env = append(w.env, "LC_ALL=C")

@@ -12,12 +12,14 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestClientsOfASurvivingNodeSeeNoFailure sends requests through the balancer of
 // a node that stays, while the group scales in, an instance is killed, and the
 // leader is killed.
 func TestClientsOfASurvivingNodeSeeNoFailure(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

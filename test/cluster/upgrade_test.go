@@ -14,12 +14,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestNodesAreExchangedOneByOne upgrades the nodes of a running cluster, takes them back and upgrades them again, each
-// time in another order, while clients write and desired moves about. With SOAK=1 it does so in every order. Then it
+// time in another order, while clients write and desired moves about. In soak it does so in every order. Then it
 // finalizes the upgrade.
 func TestNodesAreExchangedOneByOne(t *testing.T) {
+	tier.Real(t, "upgrades")
 	withEach(t, exchangeOneByOne, secondRelease, thirdRelease, released)
 }
 
@@ -44,7 +46,7 @@ func exchangeOneByOne(t *testing.T, from *release) {
 	mover.Go(func() { w.moveDesired(moving, rand.New(rand.NewPCG(1, 1))) })
 
 	turns, orders := [2]string{next, old}, [][]int{{0, 1, 2}, {2, 1, 0}, {1, 0, 2}}
-	if os.Getenv("SOAK") != "" {
+	if tier.In("upgrades") {
 		orders = append(orders, []int{0, 2, 1}, []int{1, 2, 0}, []int{2, 0, 1}, []int{0, 1, 2})
 	}
 	for turn, order := range orders {

@@ -10,11 +10,13 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestTheSamplesOfAKilledLeaderCountForTheNext kills the leader while the sum of
 // a steady load is above a threshold, which a part of the period would not reach.
 func TestTheSamplesOfAKilledLeaderCountForTheNext(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

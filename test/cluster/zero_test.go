@@ -11,13 +11,15 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestTheExampleWakesOnARequestAndSleepsAgain runs examples/scale-to-zero.yaml. The leader is killed before it can act on
 // the second request.
 func TestTheExampleWakesOnARequestAndSleepsAgain(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: racedServer(t), Providers: processProviders()})
 	if out, code := w.asctl("apply", "-f", "../../examples/scale-to-zero.yaml", "--wait"); code != 0 {
 		t.Fatal(out)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/providers/hosttest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestMain(m *testing.M) {
@@ -26,6 +27,7 @@ var wrongKeys = []string{
 }
 
 func TestASCreatesTheContainersOfCompose(t *testing.T) {
+	tier.Soak(t, "compose-files", "containerd")
 	files := filesToCheck(t)
 	w := start(t)
 	projects := make([]*project, len(files))

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,12 +14,14 @@ import (
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/test/binaries"
 )
 
 // asctl returns what the command has printed, with its warnings first.
 func (p *project) asctl(command string, more ...string) (string, error) {
 	args := slices.Concat([]string{"--addr", p.world.address, command}, p.files, p.flags, more)
-	out, warnings, err := p.world.run(p.directory, filepath.Join(p.world.bin, "asctl"), args...)
+	out, warnings, err := p.world.run(p.directory, binaries.Path(p.world, "asctl"), args...)
 	return warnings + out, err
 }
 

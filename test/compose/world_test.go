@@ -12,6 +12,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -56,7 +57,6 @@ func start(t *testing.T) *world {
 	}
 	w := &world{T: t, bin: t.TempDir()}
 	w.must(output(exec.Command("ip", "link", "set", "lo", "up")))
-	w.must(output(exec.Command("go", "build", "-o", w.bin+"/", "../../cmd/asserver", "../../cmd/asctl")))
 	w.must(output(exec.Command("env", "CGO_ENABLED=0", "go", "build", "-ldflags=-s", "-o", w.bin, "./testdata/standin")))
 	var err error
 	w.host, err = dockertest.StartHost(t.Context(), 1, "--insecure-registry", registryAddress)
@@ -79,7 +79,7 @@ func (w *world) startRegistry() {
 
 func (w *world) startNode() {
 	cluster, err := nodes.New(nodes.Options{
-		Binary: filepath.Join(w.bin, "asserver"), Dir: w.TempDir(), Size: 1,
+		Binary: binaries.Path(w, "asserver"), Dir: w.TempDir(), Size: 1,
 		Providers: fmt.Sprintf(providers, w.host.Endpoint(), w.host.Address),
 	})
 	w.must("", err)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 const withoutHosts = `
@@ -37,7 +38,6 @@ type sshWorld struct {
 
 func startSSH(t *testing.T) *sshWorld {
 	contracttest.NeedProgram(t, "sshd", "openssh-server")
-	needSoak(t)
 	w := &sshWorld{world: startHosts(t, "./testdata/app"), keys: map[string]string{}}
 	w.startCluster(withoutHosts)
 	w.line = w.asctl("host", "ssh-key")
@@ -93,6 +93,7 @@ func (w *sshWorld) servesOn(host string) {
 }
 
 func TestAnAddedHostRunsContainersAndLeaves(t *testing.T) {
+	tier.Soak(t, "containers")
 	w := startSSH(t)
 	w.rest(http.MethodPost, "/v1/hosts:ensureSshKey", "{}", strings.Fields(w.line)[2])
 	w.awaitOutput("NO_CAPACITY", "group", "describe", "shop")
@@ -141,6 +142,7 @@ func (w *sshWorld) refusalsLeaveNothing() {
 }
 
 func TestAddedHostsSurviveLossAndRestores(t *testing.T) {
+	tier.Soak(t, "containers")
 	w := startSSH(t)
 	w.add("h1", "")
 	w.servesOn("h1")

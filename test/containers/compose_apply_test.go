@@ -14,6 +14,8 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -71,10 +73,8 @@ type composeProject struct {
 	dir string
 }
 
-// TestAComposeProjectOutlastsInterruptions kills asctl and the leader while a migration runs. The page has a word for
-// each run of the migration.
-func TestAComposeProjectOutlastsInterruptions(t *testing.T) {
-	needSoak(t)
+// startProject runs a cluster on two hosts, and writes the Compose file.
+func startProject(t *testing.T, providers, file string) composeProject {
 	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	w := startHosts(t, "./testdata/service")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
@@ -84,10 +84,19 @@ func TestAComposeProjectOutlastsInterruptions(t *testing.T) {
 	}
 	// The hosts reach each other through the test's own network.
 	w.must(os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0))
-	w.startCluster(fmt.Sprintf(interruptedProviders, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address))
+	w.startCluster(fmt.Sprintf(providers, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address))
 	w.awaitOutput("h2", "host", "list")
 	p := composeProject{world: w, dir: w.TempDir()}
-	w.must(os.WriteFile(filepath.Join(p.dir, "compose.yaml"), []byte(interruptedProject), 0o600))
+	w.must(os.WriteFile(filepath.Join(p.dir, "compose.yaml"), []byte(file), 0o600))
+	return p
+}
+
+// TestAComposeProjectOutlastsInterruptions kills asctl and the leader while a migration runs. The page has a word for
+// each run of the migration.
+func TestAComposeProjectOutlastsInterruptions(t *testing.T) {
+	tier.Soak(t, "containers", "containerd")
+	p := startProject(t, interruptedProviders, interruptedProject)
+	w := p.world
 
 	p.setVariables("1", "alpha")
 	p.killAsctlDuringTheMigration()
@@ -129,7 +138,7 @@ func (p composeProject) setVariables(schema, key string) {
 
 func (p composeProject) command(args ...string) *exec.Cmd {
 	args = append(args, "-f", "compose.yaml", "--addr", strings.Join(p.GRPCAddresses(), ","))
-	c := exec.CommandContext(p.Context(), filepath.Join(p.bin, "asctl"), args...)
+	c := exec.CommandContext(p.Context(), binaries.Path(p, "asctl"), args...)
 	c.Dir = p.dir
 	return c
 }

@@ -7,9 +7,12 @@ import (
 	"testing"
 
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAnApplicationRunsOnTwoOrdinaryHosts(t *testing.T) {
+	tier.Real(t)
 	w := start(t)
 	w.awaitOutput("h2", "host", "list")
 	w.awaitOutput("h1", "host", "list")

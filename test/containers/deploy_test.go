@@ -2,14 +2,16 @@ package containers_test
 
 import (
 	"fmt"
-	"path/filepath"
 	"testing"
 
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/deploytest"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestDeploys has two stories on the same hosts and nodes, which are slow to start.
 func TestDeploys(t *testing.T) {
+	tier.Real(t)
 	w := startHosts(t, "../../examples/webapp")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	files := w.shopFiles()
@@ -29,6 +31,6 @@ providers:
 		story.runShop(files)
 	})
 	t.Run("good versions roll and bad ones are rolled back", func(t *testing.T) {
-		deploytest.Run(t, w.Cluster, filepath.Join(w.bin, "asctl"), "provider: containers, image: app")
+		deploytest.Run(t, w.Cluster, binaries.Path(w, "asctl"), "provider: containers, image: app")
 	})
 }

@@ -5,10 +5,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestWhatALimitOrATimeoutKillsCanBeLearned(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "containers")
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("worker")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]

@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // startPlainEngines runs a cluster on two engines without any settings.
 func startPlainEngines(t *testing.T) *world {
-	needSoak(t)
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("worker")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
@@ -22,6 +22,7 @@ func startPlainEngines(t *testing.T) *world {
 }
 
 func TestPlainEnginesRestartWithoutCrashes(t *testing.T) {
+	tier.Soak(t, "containers")
 	w := startPlainEngines(t)
 	w.asctl("configuration", "create", "worker", "--provider", "containers", "--image", "worker", "--stop-timeout", "1s",
 		"--", "/busybox", "sleep", "1000")
@@ -49,6 +50,7 @@ func TestPlainEnginesRestartWithoutCrashes(t *testing.T) {
 }
 
 func TestPlainEnginesAvoidAnImageOfAnotherArchitecture(t *testing.T) {
+	tier.Soak(t, "containers")
 	w := startPlainEngines(t)
 	foreign := map[string]string{"amd64": "arm64", "arm64": "amd64"}[runtime.GOARCH]
 	// The image says the same on both hosts. h2 can execute its program, like a host with an emulator.

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -60,7 +60,7 @@ func (w *world) execRunsCommands() {
 
 func (b box) command(args ...string) *exec.Cmd {
 	args = append([]string{"--addr", b.node.GRPC, "--timeout", "2m", "instance", "exec"}, args...)
-	return exec.CommandContext(b.Context(), filepath.Join(b.bin, "asctl"), args...)
+	return exec.CommandContext(b.Context(), binaries.Path(b, "asctl"), args...)
 }
 
 func (b box) shell(script string, flags ...string) *exec.Cmd {

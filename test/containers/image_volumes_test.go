@@ -13,11 +13,12 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // The group becomes exclusive after its launch, so its container is one like those of the fourth release.
 func TestDataInAVolumeOfTheImageOutlastsDeploys(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "containers")
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("db", "VOLUME /data/pg")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]

@@ -12,10 +12,11 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestJobsRunInTheInstanceOfAnExclusiveGroup(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "containers")
 	w := start(t)
 	w.startDatabaseBox()
 	w.jobsHaveCodeAndOutput()

@@ -13,10 +13,11 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestContainersReachEachOtherByServiceNames(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "containers")
 	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("box", "EXPOSE 8080 7000") // nothing ever listens on 7000

@@ -10,7 +10,9 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 const sharers = `
@@ -35,13 +37,13 @@ spec: {minSize: 1, maxSize: 1, configuration: worker, sharedVolumes: [uploads], 
 
 // TestGroupsShareAVolume takes over a volume that another program's container writes on the second of two engines.
 func TestGroupsShareAVolume(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "containers")
 	w := startHosts(t, "./testdata/app")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	providers := fmt.Sprintf(withAccessControl, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address)
 	var err error
 	w.Cluster, err = nodes.New(nodes.Options{
-		Binary: filepath.Join(w.bin, "asserver"), Dir: w.TempDir(), Size: 1,
+		Binary: binaries.Path(w, "asserver"), Dir: w.TempDir(), Size: 1,
 		Providers: strings.Replace(providers, "auth-enabled: true", "", 1),
 	})
 	w.must(err)

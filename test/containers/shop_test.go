@@ -17,6 +17,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -148,7 +149,7 @@ func (s site) awaitVersion(version string, count int) []instance {
 func (w *world) offline(args ...string) string {
 	w.Helper()
 	var problems strings.Builder
-	c := exec.Command(filepath.Join(w.bin, "asctl"), args...)
+	c := exec.Command(binaries.Path(w, "asctl"), args...)
 	c.Stderr = &problems
 	out, err := c.Output()
 	if err != nil {

@@ -1,17 +1,8 @@
 package containers_test
 
 import (
-	"os"
 	"strings"
-	"testing"
 )
-
-func needSoak(t *testing.T) {
-	t.Helper()
-	if os.Getenv("SOAK") == "" {
-		t.Skip("NOT TESTED: it takes minutes; set SOAK=1")
-	}
-}
 
 // killLeader kills the leader, and starts it again.
 func (w *world) killLeader() {

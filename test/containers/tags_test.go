@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -58,7 +60,7 @@ providers:
 
 // TestAVersionIsOneImage pushes to one tag again and again, and judges by what the containers serve.
 func TestAVersionIsOneImage(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "containers", "containerd")
 	w := startHosts(t, "./testdata/app")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	r := w.startRegistry()

@@ -9,7 +9,9 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 const withAccessControl = `
@@ -26,12 +28,12 @@ providers:
 // TestLaunchesAskTheEnginesAboutVolumes runs groups with volumes on two engines, as an administrator unless it says
 // otherwise.
 func TestLaunchesAskTheEnginesAboutVolumes(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "containers")
 	w := startHosts(t, "./testdata/app")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	var err error
 	w.Cluster, err = nodes.New(nodes.Options{
-		Binary: filepath.Join(w.bin, "asserver"), Dir: w.TempDir(), Size: 1,
+		Binary: binaries.Path(w, "asserver"), Dir: w.TempDir(), Size: 1,
 		Providers: fmt.Sprintf(withAccessControl, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address),
 	})
 	w.must(err)

@@ -25,6 +25,7 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/internal/providers/hosttest"
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -87,7 +88,6 @@ func startHosts(t *testing.T, source string, instructions ...string) *world {
 	}
 	w := &world{T: t, bin: t.TempDir(), hosts: map[string]*dockertest.Host{}}
 	w.run(exec.Command("ip", "link", "set", "lo", "up"))
-	w.run(exec.Command("go", "build", "-o", w.bin+"/", "../../cmd/asserver", "../../cmd/asctl"))
 	w.run(exec.Command("env", "CGO_ENABLED=0", "go", "build", "-o", w.bin+"/app", source))
 	w.startHost(1, instructions)
 	w.startHost(2, instructions)
@@ -96,7 +96,7 @@ func startHosts(t *testing.T, source string, instructions ...string) *world {
 
 func (w *world) startCluster(providers string) {
 	var err error
-	w.Cluster, err = nodes.New(nodes.Options{Binary: filepath.Join(w.bin, "asserver"), Dir: w.TempDir(), Providers: providers})
+	w.Cluster, err = nodes.New(nodes.Options{Binary: binaries.Path(w, "asserver"), Dir: w.TempDir(), Providers: providers})
 	w.must(err)
 	w.Cleanup(func() {
 		if w.Failed() {
@@ -190,7 +190,7 @@ func (w *world) run(c *exec.Cmd) {
 func (w *world) try(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, filepath.Join(w.bin, "asctl"),
+	out, err := exec.CommandContext(ctx, binaries.Path(w, "asctl"),
 		append([]string{"--addr", strings.Join(w.GRPCAddresses(), ",")}, args...)...).CombinedOutput()
 	return string(out), err
 }

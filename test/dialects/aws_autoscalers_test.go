@@ -13,10 +13,13 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // These tests send what two autoscalers send, and check the members that they read.
 func TestAutoscalersOfKubernetesAndNomad(t *testing.T) {
+	tier.Soak(t, "dialects")
 	t.Parallel()
 	w := start(t)
 	t.Run("cluster-autoscaler", func(t *testing.T) { replayClusterAutoscaler(w.userIn(t)) })

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -18,6 +20,7 @@ const (
 )
 
 func TestAWSClientsWalkThroughTheLifeOfAnInstance(t *testing.T) {
+	tier.Soak(t, "dialects")
 	t.Parallel()
 	for _, test := range []struct {
 		name   string

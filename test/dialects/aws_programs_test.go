@@ -11,10 +11,12 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // OpenTofu creates a group with a propagated tag, and Ansible another without. The two others must find the first.
 func TestOtherPeoplesProgramsWork(t *testing.T) {
+	tier.Soak(t, "dialects")
 	t.Parallel()
 	w := start(t)
 	tofu := newOpenTofu(w, "../../examples/terraform/provider.tf", "testdata/modules/main.tf")

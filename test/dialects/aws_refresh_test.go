@@ -3,10 +3,13 @@ package dialects
 import (
 	"fmt"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // Without a pool, nothing but the warm-up tells AS that a program does not listen yet.
 func TestARefreshWaitsForItsWarmup(t *testing.T) {
+	tier.Soak(t, "dialects")
 	t.Parallel()
 	w := start(t)
 	w.asctl("configuration", "update", webImage, "--env", "START_DELAY=4s")

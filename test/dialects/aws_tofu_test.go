@@ -11,10 +11,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // Each run of OpenTofu takes seconds, so one test does everything with examples/terraform.
 func TestOpenTofuManagesTheExample(t *testing.T) {
+	tier.Soak(t, "dialects")
 	t.Parallel()
 	w := start(t)
 	files, _ := filepath.Glob("../../examples/terraform/*.tf")

@@ -3,9 +3,12 @@ package dialects
 import (
 	"slices"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestESSClientsWalkThroughTheLifeOfAnInstance(t *testing.T) {
+	tier.Soak(t, "dialects")
 	t.Parallel()
 	w := start(t)
 	var seen []string

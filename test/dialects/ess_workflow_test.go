@@ -14,10 +14,13 @@ import (
 
 	openapi "github.com/alibabacloud-go/darabonba-openapi/v2/client"
 	"github.com/aliyun/alibaba-cloud-sdk-go/sdk/utils"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // The workflow is Alibaba's: create a group, a configuration, a rule and a task, enable the group, and execute the rule.
 func TestESSRunsTheDocumentedWorkflowAndRejectsBadCredentials(t *testing.T) {
+	tier.Soak(t, "dialects")
 	t.Parallel()
 	w := start(t)
 	for _, sdk := range essSDKs {

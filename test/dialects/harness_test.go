@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -29,30 +30,18 @@ const (
 	webImage = "ami-web"
 )
 
-// binaries is the directory of asserver and asctl.
-var binaries = os.Getenv("AS_BINARIES")
-
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
 	if os.Getenv(isolatedMark) != "" {
 		return m.Run()
 	}
-	if binaries != "" {
-		return runIsolated()
-	}
-	var err error
-	if binaries, err = os.MkdirTemp("", "as-test-binaries-"); err != nil {
+	built, err := binaries.Build()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	defer os.RemoveAll(binaries)
-	build := exec.Command("go", "build", "-C", "../..", "-ldflags=-s -w", "-o", binaries+"/", "./cmd/asserver", "./cmd/asctl")
-	if out, err := build.CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "%s: %v\n%s", build, err, out)
-		return 1
-	}
-	return runIsolated()
+	return runIsolated(built)
 }
 
 // settings are those of every node. Each cluster has its own range of loopback addresses for processes.
@@ -109,7 +98,7 @@ type accessKey struct {
 func start(t *testing.T) *world {
 	t.Helper()
 	o := nodes.Options{
-		Binary: filepath.Join(binaries, "asserver"), Dir: t.TempDir(), Size: 3, LogLevel: "debug",
+		Binary: binaries.Path(t, "asserver"), Dir: t.TempDir(), Size: 3, LogLevel: "debug",
 		Providers: fmt.Sprintf(settings, 80+rand.IntN(160), rand.IntN(256)),
 	}
 	w := &world{T: t}
@@ -232,7 +221,7 @@ func (w *world) asctl(args ...string) string {
 	out, err := w.command([]string{
 		"AS_ADDR=" + strings.Join(w.GRPCAddresses(), ","), "AS_CACERT=" + w.caFile(),
 		"AS_CLIENT_CERT=" + filepath.Join(w.Dir, "pki", "admin.pem"), "AS_CLIENT_KEY=" + filepath.Join(w.Dir, "pki", "admin-key.pem"),
-	}, filepath.Join(binaries, "asctl"), args...)
+	}, binaries.Path(w, "asctl"), args...)
 	w.must(err)
 	return out
 }

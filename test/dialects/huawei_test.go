@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // huaweiName is a name and a tag that JSON, queries and paths have to escape.
@@ -16,6 +18,7 @@ const huaweiName = `a <b> & "c" 'd'`
 
 // The clients share a cluster, and each kills its leader once.
 func TestClientsOfHuaweiAndOpenTelekomCloud(t *testing.T) {
+	tier.Soak(t, "dialects")
 	shared := start(t)
 	for _, part := range []struct {
 		name string

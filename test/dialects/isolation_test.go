@@ -7,15 +7,18 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/tier"
 )
 
 // isolatedMark is set in the process that runs the tests.
 const isolatedMark = "AS_TEST_ISOLATED"
 
 // runIsolated runs the tests in a network namespace that has only loopback, so that no client can reach a cloud.
-func runIsolated() int {
+func runIsolated(built string) int {
 	tests := exec.Command("sh", append([]string{"-c", `ip link set lo up && exec "$@"`, "sh"}, os.Args...)...)
-	tests.Env = append(os.Environ(), isolatedMark+"=1", "AS_BINARIES="+binaries,
+	tests.Env = append(os.Environ(), isolatedMark+"=1", binaries.Variable+"="+built,
 		"AWS_EC2_METADATA_DISABLED=true", "ALIBABA_CLOUD_ECS_METADATA_DISABLED=true")
 	tests.Stdout, tests.Stderr = os.Stdout, os.Stderr
 	tests.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
@@ -30,6 +33,7 @@ func runIsolated() int {
 }
 
 func TestClientsHaveOnlyLoopback(t *testing.T) {
+	tier.Soak(t, "dialects")
 	all, err := net.Interfaces()
 	if err != nil {
 		t.Fatal(err)

@@ -4,5 +4,5 @@
 // were told.
 //
 // The tests need root, iproute2, nftables and e2fsprogs. `make test-real` runs a
-// short form, `make soak` runs half an hour.
+// short form, `make soak` runs twenty minutes, and adds faults of clocks and hanging disks.
 package nemesis

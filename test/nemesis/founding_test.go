@@ -10,12 +10,14 @@ import (
 	"google.golang.org/grpc/status"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestNodesKilledWhileTheyFoundAClusterFoundOne founds clusters while nodes are
 // killed, and one of them wiped, at random moments. Each time one cluster comes
 // of it, which keeps what it acknowledges.
 func TestNodesKilledWhileTheyFoundAClusterFoundOne(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	seed := *nemesisSeed
 	l := newLane(t, 9, 3, inTheClear, rand.New(rand.NewPCG(seed, 9)))

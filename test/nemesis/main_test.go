@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/binaries"
 )
 
 var (
@@ -21,12 +23,12 @@ var (
 // insideKey marks the process that runs in namespaces of its own.
 const insideKey = "AS_NEMESIS_INSIDE"
 
-// asserver is the binary under test. Files move its wall clock and make its disk hang.
+// asserver is the binary under test. In a long run, files move its wall clock and make its disk hang.
 var asserver string
 
 func TestMain(m *testing.M) {
 	if os.Getenv(insideKey) == "" {
-		if os.Geteuid() != 0 && os.Getenv("CI") == "" {
+		if os.Geteuid() != 0 {
 			fmt.Println("nemesis: skipped: network namespaces and disks can be made by root only")
 			os.Exit(0)
 		}
@@ -80,7 +82,15 @@ func run(m *testing.M) int {
 		asserver = ready
 		return m.Run()
 	}
-	if err := buildWithFaults(dir, asserver); err != nil {
+	flag.Parse()
+	if *nemesisTime < soakTime {
+		var built string
+		built, err = binaries.Build()
+		asserver = filepath.Join(built, "asserver")
+	} else {
+		err = buildWithFaults(dir, asserver)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}

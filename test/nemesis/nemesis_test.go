@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // soakLanes is the number of lanes of a short run. A run of soakTime or more is not short.
@@ -20,6 +22,7 @@ const (
 // with faults drawn from a seed, while eight callers of each keep calling. In
 // the end every caller has been told the truth, and the replicas are equal.
 func TestNothingAcknowledgedIsLostUnderFaults(t *testing.T) {
+	tier.Real(t, "nemesis")
 	t.Parallel()
 	seed := *nemesisSeed
 	if seed == 0 {
@@ -35,20 +38,20 @@ func TestNothingAcknowledgedIsLostUnderFaults(t *testing.T) {
 		faults []fault
 	}{
 		{"network", 3, certificates, slices.Concat(networkFaults, processFaults)},
-		{"machines", 3, inTheClear, slices.Concat(processFaults, clockFaults, diskFaults, hangingDisks, allDisksHang)},
+		{"machines", 3, inTheClear, machineFaults()},
 		{"amnesia", 3, inTheClear, slices.Concat(wipes, forgettingFaults)},
 		{"damage", 3, inTheClear, damageFaults},
 		{"five", 5, certificates, fiveFaults},
-		// Half an hour of these lanes alone would not meet each fault often enough.
+		// A long run of these lanes alone would not meet each fault often enough.
 		{"forgetting", 3, inTheClear, forgettingFaults},
 		{"forgetting again", 3, certificates, forgettingFaults},
 		{"damage and hanging disks", 3, inTheClear, slices.Concat(damageFaults[:5], allDisksHang, allDisksHang)},
 	} {
+		if i >= soakLanes && *nemesisTime < soakTime {
+			break
+		}
 		t.Run(lane.name, func(t *testing.T) {
 			t.Parallel()
-			if i >= soakLanes && *nemesisTime < soakTime {
-				t.Skip("only in a run of half an hour")
-			}
 			random := rand.New(rand.NewPCG(seed, uint64(i)))
 			l := newLane(t, i+1, lane.size, lane.access, random)
 			l.startAll()
@@ -56,6 +59,15 @@ func TestNothingAcknowledgedIsLostUnderFaults(t *testing.T) {
 			l.attack(lane.faults, seed, all)
 		})
 	}
+}
+
+// machineFaults has those of clocks and hanging disks only in a long run, because they need a second compilation of
+// everything.
+func machineFaults() []fault {
+	if *nemesisTime < soakTime {
+		return slices.Concat(processFaults, diskFaults)
+	}
+	return slices.Concat(processFaults, clockFaults, diskFaults, hangingDisks, allDisksHang)
 }
 
 // attack runs the faults in shuffled order, again and again, until the time is

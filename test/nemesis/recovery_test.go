@@ -14,6 +14,7 @@ import (
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // takeoverGrace is longer than a new leader waits before it replaces lost machines.
@@ -22,6 +23,7 @@ const takeoverGrace = 13 * time.Second
 // TestNodesLeftBehindByARecoveryMakeNoMachines recovers a cluster from one node, again and again. Each time the other two
 // return with their old data and elect a leader, whose machines are all gone.
 func TestNodesLeftBehindByARecoveryMakeNoMachines(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	l := newLane(t, 10, 3, inTheClear, rand.New(rand.NewPCG(*nemesisSeed, 10)))
 	l.startAll()

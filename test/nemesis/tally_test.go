@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	halfHour = 30 * time.Minute
-	// enough is how often a run of half an hour has to meet a rare fault.
+	fullRun = 20 * time.Minute
+	// enough is how often a full run has to meet a rare fault.
 	enough = 50
 )
 
@@ -44,7 +44,7 @@ func (s *tally) met(fault string) {
 // lacks reports whether the run has met a rare fault too seldom.
 func (s *tally) lacks(fault string) bool {
 	i := slices.IndexFunc(rare, func(names []string) bool { return slices.Contains(names, fault) })
-	return *nemesisTime >= halfHour && i >= 0 && s.times(rare[i]) < enough
+	return *nemesisTime >= fullRun && i >= 0 && s.times(rare[i]) < enough
 }
 
 func (s *tally) times(faults []string) (times int) {
@@ -72,7 +72,7 @@ func (s *tally) check(t *testing.T) {
 				certificates, times[len(times)/2], len(times))
 		}
 	}
-	if *nemesisTime < halfHour {
+	if *nemesisTime < fullRun {
 		return
 	}
 	for _, names := range rare {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // installed installs the package and runs a node. Other tests use the ports of 127.0.0.1.
@@ -27,6 +28,7 @@ const installed = `
 
 // TestDebianPackageNeedsNothingElse installs the package on a new Debian that has its essential packages and apt only.
 func TestDebianPackageNeedsNothingElse(t *testing.T) {
+	tier.Soak(t, "packages")
 	t.Parallel()
 	if os.Getuid() != 0 {
 		t.Skip("only root can install a system")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // compose is a directory whose commands talk to a Docker Engine of the test.
@@ -41,6 +42,7 @@ func (c *compose) run(line string) {
 
 // TestContainersFormACluster builds the image, and runs what compose.yaml describes.
 func TestContainersFormACluster(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	contracttest.NeedProgram(t, "dockerd", "docker.io")
 	contracttest.NeedProgram(t, "iptables", "iptables")

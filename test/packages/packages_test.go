@@ -9,6 +9,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/tier"
 )
 
 // newVersion is the version of new.deb.
@@ -28,19 +31,21 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-// buildOnce builds static binaries and the packages. gcc links them, because with CGO_ENABLED=0 Go would compile everything
-// again that other tests use.
+// buildOnce builds the packages.
 var buildOnce = sync.OnceValue(func() error {
+	built, err := binaries.Build()
+	if err != nil {
+		return err
+	}
 	return sh(directory, `
 		mkdir binaries packages
+		cp "$1/asserver" "$1/asctl" binaries
 		cd "$SOURCE"
-		go build -ldflags "-s -w -linkmode external -extldflags -static" \
-			-o "$OLDPWD/binaries" ./cmd/asserver ./cmd/asctl
 		deploy/package/build.sh "$OLDPWD/binaries" 1.2.3 "$OLDPWD/packages"
 		cd "$OLDPWD/packages"
 		mv *.deb as.deb
 		mv *.rpm as.rpm
-	`)
+	`, built)
 })
 
 // build returns a directory with as.deb and as.rpm.
@@ -64,8 +69,8 @@ func buildNew(t *testing.T) string {
 			-ldflags "-s -w -X github.com/asctl/as/internal/version.release=$2" ./cmd/asserver)
 		dpkg-deb --root-owner-group -Zgzip -z1 --build new
 		rm -r new
-		(cd "$SOURCE"; go build -ldflags "-s -w -linkmode external -extldflags -static" -o "$OLDPWD" ./examples/webapp)
-	`, build(t), newVersion); err != nil {
+		cp "$3" .
+	`, build(t), newVersion, binaries.Path(t, "webapp")); err != nil {
 		t.Fatal(err)
 	}
 	return files
@@ -86,6 +91,7 @@ func sh(directory, script string, args ...string) error {
 }
 
 func TestPackagesInstallRunAndLeave(t *testing.T) {
+	tier.Real(t)
 	if os.Getuid() != 0 {
 		t.Skip("only root can boot a machine")
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // hosts are those of docs/production-by-hand.md, and the computer that they are managed from.
@@ -27,9 +28,7 @@ var several = map[string][]string{"all": {"n1", "n2", "n3"}, "both": {"h1", "h2"
 // TestProductionPage runs the commands of docs/production-by-hand.md and docs/failures.md on hosts with a systemd and a network of
 // their own.
 func TestProductionPage(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("runs with SOAK=1")
-	}
+	tier.Soak(t, "packages")
 	if os.Getuid() != 0 {
 		t.Skip("only root can boot machines")
 	}

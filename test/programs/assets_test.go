@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/tier"
 )
 
 // bundled is an application whose builds name their assets by a hash. Its sources are in the directory of testdata that
@@ -47,7 +50,7 @@ func versionName(number int) string { return fmt.Sprintf("v%d", number) }
 // assetEvent is a course that a deploy takes.
 type assetEvent struct {
 	name        string
-	sample      string // the program whose cell runs without SOAK=1
+	sample      string // the program whose cell runs in CI
 	killsLeader bool   // while the canary serves
 	lastCommand string // of asctl group, when one old instance is left
 	want        string // the state in which the refresh ends
@@ -65,14 +68,15 @@ const stepwiseRollout = "rollout: {onChange: refresh, requireApproval: true, che
 var assetGrid = &table{title: "Pages and lazy chunks that lost no asset, of all whose version had an instance"}
 
 func TestProgramsKeepAssetsThroughDeploys(t *testing.T) {
+	tier.Real(t, "browsers")
 	needMachine(t)
 	needNodeModules(t)
-	shared := startCluster(t, buildCurrent(t))
+	shared := startCluster(t, binaries.Dir(t))
 	lanes := newLanes()
 	defer lanes.wait()
 	for _, e := range assetEvents {
 		for _, b := range bundledPrograms {
-			if !soak && e.sample != b.name {
+			if !tier.In("browsers") && e.sample != b.name {
 				continue
 			}
 			cell := assetGrid.cell(b.name, e.name)
@@ -80,7 +84,7 @@ func TestProgramsKeepAssetsThroughDeploys(t *testing.T) {
 				cell.follow(t)
 				c := shared
 				if e.killsLeader {
-					c = startCluster(t, binaries)
+					c = startCluster(t, binaries.Dir(t))
 				}
 				cell.text = e.run(t, c, b)
 			})

@@ -11,6 +11,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/tier"
 )
 
 // These deploys get new visitors, each of whom loads a page, its script, and data.
@@ -35,12 +38,10 @@ var browserDeploys = &table{title: "How a deploy ends when all clients are brows
 
 // Affinity must neither hide a version from the refresh, nor leave all work to the last old instance.
 func TestProgramsAreJudgedByBrowsers(t *testing.T) {
-	if !soak {
-		t.Skip("set SOAK=1")
-	}
+	tier.Soak(t, "browsers")
 	needMachine(t)
 	recordings := startChromium(t).record(t)
-	c := startCluster(t, buildCurrent(t))
+	c := startCluster(t, binaries.Dir(t))
 	lanes := newLanes()
 	defer lanes.wait()
 

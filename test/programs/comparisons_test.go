@@ -6,6 +6,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/tier"
 )
 
 // habit is a use of a site that a concurrency limit could harm. Its visitors are patient.
@@ -76,13 +79,11 @@ var comparisons = &table{title: "Served of all, and the time within which 95 % o
 
 // TestNothingGetsWorse gives two clusters the same visitors at the same time.
 func TestNothingGetsWorse(t *testing.T) {
-	if !soak {
-		t.Skip("set SOAK=1")
-	}
+	tier.Soak(t, "comparisons")
 	needMachine(t)
 	both := builds{
-		released: startCluster(t, buildRelease(t, unlimitedRelease)),
-		current:  startCluster(t, buildCurrent(t)),
+		released: startCluster(t, binaries.Release(t, unlimitedRelease)),
+		current:  startCluster(t, binaries.Dir(t)),
 		lanes:    newLanes(),
 	}
 	defer both.lanes.wait()

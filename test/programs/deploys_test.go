@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/tier"
 )
 
 // deployment gives a busy site a new version, whose queries may take longer.
@@ -30,11 +33,9 @@ var deploys = &table{title: "How a deploy ends, and the visitors who were served
 
 // The queue hides a slow version's backlog from the refresh, and shows it an overload that no version has caused.
 func TestDeploysAreJudgedUnderAQueue(t *testing.T) {
-	if !soak {
-		t.Skip("set SOAK=1")
-	}
+	tier.Soak(t, "comparisons")
 	needMachine(t)
-	c := startCluster(t, buildCurrent(t))
+	c := startCluster(t, binaries.Dir(t))
 	lanes := newLanes()
 	defer lanes.wait()
 	p := gunicorn

@@ -1,7 +1,7 @@
 // Package programs takes real servers through ordinary events, behind the built-in balancer of three real nodes. Only
 // what visitors get decides whether a test passes. The tests need root, and have a network of their own.
 //
-// The grid has a row for each entry of programs, and a column for each entry of events. With SOAK=1 all of its cells
+// The grid has a row for each entry of programs, and a column for each entry of events. In soak all of its cells
 // run, and so do deploys under load and the comparisons with a release that has no concurrency limit. Otherwise a sample
 // of the cells runs.
 //
@@ -19,14 +19,14 @@
 // # Mistakes
 //
 // Other tests apply needy.py with an ordinary mistake, as a site or as a worker under RQ or Celery. They read the first
-// sentence of `asctl explain group`, follow its advice, and wait until the application works. Without SOAK=1 two of
+// sentence of `asctl explain group`, follow its advice, and wait until the application works. In CI two of
 // them run.
 //
 // # Browsers
 //
 // Other tests have headless Chromium as the visitor, and nginx gives its requests to the three nodes in turn. They take
 // two builds of a Vite and of a Django application through deploys, and socket.io through a scale-out and a deploy.
-// Without SOAK=1 only the good deploy of Vite runs. They need the npm packages of the directory node:
+// In CI only the good deploy of Vite runs. They need the npm packages of the directory node:
 //
 //	npm ci --prefix test/programs/node
 //

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/tier"
 )
 
 // event is a column of the grid: something that happens to a site for a while, between times of usual load.
@@ -14,7 +17,7 @@ type event struct {
 	load     float64       // arrivals, as a multiple of the usual capacity
 	delay    time.Duration // added to each query
 	settings string        // a further line of the group's spec
-	sample   []string      // the programs whose cells run without SOAK=1
+	sample   []string      // the programs whose cells run in CI
 
 	// weakSpots has a lower share than minShare for programs whose limits docs/surges.md names.
 	weakSpots map[string]float64
@@ -46,13 +49,14 @@ const (
 var grid = &table{title: "Served of what the program can serve; time until all requests are served again"}
 
 func TestProgramsServeThroughEvents(t *testing.T) {
+	tier.Real(t, "programs")
 	needMachine(t)
-	c := startCluster(t, buildCurrent(t))
+	c := startCluster(t, binaries.Dir(t))
 	lanes := newLanes()
 	defer lanes.wait()
 	for _, p := range programs {
 		for _, e := range events {
-			if !soak && !slices.Contains(e.sample, p.name) {
+			if !tier.In("programs") && !slices.Contains(e.sample, p.name) {
 				continue
 			}
 			cell := grid.cell(p.name, e.name)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/asctl/as/internal/providers/contracttest"
@@ -14,25 +13,8 @@ import (
 // unlimitedRelease is the last release whose balancer gives a target every request immediately.
 const unlimitedRelease = "0d668c28"
 
-const repository = "../.."
-
-// binaries has asserver and asctl, and those of a release in a directory with its name. AS_BINARIES names one that is
-// kept between runs.
-var binaries = os.Getenv("AS_BINARIES")
-
-var soak = os.Getenv("SOAK") != ""
-
 func TestMain(m *testing.M) {
 	hosttest.EnterOwnNetwork()
-	if binaries == "" {
-		var err error
-		binaries, err = os.MkdirTemp("", "as-programs-")
-		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
-		defer os.RemoveAll(binaries)
-	}
 	m.Run()
 	fmt.Print(grid, comparisons, deploys, assetGrid, browserDeploys, repairs)
 }
@@ -51,37 +33,6 @@ func need(t *testing.T, programs map[string]string) {
 	for program, debian := range programs {
 		contracttest.NeedProgram(t, program, debian)
 	}
-}
-
-// buildCurrent returns the directory with this checkout's binaries.
-func buildCurrent(t *testing.T) string {
-	if !isBuilt(binaries) {
-		build(t, repository, binaries)
-	}
-	return binaries
-}
-
-// buildRelease returns the directory with the binaries of a commit.
-func buildRelease(t *testing.T, commit string) string {
-	dir := filepath.Join(binaries, commit)
-	if isBuilt(dir) {
-		return dir
-	}
-	source := t.TempDir()
-	archive := filepath.Join(source, "source.tar")
-	run(t, "git", "-C", repository, "archive", "--output", archive, commit)
-	run(t, "tar", "-xf", archive, "-C", source)
-	build(t, source, dir)
-	return dir
-}
-
-func isBuilt(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, "asserver"))
-	return err == nil
-}
-
-func build(t *testing.T, source, dir string) {
-	run(t, "go", "-C", source, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", dir+"/", "./cmd/asserver", "./cmd/asctl")
 }
 
 func run(t *testing.T, argv ...string) {

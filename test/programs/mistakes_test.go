@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // mistake is something that a team gets wrong in its first week. Its owner asks `asctl explain group`, and follows the
@@ -14,7 +16,7 @@ type mistake struct {
 	right  setup
 	make   func(*setup)
 	latent bool // it only shows when the application is used
-	sample bool // it runs without SOAK=1
+	sample bool // it runs in CI
 
 	cause string // a pattern for the first sentence
 	field string // that the advice must name
@@ -81,6 +83,7 @@ const (
 var repairs = &table{title: "Time until explain names the cause; time from its remedy until the application works"}
 
 func TestProgramsWithMistakesAreExplained(t *testing.T) {
+	tier.Real(t, "mistakes")
 	needMachine(t)
 	c := startClusterWithRegistry(t)
 	lanes := newLanes()
@@ -92,11 +95,11 @@ func TestProgramsWithMistakesAreExplained(t *testing.T) {
 			cell.text = test(t)
 		})
 	}
-	if soak {
+	if tier.In("mistakes") {
 		start("a database that is away for five minutes", func(t *testing.T) string { return loseDatabase(t, c) })
 	}
 	for _, m := range mistakes {
-		if soak || m.sample {
+		if tier.In("mistakes") || m.sample {
 			start(m.name, func(t *testing.T) string { return m.run(t, c) })
 		}
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/moby/moby/client"
 	"github.com/redis/go-redis/v9"
+
+	"github.com/asctl/as/test/binaries"
 )
 
 const registryPort = "5000"
@@ -19,7 +21,7 @@ const registryPort = "5000"
 // startClusterWithRegistry returns a cluster that pulls images by default. Its registry has "programs" with the tag 1.
 func startClusterWithRegistry(t *testing.T) *cluster {
 	need(t, map[string]string{"docker-registry": "docker-registry"})
-	c := startClusterThatPulls(t, buildCurrent(t), "missing")
+	c := startClusterThatPulls(t, binaries.Dir(t), "missing")
 	address := net.JoinHostPort(c.gateway, registryPort)
 	dir := t.TempDir()
 	config := filepath.Join(dir, "config")

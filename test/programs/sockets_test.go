@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/tier"
 )
 
 const chatClients = 20
@@ -16,14 +19,12 @@ type reply struct {
 
 // socket.io starts each connection with several requests, which only one instance can answer.
 func TestProgramsKeepSocketsOnTheirInstance(t *testing.T) {
-	if !soak {
-		t.Skip("set SOAK=1")
-	}
+	tier.Soak(t, "browsers")
 	const affinity = "affinity: instance"
 	needMachine(t)
 	p := program{name: "chat", command: `node "$APP/chat/server.js"`, instances: 2}
 	p.env = map[string]string{"NODE_PATH": needNodeModules(t), "VERSION": "v1"}
-	c := startCluster(t, buildCurrent(t))
+	c := startCluster(t, binaries.Dir(t))
 	s := c.newSite(t, p, "rollout: {onChange: refresh, checkpointDelay: 5s, bakeTime: 5s}")
 	s.apply(t, affinity)
 	must(t, eventually(time.Minute, s.checkIsUp))

@@ -17,6 +17,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 // mailServer is aiosmtpd with STARTTLS and a password. It writes each message to a maildir.
@@ -42,7 +43,7 @@ type inbox func() []string
 
 // TestADeadHostIsToldOnce takes about 12 minutes.
 func TestADeadHostIsToldOnce(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "lost-hosts")
 	contracttest.NeedProgram(t, "aiosmtpd", "python3-aiosmtpd")
 	s := newSite(t, 1, 2, 3)
 	inboxes := map[string]inbox{"chat": s.startChat(), "mail": s.startMailServer()}

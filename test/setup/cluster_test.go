@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestThreeHosts follows a cluster through its life. With -v, it prints the terminal's transcript.
 func TestThreeHosts(t *testing.T) {
+	tier.Real(t)
 	s := newSite(t, 1, 2, 3)
 	s.needLimits()
 	s.recordSSH()
@@ -170,7 +172,7 @@ func (s *site) takeOver(other *rig.Machine) {
 }
 
 func TestInterruptedSetupIsFinishedAndCertificatesAreRenewed(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "setup")
 	s := newSite(t, 1, 2, 3)
 	s.must(s.StartAuthority(s.Context(), time.Minute))
 	s.step("interrupted", func(s *site) {

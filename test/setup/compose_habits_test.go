@@ -8,11 +8,12 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestComposeHabits does what users of other tools for Compose files have reported as broken there.
 func TestComposeHabits(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "compose")
 	contracttest.NeedProgram(t, "nginx", "nginx")
 	s := newSite(t, 1, 2, 3)
 	s.needLimits()

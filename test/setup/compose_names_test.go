@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers/lxdtest"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -87,7 +88,7 @@ services:
 volumes: {data: }`
 
 func TestRentedHostResolvesServiceNames(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "compose")
 	s := elasticSite{site: newSite(t, 1, 2, 3)}
 	s.needLimits()
 	s.must(s.Services.InNetwork(func() error { s.cloud = lxdtest.New(t, 1); return nil }))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 // TestCompose runs docs/compose.md with the default waits, beside two more projects, and disturbs them. It takes about
 // 20 minutes, since one connection has to be idle for ten.
 func TestCompose(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "compose")
 	contracttest.NeedProgram(t, "mariadbd", "mariadb-server")
 	s := newSite(t, 1, 2, 3)
 	s.needLimits()

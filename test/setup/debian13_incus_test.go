@@ -2,14 +2,17 @@ package setup_test
 
 import (
 	"os/exec"
+	"strings"
 	"testing"
 
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestDebian13Incus runs the tests that need LXD on a host that has Incus instead. It leaves out those whose guests
 // need cloud-init: in the image of lxdtest, their services do not start there.
 func TestDebian13Incus(t *testing.T) {
+	tier.Soak(t, "debian13")
 	s := newDebian13Site(t)
 	contracttest.NeedProgram(t, "busybox", "busybox-static")
 	host := s.booted(s.BootDebian13(s.Context(), 1))[0]
@@ -19,11 +22,9 @@ func TestDebian13Incus(t *testing.T) {
 	s.on(host, "umount /proc/meminfo; mkdir -p /srv/examples /srv/test/clouds")
 	busybox, err := exec.LookPath("busybox")
 	s.must(err)
-	binaries, err := build()
-	s.must(err)
 	s.must(host.Copy(busybox, "/usr/bin/busybox"))
-	s.must(host.Copy(binaries.Asctl, "/srv"))
-	s.must(host.Copy(binaries.Asserver, "/srv"))
+	s.must(host.Copy(programs(t).Asctl, "/srv"))
+	s.must(host.Copy(programs(t).Asserver, "/srv"))
 	s.must(host.Copy("../../examples/incus.yaml", "/srv/examples"))
 
 	for _, tests := range []struct{ name, directory, pattern string }{
@@ -32,19 +33,22 @@ func TestDebian13Incus(t *testing.T) {
 	} {
 		s.try(tests.name, func(s *site) {
 			program := s.TempDir() + "/" + tests.name
-			compile := exec.CommandContext(s.Context(), "go", "test", "-c", "-vet=off", "-o", program,
-				"-ldflags", "-s -w -linkmode external -extldflags -static", tests.directory)
+			compile := exec.CommandContext(s.Context(), "go", "test", "-c", "-vet=off", "-o", program, tests.directory)
+			compile.Env = append(compile.Environ(), "CGO_ENABLED=0")
 			if output, err := compile.CombinedOutput(); err != nil {
 				s.Fatalf("%s: %v: %s", compile, err, output)
 			}
 			s.must(host.Copy(program, "/srv"))
-			// As a service, it is in the host's cgroups, which Incus needs for limits. With CI, it skips nothing.
+			// As a service, it is in the host's cgroups, which Incus needs for limits.
 			output, err := host.Run(s.Context(), `cd /srv/test/clouds
-				systemd-run --pipe --same-dir -p Delegate=yes -p TasksMax=infinity -E HOME=/root -E CI=1 -E AS_BINARIES=/srv \
+				systemd-run --pipe --same-dir -p Delegate=yes -p TasksMax=infinity -E HOME=/root -E AS_BINARIES=/srv \
 					"/srv/$1" -test.v -test.timeout 10m -test.run "$2"`, tests.name, tests.pattern)
 			s.must(err)
 			s.Log(output)
 			s.match(output, "--- PASS: ")
+			if strings.Contains(output, "NOT TESTED") {
+				s.Error("the host lacks a program")
+			}
 		})
 	}
 }

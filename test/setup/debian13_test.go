@@ -12,12 +12,12 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/hostinit"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 // newDebian13Site is newSite for a test that boots hosts of Debian 13.
 func newDebian13Site(t *testing.T) *site {
 	t.Helper()
-	needSoak(t)
 	contracttest.NeedProgram(t, "mmdebstrap", "mmdebstrap")
 	return newSite(t)
 }
@@ -30,6 +30,7 @@ func (s *site) booted(hosts []*rig.Machine, err error) []*rig.Machine {
 }
 
 func TestDebian13FromAnArchive(t *testing.T) {
+	tier.Soak(t, "debian13")
 	s := newDebian13Site(t)
 	s.nodes = s.booted(s.BootDebian13(s.Context(), 1, 2, 3))
 	s.must(s.Resolve(s.Context(), shop, s.nodes...))
@@ -112,6 +113,7 @@ func (s *site) refusedLoginsAreExplained() {
 
 // TestDebian13IsRented boots a host with the user data of a host group, and logs in as a node does.
 func TestDebian13IsRented(t *testing.T) {
+	tier.Soak(t, "debian13")
 	s := newDebian13Site(t)
 	key := strings.Fields(s.on(s.You, "cat .ssh/id_ed25519.pub"))
 	cluster := autoscaling.Cluster{ID: "c", SSHKey: &autoscaling.SSHKey{Public: key[0] + " " + key[1]}}

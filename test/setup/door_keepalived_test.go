@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 // ownKeepalived is a keepalived that the host's owner runs for something else.
@@ -15,6 +16,7 @@ const ownKeepalived = `printf '%s\n' 'vrrp_instance mine {' 'interface eth0' 'vi
 	systemctl restart keepalived`
 
 func TestAVirtualAddressHasOneHolder(t *testing.T) {
+	tier.Soak(t, "front-door")
 	s := newDoorSite(t, virtualIP, 1, 2, 3)
 	all := s.nodes
 	s.must(all[0].Install(s.Context(), "keepalived"))

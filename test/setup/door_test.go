@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -19,7 +20,6 @@ const (
 // newDoorSite boots a rig with hosts of Debian 13, in which the name of the shop resolves to one address.
 func newDoorSite(t *testing.T, address string, hosts ...int) *site {
 	t.Helper()
-	needSoak(t)
 	s := newSite(t)
 	var err error
 	s.nodes, err = s.BootDebian13(s.Context(), hosts...)
@@ -33,6 +33,7 @@ func (s *site) resolveTo(name, address string) {
 }
 
 func TestVisitorsOfAVirtualAddress(t *testing.T) {
+	tier.Soak(t, "front-door")
 	s := newDoorSite(t, virtualIP, 1, 2, 3)
 	s.step("three commands", func(s *site) {
 		s.you(s.up()+" --virtual-ip "+virtualIP, "install keepalived", "applications: A "+virtualIP+"\n")
@@ -102,7 +103,7 @@ const (
 )
 
 func TestVisitorsBehindABalancer(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "front-door")
 	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	s := newDoorSite(t, balancerIP, 1, 2, 3)
 	s.on(s.Services, `ip address add "$1/24" dev lan; cat /srv/server.pem /srv/server-key.pem >/srv/both.pem`, balancerIP)

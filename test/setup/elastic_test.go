@@ -10,6 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/lxdtest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 // elasticSite is a site with LXD as its cloud, in 10.0.1.0/24.
@@ -20,6 +21,7 @@ type elasticSite struct {
 
 // TestElasticHosts runs the commands of docs/elastic-hosts.md, and disturbs the hosts that they buy.
 func TestElasticHosts(t *testing.T) {
+	tier.Real(t, "recipes")
 	s := elasticSite{site: newSite(t, 1, 2, 3)}
 	s.needLimits()
 	s.must(s.Services.InNetwork(func() error { s.cloud = lxdtest.New(t, 1); return nil }))
@@ -140,14 +142,14 @@ func (s elasticSite) deletedHostIsReplaced() {
 }
 
 func (s elasticSite) rebootedHostServesAgain() {
-	needSoak(s.T)
+	tier.Soak(s.T, "recipes")
 	s.lxc("restart " + s.awaitMachines(2)[0])
 	s.awaitShop(14)
 	s.await(s.You, listHosts, `^(\S+ READY(, )?)+$`)
 }
 
 func (s elasticSite) deployAndJobBuyHosts() {
-	needSoak(s.T)
+	tier.Soak(s.T, "recipes")
 	defer s.startLoad(shop)()
 	s.you("asctl group update shop --min 15 --max 18 --wait")
 	s.you("asctl configuration update shop --image " + rig.Image + ":2 && asctl group refresh shop --fast --wait")

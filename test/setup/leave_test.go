@@ -10,6 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -38,7 +39,7 @@ type leaving struct {
 
 // TestHostsAreReplacedAndLeave runs "cluster replace-host" and "cluster down" on the stack. It takes about 12 minutes.
 func TestHostsAreReplacedAndLeave(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "lost-hosts")
 	for program, debian := range map[string]string{
 		"django-admin": "python3-django", "gunicorn": "gunicorn", "pg_createcluster": "postgresql",
 		"redis-server": "redis-server", "rq": "python3-rq",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -31,6 +32,7 @@ func (s *site) dockerRestartsEndNoContainer() {
 }
 
 func TestDebian13HadDockerBefore(t *testing.T) {
+	tier.Soak(t, "debian13")
 	s := newDebian13Site(t)
 	s.nodes = s.booted(s.BootDebian13WithDocker(s.Context(), 1, 2, 3))
 	s.must(s.Resolve(s.Context(), shop, s.nodes...))
@@ -188,6 +190,7 @@ var engineCases = []engineCase{
 
 // TestDebian13DaemonJSON adds one host again and again, each time with another configuration of its Docker.
 func TestDebian13DaemonJSON(t *testing.T) {
+	tier.Soak(t, "debian13")
 	s := newDebian13Site(t)
 	hosts := s.booted(s.BootDebian13WithDocker(s.Context(), 1, 2))
 	s.nodes = hosts[:1]

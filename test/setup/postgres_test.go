@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 
 // TestPostgreSQL follows docs/postgresql.md, while a client commits rows.
 func TestPostgreSQL(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "recipes")
 	contracttest.NeedProgram(t, "pg_createcluster", "postgresql")
 	for name, mount := range map[string]string{
 		"as on the page":                      "db:/var/lib/postgresql/data",

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 // The rig's internet is a network that is reserved for documentation.
@@ -15,7 +16,7 @@ const (
 )
 
 func TestOneServerWithOnlyAPublicAddress(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "setup")
 	for program, debian := range stackPrograms {
 		contracttest.NeedProgram(t, program, debian)
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 // refused runs a command that must fail, with output that matches the patterns, and change nothing on the nodes.
@@ -68,6 +69,7 @@ func (s *site) refusesEach(obstacles []obstacle, command string, host *rig.Machi
 }
 
 func TestRefusalsAndOneHost(t *testing.T) {
+	tier.Real(t)
 	s := newSite(t, 1, 2)
 	second, third := s.nodes[1], s.boot(3)[0]
 	s.step("cluster up refuses", func(s *site) { s.refusesEach(append(hostObstacles, nodeObstacles...), s.up(), third) })

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 // uncheckedGroups has no balancer and no probe. A second instance of the scheduler might do harm.
@@ -28,7 +29,7 @@ spec: {minSize: 1, maxSize: 1, configuration: worker}
 
 // A cluster of `cluster up` has host-lost-after: 60s.
 func TestASilentHostIsLostOnlyIfNoNodeReachesIt(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "lost-hosts")
 	s := newSite(t, 1, 2, 3)
 	s.you(s.up())
 	s.awaitHealthy()

@@ -39,9 +39,8 @@ func newSite(t *testing.T, nodes ...int) *site {
 	}
 	t.Parallel()
 	s := &site{T: t}
-	binaries, err := build()
-	s.must(err)
-	s.Rig, err = rig.Start(t.Context(), binaries)
+	var err error
+	s.Rig, err = rig.Start(t.Context(), programs(t))
 	s.must(err)
 	t.Cleanup(s.Close)
 	t.Cleanup(s.logFailure)

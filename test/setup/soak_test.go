@@ -6,10 +6,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestHardenedHostWithoutDocker(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "setup")
 	s := newSite(t, 1)
 	host := s.nodes[0]
 	s.replaceDockerByRepository(host)
@@ -49,7 +50,7 @@ func (s *site) replaceDockerByRepository(host *rig.Machine) {
 }
 
 func TestClusterGrowsAndIsRepaired(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "setup")
 	s := newSite(t, 1)
 	s.you(s.up())
 	s.deployShop()
@@ -91,7 +92,7 @@ func (s *site) checkRepaired() {
 }
 
 func TestSettingsAndDisturbedUpgrades(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "setup")
 	s := newSite(t, 1, 2, 3)
 	s.you(s.up())
 	s.deployShop()

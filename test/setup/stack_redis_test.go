@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 // startCounter increments a key through the relay of each host in turn until the test ends, and fails it if a value does
@@ -96,7 +97,7 @@ func (s *site) counterNeverRepeats() {
 }
 
 func (s *site) redisStartsElsewhere() {
-	needSoak(s.T)
+	tier.Soak(s.T, "recipes")
 	host := s.nodes[s.redisHost()]
 	host.PowerOff()
 	s.await(s.You, listHosts, host.Name+" UNREACHABLE")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -32,6 +33,7 @@ var stackPrograms = map[string]string{
 
 // TestStack runs "asctl example stack" by the commands of docs/recipes.md, with the application in testdata/stack.
 func TestStack(t *testing.T) {
+	tier.Real(t, "recipes")
 	for program, debian := range stackPrograms {
 		contracttest.NeedProgram(t, program, debian)
 	}
@@ -181,7 +183,7 @@ func (s *site) workersLoseNoTask() {
 
 // stagingIsSeparate follows the tables of the sections on staging and on other services.
 func (s *site) stagingIsSeparate() {
-	needSoak(s.T)
+	tier.Soak(s.T, "recipes")
 	defer s.unchanged("asctl instance exec redis -- redis-cli get orders", s.You)()
 	s.must(s.Resolve(s.Context(), "staging.example.com", s.nodes...))
 	s.on(s.You, psql("create database staging")+`

@@ -51,7 +51,10 @@ func In(name string) bool {
 }
 
 // HasOnlyGo reports whether the running target must pass without root and without outside programs.
-func HasOnlyGo() bool { return In("unit") || In("long") }
+func HasOnlyGo() bool {
+	runsPureTests := In("unit") || In("long")
+	return runsPureTests && !In("real")
+}
 
 func isManual() bool { return os.Getenv(Variable) == "" }
 

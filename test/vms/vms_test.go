@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers/libvirttest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestVirtualMachinesServeAndAreReplaced(t *testing.T) {
+	tier.Real(t)
 	w := start(t)
 	w.asctl("configuration", "create", "web", "--provider", "vms", "--image", libvirttest.Image, "--port", "8080",
 		"--memory-mib", "96", "--cpu-millis", "1000", "--user-data", "hello", "--stop-timeout", "10s")

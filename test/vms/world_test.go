@@ -8,12 +8,12 @@ import (
 	"os"
 	"os/exec"
 	"path"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/asctl/as/internal/providers/libvirttest"
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 
@@ -48,7 +48,7 @@ func start(t *testing.T) *world {
 	w.run("ip", "link", "set", "lo", "up")
 	w.hosts = []*libvirttest.Host{w.startHost(1), w.startHost(2)}
 	c, err := nodes.New(nodes.Options{
-		Binary: filepath.Join(binaries, "asserver"), Dir: t.TempDir(), Size: 1,
+		Binary: binaries.Path(t, "asserver"), Dir: t.TempDir(), Size: 1,
 		Providers: fmt.Sprintf(providers, w.hosts[0].URI("qemu", "/system"), w.hosts[1].URI("qemu", "/system")),
 	})
 	if err == nil {
@@ -103,7 +103,7 @@ func (w *world) run(name string, args ...string) string {
 
 func (w *world) asctl(args ...string) string {
 	w.Helper()
-	return w.run(filepath.Join(binaries, "asctl"), append([]string{"--addr", w.GRPC}, args...)...)
+	return w.run(binaries.Path(w, "asctl"), append([]string{"--addr", w.GRPC}, args...)...)
 }
 
 // instance is an instance as the API shows it.

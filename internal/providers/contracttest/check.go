@@ -1,12 +1,12 @@
 package contracttest
 
 import (
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // WantError ends the test unless the error has the class. It must have each of the words.
@@ -22,23 +22,14 @@ func WantError(t testing.TB, err error, class providers.Class, words ...string) 
 	}
 }
 
-// NeedOutside marks a test that runs an outside program. With AS_TEST_OUTSIDE=skip it is left to "make test-real".
-func NeedOutside(t testing.TB) {
-	t.Helper()
-	if os.Getenv("AS_TEST_OUTSIDE") == "skip" {
-		t.Skip("left to make test-real")
-	}
-}
-
-// NeedProgram skips a test without the program, which a Debian package has. In CI the test fails.
+// NeedProgram skips a test without the program, which a Debian package has. In CI and soak, that fails the target.
 func NeedProgram(t testing.TB, program, debianPackage string) {
 	t.Helper()
-	NeedOutside(t)
+	if tier.HasOnlyGo() {
+		t.Fatalf("this test runs %s, so its first line must be tier.Real or tier.Soak", program)
+	}
 	if _, err := exec.LookPath(program); err == nil {
 		return
-	}
-	if os.Getenv("CI") != "" {
-		t.Fatalf("%s is not installed (Debian package %s), and CI must test with it", program, debianPackage)
 	}
 	t.Skipf("NOT TESTED: %s is not installed (Debian package %s)", program, debianPackage)
 }

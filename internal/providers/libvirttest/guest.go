@@ -12,8 +12,13 @@ import (
 	"strings"
 )
 
-// KernelPattern matches the kernels that guests can boot. tools/install.sh unpacks one.
-const KernelPattern = "/boot/vmlinuz-*-cloud-*"
+// kernelRoot returns the directory into which tools/install.sh unpacks the guests' kernel.
+func kernelRoot() string {
+	cache, _ := os.UserCacheDir() // without one, no kernel is found
+	return filepath.Join(cache, "as-guest-kernel")
+}
+
+func kernelPattern() string { return kernelRoot() + "/boot/vmlinuz-*-cloud-*" }
 
 // cmdline has what makes the kernel boot fast without hardware support.
 const cmdline = "console=ttyS0 quiet panic=-1 " +
@@ -29,9 +34,9 @@ var modules = strings.Fields(`virtio_ring virtio virtio_pci_legacy_dev virtio_pc
 // guest returns a kernel and an initial file system, which is a whole small machine. It takes its address from its user data or
 // DHCP, and serves the files of its user data on port 8080. A request of /cgi-bin/fill uses up its memory.
 func guest() (kernel, initrd []byte, err error) {
-	kernels, err := filepath.Glob(KernelPattern)
+	kernels, err := filepath.Glob(kernelPattern())
 	if err != nil || len(kernels) == 0 {
-		return nil, nil, errors.New("no kernel matches " + KernelPattern)
+		return nil, nil, errors.New("no kernel matches " + kernelPattern())
 	}
 	if kernel, err = os.ReadFile(kernels[0]); err != nil {
 		return nil, nil, err
@@ -57,7 +62,7 @@ func guest() (kernel, initrd []byte, err error) {
 	a.add("modules/order", 0o644, []byte(strings.Join(modules, "\n")))
 	version := strings.TrimPrefix(filepath.Base(kernels[0]), "vmlinuz-")
 	found := 0
-	err = filepath.WalkDir("/lib/modules/"+version+"/kernel", func(path string, d fs.DirEntry, err error) error {
+	err = filepath.WalkDir(kernelRoot()+"/lib/modules/"+version+"/kernel", func(path string, d fs.DirEntry, err error) error {
 		name, isModule := strings.CutSuffix(filepath.Base(path), ".ko")
 		if err != nil || !isModule || !slices.Contains(modules, strings.ReplaceAll(name, "-", "_")) {
 			return err

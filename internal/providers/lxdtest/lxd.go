@@ -15,6 +15,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/hosttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // The aliases of the images.
@@ -75,7 +76,7 @@ func Start(ctx context.Context, number int) (*Server, error) {
 // IsWanted reports whether tests may use LXD, so that TestMain has to call hosttest.EnterOwnNetwork.
 func IsWanted() bool {
 	hasServer := isInstalled("lxd") || usesIncus()
-	return hasServer && os.Getenv("AS_TEST_OUTSIDE") != "skip"
+	return hasServer && !tier.HasOnlyGo()
 }
 
 // Need skips the test if no server can start.

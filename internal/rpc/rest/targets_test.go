@@ -12,11 +12,13 @@ import (
 
 	"github.com/asctl/as/internal/providers/prometheustest"
 	"github.com/asctl/as/internal/rpc/rpctest"
+	"github.com/asctl/as/test/tier"
 )
 
 // Prometheus discovers the instances in service, and only those, from any node, also
 // while the cluster has no leader.
 func TestPrometheusDiscoversInstances(t *testing.T) {
+	tier.Real(t)
 	c := rpctest.Start(t, 2)
 	_, _, serving := rpctest.SetUpMoves(t, c)
 	c.Lead(nil)

@@ -6,11 +6,13 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/test/tier"
 )
 
 // Five machines are needed to share a load of 300 % at less than 70 % each. Leaders die
 // meanwhile, and a new one that lacks samples must not scale in.
 func TestAnAlarmScalesToTheLoadWhileLeadersDie(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 4}, func(t *testing.T, w *World) {
 		w.Configure("loaded", func(t *autoscaling.Template) { t.Env = map[string]string{"AS_SIM_LOAD": "300"} })
 		w.Group("web", 1, func(s *autoscaling.GroupSpec) {
@@ -53,6 +55,7 @@ func TestAnAlarmScalesToTheLoadWhileLeadersDie(t *testing.T) {
 // A steady load sums up to 300 in 30 s. Each new leader must see it above the threshold of
 // 200 from its first second, which takes the samples of its predecessor.
 func TestTheNextLeaderHasTheSamplesOfTheOneThatDied(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{}, func(t *testing.T, w *World) {
 		w.Configure("plain", func(*autoscaling.Template) {})
 		w.Group("web", 6, func(s *autoscaling.GroupSpec) { s.Configuration.ID = "plain"; s.DefaultCooldown = 0 })

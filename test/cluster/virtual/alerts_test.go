@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/scheduler"
+	"github.com/asctl/as/test/tier"
 )
 
 // alertTarget creates a target for the warnings and errors of the cluster. The function that it returns counts the
@@ -54,6 +55,7 @@ var alertLimits = scheduler.Limits{
 
 // Each new leader needs 45 s to see the finding. The first one dies around the time of the first message.
 func TestAFindingThatIsOnAndOffForAnHourSendsTwoMessagesAcrossLeaders(t *testing.T) {
+	tier.Long(t)
 	for _, firstKill := range []time.Duration{30 * time.Second, 70 * time.Second} {
 		t.Run(fmt.Sprint("the first leader dies after ", firstKill), func(t *testing.T) {
 			var start time.Time // the same in every bubble
@@ -85,6 +87,7 @@ func TestAFindingThatIsOnAndOffForAnHourSendsTwoMessagesAcrossLeaders(t *testing
 
 // The other host has no space for all instances, so the groups stay short while the host is off.
 func TestADeadHostSendsOneMessageAndItsReturnAnother(t *testing.T) {
+	tier.Long(t)
 	hosts := map[string]sim.HostSettings{"h1": {Zone: "a", MemoryMiB: 1000}, "h2": {Zone: "a", MemoryMiB: 1000}}
 	options := Options{
 		Pace: 25, Lenient: true, Limits: alertLimits, Findings: func(*alerting.Findings, time.Duration) {},

@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/compute/sim"
+	"github.com/asctl/as/test/tier"
 )
 
 // term is the term as a node knows it.
@@ -25,6 +26,7 @@ func term(m *clustertest.Member) uint64 {
 // TestOneBrokenLinkCausesNoElection breaks the link between the leader and one
 // follower, in each way in which it can be broken.
 func TestOneBrokenLinkCausesNoElection(t *testing.T) {
+	tier.Long(t)
 	for name, breakLink := range map[string]func(n *clustertest.Network, leader, follower string){
 		"the follower is refused": func(n *clustertest.Network, l, f string) { n.Break(f, l) },
 		"the leader is refused":   func(n *clustertest.Network, l, f string) { n.Break(l, f) },
@@ -59,6 +61,7 @@ func TestOneBrokenLinkCausesNoElection(t *testing.T) {
 // All nodes restart at once in the middle of launches, drains and stops, shortly before a
 // scheduled task is due.
 func TestAllNodesRestartAtOnce(t *testing.T) {
+	tier.Long(t)
 	for _, down := range []time.Duration{0, 20 * time.Second} {
 		t.Run(fmt.Sprintf("down for %s", down), func(t *testing.T) {
 			cloud := sim.Settings{LaunchDelay: 8 * time.Second, TerminateDelay: 3 * time.Second}
@@ -97,6 +100,7 @@ func TestAllNodesRestartAtOnce(t *testing.T) {
 // A request that is sent five times, across a change of the leader, starts one activity
 // and gets five equal responses.
 func TestTheSameRequestFiveTimesAcrossALeaderChange(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{}, func(t *testing.T, w *World) {
 		w.Group("web", 1, nil)
 		w.Rule("web", "more", 1)
@@ -152,6 +156,7 @@ func TestTheSameRequestFiveTimesAcrossALeaderChange(t *testing.T) {
 // The log entries that a node missed while it was away are compacted, so it gets a snapshot.
 // Then all nodes start from their snapshots.
 func TestANodeThatWasAwayGetsASnapshot(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 4}, func(t *testing.T, w *World) {
 		w.Group("web", 3, nil)
 		w.Settle(time.Minute)

@@ -5,9 +5,11 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestListsKeepTheContract(t *testing.T) {
+	tier.Long(t)
 	contracttest.AccessList(t, func(*testing.T) contracttest.AccessListFixture {
 		l := NewLists("one", "two")
 		return contracttest.AccessListFixture{
@@ -19,6 +21,7 @@ func TestListsKeepTheContract(t *testing.T) {
 }
 
 func TestPoolsKeepTheContract(t *testing.T) {
+	tier.Long(t)
 	const dead = 1
 	alive := func(t providers.Target) bool { return t.Port != dead }
 	behind := func(port int32) func(*testing.T, string) providers.Target {

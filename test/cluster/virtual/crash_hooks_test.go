@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // hooked makes a group with the desired capacity and then two hooks, which hold each
@@ -188,4 +189,7 @@ func groupIsGone(t *testing.T, w *World) {
 	}
 }
 
-func TestTheLeaderIsLostWhileHooksHold(t *testing.T) { cross(t, hookJourneys, false) }
+func TestTheLeaderIsLostWhileHooksHold(t *testing.T) {
+	tier.Long(t)
+	cross(t, hookJourneys, false)
+}

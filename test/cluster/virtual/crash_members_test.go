@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/test/tier"
 )
 
 // firstTwo begins something with the two instances that come first.
@@ -200,4 +201,7 @@ func (w *World) removeAll(decrement bool, ids ...string) *autoscaling.Activity {
 	})
 }
 
-func TestTheLeaderIsLostWhileMembersMove(t *testing.T) { cross(t, memberJourneys, false) }
+func TestTheLeaderIsLostWhileMembersMove(t *testing.T) {
+	tier.Long(t)
+	cross(t, memberJourneys, false)
+}

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // point is a moment in a journey: just after an event was committed, or just
@@ -165,7 +166,10 @@ var journeys = []journey{
 // whenever, the activity ends once and as it should. Each intent makes one machine, none is
 // left behind, and none without an instance is ended. No address is left in a list or pool,
 // and all nodes have the same state.
-func TestTheLeaderIsLostAtEveryMoment(t *testing.T) { cross(t, journeys, true) }
+func TestTheLeaderIsLostAtEveryMoment(t *testing.T) {
+	tier.Long(t)
+	cross(t, journeys, true)
+}
 
 var crashAll = flag.Bool("crash.all", false, "let every moment of every journey meet every fate")
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
 )
 
 var upkeepJourneys = []journey{
@@ -119,4 +120,7 @@ func (w *World) neverFewer(t *testing.T, want int) {
 	}
 }
 
-func TestTheLeaderIsLostWhileInstancesAreReplaced(t *testing.T) { cross(t, upkeepJourneys, false) }
+func TestTheLeaderIsLostWhileInstancesAreReplaced(t *testing.T) {
+	tier.Long(t)
+	cross(t, upkeepJourneys, false)
+}

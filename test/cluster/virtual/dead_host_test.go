@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
+	"github.com/asctl/as/test/tier"
 )
 
 // loginTimeout is how long a call to a host without power takes to fail over SSH.
@@ -50,6 +51,7 @@ func (w *World) servingBeside(group, host string) (n int) {
 }
 
 func TestTheStackIsWholeTwoMinutesAfterAPowerCut(t *testing.T) {
+	tier.Long(t)
 	for _, id := range []string{"n1", "n2", "n3"} { // one leads, and one has no web server
 		t.Run(id, func(t *testing.T) {
 			withStack(t, Options{Pace: 4}, func(t *testing.T, w *World) { cutPower(t, w, w.Member(id)) })
@@ -88,6 +90,7 @@ func cutPower(t *testing.T, w *World, m *clustertest.Member) {
 }
 
 func TestAHostThatOnlyTheLeaderCannotReachIsNotLost(t *testing.T) {
+	tier.Long(t)
 	withStack(t, Options{Pace: 4}, func(t *testing.T, w *World) {
 		leader := w.Leader()
 		for _, host := range w.hostIDs() {
@@ -115,6 +118,7 @@ func TestAHostThatOnlyTheLeaderCannotReachIsNotLost(t *testing.T) {
 
 // The host is lost at about the time at which its finding has lasted long enough to be told.
 func TestAHostThatDiesWithItsNodeIsToldOnce(t *testing.T) {
+	tier.Long(t)
 	options := Options{Pace: 25, Limits: alertLimits, Findings: func(*alerting.Findings, time.Duration) {}}
 	withStack(t, options, func(t *testing.T, w *World) {
 		messages := w.alertTarget()

@@ -6,10 +6,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // The cluster is idle for most of the wait, so the time of its last change is not that of the outage.
 func TestAHookKeepsItsRemainingTimeOverAnOutage(t *testing.T) {
+	tier.Long(t)
 	const (
 		pace          = 4
 		timeout, idle = 10 * time.Minute, 8 * time.Minute

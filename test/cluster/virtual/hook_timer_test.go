@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/test/tier"
 )
 
 // held makes one instance of group "web" wait in launch hooks, and returns their
@@ -39,6 +40,7 @@ func (w *World) waitOf(token autoscaling.UID) wait {
 // A hook's deadline is an absolute time. The wait then ends with the default result,
 // whichever node leads and whatever its clock shows.
 func TestAHooksDeadlineFiresOnceAtItsTimeAcrossLeaders(t *testing.T) {
+	tier.Long(t)
 	const timeout = 45 * time.Second
 	for name, c := range map[string]struct {
 		disturb func(w *World, leader *clustertest.Member, deadline time.Time)
@@ -143,6 +145,7 @@ func refusedAs(err error, reason autoscaling.Reason) bool {
 // acknowledged heartbeat has moved the deadline for good. Any other returns an error that
 // tells the caller to try again.
 func TestAHeartbeatDuringAnElectionIsRefusedToBeTriedAgainOrNotLost(t *testing.T) {
+	tier.Long(t)
 	for _, f := range fates {
 		t.Run(f.name, func(t *testing.T) {
 			inWorld(t, Options{Pace: 2}, func(t *testing.T, w *World) {
@@ -195,6 +198,7 @@ func TestAHeartbeatDuringAnElectionIsRefusedToBeTriedAgainOrNotLost(t *testing.T
 // Heartbeats extend a wait to at most a hundred heartbeat time-outs, whichever node leads
 // meanwhile. Then the default result holds.
 func TestHeartbeatsEndAtTheLastDeadline(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 20}, func(t *testing.T, w *World) {
 		const timeout = autoscaling.MinHeartbeatTimeout
 		w.Group("web", 1, nil)
@@ -232,6 +236,7 @@ func TestHeartbeatsEndAtTheLastDeadline(t *testing.T) {
 // Each hook's wait ends at its own deadline. The instance goes on after the last CONTINUE,
 // and is removed at the first ABANDON.
 func TestHooksWithDifferentDeadlinesEndEachAtItsOwn(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 4}, func(t *testing.T, w *World) {
 		w.Group("web", 1, nil)
 		w.Settle(time.Minute)

@@ -13,12 +13,14 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/scheduler"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestHostsUnderFaults lets hosts fail, shrink, drain and return while groups scale and leaders
 // change. The invariants of the state, which hold after every commit, say that no decision
 // overbooks a host. After each episode everything is at rest again.
 func TestHostsUnderFaults(t *testing.T) {
+	tier.Long(t)
 	for _, seed := range []uint64{1, 2} {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) { soakHosts(t, seed) })
@@ -130,6 +132,7 @@ func (s *soaking) mendHosts() {
 
 // A leader that dies in the middle of a drain leaves its successor all that it needs to go on.
 func TestDrainGoesOnUnderANewLeader(t *testing.T) {
+	tier.Long(t)
 	hosts := map[string]sim.HostSettings{}
 	for _, id := range []string{"h1", "h2", "h3"} {
 		hosts[id] = sim.HostSettings{Zone: "default", Instances: 9}

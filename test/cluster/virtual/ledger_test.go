@@ -6,10 +6,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // Each case breaks one rule, which the ledger must report.
 func TestTheLedgerFindsBrokenRules(t *testing.T) {
+	tier.Long(t)
 	const id = "i-00000000000000001"
 	spec := providers.MachineSpec{Instance: id, Group: "namespaces/default/groups/web"}
 	entry := []providers.Entry{{Instance: id, Address: "10.0.0.1"}}

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // Target makes a notification target and returns its URL.
@@ -115,6 +116,7 @@ func (w *World) upAndDown(group string, d time.Duration, between func(round int)
 }
 
 func TestATargetThatIsDownForAnHourDelaysNothingAndGetsEverythingAcrossLeaders(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("long stretches of virtual time")
 	}
@@ -162,6 +164,7 @@ func TestATargetThatIsDownForAnHourDelaysNothingAndGetsEverythingAcrossLeaders(t
 // The receiver accepts an attempt, and the leader fails before it records that. The next
 // leader sends the notification again, before any later one.
 func TestNoNotificationIsLostWithTheLeaderThatSendsIt(t *testing.T) {
+	tier.Long(t)
 	for _, f := range fates {
 		t.Run(f.name, func(t *testing.T) {
 			inWorld(t, Options{Pace: 5}, func(t *testing.T, w *World) {
@@ -205,6 +208,7 @@ func TestNoNotificationIsLostWithTheLeaderThatSendsIt(t *testing.T) {
 }
 
 func TestWhatATargetDoesNotTakeForADayIsADeadLetterAcrossLeaders(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 4}, func(t *testing.T, w *World) {
 		url := w.Target("ops")
 		w.Group("web", 2, nil)

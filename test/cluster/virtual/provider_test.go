@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
+	"github.com/asctl/as/test/tier"
 )
 
 // cloudOps are the calls that go to the cloud.
@@ -38,6 +39,7 @@ func (w *World) holds(group string, c autoscaling.ConditionType) func() bool {
 }
 
 func TestAProviderOutageOfHalfAnHourIsWaitedFor(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 10}, func(t *testing.T, w *World) {
 		w.Group("web", 3, nil)
 		w.Settle(time.Minute)
@@ -66,6 +68,7 @@ func TestAProviderOutageOfHalfAnHourIsWaitedFor(t *testing.T) {
 }
 
 func TestHalfOfTheMachinesCrashAndAreReplacedAtOnce(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{}, func(t *testing.T, w *World) {
 		w.Group("web", 10, nil)
 		w.Settle(time.Minute)
@@ -81,6 +84,7 @@ func TestHalfOfTheMachinesCrashAndAreReplacedAtOnce(t *testing.T) {
 }
 
 func TestHalfOfTheInstancesFailTheirChecksAndAreHeldByTheStormGuard(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{}, func(t *testing.T, w *World) {
 		w.Group("web", 10, func(s *autoscaling.GroupSpec) {
 			s.HealthCheck.Types = []autoscaling.HealthType{autoscaling.HealthProvider, autoscaling.HealthBalancer}
@@ -110,6 +114,7 @@ func TestHalfOfTheInstancesFailTheirChecksAndAreHeldByTheStormGuard(t *testing.T
 }
 
 func TestAFullZoneIsPassedOver(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Cloud: sim.Settings{ZoneCapacity: map[string]int{"a": 2}}}, func(t *testing.T, w *World) {
 		w.Group("web", 0, func(s *autoscaling.GroupSpec) { s.Zones = []autoscaling.Zone{{Name: "a"}, {Name: "b"}} })
 		a := w.SetDesired("web", 8)
@@ -133,6 +138,7 @@ func TestAFullZoneIsPassedOver(t *testing.T) {
 // While every new machine is broken, live and unknown machines never exceed max_size plus
 // surge. A condition gives the reason, and the group recovers by itself.
 func TestEveryMachineIsBornBrokenForAnHour(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 20}, func(t *testing.T, w *World) {
 		w.Cloud.BornBroken(true)
 		w.Group("web", 4, func(s *autoscaling.GroupSpec) { s.Max, s.LaunchFailureLimit = 5, 6 })
@@ -169,6 +175,7 @@ func TestEveryMachineIsBornBrokenForAnHour(t *testing.T) {
 // Every new machine is broken, and the cloud removes none of them. Machines that are not
 // confirmed as gone count toward the bound, so launches stop.
 func TestMachinesThatAreNotConfirmedGoneUseTheBound(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 20}, func(t *testing.T, w *World) {
 		w.Cloud.BornBroken(true)
 		w.Refuse(func(c Call) error {
@@ -194,6 +201,7 @@ func TestMachinesThatAreNotConfirmedGoneUseTheBound(t *testing.T) {
 
 // A new leader makes, starts, stops or removes no machine before the cloud has listed them.
 func TestANewLeaderListsBeforeItActs(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Cloud: sim.Settings{LaunchDelay: 2 * time.Second}}, func(t *testing.T, w *World) {
 		w.Group("web", 3, nil)
 		w.Settle(time.Minute)
@@ -232,6 +240,7 @@ func TestANewLeaderListsBeforeItActs(t *testing.T) {
 
 // A listing shows both machines that are missing and machines that no instance has.
 func TestAVanishedMachineIsReplacedAndAStrangerRemoved(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{}, func(t *testing.T, w *World) {
 		w.Group("web", 3, nil)
 		w.Settle(time.Minute)
@@ -265,6 +274,7 @@ func TestAVanishedMachineIsReplacedAndAStrangerRemoved(t *testing.T) {
 
 // Every third call fails without an effect, because it is throttled or refused.
 func TestCallsAreThrottledAndRefusedNowAndThen(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{}, func(t *testing.T, w *World) {
 		var n atomic.Int64
 		w.Refuse(func(c Call) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 func isReplaced(m *clustertest.Member) bool {
@@ -19,6 +20,7 @@ func isReplaced(m *clustertest.Member) bool {
 }
 
 func TestAClusterThatMeetsALaterIncarnationStopsActing(t *testing.T) {
+	tier.Long(t)
 	// Each case leaves a trace of the later incarnation, and returns what removes it again.
 	for name, leave := range map[string]func(w *World, later providers.Fence) (remove func(), err error){
 		"in a listing": func(w *World, later providers.Fence) (func(), error) {
@@ -81,6 +83,7 @@ func TestAClusterThatMeetsALaterIncarnationStopsActing(t *testing.T) {
 
 // A deposed leader can meet the incarnation of a restore in its own cluster before it has applied the restore.
 func TestARestoreDoesNotReplaceItsOwnCluster(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Lenient: true}, func(t *testing.T, w *World) {
 		w.Group("web", 1, nil)
 		w.Settle(time.Minute)

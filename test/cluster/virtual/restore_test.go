@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // replace replaces the state as the API does.
@@ -42,6 +43,7 @@ func (w *World) serves(group string, n int32) bool {
 
 // A leader that dies during a restore leaves the old state, and nothing that it has staged.
 func TestARestoreEndsWithItsLeader(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{}, func(t *testing.T, w *World) {
 		w.Group("web", 1, nil)
 		w.Settle(time.Minute)
@@ -66,6 +68,7 @@ func TestARestoreEndsWithItsLeader(t *testing.T) {
 }
 
 func TestARestoredStateHasNoEffectUntilItIsConfirmed(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 20}, func(t *testing.T, w *World) {
 		w.Group("web", 3, nil)
 		w.Task("web", "tick", func(t *autoscaling.ScheduledTask) {
@@ -125,6 +128,7 @@ func TestARestoredStateHasNoEffectUntilItIsConfirmed(t *testing.T) {
 
 // The load rises while a restored state is held. The alarm sees it only after the state is confirmed.
 func TestAlarmsOfAHeldStateAreSilent(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 20}, func(t *testing.T, w *World) {
 		w.Group("web", 2, func(s *autoscaling.GroupSpec) { s.DefaultCooldown, s.DefaultWarmup = 0, time.Second })
 		w.Rule("web", "more", 2)

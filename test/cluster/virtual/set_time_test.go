@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/test/tier"
 )
 
 // setTime sets the cluster's time back, as the API does.
@@ -26,6 +27,7 @@ func (w *World) setTime() {
 // All clocks were wrong for so long that the cluster's time followed them, and are right
 // again. Once the cluster's time is set, everything that waits for a time goes on.
 func TestEverythingGoesOnAfterTimeWasSet(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{}, func(t *testing.T, w *World) {
 		w.Group("web", 1, func(s *autoscaling.GroupSpec) { s.DefaultCooldown = 30 * time.Second })
 		w.Rule("web", "more", 1)

@@ -16,6 +16,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/scheduler"
+	"github.com/asctl/as/test/tier"
 )
 
 var (
@@ -31,6 +32,7 @@ var (
 //
 //	go test -race ./test/cluster/virtual -run TestSoak -soak.seed 7 -soak.time 24h
 func TestSoak(t *testing.T) {
+	tier.Long(t)
 	seeds := []uint64{1, 2, 3}
 	if testing.Short() {
 		seeds = seeds[:1]

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // executeByAlarm asks for a rule as an alarm does.
@@ -36,6 +37,7 @@ func (w *World) follower() *clustertest.Member {
 }
 
 func TestACooldownOfAnHourOutlivesItsLeader(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 60}, func(t *testing.T, w *World) {
 		w.Group("web", 1, func(s *autoscaling.GroupSpec) { s.DefaultCooldown = time.Hour })
 		w.Settle(time.Minute)
@@ -87,6 +89,7 @@ func (w *World) outcomes(task string) []string {
 }
 
 func TestAScheduledRunSurvivesAChangeOfLeader(t *testing.T) {
+	tier.Long(t)
 	for name, early := range map[string]time.Duration{
 		"the leader dies a second before": time.Second,
 		"the leader dies just before":     time.Millisecond,
@@ -118,6 +121,7 @@ func TestAScheduledRunSurvivesAChangeOfLeader(t *testing.T) {
 }
 
 func TestARunDuringADowntimeIsCaughtUpInsideItsWindowAndElseMissed(t *testing.T) {
+	tier.Long(t)
 	for name, c := range map[string]struct {
 		down    time.Duration
 		outcome string
@@ -150,6 +154,7 @@ func TestARunDuringADowntimeIsCaughtUpInsideItsWindowAndElseMissed(t *testing.T)
 }
 
 func TestEveryMinutesRunHappensOnceWhileLeadersDie(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 4}, func(t *testing.T, w *World) {
 		w.Group("web", 1, nil)
 		w.Settle(time.Minute)
@@ -187,6 +192,7 @@ func TestEveryMinutesRunHappensOnceWhileLeadersDie(t *testing.T) {
 // A node whose clock is an hour off leads for a while and dies. Scheduled tasks and cooldowns
 // are neither early nor late.
 func TestALeaderWithAWrongClockNeitherFiresNorFreezesADeadline(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("long stretches of virtual time")
 	}
@@ -244,6 +250,7 @@ func TestALeaderWithAWrongClockNeitherFiresNorFreezesADeadline(t *testing.T) {
 // A host sleeps for an hour with all its nodes. What became due meanwhile is done as soon
 // as it wakes, not when the old timers fire.
 func TestTimersFollowClocksThatAreSetForwardTogether(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{Pace: 4}, func(t *testing.T, w *World) {
 		w.Group("web", 1, nil)
 		w.Rule("web", "more", 1)

@@ -7,11 +7,13 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/test/tier"
 )
 
 // TestCallsWithUnknownOutcome loses calls of each kind, or the responses to them. An
 // unknown outcome is never taken for a failure, nor for a success.
 func TestCallsWithUnknownOutcome(t *testing.T) {
+	tier.Long(t)
 	for _, op := range []Op{Ensure, Start, Stop, Remove, List, SetEntries, SetTargets, Status} {
 		for name, lose := range map[string]func(*World, func(Call) error){
 			"answer of ": (*World).LoseAnswers, "call to ": (*World).Refuse,
@@ -52,6 +54,7 @@ func lost(t *testing.T, op Op, lose func(*World, func(Call) error)) {
 // on their way, lets its successor launch the group and remove it again, and
 // only then lets the calls arrive.
 func TestALateCallOfADeposedLeaderIsFenced(t *testing.T) {
+	tier.Long(t)
 	for _, op := range []Op{Ensure, Start, SetEntries, SetTargets} {
 		t.Run(string(op), func(t *testing.T) {
 			inWorld(t, Options{}, func(t *testing.T, w *World) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/test/tier"
 )
 
 // inWorld runs a test in a world of its own, with configuration "app".
@@ -20,6 +21,7 @@ func inWorld(t *testing.T, opts Options, test func(t *testing.T, w *World)) {
 }
 
 func TestAGroupIsLaunchedAndRemovedInTheOrderOfTheWorkflow(t *testing.T) {
+	tier.Long(t)
 	inWorld(t, Options{}, func(t *testing.T, w *World) {
 		w.Group("web", 0, nil)
 		a := w.SetDesired("web", 3)

@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/test/tier"
 )
 
 // rights are the statements of docs/providers/mariadb.md.
@@ -56,6 +57,7 @@ func fresh(t *testing.T) *Lists {
 }
 
 func TestContract(t *testing.T) {
+	tier.Real(t)
 	contracttest.AccessList(t, func(t *testing.T) contracttest.AccessListFixture {
 		return contracttest.AccessListFixture{
 			Provider: fresh(t), List: "shop", OtherList: "reports", Missing: "nothing",
@@ -104,6 +106,7 @@ func set(t *testing.T, l *Lists, list string, addresses ...string) {
 }
 
 func TestInstancesConnectWhileTheyAreInTheList(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	mariadb.wantClient(t, "127.0.0.7", false)
 	set(t, l, "shop", "127.0.0.7", "127.0.0.8", "::1")
@@ -122,6 +125,7 @@ func TestInstancesConnectWhileTheyAreInTheList(t *testing.T) {
 }
 
 func TestUsersOfOthersStay(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	mariadb.do(t, "create user 'app'@'127.0.0.9' identified by 'by hand'; grant insert on shop.* to 'app'@'127.0.0.9'")
 	defer mariadb.do(t, "drop user 'app'@'127.0.0.9'")
@@ -137,6 +141,7 @@ func TestUsersOfOthersStay(t *testing.T) {
 
 // What a person has deleted, and what a call has left unfinished, is made again.
 func TestMissingUsersAreMadeAgain(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "shop", "127.0.0.7", "127.0.0.8")
 	mariadb.do(t, "drop user 'app'@'127.0.0.7'; revoke all, grant option from 'app'@'127.0.0.8'; "+
@@ -150,6 +155,7 @@ func TestMissingUsersAreMadeAgain(t *testing.T) {
 }
 
 func TestChangeOfTheTemplateReachesAllUsers(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "shop", "127.0.0.7")
 	mariadb.do(t, "alter user 'app'@'192.0.2.1' identified by 'new'")
@@ -162,6 +168,7 @@ func TestChangeOfTheTemplateReachesAllUsers(t *testing.T) {
 
 // A call that was interrupted may have made users from the newer template.
 func TestTemplateThatIsChangedBackReachesAllUsers(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "shop", "127.0.0.7")
 	mariadb.do(t, "alter user 'app'@'192.0.2.1' identified by 'new'; grant insert on shop.* to 'app'@'192.0.2.1'")
@@ -174,6 +181,7 @@ func TestTemplateThatIsChangedBackReachesAllUsers(t *testing.T) {
 }
 
 func TestUsersOfAnEarlierTemplateLeaveWithTheirAddresses(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "shop", "127.0.0.7", "127.0.0.8")
 	mariadb.do(t, "create user 'newer'@'192.0.2.1'")
@@ -189,6 +197,7 @@ func TestUsersOfAnEarlierTemplateLeaveWithTheirAddresses(t *testing.T) {
 
 // The scheduler lets leaving instances go if the list does not exist.
 func TestUsersLeaveWithoutATemplate(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "shop", "127.0.0.7", "127.0.0.8")
 	mariadb.do(t, "rename user 'app'@'192.0.2.1' to 'app'@'192.0.2.2'")
@@ -205,6 +214,7 @@ func TestUsersLeaveWithoutATemplate(t *testing.T) {
 }
 
 func TestClientThatReturnsAsAnotherUserDoesNotHoldTheList(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	mariadb.do(t, "create user 'app'@'127.0.0.%' identified by 'app'; grant select on shop.* to 'app'@'127.0.0.%'")
 	defer mariadb.do(t, "drop user 'app'@'127.0.0.%'")
@@ -230,6 +240,7 @@ func TestClientThatReturnsAsAnotherUserDoesNotHoldTheList(t *testing.T) {
 }
 
 func TestTemplateOfANamedHostIsLostWithARestart(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	mariadb.do(t, "create user 'named'@'template'; flush privileges") // as a restart does
 	defer mariadb.do(t, "delete from mysql.global_priv where user = 'named'; flush privileges")
@@ -238,6 +249,7 @@ func TestTemplateOfANamedHostIsLostWithARestart(t *testing.T) {
 }
 
 func TestSettingsOfTheServerDoNotMatter(t *testing.T) {
+	tier.Real(t)
 	for _, setting := range []string{"sql_mode = 'ANSI_QUOTES'", "sql_quote_show_create = 0"} {
 		name, _, _ := strings.Cut(setting, " ")
 		t.Run(name, func(t *testing.T) {
@@ -250,6 +262,7 @@ func TestSettingsOfTheServerDoNotMatter(t *testing.T) {
 }
 
 func TestMissingRightsToEndSessionsAreReported(t *testing.T) {
+	tier.Real(t)
 	for _, right := range []string{"process", "connection admin"} {
 		t.Run(right, func(t *testing.T) {
 			l := fresh(t)
@@ -268,6 +281,7 @@ func TestMissingRightsToEndSessionsAreReported(t *testing.T) {
 }
 
 func TestServerWithoutFreeConnectionsIsUnavailable(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	mariadb.do(t, "alter user 'asctl'@'127.0.0.1' with max_user_connections 1")
 	defer mariadb.do(t, "alter user 'asctl'@'127.0.0.1' with max_user_connections 0")
@@ -280,6 +294,7 @@ func TestServerWithoutFreeConnectionsIsUnavailable(t *testing.T) {
 }
 
 func TestProblemsAreNamed(t *testing.T) {
+	tier.Real(t)
 	fresh(t)
 	for want, c := range map[string]struct {
 		dsn, list string
@@ -301,6 +316,7 @@ func TestProblemsAreNamed(t *testing.T) {
 }
 
 func TestSettingsAreChecked(t *testing.T) {
+	tier.Real(t)
 	s := Settings{Lists: map[string]List{
 		"B": {TemplateUser: "b@template"}, "c": {TemplateUser: "no-host"}, "d": {TemplateUser: "d@%"}, "e": {TemplateUser: "b@other"},
 	}}
@@ -321,6 +337,7 @@ func TestSettingsAreChecked(t *testing.T) {
 }
 
 func TestUsersLeaveWhileNoneCanBeCreated(t *testing.T) {
+	tier.Real(t)
 	for _, c := range []struct {
 		cause, cure, message string
 		class                providers.Class
@@ -350,6 +367,7 @@ func TestUsersLeaveWhileNoneCanBeCreated(t *testing.T) {
 }
 
 func TestPasswordValidationIsNamedUntilItAllowsHashes(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	mariadb.do(t, "install soname 'simple_password_check'")
 	defer mariadb.do(t, "uninstall soname 'simple_password_check'; set global strict_password_validation = default")

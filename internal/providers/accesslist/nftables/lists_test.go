@@ -15,6 +15,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // nft runs the program of the same name, which sees the firewall as an administrator does.
@@ -79,6 +80,7 @@ func elements(t *testing.T, set string) []providers.Entry {
 }
 
 func TestContract(t *testing.T) {
+	tier.Real(t)
 	contracttest.AccessList(t, func(t *testing.T) contracttest.AccessListFixture {
 		return contracttest.AccessListFixture{
 			Provider: fresh(t), List: "web", OtherList: "cache", Missing: "no-set",
@@ -117,6 +119,7 @@ func wantElements(t *testing.T, set string, want ...providers.Entry) {
 }
 
 func TestElementsOfOthersAreUntouched(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	nft(t, `add element inet filter as_web { 10.0.0.1, 10.0.0.2 comment "office", 10.0.0.3 comment "as c-2 i-9" }`)
 	foreign := []providers.Entry{
@@ -129,6 +132,7 @@ func TestElementsOfOthersAreUntouched(t *testing.T) {
 }
 
 func TestEditsByHandAreRepaired(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	two := []providers.Entry{{Address: "10.0.0.1", Instance: "i-1"}, {Address: "10.0.0.2", Instance: "i-2"}}
 	want := []providers.Entry{{Address: "10.0.0.1", Instance: "as c-1 i-1"}, {Address: "10.0.0.2", Instance: "as c-1 i-2"}}
@@ -145,6 +149,7 @@ func TestEditsByHandAreRepaired(t *testing.T) {
 }
 
 func TestAddressPassesToAnotherInstance(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "web", providers.Entry{Address: "10.0.0.1", Instance: "i-1"})
 	set(t, l, "web", providers.Entry{Address: "10.0.0.1", Instance: "i-2"})
@@ -152,6 +157,7 @@ func TestAddressPassesToAnotherInstance(t *testing.T) {
 }
 
 func TestBothFamiliesAreWritten(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	both := []providers.Entry{{Address: "10.0.0.1", Instance: "i-1"}, {Address: "2001:db8::1", Instance: "i-1"}}
 	set(t, l, "web", both...)
@@ -167,6 +173,7 @@ func TestBothFamiliesAreWritten(t *testing.T) {
 
 // The scheduler lets leaving instances go if the list does not exist.
 func TestAddressesLeaveOneSetIfTheOtherDoesNotExist(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	leaving := providers.Entry{Address: "10.0.0.1", Instance: "i-1"}
 	staying := providers.Entry{Address: "10.0.0.2", Instance: "i-2"}
@@ -180,6 +187,7 @@ func TestAddressesLeaveOneSetIfTheOtherDoesNotExist(t *testing.T) {
 }
 
 func TestSetBelongsToOneList(t *testing.T) {
+	tier.Real(t)
 	s := Settings{Lists: map[string]List{
 		"a": {Family: "inet", Table: "filter", Set: "as_web", Set6: "as_web6"},
 		"b": {Family: "inet", Table: "filter", Set6: "as_web6"}, "c": {Family: "inet", Table: "other", Set: "as_web"},
@@ -191,6 +199,7 @@ func TestSetBelongsToOneList(t *testing.T) {
 }
 
 func TestErrorsNameWhatIsWrong(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	contracttest.WantError(t, l.CheckList(t.Context(), "nothing"), providers.NotFound, `"nothing"`, "cache, no-room")
 	contracttest.WantError(t, l.CheckList(t.Context(), "no-set"), providers.NotFound, "set as_none", "inet filter")
@@ -200,6 +209,7 @@ func TestErrorsNameWhatIsWrong(t *testing.T) {
 }
 
 func TestFullSetTakesWhatFits(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	three := []providers.Entry{
 		{Address: "10.0.0.1", Instance: "i-1"}, {Address: "10.0.0.2", Instance: "i-2"},
@@ -218,6 +228,7 @@ func TestFullSetTakesWhatFits(t *testing.T) {
 }
 
 func TestWriterThatWasOvertakenChangesNothing(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "web", providers.Entry{Address: "10.0.0.1", Instance: "i-1"})
 	f, err := open(t.Context())
@@ -246,6 +257,7 @@ func TestWriterThatWasOvertakenChangesNothing(t *testing.T) {
 
 // TestWithoutPrivilegeTheCapabilityIsNamed gives up the privilege in a process of its own.
 func TestWithoutPrivilegeTheCapabilityIsNamed(t *testing.T) {
+	tier.Real(t)
 	if syscall.Geteuid() == 0 {
 		fresh(t)
 		cmd := exec.Command("/proc/self/exe", "-test.run=^"+t.Name()+"$")

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 	}
 	flag.Parse()
 	_, missing := exec.LookPath("nft")
-	if os.Getenv("CI") == "" && (os.Geteuid() != 0 || missing != nil) {
+	if os.Geteuid() != 0 || missing != nil {
 		fmt.Println("nftables: SKIPPED: the tests need root and the program nft (Debian package nftables)")
 		os.Exit(0)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/test/tier"
 )
 
 // rights are the statements of docs/providers/postgres.md.
@@ -51,6 +52,7 @@ func fresh(t *testing.T) *Lists {
 }
 
 func TestContract(t *testing.T) {
+	tier.Real(t)
 	contracttest.AccessList(t, func(t *testing.T) contracttest.AccessListFixture {
 		return contracttest.AccessListFixture{
 			Provider: fresh(t), List: "shop", OtherList: "any", Missing: "nothing",
@@ -88,6 +90,7 @@ func entries(addresses ...string) (all []providers.Entry) {
 }
 
 func TestInstancesConnectWhileTheyAreInTheList(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	postgres.wantClient(t, "127.0.0.7", false)
 	set(t, l, "shop", "127.0.0.7", "127.0.0.8")
@@ -104,6 +107,7 @@ func TestInstancesConnectWhileTheyAreInTheList(t *testing.T) {
 
 // A client that returned as fast as its sessions were ended would hold up the whole list.
 func TestSessionsThatBeginLaterByARuleOfOthersGoOn(t *testing.T) {
+	tier.Real(t)
 	postgres.reset(t, byHand+"\nhost shop app 127.0.0.0/24 scram-sha-256\n")
 	l := open(t)
 	s := locked(t, l)
@@ -120,6 +124,7 @@ func TestSessionsThatBeginLaterByARuleOfOthersGoOn(t *testing.T) {
 }
 
 func TestLinesOfOthersAreKeptByteForByte(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "shop", "127.0.0.7", "::1")
 	want := `# as c-1/shop writer 1 first (asserver keeps these lines)
@@ -144,6 +149,7 @@ local all all trust
 }
 
 func TestFileKeepsItsMode(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	if err := os.Chmod(postgres.hba(), 0o640); err != nil {
 		t.Fatal(err)
@@ -156,6 +162,7 @@ func TestFileKeepsItsMode(t *testing.T) {
 }
 
 func TestEditDuringAChangeIsKept(t *testing.T) {
+	tier.Real(t)
 	s := locked(t, fresh(t))
 	edited := "# edited\n" + byHand
 	if err := os.WriteFile(postgres.hba(), []byte(edited), 0o600); err != nil {
@@ -169,6 +176,7 @@ func TestEditDuringAChangeIsKept(t *testing.T) {
 }
 
 func TestNodeThatHangsDoesNotKeepTheLock(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	locked(t, l) // and does nothing more
 	set(t, l, "shop", "127.0.0.7")
@@ -189,6 +197,7 @@ func locked(t *testing.T, l *Lists) *session {
 }
 
 func TestHundredAddressesTakeOneReload(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	before := postgres.reloads(t)
 	var addresses []string
@@ -204,6 +213,7 @@ func TestHundredAddressesTakeOneReload(t *testing.T) {
 }
 
 func TestBrokenLineOfAPersonIsNamedAndNothingChanges(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "shop", "127.0.0.7")
 	good := postgres.content(t)
@@ -225,6 +235,7 @@ func TestBrokenLineOfAPersonIsNamedAndNothingChanges(t *testing.T) {
 }
 
 func TestRuleThatTheServerRefusesIsTakenBack(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	l.settings.Lists["shop"] = List{Database: "shop", User: "app", AuthMethod: "cert"} // works with TLS only
 	contracttest.WantError(t, l.SetEntries(t.Context(), fence(1), "shop", entries("127.0.0.7")), providers.Failed, "line 3", "cert")
@@ -234,6 +245,7 @@ func TestRuleThatTheServerRefusesIsTakenBack(t *testing.T) {
 }
 
 func TestNextNodeFinishesWhatOneBegan(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "shop", "127.0.0.7")
 	leaving := postgres.wantClient(t, "127.0.0.7", true)
@@ -261,6 +273,7 @@ func TestNextNodeFinishesWhatOneBegan(t *testing.T) {
 }
 
 func TestServerMayEndAndComeBack(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "shop", "127.0.0.7")
 	postgres.Kill()
@@ -275,6 +288,7 @@ func TestServerMayEndAndComeBack(t *testing.T) {
 }
 
 func TestPasswordIsReadAgain(t *testing.T) {
+	tier.Real(t)
 	postgres.reset(t, byHand)
 	wrong := settings(t, "asctl", "wrong")
 	l := &Lists{wrong}
@@ -292,6 +306,7 @@ func TestPasswordIsReadAgain(t *testing.T) {
 }
 
 func TestMalformedConnectionStringIsNotQuoted(t *testing.T) {
+	tier.Real(t)
 	s := settings(t, "asctl", "secret")
 	if err := os.WriteFile(s.DSN.File, []byte("host=127.0.0.1 port=1 password = s3cret sslmode=requir"), 0o600); err != nil {
 		t.Fatal(err)
@@ -304,6 +319,7 @@ func TestMalformedConnectionStringIsNotQuoted(t *testing.T) {
 }
 
 func TestMissingRightsAreNamed(t *testing.T) {
+	tier.Real(t)
 	postgres.reset(t, byHand)
 	l := &Lists{settings(t, "nobody", "nobody")}
 	contracttest.WantError(t, l.CheckList(t.Context(), "shop"), providers.Unauthorized, "permission denied")
@@ -314,12 +330,14 @@ func TestMissingRightsAreNamed(t *testing.T) {
 }
 
 func TestCheckNamesWhatDoesNotExist(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	contracttest.WantError(t, l.CheckList(t.Context(), "no-database"), providers.NotFound, `database "none"`)
 	contracttest.WantError(t, l.CheckList(t.Context(), "no-user"), providers.NotFound, `user "none"`)
 }
 
 func TestSessionOfASuperuserLingersAndBlocksNothing(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	set(t, l, "any", "127.0.0.7")
 	ordinary := postgres.wantClient(t, "127.0.0.7", true)
@@ -340,6 +358,7 @@ func TestSessionOfASuperuserLingersAndBlocksNothing(t *testing.T) {
 }
 
 func TestLineWithAWarningStopsNothing(t *testing.T) {
+	tier.Real(t)
 	postgres.reset(t, byHand+"\nhostssl all all 10.0.0.0/8 scram-sha-256\n") // cannot match with ssl = off
 	l := open(t)
 	if err := l.CheckList(t.Context(), "shop"); err != nil {
@@ -350,6 +369,7 @@ func TestLineWithAWarningStopsNothing(t *testing.T) {
 }
 
 func TestBrokenLineOfAnIncludedFileIsNamed(t *testing.T) {
+	tier.Real(t)
 	l := fresh(t)
 	s := locked(t, l)
 	var version int

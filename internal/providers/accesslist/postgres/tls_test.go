@@ -15,6 +15,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // offerTLS turns ssl on from the next reload until the end of the test.
@@ -52,6 +53,7 @@ func (s server) offerTLS(t *testing.T) {
 }
 
 func TestTLSIsRequiredWhereTheListOrTheFileSaysSo(t *testing.T) {
+	tier.Real(t)
 	postgres.offerTLS(t)
 	for _, c := range []struct {
 		connectionType, line string
@@ -82,6 +84,7 @@ func TestTLSIsRequiredWhereTheListOrTheFileSaysSo(t *testing.T) {
 }
 
 func TestAddressThatNeedsTLSIsRejectedWhileTheServerHasNone(t *testing.T) {
+	tier.Real(t)
 	postgres.reset(t, byHand+"\nhostnossl all all 127.0.0.7/32 reject\n")
 	l := open(t)
 	for range 2 {
@@ -96,6 +99,7 @@ func TestAddressThatNeedsTLSIsRejectedWhileTheServerHasNone(t *testing.T) {
 }
 
 func TestConnectionTypeIsChecked(t *testing.T) {
+	tier.Real(t)
 	s := settings(t, "asctl", "secret")
 	s.Lists["shop"] = List{Database: "shop", User: "app", ConnectionType: "tls"}
 	if errs := s.Validate(1); len(errs) != 1 || !strings.Contains(errs[0].Error(), "lists.shop.connection-type") {

@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func TestUnsuitableSettingsServeWithOneWarning(t *testing.T) {
+	tier.Real(t)
 	for lines, want := range map[string]string{
 		"option persist": "option persist",
 		"default-server track first/as-i-foreign":                          "track",

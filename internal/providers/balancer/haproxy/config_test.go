@@ -16,6 +16,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // namesakes has a frontend with the name of the backend before it. The lines of a test follow.
@@ -64,6 +65,7 @@ func column(t *testing.T, p *proxy, server, name string) string {
 }
 
 func TestCommonBackendsServe(t *testing.T) {
+	tier.Real(t)
 	for _, lines := range []string{
 		"",
 		"balance first",
@@ -98,6 +100,7 @@ func TestCommonBackendsServe(t *testing.T) {
 }
 
 func TestWhatCannotWorkIsNamed(t *testing.T) {
+	tier.Real(t)
 	for _, test := range []struct {
 		lines string
 		class providers.Class
@@ -116,6 +119,7 @@ func TestWhatCannotWorkIsNamed(t *testing.T) {
 }
 
 func TestPoolWithServersIsCheckedToo(t *testing.T) {
+	tier.Real(t)
 	p := startWith(t)
 	set(t, balancerOf(t, p), 1, dead(t, "i-1"))
 	check := func(change func(*Balancer), class providers.Class, words string) {
@@ -205,12 +209,14 @@ func TestChecksFollowTheTransportOfTheTraffic(t *testing.T) {
 }
 
 func TestALaterCheckReplacesAnExternalOne(t *testing.T) {
+	tier.Real(t)
 	p := startWith(t, "option external-check", "external-check command /bin/false", "option httpchk GET /healthz")
 	set(t, balancerOf(t, p), 1, backend(t, "i-1", nil))
 	awaitTraffic(t, p, "i-1")
 }
 
 func TestNoServerIsAddedUnderAnExternalCheck(t *testing.T) {
+	tier.Real(t)
 	p := startWith(t, "option external-check", "external-check command /bin/true")
 	err := balancerOf(t, p).SetTargets(t.Context(), term(1), "http", providers.TargetSet{Targets: []providers.Target{dead(t, "i-1")}})
 	contracttest.WantError(t, err, providers.InvalidConfiguration, `"option external-check"`)
@@ -240,6 +246,7 @@ func (l proxyProtocol) Accept() (net.Conn, error) {
 }
 
 func TestDefaultServerAppliesToAddedServers(t *testing.T) {
+	tier.Real(t)
 	p := startWith(t, "option httpchk GET /healthz", `default-server ssl verify none send-proxy maxconn "${LIMIT}"`)
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Backend", "i-1") }))
 	s.Listener, s.TLS = proxyProtocol{s.Listener}, &tls.Config{}
@@ -287,6 +294,7 @@ func wantSticky(t *testing.T, p *proxy, cookie, instance string) {
 }
 
 func TestSessionsStickInAllProcessesUntilTheirServerDrains(t *testing.T) {
+	tier.Real(t)
 	for _, lines := range []string{"cookie S insert indirect nocache", "cookie S insert dynamic\ndynamic-cookie-key secret"} {
 		t.Run(lines, func(t *testing.T) {
 			targets := []providers.Target{backend(t, "i-1", nil), backend(t, "i-2", nil)}
@@ -318,6 +326,7 @@ func TestSessionsStickInAllProcessesUntilTheirServerDrains(t *testing.T) {
 }
 
 func TestStickTableReleasesADrainingServer(t *testing.T) {
+	tier.Real(t)
 	p := startWith(t, "stick-table type string size 1k", "stick on hdr(host)")
 	b := balancerOf(t, p)
 	one, two := backend(t, "i-1", nil), backend(t, "i-2", nil)
@@ -344,6 +353,7 @@ func held(t *testing.T, instance string) (target providers.Target, arrived chan 
 }
 
 func TestQueuedRequestsCountOnceAndOutliveADrain(t *testing.T) {
+	tier.Real(t)
 	for _, lines := range []string{"default-server maxconn 1", "default-server maxconn 1 on-marked-down shutdown-sessions"} {
 		p := startWith(t, lines)
 		b := balancerOf(t, p)
@@ -370,6 +380,7 @@ func TestQueuedRequestsCountOnceAndOutliveADrain(t *testing.T) {
 }
 
 func TestUnhealthyTargetServesWhileTheOtherFailsItsCheck(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	var fails [2]atomic.Bool
@@ -402,6 +413,7 @@ func TestUnhealthyTargetServesWhileTheOtherFailsItsCheck(t *testing.T) {
 }
 
 func TestServerAtAnotherPortIsDrift(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	one, two := backend(t, "i-1", nil), backend(t, "i-2", nil)

@@ -5,9 +5,11 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestContract(t *testing.T) {
+	tier.Real(t)
 	for _, mode := range []string{"http", "tcp"} {
 		t.Run(mode, func(t *testing.T) {
 			contracttest.Balancer(t, func(t *testing.T) contracttest.BalancerFixture {

@@ -6,9 +6,11 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestErrorsSayWhatIsWrong(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	target := providers.TargetSet{Index: 1, Targets: []providers.Target{dead(t, "i-1")}}
@@ -33,6 +35,7 @@ func TestErrorsSayWhatIsWrong(t *testing.T) {
 }
 
 func TestDeposedLeaderOfAnotherNodeIsRefused(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	old, next := balancerOf(t, p), balancerOf(t, p)
 	a, b := backend(t, "i-1", nil), backend(t, "i-2", nil)
@@ -77,6 +80,7 @@ func TestSettingsAreChecked(t *testing.T) {
 }
 
 func TestTargetWithoutAPortKeepsNoOtherOut(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	set(t, b, 1, backend(t, "i-1", nil))

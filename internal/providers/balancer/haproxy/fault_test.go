@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // readStatus is what the scheduler does about once a second.
@@ -32,6 +33,7 @@ func readStatus(t testing.TB, b *Balancer) map[string]providers.TargetStatus {
 }
 
 func TestRestartedProcessGetsItsServersAgain(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	set(t, b, 1, backend(t, "i-1", nil), backend(t, "i-2", nil))
@@ -56,6 +58,7 @@ func TestRestartedProcessGetsItsServersAgain(t *testing.T) {
 }
 
 func TestNoTrafficBeforeACheckHasPassed(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	var healthy, checked, early atomic.Bool
@@ -93,6 +96,7 @@ func TestNoTrafficBeforeACheckHasPassed(t *testing.T) {
 }
 
 func TestPoolThatBecameEmptyIsEmptiedEverywhere(t *testing.T) {
+	tier.Real(t)
 	first, second := startProxy(t), startProxy(t)
 	b := balancerOf(t, first, second)
 	set(t, b, 1, backend(t, "i-1", nil))
@@ -111,6 +115,7 @@ func TestPoolThatBecameEmptyIsEmptiedEverywhere(t *testing.T) {
 
 // A leader may die after any command. The next one continues with whatever is there.
 func TestUnfinishedChangesAreFinished(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	target := backend(t, "i-1", nil)
@@ -148,6 +153,7 @@ func TestUnfinishedChangesAreFinished(t *testing.T) {
 }
 
 func TestDeadProcessDoesNotHoldTheOthers(t *testing.T) {
+	tier.Real(t)
 	for _, fault := range []struct {
 		name        string
 		break_, fix func(*testing.T, *proxy)
@@ -182,6 +188,7 @@ func TestDeadProcessDoesNotHoldTheOthers(t *testing.T) {
 }
 
 func TestServersOfOthersAreLeftAlone(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	other := backend(t, "other", nil)
@@ -219,6 +226,7 @@ func openSlowRequest(t *testing.T, p *proxy, arrived <-chan struct{}) <-chan str
 }
 
 func TestOpenRequestsOfADrainingTargetAreCounted(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	arrived, release := make(chan struct{}), make(chan struct{})
@@ -246,6 +254,7 @@ func TestOpenRequestsOfADrainingTargetAreCounted(t *testing.T) {
 }
 
 func TestRemovalEndsOpenRequests(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	arrived := make(chan struct{})
@@ -279,6 +288,7 @@ func serverAt(t *testing.T, p *proxy, at providers.Target) server {
 }
 
 func TestWeightsAndSlowStartReachHAProxy(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	b.pools["http"].SlowStart = time.Hour
@@ -300,6 +310,7 @@ func TestWeightsAndSlowStartReachHAProxy(t *testing.T) {
 
 // A leader that does not know yet that it was replaced reads the status first after a restart of HAProxy.
 func TestNewLeaderTakesTheProcessBackFromAnOldOne(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	old, leader := balancerOf(t, p), balancerOf(t, p)
 	set(t, old, 1, backend(t, "i-1", nil))
@@ -316,6 +327,7 @@ func TestNewLeaderTakesTheProcessBackFromAnOldOne(t *testing.T) {
 
 // A leader freezes between reading the servers and changing them. Another one has set the pool when it wakes up.
 func TestLateCommandsOfAnOldLeaderAreUndone(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	old, leader := balancerOf(t, p), balancerOf(t, p)
 	set(t, old, 1, backend(t, "i-1", nil))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers/balancer/builtin"
+	"github.com/asctl/as/test/tier"
 )
 
 // startHAProxy runs HAProxy with one "listen" section for each body, and returns their addresses. A body continues the line
@@ -49,6 +50,7 @@ func fallback(t *testing.T) string {
 }
 
 func TestBuiltinPoolBehindHAProxyWithTheProxyProtocol(t *testing.T) {
+	tier.Real(t)
 	for _, option := range []string{"send-proxy", "send-proxy-v2 proxy-v2-options crc32c,unique-id"} {
 		t.Run(option, func(t *testing.T) {
 			s, plain := serveBothPorts(t, builtin.PoolConfig{ProxyProtocol: true, TrustedProxies: []string{proxyAddress}, StopDelay: time.Second})
@@ -66,6 +68,7 @@ func TestBuiltinPoolBehindHAProxyWithTheProxyProtocol(t *testing.T) {
 }
 
 func TestBuiltinPoolBehindHAProxyThatAppendsToForgedHeaders(t *testing.T) {
+	tier.Real(t)
 	s, plain := serveBothPorts(t, builtin.PoolConfig{TrustedProxies: []string{proxyAddress}, ForwardedHeaders: builtin.ReplaceHeaders, StopDelay: time.Second})
 	section := "\nmode http\noption forwardfor\nhttp-request add-header X-Forwarded-Proto %s\nserver node " + plain + fallback(t)
 	fronts := startHAProxy(t, fmt.Sprintf(section, "https"), fmt.Sprintf(section, "http"))
@@ -80,6 +83,7 @@ func TestBuiltinPoolBehindHAProxyThatAppendsToForgedHeaders(t *testing.T) {
 }
 
 func TestBuiltinPoolBehindHAProxyThatTerminatesTLS(t *testing.T) {
+	tier.Real(t)
 	terminates := "ssl crt " + writeCertificate(t) + "\nmode http\noption forwardfor\n"
 	const appends = "http-request add-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]\n"
 	_, byHeader := serveBothPorts(t, builtin.PoolConfig{TrustedProxies: []string{proxyAddress}, ForwardedHeaders: builtin.ReplaceHeaders})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func manyTargets(n int) []providers.Target {
@@ -16,6 +17,7 @@ func manyTargets(n int) []providers.Target {
 }
 
 func TestAThousandServersAreRestored(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	set(t, b, 1, manyTargets(1000)...)

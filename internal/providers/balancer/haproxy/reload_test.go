@@ -22,6 +22,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // startMaster starts HAProxy in master-worker mode, from a copy of source.cfg.
@@ -97,6 +98,7 @@ func load(t *testing.T, p *proxy) (served *atomic.Int64, stop func()) {
 
 // Each reload runs beside the replacement of an instance, which fails all requests once it counts as drained.
 func TestNoRequestFailsWhileReloadsAndDrainsOverlap(t *testing.T) {
+	tier.Real(t)
 	p, b := startMaster(t, "option httpchk GET /healthz")
 	var stopped [6]atomic.Bool
 	var targets []providers.Target
@@ -136,6 +138,7 @@ func TestNoRequestFailsWhileReloadsAndDrainsOverlap(t *testing.T) {
 }
 
 func TestReloadNeedsNoLeaderAndKeepsSessionsAndSettings(t *testing.T) {
+	tier.Real(t)
 	p, b := startMaster(t, "cookie S insert indirect", "default-server maxconn 5", ".if defined(UNSET)", "backend other", ".endif")
 	one, two, leaving := backend(t, "i-1", nil), backend(t, "i-2", nil), backend(t, "i-3", nil)
 	two.Weight, leaving.Drain = 2, true
@@ -165,6 +168,7 @@ func TestReloadNeedsNoLeaderAndKeepsSessionsAndSettings(t *testing.T) {
 }
 
 func TestOldProcessKeepsADrainingInstanceOpen(t *testing.T) {
+	tier.Real(t)
 	p, b := startMaster(t)
 	target, arrived, release := held(t, "i-1")
 	set(t, b, 1, target)
@@ -213,6 +217,7 @@ func TestOldProcessKeepsADrainingInstanceOpen(t *testing.T) {
 
 // The script is held after it has copied the servers: the program that checks the configuration waits for a line.
 func TestChangeDuringAReloadIsDoneWhenTheNewProcessHasIt(t *testing.T) {
+	tier.Real(t)
 	p, b := startMaster(t)
 	one, two := backend(t, "i-1", nil), backend(t, "i-2", nil)
 	set(t, b, 1, one, two)
@@ -250,6 +255,7 @@ func TestChangeDuringAReloadIsDoneWhenTheNewProcessHasIt(t *testing.T) {
 }
 
 func TestFailedReloadChangesNothingAndHoldsNothingUp(t *testing.T) {
+	tier.Real(t)
 	p, b := startMaster(t)
 	set(t, b, 1, backend(t, "i-1", nil))
 	p.edit(t, "mode http", "mode nonsense")

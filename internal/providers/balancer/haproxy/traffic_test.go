@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestTrafficIsCounted(t *testing.T) {
+	tier.Real(t)
 	p := startProxy(t)
 	b := balancerOf(t, p)
 	target := backend(t, "i-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -40,6 +42,7 @@ func TestTrafficIsCounted(t *testing.T) {
 }
 
 func TestProcessThatCannotBeReadIsSilent(t *testing.T) {
+	tier.Real(t)
 	first, second := startProxy(t), startProxy(t)
 	b := balancerOf(t, first, second)
 	second.kill()

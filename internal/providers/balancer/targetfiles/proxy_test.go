@@ -15,6 +15,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 const patience = time.Minute
@@ -66,6 +67,7 @@ func configure(t *testing.T, text string) (directory, config string) {
 }
 
 func TestNginxServesTheTargets(t *testing.T) {
+	tier.Real(t)
 	contracttest.NeedProgram(t, "nginx", "nginx-light")
 	directory, config := configure(t, nginxConfig)
 	running := filepath.Join(directory, "pid")
@@ -86,6 +88,7 @@ func TestNginxServesTheTargets(t *testing.T) {
 }
 
 func TestCaddyServesTheTargets(t *testing.T) {
+	tier.Real(t)
 	contracttest.NeedProgram(t, "caddy", "caddy")
 	directory, config := configure(t, caddyConfig)
 	t.Setenv("HOME", directory) // for what Caddy stores

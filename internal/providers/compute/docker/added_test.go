@@ -21,6 +21,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // sshServer runs an sshd for each connection to its port on loopback. Its /run has only the daemon's socket.
@@ -89,9 +90,7 @@ func (s *sshServer) provider(t *testing.T) *Provider {
 }
 
 func TestDockerOverSSHKeepsTheComputeContract(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("it repeats a long test: set SOAK=1")
-	}
+	tier.Soak(t, "docker")
 	contracttest.Compute(t, func(t *testing.T) contracttest.ComputeFixture {
 		d := sharedDaemon(t)
 		s := serveSSH(t, d, "ed25519")
@@ -107,6 +106,7 @@ func TestDockerOverSSHKeepsTheComputeContract(t *testing.T) {
 }
 
 func TestConcurrentCallsShareOneSSHLogin(t *testing.T) {
+	tier.Real(t)
 	for _, keyType := range []string{"ed25519", "rsa"} {
 		s := serveSSH(t, sharedDaemon(t), keyType)
 		p := s.provider(t)
@@ -125,6 +125,7 @@ func TestConcurrentCallsShareOneSSHLogin(t *testing.T) {
 }
 
 func TestAFailedSSHLoginNamesItsCauseAndIsNotRepeatedSoon(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	tailscale := orPanic(net.Listen("tcp", "127.0.0.1:0"))
 	defer tailscale.Close()
@@ -162,6 +163,7 @@ func TestAFailedSSHLoginNamesItsCauseAndIsNotRepeatedSoon(t *testing.T) {
 }
 
 func TestALostSSHLoginIsNoCleanEndAndIsRenewed(t *testing.T) {
+	tier.Real(t)
 	s := serveSSH(t, sharedDaemon(t), "ed25519")
 	p := s.provider(t)
 	tunnel := p.engine(testHost).tunnel

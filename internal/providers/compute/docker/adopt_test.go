@@ -7,6 +7,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // database runs a container of another program, with a label and an unnamed volume.
@@ -25,6 +26,7 @@ func (d *daemon) database(t *testing.T) string {
 }
 
 func TestContainersAreRestrictedUnlessTheSettingsAllowThem(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	id := d.database(t)
 	for _, c := range []struct {
@@ -50,6 +52,7 @@ func TestContainersAreRestrictedUnlessTheSettingsAllowThem(t *testing.T) {
 }
 
 func TestOnlyAdoptedContainersLeaveTheirUnnamedVolumes(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	id := d.database(t)

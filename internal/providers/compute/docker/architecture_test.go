@@ -15,9 +15,11 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestOnlyAForeignImageThatCannotBeExecutedIsAMismatch(t *testing.T) {
+	tier.Real(t)
 	foreign := map[string]string{"amd64": "arm64", "arm64": "amd64"}[runtime.GOARCH]
 	noCPU := string(executable(elf.EM_VAX, []byte{0}, 1)) // not even a host with emulators runs it
 	for name, c := range map[string]struct {
@@ -52,6 +54,7 @@ func TestOnlyAForeignImageThatCannotBeExecutedIsAMismatch(t *testing.T) {
 }
 
 func TestAFailedPullSaysWhatHelps(t *testing.T) {
+	tier.Real(t)
 	const list = "application/vnd.docker.distribution.manifest.list.v2+json"
 	d := sharedDaemon(t)
 	registry := d.registry(t, func(w http.ResponseWriter, r *http.Request) bool {

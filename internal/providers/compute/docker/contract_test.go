@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 const testHost = "h1"
@@ -37,6 +38,7 @@ func specOf(instance string, args ...string) providers.MachineSpec {
 }
 
 func TestDockerKeepsTheComputeContract(t *testing.T) {
+	tier.Real(t)
 	contracttest.Compute(t, func(t *testing.T) contracttest.ComputeFixture {
 		d := sharedDaemon(t)
 		return contracttest.ComputeFixture{

@@ -19,14 +19,8 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
-
-func needSoak(t *testing.T) {
-	t.Helper()
-	if os.Getenv("SOAK") == "" {
-		t.Skip("runs with SOAK=1")
-	}
-}
 
 // restartWith restarts the engine with other flags.
 func (d *daemon) restartWith(flags ...string) {
@@ -51,6 +45,7 @@ func launchWith(t *testing.T, p *Provider, n int, config string) (*container.Ins
 }
 
 func TestContainersGetBoundedLogsAndTheirUlimits(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	c, limits := launchWith(t, p, 1, `, "ulimits": {"nofile": {"soft": 500, "hard": 600}, "core": 0}`)
@@ -76,7 +71,7 @@ func TestContainersGetBoundedLogsAndTheirUlimits(t *testing.T) {
 }
 
 func TestDefaultsFollowTheEnginesSettings(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	d := newDaemon(t)
 	t.Cleanup(d.Close)
 	p := newProvider(t, d)
@@ -107,7 +102,7 @@ func TestDefaultsFollowTheEnginesSettings(t *testing.T) {
 
 // A soft limit of 1,024 is what systemd gives containerd 2.
 func TestALowLimitThatTheEngineInheritsIsRaised(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	var own syscall.Rlimit
 	orPanic(0, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &own))
 	orPanic(0, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 1024, Max: own.Max}))
@@ -125,7 +120,7 @@ func TestALowLimitThatTheEngineInheritsIsRaised(t *testing.T) {
 }
 
 func TestDefaultsUnderPodman(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	d := newPodman(t)
 	settings := filepath.Join(t.TempDir(), "containers.conf")
 	const text = "[containers]\nlog_driver = 'k8s-file'\ndefault_ulimits = ['nofile=1024:1024', 'nproc=4096:4096']\n"
@@ -151,7 +146,7 @@ func TestDefaultsUnderPodman(t *testing.T) {
 }
 
 func TestOutputIsReadAcrossRotations(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	const lines = 80_000 // of 1 KiB: more than all files hold
 	d := sharedDaemon(t)
 	p, spec := newProvider(t, d), specOf("j-1", "run", "pages", fmt.Sprint(lines))
@@ -229,7 +224,7 @@ func TestOpenFilesAreNeverLowered(t *testing.T) {
 }
 
 func TestTheProbeRunsOnBothArchitectures(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	for architecture, emulator := range map[string]string{"amd64": "qemu-x86_64", "arm64": "qemu-aarch64"} {
 		contracttest.NeedProgram(t, emulator, "qemu-user")
 		program := filepath.Join(t.TempDir(), "probe")

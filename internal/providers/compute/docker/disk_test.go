@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // fill takes all blocks of the engine's disk.
@@ -36,6 +37,7 @@ func wantBroken(t *testing.T, err error, class providers.Class) {
 }
 
 func TestAFullDiskBreaksTheHostAndHoldsNoRemoval(t *testing.T) {
+	tier.Real(t)
 	contracttest.NeedProgram(t, "dockerd", "docker.io")
 	d, ctx := startDaemon(t, dockertest.NewSmall), t.Context()
 	defer d.Close()
@@ -84,6 +86,7 @@ func TestAFullDiskBreaksTheHostAndHoldsNoRemoval(t *testing.T) {
 }
 
 func TestAnErrorThatOnlyQuotesAFullDiskBreaksNoHost(t *testing.T) {
+	tier.Real(t)
 	p, spec := newProvider(t, sharedDaemon(t)), specOf(testInstance)
 	spec.Command = []string{"/no space left on device"}
 	_, err := p.Ensure(t.Context(), fence(1), spec)

@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/process/cgroup"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 const testInstance = "i-0000000000000000a"
@@ -55,6 +56,7 @@ func waitStopped(t *testing.T, p *Provider) providers.Machine {
 }
 
 func TestAContainerAboveItsMemoryLimitIsKilledWithThatReason(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	spec := specOf(testInstance, "fill", "200")
 	spec.MemoryMiB = 32
@@ -65,6 +67,7 @@ func TestAContainerAboveItsMemoryLimitIsKilledWithThatReason(t *testing.T) {
 }
 
 func TestAContainerThatEndsSaysHow(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	launch(t, p, specOf(testInstance, "exit", "7"))
 	if m := waitStopped(t, p); m.Message != `exit status 7; last output: "instance `+testInstance+` port  data  token"` {
@@ -73,6 +76,7 @@ func TestAContainerThatEndsSaysHow(t *testing.T) {
 }
 
 func TestWhatCannotWorkIsAnInvalidConfiguration(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	spec := specOf(testInstance)
 	spec.Image = "no-such-image"
@@ -96,6 +100,7 @@ func TestWhatCannotWorkIsAnInvalidConfiguration(t *testing.T) {
 }
 
 func TestAContainerGetsWhatItsConfigurationSays(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	spec := specOf(testInstance)
@@ -133,6 +138,7 @@ func TestAContainerGetsWhatItsConfigurationSays(t *testing.T) {
 }
 
 func TestLabelsCannotForgeDecisions(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	spec := specOf(testInstance, "serve")
 	spec.Labels = map[string]string{labelEnd: string(released), labelMachine: "other", "as.anything": "x", "tier": "web"}
@@ -143,6 +149,7 @@ func TestLabelsCannotForgeDecisions(t *testing.T) {
 }
 
 func TestInstancesWithoutAHostEnd(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	spec := specOf(testInstance, "serve")
 	spec.Host = ""
@@ -157,6 +164,7 @@ func TestInstancesWithoutAHostEnd(t *testing.T) {
 }
 
 func TestPruningVolumesForgetsNoDecision(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	launch(t, p, specOf(testInstance))
@@ -179,6 +187,7 @@ func TestPruningVolumesForgetsNoDecision(t *testing.T) {
 }
 
 func TestContainersOutliveTheirEngine(t *testing.T) {
+	tier.Real(t)
 	d := newDaemon(t)
 	t.Cleanup(d.Close)
 	p := publishing(t, d, bridgeAddress)
@@ -216,6 +225,7 @@ func TestContainersOutliveTheirEngine(t *testing.T) {
 
 // As `docker commit` does.
 func TestAContainerThatAnotherProgramPausesIsNotParked(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	m := launch(t, p, specOf(testInstance))
@@ -229,6 +239,7 @@ func TestAContainerThatAnotherProgramPausesIsNotParked(t *testing.T) {
 }
 
 func TestListingsHaveTheCapacityOfTheHost(t *testing.T) {
+	tier.Real(t)
 	l, err := newProvider(t, sharedDaemon(t)).List(t.Context(), testHost, "test")
 	if err != nil || l.Capacity.CPUMillis < 1000 || l.Capacity.MemoryMiB < 100 {
 		t.Errorf("capacity %+v, error %v", l.Capacity, err)
@@ -236,6 +247,7 @@ func TestListingsHaveTheCapacityOfTheHost(t *testing.T) {
 }
 
 func TestUsageIsMeasured(t *testing.T) {
+	tier.Real(t)
 	for name, mount := range map[string]string{"by control groups": cgroup.Mount, "by the engine": t.TempDir()} {
 		t.Run(name, func(t *testing.T) {
 			p := newProvider(t, sharedDaemon(t))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func runExec(t *testing.T, p *Provider, command string, input []byte, stdout, stderr io.Writer) (int32, error) {
@@ -35,7 +36,10 @@ func wantExec(t *testing.T, p *Provider) {
 	}
 }
 
-func TestExecOverSSH(t *testing.T) { wantExec(t, serveSSH(t, sharedDaemon(t), "ed25519").provider(t)) }
+func TestExecOverSSH(t *testing.T) {
+	tier.Real(t)
+	wantExec(t, serveSSH(t, sharedDaemon(t), "ed25519").provider(t))
+}
 
 // stalling counts bytes. Its first write takes longer than the engine waits.
 type stalling int
@@ -49,6 +53,7 @@ func (s *stalling) Write(p []byte) (int, error) {
 }
 
 func TestExecKeepsOutputForAReaderThatStallsAtTheExit(t *testing.T) {
+	tier.Real(t)
 	var got stalling
 	want := orPanic(runExec(t, newProvider(t, sharedDaemon(t)), "/machine run flood 0", nil, &got, io.Discard))
 	if got == 0 || int32(got/4096%251) != want {

@@ -15,6 +15,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 const testPasswd, testGroups = "root:x:0:0::/:\nnode:x:1000:1001::/home/node:\n", "staff:x:50:\n"
@@ -40,6 +41,7 @@ func nodeSpec(t *testing.T, d *daemon) providers.MachineSpec {
 }
 
 func TestFilesAreInTheContainerBeforeItStarts(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p, spec := newProvider(t, d), nodeSpec(t, d)
 	e := p.engine(testHost)
@@ -84,6 +86,7 @@ func TestFilesAreInTheContainerBeforeItStarts(t *testing.T) {
 }
 
 func TestFilesThatDoNotFitTheImageFailTheLaunch(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p, spec := newProvider(t, d), nodeSpec(t, d)
 	for n, test := range []struct{ path, config, want string }{

@@ -20,6 +20,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // checkedSpec returns a specification whose image has a HEALTHCHECK, which fails until setHealth.
@@ -88,12 +89,14 @@ func watching(t *testing.T, p *Provider) func(events int32, change func() error)
 }
 
 func TestTheHealthcheckOfAnImageCounts(t *testing.T) {
+	tier.Real(t)
 	healthcheckCounts(t, sharedDaemon(t), time.Hour, func(string) {})
 }
 
 // Podman leaves the timing of checks to systemd, which the machine of a test may lack. So the test runs the timer's
 // command.
 func TestTheHealthcheckCountsUnderPodman(t *testing.T) {
+	tier.Real(t)
 	d := newPodman(t)
 	healthcheckCounts(t, d, 0, func(id string) {
 		out, err := d.Podman("healthcheck", "run", id).CombinedOutput()
@@ -129,6 +132,7 @@ func healthcheckCounts(t *testing.T, d *daemon, startPeriod time.Duration, runCh
 }
 
 func TestAPausedContainerFailsUntilItRunsAgain(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	spec := checkedSpec(t, d, container.HealthConfig{Interval: time.Hour})
@@ -152,6 +156,7 @@ func TestAPausedContainerFailsUntilItRunsAgain(t *testing.T) {
 }
 
 func TestAContainerThatTheEngineRestartsFails(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	m, err := p.Ensure(t.Context(), fence(1), specOf(testInstance, "exit", "3"))

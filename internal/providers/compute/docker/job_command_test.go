@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // shellBox is the instance i-1, whose container has the programs of BusyBox.
@@ -72,6 +73,7 @@ func (b shellBox) signal(c providers.Command, kill bool) {
 }
 
 func TestCommandsOfJobs(t *testing.T) {
+	tier.Real(t)
 	b := newShellBox(t)
 	b.commandRunsOnce()
 	b.commandRunsAloneUntilASignal()

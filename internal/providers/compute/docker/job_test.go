@@ -10,9 +10,11 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestJobContract(t *testing.T) {
+	tier.Real(t)
 	contracttest.Jobs(t, func(t *testing.T) contracttest.ComputeFixture {
 		d := sharedDaemon(t)
 		reopen := func() providers.Compute { return newProvider(t, d) }
@@ -23,6 +25,7 @@ func TestJobContract(t *testing.T) {
 }
 
 func TestJobHasTheHostsAddressAndIgnoresALateStart(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	e, spec := p.engines[testHost], specOf("j-1", "migrate")
 	e.address, spec.Endpoints, spec.Job = netip.MustParseAddr("127.0.0.1"), true, &providers.JobSpec{}
@@ -41,6 +44,7 @@ func TestJobHasTheHostsAddressAndIgnoresALateStart(t *testing.T) {
 }
 
 func TestJobWithAFreshImageNeverRunsTheOldOne(t *testing.T) {
+	tier.Real(t)
 	r := newRemoteImage(t)
 	p := r.leader(t, pullMissing)
 	ensure := func(image string) (providers.Machine, error) {
@@ -64,6 +68,7 @@ func TestJobWithAFreshImageNeverRunsTheOldOne(t *testing.T) {
 }
 
 func TestSlowReaderGetsWhatAJobPrintsAfterItsBacklog(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p, spec := newProvider(t, d), specOf("j-1", "count", "30000")
 	spec.Job = &providers.JobSpec{}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 func logOf(t *testing.T, p *Provider, options providers.LogOptions) string {
@@ -41,6 +42,7 @@ func awaitLine(t *testing.T, p *Provider, line string) {
 }
 
 func TestTheOutputOfACrashedContainerIsKept(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	m := launch(t, p, specOf(testInstance, "count", "5000"))
@@ -94,6 +96,7 @@ func TestTheOutputOfACrashedContainerIsKept(t *testing.T) {
 }
 
 func TestAttachedContainersAreRemovedWithAnyKindOfLog(t *testing.T) {
+	tier.Real(t)
 	for driver, terminal := range map[string]bool{"json-file": true, "none": false} {
 		d := sharedDaemon(t)
 		p := newProvider(t, d)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // awaitKills watches the host, and returns its only machine once that has at least n kills.
@@ -29,6 +30,7 @@ func awaitKills(t *testing.T, p *Provider, n int) providers.Machine {
 }
 
 func TestKillsInARunningContainerAreListedAlikeByEachNode(t *testing.T) {
+	tier.Real(t)
 	daemon := sharedDaemon(t)
 	p := newProvider(t, daemon)
 	spec := specOf(testInstance, "overfill", "3")
@@ -44,6 +46,7 @@ func TestKillsInARunningContainerAreListedAlikeByEachNode(t *testing.T) {
 }
 
 func TestAStopSaysWhetherItHadToKill(t *testing.T) {
+	tier.Real(t)
 	for verb, timeout := range map[string]time.Duration{"ignore": time.Second, "wait": time.Minute} {
 		t.Run(verb, func(t *testing.T) {
 			p := newProvider(t, sharedDaemon(t))

@@ -21,6 +21,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/test/tier"
 )
 
 const registryPassword = "plant:ed pä$$"
@@ -61,6 +62,7 @@ func (d *daemon) privateRegistry(t *testing.T) string {
 }
 
 func TestAPullSecretOpensAPrivateRegistry(t *testing.T) {
+	tier.Real(t)
 	d, ctx := sharedDaemon(t), t.Context()
 	host := d.privateRegistry(t)
 	r := &remoteImage{daemon: d, name: host + "/shop:1"}

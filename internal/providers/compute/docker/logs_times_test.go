@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestEachLineOfALogHasOneTime(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	spec := specOf(testInstance)
 	spec.UserData = strings.Repeat("x", 40<<10) // the program prints it, and the engine splits that line

@@ -16,9 +16,11 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestANameLeadsToItsTargetsAndAChangeCutsNothing(t *testing.T) {
+	tier.Real(t)
 	s, _ := newNameSite(t)
 	s.set(named("db"))
 	app := s.launch(s.spec())
@@ -64,7 +66,7 @@ func TestANameLeadsToItsTargetsAndAChangeCutsNothing(t *testing.T) {
 }
 
 func TestAllKindsOfContainersHaveNames(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	s, d := newNameSite(t)
 	d.restartWith("--mtu", "1400", "--dns", bridgeAddress)
 	s.serveDNS(d)
@@ -226,7 +228,7 @@ func (s nameSite) checkDeclaredPorts(d *daemon, app member) {
 }
 
 func TestFortyNamespacesHaveTheSameName(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	s, _ := newNameSite(t)
 	errs := make(chan error)
 	for n := range 40 {
@@ -257,7 +259,7 @@ func TestFortyNamespacesHaveTheSameName(t *testing.T) {
 }
 
 func TestNamesThatCannotWorkSayWhy(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	s, d := newNameSite(t)
 	try := func(s nameSite) error {
 		return s.p.SetNames(s.Context(), fence(1), testHost, s.namespace, []providers.ServiceName{named("db")})

@@ -9,10 +9,12 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // A listing reads the ledgers first and the containers afterwards.
 func TestAContainerThatIsParkedDuringAListingIsParked(t *testing.T) {
+	tier.Real(t)
 	for _, mode := range new(Provider).ParkModes() {
 		t.Run(string(mode), func(t *testing.T) {
 			p := newProvider(t, sharedDaemon(t))
@@ -37,6 +39,7 @@ func TestAContainerThatIsParkedDuringAListingIsParked(t *testing.T) {
 }
 
 func TestAResumedContainerKeepsTheResultOfItsLastHealthcheck(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	m := launch(t, p, checkedSpec(t, d, container.HealthConfig{Interval: time.Second, StartPeriod: time.Hour, Retries: 1}))
@@ -53,6 +56,7 @@ func TestAResumedContainerKeepsTheResultOfItsLastHealthcheck(t *testing.T) {
 }
 
 func TestCallsReadOnlyTheEntriesSinceTheLastSweep(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	e, ctx := p.engines[testHost], t.Context()
@@ -80,6 +84,7 @@ func TestCallsReadOnlyTheEntriesSinceTheLastSweep(t *testing.T) {
 }
 
 func TestAProgramReadsThatItIsWarmUntilItIsResumed(t *testing.T) {
+	tier.Real(t)
 	for _, mode := range new(Provider).ParkModes() {
 		t.Run(string(mode), func(t *testing.T) {
 			p := newProvider(t, sharedDaemon(t))

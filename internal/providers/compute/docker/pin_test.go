@@ -10,6 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // pin returns the specification of a version with the digest that its tag resolves to now.
@@ -58,6 +59,7 @@ func (r *remoteImage) pullByHand(t *testing.T) {
 }
 
 func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
+	tier.Real(t)
 	r := newRemoteImage(t)
 	t.Cleanup(func() { r.removeImages(t) })
 	p := r.leader(t, pullMissing)
@@ -97,6 +99,7 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 }
 
 func TestANewHostGetsTheDigestWhateverCopyOfTheTagItHas(t *testing.T) {
+	tier.Real(t)
 	r := newRemoteImage(t)
 	t.Cleanup(func() { r.removeImages(t) })
 	p := r.leader(t, pullMissing)
@@ -114,6 +117,7 @@ func TestANewHostGetsTheDigestWhateverCopyOfTheTagItHas(t *testing.T) {
 }
 
 func TestALaunchUsesTheTagIfItsDigestCannotBeHad(t *testing.T) {
+	tier.Real(t)
 	r := newRemoteImage(t)
 	t.Cleanup(func() { r.removeImages(t) })
 	p := r.leader(t, pullMissing)
@@ -144,6 +148,7 @@ func TestALaunchUsesTheTagIfItsDigestCannotBeHad(t *testing.T) {
 }
 
 func TestPodmanTellsTheDigestOfAnImage(t *testing.T) {
+	tier.Real(t)
 	d := newPodman(t)
 	want, err := d.Podman("image", "inspect", "--format", "{{.Digest}}", testImage).Output()
 	succeed(t, err)

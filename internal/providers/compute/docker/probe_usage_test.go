@@ -7,6 +7,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // wantUsageOfThisMachine compares the totals with the kernel's. path is on the disk that was measured.
@@ -26,6 +27,7 @@ func wantUsageOfThisMachine(t *testing.T, u providers.HostUsage, path string) {
 }
 
 func TestAHostIsMeasuredAndKeepsNothingOfIt(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	usage := orPanic(p.MeasureHost(t.Context(), testHost))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestTheKeysOfAProcessAreChecked(t *testing.T) {
@@ -66,6 +67,7 @@ func TestPortVariableFalseLeavesPortToEnv(t *testing.T) {
 const exitOfGoAfterQuit = 2
 
 func TestAContainerIsCheckedAndStoppedAsItsConfigurationSays(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	spec := specOf(testInstance)
@@ -85,6 +87,7 @@ func TestAContainerIsCheckedAndStoppedAsItsConfigurationSays(t *testing.T) {
 }
 
 func TestTheKeysOfAProcessCombineWithThoseOfTheImage(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	const image = "with-entry-point"
@@ -116,6 +119,7 @@ func TestTheKeysOfAProcessCombineWithThoseOfTheImage(t *testing.T) {
 }
 
 func TestKeepImagePullsOnlyWhatIsMissingOrRenewed(t *testing.T) {
+	tier.Real(t)
 	r := newRemoteImage(t)
 	t.Cleanup(func() { r.removeImages(t) })
 	p := r.leader(t, pullMissing)
@@ -152,7 +156,7 @@ func TestKeepImagePullsOnlyWhatIsMissingOrRenewed(t *testing.T) {
 }
 
 func TestTheKeysOfAProcessUnderPodman(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	d := newPodman(t)
 	p := newProvider(t, d)
 	spec := specOf(testInstance)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // pruning is an added host whose leader changes after each call.
@@ -59,6 +61,7 @@ func (p *pruning) wantImage(name string, exists bool) {
 }
 
 func TestPulledImagesGoADayAfterTheirLastUse(t *testing.T) {
+	tier.Real(t)
 	p := newPruning(t)
 	untagged := strings.TrimSuffix(p.name, ":v1")
 	old, current := p.pull(true, p.name, 0), p.pull(true, p.name, 1)
@@ -82,6 +85,7 @@ func TestPulledImagesGoADayAfterTheirLastUse(t *testing.T) {
 }
 
 func TestImagesOfOthersStay(t *testing.T) {
+	tier.Real(t)
 	p := newPruning(t)
 	earlier, tagged, used := p.name+"-earlier", p.name+"-tagged", p.name
 	p.pull(false, earlier, 0)

@@ -20,6 +20,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // bridgeAddress is an address of the host of each daemon.
@@ -87,6 +88,7 @@ func wantAnswer(t *testing.T, address, instance string) {
 }
 
 func TestHostsWithDefaultNetworksAreReachedAtTheirAddresses(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	contracttest.NeedProgram(t, "tini", "tini")
 	runtime.LockOSThread() // the thread and its network end with the test
@@ -147,6 +149,7 @@ func TestHostsWithDefaultNetworksAreReachedAtTheirAddresses(t *testing.T) {
 }
 
 func TestEndpointsFollowFromTheContainer(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p, plain := publishing(t, d, bridgeAddress), newProvider(t, d)
 	if !p.ReportsEndpoints(providers.MachineSpec{}) || plain.ReportsEndpoints(providers.MachineSpec{}) {
@@ -200,6 +203,7 @@ func TestEndpointsFollowFromTheContainer(t *testing.T) {
 }
 
 func TestAnAddressThatTheHostLacksFailsTheLaunch(t *testing.T) {
+	tier.Real(t)
 	p := publishing(t, sharedDaemon(t), "198.19.99.1")
 	for n, ports := range [][]int32{{8080}, nil} {
 		spec := serverOf(fmt.Sprintf("i-%017x", n))
@@ -213,6 +217,7 @@ func TestAnAddressThatTheHostLacksFailsTheLaunch(t *testing.T) {
 }
 
 func TestListingsHaveTheRangesOfTheNetworksInUse(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := publishing(t, d, bridgeAddress)
 	ranges := func() string {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // remoteImage is an image in a registry that a test controls.
@@ -71,6 +72,7 @@ func (r *remoteImage) wantLaunch(t *testing.T, p *Provider, version, release str
 }
 
 func TestANewVersionPullsItsTagOnce(t *testing.T) {
+	tier.Real(t)
 	r := newRemoteImage(t)
 	p := r.leader(t, pullMissing)
 	r.wantLaunch(t, p, "web@1", "0", true)
@@ -109,6 +111,7 @@ func TestANewVersionPullsItsTagOnce(t *testing.T) {
 }
 
 func TestAHostLaunchesItsImageWhileTheRegistryFails(t *testing.T) {
+	tier.Real(t)
 	r := newRemoteImage(t)
 	r.wantLaunch(t, r.leader(t, pullMissing), "web@1", "0", true)
 	r.release.Store(1)

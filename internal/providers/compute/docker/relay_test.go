@@ -23,6 +23,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // relaySite has a client, and two servers of which the first is the target of the name db.
@@ -34,7 +35,6 @@ type relaySite struct {
 
 func newRelaySite(t *testing.T) (relaySite, *daemon) {
 	t.Helper()
-	needSoak(t)
 	site, d := newNameSite(t)
 	s := relaySite{nameSite: site}
 	s.set(named("db"))
@@ -65,6 +65,7 @@ func (s relaySite) memoryMiB() (mib float64, processes int) {
 }
 
 func TestARelayCarriesConnections(t *testing.T) {
+	tier.Soak(t, "docker")
 	s, _ := newRelaySite(t)
 	s.run("many changes leave no processes", func(s relaySite) {
 		var held []link
@@ -161,6 +162,7 @@ func (s relaySite) checkChangesUnderLoad() {
 }
 
 func TestARelayClosesConnectionsToADeadTargetButNoIdleOnes(t *testing.T) {
+	tier.Soak(t, "docker")
 	s, _ := newRelaySite(t)
 	t.Parallel() // it waits for three minutes
 	s.set(named("db", s.toB))
@@ -176,6 +178,7 @@ func TestARelayClosesConnectionsToADeadTargetButNoIdleOnes(t *testing.T) {
 }
 
 func TestARelayIsRepairedAtItsAddress(t *testing.T) {
+	tier.Soak(t, "docker")
 	s, d := newRelaySite(t)
 	address := orPanic(s.app.resolve("db"))
 	ctx := t.Context()
@@ -264,6 +267,7 @@ func (s relaySite) checkUnwritableFile() {
 }
 
 func TestRepeatingNamesIsOneCallAndADeposedLeaderChangesNone(t *testing.T) {
+	tier.Soak(t, "docker")
 	s, d := newRelaySite(t)
 	var calls atomic.Int32
 	count := client.WithHTTPResponseHook(func(*http.Response) { calls.Add(1) })
@@ -296,7 +300,7 @@ func procOf(t *testing.T, h *dockertest.Host) string {
 }
 
 func TestNamesLeadToOtherHostsAlsoAfterAPowerCut(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	needRelayPrograms(t)
 	contracttest.NeedProgram(t, "tini", "tini")
 	runtime.LockOSThread() // the thread and its network end with the test

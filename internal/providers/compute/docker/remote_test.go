@@ -27,9 +27,11 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAMissingImageIsPulled(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	host := d.registry(t, nil)
 	p := newProvider(t, d)
@@ -46,6 +48,7 @@ func TestAMissingImageIsPulled(t *testing.T) {
 }
 
 func TestRegistriesGetTheirCredentials(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	host := d.registry(t, func(w http.ResponseWriter, r *http.Request) bool {
 		user, password, _ := r.BasicAuth()
@@ -70,6 +73,7 @@ func TestRegistriesGetTheirCredentials(t *testing.T) {
 }
 
 func TestALaunchContinuesWhenTheImageIsThere(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	slow := make(chan struct{})
 	host := d.registry(t, func(http.ResponseWriter, *http.Request) bool {
@@ -183,6 +187,7 @@ func (d *daemon) listen(t *testing.T) net.Listener {
 }
 
 func TestEnginesAreReachedWithMutualTLS(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	files := newCertificates(t)
 	authority := x509.NewCertPool()
@@ -255,6 +260,7 @@ func newCertificates(t *testing.T) secret.ClientFiles {
 
 // Whatever a test asks an engine to pull, it cannot reach a public registry.
 func TestTheEngineOfTestsHasNoRouteToOtherHosts(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	list := exec.Command("nsenter", "--net=/proc/self/fd/3", "sh", "-ec", "ip -4 route; ip -6 route show default")
 	list.ExtraFiles = []*os.File{d.Network}

@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestARestartOfTheEngineIsNoCrash(t *testing.T) {
-	needSoak(t)
+	tier.Soak(t, "docker")
 	d := newDaemon(t)
 	t.Cleanup(d.Close)
 	p := newProvider(t, d)

@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers/compute/process/cgroup"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestAThrottledContainerWaitsForCPU(t *testing.T) {
+	tier.Real(t)
 	for name, mount := range map[string]string{"by cgroups": cgroup.Mount, "by the engine": t.TempDir()} {
 		t.Run(name, func(t *testing.T) {
 			p := newProvider(t, sharedDaemon(t))

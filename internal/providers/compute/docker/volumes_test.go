@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"path"
 	"path/filepath"
 	"reflect"
@@ -21,6 +20,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 func newPodman(t *testing.T) *daemon {
@@ -151,12 +151,13 @@ func (r *volumeRig) refuses(spec providers.MachineSpec, words ...string) {
 	contracttest.WantError(r.T, err, providers.InvalidConfiguration, words...)
 }
 
-func TestVolumesUnderDocker(t *testing.T) { testVolumes(t, sharedDaemon(t)) }
+func TestVolumesUnderDocker(t *testing.T) {
+	tier.Real(t)
+	testVolumes(t, sharedDaemon(t))
+}
 
 func TestVolumesUnderPodman(t *testing.T) {
-	if os.Getenv("SOAK") == "" {
-		t.Skip("runs with SOAK=1")
-	}
+	tier.Soak(t, "docker")
 	testVolumes(t, newPodman(t))
 }
 
@@ -397,6 +398,7 @@ func TestVolumesWithTheNamesOfRecordsGetAWarning(t *testing.T) {
 }
 
 func TestAHealthcheckThatPodmanNeverRunsDoesNotCount(t *testing.T) {
+	tier.Real(t)
 	d := newPodman(t)
 	p := newProvider(t, d)
 	spec := specOf(testInstance)

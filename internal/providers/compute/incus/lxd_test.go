@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/hosttest"
 	"github.com/asctl/as/internal/providers/lxdtest"
+	"github.com/asctl/as/test/tier"
 )
 
 var fence = providers.Fence{Cluster: "test", Incarnation: "first"}
@@ -74,6 +75,7 @@ func launch(t *testing.T, p providers.Compute, spec providers.MachineSpec) (prov
 }
 
 func TestContract(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	l := lxd{lxdtest.New(t, 1)}
 	contracttest.Cloud(t, func(t *testing.T) contracttest.ComputeFixture {
@@ -92,6 +94,7 @@ func TestContract(t *testing.T) {
 }
 
 func TestLXD(t *testing.T) {
+	tier.Real(t)
 	t.Parallel()
 	l := lxd{lxdtest.New(t, 2)}
 	t.Run("errors have a class and the server's words", l.errorsHaveClasses)

@@ -7,9 +7,11 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestRemovalOfAnAdoptedDomainLeavesItsDisks(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	id := d.outsider(t)
@@ -43,6 +45,7 @@ func TestRemovalOfAnAdoptedDomainLeavesItsDisks(t *testing.T) {
 }
 
 func TestDomainsAreRestrictedUnlessTheSettingsAllowThem(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	id := d.outsider(t)

@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/libvirttest"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -75,6 +76,7 @@ func specOf(instance string) providers.MachineSpec {
 }
 
 func TestLibvirtKeepsTheComputeContract(t *testing.T) {
+	tier.Real(t)
 	contracttest.Compute(t, func(t *testing.T) contracttest.ComputeFixture {
 		d := sharedDaemon(t)
 		return contracttest.ComputeFixture{

@@ -10,9 +10,11 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestCallsToAFrozenDaemonEndWithTheirContext(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	if _, err := p.List(t.Context(), testHost, "main"); err != nil {
@@ -40,6 +42,7 @@ func TestCallsToAFrozenDaemonEndWithTheirContext(t *testing.T) {
 }
 
 func TestADaemonWithOtherDataIsAnotherStore(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	before, err := p.List(t.Context(), testHost, "main")
@@ -66,6 +69,7 @@ func TestADaemonWithOtherDataIsAnotherStore(t *testing.T) {
 }
 
 func TestAnImageThatDoesNotExistIsNamed(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	spec := specOf("i-0000000000000000a")
 	if err := p.Prepare(t.Context(), testHost, spec); err != nil {
@@ -82,6 +86,7 @@ func TestAnImageThatDoesNotExistIsNamed(t *testing.T) {
 }
 
 func TestANetworkAndAPoolThatDoNotExistAreNamed(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	settings := p.hosts[testHost].settings
 	for name, setting := range map[string]*string{"no-network": &settings.Network.Libvirt, "no-pool": &settings.Pool} {
@@ -94,6 +99,7 @@ func TestANetworkAndAPoolThatDoNotExistAreNamed(t *testing.T) {
 }
 
 func TestLimitsAndKernelAreInTheDefinition(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	spec := specOf("i-0000000000000000a")

@@ -10,10 +10,12 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/libvirttest"
+	"github.com/asctl/as/test/tier"
 )
 
 // The simulated driver accepts more than QEMU does, and has no content of volumes. The guests need not boot here.
 func TestMachinesOfQEMU(t *testing.T) {
+	tier.Real(t)
 	libvirttest.NeedGuests(t)
 	h, err := libvirttest.Start()
 	if err != nil {

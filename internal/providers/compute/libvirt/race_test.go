@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // The service replaces an instance as soon as its machine is listed as STOPPED.
 func TestMachinesThatStartOrParkAreNotListedAsStopped(t *testing.T) {
+	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	fence := leader(1)
 	var changes sync.WaitGroup

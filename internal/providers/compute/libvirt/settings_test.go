@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestSettingsNameEachMistake(t *testing.T) {
@@ -64,6 +65,7 @@ func TestURIsAreReadAsLibvirtDoes(t *testing.T) {
 }
 
 func TestTheSecondSocketIsTriedWithoutTheFirst(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	p := newProvider(t, d)
 	e := &p.hosts[testHost].endpoint

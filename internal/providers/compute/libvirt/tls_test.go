@@ -11,9 +11,11 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestHostsAreReachedWithMutualTLS(t *testing.T) {
+	tier.Real(t)
 	d := sharedDaemon(t)
 	cert, key := contracttest.Certificate(t)
 	other, otherKey := contracttest.Certificate(t)

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // newFullableDirectory is a directory on a small file system of its own.
@@ -52,6 +53,7 @@ func chatty() providers.MachineSpec {
 }
 
 func TestAnInstanceThatFillsTheDiskIsStoppedAndRemoved(t *testing.T) {
+	tier.Real(t)
 	directory := newFullableDirectory(t)
 	p := newNode(t, directory)
 	mustRun(t, p, chatty())
@@ -78,6 +80,7 @@ func TestAnInstanceThatFillsTheDiskIsStoppedAndRemoved(t *testing.T) {
 }
 
 func TestOthersEndWhileTheDiskIsFull(t *testing.T) {
+	tier.Real(t)
 	for name, command := range map[string][]string{"polite": {"sleep", "300"}, "not started": nil} {
 		t.Run(name, func(t *testing.T) {
 			directory := newFullableDirectory(t)
@@ -110,6 +113,7 @@ func TestOthersEndWhileTheDiskIsFull(t *testing.T) {
 }
 
 func TestARecordIsOverwrittenByAShorterOneOnAFullDisk(t *testing.T) {
+	tier.Real(t)
 	directory := newFullableDirectory(t)
 	if err := os.MkdirAll(directory, 0o700); err != nil {
 		t.Fatal(err)

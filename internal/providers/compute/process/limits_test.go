@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // newLimitingNode is a provider that limits its instances. Its control groups are gone after the test.
@@ -19,9 +20,6 @@ func newLimitingNode(t *testing.T, directory string) *Provider {
 	s.Cgroups = cgroupsRequired
 	p, err := New(s, hclog.NewNullLogger())
 	if err != nil {
-		if os.Getenv("CI") != "" && os.Geteuid() == 0 {
-			t.Fatal(err)
-		}
 		t.Skipf("CPU AND MEMORY LIMITS ARE NOT TESTED, root is needed: %v", err)
 	}
 	t.Cleanup(func() {
@@ -52,6 +50,7 @@ func TestListingsSayThatNothingIsLimited(t *testing.T) {
 }
 
 func TestTheKernelEndsAnInstanceThatUsesMoreThanItsMemory(t *testing.T) {
+	tier.Real(t)
 	p := newLimitingNode(t, newDirectory(t))
 	spec := shell(`all=$(head -c 300000000 /dev/zero | tr '\0' x); sleep 300`)
 	spec.MemoryMiB = 64
@@ -69,6 +68,7 @@ func TestTheKernelEndsAnInstanceThatUsesMoreThanItsMemory(t *testing.T) {
 }
 
 func TestAnInstanceGetsItsShareOfTheCPU(t *testing.T) {
+	tier.Real(t)
 	p := newLimitingNode(t, newDirectory(t))
 	spec := shell(`(while :; do :; done) & while :; do :; done`)
 	spec.CPUMillis, spec.MemoryMiB = 200, 64
@@ -86,6 +86,7 @@ func TestAnInstanceGetsItsShareOfTheCPU(t *testing.T) {
 
 // The child has neither the lock, nor the environment, nor the session of its instance.
 func TestStopFindsWhatHidesFromIt(t *testing.T) {
+	tier.Real(t)
 	directory := newDirectory(t)
 	p := newLimitingNode(t, directory)
 	spec := shell(`(for fd in 3 4 5 6 7 8 9; do eval "exec $fd>&-"; done; exec env -i /usr/bin/setsid /bin/sleep 300) &
@@ -122,6 +123,7 @@ func TestOnlyAllowedCommandsAreExecuted(t *testing.T) {
 }
 
 func TestTheSmallestShareOfTheCPUIsALimit(t *testing.T) {
+	tier.Real(t)
 	p := newLimitingNode(t, newDirectory(t))
 	spec := sleeper(testInstance)
 	spec.CPUMillis = 1
@@ -129,6 +131,7 @@ func TestTheSmallestShareOfTheCPUIsALimit(t *testing.T) {
 }
 
 func TestStopFindsWhatLeftTheControlGroup(t *testing.T) {
+	tier.Real(t)
 	directory := newDirectory(t)
 	p := newLimitingNode(t, directory)
 	spec := shell(`/usr/bin/setsid /bin/sh -c '
@@ -166,6 +169,7 @@ func TestALinkLeadsToNoOtherCommand(t *testing.T) {
 }
 
 func TestKillsAreListedWhileTheInstanceRuns(t *testing.T) {
+	tier.Real(t)
 	p := newLimitingNode(t, newDirectory(t))
 	spec := shell(`for n in 1 2; do dd if=/dev/zero of=/dev/null bs=200M count=1; done; echo ready; sleep 300`)
 	spec.MemoryMiB = 32

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // as makes the command run as a user and the group of the same number.
@@ -17,6 +18,7 @@ func as(uid uint32, command *exec.Cmd) *exec.Cmd {
 
 // Root may signal every process; that does not make them instances.
 func TestOnlyProcessesOfTheInstancesUserCanBeAdopted(t *testing.T) {
+	tier.Real(t)
 	if os.Geteuid() != 0 {
 		t.Skip("only root can run a process as another user")
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
 )
 
 // usageWhileBusy returns the reading by which testInstance has used more CPU time than its start can take. It adds the
@@ -57,6 +58,7 @@ func TestUsageCoversTheWholeSession(t *testing.T) {
 }
 
 func TestAnInstanceThatItsLimitThrottlesWaitsForCPU(t *testing.T) {
+	tier.Real(t)
 	p := newLimitingNode(t, newDirectory(t))
 	spec := shell(`while :; do :; done`)
 	spec.CPUMillis = 50
@@ -65,6 +67,7 @@ func TestAnInstanceThatItsLimitThrottlesWaitsForCPU(t *testing.T) {
 }
 
 func TestProcessesThatShareACoreWaitForCPU(t *testing.T) {
+	tier.Real(t)
 	for name, node := range map[string]func(*testing.T, string) *Provider{
 		"in a cgroup": newLimitingNode,
 		"without":     func(t *testing.T, directory string) *Provider { t.Helper(); return newNode(t, directory) },

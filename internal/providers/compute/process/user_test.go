@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/asctl/as/test/tier"
 )
 
 func newNodeAs(t *testing.T, directory, runAs string) *Provider {
@@ -38,6 +40,7 @@ func publicDirectory(t *testing.T) string {
 }
 
 func TestInstancesRunAsTheConfiguredUserAndGainNothing(t *testing.T) {
+	tier.Real(t)
 	if os.Geteuid() != 0 {
 		t.Skip("only root can run a process as another user")
 	}
@@ -75,6 +78,7 @@ func TestInstancesRunAsTheConfiguredUserAndGainNothing(t *testing.T) {
 }
 
 func TestACommandThatItsUserCannotExecuteSaysSo(t *testing.T) {
+	tier.Real(t)
 	if os.Geteuid() != 0 {
 		t.Skip("only root can run a process as another user")
 	}

@@ -10,9 +10,11 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/metricsource/prometheus"
 	"github.com/asctl/as/internal/providers/prometheustest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestQueriesOfARealPrometheus(t *testing.T) {
+	tier.Real(t)
 	address, process := prometheustest.Start(t, func(address string) string {
 		return fmt.Sprintf("{job_name: self, scrape_interval: 100ms, static_configs: [{targets: [%q]}]}", address)
 	})

@@ -22,6 +22,7 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/metricsource/redis"
 	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/test/tier"
 )
 
 var password = secret.Source{Env: "AS_TEST_PASSWORD"}
@@ -83,6 +84,7 @@ func serve(t *testing.T, args ...string) func(commands ...string) {
 }
 
 func TestQueriesOfARealServer(t *testing.T) {
+	tier.Real(t)
 	port := freePort(t)
 	source := open(t, redis.Settings{URL: "redis://127.0.0.1:" + port, Password: password})
 	query := func(text string) (float64, error) { return source.Query(t.Context(), text) }
@@ -121,6 +123,7 @@ func TestQueriesOfARealServer(t *testing.T) {
 }
 
 func TestRestrictedUserReadsAnotherDatabaseOverTLS(t *testing.T) {
+	tier.Real(t)
 	port := freePort(t)
 	cert, key := contracttest.Certificate(t)
 	run := serve(t, "--port", "0", "--tls-port", port, "--tls-cert-file", cert, "--tls-key-file", key, "--tls-ca-cert-file", cert)
@@ -137,6 +140,7 @@ func TestRestrictedUserReadsAnotherDatabaseOverTLS(t *testing.T) {
 }
 
 func TestTheCertificateMustBeForTheServiceName(t *testing.T) {
+	tier.Real(t)
 	donor := httptest.NewTLSServer(nil) // its certificate is for example.com
 	donor.Close()
 	key, err := x509.MarshalPKCS8PrivateKey(donor.TLS.Certificates[0].PrivateKey)

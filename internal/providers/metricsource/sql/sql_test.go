@@ -15,12 +15,13 @@ import (
 	"github.com/asctl/as/internal/providers/metricsource/sql"
 	"github.com/asctl/as/internal/providers/postgrestest"
 	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestQueriesOfARealPostgreSQL(t *testing.T) {
-	contracttest.NeedOutside(t)
+	tier.Real(t)
 	server, err := postgrestest.New()
-	if errors.Is(err, postgrestest.ErrMissing) && os.Getenv("CI") == "" {
+	if errors.Is(err, postgrestest.ErrMissing) {
 		t.Skipf("SKIPPED: %v", err)
 	}
 	if err != nil {
@@ -63,9 +64,9 @@ func TestQueriesOfARealPostgreSQL(t *testing.T) {
 }
 
 func TestQueriesOfARealMariaDB(t *testing.T) {
-	contracttest.NeedOutside(t)
+	tier.Real(t)
 	server, err := mariadbtest.New()
-	if errors.Is(err, mariadbtest.ErrMissing) && os.Getenv("CI") == "" {
+	if errors.Is(err, mariadbtest.ErrMissing) {
 		t.Skipf("SKIPPED: %v", err)
 	}
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/notify/webhook"
+	"github.com/asctl/as/test/tier"
 )
 
 var notice = providers.Notice{
@@ -33,6 +34,7 @@ func wantError(t *testing.T, err error, class providers.Class, part string) {
 }
 
 func TestMailArrivesWithEachKindOfTLSAndLogin(t *testing.T) {
+	tier.Real(t)
 	for _, c := range []struct{ mode, scheme, mechanism string }{
 		{"starttls", "smtp", "PLAIN"}, {"starttls", "smtp", "LOGIN"}, {"tls", "smtps", "PLAIN"},
 	} {
@@ -57,6 +59,7 @@ func TestMailArrivesWithEachKindOfTLSAndLogin(t *testing.T) {
 }
 
 func TestPort465MeansTLS(t *testing.T) {
+	tier.Real(t)
 	s := startServer(t, "tls", "LOGIN")
 	to := s.endpoint("smtp", ops)
 	to.Mail.Server = "smtp://127.0.0.1:465"
@@ -68,6 +71,7 @@ func TestPort465MeansTLS(t *testing.T) {
 }
 
 func TestOnlyLoopbackNeedsNoTLS(t *testing.T) {
+	tier.Real(t)
 	plain := startServer(t, "plain")
 	wantError(t, distant.Notify(t.Context(), plain.anonymous(ops), notice), providers.InvalidConfiguration, "does not offer STARTTLS")
 	wantError(t, local.Notify(t.Context(), plain.endpoint("smtps", ops), notice), providers.InvalidConfiguration, "does not speak TLS")
@@ -81,6 +85,7 @@ func TestOnlyLoopbackNeedsNoTLS(t *testing.T) {
 }
 
 func TestARefusedRecipientCostsNoMessage(t *testing.T) {
+	tier.Real(t)
 	s := startServer(t, "plain")
 	wantError(t, local.Notify(t.Context(), s.anonymous("unknown@example.com"), notice), providers.Failed, "550 5.1.1 no such user")
 
@@ -106,6 +111,7 @@ func TestARefusedRecipientCostsNoMessage(t *testing.T) {
 }
 
 func TestUsersTextAddsNoHeaderAndNoLink(t *testing.T) {
+	tier.Real(t)
 	s := startServer(t, "plain")
 	n := notice
 	n.Title = "größe\r\nBcc: x@example.net =?utf-8?q?=0A?= " + strings.Repeat("界", 400)

@@ -1,0 +1,19 @@
+#!/bin/sh
+# Builds and runs tools/suite, which runs the parts of CI and soak. Without arguments it prints its usage.
+set -eu
+cd "$(dirname -- "$0")/.."
+
+# With the flags of a release, tests, linters and archives share one compilation of the tree, also among clones.
+GOFLAGS="$(go env GOFLAGS) -trimpath -gcflags=all=-dwarf=false"
+export GOFLAGS CGO_ENABLED=0
+
+# Property tests draw the same cases in each run, so that they fail for what was changed. Go's test cache does not see
+# these two variables, so other values bypass it.
+export RAPID_SEED="${RAPID_SEED:-1}" RAPID_CHECKS="${RAPID_CHECKS:-50}"
+[ "$RAPID_SEED/$RAPID_CHECKS" = 1/50 ] || GOFLAGS="$GOFLAGS -count=1"
+
+# A program with the race detector would sleep for a second when it exits.
+export GORACE="${GORACE:-atexit_sleep_ms=0}"
+
+GOGC=400 go build -o bin/as-suite ./tools/suite
+exec bin/as-suite "$@"

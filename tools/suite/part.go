@@ -1,0 +1,113 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+const installer = "tools/install.sh"
+
+// part is what one job of CI or soak runs. It depends on no other part.
+type part struct {
+	name     string
+	target   string   // test-long or test-real, if that target of make has it
+	programs []string // for tools/install.sh
+	steps    []step
+
+	// computes marks a part that no clock judges. It runs beside the others, in the CPU time that they leave.
+	computes bool
+}
+
+// step is a command, or one run of "go test" on the tests of some tiers.
+type step struct {
+	name string
+	env  []string
+	// command is the whole step if that has no tiers. Otherwise it gets "go test …" as further arguments.
+	command []string
+	// beside lets the next step start without waiting for this one.
+	beside bool
+
+	tiers    []string
+	packages []string // directories in the order in which they start; "x/..." includes those below x. Default: all
+	except   []string
+	module   string // the directory of another module, which command enters
+	race     bool
+	flags    []string // with -v, the terminal also gets the output of the tests that pass
+}
+
+var words = strings.Fields
+
+func allParts() []part { return slices.Concat(ciParts(), soakParts()) }
+
+// partsNamed returns the parts with these names, and those of the targets among the names.
+func partsNamed(names []string) ([]part, error) {
+	byName := map[string][]part{"ci": ciParts(), "soak": soakParts()}
+	var known []string
+	for _, p := range allParts() {
+		byName[p.name] = []part{p}
+		known = append(known, p.name)
+		if p.target != "" {
+			byName[p.target] = append(byName[p.target], p)
+		}
+	}
+	var parts []part
+	for _, name := range names {
+		if byName[name] == nil {
+			return nil, fmt.Errorf("there is no part %q; the parts are: %s", name, strings.Join(known, ", "))
+		}
+		parts = append(parts, byName[name]...)
+	}
+	return parts, nil
+}
+
+// choose returns the tests of the step, in the order of its packages.
+func (s step) choose(tests []test) (chosen []test) {
+	for _, t := range tests {
+		hasTier := slices.ContainsFunc(t.tiers, func(tier string) bool { return slices.Contains(s.tiers, tier) })
+		isIncluded := s.packages == nil || position(s.packages, t.dir) >= 0
+		if hasTier && isIncluded && position(s.except, t.dir) < 0 && t.module == s.module {
+			chosen = append(chosen, t)
+		}
+	}
+	slices.SortStableFunc(chosen, func(a, b test) int { return position(s.packages, a.dir) - position(s.packages, b.dir) })
+	return chosen
+}
+
+// position returns the index of the first pattern that matches the directory, or -1.
+func position(patterns []string, dir string) int {
+	return slices.IndexFunc(patterns, func(pattern string) bool {
+		if parent, isTree := strings.CutSuffix(pattern, "..."); isTree {
+			return strings.HasPrefix(dir+"/", parent)
+		}
+		return dir == pattern
+	})
+}
+
+// commandLine returns the command that runs the chosen tests. only is the user's own pattern for -run, or "".
+func (s step) commandLine(chosen []test, only string) []string {
+	if s.tiers == nil {
+		return s.command
+	}
+	line := slices.Concat(s.command, words("go test -json -vet=off -timeout 45m"))
+	if s.race {
+		line = append(line, "-race")
+	}
+	var packages, names []string
+	for _, t := range chosen {
+		names = append(names, t.name)
+		if dir := "./" + strings.TrimPrefix(t.dir, s.module); !slices.Contains(packages, dir) {
+			packages = append(packages, dir)
+		}
+	}
+	// Tests of other tiers skip themselves, but unit tests have no line for that.
+	pattern := only
+	if !slices.Contains(s.tiers, "unit") {
+		_, subtests, _ := strings.Cut(only, "/")
+		pattern = "^(" + strings.Join(names, "|") + ")$/" + subtests
+	}
+	if pattern != "" {
+		line = append(line, "-run", strings.TrimSuffix(pattern, "/"))
+	}
+	return slices.Concat(line, packages, s.flags)
+}

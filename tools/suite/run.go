@@ -1,0 +1,164 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/asctl/as/test/tier"
+)
+
+const logDirectory = "var/logs"
+
+// idly runs a command with the lowest priority. A kernel with autogroups shares the CPU among sessions first.
+var idly = []string{"sh", "-c", `[ ! -e /proc/self/autogroup ] || echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"`, "sh"}
+
+// runner runs parts in the current directory.
+type runner struct {
+	tests   []test
+	only    string
+	out     io.Writer // two goroutines write to it
+	isCI    bool
+	resumes bool
+}
+
+// keepOnly drops the tests that a pattern of "go test -run" does not match.
+func (r *runner) keepOnly(pattern string, parts []part) error {
+	if pattern == "" {
+		return nil
+	}
+	top, _, _ := strings.Cut(pattern, "/")
+	names, err := regexp.Compile(top)
+	if err != nil {
+		return err
+	}
+	r.only = pattern
+	r.tests = slices.DeleteFunc(r.tests, func(t test) bool { return !names.MatchString(t.name) })
+	for _, p := range parts {
+		if slices.ContainsFunc(p.steps, func(s step) bool { return s.choose(r.tests) != nil }) {
+			return nil
+		}
+	}
+	return fmt.Errorf("no test of these parts matches %q", top)
+}
+
+// run runs the parts in two queues, one for those that compute and one for those that mostly wait, and prints the table.
+func (r *runner) run(ctx context.Context, parts []part) error {
+	if err := os.MkdirAll(logDirectory, 0o755); err != nil {
+		return err
+	}
+	results := make([]partResult, len(parts))
+	var queues sync.WaitGroup
+	for _, computes := range []bool{false, true} {
+		queues.Go(func() {
+			for i, p := range parts {
+				if p.computes == computes {
+					results[i] = r.runAndRecord(ctx, p)
+				}
+			}
+		})
+	}
+	queues.Wait()
+	return report(r.out, results)
+}
+
+// runAndRecord keeps the result of a whole part, if the tree was the same commit before and after it.
+func (r *runner) runAndRecord(ctx context.Context, p part) partResult {
+	commit := cleanCommit()
+	if earlier, hasPassed := passedEarlier(commit, p.name); hasPassed && r.resumes {
+		return earlier
+	}
+	if ctx.Err() != nil {
+		return failedPart(p.name, errors.New("not run: interrupted"))
+	}
+	result := r.runPart(ctx, p)
+	isWhole := r.only == "" && ctx.Err() == nil
+	if isWhole && commit != "" && commit == cleanCommit() {
+		if err := record(commit, result); err != nil {
+			fmt.Fprintf(r.out, "the result of %s is not kept: %v\n", p.name, err)
+		}
+	}
+	return result
+}
+
+func (r *runner) runPart(ctx context.Context, p part) partResult {
+	log, err := os.Create(logFile(p.name))
+	if err != nil {
+		return failedPart(p.name, err)
+	}
+	defer log.Close()
+	steps := p.steps
+	if p.programs != nil {
+		steps = slices.Concat([]step{{name: "install", command: append([]string{installer}, p.programs...)}}, steps)
+	}
+	start := time.Now()
+	result := partResult{Name: p.name, Steps: make([]stepResult, len(steps))}
+	var running sync.WaitGroup
+	for i, s := range steps {
+		running.Go(func() { result.Steps[i] = r.runStep(ctx, p, s, log) })
+		if !s.beside {
+			running.Wait()
+		}
+	}
+	running.Wait()
+	result.Time = time.Since(start)
+	return result
+}
+
+func logFile(part string) string { return logDirectory + "/" + part + ".log" }
+
+func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) stepResult {
+	name := cmp.Or(s.name, "tests")
+	chosen := s.choose(r.tests)
+	if s.tiers != nil && chosen == nil {
+		if r.only != "" {
+			return stepResult{Name: name}
+		}
+		return stepResult{Name: name, Failures: []string{"no test states the tier " + strings.Join(s.tiers, " or ")}}
+	}
+	line := s.commandLine(chosen, r.only)
+	if p.computes {
+		line = slices.Concat(idly, line)
+	}
+	// A contributor's computer may lack what a unit test needs. CI and soak may not, nor may a part that installs programs.
+	isStrict := r.isCI || p.programs != nil || isSoak(s.tiers)
+	output := newOutput(r.out, log, chosen, isStrict)
+	output.isVerbose = slices.Contains(s.flags, "-v")
+
+	c := exec.CommandContext(ctx, line[0], line[1:]...)
+	c.Env = slices.Concat(os.Environ(), s.env, []string{tier.Variable + "=" + strings.Join(s.tiers, ",")})
+	if s.race {
+		c.Env = append(c.Env, "CGO_ENABLED=1")
+	}
+	c.Stdout = output
+	c.Stderr = output
+	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGINT) }
+	c.WaitDelay = time.Minute // a process that a test left behind may keep the pipe open
+
+	fmt.Fprintf(r.out, "=== %s: %s\n", p.name, name)
+	start := time.Now()
+	err := c.Run()
+	if errors.Is(err, exec.ErrWaitDelay) {
+		err = nil
+	}
+	result := output.finish(err)
+	result.Name = name
+	result.Time = time.Since(start)
+	fmt.Fprintf(r.out, "=== %s: %s %s in %s\n", p.name, name, result.verdict(), result.Time.Round(time.Second))
+	return result
+}
+
+func isSoak(tiers []string) bool {
+	return slices.ContainsFunc(tiers, func(name string) bool { return !slices.Contains(words("unit long real"), name) })
+}
