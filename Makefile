@@ -61,7 +61,7 @@ demo-hosts: build ## Spread containers and virtual machines over three hosts, sw
 	@PATH="$(CURDIR)/bin:$$PATH" bin/as-demo --hosts
 
 .PHONY: demo-elastic
-demo-elastic: build ## Buy hosts for containers as load rises, lose the leader, and give them back (root; installs Docker and LXD).
+demo-elastic: build ## Rent hosts for containers as load rises, lose the leader, and give them back (root; installs Docker and LXD).
 	tools/install.sh lxd guest-cloud-init busybox dnsmasq dockerd iptables sshd systemctl tini ip
 	$(BUILD) -o bin/as-demo ./examples/demo
 	@PATH="$(CURDIR)/bin:$$PATH" bin/as-demo --elastic

@@ -8,7 +8,7 @@ cd "$(dirname -- "$0")/.."
 # golangci-lint reports only on Go files that this commit does not have.
 baseline=b21bfb9aba04c561fe57e5dd8e38d0797d38ccd8
 # The API stays compatible with the previous release. test/cluster/released_test.go names the same commit.
-released=0d668c280b6f56221de7672dded201ecf077435b
+released=27722063f51c49643cc21685b7024e2537e2d7da
 
 for commit in $baseline $released; do
 	if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then

@@ -49,7 +49,7 @@ func (w *world) manifestFile(text string) string {
 
 func TestANewFollowerForwardsOnlyWhatAnOldLeaderKnows(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, callThroughNewFollower, secondRelease, thirdRelease, released)
+	withEach(t, callThroughNewFollower, secondRelease, thirdRelease, fourthRelease, released)
 }
 
 func callThroughNewFollower(t *testing.T, r *release) {
@@ -113,6 +113,10 @@ func callThroughNewFollower(t *testing.T, r *release) {
 	}
 
 	for field, line := range linesOfLevel4 {
+		if r.level >= 4 {
+			w.expectDone(strings.Fields(line)...)
+			continue
+		}
 		out, code := w.asctl(strings.Fields(line)...)
 		isRefused := strings.Contains(out, " needs a newer version than the leader")
 		namesField := strings.Contains(out, field) || r.level < 2 // which lacks the kind of rule, too

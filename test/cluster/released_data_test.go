@@ -45,7 +45,7 @@ spec: {latency: {objective: 0.3s, timeZone: Europe/Berlin}, mode: OBSERVE}
 // soak the directory has a snapshot of Raft, too.
 func TestDataOfEachReleaseOpens(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, openReleasedData, firstRelease, secondRelease, thirdRelease, released)
+	withEach(t, openReleasedData, firstRelease, secondRelease, thirdRelease, fourthRelease, released)
 }
 
 func openReleasedData(t *testing.T, r *release) {
@@ -72,6 +72,12 @@ func openReleasedData(t *testing.T, r *release) {
 		groups = append(groups, "shop")
 	}
 	run("apply -f " + w.manifestFile(text))
+	if r.level >= 4 {
+		for _, line := range linesOfLevel4 {
+			run(line)
+		}
+		groups = append(groups, "limited", "timed")
+	}
 	w.awaitSettled("web", 1)
 	if tier.In("upgrades") {
 		w.awaitRaftSnapshot(n)

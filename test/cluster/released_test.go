@@ -21,8 +21,9 @@ var (
 	firstRelease  = &release{commit: "1244f28b6a40f6529366a71c2043bfee032b3da0", level: 1}
 	secondRelease = &release{commit: "b21bfb9aba04c561fe57e5dd8e38d0797d38ccd8", level: 1}
 	thirdRelease  = &release{commit: "4a38b33e8ead35a9e424ec2c7d7313997a072857", level: 2}
+	fourthRelease = &release{commit: "0d668c280b6f56221de7672dded201ecf077435b", level: 3}
 	// released is the previous release. tools/lint.sh names the same commit.
-	released = &release{commit: "0d668c280b6f56221de7672dded201ecf077435b", level: 3}
+	released = &release{commit: "27722063f51c49643cc21685b7024e2537e2d7da", level: 4}
 )
 
 // withEach runs a test for each of the releases.
@@ -62,7 +63,7 @@ spec: {simple: {adjustmentType: CHANGE_IN_CAPACITY, adjustment: 2}}
 // TestReleasedAsctlWorksWithThisServer takes a group from creation to deletion with the asctl of a release.
 func TestReleasedAsctlWorksWithThisServer(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, useReleasedAsctl, secondRelease, thirdRelease, released)
+	withEach(t, useReleasedAsctl, secondRelease, thirdRelease, fourthRelease, released)
 }
 
 func useReleasedAsctl(t *testing.T, r *release) {

@@ -22,7 +22,7 @@ import (
 // finalizes the upgrade.
 func TestNodesAreExchangedOneByOne(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, exchangeOneByOne, secondRelease, thirdRelease, released)
+	withEach(t, exchangeOneByOne, secondRelease, thirdRelease, fourthRelease, released)
 }
 
 func exchangeOneByOne(t *testing.T, from *release) {
@@ -78,8 +78,8 @@ func exchangeOneByOne(t *testing.T, from *release) {
 		fmt.Sprintf("the cluster's state has level %d, and this version of asserver knows level %d", fsm.StateLevel, from.level))
 }
 
-// tellsNewNoteInWords lets an instance exit with status 0, for which no release has a note, and reads the event at a
-// node of a release. The instance is a new one, because only the node that has started a process learns its status.
+// tellsNewNoteInWords lets an instance exit with status 0, whose note came with state level 4, and reads the event at
+// a node of a release. The instance is a new one, because only the node that has started a process learns its status.
 func (w *world) tellsNewNoteInWords(older *nodes.Node) {
 	w.Helper()
 	earlier := w.processes()
