@@ -18,3 +18,6 @@ func (n *Node) AppliedIndexBehind(index uint64) uint64 {
 
 // Pong returns what the node tells the others about itself.
 func (n *Node) Pong() peer.State { return n.state() }
+
+// Meet judges a hello with the identity and claim of the pong.
+func (n *Node) Meet(s peer.State) (forgot string, err error) { return n.meet(s.Identity, s.Claim) }

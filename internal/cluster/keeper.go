@@ -21,6 +21,7 @@ import (
 // therefore always a committed one.
 type keeper struct {
 	node   *Node
+	began  time.Time
 	caught map[string]time.Time // when the node was first found caught up
 	away   map[string]time.Time // when the node was first found not to answer
 	failed map[string]string    // the last error, logged once
@@ -39,6 +40,7 @@ type keeper struct {
 // leader continues from there.
 func (n *Node) keepMembers(ctx context.Context) {
 	k := &keeper{node: n, caught: map[string]time.Time{}, away: map[string]time.Time{}, failed: map[string]string{}}
+	k.began = time.Now()
 	n.removed.Store(nil)
 	changed, stop := n.peers.Watch()
 	defer stop()
@@ -188,6 +190,10 @@ func (k *keeper) bury(ctx context.Context, record *autoscaling.Node) error {
 	})
 }
 
+// bootstrapGrace is how long a new leader lets a slow node finish the bootstrap by itself. Admitting it would take its
+// vote, and of the two voters that three nodes then have, neither may lose its data.
+const bootstrapGrace = 10 * time.Second
+
 // settle takes the next step for one node.
 func (k *keeper) settle(ctx context.Context, s raft.Server, p peer.Peer) error {
 	record := k.node.machine.View().Node(p.ID)
@@ -198,6 +204,8 @@ func (k *keeper) settle(ctx context.Context, s raft.Server, p peer.Peer) error {
 	switch {
 	case p.Claim.Forgot != "":
 		return nil // it sets its data aside and comes back with another directory
+	case p.Claim.Phase == peer.Founds && time.Since(k.began) < k.node.paced(bootstrapGrace):
+		return nil
 	case !p.Claim.Phase.HasData():
 		return k.admit(ctx, s, p, record)
 	case directory == "":

@@ -27,6 +27,9 @@ func (n *Node) meet(other peer.Identity, claim peer.Claim) (forgot string, err e
 	known, ok := n.self.peer(other.Node)
 	if ok {
 		if forgot := known.against(other, claim); forgot != "" {
+			if known.Nonce == claim.Nonce && n.hasLaterClaim(other.Node, claim) {
+				return "", fmt.Errorf("the hello of node %q was delayed, and has to be repeated", other.Node)
+			}
 			return forgot, nil
 		}
 	}
@@ -50,6 +53,13 @@ func (n *Node) meet(other peer.Identity, claim peer.Claim) (forgot string, err e
 		id.Peers[other.Node] = seen
 		return nil
 	})
+}
+
+// hasLaterClaim reports whether the same start of the node still responds, and has made a later claim. Hellos and pongs
+// use different connections, so a mark can be newer than the end of the log in a hello.
+func (n *Node) hasLaterClaim(id string, claim peer.Claim) bool {
+	p, ok := n.peers.Peer(id)
+	return ok && p.Up && p.Claim.Nonce == claim.Nonce && p.Claim.Order > claim.Order
 }
 
 // against returns, as a sentence, why a node that comes with the directory has
