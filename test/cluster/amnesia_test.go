@@ -27,6 +27,12 @@ type forgetful struct {
 func startForgetful(t *testing.T, but ...int) forgetful {
 	t.Helper()
 	t.Parallel()
+	return newForgetful(t, but...)
+}
+
+// newForgetful is startForgetful for a test that is not parallel.
+func newForgetful(t *testing.T, but ...int) forgetful {
+	t.Helper()
 	c, err := nodes.New(nodes.Options{Binary: serverFor(t), Dir: t.TempDir(), Providers: simProviders(0)})
 	if err != nil {
 		t.Fatal(err)
@@ -196,9 +202,7 @@ func TestANodeThatForgotDoesNotVote(t *testing.T) {
 				older = w.copyOf(n3)
 				w.run(n3)
 			}
-			for _, n := range w.Nodes {
-				w.eventually("all are ready", func() error { return n.Get(t.Context(), "/readyz", nil) })
-			}
+			w.votesAgain() // a node can be ready without a vote
 			n2.Stop()
 			for i := range 5 {
 				w.mustPut(n1, fmt.Sprintf("c%d", i))
