@@ -20,9 +20,15 @@ var tenantGroups = []string{"web", "api", "db"}
 // Replay one with -sim.seed.
 func TestHostSimulation(t *testing.T) {
 	tier.Long(t, "host-simulations", "reasons")
-	seeds := []uint64{80} // a small container takes the room that a drain had found for a large one
+	seeds := []uint64{
+		80,  // a small container takes the room that a drain had found for a large one
+		279, // rebalancing moves back what a cancelled drain has moved
+		669, // a move between zones briefly takes the capacity that a scale-out waits for
+	}
 	for n := range *hostSeedsFlag {
-		seeds = append(seeds, n+1)
+		if !slices.Contains(seeds, n+1) {
+			seeds = append(seeds, n+1)
+		}
 	}
 	if *seedFlag != 0 {
 		seeds = []uint64{*seedFlag}

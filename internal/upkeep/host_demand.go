@@ -20,6 +20,9 @@ const leavePatience = 2 * time.Minute
 // failingHostAge is until which age a host stays while launches fail on it. Another one would have the same image.
 const failingHostAge = 6 * time.Hour
 
+// drainRetryPause is how long a host stays after a drain has moved instances in vain.
+const drainRetryPause = 24 * time.Hour
+
 // census translates the state into the input of a host group's decision.
 type census struct {
 	hostplan.Input
@@ -135,6 +138,9 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 			expired = 1 // they can take turns
 		}
 	}
+	if len(replaced) > 0 && displaced+expired == 0 {
+		c.freeReplaced(g, replaced)
+	}
 	c.addJobs(g)
 	for _, s := range g.StandIns {
 		if h := c.byID[s.Host]; h != nil {
@@ -186,7 +192,7 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 		immobile = note.IsProtected()
 	} else if i.State == autoscaling.Standby {
 		immobile = note.IsOnStandby()
-	} else if c.movedInVain(i) {
+	} else if c.movedInVain(i) || c.movedBack(i) {
 		h.Keeper = note.HostNeededBy(g.Namespace + "/" + g.ID)
 	}
 	if immobile != "" && h.Keeper == "" && lifecycle.IsStaying(i) {
@@ -201,11 +207,54 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 // taken the room that another one needed, and would do so again on its way back.
 func (c *census) movedInVain(i *autoscaling.Instance) bool {
 	old := c.r.Instance(i.Group, i.Replaces)
-	if old == nil || c.Now.Sub(i.CreateTime) > 24*time.Hour {
+	if old == nil || c.Now.Sub(i.CreateTime) > drainRetryPause {
 		return false
 	}
 	h := c.r.Host(old.Provider, old.Host)
 	return h.IsBought() && h.OpenSince >= i.CreateTime
+}
+
+// movedBack reports whether zone rebalancing has put the instance on a rented host that was reopened within a day, as
+// after a cancelled drain. That restores the placement with which the drain failed, so the next one would fail, too.
+func (c *census) movedBack(i *autoscaling.Instance) bool {
+	if i.Replaces == "" {
+		return false
+	}
+	h := c.r.Host(i.Provider, i.Host)
+	if !h.IsBought() || i.CreateTime < h.OpenSince || c.Now.Sub(h.OpenSince) > drainRetryPause {
+		return false
+	}
+	machine := c.r.Instance(h.Bought.Group, autoscaling.InstanceID(h.ID))
+	wasReopened := h.OpenSince > machine.StateTime
+	if !wasReopened {
+		return false
+	}
+	a := c.r.Activity(i.Activity)
+	return a != nil && a.Kind == autoscaling.Rebalance
+}
+
+// freeReplaced counts the CPU and memory of instances as free while their replacements start, so that no host is rented
+// for the time of a move. It frees nothing if further moves of the group would take that capacity again.
+func (c *census) freeReplaced(g *autoscaling.Group, replaced map[autoscaling.InstanceID]bool) {
+	if g.Refresh.Runs() {
+		return
+	}
+	if shouldRebalance(g) {
+		if zones := lifecycle.ZoneBalanceOf(c.r, g); zones.Uneven() != "" {
+			return
+		}
+	}
+	for i := range c.r.ReplacingInstances(g.UID) {
+		if !replaced[i.Replaces] || c.Now.Sub(i.CreateTime) >= leavePatience {
+			continue
+		}
+		old := c.r.Instance(g.UID, i.Replaces)
+		if h := c.byID[old.Host]; h != nil && old.Provider == c.Settings.Provider && !h.Emptying {
+			freed := old.Taken()
+			freed.Instances = 0 // the host is not vacant before the instance has left
+			h.Taken = h.Taken.Plus(freed, -1)
+		}
+	}
 }
 
 func (c *census) leavesSoon(i *autoscaling.Instance) bool {
