@@ -107,7 +107,7 @@ func (s *simulation) onStop(m *providers.Machine) {
 	if i == nil || i.State.Final() || s.leftList[i.Group] {
 		return
 	}
-	if h := s.view().Host(i.Provider, i.Host); h != nil && h.LostBefore != 0 {
+	if i.HostLost || s.givenUp[i.ID] {
 		return // it may have left while its host was lost, and is stopped only now
 	}
 	for _, l := range i.AccessLists {

@@ -68,6 +68,7 @@ func (s *simulation) setHost(id string) {
 
 // reportHosts reports which hosts there are, and which of them respond.
 func (s *simulation) reportHosts() {
+	s.rememberGivenUp()
 	hosts := slices.Clone(s.hosts)
 	for n := range hosts {
 		if h := &hosts[n]; s.cloud.off[h.ID] {
@@ -82,6 +83,17 @@ func (s *simulation) reportHosts() {
 			upkeep.LoseHost(tx, s.ops.Platform, "sim", id, upkeep.Silence{LostAfter: hostLostAfter})
 			return nil
 		})
+	}
+}
+
+// rememberGivenUp notes the instances and jobs whose hosts are lost. Their records forget that when the hosts respond.
+func (s *simulation) rememberGivenUp() {
+	for _, g := range s.groups() {
+		for i := range s.view().InstancesAndJobs(g.UID) {
+			if i.HostLost {
+				s.givenUp[i.ID] = true
+			}
+		}
 	}
 }
 

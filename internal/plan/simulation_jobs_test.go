@@ -19,6 +19,9 @@ const defaultJobSeeds = 100
 // In returningHostSeed, a host responds again with an instance that was given up, while launches fill the runaway bound.
 const returningHostSeed = 167
 
+// In presumedLossSeed, a host that was only presumed lost returns with a machine that has left its access list.
+const presumedLossSeed = 813
+
 var jobSeedsFlag = flag.Uint64("sim.jobs", defaultJobSeeds, "how many seeds TestJobSimulation runs")
 
 // TestJobSimulation disturbs a jobWorld at random. Odd seeds change the leader at every step. Replay one with -sim.seed.
@@ -36,8 +39,10 @@ func TestJobSimulation(t *testing.T) {
 	for seed := first; seed <= last; seed++ {
 		seeds = append(seeds, seed)
 	}
-	if *seedFlag == 0 && last < returningHostSeed {
-		seeds = append(seeds, returningHostSeed)
+	for _, seed := range []uint64{returningHostSeed, presumedLossSeed} {
+		if *seedFlag == 0 && last < seed {
+			seeds = append(seeds, seed)
+		}
 	}
 	for _, seed := range seeds {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {

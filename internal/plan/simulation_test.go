@@ -105,6 +105,8 @@ type simulation struct {
 	// leftList are groups that people once took out of the list.
 	leftList map[autoscaling.UID]bool
 	used     map[autoscaling.UID]int32 // of the runaway bound, when it was looked at last
+
+	givenUp map[autoscaling.InstanceID]bool // see rememberGivenUp
 }
 
 func newSimulation(t judge, seed uint64) *simulation {
@@ -113,6 +115,7 @@ func newSimulation(t judge, seed uint64) *simulation {
 		t: t, rng: rand.New(rand.NewPCG(seed, 42)), machine: fsm.NewMachine(),
 		ops: control.Operations{Platform: controltest.NewPlatform()}, now: controltest.Start,
 		cloud: newCloud(), list: newGuarded(), pool: newGuarded(), leftList: map[autoscaling.UID]bool{}, ended: map[autoscaling.UID]bool{}, unproven: map[autoscaling.UID]int{}, used: map[autoscaling.UID]int32{},
+		givenUp: map[autoscaling.InstanceID]bool{},
 	}
 	s.ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
 	s.reasons.Always = *reasonsFlag
