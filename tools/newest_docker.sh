@@ -1,12 +1,18 @@
 #!/bin/sh
 # Runs a command with the Docker Engine, containerd and runc of Debian's testing release first in PATH:
 #
-#   tools/newest_docker.sh go test ./internal/providers/compute/docker
+#   tools/newest_docker.sh [--containerd-store] go test ./internal/providers/compute/docker
 #
 # They are only unpacked, below /opt/newest-docker. Remove that directory to get newer ones.
+# With --containerd-store, each Docker Engine of the package dockertest has containerd's image store, or fails to start.
 set -eu
 
 root=/opt/newest-docker
+
+if [ "${1-}" = --containerd-store ]; then
+	export AS_IMAGE_STORE=containerd
+	shift
+fi
 
 unpack() {
 	command -v patchelf >/dev/null || "$(dirname "$0")/install.sh" patchelf

@@ -76,6 +76,7 @@ func (e *Engine) Start() error {
 	defer func() { _ = log.Close() }()
 	argv := []string{"dockerd", "--data-root", e.Path("data"), "--exec-root", e.Path("exec"), "-p", e.Path("pid"),
 		"-H", e.Endpoint(), "--bip", "198.18.0.1/16", "--live-restore", "--insecure-registry", "198.18.0.0/16"}
+	argv = append(argv, storeFlags()...)
 	argv = append(argv, e.Flags...)
 	if e.podman {
 		argv = e.Podman("system", "service", "--time", "0", e.Endpoint()).Args
@@ -98,7 +99,10 @@ func (e *Engine) Start() error {
 			return err
 		}
 	}
-	return awaitEngine(context.Background(), e.Client, e.Path("log"))
+	if err := awaitEngine(context.Background(), e.Client, e.Path("log")); err != nil || e.podman {
+		return err
+	}
+	return checkStore(context.Background(), e.Client)
 }
 
 // Podman returns a command of Podman for the engine's data.

@@ -65,6 +65,7 @@ func (h *Host) Serve(ctx context.Context) error {
 	// The engine filters forwarded packets only if it is the one that turns forwarding on.
 	dockerd := h.Command("sh", "-ec", `echo 0 >/proc/sys/net/ipv4/ip_forward; exec "$@"`, "sh",
 		"dockerd", "--data-root", h.Path("data"), "--exec-root", h.Path("exec"), "-p", h.Path("pid"), "-H", h.Endpoint())
+	dockerd.Args = append(dockerd.Args, storeFlags()...)
 	dockerd.Args = append(dockerd.Args, h.flags...)
 	dockerd.Stdout, dockerd.Stderr = log, log
 	dockerd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -72,7 +73,10 @@ func (h *Host) Serve(ctx context.Context) error {
 		return err
 	}
 	go func() { _ = dockerd.Wait() }() // it exits with the host
-	return awaitEngine(ctx, h.Client, log.Name())
+	if err := awaitEngine(ctx, h.Client, log.Name()); err != nil {
+		return err
+	}
+	return checkStore(ctx, h.Client)
 }
 
 // awaitEngine returns when the engine responds, or an error with its log.
