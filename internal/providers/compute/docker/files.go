@@ -52,10 +52,11 @@ func (e *engine) giveSpecFiles(ctx context.Context, c *container.InspectResponse
 	uid, gid, unknown := ownerOf(c.Config.User, func(name string) string { return root.read(ctx, name) })
 	var files []file
 	for _, f := range spec.Files {
-		if root.stat(ctx, f.Path).Mode.IsDir() {
+		at := root.locate(ctx, f.Path)
+		if root.stat(ctx, at).Mode.IsDir() {
 			return invalid("files: %s is a directory in image %s: add the file's name", f.Path, spec.Image)
 		}
-		header := tar.Header{Name: f.Path[1:], Mode: f.Permissions(), Uid: uid, Gid: gid}
+		header := tar.Header{Name: at[1:], Mode: f.Permissions(), Uid: uid, Gid: gid}
 		header.ModTime = time.Now().Truncate(time.Second) // tar would round it into the future
 		files = append(files, file{header, cmp.Or(spec.Secrets[f.Path].Value, f.Content)})
 	}
@@ -102,8 +103,14 @@ func (r *rootFS) resolve(ctx context.Context, directory string) string {
 	return at
 }
 
+// locate returns the path of a file without links in its directory. Docker 29.7.0 refuses to follow absolute ones.
+func (r *rootFS) locate(ctx context.Context, name string) string {
+	return path.Join("/", r.resolve(ctx, path.Dir(name)), path.Base(name))
+}
+
 // read returns the first MiB of a file.
 func (r *rootFS) read(ctx context.Context, name string) string {
+	name = r.locate(ctx, name)
 	options := client.CopyFromContainerOptions{SourcePath: cmp.Or(r.stat(ctx, name).LinkTarget, name)}
 	found, err := r.engine.client().CopyFromContainer(ctx, r.container, options)
 	if r.note(err, name); err != nil {
