@@ -25,6 +25,10 @@ func imageArchitecture(name string) string { return cmp.Or(imageArchitectures[na
 var noVariant = regexp.MustCompile(
 	`no matching manifest for|no match for platform|no image found in (manifest list|image index) for`)
 
+// variantGuess matches what Docker with containerd's store puts before any cause that has the word "platform", also in
+// the name of a missing image. The cause itself follows.
+var variantGuess = regexp.MustCompile(`no matching manifest for \S+ in the manifest list entries: `)
+
 // lacksVariant returns the error of a pull that noVariant matches. Its class lets the launch move to another host.
 func (e *engine) lacksVariant(image string) error {
 	architecture := cmp.Or(e.knownFacts().architecture, "its CPU")

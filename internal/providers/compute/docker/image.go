@@ -53,6 +53,9 @@ func (e *engine) pullImage(ctx context.Context, spec providers.MachineSpec, stal
 		return "", providers.Errorf(providers.Failed, "host %s: pull %s: no progress for %s", e.host, image, stall)
 	case notSent(err):
 		return "", e.failed(err, "pull %s", image)
+	}
+	err = errors.New(variantGuess.ReplaceAllString(err.Error(), ""))
+	switch {
 	case noVariant.MatchString(err.Error()):
 		return "", e.lacksVariant(image)
 	case isByDigest(image) && unknownImage.MatchString(err.Error()):

@@ -59,16 +59,20 @@ var rejection = regexp.MustCompile(`(?i)access denied|denied:|unauthorized|forbi
 // rateLimit matches the response of Docker Hub to too many pulls, which a login allows more of.
 var rateLimit = regexp.MustCompile(`(?i)toomanyrequests|too many requests|pull rate limit`)
 
+// quotedName matches the images and URLs in an error, whose words say nothing about its cause.
+var quotedName = regexp.MustCompile(`[^\s"]*/[^\s"]*`)
+
 // explain returns the message for a failed pull. The advice comes first, because long messages are cut.
 func (l login) explain(err error) string {
 	message := l.mask.Apply(err.Error())
-	switch isLimited := rateLimit.MatchString(err.Error()); {
+	cause := quotedName.ReplaceAllString(err.Error(), "")
+	switch isLimited := rateLimit.MatchString(cause); {
 	case isLimited && l.header == "":
 		return "rate limit (log in to raise it: " + l.advice + "): " + message
 	case isLimited:
 		return "rate limit (of the account that is logged in): " + message
 	}
-	if rejection.MatchString(err.Error()) {
+	if rejection.MatchString(cause) {
 		return "denied (" + l.advice + "): " + message
 	}
 	return message
