@@ -19,7 +19,16 @@ import (
 var _ providers.CommandRunner = (*Provider)(nil)
 
 // signalScript sends signal $2 to each process that has the variable $1. The engine cannot signal an exec.
-const signalScript = `for p in /proc/[0-9]*; do grep -qs "$1" "$p/environ" && kill -s "$2" "${p#/proc/}"; done`
+// It exits with 1 if one that still exists has not got it, or if grep is missing.
+const signalScript = `status=0
+for p in /proc/[0-9]*; do
+	grep -qs "$1" "$p/environ"
+	case $? in
+	0) kill -s "$2" "${p#/proc/}" || [ ! -e "$p" ] || status=1 ;;
+	126 | 127) exit 1 ;;
+	esac
+done
+exit $status`
 
 // findScript exits with 0 if a process has the variable $1.
 const findScript = `grep -qs "$1" /proc/[0-9]*/environ`
@@ -82,24 +91,39 @@ func (p *Provider) SignalCommand(ctx context.Context, c providers.Command, kill 
 		signal = "KILL"
 	}
 	return p.change(c.Host, func(e *engine) error {
-		_, err := e.runScript(ctx, c, signalScript, signal)
-		return err
+		var complaint firstBytes
+		code, err := e.runScript(ctx, c, &complaint, signalScript, signal)
+		if err != nil || code == 0 {
+			return err
+		}
+		return providers.Errorf(providers.Failed, "host %s: send SIG%s to %s: exit status %d: %s",
+			e.host, signal, c.Job, code, explainKill(string(complaint)))
 	})
 }
 
+// firstBytes is a writer that keeps the first KiB. The shell that writes to it is the image's.
+type firstBytes []byte
+
+func (b *firstBytes) Write(p []byte) (int, error) {
+	*b = append(*b, p[:min(len(p), 1<<10-len(*b))]...)
+	return len(p), nil
+}
+
 // runScript runs a script beside the command, with the job's variable and the arguments, and returns its exit code.
-func (e *engine) runScript(ctx context.Context, c providers.Command, script string, args ...string) (int32, error) {
+func (e *engine) runScript(
+	ctx context.Context, c providers.Command, stderr io.Writer, script string, args ...string,
+) (int32, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	return e.exec(ctx, c.Instance, providers.ExecOptions{
 		Command: append([]string{"sh", "-c", script, "sh", jobVariable(c)}, args...),
-		Stdout:  io.Discard, Stderr: io.Discard, Input: func(io.Writer, func(uint, uint)) {},
+		Stdout:  io.Discard, Stderr: stderr, Input: func(io.Writer, func(uint, uint)) {},
 	})
 }
 
 // findCommand looks for the processes of a command that the engine does not follow any more.
 func (e *engine) findCommand(ctx context.Context, c providers.Command) (providers.CommandStatus, error) {
-	code, err := e.runScript(ctx, c, findScript)
+	code, err := e.runScript(ctx, c, io.Discard, findScript)
 	cannotLook := []providers.Class{providers.Failed, providers.Conflict, providers.NotFound} // no shell or container
 	switch {
 	case err == nil && code == 0:
@@ -209,7 +233,9 @@ func (e *engine) inspectExec(ctx context.Context, id string) (*execState, error)
 		return nil, nil
 	}
 	if response.StatusCode != http.StatusOK {
-		return nil, providers.Errorf(providers.Unavailable, "host %s: inspect a command: %s", e.host, response.Status)
+		body, _ := io.ReadAll(io.LimitReader(response.Body, 1<<10)) // for the message only
+		return nil, providers.Errorf(providers.Unavailable, "host %s: inspect a command: %s: %s",
+			e.host, response.Status, strings.TrimSpace(string(body)))
 	}
 	var x execState
 	if err := json.NewDecoder(response.Body).Decode(&x); err != nil {

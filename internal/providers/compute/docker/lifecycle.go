@@ -171,8 +171,8 @@ func (e *engine) notStarted(err error, h holding) error {
 	case isJob(h.container.Config.Labels) && h.container.State.Error != "":
 		return cannotStart(h.container.State.Error)
 	case address != "" && strings.Contains(err.Error(), syscall.EADDRNOTAVAIL.Error()): // the engine has no code for it
-		return providers.Errorf(providers.Failed, "host %s does not have the address %s: correct hosts.%[1]s.address in the settings",
-			e.host, address)
+		return providers.Errorf(providers.Failed,
+			"host %s does not have the address %s: correct hosts.%s.address in the settings: %w", e.host, address, e.host, err)
 	case errdefs.IsInternal(err):
 		return providers.Errorf(providers.Failed, "host %s: start the container of %s: %w", e.host, instance, err)
 	case errdefs.IsNotFound(err): // its network, because the container exists

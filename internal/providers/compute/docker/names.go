@@ -181,7 +181,7 @@ func (e *engine) nameConnections(ctx context.Context, s scope, name providers.Se
 	if c == nil || c.State != container.StateRunning {
 		return counts, nil
 	}
-	table, _, err := e.runInRelay(ctx, c.ID, "cat /proc/net/tcp*")
+	table, err := e.relaySockets(ctx, c.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"strings"
 	"syscall"
@@ -117,8 +118,10 @@ func (e *engine) provideRelay(ctx context.Context, fence providers.Fence, r rela
 		return err
 	}
 	err = e.configureRelay(ctx, id, r)
-	isOfOtherImage := r.container != nil && r.container.ID == id && r.container.Labels[labelRelayImage] != e.relayImage
-	if isOfOtherImage && providers.ClassOf(err) == providers.Failed { // the setting may have been corrected
+	if e.replacementHelps(ctx, id, r, err) {
+		if e.node.Logger != nil {
+			e.node.Logger.Warn("relay is replaced", "host", e.host, "error", err)
+		}
 		id, err = e.replaceRelay(ctx, r)
 		if err != nil {
 			return err
@@ -131,7 +134,19 @@ func (e *engine) provideRelay(ctx context.Context, fence providers.Fence, r rela
 	return err
 }
 
-// runRelay returns the id of the relay's container after its start. One that runs is never replaced, not even for
+// replacementHelps reports whether the relay should get a new container after that result of configureRelay.
+func (e *engine) replacementHelps(ctx context.Context, id string, r relay, err error) bool {
+	isNew := r.container == nil || r.container.ID != id
+	if isNew || providers.ClassOf(err) != providers.Failed {
+		return false
+	}
+	if errors.Is(err, errNoReload) {
+		return !e.relayServes(ctx, id, r)
+	}
+	return r.container.Labels[labelRelayImage] != e.relayImage // the setting may have been corrected
+}
+
+// runRelay returns the id of the relay's container after its start. It replaces none that runs, not even for
 // another image, since that would cut its connections.
 func (e *engine) runRelay(ctx context.Context, r relay) (id string, _ error) {
 	c := r.container

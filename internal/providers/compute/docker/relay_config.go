@@ -68,9 +68,11 @@ func (r relay) config() string {
 }
 
 // relayReport is a script that sends its arguments to the runtime API, and then prints what parseRelayState reads.
-const relayReport = `for command in "$@" "show info" "show servers state"; do
-	echo "$command" | nc -w 5 ` + relayAPIHost + " " + relayAPIPort + `
-done
+// HAProxy's responses to the arguments go to the standard error.
+const relayReport = `ask() { echo "$1" | nc -w 5 ` + relayAPIHost + " " + relayAPIPort + `; }
+for command in "$@"; do ask "$command" >&2; done
+ask "show info"
+ask "show servers state"
 sha256sum /` + relayFile + `
 grep ' 0A ' /proc/net/tcp`
 

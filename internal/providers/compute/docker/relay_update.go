@@ -54,19 +54,31 @@ func (e *engine) configureRelay(ctx context.Context, id string, r relay) error {
 		case unwritten != nil:
 			return unwritten
 		case state.layout != "" && time.Since(reloaded) >= reloadRetry:
-			// A signal through the engine's API would count as a manual stop, and suspend the restart policy.
-			if _, _, err := e.runInRelay(ctx, id, "kill -USR2 1"); err != nil {
+			if err := e.reloadRelay(ctx, id, r); err != nil {
 				return err
 			}
 			reloaded = time.Now()
 		}
 		if time.Now().After(deadline) {
-			return e.unlessRelayExited(ctx, id, r, e.relayFailed(r, "does not take its configuration"+lastOutput(complaint)))
+			return e.unlessRelayExited(ctx, id, r, e.relayTimedOut(ctx, id, r, state, complaint))
 		}
 		if err := providers.Pause(ctx, time.Duration(round)*relayPause); err != nil {
 			return e.failed(err, "configure the relay of %s", r.name)
 		}
 	}
+}
+
+// relayTimedOut returns the error of a relay that is still in the state at the deadline.
+func (e *engine) relayTimedOut(ctx context.Context, id string, r relay, state relayState, complaint string) error {
+	hasPorts := state.layout == r.layout() && state.listensAs(r)
+	if state.layout == "" || hasPorts || strings.TrimSpace(complaint) != "" {
+		return e.relayFailed(r, "does not take its configuration"+lastOutput(complaint))
+	}
+	log := ""
+	if c, _ := e.inspect(ctx, id); c != nil {
+		log = e.lastWords(ctx, c)
+	}
+	return e.notReloaded(r, log)
 }
 
 func (e *engine) relayFailed(r relay, problem string) error {
@@ -114,6 +126,10 @@ func (e *engine) runInRelay(ctx context.Context, id, script string, args ...stri
 	_, err = stdcopy.StdCopy(&output, &complaint, attached.Reader)
 	if err != nil {
 		return "", "", failed(cmp.Or(ctx.Err(), err))
+	}
+	if why := startFailure(output.String()); why != nil { // the engine reports it as output
+		complaint.WriteString(why.Error())
+		output.Reset()
 	}
 	return output.String(), complaint.String(), nil
 }
