@@ -48,6 +48,8 @@ func (e *engine) importCheckImage(ctx context.Context) error {
 
 // importImage creates an image of one file.
 func (e *engine) importImage(ctx context.Context, name string, only file) error {
+	_, _ = e.client().ImageRemove(ctx, name, client.ImageRemoveOptions{}) // a leftover would stay without its name
+
 	var packed bytes.Buffer // small, so that it is sent before the engine fails and closes the connection
 	w := gzip.NewWriter(&packed)
 	_, _ = w.Write(fileArchive(only)) // memory does not fail

@@ -31,6 +31,7 @@ func (e *engine) sweep(ctx context.Context, containers []container.Summary) {
 		return
 	}
 	e.sweepKept(ctx, time.Now())
+	e.sweepLeftovers(ctx)
 	r, err := e.records(ctx, labelLedger)
 	if err != nil {
 		return

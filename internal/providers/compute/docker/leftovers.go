@@ -1,0 +1,61 @@
+package docker
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+)
+
+// No call of any node still uses a temporary container or image of these ages.
+const (
+	probeLife  = 2 * time.Minute
+	readerLife = graveLife
+)
+
+var (
+	probeContainer  = regexp.MustCompile(`^/(` + probeName + `|` + meterName + `)$`)
+	readerContainer = regexp.MustCompile(`^/` + readerPrefix + `[A-Z2-7]{26,}$`)
+)
+
+// sweepLeftovers removes the temporary containers and images that their calls could not remove: a slow engine completes
+// a creation after its caller has given up, and a node may die. What fails is done by a later sweep.
+func (e *engine) sweepLeftovers(ctx context.Context) {
+	ctx, cancel := spareUpTo(ctx, probeRemoval)
+	defer cancel()
+	hostTime := time.Now().Add(time.Duration(e.clockAhead.Load()))
+	filters := client.Filters{}.Add("name", probeName, meterName, readerPrefix)
+	containers, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
+	if err != nil {
+		return
+	}
+	for _, c := range containers.Items {
+		age := hostTime.Sub(time.Unix(c.Created, 0))
+		isOldProbe := age > probeLife && slices.ContainsFunc(c.Names, probeContainer.MatchString)
+		isOldReader := age > readerLife && slices.ContainsFunc(c.Names, readerContainer.MatchString)
+		if isOldProbe || isOldReader {
+			options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: readsNamedVolume(c)}
+			_, _ = e.client().ContainerRemove(ctx, c.ID, options)
+		}
+	}
+	for _, name := range []string{probeName, meterName, checkImage} {
+		found, _ := e.findImage(ctx, name)
+		if found == nil {
+			continue
+		}
+		created, err := time.Parse(time.RFC3339Nano, found.Created)
+		if err == nil && hostTime.Sub(created) > probeLife {
+			_, _ = e.client().ImageRemove(ctx, name, client.ImageRemoveOptions{})
+		}
+	}
+}
+
+// readsNamedVolume reports whether the container is a reader whose unnamed volumes are only those of its image.
+func readsNamedVolume(c container.Summary) bool {
+	return slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
+		return m.Destination == readerPath && m.Name != "" && !isUnnamed(m.Name)
+	})
+}
