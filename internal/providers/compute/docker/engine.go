@@ -47,6 +47,7 @@ type engine struct {
 	recordings sync.Map // of running commands: *recording by job
 	sizeChecks singleflight.Group
 	probes     singleflight.Group
+	origins    answers[bool] // of registryMayHave
 
 	lastMeasurement atomic.Pointer[hostMeasurement]
 

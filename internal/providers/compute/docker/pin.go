@@ -9,7 +9,6 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/image"
-	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers"
 )
@@ -87,7 +86,7 @@ func (p *Provider) ResolveImage(
 	if err != nil {
 		return providers.ResolvedImage{}, e.notCreated(ctx, spec.Instance, err)
 	}
-	digest, err := e.digestOfTag(ctx, spec.Image)
+	digest, err := e.digestOfTag(ctx, spec)
 	return providers.ResolvedImage{Digest: digest, Stale: stale}, err
 }
 
@@ -98,12 +97,10 @@ func (p *Provider) TagHasMoved(ctx context.Context, host string, spec providers.
 		if err != nil || !e.pins(spec) {
 			return false, err
 		}
-		options := client.DistributionInspectOptions{EncodedRegistryAuth: login.header}
-		remote, err := e.client().DistributionInspect(ctx, spec.Image, options)
+		latest, err := p.latestDigest(ctx, e, spec, login)
 		if err != nil {
 			return false, providers.Errorf(providers.Failed, "host %s: look up %s: %s", e.host, spec.Image, login.explain(err))
 		}
-		latest := remote.Descriptor.Digest.String()
 		if latest == spec.ImageDigest {
 			return false, nil
 		}
@@ -150,7 +147,7 @@ func (e *engine) chooseImage(ctx context.Context, spec providers.MachineSpec) (c
 	if err != nil {
 		return chosen, err
 	}
-	chosen, err = e.describeTag(ctx, spec.Image)
+	chosen, err = e.describeTag(ctx, spec)
 	chosen.gone = true
 	return chosen, err
 }
@@ -159,18 +156,19 @@ func (e *engine) chooseTag(ctx context.Context, spec providers.MachineSpec) (cho
 	if _, err := e.provideTag(ctx, spec); err != nil {
 		return chosenImage{}, err
 	}
-	digest, err := e.digestOfTag(ctx, spec.Image)
+	digest, err := e.digestOfTag(ctx, spec)
 	return chosenImage{name: spec.Image, source: spec.Image, digest: digest}, err
 }
 
 // describeTag returns the image that the tag names on the host, in place of a pinned one. If that was loaded or built
 // there, it is known by its id.
-func (e *engine) describeTag(ctx context.Context, tag string) (chosenImage, error) {
+func (e *engine) describeTag(ctx context.Context, spec providers.MachineSpec) (chosenImage, error) {
+	tag := spec.Image
 	found, err := e.findImage(ctx, tag)
 	if found == nil {
 		return chosenImage{name: tag, source: tag}, err
 	}
-	digest, err := e.digestOf(ctx, tag, found)
+	digest, err := e.digestOf(ctx, spec, found)
 	return chosenImage{name: tag, source: tag, digest: cmp.Or(digest, found.ID)}, err
 }
 
@@ -191,12 +189,12 @@ func (e *engine) providePinned(
 	}
 	if tagged != nil && !hasDigest(tagged, spec.ImageDigest) && !spec.ExactImage {
 		heedsPulls := provided != nil && !e.keepsImage(spec)
-		isOthers, err := e.isMovedByOthers(ctx, spec.Image, tagged, heedsPulls)
+		isOthers, err := e.isMovedByOthers(ctx, spec, tagged, heedsPulls)
 		if err != nil {
 			return chosen, err
 		}
 		if isOthers {
-			return e.describeTag(ctx, spec.Image)
+			return e.describeTag(ctx, spec)
 		}
 	}
 	chosen.name, err = e.nameOfPinned(ctx, spec)

@@ -23,6 +23,8 @@ type Provider struct {
 	engines   map[string]*engine // by host, those of the settings
 	added     addedEngines
 	lostAfter time.Duration
+
+	hubDigests answers[string]
 }
 
 var (

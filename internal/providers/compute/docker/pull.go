@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/containerd/errdefs"
-	"github.com/distribution/reference"
-	"github.com/moby/moby/api/types/image"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
@@ -64,11 +62,21 @@ func (e *engine) stockOf(ctx context.Context, spec providers.MachineSpec) (stock
 		return imageMissing, e.failed(err, "look for image %s", spec.Image)
 	case e.keepsImage(spec) && !spec.RenewImage:
 		return imageCurrent, nil
-	case spec.Job != nil && spec.Job.FreshImage && isPulledTag(spec.Image, found.InspectResponse):
+	}
+	needsFresh := spec.Job != nil && spec.Job.FreshImage
+	pullsOnce := e.pull == pullMissing && spec.Version != ""
+	isPulled := false
+	if needsFresh || pullsOnce {
+		isPulled, err = e.wasPulled(ctx, spec, &found.InspectResponse)
+	}
+	switch {
+	case err != nil:
+		return imageStale, err
+	case needsFresh && isPulled:
 		return imageUnusable, nil
 	case e.pull == pullAlways && spec.Version == "":
 		return imageStale, nil
-	case e.pull == pullNever, spec.Version == "", e.pull == pullMissing && !isPulledTag(spec.Image, found.InspectResponse):
+	case e.pull == pullNever, spec.Version == "", pullsOnce && !isPulled:
 		return imageCurrent, nil
 	}
 	if pulled, err := e.volumeLabels(ctx, ledgerName(pullKey(spec), 0)); err != nil || pulled == nil {
@@ -80,16 +88,6 @@ func (e *engine) stockOf(ctx context.Context, spec providers.MachineSpec) (stock
 // keepsImage reports whether the host's image stays although its tag may have moved in the registry.
 func (e *engine) keepsImage(spec providers.MachineSpec) bool {
 	return e.pull != pullAlways && autoscaling.KeepsImage(spec.Config)
-}
-
-// isPulledTag reports whether the name is a tag, and the image came from its repository. With containerd's image store,
-// images that were built or loaded on the host have digests, too, but no record of a pull.
-func isPulledTag(name string, found image.InspectResponse) bool {
-	named, err := reference.ParseNormalizedNamed(name)
-	if _, pinned := named.(reference.Digested); err != nil || pinned || found.Identity != nil && len(found.Identity.Pull) == 0 {
-		return false
-	}
-	return len(digestsIn(name, &found)) > 0
 }
 
 // prepare pulls an image beforehand, if launches will need it. It reports a failure also if the host has an older image,

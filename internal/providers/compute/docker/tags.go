@@ -11,6 +11,8 @@ import (
 	"github.com/distribution/reference"
 	"github.com/moby/moby/api/types/image"
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/providers"
 )
 
 // The provider's own pulls move tags, too. So an empty volume records which image it has left under each tag.
@@ -104,11 +106,12 @@ func (e *engine) notePull(name string) (done func()) {
 // isMovedByOthers reports whether someone else has given the tag to the image: by loading or building it, or with
 // heedsPulls by a pull. A copy that was pulled before the host was given the version's image is merely old.
 func (e *engine) isMovedByOthers(
-	ctx context.Context, tag string, found *image.InspectResponse, heedsPulls bool,
+	ctx context.Context, spec providers.MachineSpec, found *image.InspectResponse, heedsPulls bool,
 ) (bool, error) {
-	if !isPulledTag(tag, *found) {
-		return true, nil
+	if isPulled, err := e.wasPulled(ctx, spec, found); !isPulled {
+		return true, err
 	}
+	tag := spec.Image
 	e.mu.Lock()
 	mayLackRecord := e.pulling[longTag(tag)] > 0
 	e.mu.Unlock()
@@ -126,20 +129,21 @@ func hasDigest(found *image.InspectResponse, digest string) bool {
 }
 
 // digestOfTag is digestOf for the image that has the tag now.
-func (e *engine) digestOfTag(ctx context.Context, tag string) (string, error) {
-	found, err := e.findImage(ctx, tag)
+func (e *engine) digestOfTag(ctx context.Context, spec providers.MachineSpec) (string, error) {
+	found, err := e.findImage(ctx, spec.Image)
 	if found == nil {
 		return "", err
 	}
-	return e.digestOf(ctx, tag, found)
+	return e.digestOf(ctx, spec, found)
 }
 
 // digestOf returns the digest under which the tag's repository has the image; "" if it was not pulled from there. Of
 // several, that of the last pull counts: the registry may have deleted the others.
-func (e *engine) digestOf(ctx context.Context, tag string, found *image.InspectResponse) (string, error) {
-	if !isPulledTag(tag, *found) {
-		return "", nil
+func (e *engine) digestOf(ctx context.Context, spec providers.MachineSpec, found *image.InspectResponse) (string, error) {
+	if isPulled, err := e.wasPulled(ctx, spec, found); !isPulled {
+		return "", err
 	}
+	tag := spec.Image
 	digests := digestsIn(tag, found)
 	if len(digests) == 1 {
 		return digests[0], nil
