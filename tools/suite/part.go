@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 const installer = "tools/install.sh"
@@ -17,6 +18,14 @@ type part struct {
 
 	// computes marks a part that no clock judges. It runs beside the others, in the CPU time that they leave.
 	computes bool
+}
+
+// timeout bounds the tests of one package. Those that compute may wait long for the CPU.
+func (p part) timeout() time.Duration {
+	if p.computes {
+		return 3 * time.Hour
+	}
+	return 45 * time.Minute
 }
 
 // step is a command, or one run of "go test" on the tests of some tiers.
@@ -85,11 +94,11 @@ func position(patterns []string, dir string) int {
 }
 
 // commandLine returns the command that runs the chosen tests. only is the user's own pattern for -run, or "".
-func (s step) commandLine(chosen []test, only string) []string {
+func (s step) commandLine(chosen []test, only string, timeout time.Duration) []string {
 	if s.tiers == nil {
 		return s.command
 	}
-	line := slices.Concat(s.command, words("go test -json -vet=off -timeout 45m"))
+	line := slices.Concat(s.command, words("go test -json -vet=off -timeout "+timeout.String()))
 	if s.race {
 		line = append(line, "-race")
 	}

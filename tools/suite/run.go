@@ -126,7 +126,7 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 		}
 		return stepResult{Name: name, Failures: []string{"no test states the tier " + strings.Join(s.tiers, " or ")}}
 	}
-	line := s.commandLine(chosen, r.only)
+	line := s.commandLine(chosen, r.only, p.timeout())
 	if p.computes {
 		line = slices.Concat(idly, line)
 	}
