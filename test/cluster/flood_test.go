@@ -53,11 +53,11 @@ func TestFloodsOfUnfinishedRequestsAreBounded(t *testing.T) {
 	for _, f := range []flood{
 		{"bodies without their end", 400, sendBody, n.HTTP},
 		{"announced bodies", 4000, announceBody, n.HTTP},
-		{"calls of headers only", max(10/share, 2), sendHeaders, n.GRPC},
-		{"calls that are cancelled at once", max(10/share, 2), sendResets, n.GRPC},
+		{"calls of headers only", 10, sendHeaders, n.GRPC},
+		{"calls that are cancelled at once", 10, sendResets, n.GRPC},
 		{"silent connections", 1400, func(net.Conn) {}, n.GRPC},
 		{"unread responses on one connection", 1, readNothing, n.GRPC},
-		{"unread responses", max(16/share, 2), readNothing, n.GRPC},
+		{"unread responses", 16, readNothing, n.GRPC},
 		{"settings", 4, sendSettings, n.GRPC},
 	} {
 		t.Run(f.name, func(t *testing.T) {
