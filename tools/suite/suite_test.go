@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-
-	"github.com/asctl/as/test/tier"
 )
 
 // module returns a tree with a package for each body of a test.
