@@ -10,15 +10,21 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
+	"strings"
 
 	"github.com/moby/moby/client"
 )
 
-// Import makes an image of a single static program.
+// Import makes an image of a single static program. On containerd's store it loads it: the provider would ask a registry
+// about the origin of an imported one.
 func Import(ctx context.Context, engine *client.Client, program, image string) error {
 	archive, err := Archive(program)
 	if err != nil {
 		return err
+	}
+	if UsesContainerdStore() {
+		return load(ctx, engine, archive, image, runtime.GOARCH, "{}")
 	}
 	return importArchive(ctx, engine, archive, image)
 }
@@ -30,13 +36,21 @@ func LoadAs(ctx context.Context, engine *client.Client, program, image, architec
 	if err != nil {
 		return err
 	}
+	return load(ctx, engine, layer, image, architecture, fmt.Sprintf(`{"Entrypoint": [%q]}`, "/"+filepath.Base(program)))
+}
+
+// load makes an image of one layer, with the configuration in JSON.
+func load(ctx context.Context, engine *client.Client, layer []byte, image, architecture, config string) error {
+	if !strings.Contains(filepath.Base(image), ":") {
+		image += ":latest"
+	}
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	for name, content := range map[string][]byte{
 		"layer.tar":     layer,
-		"manifest.json": fmt.Appendf(nil, `[{"Config": "config.json", "RepoTags": [%q], "Layers": ["layer.tar"]}]`, image+":latest"),
-		"config.json": fmt.Appendf(nil, `{"architecture": %q, "os": "linux", "config": {"Entrypoint": [%q]},
-			"rootfs": {"type": "layers", "diff_ids": ["sha256:%x"]}}`, architecture, "/"+filepath.Base(program), sha256.Sum256(layer)),
+		"manifest.json": fmt.Appendf(nil, `[{"Config": "config.json", "RepoTags": [%q], "Layers": ["layer.tar"]}]`, image),
+		"config.json": fmt.Appendf(nil, `{"architecture": %q, "os": "linux", "config": %s,
+			"rootfs": {"type": "layers", "diff_ids": ["sha256:%x"]}}`, architecture, config, sha256.Sum256(layer)),
 	} { // memory does not fail
 		_ = w.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: int64(len(content))})
 		_, _ = w.Write(content)

@@ -45,6 +45,7 @@ func TestAFullDiskBreaksTheHostAndHoldsNoRemoval(t *testing.T) {
 	p := r.leader(t, pullMissing)
 	running, parked, created, refused, pulled := r.spec(""), r.spec(""), r.spec(""), r.spec(""), r.spec("")
 	pulled.Image = d.registry(t, nil) + "/remote:v1"
+	orPanic(p.List(ctx, testHost, "test")) // as before any launch; the first listing writes a volume
 	launch(t, p, running)
 	launch(t, p, parked)
 	_, err := p.Park(ctx, fence(1), testHost, parked.Instance, providers.ParkStopped, 0)

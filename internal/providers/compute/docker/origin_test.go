@@ -1,7 +1,9 @@
 package docker
 
 import (
+	"bytes"
 	"encoding/json"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -27,7 +29,10 @@ func (r *remoteImage) putOnHost(t *testing.T, isLoaded bool) string {
 	if isLoaded {
 		succeed(t, dockertest.LoadAs(t.Context(), r.Client, program, r.name, runtime.GOARCH))
 	} else {
-		succeed(t, dockertest.Import(t.Context(), r.Client, program, r.name))
+		source := client.ImageImportSource{Source: bytes.NewReader(orPanic(dockertest.Archive(program))), SourceName: "-"}
+		response := orPanic(r.Client.ImageImport(t.Context(), source, r.name, client.ImageImportOptions{}))
+		defer response.Close()
+		orPanic(io.Copy(io.Discard, response))
 	}
 	return orPanic(r.Client.ImageInspect(t.Context(), r.name)).ID
 }
@@ -44,9 +49,8 @@ func TestANewVersionRunsTheBuildThatWasPutOnTheHost(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newRemoteImage(t)
 			t.Cleanup(func() { r.removeImages(t) })
-			r.name = strings.TrimSuffix(r.name, ":v1")
 			if !c.isPushed {
-				r.name += "-unpushed"
+				r.name = strings.Replace(r.name, "remote", "unpushed", 1)
 				r.down.Store(c.isLoaded) // a load is recognized without the registry
 				r.putOnHost(t, c.isLoaded)
 			}

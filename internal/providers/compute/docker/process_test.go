@@ -13,6 +13,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -130,6 +131,9 @@ func TestKeepImagePullsOnlyWhatIsMissingOrRenewed(t *testing.T) {
 	}
 	r.pullByHand(t) // as docker compose has done
 	r.release.Store(1)
+	if dockertest.UsesContainerdStore() { // there the image's origin may take one lookup
+		orPanic(p.engine(testHost).digestOfTag(t.Context(), kept("db@1")))
+	}
 	requests := r.requests.Load()
 	first := kept("db@1")
 	succeed(t, p.Prepare(t.Context(), testHost, first))

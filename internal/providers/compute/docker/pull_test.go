@@ -11,7 +11,6 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
-	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -105,8 +104,7 @@ func TestANewVersionPullsItsTagOnce(t *testing.T) {
 	if _, err := r.Client.ImageTag(t.Context(), client.ImageTagOptions{Source: testImage, Target: r.name}); err != nil {
 		t.Fatal(err)
 	}
-	hidesOrigin := dockertest.UsesContainerdStore() && found.Identity == nil
-	r.wantLaunch(t, p, "web@4", "", hidesOrigin) // built on the host
+	r.wantLaunch(t, p, "web@4", "", false) // built on the host
 	if isTagWithDigest(found.RepoDigests[0], found.InspectResponse) || isTagWithDigest(found.ID, found.InspectResponse) {
 		t.Error("a digest or an id counts as a tag")
 	}
