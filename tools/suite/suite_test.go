@@ -118,7 +118,7 @@ func TestATestWithoutATargetIsNamed(t *testing.T) {
 		if err := checkTargets(tests, parts); err == nil {
 			t.Errorf("%s is accepted", name)
 		} else {
-			want(t, err.Error(), "^"+strings.ToLower(name)+": .* belongs to no target.*$")
+			want(t, err.Error(), "^"+strings.ToLower(name)+": .* belongs to no target")
 		}
 	}
 }
