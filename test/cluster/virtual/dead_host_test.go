@@ -26,7 +26,7 @@ func withStack(t *testing.T, options Options, test func(*testing.T, *World)) {
 		HostLostAfter: time.Minute, LaunchDelay: 5 * time.Second,
 	}
 	inWorld(t, options, func(t *testing.T, w *World) {
-		w.must("finalize", func(tx *fsm.Tx) (string, error) { tx.RaiseStateLevel(4, "test"); return "", nil })
+		w.must("finalize", func(tx *fsm.Tx) (string, error) { tx.RaiseStateLevel(fsm.StateLevel, "test"); return "", nil })
 		w.Configure("worker", func(t *autoscaling.Template) { t.StopTimeout = 5 * time.Minute })
 		w.Group("shop", 2, func(g *autoscaling.GroupSpec) { g.Max = 8 })
 		w.Group("worker", 3, func(g *autoscaling.GroupSpec) {
