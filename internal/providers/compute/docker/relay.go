@@ -118,11 +118,18 @@ func (e *engine) provideRelay(ctx context.Context, fence providers.Fence, r rela
 		return err
 	}
 	err = e.configureRelay(ctx, id, r)
-	if e.replacementHelps(ctx, id, r, err) {
+	needsReplacement := e.replacementHelps(ctx, id, r, err)
+	if needsReplacement {
+		if err := e.provideRelayImage(ctx); err != nil {
+			return err
+		}
+		needsReplacement = e.replacementHelps(ctx, id, r, err) // a client may have connected during the pull
+	}
+	if needsReplacement {
 		if e.node.Logger != nil {
 			e.node.Logger.Warn("relay is replaced", "host", e.host, "error", err)
 		}
-		id, err = e.replaceRelay(ctx, r)
+		id, err = e.recreateRelay(ctx, r)
 		if err != nil {
 			return err
 		}
@@ -178,6 +185,11 @@ func (e *engine) replaceRelay(ctx context.Context, r relay) (id string, _ error)
 	if err := e.provideRelayImage(ctx); err != nil {
 		return "", err
 	}
+	return e.recreateRelay(ctx, r)
+}
+
+// recreateRelay is replaceRelay on a host that has the image.
+func (e *engine) recreateRelay(ctx context.Context, r relay) (id string, _ error) {
 	if r.container != nil {
 		if err := e.removeRelay(ctx, r.container.ID); err != nil {
 			return "", err
