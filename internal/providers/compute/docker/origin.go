@@ -83,7 +83,8 @@ func (e *engine) registryMayHave(ctx context.Context, spec providers.MachineSpec
 	// Docker Hub denies access to a repository that does not exist. None of its library is private.
 	isDenied := strings.Contains(err.Error(), "requested access to the resource is denied")
 	loginMayBeWrong := l.header != "" && !strings.HasPrefix(repositoryOf(name), "docker.io/library/")
-	lacksRepository := isDenied && !loginMayBeWrong
+	isOnHub := strings.HasPrefix(repositoryOf(name), "docker.io/")
+	lacksRepository := isOnHub && isDenied && !loginMayBeWrong
 	mayHave := !lacksRepository && !unknownImage.MatchString(err.Error())
 	if ctx.Err() == nil {
 		e.origins.put(q, mayHave, pullBackoff)

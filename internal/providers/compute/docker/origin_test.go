@@ -78,6 +78,39 @@ func TestANewVersionRunsTheBuildThatWasPutOnTheHost(t *testing.T) {
 	}
 }
 
+// Only one host pulls a tag. The others get its digest, and so lack the tag until someone builds it there.
+func TestABuildRunsOnAHostThatGotTheOldImageByItsDigest(t *testing.T) {
+	tier.Soak(t, "containerd", "docker")
+	r := newRemoteImage(t)
+	t.Cleanup(func() { r.removeImages(t) })
+	p := r.leader(t, pullMissing)
+	spec := r.spec("web@1")
+	spec.ImageDigest = orPanic(p.ResolveImage(t.Context(), testHost, spec)).Digest
+	succeed(t, p.engines[testHost].forgetTags(t.Context(), orPanic(r.Client.ImageInspect(t.Context(), r.name)).ID))
+	r.removeImages(t)
+	succeed(t, p.Prepare(t.Context(), testHost, spec))
+
+	want := r.putOnHost(t, false)
+	next := r.spec("web@2")
+	next.ImageDigest = spec.ImageDigest
+	m := orPanic(p.Ensure(t.Context(), fence(1), next))
+	got := orPanic(r.Client.ContainerInspect(t.Context(), m.ID, client.ContainerInspectOptions{})).Container.Image
+	if got != want {
+		t.Errorf("it runs %.19s, want %.19s", got, want)
+	}
+}
+
+func TestOnlyDockerHubDeniesWhatItLacks(t *testing.T) {
+	e := cannedEngine(func(*http.Request) (int, any) {
+		return http.StatusInternalServerError, "denied: requested access to the resource is denied"
+	}).withAPI("1.52")
+	for name, want := range map[string]bool{"app": false, "team/app": false, "registry.test/team/app": true} {
+		if got := e.registryMayHave(t.Context(), providers.MachineSpec{Image: name}, name, "id"); got != want {
+			t.Errorf("the registry may have %s: %t, want %t", name, got, want)
+		}
+	}
+}
+
 func TestWhichImagesOfContainerdsStoreArePulledAgain(t *testing.T) {
 	id := "sha256:" + strings.Repeat("1", 64)
 	pulledFrom := func(repository string) *image.Identity {

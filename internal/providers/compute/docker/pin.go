@@ -204,6 +204,9 @@ func (e *engine) providePinned(
 	}
 	if err == nil && provided == nil {
 		e.recordTag(ctx, spec.Image, "") // what it names now is no move
+		if tagged == nil {
+			e.recordMissingTag(ctx, spec)
+		}
 		e.recordVersion(ctx, pinned)
 	}
 	return chosen, err

@@ -52,14 +52,29 @@ func (e *engine) recordTag(ctx context.Context, tag, digest string) {
 		fitsDigest := digest == "" || r.Labels[labelTagDigest] == digest
 		holds := r.Name == own && fitsDigest
 		if r.Labels[labelTag] != longTag(tag) {
-			other, err := e.findImage(ctx, r.Labels[labelTagImage])
-			holds = other != nil || err != nil
+			holds = e.mayHaveImage(ctx, r.Labels[labelTagImage]) || e.mayHaveImage(ctx, r.Labels[labelTag])
 		}
 		if !holds {
 			_, _ = e.client().VolumeRemove(ctx, r.Name, client.VolumeRemoveOptions{})
 		}
 	}
 	_ = e.createVolume(ctx, own, map[string]string{labelTag: longTag(tag), labelTagImage: found.ID, labelTagDigest: digest})
+}
+
+func (e *engine) mayHaveImage(ctx context.Context, name string) bool {
+	found, err := e.findImage(ctx, name)
+	return found != nil || err != nil
+}
+
+// recordMissingTag records the pinned image for a tag that the host lacks, so that wasPulled sees a later build under it
+// as a move. Only containerd's store needs that, and only it finds an image by its bare digest.
+func (e *engine) recordMissingTag(ctx context.Context, spec providers.MachineSpec) {
+	found, _ := e.findImage(ctx, spec.ImageDigest)
+	if found == nil {
+		return
+	}
+	labels := map[string]string{labelTag: longTag(spec.Image), labelTagImage: found.ID, labelTagDigest: spec.ImageDigest}
+	_ = e.createVolume(ctx, tagRecordName(spec.Image, found.ID), labels)
 }
 
 // forgetTags removes the records of an image that is gone.
