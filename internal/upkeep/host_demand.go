@@ -225,7 +225,7 @@ func (c *census) movedBack(i *autoscaling.Instance) bool {
 		return false
 	}
 	machine := c.r.Instance(h.Bought.Group, autoscaling.InstanceID(h.ID))
-	wasReopened := h.OpenSince > machine.StateTime
+	wasReopened := machine != nil && h.OpenSince > machine.StateTime
 	if !wasReopened {
 		return false
 	}
