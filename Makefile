@@ -133,8 +133,7 @@ explore: ## Look for new failures: property tests and simulations from seeds of 
 
 .PHONY: fuzz
 fuzz: ## Look for bytes that break what reads them, 30 s for each target (FUZZ_TIME).
-	@git grep -n '^func Fuzz' -- '*_test.go' | sed -E 's/^(.*)\/[^/]*:[0-9]+:func (Fuzz[A-Za-z]*).*/\1 \2/' | while read -r package target; do \
-		$(GO) test -run '^$$' -fuzz "^$$target$$" -fuzztime $(or $(FUZZ_TIME),30s) -fuzzminimizetime 100x ./$$package || exit 1; done
+	@tools/fuzz.sh $(or $(FUZZ_TIME),30s)
 
 .PHONY: bench
 bench: build ## Measure three nodes, and report what is worse by a quarter than in bench/results.

@@ -38,10 +38,14 @@ func racedServer(t *testing.T) string {
 // serverFor returns the binary of the other tests. The race detector makes nodes many times slower, so only soak gives
 // it to them.
 func serverFor(t *testing.T) string {
-	if tier.In("raced-nodes") || tier.In("raced-crashes") {
+	if isSoak() {
 		return racedServer(t)
 	}
 	return asserver()
+}
+
+func isSoak() bool {
+	return tier.In("crashes") || tier.In("raced-crashes") || tier.In("raced-nodes") || tier.In("upgrades")
 }
 
 func asserver() string { return filepath.Join(built, "asserver") }

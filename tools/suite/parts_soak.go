@@ -49,11 +49,11 @@ func nodeParts() []part {
 		"-nemesis.time=" + cmp.Or(os.Getenv("SOAK_TIME"), "20m"), "-nemesis.seed=" + cmp.Or(os.Getenv("SOAK_SEED"), "0"),
 	}
 	return []part{
-		marked("upgrades"),
+		{name: "upgrades", programs: words("gcc"), steps: []step{{race: true, tiers: words("upgrades"), flags: twoAtATime}}},
 		marked("wiped-node"),
 		marked("floods"),
 		marked("crashes", besideNodes),
-		{name: "raced-crashes", programs: programs(besideNodes, queues), steps: []step{
+		{name: "raced-crashes", programs: programs(besideNodes, queues, "mariadbd"), steps: []step{
 			{race: true, tiers: words("raced-crashes"), flags: twoAtATime},
 		}},
 		{name: "raced-nodes", programs: programs(besideNodes), steps: []step{
@@ -91,8 +91,8 @@ func engineParts() []part {
 
 func hostParts() []part {
 	return []part{
-		marked("setup", rig, django, queues),
-		marked("lost-hosts", rig, django, queues, "python3-aiosmtpd"),
+		marked("setup", rig, django, queues, "mmdebstrap"),
+		marked("lost-hosts", rig, django, queues, "python3-aiosmtpd mmdebstrap"),
 		marked("recipes", rig, django, queues, lxd),
 		marked("compose", rig, django, queues, lxd, "mariadbd nginx mmdebstrap"),
 		marked("front-door", rig, "mmdebstrap"),

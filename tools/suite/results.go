@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -58,6 +59,13 @@ func cleanCommit() string {
 		return ""
 	}
 	return strings.TrimSpace(string(commit))
+}
+
+// hasDefaults reports whether no environment variable shortens a part, or gives it other programs or files.
+func hasDefaults() bool {
+	return !slices.ContainsFunc(words("AS_BINARIES AS_NEMESIS_BINARY COMPOSE_FILES FUZZ_TIME SOAK_TIME"), func(name string) bool {
+		return os.Getenv(name) != ""
+	})
 }
 
 func resultFile(commit, part string) string {

@@ -82,7 +82,7 @@ func (r *runner) runAndRecord(ctx context.Context, p part) partResult {
 		return failedPart(p.name, errors.New("not run: interrupted"))
 	}
 	result := r.runPart(ctx, p)
-	isWhole := r.only == "" && ctx.Err() == nil
+	isWhole := r.only == "" && hasDefaults() && ctx.Err() == nil
 	if isWhole && commit != "" && commit == cleanCommit() {
 		if err := record(commit, result); err != nil {
 			fmt.Fprintf(r.out, "the result of %s is not kept: %v\n", p.name, err)

@@ -123,10 +123,11 @@ func TestATestWithoutATargetIsNamed(t *testing.T) {
 	}
 }
 
+const commit = "git add . && git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -m test"
+
 func TestSoakGoesOnAfterAFailureAndRepeatsOnlyWhatHasNotPassed(t *testing.T) {
 	r := enter(t, module(t, nil))
 	r.resumes = true
-	const commit = "git add . && git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -m test"
 	var parts []part
 	for _, program := range []string{"false", "true"} {
 		parts = append(parts, part{name: program, steps: []step{{command: words(program)}}})
@@ -146,6 +147,17 @@ func TestSoakGoesOnAfterAFailureAndRepeatsOnlyWhatHasNotPassed(t *testing.T) {
 			t.Error("the run passes")
 		}
 		want(t, out, "=== false", `\nfalse .* FAILED\n`, `\ntrue .* `+c.result+`\n`)
+	}
+}
+
+func TestAShortenedRunIsNotRecorded(t *testing.T) {
+	r := enter(t, module(t, nil))
+	must(t, exec.Command("sh", "-c", "git init && "+commit).Run())
+	t.Setenv("SOAK_TIME", "1m")
+	_, err := runParts(t, r, part{name: "p", steps: []step{{command: words("true")}}})
+	must(t, err)
+	if _, hasPassed := passedEarlier(cleanCommit(), "p"); hasPassed {
+		t.Error("it counts as passed")
 	}
 }
 

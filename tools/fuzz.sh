@@ -1,0 +1,17 @@
+#!/bin/sh
+# Runs each fuzz target for a time, also after one has failed.
+# usage: tools/fuzz.sh DURATION
+set -eu
+cd "$(dirname -- "$0")/.."
+
+found=$(git grep -oE '^func Fuzz\w*' -- '*_test.go')
+failed=
+for entry in $(echo "$found" | sed 's/func //'); do
+	package=./$(dirname "${entry%:*}")
+	target=${entry##*:}
+	go test -vet=off -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 100x "$package" || failed="$failed $target"
+done
+if [ -n "$failed" ]; then
+	echo "failed:$failed" >&2
+	exit 1
+fi
