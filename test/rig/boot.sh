@@ -9,14 +9,16 @@ set -e
 mount --make-rprivate /
 mount -t tmpfs tmpfs "$1"
 cd "$1"
-mkdir upper work root docker
-[ -z "$3" ] || cp -a "$3/upper" "$3/docker" .
+mkdir upper work root docker containerd
+[ -z "$3" ] || cp -a "$3/upper" "$3/docker" "$3/containerd" .
 exec 3<&-
 mount -t overlay overlay -o lowerdir="$SYSTEM",upperdir=upper,workdir=work root
 
 # Docker's overlays cannot be on an overlay. This keeps them on the same disk.
-mkdir -p root/var/lib/docker
-mount --bind docker root/var/lib/docker
+for store in docker containerd; do
+	mkdir -p root/var/lib/$store
+	mount --bind $store root/var/lib/$store
+done
 
 # It has neither the identity of this host, nor its timers, nor the files of its root.
 id=$(tr -d - </proc/sys/kernel/random/uuid)

@@ -23,7 +23,7 @@ const (
 type hierarchy struct {
 	mount       string
 	controllers string // as options of mount; empty in version 2
-	own         string // the directory of this process's cgroup
+	own         string // the directory of this process's cgroup, or its unifiedParent
 }
 
 // hierarchies returns those in which this process has a cgroup. The lines of the file are NUMBER:CONTROLLERS:PATH.
@@ -40,6 +40,9 @@ func hierarchies() ([]hierarchy, error) {
 			mount = filepath.Join(cgroupMount, "unified")
 		}
 		own := filepath.Join(mount, fields[2])
+		if mount == cgroupMount {
+			own = unifiedParent(own)
+		}
 		if isCgroup(own) {
 			found = append(found, hierarchy{mount: mount, controllers: fields[1], own: own})
 		}
@@ -59,8 +62,8 @@ func isCgroup(directory string) bool {
 	return system.Type == unix.CGROUP_SUPER_MAGIC || system.Type == unix.CGROUP2_SUPER_MAGIC
 }
 
-// cgroups are those of one machine: one in each hierarchy, directly below that of this process. Nothing above them is
-// written to. They have no common parent, so each machine has the default share of the CPU.
+// cgroups are those of one machine: one in each hierarchy, directly below hierarchy.own. They have no common
+// parent of their own, so each machine has the default share of the CPU.
 type cgroups struct {
 	directories []string
 	// table has a line for each, for boot.sh: the directory, the mount point, and the arguments of mount.
@@ -83,6 +86,11 @@ func createCgroups() (*cgroups, error) {
 }
 
 func (c *cgroups) add(h hierarchy) error {
+	if h.mount == cgroupMount { // there is only version 2
+		if err := enableControllers(h.own); err != nil {
+			return err
+		}
+	}
 	directory, err := os.MkdirTemp(h.own, fmt.Sprintf("%s%d-", cgroupPrefix, os.Getpid()))
 	if err != nil {
 		return err
