@@ -75,13 +75,18 @@ func (m *Machine) BlockApt(ctx context.Context) (unblock func() error, _ error) 
 // debian13 returns the directory of that system.
 func debian13(ctx context.Context) (string, error) {
 	return cached("debian13", debian13Script, func(directory string) error {
-		// With its own mounts, a build that is killed leaves no /dev or /proc of this computer in what the next removes.
-		// With its own PIDs, it leaves no process.
-		c := exec.CommandContext(ctx, "unshare", "--mount-proc", "--pid", "--kill-child",
-			"/bin/sh", "-c", debian13Script, "debian13.sh", directory)
-		if output, err := c.CombinedOutput(); err != nil {
-			return fmt.Errorf("build Debian 13 (\"tools/install.sh mmdebstrap\" installs the tool): %w\n%s", err, output)
-		}
-		return nil
+		return buildSystem(ctx, debian13Script, directory)
 	})
+}
+
+// buildSystem runs a script that installs Debian 13 into a directory.
+func buildSystem(ctx context.Context, script string, args ...string) error {
+	// With its own mounts, a build that is killed leaves no /dev or /proc of this computer in what the next removes.
+	// With its own PIDs, it leaves no process.
+	c := exec.CommandContext(ctx, "unshare", "--mount-proc", "--pid", "--kill-child", "/bin/sh", "-c", script, "sh")
+	c.Args = append(c.Args, args...)
+	if output, err := c.CombinedOutput(); err != nil {
+		return fmt.Errorf("build Debian 13 (\"tools/install.sh mmdebstrap\" installs the tool): %w\n%s", err, output)
+	}
+	return nil
 }

@@ -169,9 +169,13 @@ func (m *Machine) InNetwork(f func() error) error {
 
 // Retry calls check until it succeeds. After Timeout, it returns the last error.
 func Retry(ctx context.Context, check func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	return retry(ctx, Timeout, 500*time.Millisecond, check)
+}
+
+func retry(ctx context.Context, timeout, maxDelay time.Duration, check func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for delay := 50 * time.Millisecond; ; delay = min(delay*3/2, 500*time.Millisecond) {
+	for delay := maxDelay / 10; ; delay = min(delay*3/2, maxDelay) {
 		err := check()
 		if err == nil {
 			return nil

@@ -2,8 +2,8 @@
 // registries and an ACME authority. All are real programs in namespaces, with no route to anything else, so that
 // several rigs can run concurrently. It needs root.
 //
-// The hosts limit the CPU and memory of their containers if this computer has those controllers in cgroup v1. In v2, a
-// cgroup that has processes, as that of a test does, cannot pass controllers on.
+// The hosts limit the CPU and memory of their containers, with cgroup v1 or v2. They share this computer's kernel;
+// Virtual is a host with its own.
 package rig
 
 import (
@@ -46,6 +46,10 @@ var servicesScript string
 // Binaries are the paths of our programs. Webapp is examples/webapp, linked statically.
 type Binaries struct{ Asctl, Asserver, Webapp string }
 
+func (b Binaries) install(m *Machine) error {
+	return errors.Join(m.Copy(b.Asctl, "/usr/local/bin/asctl"), m.Copy(b.Asserver, "/usr/local/bin/asserver"))
+}
+
 // Rig is the network 10.0.0.0/24.
 type Rig struct {
 	// Services is the switch and the gateway, and runs the units dns, registry, private and pebble.
@@ -81,7 +85,11 @@ func (r *Rig) prepare(ctx context.Context, binaries Binaries) error {
 	if err != nil {
 		return err
 	}
-	if _, err := r.Services.Run(ctx, servicesScript, RegistryLogin); err != nil {
+	if _, err := r.Services.Run(ctx, `ip link add lan address 02:00:00:00:00:01 type bridge
+		tar -c -C /srv webapp | gzip -1 >/srv/webapp.gz`); err != nil {
+		return err
+	}
+	if _, err := r.Services.Run(ctx, servicesScript, RegistryLogin, "lan"); err != nil {
 		return err
 	}
 	for _, tag := range []string{"1", "2"} {
@@ -97,10 +105,7 @@ func (r *Rig) prepare(ctx context.Context, binaries Binaries) error {
 		return err
 	}
 	_, err = r.You.Run(ctx, "ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; cp "+TrustStore+" pebble-ca.pem")
-	return errors.Join(err,
-		r.You.Copy(binaries.Asctl, "/usr/local/bin/asctl"),
-		r.You.Copy(binaries.Asserver, "/usr/local/bin/asserver"),
-		r.StartAuthority(ctx, 90*24*time.Hour))
+	return errors.Join(err, binaries.install(r.You), r.StartAuthority(ctx, 90*24*time.Hour))
 }
 
 // Close powers off all machines.

@@ -1,13 +1,12 @@
 #!/bin/sh
-# Turns a machine into the switch of a rig, with DNS and two registries, and packs /srv/webapp as a layer.
+# Starts DNS and two registries on an interface of a machine.
 # Inside the rig, the first registry also has the name under which Docker looks for official images.
-# usage: services.sh USER:PASSWORD
+# usage: services.sh USER:PASSWORD INTERFACE
 set -e
 cd /srv
-ip link add lan address 02:00:00:00:00:01 type bridge
-ip address add 10.0.0.1/24 dev lan
-ip address add 10.0.0.2/24 dev lan
-ip link set lan up
+ip address add 10.0.0.1/24 dev "$2"
+ip address add 10.0.0.2/24 dev "$2"
+ip link set "$2" up
 rm -f /etc/resolv.conf
 
 mkdir names
@@ -34,5 +33,3 @@ serve() {
 perl -e 'print "$ARGV[0]:", crypt($ARGV[1], q($2b$04$) . "." x 22), "\n"' "${1%%:*}" "${1#*:}" >htpasswd # bcrypt
 serve registry 10.0.0.1
 serve private 10.0.0.2 'auth: {htpasswd: {realm: rig, path: /srv/htpasswd}}'
-
-tar -c webapp | gzip -1 >webapp.gz

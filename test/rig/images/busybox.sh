@@ -1,0 +1,4 @@
+# shellcheck shell=sh
+settings <<END
+{"Cmd": ["sh"], "Env": ["PATH=/usr/bin"]}
+END
