@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -110,7 +111,10 @@ func (s *Server) Start() error {
 		return err
 	}
 	defer func() { _ = log.Close() }()
-	s.process.Stdout, s.process.Stderr = log, log
+	s.process.Stderr = log
+	// The children inherit this pipe, so Kill waits for them. A new server does not start while one has the shared memory.
+	s.process.Stdout = io.Discard
+	s.process.WaitDelay = 10 * time.Second
 	if err := s.process.Start(); err != nil {
 		return err
 	}
