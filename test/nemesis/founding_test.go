@@ -17,7 +17,7 @@ import (
 // killed, and one of them wiped, at random moments. Each time one cluster comes
 // of it, which keeps what it acknowledges.
 func TestNodesKilledWhileTheyFoundAClusterFoundOne(t *testing.T) {
-	tier.Real(t)
+	tier.Real(t, "nemesis")
 	t.Parallel()
 	seed := *nemesisSeed
 	l := newLane(t, 9, 3, inTheClear, rand.New(rand.NewPCG(seed, 9)))
@@ -31,7 +31,7 @@ func TestNodesKilledWhileTheyFoundAClusterFoundOne(t *testing.T) {
 		}
 	}
 	l.Logf("faults: %v", l.counts)
-	if *nemesisTime >= halfHour && l.counts["killed"] < enough {
+	if *nemesisTime >= fullRun && l.counts["killed"] < enough {
 		l.Errorf("nodes were killed %d times only, want %d", l.counts["killed"], enough)
 	}
 }

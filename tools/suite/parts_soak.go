@@ -97,7 +97,7 @@ func hostParts() []part {
 		marked("compose", rig, django, queues, lxd, "mariadbd nginx mmdebstrap"),
 		marked("front-door", rig, "mmdebstrap"),
 		marked("debian13", rig, "mmdebstrap"),
-		marked("kernel", rig, "mmdebstrap qemu-system-x86_64 qemu-img mkfs.ext4"),
+		marked("kernel", rig, "mmdebstrap qemu-system-x86_64 mkfs.ext4"),
 		marked("packages", packaging, "mmdebstrap postgres prometheus"),
 		marked("demos", lxd, guests),
 	}
