@@ -23,7 +23,7 @@ const takeoverGrace = 13 * time.Second
 // TestNodesLeftBehindByARecoveryMakeNoMachines recovers a cluster from one node, again and again. Each time the other two
 // return with their old data and elect a leader, whose machines are all gone.
 func TestNodesLeftBehindByARecoveryMakeNoMachines(t *testing.T) {
-	tier.Real(t)
+	tier.Real(t, "nemesis")
 	t.Parallel()
 	l := newLane(t, 10, 3, inTheClear, rand.New(rand.NewPCG(*nemesisSeed, 10)))
 	l.startAll()
