@@ -80,7 +80,7 @@ func (h *host) unitHidesOnlyProcesses() {
 func (h *host) applyCompose() {
 	h.you("asctl apply -f compose.yaml --wait")
 	h.you(inDB+"sh -c 'echo milk >/data/note; cat /proc/1/attr/current'", `^docker-default \(enforce\)$`)
-	h.you(readNote, "^milk$")
+	h.await(readNote, "^milk$")
 }
 
 // hostKillIsReported has the host's kernel act as if it had no memory left. Only the container's cgroup tells that its
@@ -131,6 +131,6 @@ func (h *host) reboot() {
 func (h *host) deniedSignals() {
 	h.on("sysctl kernel.apparmor_restrict_unprivileged_unconfined=1; apparmor_parser -R /etc/apparmor.d/runc")
 	h.you("asctl apply -f denied.yaml --wait")
-	h.you("asctl -n denied instance exec files -- wget -qO- http://files:8080/passwd", "^root:")
-	h.on("journalctl -q -u asserver | grep relay", "Permission denied.*load its profile runc")
+	h.await("asctl -n denied instance exec client -- wget -qO- http://files:8080/passwd", "^root:")
+	h.await("ssh h1 journalctl -q -u asserver | grep relay", "Permission denied.*load its profile runc")
 }

@@ -4,3 +4,6 @@ services:
     image: busybox:1
     command: [httpd, -f, -p, "8080", -h, /etc]
     expose: [8080]
+  client:
+    image: busybox:1
+    command: [sleep, "3600"]
