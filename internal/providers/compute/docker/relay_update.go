@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
@@ -90,10 +91,16 @@ func (e *engine) relayFailed(r relay, problem string) error {
 // unlessRelayExited returns why the relay does not run, or else the error.
 func (e *engine) unlessRelayExited(ctx context.Context, id string, r relay, err error) error {
 	c, _ := e.inspect(ctx, id)
-	if c != nil && c.State.ExitCode != 0 {
-		return e.relayFailed(r, fmt.Sprintf("has exited with status %d%s", c.State.ExitCode, e.lastWords(ctx, c)))
+	const killed = "host %s: the relay of %s was killed%s, and is started again"
+	switch {
+	case c == nil || c.State.ExitCode == 0:
+		return err
+	case c.State.OOMKilled:
+		return providers.Errorf(providers.Failed, killed, e.host, r.name, " for lack of memory")
+	case c.State.ExitCode == 128+int(syscall.SIGKILL): // also by a removal that has outlasted its call
+		return providers.Errorf(providers.Failed, killed, e.host, r.name, "")
 	}
-	return err
+	return e.relayFailed(r, fmt.Sprintf("has exited with status %d%s", c.State.ExitCode, e.lastWords(ctx, c)))
 }
 
 func (e *engine) writeRelayFile(ctx context.Context, id string, r relay) error {
