@@ -30,6 +30,8 @@ services:
     expose: [8080]
     environment: {KEY: page}
     deploy: {replicas: 2}
+    depends_on:
+      migrate: {condition: service_completed_successfully}
     x-as: {hostnames: [shop.example.com]}
 volumes:
   data:
