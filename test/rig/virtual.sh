@@ -22,7 +22,7 @@ fetch() {
 add() {
 	mkdir -p srv/apt/lists/partial srv/apt/archives/partial
 	keys=$PWD/usr/share/keyrings/debian-archive-keyring.gpg
-	echo "deb [signed-by=$keys] ${mirror:-http://deb.debian.org/debian} $1 main" >srv/apt/sources.list
+	echo "deb [signed-by=$keys] ${mirror:?apt knows no mirror of Debian: run apt-get update} $1 main" >srv/apt/sources.list
 	shift
 	fetch update
 	fetch install --download-only --no-install-recommends "$@"
