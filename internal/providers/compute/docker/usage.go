@@ -47,7 +47,7 @@ const (
 	statsCalls = 64
 )
 
-// usage measures each running container since the last call. It reads the control groups of containers that the node
+// usage measures each running container since the last call. It reads the cgroups of containers that the node
 // can see, for less than a tenth of the cost, and asks the engine about others, but not at each call.
 func (e *engine) usage(ctx context.Context, cluster string) ([]providers.Usage, error) {
 	containers, err := e.lastOwned(ctx, cluster)
