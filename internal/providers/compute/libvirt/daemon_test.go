@@ -54,14 +54,14 @@ func TestADaemonWithOtherDataIsAnotherStore(t *testing.T) {
 	}
 	// The open connection may learn of its end only by the first call that fails.
 	_, _ = p.List(t.Context(), testHost, "main")
-	_, err = p.List(t.Context(), testHost, "main")
-	contracttest.WantError(t, err, providers.Unavailable, "host v1: connect to libvirt")
+	_, whileDown := p.List(t.Context(), testHost, "main")
 	if err := d.StartDaemon(); err != nil {
 		t.Fatal(err)
 	}
 	if err := d.Begin(); err != nil { // the test driver has forgotten everything
 		t.Fatal(err)
 	}
+	contracttest.WantError(t, whileDown, providers.Unavailable, "host v1: connect to libvirt")
 	after, err := p.List(t.Context(), testHost, "main")
 	if err != nil || after.Store == before.Store || after.Store == "" {
 		t.Errorf("store %q became %q, error %v", before.Store, after.Store, err)

@@ -2,6 +2,7 @@ package libvirt
 
 import (
 	"errors"
+	"net"
 	"slices"
 	"syscall"
 
@@ -20,6 +21,13 @@ func hasCode(err error, codes ...libvirt.ErrorNumber) bool {
 // looks for what has the name.
 func alreadyExists(err error) bool {
 	return hasCode(err, libvirt.ErrOperationFailed, libvirt.ErrDomExist, libvirt.ErrStorageVolExist)
+}
+
+// connectionFailed reports whether a call failed because its connection did. go-libvirt may still report the
+// connection as open then.
+func connectionFailed(err error) bool {
+	_, isOfSocket := errors.AsType[*net.OpError](err)
+	return isOfSocket || errors.Is(err, libvirt.ErrInterrupted) || errors.Is(err, syscall.EINVAL)
 }
 
 // classOf returns the class of an error of a call. Errors that say nothing about the cause may be about a call that has

@@ -37,8 +37,10 @@ func connected[T any](ctx context.Context, h *host, fn func(*session) (T, error)
 	}
 	stop := context.AfterFunc(ctx, s.cut)
 	result, err = fn(s)
-	if stop() {
+	if stop() && !connectionFailed(err) {
 		h.keep(s)
+	} else {
+		s.cut()
 	}
 	return result, err
 }
