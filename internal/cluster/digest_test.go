@@ -87,7 +87,8 @@ func TestTheDataOfANodeWhoseStateDiffersIsKeptUntilItVotesAgain(t *testing.T) {
 	tier.Long(t)
 	dirs := map[string]string{}
 	c := clustertest.New(t, clustertest.Options{TCP: true, Configure: func(cfg *cluster.Config) {
-		cfg.DigestEvery, dirs[cfg.NodeID] = time.Second, cfg.DataDir
+		// Nodes compare once a second. At the same period, they could always do so before the others' digests arrive.
+		cfg.DigestEvery, dirs[cfg.NodeID] = 2*time.Second, cfg.DataDir
 	}})
 	c.Write(put("x", "1"))
 	c.WaitApplied()
