@@ -15,5 +15,8 @@ export RAPID_SEED="${RAPID_SEED:-1}" RAPID_CHECKS="${RAPID_CHECKS:-50}"
 # A program with the race detector would sleep for a second when it exits.
 export GORACE="${GORACE:-atexit_sleep_ms=0}"
 
+# Some tests build programs in a network namespace of their own, where Go cannot fetch a module.
+go mod download
+
 GOGC=400 go build -o bin/as-suite ./tools/suite
 exec bin/as-suite "$@"

@@ -117,7 +117,6 @@ func outsideParts() []part {
 		marked("comparisons", servers),
 		marked("clouds", lxd),
 		{name: "openstack", programs: words("curl ip"), steps: []step{
-			{name: "modules", command: words("go mod download")}, // the tests have no network
 			{command: words("tools/openstack/run.sh"), tiers: words("openstack"), flags: twoAtATime},
 		}},
 		{name: "dialects", programs: words("aws-clients python3-boto3 prometheus ip"), steps: []step{{
