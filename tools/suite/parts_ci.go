@@ -97,7 +97,8 @@ func staticParts() []part {
 		{name: "lint", computes: true, programs: programs("node console-modules"), steps: []step{
 			{name: "checks", command: words("make --no-print-directory lint")},
 		}},
-		{name: "release", computes: true, steps: []step{archives("linux/amd64 darwin/arm64")}},
+		// Each archive has asserver for both of these platforms, so they need the least further compilation.
+		{name: "release", computes: true, steps: []step{archives("linux/amd64 linux/arm64")}},
 	}
 }
 

@@ -39,7 +39,7 @@ func computingParts() []part {
 		{name: "reasons", computes: true, steps: []step{plan("reasons", "-sim.reasons")}},
 		raced("raced-state", "internal/scheduler internal/fsm internal/metrics"),
 		raced("raced-virtual", "test/cluster/virtual"),
-		{name: "platforms", computes: true, steps: []step{archives("linux/arm64 darwin/amd64")}},
+		{name: "platforms", computes: true, steps: []step{archives("darwin/amd64 darwin/arm64")}},
 	}
 }
 
