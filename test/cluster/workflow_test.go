@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -65,6 +66,12 @@ func TestWorkflowIsInTheEventLogInOrder(t *testing.T) {
 	}
 
 	t.Log("scale-in")
+	// This cooldown counts from the drain, and is logged only if it outlasts the removal of the machines.
+	w.must("lengthen the cooldown", func(ctx context.Context, a api) error {
+		longer := &pb.Group{Name: groupName("web"), DefaultCooldown: seconds(300)}
+		_, err := a.groups.UpdateGroup(ctx, &pb.UpdateGroupRequest{Group: longer})
+		return err
+	})
 	begin = w.feed.last()
 	load.set(5)
 	cooled = w.feed.await(begin, "cooldown after the scale-in", of("web", pb.Event_COOLDOWN_STARTED))
