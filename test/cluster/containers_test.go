@@ -57,7 +57,10 @@ func (d *docker) follow(ctx context.Context, started func(name string)) error {
 	for {
 		select {
 		case e := <-stream.Messages:
-			started(e.Actor.Attributes["name"])
+			// Each new leader probes the host with a container, which is no machine.
+			if name := e.Actor.Attributes["name"]; name != "as-probe" {
+				started(name)
+			}
 		case err := <-stream.Err:
 			return err
 		}
