@@ -247,10 +247,15 @@ func (r *Rig) StartAuthority(ctx context.Context, lifetime time.Duration) error 
 		configuration); err != nil {
 		return err
 	}
-	return Retry(ctx, func() error {
+	err := Retry(ctx, func() error {
 		_, err := r.You.Run(ctx, "curl -fsS https://acme.example.com:15000/roots/0 >>"+TrustStore)
 		return err
 	})
+	if err != nil {
+		state, _ := r.Services.Run(ctx, "ip -brief link; journalctl --no-pager -n 40 -u dns -u pebble")
+		return fmt.Errorf("%w\n%s", err, state)
+	}
+	return nil
 }
 
 // Logins returns the hosts as arguments of "asctl cluster up".

@@ -13,7 +13,9 @@ mkdir names
 official=registry-1.docker.io
 printf '10.0.0.1 acme.example.com registry.example.com %s\n10.0.0.2 private.example.com\n' $official |
 	tee names/services >>/etc/hosts
-systemd-run -u dns -p Type=forking dnsmasq --conf-file=/dev/null --no-resolv --no-hosts --local=/#/ --addn-hosts=/srv/names
+# dnsmasq forks twice. If systemd took the first child for the main process, it would stop the unit at that one's exit.
+systemd-run -u dns -p Type=forking -p GuessMainPID=no \
+	dnsmasq --conf-file=/dev/null --no-resolv --no-hosts --local=/#/ --addn-hosts=/srv/names
 
 issue() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 "$@"; }
 issue -out ca.pem -keyout ca-key.pem -subj /CN=rig
