@@ -64,7 +64,8 @@ func realParts() []part {
 			}},
 		},
 		{name: "clusters", programs: programs(besideNodes, packaging, lxd, queues), steps: []step{
-			{name: "hosts", tiers: real, packages: words("test/setup"), flags: twoAtATime, beside: true},
+			// Each of a rig's machines has the CPU share of a whole step, so nodes beside them would starve.
+			{name: "hosts", tiers: real, packages: words("test/setup"), flags: twoAtATime},
 			{name: "nodes", race: true, tiers: words("real unit"), packages: words("test/cluster"), flags: twoAtATime},
 			{
 				name: "engines, clouds and packages", tiers: real, flags: words("-count=1 -p 3 -parallel 2"),
