@@ -39,7 +39,7 @@ func LoadAs(ctx context.Context, engine *client.Client, program, image, architec
 	return load(ctx, engine, layer, image, architecture, fmt.Sprintf(`{"Entrypoint": [%q]}`, "/"+filepath.Base(program)))
 }
 
-// load makes an image of one layer, with the configuration in JSON.
+// load makes an image of one layer, with the configuration in JSON. Podman builds only on a layer that has a history.
 func load(ctx context.Context, engine *client.Client, layer []byte, image, architecture, config string) error {
 	if !strings.Contains(filepath.Base(image), ":") {
 		image += ":latest"
@@ -49,7 +49,7 @@ func load(ctx context.Context, engine *client.Client, layer []byte, image, archi
 	for name, content := range map[string][]byte{
 		"layer.tar":     layer,
 		"manifest.json": fmt.Appendf(nil, `[{"Config": "config.json", "RepoTags": [%q], "Layers": ["layer.tar"]}]`, image),
-		"config.json": fmt.Appendf(nil, `{"architecture": %q, "os": "linux", "config": %s,
+		"config.json": fmt.Appendf(nil, `{"architecture": %q, "os": "linux", "config": %s, "history": [{"created_by": "load"}],
 			"rootfs": {"type": "layers", "diff_ids": ["sha256:%x"]}}`, architecture, config, sha256.Sum256(layer)),
 	} { // memory does not fail
 		_ = w.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: int64(len(content))})
