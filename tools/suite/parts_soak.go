@@ -83,8 +83,10 @@ func engineParts() []part {
 			{command: newest, tiers: words("real docker"), packages: words(dockerProvider), flags: twoAtATime},
 		}},
 		{name: "containerd", programs: programs(forProvider), steps: []step{
-			{name: "provider", command: withStore, tiers: words("real docker containerd"), packages: words(dockerProvider), flags: twoAtATime},
-			{name: "clusters", command: withStore, tiers: words("containerd"), except: words(dockerProvider), flags: twoAtATime},
+			{command: withStore, tiers: words("real docker containerd"), packages: words(dockerProvider), flags: twoAtATime},
+		}},
+		{name: "containerd-clusters", programs: programs(forProvider), steps: []step{
+			{command: withStore, tiers: words("containerd"), except: words(dockerProvider), flags: twoAtATime},
 		}},
 	}
 }
