@@ -52,15 +52,15 @@ func (d *docker) configure(socket string) (provider string, configuration *pb.Co
 
 func (d *docker) socket() string { return d.Path("socket") }
 
+// ofInstances leaves out the container with which each new leader probes the host.
+func ofInstances() client.Filters { return client.Filters{}.Add("label", "as.instance") }
+
 func (d *docker) follow(ctx context.Context, started func(name string)) error {
-	stream := d.Client.Events(ctx, client.EventsListOptions{Filters: client.Filters{}.Add("event", "start")})
+	stream := d.Client.Events(ctx, client.EventsListOptions{Filters: ofInstances().Add("event", "start")})
 	for {
 		select {
 		case e := <-stream.Messages:
-			// Each new leader probes the host with a container, which is no machine.
-			if name := e.Actor.Attributes["name"]; name != "as-probe" {
-				started(name)
-			}
+			started(e.Actor.Attributes["name"])
 		case err := <-stream.Err:
 			return err
 		}
@@ -68,7 +68,7 @@ func (d *docker) follow(ctx context.Context, started func(name string)) error {
 }
 
 func (d *docker) list() (machines []string, err error) {
-	found, err := d.Client.ContainerList(context.Background(), client.ContainerListOptions{All: true})
+	found, err := d.Client.ContainerList(context.Background(), client.ContainerListOptions{All: true, Filters: ofInstances()})
 	if err != nil {
 		return nil, err
 	}
