@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -20,6 +21,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/internal/secret"
 	"github.com/asctl/as/test/tier"
 )
@@ -66,8 +68,8 @@ func TestAPullSecretOpensAPrivateRegistry(t *testing.T) {
 	d, ctx := sharedDaemon(t), t.Context()
 	host := d.privateRegistry(t)
 	r := &remoteImage{daemon: d, name: host + "/shop:1"}
-	_, err := d.Client.ImageTag(ctx, client.ImageTagOptions{Source: testImage, Target: r.name})
-	succeed(t, err)
+	// The shared image stays one that was never pulled, as other tests need it.
+	succeed(t, dockertest.LoadAs(ctx, d.Client, d.Path("machine"), r.name, runtime.GOARCH))
 	owner, err := newLogin(host, "as:"+registryPassword, "")
 	succeed(t, err)
 	push, err := d.Client.ImagePush(ctx, r.name, client.ImagePushOptions{RegistryAuth: owner.header})
