@@ -17,7 +17,7 @@ mmdebstrap --mode=root --variant=apt --include=$installed --skip=cleanup/apt/lis
 	--customize-hook='mkdir -p "$1/srv/packages/partial"' \
 	--chrooted-customize-hook="apt-get install -qy --download-only --no-install-recommends \
 		-o Dir::Cache::archives=/srv/packages $offered" \
-	trixie "$root" "${mirror:-http://deb.debian.org/debian}"
+	trixie "$root" ${mirror:+"$mirror"}
 
 cd "$root/srv/packages"
 # The package apparmor is empty, because the real one may load profiles into this computer's kernel.
