@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -80,7 +81,8 @@ type Node struct {
 	Data                           string // the data directory
 
 	options Options
-	command []string // what starts a program on the node's host
+	secure  *http.Transport // keeps its connections: on a busy machine a handshake can outlast a request's timeout
+	command []string        // what starts a program on the node's host
 	mu      sync.Mutex
 	cmd     *exec.Cmd
 	ended   chan struct{} // closed when cmd has been waited for
@@ -111,6 +113,7 @@ func New(o Options) (*Cluster, error) {
 			ID: fmt.Sprintf("n%d", i+1), options: o,
 			GRPC: addresses[4*i], HTTP: addresses[4*i+1], Raft: addresses[4*i+2], Balancer: addresses[4*i+3],
 			Shared: o.Dir, Dir: filepath.Join(o.Dir, fmt.Sprintf("n%d", i+1)),
+			secure: &http.Transport{TLSClientConfig: o.TLS, IdleConnTimeout: time.Minute},
 		}
 		n.Data = filepath.Join(n.Dir, "data")
 		if o.Hosts != nil {

@@ -30,9 +30,7 @@ func (n *Node) caller() (*http.Client, string) {
 	if n.options.TLS == nil {
 		return client, "http://"
 	}
-	return &http.Client{
-		Timeout: client.Timeout, Transport: &http.Transport{TLSClientConfig: n.options.TLS, DisableKeepAlives: true},
-	}, "https://"
+	return &http.Client{Timeout: client.Timeout, Transport: n.secure}, "https://"
 }
 
 // Get reads a REST path of the node and decodes the response into answer. If answer is nil,
