@@ -3,31 +3,10 @@ package autoscaling
 import (
 	"encoding/json"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 )
-
-// VolumeHome records the host that has the data of a named volume. It outlasts the group.
-type VolumeHome struct {
-	Provider string `cbor:"1,keyasint,omitempty"`
-	Name     string `cbor:"2,keyasint,omitempty"`
-	Host     string `cbor:"3,keyasint,omitempty"`
-	// Store is the host's. With another one, the host has lost its data. Without one, Host is only where a launch was
-	// placed, and the engines have not confirmed it.
-	Store string `cbor:"4,keyasint,omitempty"`
-	// Group is the exclusive group that mounted the volume last, or one of those that share it.
-	Group UID `cbor:"5,keyasint,omitempty"`
-	// Released lets the next launch go elsewhere if this host cannot take it.
-	Released bool `cbor:"6,keyasint,omitempty"`
-	// Namespace is set for a shared volume. All groups of that namespace which list the volume follow the record.
-	Namespace string `cbor:"7,keyasint,omitempty" level:"4"`
-}
-
-// IsOn reports whether the host has the volume's data.
-func (v *VolumeHome) IsOn(h *Host) bool {
-	sameStore := v.Store == "" || v.Store == h.Store
-	return v.Host == h.ID && sameStore
-}
 
 // Volumes returns the named volumes of a provider_config, and whether each is writable. Its key "volumes" has
 // NAME:PATH, with :ro or :rw or neither.
@@ -45,6 +24,23 @@ func Volumes(providerConfig []byte) map[string]bool {
 		}
 	}
 	return writable
+}
+
+// Inherits reports whether a machine of the version may get the volume that its group had at the path before: the
+// version names none there, and does not list the path in "disposablePaths".
+func (v *ConfigurationVersion) Inherits(target string) bool {
+	var config struct {
+		Volumes         []string `json:"volumes"`
+		DisposablePaths []string `json:"disposablePaths"`
+	}
+	_ = json.Unmarshal(v.Template.ProviderConfig, &config) // an empty one names nothing
+	taken := config.DisposablePaths
+	for _, volume := range config.Volumes {
+		if parts := strings.Split(volume, ":"); len(parts) > 1 {
+			taken = append(taken, parts[1])
+		}
+	}
+	return !slices.ContainsFunc(taken, func(other string) bool { return path.Clean(other) == target })
 }
 
 // WritableVolumes returns the names of the volumes that machines of the version write, in order. v may be nil.

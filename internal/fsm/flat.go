@@ -21,6 +21,7 @@ type flatTables struct {
 	certificates table[string, *autoscaling.Certificate]
 	acmeAccounts table[string, *autoscaling.ACMEAccount]
 	volumeHomes  table[string, *autoscaling.VolumeHome]  // by provider, volume
+	volumeMounts table[string, *autoscaling.VolumeHome]  // by the namespace and group of Mount, provider, volume
 	volumeOwners table[string, *autoscaling.VolumeOwner] // by provider, volume, host
 	alertLedgers table[string, *autoscaling.AlertLedger] // by target
 	tokens       table[string, *autoscaling.Token]

@@ -1,6 +1,9 @@
 package providers
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Volume is a named volume of a host.
 type Volume struct {
@@ -10,7 +13,27 @@ type Volume struct {
 	SizeBytes *int64
 	// Kept is set if the provider keeps the volume for a path that an image declares; see VolumeKeeper.
 	Kept *KeptVolume
+	// LastMount is set if an exclusive group gets the volume on this host without naming it, where its image declares the
+	// path. That group wrote it last of all exclusive ones, and has had no other volume at the path since.
+	LastMount  *VolumeMount
+	CreateTime time.Time // zero: unknown
+	Mark       VolumeMark
 }
+
+// VolumeMount is a path in the machines of a group.
+type VolumeMount struct {
+	Group string // full resource name
+	Path  string
+}
+
+// VolumeMark says that a volume does not have the current data. No machine is created or started with such a volume.
+type VolumeMark string
+
+// The marks of a move.
+const (
+	VolumeIncomplete VolumeMark = "incomplete" // its target, until the copy is whole
+	VolumeReplaced   VolumeMark = "replaced"   // its source, afterwards
+)
 
 // VolumeUser is a machine that mounts a volume, whoever has created it.
 type VolumeUser struct {
@@ -31,6 +54,9 @@ type VolumeUser struct {
 type VolumeQuery struct {
 	Names []string // only these volumes; empty: all
 	Sizes bool     // costly: the host reads every directory of every volume
+	// MountedIn is the id of a cluster. It selects, besides Names and in place of all, the volumes with a LastMount that
+	// holds for the groups of that cluster. Without it, LastMount may be that of any cluster.
+	MountedIn string
 }
 
 // VolumeLister is implemented by compute providers whose machines mount named volumes of their hosts.

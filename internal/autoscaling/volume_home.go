@@ -1,0 +1,55 @@
+package autoscaling
+
+// VolumeHome records the host that has the data of a volume. It outlasts the group. Package volumes has its states.
+type VolumeHome struct {
+	Provider string `cbor:"1,keyasint,omitempty"`
+	Name     string `cbor:"2,keyasint,omitempty"`
+	Host     string `cbor:"3,keyasint,omitempty"`
+	// Store is the host's. With another one, the host has lost its data. Without one, Host is only where a launch was
+	// placed, and the engines have not confirmed it.
+	Store string `cbor:"4,keyasint,omitempty"`
+	// Group is the exclusive group that mounted the volume last, or one of those that share it.
+	Group UID `cbor:"5,keyasint,omitempty"`
+	// Released lets the next launch go elsewhere if this host cannot take it.
+	Released bool `cbor:"6,keyasint,omitempty"`
+	// Namespace is set for a shared volume. All groups of that namespace which list the volume follow the record.
+	Namespace string `cbor:"7,keyasint,omitempty" level:"4"`
+	// Mount is where an exclusive group had the volume last. A group of that name gets it there without naming it.
+	Mount VolumeMount `cbor:"8,keyasint,omitempty" level:"5"`
+	// Kept is set if the provider has created the volume for a path that an image declares.
+	Kept bool `cbor:"9,keyasint,omitempty" level:"5"`
+	// Left is set once the group of Mount has served without the volume.
+	Left bool `cbor:"10,keyasint,omitempty" level:"5"`
+	// Doubt is set if the volume was created while hosts were silent, until none of them has one of that name.
+	Doubt *VolumeDoubt `cbor:"11,keyasint,omitempty" level:"5"`
+	// Move is set while the volume is copied to another host. No group that follows it starts meanwhile.
+	Move *VolumeMove `cbor:"12,keyasint,omitempty" level:"5"`
+}
+
+// VolumeMount is a path of a group. It has the group's name, because it also holds for a successor of that name.
+type VolumeMount struct {
+	Namespace string `cbor:"1,keyasint,omitempty" level:"5"`
+	Group     string `cbor:"2,keyasint,omitempty" level:"5"`
+	Path      string `cbor:"3,keyasint,omitempty" level:"5"`
+}
+
+// VolumeDoubt says where the data of a new volume may really be.
+type VolumeDoubt struct {
+	// Hosts are those that have not responded since, or have a volume of that name, in order.
+	Hosts []string `cbor:"1,keyasint,omitempty" level:"5"`
+	// Copies are the new volume and its namesakes, once there is one.
+	Copies []VolumeCopy `cbor:"2,keyasint,omitempty" level:"5"`
+}
+
+// VolumeCopy is what a host has reported about a volume.
+type VolumeCopy struct {
+	Host       string `cbor:"1,keyasint,omitempty" level:"5"`
+	SizeBytes  int64  `cbor:"2,keyasint,omitempty" level:"5"` // -1: unknown
+	CreateTime Time   `cbor:"3,keyasint,omitempty" level:"5"`
+}
+
+// IsOn reports whether the host has the volume's data.
+func (v *VolumeHome) IsOn(h *Host) bool {
+	sameStore := v.Store == "" || v.Store == h.Store
+	return v.Host == h.ID && sameStore
+}
