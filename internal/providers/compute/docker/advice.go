@@ -2,7 +2,6 @@ package docker
 
 import (
 	"fmt"
-	"path"
 	"regexp"
 
 	"github.com/moby/moby/api/types/container"
@@ -43,12 +42,9 @@ func (e *engine) remarks() (remarks []providers.Remark) {
 		remark := providers.Remark{
 			Instance: c.owner.instance, CheckNeverRuns: e.inspected[c.ID].machine.Check == providers.CheckNeverRuns,
 		}
-		mounts := volumeMounts(c.Mounts)
-		for _, m := range mounts {
-			if isUnnamed(m.Source) && !m.ReadOnly {
-				v := providers.KeptVolume{Name: m.Source, Path: path.Clean(m.Target)}
-				v.Below, _ = placeOf(v.Path, mounts)
-				remark.Unnamed = append(remark.Unnamed, v)
+		for _, r := range mountsOf(writer{}, c.Labels, c.Mounts) {
+			if isUnnamed(r.volume) {
+				remark.Unnamed = append(remark.Unnamed, providers.KeptVolume{Name: r.volume, Path: r.path, Below: r.below})
 			}
 		}
 		if remark.CheckNeverRuns || len(remark.Unnamed) > 0 {

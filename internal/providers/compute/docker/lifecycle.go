@@ -145,6 +145,7 @@ func (e *engine) start(ctx context.Context, fence providers.Fence, instance stri
 		if failure != nil {
 			return providers.Machine{}, e.notStarted(failure, h)
 		}
+		e.recordStart(ctx, h.container)
 	}
 	return e.report(ctx, h.container, h.last())
 }
@@ -242,8 +243,13 @@ func (e *engine) remove(ctx context.Context, h holding) error {
 	if err != nil {
 		return err
 	}
-	options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: h.last().machine == "" && !hasKept}
-	return e.removeContainer(ctx, h.container.ID, options)
+	isAdopted := h.last().machine != ""
+	options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: !isAdopted && !hasKept}
+	err = e.removeContainer(ctx, h.container.ID, options)
+	if err == nil && hasKept && !isAdopted {
+		e.removeDisposable(ctx, h.container)
+	}
+	return err
 }
 
 func (e *engine) removeContainer(ctx context.Context, id string, options client.ContainerRemoveOptions) error {

@@ -51,51 +51,103 @@ func (e *engine) declaredVolumes(ctx context.Context, image string) ([]string, e
 }
 
 // mountsFor returns the volumes of a new container: those that its specification names, and the kept ones that lie in
-// them. An exclusive one also gets a kept volume for each other path that its image declares, where the engine would
-// create an empty one.
+// them. An exclusive one also gets a volume for each other path that its image declares, where the engine would create
+// an empty one. Disposable paths are left to the engine.
 func (e *engine) mountsFor(ctx context.Context, cluster string, spec providers.MachineSpec) ([]mount.Mount, error) {
-	named := namedMounts(spec)
-	if len(named) == 0 && !spec.Exclusive {
+	x, _ := extrasOf(spec) // was validated
+	c := mountChoice{
+		engine: e, by: writer{cluster, spec.Group}, image: spec.Image, disposable: x.DisposablePaths,
+		chosen: namedMounts(spec),
+	}
+	if spec.Exclusive {
+		return c.forExclusive(ctx)
+	}
+	if len(c.chosen) == 0 {
 		return nil, nil
 	}
-	by := writer{cluster, spec.Group}
-	if spec.Exclusive {
-		if err := e.recordGroup(ctx, by); err != nil {
-			return nil, err
-		}
-	}
-	records, err := e.mountRecords(ctx)
+	h, err := e.readMounts(ctx, cluster)
 	if err != nil {
 		return nil, err
 	}
-	records = records.ownFirst(by)
-	mounts := records.withKept(named)
-	if !spec.Exclusive {
-		return mounts, nil
+	c.records = h.records
+	return c.withKept(), nil
+}
+
+// mountChoice chooses the volumes of one container.
+type mountChoice struct {
+	engine     *engine
+	by         writer
+	image      string
+	disposable disposablePaths
+	records    mountRecords
+	chosen     []mount.Mount // without the kept volumes that come with these
+}
+
+func (c *mountChoice) forExclusive(ctx context.Context) ([]mount.Mount, error) {
+	if err := c.readRecords(ctx); err != nil {
+		return nil, err
 	}
-	for _, m := range named {
-		if err := e.checkReplacesNoKept(ctx, records, by, m); err != nil {
+	for _, m := range c.chosen {
+		if err := c.checkReplacesNoKept(ctx, m); err != nil {
 			return nil, err
 		}
 	}
-	declared, err := e.declaredVolumes(ctx, spec.Image)
+	declared, err := c.engine.declaredVolumes(ctx, c.image)
 	if err != nil {
 		return nil, err
 	}
 	for _, target := range declared {
-		if mountAt(mounts, target) != nil {
+		if mountAt(c.chosen, target) != nil || c.disposable.contains(target) {
 			continue
 		}
-		m := mount.Mount{Type: mount.TypeVolume, Source: newKeptName(spec.Group), Target: target}
-		isOwn := func(r mountRecord) bool { return by.is(r.writer) && r.path == target && r.below == "" }
-		if r := records.newestKept(isOwn); r != nil {
-			m.Source = r.volume
-		} else if err := e.checkHidesNoFiles(ctx, spec.Image, target, mounts); err != nil {
+		if err := c.chooseAt(ctx, target); err != nil {
 			return nil, err
 		}
-		mounts = records.withKept(append(mounts, m))
 	}
-	return mounts, nil
+	return c.withKept(), nil
+}
+
+func (c *mountChoice) readRecords(ctx context.Context) error {
+	containers, err := c.engine.allContainers(ctx)
+	if err != nil {
+		return err
+	}
+	if err := c.engine.recordGroup(ctx, c.by, containers); err != nil {
+		return err
+	}
+	h, err := c.engine.readMounts(ctx, c.by.cluster)
+	if err != nil {
+		return err
+	}
+	err = h.catchUp(ctx, containers)
+	c.records = h.records
+	return err
+}
+
+// chooseAt gives a declared path the volume that the group had there, or a new one. If the group has changed the volume
+// above the path, a kept volume that lies in that one counts as named.
+func (c *mountChoice) chooseAt(ctx context.Context, target string) error {
+	mounts := c.withKept()
+	below, _ := placeOf(target, mounts)
+	last := c.records.lastAt(c.by, target)
+	isInSamePlace := last != nil && last.below == below
+	if inner := mountAt(mounts, target); inner != nil {
+		wasReplaced := isInSamePlace && last.volume != inner.Source
+		if !wasReplaced {
+			return nil
+		}
+	}
+	m := mount.Mount{Type: mount.TypeVolume, Source: newKeptName(c.by.group), Target: target}
+	if last != nil {
+		m.Source = last.volume
+	}
+	c.chosen = append(c.chosen, m)
+	place := c.records.placeOfKept(m.Source)
+	isKeptForGroup := place != nil && place.below == ""
+	if isInSamePlace || isKeptForGroup {
+		return nil
+	}
+	return c.engine.checkHidesNoFiles(ctx, c.image, target, mounts)
 }
 
 // newKeptName returns a name that the editors of other groups cannot guess.
@@ -105,18 +157,19 @@ func newKeptName(group string) string {
 	return fmt.Sprintf("kept-%s-%x", path.Base(group), random)
 }
 
-// withKept adds the kept volumes that lie in the mounted ones, at any depth, unless another volume has their path.
-func (records mountRecords) withKept(mounts []mount.Mount) []mount.Mount {
-	mounts = slices.Clone(mounts)
+// withKept returns the chosen volumes, and the kept ones that lie in them, at any depth, unless their path has another.
+func (c *mountChoice) withKept() []mount.Mount {
+	places := c.records.keptPlaces(c.by)
+	mounts := slices.Clone(c.chosen)
 	for n := 0; n < len(mounts); n++ { // ends, because no kept volume is added twice
 		outer := mounts[n]
-		for _, r := range records {
-			if r.below != outer.Source || !isUnnamed(r.volume) {
+		for _, r := range places {
+			if r.below != outer.Source {
 				continue
 			}
 			target := path.Join(outer.Target, r.within)
 			isMounted := slices.ContainsFunc(mounts, func(m mount.Mount) bool { return m.Source == r.volume })
-			if !isMounted && mountAt(mounts, target) == nil {
+			if !isMounted && mountAt(mounts, target) == nil && !c.disposable.contains(target) {
 				mounts = append(mounts, mount.Mount{
 					Type: mount.TypeVolume, Source: r.volume, Target: target, ReadOnly: outer.ReadOnly,
 				})
@@ -128,24 +181,25 @@ func (records mountRecords) withKept(mounts []mount.Mount) []mount.Mount {
 
 // checkReplacesNoKept refuses a named volume at the path of a kept one, if it cannot have that one's data: it is new,
 // or was mounted above or below that path. A mount that the group has had before is allowed, as for a rollback.
-func (e *engine) checkReplacesNoKept(ctx context.Context, records mountRecords, by writer, m mount.Mount) error {
+func (c *mountChoice) checkReplacesNoKept(ctx context.Context, m mount.Mount) error {
 	target := path.Clean(m.Target)
-	isKnown := func(r mountRecord) bool { return by.is(r.writer) && r.path == target && r.volume == m.Source }
-	kept := records.newestKept(func(r mountRecord) bool {
-		isRelated := by.is(r.writer) || r.below == m.Source
-		return isRelated && r.path == target
+	last := c.records.lastAt(c.by, target)
+	kept := c.records.keptPlaces(c.by).latest(func(r mountRecord) bool {
+		isLast := last != nil && last.volume == r.volume
+		liesInIt := r.below == m.Source && r.path == target
+		return isLast || liesInIt
 	})
-	if kept == nil || slices.ContainsFunc(records, isKnown) {
+	earlier := c.records.of(m.Source)
+	isKnown := slices.ContainsFunc(earlier, func(r mountRecord) bool { return c.by.has(r) && r.path == target })
+	if kept == nil || isKnown {
 		return nil
 	}
-	wasInside := slices.ContainsFunc(records, func(r mountRecord) bool {
-		return r.volume == m.Source && r.below == kept.volume
-	})
-	exists, err := e.hasVolume(ctx, m.Source)
+	wasInside := slices.ContainsFunc(earlier, func(r mountRecord) bool { return r.below == kept.volume })
+	exists, err := c.engine.hasVolume(ctx, m.Source)
 	mayHaveData := exists && m.Source != kept.below && !wasInside
 	if err != nil || mayHaveData {
 		return err
 	}
 	return invalid("host %s: the data of %s is in volume %s, not in %s: mount \"%[3]s:%[2]s\", "+
-		"or a volume that you have created on the host", e.host, target, kept.volume, m.Source)
+		"or a volume that you have created on the host", c.engine.host, target, kept.volume, m.Source)
 }

@@ -61,6 +61,8 @@ type extras struct {
 	Entrypoint    *bool          `json:"entrypoint"`   // false clears the image's
 	PortVariable  *bool          `json:"portVariable"` // false leaves PORT to env and the image
 	KeepImage     *bool          `json:"keepImage"`    // see autoscaling.KeepsImage
+
+	DisposablePaths disposablePaths `json:"disposablePaths"`
 }
 
 // ValidateSpec checks what can be checked without the engines.
@@ -104,6 +106,9 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 			return providers.NeedsUpgrade("a volume with :rw")
 		}
 	}
+	if err := p.checkDisposablePaths(x.DisposablePaths, namedMounts(spec)); err != nil {
+		return err
+	}
 	return cmp.Or(p.checkRuntimeKeys(x), p.checkUlimits(x.Ulimits), p.checkProcessKeys(x), checkFilePaths(spec, path.Clean))
 }
 
@@ -132,7 +137,7 @@ func invalid(format string, args ...any) error {
 
 func extrasOf(spec providers.MachineSpec) (x extras, err error) {
 	return x, spec.DecodeConfig(&x, "docker", "network, volumes, user, healthcheck, healthCommand, init, shmSizeMib, "+
-		"extraHosts, ulimits, workingDir, hostname, stopSignal, entrypoint, portVariable and keepImage")
+		"extraHosts, ulimits, workingDir, hostname, stopSignal, entrypoint, portVariable, keepImage and disposablePaths")
 }
 
 var volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]+$`)
@@ -180,6 +185,8 @@ func createOptions(fence providers.Fence, spec providers.MachineSpec, home strin
 	if len(spec.Secrets) > 0 {
 		config.Labels[labelSecrets] = strings.Join(slices.Sorted(maps.Keys(spec.Secrets)), ",")
 	}
+	config.Labels[labelExclusive] = strconv.FormatBool(spec.Exclusive)
+	x.DisposablePaths.configure(config)
 	x.configureProcess(config)
 	for _, number := range spec.Ports {
 		port, _ := network.PortFrom(uint16(number), network.TCP)

@@ -25,15 +25,26 @@ func (p *Provider) ListVolumes(
 }
 
 func (e *engine) listVolumes(ctx context.Context, query providers.VolumeQuery) ([]providers.Volume, error) {
+	wantsAll := len(query.Names) == 0 && query.MountedIn == ""
 	found, err := e.findVolumes(ctx, query.Names)
-	if err != nil || len(found) == 0 {
-		return nil, err
+	if wantsAll {
+		found, err = e.allVolumes(ctx)
 	}
-	records, err := e.mountRecords(ctx)
 	if err != nil {
 		return nil, err
 	}
-	users, err := e.volumeUsers(ctx)
+	h, err := e.readMounts(ctx, query.MountedIn)
+	if err != nil || len(found)+len(h.records) == 0 {
+		return nil, err
+	}
+	containers, err := e.allContainers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := h.catchUp(ctx, containers); err != nil {
+		return nil, err
+	}
+	users, err := e.volumeUsers(ctx, containers)
 	if err != nil {
 		return nil, err
 	}
@@ -41,18 +52,39 @@ func (e *engine) listVolumes(ctx context.Context, query providers.VolumeQuery) (
 	if query.Sizes {
 		sizes = e.volumeSizes(ctx)
 	}
+	lastMounts := map[string]*providers.VolumeMount{}
+	for _, r := range slices.Backward(h.records.held(query.MountedIn)) {
+		lastMounts[r.volume] = &providers.VolumeMount{Group: r.group, Path: r.path}
+		if query.MountedIn != "" {
+			found = append(found, h.volumes[r.volume])
+		}
+	}
 	var volumes []providers.Volume
 	for _, v := range found {
-		kept := records.kept(v.Name)
-		isAskedFor := len(query.Names) > 0
-		goesWithContainer := anonymousName.MatchString(v.Name) && kept == nil && !isAskedFor
+		kept := h.records.kept(v.Name)
+		goesWithContainer := anonymousName.MatchString(v.Name) && kept == nil && wantsAll
 		if isRecord(v) || goesWithContainer {
 			continue
 		}
-		volumes = append(volumes, providers.Volume{Name: v.Name, Users: users[v.Name], SizeBytes: sizes[v.Name], Kept: kept})
+		volumes = append(volumes, providers.Volume{
+			Name: v.Name, Users: users[v.Name], SizeBytes: sizes[v.Name], Kept: kept, LastMount: lastMounts[v.Name],
+			CreateTime: h.records.createTime(v),
+		})
 	}
 	slices.SortFunc(volumes, func(a, b providers.Volume) int { return cmp.Compare(a.Name, b.Name) })
-	return volumes, nil
+	return slices.CompactFunc(volumes, func(a, b providers.Volume) bool { return a.Name == b.Name }), nil
+}
+
+// createTime returns the engine's time, or that of the volume's first container if it is earlier. Before version 23,
+// Docker reports the last change of the volume's top directory.
+func (records mountRecords) createTime(v volume.Volume) time.Time {
+	created := createTime(v)
+	for _, r := range records.of(v.Name) {
+		if !r.use && !r.time.IsZero() && r.time.Before(created) {
+			created = r.time
+		}
+	}
+	return created.UTC()
 }
 
 // isRecord reports whether the provider has created the volume for its labels.
@@ -60,16 +92,17 @@ func isRecord(v volume.Volume) bool {
 	return strings.HasPrefix(v.Name, "as-") && maps.Equal(v.Options, unprunable)
 }
 
-// findVolumes returns the volumes of these names that exist, or all without names. It asks for names one by one,
-// because a list includes the output of removed containers.
-func (e *engine) findVolumes(ctx context.Context, names []string) ([]volume.Volume, error) {
-	if len(names) == 0 {
-		all, err := e.client().VolumeList(ctx, client.VolumeListOptions{})
-		if err != nil {
-			return nil, e.failed(err, "list volumes")
-		}
-		return all.Items, nil
+// allVolumes is costly, because the list includes the output of removed containers.
+func (e *engine) allVolumes(ctx context.Context) ([]volume.Volume, error) {
+	all, err := e.client().VolumeList(ctx, client.VolumeListOptions{})
+	if err != nil {
+		return nil, e.failed(err, "list volumes")
 	}
+	return all.Items, nil
+}
+
+// findVolumes returns the volumes of these names that exist.
+func (e *engine) findVolumes(ctx context.Context, names []string) ([]volume.Volume, error) {
 	var volumes []volume.Volume
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		found, err := e.client().VolumeInspect(ctx, name, client.VolumeInspectOptions{})
@@ -89,19 +122,26 @@ func (e *engine) hasVolume(ctx context.Context, name string) (bool, error) {
 	return len(found) > 0, err
 }
 
-// volumeUsers returns the containers that mount each volume.
-func (e *engine) volumeUsers(ctx context.Context) (map[string][]providers.VolumeUser, error) {
-	owners, err := e.records(ctx, labelOwnership)
-	if err != nil {
-		return nil, err
-	}
+// allContainers returns the host's containers, whoever has created them, by name.
+func (e *engine) allContainers(ctx context.Context) ([]container.Summary, error) {
 	containers, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true})
 	if err != nil {
 		return nil, e.failed(err, "list containers")
 	}
 	slices.SortFunc(containers.Items, func(a, b container.Summary) int { return cmp.Compare(nameOf(a), nameOf(b)) })
+	return containers.Items, nil
+}
+
+// volumeUsers returns the containers that mount each volume.
+func (e *engine) volumeUsers(
+	ctx context.Context, containers []container.Summary,
+) (map[string][]providers.VolumeUser, error) {
+	owners, err := e.records(ctx, labelOwnership)
+	if err != nil {
+		return nil, err
+	}
 	users := map[string][]providers.VolumeUser{}
-	for _, c := range containers.Items {
+	for _, c := range containers {
 		if strings.HasPrefix(nameOf(c), readerPrefix) && c.State == container.StateCreated {
 			continue
 		}

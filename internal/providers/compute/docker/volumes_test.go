@@ -208,7 +208,9 @@ func listsAllUsers(r *volumeRig, pg, _ string) {
 		},
 		{MachineID: foreign.ID, Name: "backup"},
 	}}}
-	if got := r.list(providers.VolumeQuery{Names: []string{"data", "missing", "datab", "dat", "data"}}); !reflect.DeepEqual(got, want) {
+	got := r.list(providers.VolumeQuery{Names: []string{"data", "missing", "datab", "dat", "data"}})
+	want[0].CreateTime = got[0].CreateTime
+	if !reflect.DeepEqual(got, want) {
 		r.Errorf("got %+v, want %+v", got, want)
 	}
 	all := r.list(providers.VolumeQuery{Sizes: true})
@@ -250,7 +252,7 @@ func keepsDataBelow(r *volumeRig, pg, other string) {
 	job := r.spec(pg, "pg:/data")
 	job.Job = &providers.JobSpec{}
 	r.wrote(job, "/data/pg/migrated", "2")
-	r.finds(r.spec(pg, "pg2:/data"), "/data/pg/rows", "")
+	r.finds(r.spec(pg, "pg2:/data"), "/data/pg/rows", "1")
 	r.finds(r.spec(pg, "pg:/data"), "/data/pg/migrated", "2")
 	reader := r.ordinary(testImage, "pg:/backup:ro")
 	reader.Group += "-backup"
@@ -345,7 +347,10 @@ func refusesEmptyReplacement(r *volumeRig, pg, _ string) {
 
 func allowsEarlierMount(r *volumeRig, pg, _ string) {
 	r.wrote(r.spec(pg, "pg:/data/pg"), "/data/pg/rows", "1")
-	r.wrote(r.spec(pg, "pg:/data"), "/data/pg/rows", "by mistake")
+	r.finds(r.spec(pg, "pg:/data"), "/data/pg/rows", "1")
+	mistake := r.create(r.ordinary(pg, "pg:/data"))
+	succeed(r.T, r.p.KeepVolumes(r.Context(), testHost, mistake.Instance, mistake.Group))
+	r.remove(mistake)
 	r.finds(r.spec(pg, "pg:/data/pg"), "/data/pg/rows", "1")
 }
 
