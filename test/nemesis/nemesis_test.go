@@ -22,7 +22,7 @@ const (
 // with faults drawn from a seed, while eight callers of each keep calling. In
 // the end every caller has been told the truth, and the replicas are equal.
 func TestNothingAcknowledgedIsLostUnderFaults(t *testing.T) {
-	tier.Real(t, "nemesis")
+	tier.Real(t, "nemesis", "amnesia")
 	t.Parallel()
 	seed := *nemesisSeed
 	if seed == 0 {
@@ -32,24 +32,30 @@ func TestNothingAcknowledgedIsLostUnderFaults(t *testing.T) {
 	all := &tally{faults: map[string]int{}, failOvers: map[bool][]time.Duration{}}
 	t.Cleanup(func() { all.check(t) })
 	for i, lane := range []struct {
+		part   string // of soak; two cores cannot carry all lanes of a long run
 		name   string
 		size   int
 		access access
 		faults []fault
 	}{
-		{"network", 3, certificates, slices.Concat(networkFaults, processFaults)},
-		{"machines", 3, inTheClear, machineFaults()},
-		{"amnesia", 3, inTheClear, slices.Concat(wipes, forgettingFaults)},
-		{"damage", 3, inTheClear, damageFaults},
-		{"five", 5, certificates, fiveFaults},
+		{"nemesis", "network", 3, certificates, slices.Concat(networkFaults, processFaults)},
+		{"nemesis", "machines", 3, inTheClear, machineFaults()},
+		{"amnesia", "amnesia", 3, inTheClear, slices.Concat(wipes, forgettingFaults)},
+		{"nemesis", "damage", 3, inTheClear, damageFaults},
+		{"amnesia", "five", 5, certificates, fiveFaults},
 		// A long run of these lanes alone would not meet each fault often enough.
-		{"forgetting", 3, inTheClear, forgettingFaults},
-		{"forgetting again", 3, certificates, forgettingFaults},
-		{"damage and hanging disks", 3, inTheClear, slices.Concat(damageFaults[:5], allDisksHang, allDisksHang)},
+		{"amnesia", "forgetting", 3, inTheClear, forgettingFaults},
+		{"amnesia", "forgetting again", 3, certificates, forgettingFaults},
+		{"nemesis", "damage and hanging disks", 3, inTheClear, slices.Concat(damageFaults[:5], allDisksHang, allDisksHang)},
 	} {
 		if i >= soakLanes && *nemesisTime < soakTime {
 			break
 		}
+		isSoak := tier.In("nemesis") || tier.In("amnesia")
+		if isSoak && !tier.In(lane.part) {
+			continue
+		}
+		all.planned = append(all.planned, lane.faults...)
 		t.Run(lane.name, func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, uint64(i)))

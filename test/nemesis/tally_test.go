@@ -29,6 +29,8 @@ var rare = [][]string{
 
 // tally is what all lanes of a run have met together.
 type tally struct {
+	planned []fault // of all its lanes
+
 	mu        sync.Mutex
 	faults    map[string]int
 	failOvers map[bool][]time.Duration // whether the lane has certificates → times
@@ -76,7 +78,8 @@ func (s *tally) check(t *testing.T) {
 		return
 	}
 	for _, names := range rare {
-		if times := s.times(names); times < enough {
+		isPlanned := slices.ContainsFunc(s.planned, func(f fault) bool { return slices.Contains(names, f.name) })
+		if times := s.times(names); isPlanned && times < enough {
 			t.Errorf("met %d times only, want %d: %s", times, enough, strings.Join(names, ", "))
 		}
 	}

@@ -63,6 +63,7 @@ func nodeParts() []part {
 			{env: fast, race: true, tiers: words("unit long"), packages: words("internal/cluster"), flags: words("-count=1")},
 		}},
 		{name: "nemesis", programs: programs(disks), steps: []step{{tiers: words("nemesis"), flags: nemesis}}},
+		{name: "amnesia", programs: programs(disks), steps: []step{{tiers: words("amnesia"), flags: nemesis}}},
 		// The fuzzer counts in seconds, and takes an input that waits for the CPU as a hang.
 		{name: "fuzz", steps: []step{{name: "targets", env: fast, command: words("make --no-print-directory fuzz")}}},
 		{name: "benchmarks", steps: []step{{name: "stages", command: words("make --no-print-directory bench-short")}}},
