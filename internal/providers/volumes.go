@@ -18,6 +18,8 @@ type Volume struct {
 	LastMount  *VolumeMount
 	CreateTime time.Time // zero: unknown
 	Mark       VolumeMark
+	// EphemeralPath is set for a volume that only VolumeQuery.Ephemeral selects: where its machine mounts it.
+	EphemeralPath string
 }
 
 // VolumeMount is a path in the machines of a group.
@@ -57,6 +59,8 @@ type VolumeQuery struct {
 	// MountedIn is the id of a cluster. It selects, besides Names and in place of all, the volumes with a LastMount that
 	// holds for the groups of that cluster. Without it, LastMount may be that of any cluster.
 	MountedIn string
+	// Ephemeral adds the unnamed volumes that go with their machines to a list of all.
+	Ephemeral bool
 }
 
 // VolumeLister is implemented by compute providers whose machines mount named volumes of their hosts.

@@ -23,7 +23,7 @@ type fakeEngines map[string][]v1.HostVolume
 
 func (fakeEngines) HasVolumes(string) bool { return true }
 
-func (e fakeEngines) ListVolumes(_ context.Context, _, host string) ([]v1.HostVolume, error) {
+func (e fakeEngines) ListVolumes(_ context.Context, _, host string, _ bool) ([]v1.HostVolume, error) {
 	volumes, responds := e[host]
 	if !responds {
 		return nil, errors.New("dial 192.0.2.7: refused")
@@ -72,7 +72,11 @@ func TestCallersSeeOnlyTheVolumesOfTheirGroups(t *testing.T) {
 	stranger := v1.VolumeUser{Name: "as-i-3", Cluster: "another", Group: rpctest.Web, Instance: "i-3"}
 	engines["h1"] = []v1.HostVolume{
 		{Name: "kept", KeptFor: rpctest.Web},
-		{Name: "shared", Users: []v1.VolumeUser{own, secret, stranger}},
+		{Name: "own-1", EphemeralPath: "/cache", Users: []v1.VolumeUser{own}},
+		{Name: "own-2", EphemeralPath: "/cache", Users: []v1.VolumeUser{own}},
+		{Name: "secret-1", EphemeralPath: "/cache", Users: []v1.VolumeUser{secret}},
+		{Name: "strange-1", EphemeralPath: "/other", Users: []v1.VolumeUser{stranger}},
+		{Name: "shared", LastGroup: secret.Group, Users: []v1.VolumeUser{own, secret, stranger}},
 		{Name: "theirs", Users: []v1.VolumeUser{secret}},
 		{Name: "unused", Users: []v1.VolumeUser{stranger}},
 	}
@@ -100,6 +104,11 @@ func TestCallersSeeOnlyTheVolumesOfTheirGroups(t *testing.T) {
 		}
 		if len(list.UnreachableHosts) != 1 || list.UnreachableHosts[0].Name != "hosts/sim/h2" {
 			t.Errorf("%s: unreachable hosts %v", test.grant, list.UnreachableHosts)
+		}
+		for name, want := range map[string]bool{"own-1": test.want != "", "own-2": false, "strange-1": false} {
+			if strings.Contains(fmt.Sprint(list.EphemeralVolumes), name) != want {
+				t.Errorf("%s: ephemeral volumes %v", test.grant, list.EphemeralVolumes)
+			}
 		}
 		for _, hidden := range []string{"secret", "i-2", "192.0.2.7"} {
 			if strings.Contains(list.String(), hidden) != (test.grant == "viewer@*") {

@@ -19,12 +19,14 @@ func (e engines) HasVolumes(provider string) bool {
 	return ok
 }
 
-func (e engines) ListVolumes(ctx context.Context, provider, host string) (volumes []v1.HostVolume, _ error) {
+func (e engines) ListVolumes(
+	ctx context.Context, provider, host string, sizes bool,
+) (volumes []v1.HostVolume, _ error) {
 	lister, ok := e[provider].(providers.VolumeLister)
 	if !ok {
 		return nil, nil
 	}
-	listed, err := lister.ListVolumes(ctx, host, providers.VolumeQuery{Sizes: true})
+	listed, err := lister.ListVolumes(ctx, host, providers.VolumeQuery{Sizes: sizes, Ephemeral: true})
 	for _, v := range listed {
 		volume := v1.HostVolume{Name: v.Name, SizeBytes: v.SizeBytes}
 		if v.Kept != nil {
@@ -32,6 +34,11 @@ func (e engines) ListVolumes(ctx context.Context, provider, host string) (volume
 			volume.KeptPath = text.Line(v.Kept.Path)
 			volume.KeptBelow = v.Kept.Below
 		}
+		if v.LastMount != nil {
+			volume.LastGroup = v.LastMount.Group
+			volume.LastPath = text.Line(v.LastMount.Path)
+		}
+		volume.EphemeralPath = text.Line(v.EphemeralPath)
 		for _, u := range v.Users {
 			volume.Users = append(volume.Users, v1.VolumeUser{
 				Name: u.Name, Cluster: u.Cluster, Group: u.Group, Instance: u.Instance, Writable: u.Writable, Running: u.Running,

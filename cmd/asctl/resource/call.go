@@ -93,6 +93,8 @@ type Query struct {
 	Group string
 	// MeasureUsage also measures what is in use on hosts.
 	MeasureUsage bool
+	// SkipSizes lists volumes without measuring them.
+	SkipSizes bool
 }
 
 func (k *Kind) page(ctx context.Context, conn grpc.ClientConnInterface, q Query, size int, token string) (proto.Message, error) {
@@ -103,7 +105,7 @@ func (k *Kind) page(ctx context.Context, conn grpc.ClientConnInterface, q Query,
 	return client.Call(ctx, conn, method, newRequest(method, fields{
 		"parent": q.Parent, "filter": q.Filter, "order_by": q.OrderBy, "consistency": q.Consistency.Number(),
 		"include_final": q.IncludeFinal, "group": q.Group, "page_size": int32(size), "page_token": token,
-		"measure_usage": q.MeasureUsage,
+		"measure_usage": q.MeasureUsage, "skip_sizes": q.SkipSizes,
 	}))
 }
 

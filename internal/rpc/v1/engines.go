@@ -12,8 +12,8 @@ import (
 type Engines interface {
 	// HasVolumes reports whether the hosts of the provider can have volumes.
 	HasVolumes(provider string) bool
-	// ListVolumes asks a host for its volumes with their sizes. It returns when ctx ends.
-	ListVolumes(ctx context.Context, provider, host string) ([]HostVolume, error)
+	// ListVolumes asks a host for its volumes, with the ephemeral ones. It returns when ctx ends.
+	ListVolumes(ctx context.Context, provider, host string, sizes bool) ([]HostVolume, error)
 	// MeasureHost returns false if the host or its provider cannot be measured. It returns when ctx ends.
 	MeasureHost(ctx context.Context, provider, host string) (HostUsage, bool)
 	// Remarks returns what this node's last listings showed. Only the leader lists hosts.
@@ -33,6 +33,11 @@ type HostVolume struct {
 	KeptFor   string
 	KeptPath  string
 	KeptBelow string
+	// LastGroup is the full name of the exclusive group that gets the volume at LastPath without naming it, if one does.
+	LastGroup string
+	LastPath  string
+	// EphemeralPath is where its container mounts a volume that is removed with it.
+	EphemeralPath string
 }
 
 // VolumeUser is a container that mounts a volume. Cluster and Instance are empty unless an instance has it.

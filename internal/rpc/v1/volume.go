@@ -33,7 +33,9 @@ func (s volumeService) ListVolumes(ctx context.Context, req *pb.ListVolumesReque
 	view := volumeView{Reader: v.Reader, call: rpc.CallOf(ctx), namespace: namespace, named: groupsByVolume(v.Reader)}
 	response := &pb.ListVolumesResponse{}
 	var rows []*pb.Volume
-	for _, answer := range s.askHosts(ctx, v.Reader) {
+	answers := s.askHosts(ctx, v.Reader, !req.GetSkipSizes())
+	response.EphemeralVolumes = view.ephemeral(answers)
+	for _, answer := range answers {
 		rows = append(rows, view.rows(answer)...)
 		if answer.failure != "" {
 			response.UnreachableHosts = append(response.UnreachableHosts, view.unreachable(answer))
@@ -57,7 +59,7 @@ type hostAnswer struct {
 }
 
 // askHosts asks all hosts concurrently. It does not wait for those that are known to be silent.
-func (s volumeService) askHosts(ctx context.Context, r fsm.Reader) (answers []*hostAnswer) {
+func (s volumeService) askHosts(ctx context.Context, r fsm.Reader, sizes bool) (answers []*hostAnswer) {
 	if s.engines == nil {
 		return nil
 	}
@@ -77,7 +79,7 @@ func (s volumeService) askHosts(ctx context.Context, r fsm.Reader) (answers []*h
 			answer.failure = "it does not respond"
 		default:
 			calls.Go(func() {
-				volumes, err := s.engines.ListVolumes(ctx, h.Provider, h.ID)
+				volumes, err := s.engines.ListVolumes(ctx, h.Provider, h.ID, sizes)
 				answer.volumes = volumes
 				if err != nil {
 					answer.failure = err.Error()
@@ -136,10 +138,13 @@ func (v volumeView) rows(a *hostAnswer) (rows []*pb.Volume) {
 	}
 	seesHost := v.call.Sees(autoscaling.HostResource(a.host.Provider, a.host.ID))
 	for _, volume := range volumes {
+		if volume.EphemeralPath != "" {
+			continue
+		}
 		m := &pb.Volume{
 			Id: volume.Name, Provider: a.host.Provider, Host: a.host.ID, SizeBytes: volume.SizeBytes,
 			KeptPath: volume.KeptPath, KeptBelow: volume.KeptBelow, Unreachable: a.failure != "",
-			Groups: v.visibleGroups(a.host, volume),
+			Groups: v.visibleGroups(a.host, volume), Mount: v.mount(a.host, volume),
 		}
 		for _, u := range volume.Users {
 			m.Users = append(m.Users, v.user(u, seesHost))
@@ -156,7 +161,7 @@ func (v volumeView) rows(a *hostAnswer) (rows []*pb.Volume) {
 // visibleGroups returns the groups of a volume that the caller sees. Any editor can put a name into a configuration, so
 // that counts only for a volume that no group has used, and that no hidden group names.
 func (v volumeView) visibleGroups(h *autoscaling.Host, volume HostVolume) []string {
-	groups := []string{volume.KeptFor}
+	groups := []string{volume.KeptFor, v.mount(h, volume).GetGroup()}
 	for _, u := range volume.Users {
 		groups = append(groups, v.groupOfUser(u))
 	}

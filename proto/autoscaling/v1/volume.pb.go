@@ -43,6 +43,8 @@ type Volume struct {
 	KeptPath string `protobuf:"bytes,7,opt,name=kept_path,json=keptPath,proto3" json:"kept_path,omitempty"`
 	// The volume in which `kept_path` lies, if there is one.
 	KeptBelow string `protobuf:"bytes,8,opt,name=kept_below,json=keptBelow,proto3" json:"kept_below,omitempty"`
+	// Where an exclusive group had the volume last. Unset if the caller may not see that group.
+	Mount *Volume_Mount `protobuf:"bytes,20,opt,name=mount,proto3" json:"mount,omitempty"`
 	// The host does not respond. The volume is known only because an exclusive group wrote it there.
 	Unreachable   bool `protobuf:"varint,9,opt,name=unreachable,proto3" json:"unreachable,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -135,6 +137,13 @@ func (x *Volume) GetKeptBelow() string {
 	return ""
 }
 
+func (x *Volume) GetMount() *Volume_Mount {
+	if x != nil {
+		return x.Mount
+	}
+	return nil
+}
+
 func (x *Volume) GetUnreachable() bool {
 	if x != nil {
 		return x.Unreachable
@@ -158,7 +167,9 @@ type ListVolumesRequest struct {
 	// Fields to sort by, e.g. `size_bytes desc`.
 	OrderBy string `protobuf:"bytes,6,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
 	// How fresh the groups and the list of hosts must be; default `LINEARIZABLE`.
-	Consistency   Consistency `protobuf:"varint,7,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
+	Consistency Consistency `protobuf:"varint,7,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
+	// Leaves out `size_bytes`, for which the hosts read every directory of every volume. Needs state level 5.
+	SkipSizes     bool `protobuf:"varint,8,opt,name=skip_sizes,json=skipSizes,proto3" json:"skip_sizes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -242,6 +253,13 @@ func (x *ListVolumesRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+func (x *ListVolumesRequest) GetSkipSizes() bool {
+	if x != nil {
+		return x.SkipSizes
+	}
+	return false
+}
+
 type ListVolumesResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Volumes []*Volume              `protobuf:"bytes,1,rep,name=volumes,proto3" json:"volumes,omitempty"`
@@ -251,6 +269,9 @@ type ListVolumesResponse struct {
 	TotalSize *int32 `protobuf:"varint,3,opt,name=total_size,json=totalSize,proto3,oneof" json:"total_size,omitempty"`
 	// The hosts that did not respond.
 	UnreachableHosts []*ListVolumesResponse_UnreachableHost `protobuf:"bytes,4,rep,name=unreachable_hosts,json=unreachableHosts,proto3" json:"unreachable_hosts,omitempty"`
+	// The volumes that are removed with their containers: the image declares the path as `VOLUME`, and nothing keeps it.
+	// One stands for all of a group and path, which are in its `mount`. Each page has them all, whatever the filter.
+	EphemeralVolumes []*Volume `protobuf:"bytes,5,rep,name=ephemeral_volumes,json=ephemeralVolumes,proto3" json:"ephemeral_volumes,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -309,6 +330,13 @@ func (x *ListVolumesResponse) GetTotalSize() int32 {
 func (x *ListVolumesResponse) GetUnreachableHosts() []*ListVolumesResponse_UnreachableHost {
 	if x != nil {
 		return x.UnreachableHosts
+	}
+	return nil
+}
+
+func (x *ListVolumesResponse) GetEphemeralVolumes() []*Volume {
+	if x != nil {
+		return x.EphemeralVolumes
 	}
 	return nil
 }
@@ -395,6 +423,70 @@ func (x *Volume_User) GetRunning() bool {
 	return false
 }
 
+// A path in the containers of a group.
+type Volume_Mount struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Full name of the group, which may be deleted.
+	Group string `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// The path in its containers.
+	Path string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
+	// The group has served without the volume since, or has released it.
+	Left          bool `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Volume_Mount) Reset() {
+	*x = Volume_Mount{}
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Volume_Mount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Volume_Mount) ProtoMessage() {}
+
+func (x *Volume_Mount) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Volume_Mount.ProtoReflect.Descriptor instead.
+func (*Volume_Mount) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{0, 1}
+}
+
+func (x *Volume_Mount) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *Volume_Mount) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *Volume_Mount) GetLeft() bool {
+	if x != nil {
+		return x.Left
+	}
+	return false
+}
+
 // A host whose volumes are missing in the list.
 type ListVolumesResponse_UnreachableHost struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -408,7 +500,7 @@ type ListVolumesResponse_UnreachableHost struct {
 
 func (x *ListVolumesResponse_UnreachableHost) Reset() {
 	*x = ListVolumesResponse_UnreachableHost{}
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -420,7 +512,7 @@ func (x *ListVolumesResponse_UnreachableHost) String() string {
 func (*ListVolumesResponse_UnreachableHost) ProtoMessage() {}
 
 func (x *ListVolumesResponse_UnreachableHost) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +546,7 @@ var File_autoscaling_v1_volume_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\n" +
-	"\x1bautoscaling/v1/volume.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\"\xf9\x03\n" +
+	"\x1bautoscaling/v1/volume.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\"\x88\x05\n" +
 	"\x06Volume\x12\x13\n" +
 	"\x02id\x18\x01 \x01(\tB\x03\xe0A\x03R\x02id\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -465,15 +557,20 @@ const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\x06groups\x18\x06 \x03(\tB\x03\xe0A\x03R\x06groups\x12 \n" +
 	"\tkept_path\x18\a \x01(\tB\x03\xe0A\x03R\bkeptPath\x12\"\n" +
 	"\n" +
-	"kept_below\x18\b \x01(\tB\x03\xe0A\x03R\tkeptBelow\x12%\n" +
+	"kept_below\x18\b \x01(\tB\x03\xe0A\x03R\tkeptBelow\x127\n" +
+	"\x05mount\x18\x14 \x01(\v2\x1c.autoscaling.v1.Volume.MountB\x03\xe0A\x03R\x05mount\x12%\n" +
 	"\vunreachable\x18\t \x01(\bB\x03\xe0A\x03R\vunreachable\x1a\xa5\x01\n" +
 	"\x04User\x12!\n" +
 	"\tcontainer\x18\x01 \x01(\tB\x03\xe0A\x03R\tcontainer\x12\x19\n" +
 	"\x05group\x18\x02 \x01(\tB\x03\xe0A\x03R\x05group\x12\x1f\n" +
 	"\binstance\x18\x03 \x01(\tB\x03\xe0A\x03R\binstance\x12\x1f\n" +
 	"\bwritable\x18\x04 \x01(\bB\x03\xe0A\x03R\bwritable\x12\x1d\n" +
-	"\arunning\x18\x05 \x01(\bB\x03\xe0A\x03R\arunningB\r\n" +
-	"\v_size_bytes\"\xd3\x02\n" +
+	"\arunning\x18\x05 \x01(\bB\x03\xe0A\x03R\arunning\x1aT\n" +
+	"\x05Mount\x12\x19\n" +
+	"\x05group\x18\x01 \x01(\tB\x03\xe0A\x03R\x05group\x12\x17\n" +
+	"\x04path\x18\x02 \x01(\tB\x03\xe0A\x03R\x04path\x12\x17\n" +
+	"\x04left\x18\x03 \x01(\bB\x03\xe0A\x03R\x04leftB\r\n" +
+	"\v_size_bytes\"\xf2\x02\n" +
 	"\x12ListVolumesRequest\x12A\n" +
 	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
@@ -482,13 +579,16 @@ const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\x04skip\x18\x04 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x04skip\x12 \n" +
 	"\x06filter\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x10R\x06filter\x12#\n" +
 	"\border_by\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x02R\aorderBy\x12G\n" +
-	"\vconsistency\x18\a \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xc3\x02\n" +
+	"\vconsistency\x18\a \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\x12\x1d\n" +
+	"\n" +
+	"skip_sizes\x18\b \x01(\bR\tskipSizes\"\x88\x03\n" +
 	"\x13ListVolumesResponse\x120\n" +
 	"\avolumes\x18\x01 \x03(\v2\x16.autoscaling.v1.VolumeR\avolumes\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01\x12`\n" +
-	"\x11unreachable_hosts\x18\x04 \x03(\v23.autoscaling.v1.ListVolumesResponse.UnreachableHostR\x10unreachableHosts\x1a=\n" +
+	"\x11unreachable_hosts\x18\x04 \x03(\v23.autoscaling.v1.ListVolumesResponse.UnreachableHostR\x10unreachableHosts\x12C\n" +
+	"\x11ephemeral_volumes\x18\x05 \x03(\v2\x16.autoscaling.v1.VolumeR\x10ephemeralVolumes\x1a=\n" +
 	"\x0fUnreachableHost\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reasonB\r\n" +
@@ -508,27 +608,30 @@ func file_autoscaling_v1_volume_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_volume_proto_rawDescData
 }
 
-var file_autoscaling_v1_volume_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_autoscaling_v1_volume_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_autoscaling_v1_volume_proto_goTypes = []any{
 	(*Volume)(nil),                              // 0: autoscaling.v1.Volume
 	(*ListVolumesRequest)(nil),                  // 1: autoscaling.v1.ListVolumesRequest
 	(*ListVolumesResponse)(nil),                 // 2: autoscaling.v1.ListVolumesResponse
 	(*Volume_User)(nil),                         // 3: autoscaling.v1.Volume.User
-	(*ListVolumesResponse_UnreachableHost)(nil), // 4: autoscaling.v1.ListVolumesResponse.UnreachableHost
-	(Consistency)(0),                            // 5: autoscaling.v1.Consistency
+	(*Volume_Mount)(nil),                        // 4: autoscaling.v1.Volume.Mount
+	(*ListVolumesResponse_UnreachableHost)(nil), // 5: autoscaling.v1.ListVolumesResponse.UnreachableHost
+	(Consistency)(0),                            // 6: autoscaling.v1.Consistency
 }
 var file_autoscaling_v1_volume_proto_depIdxs = []int32{
 	3, // 0: autoscaling.v1.Volume.users:type_name -> autoscaling.v1.Volume.User
-	5, // 1: autoscaling.v1.ListVolumesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	0, // 2: autoscaling.v1.ListVolumesResponse.volumes:type_name -> autoscaling.v1.Volume
-	4, // 3: autoscaling.v1.ListVolumesResponse.unreachable_hosts:type_name -> autoscaling.v1.ListVolumesResponse.UnreachableHost
-	1, // 4: autoscaling.v1.VolumeService.ListVolumes:input_type -> autoscaling.v1.ListVolumesRequest
-	2, // 5: autoscaling.v1.VolumeService.ListVolumes:output_type -> autoscaling.v1.ListVolumesResponse
-	5, // [5:6] is the sub-list for method output_type
-	4, // [4:5] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	4, // 1: autoscaling.v1.Volume.mount:type_name -> autoscaling.v1.Volume.Mount
+	6, // 2: autoscaling.v1.ListVolumesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	0, // 3: autoscaling.v1.ListVolumesResponse.volumes:type_name -> autoscaling.v1.Volume
+	5, // 4: autoscaling.v1.ListVolumesResponse.unreachable_hosts:type_name -> autoscaling.v1.ListVolumesResponse.UnreachableHost
+	0, // 5: autoscaling.v1.ListVolumesResponse.ephemeral_volumes:type_name -> autoscaling.v1.Volume
+	1, // 6: autoscaling.v1.VolumeService.ListVolumes:input_type -> autoscaling.v1.ListVolumesRequest
+	2, // 7: autoscaling.v1.VolumeService.ListVolumes:output_type -> autoscaling.v1.ListVolumesResponse
+	7, // [7:8] is the sub-list for method output_type
+	6, // [6:7] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_volume_proto_init() }
@@ -546,7 +649,7 @@ func file_autoscaling_v1_volume_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_volume_proto_rawDesc), len(file_autoscaling_v1_volume_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
