@@ -95,7 +95,7 @@ func (l *leaving) checkAsBefore(s *site, host *rig.Machine) {
 			s.Errorf("%s has lost: %s", host.Address, line)
 		}
 	}
-	s.match(s.on(host, "docker volume ls -q | sort"), `^as-data(\nredis)?$`)
+	s.match(s.on(host, "docker volume ls -q | grep -v ^as-mount- | sort"), `^as-data(\nredis)?$`)
 	s.match(s.on(host, `cat "$(docker volume inspect -f '{{.Mountpoint}}' as-data)/file"; docker ps --format '{{.Names}}'`),
 		"^precious\nas-mine$")
 }

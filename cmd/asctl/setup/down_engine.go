@@ -18,6 +18,11 @@ type engineContent struct {
 	foreign []string
 	// staying has a sentence for each thing of the user that AS has worked with, or may have.
 	staying []string
+	// clusters are to be marked as gone, so that the next one gets the volumes in their mount records.
+	clusters []string
+	// kept are the kept volumes, and groups the full names of the groups with a container.
+	kept   []mountRecord
+	groups []string
 }
 
 func (d *down) inspectContainers(ctx context.Context, l *leaver) error {
@@ -62,8 +67,8 @@ func rows(fact string, columns int) [][]string {
 // image that was committed from one of ours. A container is ours if its name agrees with its label. A volume is ours if it
 // also is a tmpfs, which cannot hold data that would outlast a container.
 func divideEngine(found facts, isOurs func(cluster string) bool) engineContent {
-	var c engineContent
-	volumes := rows(found["volumes"], 4)
+	c := engineContent{groups: strings.Fields(found["groups"])}
+	volumes := rows(found["volumes"], 2)
 	var detached []string
 	for _, row := range rows(found["containers"], 4) {
 		name, state, instance, owner := row[0], row[1], row[2], row[3]
@@ -88,41 +93,48 @@ func divideEngine(found facts, isOurs func(cluster string) bool) engineContent {
 			c.networks = append(c.networks, row[0])
 		}
 	}
+	c.divideVolumes(found, detached, isOurs)
+	return c
+}
+
+func (c *engineContent) divideVolumes(found facts, detached []string, isOurs func(cluster string) bool) {
+	mounts := mountRecords(found)
+	for _, r := range mounts {
+		if r.cluster != "" && isOurs(r.cluster) && !slices.Contains(c.clusters, r.cluster) {
+			c.clusters = append(c.clusters, r.cluster)
+		}
+	}
 	records := strings.Fields(found["records"])
 	unnamed := 0
-	for _, row := range volumes {
+	for _, row := range rows(found["volumes"], 2) {
 		name := row[0]
 		// Without these records, the next run would take a detached container for the cluster's.
 		marksDetached := slices.ContainsFunc(detached, func(of string) bool { return strings.HasPrefix(name, of+"-") })
-		mount := mountOf(name, volumes)
+		at := slices.IndexFunc(mounts, func(r mountRecord) bool { return r.name == name })
 		switch {
-		case mount == "" && unnamedVolume.MatchString(name):
+		case slices.Contains(records, name):
+			if !marksDetached && !lastingRecord.MatchString(name) {
+				c.records = append(c.records, name)
+			}
+		case at >= 0:
+			c.staying = append(c.staying, "volume "+name+" stays"+mounts[at].describe())
+			if keptVolume.MatchString(name) {
+				c.kept = append(c.kept, mounts[at])
+			}
+		case unnamedVolume.MatchString(name):
 			unnamed++
-		case !slices.Contains(records, name):
-			c.staying = append(c.staying, "volume "+name+" stays"+mount)
-		case !marksDetached:
-			c.records = append(c.records, name)
+		default:
+			c.staying = append(c.staying, "volume "+name+" stays")
 		}
 	}
 	if unnamed > 0 {
 		c.staying = append(c.staying, fmt.Sprintf("unnamed volumes that stay: %d", unnamed))
 	}
-	return c
-}
-
-// mountOf returns where an exclusive group had a volume. The name of a kept volume does not tell, and the record goes.
-func mountOf(name string, volumes [][]string) string {
-	for _, row := range volumes {
-		if row[2] == name {
-			return "; it was mounted at " + row[3]
-		}
-	}
-	return ""
 }
 
 func (c engineContent) removal() script {
 	return script{name: "remove-containers", variables: map[string]string{
 		"containers": strings.Join(c.containers, " "), "records": strings.Join(c.records, " "),
-		"networks": strings.Join(c.networks, " "),
+		"networks": strings.Join(c.networks, " "), "clusters": strings.Join(c.clusters, " "),
 	}}
 }

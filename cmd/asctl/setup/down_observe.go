@@ -221,18 +221,22 @@ func (d *down) checkClusterContinues(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return d.checkLeavers(func(l *leaver) error { return d.checkCanDrain(ctx, l.record, groups) })
+	if err := d.checkLeavers(func(l *leaver) error { return d.checkCanDrain(ctx, l, groups) }); err != nil {
+		return err
+	}
+	d.warnOfKeptVolumes()
+	return nil
 }
 
-func (d *down) checkCanDrain(ctx context.Context, h *pb.Host, groups []*pb.Group) error {
-	if h == nil {
+func (d *down) checkCanDrain(ctx context.Context, l *leaver, groups []*pb.Group) error {
+	if l.record == nil {
 		return nil
 	}
-	if held := volumesHeldOn(hostID(h), groups); held != nil {
-		return fmt.Errorf("%s keeps that group on this host: move the data as docs/volumes.md says, "+
-			"or leave it behind with \"asctl group release-volume\"", held[0])
+	if err := d.checkLeavesNoData(l, groups); err != nil {
+		return err
 	}
-	_, err := pb.NewHostServiceClient(d.conn).DeleteHost(ctx, &pb.DeleteHostRequest{Name: h.Name, ValidateOnly: true})
+	request := &pb.DeleteHostRequest{Name: l.record.Name, ValidateOnly: true}
+	_, err := pb.NewHostServiceClient(d.conn).DeleteHost(ctx, request)
 	return err
 }
 

@@ -101,6 +101,7 @@ func TestARemovalIsRefusedBeforeAnythingChanges(t *testing.T) {
 		{"host of another cluster", []int{5}, func(w *laterWorld) { w.host(5).authorized = "theirs" }},
 		{"docker rm -f as-i-2", []int{4}, func(w *laterWorld) { w.containers["10.0.0.4"] = "as-i-2|running|i-2|other" }},
 		{"volume data of group redis keeps", []int{4}, func(w *laterWorld) { w.putRedisOn("h4") }},
+		{"asctl volume move " + keptRedis, []int{4}, func(w *laterWorld) { w.keepForRedis(redisGroup) }},
 		{"Docker does not run", all, func(w *laterWorld) { w.host(2).engine = "stopped" }},
 		{"it is rented", []int{4}, func(w *laterWorld) { w.records[hostsParent+"/h4"].Bought = &pb.BoughtHost{} }},
 		{"cancelled", all, func(w *laterWorld) { w.declines = true }},
@@ -129,6 +130,24 @@ func TestARemovalIsRefusedBeforeAnythingChanges(t *testing.T) {
 			}
 		})
 	}
+}
+
+const keptRedis = "kept-redis-0123456789abcdef"
+
+// keepForRedis gives each engine a kept volume that the cluster's state lacks, and containers of the groups.
+func (w *laterWorld) keepForRedis(groups string) {
+	w.groups = []*pb.Group{{Name: redisGroup, Exclusive: true}}
+	w.onEngines = facts{"volumes": keptRedis + "|", "mounts": keptRedis + "|" + redisGroup + "|c||/data", "groups": groups}
+}
+
+func TestAnIdleKeptVolumeIsNamedBeforeItsHostLeaves(t *testing.T) {
+	withCluster(t, func(w *laterWorld) {
+		w.addHost(4)
+		w.keepForRedis("")
+		w.declines = true
+		w.wantRefusal(w.down(Options{}, 4), "cancelled")
+		w.wantOutput("warning: volume " + keptRedis + " of group redis stays on 10.0.0.4")
+	})
 }
 
 func (w *laterWorld) crashNodes() {
@@ -207,24 +226,33 @@ as-relay-0123456789ab-db|running||ours
 as-relay-ba9876543210-db|running||theirs
 as-relay-of-mail|running||ours
 from-a-committed-image|running|i-1|ours`,
-		"volumes": `as-store|||
-as-i-1-0|||
-as-i-2-0|released||
-as-i-20-0|removed||
-as-mount-1||kept-db-1|/var/lib/db
-as-data|||
-kept-db-1|||`,
+		"volumes": `as-store|
+as-i-1-0|
+as-i-2-0|released
+as-i-20-0|removed
+as-mount-1|
+as-mark-1-0|
+as-data|
+pg|
+` + keptRedis + "|",
+		"mounts": keptRedis + "|" + redisGroup + "|ended|pg|/lib/pg/data\n" +
+			"|" + redisGroup + "|ours|pg|/lib/pg/data\npg|" + redisGroup + "|theirs||/lib/pg",
+		"groups":   redisGroup,
 		"networks": "as-names-0123456789ab|ours\nas-names-ba9876543210|theirs\nas-names-of-mine|ours",
-		"records":  "as-store\nas-i-1-0\nas-i-2-0\nas-i-20-0\nas-mount-1",
+		"records":  "as-store\nas-i-1-0\nas-i-2-0\nas-i-20-0\nas-mount-1\nas-mark-1-0",
 	}, func(cluster string) bool { return cluster == "ours" })
 	want := engineContent{
 		containers: []string{"as-i-1", "as-reader-ABC", "as-relay-0123456789ab-db"},
 		networks:   []string{"as-names-0123456789ab"},
-		records:    []string{"as-store", "as-i-1-0", "as-i-20-0", "as-mount-1"},
+		records:    []string{"as-store", "as-i-1-0", "as-i-20-0"},
+		clusters:   []string{"ours"},
+		groups:     []string{redisGroup},
+		kept:       []mountRecord{{heldVolume{keptRedis, redisGroup}, "ended", "pg", "/lib/pg/data"}},
 		foreign:    []string{"as-i-3", "as-relay-ba9876543210-db"},
 		staying: []string{
 			"container as-i-2 stays, because it was detached from its group",
-			"volume as-data stays", "volume kept-db-1 stays; it was mounted at /var/lib/db",
+			"volume as-data stays", "volume pg stays; it was mounted at /lib/pg",
+			"volume " + keptRedis + " stays; it was mounted at /lib/pg/data of group redis",
 		},
 	}
 	if !reflect.DeepEqual(got, want) {

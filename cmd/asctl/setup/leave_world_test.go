@@ -37,6 +37,7 @@ type laterWorld struct {
 	groups    []*pb.Group
 	instances []*pb.Instance
 	volumes   []*pb.Volume
+	onEngines facts // what inspect-containers finds besides the containers
 	declines  bool
 }
 
@@ -208,7 +209,9 @@ func (h laterHost) run(ctx context.Context, s script) (facts, error) {
 		}
 		return facts{}, nil
 	case "inspect-containers":
-		return facts{"containers": w.containers[h.address]}, nil
+		found := facts{"containers": w.containers[h.address]}
+		maps.Copy(found, w.onEngines)
+		return found, nil
 	case "stop":
 		h.process = nil
 		h.facts["disabled"] = ""

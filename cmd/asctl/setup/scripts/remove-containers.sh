@@ -7,6 +7,12 @@ for container in $containers; do
 	docker rm -f "$container" >/dev/null || ! docker container inspect "$container" >/dev/null 2>&1 ||
 		fail "Docker cannot remove container $container; see \"journalctl -u docker\""
 done
+# The Docker provider gives the volumes in these clusters' mount records to the next cluster's groups of the same names.
+for cluster in $clusters; do
+	docker volume create -o type=tmpfs -o device=tmpfs --label as.mount.time --label "as.mount.ended=$cluster" \
+		"as-mount-$(echo "$cluster" | sha256sum | cut -c 1-32)" >/dev/null ||
+		fail "Docker cannot create a volume; if its disk is full, free some space"
+done
 for network in $networks; do
 	if [ -n "$(docker ps -aq --filter "network=$network")" ]; then # such as a detached one, which has no other network
 		say note "network $network stays, because a container that stays uses it"
@@ -20,4 +26,4 @@ echo "$records" | xargs -r docker volume rm -f >/dev/null
 for name in as-probe as-meter; do
 	docker ps -aq --filter "name=^$name\$" --filter "ancestor=$name" | xargs -r docker rm -f >/dev/null 2>&1 || true
 done
-docker image rm as-probe as-meter as-disk-check >/dev/null 2>&1 || true
+docker image rm as-probe as-meter as-disk-check as-copy >/dev/null 2>&1 || true
