@@ -119,10 +119,8 @@ func groupBlocker(o *lifecycle.Obstacle) string {
 
 // VolumeBlocker returns which volume keeps the group on the host, even without an instance; "" if none does.
 func VolumeBlocker(r fsm.Reader, g *autoscaling.Group, provider, host string) string {
-	for _, home := range lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)) {
-		if home.Provider == provider && home.Host == host && lifecycle.KeepsOnHost(r, home) {
-			return note.VolumeStays(home.Name, host).String()
-		}
+	if home := lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).HoldingOn(provider, host); home != nil {
+		return note.VolumeStays(home.Name, host).String()
 	}
 	return ""
 }

@@ -37,9 +37,8 @@ func waitOfGroup(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) []wait
 		return nil
 	}
 	w := waitingGroup{Group: g}
-	for _, home := range lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)) {
-		isHere := home.Provider == h.Provider && home.IsOn(h)
-		if isHere && lifecycle.Binds(r, home, "") {
+	for _, home := range lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).Holding {
+		if home.Provider == h.Provider && home.IsOn(h) {
 			w.volumes = append(w.volumes, home.Name)
 			w.why = note.GroupWritesVolume(home.Name)
 		}

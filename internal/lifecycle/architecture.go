@@ -72,9 +72,9 @@ func mayRunElsewhere(r fsm.Reader, i *autoscaling.Instance) bool {
 
 // hasOtherArchitecture reports whether the version may use or rent a host that is not known to have the architecture.
 func hasOtherArchitecture(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, failed string) bool {
-	pin := pinOf(r, g, v)
+	pin := DecideVolumes(r, g, v)
 	for h := range r.Hosts(v.Template.Provider) {
-		if h.Architecture != failed && pin.allows(h) && Reaches(r, g, v, h) {
+		if h.Architecture != failed && pin.Allows(h) && Reaches(r, g, v, h) {
 			return true
 		}
 	}

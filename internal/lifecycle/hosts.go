@@ -15,12 +15,12 @@ func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 	tried []autoscaling.Placement) *placement.Hosts {
 	found := placement.NewHosts(placement.DemandOf(&g.GroupSpec, &v.Template))
 	found.Failures = int(g.LaunchFailures)
-	pin := pinOf(r, g, v)
-	hasHosts := len(v.Template.HostSelector)+len(pin.homes) > 0 || r.TakesHosts(v.Template.Provider)
+	pin := DecideVolumes(r, g, v)
+	hasHosts := len(v.Template.HostSelector) > 0 || pin.Volume != "" || r.TakesHosts(v.Template.Provider)
 	hasHosts = hasHosts || r.HostGroup(v.Template.Provider) != nil
 	for h := range r.Hosts(v.Template.Provider) {
 		hasHosts = hasHosts || !h.Missing
-		if !pin.allows(h) || h.Rests(now) || !g.MayRunOn(v, h) ||
+		if !pin.Allows(h) || h.Rests(now) || !g.MayRunOn(v, h) ||
 			slices.ContainsFunc(tried, func(p autoscaling.Placement) bool { return p.Host == h.ID }) {
 			continue
 		}
@@ -67,7 +67,7 @@ func DescribeLackOfRoom(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Confi
 	if slices.ContainsFunc(zones, hosts.HaveRoom) {
 		return ""
 	}
-	if pinned := describePin(r, g, v, now); pinned != "" {
+	if pinned := describeVolumeWait(r, g, v, now); pinned != "" {
 		return pinned
 	}
 	var why []any
@@ -148,7 +148,7 @@ func HasFullZone(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 // is gone.
 func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	h, v := r.Host(i.Provider, i.Host), ConfigurationOf(r, g)
-	if h == nil || v == nil || v.Template.Provider != i.Provider || !pinOf(r, g, v).allows(h) || h.Rests(now) {
+	if h == nil || v == nil || v.Template.Provider != i.Provider || !DecideVolumes(r, g, v).Allows(h) || h.Rests(now) {
 		return false
 	}
 	isInOtherZone := h.Zone != "" && !WithZones(r, g).HasZone(h.Zone)

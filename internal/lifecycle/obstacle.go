@@ -248,7 +248,7 @@ func lackOfHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, why n
 		return nil
 	}
 	kind := ByFullHosts
-	if pin := pinOf(r, g, ConfigurationOf(r, g)); pin.taken != nil || len(pin.homes) > 0 {
+	if DecideVolumes(r, g, ConfigurationOf(r, g)).Volume != "" {
 		kind = ByVolume
 	}
 	return &Obstacle{Kind: kind, Why: why, Wake: now.Add(RoomInterval)}

@@ -57,9 +57,9 @@ func FreeHosts(r fsm.Reader, g *autoscaling.Group) (hosts []*autoscaling.Host) {
 		return nil
 	}
 	size := placement.DemandOf(&g.GroupSpec, &v.Template).Size
-	pin := pinOf(r, g, v)
+	pin := DecideVolumes(r, g, v)
 	for h := range r.Hosts(v.Template.Provider) {
-		if h.IsBroken() || !pin.allows(h) || !Reaches(r, g, v, h) {
+		if h.IsBroken() || !pin.Allows(h) || !Reaches(r, g, v, h) {
 			continue
 		}
 		taken, own := r.HostUse(g.UID, h.Provider, h.ID)

@@ -46,39 +46,6 @@ func SharersOnHost(r fsm.Reader, home *autoscaling.VolumeHome, except autoscalin
 	return slices.DeleteFunc(SharersOf(r, home.Namespace, home.Provider, home.Name), isAbsent)
 }
 
-// Binds reports whether launches have to go to the record's host. The release of a shared volume has no effect while
-// any of its groups runs there, or they would write two copies. The launch except does not count as running.
-func Binds(r fsm.Reader, home *autoscaling.VolumeHome, except autoscaling.InstanceID) bool {
-	if home.Released {
-		return len(SharersOnHost(r, home, except)) > 0
-	}
-	return !IsTentative(r, home)
-}
-
-// KeepsOnHost reports whether the record keeps its groups from leaving its host. An exclusive group's tentative record
-// does, because its only launch is there.
-func KeepsOnHost(r fsm.Reader, home *autoscaling.VolumeHome) bool {
-	if home.Namespace == "" {
-		return !home.Released
-	}
-	return Binds(r, home, "")
-}
-
-// SharedVolumeElsewhere returns a volume that the group lists and that binds it to another host than the instance's.
-func SharedVolumeElsewhere(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.VolumeHome {
-	h := r.Host(i.Provider, i.Host)
-	for _, name := range g.SharedVolumes {
-		home := r.VolumeHome(i.Provider, name)
-		if home == nil || h == nil || home.IsOn(h) {
-			continue
-		}
-		if Binds(r, home, i.ID) {
-			return home
-		}
-	}
-	return nil
-}
-
 // usersOf returns the groups that follow the record: the one that it names, and those that share the volume.
 func usersOf(r fsm.Reader, home *autoscaling.VolumeHome) []*autoscaling.Group {
 	users := SharersOf(r, home.Namespace, home.Provider, home.Name)
@@ -144,6 +111,7 @@ func DescribeRival(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeH
 // writer: if each launch took it, concurrent ones would never find it confirmed.
 func nameUser(r fsm.Reader, g *autoscaling.Group, home, was *autoscaling.VolumeHome) {
 	home.Group = g.UID
+	home.Namespace = ""
 	isShared := was.Namespace == g.Namespace && len(SharersOf(r, g.Namespace, home.Provider, home.Name)) > 0
 	if !isShared && !g.Shares(home.Name) {
 		return
@@ -192,8 +160,8 @@ func homeOfCompanion(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configur
 			if home.Released || IsVolumeTaken(r, other, home) {
 				continue
 			}
-			isUsed := !IsTentative(r, home) || len(SharersOnHost(r, home, "")) > 0
-			if isUsed && canStayWith(r, g, v, home) {
+			isUsed := VolumeState(r, home).HasData() || len(SharersOnHost(r, home, "")) > 0
+			if h := r.Host(home.Provider, home.Host); isUsed && h != nil && home.IsOn(h) && canStayOn(r, g, v, h) {
 				return home
 			}
 		}
@@ -204,7 +172,7 @@ func homeOfCompanion(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configur
 // HostsOfSharedVolume returns the hosts on which the volume would be in use if g shared it, in order: that of its
 // record, and those on which g or a group that lists it has it mounted. g may be newer than the state.
 func HostsOfSharedVolume(r fsm.Reader, g *autoscaling.Group, provider, volume string) (hosts []string) {
-	if home := r.VolumeHome(provider, volume); home != nil && isVolumeInUse(r, home) && Binds(r, home, "") {
+	if home := r.VolumeHome(provider, volume); home != nil && holdsAGroup(r, home) {
 		hosts = append(hosts, home.Host)
 	}
 	for _, sharer := range append(SharersOf(r, g.Namespace, provider, volume), g) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -24,7 +24,7 @@ func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 }
 
 // RecordVolumes records the host of an instance or job under the names of the volumes that its group follows. A new
-// host is tentative until a machine writes the volume there, or ConfirmVolumes is called.
+// host is only reserved until a machine writes the volume there, or ConfirmVolumes is called.
 func RecordVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	for _, home := range changedHomes(tx.Reader, g, i, false) {
 		tx.PutVolumeHome(home)
@@ -49,46 +49,29 @@ func changedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
 		return nil
 	}
 	h := r.Host(i.Provider, i.Host)
-	if h == nil || SharedVolumeElsewhere(r, g, i) != nil {
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	followed := FollowedVolumes(r, g, v, i.ID)
+	if h == nil || slices.ContainsFunc(followed, func(volume volumes.Volume) bool { return volume.LeadsAway(h) }) {
 		return nil
 	}
-	v := r.ConfigurationVersion(i.Configuration, i.Version)
-	for _, name := range g.FollowedVolumes(v) {
-		was := cmp.Or(r.VolumeHome(i.Provider, name), &autoscaling.VolumeHome{})
-		home := autoscaling.VolumeHome{Provider: i.Provider, Name: name, Host: h.ID, Store: h.Store}
-		nameUser(r, g, &home, was)
-		// A reader may have created an empty volume, which is the data only after a release.
-		mounts, writes := v.Mounts(name)
-		startsAnew := mounts && was.Released
-		showsData := writes || startsAnew
-		// A release lasts until the group has moved, or serves again on a host that it need not leave.
-		switch {
-		case was.IsOn(h) && !IsTentative(r, was):
-			hasSettled := i.State == autoscaling.InService && !h.Cordoned
-			home.Released = was.Released && !hasSettled
-		case i.MachineID != "" && showsData:
-			wasReleasedHere := was.Released && was.IsOn(h)
-			home.Released = wasReleasedHere && h.Cordoned
-		case was.Released, !checked:
-			home.Store = ""
-			home.Released = was.Released
+	use := volumes.Use{Host: h, Checked: checked, HasMachine: i.MachineID != "", Serves: i.State == autoscaling.InService}
+	for _, volume := range followed {
+		if volume.Rival != "" || volume.State == volumes.Moving {
+			continue
 		}
-		if home != *was && !IsVolumeTaken(r, g, was) {
+		_, use.Writes = v.Mounts(volume.Name)
+		was := cmp.Or(volume.Home, &autoscaling.VolumeHome{})
+		home := volume.After(use)
+		nameUser(r, g, &home, was)
+		if home != *was {
 			changed = append(changed, &home)
 		}
 	}
 	return changed
 }
 
-// IsTentative reports whether the record only reserves the volume's name. It says nothing about the data then.
-func IsTentative(r fsm.Reader, home *autoscaling.VolumeHome) bool {
-	h := r.Host(home.Provider, home.Host)
-	hasNeverResponded := h != nil && h.Store == ""
-	return home.Store == "" && !hasNeverResponded
-}
-
 // RecordRunningVolumes is RecordVolumes for the machines that a group has when it becomes exclusive or lists other
-// volumes. It may have written on any host until now, so older records that no group follows become tentative.
+// volumes. It may have written on any host until now, so older records that no group follows are only reserved.
 func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
 	isUnchanged := g.Exclusive == was.Exclusive && slices.Equal(g.SharedVolumes, was.SharedVolumes)
 	if isUnchanged || !g.FollowsVolumes() {
@@ -96,7 +79,7 @@ func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
 	}
 	for _, home := range VolumeHomes(tx.Reader, g, ConfigurationOf(tx.Reader, g)) {
 		// Below level 4, a launch would not know what a silent host has.
-		if IsVolumeTaken(tx.Reader, g, home) || !tx.HasLevel(4) {
+		if IsVolumeTaken(tx.Reader, g, home) || home.Move != nil || !tx.HasLevel(4) {
 			continue
 		}
 		next := *home
@@ -128,7 +111,7 @@ func RecordListedVolumes(tx *fsm.Tx, g *autoscaling.Group, m ListedMachine) {
 		return mounts
 	})
 	for _, home := range VolumeHomes(tx.Reader, g, v) {
-		hasMoved := mountsShared && g.Shares(home.Name) && home.Host != m.Host
+		hasMoved := mountsShared && g.Shares(home.Name) && home.Host != m.Host && home.Move == nil
 		if h := tx.Host(m.Provider, m.Host); h != nil && hasMoved && !IsVolumeTaken(tx.Reader, g, home) {
 			moved := *home
 			moved.Host = h.ID
@@ -169,131 +152,3 @@ func IsVolumeTaken(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeH
 }
 
 func isVolumeInUse(r fsm.Reader, home *autoscaling.VolumeHome) bool { return len(usersOf(r, home)) > 0 }
-
-// VolumeHolding returns a volume that keeps the instance on its host through any drain, or nil.
-func VolumeHolding(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.VolumeHome {
-	for _, home := range VolumeHomes(r, g, r.ConfigurationVersion(i.Configuration, i.Version)) {
-		if home.Host == i.Host && KeepsOnHost(r, home) {
-			return home
-		}
-	}
-	return nil
-}
-
-// VolumesKeeping returns the volumes for which groups need the host, also without an instance. A fenced host has none.
-func VolumesKeeping(r fsm.Reader, h *autoscaling.Host) (homes []*autoscaling.VolumeHome) {
-	for home := range r.VolumeHomes() {
-		isHere := home.Provider == h.Provider && home.IsOn(h) && !h.Fenced
-		if isHere && KeepsOnHost(r, home) && isVolumeInUse(r, home) {
-			homes = append(homes, home)
-		}
-	}
-	return homes
-}
-
-// volumePin is what the volumes of a version leave of the choice of a host. The zero value leaves all of it.
-type volumePin struct {
-	homes     []*autoscaling.VolumeHome
-	taken     *autoscaling.VolumeHome // by another group, so that no host is left
-	fixedOnly bool                    // a bought host would take the volume with it
-	last      *autoscaling.Host       // without homes, the only host that is left; see lastHost
-}
-
-// pinOf keeps a released volume, too, as long as its host can take the launch: nobody wants to lose data for nothing.
-func pinOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (p volumePin) {
-	p.fixedOnly = whyFixedOnly(r, g, v) != ""
-	for _, home := range VolumeHomes(r, g, v) {
-		if IsVolumeTaken(r, g, home) {
-			p.taken = home
-		}
-		if Binds(r, home, "") {
-			p.homes = append(p.homes, home)
-		}
-	}
-	for _, home := range VolumeHomes(r, g, v) {
-		if len(p.homes) == 0 && !IsTentative(r, home) && canStayWith(r, g, v, home) {
-			p.homes = append(p.homes, home)
-		}
-	}
-	if len(p.homes) > 0 {
-		return p
-	}
-	if home := homeOfCompanion(r, g, v); home != nil {
-		p.homes = append(p.homes, home)
-		return p
-	}
-	p.last = lastHost(r, g, v)
-	return p
-}
-
-// canStayWith reports whether the volume's host can take the version once the group's instance is gone.
-func canStayWith(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, home *autoscaling.VolumeHome) bool {
-	h := r.Host(home.Provider, home.Host)
-	return h != nil && home.IsOn(h) && canStayOn(r, g, v, h)
-}
-
-func canStayOn(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, h *autoscaling.Host) bool {
-	if !h.IsOpen() || h.IsDegraded() {
-		return false
-	}
-	all, own := r.HostUse(g.UID, h.Provider, h.ID)
-	fits := h.Allocatable().Hold(all.Plus(own, -1).Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, 1))
-	return fits && isInZones(r, g, h) && g.MayRunOn(v, h)
-}
-
-func isInZones(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bool {
-	return h.Zone == "" || WithZones(r, g).HasZone(h.Zone)
-}
-
-// allows reports whether a launch may go to the host. A cordon does not keep a group from its volume: where an
-// instance may stay, its successor may start.
-func (p volumePin) allows(h *autoscaling.Host) bool {
-	switch {
-	case p.taken != nil, p.fixedOnly && h.IsBought():
-		return false
-	case p.last != nil:
-		return h.ID == p.last.ID
-	case len(p.homes) == 0:
-		return h.IsOpen()
-	}
-	elsewhere := slices.ContainsFunc(p.homes, func(home *autoscaling.VolumeHome) bool { return !home.IsOn(h) })
-	return !elsewhere && !h.Missing && !h.IsSilent()
-}
-
-// zonesFor returns the zones in which the version can launch. With other zones than its volume's, a backoff there
-// would look like a lack of capacity.
-func zonesFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []autoscaling.Zone {
-	pin := pinOf(r, g, v)
-	if pin.last != nil && pin.last.Zone != "" {
-		return []autoscaling.Zone{{Name: pin.last.Zone}}
-	}
-	for _, home := range pin.homes {
-		if h := r.Host(home.Provider, home.Host); h != nil && h.Zone != "" && isInZones(r, g, h) {
-			return []autoscaling.Zone{{Name: h.Zone}}
-		}
-	}
-	return WithZones(r, g).Zones
-}
-
-// describePin returns why the volumes leave no host for the version, given that there is none; "": it has no volumes.
-func describePin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
-	p := pinOf(r, g, v)
-	switch {
-	case p.taken != nil:
-		return DescribeRival(r, g, p.taken)
-	case len(p.homes) == 0:
-		return ""
-	}
-	home := p.homes[0]
-	h := r.Host(home.Provider, home.Host)
-	apart := slices.ContainsFunc(p.homes, func(other *autoscaling.VolumeHome) bool { return other.Host != home.Host })
-	switch {
-	case h == nil || !home.IsOn(h):
-		return note.VolumeStays(home.Name, home.Host, note.VolumeHostChanged())
-	case apart || !isInZones(r, g, h):
-		return note.VolumeStays(home.Name, home.Host, note.VolumeHostExcluded())
-	}
-	uncordoned := *h
-	uncordoned.Cordoned = false
-	return note.VolumeStays(home.Name, home.Host, obstacleOnHost(r, &uncordoned, g, v, now))
-}

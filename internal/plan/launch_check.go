@@ -67,10 +67,11 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 	slices.Sort(l.listed)
 	l.listed = slices.Compact(l.listed)
 	l.here, l.hereErr = l.volumesOn(l.i.Host)
+	l.listings = hostVolumes{l.i.Host: l.here}
 	if l.hasStarted() {
 		return Verdict{}
 	}
-	instead := l.joinSharers()
+	instead := l.decide(nil)
 	if instead == nil {
 		instead = l.refuseForeignVolume()
 	}
@@ -91,13 +92,14 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 // launchCheck is the check of one effect.
 type launchCheck struct {
 	*LaunchCheck
-	m       Machine
-	i       *autoscaling.Instance
-	engines Engines
-	names   []string                     // of the volumes that it mounts
-	listed  []string                     // these, and those that its group lists
-	here    map[string]*providers.Volume // on the instance's host
-	hereErr error                        // why those are not known
+	m        Machine
+	i        *autoscaling.Instance
+	engines  Engines
+	names    []string                     // of the volumes that it mounts
+	listed   []string                     // these, and those that its group lists
+	here     map[string]*providers.Volume // on the instance's host
+	hereErr  error                        // why those are not known
+	listings hostVolumes                  // of all hosts that were asked
 }
 
 func (l *launchCheck) volumesOn(host string) (map[string]*providers.Volume, error) {
@@ -107,7 +109,9 @@ func (l *launchCheck) volumesOn(host string) (map[string]*providers.Volume, erro
 	listed, err := l.engines.Volumes(host, l.listed)
 	found := map[string]*providers.Volume{}
 	for n := range listed {
-		found[listed[n].Name] = &listed[n]
+		if listed[n].Mark == "" { // a marked copy does not have the data
+			found[listed[n].Name] = &listed[n]
+		}
 	}
 	return found, err
 }
@@ -134,7 +138,7 @@ func (l *launchCheck) holdExclusive() Fact {
 		}
 	}
 	if l.m.Action == Ensure || len(l.group.SharedVolumes) > 0 {
-		if instead := l.followData(); instead != nil {
+		if instead := l.decide(l); instead != nil {
 			return instead
 		}
 	}

@@ -2,10 +2,10 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
@@ -20,116 +20,44 @@ func (l *launchCheck) follows(name string) bool {
 	return writesAlone || l.group.Shares(name)
 }
 
-// followData keeps a group from starting on an empty volume while its data is elsewhere. It moves the launch
-// to the one host that has the data, or lets it wait. It returns nil if the launch is in the right place.
-func (l *launchCheck) followData() Fact {
+// decide returns the fact that follows from the volumes' decision, or nil if the launch is in the right place. Without
+// listings, only the records count.
+func (l *launchCheck) decide(listings volumes.Listings) Fact {
 	own := l.Reader.Host(l.i.Provider, l.i.Host)
 	if own == nil {
 		return nil
 	}
-	listings := hostVolumes{own.ID: l.here}
-	var target *autoscaling.Host
-	var decisive string // the volume that is on target
-	for _, name := range l.listed {
-		holder, instead := l.findData(name, own, listings)
-		switch {
-		case instead != nil:
-			return instead
-		case holder == nil:
-			continue
-		case target != nil && target != holder:
-			return l.wait(note.VolumeStays(name, holder.ID, note.VolumeHostExcluded()))
-		}
-		target = holder
-		decisive = name
+	launch := &volumes.Launch{
+		Instance: l.i, Host: own, HasMachine: l.m.Action != Ensure, Listings: listings,
+		ObstacleOn: func(h *autoscaling.Host) note.Note { return lifecycle.ObstacleToMove(l.Reader, l.i, h, l.Now) },
 	}
-	if target == nil && !l.group.Exclusive {
-		var err error
-		target, decisive, err = l.findOwnData(listings)
-		if err != nil {
-			return l.retry(err)
+	for _, name := range l.names {
+		if l.writable[name] && !l.follows(name) {
+			launch.Private = append(launch.Private, name)
 		}
 	}
-	if target == nil || target == own {
-		return nil
+	followed := lifecycle.FollowedVolumes(l.Reader, l.group, l.version, l.i.ID)
+	switch d := volumes.Decide(volumes.Request{Volumes: followed, Launch: launch}); {
+	case d.Err != nil:
+		return l.retry(d.Err)
+	case d.Kind == volumes.Wait:
+		return l.wait(d.Why)
+	case d.Kind == volumes.Refuse:
+		return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) { lifecycle.RefuseLaunch(tx, i, d.Why) })
+	case d.Kind == volumes.OnHost && d.Host.ID != own.ID:
+		return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) {
+			lifecycle.MoveToVolume(tx, i, tx.Host(d.Host.Provider, d.Host.ID))
+		})
 	}
-	return l.moveTo(target, decisive)
+	return nil
 }
 
-// moveTo returns the fact that takes the launch to the host of a volume, or why that cannot be.
-func (l *launchCheck) moveTo(target *autoscaling.Host, decisive string) Fact {
-	if l.m.Action != Ensure { // its machine is elsewhere
-		why := note.VolumeStays(decisive, target.ID)
-		return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) { lifecycle.RefuseLaunch(tx, i, why) })
-	}
-	if slices.ContainsFunc(l.i.Tried(), func(p autoscaling.Placement) bool { return p.Host == target.ID }) {
-		why := note.VolumeStays(decisive, target.ID, l.i.StatusReason) // which says why the launch has left it
-		return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) { lifecycle.RefuseLaunch(tx, i, why) })
-	}
-	if obstacle := lifecycle.ObstacleToMove(l.Reader, l.i, target, l.Now); obstacle != "" {
-		return l.wait(note.VolumeStays(decisive, target.ID, obstacle))
-	}
-	return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) {
-		lifecycle.MoveToVolume(tx, i, tx.Host(target.Provider, target.ID))
-	})
-}
+// IsHere implements volumes.Listings.
+func (l *launchCheck) IsHere(name string) bool { return l.here[name] != nil }
 
-// findData returns the host on which the volume needs the launch, nil if any will do, or what to do instead of it.
-func (l *launchCheck) findData(name string, own *autoscaling.Host, listings hostVolumes) (*autoscaling.Host, Fact) {
-	home := l.Reader.VolumeHome(own.Provider, name)
-	if !l.follows(name) {
-		return nil, nil
-	}
-	isTied := l.isTied(name, own)
-	_, isMounted := l.writable[name]
-	mustStay := slices.ContainsFunc(l.listed, func(other string) bool { return l.isTied(other, own) })
-	switch {
-	case home == nil:
-	case lifecycle.IsVolumeTaken(l.Reader, l.group, home):
-		return nil, l.wait(lifecycle.DescribeRival(l.Reader, l.group, home))
-	case home.Released && home.IsOn(own) && lifecycle.Binds(l.Reader, home, l.i.ID):
-		return own, nil
-	case home.Released:
-		return nil, nil
-	case isTied && !isMounted:
-		return own, nil
-	case mustStay && l.here[name] != nil:
-		if left := l.leftForLeftover(name); left != nil {
-			return nil, l.wait(note.VolumeOnSeveralHosts(nameHosts([]*autoscaling.Host{left, own}), name))
-		}
-		return own, nil
-	}
-	holders, err := l.holders(name, listings)
-	reached := slices.DeleteFunc(slices.Clone(holders), func(h *autoscaling.Host) bool { return !l.reaches(h) })
-	switch {
-	case err != nil:
-		return nil, l.retry(err)
-	case len(holders) == 0 && isTied && l.group.Shares(name): // other groups follow its record
-		return own, nil
-	case len(holders) == 0:
-		return nil, nil
-	case isTied: // the others may be outdated copies
-		return nil, l.wait(note.VolumeMissing(name, own.ID, nameHosts(holders)))
-	case len(holders) == 1:
-		return holders[0], nil
-	case len(reached) == 1:
-		return reached[0], nil
-	}
-	return nil, l.wait(note.VolumeOnSeveralHosts(nameHosts(holders), name))
-}
-
-// isTied reports whether the volume holds the group on the host.
-func (l *launchCheck) isTied(name string, h *autoscaling.Host) bool {
-	home := l.Reader.VolumeHome(h.Provider, name)
-	if home == nil || !l.follows(name) {
-		return false
-	}
-	return home.IsOn(h) && !home.Released && !lifecycle.IsTentative(l.Reader, home)
-}
-
-// leftForLeftover returns a host with the group's own volume, if the one here is what another namespace has left
-// behind. A volume's host is recorded by its name alone, so that namespace has moved the record.
-func (l *launchCheck) leftForLeftover(name string) *autoscaling.Host {
+// Displaced implements volumes.Listings. A volume's host is recorded by its name alone, so the other namespace has
+// moved the record.
+func (l *launchCheck) Displaced(name string) *autoscaling.Host {
 	owner := l.Reader.VolumeOwner(l.i.Provider, name, l.i.Host)
 	if owner == nil || owner.Namespace == l.group.Namespace || l.Policy.StillNames(l.Reader, owner) {
 		return nil
@@ -146,29 +74,33 @@ func (l *launchCheck) reaches(h *autoscaling.Host) bool {
 	return lifecycle.Reaches(l.Reader, l.group, l.version, h)
 }
 
-// holders returns the hosts that have the volume, unless it is plainly another group's there. A silent host counts if a
+// Holders implements volumes.Listings. It omits a volume that is plainly another group's. A silent host counts if a
 // group is known to have mounted the volume on it.
-func (l *launchCheck) holders(name string, listings hostVolumes) (holders []*autoscaling.Host, err error) {
+func (l *launchCheck) Holders(name string) (all, allowed []*autoscaling.Host, err error) {
 	for h := range l.Reader.Hosts(l.i.Provider) {
 		if h.Missing || h.IsBought() {
 			continue
 		}
-		if listings[h.ID] == nil && !h.IsSilent() {
-			if listings[h.ID], err = l.volumesOn(h.ID); err != nil {
-				return nil, err
+		if l.listings[h.ID] == nil && !h.IsSilent() {
+			if l.listings[h.ID], err = l.volumesOn(h.ID); err != nil {
+				return nil, nil, err
 			}
 		}
-		volume := listings[h.ID][name]
+		volume := l.listings[h.ID][name]
 		owner := l.ownerOf(name, h.ID, volume)
 		mayHaveIt := h.IsSilent() && owner != nil
 		if volume == nil && !mayHaveIt {
 			continue
 		}
-		if !l.isForeign(owner, h) {
-			holders = append(holders, h)
+		if l.isForeign(owner, h) {
+			continue
+		}
+		all = append(all, h)
+		if l.reaches(h) {
+			allowed = append(allowed, h)
 		}
 	}
-	return holders, nil
+	return all, allowed, nil
 }
 
 // isForeign reports whether the volume only has the same name: the group may not mount it, or its editors keep it
@@ -183,20 +115,6 @@ func (l *launchCheck) isForeign(owner *autoscaling.VolumeOwner, h *autoscaling.H
 	}
 	isKeptApart := !l.reaches(h) && l.Policy.StillNames(l.Reader, owner)
 	return isKeptApart || !l.Policy.MayMount(l.Reader, l.group, owner, l.writable[owner.Name])
-}
-
-// maxHostsNamed bounds the hosts in a message.
-const maxHostsNamed = 10
-
-func nameHosts(hosts []*autoscaling.Host) string {
-	var ids []string
-	for _, h := range hosts[:min(len(hosts), maxHostsNamed)] {
-		ids = append(ids, h.ID)
-	}
-	if len(hosts) > maxHostsNamed {
-		ids = append(ids, "and others")
-	}
-	return strings.Join(ids, ", ")
 }
 
 // dataLeftBehind returns a writable volume that the launch creates, and another host on which the group has had it. It

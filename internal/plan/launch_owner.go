@@ -31,7 +31,7 @@ func (l *launchCheck) ownerOf(name, host string, volume *providers.Volume) *auto
 		}
 	}
 	home := l.Reader.VolumeHome(l.i.Provider, name)
-	if home == nil || home.Host != host || lifecycle.IsTentative(l.Reader, home) {
+	if home == nil || home.Host != host || !lifecycle.VolumeState(l.Reader, home).HasData() {
 		return nil
 	}
 	if g := l.Reader.Group(home.Group); g != nil {

@@ -29,6 +29,7 @@ var (
 		"warning: volume {volume} is new and empty on host {host}; the group has used the one on host {other}")
 	VolumeWasRemoved = define("VOLUME_WAS_REMOVED",
 		"warning: volume {volume} was removed from host {host} after instance {instance} wrote it, and starts empty")
-	ImageAwaited = define("IMAGE_AWAITED", "the instance keeps running until host {host} has the new image[: {why}]")
-	ImageRefused = define("IMAGE_REFUSED", "the instance was not stopped, because its successor could not start: {why}")
+	VolumeAwaitsMove = define("VOLUME_AWAITS_MOVE", "volume {volume} is being moved from host {host} to host {target}")
+	ImageAwaited     = define("IMAGE_AWAITED", "the instance keeps running until host {host} has the new image[: {why}]")
+	ImageRefused     = define("IMAGE_REFUSED", "the instance was not stopped, because its successor could not start: {why}")
 )

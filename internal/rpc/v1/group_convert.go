@@ -2,9 +2,8 @@ package v1
 
 import (
 	"cmp"
-	"slices"
-
 	"math"
+	"slices"
 
 	"google.golang.org/protobuf/types/known/structpb"
 
@@ -220,10 +219,9 @@ func groupCounts(c fsm.Counts, outdated int32) *pb.Group_Counts {
 }
 
 func volumeHosts(r fsm.Reader, g *autoscaling.Group) (hosts *map[string]string) {
-	for _, home := range lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)) {
-		if hosts = cmp.Or(hosts, &map[string]string{}); lifecycle.KeepsOnHost(r, home) {
-			(*hosts)[home.Name] = home.Host
-		}
+	for _, home := range lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).Holding {
+		hosts = cmp.Or(hosts, &map[string]string{})
+		(*hosts)[home.Name] = home.Host
 	}
 	return hosts
 }

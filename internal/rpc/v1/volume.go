@@ -183,7 +183,7 @@ func (v volumeView) visibleGroups(h *autoscaling.Host, volume HostVolume) []stri
 
 // isHome reports whether an exclusive group has mounted the volume on the host, and was not only placed there.
 func (v volumeView) isHome(h *autoscaling.Host, home *autoscaling.VolumeHome) bool {
-	return home.Provider == h.Provider && home.IsOn(h) && !lifecycle.IsTentative(v.Reader, home)
+	return home.Provider == h.Provider && home.IsOn(h) && lifecycle.VolumeState(v.Reader, home).HasData()
 }
 
 func (v volumeView) user(u VolumeUser, seesHost bool) *pb.Volume_User {

@@ -1,0 +1,131 @@
+package lifecycle
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/autoscaling/volumes"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// VolumeState returns the state of a record, which may be nil.
+func VolumeState(r fsm.Reader, home *autoscaling.VolumeHome) volumes.State {
+	if home == nil {
+		return volumes.Unrecorded
+	}
+	return volumes.StateOf(home, r.Host(home.Provider, home.Host))
+}
+
+// FollowedVolumes describes the volumes that the group follows with the version, which may be nil. The launch except
+// does not count as running.
+func FollowedVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
+	except autoscaling.InstanceID) (followed []volumes.Volume) {
+	for _, name := range g.FollowedVolumes(v) {
+		volume := recordedVolume(r, r.VolumeHome(v.Template.Provider, name), except)
+		volume.Name = name
+		volume.Shared = g.Shares(name)
+		volume.Mounted, _ = v.Mounts(name)
+		if volume.Home != nil && IsVolumeTaken(r, g, volume.Home) {
+			volume.Rival = DescribeRival(r, g, volume.Home)
+		}
+		followed = append(followed, volume)
+	}
+	return followed
+}
+
+func recordedVolume(r fsm.Reader, home *autoscaling.VolumeHome, except autoscaling.InstanceID) volumes.Volume {
+	if home == nil {
+		return volumes.Volume{State: volumes.Unrecorded}
+	}
+	h := r.Host(home.Provider, home.Host)
+	return volumes.Volume{
+		Name: home.Name, State: volumes.StateOf(home, h), Home: home, Host: h,
+		Occupied: home.Released && len(SharersOnHost(r, home, except)) > 0,
+	}
+}
+
+// DecideVolumes returns where the volumes let the group run the version, which may be nil.
+func DecideVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) volumes.Decision {
+	if v == nil {
+		return volumes.Decision{}
+	}
+	req := volumes.Request{FixedOnly: whyFixedOnly(r, g, v) != ""}
+	if !g.FollowsVolumes() {
+		return volumes.Decide(req)
+	}
+	req.Volumes = FollowedVolumes(r, g, v, "")
+	req.CanStayOn = func(h *autoscaling.Host) bool { return canStayOn(r, g, v, h) }
+	req.Preferred = func() (*autoscaling.Host, string) {
+		if home := homeOfCompanion(r, g, v); home != nil {
+			return r.Host(home.Provider, home.Host), home.Name
+		}
+		return lastHost(r, g, v), ""
+	}
+	return volumes.Decide(req)
+}
+
+// VolumeHolding returns a volume that keeps the instance on its host through a drain, or nil.
+func VolumeHolding(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.VolumeHome {
+	return DecideVolumes(r, g, r.ConfigurationVersion(i.Configuration, i.Version)).HoldingOn(i.Provider, i.Host)
+}
+
+// VolumesKeeping returns the volumes for which groups need the host, also without an instance. A fenced host has none.
+func VolumesKeeping(r fsm.Reader, h *autoscaling.Host) (homes []*autoscaling.VolumeHome) {
+	for home := range r.VolumeHomes() {
+		isHere := home.Provider == h.Provider && home.IsOn(h) && !h.Fenced
+		if isHere && holdsAGroup(r, home) {
+			homes = append(homes, home)
+		}
+	}
+	return homes
+}
+
+func holdsAGroup(r fsm.Reader, home *autoscaling.VolumeHome) bool {
+	for _, g := range usersOf(r, home) {
+		for _, v := range VersionsInUse(r, g) {
+			if slices.Contains(DecideVolumes(r, g, v).Holding, home) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func canStayOn(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, h *autoscaling.Host) bool {
+	if !h.IsOpen() || h.IsDegraded() {
+		return false
+	}
+	all, own := r.HostUse(g.UID, h.Provider, h.ID)
+	fits := h.Allocatable().Hold(all.Plus(own, -1).Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, 1))
+	return fits && isInZones(r, g, h) && g.MayRunOn(v, h)
+}
+
+func isInZones(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bool {
+	return h.Zone == "" || WithZones(r, g).HasZone(h.Zone)
+}
+
+// zonesFor returns the zones in which the version can launch. With other zones than its volume's, a backoff there
+// would look like a lack of capacity.
+func zonesFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []autoscaling.Zone {
+	if h := DecideVolumes(r, g, v).Host; h != nil && h.Zone != "" && isInZones(r, g, h) {
+		return []autoscaling.Zone{{Name: h.Zone}}
+	}
+	return WithZones(r, g).Zones
+}
+
+// describeVolumeWait returns why the volumes leave no host for the version, given that there is none; "": they do not.
+func describeVolumeWait(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
+	now autoscaling.Time) note.Note {
+	d := DecideVolumes(r, g, v)
+	switch {
+	case d.Volume == "" || d.Kind != volumes.OnHost:
+		return d.Why
+	case !isInZones(r, g, d.Host):
+		return note.VolumeStays(d.Volume, d.Host.ID, note.VolumeHostExcluded())
+	}
+	uncordoned := *d.Host
+	uncordoned.Cordoned = false
+	return note.VolumeStays(d.Volume, d.Host.ID, obstacleOnHost(r, &uncordoned, g, v, now))
+}
