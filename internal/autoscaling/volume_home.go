@@ -24,6 +24,8 @@ type VolumeHome struct {
 	Doubt *VolumeDoubt `cbor:"11,keyasint,omitempty" level:"5"`
 	// Move is set while the volume is copied to another host. No group that follows it starts meanwhile.
 	Move *VolumeMove `cbor:"12,keyasint,omitempty" level:"5"`
+	// Below is the volume in which a kept one lies. Whoever mounts that one gets this one, too.
+	Below string `cbor:"13,keyasint,omitempty" level:"5"`
 }
 
 // VolumeMount is a path of a group. It has the group's name, because it also holds for a successor of that name.
@@ -45,7 +47,8 @@ type VolumeDoubt struct {
 type VolumeCopy struct {
 	Host       string `cbor:"1,keyasint,omitempty" level:"5"`
 	SizeBytes  int64  `cbor:"2,keyasint,omitempty" level:"5"` // -1: unknown
-	CreateTime Time   `cbor:"3,keyasint,omitempty" level:"5"`
+	CreateTime Time   `cbor:"3,keyasint,omitempty" level:"5" time:"history"`
+	Name       string `cbor:"4,keyasint,omitempty" level:"5"`
 }
 
 // IsOn reports whether the host has the volume's data.

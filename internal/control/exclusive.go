@@ -19,6 +19,9 @@ func (o Operations) ReleaseVolume(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 			if lifecycle.IsVolumeTaken(tx.Reader, g, home) {
 				continue
 			}
+			if home.Move != nil {
+				return nil, autoscaling.Refusal(autoscaling.WrongState, note.VolumeAwaitsMove(home.Name, home.Host, home.Move.Target))
+			}
 			if err := checkSharersHaveLeft(tx.Reader, home); err != nil {
 				return nil, err
 			}
@@ -58,7 +61,7 @@ func checkBecomesExclusive(r fsm.Reader, g *autoscaling.Group, old *autoscaling.
 		}
 	}
 	named, _ := lifecycle.NamedVersion(r, g)
-	for _, home := range lifecycle.VolumeHomes(r, g, named) {
+	for _, home := range lifecycle.NamedHomes(r, g, named) {
 		if g.Shares(home.Name) || old.Shares(home.Name) {
 			continue // the same apply may change the other groups next
 		}

@@ -42,7 +42,7 @@ func checkSharedVolumes(r fsm.Reader, g *autoscaling.Group, old *autoscaling.Gro
 			case firstHost != host:
 				return autoscaling.Errorf(autoscaling.WrongState,
 					"group %s cannot share both volume %s on host %s and volume %s on host %s: first move the data "+
-						"of one, and release it with `asctl group release-volume`",
+						"of one with `asctl volume move`",
 					g.ID, firstVolume, firstHost, name, host)
 			}
 		}

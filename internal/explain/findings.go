@@ -24,6 +24,7 @@ func (f *finder) inNamespace(namespace string) []Finding {
 		f.target(t)
 	}
 	f.orphans(namespace)
+	f.unusedVolumes(namespace)
 	f.hosts()
 	return f.sorted()
 }
@@ -91,6 +92,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.idleWork(g)
 	f.ignoredSettings(g)
 	f.serviceNames(g)
+	f.followedVolumes(g)
 	if f.Counts(g.UID).Live > 0 {
 		f.instances(g)
 		f.redirectedCheck(g)

@@ -66,7 +66,7 @@ func (f *finder) unnamedVolumes(g *autoscaling.Group, remarks map[autoscaling.In
 			isMeantToLast := g.Exclusive || v.Below != ""
 			if isMeantToLast && !said[v.Path] && f.omitsVolume(i, v.Name) {
 				said[v.Path] = true
-				f.add(unnamedVolumeFinding(g, i, v))
+				f.add(f.unnamedVolume(g, i, v))
 			}
 		}
 	}
@@ -82,7 +82,7 @@ func (f *finder) omitsVolume(i *autoscaling.Instance, volume string) bool {
 	return !isNamed
 }
 
-func unnamedVolumeFinding(g *autoscaling.Group, i *autoscaling.Instance, v UnnamedVolume) Finding {
+func (f *finder) unnamedVolume(g *autoscaling.Group, i *autoscaling.Instance, v UnnamedVolume) Finding {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	found := Finding{
 		Kind: KindVolumeUnnamed, Severity: Warning, Resource: name, Group: name,
@@ -92,6 +92,9 @@ func unnamedVolumeFinding(g *autoscaling.Group, i *autoscaling.Instance, v Unnam
 	}
 	if v.Below != "" {
 		found.Problem += ", not to volume " + v.Below
+	}
+	if g.Exclusive && f.HasLevel(5) { // it has a record
+		found.Severity = Notice
 	}
 	if g.Exclusive {
 		found.Cause = fmt.Sprintf("the image declares VOLUME %s; to name the volume that has the data, add %q to volumes"+

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
@@ -35,7 +34,7 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 			why = cmp.Or(instanceBlocker(h, i, now), groupBlocker(kept[i.ID]))
 		}
 		if home := lifecycle.VolumeHolding(r, g, i); home != nil && i.Counted() {
-			why = note.VolumeStays(home.Name, home.Host).String()
+			why = describeHolding(r, g, home)
 		}
 		if why == "" {
 			continue
@@ -120,7 +119,7 @@ func groupBlocker(o *lifecycle.Obstacle) string {
 // VolumeBlocker returns which volume keeps the group on the host, even without an instance; "" if none does.
 func VolumeBlocker(r fsm.Reader, g *autoscaling.Group, provider, host string) string {
 	if home := lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).HoldingOn(provider, host); home != nil {
-		return note.VolumeStays(home.Name, host).String()
+		return describeHolding(r, g, home)
 	}
 	return ""
 }

@@ -21,7 +21,7 @@ func LastServed(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
 }
 
 // lastHost returns the fixed host on which an exclusive group has served last, if that can take the version; or nil.
-// The state does not know the volumes that a provider keeps for an image's VOLUME, so it moves no such group needlessly.
+// It may have volumes that bind nothing, but that a rollback gets again. Below state level 5, no kept volume binds.
 func lastHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Host {
 	if !g.Exclusive || v == nil {
 		return nil

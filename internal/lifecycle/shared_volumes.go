@@ -61,7 +61,7 @@ func recordedUser(r fsm.Reader, home *autoscaling.VolumeHome) *autoscaling.Group
 	if g == nil || g.State == autoscaling.GroupDeleted {
 		return nil
 	}
-	follows := func(v *autoscaling.ConfigurationVersion) bool { return slices.Contains(VolumeHomes(r, g, v), home) }
+	follows := func(v *autoscaling.ConfigurationVersion) bool { return slices.Contains(NamedHomes(r, g, v), home) }
 	if !slices.ContainsFunc(VersionsInUse(r, g), follows) {
 		return nil
 	}
@@ -85,6 +85,9 @@ func RivalOf(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) *
 	writes := func(g *autoscaling.Group) bool { return !g.Shares(home.Name) || mayWrite(r, g, home.Name) }
 	for _, other := range usersOf(r, home) {
 		if other.Namespace != g.Namespace {
+			if yieldsTo(r, other, g, home) {
+				continue
+			}
 			return other
 		}
 		bothList := g.Shares(home.Name) && other.Shares(home.Name)
@@ -93,6 +96,20 @@ func RivalOf(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) *
 		}
 	}
 	return nil
+}
+
+// yieldsTo reports whether the volume's recorded owner is of g's namespace, and the claimant has no machine with it.
+func yieldsTo(r fsm.Reader, claimant, g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
+	owner := r.VolumeOwner(home.Provider, home.Name, home.Host)
+	if owner == nil || owner.Namespace != g.Namespace {
+		return false
+	}
+	for i := range r.InstancesAndJobs(claimant.UID) {
+		if mounts, _ := r.ConfigurationVersion(i.Configuration, i.Version).Mounts(home.Name); mounts && i.MachineID != "" {
+			return false
+		}
+	}
+	return true
 }
 
 // DescribeRival returns why another group keeps g from the volume, given that one does.

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -32,6 +33,11 @@ func FollowedVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configur
 		}
 		followed = append(followed, volume)
 	}
+	for _, home := range inheritedHomes(r, g, v) {
+		volume := recordedVolume(r, home, except)
+		volume.Inherited = true
+		followed = append(followed, volume)
+	}
 	return followed
 }
 
@@ -61,7 +67,7 @@ func DecideVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 		if home := homeOfCompanion(r, g, v); home != nil {
 			return r.Host(home.Provider, home.Host), home.Name
 		}
-		return lastHost(r, g, v), ""
+		return cmp.Or(lastHost(r, g, v), ownHostForImage(r, g, v)), ""
 	}
 	return volumes.Decide(req)
 }
@@ -83,7 +89,11 @@ func VolumesKeeping(r fsm.Reader, h *autoscaling.Host) (homes []*autoscaling.Vol
 }
 
 func holdsAGroup(r fsm.Reader, home *autoscaling.VolumeHome) bool {
-	for _, g := range usersOf(r, home) {
+	groups := usersOf(r, home)
+	if heir := HeirOf(r, home); heir != nil {
+		groups = append(groups, heir)
+	}
+	for _, g := range groups {
 		for _, v := range VersionsInUse(r, g) {
 			if slices.Contains(DecideVolumes(r, g, v).Holding, home) {
 				return true
@@ -109,7 +119,12 @@ func isInZones(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bool {
 // zonesFor returns the zones in which the version can launch. With other zones than its volume's, a backoff there
 // would look like a lack of capacity.
 func zonesFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []autoscaling.Zone {
-	if h := DecideVolumes(r, g, v).Host; h != nil && h.Zone != "" && isInZones(r, g, h) {
+	d := DecideVolumes(r, g, v)
+	h := d.Host
+	if h == nil && len(d.Holding) > 0 {
+		h = r.Host(d.Holding[0].Provider, d.Holding[0].Host)
+	}
+	if h != nil && h.Zone != "" && isInZones(r, g, h) {
 		return []autoscaling.Zone{{Name: h.Zone}}
 	}
 	return WithZones(r, g).Zones

@@ -11,7 +11,12 @@ import (
 )
 
 // VolumeHomes returns the records of the volumes that the group follows with the version, which may be nil.
-func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (homes []*autoscaling.VolumeHome) {
+func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
+	return append(NamedHomes(r, g, v), inheritedHomes(r, g, v)...)
+}
+
+// NamedHomes is VolumeHomes without the volumes that the version inherits.
+func NamedHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (homes []*autoscaling.VolumeHome) {
 	if !g.FollowsVolumes() {
 		return nil
 	}
@@ -56,13 +61,15 @@ func changedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
 	}
 	use := volumes.Use{Host: h, Checked: checked, HasMachine: i.MachineID != "", Serves: i.State == autoscaling.InService}
 	for _, volume := range followed {
-		if volume.Rival != "" || volume.State == volumes.Moving {
+		if !volume.Follows(h) {
 			continue
 		}
 		_, use.Writes = v.Mounts(volume.Name)
 		was := cmp.Or(volume.Home, &autoscaling.VolumeHome{})
 		home := volume.After(use)
-		nameUser(r, g, &home, was)
+		if !volume.Inherited {
+			nameUser(r, g, &home, was)
+		}
 		if home != *was {
 			changed = append(changed, &home)
 		}
@@ -77,13 +84,13 @@ func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
 	if isUnchanged || !g.FollowsVolumes() {
 		return
 	}
-	for _, home := range VolumeHomes(tx.Reader, g, ConfigurationOf(tx.Reader, g)) {
+	for _, home := range NamedHomes(tx.Reader, g, ConfigurationOf(tx.Reader, g)) {
 		// Below level 4, a launch would not know what a silent host has.
 		if IsVolumeTaken(tx.Reader, g, home) || home.Move != nil || !tx.HasLevel(4) {
 			continue
 		}
 		next := *home
-		if !isVolumeInUse(tx.Reader, home) {
+		if !IsVolumeNamed(tx.Reader, home) {
 			next.Store = ""
 		}
 		if g.Shares(home.Name) {
@@ -110,7 +117,7 @@ func RecordListedVolumes(tx *fsm.Tx, g *autoscaling.Group, m ListedMachine) {
 		mounts, _ := v.Mounts(name)
 		return mounts
 	})
-	for _, home := range VolumeHomes(tx.Reader, g, v) {
+	for _, home := range NamedHomes(tx.Reader, g, v) {
 		hasMoved := mountsShared && g.Shares(home.Name) && home.Host != m.Host && home.Move == nil
 		if h := tx.Host(m.Provider, m.Host); h != nil && hasMoved && !IsVolumeTaken(tx.Reader, g, home) {
 			moved := *home
@@ -128,7 +135,7 @@ func FailLaunchWithoutVolume(tx *fsm.Tx, g *autoscaling.Group) {
 		return
 	}
 	for _, i := range slices.Collect(tx.Instances(g.UID)) {
-		for _, home := range VolumeHomes(tx.Reader, g, tx.ConfigurationVersion(i.Configuration, i.Version)) {
+		for _, home := range NamedHomes(tx.Reader, g, tx.ConfigurationVersion(i.Configuration, i.Version)) {
 			if IsFirstLaunch(i) && home.Host != i.Host {
 				FailBlockedLaunch(tx, i, note.VolumeStays(home.Name, home.Host))
 				break
@@ -151,4 +158,5 @@ func IsVolumeTaken(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeH
 	return RivalOf(r, g, home) != nil
 }
 
-func isVolumeInUse(r fsm.Reader, home *autoscaling.VolumeHome) bool { return len(usersOf(r, home)) > 0 }
+// IsVolumeNamed reports whether a group follows the record by the volume's name.
+func IsVolumeNamed(r fsm.Reader, home *autoscaling.VolumeHome) bool { return len(usersOf(r, home)) > 0 }

@@ -18,7 +18,7 @@ import (
 type Engines struct {
 	Machines func(host string) ([]providers.Machine, error)
 	// Volumes returns none if the provider has no volumes.
-	Volumes func(host string, names []string) ([]providers.Volume, error)
+	Volumes func(host string, query providers.VolumeQuery) ([]providers.Volume, error)
 }
 
 // LaunchCheck compares launches with what the engines report, just before a machine is created, started or resumed.
@@ -27,12 +27,14 @@ type LaunchCheck struct {
 	Reader fsm.Reader
 	Policy ownership.Policy
 	Now    autoscaling.Time
+	// KeepsVolumes is set if the provider is a providers.VolumeKeeper.
+	KeepsVolumes bool
 
 	// These belong to the last instance. Those of a batch share their spec.
-	spec     *autoscaling.InstanceSpec
-	group    *autoscaling.Group
-	version  *autoscaling.ConfigurationVersion
-	writable map[string]bool // by volume
+	spec    *autoscaling.InstanceSpec
+	group   *autoscaling.Group
+	version *autoscaling.ConfigurationVersion
+	mounts  map[string]bool // whether each volume is writable
 }
 
 // Verdict is the result of a LaunchCheck. Without Instead, the call is made.
@@ -52,9 +54,9 @@ func (c *LaunchCheck) Applies(m Machine) bool {
 		c.spec = i.InstanceSpec
 		c.group = c.Reader.Group(i.Group)
 		c.version = c.Reader.ConfigurationVersion(i.Configuration, i.Version)
-		c.writable = c.Policy.VolumesOf(c.version)
+		c.mounts = c.Policy.VolumesOf(c.version)
 	}
-	return c.group.FollowsVolumes() || len(c.writable) > 0
+	return c.group.FollowsVolumes() || len(c.mounts) > 0
 }
 
 // Judge decides whether the call of an effect is made.
@@ -62,8 +64,12 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 	if !c.Applies(m) {
 		return Verdict{}
 	}
-	l := launchCheck{LaunchCheck: c, m: m, i: m.Instance, engines: engines, names: slices.Sorted(maps.Keys(c.writable))}
+	l := launchCheck{LaunchCheck: c, m: m, i: m.Instance, engines: engines, names: slices.Sorted(maps.Keys(c.mounts))}
 	l.listed = slices.Concat(l.names, c.group.SharedVolumes)
+	l.writable = maps.Collect(maps.All(c.mounts))
+	for _, home := range l.earlierVolumes() {
+		l.listed = append(l.listed, home.Name)
+	}
 	slices.Sort(l.listed)
 	l.listed = slices.Compact(l.listed)
 	l.here, l.hereErr = l.volumesOn(l.i.Host)
@@ -71,20 +77,12 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 	if l.hasStarted() {
 		return Verdict{}
 	}
-	instead := l.decide(nil)
-	if instead == nil {
-		instead = l.refuseForeignVolume()
-	}
-	if instead == nil && c.group.Exclusive {
-		instead = l.holdExclusive()
-	} else if instead == nil && c.group.FollowsVolumes() {
-		instead = l.holdShared()
-	}
-	if instead == nil {
-		instead = l.recordUse()
-	}
-	if instead != nil {
-		return Verdict{Instead: instead}
+	l.addInheritedMounts()
+	steps := []func() Fact{l.survey, l.followRecords, l.refuseForeignVolume, l.hold, l.recordUse, l.doubtNewVolumes}
+	for _, step := range steps {
+		if instead := step(); instead != nil {
+			return Verdict{Instead: instead}
+		}
 	}
 	return Verdict{Warning: l.warning()}
 }
@@ -96,7 +94,8 @@ type launchCheck struct {
 	i        *autoscaling.Instance
 	engines  Engines
 	names    []string                     // of the volumes that it mounts
-	listed   []string                     // these, and those that its group lists
+	listed   []string                     // these, and those that its group lists or had last
+	writable map[string]bool              // by name
 	here     map[string]*providers.Volume // on the instance's host
 	hereErr  error                        // why those are not known
 	listings hostVolumes                  // of all hosts that were asked
@@ -106,7 +105,7 @@ func (l *launchCheck) volumesOn(host string) (map[string]*providers.Volume, erro
 	if len(l.listed) == 0 {
 		return nil, nil
 	}
-	listed, err := l.engines.Volumes(host, l.listed)
+	listed, err := l.engines.Volumes(host, providers.VolumeQuery{Names: l.listed})
 	found := map[string]*providers.Volume{}
 	for n := range listed {
 		if listed[n].Mark == "" { // a marked copy does not have the data
@@ -125,6 +124,18 @@ func (l *launchCheck) hasStarted() bool {
 		}
 	}
 	return false
+}
+
+func (l *launchCheck) followRecords() Fact { return l.decide(nil) }
+
+func (l *launchCheck) hold() Fact {
+	switch {
+	case l.group.Exclusive:
+		return l.holdExclusive()
+	case l.group.FollowsVolumes():
+		return l.holdShared()
+	}
+	return nil
 }
 
 // holdExclusive returns what an exclusive group does instead of starting beside a writer, or without its data.
@@ -208,16 +219,21 @@ func (l *launchCheck) doubt() note.Note {
 	return ""
 }
 
-// warning returns the warning of a launch that goes on; nil: there is none.
+// warning returns the warnings of a launch that goes on; nil: there is none.
 func (l *launchCheck) warning() Fact {
-	warning := l.doubt()
-	if warning == "" {
+	warnings := l.recordWarnings()
+	if doubt := l.doubt(); doubt != "" {
+		warnings = append(warnings, doubt)
+	}
+	if len(warnings) == 0 {
 		return nil
 	}
 	group, id := l.i.Group, l.i.ID
 	return func(tx *fsm.Tx) {
-		if i := lifecycle.LiveInstance(tx, group, id); i != nil {
-			lifecycle.WarnOfLaunch(tx, i, warning)
+		for _, warning := range warnings {
+			if i := lifecycle.LiveInstance(tx, group, id); i != nil {
+				lifecycle.WarnOfLaunch(tx, i, warning)
+			}
 		}
 	}
 }

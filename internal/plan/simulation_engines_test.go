@@ -23,6 +23,7 @@ type disks struct {
 	exclusive map[string]bool                  // whether its group was, when the machine was created
 	creators  map[hostVolume]string            // the instance that has created each
 	stranger  string                           // the host on which a container of somebody else writes the volume data
+	kept      *keptDisks                       // nil: the provider keeps no volumes
 	// blind plants a fault: launches are not checked.
 	blind bool
 }
@@ -35,6 +36,9 @@ func (d *disks) create(spec providers.MachineSpec, exclusive bool) {
 		d.creators = map[hostVolume]string{}
 	}
 	d.specs[spec.Instance] = spec
+	if d.kept != nil {
+		d.mountAll(spec)
+	}
 	d.exclusive[spec.Instance] = exclusive
 	for name := range autoscaling.Volumes(spec.Config) {
 		v := hostVolume{spec.Host, name}
@@ -42,13 +46,20 @@ func (d *disks) create(spec providers.MachineSpec, exclusive bool) {
 	}
 }
 
+func (s *simulation) launchCheck() *plan.LaunchCheck {
+	return &plan.LaunchCheck{Reader: s.view().Reader, Policy: s.ops.Ownership, Now: s.now, KeepsVolumes: s.disks.kept != nil}
+}
+
+func (s *simulation) engines() plan.Engines {
+	return plan.Engines{Machines: s.listMachines, Volumes: s.listVolumes}
+}
+
 // checkLaunch is the scheduler's check before a call. It returns what to write instead, or nil.
 func (s *simulation) checkLaunch(l *leader, m plan.Machine) plan.Fact {
 	if s.disks.blind {
 		return nil
 	}
-	check := plan.LaunchCheck{Reader: s.view().Reader, Policy: s.ops.Ownership, Now: s.now}
-	verdict := check.Judge(m, plan.Engines{Machines: s.listMachines, Volumes: s.listVolumes})
+	verdict := s.launchCheck().Judge(m, s.engines())
 	if verdict.Warning != nil && l == s.leader { // the scheduler reports it before the result of the call
 		s.do("warning", func(tx *fsm.Tx) error {
 			verdict.Warning(tx)
@@ -69,11 +80,11 @@ func (s *simulation) listMachines(host string) ([]providers.Machine, error) {
 	return machines, nil
 }
 
-func (s *simulation) listVolumes(host string, names []string) (volumes []providers.Volume, err error) {
+func (s *simulation) listVolumes(host string, query providers.VolumeQuery) (volumes []providers.Volume, err error) {
 	if s.cloud.off[host] {
 		return nil, providers.Errorf(providers.Unavailable, "no route to host")
 	}
-	for _, name := range names {
+	for _, name := range s.disks.selected(host, query) {
 		v := hostVolume{host, name}
 		switch s.disks.creators[v] {
 		case "":
@@ -81,7 +92,7 @@ func (s *simulation) listVolumes(host string, names []string) (volumes []provide
 			kept := &providers.KeptVolume{Group: autoscaling.GroupResource("default", "db")}
 			volumes = append(volumes, providers.Volume{Name: name, Kept: kept})
 		default:
-			volumes = append(volumes, providers.Volume{Name: name, Users: s.usersOf(v)})
+			volumes = append(volumes, s.disks.kept.describe(v, s.usersOf(v)))
 		}
 	}
 	return volumes, nil
@@ -96,7 +107,7 @@ func (s *simulation) usersOf(v hostVolume) (users []providers.VolumeUser) {
 		if m.Host != v.host {
 			continue
 		}
-		if writable, mounts := autoscaling.Volumes(spec.Config)[v.name]; mounts {
+		if writable, mounts := s.disks.volumesOf(id)[v.name]; mounts {
 			users = append(users, providers.VolumeUser{
 				MachineID: m.ID, Name: m.ID, Cluster: string(s.view().Cluster().ID), Group: spec.Group, Instance: id,
 				Writable: writable, Running: m.State == providers.MachineRunning || m.State == providers.MachineParked,

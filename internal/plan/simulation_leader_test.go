@@ -213,7 +213,7 @@ func (s *simulation) machineCall(l *leader, m plan.Machine) *call {
 			return func() { l.facts = append(l.facts, queued{fact: instead, then: release}) }
 		}
 		answer, err := s.callMachine(l, now)
-		if next, ok := now.Next(answer, err); ok && s.chains {
+		if next, ok := now.Next(answer, err); ok && s.chains && !s.launchCheck().ChecksStart(now) {
 			now = next
 			answer, err = s.callMachine(l, now)
 		}

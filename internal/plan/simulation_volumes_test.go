@@ -27,14 +27,25 @@ func TestVolumeSimulation(t *testing.T) {
 	}
 	seen := map[string]int{}
 	for seed := first; seed <= last; seed++ {
-		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) { newVolumeWorld(t, seed, 4, seen).run() })
+		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) { newVolumeWorld(t, seed, levelOf(seed), seen).run() })
 	}
 	t.Log(seen)
+	if *seedFlag == 0 && seen[startsWithInherited] == 0 {
+		t.Error("no machine has inherited a volume")
+	}
 	for _, what := range volumeFindings {
 		if last-first+1 >= defaultVolumeSeeds && seen[what] == 0 {
 			t.Errorf("no seed had: %s", what)
 		}
 	}
+}
+
+// levelOf gives most seeds kept volumes, and some the state level of a cluster whose upgrade is not finalized.
+func levelOf(seed uint64) int32 {
+	if seed%4 == 0 {
+		return 4
+	}
+	return 5
 }
 
 // volumeFindings are in the messages of what launches find.
@@ -80,6 +91,9 @@ func TestTheVolumeSimulationNoticesLaunchesWithoutACheck(t *testing.T) {
 func (w *volumeWorld) run() {
 	w.calm = w.rng.IntN(3) == 0
 	for range 120 {
+		if w.disks.kept != nil && w.rng.IntN(2) == 0 {
+			w.disturbKept()
+		}
 		if w.sharing {
 			w.disturbSharers()
 		} else {

@@ -80,6 +80,7 @@ func (w *volumeWorld) act(step string) {
 	case "cordon":
 		w.do(step, func(tx *fsm.Tx) error { return errorOf(w.ops.CordonHost(tx, hostRequest(arg))) })
 	case "drain":
+		w.disks.kept.giveUp(func(_ groupPath, v hostVolume) bool { return v.host == arg && isKept(v.name) })
 		req := control.DrainHostRequest{HostRequest: hostRequest(arg), Force: true, Deadline: w.now.Add(time.Minute)}
 		w.do(step, func(tx *fsm.Tx) error { return errorOf(w.ops.DrainHost(tx, req)) })
 	case "fence":
@@ -112,7 +113,9 @@ func (w *volumeWorld) act(step string) {
 	case "pulled":
 		clear(w.images)
 	default:
-		w.request(words[0], words[1:len(words)-1])
+		if !w.actOnKept(words[0], arg) {
+			w.request(words[0], words[1:len(words)-1])
+		}
 	}
 }
 
@@ -144,6 +147,9 @@ func (w *volumeWorld) request(group string, settings []string) {
 		case "delete":
 			w.refusal = errorOf(w.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: name, Force: true}))
 		case "release":
+			w.disks.kept.giveUp(func(p groupPath, v hostVolume) bool {
+				return p.group == autoscaling.GroupResource(namespace, id) || !isKept(v.name)
+			})
 			w.released["data"], w.released["logs"] = true, true
 			w.refusal = errorOf(w.ops.ReleaseVolume(tx, control.GroupRequest{Name: name}))
 		case "job":
@@ -169,6 +175,10 @@ func (w *volumeWorld) applyConfiguration(tx *fsm.Tx, group control.GroupName, se
 					volumes = append(volumes, fmt.Sprintf(`"%s:/%[1]s:%s"`, volume, cmp.Or(mode, "rw")))
 				}
 				t.ProviderConfig = []byte(`{"volumes":[` + strings.Join(volumes, ",") + `]}`)
+			case "at": // NAME, at the path of the volume data
+				t.ProviderConfig = []byte(`{"volumes":["` + value + `:/data"]}`)
+			case "disposable":
+				t.ProviderConfig = []byte(`{"disposablePaths":["/data/"]}`)
 			case "unmount":
 				t.ProviderConfig = nil
 			case "on":

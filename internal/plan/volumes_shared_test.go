@@ -61,7 +61,9 @@ func playShared(t *testing.T, start string, scripts map[string]string) {
 	for name, script := range scripts {
 		scripts[name] = names.Replace(script)
 	}
-	playVolumes(t, 4, names.Replace(start), scripts)
+	for _, level := range []int32{4, 5} {
+		playVolumes(t, level, names.Replace(start), scripts)
+	}
 }
 
 func TestGroupsThatShareAVolumeChooseOneHost(t *testing.T) {
@@ -166,7 +168,7 @@ func TestOnlyOneNamespaceSharesAVolume(t *testing.T) {
 
 // TestSharedVolumeSimulation is TestVolumeSimulation for groups that mostly list their volumes.
 func TestSharedVolumeSimulation(t *testing.T) {
-	tier.Long(t, "reasons")
+	tier.Long(t, "simulations", "reasons")
 	first, last := uint64(1), *volumeSeedsFlag
 	if *seedFlag != 0 {
 		first = *seedFlag
@@ -177,7 +179,7 @@ func TestSharedVolumeSimulation(t *testing.T) {
 	seen := map[string]int{}
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-			w := newVolumeWorld(t, seed, 4, seen)
+			w := newVolumeWorld(t, seed, levelOf(seed), seen)
 			w.sharing = true
 			w.run()
 		})

@@ -23,7 +23,7 @@ func TestAnExclusiveGroupWaitsForAnyOtherWriter(t *testing.T) {
 	tier.Long(t)
 	const restored = "save; DB delete; 1m; CACHE mount=data exclusive; 1m; "
 	const waits = "; 20m; ? db serves 0, writes volume data on host h0; "
-	for _, level := range []int32{3, 4} {
+	for _, level := range []int32{3, 4, 5} {
 		playVolumes(t, level, "DB mount=data exclusive; 1m; ? starts [db@h0]", map[string]string{
 			"forgotten by a restore": restored + "restore" + waits + "- timed out; reboot h0; 2m; ? db serves 1",
 			"abandoned":              restored + "restore abandon" + waits + "reboot h0; 2m; ? db serves 1",
@@ -40,7 +40,7 @@ func TestAnExclusiveGroupWaitsForAnyOtherWriter(t *testing.T) {
 func TestAnExclusiveGroupStartsWhereItsDataIs(t *testing.T) {
 	tier.Long(t)
 	const twice = "DB on=h3 n=1; 1m; DB n=0; 1m; DB anywhere; DB exclusive n=1; 10m; ? db serves 0, hosts h1, h3 each; "
-	for _, level := range []int32{3, 4} {
+	for _, level := range []int32{3, 4, 5} {
 		playVolumes(t, level, "DB mount=data on=h1; 1m; DB n=0; 1m; DB anywhere", map[string]string{
 			"becomes exclusive":  "DB exclusive n=1; 1m; ? starts [db@h1 db@h1]; - was removed",
 			"a new group":        "DB delete; 1m; CACHE mount=data exclusive; 1m; ? starts [db@h1 cache@h1]",

@@ -49,6 +49,9 @@ func newVolumeWorld(t judge, seed uint64, level int32, seen map[string]int) *vol
 		tx.RaiseStateLevel(level, "test")
 		return errorOf(w.ops.CreateNamespace(tx, control.CreateNamespaceRequest{NewMeta: control.NewMeta{ID: "other"}}))
 	})
+	if level >= 5 {
+		w.disks.kept = newKeptDisks()
+	}
 	w.addHosts()
 	w.calm = true
 	w.saved = w.view()
@@ -81,6 +84,9 @@ func (w *volumeWorld) onStart(m *providers.Machine, late bool) {
 			w.mounted[v] = append(w.mounted[v], spec.Group)
 		}
 		w.written[v] = w.written[v] || writable
+	}
+	if w.disks.kept != nil {
+		w.checkInherits(spec, late)
 	}
 	if spec.Image == "crashes" {
 		m.State = providers.MachineStopped
@@ -149,6 +155,7 @@ func (w *volumeWorld) tick() {
 			w.do(g.ID+": portion", func(tx *fsm.Tx) error { portion(tx); return nil })
 		}
 	}
+	w.survey()
 	w.startListing()
 	w.compareListing()
 	for range 2 * len(w.leader.calls) {
@@ -218,6 +225,7 @@ func (w *volumeWorld) describe() string {
 			lines = append(lines, fmt.Sprintf("refresh %s: %s", f.State, f.Message()))
 		}
 	}
+	lines = append(lines, w.describeKept()...)
 	lines = append(lines, fmt.Sprint("hosts in use: ", len(w.hostsOf(w.groups()...))))
 	for h := range v.Hosts("sim") {
 		if h.LaunchFailures > 0 {

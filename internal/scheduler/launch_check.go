@@ -11,7 +11,8 @@ import (
 )
 
 func (l *lane) newLaunchCheck(v fsm.View) *plan.LaunchCheck {
-	return &plan.LaunchCheck{Reader: v.Reader, Policy: l.t.Operations.Ownership, Now: l.t.Now()}
+	_, keeps := l.compute.(providers.VolumeKeeper)
+	return &plan.LaunchCheck{Reader: v.Reader, Policy: l.t.Operations.Ownership, Now: l.t.Now(), KeepsVolumes: keeps}
 }
 
 // passes reports whether the effect's call is to be made. If not, it has finished the effect.
@@ -21,7 +22,7 @@ func (l *lane) passes(ctx context.Context, check *plan.LaunchCheck, m plan.Machi
 	}
 	ctx, cancel := context.WithTimeout(ctx, l.t.Limits.CallTimeout)
 	defer cancel()
-	verdict := check.Judge(m, l.engines(ctx))
+	verdict := check.Judge(m, l.t.engines(ctx, l.compute))
 	if verdict.Warning != nil {
 		l.t.reporter.report(fact{apply: verdict.Warning})
 	}
@@ -40,18 +41,24 @@ func (l *lane) checkStarts(ctx context.Context, v fsm.View, effects []plan.Machi
 	return slices.DeleteFunc(effects, func(m plan.Machine) bool { return !l.passes(ctx, check, m) })
 }
 
-func (l *lane) engines(ctx context.Context) plan.Engines {
+func (t *term) engines(ctx context.Context, compute providers.Compute) plan.Engines {
+	list := func(host string, query providers.VolumeQuery) ([]providers.Volume, error) {
+		lister, ok := compute.(providers.VolumeLister)
+		if !ok {
+			return nil, nil
+		}
+		ctx, cancel := context.WithTimeout(ctx, t.Limits.CallTimeout)
+		defer cancel()
+		return lister.ListVolumes(ctx, host, query)
+	}
 	return plan.Engines{
 		Machines: func(host string) ([]providers.Machine, error) {
-			listing, err := l.compute.List(ctx, host, l.t.fence.Cluster)
+			ctx, cancel := context.WithTimeout(ctx, t.Limits.CallTimeout)
+			defer cancel()
+			listing, err := compute.List(ctx, host, t.fence.Cluster)
 			return listing.Machines, err
 		},
-		Volumes: func(host string, names []string) ([]providers.Volume, error) {
-			if lister, ok := l.compute.(providers.VolumeLister); ok {
-				return lister.ListVolumes(ctx, host, providers.VolumeQuery{Names: names})
-			}
-			return nil, nil
-		},
+		Volumes: list,
 	}
 }
 

@@ -65,6 +65,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 	starts := make([]plan.Machine, 0, len(making))
 	for n, m := range making {
 		next, ok := m.Next(results[n].Machine.Clean(), results[n].Err)
+		ok = ok && !check.ChecksStart(m)
 		if i := now.Instance(m.Instance.Group, m.Instance.ID); !ok || !goesOn || i == nil || i.State != autoscaling.Pending {
 			l.conclude(ctx, making[n:n+1], results[n:n+1])
 			continue

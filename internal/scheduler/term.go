@@ -102,6 +102,9 @@ func (t *term) run(ctx context.Context) error {
 		if keeper, ok := compute.(providers.HostKeeper); ok {
 			start(func(ctx context.Context) { t.keepHosts(ctx, name, keeper) })
 		}
+		if _, ok := compute.(providers.VolumeKeeper); ok {
+			start((&surveyor{t: t, provider: name}).run)
+		}
 		if vendor, ok := compute.(providers.Vendor); ok {
 			start(func(ctx context.Context) { t.keepCatalog(ctx, name, vendor) })
 		}

@@ -29,6 +29,14 @@ var (
 		"warning: volume {volume} is new and empty on host {host}; the group has used the one on host {other}")
 	VolumeWasRemoved = define("VOLUME_WAS_REMOVED",
 		"warning: volume {volume} was removed from host {host} after instance {instance} wrote it, and starts empty")
+	VolumeLeftBehind = define("VOLUME_LEFT_BEHIND",
+		"warning: the group starts without volume {volume}, which it had at {path}; the data stays on host {host}")
+	VolumeCreatedBlind = define("VOLUME_CREATED_BLIND",
+		"warning: volume {volume} is new and empty, and host {hosts} does not respond, which may have the data")
+	VolumesAtOnePath = define("VOLUMES_AT_ONE_PATH",
+		"the group has had volume {volume} on host {host} and volume {other} on host {elsewhere} at {path}: "+
+			"mount the one with the data there by its name, or remove the other with `docker volume rm` on its host")
+	VolumeIsOutdated = define("VOLUME_IS_OUTDATED", "a move has taken its data to a host that does not respond")
 	VolumeAwaitsMove = define("VOLUME_AWAITS_MOVE", "volume {volume} is being moved from host {host} to host {target}")
 	ImageAwaited     = define("IMAGE_AWAITED", "the instance keeps running until host {host} has the new image[: {why}]")
 	ImageRefused     = define("IMAGE_REFUSED", "the instance was not stopped, because its successor could not start: {why}")

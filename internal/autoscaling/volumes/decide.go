@@ -1,6 +1,8 @@
 package volumes
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 )
@@ -12,9 +14,10 @@ type Volume struct {
 	Home  *autoscaling.VolumeHome // nil if Unrecorded
 	Host  *autoscaling.Host       // the record's; nil: it is gone
 
-	Shared  bool      // the group lists it in shared_volumes
-	Mounted bool      // the version mounts it
-	Rival   note.Note // why another group keeps this one from it
+	Shared    bool      // the group lists it in shared_volumes
+	Mounted   bool      // the version mounts it
+	Inherited bool      // the version does not name it, and gets it if its image declares the path
+	Rival     note.Note // why another group keeps this one from it
 	// Occupied is set for a released volume while a group that shares it runs on its host.
 	Occupied bool
 }
@@ -64,6 +67,7 @@ type Decision struct {
 
 // Decide returns where the volumes let the group, or one of its launches, run.
 func Decide(req Request) Decision {
+	req.Volumes = withForcedDrain(req.Volumes)
 	var d Decision
 	switch {
 	case req.Launch == nil:
@@ -80,6 +84,21 @@ func Decide(req Request) Decision {
 		}
 	}
 	return d
+}
+
+// withForcedDrain returns the volumes with those of a host released while its drain is forced, if all are kept ones.
+func withForcedDrain(volumes []Volume) []Volume {
+	if slices.ContainsFunc(volumes, func(v Volume) bool { return !v.Inherited || !v.Home.Kept }) {
+		return volumes
+	}
+	volumes = slices.Clone(volumes)
+	for n, v := range volumes {
+		isForced := v.Host != nil && v.Host.Drain != nil && v.Host.Drain.Force
+		if isForced && v.State == Bound {
+			volumes[n].State = Released
+		}
+	}
+	return volumes
 }
 
 // Allows reports whether a launch may go to the host. A cordon does not keep a group from its volume: where an
@@ -115,7 +134,8 @@ func (req Request) place() Decision {
 		return d
 	}
 	for _, v := range req.Volumes {
-		if v.State.HasData() && v.isOn(v.Host) && req.CanStayOn(v.Host) {
+		isRuledOut := req.FixedOnly && v.Host.IsBought()
+		if v.State.HasData() && v.isOn(v.Host) && !isRuledOut && req.CanStayOn(v.Host) {
 			return v.on(v.Host)
 		}
 	}
@@ -146,7 +166,10 @@ func commonHost(volumes []Volume) (d Decision) {
 		case d.Kind == Anywhere:
 			first = v
 			d = v.on(v.Host)
-		case v.Host.ID != d.Host.ID:
+		case v.Host.ID == d.Host.ID:
+		case v.Inherited && first.Inherited && v.Home.Mount == first.Home.Mount:
+			return v.wait(note.VolumesAtOnePath(first.Name, first.Host.ID, v.Name, v.Host.ID, v.Home.Mount.Path))
+		default:
 			return first.wait(note.VolumeStays(first.Name, first.Home.Host, note.VolumeHostExcluded()))
 		}
 	}

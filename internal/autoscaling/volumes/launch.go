@@ -31,7 +31,7 @@ type Listings interface {
 }
 
 // leads reports whether launches go to the record's host. Any other record goes to the host of its group's launch.
-func (v Volume) leads() bool { return v.Shared }
+func (v Volume) leads() bool { return v.Shared || v.Inherited }
 
 // LeadsAway reports whether a launch on the host has to leave it for the volume, and so must change no record.
 func (v Volume) LeadsAway(h *autoscaling.Host) bool { return v.leads() && v.binds() && !v.isOn(h) }
@@ -82,8 +82,10 @@ func (req Request) findData(v Volume) Decision {
 		return v.wait(v.obstacle())
 	case v.Occupied && v.isOn(own):
 		return v.on(own)
-	case v.State.IsReleased():
+	case v.State.IsReleased(), v.Inherited && !isBoundHere(v):
 		return Decision{}
+	case v.Inherited && !listings.IsHere(v.Name): // one that was removed counts as released, so a move has marked it
+		return v.wait(note.VolumeStays(v.Name, own.ID, note.VolumeIsOutdated()))
 	case isBoundHere(v) && !v.Mounted:
 		return v.on(own)
 	case slices.ContainsFunc(req.Volumes, isBoundHere) && listings.IsHere(v.Name):

@@ -62,7 +62,7 @@ type Use struct {
 func (v Volume) next(u Use) State {
 	isHere := v.isOn(u.Host)
 	// A release lasts until the group has moved, or serves again on a host that it need not leave.
-	hasSettled := u.Serves && !u.Host.Cordoned
+	hasSettled := u.Serves && !u.Host.Cordoned && !u.Host.IsBought()
 	// A reader may have created an empty volume, which is the data only after a release.
 	startsAnew := v.Mounted && v.State.IsReleased()
 	showsData := u.Writes || startsAnew
@@ -84,7 +84,15 @@ func (v Volume) next(u Use) State {
 	return Reserved
 }
 
-// After returns the volume's record after the use, unless it is Moving. The caller sets whose it is.
+// Follows reports whether a use on the host may change the volume's record.
+func (v Volume) Follows(h *autoscaling.Host) bool {
+	if v.Inherited {
+		return v.State == Released && v.isOn(h) && !v.Occupied
+	}
+	return v.State != Moving && v.Rival == ""
+}
+
+// After returns the volume's record after a use that it follows. The caller sets whose it is.
 func (v Volume) After(u Use) autoscaling.VolumeHome {
 	state := v.next(u)
 	home := autoscaling.VolumeHome{Provider: u.Host.Provider, Name: v.Name, Host: u.Host.ID}

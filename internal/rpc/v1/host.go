@@ -86,7 +86,7 @@ func (s hostService) UncordonHost(ctx context.Context, req *pb.UncordonHostReque
 }
 
 func (s hostService) DrainHost(ctx context.Context, req *pb.DrainHostRequest) (*pb.Host, error) {
-	s.warnOfVolumesOnHost(ctx, hostName(req.GetName()))
+	defer s.warnOfVolumesOnHost(ctx, hostName(req.GetName())) // a forced drain changes which groups stay
 	return changeHost(ctx, s.api, req, s.operations.DrainHost, control.DrainHostRequest{
 		HostRequest: hostRequest(ctx, req), Deadline: instant(req.GetDeadline()), Force: req.GetForce(), Reason: req.GetReason(),
 		Parallel: req.GetParallel(),

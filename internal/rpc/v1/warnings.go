@@ -42,6 +42,10 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 		a.warnOfCloudGroups(ctx, m)
 		if t, err := template(m); err == nil {
 			a.warnOfTemplate(ctx, configurationName(m.GetName()).ID, &t)
+			view := a.node.View()
+			for g := range view.GroupsUsing(autoscaling.UID(m.GetUid())) {
+				warnOfVolumes(ctx, view.Reader, g, &autoscaling.ConfigurationVersion{Template: t})
+			}
 			if field, _ := a.operations.Platform.UnusedField(&t); field != "" {
 				rpc.Warn(ctx, fmt.Sprintf("configuration %s: provider %q does not give %s to its machines",
 					configurationName(m.GetName()).ID, t.Provider, field))
@@ -80,14 +84,7 @@ func (a *api) warnOfSleep(ctx context.Context, name control.GroupName) {
 func (a *api) warnOfVolumesOnHost(ctx context.Context, h control.HostName) {
 	r, warnings := a.node.View().Reader, []string{}
 	for g := range r.Groups("") {
-		if why := explain.VolumeBlocker(r, g, h.Provider, h.ID); why != "" {
-			warnings = append(warnings, fmt.Sprintf("group %s stays: %s", g.ID, why))
-		} else if _, own := r.HostUse(g.UID, h.Provider, h.ID); own.Instances > 0 && !g.FollowsVolumes() {
-			for _, name := range lifecycle.ConfigurationOf(r, g).WritableVolumes() {
-				warnings = append(warnings,
-					fmt.Sprintf("group %s is not exclusive, and moves without the data of volume %s", g.ID, name))
-			}
-		}
+		warnings = append(warnings, explain.DrainWarnings(r, g, h.Provider, h.ID)...)
 	}
 	for _, warning := range warnings[:min(len(warnings), 20)] { // clients limit the size of headers
 		rpc.Warn(ctx, warning)
@@ -101,9 +98,18 @@ func warnOfVersion(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
 	if warning := explain.HostWarning(r, g); warning != "" && visible {
 		rpc.Warn(ctx, "group "+g.ID+": "+warning)
 	}
+	warnOfVolumes(ctx, r, g, v)
 	volumes := slices.DeleteFunc(v.WritableVolumes(), g.Shares)
 	if len(volumes) > 0 && !g.Exclusive && visible {
 		rpc.Warn(ctx, fmt.Sprintf("group %s writes volume %s: without `exclusive: true`, a deploy runs two writers, "+
 			"and a drain leaves the data behind; if several writers are safe, list it in `sharedVolumes`", g.ID, volumes[0]))
+	}
+}
+
+func warnOfVolumes(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {
+	for _, warning := range explain.VolumeWarnings(r, g, v) {
+		if rpc.CallOf(ctx).Sees(autoscaling.GroupResource(g.Namespace, g.ID)) {
+			rpc.Warn(ctx, warning)
+		}
 	}
 }

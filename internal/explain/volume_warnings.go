@@ -1,0 +1,78 @@
+package explain
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/volumes"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// VolumeWarnings returns what a group with these settings and this version, which may be nil, does not get of the
+// volumes that it had last. Both may be newer than the state.
+func VolumeWarnings(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (warnings []string) {
+	if v == nil {
+		return nil
+	}
+	for home := range r.VolumesMountedBy(g.Namespace, g.ID) {
+		isNamed, _ := v.Mounts(home.Name)
+		liesInNamed, _ := v.Mounts(home.Below)
+		had := fmt.Sprintf("volume %s at %s", home.Name, home.Mount.Path)
+		var warning string
+		switch {
+		case isNamed, home.Left:
+			continue
+		case !v.Inherits(home.Mount.Path):
+			warning = "no longer mounts " + had
+		case liesInNamed, g.Exclusive && home.Kept:
+			continue
+		case g.Exclusive:
+			warning = "no longer names " + had + ", and gets it only if its image declares that path"
+		default:
+			warning = "is not exclusive, so its next instances do not get " + had
+		}
+		warnings = append(warnings, fmt.Sprintf("group %s %s; the data stays on host %s", g.ID, warning, home.Host))
+	}
+	for _, name := range g.FollowedVolumes(v) {
+		state := lifecycle.VolumeState(r, r.VolumeHome(v.Template.Provider, name))
+		isNew := state == volumes.Unrecorded || state == volumes.Reserved
+		if doubt := lifecycle.DoubtOfNewVolume(r, v.Template.Provider); isNew && doubt != nil {
+			warnings = append(warnings, fmt.Sprintf("host %s does not respond: if it has volume %s, group %s may start "+
+				"with an empty one", strings.Join(doubt.Hosts, " or "), name, g.ID))
+		}
+	}
+	return warnings
+}
+
+// DrainWarnings returns which volume keeps the group on a host that is being drained, or which it leaves there.
+func DrainWarnings(r fsm.Reader, g *autoscaling.Group, provider, host string) (warnings []string) {
+	if why := VolumeBlocker(r, g, provider, host); why != "" {
+		return []string{fmt.Sprintf("group %s stays: %s", g.ID, why)}
+	}
+	v := lifecycle.ConfigurationOf(r, g)
+	for _, home := range lifecycle.VolumeHomes(r, g, v) {
+		if home.Provider == provider && home.Host == host && lifecycle.VolumeState(r, home).HasData() {
+			warnings = append(warnings,
+				fmt.Sprintf("group %s moves without the data of volume %s, which stays behind", g.ID, home.Name))
+		}
+	}
+	if _, own := r.HostUse(g.UID, provider, host); own.Instances > 0 && !g.FollowsVolumes() {
+		for _, name := range v.WritableVolumes() {
+			warnings = append(warnings,
+				fmt.Sprintf("group %s is not exclusive, and moves without the data of volume %s", g.ID, name))
+		}
+	}
+	return warnings
+}
+
+// describeHolding returns why a volume keeps its group on a host, and the ways out.
+func describeHolding(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) string {
+	why := note.VolumeStays(home.Name, home.Host).String()
+	if h := r.Host(home.Provider, home.Host); h == nil || h.IsSilent() || !r.HasLevel(5) {
+		return why
+	}
+	return fmt.Sprintf("%s; `%s` takes the data along", why, moveCommand(g, home))
+}

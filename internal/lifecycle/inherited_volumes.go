@@ -1,0 +1,66 @@
+package lifecycle
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// An exclusive group inherits the volume that it had at a path, unless its version names another one there. Only the
+// host knows whether the image still declares the path, so the volume binds until the group has served without it.
+
+// inheritedHomes returns the records of the volumes that the version, which may be nil, gets without naming them.
+func inheritedHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
+	if !g.Exclusive || v == nil {
+		return nil
+	}
+	var homes []*autoscaling.VolumeHome
+	for home := range r.VolumesMountedBy(g.Namespace, g.ID) {
+		if home.Left || home.Provider != v.Template.Provider {
+			continue
+		}
+		isNamed := slices.Contains(g.FollowedVolumes(v), home.Name)
+		if !isNamed && v.Inherits(home.Mount.Path) {
+			homes = append(homes, home)
+		}
+	}
+	return homes
+}
+
+// HeirOf returns the group that inherits the volume with a version in use, or nil. It keeps no other group from it.
+func HeirOf(r fsm.Reader, home *autoscaling.VolumeHome) *autoscaling.Group {
+	g := r.GroupByID(home.Mount.Namespace, home.Mount.Group)
+	inherits := func(v *autoscaling.ConfigurationVersion) bool { return slices.Contains(inheritedHomes(r, g, v), home) }
+	if g == nil || !slices.ContainsFunc(VersionsInUse(r, g), inherits) {
+		return nil
+	}
+	return g
+}
+
+// ownHostForImage returns a host that is not rented, for a group whose image is known to declare a volume; or nil.
+func ownHostForImage(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Host {
+	if r.HostGroup(v.Template.Provider) == nil || len(inheritedHomes(r, g, v)) == 0 {
+		return nil
+	}
+	for h := range r.Hosts(v.Template.Provider) {
+		if !h.IsBought() && canStayOn(r, g, v, h) && !keepsFailingOn(r, g, v, h) {
+			return h
+		}
+	}
+	return nil
+}
+
+// DoubtOfNewVolume returns the doubt about a volume that is created now, or nil if all of the user's own hosts respond.
+func DoubtOfNewVolume(r fsm.Reader, provider string) *autoscaling.VolumeDoubt {
+	var silent []string
+	for h := range r.Hosts(provider) {
+		if h.IsSilent() && !h.Missing && !h.IsBought() {
+			silent = append(silent, h.ID)
+		}
+	}
+	if len(silent) == 0 {
+		return nil
+	}
+	return &autoscaling.VolumeDoubt{Hosts: silent}
+}

@@ -1,0 +1,94 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// Surveys reports whether the state records the volumes that the provider's groups inherit.
+func (c *LaunchCheck) Surveys() bool { return c.KeepsVolumes && c.Reader.HasLevel(5) }
+
+// ChecksStart reports whether a machine needs another check between its creation and its start. Only then do its kept
+// volumes exist, and they are recorded before anything is written to them.
+func (c *LaunchCheck) ChecksStart(m Machine) bool {
+	return c.Surveys() && c.Reader.Group(m.Instance.Group).Exclusive
+}
+
+// survey returns the fact that brings the records of the group's volumes up to date, or nil if they are.
+func (l *launchCheck) survey() Fact {
+	own := l.Reader.Host(l.i.Provider, l.i.Host)
+	if !l.Surveys() || !l.group.FollowsVolumes() || own == nil {
+		return nil
+	}
+	s := survey{Reader: l.Reader, provider: l.i.Provider, engines: l.engines, group: l.group}
+	s.records = lifecycle.VolumeHomes(l.Reader, l.group, l.version)
+	for home := range l.Reader.VolumesMountedBy(l.group.Namespace, l.group.ID) {
+		if !slices.Contains(s.records, home) {
+			s.records = append(s.records, home)
+		}
+	}
+	hosts := []*autoscaling.Host{own}
+	lacksOne := slices.ContainsFunc(l.names, func(name string) bool { return l.follows(name) && l.here[name] == nil })
+	mayBeElsewhere := l.group.Exclusive || lacksOne
+	if l.m.Action == Ensure && mayBeElsewhere {
+		hosts = slices.Collect(l.Reader.Hosts(l.i.Provider))
+	}
+	fact, err := s.run(hosts)
+	if err != nil {
+		return l.retry(err)
+	}
+	return fact
+}
+
+// earlierVolumes returns the records of the volumes that an exclusive group had last, and that the launch does not name.
+func (l *launchCheck) earlierVolumes() (homes []*autoscaling.VolumeHome) {
+	if !l.group.Exclusive {
+		return nil
+	}
+	for home := range l.Reader.VolumesMountedBy(l.group.Namespace, l.group.ID) {
+		isNamed, _ := l.version.Mounts(home.Name)
+		if !isNamed && !home.Left && home.Provider == l.i.Provider {
+			homes = append(homes, home)
+		}
+	}
+	return homes
+}
+
+// addInheritedMounts lets the checks of owners and writers see the named volumes that the machine has inherited.
+func (l *launchCheck) addInheritedMounts() {
+	for _, home := range l.earlierVolumes() {
+		if !home.Kept && isUser(l.i, l.here[home.Name]) {
+			l.names = append(l.names, home.Name)
+			l.writable[home.Name] = true
+		}
+	}
+}
+
+// recordWarnings returns a warning for each volume that a machine starts without, and for each that is in doubt.
+func (l *launchCheck) recordWarnings() (warnings []note.Note) {
+	if !l.group.FollowsVolumes() {
+		return nil
+	}
+	last := lifecycle.LastServed(l.Reader, l.group)
+	for _, home := range l.earlierVolumes() {
+		wasRemoved := home.Host == l.i.Host && l.here[home.Name] == nil
+		switch {
+		case l.m.Action != Start || isUser(l.i, l.here[home.Name]):
+		case !wasRemoved:
+			warnings = append(warnings, note.VolumeLeftBehind(home.Name, home.Mount.Path, home.Host))
+		case last != nil:
+			warnings = append(warnings, note.VolumeWasRemoved(home.Name, home.Host, last.ID))
+		}
+	}
+	for _, home := range lifecycle.VolumeHomes(l.Reader, l.group, l.version) {
+		isNew := last == nil || l.here[home.Name] == nil
+		if isNew && home.Doubt != nil {
+			warnings = append(warnings, note.VolumeCreatedBlind(home.Name, strings.Join(home.Doubt.Hosts, " or ")))
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,274 @@
+package plan
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/autoscaling/volumes"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers"
+)
+
+// A survey takes the records of volumes from the engines. No configuration names a kept volume, so this is the only way
+// in which the state learns of one: at a launch, and after an upgrade, a restore, or in a new cluster on old hosts.
+type survey struct {
+	fsm.Reader // is older than all listings
+	provider   string
+	engines    Engines
+	group      *autoscaling.Group // nil: all
+	records    []*autoscaling.VolumeHome
+	listings   hostVolumes // of the hosts that have responded
+}
+
+// SurveyVolumes returns what to write so that the provider's records agree with its engines, or nil. With an error,
+// that covers the other hosts.
+func SurveyVolumes(r fsm.Reader, provider string, engines Engines) (Fact, error) {
+	s := survey{Reader: r, provider: provider, engines: engines, records: slices.Collect(r.VolumeHomes())}
+	return s.run(slices.Collect(r.Hosts(provider)))
+}
+
+func (s *survey) run(hosts []*autoscaling.Host) (_ Fact, failure error) {
+	s.records = slices.DeleteFunc(s.records, func(home *autoscaling.VolumeHome) bool { return home.Provider != s.provider })
+	s.listings = hostVolumes{}
+	for _, h := range hosts {
+		if !h.Missing && !h.IsSilent() && h.Store != "" {
+			failure = cmp.Or(s.list(h.ID), failure)
+		}
+	}
+	var changes []recordChange
+	for _, was := range s.records {
+		if next := s.revised(was); !reflect.DeepEqual(next, was) {
+			changes = append(changes, recordChange{was, next})
+		}
+	}
+	for _, host := range slices.Sorted(maps.Keys(s.listings)) {
+		for _, name := range slices.Sorted(maps.Keys(s.listings[host])) {
+			if next := s.discovered(s.Host(s.provider, host), s.listings[host][name]); next != nil {
+				changes = append(changes, recordChange{nil, next})
+			}
+		}
+	}
+	if len(changes) == 0 {
+		return nil, failure
+	}
+	return func(tx *fsm.Tx) {
+		for _, change := range changes {
+			change.write(tx)
+		}
+	}, failure
+}
+
+// recordChange replaces a record. One of the two may be nil.
+type recordChange struct{ was, next *autoscaling.VolumeHome }
+
+// write does nothing if the record has changed since the hosts were asked.
+func (c recordChange) write(tx *fsm.Tx) {
+	home := cmp.Or(c.next, c.was)
+	switch {
+	case !reflect.DeepEqual(tx.VolumeHome(home.Provider, home.Name), c.was):
+		return
+	case c.next == nil:
+		tx.DeleteVolumeHome(home.Provider, home.Name)
+	default:
+		tx.PutVolumeHome(home)
+	}
+	if g := tx.GroupByID(home.Mount.Namespace, home.Mount.Group); g != nil {
+		tx.PutGroup(new(*g)) // for a pass
+	}
+}
+
+// list asks a host for the volumes that groups would inherit there, and for those that a record expects or suspects.
+func (s *survey) list(host string) error {
+	query := providers.VolumeQuery{MountedIn: string(s.Cluster().ID)}
+	for _, home := range s.records {
+		isSuspected := home.Doubt != nil && slices.Contains(home.Doubt.Hosts, host)
+		if home.Host == host || isSuspected {
+			query.Names = append(query.Names, home.Name)
+		}
+	}
+	listed, err := s.engines.Volumes(host, query)
+	if err != nil {
+		return err
+	}
+	s.listings[host] = map[string]*providers.Volume{}
+	for n := range listed {
+		s.listings[host][listed[n].Name] = &listed[n]
+	}
+	return nil
+}
+
+// onlyHolder returns the one host that has listed the volume without a mark, or nil.
+func (s *survey) onlyHolder(name string) (holder *autoscaling.Host) {
+	for host, listing := range s.listings {
+		if v := listing[name]; v == nil || v.Mark != "" {
+			continue
+		}
+		if holder != nil {
+			return nil
+		}
+		holder = s.Host(s.provider, host)
+	}
+	return holder
+}
+
+// discovered returns the first record of a volume that a group would inherit, or nil.
+func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscaling.VolumeHome {
+	if v.LastMount == nil || s.VolumeHome(s.provider, v.Name) != nil || s.onlyHolder(v.Name) != h {
+		return nil
+	}
+	home := &autoscaling.VolumeHome{Provider: s.provider, Name: v.Name, Host: h.ID, Store: h.Store, Released: h.IsBought()}
+	describeMount(home, v)
+	g := s.GroupByID(home.Mount.Namespace, home.Mount.Group)
+	switch {
+	case s.group != nil && g != s.group:
+		return nil
+	case !home.Kept && !s.mayInherit(g, home):
+		return nil // a launch that names it looks for other copies first
+	case g == nil:
+		return home
+	}
+	last := lifecycle.LastServed(s.Reader, g)
+	switch isMounted := s.isMountedBy(g, v); {
+	case isMounted && last == nil && !s.hasPredecessor(home):
+		home.Doubt = lifecycle.DoubtOfNewVolume(s.Reader, s.provider)
+	case !isMounted && last != nil:
+		hasMovedOn := last.Host != h.ID && last.CreateTime.Std().After(v.CreateTime)
+		home.Left = hasMovedOn || s.servesWithout(g, home)
+	}
+	return home
+}
+
+func (s *survey) mayInherit(g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
+	if g == nil || !g.Exclusive {
+		return false
+	}
+	v := lifecycle.ConfigurationOf(s.Reader, g)
+	return v != nil && v.Inherits(home.Mount.Path)
+}
+
+func (s *survey) hasPredecessor(home *autoscaling.VolumeHome) bool {
+	return slices.ContainsFunc(s.records, func(other *autoscaling.VolumeHome) bool { return other.Mount == home.Mount })
+}
+
+func mountOf(v *providers.Volume) autoscaling.VolumeMount {
+	if v.LastMount == nil {
+		return autoscaling.VolumeMount{}
+	}
+	namespace, id, _ := strings.Cut(strings.TrimPrefix(text.Line(v.LastMount.Group), "namespaces/"), "/groups/")
+	return autoscaling.VolumeMount{Namespace: namespace, Group: id, Path: text.Line(v.LastMount.Path)}
+}
+
+func describeMount(home *autoscaling.VolumeHome, v *providers.Volume) {
+	home.Mount = mountOf(v)
+	home.Kept = v.Kept != nil
+	if home.Kept {
+		home.Below = text.Line(v.Kept.Below)
+	}
+}
+
+// revised returns the record as the listings have it, or nil if it is of no use any more.
+func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
+	if state := lifecycle.VolumeState(s.Reader, was); state != volumes.Bound && state != volumes.Released {
+		return was
+	}
+	home := new(*was)
+	s.relocate(home)
+	h := s.Host(s.provider, home.Host)
+	isListed := s.listings[home.Host] != nil && home.IsOn(h)
+	v := s.listings[home.Host][home.Name]
+	wasRemoved := isListed && v == nil
+	wentWithHost := h == nil && home.Kept && home.Released
+	isNamed := lifecycle.IsVolumeNamed(s.Reader, was)
+	isNeeded := isNamed || lifecycle.HeirOf(s.Reader, was) != nil
+	switch {
+	case wasRemoved && !isNeeded, wentWithHost && !isNeeded:
+		return nil
+	case wasRemoved && !isNamed: // the record stays for the warning of the next launch
+		home.Released = true
+	case wasRemoved:
+		home.Mount = autoscaling.VolumeMount{}
+	case !isListed, v.Mark != "":
+	case v.LastMount == nil: // its path has another volume
+		home.Left = home.Mount.Group != ""
+	default:
+		describeMount(home, v)
+	}
+	switch g := s.GroupByID(home.Mount.Namespace, home.Mount.Group); {
+	case g == nil:
+	case !home.Left:
+		home.Left = s.servesWithout(g, home)
+	case isListed && s.isMountedBy(g, v) && v.LastMount != nil:
+		home.Left = false
+		home.Released = h.IsBought()
+	}
+	if s.group == nil { // a launch does not wait for sizes
+		home.Doubt = s.remainingDoubt(home)
+	}
+	return home
+}
+
+// relocate gives the record the one host that has the volume, if that cannot be an outdated copy. That is so if a move
+// has replaced the recorded one, if a person has removed one that was in doubt, or if the name is unique.
+func (s *survey) relocate(home *autoscaling.VolumeHome) {
+	holder := s.onlyHolder(home.Name)
+	if holder == nil || home.IsOn(holder) {
+		return
+	}
+	h := s.Host(s.provider, home.Host)
+	v := s.listings[home.Host][home.Name]
+	wasRemoved := s.listings[home.Host] != nil && v == nil
+	isGone := wasRemoved || h == nil || !home.IsOn(h)
+	isNamesake := func(c autoscaling.VolumeCopy) bool { return c.Host == holder.ID }
+	wasChosen := wasRemoved && home.Doubt != nil && slices.ContainsFunc(home.Doubt.Copies, isNamesake)
+	wasReplaced := v != nil && v.Mark == providers.VolumeReplaced
+	isFoundAgain := isGone && home.Kept
+	if wasChosen || wasReplaced || isFoundAgain {
+		home.Host = holder.ID
+		home.Store = holder.Store
+		home.Doubt = nil
+	}
+}
+
+// isMountedBy reports whether an instance or a job that the group keeps has the volume, which may be nil.
+func (s *survey) isMountedBy(g *autoscaling.Group, v *providers.Volume) bool {
+	for i := range s.InstancesAndJobs(g.UID) {
+		if lifecycle.IsStaying(i) && isUser(i, v) {
+			return true
+		}
+	}
+	return false
+}
+
+func isUser(i *autoscaling.Instance, v *providers.Volume) bool {
+	return v != nil && slices.ContainsFunc(v.Users, func(u providers.VolumeUser) bool { return u.Instance == string(i.ID) })
+}
+
+// servesWithout reports whether an exclusive group has settled without the volume. A deploy may still roll back. The
+// machine is looked for last: a volume also lacks its user if that has been removed.
+func (s *survey) servesWithout(g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
+	i := SettledInstance(s.Reader, g)
+	if i == nil || s.listings[i.Host] == nil || isUser(i, s.listings[i.Host][home.Name]) {
+		return false
+	}
+	machines, _ := s.engines.Machines(i.Host) // the next survey tries again
+	return slices.ContainsFunc(machines, func(m providers.Machine) bool { return m.Instance == string(i.ID) })
+}
+
+// SettledInstance returns the instance that an exclusive group has in service while no deploy runs, or nil.
+func SettledInstance(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
+	if !g.Exclusive || g.Refresh.Runs() {
+		return nil
+	}
+	for i := range r.Instances(g.UID) {
+		if i.State == autoscaling.InService {
+			return i
+		}
+	}
+	return nil
+}
