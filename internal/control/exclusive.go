@@ -65,7 +65,9 @@ func checkBecomesExclusive(r fsm.Reader, g *autoscaling.Group, old *autoscaling.
 		if g.Shares(home.Name) || old.Shares(home.Name) {
 			continue // the same apply may change the other groups next
 		}
-		if rival := lifecycle.RivalOf(r, g, home); rival != nil && rival.State != autoscaling.GroupDeleting {
+		rival := lifecycle.RivalOf(r, g, home)
+		mayLetGo := !lifecycle.IsVolumeNamed(r, home) // an heir, when its deploy ends; the launch waits for that
+		if rival != nil && !mayLetGo && rival.State != autoscaling.GroupDeleting {
 			return autoscaling.Refusal(autoscaling.InUse, lifecycle.DescribeRival(r, g, home))
 		}
 	}

@@ -18,6 +18,7 @@ func HostRemovalDue(r fsm.Reader, h *autoscaling.Host) bool {
 // FinishHostRemoval deletes a host that is being removed, if it is empty.
 func FinishHostRemoval(tx *fsm.Tx, provider, id string) {
 	if h := tx.Host(provider, id); HostRemovalDue(tx.Reader, h) {
+		releaseForcedOut(tx, h)
 		tx.DeleteHost(provider, id)
 		EmitHost(tx, h, note.HostRemoved(id))
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,7 +29,7 @@ func inheritedHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 	return homes
 }
 
-// HeirOf returns the group that inherits the volume with a version in use, or nil. It keeps no other group from it.
+// HeirOf returns the group that inherits the volume with a version in use, or nil.
 func HeirOf(r fsm.Reader, home *autoscaling.VolumeHome) *autoscaling.Group {
 	g := r.GroupByID(home.Mount.Namespace, home.Mount.Group)
 	inherits := func(v *autoscaling.ConfigurationVersion) bool { return slices.Contains(inheritedHomes(r, g, v), home) }
@@ -36,6 +37,37 @@ func HeirOf(r fsm.Reader, home *autoscaling.VolumeHome) *autoscaling.Group {
 		return nil
 	}
 	return g
+}
+
+// rivalHeir returns the volume's heir if that keeps g from it. Within a namespace it does so only while it runs, and
+// not to the groups that share the volume.
+func rivalHeir(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) *autoscaling.Group {
+	heir := HeirOf(r, home)
+	if heir == nil || heir.UID == g.UID {
+		return nil
+	}
+	runs := heir.Desired > 0 || r.Counts(heir.UID).InstancesAndJobs() > 0
+	competes := runs && !g.Shares(home.Name)
+	if competes || heir.Namespace != g.Namespace {
+		return heir
+	}
+	return nil
+}
+
+// releaseForcedOut makes the release by a forced drain last, before the host and its drain are deleted.
+func releaseForcedOut(tx *fsm.Tx, h *autoscaling.Host) {
+	for home := range tx.VolumeHomes() {
+		if home.Provider == h.Provider && home.IsOn(h) && IsForcedOut(tx.Reader, home) {
+			released := *home
+			released.Released = true
+			tx.PutVolumeHome(&released)
+		}
+	}
+}
+
+// IsForcedOut reports whether only a forced drain lets the volume's heir start without it.
+func IsForcedOut(r fsm.Reader, home *autoscaling.VolumeHome) bool {
+	return VolumeState(r, home) == volumes.Bound && HeirOf(r, home) != nil && !holdsAGroup(r, home)
 }
 
 // ownHostForImage returns a host that is not rented, for a group whose image is known to declare a volume; or nil.

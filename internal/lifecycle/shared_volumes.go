@@ -95,7 +95,7 @@ func RivalOf(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) *
 			return other
 		}
 	}
-	return nil
+	return rivalHeir(r, g, home)
 }
 
 // yieldsTo reports whether the volume's recorded owner is of g's namespace, and the claimant has no machine with it.

@@ -77,7 +77,6 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 	if l.hasStarted() {
 		return Verdict{}
 	}
-	l.addInheritedMounts()
 	steps := []func() Fact{l.survey, l.followRecords, l.refuseForeignVolume, l.hold, l.recordUse, l.doubtNewVolumes}
 	for _, step := range steps {
 		if instead := step(); instead != nil {
@@ -102,11 +101,11 @@ type launchCheck struct {
 }
 
 func (l *launchCheck) volumesOn(host string) (map[string]*providers.Volume, error) {
+	found := map[string]*providers.Volume{}
 	if len(l.listed) == 0 {
-		return nil, nil
+		return found, nil
 	}
 	listed, err := l.engines.Volumes(host, providers.VolumeQuery{Names: l.listed})
-	found := map[string]*providers.Volume{}
 	for n := range listed {
 		if listed[n].Mark == "" { // a marked copy does not have the data
 			found[listed[n].Name] = &listed[n]

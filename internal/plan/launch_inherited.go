@@ -1,12 +1,14 @@
 package plan
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers"
 )
 
 // Surveys reports whether the state records the volumes that the provider's groups inherit.
@@ -24,7 +26,7 @@ func (l *launchCheck) survey() Fact {
 	if !l.Surveys() || !l.group.FollowsVolumes() || own == nil {
 		return nil
 	}
-	s := survey{Reader: l.Reader, provider: l.i.Provider, engines: l.engines, group: l.group}
+	s := survey{Reader: l.Reader, provider: l.i.Provider, engines: l.engines, launch: l.i}
 	s.records = lifecycle.VolumeHomes(l.Reader, l.group, l.version)
 	for home := range l.Reader.VolumesMountedBy(l.group.Namespace, l.group.ID) {
 		if !slices.Contains(s.records, home) {
@@ -41,6 +43,7 @@ func (l *launchCheck) survey() Fact {
 	if err != nil {
 		return l.retry(err)
 	}
+	l.addInheritedMounts(s.listings[own.ID])
 	return fact
 }
 
@@ -58,12 +61,15 @@ func (l *launchCheck) earlierVolumes() (homes []*autoscaling.VolumeHome) {
 	return homes
 }
 
-// addInheritedMounts lets the checks of owners and writers see the named volumes that the machine has inherited.
-func (l *launchCheck) addInheritedMounts() {
-	for _, home := range l.earlierVolumes() {
-		if !home.Kept && isUser(l.i, l.here[home.Name]) {
-			l.names = append(l.names, home.Name)
-			l.writable[home.Name] = true
+// addInheritedMounts lets the checks of owners and writers see the named volumes that the machine has inherited, also
+// if another group has taken one since.
+func (l *launchCheck) addInheritedMounts(listing map[string]*providers.Volume) {
+	for _, name := range slices.Sorted(maps.Keys(listing)) {
+		v := listing[name]
+		if v.Kept == nil && isUser(l.i, v) && !slices.Contains(l.names, name) {
+			l.names = append(l.names, name)
+			l.writable[name] = true
+			l.here[name] = v
 		}
 	}
 }
@@ -85,7 +91,7 @@ func (l *launchCheck) recordWarnings() (warnings []note.Note) {
 		}
 	}
 	for _, home := range lifecycle.VolumeHomes(l.Reader, l.group, l.version) {
-		isNew := last == nil || l.here[home.Name] == nil
+		isNew := last == nil || last.Host != home.Host || l.here[home.Name] == nil
 		if isNew && home.Doubt != nil {
 			warnings = append(warnings, note.VolumeCreatedBlind(home.Name, strings.Join(home.Doubt.Hosts, " or ")))
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
-	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
@@ -21,7 +20,7 @@ type survey struct {
 	fsm.Reader // is older than all listings
 	provider   string
 	engines    Engines
-	group      *autoscaling.Group // nil: all
+	launch     *autoscaling.Instance // for whose group alone it asks; nil: for all
 	records    []*autoscaling.VolumeHome
 	listings   hostVolumes // of the hosts that have responded
 }
@@ -126,7 +125,7 @@ func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscali
 	describeMount(home, v)
 	g := s.GroupByID(home.Mount.Namespace, home.Mount.Group)
 	switch {
-	case s.group != nil && g != s.group:
+	case s.launch != nil && g != s.Group(s.launch.Group):
 		return nil
 	case !home.Kept && !s.mayInherit(g, home):
 		return nil // a launch that names it looks for other copies first
@@ -134,11 +133,12 @@ func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscali
 		return home
 	}
 	last := lifecycle.LastServed(s.Reader, g)
+	isNewHere := last == nil || last.Host != h.ID
 	switch isMounted := s.isMountedBy(g, v); {
-	case isMounted && last == nil && !s.hasPredecessor(home):
+	case isMounted && isNewHere && !s.hasPredecessor(home):
 		home.Doubt = lifecycle.DoubtOfNewVolume(s.Reader, s.provider)
 	case !isMounted && last != nil:
-		hasMovedOn := last.Host != h.ID && last.CreateTime.Std().After(v.CreateTime)
+		hasMovedOn := isNewHere && last.CreateTime.Std().After(v.CreateTime)
 		home.Left = hasMovedOn || s.servesWithout(g, home)
 	}
 	return home
@@ -170,105 +170,4 @@ func describeMount(home *autoscaling.VolumeHome, v *providers.Volume) {
 	if home.Kept {
 		home.Below = text.Line(v.Kept.Below)
 	}
-}
-
-// revised returns the record as the listings have it, or nil if it is of no use any more.
-func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
-	if state := lifecycle.VolumeState(s.Reader, was); state != volumes.Bound && state != volumes.Released {
-		return was
-	}
-	home := new(*was)
-	s.relocate(home)
-	h := s.Host(s.provider, home.Host)
-	isListed := s.listings[home.Host] != nil && home.IsOn(h)
-	v := s.listings[home.Host][home.Name]
-	wasRemoved := isListed && v == nil
-	wentWithHost := h == nil && home.Kept && home.Released
-	isNamed := lifecycle.IsVolumeNamed(s.Reader, was)
-	isNeeded := isNamed || lifecycle.HeirOf(s.Reader, was) != nil
-	switch {
-	case wasRemoved && !isNeeded, wentWithHost && !isNeeded:
-		return nil
-	case wasRemoved && !isNamed: // the record stays for the warning of the next launch
-		home.Released = true
-	case wasRemoved:
-		home.Mount = autoscaling.VolumeMount{}
-	case !isListed, v.Mark != "":
-	case v.LastMount == nil: // its path has another volume
-		home.Left = home.Mount.Group != ""
-	default:
-		describeMount(home, v)
-	}
-	switch g := s.GroupByID(home.Mount.Namespace, home.Mount.Group); {
-	case g == nil:
-	case !home.Left:
-		home.Left = s.servesWithout(g, home)
-	case isListed && s.isMountedBy(g, v) && v.LastMount != nil:
-		home.Left = false
-		home.Released = h.IsBought()
-	}
-	if s.group == nil { // a launch does not wait for sizes
-		home.Doubt = s.remainingDoubt(home)
-	}
-	return home
-}
-
-// relocate gives the record the one host that has the volume, if that cannot be an outdated copy. That is so if a move
-// has replaced the recorded one, if a person has removed one that was in doubt, or if the name is unique.
-func (s *survey) relocate(home *autoscaling.VolumeHome) {
-	holder := s.onlyHolder(home.Name)
-	if holder == nil || home.IsOn(holder) {
-		return
-	}
-	h := s.Host(s.provider, home.Host)
-	v := s.listings[home.Host][home.Name]
-	wasRemoved := s.listings[home.Host] != nil && v == nil
-	isGone := wasRemoved || h == nil || !home.IsOn(h)
-	isNamesake := func(c autoscaling.VolumeCopy) bool { return c.Host == holder.ID }
-	wasChosen := wasRemoved && home.Doubt != nil && slices.ContainsFunc(home.Doubt.Copies, isNamesake)
-	wasReplaced := v != nil && v.Mark == providers.VolumeReplaced
-	isFoundAgain := isGone && home.Kept
-	if wasChosen || wasReplaced || isFoundAgain {
-		home.Host = holder.ID
-		home.Store = holder.Store
-		home.Doubt = nil
-	}
-}
-
-// isMountedBy reports whether an instance or a job that the group keeps has the volume, which may be nil.
-func (s *survey) isMountedBy(g *autoscaling.Group, v *providers.Volume) bool {
-	for i := range s.InstancesAndJobs(g.UID) {
-		if lifecycle.IsStaying(i) && isUser(i, v) {
-			return true
-		}
-	}
-	return false
-}
-
-func isUser(i *autoscaling.Instance, v *providers.Volume) bool {
-	return v != nil && slices.ContainsFunc(v.Users, func(u providers.VolumeUser) bool { return u.Instance == string(i.ID) })
-}
-
-// servesWithout reports whether an exclusive group has settled without the volume. A deploy may still roll back. The
-// machine is looked for last: a volume also lacks its user if that has been removed.
-func (s *survey) servesWithout(g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
-	i := SettledInstance(s.Reader, g)
-	if i == nil || s.listings[i.Host] == nil || isUser(i, s.listings[i.Host][home.Name]) {
-		return false
-	}
-	machines, _ := s.engines.Machines(i.Host) // the next survey tries again
-	return slices.ContainsFunc(machines, func(m providers.Machine) bool { return m.Instance == string(i.ID) })
-}
-
-// SettledInstance returns the instance that an exclusive group has in service while no deploy runs, or nil.
-func SettledInstance(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
-	if !g.Exclusive || g.Refresh.Runs() {
-		return nil
-	}
-	for i := range r.Instances(g.UID) {
-		if i.State == autoscaling.InService {
-			return i
-		}
-	}
-	return nil
 }

@@ -27,6 +27,7 @@ func TestAKeptVolumeBindsItsGroup(t *testing.T) {
 		"a forced drain":              "drain h3; ? without the data of volume kept-1" + hasMoved + ", No group mounts volume kept-1",
 		"forced, and ended":           "DB n=0; 1m; drain h3; 5m; uncordon h3; cordon h3; DB n=1" + hasItsData,
 		"forced, with a named volume": "DB mount=logs; 2m; drain h3" + hasItsData,
+		"forced, and ended midway":    "drain h3; until kept-2; uncordon h3" + hasMoved,
 		"a release ends":              "DB release; DB image=pg2; 2m; evict h3" + hasItsData,
 		"the new one binds":           "drain h3" + hasMoved + "; uncordon h3; DB release; DB image=pg2; 3m; ? db has kept-2",
 		"pruned":                      "DB n=0; 1m; prune h3; 1m; DB n=1; 2m; ? db has kept-2, kept-1 was removed; - VOLUME_UNUSED",
@@ -42,6 +43,7 @@ func TestAnUpgradeRecordsKeptVolumes(t *testing.T) {
 	playVolumes(t, 4, "keeping; "+keptOnH3, map[string]string{
 		"running":            "finalize; 10s; evict h3" + hasItsData + ", starts [db@h3 db@h3]",
 		"before any survey":  "finalize; no-survey; evict h3" + hasItsData,
+		"a silent host":      "DB n=0; 1m; silence h3; finalize; DB n=1; 2m; ? new and empty; heal; 1m; ? VOLUME_EXISTS_TWICE",
 		"a leftover":         leftover + "finalize; 10s; DB image=pg2; 3m; ? db has kept-2, No group mounts volume kept-1",
 		"a leftover, size 0": leftover + "DB n=0; 1m; finalize; DB n=1; 3m; ? db has kept-2",
 	})
@@ -62,7 +64,11 @@ func TestAPathKeepsItsVolumeOrAWarningNamesIt(t *testing.T) {
 		"in a new cluster": "DB delete; 1m; forget; DB unmount exclusive; 3m; ? db has data, IN_SERVICE on h3",
 		"another writer":   "DB unmount; 3m; DB n=0; 1m; stranger h3; DB n=1; 5m; ? db serves 0, stranger writes volume data",
 		"nor declared":     "DB unmount image=v2; 1m; ? starts without volume data" + isFree,
-		"handed over":      "DB unmount image=v2; 2m; CACHE mount=data exclusive; 2m; ? cache@h3, db serves 1",
+		"wanted by another": `CACHE exclusive n=0 manual; DB unmount; CACHE mount=data n=1; 5m; ? db has data, db serves 1; - cache@;
+			DB disposable; 3m; ? cache@h3`,
+		"wanted by a tenant": "DB unmount; 3m; DB n=0; 1m; APP mount=data exclusive on=h1; 1m; APP release; ! no volume holds",
+		"then not exclusive": "DB exclusive=no; DB unmount image=v2; 5m; - do not get",
+		"handed over":        "DB unmount image=v2; 2m; CACHE mount=data exclusive; 2m; ? cache@h3, db serves 1",
 	})
 }
 

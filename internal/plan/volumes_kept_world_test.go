@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
@@ -174,6 +175,10 @@ func (w *volumeWorld) actOnKept(verb, host string) bool {
 		w.disks.kept = newKeptDisks()
 	case "finalize":
 		write(func(tx *fsm.Tx) { tx.RaiseStateLevel(5, "test") })
+	case "until": // the description has the word
+		for n := 0; n < 300 && !strings.Contains(w.describe(), host); n++ {
+			w.wait(time.Second)
+		}
 	case "no-survey":
 		k.paused = true
 	case "forget": // as a new cluster does

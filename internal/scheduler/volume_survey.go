@@ -67,6 +67,9 @@ func (s *surveyor) surveyIfDue(ctx context.Context, r fsm.Reader) {
 func (s *surveyor) keepSettled(ctx context.Context, r fsm.Reader) map[autoscaling.InstanceID]bool {
 	settled := map[autoscaling.InstanceID]bool{}
 	for g := range r.Groups("") {
+		if !g.Exclusive {
+			continue
+		}
 		i := plan.SettledInstance(r, g)
 		if i == nil || i.Provider != s.provider {
 			continue

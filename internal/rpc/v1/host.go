@@ -86,11 +86,20 @@ func (s hostService) UncordonHost(ctx context.Context, req *pb.UncordonHostReque
 }
 
 func (s hostService) DrainHost(ctx context.Context, req *pb.DrainHostRequest) (*pb.Host, error) {
-	defer s.warnOfVolumesOnHost(ctx, hostName(req.GetName())) // a forced drain changes which groups stay
-	return changeHost(ctx, s.api, req, s.operations.DrainHost, control.DrainHostRequest{
+	var warnings []string // of the state with the drain, also in a dry run: force changes which groups stay
+	drain := func(tx *fsm.Tx, asked control.DrainHostRequest) (*autoscaling.Host, error) {
+		h, err := s.operations.DrainHost(tx, asked)
+		warnings = drainWarnings(tx.Reader, asked.Name)
+		return h, err
+	}
+	h, err := changeHost(ctx, s.api, req, drain, control.DrainHostRequest{
 		HostRequest: hostRequest(ctx, req), Deadline: instant(req.GetDeadline()), Force: req.GetForce(), Reason: req.GetReason(),
 		Parallel: req.GetParallel(),
 	})
+	if err == nil {
+		warnAll(ctx, warnings)
+	}
+	return h, err
 }
 
 func (s hostService) CancelHostDrain(ctx context.Context, req *pb.CancelHostDrainRequest) (*pb.Host, error) {

@@ -80,13 +80,16 @@ func (a *api) warnOfSleep(ctx context.Context, name control.GroupName) {
 	}
 }
 
-// warnOfVolumesOnHost names the groups that a drain cannot move, or moves without their data.
-func (a *api) warnOfVolumesOnHost(ctx context.Context, h control.HostName) {
-	r, warnings := a.node.View().Reader, []string{}
+// drainWarnings names the groups that a drain cannot move, or moves without their data.
+func drainWarnings(r fsm.Reader, h control.HostName) (warnings []string) {
 	for g := range r.Groups("") {
 		warnings = append(warnings, explain.DrainWarnings(r, g, h.Provider, h.ID)...)
 	}
-	for _, warning := range warnings[:min(len(warnings), 20)] { // clients limit the size of headers
+	return warnings[:min(len(warnings), 20)] // clients limit the size of headers
+}
+
+func warnAll(ctx context.Context, warnings []string) {
+	for _, warning := range warnings {
 		rpc.Warn(ctx, warning)
 	}
 }

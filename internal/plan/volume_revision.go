@@ -1,0 +1,123 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/volumes"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers"
+)
+
+// revised returns the record as the listings have it, or nil if it is of no use any more.
+func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
+	if state := lifecycle.VolumeState(s.Reader, was); state != volumes.Bound && state != volumes.Released {
+		return was
+	}
+	home := new(*was)
+	s.relocate(home)
+	h := s.Host(s.provider, home.Host)
+	isListed := s.listings[home.Host] != nil && home.IsOn(h)
+	v := s.listings[home.Host][home.Name]
+	wasRemoved := isListed && v == nil
+	wentWithHost := h == nil && home.Kept && home.Released
+	isNamed := lifecycle.IsVolumeNamed(s.Reader, was)
+	isNeeded := isNamed || lifecycle.HeirOf(s.Reader, was) != nil
+	switch {
+	case wasRemoved && !isNeeded, wentWithHost && !isNeeded:
+		return nil
+	case wasRemoved && !isNamed: // the record stays for the warning of the next launch
+		home.Released = true
+	case wasRemoved:
+		home.Mount = autoscaling.VolumeMount{}
+	case !isListed, v.Mark != "":
+	case v.LastMount == nil: // its path has another volume
+		home.Left = home.Mount.Group != ""
+	default:
+		describeMount(home, v)
+	}
+	switch g := s.GroupByID(home.Mount.Namespace, home.Mount.Group); {
+	case g == nil:
+	case !home.Left:
+		home.Left = s.servesWithout(g, home)
+	case isListed && s.isMountedBy(g, v) && v.LastMount != nil:
+		home.Left = false
+		home.Released = h.IsBought()
+	}
+	isElsewhere := s.launch != nil && s.launch.Host != home.Host
+	if isElsewhere && lifecycle.IsForcedOut(s.Reader, was) { // the drain may end before the launch does
+		home.Released = true
+	}
+	if s.launch == nil { // a launch does not wait for sizes
+		home.Doubt = s.remainingDoubt(home)
+	}
+	return home
+}
+
+// relocate gives the record the one host that has the volume, if that cannot be an outdated copy. That is so if a move
+// has replaced the recorded one, if a person has removed one that was in doubt, if the name is unique, or if its heir
+// has got it there after a release.
+func (s *survey) relocate(home *autoscaling.VolumeHome) {
+	holder := s.onlyHolder(home.Name)
+	if holder == nil || home.IsOn(holder) {
+		return
+	}
+	h := s.Host(s.provider, home.Host)
+	v := s.listings[home.Host][home.Name]
+	wasRemoved := s.listings[home.Host] != nil && v == nil
+	isGone := wasRemoved || h == nil || !home.IsOn(h)
+	isNamesake := func(c autoscaling.VolumeCopy) bool { return c.Host == holder.ID }
+	wasChosen := wasRemoved && home.Doubt != nil && slices.ContainsFunc(home.Doubt.Copies, isNamesake)
+	wasReplaced := v != nil && v.Mark == providers.VolumeReplaced
+	isFoundAgain := isGone && home.Kept
+	heir := lifecycle.HeirOf(s.Reader, s.VolumeHome(s.provider, home.Name))
+	isInUse := home.Released && heir != nil && s.isMountedBy(heir, s.listings[holder.ID][home.Name])
+	if wasChosen || wasReplaced || isFoundAgain || isInUse {
+		home.Released = home.Released && !isInUse
+		home.Host = holder.ID
+		home.Store = holder.Store
+		home.Doubt = nil
+	}
+}
+
+// isMountedBy reports whether an instance or a job that the group keeps has the volume, which may be nil.
+func (s *survey) isMountedBy(g *autoscaling.Group, v *providers.Volume) bool {
+	for i := range s.InstancesAndJobs(g.UID) {
+		if lifecycle.IsStaying(i) && isUser(i, v) {
+			return true
+		}
+	}
+	return false
+}
+
+func isUser(i *autoscaling.Instance, v *providers.Volume) bool {
+	return v != nil && slices.ContainsFunc(v.Users, func(u providers.VolumeUser) bool { return u.Instance == string(i.ID) })
+}
+
+// servesWithout reports whether the group has settled without the volume. A deploy may still roll back. The
+// machine is looked for last: a volume also lacks its user if that has been removed.
+func (s *survey) servesWithout(g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
+	if home.Kept && !g.Exclusive { // it gets the volume back by becoming exclusive again
+		return false
+	}
+	i := SettledInstance(s.Reader, g)
+	if i == nil || s.listings[i.Host] == nil || isUser(i, s.listings[i.Host][home.Name]) {
+		return false
+	}
+	machines, _ := s.engines.Machines(i.Host) // the next survey tries again
+	return slices.ContainsFunc(machines, func(m providers.Machine) bool { return m.Instance == string(i.ID) })
+}
+
+// SettledInstance returns an instance that the group has in service while no deploy runs, or nil.
+func SettledInstance(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
+	if g.Refresh.Runs() {
+		return nil
+	}
+	for i := range r.Instances(g.UID) {
+		if i.State == autoscaling.InService {
+			return i
+		}
+	}
+	return nil
+}
