@@ -97,9 +97,23 @@ func (s *survey) list(host string) error {
 	}
 	s.listings[host] = map[string]*providers.Volume{}
 	for n := range listed {
-		s.listings[host][listed[n].Name] = &listed[n]
+		v := &listed[n]
+		s.listings[host][v.Name] = v
+		home := s.VolumeHome(s.provider, v.Name)
+		mayLackMount := home != nil && home.Host == host && s.concerns(mountOf(v))
+		if mayLackMount && !slices.Contains(query.Names, v.Name) { // a host reports it only after the first start
+			s.records = append(s.records, home)
+		}
 	}
 	return nil
+}
+
+func (s *survey) concerns(m autoscaling.VolumeMount) bool {
+	if s.launch == nil {
+		return true
+	}
+	g := s.Group(s.launch.Group)
+	return m.Namespace == g.Namespace && m.Group == g.ID
 }
 
 // onlyHolder returns the one host that has listed the volume without a mark, or nil.
@@ -125,7 +139,7 @@ func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscali
 	describeMount(home, v)
 	g := s.GroupByID(home.Mount.Namespace, home.Mount.Group)
 	switch {
-	case s.launch != nil && g != s.Group(s.launch.Group):
+	case !s.concerns(home.Mount):
 		return nil
 	case !home.Kept && !s.mayInherit(g, home):
 		return nil // a launch that names it looks for other copies first

@@ -57,7 +57,9 @@ func TestAPathKeepsItsVolumeOrAWarningNamesIt(t *testing.T) {
 		"not declared":   "DB image=v2; 1m; ? starts without volume kept-1" + isFree,
 		"declared again": "DB image=v2; 3m; DB image=pg2; 3m; evict h3" + hasItsData,
 		"another volume": "DB at=own; 1s; ? no longer mounts volume kept-1; 3m; ? db has own, No group mounts volume kept-1",
-		"not exclusive":  "DB exclusive=no; ? do not get volume kept-1" + isFree,
+		"unnamed before any survey": `DB disposable; 3m; no-survey; DB at=own; 3m; cordon h3; DB unmount; 3m;
+			? db has own, IN_SERVICE on h3`,
+		"not exclusive": "DB exclusive=no; ? do not get volume kept-1" + isFree,
 	})
 	playVolumes(t, 5, "DB image=pg1 mount=data exclusive on=h3; 1m; DB anywhere; 2m", map[string]string{
 		"no longer named":  "DB unmount; 3m; drain h3; 5m; ? db has data, IN_SERVICE on h3, no longer names volume data",
