@@ -139,8 +139,8 @@ func (p Policy) GuardVolumes(tx *fsm.Tx, before ...*autoscaling.Group) func(afte
 	}
 }
 
-// refuseForeignMounts refuses a mount that is new, or newly writable, if a group that the caller may not edit has the
-// volume. It knows only the hosts of the moment, so each launch asks MayMount, too.
+// refuseForeignMounts refuses a mount that is new, or newly writable, if a group that the caller may not edit has or
+// owns the volume. It knows only the hosts of the moment, so each launch asks MayMount, too.
 func (p Policy) refuseForeignMounts(tx *fsm.Tx, before []*autoscaling.Group) func(after ...*autoscaling.Group) error {
 	if len(p.Volumes) == 0 || editsAll(tx) {
 		return func(...*autoscaling.Group) error { return nil }
@@ -154,7 +154,8 @@ func (p Policy) refuseForeignMounts(tx *fsm.Tx, before []*autoscaling.Group) fun
 				continue
 			}
 			added[m.Volume] = true
-			if foreignBefore[Mount{Volume: m.Volume}] { // by a group that borrows the configuration
+			isBorrowed := foreignBefore[Mount{Volume: m.Volume}] // with the configuration, by a foreign group
+			if isBorrowed || hasForeignData(tx, m.Volume) {
 				taken[m.String()] = true
 			}
 		}
@@ -166,11 +167,9 @@ func (p Policy) refuseForeignMounts(tx *fsm.Tx, before []*autoscaling.Group) fun
 		if len(added) == 0 {
 			return nil
 		}
-		p.eachMount(tx.Reader, foreignGroups(tx, before), func(m Mount) {
-			if added[m.Volume] {
-				taken[m.String()] = true
-			}
-		})
+		for _, name := range p.contested(tx, foreignGroups(tx, before), added) {
+			taken[name.String()] = true
+		}
 		if len(taken) == 0 {
 			return nil
 		}

@@ -39,7 +39,7 @@ type tenants struct {
 
 func newTenants(t *testing.T, configure ...func(*rpctest.Config)) *tenants {
 	w := &tenants{T: t, policy: ownership.Policy{
-		Pools: map[ownership.Name][]string{}, Lists: map[ownership.Name][]string{},
+		Pools: map[ownership.Name][]string{}, Lists: map[ownership.Name][]string{}, AccessControl: true,
 		OnNodes: map[string]bool{"sim": true}, Locked: map[string]bool{}, Clouds: map[string][]string{},
 		Volumes: map[string]func([]byte) map[string]bool{"sim": func(config []byte) (writable map[string]bool) {
 			json.Unmarshal(config, &writable)

@@ -1,0 +1,47 @@
+package ownership
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// The recorded owner of a volume wins, whether or not its group exists.
+
+// hasForeignData reports whether the state has the volume's data on that host, and the caller may not edit its owner.
+// Below state level 5 no record is deleted, so only a launch can tell whether the volume still exists.
+func hasForeignData(tx *fsm.Tx, v Volume) bool {
+	owner := tx.VolumeOwner(v.Provider, v.ID, v.Host)
+	home := tx.VolumeHome(v.Provider, v.ID)
+	host := tx.Host(v.Provider, v.Host)
+	if owner == nil || home == nil || host == nil || !tx.HasLevel(5) {
+		return false
+	}
+	return home.IsOn(host) && !tx.Rights.Edits(groupOf(tx.Reader, owner))
+}
+
+// contested returns the names of the wanted volumes that one of the groups has, too. A group has no say about a name
+// if it would mount the caller's volume of that name, and may not.
+func (p Policy) contested(tx *fsm.Tx, groups []*autoscaling.Group, wanted map[Volume]bool) (names []Name) {
+	p.eachMount(tx.Reader, groups, func(m Mount) {
+		if wanted[m.Volume] && !slices.Contains(names, m.Name) {
+			names = append(names, m.Name)
+		}
+	})
+	cached := p.newUses(tx.Reader).policy
+	return slices.DeleteFunc(names, func(name Name) bool {
+		return !slices.ContainsFunc(groups, func(g *autoscaling.Group) bool {
+			isOther := func(m Mount) bool { return m.Name != name || !wanted[m.Volume] }
+			mounts := slices.DeleteFunc(cached.Mounts(tx.Reader, g), isOther)
+			return len(mounts) > 0 && !slices.ContainsFunc(mounts, func(m Mount) bool { return p.isBarred(tx, g, m) })
+		})
+	})
+}
+
+// isBarred reports whether the volume is the caller's, and the group may not even read it.
+func (p Policy) isBarred(tx *fsm.Tx, g *autoscaling.Group, m Mount) bool {
+	owner := tx.VolumeOwner(m.Provider, m.ID, m.Host)
+	isCallers := owner != nil && tx.Rights.Edits(groupOf(tx.Reader, owner))
+	return isCallers && !p.MayMount(tx.Reader, g, owner, false)
+}
