@@ -72,9 +72,7 @@ func (e *engine) listVolumes(ctx context.Context, query providers.VolumeQuery) (
 		})
 	}
 	if query.Ephemeral {
-		if volumes, err = e.withEphemeral(ctx, volumes, users); err != nil {
-			return nil, err
-		}
+		volumes = append(volumes, h.records.ephemeralVolumes(containers, users)...)
 	}
 	slices.SortFunc(volumes, func(a, b providers.Volume) int { return cmp.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(volumes, func(a, b providers.Volume) bool { return a.Name == b.Name }), nil
