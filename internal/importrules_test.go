@@ -128,7 +128,7 @@ var pure = []string{
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/volumes",
 	"internal/fsm", "internal/lifecycle", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate", "internal/acme/renewal",
-	"internal/alerting", "cmd/asctl/compose/translate",
+	"internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data",
 }
 
 // impure are the imports that pure packages do not have; "pkg.Name" forbids one

@@ -29,7 +29,6 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 	if err := p.awaitDeletions(ctx); err != nil {
 		return err
 	}
-	p.decideExclusive(ctx)
 	defer p.noteRemovedServices() // also after an error, which may be about what they still have
 	whole, err := p.prepare(ctx)
 	if err != nil {
@@ -49,7 +48,9 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 	if err := p.reserveNames(ctx); err != nil {
 		return err
 	}
-	err = newSequence(p, whole).run(ctx)
+	turns := newSequence(p, whole)
+	err = turns.run(ctx)
+	err = errors.Join(err, p.settleData(ctx, turns.ready()))
 	if err := errors.Join(whole.showResults(), err); err != nil {
 		return err
 	}
@@ -95,6 +96,9 @@ func (p *project) showDryRun(ctx context.Context, whole *applier) error {
 // have taken long.
 func (p *project) applyService(ctx context.Context, whole *applier, service *translate.Service) error {
 	if err := p.setSecrets(ctx, service); err != nil {
+		return err
+	}
+	if err := p.shrink(ctx, service); err != nil {
 		return err
 	}
 	silent := *p.App // the first plan has printed the warnings

@@ -17,7 +17,9 @@ func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeF
 	if err != nil {
 		return err
 	}
-	p.decideExclusive(ctx)
+	if err := p.decideData(ctx); err != nil {
+		return err
+	}
 	defer p.noteRemovedServices()
 	switch err := p.nameSecrets(ctx); {
 	case status.Code(err) == codes.PermissionDenied:

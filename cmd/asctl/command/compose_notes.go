@@ -83,12 +83,17 @@ func (p *project) noteNoFirewall(ctx context.Context) {
 	}
 }
 
+// isRemoved reports whether a group is of the project, and the files no longer have it.
+func (p *project) isRemoved(id string) bool {
+	isInFiles := p.service(id) != nil || slices.Contains(p.model.Inactive, id)
+	return !isInFiles && p.owns(p.groups[id].GetLabels())
+}
+
 // noteRemovedServices names the groups of the project that the files no longer have.
 func (p *project) noteRemovedServices() {
 	for _, id := range slices.Sorted(maps.Keys(p.groups)) {
 		g := p.groups[id]
-		isInFiles := p.service(id) != nil || slices.Contains(p.model.Inactive, id)
-		if isInFiles || !p.owns(g.Labels) || g.State == pb.Group_DELETING {
+		if !p.isRemoved(id) || g.State == pb.Group_DELETING {
 			continue
 		}
 		command := resource.CommandOn(g.Name, "group delete", "--force", "--wait")

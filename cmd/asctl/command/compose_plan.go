@@ -33,8 +33,9 @@ func (p *project) newApplier(c *call, services ...*translate.Service) (*applier,
 		if err != nil {
 			return nil, err
 		}
+		setsSize := p.isNew(s.ID) || s.Overlap == translate.NoContainer
 		for _, d := range documents {
-			d.ApplyDesired = d.Kind.Name == resource.Groups.Manifest && p.isNew(s.ID)
+			d.ApplyDesired = d.Kind.Name == resource.Groups.Manifest && setsSize
 		}
 		a.documents = append(a.documents, documents...)
 	}
@@ -76,6 +77,10 @@ func (p *project) withoutFutureParts(m proto.Message) {
 		p.withoutNewSecrets(m)
 	case *pb.Group:
 		m.ServiceNames = slices.DeleteFunc(m.ServiceNames, p.isMoving)
+		if g := p.groups[output.Last(m.Name)]; m.Exclusive && mustShrink(g) {
+			m.Exclusive = false
+			m.SharedVolumes = union(g.SharedVolumes, m.SharedVolumes)
+		}
 	}
 }
 
@@ -195,6 +200,9 @@ func (p *project) prepare(ctx context.Context) (*applier, error) {
 }
 
 func (p *project) planAndCheck(ctx context.Context) (*applier, error) {
+	if err := p.decideData(ctx); err != nil {
+		return nil, err
+	}
 	if err := p.nameSecrets(ctx); err != nil {
 		return nil, err
 	}

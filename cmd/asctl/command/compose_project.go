@@ -34,8 +34,8 @@ type project struct {
 	configurations map[string]*pb.Configuration
 	// secrets are by the ids that the translation has given them.
 	secrets map[string]projectSecret
-	// undecided has the ids of the services that are exclusive until their image is known.
-	undecided map[string]bool
+	// data is by the ids of the services.
+	data map[string]*serviceData
 }
 
 // composeInput returns the files if they are Compose files, and nil if they are manifests.

@@ -11,8 +11,8 @@ import (
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 )
 
-// filesLabel has the names of a project's files, if it has several, on each group with a host name. A second file with
-// x-as is as easily forgotten as a flag.
+// filesLabel has the names of a project's files, if it has several, on each group with a host name or a volume.
+// A second file is as easily forgotten as a flag.
 const filesLabel = "compose-files"
 
 // baseNames returns the sorted names of the files without their directories, which differ between machines.
@@ -31,26 +31,34 @@ func (p *project) recordFiles(files []string) {
 		return
 	}
 	for _, s := range p.model.Services {
-		if len(hostnamesOf(s.Group)) > 0 {
+		if len(hostnamesOf(s.Group))+len(volumesOf(s)) > 0 {
 			s.Group.Labels[filesLabel] = value
 		}
 	}
 }
 
-// checkForgottenFiles refuses to take all host names from a service while one of its earlier files is not given.
+// checkForgottenFiles refuses to take a volume or all host names from a service while one of its earlier files is not
+// given.
 func (p *project) checkForgottenFiles(files []string, given translate.Options) error {
 	var failures []error
 	for _, s := range p.model.Services {
-		recorded := p.groups[s.ID].GetLabels()[filesLabel]
-		isOnPurpose := slices.Contains(valuesFor(s, "=", given.Hostnames), "")
-		if recorded == "" || p.isNew(s.ID) || isOnPurpose || len(hostnamesOf(s.Group)) > 0 {
+		g := p.groups[s.ID]
+		recorded := g.GetLabels()[filesLabel]
+		missing := slices.DeleteFunc(strings.Split(recorded, "/"), func(f string) bool { return slices.Contains(files, f) })
+		if recorded == "" || len(missing) == 0 || p.isNew(s.ID) {
 			continue
 		}
-		missing := slices.DeleteFunc(strings.Split(recorded, "/"), func(f string) bool { return slices.Contains(files, f) })
-		if len(missing) > 0 {
+		refuse := func(what, flag string) {
 			failures = append(failures, app.Exit{Code: app.ExitConflict, Err: fmt.Errorf(
-				"service %s would lose its host name: repeat -f %s; to remove it, give --hostname %[1]s=",
-				s.Name, strings.Join(missing, " -f "))})
+				"service %s would lose %s: repeat -f %s; to remove it, give %s",
+				s.Name, what, strings.Join(missing, " -f "), flag)})
+		}
+		losesNames := len(hostnamesOf(g)) > 0 && len(hostnamesOf(s.Group)) == 0
+		if losesNames && !slices.Contains(valuesFor(s, "=", given.Hostnames), "") {
+			refuse("its host name", "--hostname "+s.Name+"=")
+		}
+		for _, m := range p.droppedUnasked(s, given) {
+			refuse("its "+m.String(), "--volume "+s.Name+":"+m.Path+"=")
 		}
 	}
 	return errors.Join(failures...)

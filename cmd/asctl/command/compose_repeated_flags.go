@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/data"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 )
 
@@ -77,33 +78,41 @@ func (p *project) checkForgottenFlags(given translate.Options) error {
 			flag := "--hostname " + s.Name + "="
 			refuse(s, "its host name", flag, strings.ReplaceAll(labels[hostnameLabel], ",", " "+flag))
 		}
-		for _, label := range slices.Sorted(maps.Keys(labels)) {
-			target, volume, _ := strings.Cut(labels[label], "=")
-			// The flag may name the mount's source, which the configuration does not have.
-			isKept := mountsAt(s, target) || hasVolume(s, p.model.Name+"_"+volume)
-			isGiven := slices.ContainsFunc(valuesFor(s, ":", given.Volumes), func(value string) bool {
-				return strings.HasPrefix(value, target+"=")
-			})
-			if strings.HasPrefix(label, volumeLabel) && !isKept && !isGiven {
-				refuse(s, "its volume at "+target, "--volume "+s.Name+":"+target+"=", volume)
+		for _, m := range p.droppedUnasked(s, given) {
+			if place, name := p.flagOf(s, m); place != "" {
+				refuse(s, "its volume at "+place, "--volume "+s.Name+":"+place+"=", name)
 			}
 		}
 	}
 	return errors.Join(failures...)
 }
 
-func volumesOf(s *translate.Service) []string {
-	return wordsOf(s.Configuration.GetProviderConfig().GetFields()["volumes"].GetListValue())
+// flagOf returns the two sides of the --volume that has given the service a mount, or nothing. Its place may be the
+// mount's source, which the configuration does not have.
+func (p *project) flagOf(s *translate.Service, m data.Mount) (place, name string) {
+	labels := p.groups[s.ID].GetLabels()
+	for _, label := range slices.Sorted(maps.Keys(labels)) {
+		place, name, _ = strings.Cut(labels[label], "=")
+		matches := path.Clean(place) == m.Path || p.model.Name+"_"+name == m.Volume || name == m.Volume
+		if strings.HasPrefix(label, volumeLabel) && matches {
+			return place, name
+		}
+	}
+	return "", ""
 }
 
-// mountsAt reports whether the service has a volume at the path.
-func mountsAt(s *translate.Service, target string) bool {
-	return slices.ContainsFunc(volumesOf(s), func(mount string) bool {
-		_, at, _ := strings.Cut(mount, ":")
-		return strings.TrimSuffix(at, ":ro") == path.Clean(target)
+// droppedUnasked returns the named volumes that the service would lose, and about whose paths no flag says anything.
+func (p *project) droppedUnasked(s *translate.Service, given translate.Options) []data.Mount {
+	return slices.DeleteFunc(data.Dropped(p.configurations[s.ID], s.Configuration), func(m data.Mount) bool {
+		earlier, name := p.flagOf(s, m)
+		return slices.ContainsFunc(valuesFor(s, ":", given.Volumes), func(value string) bool {
+			place, volume, _ := strings.Cut(value, "=")
+			movesIt := name != "" && volume == name
+			return path.Clean(place) == m.Path || place == earlier || movesIt
+		})
 	})
 }
 
-func hasVolume(s *translate.Service, name string) bool {
-	return slices.ContainsFunc(volumesOf(s), func(mount string) bool { return strings.HasPrefix(mount, name+":") })
+func volumesOf(s *translate.Service) []string {
+	return wordsOf(s.Configuration.GetProviderConfig().GetFields()["volumes"].GetListValue())
 }

@@ -46,7 +46,7 @@ func newSequence(p *project, whole *applier) *sequence {
 	for _, service := range p.model.Services {
 		hasSteps := slices.ContainsFunc(whole.steps, func(s *step) bool { return serviceOf(s) == service.ID && s.changes() })
 		t := &turn{Service: service, changes: hasSteps || app.IsHeldBack(p.groups[service.ID])}
-		decidesExclusive := t.changes && p.undecided[t.ID]
+		decidesExclusive := t.changes && p.data[t.ID].Unseen && p.data[t.ID].Exclusive
 		t.isAwaited = p.Flags.Wait || decidesExclusive
 		q.turns = append(q.turns, t)
 	}
@@ -65,6 +65,16 @@ func newSequence(p *project, whole *applier) *sequence {
 
 func (q *sequence) turn(id string) *turn {
 	return q.turns[slices.IndexFunc(q.turns, func(t *turn) bool { return t.ID == id })]
+}
+
+// ready returns the services that were awaited with success.
+func (q *sequence) ready() (services []*translate.Service) {
+	for _, t := range q.turns {
+		if t.progress.Ready {
+			services = append(services, t.Service)
+		}
+	}
+	return services
 }
 
 func (q *sequence) run(ctx context.Context) error {
@@ -107,6 +117,9 @@ func (q *sequence) advance(ctx context.Context) error {
 		}
 		t.applied = true
 		t.ended = !t.isAwaited
+		if t.ended {
+			q.noteUnseenImage(t.Service)
+		}
 		t.readiness = q.FollowReadiness(q.groupName(t.ID))
 		if err := q.check(ctx, t); err != nil {
 			return err
@@ -122,9 +135,6 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 	}
 	t.progress, err = t.readiness.Check(ctx)
 	err = q.withoutValues(err)
-	if t.progress.Ready {
-		err = q.settleExclusive(ctx, t.Service)
-	}
 	t.ended = err != nil || t.progress.Ready
 	switch {
 	case ctx.Err() != nil:

@@ -72,7 +72,7 @@ func convertCompose(ctx context.Context, c *call, files []string, flags *compose
 		if len(s.Credentials) > 0 {
 			c.Note("warning: %s: %s", s.At, maskedNote(s))
 		}
-		if s.ExclusiveIfImageKeepsData {
+		if s.Overlap == translate.OverlapWithoutData && s.Group.GetMaxSize() == 1 {
 			c.Note("warning: %s: %s: if its image declares a VOLUME that has no mount, each deploy loses that data; "+
 				"--volume %[2]s:PATH=NAME keeps it", s.At, s.Name)
 		}

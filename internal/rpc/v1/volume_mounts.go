@@ -17,7 +17,8 @@ func (v volumeView) mount(h *autoscaling.Host, volume HostVolume) *pb.Volume_Mou
 	if home != nil && home.Mount.Group != "" && v.isHome(h, home) {
 		m.Group = cmp.Or(m.Group, autoscaling.GroupResource(home.Mount.Namespace, home.Mount.Group))
 		m.Path = cmp.Or(m.Path, home.Mount.Path)
-		m.Left = home.Left || home.Released
+		isGivenUp := home.Released && h.IsSilent() // otherwise a release only permits a move
+		m.Left = home.Left || isGivenUp
 	}
 	if m.Group == "" || !v.call.Sees(m.Group) {
 		return nil

@@ -24,9 +24,13 @@ type extension struct {
 	group      *pb.Group
 	// groupPaths are the fields of the group that x-as sets.
 	groupPaths []string
+	// disposablePaths are clean, and in order.
+	disposablePaths []string
 }
 
-var extensionKeys = []string{"hostnames", "healthPath", "once", "group", "rules", "imagePullSecret", "hostSelector"}
+var extensionKeys = []string{
+	"hostnames", "healthPath", "once", "group", "rules", "imagePullSecret", "hostSelector", "disposablePaths",
+}
 
 func (s *service) readExtension() {
 	value := s.model()["x-as"]
@@ -55,6 +59,8 @@ func (s *service) readExtension() {
 			s.x.once = &once
 		case "group":
 			s.readGroup(value)
+		case "disposablePaths":
+			s.readDisposablePaths(value)
 		case "rules":
 			s.readRules(value)
 		case "imagePullSecret", "hostSelector":

@@ -132,10 +132,22 @@ func (s *service) decideExclusive(own *mount) {
 		s.refuse(at("x-as", "group"), "it is the only writer of the volume at %s, so it cannot scale: move that data "+
 			"elsewhere, or add exclusive: false to x-as.group if several containers may write it, all on one host", own.target)
 	}
-	isSingle := !s.scales() && g.GetMaxSize() > 0
-	s.ExclusiveIfImageKeepsData = isSingle && !g.Exclusive && !slices.Contains(s.x.groupPaths, "exclusive")
-	if s.ExclusiveIfImageKeepsData && slices.ContainsFunc(s.mounts, func(m mount) bool { return !m.readOnly }) {
+	s.Overlap = s.overlap()
+	overlapsInDeploys := s.Overlap == OverlapWithoutData && !s.scales()
+	if overlapsInDeploys && slices.ContainsFunc(s.mounts, func(m mount) bool { return !m.readOnly }) {
 		s.warn(at("volumes"), "in a deploy, the old and the new container both write its volumes; "+
 			"if they must not, add x-as: {group: {exclusive: true}}")
 	}
+}
+
+func (s *service) overlap() Overlap {
+	switch {
+	case s.Group.Exclusive:
+		return NoOverlap
+	case slices.Contains(s.x.groupPaths, "exclusive"):
+		return AnyOverlap
+	case s.Group.GetMaxSize() == 0:
+		return NoContainer
+	}
+	return OverlapWithoutData
 }

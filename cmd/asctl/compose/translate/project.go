@@ -52,13 +52,39 @@ type Service struct {
 	DependsOn     []Dependency
 	// Once reports that the service is a task: its group has size 0, and its command runs once for each version.
 	Once bool
-	// ExclusiveIfImageKeepsData reports that the group is not exclusive only because it is behind a pool. If its image
-	// declares a VOLUME that no mount covers, it must be, or each deploy loses that data. Only a cluster can tell.
-	ExclusiveIfImageKeepsData bool
+	// Overlap says whether its containers may run side by side.
+	Overlap Overlap
+	// AnonymousPaths are those of mounts without a source that get no volume, because the service scales.
+	AnonymousPaths []string
 	// CommandVariables are the variables whose values are in the command, the arguments or the health check.
 	CommandVariables []string
 	// Credentials are those of them whose values must not be printed. Masked replaces them.
 	Credentials map[string]Value
+}
+
+// Overlap is what the files say about two containers of a service at a time.
+type Overlap int
+
+const (
+	// NoOverlap is that of a group that is exclusive whatever its image declares.
+	NoOverlap Overlap = iota
+	// OverlapWithoutData is that of a service that is behind a pool or scales. If its image declares a VOLUME that no
+	// mount covers, each deploy loses that data. Only a cluster can tell.
+	OverlapWithoutData
+	// AnyOverlap is that of a service that says exclusive: false.
+	AnyOverlap
+	// NoContainer is that of a service whose maximum size is 0.
+	NoContainer
+)
+
+// SetExclusive changes the group. An exclusive one must have the maximum size 1, so its desired capacity stops it.
+func (s *Service) SetExclusive(exclusive bool) {
+	s.Group.Exclusive = exclusive
+	if exclusive && s.Overlap == NoContainer {
+		s.Group.MaxSize = new(int32(1))
+		s.Group.DesiredCapacity = new(int32(0))
+		s.Group.ScaleToZero = nil // a request would start it
+	}
 }
 
 // Rule is a rule from x-as.

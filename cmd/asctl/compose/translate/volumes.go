@@ -32,7 +32,9 @@ func (s *service) translateMounts() {
 		case v.Source != "":
 			s.t.checkDeclarationKeys("volumes", v.Source)
 			s.addMount(key, mount{s.t.volumeName(v.Source), v.Target, v.ReadOnly})
+		case s.isDisposable(v.Target):
 		case s.scales():
+			s.AnonymousPaths = append(s.AnonymousPaths, path.Clean(v.Target))
 			s.warn(key, "the anonymous volume at %s is not kept, because the service scales", v.Target)
 		default:
 			s.addMount(key, mount{s.t.project.Name + "_" + s.Name + "_" + slug(v.Target), v.Target, v.ReadOnly})
@@ -111,6 +113,8 @@ func (s *service) addMount(key []string, m mount) {
 		s.refuse(key, "the volume's name %q must have two or more letters, digits, _, . and -", m.volume)
 	case !path.IsAbs(m.target) || strings.Contains(m.target, ":"):
 		s.refuse(key, "the target %q must be an absolute path without a colon", m.target)
+	case s.isDisposable(m.target):
+		s.refuse(key, "%s has volume %s, and is in x-as.disposablePaths: remove one of them", m.target, m.volume)
 	default:
 		s.mounts = append(s.mounts, m)
 	}

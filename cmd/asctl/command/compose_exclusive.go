@@ -1,0 +1,63 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// shrinkTimeout is how long the further containers of a service may take to stop, unless --timeout says otherwise.
+const shrinkTimeout = 10 * time.Minute
+
+// mustShrink reports whether a group, which may be nil, has too many instances to become exclusive.
+func mustShrink(g *pb.Group) bool {
+	return !g.GetExclusive() && max(g.GetCounts().GetTotal(), g.GetDesiredCapacity()) > 1
+}
+
+// shrink brings a service that becomes exclusive down to one instance.
+func (p *project) shrink(ctx context.Context, s *translate.Service) error {
+	if !s.Group.Exclusive {
+		return nil
+	}
+	groups := pb.NewGroupServiceClient(p.conn)
+	request := &pb.GetGroupRequest{Name: p.groupName(s.ID)}
+	g, err := groups.GetGroup(ctx, request)
+	if err != nil || !mustShrink(g) {
+		return err
+	}
+	wanted := &pb.Group{Name: g.Name, MinSize: s.Group.MinSize, MaxSize: s.Group.MaxSize}
+	if _, err := resource.Groups.Update(ctx, p.conn, wanted, []string{"min_size", "max_size", "warm_pool"}); err != nil {
+		return err
+	}
+	p.Note("%s: waiting until it has one container", s.Name)
+	deadline := p.Now().Add(cmp.Or(p.Flags.Timeout, shrinkTimeout))
+	for p.Now().Before(deadline) {
+		g, err = groups.GetGroup(ctx, request)
+		if err != nil || !mustShrink(g) {
+			return err
+		}
+		if err := client.Sleep(ctx, app.PollInterval); err != nil {
+			return err
+		}
+	}
+	return app.Exit{Code: app.ExitTimedOut, Err: fmt.Errorf(
+		"group %s still has %d instances, and can become exclusive with one: see %s",
+		s.ID, g.Counts.GetTotal(), resource.CommandOn(g.Name, "explain group"))}
+}
+
+// updateExclusive sends that field of the service's group. Its container keeps running.
+func (p *project) updateExclusive(ctx context.Context, s *translate.Service) error {
+	if err := p.shrink(ctx, s); err != nil {
+		return err
+	}
+	wanted := &pb.Group{Name: p.groupName(s.ID), Exclusive: s.Group.Exclusive, ReplaceUnknown: s.Group.ReplaceUnknown}
+	_, err := resource.Groups.Update(ctx, p.conn, wanted, []string{"exclusive", "replace_unknown"})
+	return err
+}

@@ -1,0 +1,156 @@
+package data
+
+import (
+	"slices"
+
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+)
+
+// Decision is what an apply does about the data of one service.
+type Decision struct {
+	Exclusive bool
+	// Unseen reports that Exclusive is a guess, since no container has shown whether the image declares a VOLUME.
+	// Decide again when the service is ready.
+	Unseen   bool
+	Warnings []Warning
+	// Refusals have their remedies. With one, nothing may be applied.
+	Refusals []string
+}
+
+// Warning says that a service loses what it has at a path, or may.
+type Warning struct{ Path, Text string }
+
+// change is a service as the files have it, beside what the cluster has.
+type change struct {
+	Facts
+	project *translate.Project
+	service *translate.Service
+}
+
+// Decide applies the package's rule to a service of the project.
+func Decide(project *translate.Project, s *translate.Service, f Facts) Decision {
+	c := change{f, project, s}
+	var d Decision
+	switch {
+	case s.Overlap == translate.NoOverlap:
+		d.Exclusive = true
+	case s.Overlap == translate.AnyOverlap:
+	case s.Overlap == translate.NoContainer:
+		d.Exclusive = c.stopsWithData()
+	case runsSeveral(s.Group):
+		d.Refusals = c.obstaclesToScaling()
+	case len(c.held()) > 0 || c.mayReturnToVolume():
+		d.Exclusive = true
+	case !c.isSeen():
+		d.Unseen = true
+		d.Exclusive = c.startsExclusive()
+	}
+	if len(d.Refusals) == 0 {
+		d.Warnings = c.losses(d.Exclusive)
+	}
+	return d
+}
+
+// isOpen reports whether the service names neither the volume nor anything for its path.
+func (c change) isOpen(m Mount) bool {
+	return leavesOpen(c.service.Configuration, m.Path) && !names(c.service.Configuration, m.Volume)
+}
+
+// held returns the volumes that the service has now, and keeps only as an exclusive group.
+func (c change) held() []volume {
+	return slices.DeleteFunc(c.unnamed(), func(v volume) bool { return v.left || !c.isOpen(v.Mount) })
+}
+
+// mayReturnToVolume reports whether an earlier image had a kept volume, which a return to that image needs.
+func (c change) mayReturnToVolume() bool {
+	wasKept := func(v volume) bool { return v.kept && c.isOpen(v.Mount) }
+	return c.Group.GetExclusive() && slices.ContainsFunc(c.unnamed(), wasKept)
+}
+
+func (c change) dropped() []Mount { return Dropped(c.Configuration, c.service.Configuration) }
+
+// mayInherit reports whether the files drop a named volume that the service keeps if its image declares the path.
+func (c change) mayInherit() bool {
+	isFree := func(m Mount) bool { return c.isOpen(m) && !slices.Contains(c.project.Volumes, m.Volume) }
+	return slices.ContainsFunc(c.dropped(), isFree)
+}
+
+// isSeen reports whether the next container has no other unnamed volumes than a present one has shown.
+func (c change) isSeen() bool {
+	next := c.service.Configuration
+	samePaths := len(c.dropped()) == 0 && slices.Equal(disposablePaths(c.Configuration), disposablePaths(next))
+	sameImage := c.Configuration.GetImage() == next.Image
+	return c.Serves && len(c.SilentHosts) == 0 && sameImage && samePaths
+}
+
+// startsExclusive guesses that an image has data, unless that would put a gap into each deploy of a site.
+func (c change) startsExclusive() bool {
+	return c.Group.GetMaxSize() == 0 || c.Group.Exclusive || c.mayInherit()
+}
+
+// isBlind reports whether a silent host may have a kept volume that no list shows.
+func (c change) isBlind() bool {
+	return c.Group.GetExclusive() && len(c.SilentHosts) > 0 && !c.HasRecords
+}
+
+// stopsWithData reports whether a single container stops, and leaves a volume that the files do not name.
+func (c change) stopsWithData() bool {
+	wasSingle := c.Group.GetMaxSize() == 1 && !runsSeveral(c.Group)
+	mayHaveData := len(c.held()) > 0 || c.isBlind()
+	return wasSingle && mayHaveData && !runsSeveral(c.service.Group)
+}
+
+// isCarried reports whether each container of the service gets the volume, with the named one in which it lies.
+func (c change) isCarried(v volume) bool { return names(c.service.Configuration, v.below) }
+
+// obstaclesToScaling returns why the service cannot begin to run several containers.
+func (c change) obstaclesToScaling() (refusals []string) {
+	if runsSeveral(c.Group) {
+		return nil
+	}
+	for _, v := range c.held() {
+		// A named volume of a group that is gone may have been dropped long ago.
+		isCurrent := v.kept || v.ephemeral || c.Group.GetExclusive()
+		if isCurrent && !c.isCarried(v) {
+			refusals = append(refusals, cannotScale(v.Mount))
+		}
+	}
+	for _, m := range c.dropped() {
+		if slices.Contains(c.service.AnonymousPaths, m.Path) {
+			refusals = append(refusals, cannotScale(m))
+		}
+	}
+	if len(refusals) == 0 && c.isBlind() {
+		return []string{cannotTell(c.SilentHosts)}
+	}
+	return slices.Compact(refusals) // a moved volume is on two hosts
+}
+
+// losses names each volume that the service has now, and that its next container may lack.
+func (c change) losses(exclusive bool) (warnings []Warning) {
+	next := c.service.Configuration
+	for _, m := range c.dropped() {
+		warnings = append(warnings, noLongerMounts(m, next))
+	}
+	// A host that has been silent since before state level 5 has no records.
+	beginsToScale := c.Group.GetExclusive() && runsSeveral(c.service.Group)
+	if beginsToScale && len(c.SilentHosts) > 0 && len(c.unnamed()) == 0 {
+		warnings = append(warnings, notChecked(c.SilentHosts))
+	}
+	for _, v := range c.unnamed() {
+		isAccepted := c.service.Overlap == translate.AnyOverlap && !c.Group.GetExclusive()
+		staysAlone := exclusive && !runsSeveral(c.Group)
+		switch {
+		case v.left, volumeAt(next, v.Path) == v.Volume:
+		case !leavesOpen(c.Configuration, v.Path): // an earlier apply has said so
+		case !leavesOpen(next, v.Path):
+			warnings = append(warnings, noLongerMounts(v.Mount, next))
+		case v.ephemeral && !staysAlone && !isAccepted:
+			warnings = append(warnings, goesWithContainer(v))
+		case v.ephemeral, exclusive, c.isCarried(v), c.service.Overlap == translate.NoContainer:
+		default:
+			warnings = append(warnings, runsWithout(v))
+		}
+	}
+	return warnings
+}

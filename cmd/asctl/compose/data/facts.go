@@ -1,0 +1,134 @@
+// Package data decides what an apply does about the data of a Compose project. It is pure.
+//
+// The translation covers the volumes that the files name. For all others there is one rule: a service that has data in
+// a volume which its files do not name is exclusive, because only an exclusive group gets that volume again. If the
+// files ask for several containers in place of one, they are refused. Any other loss gets a warning with the volume's
+// name.
+package data
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// Facts are what the cluster has of one service.
+type Facts struct {
+	// GroupName is the full name. Group and Configuration are nil unless the service has been applied.
+	GroupName     string
+	Group         *pb.Group
+	Configuration *pb.Configuration
+	// Serves reports that the group has an instance in service, and none of another version than Configuration.
+	Serves bool
+	// Volumes are those of the namespace.
+	Volumes *pb.ListVolumesResponse
+	// SilentHosts do not respond, and may have data of the service.
+	SilentHosts []string
+	// HasRecords reports that Volumes has the kept volumes of silent hosts, too, as from state level 5.
+	HasRecords bool
+}
+
+// Mount is a volume at a path of a service.
+type Mount struct{ Volume, Path string }
+
+func (m Mount) String() string { return "volume " + m.Volume + " at " + m.Path }
+
+// volume is one that the hosts have for a service.
+type volume struct {
+	Mount
+	host string
+	// below is the volume with which it is mounted, or "".
+	below string
+	// kept and ephemeral volumes were created for a VOLUME of the image. An ephemeral one goes with its container.
+	kept, ephemeral bool
+	// left is set if the service has run without it since.
+	left bool
+}
+
+// unnamed returns the service's volumes that its configuration in the cluster does not name.
+func (f Facts) unnamed() (volumes []volume) {
+	isOwn := func(u *pb.Volume_User) bool { return u.Group == f.GroupName }
+	for _, v := range f.Volumes.GetVolumes() {
+		target := pathIn(f.GroupName, v)
+		if target == "" {
+			continue
+		}
+		left := v.Mount.GetLeft()
+		switch {
+		case slices.ContainsFunc(v.Users, isOwn):
+			left = false
+		case f.Serves && !slices.Contains(f.SilentHosts, v.Host):
+			left = true
+		}
+		volumes = append(volumes, volume{
+			Mount: Mount{v.Id, target}, host: v.Host, below: v.KeptBelow, kept: v.KeptPath != "", left: left,
+		})
+	}
+	for _, v := range f.Volumes.GetEphemeralVolumes() {
+		if target := pathIn(f.GroupName, v); target != "" {
+			volumes = append(volumes, volume{Mount: Mount{v.Id, target}, host: v.Host, ephemeral: true})
+		}
+	}
+	return slices.DeleteFunc(volumes, func(v volume) bool { return names(f.Configuration, v.Volume) })
+}
+
+// pathIn returns where the group gets the volume without naming it, or "". An older server sends no Mount.
+func pathIn(group string, v *pb.Volume) string {
+	switch {
+	case v.Mount.GetGroup() == group:
+		return v.Mount.Path
+	case v.Mount == nil && slices.Contains(v.Groups, group):
+		return v.KeptPath
+	}
+	return ""
+}
+
+// Dropped returns the mounts that a configuration names, and the next one does not.
+func Dropped(current, next *pb.Configuration) []Mount {
+	staying := mountsOf(next)
+	return slices.DeleteFunc(mountsOf(current), func(m Mount) bool { return slices.Contains(staying, m) })
+}
+
+func mountsOf(c *pb.Configuration) (mounts []Mount) {
+	for _, entry := range setting(c, "volumes") {
+		if parts := strings.Split(entry, ":"); len(parts) > 1 {
+			mounts = append(mounts, Mount{parts[0], path.Clean(parts[1])})
+		}
+	}
+	return mounts
+}
+
+func names(c *pb.Configuration, volume string) bool {
+	return slices.ContainsFunc(mountsOf(c), func(m Mount) bool { return m.Volume == volume })
+}
+
+// volumeAt returns the volume that a configuration names for a path, or "".
+func volumeAt(c *pb.Configuration, target string) string {
+	for _, m := range mountsOf(c) {
+		if m.Path == target {
+			return m.Volume
+		}
+	}
+	return ""
+}
+
+func disposablePaths(c *pb.Configuration) []string { return setting(c, "disposablePaths") }
+
+// leavesOpen reports whether a configuration says nothing about a path.
+func leavesOpen(c *pb.Configuration, target string) bool {
+	return volumeAt(c, target) == "" && !slices.Contains(disposablePaths(c), target)
+}
+
+func setting(c *pb.Configuration, key string) (words []string) {
+	for _, value := range c.GetProviderConfig().GetFields()[key].GetListValue().GetValues() {
+		words = append(words, value.GetStringValue())
+	}
+	return words
+}
+
+// runsSeveral reports whether a group, which may be nil, has settings that an exclusive one cannot have.
+func runsSeveral(g *pb.Group) bool {
+	return g.GetMaxSize() > 1 || g.GetWarmPool() != nil || g.GetMaintenance().GetMinHealthyPercent() >= 100
+}
