@@ -24,8 +24,8 @@ services:
       group: {rollout: {checkpointDelay: 1s, bakeTime: 1s}, %[4]s}
 `
 
-// site is a project whose only service has a host name, and its data in /data.
-type site struct {
+// dataSite is a project whose only service has a host name, and its data in /data.
+type dataSite struct {
 	composeProject
 	name string
 	rows string
@@ -37,19 +37,20 @@ func TestAComposeServiceRunsWithItsData(t *testing.T) {
 	p := startProject(t, interruptedProviders, "")
 	p.importBusyBox("declares", "VOLUME /data")
 	p.importBusyBox("plain")
-	for name, story := range map[string]func(*site){
-		"stops": (*site).stops, "scales": (*site).scales, "forgets": (*site).forgets, "gains": (*site).gains,
+	for name, story := range map[string]func(*dataSite){
+		"stops": (*dataSite).stops, "scales": (*dataSite).scales,
+		"forgets": (*dataSite).forgets, "gains": (*dataSite).gains,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := *p.world
 			w.T = t
-			story(&site{composeProject: composeProject{world: &w, dir: t.TempDir()}, name: name})
+			story(&dataSite{composeProject: composeProject{world: &w, dir: t.TempDir()}, name: name})
 		})
 	}
 }
 
-func (s *site) stops() {
+func (s *dataSite) stops() {
 	s.edit("declares", "", "")
 	s.deploy("add x-as: {disposablePaths: [/data]}")
 	s.edit("declares", "scale: 0", "")
@@ -62,7 +63,7 @@ func (s *site) stops() {
 	s.deploy("")
 }
 
-func (s *site) scales() {
+func (s *dataSite) scales() {
 	s.edit("declares", "", "")
 	s.deploy("")
 	kept := strings.TrimSpace(s.asctl("volume", "list", "-n", s.name, "--jq", ".volumes[0].id"))
@@ -77,7 +78,7 @@ func (s *site) scales() {
 	s.deploy("", "-f", "volumes.yaml")
 }
 
-func (s *site) forgets() {
+func (s *dataSite) forgets() {
 	s.edit("declares", "", "")
 	s.write("prod.yaml", "services: {site: {volumes: [rows:/data]}}\nvolumes: {rows: }")
 	s.deploy("", "-f", "prod.yaml")
@@ -87,7 +88,7 @@ func (s *site) forgets() {
 	s.deploy("")
 }
 
-func (s *site) gains() {
+func (s *dataSite) gains() {
 	s.edit("plain", "", "")
 	s.want(0, "", "apply", "--wait")
 	s.edit("declares", "", "")
@@ -101,16 +102,16 @@ func (s *site) gains() {
 	s.want(0, "each container has a volume of its own at /data", "apply", "--wait")
 }
 
-func (s *site) edit(image, key, groupKeys string) {
+func (s *dataSite) edit(image, key, groupKeys string) {
 	s.write("compose.yaml", fmt.Sprintf(siteFile, s.name, image, key, groupKeys))
 }
 
-func (s *site) write(name, text string) {
+func (s *dataSite) write(name, text string) {
 	s.must(os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600))
 }
 
 // deploy applies the files. Then each container adds a row, and must have all earlier ones.
-func (s *site) deploy(text string, flags ...string) {
+func (s *dataSite) deploy(text string, flags ...string) {
 	s.Helper()
 	s.want(0, text, append([]string{"apply", "--wait"}, flags...)...)
 	const serving = `.instances[] | select(.state == "IN_SERVICE").name`
