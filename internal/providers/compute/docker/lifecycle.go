@@ -73,6 +73,7 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 		return err
 	}
 	options.HostConfig.Mounts = mounts
+	options.Config.Labels[labelInherited] = inheritedAmong(mounts, namedMounts(spec))
 	if err := e.addCluster(ctx, options, spec); err != nil {
 		return err
 	}
@@ -137,6 +138,9 @@ func (e *engine) start(ctx context.Context, fence providers.Fence, instance stri
 		return providers.Machine{}, err
 	}
 	if h.container.State.Status == container.StateCreated {
+		if err := e.checkInheritsAlone(ctx, h.container); err != nil {
+			return providers.Machine{}, err
+		}
 		failure := e.startContainer(ctx, h.container, instance)
 		// The container has its address now, unless a newer leader has removed it meanwhile.
 		if h, err = e.current(ctx, fence, instance); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -33,6 +34,7 @@ func testPaths(t *testing.T, d *daemon) {
 		"a container that never ran displaces nothing":   ignoresUnstarted,
 		"a removed volume's namesake is not inherited":   forgetsRemovedVolume,
 		"a volume that another group took is not either": yieldsTakenVolume,
+		"an inherited volume gets no second writer":      refusesSecondWriter,
 		"a kept volume follows the volume above it":      followsOuterVolume,
 		"a container tells what its records lack":        catchesUpWithContainers,
 		"a clock that was set back changes nothing":      ignoresClock,
@@ -160,6 +162,18 @@ func yieldsTakenVolume(r *volumeRig, pg string) {
 	r.wantLast("test", "heir aa:/data/pg")
 	r.finds(r.spec(pg), pgRows, "")
 	r.finds(inGroup("heir", r.spec(pg)), pgRows, "2")
+}
+
+func refusesSecondWriter(r *volumeRig, pg string) {
+	r.ran(r.spec(pg, "aa:/data/pg"), pgRows, "1")
+	launch(r.T, r.p, inGroup("backup", r.ordinary(testImage, "aa:/x:ro")))
+	other := launch(r.T, r.p, inGroup("tools", r.ordinary(testImage, "aa:/x")))
+	m := r.create(r.spec(pg))
+	_, err := r.p.Start(r.Context(), fence(1), testHost, m.Instance)
+	contracttest.WantError(r.T, err, providers.Failed, other.Instance, "volume aa")
+	r.remove(other)
+	_, err = r.p.Start(r.Context(), fence(1), testHost, m.Instance)
+	succeed(r.T, err)
 }
 
 func followsOuterVolume(r *volumeRig, pg string) {

@@ -1,0 +1,54 @@
+package docker
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+// labelInherited has the named volumes that a container gets without naming them, separated by spaces.
+const labelInherited = "as.inherited"
+
+func inheritedAmong(mounts, named []mount.Mount) string {
+	var names []string
+	for _, m := range mounts {
+		isNamed := slices.ContainsFunc(named, func(n mount.Mount) bool { return n.Source == m.Source && !n.ReadOnly })
+		if !isNamed && !m.ReadOnly && !isUnnamed(m.Source) {
+			names = append(names, m.Source)
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+// checkInheritsAlone refuses to start a second writer of an inherited volume. No configuration names it, so the leader
+// may not know that the container has it.
+func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectResponse) error {
+	labels := c.Config.Labels
+	if labels[labelInherited] == "" {
+		return nil
+	}
+	containers, err := e.allContainers(ctx)
+	if err != nil {
+		return err
+	}
+	users, err := e.volumeUsers(ctx, containers)
+	if err != nil {
+		return err
+	}
+	for name := range strings.FieldsSeq(labels[labelInherited]) {
+		for _, u := range users[name] {
+			isOfGroup := u.Cluster == labels[labelCluster] && u.Group == labels[labelGroup]
+			if u.Running && u.Writable && !isOfGroup {
+				return providers.Errorf(providers.Failed, "host %s: container %s writes volume %s, which this group "+
+					"keeps from an earlier version: stop that container, or name a volume at that path",
+					e.host, u.Name, name)
+			}
+		}
+	}
+	return nil
+}
