@@ -224,7 +224,7 @@ func (d *down) checkClusterContinues(ctx context.Context) error {
 	if err := d.checkLeavers(func(l *leaver) error { return d.checkCanDrain(ctx, l, groups) }); err != nil {
 		return err
 	}
-	d.warnOfKeptVolumes()
+	d.warnOfKeptVolumes(groups)
 	return nil
 }
 

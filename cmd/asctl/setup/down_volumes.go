@@ -74,10 +74,11 @@ func (d *down) checkLeavesNoData(l *leaver, groups []*pb.Group) error {
 }
 
 // warnOfKeptVolumes precedes the question. These volumes hold no group, for example because it is deleted.
-func (d *down) warnOfKeptVolumes() {
+func (d *down) warnOfKeptVolumes(groups []*pb.Group) {
 	for _, l := range d.leavers {
 		for _, kept := range l.engine.kept {
-			if l.record != nil {
+			hasMoved := slices.ContainsFunc(groups, func(g *pb.Group) bool { return g.VolumeHosts[kept.name] != "" })
+			if l.record != nil && !hasMoved {
 				d.Print("warning: %s stays on %s, out of the cluster's reach; it was mounted at %s",
 					kept.heldVolume, l.label, kept.path)
 			}
