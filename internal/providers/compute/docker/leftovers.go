@@ -4,6 +4,7 @@ import (
 	"context"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
@@ -36,12 +37,14 @@ func (e *engine) sweepLeftovers(ctx context.Context) {
 		age := hostTime.Sub(time.Unix(c.Created, 0))
 		isOldProbe := age > probeLife && slices.ContainsFunc(c.Names, probeContainer.MatchString)
 		isOldReader := age > readerLife && slices.ContainsFunc(c.Names, readerContainer.MatchString)
-		if isOldProbe || isOldReader {
+		isOldCopier := age > copierLife && strings.HasPrefix(nameOf(c), copierPrefix)
+		if isOldProbe || isOldReader || isOldCopier {
 			options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: readsNamedVolume(c)}
 			_, _ = e.client().ContainerRemove(ctx, c.ID, options)
 		}
 	}
-	for _, name := range []string{probeName, meterName, checkImage} {
+	e.sweepMarks(ctx, hostTime)
+	for _, name := range []string{probeName, meterName, checkImage, copierImage} {
 		found, _ := e.findImage(ctx, name)
 		if found == nil {
 			continue

@@ -72,6 +72,9 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 	if err != nil {
 		return err
 	}
+	if err := e.checkUnmarked(ctx, mounts); err != nil {
+		return err
+	}
 	options.HostConfig.Mounts = mounts
 	options.Config.Labels[labelInherited] = inheritedAmong(mounts, namedMounts(spec))
 	if err := e.addCluster(ctx, options, spec); err != nil {
@@ -139,6 +142,9 @@ func (e *engine) start(ctx context.Context, fence providers.Fence, instance stri
 	}
 	if h.container.State.Status == container.StateCreated {
 		if err := e.checkInheritsAlone(ctx, h.container); err != nil {
+			return providers.Machine{}, err
+		}
+		if err := e.checkUnmarked(ctx, volumeMounts(h.container.Mounts)); err != nil {
 			return providers.Machine{}, err
 		}
 		failure := e.startContainer(ctx, h.container, instance)

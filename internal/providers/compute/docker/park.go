@@ -94,6 +94,9 @@ func (e *engine) resume(ctx context.Context, fence providers.Fence, instance str
 	}
 	var failure error
 	if e.describe(h.container, h.last()).State == providers.MachineParked {
+		if err := e.checkUnmarked(ctx, volumeMounts(h.container.Mounts)); err != nil {
+			return providers.Machine{}, err
+		}
 		if err := e.tellWarm(ctx, h.container, instance, false); err != nil {
 			return providers.Machine{}, err
 		}

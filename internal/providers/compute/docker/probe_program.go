@@ -38,6 +38,7 @@ var processors = map[string]processor{
 		},
 		numbers: map[string]uint64{
 			"read": 0, "write": 1, "nanosleep": 35, "exit": 60, "getrlimit": 97, "statfs": 137, "openat": 257,
+			"syncfs": 306,
 		},
 	},
 	"arm64": {
@@ -51,6 +52,7 @@ var processors = map[string]processor{
 		},
 		numbers: map[string]uint64{
 			"statfs": 43, "openat": 56, "read": 63, "write": 64, "exit": 93, "nanosleep": 101, "getrlimit": 163,
+			"syncfs": 267,
 		},
 	},
 }

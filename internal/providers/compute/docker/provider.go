@@ -40,6 +40,7 @@ var (
 	_ providers.HostKeeper    = (*Provider)(nil)
 	_ providers.Preparer      = (*Provider)(nil)
 	_ providers.VolumeLister  = (*Provider)(nil)
+	_ providers.VolumeMover   = (*Provider)(nil)
 	_ providers.VolumeKeeper  = (*Provider)(nil)
 	_ providers.ImageProvider = (*Provider)(nil)
 	_ providers.ImageResolver = (*Provider)(nil)

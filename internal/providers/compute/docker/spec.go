@@ -149,7 +149,8 @@ func mountOf(volume string) (mount.Mount, error) {
 	if !readOnly && !writable || !volumeName.MatchString(parts[0]) || !path.IsAbs(parts[1]) {
 		return mount.Mount{}, invalid("provider_config: volume %q must be NAME:PATH, NAME:PATH:ro or NAME:PATH:rw", volume)
 	}
-	if mountRecordName.MatchString(parts[0]) { // an empty volume of that name would take the record's place
+	// An empty volume of that name would take the record's place.
+	if mountRecordName.MatchString(parts[0]) || markEntryName.MatchString(parts[0]) {
 		return mount.Mount{}, invalid("provider_config: volume %s is a record of the provider: choose another name", parts[0])
 	}
 	return mount.Mount{Type: mount.TypeVolume, Source: parts[0], Target: parts[1], ReadOnly: readOnly}, nil

@@ -48,12 +48,19 @@ func (e *engine) listVolumes(ctx context.Context, query providers.VolumeQuery) (
 	if err != nil {
 		return nil, err
 	}
+	marked, err := e.readMarks(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var sizes map[string]*int64
 	if query.Sizes {
 		sizes = e.volumeSizes(ctx)
 	}
 	lastMounts := map[string]*providers.VolumeMount{}
 	for _, r := range slices.Backward(h.records.held(query.MountedIn)) {
+		if marked.last(r.volume).mark != "" {
+			continue
+		}
 		lastMounts[r.volume] = &providers.VolumeMount{Group: r.group, Path: r.path}
 		if query.MountedIn != "" {
 			found = append(found, h.volumes[r.volume])
@@ -68,7 +75,7 @@ func (e *engine) listVolumes(ctx context.Context, query providers.VolumeQuery) (
 		}
 		volumes = append(volumes, providers.Volume{
 			Name: v.Name, Users: users[v.Name], SizeBytes: sizes[v.Name], Kept: kept, LastMount: lastMounts[v.Name],
-			CreateTime: h.records.createTime(v),
+			CreateTime: h.records.createTime(v), Mark: marked.last(v.Name).mark,
 		})
 	}
 	if query.Ephemeral {
@@ -145,7 +152,7 @@ func (e *engine) volumeUsers(
 	}
 	users := map[string][]providers.VolumeUser{}
 	for _, c := range containers {
-		if strings.HasPrefix(nameOf(c), readerPrefix) && c.State == container.StateCreated {
+		if isReader(c) {
 			continue
 		}
 		owner := owners.owner(c.ID, entryOf(c.Labels))
