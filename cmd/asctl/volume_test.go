@@ -30,3 +30,19 @@ func TestVolumeList(t *testing.T) {
 		{"volume", withVolumes, []string{"volume list", "volume list -A", "volume list -o name", "volume list -o json"}},
 	})
 }
+
+func TestVolumeChanges(t *testing.T) {
+	old := &pb.Volume{Id: "pg", Provider: "containers", Host: "h1", SizeBytes: new(int64(3 << 29)), Mark: pb.Volume_REPLACED}
+	move := &pb.Activity{
+		Name: "namespaces/default/groups/db/activities/7", Group: "namespaces/default/groups/db",
+		Kind: pb.Activity_MOVE_VOLUME, Status: pb.Activity_IN_PROGRESS, Cause: "ann asked to move volume pg from host h1 to host h2",
+	}
+	withCopy := func() *fake {
+		return newFake().answer("ListVolumes", &pb.ListVolumesResponse{Volumes: []*pb.Volume{old}}, nil).
+			answer("MoveVolume", move, nil).answer("CancelVolumeMove", move, nil).answer("DeleteVolume", old, nil)
+	}
+	checkGolden(t, []goldenFile{{"volume-changes", withCopy, []string{
+		"volume move pg", "volume move db/pg --host h2", "volume move pg --host h2", "volume move pg --host h2 --dry-run",
+		"volume cancel-move pg", "volume list", "volume delete pg", "volume delete pg --host h1 --yes",
+	}}})
+}

@@ -71,6 +71,8 @@ type Activity struct {
 	Decision *Decision `cbor:"40,keyasint,omitempty" level:"2"`
 	// Resumed lists the instances that the activity took out of the warm pool; at most MaxVictims. State level 2.
 	Resumed []InstanceID `cbor:"50,keyasint,omitempty" level:"2"`
+	// Move is of the kind MoveVolume, whose Message says how far it is.
+	Move MoveProgress `cbor:"51,keyasint,omitempty" level:"5"`
 }
 
 // HasOutcome reports whether the running activity has recorded the result for an instance already.
@@ -111,7 +113,8 @@ const (
 	Rebalance      ActivityKind = "REBALANCE"
 	Refresh        ActivityKind = "REFRESH"
 	DeleteGroup    ActivityKind = "DELETE_GROUP"
-	ChangeWarmPool ActivityKind = "WARM_POOL" // state level 2
+	ChangeWarmPool ActivityKind = "WARM_POOL"   // state level 2
+	MoveVolume     ActivityKind = "MOVE_VOLUME" // state level 5
 )
 
 // ActivityStatus is the progress or result of an activity.

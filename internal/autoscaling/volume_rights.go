@@ -8,6 +8,8 @@ type VolumeOwner struct {
 	// Namespace and Group name the group by its id, as grants do.
 	Namespace string `cbor:"4,keyasint,omitempty"`
 	Group     string `cbor:"5,keyasint,omitempty"`
+	// Cleanup is set from the end of a move until the host has done it.
+	Cleanup VolumeCleanup `cbor:"6,keyasint,omitempty" level:"5"`
 }
 
 // Is reports whether the group is the owner.

@@ -66,7 +66,7 @@ func refuseDelete(tx *fsm.Tx, g *autoscaling.Group, force bool) *refusal {
 	case g.DeletionProtection == autoscaling.ProtectionForceOnly && force:
 		return refuse(autoscaling.Protected, note.ForceForbidden(g.ID))
 	case force:
-		return nil
+		return refuseDuringMove(tx.Reader, g)
 	}
 	if c := tx.Counts(g.UID); c.Live > c.Warm+c.WarmLeaving { // the warm pool goes with its group
 		return refuse(autoscaling.InUse, note.HasInstances(g.ID, c.Live))

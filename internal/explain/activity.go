@@ -94,6 +94,9 @@ func (t *explainer) choiceReason(id autoscaling.ActivityID, i autoscaling.Instan
 
 // describeProgress counts the finished instances of an activity.
 func describeProgress(a *autoscaling.Activity) string {
+	if a.Kind == autoscaling.MoveVolume {
+		return a.Message.String()
+	}
 	var parts []string
 	if all := a.Launches + a.ToLaunch; all > 0 {
 		parts = append(parts, fmt.Sprintf("%d of %d added", a.LaunchesDone, all))

@@ -103,7 +103,8 @@ func (c *check) activity(s *shard, a *autoscaling.Activity, waits tally) {
 		"waits for %d launches, but %d launching instances refer to it", a.Launches-ended, waits.launching)
 	c.must(a.Removals-left == waits.leaving,
 		"waits for %d removals, but %d leaving instances refer to it", a.Removals-left, waits.leaving)
-	c.must(waits != tally{} || a.ToLaunch+a.ToRemove > 0 || s.record.DeleteActivity == a.ID, "IN_PROGRESS, but waits for nothing")
+	outlastsInstances := s.record.DeleteActivity == a.ID || a.AwaitsMove()
+	c.must(waits != tally{} || a.ToLaunch+a.ToRemove > 0 || outlastsInstances, "IN_PROGRESS, but waits for nothing")
 }
 
 func (c *check) groupInstances(s *shard) {

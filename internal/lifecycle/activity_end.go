@@ -21,7 +21,9 @@ func SettleActivity(tx *fsm.Tx, id autoscaling.ActivityID) {
 	if g := tx.Group(a.Group); g != nil && g.DeleteActivity == id && tx.Counts(g.UID).InstancesAndJobs() > 0 {
 		return // a deletion ends with the group's last instance
 	}
-	EndActivity(tx, a)
+	if !a.AwaitsMove() {
+		EndActivity(tx, a)
+	}
 }
 
 // EndActivity ends the activity as it is and updates its group: cooldown, desired
@@ -54,7 +56,7 @@ func EndActivity(tx *fsm.Tx, a *autoscaling.Activity) *autoscaling.Activity {
 // noteEndOnGroup updates the group of an ended activity, unless it is DELETED.
 func noteEndOnGroup(tx *fsm.Tx, a *autoscaling.Activity) {
 	g := *tx.Group(a.Group)
-	if g.State == autoscaling.GroupDeleted || a.Kind == autoscaling.ChangeWarmPool {
+	if g.State == autoscaling.GroupDeleted || a.Kind == autoscaling.ChangeWarmPool || a.Kind == autoscaling.MoveVolume {
 		return
 	}
 	changed := g.Converging == a.ID
@@ -73,6 +75,8 @@ func noteEndOnGroup(tx *fsm.Tx, a *autoscaling.Activity) {
 func statusOf(a *autoscaling.Activity) autoscaling.ActivityStatus {
 	worked := a.LaunchesDone+a.RemovalsDone > 0
 	switch {
+	case a.Kind == autoscaling.MoveVolume:
+		return a.Move.Result
 	case a.LaunchesFailed > 0 && worked:
 		return autoscaling.ActivityPartial
 	case a.LaunchesFailed > 0:
@@ -212,6 +216,9 @@ func firstError(outcomes []autoscaling.Outcome) note.Note {
 // "SCALE_OUT PARTIAL: 1 of 2 launched, 1 failed".
 func describeEnd(a *autoscaling.Activity) note.Note {
 	results := append(make([]any, 0, 4), a.Kind, a.Status)
+	if a.Kind == autoscaling.MoveVolume {
+		return note.ActivityEnded(a.Kind, a.Status, a.Message)
+	}
 	if a.Launches > 0 {
 		joined := note.LaunchedOf
 		switch a.Kind {

@@ -61,7 +61,8 @@ func mayCall(role autoscaling.Role, method string) bool {
 		return slices.ContainsFunc(strings.Fields(verbs), func(v string) bool { return strings.HasPrefix(method, v) })
 	}
 	read := begins("Get List Watch Explain Forecast Query StreamInstanceLogs StreamJobLogs")
-	edit := begins("Create Update Delete RotateNotificationTargetSecret ForgetHost ExecInstance SetSecret RunJob ReleaseVolume")
+	edit := begins("Create Update Delete RotateNotificationTargetSecret ForgetHost ExecInstance SetSecret RunJob ReleaseVolume") ||
+		begins("MoveVolume CancelVolumeMove")
 	cluster := strings.Contains(method, "Token") || method == "RotateInstanceKey" || method != "ListNamespaces" && method != "GetNamespace" && strings.Contains(method, "Namespace") ||
 		begins("CreateHost DeleteHost EnsureHostSshKey") ||
 		begins("SetCertificate DeleteCertificate") ||

@@ -31,6 +31,11 @@ func (e fakeEngines) ListVolumes(_ context.Context, _, host string, _ bool) ([]v
 	return volumes, nil
 }
 
+func (e fakeEngines) DeleteVolume(_ context.Context, _, host string, volume v1.HostVolume) error {
+	e[host] = slices.DeleteFunc(slices.Clone(e[host]), func(v v1.HostVolume) bool { return v.Name == volume.Name })
+	return nil
+}
+
 func (fakeEngines) MeasureHost(context.Context, string, string) (v1.HostUsage, bool) {
 	return v1.HostUsage{CPUPercent: 40, MemoryUsedBytes: 1 << 30, MemoryTotalBytes: 4 << 30}, true
 }
@@ -141,5 +146,44 @@ func TestHostsAreMeasuredOnlyOnRequest(t *testing.T) {
 		if list.Hosts[0].Usage.GetMemoryUsedMib() != want || list.Hosts[1].Usage != nil {
 			t.Errorf("with measure_usage %t: %v", measures, list)
 		}
+	}
+}
+
+func TestEditorsDeleteOnlyTheVolumesOfTheirNamespace(t *testing.T) {
+	engines := fakeEngines{"h1": {
+		{Name: "own_1.x", KeptFor: rpctest.Web}, {Name: "theirs", KeptFor: "namespaces/other/groups/db"}, {Name: "unowned"},
+	}}
+	c := rpctest.Start(t, 1, withAuth, func(cfg *rpctest.Config) { cfg.V1.Engines = engines })
+	c.Do(func(tx *fsm.Tx) error {
+		tx.RaiseStateLevel(5, "test")
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1"})
+		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "lost", Host: "gone"})
+		return nil
+	})
+	for _, test := range []struct {
+		grant, volume string
+		isDry         bool
+		want          string
+		left          int
+	}{
+		{"operator@*", "own_1.x", false, "PermissionDenied", 3},
+		{"editor@default/web", "own_1.x", false, "PermissionDenied", 3},
+		{"editor@*", "theirs", false, "NotFound", 3},
+		{"editor@default", "unowned", false, "NotFound", 3},
+		{"editor@default", "own_1.x", true, "<nil>", 3},
+		{"editor@default", "own_1.x", false, "<nil>", 2},
+		{"editor@default", "own_1.x", false, "<nil>", 2}, // with the same request id
+		{"editor@*", "lost", false, "<nil>", 2},
+		{"editor@*", "unowned", false, "<nil>", 1},
+	} {
+		_, err := pb.NewVolumeServiceClient(c.Nodes[0].Server.Channel()).DeleteVolume(as(test.grant), &pb.DeleteVolumeRequest{
+			Name: rpctest.Namespace + "/volumes/" + test.volume, ValidateOnly: test.isDry, RequestId: test.volume,
+		})
+		if !strings.Contains(fmt.Sprint(err), test.want) || len(engines["h1"]) != test.left {
+			t.Errorf("%+v: %v, and %d volumes are left", test, err, len(engines["h1"]))
+		}
+	}
+	if home := c.Nodes[0].View().VolumeHome("sim", "lost"); home != nil {
+		t.Errorf("the record stays: %+v", home)
 	}
 }

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
@@ -28,7 +29,7 @@ func (e engines) ListVolumes(
 	}
 	listed, err := lister.ListVolumes(ctx, host, providers.VolumeQuery{Sizes: sizes, Ephemeral: true})
 	for _, v := range listed {
-		volume := v1.HostVolume{Name: v.Name, SizeBytes: v.SizeBytes}
+		volume := v1.HostVolume{Name: v.Name, SizeBytes: v.SizeBytes, Mark: string(v.Mark)}
 		if v.Kept != nil {
 			volume.KeptFor = v.Kept.Group
 			volume.KeptPath = text.Line(v.Kept.Path)
@@ -47,6 +48,26 @@ func (e engines) ListVolumes(
 		volumes = append(volumes, volume)
 	}
 	return volumes, err
+}
+
+// deleteTimeout is how long a host may take to remove the files of a volume.
+const deleteTimeout = 10 * time.Minute
+
+func (e engines) DeleteVolume(ctx context.Context, provider, host string, volume v1.HostVolume) error {
+	mover, ok := e[provider].(providers.VolumeMover)
+	if !ok {
+		return autoscaling.Errorf(autoscaling.WrongState, "provider %s cannot delete volumes", provider)
+	}
+	ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
+	defer cancel()
+	err := mover.DeleteVolume(ctx, host, volume.Name, providers.VolumeMark(volume.Mark))
+	switch {
+	case err == nil:
+		return nil
+	case providers.ClassOf(err) == providers.Conflict:
+		return autoscaling.Errorf(autoscaling.InUse, "%s", text.Line(err.Error()))
+	}
+	return autoscaling.Errorf(autoscaling.WrongState, "%s; the volume may be deleted in part: try again", text.Line(err.Error()))
 }
 
 func (e engines) MeasureHost(ctx context.Context, provider, host string) (v1.HostUsage, bool) {

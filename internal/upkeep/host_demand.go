@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/moves"
 )
 
 // Forecast returns the capacity that the group's predictive rules will ask for within the lead time; 0: unknown.
@@ -84,7 +85,9 @@ func (c *census) boughtHost(g *autoscaling.Group, i *autoscaling.Instance, h *au
 		PaidUntil: c.r.Catalog(i.Provider).PaidUntil(i, c.Now), Verdict: verdictOf(h),
 	}
 	isOccupied := c.r.StayingOnHost(h.Provider, h.ID) > 0
-	switch {
+	switch moving := moves.From(c.r, h); {
+	case moving != nil:
+		host.Keeper = note.MoveKeepsHost(moving.Name)
 	case i.Protected:
 		host.Keeper = note.IsProtected()
 	case host.Closed && isOccupied && !h.Rests(c.Now):

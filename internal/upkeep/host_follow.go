@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/moves"
 )
 
 // forcedDrainPatience is how long after a drain was forced its machine is deleted, even if instances have not stopped.
@@ -74,7 +75,7 @@ func followDrain(r fsm.Reader, g *autoscaling.Group, i autoscaling.Instance, h a
 	mustForce := g.ForceDelete || exceedsMax
 	isOverdue := h.Drain.Force && now.Sub(max(h.Drain.Deadline, h.UpdateTime)) >= forcedDrainPatience
 	switch {
-	case isEmpty:
+	case isEmpty && moves.From(r, &h) == nil:
 		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined = false })
 		return func(tx *fsm.Tx) { deleteHost(tx, &h); lifecycle.FinishStep(tx, &i, "") }
 	case isAbandoned(r, &h), isOverdue:

@@ -127,7 +127,8 @@ func (a *App) showActivity(ctx context.Context, activity *pb.Activity, confirm f
 
 // isUnchanged reports whether there was nothing to do. The servers do not keep such an activity.
 func isUnchanged(a *pb.Activity) bool {
-	return a.Status == pb.Activity_SUCCESSFUL && a.Kind != pb.Activity_DELETE_GROUP && a.GetCount() == 0 &&
+	isAboutCapacity := a.Kind != pb.Activity_DELETE_GROUP && a.Kind != pb.Activity_MOVE_VOLUME
+	return a.Status == pb.Activity_SUCCESSFUL && isAboutCapacity && a.GetCount() == 0 &&
 		a.ToCapacity != nil && a.GetFromCapacity() == a.GetToCapacity()
 }
 
@@ -142,7 +143,9 @@ func (a *App) showPlanned(activity *pb.Activity) error {
 		return nil
 	}
 	what := "would start " + activity.Kind.String()
-	if change := resource.CapacityChange(activity); change != "" {
+	if activity.Kind == pb.Activity_MOVE_VOLUME {
+		what += ": " + activity.Cause
+	} else if change := resource.CapacityChange(activity); change != "" {
 		what += ", desired capacity " + change
 	}
 	a.Done(resource.Groups.Noun, activity.Group, what)

@@ -147,6 +147,10 @@ func (a *App) WaitForGroup(ctx context.Context, asked *pb.Group) (*pb.Group, err
 
 // showProgress shows how far the activity is. Each instance counts with the part of its way that it has made.
 func (a *App) showProgress(bar *output.Progress, activity *pb.Activity, moving string) {
+	if activity.Kind == pb.Activity_MOVE_VOLUME {
+		a.showMove(bar, activity)
+		return
+	}
 	done, failed, parts := 0, 0, 0
 	for _, i := range activity.Instances {
 		switch i.Status {
@@ -186,6 +190,20 @@ func (a *App) showProgress(bar *output.Progress, activity *pb.Activity, moving s
 	}
 	what := fmt.Sprintf("%s %s %s", resource.ShortName(activity.Name), activity.Kind, resource.CapacityChange(activity))
 	bar.Show(what, min(percent, 100), elapsed, state)
+}
+
+// showMove shows how far the move of a volume is. The error of the command says why one has failed.
+func (a *App) showMove(bar *output.Progress, activity *pb.Activity) {
+	state := activity.Message
+	until := a.Now()
+	if activity.EndTime != nil {
+		until = activity.EndTime.AsTime()
+	}
+	if activity.Status == pb.Activity_FAILED || activity.Status == pb.Activity_CANCELLED {
+		state = activity.Status.String()
+	}
+	what := resource.ShortName(activity.Name) + " " + activity.Kind.String()
+	bar.Show(what, int(activity.GetProgressPercent()), until.Sub(activity.StartTime.AsTime()), state)
 }
 
 // replacementProgress counts launches and removals apart. It returns "" unless the activity has both.

@@ -156,6 +156,7 @@ func gaveUp(ctx context.Context, conn grpc.ClientConnInterface, g *pb.Group, ask
 func (a *App) waitForCapacity(ctx context.Context, activity *pb.Activity) error {
 	kind := activity.Kind
 	replaces := kind == pb.Activity_REMOVE && activity.GetFromCapacity() == activity.GetToCapacity()
+	replaces = replaces || kind == pb.Activity_MOVE_VOLUME
 	if kind != pb.Activity_SCALE_OUT && kind != pb.Activity_SCALE_IN && !replaces && !isUnchanged(activity) {
 		return nil
 	}

@@ -19,17 +19,26 @@ var Volumes = &Kind{
 	Columns: []output.Column{
 		output.Col("NAME", func(v *pb.Volume) string { return v.Id }),
 		output.Col("HOST", func(v *pb.Volume) string { return v.Provider + "/" + v.Host }),
-		output.Col("SIZE", volumeSize),
+		output.Col("SIZE", VolumeSize),
 		output.Col("GROUPS", func(v *pb.Volume) string { return join(v.Groups, groupWithNamespace) }),
 		output.Col("USERS", volumeUsers),
 		output.ColIfSet("KEPT FOR", func(v *pb.Volume) string { return v.KeptPath }),
+		output.ColIfSet("MARK", volumeMark),
 	},
 }
 
 // groupWithNamespace returns NAMESPACE/GROUP.
 func groupWithNamespace(name string) string { return NamespaceIn(name) + "/" + output.Last(name) }
 
-func volumeSize(v *pb.Volume) string {
+func volumeMark(v *pb.Volume) string {
+	if v.Mark == pb.Volume_MARK_UNSPECIFIED {
+		return ""
+	}
+	return strings.ToLower(v.Mark.String())
+}
+
+// VolumeSize returns the size with its unit, or "unknown".
+func VolumeSize(v *pb.Volume) string {
 	if v.SizeBytes == nil {
 		return "unknown"
 	}

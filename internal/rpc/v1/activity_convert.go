@@ -2,6 +2,7 @@ package v1
 
 import (
 	"cmp"
+	"hash/crc32"
 	"iter"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -58,6 +59,9 @@ func activitySummary(r fsm.Reader, a *autoscaling.Activity) *pb.Activity {
 			return &pb.Activity_Violation{Field: v.Field, Reason: string(cmp.Or(v.Reason, a.Reason)), Message: v.Message.String()}
 		}),
 	}
+	if a.AwaitsMove() {
+		m.Etag = fingerprint(int64(a.RemovalsDone), int64(crc32.ChecksumIEEE([]byte(a.Message))))
+	}
 	if a.Decision != nil {
 		m.Decision = ruleDecisionMessage(a.Decision)
 	}
@@ -108,6 +112,9 @@ func progressOf(a *autoscaling.Activity) int32 {
 		return 0
 	default:
 		return 100
+	}
+	if a.Kind == autoscaling.MoveVolume {
+		return a.Move.Percent
 	}
 	all := int64(a.Launches) + int64(a.Removals) + int64(a.ToLaunch) + int64(a.ToRemove)
 	if all == 0 {

@@ -2,10 +2,12 @@ package v1
 
 import (
 	"context"
+	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/rpc"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // Engines has what compute providers know about volumes and containers, and the state does not.
@@ -14,6 +16,8 @@ type Engines interface {
 	HasVolumes(provider string) bool
 	// ListVolumes asks a host for its volumes, with the ephemeral ones. It returns when ctx ends.
 	ListVolumes(ctx context.Context, provider, host string, sizes bool) ([]HostVolume, error)
+	// DeleteVolume removes a volume that a host has listed, unless it has got a user or another mark since.
+	DeleteVolume(ctx context.Context, provider, host string, volume HostVolume) error
 	// MeasureHost returns false if the host or its provider cannot be measured. It returns when ctx ends.
 	MeasureHost(ctx context.Context, provider, host string) (HostUsage, bool)
 	// Remarks returns what this node's last listings showed. Only the leader lists hosts.
@@ -29,6 +33,7 @@ type HostVolume struct {
 	Name      string
 	Users     []VolumeUser
 	SizeBytes *int64 // nil: unknown
+	Mark      string // of a move: "incomplete", "replaced" or none
 	// KeptFor is the full name of the exclusive group for whose KeptPath the provider keeps the volume, if it does.
 	KeptFor   string
 	KeptPath  string
@@ -38,6 +43,10 @@ type HostVolume struct {
 	LastPath  string
 	// EphemeralPath is where its container mounts a volume that is removed with it.
 	EphemeralPath string
+}
+
+func (v HostVolume) mark() pb.Volume_Mark {
+	return pb.Volume_Mark(pb.Volume_Mark_value[strings.ToUpper(v.Mark)])
 }
 
 // VolumeUser is a container that mounts a volume. Cluster and Instance are empty unless an instance has it.

@@ -33,7 +33,7 @@ func (s volumeService) ListVolumes(ctx context.Context, req *pb.ListVolumesReque
 	view := volumeView{Reader: v.Reader, call: rpc.CallOf(ctx), namespace: namespace, named: groupsByVolume(v.Reader)}
 	response := &pb.ListVolumesResponse{}
 	var rows []*pb.Volume
-	answers := s.askHosts(ctx, v.Reader, !req.GetSkipSizes())
+	answers := s.askHosts(ctx, slices.Collect(v.Hosts("")), !req.GetSkipSizes())
 	response.EphemeralVolumes = view.ephemeral(answers)
 	for _, answer := range answers {
 		rows = append(rows, view.rows(answer)...)
@@ -58,15 +58,15 @@ type hostAnswer struct {
 	failure string
 }
 
-// askHosts asks all hosts concurrently. It does not wait for those that are known to be silent.
-func (s volumeService) askHosts(ctx context.Context, r fsm.Reader, sizes bool) (answers []*hostAnswer) {
+// askHosts asks the hosts concurrently. It does not wait for those that are known to be silent.
+func (s volumeService) askHosts(ctx context.Context, hosts []*autoscaling.Host, sizes bool) (answers []*hostAnswer) {
 	if s.engines == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, volumesTimeout)
 	defer cancel()
 	var calls sync.WaitGroup
-	for h := range r.Hosts("") {
+	for _, h := range hosts {
 		if !s.engines.HasVolumes(h.Provider) {
 			continue
 		}
@@ -144,7 +144,7 @@ func (v volumeView) rows(a *hostAnswer) (rows []*pb.Volume) {
 		m := &pb.Volume{
 			Id: volume.Name, Provider: a.host.Provider, Host: a.host.ID, SizeBytes: volume.SizeBytes,
 			KeptPath: volume.KeptPath, KeptBelow: volume.KeptBelow, Unreachable: a.failure != "",
-			Groups: v.visibleGroups(a.host, volume), Mount: v.mount(a.host, volume),
+			Groups: v.visibleGroups(a.host, volume), Mount: v.mount(a.host, volume), Mark: volume.mark(),
 		}
 		for _, u := range volume.Users {
 			m.Users = append(m.Users, v.user(u, seesHost))

@@ -42,6 +42,8 @@ const (
 	Activity_DELETE_GROUP  Activity_Kind = 11
 	// Fills the warm pool, or removes instances from it.
 	Activity_WARM_POOL Activity_Kind = 12
+	// Stops the instances, and copies their volumes to another host.
+	Activity_MOVE_VOLUME Activity_Kind = 13
 )
 
 // Enum value maps for Activity_Kind.
@@ -60,6 +62,7 @@ var (
 		10: "REFRESH",
 		11: "DELETE_GROUP",
 		12: "WARM_POOL",
+		13: "MOVE_VOLUME",
 	}
 	Activity_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -75,6 +78,7 @@ var (
 		"REFRESH":          10,
 		"DELETE_GROUP":     11,
 		"WARM_POOL":        12,
+		"MOVE_VOLUME":      13,
 	}
 )
 
@@ -350,7 +354,7 @@ type Activity struct {
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,25,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	// Unset while the activity runs.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,26,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// For REJECTED and FAILED: the reason in one sentence.
+	// For REJECTED and FAILED: the reason in one sentence. For MOVE_VOLUME also how far it is.
 	Message string `protobuf:"bytes,27,opt,name=message,proto3" json:"message,omitempty"`
 	// Further remarks, e.g. that a pool no longer existed and was skipped.
 	Notes []string `protobuf:"bytes,28,rep,name=notes,proto3" json:"notes,omitempty"`
@@ -1294,7 +1298,7 @@ var File_autoscaling_v1_activity_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/activity.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa4\x1b\n" +
+	"\x1dautoscaling/v1/activity.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb5\x1b\n" +
 	"\bActivity\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -1405,7 +1409,7 @@ const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xcc\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xdd\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tSCALE_OUT\x10\x01\x12\f\n" +
@@ -1423,7 +1427,8 @@ const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"\aREFRESH\x10\n" +
 	"\x12\x10\n" +
 	"\fDELETE_GROUP\x10\v\x12\r\n" +
-	"\tWARM_POOL\x10\f\"w\n" +
+	"\tWARM_POOL\x10\f\x12\x0f\n" +
+	"\vMOVE_VOLUME\x10\r\"w\n" +
 	"\x06Status\x12\x16\n" +
 	"\x12STATUS_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vIN_PROGRESS\x10\x01\x12\x0e\n" +

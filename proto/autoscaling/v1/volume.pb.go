@@ -23,6 +23,58 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Why a copy does not have the current data.
+type Volume_Mark int32
+
+const (
+	Volume_MARK_UNSPECIFIED Volume_Mark = 0
+	// A move to this host has not ended, or has failed.
+	Volume_INCOMPLETE Volume_Mark = 1
+	// After a move, the data is on another host.
+	Volume_REPLACED Volume_Mark = 2
+)
+
+// Enum value maps for Volume_Mark.
+var (
+	Volume_Mark_name = map[int32]string{
+		0: "MARK_UNSPECIFIED",
+		1: "INCOMPLETE",
+		2: "REPLACED",
+	}
+	Volume_Mark_value = map[string]int32{
+		"MARK_UNSPECIFIED": 0,
+		"INCOMPLETE":       1,
+		"REPLACED":         2,
+	}
+)
+
+func (x Volume_Mark) Enum() *Volume_Mark {
+	p := new(Volume_Mark)
+	*p = x
+	return p
+}
+
+func (x Volume_Mark) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Volume_Mark) Descriptor() protoreflect.EnumDescriptor {
+	return file_autoscaling_v1_volume_proto_enumTypes[0].Descriptor()
+}
+
+func (Volume_Mark) Type() protoreflect.EnumType {
+	return &file_autoscaling_v1_volume_proto_enumTypes[0]
+}
+
+func (x Volume_Mark) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Volume_Mark.Descriptor instead.
+func (Volume_Mark) EnumDescriptor() ([]byte, []int) {
+	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{0, 0}
+}
+
 // A volume on one host. Volumes of the same name on other hosts have other data.
 type Volume struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -46,7 +98,9 @@ type Volume struct {
 	// Where an exclusive group had the volume last. Unset if the caller may not see that group.
 	Mount *Volume_Mount `protobuf:"bytes,20,opt,name=mount,proto3" json:"mount,omitempty"`
 	// The host does not respond. The volume is known only because an exclusive group wrote it there.
-	Unreachable   bool `protobuf:"varint,9,opt,name=unreachable,proto3" json:"unreachable,omitempty"`
+	Unreachable bool `protobuf:"varint,9,opt,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// No instance starts with a volume that has a mark.
+	Mark          Volume_Mark `protobuf:"varint,10,opt,name=mark,proto3,enum=autoscaling.v1.Volume_Mark" json:"mark,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -151,6 +205,217 @@ func (x *Volume) GetUnreachable() bool {
 	return false
 }
 
+func (x *Volume) GetMark() Volume_Mark {
+	if x != nil {
+		return x.Mark
+	}
+	return Volume_MARK_UNSPECIFIED
+}
+
+type MoveVolumeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}/volumes/{volume}`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Makes a retry safe for 24 hours.
+	RequestId    string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	ValidateOnly bool   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// The target, as `{host}` or `{provider}/{host}`.
+	Host          string `protobuf:"bytes,4,opt,name=host,proto3" json:"host,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoveVolumeRequest) Reset() {
+	*x = MoveVolumeRequest{}
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoveVolumeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoveVolumeRequest) ProtoMessage() {}
+
+func (x *MoveVolumeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoveVolumeRequest.ProtoReflect.Descriptor instead.
+func (*MoveVolumeRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *MoveVolumeRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MoveVolumeRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *MoveVolumeRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *MoveVolumeRequest) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+type CancelVolumeMoveRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}/volumes/{volume}`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Makes a retry safe for 24 hours.
+	RequestId     string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	ValidateOnly  bool   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelVolumeMoveRequest) Reset() {
+	*x = CancelVolumeMoveRequest{}
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelVolumeMoveRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelVolumeMoveRequest) ProtoMessage() {}
+
+func (x *CancelVolumeMoveRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelVolumeMoveRequest.ProtoReflect.Descriptor instead.
+func (*CancelVolumeMoveRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CancelVolumeMoveRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CancelVolumeMoveRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *CancelVolumeMoveRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+type DeleteVolumeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}/volumes/{volume}`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Makes a retry safe for 24 hours.
+	RequestId    string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	ValidateOnly bool   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// `{host}` or `{provider}/{host}`. Default: the host that has the volume's data, or the only one with that name.
+	Host          string `protobuf:"bytes,4,opt,name=host,proto3" json:"host,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteVolumeRequest) Reset() {
+	*x = DeleteVolumeRequest{}
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteVolumeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteVolumeRequest) ProtoMessage() {}
+
+func (x *DeleteVolumeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteVolumeRequest.ProtoReflect.Descriptor instead.
+func (*DeleteVolumeRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *DeleteVolumeRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *DeleteVolumeRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *DeleteVolumeRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *DeleteVolumeRequest) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
 type ListVolumesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `namespaces/{namespace}`; `-` for all namespaces. Then callers who may view the whole cluster also get the volumes
@@ -176,7 +441,7 @@ type ListVolumesRequest struct {
 
 func (x *ListVolumesRequest) Reset() {
 	*x = ListVolumesRequest{}
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -188,7 +453,7 @@ func (x *ListVolumesRequest) String() string {
 func (*ListVolumesRequest) ProtoMessage() {}
 
 func (x *ListVolumesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -201,7 +466,7 @@ func (x *ListVolumesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVolumesRequest.ProtoReflect.Descriptor instead.
 func (*ListVolumesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{1}
+	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListVolumesRequest) GetParent() string {
@@ -278,7 +543,7 @@ type ListVolumesResponse struct {
 
 func (x *ListVolumesResponse) Reset() {
 	*x = ListVolumesResponse{}
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -290,7 +555,7 @@ func (x *ListVolumesResponse) String() string {
 func (*ListVolumesResponse) ProtoMessage() {}
 
 func (x *ListVolumesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -303,7 +568,7 @@ func (x *ListVolumesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVolumesResponse.ProtoReflect.Descriptor instead.
 func (*ListVolumesResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListVolumesResponse) GetVolumes() []*Volume {
@@ -360,7 +625,7 @@ type Volume_User struct {
 
 func (x *Volume_User) Reset() {
 	*x = Volume_User{}
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -372,7 +637,7 @@ func (x *Volume_User) String() string {
 func (*Volume_User) ProtoMessage() {}
 
 func (x *Volume_User) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +703,7 @@ type Volume_Mount struct {
 
 func (x *Volume_Mount) Reset() {
 	*x = Volume_Mount{}
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +715,7 @@ func (x *Volume_Mount) String() string {
 func (*Volume_Mount) ProtoMessage() {}
 
 func (x *Volume_Mount) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +765,7 @@ type ListVolumesResponse_UnreachableHost struct {
 
 func (x *ListVolumesResponse_UnreachableHost) Reset() {
 	*x = ListVolumesResponse_UnreachableHost{}
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -512,7 +777,7 @@ func (x *ListVolumesResponse_UnreachableHost) String() string {
 func (*ListVolumesResponse_UnreachableHost) ProtoMessage() {}
 
 func (x *ListVolumesResponse_UnreachableHost) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_volume_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_volume_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -525,7 +790,7 @@ func (x *ListVolumesResponse_UnreachableHost) ProtoReflect() protoreflect.Messag
 
 // Deprecated: Use ListVolumesResponse_UnreachableHost.ProtoReflect.Descriptor instead.
 func (*ListVolumesResponse_UnreachableHost) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{2, 0}
+	return file_autoscaling_v1_volume_proto_rawDescGZIP(), []int{5, 0}
 }
 
 func (x *ListVolumesResponse_UnreachableHost) GetName() string {
@@ -546,7 +811,7 @@ var File_autoscaling_v1_volume_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\n" +
-	"\x1bautoscaling/v1/volume.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\"\x88\x05\n" +
+	"\x1bautoscaling/v1/volume.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\"\xfa\x05\n" +
 	"\x06Volume\x12\x13\n" +
 	"\x02id\x18\x01 \x01(\tB\x03\xe0A\x03R\x02id\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -559,7 +824,9 @@ const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\n" +
 	"kept_below\x18\b \x01(\tB\x03\xe0A\x03R\tkeptBelow\x127\n" +
 	"\x05mount\x18\x14 \x01(\v2\x1c.autoscaling.v1.Volume.MountB\x03\xe0A\x03R\x05mount\x12%\n" +
-	"\vunreachable\x18\t \x01(\bB\x03\xe0A\x03R\vunreachable\x1a\xa5\x01\n" +
+	"\vunreachable\x18\t \x01(\bB\x03\xe0A\x03R\vunreachable\x124\n" +
+	"\x04mark\x18\n" +
+	" \x01(\x0e2\x1b.autoscaling.v1.Volume.MarkB\x03\xe0A\x03R\x04mark\x1a\xa5\x01\n" +
 	"\x04User\x12!\n" +
 	"\tcontainer\x18\x01 \x01(\tB\x03\xe0A\x03R\tcontainer\x12\x19\n" +
 	"\x05group\x18\x02 \x01(\tB\x03\xe0A\x03R\x05group\x12\x1f\n" +
@@ -569,8 +836,30 @@ const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\x05Mount\x12\x19\n" +
 	"\x05group\x18\x01 \x01(\tB\x03\xe0A\x03R\x05group\x12\x17\n" +
 	"\x04path\x18\x02 \x01(\tB\x03\xe0A\x03R\x04path\x12\x17\n" +
-	"\x04left\x18\x03 \x01(\bB\x03\xe0A\x03R\x04leftB\r\n" +
-	"\v_size_bytes\"\xf2\x02\n" +
+	"\x04left\x18\x03 \x01(\bB\x03\xe0A\x03R\x04left\":\n" +
+	"\x04Mark\x12\x14\n" +
+	"\x10MARK_UNSPECIFIED\x10\x00\x12\x0e\n" +
+	"\n" +
+	"INCOMPLETE\x10\x01\x12\f\n" +
+	"\bREPLACED\x10\x02B\r\n" +
+	"\v_size_bytes\"\xed\x01\n" +
+	"\x11MoveVolumeRequest\x12f\n" +
+	"\x04name\x18\x01 \x01(\tBR\xe0A\x02\xbaHL\xc8\x01\x01rG2E^namespaces/[a-z0-9-]{1,63}/volumes/[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\"\n" +
+	"\x04host\x18\x04 \x01(\tB\x0e\xe0A\x02\xbaH\b\xc8\x01\x01r\x03\x18\x80\x02R\x04host\"\xcf\x01\n" +
+	"\x17CancelVolumeMoveRequest\x12f\n" +
+	"\x04name\x18\x01 \x01(\tBR\xe0A\x02\xbaHL\xc8\x01\x01rG2E^namespaces/[a-z0-9-]{1,63}/volumes/[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xe9\x01\n" +
+	"\x13DeleteVolumeRequest\x12f\n" +
+	"\x04name\x18\x01 \x01(\tBR\xe0A\x02\xbaHL\xc8\x01\x01rG2E^namespaces/[a-z0-9-]{1,63}/volumes/[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x1c\n" +
+	"\x04host\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x02R\x04host\"\xf2\x02\n" +
 	"\x12ListVolumesRequest\x12A\n" +
 	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
@@ -592,9 +881,13 @@ const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\x0fUnreachableHost\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reasonB\r\n" +
-	"\v_total_size2\x97\x01\n" +
+	"\v_total_size2\xab\x04\n" +
 	"\rVolumeService\x12\x85\x01\n" +
-	"\vListVolumes\x12\".autoscaling.v1.ListVolumesRequest\x1a#.autoscaling.v1.ListVolumesResponse\"-\x80\xce\x18\x02\x82\xd3\xe4\x93\x02#\x12!/v1/{parent=namespaces/*}/volumesB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
+	"\vListVolumes\x12\".autoscaling.v1.ListVolumesRequest\x1a#.autoscaling.v1.ListVolumesResponse\"-\x80\xce\x18\x02\x82\xd3\xe4\x93\x02#\x12!/v1/{parent=namespaces/*}/volumes\x12\x80\x01\n" +
+	"\n" +
+	"MoveVolume\x12!.autoscaling.v1.MoveVolumeRequest\x1a\x18.autoscaling.v1.Activity\"5\x80\xce\x18\b\x82\xd3\xe4\x93\x02+:\x01*\"&/v1/{name=namespaces/*/volumes/*}:move\x12\x92\x01\n" +
+	"\x10CancelVolumeMove\x12'.autoscaling.v1.CancelVolumeMoveRequest\x1a\x18.autoscaling.v1.Activity\";\x80\xce\x18\b\x82\xd3\xe4\x93\x021:\x01*\",/v1/{name=namespaces/*/volumes/*}:cancelMove\x12z\n" +
+	"\fDeleteVolume\x12#.autoscaling.v1.DeleteVolumeRequest\x1a\x16.autoscaling.v1.Volume\"-\x80\xce\x18\b\x82\xd3\xe4\x93\x02#*!/v1/{name=namespaces/*/volumes/*}B8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
 var (
 	file_autoscaling_v1_volume_proto_rawDescOnce sync.Once
@@ -608,30 +901,43 @@ func file_autoscaling_v1_volume_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_volume_proto_rawDescData
 }
 
-var file_autoscaling_v1_volume_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_autoscaling_v1_volume_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_autoscaling_v1_volume_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_autoscaling_v1_volume_proto_goTypes = []any{
-	(*Volume)(nil),                              // 0: autoscaling.v1.Volume
-	(*ListVolumesRequest)(nil),                  // 1: autoscaling.v1.ListVolumesRequest
-	(*ListVolumesResponse)(nil),                 // 2: autoscaling.v1.ListVolumesResponse
-	(*Volume_User)(nil),                         // 3: autoscaling.v1.Volume.User
-	(*Volume_Mount)(nil),                        // 4: autoscaling.v1.Volume.Mount
-	(*ListVolumesResponse_UnreachableHost)(nil), // 5: autoscaling.v1.ListVolumesResponse.UnreachableHost
-	(Consistency)(0),                            // 6: autoscaling.v1.Consistency
+	(Volume_Mark)(0),                            // 0: autoscaling.v1.Volume.Mark
+	(*Volume)(nil),                              // 1: autoscaling.v1.Volume
+	(*MoveVolumeRequest)(nil),                   // 2: autoscaling.v1.MoveVolumeRequest
+	(*CancelVolumeMoveRequest)(nil),             // 3: autoscaling.v1.CancelVolumeMoveRequest
+	(*DeleteVolumeRequest)(nil),                 // 4: autoscaling.v1.DeleteVolumeRequest
+	(*ListVolumesRequest)(nil),                  // 5: autoscaling.v1.ListVolumesRequest
+	(*ListVolumesResponse)(nil),                 // 6: autoscaling.v1.ListVolumesResponse
+	(*Volume_User)(nil),                         // 7: autoscaling.v1.Volume.User
+	(*Volume_Mount)(nil),                        // 8: autoscaling.v1.Volume.Mount
+	(*ListVolumesResponse_UnreachableHost)(nil), // 9: autoscaling.v1.ListVolumesResponse.UnreachableHost
+	(Consistency)(0),                            // 10: autoscaling.v1.Consistency
+	(*Activity)(nil),                            // 11: autoscaling.v1.Activity
 }
 var file_autoscaling_v1_volume_proto_depIdxs = []int32{
-	3, // 0: autoscaling.v1.Volume.users:type_name -> autoscaling.v1.Volume.User
-	4, // 1: autoscaling.v1.Volume.mount:type_name -> autoscaling.v1.Volume.Mount
-	6, // 2: autoscaling.v1.ListVolumesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	0, // 3: autoscaling.v1.ListVolumesResponse.volumes:type_name -> autoscaling.v1.Volume
-	5, // 4: autoscaling.v1.ListVolumesResponse.unreachable_hosts:type_name -> autoscaling.v1.ListVolumesResponse.UnreachableHost
-	0, // 5: autoscaling.v1.ListVolumesResponse.ephemeral_volumes:type_name -> autoscaling.v1.Volume
-	1, // 6: autoscaling.v1.VolumeService.ListVolumes:input_type -> autoscaling.v1.ListVolumesRequest
-	2, // 7: autoscaling.v1.VolumeService.ListVolumes:output_type -> autoscaling.v1.ListVolumesResponse
-	7, // [7:8] is the sub-list for method output_type
-	6, // [6:7] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	7,  // 0: autoscaling.v1.Volume.users:type_name -> autoscaling.v1.Volume.User
+	8,  // 1: autoscaling.v1.Volume.mount:type_name -> autoscaling.v1.Volume.Mount
+	0,  // 2: autoscaling.v1.Volume.mark:type_name -> autoscaling.v1.Volume.Mark
+	10, // 3: autoscaling.v1.ListVolumesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	1,  // 4: autoscaling.v1.ListVolumesResponse.volumes:type_name -> autoscaling.v1.Volume
+	9,  // 5: autoscaling.v1.ListVolumesResponse.unreachable_hosts:type_name -> autoscaling.v1.ListVolumesResponse.UnreachableHost
+	1,  // 6: autoscaling.v1.ListVolumesResponse.ephemeral_volumes:type_name -> autoscaling.v1.Volume
+	5,  // 7: autoscaling.v1.VolumeService.ListVolumes:input_type -> autoscaling.v1.ListVolumesRequest
+	2,  // 8: autoscaling.v1.VolumeService.MoveVolume:input_type -> autoscaling.v1.MoveVolumeRequest
+	3,  // 9: autoscaling.v1.VolumeService.CancelVolumeMove:input_type -> autoscaling.v1.CancelVolumeMoveRequest
+	4,  // 10: autoscaling.v1.VolumeService.DeleteVolume:input_type -> autoscaling.v1.DeleteVolumeRequest
+	6,  // 11: autoscaling.v1.VolumeService.ListVolumes:output_type -> autoscaling.v1.ListVolumesResponse
+	11, // 12: autoscaling.v1.VolumeService.MoveVolume:output_type -> autoscaling.v1.Activity
+	11, // 13: autoscaling.v1.VolumeService.CancelVolumeMove:output_type -> autoscaling.v1.Activity
+	1,  // 14: autoscaling.v1.VolumeService.DeleteVolume:output_type -> autoscaling.v1.Volume
+	11, // [11:15] is the sub-list for method output_type
+	7,  // [7:11] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_volume_proto_init() }
@@ -639,22 +945,24 @@ func file_autoscaling_v1_volume_proto_init() {
 	if File_autoscaling_v1_volume_proto != nil {
 		return
 	}
+	file_autoscaling_v1_activity_proto_init()
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_permission_proto_init()
 	file_autoscaling_v1_volume_proto_msgTypes[0].OneofWrappers = []any{}
-	file_autoscaling_v1_volume_proto_msgTypes[2].OneofWrappers = []any{}
+	file_autoscaling_v1_volume_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_volume_proto_rawDesc), len(file_autoscaling_v1_volume_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   6,
+			NumEnums:      1,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_autoscaling_v1_volume_proto_goTypes,
 		DependencyIndexes: file_autoscaling_v1_volume_proto_depIdxs,
+		EnumInfos:         file_autoscaling_v1_volume_proto_enumTypes,
 		MessageInfos:      file_autoscaling_v1_volume_proto_msgTypes,
 	}.Build()
 	File_autoscaling_v1_volume_proto = out.File

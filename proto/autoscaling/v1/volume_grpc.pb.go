@@ -19,7 +19,10 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	VolumeService_ListVolumes_FullMethodName = "/autoscaling.v1.VolumeService/ListVolumes"
+	VolumeService_ListVolumes_FullMethodName      = "/autoscaling.v1.VolumeService/ListVolumes"
+	VolumeService_MoveVolume_FullMethodName       = "/autoscaling.v1.VolumeService/MoveVolume"
+	VolumeService_CancelVolumeMove_FullMethodName = "/autoscaling.v1.VolumeService/CancelVolumeMove"
+	VolumeService_DeleteVolume_FullMethodName     = "/autoscaling.v1.VolumeService/DeleteVolume"
 )
 
 // VolumeServiceClient is the client API for VolumeService service.
@@ -31,6 +34,15 @@ type VolumeServiceClient interface {
 	// Lists the volumes of a namespace's groups, by provider, name and host. Each page asks all hosts, and waits at most
 	// 8 seconds for them. A host that does not respond is in `unreachable_hosts`, and does not fail the call.
 	ListVolumes(ctx context.Context, in *ListVolumesRequest, opts ...grpc.CallOption) (*ListVolumesResponse, error)
+	// Stops the groups that follow the volume, copies it and their other volumes to a host, and lets them start there.
+	// Each group gets an activity; the response is the first. After a failure the groups run on the old host again.
+	// Errors: `NO_CHANGE` if it is on that host, `ACTIVITY_IN_PROGRESS` during a move or a refresh, `WRONG_STATE`.
+	MoveVolume(ctx context.Context, in *MoveVolumeRequest, opts ...grpc.CallOption) (*Activity, error)
+	// Ends a move, and leaves the volumes where they were. Errors: `WRONG_STATE` if there is none, or all is copied.
+	CancelVolumeMove(ctx context.Context, in *CancelVolumeMoveRequest, opts ...grpc.CallOption) (*Activity, error)
+	// Deletes a volume with its data on one host, and returns it as it was. A volume of no group needs the permission for
+	// all namespaces. Errors: `IN_USE` if a container or a group's version mounts it, `ACTIVITY_IN_PROGRESS` during a move.
+	DeleteVolume(ctx context.Context, in *DeleteVolumeRequest, opts ...grpc.CallOption) (*Volume, error)
 }
 
 type volumeServiceClient struct {
@@ -51,6 +63,36 @@ func (c *volumeServiceClient) ListVolumes(ctx context.Context, in *ListVolumesRe
 	return out, nil
 }
 
+func (c *volumeServiceClient) MoveVolume(ctx context.Context, in *MoveVolumeRequest, opts ...grpc.CallOption) (*Activity, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Activity)
+	err := c.cc.Invoke(ctx, VolumeService_MoveVolume_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *volumeServiceClient) CancelVolumeMove(ctx context.Context, in *CancelVolumeMoveRequest, opts ...grpc.CallOption) (*Activity, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Activity)
+	err := c.cc.Invoke(ctx, VolumeService_CancelVolumeMove_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *volumeServiceClient) DeleteVolume(ctx context.Context, in *DeleteVolumeRequest, opts ...grpc.CallOption) (*Volume, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Volume)
+	err := c.cc.Invoke(ctx, VolumeService_DeleteVolume_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // VolumeServiceServer is the server API for VolumeService service.
 // All implementations must embed UnimplementedVolumeServiceServer
 // for forward compatibility.
@@ -60,6 +102,15 @@ type VolumeServiceServer interface {
 	// Lists the volumes of a namespace's groups, by provider, name and host. Each page asks all hosts, and waits at most
 	// 8 seconds for them. A host that does not respond is in `unreachable_hosts`, and does not fail the call.
 	ListVolumes(context.Context, *ListVolumesRequest) (*ListVolumesResponse, error)
+	// Stops the groups that follow the volume, copies it and their other volumes to a host, and lets them start there.
+	// Each group gets an activity; the response is the first. After a failure the groups run on the old host again.
+	// Errors: `NO_CHANGE` if it is on that host, `ACTIVITY_IN_PROGRESS` during a move or a refresh, `WRONG_STATE`.
+	MoveVolume(context.Context, *MoveVolumeRequest) (*Activity, error)
+	// Ends a move, and leaves the volumes where they were. Errors: `WRONG_STATE` if there is none, or all is copied.
+	CancelVolumeMove(context.Context, *CancelVolumeMoveRequest) (*Activity, error)
+	// Deletes a volume with its data on one host, and returns it as it was. A volume of no group needs the permission for
+	// all namespaces. Errors: `IN_USE` if a container or a group's version mounts it, `ACTIVITY_IN_PROGRESS` during a move.
+	DeleteVolume(context.Context, *DeleteVolumeRequest) (*Volume, error)
 	mustEmbedUnimplementedVolumeServiceServer()
 }
 
@@ -72,6 +123,15 @@ type UnimplementedVolumeServiceServer struct{}
 
 func (UnimplementedVolumeServiceServer) ListVolumes(context.Context, *ListVolumesRequest) (*ListVolumesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListVolumes not implemented")
+}
+func (UnimplementedVolumeServiceServer) MoveVolume(context.Context, *MoveVolumeRequest) (*Activity, error) {
+	return nil, status.Error(codes.Unimplemented, "method MoveVolume not implemented")
+}
+func (UnimplementedVolumeServiceServer) CancelVolumeMove(context.Context, *CancelVolumeMoveRequest) (*Activity, error) {
+	return nil, status.Error(codes.Unimplemented, "method CancelVolumeMove not implemented")
+}
+func (UnimplementedVolumeServiceServer) DeleteVolume(context.Context, *DeleteVolumeRequest) (*Volume, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteVolume not implemented")
 }
 func (UnimplementedVolumeServiceServer) mustEmbedUnimplementedVolumeServiceServer() {}
 func (UnimplementedVolumeServiceServer) testEmbeddedByValue()                       {}
@@ -112,6 +172,60 @@ func _VolumeService_ListVolumes_Handler(srv interface{}, ctx context.Context, de
 	return interceptor(ctx, in, info, handler)
 }
 
+func _VolumeService_MoveVolume_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MoveVolumeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(VolumeServiceServer).MoveVolume(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: VolumeService_MoveVolume_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(VolumeServiceServer).MoveVolume(ctx, req.(*MoveVolumeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _VolumeService_CancelVolumeMove_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CancelVolumeMoveRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(VolumeServiceServer).CancelVolumeMove(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: VolumeService_CancelVolumeMove_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(VolumeServiceServer).CancelVolumeMove(ctx, req.(*CancelVolumeMoveRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _VolumeService_DeleteVolume_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteVolumeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(VolumeServiceServer).DeleteVolume(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: VolumeService_DeleteVolume_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(VolumeServiceServer).DeleteVolume(ctx, req.(*DeleteVolumeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // VolumeService_ServiceDesc is the grpc.ServiceDesc for VolumeService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -122,6 +236,18 @@ var VolumeService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListVolumes",
 			Handler:    _VolumeService_ListVolumes_Handler,
+		},
+		{
+			MethodName: "MoveVolume",
+			Handler:    _VolumeService_MoveVolume_Handler,
+		},
+		{
+			MethodName: "CancelVolumeMove",
+			Handler:    _VolumeService_CancelVolumeMove_Handler,
+		},
+		{
+			MethodName: "DeleteVolume",
+			Handler:    _VolumeService_DeleteVolume_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

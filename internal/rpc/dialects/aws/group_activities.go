@@ -25,7 +25,7 @@ var activityKinds = map[pb.Activity_Kind]string{
 	pb.Activity_REPLACE: "Replacing instances", pb.Activity_ATTACH: "Attaching instances", pb.Activity_DETACH: "Detaching instances",
 	pb.Activity_ENTER_STANDBY: "Moving instances to Standby", pb.Activity_EXIT_STANDBY: "Moving instances out of Standby",
 	pb.Activity_REBALANCE: "Rebalancing zones", pb.Activity_REFRESH: "Refreshing instances", pb.Activity_DELETE_GROUP: "Deleting the group",
-	pb.Activity_WARM_POOL: "Changing the warm pool",
+	pb.Activity_WARM_POOL: "Changing the warm pool", pb.Activity_MOVE_VOLUME: "Moving volumes",
 }
 
 type activityDescription struct {

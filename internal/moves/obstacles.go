@@ -1,0 +1,66 @@
+package moves
+
+import (
+	"cmp"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// host returns the source or the target, or nil if it is gone with its data.
+func (m *Move) host(r fsm.Reader, id string) *autoscaling.Host {
+	store := m.TargetStore
+	if id == m.Source {
+		store = m.Homes[0].Store
+	}
+	h := r.Host(m.Provider, id)
+	if h == nil || h.Fenced {
+		return nil
+	}
+	if store != "" && store != h.Store {
+		return nil
+	}
+	return h
+}
+
+// Silence returns why the source or the target cannot be called, or "".
+func (m *Move) Silence(r fsm.Reader, id string) note.Note {
+	switch h := m.host(r, id); {
+	case h == nil:
+		return note.MoveHostGone(id)
+	case h.Missing:
+		return note.HostMissing(id)
+	case h.IsSilent():
+		return note.HostIsSilent(id)
+	}
+	return ""
+}
+
+// Obstacle returns why the volumes cannot be copied, or their groups could not run on the target; "": there is none.
+func (m *Move) Obstacle(r fsm.Reader) note.Note {
+	if why := cmp.Or(m.Silence(r, m.Source), m.Silence(r, m.Target)); why != "" {
+		return why
+	}
+	target := m.host(r, m.Target)
+	if target.Cordoned {
+		return note.HostIsCordoned(target.ID)
+	}
+	taken, _ := r.HostUse("", target.Provider, target.ID)
+	for _, g := range m.Groups(r) {
+		v := lifecycle.ConfigurationOf(r, g)
+		if v == nil {
+			continue
+		}
+		if !lifecycle.Reaches(r, g, v, target) {
+			return note.MoveExcluded(g.ID, target.ID)
+		}
+		taken = taken.Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, int64(g.Desired))
+		if !target.Allocatable().Hold(taken) {
+			return note.MoveLacksRoom(target.ID, g.ID)
+		}
+	}
+	return ""
+}

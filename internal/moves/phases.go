@@ -1,0 +1,99 @@
+package moves
+
+import (
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// stopTimeout is how long after the start of a move its instances must have stopped. Hooks may hold them.
+const stopTimeout = time.Hour
+
+// Begin records a proposed move, which needs a group, and returns its first activity.
+func (m *Move) Begin(tx *fsm.Tx, trigger autoscaling.Trigger, caller string) *autoscaling.Activity {
+	for _, g := range m.Groups(tx.Reader) {
+		a := lifecycle.OpenActivity(tx, g, autoscaling.Activity{
+			Kind: autoscaling.MoveVolume, Trigger: trigger, From: g.Desired, To: g.Desired,
+			Cause: note.MoveRequested(caller, m.names(), m.Source, m.Target),
+		})
+		m.Activities = append(m.Activities, a.ID)
+	}
+	m.StartTime = tx.Now()
+	m.enter(tx, autoscaling.MoveChecking, note.MoveChecks())
+	return tx.Activity(m.ID())
+}
+
+func (m *Move) enter(tx *fsm.Tx, phase autoscaling.MovePhase, message note.Note) {
+	m.Phase = phase
+	m.Failures = 0
+	m.put(tx)
+	m.changeActivities(tx, func(a *autoscaling.Activity) { a.Message = message })
+}
+
+// Due returns the change that follows from the state alone, or nil. It is for a transaction on that very state.
+func (m *Move) Due(r fsm.Reader, now autoscaling.Time) func(*fsm.Tx) {
+	if why := m.failure(r, now); why != "" {
+		return func(tx *fsm.Tx) { m.fail(tx, why) }
+	}
+	if m.Phase == autoscaling.MoveStopping && m.unstopped(r) == nil {
+		return func(tx *fsm.Tx) { m.enter(tx, autoscaling.MoveCopying, m.describeCopy(0)) }
+	}
+	return nil
+}
+
+// failure returns why the move cannot go on, or "".
+func (m *Move) failure(r fsm.Reader, now autoscaling.Time) note.Note {
+	if m.IsCopied() {
+		if m.host(r, m.Source) == nil && m.host(r, m.Target) == nil {
+			return note.MoveHostGone(m.Target)
+		}
+		return ""
+	}
+	if slices.ContainsFunc(m.Activities, func(id autoscaling.ActivityID) bool { return r.Activity(id) == nil }) {
+		return note.MoveForgotten()
+	}
+	if why := m.Obstacle(r); why != "" {
+		return why
+	}
+	i := m.unstopped(r)
+	if i == nil || m.Phase == autoscaling.MoveChecking {
+		return ""
+	}
+	staysInService := !i.ID.IsJob() && lifecycle.IsStaying(i) // as after a hook's ROLLBACK
+	if staysInService || now.Sub(m.StartTime) > stopTimeout {
+		return note.MoveNotStopped(i.ID, r.Group(i.Group).ID)
+	}
+	return ""
+}
+
+// unstopped returns an instance or a job of the groups that may have a machine on the source, or nil.
+func (m *Move) unstopped(r fsm.Reader) *autoscaling.Instance {
+	for _, g := range m.Groups(r) {
+		for i := range r.InstancesAndJobs(g.UID) {
+			if i.Provider == m.Provider && i.Host == m.Source {
+				return i
+			}
+		}
+	}
+	return nil
+}
+
+// stop removes the groups' instances. The groups launch others by themselves once the move has ended.
+func (m *Move) stop(tx *fsm.Tx) {
+	m.enter(tx, autoscaling.MoveStopping, note.MoveStops())
+	for _, id := range m.Activities {
+		a := *tx.Activity(id)
+		for _, i := range slices.Collect(tx.Instances(a.Group)) {
+			lifecycle.BeginRemoval(tx, tx.Group(a.Group), tx.Instance(a.Group, i.ID), &a, a.Cause)
+		}
+		lifecycle.PutActivity(tx, &a)
+	}
+}
+
+func (m *Move) describeCopy(bytes int64) note.Note {
+	return note.MoveCopies(int(bytes>>20), int(m.SizeBytes>>20))
+}
