@@ -69,7 +69,7 @@ func realParts() []part {
 			{name: "nodes", race: true, tiers: words("real unit"), packages: words("test/cluster"), flags: twoAtATime},
 			{
 				name: "engines, clouds and packages", tiers: real, flags: words("-count=1 -p 3 -parallel 2"),
-				packages: words("test/containers test/clouds test/packages"),
+				packages: words("test/containers test/clouds test/packages test/month"),
 			},
 		}},
 		// Virtual machines need both cores, and so does the demo, whose requests have five seconds.

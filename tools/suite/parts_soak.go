@@ -74,7 +74,12 @@ func engineParts() []part {
 	const forProvider = engines + " podman qemu-aarch64"
 	newest := words("tools/newest_docker.sh")
 	withStore := words("tools/newest_docker.sh --containerd-store")
+	month := []string{
+		"-count=1", "-v", "-month.lanes=3",
+		"-month.time=" + cmp.Or(os.Getenv("SOAK_TIME"), "15m"), "-month.seed=" + cmp.Or(os.Getenv("SOAK_SEED"), "0"),
+	}
 	return []part{
+		{name: "month", programs: programs(engines), steps: []step{{tiers: words("month"), flags: month}}},
 		marked("docker", forProvider),
 		marked("containers", engines),
 		{name: "compose-files", programs: programs(engines), steps: []step{

@@ -39,6 +39,15 @@ func LoadAs(ctx context.Context, engine *client.Client, program, image, architec
 	return load(ctx, engine, layer, image, architecture, fmt.Sprintf(`{"Entrypoint": [%q]}`, "/"+filepath.Base(program)))
 }
 
+// LoadWith makes an image of a single static program, with the configuration in JSON. Such images share their layer.
+func LoadWith(ctx context.Context, engine *client.Client, program, image, config string) error {
+	layer, err := Archive(program)
+	if err != nil {
+		return err
+	}
+	return load(ctx, engine, layer, image, runtime.GOARCH, config)
+}
+
 // load makes an image of one layer, with the configuration in JSON. Podman builds only on a layer that has a history.
 func load(ctx context.Context, engine *client.Client, layer []byte, image, architecture, config string) error {
 	if !strings.Contains(filepath.Base(image), ":") {

@@ -1,0 +1,82 @@
+package month
+
+import (
+	"regexp"
+	"strings"
+	"time"
+)
+
+// deletionAdvice matches the commands with which apply says how to delete a service that the files no longer have.
+var deletionAdvice = regexp.MustCompile(`asctl (?:group|configuration) delete [-\w ]+`)
+
+// removalAdvice matches the flag with which apply says how to remove a host name or a volume on purpose.
+var removalAdvice = regexp.MustCompile(`(--hostname|--volume) ([\w:/]+=)(?:\s|$)`)
+
+// apply applies a project as a user who reads the output: it deletes the services that are left over, and repeats a
+// refused command in the way that is advised.
+func (m *month) apply(p project) result {
+	r := m.applyOnce(p)
+	isAdvised := false
+	for _, command := range deletionAdvice.FindAllString(r.output, -1) {
+		m.follow(command)
+		isAdvised = true
+	}
+	for _, match := range removalAdvice.FindAllStringSubmatch(r.output, -1) {
+		p.extraFlags = append(p.extraFlags, match[1], match[2])
+		isAdvised = true
+	}
+	if r.failed() && isAdvised {
+		return m.applyOnce(p)
+	}
+	return r
+}
+
+// follow runs a command that AS has advised.
+func (m *month) follow(command string) {
+	args := append(strings.Fields(command)[1:], "--yes")
+	if m.hasSilentHost() {
+		args = append(args, "--timeout", briefWait.String())
+	}
+	m.asctlFor(patientWait, args...)
+}
+
+// applyOnce runs "apply --wait", and checks the promises.
+func (m *month) applyOnce(p project) result {
+	m.prepare(p)
+	dryRun := m.dryRun(p)
+	r := m.applyFor(commandTimeout, p)
+	m.checkDryRun(p, dryRun, r)
+	if r.failed() {
+		m.check()
+		m.checkDiagnoses(p)
+		return r
+	}
+	m.settleRoutes(p)
+	m.checkReady(p)
+	m.checkApplied(p)
+	m.checkSecondApply(p)
+	return r
+}
+
+func (m *month) prepare(p project) {
+	m.enter(p)
+	m.buildImages(p)
+	m.claimRoutes(p)
+}
+
+// applyFor runs "apply --wait" until the user presses Ctrl-C.
+func (m *month) applyFor(limit time.Duration, p project) result {
+	r := m.asctlFor(limit, m.waiting(p.command("apply")...)...)
+	if !p.forgetsFile { // a slip is no edit, so a warning is not enough
+		m.data.readWarnings(r.output)
+	}
+	return r
+}
+
+func (m *month) remove(p project) {
+	m.enter(p)
+	if r := m.asctl(m.waiting(p.command("delete", "--force", "--yes")...)...); !r.failed() {
+		m.dropRoutes(p)
+	}
+	m.check()
+}

@@ -1,0 +1,33 @@
+// Package month looks for a sequence of ordinary commands, slips and accidents that breaks a promise of AS.
+//
+// A seed draws one node or three, a Compose project of two to five services, and the steps of steps_test.go. They run
+// on three Docker engines. The test changes the cluster only with asctl, and judges by what containers, disks and
+// visitors have. After each step it checks the promises:
+//
+//	P1  Data       A service runs with all that it has written, or does not run and says why. Nothing deletes that.
+//	P2  Visitors   A host name leads only to its current service, and a service name never to another namespace.
+//	P3  Ready      After "apply --wait", each service and task has the file's version, and each name connects.
+//	P4  One apply  After it, diff is empty and a second one changes nothing. A dry run refuses what it refuses.
+//	P5  Recovery   Once a dead host is lost, each service without data runs again.
+//	P6  Secrets    No output and no alert has a credential from .env.
+//
+// # Exceptions
+//
+// A service may run without its earlier data only in these cases:
+//
+//   - The user has deleted the volume, or lists its path in disposablePaths.
+//   - The user has released the volume, or a forced drain has named it, and the service is on another host.
+//   - The version has other mounts, another VOLUME or begins to scale, and a warning has named the volume. A restore
+//     of the state needs no warning for that.
+//   - Docker Compose has left the volume on a host that is silent, and a warning has named that host.
+//   - The path has no named volume, and the service has scaled ever since its image declares it.
+//
+// A refusal breaks no promise. The user does what it advises, or undoes the edit. known_faults_test.go lists what AS
+// does not keep yet.
+//
+// # Failures
+//
+// A run goes on after a broken promise. Its transcript has all files, commands and output, and is in var/month with
+// the logs of the nodes. "make month SEED=N" draws the same steps again as long as AS responds in the same way; the
+// timing and the choice of hosts may differ. Give each fault a test of its own, at the lowest level that shows it.
+package month

@@ -1,0 +1,152 @@
+package month
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const (
+	firstFile  = "compose.yaml"
+	secondFile = "compose.prod.yaml"
+	password   = "correct-horse-battery" // services get it in a variable
+	token      = "staple-4f9a1c77e2"     // and this in their command
+)
+
+// mapping is one of YAML or JSON.
+type mapping map[string]any
+
+// at returns the mapping under a key, which it adds if necessary.
+func (m mapping) at(key string) mapping {
+	if m[key] == nil {
+		m[key] = mapping{}
+	}
+	return m[key].(mapping)
+}
+
+// String returns YAML in one line. Strings are YAML already.
+func (m mapping) String() string {
+	var entries []string
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		entries = append(entries, fmt.Sprintf("%s: %v", key, m[key]))
+	}
+	return "{" + strings.Join(entries, ", ") + "}"
+}
+
+// keysIn returns the mounts and host names that the service has in a file. Variables repeat the mounts, so that each
+// container tells what its version has asked for.
+func (s service) keysIn(file source) mapping {
+	keys := mapping{}
+	if s.hasHostnameIn(file) {
+		keys.at("x-as")["hostnames"] = fmt.Sprintf(`["%s:8080"]`, s.hostname)
+	}
+	var mounts []string
+	if s.volume != "" {
+		mounts = append(mounts, s.volume+":"+dataPath)
+	}
+	if s.shares {
+		mounts = append(mounts, "uploads:"+sharedPath)
+	}
+	if len(mounts) > 0 && s.volumesIn == file {
+		keys["volumes"] = "[" + strings.Join(mounts, ", ") + "]"
+		keys.at("environment")["MOUNTS"] = strings.Join(mounts, " ")
+	}
+	return keys
+}
+
+// firstKeys returns the service as the first file has it.
+func (p project) firstKeys(s service) mapping {
+	keys := s.keysIn(inFirstFile)
+	keys["image"] = s.image
+	env := keys.at("environment")
+	env["PROJECT"] = p.name
+	env["COLOR"] = s.color
+	env["DATABASE_URL"] = `"postgres://app:${PASSWORD:?}@sql/app"`
+	verb := "serve"
+	if s.isTask {
+		verb = "migrate"
+	}
+	keys["command"] = verb + " --token ${TOKEN}"
+	if s.isMistyped {
+		keys["command"] = fmt.Sprintf("[%q]", keys["command"])
+	}
+	if s.isTask {
+		keys.at("x-as")["once"] = true
+		return keys
+	}
+	group := keys.at("x-as").at("group")
+	group["rollout"] = "{checkpointDelay: 0s, bakeTime: 0s}"
+	if s.maxSize > 0 {
+		group["maxSize"] = s.maxSize
+	}
+	if s.replicas != 1 {
+		keys.at("deploy")["replicas"] = s.replicas
+	}
+	if s.exposes {
+		keys["expose"] = "[8080]"
+	}
+	if s.peer != "" {
+		env["PEER"] = fmt.Sprintf(`"http://%s:8080"`, s.peer)
+	}
+	if s.disposable != "" {
+		keys.at("x-as")["disposablePaths"] = "[" + s.disposable + "]"
+		env["DISPOSABLE"] = s.disposable
+	}
+	for _, task := range p.services {
+		if task.isTask && s.hostname != "" {
+			keys.at("depends_on")[task.name] = "{condition: service_completed_successfully}"
+		}
+	}
+	return keys
+}
+
+// files returns the contents of the project's directory, by name.
+func (p project) files() map[string]string {
+	first := "name: " + p.name + "\nservices:\n"
+	second := "services:\n"
+	volumes := mapping{"uploads": "{}"}
+	for _, s := range p.services {
+		first += serviceBlock(s.name, p.firstKeys(s))
+		second += serviceBlock(s.name, s.keysIn(inSecondFile))
+		if s.volume != "" {
+			volumes[s.volume] = "{}"
+		}
+	}
+	files := map[string]string{firstFile: first + fmt.Sprintln("volumes:", volumes)}
+	if p.hasSecondFile() {
+		files[secondFile] = second
+	}
+	if !p.lacksEnv {
+		files[".env"] = "PASSWORD=" + password + "\nTOKEN=" + token + "\n"
+	}
+	return files
+}
+
+func serviceBlock(name string, keys mapping) string {
+	if len(keys) == 0 {
+		return ""
+	}
+	block := "  " + name + ":\n"
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		block += fmt.Sprintf("    %s: %v\n", key, keys[key])
+	}
+	return block
+}
+
+// enter goes to the project's directory, and writes the files that have changed.
+func (w *world) enter(p project) {
+	w.workDir = p.dir
+	w.must(os.MkdirAll(filepath.Join(w.home, p.dir), 0o700))
+	files := p.files()
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		path := filepath.Join(w.home, p.dir, name)
+		old, _ := os.ReadFile(path) // there may be none
+		if string(old) != files[name] {
+			w.print("%s$ cat > %s <<'END'\n%sEND", p.dir, name, files[name])
+			w.must(os.WriteFile(path, []byte(files[name]), 0o600))
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package month
+
+import (
+	_ "embed"
+	"encoding/json"
+	"strings"
+
+	"github.com/asctl/as/internal/providers/dockertest"
+)
+
+//go:embed testdata/service.sh
+var entryPoint string
+
+const (
+	brokenTag  = "broken"  // its program exits
+	missingTag = "missing" // no host has it
+)
+
+// image is a static BusyBox that runs entryPoint.
+type image struct {
+	tag     string
+	volume  string // the path of its VOLUME, or ""
+	exposes bool
+}
+
+// String returns a name such as app-volume-data-expose:2.
+func (i image) String() string {
+	name := "app"
+	if i.volume != "" {
+		name += "-volume" + strings.ReplaceAll(i.volume, "/", "-")
+	}
+	if i.exposes {
+		name += "-expose"
+	}
+	return name + ":" + i.tag
+}
+
+// buildImages gives the project's images to the hosts. A silent one gets them when it returns.
+func (w *world) buildImages(p project) {
+	for _, s := range p.services {
+		if s.image.tag != missingTag {
+			w.images[s.image] = true
+		}
+	}
+	for _, h := range w.hosts {
+		if !h.isSilent() {
+			w.loadImages(h)
+		}
+	}
+}
+
+func (w *world) loadImages(h *host) {
+	for i := range w.images {
+		if h.images[i] {
+			continue
+		}
+		config := mapping{
+			"Entrypoint": []string{"/busybox", "sh", "-c", entryPoint, "sh"},
+			"Env":        []string{"TAG=" + i.tag, "VOLUME=" + i.volume, "RECEIVER=" + w.receiver.url},
+		}
+		if i.volume != "" {
+			config["Volumes"] = mapping{i.volume: mapping{}}
+		}
+		if i.exposes {
+			config["ExposedPorts"] = mapping{"8080/tcp": mapping{}}
+		}
+		text, err := json.Marshal(config)
+		w.must(err)
+		w.must(dockertest.LoadWith(w.Context(), h.Client, "/bin/busybox", i.String(), string(text)))
+		h.images[i] = true
+	}
+}

@@ -1,0 +1,141 @@
+package month
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/signal"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/providers/hosttest"
+	"github.com/asctl/as/test/tier"
+)
+
+var (
+	firstSeed   = flag.Uint64("month.seed", 0, "the first seed; 0: another one each time")
+	stepCount   = flag.Int("month.steps", 30, "the steps of each seed")
+	laneCount   = flag.Int("month.lanes", 1, "how many seeds run side by side")
+	soakTime    = flag.Duration("month.time", 0, "for how long further seeds start")
+	waitTimeout = flag.Duration("month.wait", 45*time.Second, "how long the user waits for a deploy or a replacement")
+	outputDir   = flag.String("month.dir", "../../var/month", "where transcripts and logs go")
+)
+
+func TestMain(m *testing.M) {
+	hosttest.EnterOwnNetwork()
+	if signal.Ignored(os.Interrupt) { // as in a background job; asctl would inherit that
+		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
+	}
+	m.Run()
+}
+
+// TestAFewDaysKeepThePromises has a seed with a small project, a drain, a deploy, a move and a slip.
+func TestAFewDaysKeepThePromises(t *testing.T) {
+	tier.Real(t)
+	runSeed(t, 60, 4)
+}
+
+func TestMonthsKeepThePromises(t *testing.T) {
+	tier.Soak(t, "month")
+	first := *firstSeed
+	if first == 0 {
+		first = 1 + rand.Uint64N(1_000_000)
+	}
+	end := time.Now().Add(*soakTime)
+	var started atomic.Uint64
+	var lanes sync.WaitGroup
+	for range *laneCount {
+		lanes.Go(func() {
+			for goesOn := true; goesOn; {
+				seed := first + started.Add(1) - 1
+				hasEnded := false // not if the seed is skipped, or cannot start
+				t.Run(fmt.Sprint(seed), func(t *testing.T) {
+					runSeed(t, seed, *stepCount)
+					hasEnded = true
+				})
+				goesOn = hasEnded && time.Now().Before(end)
+			}
+		})
+	}
+	lanes.Wait()
+}
+
+// month is the run of one seed: a user with a project, and what the promises need to remember.
+type month struct {
+	*world
+	random  *rand.Rand
+	project project // as its files are
+	older   project // before the last edit
+	serial  int     // the last number in a name or a tag
+
+	data   ledger
+	routes map[string]route // by host name
+	// isNested is set while a step runs in the middle of another.
+	isNested bool
+}
+
+func runSeed(t *testing.T, seed uint64, steps int) {
+	m := &month{random: rand.New(rand.NewPCG(seed, 0)), serial: 1, data: newLedger(), routes: map[string]route{}}
+	m.world = startWorld(t, seed, pick(m, 1, 1, 3))
+	m.heading("the first apply")
+	m.project = m.drawProject("shop", 2+m.random.IntN(4))
+	m.older = m.project
+	if first := m.apply(m.project); first.failed() {
+		m.Errorf("the first apply has failed:\n%s", first.output)
+	}
+	for m.step = 1; m.step <= steps; m.step++ {
+		// With a source for each step, one that goes differently does not shift the draws of all later ones.
+		m.random = rand.New(rand.NewPCG(seed, uint64(m.step)))
+		m.takeStep(allSteps())
+		m.checkStoppedServices()
+		m.checkDiagnoses(m.project)
+	}
+	m.Logf("%d steps; %d markers written, and %d new containers found theirs", steps, m.data.count, m.data.handovers)
+	if m.data.count == 0 {
+		m.Error("no service has written any data")
+	}
+}
+
+// check waits until the cluster is idle, and checks the promises that hold at all times.
+func (m *month) check() { m.checkApplied(project{}) }
+
+// checkApplied is check after a successful apply of the project.
+func (m *month) checkApplied(p project) {
+	groups := m.settle()
+	for id, g := range groups {
+		isApplied := slices.ContainsFunc(p.services, func(s service) bool { return p.group(s) == id })
+		if isApplied || knowsImages.isChecked() {
+			g.Exclusive = g.MaxSize == 1 // it has to be, if its image declares a VOLUME
+			groups[id] = g
+		}
+	}
+	running := m.containers()
+	m.checkData(running, groups)
+	m.checkVisitors(running)
+}
+
+func pick[T any](m *month, choices ...T) T { return choices[m.random.IntN(len(choices))] }
+
+func (m *month) oneIn(n int) bool { return m.random.IntN(n) == 0 }
+
+// fresh returns the prefix with a number that the run has not used.
+func (m *month) fresh(prefix string) string {
+	m.serial++
+	return fmt.Sprint(prefix, m.serial)
+}
+
+// within reports whether the condition becomes true in time.
+func within(limit time.Duration, condition func() bool) bool {
+	deadline := time.Now().Add(limit)
+	for pause := 200 * time.Millisecond; time.Now().Before(deadline); pause = min(pause*3/2, 2*time.Second) {
+		if condition() {
+			return true
+		}
+		time.Sleep(min(pause, time.Until(deadline)))
+	}
+	return condition()
+}

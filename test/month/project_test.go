@@ -1,0 +1,144 @@
+package month
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// The paths at which services have data.
+const (
+	dataPath   = "/data"    // for a named volume or a VOLUME
+	nestedPath = "/data/pg" // for a VOLUME
+	sharedPath = "/uploads" // for the named volume that services share
+)
+
+// source is where a setting is written.
+type source int
+
+const (
+	inFirstFile source = iota
+	inSecondFile
+	inFlag
+)
+
+type service struct {
+	name       string
+	image      image
+	color      int // the value of a variable
+	isTask     bool
+	isMistyped bool // its command is one word
+
+	replicas int
+	maxSize  int // in x-as, unless it is 0
+
+	exposes    bool
+	peer       string // the service whose URL it has in a variable
+	hostname   string
+	hostnameIn source
+
+	volume     string // the key of the one at dataPath
+	shares     bool
+	volumesIn  source
+	disposable string // a path
+}
+
+// project is a directory with Compose files, and the flags with which the user applies them.
+type project struct {
+	name     string
+	dir      string
+	services []service
+	// With renameFlag, which is -p or -n, it goes to the namespace alias.
+	renameFlag, alias string
+	// extraFlags are added to those of the services.
+	extraFlags []string
+
+	forgetsFile, forgetsFlags, lacksEnv bool
+}
+
+func (p project) namespace() string { return cmp.Or(p.alias, p.name) }
+
+func (p project) group(s service) groupID { return groupID{p.namespace(), s.name} }
+
+func (p project) identity(s service) identity {
+	return identity{p.group(s), p.name, fmt.Sprint(s.image.tag, ".", s.color)}
+}
+
+func (p project) clone() project {
+	p.services = slices.Clone(p.services)
+	return p
+}
+
+// servers returns the services that are no tasks. There is at least one.
+func (p project) servers() []service {
+	return slices.DeleteFunc(slices.Clone(p.services), func(s service) bool { return s.isTask })
+}
+
+// command returns the arguments of a verb that takes the project's files.
+func (p project) command(verb string, flags ...string) []string {
+	args := []string{verb, "-f", firstFile}
+	if p.hasSecondFile() && !p.forgetsFile {
+		args = append(args, "-f", secondFile)
+	}
+	if p.alias != "" {
+		args = append(args, p.renameFlag, p.alias)
+	}
+	for _, s := range p.services {
+		if s.hasHostnameIn(inFlag) && !p.forgetsFlags {
+			args = append(args, "--hostname", s.name+"="+s.hostname+":8080")
+		}
+	}
+	return slices.Concat(args, p.extraFlags, flags)
+}
+
+func (p project) hasSecondFile() bool {
+	return slices.ContainsFunc(p.services, func(s service) bool { return len(s.keysIn(inSecondFile)) > 0 })
+}
+
+func (s service) hasHostnameIn(where source) bool { return s.hostname != "" && s.hostnameIn == where }
+
+func (s service) isBroken() bool {
+	return s.isMistyped || s.image.tag == brokenTag || s.image.tag == missingTag
+}
+
+// drawProject returns a project whose first service has data, and whose second has visitors.
+func (m *month) drawProject(name string, size int) project {
+	p := project{name: name, dir: name}
+	for _, serviceName := range []string{"db", "web", "api", "migrate", "cache"}[:size] {
+		s := m.drawService(p, serviceName)
+		switch serviceName {
+		case "db":
+			s.image.volume = pick(m, dataPath, dataPath, nestedPath)
+			s.replicas = 1
+		case "web":
+			s.hostname = name + ".example.com"
+		case "migrate":
+			s = m.drawTask(serviceName)
+		}
+		p.services = append(p.services, s)
+	}
+	return p
+}
+
+func (m *month) drawService(p project, name string) service {
+	s := service{
+		name:       name,
+		image:      image{tag: "1", volume: pick(m, "", "", dataPath), exposes: m.oneIn(2)},
+		replicas:   pick(m, 1, 1, 1, 1, 2),
+		exposes:    m.oneIn(2),
+		hostnameIn: pick(m, inFirstFile, inFirstFile, inSecondFile, inFlag),
+		shares:     m.oneIn(5),
+		volumesIn:  pick(m, inFirstFile, inSecondFile),
+	}
+	if m.oneIn(3) {
+		s.volume = name + "data"
+	}
+	if len(p.services) > 0 {
+		s.peer = pick(m, p.servers()...).name
+	}
+	return s
+}
+
+func (m *month) drawTask(name string) service {
+	return service{name: name, image: image{tag: "1"}, isTask: true, replicas: 1, shares: m.oneIn(3)}
+}

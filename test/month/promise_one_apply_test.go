@@ -1,0 +1,60 @@
+package month
+
+import (
+	"regexp"
+	"slices"
+)
+
+// refusalCodes are the exit codes of asctl for wrong usage, a missing resource, a conflict and a lack of rights.
+var refusalCodes = []int{2, 3, 4, 5}
+
+var (
+	changeLine    = regexp.MustCompile(`(?m)^\S+/\S+ (created|updated|deleted|deployed again)`)
+	uncheckedLine = regexp.MustCompile(`not (be )?check`)
+)
+
+func (m *month) dryRun(p project) result {
+	if !appliesOnce.isChecked() {
+		return result{}
+	}
+	return m.query(p.command("apply", "--dry-run")...)
+}
+
+func (m *month) checkDryRun(p project, dryRun, applied result) {
+	isForetold := dryRun.failed() || uncheckedLine.MatchString(dryRun.output)
+	isRefused := slices.Contains(refusalCodes, applied.code) || applied.says("(INVALID_ARGUMENT)")
+	if appliesOnce.isChecked() && isRefused && !isForetold {
+		m.remark("before that apply:")
+		m.show(p.command("apply", "--dry-run"), dryRun)
+		m.broken(appliesOnce, "apply refuses in step %d what its dry run has accepted", m.step)
+	}
+}
+
+// checkSecondApply follows an apply that has succeeded.
+func (m *month) checkSecondApply(p project) {
+	if !appliesOnce.isChecked() {
+		return
+	}
+	if diff := m.query(p.command("diff")...); diff.failed() {
+		m.show(p.command("diff"), diff)
+		m.broken(appliesOnce, "diff exits with %d after the apply of step %d", diff.code, m.step)
+	}
+	before := m.instancesOf(p)
+	command := m.waiting(p.command("apply")...)
+	second := m.query(command...)
+	hasNew := slices.ContainsFunc(m.instancesOf(p), func(id string) bool { return !slices.Contains(before, id) })
+	hasRestarted := hasNew && !m.hasSilentHost() // a lost host's containers are replaced in any case
+	if hasRestarted || changeLine.MatchString(second.output) {
+		m.show(command, second)
+		m.broken(appliesOnce, "a second apply changes something in step %d", m.step)
+	}
+}
+
+func (m *month) instancesOf(p project) (ids []string) {
+	for _, c := range m.containers() {
+		if c.namespace == p.namespace() {
+			ids = append(ids, c.instance)
+		}
+	}
+	return ids
+}

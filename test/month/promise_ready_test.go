@@ -1,0 +1,84 @@
+package month
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// readyLag is the time that old containers get to stop, and that a request gets on a busy machine.
+const readyLag = 5 * time.Second
+
+// checkReady follows an "apply --wait" that has succeeded.
+func (m *month) checkReady(p project) {
+	if !isReady.isChecked() {
+		return
+	}
+	var faults []string
+	within(readyLag, func() bool {
+		faults = nil
+		running := m.containers()
+		for _, s := range p.services {
+			fault := m.whyNotReady(p, s, running)
+			if fault != "" {
+				faults = append(faults, fault)
+			}
+		}
+		return len(faults) == 0
+	})
+	for _, fault := range faults {
+		m.broken(isReady, "apply has succeeded, but %s", fault)
+	}
+}
+
+func (m *month) whyNotReady(p project, s service, running []container) string {
+	want := p.identity(s)
+	if s.isTask {
+		if last := m.lastRun(want.groupID); last != want {
+			return fmt.Sprintf("task %s has last run with version %q", want, last.version)
+		}
+		return ""
+	}
+	own := containersOf(want.groupID, running)
+	if len(own) < s.replicas {
+		return fmt.Sprintf("%s has %d of %d containers on hosts that respond", want, len(own), s.replicas)
+	}
+	for _, c := range own {
+		if c.identity != want {
+			return fmt.Sprintf("%s runs in place of %s", c.identity, want)
+		}
+	}
+	if s.replicas == 0 {
+		return ""
+	}
+	isComplete := !p.forgetsFile && !p.forgetsFlags
+	if isComplete && m.routes[s.hostname].belongsTo(p) {
+		if _, ok := m.visit(s.hostname); !ok {
+			return s.hostname + " does not respond"
+		}
+	}
+	for _, caller := range callers(running) {
+		if caller.namespace != want.namespace || !p.namesPortOf(s) {
+			continue
+		}
+		if got, _ := caller.call(s.name); got != want {
+			return fmt.Sprintf("the name %s does not lead to %s", s.name, want.groupID)
+		}
+	}
+	return ""
+}
+
+// namesPortOf reports whether the files or the image tell the port of a service.
+func (p project) namesPortOf(s service) bool {
+	isCalled := slices.ContainsFunc(p.services, func(other service) bool { return other.peer == s.name })
+	return isCalled || s.exposes || s.image.exposes
+}
+
+func (m *month) lastRun(task groupID) (last identity) {
+	for _, report := range m.receiver.received("/tasks") {
+		if i, _ := parseIdentity(report); i.groupID == task {
+			last = i
+		}
+	}
+	return last
+}

@@ -1,0 +1,39 @@
+package month
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+)
+
+// receiver keeps what is posted to it: the cluster's alerts at /alerts, and the runs of tasks at /tasks.
+type receiver struct {
+	url string
+
+	mu     sync.Mutex
+	bodies map[string][]string // by path
+}
+
+func (w *world) startReceiver() {
+	listener, err := net.Listen("tcp", ownAddress+":0")
+	w.must(err)
+	w.receiver = &receiver{url: "http://" + listener.Addr().String(), bodies: map[string][]string{}}
+	server := &http.Server{Handler: w.receiver}
+	go server.Serve(listener)
+	w.Cleanup(func() { server.Close() })
+}
+
+func (r *receiver) ServeHTTP(_ http.ResponseWriter, request *http.Request) {
+	body, _ := io.ReadAll(request.Body) // a part is judged, too
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.bodies[request.URL.Path] = append(r.bodies[request.URL.Path], string(body))
+}
+
+func (r *receiver) received(path string) []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.bodies[path])
+}

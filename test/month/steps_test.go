@@ -1,0 +1,53 @@
+package month
+
+import "slices"
+
+// step is something that a user does, or that happens to a cluster. It ends with a check, and with all hosts in use.
+type step struct {
+	name   string
+	weight int
+	// take reports false, and does nothing, if the project or the asctl under test does not allow the step.
+	take func(*month) bool
+}
+
+func allSteps() []step {
+	return slices.Concat(edits(), slips(), commands(), volumeCommands(), accidents())
+}
+
+func (m *month) takeStep(steps []step) {
+	var lots []step
+	for _, s := range steps {
+		lots = append(lots, slices.Repeat([]step{s}, s.weight)...)
+	}
+	for { // ends, since most steps are always possible
+		s := pick(m, lots...)
+		if m.isNested {
+			s.name = "meanwhile, " + s.name
+		}
+		m.heading(s.name)
+		if s.take(m) {
+			return
+		}
+	}
+}
+
+// meanwhile may take one of the steps in the middle of another.
+func (m *month) meanwhile(steps ...[]step) {
+	if m.isNested || m.oneIn(3) {
+		return
+	}
+	m.isNested = true
+	m.takeStep(slices.Concat(steps...))
+	m.isNested = false
+}
+
+func (m *month) drawGroup() groupID { return m.project.group(pick(m, m.project.servers()...)) }
+
+// drawHost returns the host of a service, so that a seed hits the same service wherever AS has put it.
+func (m *month) drawHost() *host {
+	fallback := pick(m, m.hosts...)
+	if own := containersOf(m.drawGroup(), m.containers()); len(own) > 0 {
+		return own[0].host
+	}
+	return fallback
+}

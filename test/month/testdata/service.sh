@@ -1,0 +1,17 @@
+# The entry point of all images. It gets "serve" or "migrate", and a token.
+identity="$AS_GROUP $PROJECT $TAG.$COLOR"
+if [ "$TAG" = broken ]; then
+	echo "error: cannot $* with $DATABASE_URL" >&2
+	exit 1
+fi
+case $1 in
+serve)
+	trap 'exit 0' TERM
+	mkdir -p /www
+	echo "$identity" >/www/index.html
+	httpd -f -p 8080 -h /www &
+	wait
+	;;
+migrate) wget -q -O - --post-data "$identity" "$RECEIVER/tasks" ;;
+*) exec "$@" ;;
+esac

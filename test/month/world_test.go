@@ -1,0 +1,115 @@
+package month
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/binaries"
+	"github.com/asctl/as/test/cluster/nodes"
+)
+
+// ownAddress is where containers and nodes reach the test, in its own network namespace.
+const ownAddress = "198.19.0.1"
+
+const providers = `
+providers:
+  balancer:
+    edge: {type: builtin, pools: {web: {listen: "{{.Balancer}}", mode: http}}}
+  compute:
+    containers:
+      type: docker
+      pull: never
+      host-lost-after: 5s
+      hosts:
+`
+
+// world is a cluster, its hosts and the user's computer.
+type world struct {
+	*transcript
+	cluster  *nodes.Cluster
+	hosts    []*host
+	images   map[image]bool // all that the user has built
+	receiver *receiver
+
+	home    string // the user's directory
+	workDir string // the current one, below home
+}
+
+func startWorld(t *testing.T, seed uint64, nodeCount int) *world {
+	for program, debian := range map[string]string{
+		"dockerd": "docker.io", "iptables": "iptables", "ip": "iproute2", "tini": "tini",
+		"haproxy": "haproxy", "busybox": "busybox-static",
+	} {
+		contracttest.NeedProgram(t, program, debian)
+	}
+	if os.Geteuid() != 0 {
+		t.Skip("NOT TESTED: containers need root")
+	}
+	w := &world{transcript: newTranscript(t, seed), home: t.TempDir(), images: map[image]bool{}}
+	w.remark("seed %d: a cluster of %d, and the hosts h1, h2 and h3", seed, nodeCount)
+	w.run(exec.Command("ip", "link", "set", "lo", "up"))
+	w.run(exec.Command("ip", "address", "replace", ownAddress+"/32", "dev", "lo"))
+	w.must(os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0)) // the hosts reach each other through here
+	w.startReceiver()
+	w.startHosts("h1", "h2", "h3")
+	w.startCluster(nodeCount)
+	w.mustRun("notification-target", "create", "team",
+		"--url", w.receiver.url+"/alerts", "--format", "slack", "--findings", "warning")
+	return w
+}
+
+func (w *world) startCluster(size int) {
+	options := nodes.Options{Binary: binaries.Path(w, "asserver"), Dir: w.TempDir(), Size: size, Providers: providers}
+	for _, h := range w.hosts {
+		options.Providers += fmt.Sprintf("        %s: {zone: default, endpoint: %q, address: %s}\n",
+			h.name, "unix://"+h.proxySocket(), h.Address)
+	}
+	w.must(options.UseCertificates()) // the user is an administrator, as after "cluster up"
+	var err error
+	w.cluster, err = nodes.New(options)
+	w.must(err)
+	w.Cleanup(w.stopCluster)
+	w.startNodes()
+	for _, h := range w.hosts {
+		w.awaitResponse(h)
+	}
+}
+
+// startNodes starts the nodes that do not run.
+func (w *world) startNodes() {
+	w.must(w.cluster.Start())
+	ctx, cancel := context.WithTimeout(w.Context(), time.Minute)
+	defer cancel()
+	w.must(w.cluster.WaitReady(ctx))
+}
+
+func (w *world) stopCluster() {
+	for _, n := range w.cluster.Nodes {
+		n.Kill()
+		for _, fault := range n.Faults() {
+			w.Error(fault)
+		}
+	}
+	if !w.Failed() {
+		return
+	}
+	for _, n := range w.cluster.Nodes {
+		w.run(exec.Command("cp", n.LogFile(), w.outputFile("-"+n.ID+".log")))
+	}
+}
+
+func (w *world) hasSilentHost() bool { return slices.ContainsFunc(w.hosts, (*host).isSilent) }
+
+func (w *world) run(c *exec.Cmd) {
+	w.Helper()
+	out, err := c.CombinedOutput()
+	if err != nil {
+		w.Fatalf("%s: %v\n%s", c, err, out)
+	}
+}
