@@ -63,6 +63,9 @@ func factsOf(t *testing.T, keys, state string) data.Facts {
 	if f.Serves && !is("unused") && !is("silent") {
 		v.Users = []*pb.Volume_User{{Group: group}}
 	}
+	if is("replaced") {
+		v.Mark = pb.Volume_REPLACED
+	}
 	if is("below") {
 		v.KeptBelow = "shop_rows"
 	}
@@ -107,6 +110,7 @@ func TestAServiceKeepsItsDataOrIsRefusedOrWarned(t *testing.T) {
 		"scales while silent":  {worker, "inherited silent", three, "refused", "v1"},
 		"scales blind":         {worker, "silent released", three, "refused", "host h1"},
 		"scales off a host":    {worker, "silent", three, "warned", "host h1"},
+		"scales past a copy":   {"", "kept replaced", three, "", ""},
 		"scales without data":  {worker, "", three, "", ""},
 		"scales and shares":    {worker, "kept", allowed + ", volumes: [old:/data]", "", ""},
 		"scales and carries":   {worker + outer, "kept below", three + outer, "", ""},

@@ -123,7 +123,7 @@ func (c change) obstaclesToScaling() (refusals []string) {
 	if len(refusals) == 0 && c.isBlind() {
 		return []string{cannotTell(c.SilentHosts)}
 	}
-	return slices.Compact(refusals) // a moved volume is on two hosts
+	return refusals
 }
 
 // losses names each volume that the service has now, and that its next container may lack.

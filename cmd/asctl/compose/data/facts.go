@@ -52,7 +52,7 @@ func (f Facts) unnamed() (volumes []volume) {
 	isOwn := func(u *pb.Volume_User) bool { return u.Group == f.GroupName }
 	for _, v := range f.Volumes.GetVolumes() {
 		target := pathIn(f.GroupName, v)
-		if target == "" {
+		if target == "" || isOutdated(v) {
 			continue
 		}
 		left := v.Mount.GetLeft()
@@ -73,6 +73,9 @@ func (f Facts) unnamed() (volumes []volume) {
 	}
 	return slices.DeleteFunc(volumes, func(v volume) bool { return names(f.Configuration, v.Volume) })
 }
+
+// isOutdated reports whether the volume is a copy that a move has replaced, or has not completed.
+func isOutdated(v *pb.Volume) bool { return v.Mark != pb.Volume_MARK_UNSPECIFIED }
 
 // pathIn returns where the group gets the volume without naming it, or "". An older server sends no Mount.
 func pathIn(group string, v *pb.Volume) string {

@@ -41,7 +41,7 @@ func Unclaimed(p *translate.Project, volumes []*pb.Volume, fresh, staying []stri
 		isNamed := slices.Contains(p.Volumes, v.Id) || slices.Contains(p.Volumes, v.KeptBelow)
 		isInherited := slices.ContainsFunc(fresh, func(group string) bool { return pathIn(group, v) != "" })
 		hasGroup := slices.ContainsFunc(v.Groups, func(group string) bool { return slices.Contains(staying, group) })
-		if !isNamed && !isInherited && !hasGroup {
+		if !isNamed && !isInherited && !hasGroup && !isOutdated(v) {
 			warnings = append(warnings, nobodyMounts(v))
 		}
 	}
