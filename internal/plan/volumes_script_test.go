@@ -151,6 +151,7 @@ func (w *volumeWorld) request(group string, settings []string) {
 				return p.group == autoscaling.GroupResource(namespace, id) || !isKept(v.name)
 			})
 			w.released["data"], w.released["logs"] = true, true
+			w.released["own"] = true
 			w.refusal = errorOf(w.ops.ReleaseVolume(tx, control.GroupRequest{Name: name}))
 		case "job":
 			job := autoscaling.JobSpec{Command: []string{"work"}, Timeout: time.Minute}
