@@ -43,8 +43,10 @@ func (l *launchCheck) survey() Fact {
 	if err != nil {
 		return l.retry(err)
 	}
-	l.addInheritedMounts(s.listings[own.ID])
-	return fact
+	if fact != nil {
+		return fact
+	}
+	return l.addInheritedMounts(s.listings[own.ID])
 }
 
 // earlierVolumes returns the records of the volumes that an exclusive group had last, and that the launch does not name.
@@ -62,16 +64,25 @@ func (l *launchCheck) earlierVolumes() (homes []*autoscaling.VolumeHome) {
 }
 
 // addInheritedMounts lets the checks of owners and writers see the named volumes that the machine has inherited, also
-// if another group has taken one since.
-func (l *launchCheck) addInheritedMounts(listing map[string]*providers.Volume) {
+// if another group has taken one since. It waits for one whose record is of another host: nothing would bind the group.
+func (l *launchCheck) addInheritedMounts(listing map[string]*providers.Volume) Fact {
 	for _, name := range slices.Sorted(maps.Keys(listing)) {
 		v := listing[name]
-		if v.Kept == nil && isUser(l.i, v) && !slices.Contains(l.names, name) {
-			l.names = append(l.names, name)
-			l.writable[name] = true
-			l.here[name] = v
+		if v.Kept != nil || !isUser(l.i, v) || slices.Contains(l.names, name) {
+			continue
 		}
+		switch home := l.Reader.VolumeHome(l.i.Provider, name); {
+		case home == nil || home.Host == l.i.Host:
+		case lifecycle.IsVolumeTaken(l.Reader, l.group, home):
+			return l.wait(lifecycle.DescribeRival(l.Reader, l.group, home))
+		default:
+			return l.wait(note.VolumeOnSeveralHosts(home.Host+", "+l.i.Host, name))
+		}
+		l.names = append(l.names, name)
+		l.writable[name] = true
+		l.here[name] = v
 	}
+	return nil
 }
 
 // recordWarnings returns a warning for each volume that a machine starts without, and for each that is in doubt.

@@ -12,10 +12,14 @@ import (
 
 // revised returns the record as the listings have it, or nil if it is of no use any more.
 func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
-	if state := lifecycle.VolumeState(s.Reader, was); state != volumes.Bound && state != volumes.Released {
+	home := new(*was)
+	switch state := lifecycle.VolumeState(s.Reader, was); {
+	case state == volumes.Bound, state == volumes.Released:
+	case state == volumes.Reserved && s.isOnlyInherited(was): // no launch looks for its data, which was last seen there
+		home.Store = s.Host(s.provider, home.Host).Store
+	default:
 		return was
 	}
-	home := new(*was)
 	s.relocate(home)
 	h := s.Host(s.provider, home.Host)
 	isListed := s.listings[home.Host] != nil && home.IsOn(h)
@@ -53,6 +57,11 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 		home.Doubt = s.remainingDoubt(home)
 	}
 	return home
+}
+
+func (s *survey) isOnlyInherited(home *autoscaling.VolumeHome) bool {
+	hasHost := s.Host(s.provider, home.Host) != nil
+	return hasHost && lifecycle.HeirOf(s.Reader, home) != nil && !lifecycle.IsVolumeNamed(s.Reader, home)
 }
 
 // relocate gives the record the one host that has the volume, if that cannot be an outdated copy. That is so if a move

@@ -49,7 +49,7 @@ func (s *survey) run(hosts []*autoscaling.Host) (_ Fact, failure error) {
 	for _, host := range slices.Sorted(maps.Keys(s.listings)) {
 		for _, name := range slices.Sorted(maps.Keys(s.listings[host])) {
 			if next := s.discovered(s.Host(s.provider, host), s.listings[host][name]); next != nil {
-				changes = append(changes, recordChange{nil, next})
+				changes = append(changes, recordChange{s.VolumeHome(s.provider, name), next})
 			}
 		}
 	}
@@ -130,21 +130,30 @@ func (s *survey) onlyHolder(name string) (holder *autoscaling.Host) {
 	return holder
 }
 
-// discovered returns the first record of a volume that a group would inherit, or nil.
+// discovered returns the record of a volume that a group would inherit and whose data no record locates, or nil.
 func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscaling.VolumeHome {
-	if v.LastMount == nil || s.VolumeHome(s.provider, v.Name) != nil || s.onlyHolder(v.Name) != h {
+	was := s.VolumeHome(s.provider, v.Name)
+	if v.LastMount == nil || lifecycle.VolumeState(s.Reader, was).HasData() || s.onlyHolder(v.Name) != h {
 		return nil
 	}
 	home := &autoscaling.VolumeHome{Provider: s.provider, Name: v.Name, Host: h.ID, Store: h.Store, Released: h.IsBought()}
 	describeMount(home, v)
 	g := s.GroupByID(home.Mount.Namespace, home.Mount.Group)
+	mayBeNamed := !home.Kept || was != nil
 	switch {
 	case !s.concerns(home.Mount):
 		return nil
-	case !home.Kept && !s.mayInherit(g, home):
+	case mayBeNamed && !s.mayInherit(g, home):
 		return nil // a launch that names it looks for other copies first
 	case g == nil:
 		return home
+	case was == nil:
+	case lifecycle.IsVolumeTaken(s.Reader, g, was):
+		return nil
+	default:
+		home.Group = was.Group
+		home.Namespace = was.Namespace
+		home.Released = was.Released
 	}
 	last := lifecycle.LastServed(s.Reader, g)
 	isNewHere := last == nil || last.Host != h.ID
@@ -163,7 +172,11 @@ func (s *survey) mayInherit(g *autoscaling.Group, home *autoscaling.VolumeHome) 
 		return false
 	}
 	v := lifecycle.ConfigurationOf(s.Reader, g)
-	return v != nil && v.Inherits(home.Mount.Path)
+	if s.launch != nil {
+		v = s.ConfigurationVersion(s.launch.Configuration, s.launch.Version)
+	}
+	isNamed := slices.Contains(g.FollowedVolumes(v), home.Name)
+	return v != nil && !isNamed && v.Inherits(home.Mount.Path)
 }
 
 func (s *survey) hasPredecessor(home *autoscaling.VolumeHome) bool {

@@ -64,8 +64,10 @@ func TestAPathKeepsItsVolumeOrAWarningNamesIt(t *testing.T) {
 	playVolumes(t, 5, "DB image=pg1 mount=data exclusive on=h3; 1m; DB anywhere; 2m", map[string]string{
 		"no longer named":  "DB unmount; 3m; drain h3; 5m; ? db has data, IN_SERVICE on h3, no longer names volume data",
 		"in a new cluster": "DB delete; 1m; forget; DB unmount exclusive; 3m; ? db has data, IN_SERVICE on h3",
-		"another writer":   "DB unmount; 3m; DB n=0; 1m; stranger h3; DB n=1; 5m; ? db serves 0, stranger writes volume data",
-		"nor declared":     "DB unmount image=v2; 1m; ? starts without volume data" + isFree,
+		"exclusive again": `DB n=0; 1m; DB exclusive=no; DB exclusive; cordon h3; DB unmount; 1m; DB n=1; 3m;
+			? db has data, IN_SERVICE on h3`,
+		"another writer": "DB unmount; 3m; DB n=0; 1m; stranger h3; DB n=1; 5m; ? db serves 0, stranger writes volume data",
+		"nor declared":   "DB unmount image=v2; 1m; ? starts without volume data" + isFree,
 		"wanted by another": `CACHE exclusive n=0 manual; DB unmount; CACHE mount=data n=1; 5m; ? db has data, db serves 1; - cache@;
 			DB disposable; 3m; ? cache@h3`,
 		"wanted by a tenant": "DB unmount; 3m; DB n=0; 1m; APP mount=data exclusive on=h1; 1m; APP release; ! no volume holds",
