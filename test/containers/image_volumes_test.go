@@ -28,7 +28,7 @@ func TestDataInAVolumeOfTheImageOutlastsDeploys(t *testing.T) {
 	}
 	deploy := func(change ...string) {
 		w.asctl(append([]string{"configuration", "update", "db"}, change...)...)
-		w.asctl("group", "refresh", "db", "--wait")
+		w.asctl("group", "refresh", "db", "--fast", "--wait")
 		w.serving("db", 1)
 		w.awaitOutput("committed", "instance", "exec", "db", "--", "/busybox", "cat", "/data/pg/rows")
 	}
@@ -40,8 +40,8 @@ func TestDataInAVolumeOfTheImageOutlastsDeploys(t *testing.T) {
 	w.asctl("group", "update", "db", "--exclusive")
 	deploy("--env", "VERSION=2")
 
-	w.awaitOutput("to volumes", "explain", "group", "db")
-	advice := regexp.MustCompile(`"[0-9a-f]{64}:/data/pg"`).FindString(w.asctl("explain", "group", "db"))
+	w.awaitOutput("to volumes", "doctor")
+	advice := regexp.MustCompile(`"[0-9a-f]{64}:/data/pg"`).FindString(w.asctl("doctor"))
 	deploy("--provider-config", `{"volumes": ["pg:/data", `+advice+`]}`)
 	if out, _ := w.try("doctor"); strings.Contains(out, "unnamed") {
 		t.Errorf("after the advice:\n%s", out)
