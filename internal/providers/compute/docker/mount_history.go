@@ -48,7 +48,7 @@ func (records mountRecords) of(volume string) mountRecords {
 	return records.filter(func(r mountRecord) bool { return r.volume == volume })
 }
 
-// startedAt returns the mounts that containers of the group have run with at a path. Those of its own cluster are first.
+// startedAt returns the mounts that containers of the group have run with at a path. Its own cluster comes first.
 func (records mountRecords) startedAt(by writer, target string) mountRecords {
 	started := records.filter(func(r mountRecord) bool { return r.path == target && by.has(r) && !r.unstarted })
 	slices.SortStableFunc(started, func(a, b mountRecord) int { return rank(a.ended) - rank(b.ended) })
@@ -68,7 +68,7 @@ func (records mountRecords) lastAt(by writer, target string) *mountRecord {
 	})
 }
 
-// isLeftTo reports whether a recorded volume exists, and no other group has taken it. Naming a kept volume does not take
+// isLeftTo reports whether a recorded volume exists, and no other group took it. Naming a kept volume does not take
 // it from the group for which it is kept.
 func (records mountRecords) isLeftTo(by writer, volume string) bool {
 	if volume == "" {
@@ -138,7 +138,7 @@ func (records mountRecords) kept(volume string) *providers.KeptVolume {
 	return &providers.KeptVolume{Name: r.volume, Group: r.group, Path: r.path, Below: r.below}
 }
 
-// isCurrent reports whether another use of the mount would change nothing: it has the latest one of its volume and path.
+// isCurrent reports whether another use of the mount would change nothing: it is the latest of its volume and path.
 func (records mountRecords) isCurrent(m mountRecord) bool {
 	known := records.latest(func(r mountRecord) bool { return r.use && r.isSameMount(m) })
 	if known == nil || known.below != m.below {

@@ -16,7 +16,7 @@ type hostMounts struct {
 	volumes map[string]volume.Volume // those in the records that exist
 }
 
-// readMounts reads the records for a cluster, or for any. It drops what they say about volumes that someone has removed:
+// readMounts reads the records for a cluster, or for any. It drops what they say about volumes that were removed:
 // otherwise whoever uses such a name next would get another group's data, or give its own away.
 func (e *engine) readMounts(ctx context.Context, cluster string) (*hostMounts, error) {
 	records, err := e.listMountRecords(ctx, cluster)
@@ -127,7 +127,7 @@ func (h *hostMounts) detachLeft(ctx context.Context) error {
 	return nil
 }
 
-// catchUp adds the uses that containers lack: an earlier release has started them, or a node that died right afterwards.
+// catchUp adds the uses that containers lack: an earlier release has started them, or a node that then died.
 func (h *hostMounts) catchUp(ctx context.Context, containers []container.Summary) error {
 	for _, listed := range containers {
 		by := writer{listed.Labels[labelCluster], listed.Labels[labelGroup]}

@@ -140,7 +140,7 @@ func (e *engine) recordGroup(ctx context.Context, by writer, containers []contai
 	return nil
 }
 
-// copyMountRecords gives the groups of a cluster the volumes on this host as they have them on another one. The volumes,
+// copyMountRecords gives the groups of a cluster the volumes on this host as they have them on another. The volumes,
 // and those in which they lie, must exist on both. It may be repeated.
 func (e *engine) copyMountRecords(ctx context.Context, from *engine, cluster string, volumes []string) error {
 	source, err := from.readMounts(ctx, cluster)
