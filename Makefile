@@ -150,7 +150,7 @@ bench-short: build ## Check in a few minutes that every measurement works; a par
 	tools/install.sh caddy redis-server $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --short --before bin/asserver
-	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES
+	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,VOLUME-MOVE
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -176,10 +176,10 @@ bench-deploys: build ## Measure the first response of a sleeping group, warm poo
 	bin/as-bench --only WAKE,WAKE-CONTAINER,WARM,REFRESH
 
 .PHONY: bench-setup
-bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one; a launch over SSH, beside TLS; a job, beside "docker run" (root; installs what is missing).
+bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one; a launch over SSH, beside TLS; a job, beside "docker run"; a volume's move, beside tar (root; installs what is missing).
 	tools/install.sh $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --only CLUSTER-UP,LAUNCH-SSH,JOB
+	bin/as-bench --only CLUSTER-UP,LAUNCH-SSH,JOB,VOLUME-MOVE
 
 .PHONY: bench-names
 bench-names: build ## Measure queries to Redis through a service name, beside a pool, and a relay's memory (root; installs what is missing).

@@ -140,6 +140,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{refreshGoal}, measureRefresh},
 		{[]string{dialectGoal}, measureDialect},
 		{[]string{clusterUpGoal}, measureClusterUp},
+		{[]string{volumeMoveGoal}, measureVolumeMove},
 	}
 	for _, step := range steps {
 		wanted := false
