@@ -18,6 +18,8 @@ const (
 	copierPrefix = readerPrefix + "copy-"
 	copierImage  = "as-copy"
 	copierLife   = 7 * 24 * time.Hour
+	// copierPath lies in the root. An engine that unpacks elsewhere drops the setuid bit of a file with hard links.
+	copierPath = "/volume"
 )
 
 // isReader reports whether the provider has created the container to reach a volume.
@@ -30,10 +32,10 @@ func isReader(c container.Summary) bool {
 func (e *engine) syncProgram() []byte {
 	const descriptor = 3
 	return program(e.knownFacts().architecture, 1,
-		systemCall{"openat", [3]any{0, []byte(readerPath + "\x00")}}, systemCall{"syncfs", [3]any{descriptor}})
+		systemCall{"openat", [3]any{0, []byte(copierPath + "\x00")}}, systemCall{"syncfs", [3]any{descriptor}})
 }
 
-// createReader returns the id of a new container that has the volume at readerPath.
+// createReader returns the id of a new container that has the volume at copierPath.
 func (e *engine) createReader(ctx context.Context, prefix, name string, writable bool) (string, error) {
 	options := client.ContainerCreateOptions{
 		Name:   prefix + rand.Text(),
@@ -41,7 +43,7 @@ func (e *engine) createReader(ctx context.Context, prefix, name string, writable
 		HostConfig: &container.HostConfig{
 			NetworkMode: "none", LogConfig: container.LogConfig{Type: "none"},
 			Mounts: []mount.Mount{{
-				Type: mount.TypeVolume, Source: name, Target: readerPath, ReadOnly: !writable,
+				Type: mount.TypeVolume, Source: name, Target: copierPath, ReadOnly: !writable,
 				VolumeOptions: &mount.VolumeOptions{NoCopy: true},
 			}},
 		},

@@ -23,7 +23,7 @@ func (c *volumeCopy) stream(ctx context.Context, from *engine, name, copier stri
 	defer from.closeCopier(ctx, reader)
 	reading, stopReading := context.WithCancel(ctx)
 	defer stopReading()
-	archive, err := from.client().CopyFromContainer(reading, reader, client.CopyFromContainerOptions{SourcePath: readerPath})
+	archive, err := from.client().CopyFromContainer(reading, reader, client.CopyFromContainerOptions{SourcePath: copierPath})
 	if err != nil {
 		return from.failed(err, "read volume %s", name)
 	}
@@ -38,7 +38,7 @@ func (c *volumeCopy) stream(ctx context.Context, from *engine, name, copier stri
 		pipe.CloseWithError(err)
 		relayed <- err
 	}()
-	options := client.CopyToContainerOptions{DestinationPath: path.Dir(readerPath), Content: body}
+	options := client.CopyToContainerOptions{DestinationPath: path.Dir(copierPath), Content: body}
 	_, err = c.target.client().CopyToContainer(ctx, copier, options)
 	_ = body.Close()
 	stopReading()
