@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"os/exec"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -107,7 +109,20 @@ func (w *world) stopEngine(h *host) {
 }
 
 func (w *world) startEngine(h *host) {
-	exec.Command("ip", "link", "delete", h.link).Run() // Serve adds it. After a power cut, it may be gone already.
-	w.must(h.Serve(w.Context()))
+	err := h.serve(w.Context())
+	// Docker 20.10 can panic on its own record of a network after a power cut.
+	if err != nil && strings.Contains(err.Error(), "reservePools") {
+		w.remark("the engine of %s does not start until its networks are deleted", h.name)
+		h.PowerOff()
+		w.must(os.RemoveAll(h.Path("data/network")))
+		w.must(h.Boot())
+		err = h.serve(w.Context())
+	}
+	w.must(err)
 	w.connect(h)
+}
+
+func (h *host) serve(ctx context.Context) error {
+	exec.Command("ip", "link", "delete", h.link).Run() // Serve adds it. After a power cut, it may be gone already.
+	return h.Serve(ctx)
 }

@@ -90,7 +90,7 @@ func runSeed(t *testing.T, seed uint64, steps int) {
 	for m.step = 1; m.step <= steps; m.step++ {
 		// With a source for each step, one that goes differently does not shift the draws of all later ones.
 		m.random = rand.New(rand.NewPCG(seed, uint64(m.step)))
-		m.takeStep(allSteps())
+		m.takeStep(m.nextSteps())
 		m.checkStoppedServices()
 		m.checkDiagnoses(m.project)
 	}

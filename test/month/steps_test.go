@@ -10,7 +10,14 @@ type step struct {
 	take func(*month) bool
 }
 
-func allSteps() []step {
+// nextSteps returns those to draw from. A service does not keep "replicas: 0" for long, since it shows nothing then.
+func (m *month) nextSteps() []step {
+	stopped := slices.IndexFunc(m.project.services, func(s service) bool { return s.replicas == 0 })
+	if stopped >= 0 && m.oneIn(3) {
+		start := func(_ *month, p *project, _ *service) { p.services[stopped].replicas = 1 }
+		return []step{{"one replica again", 1, edit(start)}}
+	}
+
 	return slices.Concat(edits(), slips(), commands(), volumeCommands(), accidents())
 }
 
