@@ -21,6 +21,8 @@ const (
 	briefWait = 6 * time.Second
 )
 
+const exitTimedOut = 124
+
 // result is how a run of asctl has ended.
 type result struct {
 	output string

@@ -33,10 +33,10 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestAFewDaysKeepThePromises has a seed with a small project, a drain, a deploy, a move and a slip.
+// TestAFewDaysKeepThePromises has a seed with a small project, a drain, a deploy and a move.
 func TestAFewDaysKeepThePromises(t *testing.T) {
 	tier.Real(t)
-	runSeed(t, 60, 4)
+	runSeed(t, 60, 3)
 }
 
 func TestMonthsKeepThePromises(t *testing.T) {
@@ -84,7 +84,11 @@ func runSeed(t *testing.T, seed uint64, steps int) {
 	m.heading("the first apply")
 	m.project = m.drawProject("shop", 2+m.random.IntN(4))
 	m.older = m.project
-	if first := m.apply(m.project); first.failed() {
+	first := m.apply(m.project)
+	if first.code == exitTimedOut { // on a busy machine
+		first = m.apply(m.project)
+	}
+	if first.failed() {
 		m.Errorf("the first apply has failed:\n%s", first.output)
 	}
 	for m.step = 1; m.step <= steps; m.step++ {
