@@ -110,7 +110,7 @@ func (w *world) stopEngine(h *host) {
 
 func (w *world) startEngine(h *host) {
 	err := h.serve(w.Context())
-	// Docker 20.10 can panic on its own record of a network after a power cut.
+	// Docker 20.10 can panic on its own record of a network, if it has stopped just after a project was deleted.
 	if err != nil && strings.Contains(err.Error(), "reservePools") {
 		w.remark("the engine of %s does not start until its networks are deleted", h.name)
 		h.PowerOff()
