@@ -68,7 +68,7 @@ func (p *project) warnOfUnclaimed() {
 // settleData decides again about the services that are ready.
 func (p *project) settleData(ctx context.Context, ready []*translate.Service) error {
 	if len(ready) == 0 || ctx.Err() != nil {
-		return nil
+		return nil //nolint:nilerr // the caller reports the interruption
 	}
 	now, err := newProject(ctx, p.call, p.model)
 	if err != nil {
