@@ -250,8 +250,8 @@ func (m *movingSite) leaderVanishes() {
 	m.await(m.You, lastMove, "^FAILED")
 	m.ledger.expectAll(m.site)
 	m.on(m.target, "systemctl restart docker")
-	m.stayed("^FAILED.*an earlier copy")
 	m.on(m.Services, "ip link set "+switchPort(leader)+" master lan")
+	m.stayed("^FAILED.*an earlier copy")
 }
 
 func switchPort(host *rig.Machine) string {
