@@ -133,6 +133,35 @@ func TestVolumesAreListedOverREST(t *testing.T) {
 	}
 }
 
+func TestVolumesAreChangedOverREST(t *testing.T) {
+	engines := fakeEngines{"h1": {{Name: "old_1.x"}}}
+	c := rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.V1.Engines = engines })
+	c.Do(func(tx *fsm.Tx) error {
+		tx.RaiseStateLevel(5, "test")
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1"})
+		return nil
+	})
+	const volume = "http://localhost/v1/namespaces/default/volumes/old_1.x"
+	for _, test := range []struct {
+		method, verb, body string
+		isRefused          bool // no group follows the volume
+	}{
+		{http.MethodPost, ":move", `{"host": "h1"}`, true},
+		{http.MethodPost, ":cancelMove", `{}`, true},
+		{http.MethodDelete, "", "", false},
+	} {
+		response := httptest.NewRecorder()
+		c.Nodes[0].HTTP.ServeHTTP(response, httptest.NewRequest(test.method, volume+test.verb, strings.NewReader(test.body)))
+		isRefused := response.Code != http.StatusOK && strings.Contains(response.Body.String(), "volume old_1.x")
+		if isRefused != test.isRefused {
+			t.Errorf("%+v: %d: %s", test, response.Code, response.Body)
+		}
+	}
+	if len(engines["h1"]) > 0 {
+		t.Error("the volume was not deleted")
+	}
+}
+
 func TestHostsAreMeasuredOnlyOnRequest(t *testing.T) {
 	c := rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.V1.Engines = fakeEngines{} })
 	c.Do(func(tx *fsm.Tx) error {

@@ -43,6 +43,10 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"POST /v1/{name=namespaces/*/groups/*}:releaseVolume": true,
 		// It needs engines: see TestVolumesAreListedOverREST.
 		"GET /v1/{parent=namespaces/*}/volumes": true,
+		// So do these: see TestVolumesAreChangedOverREST.
+		"POST /v1/{name=namespaces/*/volumes/*}:move":       true,
+		"POST /v1/{name=namespaces/*/volumes/*}:cancelMove": true,
+		"DELETE /v1/{name=namespaces/*/volumes/*}":          true,
 		// Their ids are random: see TestRESTHasTokens.
 		"POST /v1/tokens":                true,
 		"POST /v1/tokens:bootstrap":      true,

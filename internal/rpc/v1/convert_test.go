@@ -326,7 +326,7 @@ func TestEnumsOfRecordsAndMessagesAreTheSame(t *testing.T) {
 	}
 	checkNames(t, pb.Activity_Kind(0).Descriptor(), autoscaling.ScaleOut, autoscaling.ScaleIn, autoscaling.Replace, autoscaling.Attach, autoscaling.Detach,
 		autoscaling.Remove, autoscaling.EnterStandby, autoscaling.ExitStandby, autoscaling.Rebalance, autoscaling.Refresh, autoscaling.DeleteGroup,
-		autoscaling.ChangeWarmPool)
+		autoscaling.ChangeWarmPool, autoscaling.MoveVolume)
 	checkNames(t, pb.Activity_Status(0).Descriptor(), autoscaling.ActivityInProgress, autoscaling.ActivitySuccessful, autoscaling.ActivityPartial,
 		autoscaling.ActivityFailed, autoscaling.ActivityRejected, autoscaling.ActivityCancelled)
 	checkNames(t, pb.Activity_Trigger_Kind(0).Descriptor(), autoscaling.TriggerManual, autoscaling.TriggerScheduled, autoscaling.TriggerAlarm,
