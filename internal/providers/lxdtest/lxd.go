@@ -101,7 +101,12 @@ func New(t testing.TB, number int) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(s.Close)
+	t.Cleanup(func() {
+		if log, err := os.ReadFile(s.Path("log")); err == nil && t.Failed() {
+			t.Logf("the log of LXD begins:\n%.8000s", log)
+		}
+		s.Close()
+	})
 	return s
 }
 

@@ -34,7 +34,8 @@ else
 	mount --bind /usr usr
 fi
 
-setsid $server --group root >log 2>&1 &
+# LXD reads a map without its lock when guests ask for their user data. On several cores, two guests can crash it.
+GOMAXPROCS=1 setsid $server --group root >log 2>&1 &
 $server waitready --timeout 60 || { cat log >&2 && exit 1; }
 $init --preseed <<END
 config: {core.proxy_https: "http://127.0.0.1:1", images.auto_update_interval: "0"}
