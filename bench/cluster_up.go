@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"path/filepath"
 	"time"
 
 	"github.com/asctl/as/test/rig"
@@ -34,8 +33,7 @@ func measureClusterUp(ctx context.Context, o options, _ string, r *report) error
 
 // timeClusterUp sets up new hosts with the asctl beside asserver.
 func timeClusterUp(ctx context.Context, o options, numbers ...int) (time.Duration, error) {
-	asctl := filepath.Join(filepath.Dir(o.asserver), "asctl")
-	network, err := rig.Start(ctx, rig.Binaries{Asctl: asctl, Asserver: o.asserver, Webapp: o.webapp})
+	network, err := rig.Start(ctx, o.rigBinaries())
 	if err != nil {
 		return 0, err
 	}

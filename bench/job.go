@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"path/filepath"
-	"time"
 
 	"github.com/asctl/as/test/rig"
 )
@@ -27,8 +25,7 @@ func measureJob(ctx context.Context, o options, _ string, r *report) error {
 	if !o.only[jobGoal] {
 		return nil
 	}
-	asctl := filepath.Join(filepath.Dir(o.asserver), "asctl")
-	network, err := rig.Start(ctx, rig.Binaries{Asctl: asctl, Asserver: o.asserver, Webapp: o.webapp})
+	network, err := rig.Start(ctx, o.rigBinaries())
 	if err != nil {
 		return err
 	}
@@ -37,14 +34,8 @@ func measureJob(ctx context.Context, o options, _ string, r *report) error {
 	if err != nil {
 		return err
 	}
-	// run returns the time of a script. After an error, it runs nothing.
-	run := func(m *rig.Machine, script string) float64 {
-		start := time.Now()
-		if err == nil {
-			_, err = m.Run(ctx, script, jobImage)
-		}
-		return milliseconds(time.Since(start))
-	}
+	var s rigScripts
+	run := func(m *rig.Machine, script string) float64 { return s.time(ctx, m, script, jobImage) }
 	run(hosts[0], pushJobImage)
 	run(network.You, rig.ClusterUp+rig.Logins(hosts...))
 	run(network.You, createJobGroup)
@@ -54,8 +45,8 @@ func measureJob(ctx context.Context, o options, _ string, r *report) error {
 		run(hosts[0], awaitNoContainer) // the cleanup of the job must not slow its peer
 		peers = append(peers, run(hosts[0], `docker run --rm "$1" true`))
 	}
-	if err != nil {
-		return err
+	if s.err != nil {
+		return s.err
 	}
 	r.add(row{
 		Goal: jobGoal, What: "job run -- true, beside docker run --rm", Unit: "ms", OurRuns: ours[1:], Peers: peers[1:],

@@ -3,10 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"strconv"
-	"strings"
-	"time"
 
 	"github.com/asctl/as/test/rig"
 )
@@ -38,8 +35,7 @@ func measureVolumeMove(ctx context.Context, o options, _ string, r *report) erro
 	if !o.only[volumeMoveGoal] {
 		return nil
 	}
-	asctl := filepath.Join(filepath.Dir(o.asserver), "asctl")
-	network, err := rig.Start(ctx, rig.Binaries{Asctl: asctl, Asserver: o.asserver, Webapp: o.webapp})
+	network, err := rig.Start(ctx, o.rigBinaries())
 	if err != nil {
 		return err
 	}
@@ -73,23 +69,6 @@ func measureVolumeMove(ctx context.Context, o options, _ string, r *report) erro
 		r.add(memory)
 	}
 	return s.err
-}
-
-// rigScripts runs scripts until one fails.
-type rigScripts struct{ err error }
-
-func (s *rigScripts) run(ctx context.Context, m *rig.Machine, script string, args ...string) (output string) {
-	if s.err == nil {
-		output, s.err = m.Run(ctx, script, args...)
-	}
-	return strings.TrimSpace(output)
-}
-
-// time returns how many milliseconds the script takes.
-func (s *rigScripts) time(ctx context.Context, m *rig.Machine, script string, args ...string) float64 {
-	start := time.Now()
-	s.run(ctx, m, script, args...)
-	return milliseconds(time.Since(start))
 }
 
 func (s *rigScripts) nodeMiB(ctx context.Context, node *rig.Machine, field string) float64 {
