@@ -4,21 +4,28 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // The recorded owner of a volume wins, whether or not its group exists.
 
-// hasForeignData reports whether the state has the volume's data on that host, and the caller may not edit its owner.
-// Below state level 5 no record is deleted, so only a launch can tell whether the volume still exists.
-func hasForeignData(tx *fsm.Tx, v Volume) bool {
-	owner := tx.VolumeOwner(v.Provider, v.ID, v.Host)
-	home := tx.VolumeHome(v.Provider, v.ID)
-	host := tx.Host(v.Provider, v.Host)
-	if owner == nil || home == nil || host == nil || !tx.HasLevel(5) {
+// bindsToForeignData reports whether one of the groups could start only with that host's volume, whose owner the caller
+// may not edit. Any other group goes to another host. Below state level 5 no record is deleted, so only a launch can
+// tell whether the volume still exists.
+func bindsToForeignData(tx *fsm.Tx, groups []*autoscaling.Group, m Mount) bool {
+	owner := tx.VolumeOwner(m.Provider, m.ID, m.Host)
+	home := tx.VolumeHome(m.Provider, m.ID)
+	host := tx.Host(m.Provider, m.Host)
+	if owner == nil || host == nil || !tx.HasLevel(5) || lifecycle.VolumeState(tx.Reader, home) != volumes.Bound {
 		return false
 	}
-	return home.IsOn(host) && !tx.Rights.Edits(groupOf(tx.Reader, owner))
+	follows := func(g *autoscaling.Group) bool {
+		writesAlone := g.Exclusive && m.Writable
+		return writesAlone || g.Shares(m.ID)
+	}
+	return home.IsOn(host) && slices.ContainsFunc(groups, follows) && !tx.Rights.Edits(groupOf(tx.Reader, owner))
 }
 
 // contested returns the names of the wanted volumes that one of the groups has, too. A group has no say about a name

@@ -155,7 +155,7 @@ func (p Policy) refuseForeignMounts(tx *fsm.Tx, before []*autoscaling.Group) fun
 			}
 			added[m.Volume] = true
 			isBorrowed := foreignBefore[Mount{Volume: m.Volume}] // with the configuration, by a foreign group
-			if isBorrowed || hasForeignData(tx, m.Volume) {
+			if isBorrowed || bindsToForeignData(tx, after, m) {
 				taken[m.String()] = true
 			}
 		}

@@ -37,20 +37,37 @@ func (w *tenants) leaveVolume() {
 	})
 }
 
-func TestOwnersKeepAVolumeWithoutTheirGroup(t *testing.T) {
-	w := newTenantsOnTwoHosts(t)
-	w.leaveVolume()
-	w.group(staging, "staging/db", withDB, takesVolume)
-	w.configuration(staging, "staging/db", mounting(false), accepted)
-	w.group(staging, "staging/db", withDB, takesVolume)
-	w.group(staging, "staging/db", withDB+`zones {zone: "b"}`, accepted)
-	w.group(staging, "staging/db", "zones: []", takesVolume)
-
-	w.cluster.Do(func(tx *fsm.Tx) error {
-		tx.DeleteVolumeHome("sim", "data")
-		return nil
-	})
-	w.group(staging, "staging/db", "zones: []", accepted)
+func TestAVolumeOfADeletedGroupIsRefusedOnlyToGroupsThatItWouldBind(t *testing.T) {
+	const exclusive = "exclusive: true max_size: 1"
+	release := func(tx *fsm.Tx) {
+		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "data", Host: "a", Released: true})
+	}
+	for name, test := range map[string]struct {
+		settings string
+		writes   bool
+		change   func(*fsm.Tx)
+		want     string
+	}{
+		"exclusive":           {exclusive, true, nil, takesVolume},
+		"it lists it":         {`shared_volumes: "data"`, false, nil, takesVolume},
+		"ordinary":            {"", true, nil, accepted},
+		"an exclusive reader": {exclusive, false, nil, accepted},
+		"released":            {exclusive, true, release, accepted},
+		"deleted":             {exclusive, true, func(tx *fsm.Tx) { tx.DeleteVolumeHome("sim", "data") }, accepted},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTenantsOnTwoHosts(t)
+			w.configuration(staging, "staging/db", mounting(test.writes), accepted)
+			w.leaveVolume()
+			if test.change != nil {
+				w.cluster.Do(func(tx *fsm.Tx) error {
+					test.change(tx)
+					return nil
+				})
+			}
+			w.group(staging, "staging/db", withDB+test.settings, test.want)
+		})
+	}
 }
 
 func TestOwnersAreNotKeptFromAVolumeByWhoMayNotMountIt(t *testing.T) {

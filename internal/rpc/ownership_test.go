@@ -86,7 +86,9 @@ func (w *tenants) group(grants, name, text, refusal string) {
 		namespace, id, mask := w.parse(name, text, g)
 		var err error
 		if w.cluster.Nodes[0].View().GroupByID(namespace, id) == nil {
-			g.MaxSize = new(int32(2))
+			if g.MaxSize == nil {
+				g.MaxSize = new(int32(2))
+			}
 			_, err = w.api.CreateGroup(ctx, &pb.CreateGroupRequest{Parent: "namespaces/" + namespace, GroupId: id, Group: g, ValidateOnly: dry})
 		} else {
 			g.Name = autoscaling.GroupResource(namespace, id)
