@@ -68,7 +68,7 @@ var rules = []rule{
 	{"internal/backup/archive", nil, "clients check files without the state's code"},
 	{"internal/cluster", with(state, "internal/beat", "internal/intake", "internal/pki", "internal/throttle"), "replication does not know what it replicates"},
 	{"internal/metrics", []string{"internal/autoscaling", "internal/beat"}, "samples are not state"},
-	{"internal/providers", []string{"internal/certs", "internal/autoscaling", "internal/intake", "internal/secret", "internal/units"}, "providers carry out, they decide nothing"},
+	{"internal/providers", []string{"internal/certs", "internal/autoscaling", "internal/heap", "internal/intake", "internal/secret", "internal/units"}, "providers carry out, they decide nothing"},
 	{"internal/providers/contracttest", []string{"internal/autoscaling", "internal/providers", "test/tier"}, "it tests providers, and knows which tests may run their programs"},
 	{"internal/providers/lxdtest", []string{"internal/providers", "test/tier"}, "it runs LXD for the tests that may have it"},
 	{"internal/providers/compute/plugin", []string{"internal/providers", "internal/secret", "proto/provider"}, "it translates calls into those of another program"},

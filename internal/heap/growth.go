@@ -42,9 +42,9 @@ type collection struct {
 func (c *collection) growthSince(last *collection) uint64 {
 	allocated, since := float64(c.allocated-last.allocated), c.time.Sub(last.time).Seconds()
 	if added := float64(c.live) - float64(last.live); added > allocated/2 && added > float64(last.live)/4 {
-		return max(minGrowth, 3*c.live)
+		return max(leastGrowth(), 3*c.live)
 	}
-	return max(minGrowth, uint64(min(allocated/max(since, 1e-3)*calmCollections.Seconds(), float64(c.live))))
+	return max(leastGrowth(), uint64(min(allocated/max(since, 1e-3)*calmCollections.Seconds(), float64(c.live))))
 }
 
 // headroom returns the growth that keeps the heap within two thirds of the memory. The rest is for stacks and sockets.

@@ -9,6 +9,8 @@ import (
 	"path"
 
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/heap"
 )
 
 const streamBuffer = 256 << 10
@@ -16,6 +18,7 @@ const streamBuffer = 256 << 10
 // stream passes the archive of a volume to a copier of the target. The archive has the top directory, too, with its
 // owner and mode.
 func (c *volumeCopy) stream(ctx context.Context, from *engine, name, copier string) error {
+	defer heap.StartStream()()
 	reader, err := from.createReader(ctx, copierPrefix, name, false)
 	if err != nil {
 		return err
@@ -38,7 +41,8 @@ func (c *volumeCopy) stream(ctx context.Context, from *engine, name, copier stri
 		pipe.CloseWithError(err)
 		relayed <- err
 	}()
-	options := client.CopyToContainerOptions{DestinationPath: path.Dir(copierPath), Content: body}
+	chunks := bufio.NewReaderSize(body, streamBuffer) // or net/http sends three SSH packets for each 32 KiB
+	options := client.CopyToContainerOptions{DestinationPath: path.Dir(copierPath), Content: chunks}
 	_, err = c.target.client().CopyToContainer(ctx, copier, options)
 	_ = body.Close()
 	stopReading()
