@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -44,7 +45,34 @@ func VolumeWarnings(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 				"with an empty one", strings.Join(doubt.Hosts, " or "), name, g.ID))
 		}
 	}
+	if where, move := splitVolumes(r, g, v); move != "" {
+		warnings = append(warnings, fmt.Sprintf(
+			"group %s cannot start while %s: cancel its refresh if one runs, and run `%s`", g.ID, where, move))
+	}
 	return warnings
+}
+
+// splitVolumes returns where two volumes of the version are, if their hosts differ, and the command that joins them.
+func splitVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (where, move string) {
+	var first *autoscaling.VolumeHome
+	for _, volume := range lifecycle.FollowedVolumes(r, g, v, "") {
+		home := volume.Home
+		switch {
+		case volume.State != volumes.Bound, !r.HasLevel(5):
+		case cmp.Or(home.Namespace, home.Mount.Namespace) != g.Namespace:
+		case first == nil:
+			first = home
+		case volume.Inherited && home.Mount == first.Mount: // the user has to choose one of them
+		case home.Host != first.Host:
+			where = fmt.Sprintf("volume %s is on host %s and volume %s on host %s",
+				first.Name, first.Host, home.Name, home.Host)
+			if first.Mount.Group == g.ID && !first.Left { // perhaps no group follows the other one yet, as a move needs
+				return where, asctl(g.Namespace, "volume", "move", first.Name, "--host", home.Host)
+			}
+			return where, asctl(g.Namespace, "volume", "move", home.Name, "--host", first.Host)
+		}
+	}
+	return "", ""
 }
 
 // DrainWarnings returns which volume keeps the group on a host that is being drained, or which it leaves there.
