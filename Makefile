@@ -121,9 +121,9 @@ check-compose: linux-only ## Compare the containers of AS with those of Docker C
 	@COMPOSE_FILES=$(abspath $(FILES)) COMPOSE_AT_LEAST=$(AT_LEAST) $(SUITE) run compose-files
 
 .PHONY: month
-month: linux-only ## Take a Compose project through random commands, slips and accidents; one seed of a part of soak (root; SEED, STEPS, STRICT=1).
+month: linux-only ## Take a Compose project through random commands, slips and accidents; one seed of a part of soak (root; SEED, STEPS).
 	tools/install.sh dockerd iptables ip tini busybox haproxy
-	$(TEST) -count=1 -v -run TestMonths ./test/month -month.seed=$(or $(SEED),0) -month.steps=$(or $(STEPS),30) $(if $(STRICT),-month.strict)
+	$(TEST) -count=1 -v -run TestMonths ./test/month -month.seed=$(or $(SEED),0) -month.steps=$(or $(STEPS),30)
 
 .PHONY: test-openstack
 test-openstack: ## Test the provider against real OpenStack services; a part of soak (root, Debian 12; downloads them to ~/.cache/as-openstack).

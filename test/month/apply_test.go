@@ -12,6 +12,12 @@ var deletionAdvice = regexp.MustCompile(`asctl (?:group|configuration) delete [-
 // removalAdvice matches the flag with which apply says how to remove a host name or a volume on purpose.
 var removalAdvice = regexp.MustCompile(`(--hostname|--volume) ([\w:/]+=)(?:\s|$)`)
 
+// renameAdvice matches the flag with which apply says how to take over the groups of a project with another name.
+var renameAdvice = regexp.MustCompile(`--rename-from[ =]([-\w]+)`)
+
+// moveAdvice matches a group whose volumes are on two hosts, and the command that brings them together.
+var moveAdvice = regexp.MustCompile("group (\\w+) cannot start while .*`asctl (volume move [^`]+)`")
+
 // apply applies a project as a user who reads the output: it deletes the services that are left over, and repeats a
 // refused command in the way that is advised.
 func (m *month) apply(p project) result {
@@ -23,6 +29,16 @@ func (m *month) apply(p project) result {
 	}
 	for _, match := range removalAdvice.FindAllStringSubmatch(r.output, -1) {
 		p.extraFlags = append(p.extraFlags, match[1], match[2])
+		isAdvised = true
+	}
+	if match := renameAdvice.FindStringSubmatch(r.output); match != nil && p.wasCalled(match[1]) {
+		p.renameFrom = match[1]
+		isAdvised = true
+	}
+	if match := moveAdvice.FindStringSubmatch(r.output); match != nil && r.failed() {
+		m.moved = groupID{p.namespace(), match[1]}
+		m.asctl("group", "cancel-refresh", m.moved.service, "-n", m.moved.namespace)
+		m.asctl(m.waiting(append(strings.Fields(match[2]), "--yes")...)...)
 		isAdvised = true
 	}
 	if r.failed() && isAdvised {
@@ -43,7 +59,11 @@ func (m *month) follow(command string) {
 // applyOnce runs "apply --wait", and checks the promises.
 func (m *month) applyOnce(p project) result {
 	m.prepare(p)
-	dryRun := m.dryRun(p)
+	if m.isMoving() { // the move may stop a service right after the apply has found it ready
+		m.applyFor(commandTimeout, p)
+		within(patientWait, func() bool { return m.hasSilentHost() || !m.isMoving() })
+	}
+	dryRun := m.query(p.command("apply", "--dry-run")...)
 	r := m.applyFor(commandTimeout, p)
 	m.checkDryRun(p, dryRun, r)
 	if r.failed() {
@@ -53,7 +73,7 @@ func (m *month) applyOnce(p project) result {
 	}
 	m.settleRoutes(p)
 	m.checkReady(p)
-	m.checkApplied(p)
+	m.check()
 	m.checkSecondApply(p)
 	return r
 }

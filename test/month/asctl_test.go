@@ -46,7 +46,7 @@ func (w *world) execute(limit time.Duration, args ...string) result {
 		"AS_CACERT=" + pki + "/ca.pem",
 		"AS_CLIENT_CERT=" + pki + "/admin.pem",
 		"AS_CLIENT_KEY=" + pki + "/admin-key.pem",
-		"GOGC=800", // asctl starts faster without garbage collections
+		"GOGC=" + os.Getenv("GOGC"),
 	}
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
 	c.WaitDelay = patientWait
@@ -103,6 +103,8 @@ func (w *world) hasCommand(noun, verb string) bool {
 	return w.query(noun, "--help").says("\n  " + verb + " ")
 }
 
+func (w *world) applyHasFlag(name string) bool { return w.query("apply", "--help").says(name) }
+
 // waiting adds --wait to a command. The user does not wait long while a host is silent.
 func (w *world) waiting(args ...string) []string {
 	limit := *waitTimeout
@@ -115,7 +117,6 @@ func (w *world) waiting(args ...string) []string {
 // group is a part of what "asctl group list" prints.
 type group struct {
 	Name                     string
-	Exclusive                bool
 	DesiredCapacity, MaxSize int
 	SharedVolumes            []string
 	Counts                   struct{ Initial, Pending, Terminating int }

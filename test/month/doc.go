@@ -22,8 +22,10 @@
 //   - Docker Compose has left the volume on a host that is silent, and a warning has named that host.
 //   - The path has no named volume, and the service has scaled ever since its image declares it.
 //
-// A refusal breaks no promise. The user does what it advises, or undoes the edit. known_faults_test.go lists what AS
-// does not keep yet.
+// An apply during a volume's move is repeated after the move, and only then judged by P3 and P4.
+//
+// A refusal breaks no promise. The user does what it advises, or undoes the edit. Advice to confirm a loss or a
+// rename is followed only after an edit, never after a slip.
 //
 // # Failures
 //

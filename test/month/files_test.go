@@ -85,6 +85,9 @@ func (p project) firstKeys(s service) mapping {
 	if s.replicas != 1 {
 		keys.at("deploy")["replicas"] = s.replicas
 	}
+	if s.startsFirst {
+		keys.at("deploy")["update_config"] = "{order: start-first}"
+	}
 	if s.exposes {
 		keys["expose"] = "[8080]"
 	}
@@ -105,7 +108,7 @@ func (p project) firstKeys(s service) mapping {
 
 // files returns the contents of the project's directory, by name.
 func (p project) files() map[string]string {
-	first := "name: " + p.name + "\nservices:\n"
+	first := "name: " + p.name + p.suffix + "\nservices:\n"
 	second := "services:\n"
 	volumes := mapping{"uploads": "{}"}
 	for _, s := range p.services {

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -30,13 +29,16 @@ func TestMain(m *testing.M) {
 	if signal.Ignored(os.Interrupt) { // as in a background job; asctl would inherit that
 		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	}
+	// Docker starts its own large program for each container and each copied file. That takes a third less CPU with
+	// fewer garbage collections, and asctl gains, too.
+	os.Setenv("GOGC", "400")
 	m.Run()
 }
 
 // TestAFewDaysKeepThePromises has a seed with a small project, a drain, a deploy and a move.
 func TestAFewDaysKeepThePromises(t *testing.T) {
 	tier.Real(t)
-	runSeed(t, 60, 3)
+	runSeed(t, 16778, 3)
 }
 
 func TestMonthsKeepThePromises(t *testing.T) {
@@ -74,6 +76,7 @@ type month struct {
 
 	data   ledger
 	routes map[string]route // by host name
+	moved  groupID          // whose volume the user has moved last, until that has ended
 	// isNested is set while a step runs in the middle of another.
 	isNested bool
 }
@@ -105,18 +108,8 @@ func runSeed(t *testing.T, seed uint64, steps int) {
 }
 
 // check waits until the cluster is idle, and checks the promises that hold at all times.
-func (m *month) check() { m.checkApplied(project{}) }
-
-// checkApplied is check after a successful apply of the project.
-func (m *month) checkApplied(p project) {
+func (m *month) check() {
 	groups := m.settle()
-	for id, g := range groups {
-		isApplied := slices.ContainsFunc(p.services, func(s service) bool { return p.group(s) == id })
-		if isApplied || knowsImages.isChecked() {
-			g.Exclusive = g.MaxSize == 1 // it has to be, if its image declares a VOLUME
-			groups[id] = g
-		}
-	}
 	running := m.containers()
 	m.checkData(running, groups)
 	m.checkVisitors(running)

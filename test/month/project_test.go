@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // The paths at which services have data.
@@ -29,8 +30,9 @@ type service struct {
 	isTask     bool
 	isMistyped bool // its command is one word
 
-	replicas int
-	maxSize  int // in x-as, unless it is 0
+	replicas    int
+	maxSize     int // in x-as, unless it is 0
+	startsFirst bool
 
 	exposes    bool
 	peer       string // the service whose URL it has in a variable
@@ -46,17 +48,32 @@ type service struct {
 // project is a directory with Compose files, and the flags with which the user applies them.
 type project struct {
 	name     string
+	suffix   string // follows the name in the file, after a rename
 	dir      string
 	services []service
 	// With renameFlag, which is -p or -n, it goes to the namespace alias.
 	renameFlag, alias string
 	// extraFlags are added to those of the services.
 	extraFlags []string
+	// hostPrefix makes it a copy, which gets host names of its own by flags.
+	hostPrefix     string
+	renameFrom     string
+	removesOrphans bool
 
 	forgetsFile, forgetsFlags, lacksEnv bool
 }
 
 func (p project) namespace() string { return cmp.Or(p.alias, p.name) }
+
+// wasCalled reports whether a name in a file is one of this project's, and not another project's.
+func (p project) wasCalled(name string) bool { return strings.HasPrefix(name, p.name) }
+
+func (p project) hostnameOf(s service) string {
+	if s.hostname == "" {
+		return ""
+	}
+	return p.hostPrefix + s.hostname
+}
 
 func (p project) group(s service) groupID { return groupID{p.namespace(), s.name} }
 
@@ -84,9 +101,16 @@ func (p project) command(verb string, flags ...string) []string {
 		args = append(args, p.renameFlag, p.alias)
 	}
 	for _, s := range p.services {
-		if s.hasHostnameIn(inFlag) && !p.forgetsFlags {
-			args = append(args, "--hostname", s.name+"="+s.hostname+":8080")
+		needsFlag := s.hasHostnameIn(inFlag) || p.hostnameOf(s) != s.hostname
+		if needsFlag && !p.forgetsFlags {
+			args = append(args, "--hostname", s.name+"="+p.hostnameOf(s)+":8080")
 		}
+	}
+	if verb == "apply" && p.removesOrphans {
+		args = append(args, "--remove-orphans")
+	}
+	if verb == "apply" && p.renameFrom != "" {
+		args = append(args, "--rename-from", p.renameFrom)
 	}
 	return slices.Concat(args, p.extraFlags, flags)
 }
@@ -117,18 +141,20 @@ func (m *month) drawProject(name string, size int) project {
 		}
 		p.services = append(p.services, s)
 	}
+	p.removesOrphans = m.oneIn(2) && m.applyHasFlag("--remove-orphans")
 	return p
 }
 
 func (m *month) drawService(p project, name string) service {
 	s := service{
-		name:       name,
-		image:      image{tag: "1", volume: pick(m, "", "", dataPath), exposes: m.oneIn(2)},
-		replicas:   pick(m, 1, 1, 1, 1, 2),
-		exposes:    m.oneIn(2),
-		hostnameIn: pick(m, inFirstFile, inFirstFile, inSecondFile, inFlag),
-		shares:     m.oneIn(5),
-		volumesIn:  pick(m, inFirstFile, inSecondFile),
+		name:        name,
+		image:       image{tag: "1", volume: pick(m, "", "", dataPath), exposes: m.oneIn(2)},
+		replicas:    pick(m, 1, 1, 1, 1, 2),
+		exposes:     m.oneIn(2),
+		hostnameIn:  pick(m, inFirstFile, inFirstFile, inSecondFile, inFlag),
+		shares:      m.oneIn(5),
+		volumesIn:   pick(m, inFirstFile, inSecondFile),
+		startsFirst: m.oneIn(4),
 	}
 	if m.oneIn(3) {
 		s.volume = name + "data"

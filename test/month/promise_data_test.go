@@ -67,14 +67,14 @@ func (m *month) checkPath(c container, at string, g group) {
 	default:
 		m.checkMarkers(c, at, last.volume, found)
 	}
-	if isKept || now.request.isPromised(g) {
+	if isKept || now.request.isPromised() {
 		m.markPlace(c, here, now)
 	}
 }
 
 // isPromised reports whether what a container writes at the path has to last.
-func (r request) isPromised(g group) bool {
-	keepsDeclared := r.isDeclared && g.Exclusive
+func (r request) isPromised() bool {
+	keepsDeclared := r.isDeclared && !r.scales
 	return r.named != "" || keepsDeclared
 }
 

@@ -8,33 +8,27 @@ import (
 // refusalCodes are the exit codes of asctl for wrong usage, a missing resource, a conflict and a lack of rights.
 var refusalCodes = []int{2, 3, 4, 5}
 
-var (
-	changeLine    = regexp.MustCompile(`(?m)^\S+/\S+ (created|updated|deleted|deployed again)`)
-	uncheckedLine = regexp.MustCompile(`not (be )?check`)
-)
-
-func (m *month) dryRun(p project) result {
-	if !appliesOnce.isChecked() {
-		return result{}
-	}
-	return m.query(p.command("apply", "--dry-run")...)
-}
+var changeLine = regexp.MustCompile(`(?m)^\S+/\S+ (created|updated|deleted|deployed again)`)
 
 func (m *month) checkDryRun(p project, dryRun, applied result) {
-	isForetold := dryRun.failed() || uncheckedLine.MatchString(dryRun.output)
+	isForetold := dryRun.failed() || dryRun.says("note: not checked:")
 	isRefused := slices.Contains(refusalCodes, applied.code) || applied.says("(INVALID_ARGUMENT)")
-	if appliesOnce.isChecked() && isRefused && !isForetold {
-		m.remark("before that apply:")
-		m.show(p.command("apply", "--dry-run"), dryRun)
-		m.broken(appliesOnce, "apply refuses in step %d what its dry run has accepted", m.step)
+	var fault string
+	switch {
+	case isRefused && !isForetold:
+		fault = "refuses what its dry run has accepted"
+	case isRefused && dryRun.failed() && changeLine.MatchString(applied.output):
+		fault = "changes something before a refusal that its dry run knows"
+	default:
+		return
 	}
+	m.remark("before that apply:")
+	m.show(p.command("apply", "--dry-run"), dryRun)
+	m.broken(appliesOnce, "the apply of step %d %s", m.step, fault)
 }
 
 // checkSecondApply follows an apply that has succeeded.
 func (m *month) checkSecondApply(p project) {
-	if !appliesOnce.isChecked() {
-		return
-	}
 	if diff := m.query(p.command("diff")...); diff.failed() {
 		m.show(p.command("diff"), diff)
 		m.broken(appliesOnce, "diff exits with %d after the apply of step %d", diff.code, m.step)

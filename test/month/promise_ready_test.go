@@ -11,9 +11,6 @@ const readyLag = 5 * time.Second
 
 // checkReady follows an "apply --wait" that has succeeded.
 func (m *month) checkReady(p project) {
-	if !isReady.isChecked() {
-		return
-	}
 	var faults []string
 	within(readyLag, func() bool {
 		faults = nil
@@ -22,6 +19,11 @@ func (m *month) checkReady(p project) {
 			fault := m.whyNotReady(p, s, running)
 			if fault != "" {
 				faults = append(faults, fault)
+			}
+		}
+		for _, c := range running {
+			if p.removesOrphans && p.hasLeft(c) {
+				faults = append(faults, fmt.Sprintf("%s is not in the files, and still runs", c.groupID))
 			}
 		}
 		return len(faults) == 0
@@ -51,10 +53,9 @@ func (m *month) whyNotReady(p project, s service, running []container) string {
 	if s.replicas == 0 {
 		return ""
 	}
-	isComplete := !p.forgetsFile && !p.forgetsFlags
-	if isComplete && m.routes[s.hostname].belongsTo(p) {
-		if _, ok := m.visit(s.hostname); !ok {
-			return s.hostname + " does not respond"
+	if hostname := p.hostnameOf(s); m.routes[hostname].belongsTo(p) {
+		if _, ok := m.visit(hostname); !ok {
+			return hostname + " does not respond"
 		}
 	}
 	for _, caller := range callers(running) {
@@ -66,6 +67,12 @@ func (m *month) whyNotReady(p project, s service, running []container) string {
 		}
 	}
 	return ""
+}
+
+// hasLeft reports whether a container is of a service that the project no longer has.
+func (p project) hasLeft(c container) bool {
+	isInFiles := slices.ContainsFunc(p.services, func(s service) bool { return s.name == c.service })
+	return c.namespace == p.namespace() && c.project == p.name && !isInFiles
 }
 
 // namesPortOf reports whether the files or the image tell the port of a service.

@@ -4,15 +4,13 @@ import "slices"
 
 // checkRecovery follows the death of a host. The containers are those from before.
 func (m *month) checkRecovery(dead *host, before []container) {
-	if !recovers.isChecked() {
-		return
-	}
-	if !within(patientWait/2, func() bool { return m.countsAs(dead, "LOST") }) {
+	if !within(2*briefWait, func() bool { return m.countsAs(dead, "LOST") }) {
 		m.asctl("host", "lost", dead.fullName(), "--yes")
 	}
+	groups := m.groups()
 	down := slices.DeleteFunc(slices.Clone(before), func(c container) bool {
 		hasData := c.env["MOUNTS"] != "" || len(m.data.volumesOf(c.groupID)) > 0
-		return hasData || c.host != dead
+		return hasData || c.host != dead || groups[c.groupID].DesiredCapacity == 0
 	})
 	within(*waitTimeout, func() bool {
 		running := m.containers()

@@ -15,9 +15,6 @@ func (w *world) checkOutput(args []string, r result) {
 }
 
 func (w *world) checkText(what, text string) {
-	if !hidesSecrets.isChecked() {
-		return
-	}
 	for line := range strings.Lines(text) {
 		if strings.Contains(line, password) || strings.Contains(line, token) {
 			w.remark("%s has: %s", what, line)
@@ -29,9 +26,6 @@ func (w *world) checkText(what, text string) {
 
 // checkDiagnoses searches the alerts, and the output of the commands that a step need not have run.
 func (m *month) checkDiagnoses(p project) {
-	if !hidesSecrets.isChecked() {
-		return
-	}
 	m.enter(p)
 	m.query(p.command("convert")...)
 	m.query("doctor", "-A")

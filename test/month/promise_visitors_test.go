@@ -23,10 +23,11 @@ func (r route) allows(i identity) bool {
 // claimRoutes allows the services of a project that is about to be applied.
 func (m *month) claimRoutes(p project) {
 	for _, s := range p.services {
-		r, isTaken := m.routes[s.hostname]
+		hostname := p.hostnameOf(s)
+		r, isTaken := m.routes[hostname]
 		isForeign := isTaken && !r.belongsTo(p)
-		if s.hostname != "" && !isForeign {
-			m.routes[s.hostname] = route{p.name, p.namespace(), append(r.services, s.name)}
+		if hostname != "" && !isForeign {
+			m.routes[hostname] = route{p.name, p.namespace(), append(r.services, s.name)}
 		}
 	}
 }
@@ -42,9 +43,6 @@ func (m *month) dropRoutes(p project) {
 }
 
 func (m *month) checkVisitors(running []container) {
-	if !leadsVisitors.isChecked() {
-		return
-	}
 	for hostname, r := range m.routes {
 		for range 2 * len(running) {
 			got, ok := m.visit(hostname)

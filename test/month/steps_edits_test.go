@@ -22,6 +22,8 @@ func edits() []step {
 		{"an image that gains or loses EXPOSE", 1, edit(toggleExpose)},
 		{"other replicas", 6, edit(changeReplicas)},
 		{"scaling by x-as", 2, edit(toggleScaling)},
+		{"start-first or stop-first", 2, edit(func(_ *month, _ *project, s *service) { s.startsFirst = !s.startsFirst })},
+		{"a renamed project", 1, edit(renameProject)},
 		{"a new service or task", 2, edit(addService)},
 		{"a renamed service", 2, edit(func(m *month, _ *project, s *service) { s.name = m.fresh("app") })},
 		{"a removed service", 1, edit(removeService)},
@@ -38,7 +40,7 @@ func edits() []step {
 func edit(c change) func(*month) bool {
 	return func(m *month) bool {
 		edited := m.edited(c)
-		if slices.Equal(edited.services, m.project.services) {
+		if slices.Equal(edited.services, m.project.services) && edited.suffix == m.project.suffix {
 			return false
 		}
 		m.deploy(edited)
@@ -124,6 +126,13 @@ func toggleScaling(_ *month, _ *project, s *service) {
 		return
 	}
 	s.maxSize = s.replicas + 1
+}
+
+// renameProject changes the name in the file. A flag keeps the project in its namespace.
+func renameProject(m *month, p *project, _ *service) {
+	p.suffix = m.fresh("-v")
+	p.renameFlag = pick(m, "-n", "-p")
+	p.alias = p.namespace()
 }
 
 func addService(m *month, p *project, _ *service) {

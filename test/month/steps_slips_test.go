@@ -56,12 +56,11 @@ func applyCopy(m *month) bool {
 	staging := m.project.clone()
 	staging.renameFlag = "-p"
 	staging.alias = "staging"
-	staging.forgetsFlags = true
-	for _, s := range staging.services {
-		if s.hostname != "" {
-			staging.extraFlags = append(staging.extraFlags, "--hostname", s.name+"=staging."+s.hostname+":8080")
-		}
+	if m.oneIn(3) {
+		m.applyOnce(staging)
+		m.remark("the user notices that the copy needs host names of its own")
 	}
+	staging.hostPrefix = "staging."
 	m.apply(staging)
 	m.meanwhile(commands(), accidents())
 	m.remove(staging)
@@ -73,14 +72,33 @@ func applySecondProject(m *month) bool {
 	blog.renameFlag = "-n"
 	blog.alias = pick(m, "prod", m.project.namespace())
 	if blog.namespace() == m.project.namespace() {
-		m.slip(blog)
-		m.dropRoutes(blog)
+		m.intrude(blog)
 		return true
 	}
 	m.apply(blog)
 	m.meanwhile(commands(), accidents())
 	m.remove(blog)
 	return true
+}
+
+// intrude applies another project to the namespace of the user's, and deletes it again. Neither may touch the user's.
+func (m *month) intrude(other project) {
+	before := m.groups()
+	m.applyOnce(other)
+	running := m.containers()
+	m.remark("the user notices the slip")
+	m.remove(other)
+	m.dropRoutes(other)
+	after := m.groups()
+	for _, s := range m.project.servers() {
+		g := m.project.group(s)
+		isReplaced := slices.ContainsFunc(containersOf(g, running), func(c container) bool { return c.project == other.name })
+		isTaken := isReplaced || after[g].Name == ""
+		if isTaken && before[g].Name != "" {
+			m.broken(leadsVisitors, "project %s has replaced or deleted %s of project %s", other.name, g, m.project.name)
+		}
+	}
+	m.apply(m.project)
 }
 
 func interruptApply(m *month) bool {

@@ -25,6 +25,7 @@ func moveVolume(m *month) bool {
 	from := v.host
 	to := m.hosts[(slices.Index(m.hosts, from)+pick(m, 1, 2))%len(m.hosts)]
 	args := []string{"volume", "move", v.name, "--host", to.name, "-n", g.namespace, "--yes"}
+	m.moved = g
 	if !m.isNested && m.oneIn(3) {
 		m.asctl(args...)
 		if m.oneIn(3) {
@@ -40,6 +41,18 @@ func moveVolume(m *month) bool {
 		m.deleteCopy(g.namespace, v, from)
 	}
 	return true
+}
+
+func (m *month) isMoving() bool {
+	if m.moved == (groupID{}) {
+		return false
+	}
+	r := m.query("activity", "list", m.moved.service, "-n", m.moved.namespace, "--status", "IN_PROGRESS")
+	if r.says("MOVE_VOLUME") {
+		return true
+	}
+	m.moved = groupID{}
+	return false
 }
 
 // deleteCopy deletes what a move has left on a host. No marker may go with it.

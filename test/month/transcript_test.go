@@ -9,6 +9,17 @@ import (
 	"time"
 )
 
+type promise string
+
+const (
+	keepsData     promise = "P1 (data)"
+	leadsVisitors promise = "P2 (visitors)"
+	isReady       promise = "P3 (ready)"
+	appliesOnce   promise = "P4 (one apply)"
+	recovers      promise = "P5 (recovery)"
+	hidesSecrets  promise = "P6 (secrets)"
+)
+
 // transcript is the record of a run that a person can follow.
 type transcript struct {
 	*testing.T
