@@ -66,6 +66,10 @@ func timedLog(r *pb.StreamInstanceLogsRequest, log string) *pb.StreamInstanceLog
 
 // startLogs runs `instance logs` until ctx ends.
 func startLogs(ctx context.Context, t *testing.T, f *fake, args ...string) (out, err *lockedBuffer, code chan int) {
+	return startCommand(ctx, t, f, append([]string{"instance", "logs"}, args...))
+}
+
+func startCommand(ctx context.Context, t *testing.T, f *fake, args []string) (out, err *lockedBuffer, code chan int) {
 	listener := bufconn.Listen(1 << 20)
 	f.serve(t, listener)
 	out, err, code = &lockedBuffer{}, &lockedBuffer{}, make(chan int, 1)
@@ -74,7 +78,7 @@ func startLogs(ctx context.Context, t *testing.T, f *fake, args ...string) (out,
 		Width: func() int { return 80 }, Now: func() time.Time { return now },
 		Dial: func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) },
 	}
-	go func() { code <- command.Run(ctx, a, append([]string{"instance", "logs"}, args...)) }()
+	go func() { code <- command.Run(ctx, a, args) }()
 	return out, err, code
 }
 

@@ -44,7 +44,7 @@ const examples = `  asctl apply -f web.yaml            create or update what the
 func Run(ctx context.Context, a *app.App, args []string) int {
 	defer a.Close()
 	root := New(a)
-	root.SetArgs(protectNegatives(root, args))
+	root.SetArgs(expandFileFlags(root, protectNegatives(root, args)))
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)

@@ -30,19 +30,20 @@ const (
 	logsInterval = time.Second
 )
 
-// groupLogs prints the output of a group's instances, each line with the instance's id.
+// groupLogs prints the output of the instances of groups, each line with the instance's id.
 type groupLogs struct {
 	*call
-	group   string
+	sources *logSources
 	view    *logView
 	request *pb.StreamInstanceLogsRequest // without a name
 	ended   time.Time                     // instances that ended before it are left out
+	absent  []string                      // the groups that did not exist at the last listing
 
 	output sync.Mutex // for Out and Err
 }
 
-func printGroupLogs(ctx context.Context, c *call, group string, view *logView) error {
-	g := &groupLogs{call: c, group: group, view: view, request: c.request.(*pb.StreamInstanceLogsRequest)}
+func printGroupLogs(ctx context.Context, c *call, sources *logSources, view *logView) error {
+	g := &groupLogs{call: c, sources: sources, view: view, request: c.request.(*pb.StreamInstanceLogsRequest)}
 	g.ended = cmp.Or(view.until, c.Now()).Add(-endedWithin)
 	if g.request.SinceTime != nil {
 		g.ended = g.request.SinceTime.AsTime()
@@ -52,19 +53,15 @@ func printGroupLogs(ctx context.Context, c *call, group string, view *logView) e
 		ctx, cancel = context.WithTimeout(ctx, c.Flags.Timeout)
 		defer cancel()
 	}
-	instances, err := g.list(ctx)
+	instances, err := g.list(ctx, sources.isProject())
 	if err != nil {
 		return err
 	}
-	older := 0
-	isOfAnyTime := g.request.SinceTime == nil && view.until.IsZero()
-	for isOfAnyTime && older+endedShown < len(instances) && !isLive(instances[older+endedShown]) {
-		older++
-	}
+	shown, older := g.splitOlder(instances)
 	if g.request.Follow {
-		err = g.follow(ctx, instances[older:], instances[:older])
+		err = g.follow(ctx, shown, older)
 	} else {
-		err = g.printAll(ctx, instances[older:])
+		err = g.printAll(ctx, shown)
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return app.Exit{Code: app.ExitTimedOut}
@@ -74,14 +71,59 @@ func printGroupLogs(ctx context.Context, c *call, group string, view *logView) e
 
 func isLive(i *pb.Instance) bool { return i.State != pb.Instance_TERMINATED }
 
-// list returns the instances that have ended, in that order, and then the others, the oldest first.
-func (g *groupLogs) list(ctx context.Context) ([]*pb.Instance, error) {
+// splitOlder sets apart the listed instances that ended before the last endedShown of their group.
+func (g *groupLogs) splitOlder(instances []*pb.Instance) (shown, older []*pb.Instance) {
+	if g.request.SinceTime != nil || !g.view.until.IsZero() {
+		return instances, nil
+	}
+	ended := map[string]int{}
+	for _, i := range slices.Backward(instances) {
+		group, _ := resource.SplitName(i.Name)
+		if !isLive(i) {
+			ended[group]++
+		}
+		if ended[group] > endedShown {
+			older = append(older, i)
+		} else {
+			shown = append(shown, i)
+		}
+	}
+	slices.Reverse(shown)
+	return shown, older
+}
+
+// list returns the instances of one group after the other. With skipsAbsent, it is enough that one group exists.
+func (g *groupLogs) list(ctx context.Context, skipsAbsent bool) (all []*pb.Instance, _ error) {
+	var absent []string
+	for _, group := range g.sources.groups {
+		instances, err := g.listGroup(ctx, group)
+		maySkip := skipsAbsent && len(absent)+1 < len(g.sources.groups)
+		switch {
+		case err == nil:
+			all = append(all, instances...)
+		case maySkip && status.Code(err) == codes.NotFound:
+			absent = append(absent, group)
+		default:
+			return nil, err
+		}
+	}
+	for _, group := range absent {
+		if !slices.Contains(g.absent, group) {
+			g.note("group %s does not exist", resource.ShortName(group))
+		}
+	}
+	g.absent = absent
+	return all, nil
+}
+
+// listGroup returns the instances that have ended, in that order, and then the others, the oldest first.
+func (g *groupLogs) listGroup(ctx context.Context, group string) ([]*pb.Instance, error) {
 	conn, err := g.Connect()
 	if err != nil {
 		return nil, err
 	}
 	filter := fmt.Sprintf("state != DETACHED AND (state != TERMINATED OR update_time >= %q)", g.ended.UTC().Format(time.RFC3339))
-	_, items, err := resource.Instances.List(ctx, conn, resource.Query{Parent: g.group, Filter: filter, IncludeFinal: true}, 0)
+	_, items, err := resource.Instances.List(ctx, conn, resource.Query{Parent: group, Filter: filter, IncludeFinal: true}, 0)
 	var ended, live []*pb.Instance
 	for _, m := range items {
 		if i := m.(*pb.Instance); isLive(i) {
@@ -117,7 +159,11 @@ func (g *groupLogs) printAll(ctx context.Context, instances []*pb.Instance) erro
 	}
 	switch len(instances) {
 	case 0:
-		g.Note("group %s has no instances", resource.ShortName(g.group))
+		for _, group := range g.sources.groups {
+			if !slices.Contains(g.absent, group) {
+				g.Note("group %s has no instances", resource.ShortName(group))
+			}
+		}
 	case len(missing):
 		return missing[0]
 	}
@@ -127,10 +173,9 @@ func (g *groupLogs) printAll(ctx context.Context, instances []*pb.Instance) erro
 // write prints a line with the id of its instance.
 func (g *groupLogs) write(instance string, line logLine) error {
 	g.view.warnOfMissingTimes(line, g.note)
-	_, id := resource.SplitName(instance)
 	g.output.Lock()
 	defer g.output.Unlock()
-	return g.WriteLog(id + "  " + g.view.format(line))
+	return g.WriteLog(g.sources.label(instance) + "  " + g.view.format(line))
 }
 
 // print prints the log of an instance, and returns its last line, or nil if it has none.
@@ -211,7 +256,7 @@ func (g *groupLogs) follow(ctx context.Context, instances, older []*pb.Instance)
 		request = &pb.StreamInstanceLogsRequest{Follow: true, SinceTime: g.request.SinceTime} // new instances from their start
 		err := client.Sleep(ctx, logsInterval)
 		if err == nil {
-			instances, err = g.list(ctx)
+			instances, err = g.list(ctx, true)
 		}
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,21 +23,26 @@ import (
 
 func logsVerb() verb {
 	var tail int32
-	var group, since, until string
+	var since, until string
+	var sources logSources
 	var view logView
 	return verb{
-		name: "logs", short: "Print what an instance, or all instances of a group, wrote to standard output and error",
+		name: "logs", short: "Print what an instance, some groups or a Compose project wrote to standard output and error",
 		long: `Output is also kept for some time after the instance has ended. For a group, each line begins with the id of its
 instance. The last five instances that ended within an hour are included; with --since, all that ended since then.
 
 Only containers have a time for each line, so that a group's lines are merged by time. Other machines are printed one
-after the other, and --since may print older lines, too.`,
+after the other, and --since may print older lines, too.
+
+Before a name that ends in .yaml, .yml or .json, -f means --filename. The arguments are then services; without any, all
+services are printed. With a file or several groups, each line begins with GROUP/INSTANCE.`,
 		examples: []string{
 			"instance logs web/i-0123456789abcdef0 --tail 20", "instance logs web --since 10m -f",
-			"instance logs web --since 9h --until 8h --timestamps",
+			"instance logs web --since 9h --until 8h --timestamps", "instance logs web worker",
+			"instance logs -f compose.yaml --follow",
 		},
 		request: &pb.StreamInstanceLogsRequest{},
-		args:    []argument{groupOrInstance(&group)},
+		args:    []argument{sources.argument()},
 		setup: func(c *call) {
 			flags := c.command.Flags()
 			flags.BoolP("follow", "f", false, "go on with new output until the instance is gone; for a group, also with new instances")
@@ -44,6 +50,7 @@ after the other, and --since may print older lines, too.`,
 			flags.StringVar(&since, "since", "", "leave out what was written before this `time`, such as 10m (ago) or 2026-01-31T18:00:00Z")
 			flags.StringVar(&until, "until", "", "leave out what was written after this `time`; --tail then counts back from it")
 			flags.BoolVar(&view.showsTimes, "timestamps", false, "print the time of each line, in UTC")
+			sources.addFlags(c)
 		},
 		check: func(c *call) (err error) {
 			r := c.request.(*pb.StreamInstanceLogsRequest)
@@ -60,11 +67,14 @@ after the other, and --since may print older lines, too.`,
 			if until != "" && err == nil {
 				view.until, err = parseUntil(until, r, c.Now())
 			}
-			return err
+			return cmp.Or(sources.check(c), err)
 		},
 		run: func(ctx context.Context, c *call) error {
-			if group != "" {
-				return printGroupLogs(ctx, c, group, &view)
+			if err := sources.readProject(ctx, c); err != nil {
+				return err
+			}
+			if len(sources.groups) > 0 {
+				return printGroupLogs(ctx, c, &sources, &view)
 			}
 			if view.needsTimes() {
 				return printLogLines(ctx, c, &view)
