@@ -15,6 +15,7 @@ type Executor interface {
 // ExecOptions are a command and its streams.
 type ExecOptions struct {
 	Command        []string
+	User           string // USER or USER:GROUP; empty: that of the machine's program
 	Terminal       bool
 	Rows, Columns  uint
 	Stdout, Stderr io.Writer

@@ -48,6 +48,11 @@ func (w *world) execRunsCommands() {
 	b.wantExit(b.shell("true", "--dry-run"), 125, "--dry-run")
 	b.wantExit(b.shell("sleep 100", "--timeout", "300ms"), 124, "")
 	b.wantExit(b.shell("sleep 0.2; tty", "-t"), 0, "/dev/pts/")
+	b.wantExit(b.shell("id", "--user", "1234:56"), 0, "uid=1234 gid=56")
+	b.wantExit(b.shell("mkdir -p /etc; echo app:x:70:71::/: >/etc/passwd"), 0, "")
+	b.wantExit(b.shell("id", "-u", "app"), 0, "uid=70(app) gid=71")
+	b.wantExit(b.shell("id", "-u", "stranger"), 125, "stranger")
+	b.wantExit(b.shell("id", "-u", "app:strangers", "-t"), 125, "strangers")
 	unread := b.shell("sleep 0.2; echo enough")
 	unread.Stdin = rand.Reader
 	b.wantExit(unread, 0, "enough")

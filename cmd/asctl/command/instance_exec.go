@@ -37,6 +37,8 @@ func execVerb() verb {
 			x.first = c.request.(*pb.ExecInstanceRequest)
 			c.command.Flags().BoolVarP(&x.interactive, "interactive", "i", true, "pass on standard input")
 			c.command.Flags().BoolVarP(&x.first.Terminal, "tty", "t", false, "give the command a terminal")
+			c.command.Flags().StringVarP(&x.first.User, "user", "u", "",
+				"run the command as `USER[:GROUP]`, by name or number (default: the container's user)")
 		},
 	}
 }
@@ -49,7 +51,28 @@ func (x *execution) readCommand(c *call, words []string) error {
 	return nil
 }
 
+// execUserLevel is the state level from which every node knows the user of a command.
+const execUserLevel = 5
+
+// checkUser refuses --user if a node might ignore it, and run the command as the container's user.
+func (x *execution) checkUser(ctx context.Context, c *call) error {
+	if x.first.User == "" {
+		return nil
+	}
+	cluster, err := c.Call(ctx, "GetClusterStatus", &pb.GetClusterStatusRequest{})
+	if err != nil {
+		return err
+	}
+	if cluster.(*pb.ClusterStatus).StateLevel < execUserLevel {
+		return errors.New("--user needs a newer cluster: upgrade all nodes, then run `asctl cluster finalize-upgrade`")
+	}
+	return nil
+}
+
 func (x *execution) run(ctx context.Context, c *call) error {
+	if err := x.checkUser(ctx, c); err != nil {
+		return err
+	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	if x.first.Terminal && x.interactive && c.InTerminal {

@@ -20,6 +20,7 @@ type Exec func(context.Context, *autoscaling.Instance, ExecOptions) (int32, erro
 // ExecOptions mirrors providers.ExecOptions.
 type ExecOptions struct {
 	Command        []string
+	User           string
 	Terminal       bool
 	Rows, Columns  uint
 	Stdout, Stderr io.Writer
@@ -51,7 +52,7 @@ func (s instanceService) ExecInstance(stream pb.InstanceService_ExecInstanceServ
 	_ = stream.Send(&pb.ExecInstanceResponse{Instance: rpc.CallOf(ctx).Resource}) // a failure ends ctx
 	code, err := s.exec(ctx, i.(*autoscaling.Instance), ExecOptions{
 		Command: first.Command, Terminal: first.Terminal, Rows: uint(first.Rows), Columns: uint(first.Columns),
-		Stdout: execOutput{stream, false}, Stderr: execOutput{stream, true},
+		User: first.User, Stdout: execOutput{stream, false}, Stderr: execOutput{stream, true},
 		Input: func(stdin io.Writer, resize func(rows, columns uint)) {
 			var err error
 			for req := first; err == nil; req, err = stream.Recv() {

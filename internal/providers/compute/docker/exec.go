@@ -1,10 +1,11 @@
 package docker
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"io"
+	"regexp"
+	"strings"
 	"sync"
 	"time"
 
@@ -23,6 +24,11 @@ const (
 	exitCheckInterval    = 400 * time.Millisecond
 	chunkSize, maxChunks = 32 << 10, 256
 )
+
+const runtimeFailure = "OCI runtime exec failed: "
+
+// failedStart matches what the engine says of a command that it could not start.
+var failedStart = regexp.MustCompile(`(?s)(` + runtimeFailure + `|unable to find (user|group) |uids and gids must ).*`)
 
 // session is a command that the engine has started.
 type session struct {
@@ -45,7 +51,7 @@ func (e *engine) exec(ctx context.Context, instance string, o providers.ExecOpti
 	}
 	created, err := e.client().ExecCreate(starting, h.container.ID, client.ExecCreateOptions{
 		Cmd: o.Command, AttachStdin: true, AttachStdout: true, AttachStderr: true, DetachKeys: detachKeys,
-		TTY: o.Terminal, ConsoleSize: client.ConsoleSize{Height: o.Rows, Width: o.Columns},
+		TTY: o.Terminal, ConsoleSize: client.ConsoleSize{Height: o.Rows, Width: o.Columns}, User: o.User,
 	})
 	if err != nil {
 		return 0, e.failed(err, "run a command in %s", instance)
@@ -80,9 +86,9 @@ func (s session) inspect(ctx context.Context, timeout time.Duration) (client.Exe
 func (s session) wait(ctx context.Context, o providers.ExecOptions) (_ int32, err error) {
 	_, _ = s.conn.Reader.Peek(1) // the engine reports a failed start as output
 	first, _ := s.conn.Reader.Peek(s.conn.Reader.Buffered())
-	if _, why, found := bytes.Cut(first, []byte("OCI runtime exec failed: ")); found {
+	if why := failedStart.Find(first); why != nil {
 		if state, err := s.inspect(ctx, outputTimeout); err == nil && state.PID == 0 {
-			return 0, cannotStart(string(why))
+			return 0, cannotStart(strings.TrimPrefix(string(why), runtimeFailure))
 		}
 	}
 	output := s.readAhead(ctx)
