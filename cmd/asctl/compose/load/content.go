@@ -69,12 +69,18 @@ func (r *reader) readContents(in *translate.Input) {
 	for _, secret := range project.Secrets {
 		r.secretFiles[secret.File] = true
 	}
+	var secretFiles []fs.FileInfo
+	for name := range r.secretFiles {
+		if info, err := os.Stat(name); err == nil {
+			secretFiles = append(secretFiles, info)
+		}
+	}
 	in.Contents = map[string]*translate.Content{}
 	read := func(at translate.Position, name string) {
-		if name == "" || in.Contents[name] != nil {
+		if name == "" || in.Contents[name] != nil || r.isStopped {
 			return
 		}
-		in.Contents[name] = r.readContent(name)
+		in.Contents[name] = r.readContent(name, secretFiles)
 		if !isInside(project.WorkingDir, name) && in.Contents[name].Fault == "" {
 			r.warn(at, "%s is outside the project's directory, and is copied into the cluster", r.redactValues(r.shown(name)))
 		}
@@ -93,6 +99,7 @@ func (r *reader) readContents(in *translate.Input) {
 		for _, use := range service.Secrets {
 			read(in.Origin.Position("secrets", use.Source, "file"), project.Secrets[use.Source].File)
 		}
+		r.spendFiles(in, service)
 	}
 }
 
@@ -104,10 +111,10 @@ func isInside(directory, name string) bool {
 	return errors.Join(directoryErr, nameErr, err) == nil && filepath.IsLocal(relative)
 }
 
-func (r *reader) readContent(name string) *translate.Content {
+func (r *reader) readContent(name string, secretFiles []fs.FileInfo) *translate.Content {
 	content := &translate.Content{Name: r.shown(name)}
 	info, err := os.Stat(name)
-	c := &copier{secretFiles: r.secretFiles, root: name}
+	c := &copier{secretFiles: secretFiles, root: name}
 	switch {
 	case err != nil:
 		err = fileError(err)
@@ -132,7 +139,7 @@ const maxEntries = 256
 
 // copier reads a file or a small directory. It gives up as soon as that turns out to be data.
 type copier struct {
-	secretFiles    map[string]bool
+	secretFiles    []fs.FileInfo
 	root           string
 	files          []translate.File
 	entries, bytes int
@@ -196,10 +203,5 @@ func (c *copier) file(relative string) error {
 }
 
 func (c *copier) isSecret(info fs.FileInfo) bool {
-	for name := range c.secretFiles {
-		if other, err := os.Stat(name); err == nil && os.SameFile(info, other) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.secretFiles, func(other fs.FileInfo) bool { return os.SameFile(info, other) })
 }

@@ -75,7 +75,7 @@ func (r *reader) refuseSyntax(at translate.Position, content []byte, err error) 
 	case bytes.Contains(content, []byte("\n\t")):
 		message += " (the file is indented with tabs, and YAML needs spaces)"
 	case bytes.Contains(content, []byte("\u00a0")):
-		message += " (the file has a no-break space, which is not a space in YAML)"
+		message += noBreakHint
 	}
 	r.refuse(at, "this is not valid YAML: %s", message)
 }

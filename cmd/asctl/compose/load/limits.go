@@ -26,10 +26,17 @@ const (
 	// resetsPerVisit of those take as long as the validation.
 	maxVisits      = 1_000_000
 	resetsPerVisit = 10
+	// Each service gets a copy of its variables, bound files, configs and secrets. maxCopiedBytes is what 128 services
+	// can have in files. maxCopies is more than maxServices can have in one namespace.
+	maxCopiedBytes = 128 * translate.MaxFileBytes
+	maxCopies      = 150_000
+	// The translation has the exact limits of a service, which are lower. These keep it quick.
+	maxServiceVariables = 1000
+	maxServiceFiles     = 8 * translate.MaxFiles
 )
 
 // cost is what reading takes.
-type cost struct{ documents, values, bytes, ports, resets, visits int }
+type cost struct{ documents, values, bytes, ports, resets, visits, copies, copiedBytes int }
 
 // spend reports whether reading may go on.
 func (r *reader) spend(at translate.Position, c cost) bool {
@@ -39,6 +46,8 @@ func (r *reader) spend(at translate.Position, c cost) bool {
 	r.spent.ports += c.ports
 	r.spent.resets += c.resets
 	r.spent.visits += c.visits
+	r.spent.copies += c.copies
+	r.spent.copiedBytes += c.copiedBytes
 	switch {
 	case r.spent.documents > maxDocuments:
 		r.stop(at, "the project reads more than %d files and documents: include fewer", maxDocuments)
@@ -50,6 +59,11 @@ func (r *reader) spend(at translate.Position, c cost) bool {
 		r.stop(at, "the project has more than %d ports: shorten its ranges", maxPorts)
 	case r.spent.visits > maxVisits:
 		r.stop(at, "the project is too large for its number of files, !reset and !override: repeat less")
+	case r.spent.copies > maxCopies:
+		r.stop(at, "the services together get more than %d variables and files: give each only its own", maxCopies)
+	case r.spent.copiedBytes > maxCopiedBytes:
+		r.stop(at, "the services together get more than %d MiB in variables, bound files, configs and secrets: "+
+			"put what many of them share into the image", maxCopiedBytes>>20)
 	}
 	return !r.isStopped
 }

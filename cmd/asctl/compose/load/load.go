@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/compose-spec/compose-go/v2/consts"
 	"github.com/compose-spec/compose-go/v2/loader"
@@ -93,6 +94,9 @@ func Load(ctx context.Context, o Options) (*translate.Input, error) {
 	r.noteUnset(in)
 	r.resolveEnvironments(in)
 	r.readContents(in)
+	if r.isStopped {
+		dropCopies(in.Project)
+	}
 	in.Problems = r.problems
 	in.Warnings = r.warnings
 	return in, nil
@@ -128,17 +132,21 @@ func (r *reader) projectName(o Options, top scope, files []types.ConfigFile) str
 		}
 		return name
 	}
-	name := ""
+	written := ""
 	for _, f := range files {
 		for _, d := range r.documents[f.Filename] {
 			if node := child(d.root, "name"); node != nil {
-				name = cmp.Or(r.index(node, d.at(node), d, top, "").Value, name)
+				written = cmp.Or(r.index(node, d.at(node), d, top, "").Value, written)
 			}
 		}
 	}
-	name = cmp.Or(loader.NormalizeProjectName(name), loader.NormalizeProjectName(filepath.Base(top.directory)))
+	at := translate.Position{File: r.shown(files[0].Filename)}
+	name := cmp.Or(loader.NormalizeProjectName(written), loader.NormalizeProjectName(filepath.Base(top.directory)))
 	if name == "" {
-		r.refuse(translate.Position{File: r.shown(files[0].Filename)}, "the project has no name: give it one with -p")
+		r.refuse(at, "the project has no name: give it one with -p")
+	}
+	if strings.ContainsFunc(written, func(c rune) bool { return c > unicode.MaxASCII }) {
+		r.warn(at, "the project is named %s: as in Compose, name keeps only a-z, digits, - and _", name)
 	}
 	return name
 }

@@ -114,6 +114,11 @@ func TestLoopsAndUnreadableFilesAreRefused(t *testing.T) {
 		},
 		"carriage return alone":   {{"compose.yaml": web(""), ".env": "A=1\rB=2\r"}},
 		"write the value as text": {{"compose.yaml": "include: [!!binary L2Rldi96ZXJv]\n", "L2Rldi96ZXJv": web("")}},
+		"no-break space": {
+			{"compose.yaml": web("environment:\n      A:\u00a0b")},
+			{"compose.yaml": web("expose:\n      -\u00a080")},
+			{"compose.yaml": web("\u00a0user: app")},
+		},
 		"no remote files": {
 			{"compose.yaml": "include: ['oci://registry.example.com/a']\n"},
 			{"compose.yaml": web("extends: {file: 'https://example.com/a.yaml', service: web}")},
@@ -284,6 +289,20 @@ func TestCredentialsInCommandsAreMasked(t *testing.T) {
 		s := p.Services[0]
 		if !strings.Contains(s.Configuration.String(), canary) || !slices.Equal(s.CommandVariables, []string{"DB_PASSWORD"}) {
 			t.Errorf("%s: the configuration lacks the value, or the variables are %v", keys, s.CommandVariables)
+		}
+	}
+}
+
+func TestANameThatLosesLettersGetsAWarning(t *testing.T) {
+	for name, want := range map[string]string{"Café": "caf", "Cafe\u0301": "cafe", "Магазин": "app", "Shop": ""} {
+		file := File{"app/compose.yaml", []byte(web("") + "name: " + name)}
+		in, err := Load(t.Context(), Options{Files: []File{file}, Directory: t.TempDir()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, rest, _ := strings.Cut(strings.Join(in.Warnings, "\n"), "the project is named ")
+		if got, _, _ := strings.Cut(rest, ":"); got != want {
+			t.Errorf("%s: the warnings are %q, want the name %q", name, in.Warnings, want)
 		}
 	}
 }

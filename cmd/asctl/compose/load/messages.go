@@ -72,8 +72,17 @@ func (r *reader) explain(err error, origin *translate.Origin) {
 	if at.Line == 0 {
 		at = locateValue(message, origin.Find("services"), at)
 	}
-	r.refuse(at, "%.*s", maxMessage, strings.Join(strings.Fields(r.redactWords(message)), " "))
+	hint := ""
+	if slices.ContainsFunc(r.texts, misplacedNoBreak.MatchString) {
+		hint = noBreakHint
+	}
+	r.refuse(at, "%.*s%s", maxMessage, strings.Join(strings.Fields(r.redactWords(message)), " "), hint)
 }
+
+const noBreakHint = " (the file has a no-break space, which is not a space in YAML)"
+
+// misplacedNoBreak matches one in an indentation, or after a key or a dash. That may be valid YAML of another shape.
+var misplacedNoBreak = regexp.MustCompile(`(?m)^[ -]*([\w.-]+:)?\x{a0}`)
 
 // serviceKeys returns the keys that Compose allows in a service.
 func serviceKeys() (keys []string) {

@@ -114,7 +114,9 @@ func (r *reader) includedVariables(entry *translate.Origin, outer scope, directo
 		file := envFile{path: filepath.Join(directory, ".env"), namedAt: entry.At, isOptional: true}
 		r.readVariables(file, own, outer.variables.Resolve)
 	}
-	maps.Copy(own, outer.variables)
+	if r.spend(entry.At, cost{visits: len(outer.variables)}) {
+		maps.Copy(own, outer.variables)
+	}
 	return own
 }
 

@@ -69,6 +69,7 @@ func (r *reader) resolveEnvironments(in *translate.Input) {
 		}
 		service.Environment = all.ToMappingWithEquals().OverrideBy(own)
 		project.Services[name] = service
+		r.spendVariables(in.Origin.Position("services", name, "env_file"), service)
 	}
 }
 
