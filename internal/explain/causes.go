@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/phrase"
 )
 
 // cause is a failure in words for a person, with what helps against it.
@@ -30,10 +31,10 @@ type causeRow struct {
 }
 
 var (
-	foreignImage = regexp.MustCompile(`^the image is for \S+, but host \S+ is (\w+)`)
+	foreignImage = regexp.MustCompile(`^` + phrase.Pattern(phrase.ForeignImage, 1))
 	anything     = regexp.MustCompile(``)
 	refused      = regexp.MustCompile(`connection (refused|reset)|EOF$`)
-	answered     = regexp.MustCompile(`GET \S+ answered (\d)(\d\d)`)
+	answered     = regexp.MustCompile(phrase.Pattern(phrase.Answered, 0) + `(\d)(\d\d)`)
 )
 
 // causeTable is the one place where advice follows from an error. The first row that matches counts. Each origin ends
@@ -46,14 +47,15 @@ var causeTable = []causeRow{
 	{class: "host", like: note.HostIsLost(""), word: lostHost},
 	{class: "host", like: note.HostIsSilent(""), word: lostHost},
 
-	{class: "secret", pattern: regexp.MustCompile(`secret (\S+) must be USER:PASSWORD`), word: malformedLogin},
-	{class: "image", pattern: regexp.MustCompile(`image \S+ is not built for (\w+)`), word: wrongArchitecture},
-	{class: "image", pattern: regexp.MustCompile(`host (\S+): (?:pull|look up) (\S+): (.*)`), word: failedPull},
+	{class: "secret", pattern: regexp.MustCompile(phrase.Pattern(phrase.MalformedLogin, 1)), word: malformedLogin},
+	{class: "image", pattern: regexp.MustCompile(phrase.Pattern(phrase.NotBuiltFor, 1)), word: wrongArchitecture},
+	{class: "image", pattern: regexp.MustCompile(phrase.Pattern(phrase.PullFailed, 2) + `(.*)`), word: failedPull},
+	{class: "image", pattern: regexp.MustCompile(phrase.Pattern(phrase.LookupFailed, 2) + `(.*)`), word: failedPull},
 	{class: "command", pattern: cannotExecute, word: wrongCommand},
 	{class: "provider", pattern: anything, word: otherError},
 
 	{class: "image", origin: fromProgram, pattern: foreignImage, word: wrongArchitecture},
-	{class: "memory", origin: fromProgram, pattern: regexp.MustCompile(`; out of memory`), word: outOfMemory},
+	{class: "memory", origin: fromProgram, pattern: regexp.MustCompile(phrase.OutOfMemory), word: outOfMemory},
 	{class: "command", origin: fromProgram, pattern: cannotExecute, word: wrongCommand},
 	{class: "exit", origin: fromProgram, pattern: regexp.MustCompile(`^exit status 137|^signal: killed`), word: killed},
 	{class: "exit", origin: fromProgram, pattern: regexp.MustCompile(`^exit status (\d+)(.*)`), word: exited},
@@ -61,7 +63,7 @@ var causeTable = []causeRow{
 
 	{class: "check", origin: fromCheck, pattern: answered, word: wrongStatus},
 	{class: "check", origin: fromCheck, pattern: refused, word: closedPort},
-	{class: "check", origin: fromCheck, pattern: regexp.MustCompile(`no answer within`), word: slowCheck},
+	{class: "check", origin: fromCheck, pattern: regexp.MustCompile(phrase.NoAnswer), word: slowCheck},
 	{class: "check", origin: fromCheck, pattern: anything, word: otherCheck},
 	{class: "check", origin: fromMachineCheck, pattern: anything, word: otherCheck},
 }
@@ -191,7 +193,7 @@ func lostHost(f failure, values []string) cause {
 // The ways in which engines report why a pull has failed. They have no codes for that.
 var (
 	deniedPull  = regexp.MustCompile(`(?i)denied|unauthorized|forbidden|auth\w* (credentials|required)`)
-	unknownPull = regexp.MustCompile(`(?i)not found|(manifest|name) unknown|does not have it|no matching manifest`)
+	unknownPull = regexp.MustCompile(`(?i)not found|(manifest|name) unknown|no matching manifest|` + phrase.UnknownImage)
 )
 
 var pullNoise = strings.NewReplacer(
@@ -206,7 +208,7 @@ func failedPull(f failure, values []string) cause {
 		command:  f.updateCommand("--image", "IMAGE"),
 	}
 	switch {
-	case strings.HasPrefix(why, "rate limit"):
+	case strings.HasPrefix(why, phrase.RateLimit):
 		c.advice = "log in to the registry, which raises its limit: put USER:PASSWORD in the secret that " +
 			"`imagePullSecret` names, or in `registries` of the provider on each node; or wait"
 		c.command = f.describeCommand()
@@ -251,7 +253,7 @@ func otherError(f failure, _ []string) cause {
 
 func outOfMemory(f failure, _ []string) cause {
 	limit := int(f.template.MemoryMiB)
-	if limit == 0 || strings.Contains(f.text, "the host ran out") {
+	if limit == 0 || strings.Contains(f.text, phrase.HostRanOut) {
 		return cause{
 			sentence: "the program was killed because its host ran out of memory",
 			advice:   "give the host more memory, or set `memoryMib` in each configuration on it",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -82,7 +83,7 @@ func failureOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 			f.origin = fromCheck
 		}
 	}
-	f.text, f.output, _ = strings.Cut(f.note.String(), "; last output: ")
+	f.text, f.output, _ = strings.Cut(f.note.String(), phrase.LastOutput)
 	if ports := f.checkedPorts(); len(ports) == 1 {
 		f.port = ports[0]
 	}

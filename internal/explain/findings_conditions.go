@@ -10,6 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -210,7 +211,7 @@ func (f *finder) targetFailure(g *autoscaling.Group) *failure {
 // adviseOnProvider proposes to give the machines up only if the provider has lost its data.
 func adviseOnProvider(found *Finding, c autoscaling.Condition) {
 	forget := asctl("default", "provider", "forget-machines", c.Reason)
-	if strings.Contains(found.Problem, forget) {
+	if strings.Contains(found.Problem, phrase.OtherStore) {
 		found.Advice = "put the provider's data back; only if its machines are permanently lost, say so"
 		found.Command = forget
 		return

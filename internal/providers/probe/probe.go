@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/autoscaling/text"
 )
 
@@ -85,7 +86,7 @@ func reacts(ctx context.Context, address string, timeout time.Duration, send fun
 }
 
 // ErrTimeout is in the error of a check that took longer than its timeout.
-var ErrTimeout = errors.New("no answer")
+var ErrTimeout = errors.New(phrase.NoAnswer)
 
 const userAgent = "as-health-check"
 
@@ -187,7 +188,7 @@ func (r Request) send(ctx context.Context, address string) error {
 	case got.redirects():
 		return ErrRedirected
 	case got.code < http.StatusOK || got.code >= http.StatusBadRequest:
-		return fmt.Errorf("GET %s answered %s", r.Path, text.Short(got.status, maxStatusBytes))
+		return fmt.Errorf(phrase.Answered+"%s", r.Path, text.Short(got.status, maxStatusBytes))
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -32,7 +33,7 @@ var variantGuess = regexp.MustCompile(`no matching manifest for \S+ in the manif
 // lacksVariant returns the error of a pull that noVariant matches. Its class lets the launch move to another host.
 func (e *engine) lacksVariant(image string) error {
 	architecture := cmp.Or(e.knownFacts().architecture, "its CPU")
-	failure := providers.Errorf(providers.OutOfCapacity, "host %s: image %s is not built for %s", e.host, image, architecture)
+	failure := providers.Errorf(providers.OutOfCapacity, "host %s: "+phrase.NotBuiltFor, e.host, image, architecture)
 	failure.Err = providers.ErrWrongArchitecture
 	return failure
 }
@@ -54,7 +55,7 @@ func (e *engine) addMismatch(ctx context.Context, c *container.InspectResponse, 
 		return
 	}
 	m.WrongArchitecture = true
-	m.Message = fmt.Sprintf("the image is for %s, but host %s is %s: %s", image.Architecture, e.host, host, m.Message)
+	m.Message = fmt.Sprintf(phrase.ForeignImage, image.Architecture, e.host, host) + m.Message
 	if isJob(c.Config.Labels) { // it is not repeated on another host
 		m.Message += "; choose hosts by " + autoscaling.ArchitectureLabel + " in hostSelector"
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
 
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -146,14 +147,14 @@ func whyEnded(c *container.InspectResponse) string {
 	}
 	if c.State.OOMKilled {
 		if c.State.ExitCode == exitKilled {
-			why += "; out of memory"
+			why += phrase.OutOfMemory
 		} else { // the engine also sets it for a container that has outlived the kill
 			why += "; one of its processes had run out of memory"
 		}
 		if limit := c.HostConfig.Memory >> 20; limit > 0 {
 			why += fmt.Sprintf(": its limit is %d MiB", limit)
 		} else {
-			why += ": the host ran out, as it has no memoryMib"
+			why += phrase.HostRanOut + ", as it has no memoryMib"
 		}
 	} else if c.State.ExitCode == exitKilled && c.State.Status == container.StateExited {
 		why += "; " + providers.UnknownKill

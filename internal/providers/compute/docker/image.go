@@ -10,11 +10,12 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/providers"
 )
 
 // errUnknownImage is the cause of a pull's error if the registry has responded that it lacks the image.
-var errUnknownImage = errors.New("the registry does not have it")
+var errUnknownImage = errors.New(phrase.UnknownImage)
 
 // unknownImage matches the ways in which engines report that. Their code is the same for a rejected login.
 var unknownImage = regexp.MustCompile(`(?i)manifest unknown|name unknown|manifest for .* not found|sha256:\w+:? not found`)
@@ -50,7 +51,7 @@ func (e *engine) pullImage(ctx context.Context, spec providers.MachineSpec, stal
 		late.RetryAfter = time.Second
 		return "", late
 	case pulling.Err() != nil:
-		return "", providers.Errorf(providers.Failed, "host %s: pull %s: no progress for %s", e.host, image, stall)
+		return "", providers.Errorf(providers.Failed, phrase.PullFailed+"no progress for %s", e.host, image, stall)
 	case notSent(err):
 		return "", e.failed(err, "pull %s", image)
 	}
@@ -59,10 +60,10 @@ func (e *engine) pullImage(ctx context.Context, spec providers.MachineSpec, stal
 	case noVariant.MatchString(err.Error()):
 		return "", e.lacksVariant(image)
 	case isByDigest(image) && unknownImage.MatchString(err.Error()):
-		return "", providers.Errorf(providers.Failed, "host %s: pull %s: %w: %s",
+		return "", providers.Errorf(providers.Failed, phrase.PullFailed+"%w: %s",
 			e.host, image, errUnknownImage, login.explain(err))
 	}
-	return "", providers.Errorf(providers.Failed, "host %s: pull %s: %s", e.host, image, login.explain(err))
+	return "", providers.Errorf(providers.Failed, phrase.PullFailed+"%s", e.host, image, login.explain(err))
 }
 
 // awaitPull returns when the pull has ended. It calls progress for each message that differs from the last one about its

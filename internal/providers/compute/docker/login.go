@@ -9,6 +9,7 @@ import (
 	"github.com/moby/moby/api/pkg/authconfig"
 	"github.com/moby/moby/api/types/registry"
 
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -29,7 +30,7 @@ func (e *engine) loginFor(spec providers.MachineSpec) (login, error) {
 	if s := spec.PullSecret; s != nil {
 		id := path.Base(s.Name)
 		if !strings.Contains(s.Value, ":") {
-			return login{}, invalid("imagePullSecret: secret %s must be USER:PASSWORD: run `asctl secret set %[1]s`", id)
+			return login{}, invalid("imagePullSecret: "+phrase.MalformedLogin+": run `asctl secret set %[1]s`", id)
 		}
 		text := strings.TrimSpace(strings.TrimPrefix(s.Value, "\ufeff")) // as editors save files
 		return newLogin(domain, text, "check USER:PASSWORD in imagePullSecret "+id+", which wins over the provider's registries")
@@ -68,9 +69,9 @@ func (l login) explain(err error) string {
 	cause := quotedName.ReplaceAllString(err.Error(), "")
 	switch isLimited := rateLimit.MatchString(cause); {
 	case isLimited && l.header == "":
-		return "rate limit (log in to raise it: " + l.advice + "): " + message
+		return phrase.RateLimit + " (log in to raise it: " + l.advice + "): " + message
 	case isLimited:
-		return "rate limit (of the account that is logged in): " + message
+		return phrase.RateLimit + " (of the account that is logged in): " + message
 	}
 	if rejection.MatchString(cause) {
 		return "denied (" + l.advice + "): " + message

@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/providers/compute/lastwords"
 )
 
@@ -154,5 +155,5 @@ func lastOutput(text string) string {
 	if quoted == "" {
 		return ""
 	}
-	return fmt.Sprintf("; last output: %q", quoted)
+	return fmt.Sprintf(phrase.LastOutput+"%q", quoted)
 }

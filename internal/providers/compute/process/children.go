@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -108,7 +109,7 @@ func (p *Provider) lastOutput(instance string) string {
 	if last == "" {
 		return ""
 	}
-	return fmt.Sprintf("; last output: %q", last) + addressHint(last)
+	return fmt.Sprintf(phrase.LastOutput+"%q", last) + addressHint(last)
 }
 
 // awaitReaped waits until the end of a process is recorded, if this node must reap it.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/process/cgroup"
 )
@@ -77,9 +78,9 @@ func outOfMemory(kills *providers.MemoryKills) string {
 	case kills == nil:
 		return ""
 	case kills.LimitMiB == 0:
-		return "; out of memory: the host ran out"
+		return phrase.OutOfMemory + phrase.HostRanOut
 	}
-	return fmt.Sprintf("; out of memory: its limit is %d MiB", kills.LimitMiB)
+	return fmt.Sprintf(phrase.OutOfMemory+": its limit is %d MiB", kills.LimitMiB)
 }
 
 // sweepGroups removes the control groups of instances that are gone. A group stays while a process that was released is

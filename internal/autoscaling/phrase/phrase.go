@@ -1,0 +1,45 @@
+// Package phrase has the parts of providers' messages from which explanations derive their advice.
+//
+// A provider reports text, because plugins and other programs write some of it, and because secrets are masked in it.
+// So these parts stand in for codes: the writer and the reader use the same constant. Records keep the text, so a
+// phrase never changes, and a new wording is a new phrase.
+package phrase
+
+import (
+	"regexp"
+	"strings"
+)
+
+// Why a machine has ended.
+const (
+	LastOutput   = "; last output: "
+	OutOfMemory  = "; out of memory"
+	HostRanOut   = ": the host ran out"
+	ForeignImage = "the image is for %s, but host %s is %s: "
+)
+
+// Why an image cannot be had.
+const (
+	PullFailed     = "host %s: pull %s: "
+	LookupFailed   = "host %s: look up %s: "
+	NotBuiltFor    = "image %s is not built for %s"
+	MalformedLogin = "secret %s must be USER:PASSWORD"
+	RateLimit      = "rate limit"
+	UnknownImage   = "the registry does not have it"
+)
+
+// Why a health check fails.
+const (
+	Answered = "GET %s answered "
+	NoAnswer = "no answer"
+)
+
+// OtherStore is what a provider that has lost its data responds from.
+const OtherStore = "another or empty store"
+
+// Pattern returns a regular expression for the phrase. Each value is one word, and only the last ones are captured.
+func Pattern(phrase string, captured int) string {
+	pattern := regexp.QuoteMeta(phrase)
+	pattern = strings.Replace(pattern, "%s", `\S+`, strings.Count(pattern, "%s")-captured)
+	return strings.ReplaceAll(pattern, "%s", `(\S*\w)`)
+}
