@@ -26,6 +26,8 @@ type JobSpec struct {
 	InInstance bool `cbor:"3,keyasint,omitempty" level:"4"`
 	// OwnCommand runs what an instance of the version would run. Command is then empty.
 	OwnCommand bool `cbor:"4,keyasint,omitempty" level:"4"`
+	// EachChange runs a preDeploy job also for a version that has passed it before.
+	EachChange bool `cbor:"5,keyasint,omitempty" level:"5"`
 }
 
 // TimeoutOrDefault returns how long the command may run.
@@ -39,6 +41,13 @@ func ValidateJob(prefix string, s *JobSpec) error {
 	if s.OwnCommand {
 		return FieldErrorf(prefix+"own_command", "is only for rollout.pre_deploy: set command instead")
 	}
+	if s.EachChange {
+		return FieldErrorf(prefix+"each_change", "is only for rollout.pre_deploy")
+	}
+	return checkJobCommand(prefix, s)
+}
+
+func checkJobCommand(prefix string, s *JobSpec) error {
 	if len(s.Command) == 0 || s.Command[0] == "" {
 		return FieldErrorf(prefix+"command", "is required")
 	}
@@ -129,6 +138,9 @@ type PreDeployStatus struct {
 	Job InstanceID `cbor:"2,keyasint,omitempty"`
 	// Failure is why the group's deploy has stopped at that job. No other one starts before the next refresh.
 	Failure note.Note `cbor:"3,keyasint,omitempty"`
+	// Stale is set for a job with EachChange from a restore of the state until the next refresh, which runs the job.
+	// Another version may have run since the backup.
+	Stale bool `cbor:"4,keyasint,omitempty" level:"5"`
 }
 
 // PreDeploy returns the job that runs before each deploy, or nil.
@@ -139,24 +151,31 @@ func (g *GroupSpec) PreDeploy() *JobSpec {
 	return g.Rollout.PreDeploy
 }
 
+// RepeatsPreDeploy reports whether the group has a preDeploy job with EachChange.
+func (g *GroupSpec) RepeatsPreDeploy() bool { return g.PreDeploy() != nil && g.PreDeploy().EachChange }
+
 // NeedsPreDeploy reports whether nothing of the version with this digest may start before a job has succeeded.
 func (g *Group) NeedsPreDeploy(digest string) bool {
 	return g.PreDeploy() != nil && !slices.Contains(g.PreDeploys.Passed, digest)
 }
 
 func checkPreDeploy(g *GroupSpec) error {
-	if g.PreDeploy() != nil && !g.RefreshesOnChange() {
+	job := g.PreDeploy()
+	if job == nil {
+		return nil
+	}
+	if !g.RefreshesOnChange() {
 		return FieldErrorf("rollout.pre_deploy", "needs rollout.on_change REFRESH")
 	}
-	if g.PreDeploy() != nil && g.PreDeploy().InInstance {
+	if job.InInstance {
 		return FieldErrorf("rollout.pre_deploy.in_instance",
 			"must not be set: the job runs before the new version has an instance")
 	}
-	if job := g.PreDeploy(); job != nil && job.OwnCommand {
+	if job.OwnCommand {
 		if len(job.Command) > 0 {
 			return FieldErrorf("rollout.pre_deploy.command", "must not be set together with own_command")
 		}
 		return checkRange("rollout.pre_deploy.timeout", job.Timeout, 0, MaxJobTimeout)
 	}
-	return ValidateJob("rollout.pre_deploy.", g.PreDeploy())
+	return checkJobCommand("rollout.pre_deploy.", job)
 }

@@ -13,4 +13,5 @@ func TestOwnCommandTakesThePlaceOfAPreDeployCommand(t *testing.T) {
 	refused(t, with(JobSpec{OwnCommand: true, Command: []string{"x"}}), "rollout.pre_deploy.command")
 	refused(t, with(JobSpec{OwnCommand: true, Timeout: MaxJobTimeout + 1}), "rollout.pre_deploy.timeout")
 	refused(t, ValidateJob("job.", &JobSpec{OwnCommand: true}), "job.own_command")
+	refused(t, ValidateJob("job.", &JobSpec{Command: []string{"x"}, EachChange: true}), "job.each_change")
 }

@@ -40,6 +40,9 @@ func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscal
 			f.Target.Digest == named.Digest && f.All == req.All && f.Fast == req.Fast {
 			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d to %s is running already", f.ID, f.Target)
 		}
+		if g.PreDeploys.Stale {
+			lifecycle.RepeatPreDeploy(tx.Reader, g, named.Digest)
+		}
 		if !startRefresh(tx, g, named, lifecycle.ConfigurationOf(tx.Reader, g), req.All, req.Fast) {
 			return autoscaling.Errorf(autoscaling.NoChange,
 				"all instances of group %s have the content of %s; a refresh with all replaces them nevertheless",

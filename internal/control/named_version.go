@@ -58,6 +58,9 @@ func followNamedVersion(tx *fsm.Tx, g *autoscaling.Group, before groupVersions) 
 	named, _ := lifecycle.NamedVersion(tx.Reader, g)
 	changed := (named == nil) != (before.named == nil) || named != nil && named.Digest != before.named.Digest
 	starts := named != nil && g.RefreshesOnChange() && (changed || !before.onChange)
+	if starts && changed {
+		lifecycle.RepeatPreDeploy(tx.Reader, g, named.Digest)
+	}
 	switch f := g.Refresh; {
 	case !changed && !starts, starts && f.Advances() && f.Target.Digest == named.Digest:
 	case starts && startRefresh(tx, g, named, cmp.Or(before.launch, named), false, rollsBackTo(f, named)):

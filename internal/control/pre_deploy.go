@@ -13,6 +13,9 @@ import (
 
 // checkGroupJobs checks the group's preDeploy if it changes, and all its commands if they get another configuration.
 func (o Operations) checkGroupJobs(tx *fsm.Tx, g *autoscaling.Group, old *autoscaling.GroupSpec) error {
+	if err := needLevel(tx.Reader, 5, "each_change"); err != nil && g.RepeatsPreDeploy() {
+		return err
+	}
 	hasJobs := g.PreDeploy() != nil
 	changed := hasJobs && !reflect.DeepEqual(g.PreDeploy(), old.PreDeploy())
 	for t := range tx.ScheduledTasks(g.UID) {
@@ -29,6 +32,7 @@ func (o Operations) checkGroupJobs(tx *fsm.Tx, g *autoscaling.Group, old *autosc
 // followPreDeploy exempts the versions that have served from a preDeploy that the group gets now. A version that was
 // rolled back, or whose launches fail, may have lacked just that job. g is the caller's own copy.
 func followPreDeploy(r fsm.Reader, was, g *autoscaling.Group) {
+	g.PreDeploys.Stale = g.PreDeploys.Stale && g.RepeatsPreDeploy()
 	if g.PreDeploy() == nil {
 		g.PreDeploys.Failure = ""
 	}

@@ -74,6 +74,32 @@ func PassPreDeploy(g *autoscaling.Group, digest string) {
 	g.PreDeploys.Passed = passed
 }
 
+// RepeatPreDeploy has a job with EachChange run again before the version with the digest launches. A version that
+// instances still run is exempt: the group has never left it, and must be able to replace them. g is the caller's own
+// copy.
+func RepeatPreDeploy(r fsm.Reader, g *autoscaling.Group, digest string) {
+	g.PreDeploys.Stale = false
+	if !g.RepeatsPreDeploy() || runsContent(r, g, digest) {
+		return
+	}
+	var others []string
+	for _, passed := range g.PreDeploys.Passed {
+		if passed != digest {
+			others = append(others, passed)
+		}
+	}
+	g.PreDeploys.Passed = others
+}
+
+// DoubtPreDeploy marks a task of a restored state as stale. It starts no job: the version in the backup may be older
+// than the data.
+func DoubtPreDeploy(tx *fsm.Tx, group autoscaling.UID) {
+	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
+		g.PreDeploys.Stale = g.RepeatsPreDeploy() && g.Desired == 0
+		return g.PreDeploys.Stale
+	})
+}
+
 // concludePreDeploy lets the deploy go on, or stops it, when its job gets its result.
 func concludePreDeploy(tx *fsm.Tx, j *autoscaling.Instance) {
 	g := *tx.Group(j.Group)

@@ -48,6 +48,7 @@ func holdRecords(d *fsm.Draft, why note.Note) {
 				tx.PutGroup(&c)
 			}
 			lifecycle.DoubtJobs(tx, g.UID)
+			lifecycle.DoubtPreDeploy(tx, g.UID)
 		}
 		for t := range tx.NotificationTargets("") {
 			dropDeliveries(tx, t.UID)

@@ -165,7 +165,7 @@ func jobSpecMessage(s *autoscaling.JobSpec) *pb.JobSpec {
 	if s == nil {
 		return nil
 	}
-	m := &pb.JobSpec{Command: s.Command, InInstance: s.InInstance, OwnCommand: s.OwnCommand}
+	m := &pb.JobSpec{Command: s.Command, InInstance: s.InInstance, OwnCommand: s.OwnCommand, EachChange: s.EachChange}
 	if s.Timeout != 0 {
 		m.Timeout = duration(s.Timeout)
 	}
@@ -177,6 +177,7 @@ func preDeployMessage(r fsm.Reader, g *autoscaling.Group) *pb.Group_PreDeploySta
 		return nil
 	}
 	m := &pb.Group_PreDeployStatus{Job: string(g.PreDeploys.Job), Failure: g.PreDeploys.Failure.String()}
+	m.Stale = g.PreDeploys.Stale
 	m.BlocksLaunches = m.Failure != "" && lifecycle.PreDeployBarrier(r, g) != nil
 	if lifecycle.PendingPreDeploy(r, g) != nil && lifecycle.DescribeLaunchHold(g) == "" {
 		m.WaitReason = lifecycle.DescribePreDeployWait(r, g).String()
