@@ -47,7 +47,9 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 		e.AddObjection(g, s.objection(v.Reader, g))
 	}
 	e.HideGroups(rpc.CallOf(ctx).Sees)
-	return explanationMessage(e, now), nil
+	m := explanationMessage(e, now)
+	m.Readiness = &pb.Readiness{Doubts: convertAll(explain.Doubts(v.Reader, g, now), doubtMessage)}
+	return m, nil
 }
 
 func (s decisionService) ExplainInstance(ctx context.Context, req *pb.ExplainInstanceRequest) (*pb.Explanation, error) {

@@ -22,6 +22,12 @@ func explanationMessage(e explain.Explanation, now autoscaling.Time) *pb.Explana
 	}
 }
 
+func doubtMessage(d explain.Doubt) *pb.Readiness_Doubt {
+	return &pb.Readiness_Doubt{
+		Code: d.Code, Reason: d.Reason, Advice: d.Advice, Command: d.Command, Instance: string(d.Instance),
+	}
+}
+
 // findingMessage shows a problem.
 func findingMessage(f explain.Finding) *pb.Finding {
 	return &pb.Finding{

@@ -12,7 +12,8 @@ func TestExplanationsAndFindingsShowEverythingThatIsSaid(t *testing.T) {
 		Resource: web, Summary: "s", Overview: []string{"o"}, Advice: "a", Command: "c",
 		Statements: []explain.Statement{{Topic: explain.Next, Text: "t", Time: 3, Links: []explain.Link{{Kind: "rule", Name: "n", ARI: "a"}}}},
 	}, 7)
-	wantFull(t, e)
+	wantFull(t, e, "readiness") // only groups have it
+	wantFull(t, doubtMessage(explain.Doubt{Code: "C", Reason: "r", Advice: "a", Command: "c", Instance: "i"}))
 	wantFull(t, e.GetStatements()[0])
 	wantFull(t, e.GetStatements()[0].GetLinks()[0])
 	f := findingMessage(explain.Finding{

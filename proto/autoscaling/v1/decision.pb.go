@@ -89,7 +89,7 @@ func (x Statement_Topic) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Statement_Topic.Descriptor instead.
 func (Statement_Topic) EnumDescriptor() ([]byte, []int) {
-	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{1, 0}
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{2, 0}
 }
 
 type Finding_Severity int32
@@ -144,7 +144,7 @@ func (x Finding_Severity) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Finding_Severity.Descriptor instead.
 func (Finding_Severity) EnumDescriptor() ([]byte, []int) {
-	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{2, 0}
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{3, 0}
 }
 
 // Sentences that explain a resource.
@@ -164,7 +164,9 @@ type Explanation struct {
 	// What to check or change about that cause. Empty if nothing is wrong, or if there is no advice.
 	Advice string `protobuf:"bytes,6,opt,name=advice,proto3" json:"advice,omitempty"`
 	// The command that helps with that cause. Empty if there is none.
-	Command       string `protobuf:"bytes,7,opt,name=command,proto3" json:"command,omitempty"`
+	Command string `protobuf:"bytes,7,opt,name=command,proto3" json:"command,omitempty"`
+	// Only for a group.
+	Readiness     *Readiness `protobuf:"bytes,8,opt,name=readiness,proto3" json:"readiness,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -248,6 +250,59 @@ func (x *Explanation) GetCommand() string {
 	return ""
 }
 
+func (x *Explanation) GetReadiness() *Readiness {
+	if x != nil {
+		return x.Readiness
+	}
+	return nil
+}
+
+// What speaks against calling a group ready, for programs that wait for it.
+type Readiness struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The most serious one first.
+	Doubts        []*Readiness_Doubt `protobuf:"bytes,1,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Readiness) Reset() {
+	*x = Readiness{}
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Readiness) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Readiness) ProtoMessage() {}
+
+func (x *Readiness) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Readiness.ProtoReflect.Descriptor instead.
+func (*Readiness) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Readiness) GetDoubts() []*Readiness_Doubt {
+	if x != nil {
+		return x.Doubts
+	}
+	return nil
+}
+
 // One sentence, with links to the resources that it names.
 type Statement struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -262,7 +317,7 @@ type Statement struct {
 
 func (x *Statement) Reset() {
 	*x = Statement{}
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -274,7 +329,7 @@ func (x *Statement) String() string {
 func (*Statement) ProtoMessage() {}
 
 func (x *Statement) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -287,7 +342,7 @@ func (x *Statement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Statement.ProtoReflect.Descriptor instead.
 func (*Statement) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{1}
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Statement) GetTopic() Statement_Topic {
@@ -351,7 +406,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -363,7 +418,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -376,7 +431,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Finding) GetKind() string {
@@ -468,7 +523,7 @@ type ExplainGroupRequest struct {
 
 func (x *ExplainGroupRequest) Reset() {
 	*x = ExplainGroupRequest{}
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -480,7 +535,7 @@ func (x *ExplainGroupRequest) String() string {
 func (*ExplainGroupRequest) ProtoMessage() {}
 
 func (x *ExplainGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -493,7 +548,7 @@ func (x *ExplainGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainGroupRequest.ProtoReflect.Descriptor instead.
 func (*ExplainGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ExplainGroupRequest) GetName() string {
@@ -522,7 +577,7 @@ type ExplainInstanceRequest struct {
 
 func (x *ExplainInstanceRequest) Reset() {
 	*x = ExplainInstanceRequest{}
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -534,7 +589,7 @@ func (x *ExplainInstanceRequest) String() string {
 func (*ExplainInstanceRequest) ProtoMessage() {}
 
 func (x *ExplainInstanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -547,7 +602,7 @@ func (x *ExplainInstanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainInstanceRequest.ProtoReflect.Descriptor instead.
 func (*ExplainInstanceRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ExplainInstanceRequest) GetName() string {
@@ -588,7 +643,7 @@ type ListFindingsRequest struct {
 
 func (x *ListFindingsRequest) Reset() {
 	*x = ListFindingsRequest{}
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -600,7 +655,7 @@ func (x *ListFindingsRequest) String() string {
 func (*ListFindingsRequest) ProtoMessage() {}
 
 func (x *ListFindingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -613,7 +668,7 @@ func (x *ListFindingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFindingsRequest.ProtoReflect.Descriptor instead.
 func (*ListFindingsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListFindingsRequest) GetParent() string {
@@ -685,7 +740,7 @@ type ListFindingsResponse struct {
 
 func (x *ListFindingsResponse) Reset() {
 	*x = ListFindingsResponse{}
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -697,7 +752,7 @@ func (x *ListFindingsResponse) String() string {
 func (*ListFindingsResponse) ProtoMessage() {}
 
 func (x *ListFindingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -710,7 +765,7 @@ func (x *ListFindingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFindingsResponse.ProtoReflect.Descriptor instead.
 func (*ListFindingsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListFindingsResponse) GetFindings() []*Finding {
@@ -734,6 +789,96 @@ func (x *ListFindingsResponse) GetTotalSize() int32 {
 	return 0
 }
 
+type Readiness_Doubt struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// - `HOST_SILENT`: capacity is missing because a host does not respond.
+	// - `HOST_NEEDED`: the same, and nothing is replaced without a person.
+	// - `SHORT`: capacity is missing for another reason.
+	// - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
+	// - `EXIT_LOOP`: the same for workers that exit with status 0.
+	// - `STARTING`: it is too early to tell whether the program listens, or stays up.
+	// - `PORT_CLOSED`: the service names lead to no port, although one is expected.
+	// - `OUTDATED`: an instance has another version than the group names, and no refresh runs.
+	//
+	// More may be added.
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// The cause, for people.
+	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// What to check or change. May be empty.
+	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
+	// The command that helps. May be empty.
+	Command string `protobuf:"bytes,4,opt,name=command,proto3" json:"command,omitempty"`
+	// For a loop, the id of the instance that ended last.
+	Instance      string `protobuf:"bytes,5,opt,name=instance,proto3" json:"instance,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Readiness_Doubt) Reset() {
+	*x = Readiness_Doubt{}
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Readiness_Doubt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Readiness_Doubt) ProtoMessage() {}
+
+func (x *Readiness_Doubt) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Readiness_Doubt.ProtoReflect.Descriptor instead.
+func (*Readiness_Doubt) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{1, 0}
+}
+
+func (x *Readiness_Doubt) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *Readiness_Doubt) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Readiness_Doubt) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *Readiness_Doubt) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
+func (x *Readiness_Doubt) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
 // A resource or caller that the sentence names.
 type Statement_Link struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -750,7 +895,7 @@ type Statement_Link struct {
 
 func (x *Statement_Link) Reset() {
 	*x = Statement_Link{}
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -762,7 +907,7 @@ func (x *Statement_Link) String() string {
 func (*Statement_Link) ProtoMessage() {}
 
 func (x *Statement_Link) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_decision_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_decision_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -775,7 +920,7 @@ func (x *Statement_Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Statement_Link.ProtoReflect.Descriptor instead.
 func (*Statement_Link) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{1, 0}
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{2, 0}
 }
 
 func (x *Statement_Link) GetKind() string {
@@ -803,7 +948,7 @@ var File_autoscaling_v1_decision_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/decision.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9f\x02\n" +
+	"\x1dautoscaling/v1/decision.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdd\x02\n" +
 	"\vExplanation\x12\x1f\n" +
 	"\bresource\x18\x01 \x01(\tB\x03\xe0A\x03R\bresource\x123\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x04time\x12\x1d\n" +
@@ -813,7 +958,16 @@ const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"statements\x12\x1f\n" +
 	"\boverview\x18\x05 \x03(\tB\x03\xe0A\x03R\boverview\x12\x1b\n" +
 	"\x06advice\x18\x06 \x01(\tB\x03\xe0A\x03R\x06advice\x12\x1d\n" +
-	"\acommand\x18\a \x01(\tB\x03\xe0A\x03R\acommand\"\xe4\x02\n" +
+	"\acommand\x18\a \x01(\tB\x03\xe0A\x03R\acommand\x12<\n" +
+	"\treadiness\x18\b \x01(\v2\x19.autoscaling.v1.ReadinessB\x03\xe0A\x03R\treadiness\"\xe6\x01\n" +
+	"\tReadiness\x12<\n" +
+	"\x06doubts\x18\x01 \x03(\v2\x1f.autoscaling.v1.Readiness.DoubtB\x03\xe0A\x03R\x06doubts\x1a\x9a\x01\n" +
+	"\x05Doubt\x12\x17\n" +
+	"\x04code\x18\x01 \x01(\tB\x03\xe0A\x03R\x04code\x12\x1b\n" +
+	"\x06reason\x18\x02 \x01(\tB\x03\xe0A\x03R\x06reason\x12\x1b\n" +
+	"\x06advice\x18\x03 \x01(\tB\x03\xe0A\x03R\x06advice\x12\x1d\n" +
+	"\acommand\x18\x04 \x01(\tB\x03\xe0A\x03R\acommand\x12\x1f\n" +
+	"\binstance\x18\x05 \x01(\tB\x03\xe0A\x03R\binstance\"\xe4\x02\n" +
 	"\tStatement\x125\n" +
 	"\x05topic\x18\x01 \x01(\x0e2\x1f.autoscaling.v1.Statement.TopicR\x05topic\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12.\n" +
@@ -891,45 +1045,49 @@ func file_autoscaling_v1_decision_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_decision_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_autoscaling_v1_decision_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_autoscaling_v1_decision_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_autoscaling_v1_decision_proto_goTypes = []any{
 	(Statement_Topic)(0),           // 0: autoscaling.v1.Statement.Topic
 	(Finding_Severity)(0),          // 1: autoscaling.v1.Finding.Severity
 	(*Explanation)(nil),            // 2: autoscaling.v1.Explanation
-	(*Statement)(nil),              // 3: autoscaling.v1.Statement
-	(*Finding)(nil),                // 4: autoscaling.v1.Finding
-	(*ExplainGroupRequest)(nil),    // 5: autoscaling.v1.ExplainGroupRequest
-	(*ExplainInstanceRequest)(nil), // 6: autoscaling.v1.ExplainInstanceRequest
-	(*ListFindingsRequest)(nil),    // 7: autoscaling.v1.ListFindingsRequest
-	(*ListFindingsResponse)(nil),   // 8: autoscaling.v1.ListFindingsResponse
-	(*Statement_Link)(nil),         // 9: autoscaling.v1.Statement.Link
-	(*timestamppb.Timestamp)(nil),  // 10: google.protobuf.Timestamp
-	(Consistency)(0),               // 11: autoscaling.v1.Consistency
+	(*Readiness)(nil),              // 3: autoscaling.v1.Readiness
+	(*Statement)(nil),              // 4: autoscaling.v1.Statement
+	(*Finding)(nil),                // 5: autoscaling.v1.Finding
+	(*ExplainGroupRequest)(nil),    // 6: autoscaling.v1.ExplainGroupRequest
+	(*ExplainInstanceRequest)(nil), // 7: autoscaling.v1.ExplainInstanceRequest
+	(*ListFindingsRequest)(nil),    // 8: autoscaling.v1.ListFindingsRequest
+	(*ListFindingsResponse)(nil),   // 9: autoscaling.v1.ListFindingsResponse
+	(*Readiness_Doubt)(nil),        // 10: autoscaling.v1.Readiness.Doubt
+	(*Statement_Link)(nil),         // 11: autoscaling.v1.Statement.Link
+	(*timestamppb.Timestamp)(nil),  // 12: google.protobuf.Timestamp
+	(Consistency)(0),               // 13: autoscaling.v1.Consistency
 }
 var file_autoscaling_v1_decision_proto_depIdxs = []int32{
-	10, // 0: autoscaling.v1.Explanation.time:type_name -> google.protobuf.Timestamp
-	3,  // 1: autoscaling.v1.Explanation.statements:type_name -> autoscaling.v1.Statement
-	0,  // 2: autoscaling.v1.Statement.topic:type_name -> autoscaling.v1.Statement.Topic
-	10, // 3: autoscaling.v1.Statement.time:type_name -> google.protobuf.Timestamp
-	9,  // 4: autoscaling.v1.Statement.links:type_name -> autoscaling.v1.Statement.Link
-	1,  // 5: autoscaling.v1.Finding.severity:type_name -> autoscaling.v1.Finding.Severity
-	10, // 6: autoscaling.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	10, // 7: autoscaling.v1.Finding.deadline:type_name -> google.protobuf.Timestamp
-	11, // 8: autoscaling.v1.ExplainGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	11, // 9: autoscaling.v1.ExplainInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
-	11, // 10: autoscaling.v1.ListFindingsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	4,  // 11: autoscaling.v1.ListFindingsResponse.findings:type_name -> autoscaling.v1.Finding
-	5,  // 12: autoscaling.v1.DecisionService.ExplainGroup:input_type -> autoscaling.v1.ExplainGroupRequest
-	6,  // 13: autoscaling.v1.DecisionService.ExplainInstance:input_type -> autoscaling.v1.ExplainInstanceRequest
-	7,  // 14: autoscaling.v1.DecisionService.ListFindings:input_type -> autoscaling.v1.ListFindingsRequest
-	2,  // 15: autoscaling.v1.DecisionService.ExplainGroup:output_type -> autoscaling.v1.Explanation
-	2,  // 16: autoscaling.v1.DecisionService.ExplainInstance:output_type -> autoscaling.v1.Explanation
-	8,  // 17: autoscaling.v1.DecisionService.ListFindings:output_type -> autoscaling.v1.ListFindingsResponse
-	15, // [15:18] is the sub-list for method output_type
-	12, // [12:15] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	12, // 0: autoscaling.v1.Explanation.time:type_name -> google.protobuf.Timestamp
+	4,  // 1: autoscaling.v1.Explanation.statements:type_name -> autoscaling.v1.Statement
+	3,  // 2: autoscaling.v1.Explanation.readiness:type_name -> autoscaling.v1.Readiness
+	10, // 3: autoscaling.v1.Readiness.doubts:type_name -> autoscaling.v1.Readiness.Doubt
+	0,  // 4: autoscaling.v1.Statement.topic:type_name -> autoscaling.v1.Statement.Topic
+	12, // 5: autoscaling.v1.Statement.time:type_name -> google.protobuf.Timestamp
+	11, // 6: autoscaling.v1.Statement.links:type_name -> autoscaling.v1.Statement.Link
+	1,  // 7: autoscaling.v1.Finding.severity:type_name -> autoscaling.v1.Finding.Severity
+	12, // 8: autoscaling.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	12, // 9: autoscaling.v1.Finding.deadline:type_name -> google.protobuf.Timestamp
+	13, // 10: autoscaling.v1.ExplainGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	13, // 11: autoscaling.v1.ExplainInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
+	13, // 12: autoscaling.v1.ListFindingsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	5,  // 13: autoscaling.v1.ListFindingsResponse.findings:type_name -> autoscaling.v1.Finding
+	6,  // 14: autoscaling.v1.DecisionService.ExplainGroup:input_type -> autoscaling.v1.ExplainGroupRequest
+	7,  // 15: autoscaling.v1.DecisionService.ExplainInstance:input_type -> autoscaling.v1.ExplainInstanceRequest
+	8,  // 16: autoscaling.v1.DecisionService.ListFindings:input_type -> autoscaling.v1.ListFindingsRequest
+	2,  // 17: autoscaling.v1.DecisionService.ExplainGroup:output_type -> autoscaling.v1.Explanation
+	2,  // 18: autoscaling.v1.DecisionService.ExplainInstance:output_type -> autoscaling.v1.Explanation
+	9,  // 19: autoscaling.v1.DecisionService.ListFindings:output_type -> autoscaling.v1.ListFindingsResponse
+	17, // [17:20] is the sub-list for method output_type
+	14, // [14:17] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_decision_proto_init() }
@@ -939,14 +1097,14 @@ func file_autoscaling_v1_decision_proto_init() {
 	}
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_permission_proto_init()
-	file_autoscaling_v1_decision_proto_msgTypes[6].OneofWrappers = []any{}
+	file_autoscaling_v1_decision_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_decision_proto_rawDesc), len(file_autoscaling_v1_decision_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,153 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// Doubt is a reason not to call a group ready. The message Readiness of the API lists the codes.
+type Doubt struct {
+	Code     string
+	Reason   string
+	Advice   string
+	Command  string
+	Instance autoscaling.InstanceID // the last of a loop
+}
+
+// How long a group with service names counts as starting, from when its first instance entered service. Nothing says
+// whether a program will listen: a worker may have the image of a server.
+const (
+	relayTime         = time.Second      // a port is open, and the relays may still be getting it
+	settleTime        = 5 * time.Second  // it has neither a port nor a check, and may be about to exit
+	portTime          = 15 * time.Second // all ports are closed
+	addressedPortTime = time.Minute      // all ports are closed, and another group connects to it
+)
+
+// Doubts returns what speaks against calling the group ready, the most serious first.
+func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Doubt {
+	if isGoing(g) {
+		return nil
+	}
+	t := newExplainer(r, g, now)
+	return slices.Concat(t.loopDoubts(), t.capacityDoubts(), t.versionDoubts(), t.startDoubts())
+}
+
+// serves reports whether the instance is in service and works, as far as anybody can tell.
+func (t *explainer) serves(i *autoscaling.Instance) bool {
+	if i.State != autoscaling.InService || i.Stopped || i.Health == autoscaling.HealthUnhealthy {
+		return false
+	}
+	h := t.Host(i.Provider, i.Host)
+	return h == nil || !h.IsSilent()
+}
+
+func (t *explainer) capacityDoubts() (doubts []Doubt) {
+	g := t.group
+	var serving int32
+	for i := range t.Instances(g.UID) {
+		if t.serves(i) {
+			serving += max(i.Weight, 1)
+		}
+	}
+	if serving >= g.Desired {
+		return nil
+	}
+	hosts := t.silentHostsOfGroup()
+	for _, h := range hosts[:min(len(hosts), maxListed)] {
+		waiting := waitOfGroup(t.Reader, g, h)
+		if len(waiting) == 0 && len(heldOn(t.Reader, g, h)) == 0 {
+			continue // its instances are being replaced
+		}
+		d := Doubt{Code: "HOST_SILENT", Reason: "host " + h.ID + " does not respond: " + t.describeRecovery(h, waiting)}
+		if len(waiting) > 0 {
+			d.Code = "HOST_NEEDED"
+		}
+		d.Advice, d.Command = adviseOnSilence(t.Reader, h, waiting)
+		doubts = append(doubts, d)
+	}
+	if len(doubts) > 0 {
+		return doubts
+	}
+	return []Doubt{{Code: "SHORT", Reason: fmt.Sprintf("%d of the desired capacity of %d serves", serving, g.Desired)}}
+}
+
+// versionDoubts names the first instance that stays although it has other content than the group's version.
+func (t *explainer) versionDoubts() []Doubt {
+	g := t.group
+	if g.Refresh.Runs() || lifecycle.OutdatedCount(t.Reader, g) == 0 {
+		return nil
+	}
+	named, _ := lifecycle.NamedVersion(t.Reader, g)
+	for i := range t.Instances(g.UID) {
+		v := t.ConfigurationVersion(i.Configuration, i.Version)
+		if v == nil || v.Digest == named.Digest || i.Warm || !lifecycle.IsStaying(i) {
+			continue
+		}
+		d := Doubt{Code: "OUTDATED", Command: asctl(g.Namespace, "group", "refresh", g.ID, "--wait")}
+		d.Reason = fmt.Sprintf("instance %s runs %s, not %s",
+			i.ID, lifecycle.RefOf(t.Reader, v), lifecycle.RefOf(t.Reader, named))
+		var causes []string
+		if i.Protected {
+			causes = append(causes, "it is protected")
+			d.Command = asctl(g.Namespace, "instance", "unprotect", g.ID+"/"+string(i.ID)) + " && " + d.Command
+		}
+		if i.State == autoscaling.Standby {
+			causes = append(causes, "it is on standby")
+			d.Command = asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(i.ID), "--wait")
+		}
+		if !g.RefreshesOnChange() {
+			causes = append(causes, "`rollout.onChange` is not REFRESH")
+		}
+		d.Reason = withReason(d.Reason, strings.Join(causes, ", and "))
+		return []Doubt{d}
+	}
+	return nil
+}
+
+// startDoubts covers the time in which an instance is in service before its names connect.
+func (t *explainer) startDoubts() []Doubt {
+	g := t.group
+	if len(g.ServiceNames) == 0 {
+		return nil
+	}
+	var first *autoscaling.Instance
+	for i := range t.Instances(g.UID) {
+		isEarlier := first == nil || i.StateTime < first.StateTime
+		if isEarlier && t.serves(i) {
+			first = i
+		}
+	}
+	if first == nil {
+		return nil
+	}
+	names := nameStatusOf(t.Reader, g)
+	isClosed := len(names.open) == 0 && len(names.closed) > 0
+	isRefusing := isClosed && isAddressed(t.Reader, g)
+	var wait time.Duration
+	switch {
+	case isRefusing:
+		wait = addressedPortTime
+	case !lifecycle.IsWorker(g, first): // its launch has waited for a check, and then for a port
+	case isClosed:
+		wait = portTime
+	case len(names.open) == 0:
+		wait = settleTime
+	default:
+		wait = relayTime
+	}
+	switch age := t.now.Sub(first.StateTime); {
+	case age < min(wait, settleTime): // too ordinary for a reason
+		return []Doubt{{Code: "STARTING"}}
+	case age < wait:
+		return []Doubt{{Code: "STARTING", Reason: "nothing listens on " + describePorts(names.closed) + " yet"}}
+	case isRefusing:
+		return []Doubt{{Code: "PORT_CLOSED", Reason: names.describe(g)}}
+	}
+	return nil
+}

@@ -1,0 +1,93 @@
+package explain
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// loopDoubts lasts from an instance's early end until a successor has outlived it. It is a loop once a successor has
+// ended early, too. A running refresh judges failures itself.
+func (t *explainer) loopDoubts() []Doubt {
+	g := t.group
+	if g.Desired == 0 || g.Refresh.Runs() {
+		return nil
+	}
+	ended := t.earlyEnds()
+	if len(ended) == 0 {
+		return nil
+	}
+	firstEnd := ended[0].UnhealthySince()
+	var proof time.Duration
+	for _, i := range ended {
+		proof = max(proof, serviceTime(i)+settleTime)
+	}
+	var proven int32
+	for i := range t.Instances(g.UID) {
+		if !t.serves(i) || t.now.Sub(i.StateTime) < proof {
+			continue
+		}
+		proven += max(i.Weight, 1)
+		if i.StateTime >= firstEnd || proven >= g.Desired {
+			return nil
+		}
+	}
+	last := ended[len(ended)-1]
+	c := crashOf(t.Reader, g, last).cause()
+	if len(ended) == 1 || last.CreateTime < firstEnd {
+		return []Doubt{{Code: "STARTING", Reason: "has ended, and starts again: " + c.sentence}}
+	}
+	d := Doubt{Code: "CRASH_LOOP", Advice: c.advice, Command: c.command, Instance: last.ID}
+	d.Reason = "its instances end soon after they start: " + c.sentence
+	if lifecycle.HasFinished(last.UnhealthyReason()) && lifecycle.IsWorker(g, last) {
+		d.Code = "EXIT_LOOP"
+	}
+	return []Doubt{d}
+}
+
+// earlyEnds returns the instances of the latest deploy that have lately ended by themselves soon after they entered
+// service, the earliest first.
+func (t *explainer) earlyEnds() (ended []*autoscaling.Instance) {
+	const memory = 30 * time.Minute // outlasts the pauses between the launches of a loop
+	g := t.group
+	v := lifecycle.ConfigurationOf(t.Reader, g)
+	if v == nil {
+		return nil
+	}
+	isEarly := func(i *autoscaling.Instance) bool {
+		if !i.Served || i.Health != autoscaling.HealthUnhealthy || lifecycle.IsInterruption(i.UnhealthyReason()) {
+			return false
+		}
+		isFromOutside := i.UnhealthySource() == autoscaling.SourceHost || i.UnhealthySource() == autoscaling.SourceReport
+		isReplaced := g.Refresh != nil && i.CreateTime < g.Refresh.StartTime
+		isShort := serviceTime(i) < steadyAfter+g.HealthCheck.GracePeriod
+		return isShort && !isFromOutside && !isReplaced && t.SameVersion(v, i.Configuration, i.Version)
+	}
+	for i := range t.Instances(g.UID) {
+		if isEarly(i) {
+			ended = append(ended, i)
+		}
+	}
+	for i := range t.FinalInstances(g.UID) { // the newest first
+		endsRow := i.Served && !isEarly(i)
+		if endsRow || t.now.Sub(i.EndTime) > memory {
+			break
+		}
+		if i.Served {
+			ended = append(ended, i)
+		}
+	}
+	slices.SortStableFunc(ended, func(a, b *autoscaling.Instance) int {
+		return cmp.Compare(a.UnhealthySince(), b.UnhealthySince())
+	})
+	return ended
+}
+
+// serviceTime returns how long an unhealthy instance had served.
+func serviceTime(i *autoscaling.Instance) time.Duration {
+	served, _ := lifecycle.FirstServed(i.Timeline)
+	return i.UnhealthySince().Sub(cmp.Or(served, i.CreateTime))
+}

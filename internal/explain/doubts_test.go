@@ -1,0 +1,138 @@
+package explain
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/reports"
+)
+
+func newServingStory(t *testing.T) *story {
+	s := newStory(t)
+	s.want(1)
+	s.Drive()
+	s.wantDoubts("")
+	return s
+}
+
+func (s *story) wantDoubts(want string, texts ...string) {
+	s.t.Helper()
+	var codes []string
+	said := ""
+	for _, d := range Doubts(s.View().Reader, s.Group("web"), s.Now) {
+		codes = append(codes, d.Code)
+		said += d.Reason + " " + d.Command
+	}
+	if got := strings.Join(codes, " "); got != want {
+		s.t.Fatalf("the doubts are %q, want %q: %s", got, want, said)
+	}
+	for _, text := range texts {
+		if !strings.Contains(said, text) {
+			s.t.Errorf("want %q in: %s", text, said)
+		}
+	}
+}
+
+func (s *story) endTwice(reason note.Note) {
+	for n := 1; n <= 2; n++ {
+		s.Advance(10 * time.Second)
+		i := s.nth(n)
+		s.Write(func(tx *fsm.Tx) { lifecycle.EndMachineFor(tx, i.Group, i.ID, reason) })
+		s.Drive()
+	}
+}
+
+func (s *story) setBuild(build string) {
+	s.run(func(tx *fsm.Tx) error {
+		name := control.ConfigurationName{Namespace: "default", ID: "app"}
+		edit := func(t *autoscaling.Template) { t.Image = build }
+		_, _, err := s.Ops.UpdateConfiguration(tx, controltest.EditConfiguration(tx.Reader, name, edit))
+		return err
+	})
+}
+
+func (s *story) alter(change func(*autoscaling.Group, *autoscaling.Instance)) {
+	g := *s.Group("web")
+	i := *s.nth(1)
+	change(&g, &i)
+	s.Write(func(tx *fsm.Tx) {
+		tx.PutGroup(&g)
+		tx.PutInstance(&i)
+	})
+}
+
+func TestALoopIsADoubtUntilAnInstanceOutlivesIt(t *testing.T) {
+	for code, reason := range map[string]note.Note{
+		"CRASH_LOOP": note.MachineEnded("exit status 1"),
+		"EXIT_LOOP":  note.MachineFinished("exit status 0"),
+		"":           note.MachineInterrupted("Docker restarted"),
+	} {
+		s := newServingStory(t)
+		s.endTwice(reason)
+		s.Advance(10 * time.Second)
+		s.wantDoubts(code)
+		s.Advance(10 * time.Second)
+		s.wantDoubts("")
+	}
+}
+
+func TestANewVersionIsNotBlamedForALoop(t *testing.T) {
+	s := newServingStory(t)
+	s.endTwice(note.MachineEnded("exit status 3"))
+	s.wantDoubts("CRASH_LOOP", "status 3", "instance logs")
+	s.setBuild("mended")
+	s.endMachine(s.nth(3), "exit status 3")
+	s.Drive()
+	s.wantDoubts("")
+}
+
+func TestOneCrashIsNoLoop(t *testing.T) {
+	for uptime, want := range map[time.Duration]string{time.Second: "STARTING", time.Hour: ""} {
+		s := newServingStory(t)
+		s.Advance(uptime)
+		s.endMachine(s.nth(1), "exit status 1")
+		s.wantDoubts("SHORT")
+		s.Drive()
+		s.wantDoubts(want)
+	}
+}
+
+func TestAnInstanceOnASilentHostDoesNotServe(t *testing.T) {
+	s := newServingStory(t)
+	s.Write(func(tx *fsm.Tx) { tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", UnreachableSince: tx.Now()}) })
+	s.wantDoubts("")
+	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) { i.Host = "h1" })
+	s.wantDoubts("HOST_SILENT", "host h1 does not respond")
+	s.alter(func(g *autoscaling.Group, _ *autoscaling.Instance) { g.KeepUnknown = true })
+	s.wantDoubts("HOST_NEEDED", "--fenced")
+}
+
+func TestOnlyOtherContentIsOutdated(t *testing.T) {
+	s := newServingStory(t)
+	s.setBuild("2")
+	s.wantDoubts("OUTDATED", "runs app@1, not app@2", "onChange")
+	s.setBuild("")
+	s.wantDoubts("")
+}
+
+func TestAServiceStartsUntilItsPortOpens(t *testing.T) {
+	for _, opens := range []bool{true, false} {
+		s := newServingStory(t)
+		s.alter(func(g *autoscaling.Group, _ *autoscaling.Instance) { g.ServiceNames = []string{"web"} })
+		s.Advance(settleTime)
+		s.wantDoubts("STARTING", "port 8080")
+		if i := s.nth(1); opens {
+			s.Write(func(tx *fsm.Tx) { reports.RecordOpenPorts(tx, i.Group, i.ID, []int32{8080}) })
+		} else {
+			s.Advance(portTime) // a worker with the image of a server
+		}
+		s.wantDoubts("")
+	}
+}
