@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
@@ -15,7 +17,6 @@ import (
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -180,7 +181,7 @@ func (t *targetChange) hideURL(ctx context.Context, w *pb.Webhook) error {
 		return err
 	}
 	err = t.setSecret(ctx, id, w.Url)
-	if err != nil && strings.Contains(err.Error(), secret.ErrNoKey.Error()) {
+	if lacksMasterKey(err) {
 		t.Note("warning: the cluster has no master key, so the URL is not stored as a secret: every viewer of the namespace can read it")
 		return nil
 	}
@@ -193,6 +194,17 @@ func (t *targetChange) hideURL(ctx context.Context, w *pb.Webhook) error {
 		w.UrlSecret = id
 	}
 	return nil
+}
+
+// lacksMasterKey reports whether a secret was refused for that reason. An older server says so only in its text.
+func lacksMasterKey(err error) bool {
+	refusal := status.Convert(err)
+	for _, detail := range refusal.Details() {
+		if info, ok := detail.(*errdetails.ErrorInfo); ok && info.Metadata["missing"] != "" {
+			return info.Metadata["missing"] == "MASTER_KEY"
+		}
+	}
+	return strings.Contains(refusal.Message(), "no master-key is set")
 }
 
 // finish removes the new secret if the target's change has failed. If that change was made after all, the secret is in

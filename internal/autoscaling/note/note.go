@@ -119,6 +119,14 @@ func (n Note) AsText() Note {
 	return Note(s)
 }
 
+// Code returns the note's code, or "" if it is a text.
+func (n Note) Code() string {
+	if !n.isData() {
+		return ""
+	}
+	return textOf(valuesOf(string(n), nil)[0])
+}
+
 // SameCode reports whether two notes differ at most in their values.
 func (n Note) SameCode(other Note) bool {
 	return n.isData() && other.isData() && valuesOf(string(n), nil)[0] == valuesOf(string(other), nil)[0]

@@ -36,7 +36,6 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		Entrusted:         i.Entrusted,
 		Weight:            &weight,
 		Timeline:          convertAll(i.Timeline.Entries(), timelineMessage),
-		StatusReason:      i.StatusReason.String(),
 		WarmUntil:         timestamp(i.WarmUntil),
 		InstanceType:      i.InstanceType,
 		Step:              i.Step.String(),
@@ -62,12 +61,15 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 	if i.Warm {
 		m.Pool = pb.Instance_WARM
 	}
+	reason := i.StatusReason
 	switch {
 	case i.Health == autoscaling.HealthUnhealthy && i.UnhealthyReason() != "":
-		m.StatusReason = i.UnhealthyReason().String()
+		reason = i.UnhealthyReason()
 	case i.AwaitsChecks() && i.HealthMessage() != "":
-		m.StatusReason = i.HealthMessage().String()
+		reason = i.HealthMessage()
 	}
+	m.StatusReason = reason.String()
+	m.StatusCode = reason.Code()
 	if activity := lifecycle.ActivityOf(i); activity != 0 {
 		m.Activity = autoscaling.ActivityResource(g.Namespace, g.ID, activity)
 	}

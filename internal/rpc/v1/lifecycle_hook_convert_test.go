@@ -120,7 +120,7 @@ func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 		Activity: 7, Leaving: 8, MachineID: "m", MachineCreateTime: 1, Addresses: []string{"10.0.0.1"}, Protected: true,
 		Entrusted: true, Balancers: []autoscaling.BalancerAttachment{{Provider: "edge", Pool: "web", Port: 80}}, CreateTime: 1, StateTime: 2,
 		AccessLists: []autoscaling.AccessListAttachment{{Provider: "files", List: "db"}},
-		Deadline:    9, StatusReason: "r", WarmUntil: 4, Timeline: autoscaling.NewTimeline(autoscaling.TimelineEntry{State: autoscaling.Pending},
+		Deadline:    9, StatusReason: note.LaunchWaits("r"), WarmUntil: 4, Timeline: autoscaling.NewTimeline(autoscaling.TimelineEntry{State: autoscaling.Pending},
 			autoscaling.TimelineEntry{Step: autoscaling.StepHooks, Time: 1, Message: "m"}),
 		Waits:    []autoscaling.HookWait{{Token: "secret", Hook: "drain", StartTime: 1, Deadline: 2, DefaultResult: autoscaling.ResultContinue, Result: autoscaling.ResultAbandon, EndTime: 3, EndedBy: "me"}},
 		RunHooks: true, Canary: true, LifetimeUntil: 5, Replaces: "i-0",

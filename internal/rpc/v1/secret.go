@@ -2,6 +2,7 @@ package v1
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -80,7 +81,11 @@ func (s secretService) SetSecret(ctx context.Context, req *pb.SetSecretRequest) 
 }
 
 func cannotSeal(err error) error {
-	return autoscaling.Errorf(autoscaling.DependencyMissing, "the leader cannot seal secrets: %s", err)
+	refusal := autoscaling.Errorf(autoscaling.DependencyMissing, "the leader cannot seal secrets: %s", err)
+	if errors.Is(err, secret.ErrNoKey) {
+		refusal.Metadata = map[string]string{"missing": "MASTER_KEY"}
+	}
+	return refusal
 }
 
 func (s secretService) GetSecret(ctx context.Context, req *pb.GetSecretRequest) (*pb.Secret, error) {
