@@ -75,7 +75,7 @@ func stageOf(i *pb.Instance) string {
 	if hooks := resource.HeldBy(i); hooks != "" {
 		return "held by " + hooks
 	}
-	if i.State == pb.Instance_PENDING && strings.HasPrefix(i.StatusReason, "waiting: ") {
+	if i.State == pb.Instance_PENDING && statusCode(i) == "LAUNCH_WAITS" {
 		return i.StatusReason
 	}
 	return strings.TrimSuffix(i.State.String(), "_PROCEED") // which only says that no hook holds it

@@ -18,11 +18,16 @@ import (
 // and the group's next attempts come after 5, 10 and 20 s.
 const retryTimeout = 30 * time.Second
 
-// Readiness follows a group until it serves the version that it names. No check blocks, so that one loop can follow
-// several groups.
+// Readiness follows a group until others can use it and, with --wait, it runs only the version that it names. No check
+// blocks, so that one loop can follow several groups.
 type Readiness struct {
 	app   *App
 	group string
+	ready readyCheck
+	// wasReady is the result of the last check.
+	wasReady bool
+	// job is the last preDeploy job that was seen unfinished.
+	job string
 	// start is when the wait began, and read when the cluster last responded.
 	start, read time.Time
 	// deployed is when a refresh or a preDeploy job was last seen. They have time limits of their own.
@@ -45,31 +50,47 @@ type Progress struct {
 	Failing bool
 	// Reason is what the group waits for. It may be empty.
 	Reason string
+	// AwaitsJob reports that it waits for its preDeploy job. Job is the job's id once it has one, and JobDelay what
+	// keeps it from starting, if anything.
+	AwaitsJob bool
+	Job       string
+	JobDelay  string
 }
 
 // FollowReadiness begins to follow the group with the full name.
 func (a *App) FollowReadiness(group string) *Readiness {
 	now := a.Now()
-	return &Readiness{app: a, group: group, start: now, read: now, deployed: now, warned: map[string]bool{}}
+	ready := readyCheck{app: a, demand: demandNames}
+	if a.Flags.Wait {
+		ready.demand = demandVersion
+	}
+	return &Readiness{app: a, group: group, ready: ready, start: now, read: now, deployed: now, warned: map[string]bool{}}
 }
 
-// HasStalled reports whether the group has lacked instances and launched none at some time of the wait.
+// HasStalled reports whether the group has had trouble of its own at some time of the wait, such as a failed launch.
 func (r *Readiness) HasStalled() bool { return r.hasStalled }
 
 // Excuse disregards the failed launches until now, since something that they may need was not there yet. The group
 // gets its time again, and at least one more attempt.
 func (r *Readiness) Excuse() {
-	if r.failed != "" {
+	loops := r.ready.excuse()
+	if loops || r.failed != "" {
 		r.excused = r.failed
 		r.stalled = time.Time{}
 		r.deployed = r.app.Now()
 	}
 }
 
-// Check reads the group. An error means that the group will not be ready, or has not been in time.
+// Check reads the group. An error means that the group will not be ready, or has not been in time. A group that was
+// ready may be checked again, which starts another wait.
 func (r *Readiness) Check(ctx context.Context) (Progress, error) {
 	p, err := r.check(ctx)
 	now := r.app.Now()
+	if r.wasReady {
+		r.read = now
+		r.deployed = now
+	}
+	r.wasReady = p.Ready
 	switch {
 	case ExitCode(err) == ExitUnavailable && now.Sub(r.read) < outageTimeout:
 		return Progress{Reason: "waiting for the cluster to respond"}, nil
@@ -101,31 +122,51 @@ func (r *Readiness) check(ctx context.Context) (Progress, error) {
 	if err != nil {
 		return Progress{}, err
 	}
-	refreshes := resource.RefreshRuns(g.Refresh)
-	deploys := refreshes || g.PreDeployStatus.GetWaitReason() != ""
-	lacksInstances := healthy(g.Counts) < g.GetDesiredCapacity()
-	isUnfinished := deploys || lacksInstances
-	switch {
-	case g.State == pb.Group_DELETING:
+	if g.State == pb.Group_DELETING {
 		return Progress{}, errors.New("its group is being deleted")
-	case g.State == pb.Group_PAUSED && isUnfinished:
-		return Progress{}, fmt.Errorf("its group is paused: %s", resource.CommandOn(g.Name, "group resume"))
-	case deploys:
-		r.deployed = r.app.Now()
-		reason := cmp.Or(g.PreDeployStatus.GetWaitReason(), r.launchDelay(ctx), describeRefresh(g.Refresh))
-		return Progress{Reason: reason, Failing: g.Refresh.GetState() == pb.Refresh_ROLLING_BACK}, nil
-	case g.PreDeployStatus.GetFailure() != "":
-		return Progress{}, r.app.withJobOutput(ctx, g, errors.New(g.PreDeployStatus.Failure))
-	case IsHeldBack(g):
-		return Progress{}, (&refreshView{goal: pb.Refresh_SUCCESSFUL}).outcome(g)
-	case serves(g):
-		return Progress{Ready: true}, nil
 	}
-	return r.checkLaunches(ctx, g, activities)
+	deploys := resource.RefreshRuns(g.Refresh) || g.PreDeployStatus.GetWaitReason() != ""
+	switch {
+	case deploys:
+	case g.PreDeployStatus.GetFailure() != "":
+		return Progress{}, r.jobFailure(ctx, g)
+	case hasFailedDeploy(g):
+		return Progress{}, (&refreshView{goal: pb.Refresh_SUCCESSFUL}).outcome(g)
+	}
+	halt := haltOf(g)
+	oldVersionWillDo := r.ready.demand < demandVersion && hasCapacity(g) && !isTask(g)
+	if halt != nil && !oldVersionWillDo {
+		return Progress{}, halt
+	}
+	v, err := r.ready.judge(ctx, g)
+	if err != nil {
+		return Progress{}, err
+	}
+	r.hasStalled = r.hasStalled || v.isTroubled
+	switch {
+	case deploys && halt == nil:
+		return r.checkDeploy(ctx, g), nil
+	case v.isShort:
+		return r.checkLaunches(ctx, g, v, activities)
+	}
+	r.stalled = time.Time{}
+	for _, warning := range v.warnings {
+		r.warn("warning: service " + output.Last(g.Name) + ": " + warning)
+	}
+	return Progress{Ready: v.ready, Reason: v.reason}, nil
 }
 
-// IsHeldBack reports whether the group does not go to the version that it names before another refresh starts.
-func IsHeldBack(g *pb.Group) bool {
+func (r *Readiness) warn(text string) {
+	if !r.warned[text] {
+		r.warned[text] = true
+		r.app.Note("%s", text)
+	}
+}
+
+// IsHeldBack reports whether the group needs another refresh to go to the version that it names, or to run its task.
+func IsHeldBack(g *pb.Group) bool { return hasFailedDeploy(g) || g.GetPreDeployStatus().GetStale() }
+
+func hasFailedDeploy(g *pb.Group) bool {
 	notRolledOut := slices.ContainsFunc(g.GetConditions(), func(c *pb.Condition) bool {
 		return c.Type == "NOT_ROLLED_OUT" && c.Status == pb.Condition_TRUE
 	})
@@ -159,9 +200,8 @@ func (r *Readiness) activities(ctx context.Context) ([]*pb.Activity, error) {
 		}
 		activities = append(activities, activity)
 		for _, note := range activity.Notes {
-			if isWarning(note) && !r.warned[note] {
-				r.warned[note] = true
-				r.app.Note("%s", note)
+			if isWarning(note) {
+				r.warn(note)
 			}
 		}
 	}
@@ -169,21 +209,21 @@ func (r *Readiness) activities(ctx context.Context) ([]*pb.Activity, error) {
 }
 
 // checkLaunches judges a group that lacks instances.
-func (r *Readiness) checkLaunches(ctx context.Context, g *pb.Group, activities []*pb.Activity) (Progress, error) {
+func (r *Readiness) checkLaunches(
+	ctx context.Context, g *pb.Group, v verdict, activities []*pb.Activity,
+) (Progress, error) {
 	if n := slices.IndexFunc(g.Conditions, isWait); n >= 0 {
 		if r.failed != "" && g.Conditions[n].Reason == "EXCLUSIVE" { // the failed instance is being removed
-			return Progress{}, nil
+			return Progress{Reason: v.reason}, nil
 		}
-		return Progress{Reason: g.Conditions[n].Message}, nil
+		return Progress{Reason: cmp.Or(v.reason, g.Conditions[n].Message)}, nil
 	}
-	launches := slices.ContainsFunc(activities, func(a *pb.Activity) bool {
-		return a.Status == pb.Activity_IN_PROGRESS && a.Kind != pb.Activity_WARM_POOL
-	})
+	launches := slices.ContainsFunc(activities, func(a *pb.Activity) bool { return mayLaunch(a, g) })
 	if launches {
-		return Progress{Reason: r.launchDelay(ctx)}, nil
+		return Progress{Reason: cmp.Or(r.launchDelay(ctx), v.reason)}, nil
 	}
 	reasons, _ := blockedBy(g)
-	progress := Progress{Reason: strings.Join(reasons, "; ")}
+	progress := Progress{Reason: cmp.Or(v.reason, strings.Join(reasons, "; "))}
 	if n := slices.IndexFunc(activities, func(a *pb.Activity) bool { return a.Status == pb.Activity_FAILED }); n >= 0 {
 		r.failed = activities[n].Name
 		failure := outcome(activities[n]).Error()
@@ -198,7 +238,7 @@ func (r *Readiness) checkLaunches(ctx context.Context, g *pb.Group, activities [
 	awaitsAttempt := r.failed != "" && r.failed == r.excused
 	if now.Sub(r.stalled) > retryTimeout && !awaitsAttempt {
 		more := "to see more: " + resource.CommandOn(g.Name, "explain group")
-		return Progress{}, errors.New(strings.Join(slices.Concat([]string{shortage(g)}, reasons, []string{more}), "\n  "))
+		return Progress{}, errors.New(strings.Join(slices.Concat([]string{describeUnready(g, v)}, reasons, []string{more}), "\n  "))
 	}
 	return progress, nil
 }
@@ -215,7 +255,7 @@ func (r *Readiness) launchDelay(ctx context.Context) string {
 		if stageOf(i) == i.StatusReason {
 			return i.StatusReason
 		}
-		hasJustStarted := strings.Contains(i.StatusReason, "has to stay up for")
+		hasJustStarted := statusCode(i) == "MUST_STAY_UP"
 		if reason := reasonOf(i, r.app.Now()); reason != "" && !hasJustStarted {
 			return reason
 		}

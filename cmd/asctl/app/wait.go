@@ -116,7 +116,9 @@ func (a *App) WaitForGroup(ctx context.Context, asked *pb.Group) (*pb.Group, err
 			return nil, cmp.Or(failure, err)
 		}
 		next := slices.IndexFunc(running, func(m proto.Message) bool {
-			return m.(*pb.Activity).Kind != pb.Activity_REFRESH && !slices.Contains(cancelled, resource.NameOf(m))
+			activity := m.(*pb.Activity)
+			isFollowed := activity.Kind != pb.Activity_REFRESH && !mayLinger(activity, asked)
+			return isFollowed && !slices.Contains(cancelled, activity.Name)
 		})
 		if next < 0 {
 			break

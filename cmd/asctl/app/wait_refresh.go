@@ -34,9 +34,16 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 	}
 	defer v.bar.Done()
 	name, follow := RefreshName(g), resource.CommandOn(g.Name, "group get", "--wait")
+	launches := a.FollowReadiness(g.Name)
+	_, _ = launches.activities(waiting) // for their warnings; waiting works without them
 	for {
 		v.show(g)
 		if !resource.RefreshRuns(g.Refresh) {
+			v.bar.Done()
+			_, _ = launches.activities(waiting)
+			if warning := g.Refresh.GetWatchWarning(); warning != "" {
+				a.Note("warning: %s: %s", name, warning)
+			}
 			return g, a.withJobOutput(ctx, g, v.outcome(g))
 		}
 		next, err := pollGroup(waiting, conn, g.Name)

@@ -28,8 +28,8 @@ var launchBlockers = []string{
 	"BELOW_DESIRED", "NO_CAPACITY", "NO_CONFIGURATION", "DEPENDENCY_MISSING", "PROVIDER_UNREACHABLE", "HEALTH_STORM", "RESTORED",
 }
 
-// WaitUntilServing waits until the group, which was just read, serves with its desired capacity, and returns it. It fails
-// at the first activity that fails, or if nothing is launched. A paused group is not waited for.
+// WaitUntilServing waits until the group, which was just read, is ready, and returns it. It fails at the first activity
+// that fails, or if nothing is launched. A paused group is not waited for.
 func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, error) {
 	conn, err := a.Connect()
 	if err == nil {
@@ -38,48 +38,99 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, err
 	if err != nil {
 		return nil, err
 	}
-	timeout := cmp.Or(a.Flags.Timeout, waitPatience)
-	start, busy, desired := time.Now(), time.Now(), g.GetDesiredCapacity()
-	told := ""
-	for !serves(g) {
-		if n := slices.IndexFunc(g.Conditions, isWait); n >= 0 && g.Conditions[n].Reason != told {
-			told = g.Conditions[n].Reason
-			a.Note("group %s: %s", resource.ShortName(g.Name), g.Conditions[n].Message)
-		}
-		_, running, err := resource.Activities.List(ctx, conn, resource.Query{Parent: g.Name, Filter: "status = IN_PROGRESS"}, activitiesFollowed)
+	w := servingWait{app: a, timeout: cmp.Or(a.Flags.Timeout, waitPatience), start: time.Now(), busy: time.Now()}
+	check := readyCheck{app: a, demand: demandCapacity}
+	desired := g.GetDesiredCapacity()
+	for g.Counts != nil && g.State == pb.Group_ACTIVE { // ends with the timeout
+		v, err := check.judge(ctx, g)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("group %s: %w", resource.ShortName(g.Name), err)
 		}
-		running = slices.DeleteFunc(running, func(m proto.Message) bool { return m.(*pb.Activity).Kind == pb.Activity_WARM_POOL })
-		reasons, limit := blockedBy(g)
-		launches := len(running) > 0 && !slices.ContainsFunc(g.Conditions, isLoop)
-		if launches || slices.ContainsFunc(g.Conditions, isWait) {
-			busy, reasons = time.Now(), nil
-			if err := a.followLaunches(ctx, g, running); err != nil {
-				return nil, err
-			}
-		} else if late := time.Since(start) > timeout; time.Since(busy) > limit || late && len(reasons) > 0 {
-			return nil, errors.New(strings.Join(append([]string{shortage(g)}, reasons...), "\n  "))
+		if v.ready {
+			break
+		}
+		if err := w.follow(ctx, g, v); err != nil {
+			return nil, err
 		}
 		next, err := pollGroup(ctx, conn, g.Name)
-		switch follow := resource.CommandOn(g.Name, "group get", "--wait"); {
-		case ctx.Err() != nil:
-			return nil, Exit{ExitInterrupted, fmt.Errorf("detached; %s: %s", shortage(g), follow)}
-		case err != nil:
+		if ctx.Err() != nil {
+			follow := resource.CommandOn(g.Name, "group get", "--wait")
+			return nil, Exit{ExitInterrupted, fmt.Errorf("detached; %s: %s", describeUnready(g, v), follow)}
+		}
+		if err != nil {
 			return nil, err
-		case !serves(next) && len(reasons) == 0 && time.Since(start) > timeout:
-			return nil, Exit{ExitTimedOut, fmt.Errorf("%s after %s; it goes on: %s", shortage(next), timeout, follow)}
 		}
 		g = next
 	}
 	return g, gaveUp(ctx, conn, g, desired)
 }
 
+// servingWait is the state of WaitUntilServing.
+type servingWait struct {
+	app     *App
+	timeout time.Duration
+	// busy is when the group last launched, or had a reason to wait.
+	start, busy time.Time
+	// told identifies the reason that was printed last.
+	told string
+}
+
+// follow waits for a launch of a group that is not ready, if it has one. An error ends the wait.
+func (w *servingWait) follow(ctx context.Context, g *pb.Group, v verdict) error {
+	wait := slices.IndexFunc(g.Conditions, isWait)
+	if wait >= 0 {
+		w.tell(g, g.Conditions[wait].Reason, g.Conditions[wait].Message)
+	} else if v.reason != "" {
+		w.tell(g, v.reason, v.reason)
+	}
+	query := resource.Query{Parent: g.Name, Filter: "status = IN_PROGRESS"}
+	_, running, err := resource.Activities.List(ctx, w.app.conn, query, activitiesFollowed)
+	if err != nil {
+		return err
+	}
+	running = slices.DeleteFunc(running, func(m proto.Message) bool { return !mayLaunch(m.(*pb.Activity), g) })
+	launches := len(running) > 0 && !slices.ContainsFunc(g.Conditions, isLoop)
+	isStalled := v.isShort && !launches && wait < 0
+	reasons, limit := blockedBy(g)
+	isLate := time.Since(w.start) > w.timeout
+	switch {
+	case isStalled && time.Since(w.busy) > limit, isStalled && isLate && len(reasons) > 0:
+		return errors.New(strings.Join(append([]string{describeUnready(g, v)}, reasons...), "\n  "))
+	case isLate:
+		follow := resource.CommandOn(g.Name, "group get", "--wait")
+		return Exit{ExitTimedOut, fmt.Errorf("%s after %s; it goes on: %s", describeUnready(g, v), w.timeout, follow)}
+	case isStalled:
+		return nil
+	}
+	w.busy = time.Now()
+	if !v.isShort || v.isTroubled { // the next checks decide, and an activity may wait as long as the trouble lasts
+		return nil
+	}
+	return w.app.followLaunches(ctx, g, running)
+}
+
+func (w *servingWait) tell(g *pb.Group, key, text string) {
+	if key != w.told {
+		w.told = key
+		w.app.Note("group %s: %s", resource.ShortName(g.Name), text)
+	}
+}
+
+func describeUnready(g *pb.Group, v verdict) string {
+	switch {
+	case v.reason == "":
+		return shortage(g)
+	case hasCapacity(g):
+		return fmt.Sprintf("group %s is not ready (%s)", resource.ShortName(g.Name), v.reason)
+	}
+	return fmt.Sprintf("%s (%s)", shortage(g), v.reason)
+}
+
 // followLaunches waits for the first running activity that is not a wave of a refresh. Its failure counts unless it was
 // cancelled or launched a version that the group has left behind.
 func (a *App) followLaunches(ctx context.Context, g *pb.Group, running []proto.Message) error {
 	for _, m := range running {
-		if activity := m.(*pb.Activity); activity.Kind != pb.Activity_REFRESH {
+		if activity := m.(*pb.Activity); activity.Kind != pb.Activity_REFRESH && !mayLinger(activity, g) {
 			ended, err := a.WaitForActivity(ctx, activity)
 			if ended.GetStatus() == pb.Activity_CANCELLED || isOutdated(ended, g) {
 				return nil
@@ -90,16 +141,28 @@ func (a *App) followLaunches(ctx context.Context, g *pb.Group, running []proto.M
 	return nil
 }
 
+// mayLinger reports whether the activity may be a failover, which ends only when the lost host returns.
+func mayLinger(activity *pb.Activity, g *pb.Group) bool {
+	return g.GetFailover() && activity.Kind == pb.Activity_REPLACE
+}
+
+// mayLaunch reports whether the activity may still add to the group's capacity.
+func mayLaunch(activity *pb.Activity, g *pb.Group) bool {
+	hasNewInstance := g.Counts.GetInitial()+g.Counts.GetPending()+g.Counts.GetWaiting() > 0
+	lingers := mayLinger(activity, g) && !hasNewInstance
+	return activity.Status == pb.Activity_IN_PROGRESS && activity.Kind != pb.Activity_WARM_POOL && !lingers
+}
+
 // isOutdated reports whether the activity launches another version than the group does.
 func isOutdated(activity *pb.Activity, g *pb.Group) bool {
 	c, now := activity.GetConfiguration(), resource.VersionName(g.GetLaunchConfiguration())
 	return c != nil && now != "" && now != resource.VersionName(&pb.VersionReference{Name: c.Name, Version: c.Version})
 }
 
-// serves reports whether there is nothing to wait for: the group has its desired capacity in service, or is not active.
-func serves(g *pb.Group) bool {
+// hasCapacity reports whether the group counts its desired capacity in service.
+func hasCapacity(g *pb.Group) bool {
 	c := g.Counts
-	if c == nil || g.State != pb.Group_ACTIVE || healthy(c) >= g.GetDesiredCapacity() {
+	if c == nil || healthy(c) >= g.GetDesiredCapacity() {
 		return true
 	}
 	// Only the counted capacity has the instances' weights.

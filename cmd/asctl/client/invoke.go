@@ -111,7 +111,7 @@ func (c *Cluster) try(ctx context.Context, method string, args, reply any, opts 
 	// On a failed connection this returns at once, with the cause.
 	var header metadata.MD
 	err := conn.Invoke(ctx, method, args, reply, append(slices.Clip(opts), grpc.Header(&header))...)
-	c.warn(header["as-warning"])
+	c.passWarnings(header["as-warning"], opts)
 	if !connected {
 		conn.ResetConnectBackoff()
 	}
@@ -165,6 +165,22 @@ func (c *Cluster) notice(last attempt) {
 	if first && c.options.Notice != nil {
 		c.options.Notice(c.nodes[last.node].address + ": " + problemOf(last) + "; trying again")
 	}
+}
+
+// Warnings is the option of a call whose caller reports the server's warnings itself.
+type Warnings struct {
+	grpc.EmptyCallOption
+	Texts []string
+}
+
+func (c *Cluster) passWarnings(texts []string, opts []grpc.CallOption) {
+	for _, option := range opts {
+		if taken, ok := option.(*Warnings); ok {
+			taken.Texts = texts
+			return
+		}
+	}
+	c.warn(texts)
 }
 
 // warn tells the caller each warning of the server once: a dry run and its change have the same.

@@ -49,7 +49,8 @@ func refreshVerbs(group argument) []verb {
 func showRefresh(done string, goal pb.Refresh_State) func(context.Context, *call, proto.Message) error {
 	return func(ctx context.Context, c *call, m proto.Message) error {
 		g, what := m.(*pb.Group), done
-		if r, _ := c.request.(*pb.RefreshGroupRequest); r.GetAll() && g.Rollout.GetPreDeploy() != nil {
+		skipsJob := g.Rollout.GetPreDeploy() != nil && g.PreDeployStatus.GetWaitReason() == ""
+		if r, _ := c.request.(*pb.RefreshGroupRequest); r.GetAll() && skipsJob {
 			c.Note("warning: preDeploy does not run again for a version that has served, even if its tag has a new image")
 		}
 		if c.Flags.Wait && !c.Flags.DryRun {

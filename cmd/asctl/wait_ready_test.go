@@ -1,0 +1,88 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// doubting returns explanations that are a minute apart. Each has the doubt CODE or CODE/INSTANCE, or none.
+func doubting(doubts ...string) (all []*pb.Explanation) {
+	for n, doubt := range doubts {
+		e := &pb.Explanation{Time: timestamppb.New(then.Add(time.Duration(n) * time.Minute)), Readiness: &pb.Readiness{}}
+		if code, instance, _ := strings.Cut(doubt, "/"); code != "" {
+			e.Readiness.Doubts = []*pb.Readiness_Doubt{{Code: code, Instance: instance, Reason: "the reason", Command: "the command"}}
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// withoutDoubts returns the explanations of an older server.
+func withoutDoubts(sentences ...string) []*pb.Explanation {
+	all := doubting("", "", "")
+	for _, e := range all {
+		e.Readiness = nil
+		for _, s := range sentences {
+			e.Statements = append(e.Statements, &pb.Statement{Text: s})
+		}
+	}
+	return all
+}
+
+func TestWaitBelievesTheExplanationMoreThanTheCounts(t *testing.T) {
+	const failure = "group web: the reason\n  the command"
+	silent := withoutDoubts("Host h2 does not respond, and has 1 instance of the group.", "The group does not start elsewhere without you.")
+	crashing := []*pb.Finding{{Kind: "INSTANCES_CRASHING", Severity: pb.Finding_ERROR, Cause: "It exited."}}
+	for _, test := range []struct {
+		name         string
+		explanations []*pb.Explanation
+		findings     []*pb.Finding
+		code         int
+		err          string
+	}{
+		{"a host returns", doubting("HOST_SILENT", "HOST_SILENT", ""), nil, 0, "the reason"},
+		{"a host stays silent", doubting("HOST_SILENT"), nil, 124, "is not ready (the reason)"},
+		{"a host is needed", doubting("HOST_NEEDED", "HOST_NEEDED"), nil, 1, failure},
+		{"a loop goes on", doubting("CRASH_LOOP/a", "CRASH_LOOP/b"), nil, 1, failure},
+		{"a loop has ended", doubting("CRASH_LOOP/a", "CRASH_LOOP/a", ""), nil, 0, "the reason"},
+		{"workers may exit", doubting("EXIT_LOOP/a", "EXIT_LOOP/b"), nil, 0, ""},
+		{"instances may be old", doubting("OUTDATED", "OUTDATED"), nil, 0, ""},
+		{"a newer server", doubting("UNHEARD_OF"), nil, 0, ""},
+		{"an older server", withoutDoubts(), nil, 0, ""},
+		{"its silent host", silent, nil, 1, "Host h2 does not respond"},
+		{"its loop", withoutDoubts(), crashing, 1, "It exited."},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			f := newFake(refreshing(pb.Refresh_SUCCESSFUL, 4, "", withInService(5)), &pb.Instance{Name: webGroup + "/instances/i-1"})
+			inTurn(f, "ExplainGroup", test.explanations...).answer("ListFindings", &pb.ListFindingsResponse{Findings: test.findings}, nil)
+			timeout := "1m"
+			if test.code == 124 {
+				timeout = "2s"
+			}
+			r := run(t, f, "", "group", "get", "web", "--wait", "--timeout", timeout)
+			if r.code != test.code || !strings.Contains(r.err.String(), test.err) {
+				t.Errorf("exit code %d, want %d and %q:\n%s", r.code, test.code, test.err, r.err.String())
+			}
+		})
+	}
+}
+
+func TestTheWaitForARefreshPrintsWarnings(t *testing.T) {
+	wave := activity(webGroup, 7, pb.Activity_REFRESH, pb.Activity_SUCCESSFUL)
+	wave.Notes = []string{"warning: the group starts without volume data"}
+	ended := refreshing(pb.Refresh_SUCCESSFUL, 4, "", func(g *pb.Group) { g.Refresh.WatchWarning = "nothing was compared" })
+	f := newFake(ended).answer("RefreshGroup", refreshing(pb.Refresh_CANARY, 0, ""), nil)
+	inTurn(f, "ListActivities", &pb.ListActivitiesResponse{}, &pb.ListActivitiesResponse{Activities: []*pb.Activity{wave}})
+	r := run(t, f, "", "group", "refresh", "web", "--wait")
+	for _, want := range []string{wave.Notes[0], "warning: refresh 2 of group web: nothing was compared"} {
+		if r.code != 0 || strings.Count(r.err.String(), want) != 1 {
+			t.Errorf("exit code %d, want %q once:\n%s", r.code, want, r.err.String())
+		}
+	}
+}
