@@ -119,6 +119,10 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 	} else if values, _ := why.Find(note.VolumeStays("", "")); len(values) > 1 {
 		host := values[1].String()
 		found.Command = asctl("default", "host", "describe", provider+"/"+host)
+		if where, move := splitVolumes(f.Reader, g, lifecycle.ConfigurationOf(f.Reader, g)); move != "" {
+			found.Advice = where + ": bring them together"
+			found.Command = move
+		}
 		if h := f.Host(provider, host); h == nil || h.LostSince != 0 {
 			found.Advice = "bring host " + host + " back; only if its data is lost, let the group start without it"
 			found.Command = asctl(g.Namespace, "group", "release-volume", g.ID)

@@ -1,0 +1,36 @@
+package explain
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+func TestAGroupWithVolumesOnTwoHostsIsAdvisedToMoveOne(t *testing.T) {
+	g := webGroup()
+	g.Exclusive = true
+	st := withOutdatedInstance(t, true, webGroup())
+	st.do(t, func(tx *fsm.Tx) {
+		tx.RaiseStateLevel(5, "test")
+		tx.PutGroup(g)
+		v := *lifecycle.ConfigurationOf(tx.Reader, g)
+		v.Template.Provider = "sim"
+		v.Template.ProviderConfig = []byte(`{"volumes": ["db:/db"]}`)
+		tx.PutConfigurationVersion(&v)
+		for volume, host := range map[string]string{"db": "h1", "kept": "h2"} {
+			mount := autoscaling.VolumeMount{Namespace: g.Namespace, Group: g.ID, Path: "/" + volume}
+			tx.PutHost(&autoscaling.Host{Provider: "sim", ID: host})
+			tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: volume, Host: host, Mount: mount})
+		}
+	})
+	var found Finding
+	f := finder{Reader: st.reader()}
+	f.adviseOnObstacle(&found, g, note.VolumeStays("db", "h1", note.VolumeHostExcluded()))
+	if found.Command != "asctl volume move db --host h2" || !strings.Contains(found.Advice, "volume kept on host h2") {
+		t.Errorf("advice %q, command %q", found.Advice, found.Command)
+	}
+}
