@@ -252,6 +252,8 @@ func (m *movingSite) leaderVanishes() {
 	m.on(m.target, "systemctl restart docker")
 	m.on(m.Services, "ip link set "+switchPort(leader)+" master lan")
 	m.stayed("^FAILED.*an earlier copy")
+	// The source sends its archive to the old leader until TCP's next attempt is refused.
+	m.await(m.source, `ss -Htn sport = :22 | awk '$3 > 10000' | wc -l`, "^0$")
 }
 
 func switchPort(host *rig.Machine) string {

@@ -11,6 +11,8 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/providers"
 )
 
 // A copier is a reader through which a whole volume is read or written, which may take long.
@@ -65,11 +67,18 @@ func (e *engine) createReader(ctx context.Context, prefix, name string, writable
 func (e *engine) removeReader(ctx context.Context, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, readerRemoval)
 	defer cancel()
-	_, err := e.client().ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true})
-	if errdefs.IsNotFound(err) {
-		return nil
+	for { // ends with the context
+		_, err := e.client().ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true})
+		if errdefs.IsNotFound(err) {
+			return nil
+		}
+		if anotherRemovalWaits := errdefs.IsConflict(err); !anotherRemovalWaits {
+			return err
+		}
+		if err := providers.Pause(ctx, time.Second/4); err != nil {
+			return err
+		}
 	}
-	return err
 }
 
 // closeCopier also works if ctx has ended. A copier that stays goes with its volume, or by a sweep.
