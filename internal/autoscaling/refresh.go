@@ -68,6 +68,11 @@ type RefreshStatus struct {
 	Progress note.Note      `cbor:"17,keyasint,omitempty"`
 	Cause    note.Note      `cbor:"18,keyasint,omitempty"`
 	Traffic  RefreshTraffic `cbor:"19,keyasint,omitempty"`
+	// Watch is nil until the baselines are taken. WatchWarning is why the refresh has succeeded without a comparison.
+	Watch        *RefreshWatch `cbor:"31,keyasint,omitempty" level:"5"`
+	WatchWarning note.Note     `cbor:"32,keyasint,omitempty" level:"5"`
+	// HadOpenPorts is set if the group's service names led to a port at the start. A gap then lasts until one is open.
+	HadOpenPorts bool `cbor:"33,keyasint,omitempty" level:"5"`
 
 	StartTime    Time `cbor:"20,keyasint,omitempty" time:"since"`
 	RollbackTime Time `cbor:"21,keyasint,omitempty" time:"since"`

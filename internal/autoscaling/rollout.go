@@ -16,6 +16,8 @@ type Rollout struct {
 	AutoRollback     bool          `cbor:"9,keyasint,omitempty"`
 	// PreDeploy has to succeed with each version before anything else of it starts.
 	PreDeploy *JobSpec `cbor:"10,keyasint,omitempty" level:"3"`
+	// Watch has the ids of groups of the namespace whose responses judge a refresh, too. They need not exist.
+	Watch []string `cbor:"11,keyasint,omitempty" level:"5"`
 }
 
 // DefaultRollout returns the settings of a group that has none.
@@ -45,6 +47,7 @@ func checkRollout(r *Rollout) error {
 		checkCount("rollout.checkpoints", len(r.Checkpoints), 10),
 		checkRange("rollout.checkpoint_delay", r.CheckpointDelay, 0, maxDuration),
 		checkRange("rollout.bake_time", r.BakeTime, 0, maxDuration),
+		checkWatch(r.Watch),
 	); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -18,6 +19,9 @@ func (t *explainer) refresh() {
 	case !f.Runs():
 		s := fmt.Sprintf("%s ended %s at %s", refreshName(f), f.State, formatTime(f.EndTime))
 		t.add(History, withReason(s, f.Message().String()), f.EndTime)
+		if f.WatchWarning != "" {
+			t.add(History, f.WatchWarning.String(), f.EndTime)
+		}
 	default:
 		topic := Present
 		if f.Is(autoscaling.RefreshRollingBack) {
@@ -28,8 +32,26 @@ func (t *explainer) refresh() {
 			t.add(Present, "canaries run beside the instances that they replace, in addition to the desired capacity", 0)
 		}
 		t.add(Present, fmt.Sprintf("launches that are not part of the refresh use %s", f.LaunchVersion()), 0)
+		t.watchedGroups()
 		next, command := refreshNext(g)
 		t.add(Next, withReason(next, command), g.RefreshWaitEnd())
+	}
+}
+
+// watchedGroups says with what the running refresh compares the responses of other groups.
+func (t *explainer) watchedGroups() {
+	f := t.group.Refresh
+	if f.Watch == nil || !f.Advances() {
+		return
+	}
+	for _, id := range t.group.WatchedGroups() {
+		s := fmt.Sprintf("the refresh cannot watch group %s, which was missing, not watched or without a balancer at first", id)
+		for _, b := range f.Watch.Baselines {
+			if b.Group == id {
+				s = fmt.Sprintf("the refresh watches group %s, where %d of %d requests failed before", id, b.Errors, b.Requests)
+			}
+		}
+		t.add(Present, s, 0)
 	}
 }
 
@@ -55,6 +77,8 @@ func refreshNext(g *autoscaling.Group) (next, command string) {
 		return "the refresh continues when the group is not paused and REFRESH, LAUNCH and TERMINATE are not suspended", ""
 	case f.Advances() && g.NeedsPreDeploy(f.Target.Digest):
 		return "the refresh waits until its preDeploy job has ended", ""
+	case f.Progress.SameCode(note.WatchConfirms("")):
+		return "the refresh fails unless the errors of the watched group end", ""
 	case end != autoscaling.Never && g.NeedsApproval():
 		return "the refresh fails at " + formatTime(end) + " unless it is approved", asctl(g.Namespace, "group", "continue-refresh", g.ID)
 	case end != autoscaling.Never:

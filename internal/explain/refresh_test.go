@@ -77,6 +77,29 @@ func TestARefreshIsExplainedInPlaceOfOutdatedInstances(t *testing.T) {
 	golden(t, "refresh.txt", all.String())
 }
 
+func TestTheWatchedGroupsOfARefreshAreExplained(t *testing.T) {
+	rise := note.WatchErrors(9, 20, "proxy", 1, 300)
+	running := autoscaling.RefreshStatus{
+		State: autoscaling.RefreshBaking, WaitTime: start, Progress: note.WatchConfirms(rise),
+		Watch: &autoscaling.RefreshWatch{Baselines: []autoscaling.WatchBaseline{{Group: "proxy", Requests: 300, Errors: 1}}},
+	}
+	warning := note.WatchNotCompared("proxy", note.WatchLacksRequests())
+	for want, f := range map[string]autoscaling.RefreshStatus{
+		"watches group proxy, where 1 of 300 requests failed": running,
+		"cannot watch group admin":                            running,
+		"fails unless the errors":                             running,
+		"not judged by the responses of proxy":                {State: autoscaling.RefreshSuccessful, EndTime: start, WatchWarning: warning},
+	} {
+		r := withOutdatedInstance(t, true, webGroup()).reader()
+		g := webGroup()
+		g.Refresh = &f
+		g.Rollout = &autoscaling.Rollout{Watch: []string{"admin", "proxy"}}
+		if got := text(Group(r, g, start)); !strings.Contains(got, want) {
+			t.Errorf("want %q:\n%s", want, got)
+		}
+	}
+}
+
 func TestAGroupThatSleepsOrWakesIsNoFinding(t *testing.T) {
 	st, g, later := newState(t), webGroup(), start.Add(time.Hour)
 	g.Desired, g.Max = 0, 2

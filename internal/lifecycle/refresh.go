@@ -16,7 +16,12 @@ func SetRefresh(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.RefreshStatus) {
 	g.Refresh = &f
 	movePins(tx.Reader, g, was)
 	isNew := was == nil || was.ID != f.ID
+	if isNew && tx.HasLevel(5) {
+		mayBeInGap := was.Is(autoscaling.RefreshCancelled) && was.HadOpenPorts
+		f.HadOpenPorts = mayBeInGap || len(UsualPorts(tx.Reader, g)) > 0
+	}
 	if isNew || was.State != f.State {
+		f.WatchWarning = watchWarning(g)
 		if !f.Runs() {
 			f.EndTime, f.WaitTime, f.FrozenTime, f.Owed, f.Approved = tx.Now(), 0, 0, 0, false
 		}

@@ -21,6 +21,8 @@ type Outside struct {
 	Traffic func(newer, older string, warmFor time.Duration) upkeep.Traffic
 	// Totals returns the traffic of one cohort, with what was counted before a new leader's term. It may be nil.
 	Totals func(cohort string) autoscaling.CohortTraffic
+	// Responses has the traffic of the groups that a refresh watches. It may be nil.
+	Responses upkeep.Responses
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.
 	ParkModes upkeep.ParkModes
 	// Forecast lets host groups buy ahead. It may be nil. The writer calls it, too, so it must not wait.

@@ -29,6 +29,7 @@ func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
 		traffic = outside.refreshTraffic(l.g, l.refresh.WarmFor())
 	}
 	l.refresh.Images = outside.Images
+	l.refresh.Responses = outside.Responses
 	step, wake := l.refresh.Due(traffic)
 	l.wakeAt(wake)
 	return step

@@ -212,6 +212,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 	p = plan.Look(view.Reader, g.uid, now, plan.Outside{
 		HoldReplacements: t.grace(), Load: t.Operations.Platform.Load, Traffic: t.cohorts.compare,
 		Totals:    t.cohorts.totals,
+		Responses: t.history.of,
 		ParkModes: t.Operations.Platform.ParkModes,
 		Forecast:  t.rules.forecast,
 		Images:    t.images.status,

@@ -33,6 +33,7 @@ type term struct {
 	images   *successorImages
 	names    *nameKeeper
 	cohorts  cohorts
+	history  responseHistory
 
 	responses responses
 	calls     sync.WaitGroup // calls to providers
@@ -103,8 +104,9 @@ func (t *term) run(ctx context.Context) error {
 		if keeper, ok := compute.(providers.HostKeeper); ok {
 			start(func(ctx context.Context) { t.keepHosts(ctx, name, keeper) })
 		}
-		if _, ok := compute.(providers.VolumeKeeper); ok {
-			start((&surveyor{t: t, provider: name}).run)
+		_, keepsVolumes := compute.(providers.VolumeKeeper)
+		if _, hasHosts := compute.(providers.HostLister); hasHosts || keepsVolumes {
+			start((&surveyor{t: t, provider: name, keepsVolumes: keepsVolumes}).run)
 		}
 		if vendor, ok := compute.(providers.Vendor); ok {
 			start(func(ctx context.Context) { t.keepCatalog(ctx, name, vendor) })

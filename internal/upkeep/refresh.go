@@ -26,7 +26,8 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 		traffic.Old = t.f.Traffic.Old
 	}
 	d := refreshDecision{RefreshTally: new(*t), traffic: traffic}
-	if t.f.Advances() && len(t.g.Balancers) > 0 {
+	hasOwnTraffic := t.f.Advances() && len(t.g.Balancers) > 0
+	if hasOwnTraffic || t.watches() {
 		d.wakeAt(t.now.Add(autoscaling.RefreshInterval))
 	}
 	step := d.next()
@@ -62,7 +63,11 @@ func (d *refreshDecision) next() *RefreshStep {
 			return step
 		}
 	}
+	if step := d.judgeWatched(); step != nil {
+		return step
+	}
 	frozen := describeFreeze(d.g)
+	watchWait := d.describeWatchWait()
 	switch {
 	case !f.Runs():
 		return nil
@@ -78,6 +83,8 @@ func (d *refreshDecision) next() *RefreshStep {
 		return d.update(&RefreshStep{kind: stepBlock, message: lifecycle.DescribePreDeployWait(d.r, d.g)})
 	case RefreshWakes(d.g):
 		return nil
+	case watchWait != "":
+		return d.update(&RefreshStep{kind: stepWatch, watch: f.Watch, message: watchWait})
 	case d.now < d.warmTime:
 		d.wakeAt(d.warmTime)
 		return d.blocked()
@@ -271,7 +278,7 @@ func (d *refreshDecision) update(step *RefreshStep) *RefreshStep {
 		d.count(&next, d.now)
 	}
 	step.change(&next, d.g.RolloutOrDefault(), d.now)
-	if next == *d.f {
+	if next.Equal(*d.f) {
 		return nil
 	}
 	return step

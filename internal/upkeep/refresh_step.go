@@ -18,6 +18,7 @@ type RefreshStep struct {
 	instances        []autoscaling.InstanceID
 	checkpoint, owed int32
 	traffic          autoscaling.RefreshTraffic
+	watch            *autoscaling.RefreshWatch
 
 	tally *RefreshTally // what the step rests on
 }
@@ -33,6 +34,7 @@ const (
 	stepBlock   stepKind = "block"    // says why no wave starts
 	stepOwe     stepKind = "owe"      // sets the capacity that convergence launches for the refresh
 	stepHold    stepKind = "hold"     // enters a phase of comparing health checks
+	stepWatch   stepKind = "watch"    // records what the watched groups show
 	stepFreeze  stepKind = "freeze"
 	stepResume  stepKind = "resume"
 	stepFail    stepKind = "fail"
@@ -53,7 +55,7 @@ func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
 	}
 	is, was := tx.Counts(g.UID), t.r.Counts(g.UID)
 	sameCounts := is.Capacity == was.Capacity && is.Serving == was.Serving && is.Unhealthy == was.Unhealthy
-	if unchanged := sameCounts && *g.Refresh == *t.f; !unchanged && !s.takesBack() {
+	if unchanged := sameCounts && g.Refresh.Equal(*t.f); !unchanged && !s.takesBack() {
 		return
 	}
 	if s.kind == stepRemove {
@@ -97,6 +99,8 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 			stopWaiting(f, now)
 		}
 		f.LastFailure, f.ProgressTime = s.failure, now
+	case stepWatch:
+		f.Watch = s.watch
 	case stepOwe:
 		f.Owed = s.owed
 	case stepFreeze:

@@ -15,8 +15,9 @@ const maxRefreshVictims = 1000
 // RefreshTally gathers, while a pass goes through a group's instances, what its refresh depends on. New instances are
 // those of the refresh's goal, which in a rollback is its source.
 type RefreshTally struct {
-	// Images may be nil.
-	Images Images
+	// Images and Responses may be nil.
+	Images    Images
+	Responses Responses
 
 	r            fsm.Reader
 	g            *autoscaling.Group
@@ -27,11 +28,12 @@ type RefreshTally struct {
 
 	unwanted []autoscaling.InstanceID // leave without a replacement
 
-	capacity  int32                    // of the new instances
-	canaries  []autoscaling.InstanceID // in service
-	launching *autoscaling.Instance    // the new instance that has been launching longest
-	lastEntry autoscaling.Time         // of a new instance into service
-	warmTime  autoscaling.Time         // when the refresh's Warmup has ended for the instances in service
+	capacity   int32                    // of the new instances
+	canaries   []autoscaling.InstanceID // in service
+	launching  *autoscaling.Instance    // the new instance that has been launching longest
+	firstEntry autoscaling.Time         // of the new instances that are in service; 0: none is
+	lastEntry  autoscaling.Time         // of a new instance into service
+	warmTime   autoscaling.Time         // when the refresh's Warmup has ended for the instances in service
 	// sound and failing count the refresh's instances by their checks, except those that are in its Failures.
 	sound, failing int32
 	lastFailing    *autoscaling.Instance
@@ -151,6 +153,9 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 		t.canaries = append(t.canaries, i.ID)
 	default:
 		t.replaced++
+	}
+	if i.State == autoscaling.InService {
+		t.firstEntry = autoscaling.Earliest(t.firstEntry, i.StateTime)
 	}
 	t.lastEntry = max(t.lastEntry, i.StateTime)
 	marked := i.Health == autoscaling.HealthUnhealthy

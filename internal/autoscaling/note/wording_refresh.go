@@ -59,3 +59,17 @@ var (
 	RefreshFailedAlone       = define("REFRESH_FAILED_ALONE", "{cause}; no old instance was left to rule out an outage")
 	RefreshKeepsSecret       = define("REFRESH_KEEPS_SECRET", "{cause}; secret {secret} keeps its new value, which every launch gets")
 )
+
+// What the groups of rollout.watch say about a refresh.
+var (
+	WatchErrors = define("WATCH_ERRORS",
+		"{errors} of {requests} requests to group {group} failed, against {oldErrors} of {oldRequests} before the refresh")
+	WatchConfirms       = define("WATCH_CONFIRMS", "{rise}; watching whether that lasts")
+	WatchWasInterrupted = define("WATCH_WAS_INTERRUPTED",
+		"watching group {group} for longer, because of the gap of a deploy or a change of leader")
+	WatchNotCompared   = define("WATCH_NOT_COMPARED", "the new version was not judged by the responses of {groups}: {why}")
+	WatchHadNoWait     = define("WATCH_HAD_NO_WAIT", "the refresh was fast, or had nothing to replace")
+	WatchLacksGroups   = define("WATCH_LACKS_GROUPS", "no such group had a balancer when the refresh started")
+	WatchLacksRequests = define("WATCH_LACKS_REQUESTS",
+		"too few requests succeeded before the refresh, or could be counted during it")
+)

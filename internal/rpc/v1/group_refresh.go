@@ -9,7 +9,7 @@ import (
 )
 
 func (s groupService) RefreshGroup(ctx context.Context, req *pb.RefreshGroupRequest) (*pb.Group, error) {
-	return changeGroup(ctx, s.api, req, s.operations.RefreshGroup, control.RefreshGroupRequest{
+	return changeVersion(ctx, s.api, req, s.operations.RefreshGroup, control.RefreshGroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()), All: req.GetAll(), Fast: req.GetFast(),
 		Warmup: req.GetWarmup().AsDuration(),
 	})
@@ -28,7 +28,7 @@ func (s groupService) CancelRefresh(ctx context.Context, req *pb.CancelRefreshRe
 }
 
 func (s groupService) RollbackGroup(ctx context.Context, req *pb.RollbackGroupRequest) (*pb.Group, error) {
-	return changeGroup(ctx, s.api, req, s.operations.RollbackGroup, control.GroupRequest{
+	return changeVersion(ctx, s.api, req, s.operations.RollbackGroup, control.GroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()),
 	})
 }
@@ -43,7 +43,7 @@ func refreshMessage(g *autoscaling.Group) *pb.Refresh {
 		Source: versionReference(f.Source), Target: versionReference(f.Target),
 		Replaced: new(f.Replaced), Remaining: new(f.Remaining), Skipped: new(f.Skipped), Message: f.Message().String(),
 		StartTime: timestamp(f.StartTime), EndTime: timestamp(f.EndTime),
-		PreDeployJob: string(f.PreDeployJob), CancelRequested: f.CancelAsked,
+		PreDeployJob: string(f.PreDeployJob), CancelRequested: f.CancelAsked, WatchWarning: f.WatchWarning.String(),
 	}
 	if f.FrozenTime == 0 && !f.Approved {
 		m.WaitEndTime = timestamp(g.RefreshWaitEnd())

@@ -175,7 +175,11 @@ type Rollout struct {
 	// A refresh that fails goes back to its source; default true. Otherwise it ends as FAILED.
 	AutoRollback *bool `protobuf:"varint,9,opt,name=auto_rollback,json=autoRollback,proto3,oneof" json:"auto_rollback,omitempty"`
 	// A job that has to succeed once for each version, before its first instance starts. Needs `on_change` REFRESH.
-	PreDeploy     *JobSpec `protobuf:"bytes,10,opt,name=pre_deploy,json=preDeploy,proto3" json:"pre_deploy,omitempty"`
+	PreDeploy *JobSpec `protobuf:"bytes,10,opt,name=pre_deploy,json=preDeploy,proto3" json:"pre_deploy,omitempty"`
+	// Ids of groups of the namespace whose responses judge the refresh, too, such as a proxy in front of this group; at
+	// most 64. The refresh fails if the share of errors of one stays `max_error_percent` above that before the refresh.
+	// A group that does not exist is left out. Needs state level 5.
+	Watch         []string `protobuf:"bytes,11,rep,name=watch,proto3" json:"watch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -280,6 +284,13 @@ func (x *Rollout) GetPreDeploy() *JobSpec {
 	return nil
 }
 
+func (x *Rollout) GetWatch() []string {
+	if x != nil {
+		return x.Watch
+	}
+	return nil
+}
+
 type JobSpec struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required. Replaces `command` and `args` of the configuration. If that has no `command`, the image's entry point
@@ -292,7 +303,10 @@ type JobSpec struct {
 	InInstance bool `protobuf:"varint,3,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
 	// Runs what an instance would run: `command` and `args` of the configuration, or those of the image. It takes the
 	// place of `command`, and is only for `pre_deploy`. Default false. Needs state level 4.
-	OwnCommand    bool `protobuf:"varint,4,opt,name=own_command,json=ownCommand,proto3" json:"own_command,omitempty"`
+	OwnCommand bool `protobuf:"varint,4,opt,name=own_command,json=ownCommand,proto3" json:"own_command,omitempty"`
+	// Runs whenever the group's version changes, also to an earlier one, unless instances still run that. A rollback
+	// runs no job. Only for `pre_deploy`. Default false: once for each version. Needs state level 5.
+	EachChange    bool `protobuf:"varint,5,opt,name=each_change,json=eachChange,proto3" json:"each_change,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -351,6 +365,13 @@ func (x *JobSpec) GetInInstance() bool {
 func (x *JobSpec) GetOwnCommand() bool {
 	if x != nil {
 		return x.OwnCommand
+	}
+	return false
+}
+
+func (x *JobSpec) GetEachChange() bool {
+	if x != nil {
+		return x.EachChange
 	}
 	return false
 }
@@ -436,8 +457,10 @@ type Refresh struct {
 	PreDeployJob string `protobuf:"bytes,13,opt,name=pre_deploy_job,json=preDeployJob,proto3" json:"pre_deploy_job,omitempty"`
 	// The refresh is cancelled when the running job has ended.
 	CancelRequested bool `protobuf:"varint,14,opt,name=cancel_requested,json=cancelRequested,proto3" json:"cancel_requested,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Why a SUCCESSFUL refresh was not judged by the groups of `rollout.watch`. Empty if it was, or if none is watched.
+	WatchWarning  string `protobuf:"bytes,15,opt,name=watch_warning,json=watchWarning,proto3" json:"watch_warning,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Refresh) Reset() {
@@ -568,6 +591,13 @@ func (x *Refresh) GetCancelRequested() bool {
 	return false
 }
 
+func (x *Refresh) GetWatchWarning() string {
+	if x != nil {
+		return x.WatchWarning
+	}
+	return ""
+}
+
 // What the built-in balancer has seen of new or of old instances in 60 s.
 type Refresh_Cohort struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -686,7 +716,7 @@ var File_autoscaling_v1_rollout_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\n" +
-	"\x1cautoscaling/v1/rollout.proto\x12\x0eautoscaling.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc9\x05\n" +
+	"\x1cautoscaling/v1/rollout.proto\x12\x0eautoscaling.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe9\x05\n" +
 	"\aRollout\x12G\n" +
 	"\ton_change\x18\x01 \x01(\x0e2 .autoscaling.v1.Rollout.OnChangeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bonChange\x12*\n" +
 	"\bcanaries\x18\x02 \x01(\x05B\t\xbaH\x06\x1a\x04\x18\x14(\x01H\x00R\bcanaries\x88\x01\x01\x12*\n" +
@@ -700,24 +730,27 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\rauto_rollback\x18\t \x01(\bH\x02R\fautoRollback\x88\x01\x01\x126\n" +
 	"\n" +
 	"pre_deploy\x18\n" +
-	" \x01(\v2\x17.autoscaling.v1.JobSpecR\tpreDeploy\"<\n" +
+	" \x01(\v2\x17.autoscaling.v1.JobSpecR\tpreDeploy\x12\x1e\n" +
+	"\x05watch\x18\v \x03(\tB\b\xbaH\x05\x92\x01\x02\x10@R\x05watch\"<\n" +
 	"\bOnChange\x12\x19\n" +
 	"\x15ON_CHANGE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04NONE\x10\x01\x12\v\n" +
 	"\aREFRESH\x10\x02B\v\n" +
 	"\t_canariesB\x14\n" +
 	"\x12_max_error_percentB\x10\n" +
-	"\x0e_auto_rollback\"\xa4\x01\n" +
+	"\x0e_auto_rollback\"\xc5\x01\n" +
 	"\aJobSpec\x12\x18\n" +
 	"\acommand\x18\x01 \x03(\tR\acommand\x12=\n" +
 	"\atimeout\x18\x02 \x01(\v2\x19.google.protobuf.DurationB\b\xbaH\x05\xaa\x01\x02*\x00R\atimeout\x12\x1f\n" +
 	"\vin_instance\x18\x03 \x01(\bR\n" +
 	"inInstance\x12\x1f\n" +
 	"\vown_command\x18\x04 \x01(\bR\n" +
-	"ownCommand\"@\n" +
+	"ownCommand\x12\x1f\n" +
+	"\veach_change\x18\x05 \x01(\bR\n" +
+	"eachChange\"@\n" +
 	"\x10VersionReference\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x05R\aversion\"\xb3\b\n" +
+	"\aversion\x18\x02 \x01(\x05R\aversion\"\xd8\b\n" +
 	"\aRefresh\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x123\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1d.autoscaling.v1.Refresh.StateR\x05state\x128\n" +
@@ -734,7 +767,8 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\rwait_end_time\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vwaitEndTime\x125\n" +
 	"\bend_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12$\n" +
 	"\x0epre_deploy_job\x18\r \x01(\tR\fpreDeployJob\x12)\n" +
-	"\x10cancel_requested\x18\x0e \x01(\bR\x0fcancelRequested\x1ax\n" +
+	"\x10cancel_requested\x18\x0e \x01(\bR\x0fcancelRequested\x12#\n" +
+	"\rwatch_warning\x18\x0f \x01(\tR\fwatchWarning\x1ax\n" +
 	"\x06Cohort\x12\x1a\n" +
 	"\brequests\x18\x01 \x01(\x03R\brequests\x12\x16\n" +
 	"\x06errors\x18\x02 \x01(\x03R\x06errors\x12:\n" +
