@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 
@@ -20,7 +21,7 @@ func (d *Document) Changes(current proto.Message) []string {
 	for _, path := range d.applied() {
 		wantHolder, field := locate(want, path)
 		haveHolder, _ := locate(have, path)
-		if !same(wantHolder, haveHolder, field) {
+		if !same(wantHolder, haveHolder, field) && !d.hasDefaultsAt(current, path) {
 			changed = append(changed, path)
 		}
 	}
@@ -28,6 +29,25 @@ func (d *Document) Changes(current proto.Message) []string {
 		changed = append(changed, "step.adjustment_type") // a rule that changes its kind has no type to keep
 	}
 	return changed
+}
+
+// hasDefaultsAt reports whether the document has an empty list or message at the path, and a group has what the server
+// fills in for that.
+func (d *Document) hasDefaultsAt(current proto.Message, path string) bool {
+	holder, field := locate(d.Spec.ProtoReflect(), path)
+	isEmpty := false
+	switch {
+	case field.IsList():
+		isEmpty = !holder.Has(field)
+	case field.Message() != nil && !field.IsMap():
+		isEmpty = holder.Has(field) && proto.Size(holder.Get(field).Message().Interface()) == 0
+	}
+	if _, isGroup := current.(*pb.Group); !isGroup || !isEmpty {
+		return false
+	}
+	changed := proto.Clone(current)
+	copyField(changed, d.Spec, path)
+	return reflect.DeepEqual(d.meaning(changed), d.meaning(current))
 }
 
 func same(a, b protoreflect.Message, field protoreflect.FieldDescriptor) bool {

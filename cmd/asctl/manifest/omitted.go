@@ -32,12 +32,31 @@ func (d *Document) Omitted(current proto.Message) []string {
 		d.canonical(g).(*pb.Group).Configuration.Name != d.canonical(current).(*pb.Group).GetConfiguration().GetName() {
 		g.Configuration.Version = nil // a version belongs to one configuration
 	}
-	kept, empty := d.meaning(merged), merged.ProtoReflect().New().Interface()
-	return slices.DeleteFunc(d.unset(merged.ProtoReflect(), ""), func(path string) bool {
-		reset := proto.Clone(merged)
-		copyField(reset, empty, path)
-		return path != "labels" && reflect.DeepEqual(d.meaning(reset), kept)
+	// A reset may change the default of another field. The loop ends, because a field that is reset is not found again.
+	var omitted []string
+	for paths := d.notDefault(merged); len(paths) > 0; paths = d.notDefault(merged) {
+		omitted = append(omitted, paths...)
+		merged = without(merged, paths...)
+	}
+	return omitted
+}
+
+// notDefault returns the paths of the fields that the document does not set, and without which m means something else.
+func (d *Document) notDefault(m proto.Message) []string {
+	kept := d.meaning(m)
+	return slices.DeleteFunc(d.unset(m.ProtoReflect(), ""), func(path string) bool {
+		return path != "labels" && reflect.DeepEqual(d.meaning(without(m, path)), kept)
 	})
+}
+
+// without returns a copy of m in which the fields are cleared.
+func without(m proto.Message, paths ...string) proto.Message {
+	reset := proto.Clone(m)
+	empty := m.ProtoReflect().New().Interface()
+	for _, path := range paths {
+		copyField(reset, empty, path)
+	}
+	return reset
 }
 
 // unset returns the paths of the fields that m has and the document does not set.
