@@ -68,6 +68,8 @@ type MachineSpec struct {
 	RenewImage bool `json:"-"`
 	// Names is nil unless the machine's namespace has service names; see NameKeeper.
 	Names *NameSpec `json:"-"`
+	// TakenPorts are ports of the host on which the machine must not be published, even if they are free, in order.
+	TakenPorts []uint16 `json:"-"`
 }
 
 // Disk is one disk of a machine.
@@ -156,6 +158,8 @@ type Listing struct {
 	Networks []netip.Prefix
 	// SharedAddress is set if new machines are reached at the host's address, and not in its networks.
 	SharedAddress bool
+	// Address is the IP address on which the host publishes the ports of machines; "": it has none.
+	Address string `json:",omitempty"`
 	// Architecture is that of the host's CPU, as images name it, such as amd64; "": unknown.
 	Architecture string `json:",omitempty"`
 }

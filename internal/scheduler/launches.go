@@ -50,6 +50,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			continue
 		}
 		l.recordNameUse(m, &spec)
+		spec.TakenPorts = plan.TakenPorts(v.Reader, m.Instance)
 		making, specs = append(making, m), append(specs, spec)
 	}
 	if len(making) == 0 {
@@ -60,7 +61,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 	}
 	began := time.Now()
 	results := l.ensureAll(ctx, specs)
-	l.count(making, results, began)
+	l.receive(making, results, began)
 	now, goesOn := l.t.State.View(), ctx.Err() == nil && l.limiter.Allow()
 	starts := make([]plan.Machine, 0, len(making))
 	for n, m := range making {
@@ -97,7 +98,7 @@ func (l *lane) start(ctx context.Context, effects []plan.Machine) {
 	}
 	began := time.Now()
 	results := l.startAll(ctx, ids)
-	l.count(effects, results, began)
+	l.receive(effects, results, began)
 	l.conclude(ctx, effects, results)
 }
 

@@ -92,7 +92,8 @@ func (f facts) addProcess(c *container.InspectResponse) {
 		f.set("healthcheck start_period", check.StartPeriod)
 	}
 	for _, bindings := range c.HostConfig.PortBindings { // AS lets the engine choose a port, for its own use
-		if slices.ContainsFunc(bindings, func(b network.PortBinding) bool { return b.HostPort != "" }) {
+		isFixed := func(b network.PortBinding) bool { return b.HostPort != "" && !strings.Contains(b.HostPort, "-") }
+		if slices.ContainsFunc(bindings, isFixed) {
 			f["published ports"] = "true"
 		}
 	}

@@ -84,7 +84,7 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 		return err
 	}
 	if spec.Endpoints {
-		if err := e.publish(ctx, options); err != nil {
+		if err := e.publish(ctx, options, spec); err != nil {
 			return err
 		}
 	}

@@ -3,6 +3,8 @@ package docker
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"hash/crc32"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -33,7 +35,7 @@ func (p *Provider) ReportsEndpoints(providers.MachineSpec) bool {
 
 // publish has the engine publish the ports of a new container on the host's address, if the host has one and the
 // container's network allows it.
-func (e *engine) publish(ctx context.Context, c client.ContainerCreateOptions) error {
+func (e *engine) publish(ctx context.Context, c client.ContainerCreateOptions, spec providers.MachineSpec) error {
 	if !e.address.IsValid() {
 		return nil
 	}
@@ -50,10 +52,54 @@ func (e *engine) publish(ctx context.Context, c client.ContainerCreateOptions) e
 	}
 	c.Config.Labels[labelAddress] = e.address.String()
 	c.HostConfig.PortBindings = network.PortMap{}
+	choice, err := e.hostPorts(ctx, spec, len(c.Config.ExposedPorts))
 	for port := range c.Config.ExposedPorts {
-		c.HostConfig.PortBindings[port] = []network.PortBinding{{HostIP: e.address}} // the engine chooses the port
+		c.HostConfig.PortBindings[port] = []network.PortBinding{{HostIP: e.address, HostPort: choice}}
 	}
-	return nil
+	return err
+}
+
+// hostPorts returns the range from which the engine chooses so many ports; "": any.
+func (e *engine) hostPorts(ctx context.Context, spec providers.MachineSpec, ports int) (string, error) {
+	if len(spec.TakenPorts) == 0 {
+		return "", nil
+	}
+	if _, err := e.measure(ctx); err != nil { // which identifies the engine
+		return "", err
+	}
+	if e.podman.Load() { // it takes no range for one port, and chooses at random
+		return "", nil
+	}
+	if free := portRange(spec.Instance, ports, spec.TakenPorts); free != "" {
+		return free, nil
+	}
+	return "", providers.Errorf(providers.Failed, "host %s has too few ports that no service name may still lead to: "+
+		"bring back or fence the hosts that do not respond", e.host)
+}
+
+// The ports from which an engine chooses by default, and which the manual says to open between hosts.
+const (
+	firstHostPort = 32768
+	lastHostPort  = 60999
+)
+
+// sparePorts lets the engine pass over ports of a range that other programs or concurrent launches use.
+const sparePorts = 16
+
+// portRange returns FIRST-LAST for so many ports, without any of the taken ones, which are in order; or "". Each
+// instance starts its search at another port.
+func portRange(instance string, ports int, taken []uint16) string {
+	size := ports + sparePorts
+	starts := lastHostPort - firstHostPort + 2 - size
+	offset := int(crc32.ChecksumIEEE([]byte(instance)) >> 8)
+	for n := range starts {
+		first := firstHostPort + (offset+n)%starts
+		next, _ := slices.BinarySearch(taken, uint16(first))
+		if next == len(taken) || int(taken[next]) >= first+size {
+			return fmt.Sprintf("%d-%d", first, first+size-1)
+		}
+	}
+	return ""
 }
 
 // publishes reports whether the engine publishes the ports of containers in the network. In others, such as macvlan, it

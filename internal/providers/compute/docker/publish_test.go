@@ -202,6 +202,44 @@ func TestEndpointsFollowFromTheContainer(t *testing.T) {
 	}
 }
 
+func TestARangeOfPortsHasNoTakenOne(t *testing.T) {
+	for _, first := range []int{firstHostPort, 40000, lastHostPort - sparePorts} {
+		taken := allPortsBut(first, first+sparePorts)
+		if got, want := portRange(testInstance, 1, taken), fmt.Sprint(first, "-", first+sparePorts); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if got := portRange(testInstance, 2, taken); got != "" {
+			t.Errorf("two ports get %q", got)
+		}
+	}
+}
+
+func allPortsBut(first, last int) (ports []uint16) {
+	for port := firstHostPort; port <= lastHostPort; port++ {
+		if port < first || port > last {
+			ports = append(ports, uint16(port))
+		}
+	}
+	return ports
+}
+
+func TestAContainerIsNotPublishedOnATakenPort(t *testing.T) {
+	tier.Real(t)
+	p := publishing(t, sharedDaemon(t), bridgeAddress)
+	taken := allPortsBut(50000, 50001+sparePorts)
+	for n := range 2 { // both get the same range
+		spec := serverOf(fmt.Sprintf("i-%017x", n))
+		spec.TakenPorts = taken
+		m := launch(t, p, spec)
+		isTaken := func(e providers.PortEndpoint) bool {
+			return slices.Contains(taken, netip.MustParseAddrPort(e.Address).Port())
+		}
+		if len(m.Endpoints) != 2 || slices.ContainsFunc(m.Endpoints, isTaken) {
+			t.Errorf("published at %v", m.Endpoints)
+		}
+	}
+}
+
 func TestAnAddressThatTheHostLacksFailsTheLaunch(t *testing.T) {
 	tier.Real(t)
 	p := publishing(t, sharedDaemon(t), "198.19.99.1")
