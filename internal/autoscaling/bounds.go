@@ -30,7 +30,7 @@ func (u *Usage) Add(i *Instance) {
 // served uses it until its machine is confirmed deleted.
 func (u Usage) Room(g *GroupSpec) (room int32, waiting bool) {
 	bound := g.Max + g.Surge()
-	if u.LeavingServed > g.Max {
+	if u.LeavingServed > g.Max && !g.FailsOver() { // such a group leaves at most one machine on each lost host
 		return 0, true
 	}
 	return max(0, bound-u.Bound), u.Bound >= bound

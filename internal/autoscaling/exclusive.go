@@ -52,6 +52,9 @@ func (v *ConfigurationVersion) WritableVolumes() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(writable)), func(name string) bool { return !writable[name] })
 }
 
+// FailsOver reports whether Failover is set and has an effect.
+func (g *GroupSpec) FailsOver() bool { return g.Exclusive && g.Failover }
+
 // HealthyPercents returns the bounds that replacements keep. An exclusive group has no surge.
 func (g *GroupSpec) HealthyPercents() (least, most int32) {
 	if g.Exclusive {

@@ -75,6 +75,8 @@ type GroupSpec struct {
 	ServiceNames []string `cbor:"46,keyasint,omitempty" level:"4"`
 	// SharedVolumes may be written by all groups of the namespace that list them.
 	SharedVolumes []string `cbor:"47,keyasint,omitempty" level:"4"`
+	// Failover lets an exclusive group leave a machine without data behind on a lost host. Read it with FailsOver.
+	Failover bool `cbor:"48,keyasint,omitempty" level:"5"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.

@@ -36,6 +36,9 @@ type InstanceSpec struct {
 	NameUse NameUse `cbor:"101,keyasint,omitempty" level:"4"`
 	// Naming is nil unless the instance is behind the service names of its group, or joins them.
 	Naming *Naming `cbor:"100,keyasint,omitempty" level:"4"`
+	// SurveyedIn is the incarnation of the cluster in which the machine of an exclusive group writes no volume without a
+	// record. A restored state may lack records, and has another incarnation.
+	SurveyedIn UID `cbor:"105,keyasint,omitempty" level:"5"`
 }
 
 // ChangeSpec gives the instance a changed copy of its spec.

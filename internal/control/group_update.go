@@ -89,6 +89,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 		lifecycle.ResetLaunchFailures(tx, &g)
 	}
 	lifecycle.RecordRunningVolumes(tx, was, &g)
+	lifecycle.ForgetSurveys(tx, was, &g)
 	lifecycle.EnforceLowerMax(tx, &g, was.Max)
 	followPreDeploy(tx.Reader, was, &g)
 	followNamedVersion(tx, &g, versionsOf(tx.Reader, was))

@@ -99,7 +99,7 @@ func checkJobCanStart(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configura
 	switch {
 	case hold != "":
 		return autoscaling.Refusal(autoscaling.WrongState, hold)
-	case g.Exclusive && counts.Live+counts.ToLaunch > 0:
+	case g.Exclusive && counts.Live+counts.ToLaunch > lifecycle.CountFailedOver(r, g):
 		return autoscaling.Errorf(autoscaling.WrongState,
 			"group %s is exclusive and has an instance: run the command in it, with `inInstance: true` in a task's job, "+
 				"`asctl job run --in-instance` or `asctl instance exec`", g.ID)

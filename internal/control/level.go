@@ -20,6 +20,12 @@ func needLevel(r fsm.Reader, level int32, feature string) error {
 func needLevel2(r fsm.Reader, feature string) error { return needLevel(r, 2, feature) }
 
 func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
+	if g.Failover {
+		return needLevel(r, 5, "failover")
+	}
+	if len(g.RolloutOrDefault().Watch) > 0 {
+		return needLevel(r, 5, "rollout.watch")
+	}
 	for _, b := range g.Balancers {
 		if field := b.QueueField(); field != "" {
 			return needLevel(r, 4, field)

@@ -67,7 +67,8 @@ func HostProblem(h *autoscaling.Host) string {
 	switch {
 	case h.Unconfirmed:
 		return problem + " Its instances are replaced on other hosts. No health check confirms the loss, so groups wait " +
-			"for `asctl host lost` if they write a volume or have max_size 1, and for --fenced if replace_unknown is off."
+			"for `asctl host lost` if they write a volume or have max_size 1, and for --fenced if replace_unknown is off. " +
+			"Groups with failover wait only if they may have data."
 	case h.LostSince != 0:
 		return problem + " Its instances are replaced on other hosts."
 	case h.Doubt != "":

@@ -65,7 +65,8 @@ func heldOn(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) (held []*au
 	for i := range r.InstancesAndJobs(g.UID) {
 		isHere := i.Provider == h.Provider && i.Host == h.ID
 		holdsNextRun := i.ID.IsJob() && i.JobIsUnderWay()
-		matters := lifecycle.IsStaying(i) || g.Exclusive || holdsNextRun
+		isPredecessor := g.Exclusive && !lifecycle.HasFailedOver(r, i)
+		matters := lifecycle.IsStaying(i) || isPredecessor || holdsNextRun
 		if isHere && matters && !i.Warm {
 			held = append(held, i)
 		}

@@ -71,6 +71,9 @@ func (t *explainer) exclusiveWait() {
 	for i := range t.Instances(t.group.UID) {
 		h := t.Host(i.Provider, i.Host)
 		isSilent := t.group.Exclusive && h != nil && h.IsSilent()
+		if isSilent && lifecycle.FailsOver(t.Reader, i) { // hostSilence says what follows
+			continue
+		}
 		if isSilent && isNodeOfClusterUp(t.Reader, h) { // its host has better advice than to fence it
 			t.add(Problem, note.ExclusiveWaits(i.ID).String(), h.UnreachableSince)
 		} else if isSilent {

@@ -145,7 +145,10 @@ func (t *explainer) hostProblem(i *autoscaling.Instance) {
 	h := t.Host(i.Provider, i.Host)
 	switch {
 	case h == nil:
-	case lifecycle.WaitsForFence(t.group, h):
+	case lifecycle.WaitsForFence(t.Reader, h, i) && t.group.FailsOver():
+		t.add(Problem, fmt.Sprintf("its host is lost, and its group %s: it stays until 'asctl host lost %s/%s --fenced'",
+			lifecycle.WhyTwoMightHarm(t.Reader, i).String(), h.Provider, h.ID), h.LostSince)
+	case lifecycle.WaitsForFence(t.Reader, h, i):
 		t.add(Problem, fmt.Sprintf("its host is lost; replace_unknown is off, so that it stays until 'asctl host lost %s/%s --fenced'",
 			h.Provider, h.ID), h.LostSince)
 	case lifecycle.NeedsConfirmation(t.Reader, h, i) && lifecycle.WhyTwoMightHarm(t.Reader, i) != "":

@@ -59,13 +59,17 @@ func DescribePredecessor(r fsm.Reader, g *autoscaling.Group, except autoscaling.
 		return ""
 	}
 	for i := range r.InstancesAndJobs(g.UID) {
-		if i.ID == except {
+		if i.ID == except || HasFailedOver(r, i) {
 			continue
 		}
-		if h := r.Host(i.Provider, i.Host); h != nil && h.IsSilent() {
-			return note.ExclusiveWaits(i.ID, note.ExclusiveNeedsFence(h.ID))
+		h := r.Host(i.Provider, i.Host)
+		switch {
+		case h == nil || !h.IsSilent():
+			return note.ExclusiveWaits(i.ID)
+		case FailsOver(r, i):
+			return note.ExclusiveWaits(i.ID, note.HostIsSilent(h.ID))
 		}
-		return note.ExclusiveWaits(i.ID)
+		return note.ExclusiveWaits(i.ID, note.ExclusiveNeedsFence(h.ID))
 	}
 	if len(g.StandIns) > 0 {
 		return note.ExclusiveUnrecorded(g.StandIns[0].MachineID, g.StandIns[0].Host)

@@ -23,14 +23,14 @@ func isGivenUp(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool 
 	case !i.Served && i.State.LeavingForGood():
 		return true
 	}
-	return h.LostSince != 0 && !WaitsForFence(r.Group(i.Group), h) && !NeedsConfirmation(r, h, i)
+	return h.LostSince != 0 && !WaitsForFence(r, h, i) && !NeedsConfirmation(r, h, i)
 }
 
 // NeedsConfirmation reports whether an instance or job is not given up before a health check or a caller confirms the
 // loss of its host. Any job that may run is waited for, but its timeout bounds that.
 func NeedsConfirmation(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
 	switch {
-	case !h.Unconfirmed:
+	case !h.Unconfirmed, FailsOver(r, i):
 		return false
 	case !i.ID.IsJob() && !IsStaying(i): // its group does not count on it any more
 		return false
@@ -47,6 +47,8 @@ func WhyTwoMightHarm(r fsm.Reader, i *autoscaling.Instance) note.Note {
 	switch {
 	case len(volumes) > 0:
 		return note.GroupWritesVolume(volumes[0])
+	case g.FailsOver():
+		return describeData(r, g, i)
 	case g.KeepUnknown:
 		return note.GroupKeepsUnknown()
 	case g.Max == 1:
@@ -78,10 +80,19 @@ func MissedStop(i *autoscaling.Instance) bool {
 	return i.HostLost && i.State == autoscaling.TerminatingProceed && isPastStop && mayWork
 }
 
-// WaitsForFence reports whether the group's instances on a lost host stay until a caller says that
-// their machines do not run.
-func WaitsForFence(g *autoscaling.Group, h *autoscaling.Host) bool {
-	return h.LostSince != 0 && !h.Fenced && g != nil && g.KeepUnknown
+// WaitsForFence reports whether an instance on a lost host stays until a caller says that its machine does not run.
+func WaitsForFence(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
+	g := r.Group(i.Group)
+	return h.LostSince != 0 && !h.Fenced && g != nil && g.KeepUnknown && !FailsOver(r, i)
+}
+
+// isLostLaunch reports whether the launch is given up with its host, also in an exclusive group, and without another
+// host.
+func isLostLaunch(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
+	if h.Fenced && AwaitsMachine(i) {
+		return true
+	}
+	return h.LostSince != 0 && !i.ID.IsJob() && IsFirstLaunch(i) && FailsOver(r, i)
 }
 
 // isMovable reports whether the instance's machine is being made and can be made on another host.
@@ -110,7 +121,7 @@ func FollowsHost(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) boo
 		return true
 	case h.Fenced && (i.MachineID != "" && !i.Stopped || i.Step == autoscaling.StepDelete):
 		return false
-	case h.Fenced && AwaitsMachine(i):
+	case isLostLaunch(r, h, i):
 		return false
 	}
 	return !isMovable(r, i)
@@ -133,7 +144,7 @@ func FollowHost(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	case h != nil && h.IsSilent() && isMovable(tx.Reader, i):
 		moveLaunch(tx, i, note.HostIsSilent(h.ID))
 		return
-	case h != nil && h.Fenced && AwaitsMachine(i): // also in an exclusive group, and without another host
+	case h != nil && isLostLaunch(tx.Reader, h, i):
 		moveLaunch(tx, i, note.HostIsLost(h.ID))
 		return
 	case i.HostLost && !isGivenUp(tx.Reader, h, i) && i.Counted():

@@ -7,17 +7,23 @@ import (
 
 // LastServed returns an instance that the group has in service, or had last; or nil. Its record may not be final yet.
 func LastServed(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
+	var left *autoscaling.Instance // the last one that has failed over, whose record outlives its successors
+	isLater := func(i *autoscaling.Instance) bool { return left == nil || i.CreateTime > left.CreateTime }
 	for i := range r.Instances(g.UID) {
-		if i.Served {
+		switch {
+		case !i.Served:
+		case !HasFailedOver(r, i):
 			return i
+		case isLater(i):
+			left = i
 		}
 	}
 	for i := range r.FinalInstances(g.UID) { // the newest first
-		if i.Served {
+		if i.Served && isLater(i) {
 			return i
 		}
 	}
-	return nil
+	return left
 }
 
 // lastHost returns the fixed host on which an exclusive group has served last, if that can take the version; or nil.

@@ -232,7 +232,7 @@ func newSpec(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersi
 	return &autoscaling.InstanceSpec{
 		Group: g.UID, Origin: autoscaling.OriginCreated, Configuration: v.Configuration, Version: v.Version,
 		Provider: t.Provider, CPUMillis: t.CPUMillis, MemoryMiB: t.MemoryMiB, StopTimeout: t.StopTimeout,
-		TokenKey: tx.NewestInstanceKey(), HeedsCheck: v.HeedsCheck,
+		TokenKey: tx.NewestInstanceKey(), HeedsCheck: v.HeedsCheck, SurveyedIn: surveyAtLaunch(tx.Reader, g),
 	}
 }
 

@@ -174,7 +174,7 @@ func (p *Replacer) whyNeverBeside(rule *causeRule, i *autoscaling.Instance) *Obs
 	least, _ := p.g.HealthyPercents()
 	servesNobody := i.Canary || !i.MachineRunning
 	switch {
-	case !rule.mayReturn && !hasSurge(p.g):
+	case p.g.FailsOver(), !rule.mayReturn && !hasSurge(p.g):
 		return noSurge
 	case !rule.mayReturn && rule.isBroken && least < 100:
 		return minAllowsGap

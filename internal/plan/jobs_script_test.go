@@ -3,6 +3,7 @@ package plan_test
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -70,6 +71,13 @@ func (w *jobWorld) act(step string) {
 		w.setQuotas(autoscaling.Quota{Name: autoscaling.QuotaInstances, Limit: numberOf(arg)})
 	case "silence":
 		w.cloud.off[w.host()] = true
+		w.reportHosts()
+	case "lose-silent":
+		for _, host := range slices.Sorted(maps.Keys(w.cloud.off)) {
+			req := control.LoseHostRequest{HostRequest: hostRequest(host)}
+			w.do(step, func(tx *fsm.Tx) error { return errorOf(w.ops.LoseHost(tx, req)) })
+		}
+	case "report":
 		w.reportHosts()
 	case "full":
 		w.cloud.full[arg] = true
@@ -224,8 +232,12 @@ func setTraits(spec *autoscaling.GroupSpec, traits string) {
 		switch trait {
 		case "exclusive":
 			spec.Exclusive = true
+		case "failover":
+			spec.Failover = true
 		case "migrating":
 			spec.Rollout.PreDeploy = &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: 3 * time.Hour}
+		case "each-change":
+			spec.Rollout.PreDeploy = &autoscaling.JobSpec{Command: []string{"migrate"}, EachChange: true}
 		case "manual":
 			spec.Rollout.OnChange = false
 		case "no-rollback":
@@ -236,6 +248,8 @@ func setTraits(spec *autoscaling.GroupSpec, traits string) {
 			spec.Max, spec.Desired = simulatedMax, 2
 		case "tight":
 			spec.Max = 3
+		case "unbalanced":
+			spec.Balancers = nil
 		case "unlisted":
 			spec.AccessLists = nil
 		case "sleepy":

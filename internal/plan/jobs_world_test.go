@@ -28,6 +28,8 @@ type jobWorld struct {
 	dataHost string          // "": the volume may be anywhere
 	lastHost string
 	moves    int
+	// leftBehind has the instances and jobs without a volume that a group with failover has had on a lost host.
+	leftBehind map[string]bool
 
 	commands map[string]*simCommand // by id
 	deaf     bool                   // no signal reaches them
@@ -43,7 +45,7 @@ func newJobWorld(t judge, seed uint64, level int32, seen map[string]int) *jobWor
 		deploys: newDeploys(t, seed, seen), duration: 30 * time.Second,
 		template: autoscaling.Template{Provider: "sim", Ports: []int32{80}, CPUMillis: 100},
 		runs:     map[string]jobRun{}, migrated: map[string]bool{},
-		commands: map[string]*simCommand{},
+		commands: map[string]*simCommand{}, leftBehind: map[string]bool{},
 	}
 	w.command = w.followCommand
 	w.cloud.started, w.cloud.stopping, w.check, w.chains = w.onStart, w.onStop, w.checkSometimes, true
@@ -57,6 +59,7 @@ func newJobWorld(t judge, seed uint64, level int32, seen map[string]int) *jobWor
 func (w *jobWorld) checkSometimes() {
 	for _, g := range w.groups() {
 		w.checkBound(g, w.view().Counts(g.UID).Usage.Bound)
+		w.noteLeftBehind(g)
 	}
 	if w.commits++; w.commits%16 == 0 || *seedFlag != 0 {
 		w.checkState()
@@ -115,7 +118,7 @@ func (w *jobWorld) onStart(m *providers.Machine, late bool) {
 
 func (w *jobWorld) checkOnlyWriter(m *providers.Machine, v *autoscaling.ConfigurationVersion) {
 	for _, other := range w.cloud.machines {
-		if other != m && other.State == providers.MachineRunning {
+		if other != m && other.State == providers.MachineRunning && !w.leftBehind[other.Instance] {
 			w.fail("%s starts while %s runs", m.Instance, other.Instance)
 		}
 	}

@@ -161,6 +161,11 @@ func (w *volumeWorld) survey() {
 	if !w.launchCheck().Surveys() || w.disks.kept.paused || w.chance(70) {
 		return
 	}
+	for _, i := range plan.UnsurveyedMachines(w.view().Reader, "sim") {
+		if fact, _ := plan.SurveyMachine(w.view().Reader, i, w.engines()); fact != nil {
+			w.leader.facts = append(w.leader.facts, queued{fact: fact, then: func() {}})
+		}
+	}
 	if fact, _ := plan.SurveyVolumes(w.view().Reader, "sim", w.engines()); fact != nil {
 		w.leader.facts = append(w.leader.facts, queued{fact: fact, then: func() {}})
 	}
@@ -214,7 +219,7 @@ func (w *volumeWorld) disturbKept() {
 	group := w.oneOf("default/store,default/store,default/store,default/db,other/app") + " "
 	switch n := w.rng.IntN(100); {
 	case n < 50:
-		w.act(group + w.oneOf("image=pg1,image=pg2") + " unmount exclusive n=1 " + w.oneOf("anywhere,zones=ab,zones=ba"))
+		w.act(group + w.oneOf("image=pg1,image=pg2") + " unmount exclusive failover n=1 " + w.oneOf("anywhere,zones=ab,zones=ba"))
 	case n < 70:
 		w.act(group + w.oneOf("n=0,n=0,n=0,job,delete,delete,at=own,disposable,image=v2,image=crashes,exclusive=no,release"))
 	default:

@@ -214,6 +214,8 @@ func (w *volumeWorld) applyGroup(tx *fsm.Tx, name control.GroupName, settings []
 				spec.Max = max(1, spec.Desired)
 			case "exclusive":
 				spec.Exclusive = value != "no"
+			case "failover":
+				spec.Failover = value != "no"
 			case "share": // names joined by +, or none
 				spec.SharedVolumes = strings.FieldsFunc(value, func(r rune) bool { return r == '+' })
 			case "zones":

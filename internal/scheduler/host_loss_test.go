@@ -219,6 +219,28 @@ func TestGroupsThatASecondInstanceMightHarmWaitForAPerson(t *testing.T) {
 	})
 }
 
+func TestAnExclusiveGroupFailsOverWithAMachineFromBeforeTheUpgrade(t *testing.T) {
+	tier.Long(t)
+	testUnchecked(t, "alone on its host", 4, func(t *testing.T, u *unchecked) {
+		u.setDesired("worker", 0)
+		g := u.serving("one", 1, func(s *autoscaling.GroupSpec) { s.Max, s.Exclusive = 1, true })
+		old := u.instances(g)[0]
+		u.must(func(tx *fsm.Tx) error {
+			tx.RaiseStateLevel(5, "test")
+			tx.ChangeGroup(g, func(g *autoscaling.Group) bool { g.Failover = true; return true })
+			return nil
+		})
+		time.Sleep(time.Minute)
+		u.sim.SwitchOff(old.Host, true)
+		time.Sleep(afterLoss)
+		if u.inState(g, autoscaling.InService) != 1 || !u.View().Instance(g, old.ID).State.LeavingForGood() {
+			t.Fatal(u.dump())
+		}
+		u.sim.SwitchOff(old.Host, false)
+		u.eventually(time.Minute, "it is gone", func() bool { return u.View().Instance(g, old.ID).State.Final() })
+	})
+}
+
 func TestAReplacedWorkerIsStoppedBeforeItIsRemovedWhenItsHostReturns(t *testing.T) {
 	tier.Long(t)
 	testUnchecked(t, "its machine ran on", 4, func(t *testing.T, u *unchecked) {

@@ -17,8 +17,11 @@ const surveyInterval = time.Minute
 
 // surveyor keeps the records of a provider's volumes in step with its engines between launches.
 type surveyor struct {
-	t        *term
-	provider string
+	t            *term
+	provider     string
+	keepsVolumes bool
+
+	asked map[autoscaling.InstanceID]time.Time // when each machine that needs a survey had its last one
 
 	// These are of the last survey.
 	hosts   []string
@@ -27,11 +30,43 @@ type surveyor struct {
 }
 
 func (s *surveyor) run(ctx context.Context) {
+	s.asked = map[autoscaling.InstanceID]time.Time{}
 	for providers.Pause(ctx, s.t.Limits.ObserveInterval) == nil {
-		if v := s.t.State.View(); v.HasLevel(5) && v.Hold() == nil {
+		v := s.t.State.View()
+		if !v.HasLevel(5) || v.Hold() != nil {
+			continue
+		}
+		if s.keepsVolumes {
 			s.surveyIfDue(ctx, v.Reader)
 		}
+		s.surveyMachines(ctx, v.Reader)
 	}
+}
+
+// surveyMachines asks about each machine that needs it, and again after surveyInterval.
+func (s *surveyor) surveyMachines(ctx context.Context, r fsm.Reader) {
+	maps.DeleteFunc(s.asked, func(_ autoscaling.InstanceID, at time.Time) bool { return time.Since(at) >= surveyInterval })
+	for _, i := range plan.UnsurveyedMachines(r, s.provider) {
+		if _, wasAsked := s.asked[i.ID]; wasAsked {
+			continue
+		}
+		s.asked[i.ID] = time.Now()
+		if err := s.surveyMachine(ctx, r, i); err != nil {
+			s.t.log.Debug("volumes not listed", "instance", i.ID, "error", err)
+			return // its host may hang, and the next state may know that
+		}
+	}
+}
+
+func (s *surveyor) surveyMachine(ctx context.Context, r fsm.Reader, i *autoscaling.Instance) error {
+	if err := s.keep(ctx, r.Group(i.Group), i); err != nil {
+		return err
+	}
+	surveyed, err := plan.SurveyMachine(r, i, s.t.engines(ctx, s.t.Compute[s.provider]))
+	if surveyed != nil {
+		s.t.reporter.report(fact{apply: surveyed})
+	}
+	return err
 }
 
 // surveyIfDue asks the engines when a host has returned or an exclusive group has settled on an instance. Otherwise it

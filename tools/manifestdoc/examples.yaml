@@ -84,8 +84,9 @@ spec:
     bakeTime: 5m
     maxErrorPercent: 2
     maxLatencyFactor: 1.5
+    watch: [proxy]
     autoRollback: false
-    preDeploy: {command: [./manage.py, migrate], timeout: 10m, inInstance: false, ownCommand: false}
+    preDeploy: {command: [./manage.py, migrate], timeout: 10m, inInstance: false, ownCommand: false, eachChange: false}
   scaleToZero: {idleTime: 30m, holdTimeout: 1m, quietPaths: [/up]}
   propagatedLabels: [team]
   deletionProtection: FORCE_ONLY
@@ -115,6 +116,7 @@ spec:
   maxSize: 1
   configuration: web
   exclusive: true
+  failover: true
   sharedVolumes: [uploads]
   serviceNames: [db]
 ---

@@ -15,4 +15,6 @@ var (
 	GroupKeepsUnknown = define("GROUP_KEEPS_UNKNOWN", "has replace_unknown off")
 	GroupWritesVolume = define("GROUP_WRITES_VOLUME", "writes volume {volume}")
 	GroupHasMaxOne    = define("GROUP_HAS_MAX_ONE", "has max_size 1")
+	GroupHasVolume    = define("GROUP_HAS_VOLUME", "has volume {volume}")
+	GroupMayHaveData  = define("GROUP_MAY_HAVE_DATA", "may have a volume that is not recorded yet")
 )

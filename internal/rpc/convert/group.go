@@ -28,6 +28,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 	g.Pack = m.GetPlacement() == pb.Group_PACK
 	g.OnePerHost = m.GetAntiAffinity() == pb.Group_AntiAffinity_HOST
 	g.KeepUnknown, g.Exclusive = !ValueOr(m.ReplaceUnknown, true), m.GetExclusive()
+	g.Failover = m.GetFailover()
 	g.ServiceNames = m.GetServiceNames()
 	g.SharedVolumes = m.GetSharedVolumes()
 	g.DefaultCooldown = DurationOr(m.GetDefaultCooldown(), g.DefaultCooldown)

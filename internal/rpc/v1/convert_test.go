@@ -28,6 +28,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		OnePerHost:      true,
 		KeepUnknown:     true,
 		Exclusive:       true,
+		Failover:        true,
 		ServiceNames:    []string{"db"},
 		SharedVolumes:   []string{"uploads"},
 		ZoneRebalance:   true,
@@ -62,8 +63,8 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		Maintenance:        autoscaling.Maintenance{MinHealthyPercent: 100, MaxHealthyPercent: 150}, MaxInstanceLifetime: time.Hour, MinUptime: new(time.Second), RebalanceDelay: new(time.Minute),
 		Rollout: &autoscaling.Rollout{
 			OnChange: true, Canaries: 2, Checkpoints: []int32{10, 50}, CheckpointDelay: time.Second, RequireApproval: true,
-			BakeTime: time.Minute, MaxErrorPercent: 0.5, MaxLatencyFactor: 1.5,
-			PreDeploy: &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: time.Minute, InInstance: true, OwnCommand: true},
+			BakeTime: time.Minute, MaxErrorPercent: 0.5, MaxLatencyFactor: 1.5, Watch: []string{"proxy"},
+			PreDeploy: &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: time.Minute, InInstance: true, OwnCommand: true, EachChange: true},
 		},
 		WarmPool:    &autoscaling.WarmPoolSpec{Size: 2, Mode: autoscaling.ParkSaved, Reuse: true},
 		ScaleToZero: &autoscaling.ScaleToZero{IdleTime: time.Hour, HoldTimeout: time.Second, QuietPaths: []string{"/up"}},

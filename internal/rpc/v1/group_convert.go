@@ -96,6 +96,7 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		WarmPool:               warmPoolMessage(g.WarmPool),
 		ScaleToZero:            scaleToZeroMessage(g.ScaleToZero),
 		Exclusive:              g.Exclusive,
+		Failover:               g.Failover,
 		HostGroup:              hostGroupMessage(g.HostGroup),
 		ServiceNames:           g.ServiceNames,
 		SharedVolumes:          g.SharedVolumes,
