@@ -23,6 +23,7 @@ func readRollout(m *pb.Rollout) *autoscaling.Rollout {
 		MaxLatencyFactor: m.GetMaxLatencyFactor(),
 		AutoRollback:     ValueOr(m.AutoRollback, d.AutoRollback),
 		PreDeploy:        readJob(m.GetPreDeploy()),
+		Watch:            append([]string(nil), m.GetWatch()...),
 	}
 }
 
@@ -32,7 +33,7 @@ func readJob(m *pb.JobSpec) *autoscaling.JobSpec {
 	}
 	return &autoscaling.JobSpec{
 		Command: m.GetCommand(), Timeout: m.GetTimeout().AsDuration(), InInstance: m.GetInInstance(),
-		OwnCommand: m.GetOwnCommand(),
+		OwnCommand: m.GetOwnCommand(), EachChange: m.GetEachChange(),
 	}
 }
 
