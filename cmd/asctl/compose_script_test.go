@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -22,9 +23,11 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/ownership"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rpctest"
+	v1 "github.com/asctl/as/internal/rpc/v1"
 	"github.com/asctl/as/internal/secret"
 	"github.com/asctl/as/internal/upkeep"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -89,6 +92,9 @@ func newComposeWorld(t testing.TB) *composeWorld {
 	}
 	w.Cluster = rpctest.Start(t, 1, func(cfg *rpctest.Config) {
 		cfg.V1.Keys = w.keys
+		cfg.V1.InspectImage = factsByName
+		cfg.V1.ContainerProviders = []string{"sim"}
+		cfg.V1.Operations.Ownership.Pools = map[ownership.Name][]string{{Provider: "edge", ID: "web"}: nil}
 		cfg.Auth = rpc.Auth{Enabled: true, Cluster: "main"}
 	})
 	w.Do(func(tx *fsm.Tx) error {
@@ -97,6 +103,16 @@ func newComposeWorld(t testing.TB) *composeWorld {
 		return nil
 	})
 	return w
+}
+
+// factsByName knows that postgres exposes its port, that wordpress declares a volume, and nothing of unpushed.
+func factsByName(_ context.Context, _ fsm.Reader, q v1.ImageQuery) *pb.ImageFacts {
+	name, _, _ := strings.Cut(q.Template.Image, ":")
+	return cmp.Or(map[string]*pb.ImageFacts{
+		"postgres":  {Ports: []int32{5432}},
+		"wordpress": {Volumes: []string{"/var/www/html"}},
+		"unpushed":  {UnknownReason: "no host has it"},
+	}[name], &pb.ImageFacts{})
 }
 
 func (w *composeWorld) useToken(setenv func(name, value string), role, namespace string) error {

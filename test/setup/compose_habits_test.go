@@ -86,8 +86,8 @@ func (s *site) databaseKeepsRows() {
 
 	// The service gets another name, and keeps its volume.
 	s.on(s.You, `sed -i 's/\bdb\b/postgres/' shop/compose.yaml`)
-	s.exits("(1|124)", applyProject("shop")+" --timeout 40s", "group delete db")
+	s.exits("4", applyProject("shop"), "add --remove-orphans")
 	awaitRow()
-	s.you("asctl -n shop group delete db --force --yes --wait; " + applyProject("shop"))
+	s.you(applyProject("shop") + " --remove-orphans")
 	awaitRow()
 }

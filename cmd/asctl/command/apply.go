@@ -49,8 +49,8 @@ The desired capacity of a group that exists is not changed, since scaling contro
 A file with the key services is a Compose file. Each service becomes a configuration and a group, in the namespace that has
 the project's name unless you give -n. A service changes when those that it depends on are ready; --wait waits for all.
 What the files omit returns to its default, and a deploy that has failed or was rolled back is tried again. A service that
-the files no longer have stays. Give the same flags each time: --hostname SERVICE= and --volume SERVICE:PATH= remove
-what these flags have added. asctl convert prints the manifests.`,
+the files no longer have stays, unless you give --remove-orphans. Give the same files and flags each time: --hostname SERVICE=,
+--port SERVICE= and --volume SERVICE:PATH= remove what they have added. asctl convert prints the manifests.`,
 		examples: []string{
 			"apply -f web.yaml", "apply -f *.yaml --prune --wait", "apply -R -f manifests/ --dry-run",
 			"apply -f compose.yaml --hostname web=shop.example.com --wait",
@@ -61,6 +61,7 @@ what these flags have added. asctl convert prints the manifests.`,
 			addManifestFlags(c, &files)
 			addPrune(c, &prune)
 			addComposeFlags(c, &compose)
+			addPlanFlags(c, &compose)
 		},
 		run: func(ctx context.Context, c *call) error {
 			switch in, err := composeInput(c, files, &compose); {

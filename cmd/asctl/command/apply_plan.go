@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -103,11 +104,7 @@ func (a *applier) warnOmitted(d *manifest.Document, current proto.Message, omitt
 		omitted = slices.Delete(omitted, i, i+1)
 	}
 	for i, path := range omitted {
-		words := strings.Split(path, "_")
-		for n := 1; n < len(words); n++ {
-			words[n] = strings.ToUpper(words[n][:1]) + words[n][1:]
-		}
-		omitted[i] = strings.Join(words, "")
+		omitted[i] = manifest.CamelCase(path)
 	}
 	if len(omitted) > 0 {
 		a.Note("warning: %s: %s keeps what the document omits: %s; --prune resets it", d.Position(""), d, strings.Join(omitted, ", "))
@@ -172,15 +169,15 @@ func (a *applier) warnScheduledSizes(group *step, tasks []proto.Message) {
 	}
 }
 
-// deployPaths returns the paths by which the step changes preDeploy, makes a group exclusive, shares another volume
-// or gives the first service name, and those they need.
+// deployPaths returns the paths by which the step changes preDeploy or watch, makes a group exclusive, shares another
+// volume or gives the first service name, and those they need.
 func deployPaths(s *step) []string {
 	below := func(prefixes ...string) []string {
 		return slices.DeleteFunc(slices.Clone(s.paths), func(path string) bool {
 			return !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(path, prefix) })
 		})
 	}
-	paths := below("rollout.pre_deploy")
+	paths := below("rollout.pre_deploy", "rollout.watch")
 	if len(paths) > 0 {
 		paths = append(paths, below("rollout.on_change")...)
 	}
@@ -189,7 +186,7 @@ func deployPaths(s *step) []string {
 	}
 	if have, ok := s.current.(*pb.Group); ok {
 		want := s.document.Spec.(*pb.Group)
-		if len(union(have.SharedVolumes, want.SharedVolumes)) > len(have.SharedVolumes) {
+		if len(apply.Union(have.SharedVolumes, want.SharedVolumes)) > len(have.SharedVolumes) {
 			paths = append(paths, below("shared_volumes")...)
 		}
 		if len(have.ServiceNames) == 0 {

@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
@@ -12,6 +13,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -24,12 +26,11 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 		return err
 	}
 	if c.command.Flags().Changed("prune") {
-		c.Note("note: --prune has no effect on Compose files: omitted keys are always reset, and services never deleted")
+		c.Note("note: --prune has no effect on Compose files: omitted keys are always reset, and --remove-orphans deletes services")
 	}
 	if err := p.awaitDeletions(ctx); err != nil {
 		return err
 	}
-	defer p.noteRemovedServices() // also after an error, which may be about what they still have
 	whole, err := p.prepare(ctx)
 	if err != nil {
 		return err
@@ -45,12 +46,7 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 	if err != nil {
 		return err
 	}
-	if err := p.reserveNames(ctx); err != nil {
-		return err
-	}
-	turns := newSequence(p, whole)
-	err = turns.run(ctx)
-	err = errors.Join(err, p.settleData(ctx, turns.ready()))
+	err = p.takeSteps(ctx, whole)
 	if err := errors.Join(whole.showResults(), err); err != nil {
 		return err
 	}
@@ -61,13 +57,34 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 	return p.finish(ctx, refreshes)
 }
 
-// report says what was done to a resource that is not among the results of an output format.
-func (p *project) report(k *resource.Kind, name, what string) {
-	if p.Flags.FormatGiven {
-		p.Note("%s/%s %s", k.Noun, resource.ShortName(name), what)
-		return
+// takeSteps carries out the plan.
+func (p *project) takeSteps(ctx context.Context, whole *applier) error {
+	if err := p.deleteOrphans(ctx, apply.First); err != nil {
+		return err
 	}
-	p.Done(k.Noun, name, what)
+	if err := p.patch(ctx, p.plan.Reservations...); err != nil {
+		return err
+	}
+	if err := newSequence(p, whole).run(ctx); err != nil {
+		return err
+	}
+	return p.deleteOrphans(ctx, apply.Last)
+}
+
+func (p *project) patch(ctx context.Context, patches ...apply.Patch) (err error) {
+	for _, patch := range patches {
+		name := patch.Group.Name
+		if len(patch.Paths) == 0 {
+			_, err = resource.Groups.Create(ctx, p.conn, name, patch.Group)
+		} else {
+			_, err = resource.Groups.Update(ctx, p.conn, patch.Group, patch.Paths)
+		}
+		wasOvertaken := len(patch.Paths) == 0 && status.Code(err) == codes.AlreadyExists // by another apply
+		if err != nil && !wasOvertaken {
+			return fmt.Errorf("group %s: %w", resource.ShortName(name), err)
+		}
+	}
+	return nil
 }
 
 // showDryRun prints what apply would do.
@@ -84,26 +101,32 @@ func (p *project) showDryRun(ctx context.Context, whole *applier) error {
 				return err
 			}
 		}
-		if app.IsHeldBack(p.groups[service.ID]) {
+		if app.IsHeldBack(p.cluster.Groups[service.ID]) {
 			p.report(resource.Groups, p.groupName(service.ID), "deployed again")
 		}
 	}
-	p.noteNoFirewall(ctx)
+	if err := p.handOver(ctx, func(string) bool { return true }); err != nil {
+		return err
+	}
+	if err := p.deleteOrphans(ctx, apply.First, apply.Last); err != nil {
+		return err
+	}
 	return whole.showResults()
 }
 
-// applyService changes one service, and adds the results to whole. It plans again, since the services before it may
-// have taken long.
-func (p *project) applyService(ctx context.Context, whole *applier, service *translate.Service) error {
+// applyService changes one service, and adds the results to whole. It compares again, since the services before it
+// may have taken long.
+func (p *project) applyService(ctx context.Context, whole *applier, t *apply.Turn) error {
+	service := t.Service
 	if err := p.setSecrets(ctx, service); err != nil {
 		return err
 	}
 	if err := p.shrink(ctx, service); err != nil {
 		return err
 	}
-	silent := *p.App // the first plan has printed the warnings
+	silent := *p.App // the first comparison has printed the warnings
 	silent.Err = io.Discard
-	a, err := p.plan(ctx, &call{App: &silent, command: p.command}, service)
+	a, err := p.compare(ctx, &call{App: &silent, command: p.command}, t)
 	if err != nil {
 		return err
 	}
@@ -114,6 +137,9 @@ func (p *project) applyService(ctx context.Context, whole *applier, service *tra
 		if err := p.applyStep(ctx, whole, s); err != nil {
 			return err
 		}
+	}
+	if err := p.patch(ctx, t.Afterwards...); err != nil {
+		return err
 	}
 	return p.deployAgain(ctx, service)
 }
@@ -139,20 +165,20 @@ func (p *project) applyStep(ctx context.Context, whole *applier, s *step) error 
 		resource.SetText(result, "name", s.name)
 	}
 	wasToChange := func(first *step) bool { return first.name == s.name && first.changes() }
-	switch { // reserveNames has done a part of a group's change
+	switch { // the reservations have done a part of a group's change
 	case s.kind != resource.Groups:
-	case p.isNew(serviceOf(s)):
+	case p.cluster.IsNew(serviceOf(s)):
 		what = "created"
 	case slices.ContainsFunc(whole.steps, wasToChange):
 		what = "updated"
 	}
-	return whole.show(ctx, s, masked(p.service(serviceOf(s)), result), what)
+	return whole.show(ctx, s, masked(p.plan.Turn(serviceOf(s)).Service, result), what)
 }
 
 // deployAgain starts a refresh of a group that was rolled back or whose command had failed, unless another has started
 // since the command began. So two commands that run together try once.
 func (p *project) deployAgain(ctx context.Context, service *translate.Service) error {
-	was := p.groups[service.ID]
+	was := p.cluster.Groups[service.ID]
 	if !app.IsHeldBack(was) {
 		return nil
 	}

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,15 +22,11 @@ func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *compos
 	for n, f := range in.files {
 		in.files[n].Content = withoutRequirements(f.Content)
 	}
-	model, err := in.outline(ctx, c, flags)
+	p, err := newProject(ctx, c, in, flags)
 	if err != nil {
 		return err
 	}
-	p, err := newProject(ctx, c, model)
-	if err != nil {
-		return err
-	}
-	if !p.hasNamespace {
+	if p.cluster.Namespace == nil {
 		c.Done(resource.Namespaces.Noun, p.namespace, "does not exist")
 		return nil
 	}
@@ -38,8 +35,11 @@ func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *compos
 		c.Note("nothing was deleted")
 		return err
 	}
+	for _, s := range services {
+		p.noteContents(ctx, s)
+	}
 	question := fmt.Sprintf("Delete the %d services of project %s (namespace %s), and keep their volumes?",
-		len(services), model.Name, model.Namespace)
+		len(services), p.model.Name, p.model.Namespace)
 	if err := c.Confirm(ctx, question); err != nil {
 		return err
 	}
@@ -54,7 +54,9 @@ func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *compos
 			return err
 		}
 	}
-	p.noteRemovedServices()
+	for _, warning := range p.owner().OrphanWarnings(&p.cluster) {
+		p.Note("warning: %s", warning)
+	}
 	kept := map[string]bool{}
 	for _, m := range volumes {
 		kept[m.(*pb.Volume).Id] = true
@@ -81,8 +83,8 @@ func withoutRequirements(content []byte) (changed []byte) {
 // servicesToDelete returns the services in reverse order, without those whose group has another origin.
 func (p *project) servicesToDelete() (services []*translate.Service) {
 	for _, s := range slices.Backward(p.model.Services) {
-		if g := p.groups[s.ID]; g != nil && !p.owns(g.Labels) {
-			p.Note("warning: group %s stays: it does not come from project %s", s.ID, p.model.Name)
+		if g := p.cluster.Groups[s.ID]; g != nil && !p.owner().Owns(g.Labels) {
+			p.Note("warning: group %s stays: it does not come from project %s", s.ID, cmp.Or(p.model.WrittenName, p.model.Name))
 			continue
 		}
 		services = append(services, s)
@@ -95,7 +97,7 @@ func (p *project) checkDeletions(ctx context.Context, services []*translate.Serv
 	var failures []error
 	var running []string
 	for _, s := range services {
-		g := p.groups[s.ID]
+		g := p.cluster.Groups[s.ID]
 		switch {
 		case g == nil, g.State == pb.Group_DELETING:
 		case !how.Force && g.Counts.GetTotal() > 0:
@@ -113,10 +115,24 @@ func (p *project) checkDeletions(ctx context.Context, services []*translate.Serv
 	return errors.Join(failures...)
 }
 
+// noteContents names what is deleted with the group of a service, such as a nightly backup that a person has added.
+func (p *project) noteContents(ctx context.Context, s *translate.Service) {
+	var names []string
+	for _, k := range append(slices.Clone(prunedKinds), resource.Notifications) {
+		_, items, _ := k.List(ctx, p.conn, resource.Query{Parent: p.groupName(s.ID)}, 0) // the group may be gone
+		for _, m := range items {
+			names = append(names, resource.NounAndName(resource.NameOf(m)))
+		}
+	}
+	if len(names) > 0 {
+		p.Note("deleting service %s also deletes %s", s.Name, strings.Join(names, ", "))
+	}
+}
+
 // deleteService waits until the group is gone, so that the services which it depends on outlast it.
 func (p *project) deleteService(ctx context.Context, s *translate.Service, how resource.Deletion) error {
 	group := p.documentOf(resource.Groups, s)
-	resumes := p.groups[s.ID].GetState() == pb.Group_DELETING && !how.SkipHooks
+	resumes := p.cluster.Groups[s.ID].GetState() == pb.Group_DELETING && !how.SkipHooks
 	if !resumes {
 		if err := deleteDocument(ctx, p.call, group, how, !p.Flags.DryRun); err != nil {
 			return atDocument(group, err)
@@ -129,7 +145,7 @@ func (p *project) deleteService(ctx context.Context, s *translate.Service, how r
 		}
 	}
 	configuration := p.documentOf(resource.Configurations, s)
-	if !p.ownsConfiguration(s.ID) {
+	if !p.owner().OwnsConfiguration(&p.cluster, s.ID) {
 		return nil
 	}
 	if p.Flags.DryRun { // the server would refuse, since the group is still there
@@ -144,7 +160,7 @@ func (p *project) deleteService(ctx context.Context, s *translate.Service, how r
 
 func (p *project) noteWhatStays(volumes []string) {
 	for _, id := range p.model.Inactive {
-		if p.owns(p.groups[id].GetLabels()) {
+		if p.owner().Owns(p.cluster.Groups[id].GetLabels()) {
 			p.Note("warning: service %s stays, since its profile is not active; to delete it, add --profile", id)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/resource"
 )
 
@@ -17,17 +18,16 @@ func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeF
 	if err != nil {
 		return err
 	}
-	if err := p.decideData(ctx); err != nil {
-		return err
-	}
-	defer p.noteRemovedServices()
 	switch err := p.nameSecrets(ctx); {
 	case status.Code(err) == codes.PermissionDenied:
 		c.Note("note: the values of secrets are not compared: that needs the role editor in the whole namespace")
 	case err != nil:
 		return err
 	}
-	a, err := p.plan(ctx, c, p.model.Services...)
+	if err := p.makePlan(ctx, false); err != nil {
+		return err
+	}
+	a, err := p.compare(ctx, c, p.plan.Turns...)
 	if err != nil {
 		return err
 	}
@@ -42,16 +42,22 @@ func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeF
 func (p *project) otherDifferences() (texts []string) {
 	for _, service := range p.model.Services {
 		for _, s := range p.unsetSecrets(service) {
-			if p.secrets[s.ID].exists {
+			if p.cluster.Secrets[s.ID].Exists {
 				texts = append(texts, fmt.Sprintf("--- server Secret %s has another value or master key\n+++ is set again\n",
-					p.secretID(s)))
+					p.cluster.SecretID(s)))
 			}
 		}
-		if g := p.groups[service.ID]; app.IsHeldBack(g) {
+		if g := p.cluster.Groups[service.ID]; app.IsHeldBack(g) {
 			const format = "--- server Group %s launches %s, and its last deploy is %s\n+++ is deployed again\n"
 			launched := resource.VersionName(g.LaunchConfiguration)
 			texts = append(texts, fmt.Sprintf(format, service.ID, launched, g.Refresh.GetState()))
 		}
+	}
+	for _, h := range p.plan.Handovers {
+		texts = append(texts, fmt.Sprintf("--- server Group %s\n+++ gives up host names\n", resource.ShortName(h.Group.Name)))
+	}
+	for _, id := range p.plan.Deleted(apply.First, apply.Last) {
+		texts = append(texts, fmt.Sprintf("--- server Group %s\n+++ is deleted\n", id))
 	}
 	return texts
 }

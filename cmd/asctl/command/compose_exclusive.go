@@ -51,13 +51,3 @@ func (p *project) shrink(ctx context.Context, s *translate.Service) error {
 		"group %s still has %d instances, and can become exclusive with one: see %s",
 		s.ID, g.Counts.GetTotal(), resource.CommandOn(g.Name, "explain group"))}
 }
-
-// updateExclusive sends that field of the service's group. Its container keeps running.
-func (p *project) updateExclusive(ctx context.Context, s *translate.Service) error {
-	if err := p.shrink(ctx, s); err != nil {
-		return err
-	}
-	wanted := &pb.Group{Name: p.groupName(s.ID), Exclusive: s.Group.Exclusive, ReplaceUnknown: s.Group.ReplaceUnknown}
-	_, err := resource.Groups.Update(ctx, p.conn, wanted, []string{"exclusive", "replace_unknown"})
-	return err
-}

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/load"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 )
@@ -19,17 +20,13 @@ type composeFlags struct {
 	name               string
 	profiles, envFiles []string
 	options            translate.Options
+	renameFrom         string
+	removeOrphans      bool
 }
-
-// The provider, the balancer and the pool of asctl cluster up.
-const (
-	composeProvider = "containers"
-	composeBalancer = "edge"
-	composePool     = "web"
-)
 
 var composeFlagNames = []string{
 	"project-name", "profile", "env-file", "hostname", "port", "image", "volume", "provider", "balancer", "pool",
+	"rename-from", "remove-orphans",
 }
 
 // addComposeFlags adds the same flags to each verb that reads Compose files, so that one command line suits them all.
@@ -49,10 +46,19 @@ func addComposeFlags(c *call, f *composeFlags) {
 	flags.StringArrayVar(&o.Images, "image", nil, "Compose: set a service's image, as `SERVICE=IMAGE`; may be repeated")
 	flags.StringArrayVar(&o.Volumes, "volume", nil,
 		"Compose: mount a named volume at a path in the container, as `SERVICE:PATH=NAME`; may be repeated")
-	flags.StringVar(&o.Provider, "provider", "", "Compose: the Docker provider's `name` (default "+composeProvider+")")
+	flags.StringVar(&o.Provider, "provider", "", "Compose: the Docker provider's `name` (default "+apply.DefaultProvider+")")
 	flags.StringVar(&o.Balancer, "balancer", "",
-		"Compose: the `name` of the balancer for host names (default "+composeBalancer+")")
-	flags.StringVar(&o.Pool, "pool", "", "Compose: the `name` of the pool for host names (default "+composePool+")")
+		"Compose: the `name` of the balancer for host names (default "+apply.DefaultBalancer+")")
+	flags.StringVar(&o.Pool, "pool", "", "Compose: the `name` of the pool for host names (default "+apply.DefaultPool+")")
+}
+
+// addPlanFlags adds the further flags of the verbs that compare Compose files with what runs.
+func addPlanFlags(c *call, f *composeFlags) {
+	flags := c.command.Flags()
+	flags.StringVar(&f.renameFrom, "rename-from", "",
+		"Compose: confirm that the groups from files with this `name` are of this project")
+	flags.BoolVar(&f.removeOrphans, "remove-orphans", false,
+		"Compose: delete the services that the files no longer have, and keep their volumes")
 }
 
 // given returns the name of one of the flags that the command line has, or "".
@@ -173,17 +179,15 @@ func (in *composeFiles) load(
 	return in.input, options, err
 }
 
-// translate returns the project as manifests. defaults may name a provider, a balancer and a pool; flags win.
-func (in *composeFiles) translate(
-	ctx context.Context, c *call, f *composeFlags, defaults translate.Options,
-) (*translate.Project, error) {
+// translate returns the project as manifests.
+func (in *composeFiles) translate(ctx context.Context, c *call, f *composeFlags) (*translate.Project, error) {
 	input, o, err := in.load(ctx, c, f)
 	if err != nil {
 		return nil, err
 	}
-	o.Provider = cmp.Or(o.Provider, defaults.Provider, composeProvider)
-	o.Balancer = cmp.Or(o.Balancer, defaults.Balancer, composeBalancer)
-	o.Pool = cmp.Or(o.Pool, defaults.Pool, composePool)
+	o.Provider = cmp.Or(o.Provider, apply.DefaultProvider)
+	o.Balancer = cmp.Or(o.Balancer, apply.DefaultBalancer)
+	o.Pool = cmp.Or(o.Pool, apply.DefaultPool)
 	project, err := translate.Translate(input, o)
 	if err != nil {
 		return nil, err

@@ -1,21 +1,19 @@
 package command
 
 import (
-	"errors"
+	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/structpb"
 
-	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/internal/providers"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
-
-// minHiddenValue keeps values such as 1 and true from hiding every command that has them.
-const minHiddenValue = 6
 
 // masked returns a resource as it may be printed. A variable in a command cannot become a secret, so the configuration
 // has its value. Nothing tells where an earlier version has it, so a command that differs is hidden whole.
@@ -51,7 +49,7 @@ func masked(service *translate.Service, m proto.Message) proto.Message {
 // mayHaveSecret also finds a password that the file has moved from the command to the environment.
 func mayHaveSecret(service *translate.Service, words []string) bool {
 	return len(service.Credentials) > 0 || slices.ContainsFunc(service.Secrets, func(s translate.Secret) bool {
-		return len(s.Value) >= minHiddenValue && strings.Contains(strings.Join(words, " "), string(s.Value))
+		return len(s.Value) >= translate.MinHidden && strings.Contains(strings.Join(words, " "), string(s.Value))
 	})
 }
 
@@ -66,37 +64,57 @@ func wordsOf(list *structpb.ListValue) (words []string) {
 	return words
 }
 
-// withoutValues hides the project's secrets where an error, which may be nil, quotes the output of a job. Other lines
-// stay, since a value may also be the name of a service, and so a part of a command.
-func (p *project) withoutValues(err error) error {
-	const quote = "  | "
-	if err == nil || !strings.Contains(err.Error(), quote) {
-		return err
+// maskedWriter hides a project's credentials in all messages, wherever they come from. Each write has whole lines.
+type maskedWriter struct {
+	io.Writer
+	values *strings.Replacer
+	// parts is for the lines that quote the output of a job. It hides any part of any secret, which would garble the
+	// names and commands in other lines.
+	parts providers.Mask
+}
+
+func newMaskedWriter(to io.Writer, model *translate.Project, r apply.Request) *maskedWriter {
+	// Hiding one of these words would garble the remedies, and so give it away.
+	inRemedies := strings.Join(slices.Concat(r.Files, r.EnvFiles, []string{"password", "secret"}), " ")
+	var pairs []string
+	for _, value := range slices.Backward(model.Confidential) { // a value before those with which it begins
+		if strings.Contains(inRemedies, string(value)) {
+			continue
+		}
+		quoted := strconv.Quote(string(value))
+		pairs = append(pairs, string(value), "***", quoted[1:len(quoted)-1], "***")
 	}
-	var mask providers.Mask
-	for _, service := range p.model.Services {
+	w := &maskedWriter{Writer: to, values: strings.NewReplacer(pairs...)}
+	for _, service := range model.Services {
 		for _, s := range service.Secrets {
-			if len(s.Value) >= minHiddenValue {
-				mask.Add(string(s.Value))
+			if len(s.Value) >= translate.MinHidden {
+				w.parts.Add(string(s.Value))
 			}
 		}
 		for _, value := range service.Credentials {
-			mask.Add(string(value))
+			w.parts.Add(string(value))
 		}
 	}
-	lines := strings.Split(err.Error(), "\n")
-	for n, line := range lines {
+	return w
+}
+
+func (w *maskedWriter) Write(p []byte) (int, error) {
+	const quote = "  | "
+	var text strings.Builder
+	for line := range strings.Lines(w.values.Replace(string(p))) {
 		if output, isQuoted := strings.CutPrefix(line, quote); isQuoted {
-			lines[n] = quote + mask.Apply(output)
+			line = quote + w.parts.Apply(output)
 		}
+		text.WriteString(line)
 	}
-	return app.Exit{Code: app.ExitCode(err), Err: errors.New(strings.Join(lines, "\n"))}
+	_, err := io.WriteString(w.Writer, text.String())
+	return len(p), err
 }
 
 // maskedSteps returns copies of the steps for a diff.
 func (p *project) maskedSteps(steps []*step) (copies []*step) {
 	for _, s := range steps {
-		service := p.service(serviceOf(s))
+		service := p.plan.Turn(serviceOf(s)).Service
 		shown := *s
 		shown.current = masked(service, s.current)
 		if s.document != nil {

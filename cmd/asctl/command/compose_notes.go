@@ -2,14 +2,12 @@ package command
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
-	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -29,8 +27,11 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 		return err
 	}
 	p.warnDifferentImages(groups)
-	p.warnOfLoops(groups)
-	p.noteNoFirewall(ctx)
+	for _, g := range groups {
+		if warning := g.Refresh.GetWatchWarning(); warning != "" && refreshes.started(g) {
+			p.Note("warning: service %s: %s", output.Last(g.Name), warning)
+		}
+	}
 	state := "is applied; to follow it: asctl group list -n " + p.model.Namespace + " --watch"
 	if p.Flags.Wait {
 		state = "is ready in namespace " + p.model.Namespace
@@ -42,7 +43,7 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 
 // noteSites says where visitors reach the project. The API has no pool's address. A certificate means HTTPS.
 func (p *project) noteSites(ctx context.Context) {
-	if !slices.ContainsFunc(p.model.Services, func(s *translate.Service) bool { return len(s.Group.Balancers) > 0 }) {
+	if !slices.ContainsFunc(p.plan.Turns, func(s *apply.Turn) bool { return len(s.Group.Balancers) > 0 }) {
 		p.Note("no service has a host name, so visitors reach none; to give one a name: --hostname SERVICE=NAME")
 		return
 	}
@@ -51,7 +52,7 @@ func (p *project) noteSites(ctx context.Context) {
 	for _, m := range certificates {
 		certified = append(certified, m.(*pb.Certificate).Hostnames...)
 	}
-	for _, s := range p.model.Services {
+	for _, s := range p.plan.Turns {
 		for _, b := range s.Group.Balancers {
 			for _, name := range b.Hostnames {
 				_, domain, _ := strings.Cut(name, ".")
@@ -65,61 +66,11 @@ func (p *project) noteSites(ctx context.Context) {
 	}
 }
 
-// noteNoFirewall says that names do not separate projects, if there is another. An empty namespace default is none.
-func (p *project) noteNoFirewall(ctx context.Context) {
-	_, namespaces, _ := resource.Namespaces.List(ctx, p.conn, resource.Query{}, 0) // the note is not worth a failure
-	for _, m := range namespaces {
-		name := resource.NameOf(m)
-		isOther := name != p.namespace
-		if isOther && output.Last(name) == autoscaling.DefaultNamespace {
-			_, groups, _ := resource.Groups.List(ctx, p.conn, resource.Query{Parent: name}, 1)
-			isOther = len(groups) > 0
-		}
-		if isOther {
-			p.Note("note: a service name is no firewall: containers of other namespaces can reach these services " +
-				"at the hosts' private addresses, so give each database a password")
-			return
-		}
-	}
-}
-
-// isRemoved reports whether a group is of the project, and the files no longer have it.
-func (p *project) isRemoved(id string) bool {
-	isInFiles := p.service(id) != nil || slices.Contains(p.model.Inactive, id)
-	return !isInFiles && p.owns(p.groups[id].GetLabels())
-}
-
-// noteRemovedServices names the groups of the project that the files no longer have.
-func (p *project) noteRemovedServices() {
-	for _, id := range slices.Sorted(maps.Keys(p.groups)) {
-		g := p.groups[id]
-		if !p.isRemoved(id) || g.State == pb.Group_DELETING {
-			continue
-		}
-		command := resource.CommandOn(g.Name, "group delete", "--force", "--wait")
-		if c := p.configurations[id]; c != nil {
-			command += " && " + resource.CommandOn(c.Name, "configuration delete")
-		}
-		p.Note("warning: service %s is not in the files, and stays; to delete it: %s", id, command)
-	}
-}
-
-// warnOfLoops names the services whose containers fail soon after they are ready, and so may have passed the wait.
-func (p *project) warnOfLoops(groups []*pb.Group) {
-	for _, g := range groups {
-		for _, c := range g.Conditions {
-			if c.Reason == "CRASH_LOOP" || c.Reason == "UNHEALTHY_LOOP" {
-				p.Note("warning: service %s: %s", output.Last(g.Name), c.Message)
-			}
-		}
-	}
-}
-
 // warnDifferentImages warns of services that share a tag and run different images, as after a refresh of only one.
 func (p *project) warnDifferentImages(groups []*pb.Group) {
 	first := map[string]*pb.Group{} // by image
 	for _, g := range groups {
-		s := p.service(output.Last(g.Name))
+		s := p.plan.Turn(output.Last(g.Name))
 		if s == nil || g.ImageDigest == "" || resource.RefreshRuns(g.Refresh) {
 			continue
 		}

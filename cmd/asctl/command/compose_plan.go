@@ -4,60 +4,81 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
-	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
-	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// newApplier returns an applier of the services' documents, which has no steps yet.
-func (p *project) newApplier(c *call, services ...*translate.Service) (*applier, error) {
+// makePlan reads what the plan still needs, makes it, and prints its messages. The error has its refusals.
+func (p *project) makePlan(ctx context.Context, pull bool) error {
+	waited, err := p.readImages(ctx, pull)
+	if err == nil && waited {
+		err = p.readNamespace(ctx)
+	}
+	if err == nil {
+		err = p.readPlacement(ctx)
+	}
+	if err == nil {
+		p.plan, err = apply.Make(p.model, p.request, &p.cluster)
+	}
+	if err != nil {
+		return err
+	}
+	for _, warning := range p.plan.Warnings {
+		p.Note("warning: %s", warning)
+	}
+	if len(p.plan.Refusals) > 0 {
+		return errorOfRefusals(p.plan.Refusals)
+	}
+	for _, note := range p.plan.Notes {
+		p.Note("note: %s", note)
+	}
+	return nil
+}
+
+func errorOfRefusals(refusals []apply.Refusal) error {
+	var failures []error
+	for _, r := range refusals {
+		err := errors.New(r.Text)
+		if r.IsConflict {
+			err = app.Exit{Code: app.ExitConflict, Err: err}
+		}
+		failures = append(failures, err)
+	}
+	return errors.Join(failures...)
+}
+
+// compare returns the applier for the documents of the turns. Omitted fields are reset, as with --prune. But only those
+// rules and tasks are deleted that the files once had.
+func (p *project) compare(ctx context.Context, c *call, turns ...*apply.Turn) (*applier, error) {
 	a := &applier{
 		call: c, conn: p.conn, prune: true, withGroup: map[string]bool{}, changed: map[string]*pb.Group{},
 		beforeCheck: p.withoutFutureParts,
 	}
-	for _, s := range services {
-		documents, err := s.Documents(p.model.Namespace, p.secretID)
-		if err != nil {
-			return nil, err
+	for _, t := range turns {
+		for _, d := range t.Documents {
+			own := new(*d)
+			own.Paths = slices.Clone(d.Paths) // the applier adds the omitted ones
+			a.documents = append(a.documents, own)
 		}
-		setsSize := p.isNew(s.ID) || s.Overlap == translate.NoContainer
-		for _, d := range documents {
-			d.ApplyDesired = d.Kind.Name == resource.Groups.Manifest && setsSize
-		}
-		a.documents = append(a.documents, documents...)
-	}
-	return a, nil
-}
-
-// isNew reports whether the service had never had its turn when the command began.
-func (p *project) isNew(id string) bool { return p.groups[id].GetConfiguration().GetName() == "" }
-
-// plan returns the steps for the services. Omitted fields are reset, as with --prune. But a Compose file cannot
-// describe tasks or hooks, so only the rules that it once had are deleted.
-func (p *project) plan(ctx context.Context, c *call, services ...*translate.Service) (*applier, error) {
-	a, err := p.newApplier(c, services...)
-	if err != nil {
-		return nil, err
 	}
 	if err := a.plan(ctx); err != nil {
 		return nil, err
 	}
 	a.steps = slices.DeleteFunc(a.steps, func(s *step) bool {
 		rule, _ := s.current.(*pb.Rule)
-		return s.document == nil && !p.owns(rule.GetLabels())
+		task, _ := s.current.(*pb.ScheduledTask)
+		wasInFiles := p.owner().Owns(rule.GetLabels()) || p.owner().Owns(task.GetLabels())
+		return s.document == nil && !wasInFiles
 	})
 	return a, nil
 }
@@ -76,92 +97,38 @@ func (p *project) withoutFutureParts(m proto.Message) {
 	case *pb.Configuration:
 		p.withoutNewSecrets(m)
 	case *pb.Group:
-		m.ServiceNames = slices.DeleteFunc(m.ServiceNames, p.isMoving)
-		if g := p.groups[output.Last(m.Name)]; m.Exclusive && mustShrink(g) {
-			m.Exclusive = false
-			m.SharedVolumes = union(g.SharedVolumes, m.SharedVolumes)
+		isMoving := func(name string) bool { return slices.Contains(p.plan.MovingNames, name) }
+		m.ServiceNames = slices.DeleteFunc(m.ServiceNames, isMoving)
+		id := m.Labels[translate.ServiceLabel]
+		g := p.cluster.Groups[id]
+		comesLater := mustShrink(g) || p.plan.Turn(id).InheritsVolume
+		if m.Exclusive && comesLater {
+			m.Exclusive = g.GetExclusive()
+			m.SharedVolumes = apply.Union(g.GetSharedVolumes(), m.SharedVolumes)
 		}
 	}
 }
 
-// isMoving reports whether the file takes a service name from the service that has it.
-func (p *project) isMoving(name string) bool {
-	return slices.ContainsFunc(p.model.Services, func(s *translate.Service) bool {
-		return slices.Contains(p.groups[s.ID].GetServiceNames(), name) && !slices.Contains(s.Group.ServiceNames, name)
-	})
-}
-
-// check makes a dry run of all steps.
+// check makes a dry run of all steps on the server.
 func (p *project) check(ctx context.Context, a *applier) []error {
-	var failures []error
-	if p.hasNamespace {
-		failures = a.check(ctx)
-	} else {
-		failures = p.checkElsewhere(ctx, a)
+	if p.cluster.Namespace == nil {
+		return nil // the plan has said so
 	}
-	for n, err := range failures {
-		if flags := flagsToCure(err); flags != "" {
-			failures[n] = fmt.Errorf("%w; choose another with %s", err, flags)
+	failures := a.check(ctx)
+	if len(failures) > 0 {
+		for _, hint := range p.plan.Hints {
+			p.Note("note: %s", hint)
 		}
 	}
-	if slices.ContainsFunc(failures, func(err error) bool { return flagsToCure(err) == "" }) {
-		p.noteGuessedProvider()
-	}
-	return failures
-}
-
-// noteGuessedProvider says that the provider was only the one with hosts. The API does not tell its type, and one that
-// runs no containers refuses the services for reasons that do not say so.
-func (p *project) noteGuessedProvider() {
-	provider := p.model.Services[0].Configuration.Provider
-	hasRun := slices.ContainsFunc(slices.Collect(maps.Keys(p.configurations)), p.ownsConfiguration)
-	if provider != composeProvider && !hasRun && !p.command.Flags().Changed("provider") {
-		p.Note("note: the provider is %s, the only one with hosts; Compose files need one of type docker, "+
-			"which asctl cluster up sets up", provider)
-	}
-}
-
-// flagsToCure returns the flags that help if the server lacks the provider or the pool. Other refusals have the same
-// reasons and fields, so only the text tells. Nothing but the hint depends on it.
-func flagsToCure(err error) string {
-	switch text := err.Error(); {
-	case strings.Contains(text, " of balancer "):
-		return "--balancer and --pool"
-	case strings.Contains(text, "compute provider"):
-		return "--provider"
-	}
-	return ""
-}
-
-// checkElsewhere checks the documents of a namespace that does not exist, as far as the namespace default can stand in.
-func (p *project) checkElsewhere(ctx context.Context, a *applier) (failures []error) {
-	for _, s := range a.steps {
-		if s.document.Kind.InGroup {
-			if err := checkLocally(s.document); err != nil {
-				failures = append(failures, atDocument(s.document, err))
-			}
-			continue
-		}
-		spec := a.request(s)
-		p.withoutFutureParts(spec)
-		if g, ok := spec.(*pb.Group); ok {
-			g.Configuration = nil
-			g.ServiceNames = nil
-			g.SharedVolumes = nil
-		}
-		name := resource.NamespaceName(autoscaling.DefaultNamespace) + "/" + s.kind.Collection + "/x" + uuid.NewString()
-		_, err := s.kind.Create(ctx, dryRun{p.conn}, name, spec)
-		isOfDefault := status.Code(err) == codes.PermissionDenied || status.Code(err) == codes.ResourceExhausted
-		if err != nil && !isOfDefault {
-			failures = append(failures, atDocument(s.document, err))
-		}
+	if err := p.checkDeletions(ctx, p.orphansToDelete(apply.First, apply.Last), resource.Deletion{Force: true}); err != nil {
+		failures = append(failures, err)
 	}
 	return failures
 }
 
 // createNamespace creates the project's namespace, and reports whether this call has done so.
 func (p *project) createNamespace(ctx context.Context) (created bool, err error) {
-	if p.hasNamespace {
+	if p.cluster.Namespace != nil {
 		return false, nil
 	}
 	request := &pb.CreateNamespaceRequest{NamespaceId: p.model.Namespace, Namespace: &pb.Namespace{}}
@@ -173,8 +140,7 @@ func (p *project) createNamespace(ctx context.Context) (created bool, err error)
 	case err != nil && code != codes.AlreadyExists:
 		return false, err
 	}
-	p.hasNamespace = !p.Flags.DryRun
-	return err == nil, nil
+	return err == nil, p.readNamespace(ctx)
 }
 
 // prepare plans and checks everything. It creates the namespace, which the checks need, and deletes it if they fail.
@@ -200,14 +166,14 @@ func (p *project) prepare(ctx context.Context) (*applier, error) {
 }
 
 func (p *project) planAndCheck(ctx context.Context) (*applier, error) {
-	if err := p.decideData(ctx); err != nil {
-		return nil, err
-	}
 	if err := p.nameSecrets(ctx); err != nil {
 		return nil, err
 	}
+	if err := p.makePlan(ctx, !p.Flags.DryRun); err != nil {
+		return nil, err
+	}
 	for { // ends, since each repetition has less to create
-		a, err := p.plan(ctx, p.call, p.model.Services...)
+		a, err := p.compare(ctx, p.call, p.plan.Turns...)
 		if err != nil {
 			return nil, err
 		}
@@ -233,7 +199,7 @@ func (p *project) wasOvertaken(ctx context.Context, a *applier) bool {
 func (p *project) awaitDeletions(ctx context.Context) error {
 	a := applier{call: p.call, conn: p.conn}
 	for _, s := range p.model.Services {
-		if p.groups[s.ID].GetState() == pb.Group_DELETING {
+		if p.cluster.Groups[s.ID].GetState() == pb.Group_DELETING {
 			a.documents = append(a.documents, p.documentOf(resource.Groups, s))
 		}
 	}
@@ -243,12 +209,5 @@ func (p *project) awaitDeletions(ctx context.Context) error {
 	if err := a.awaitDeletions(ctx); err != nil {
 		return err
 	}
-	return p.read(ctx)
-}
-
-// documentOf returns a document that only names the group or the configuration of a service.
-func (p *project) documentOf(k *resource.Kind, s *translate.Service) *manifest.Document {
-	return &manifest.Document{
-		File: s.At.File, Line: s.At.Line, Kind: manifestKind(k, ""), Namespace: p.model.Namespace, Name: s.ID,
-	}
+	return p.readNamespace(ctx)
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -29,19 +31,10 @@ const (
 // projectSecretID matches the ids of the secrets that apply has created, and no others are ever deleted.
 var projectSecretID = regexp.MustCompile(`^(compose-.*)-[0-9a-f]{12}$`)
 
-// projectSecret is the secret for one value of a project.
-type projectSecret struct {
-	id string
-	// exists reports that there is a secret with this id, and isSet that it has the value.
-	exists, isSet bool
-}
-
 func secretPrefix(s translate.Secret) string {
 	prefix := "compose-" + s.ID
 	return strings.TrimRight(prefix[:min(len(prefix), maxSecretPrefix)], "-")
 }
-
-func (p *project) secretID(s translate.Secret) string { return p.secrets[s.ID].id }
 
 // secretsIn returns the ids of the secrets that a configuration names. It may be nil.
 func secretsIn(c *pb.Configuration) []string {
@@ -54,17 +47,17 @@ func secretsIn(c *pb.Configuration) []string {
 
 // assumeSecrets takes each value for unchanged. It is for when the server cannot be asked.
 func (p *project) assumeSecrets() {
-	p.secrets = map[string]projectSecret{}
+	p.cluster.Secrets = map[string]apply.Secret{}
 	for _, service := range p.model.Services {
 		for _, s := range service.Secrets {
-			c := p.configurations[service.ID]
+			c := p.cluster.Configurations[service.ID]
 			id := c.GetSecretEnv()[s.Variable]
 			if n := slices.IndexFunc(c.GetFiles(), func(f *pb.File) bool { return f.Path == s.Path }); n >= 0 {
 				id = c.Files[n].Secret
 			}
-			p.secrets[s.ID] = projectSecret{id: secretPrefix(s) + unnamedSuffix}
+			p.cluster.Secrets[s.ID] = apply.Secret{ID: secretPrefix(s) + unnamedSuffix}
 			if projectSecretID.MatchString(id) {
-				p.secrets[s.ID] = projectSecret{id: id, exists: true, isSet: true}
+				p.cluster.Secrets[s.ID] = apply.Secret{ID: id, Exists: true, IsSet: true}
 			}
 		}
 	}
@@ -73,14 +66,14 @@ func (p *project) assumeSecrets() {
 // nameSecrets asks the server for the id of each value. Only the server can tell it, since it has the key.
 func (p *project) nameSecrets(ctx context.Context) error {
 	p.assumeSecrets()
-	if !p.hasNamespace {
+	if p.cluster.Namespace == nil {
 		return nil
 	}
 	stored, err := listByID[*pb.Secret](ctx, p.conn, resource.Secrets, p.namespace)
 	if err != nil {
 		return err
 	}
-	named := map[string]projectSecret{}
+	named := map[string]apply.Secret{}
 	for _, service := range p.model.Services {
 		for _, s := range service.Secrets {
 			planned, err := p.sendSecret(ctx, service, s, true)
@@ -91,10 +84,10 @@ func (p *project) nameSecrets(ctx context.Context) error {
 			if !projectSecretID.MatchString(id) {
 				return errors.New("the servers are too old for Compose files: upgrade them with asctl cluster up")
 			}
-			named[s.ID] = projectSecret{id: id, exists: stored[id] != nil, isSet: stored[id].GetVersion() == planned.Version}
+			named[s.ID] = apply.Secret{ID: id, Exists: stored[id] != nil, IsSet: stored[id].GetVersion() == planned.Version}
 		}
 	}
-	p.secrets = named
+	p.cluster.Secrets = named
 	return nil
 }
 
@@ -104,38 +97,41 @@ func (p *project) sendSecret(ctx context.Context, service *translate.Service, s 
 		Name: p.namespace + "/secrets/" + secretPrefix(s), Value: []byte(s.Value), NameByValue: true, ValidateOnly: dryRun,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("service %s: the secret for %s: %w", service.Name, s.Variable+s.Path, err)
+		return nil, fmt.Errorf("service %s: the secret for %s: %w", service.Name, cmp.Or(s.Variable, s.Path, "its command"), err)
 	}
 	return secret, nil
 }
 
 // unsetSecrets returns the secrets of a service that do not have their values yet.
 func (p *project) unsetSecrets(service *translate.Service) []translate.Secret {
-	return slices.DeleteFunc(slices.Clone(service.Secrets), func(s translate.Secret) bool { return p.secrets[s.ID].isSet })
+	return slices.DeleteFunc(slices.Clone(service.Secrets), func(s translate.Secret) bool { return p.cluster.Secrets[s.ID].IsSet })
 }
 
 // setSecrets stores the values of a service.
 func (p *project) setSecrets(ctx context.Context, service *translate.Service) error {
 	for _, s := range p.unsetSecrets(service) {
-		id := p.secretID(s)
+		id := p.cluster.SecretID(s)
 		if !p.Flags.DryRun {
 			secret, err := p.sendSecret(ctx, service, s, false)
 			if err != nil {
 				return err
 			}
-			id = output.Last(secret.Name)
+			if output.Last(secret.Name) != id {
+				return errors.New("the master key has changed meanwhile: repeat the command")
+			}
 		}
-		p.secrets[s.ID] = projectSecret{id: id, exists: true, isSet: true}
+		p.cluster.Secrets[s.ID] = apply.Secret{ID: id, Exists: true, IsSet: true}
 		p.report(resource.Secrets, p.namespace+"/secrets/"+id, "set")
 	}
+	p.setCommandSecret(ctx, service)
 	return nil
 }
 
 // withoutNewSecrets takes the secrets that do not exist yet from a configuration, so that a dry run accepts it.
 func (p *project) withoutNewSecrets(c *pb.Configuration) {
 	isNew := map[string]bool{}
-	for _, s := range p.secrets {
-		isNew[s.id] = !s.exists
+	for _, s := range p.cluster.Secrets {
+		isNew[s.ID] = !s.Exists
 	}
 	maps.DeleteFunc(c.SecretEnv, func(_, id string) bool { return isNew[id] })
 	for _, f := range c.Files {
@@ -160,7 +156,7 @@ func (p *project) deleteUnusedSecrets(ctx context.Context, word string) error {
 	if len(stored) == 0 {
 		return nil
 	}
-	needed, err := p.neededSecrets(ctx)
+	needed, err := p.neededSecrets(ctx, stored)
 	if err != nil {
 		return err
 	}
@@ -181,13 +177,15 @@ func (p *project) deleteUnusedSecrets(ctx context.Context, word string) error {
 }
 
 // neededSecrets returns the secrets of the newest versions, and of those that asctl group rollback returns to.
-func (p *project) neededSecrets(ctx context.Context) (ids []string, err error) {
+func (p *project) neededSecrets(ctx context.Context, stored map[string]*pb.Secret) (ids []string, err error) {
 	configurations, err := listByID[*pb.Configuration](ctx, p.conn, resource.Configurations, p.namespace)
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range configurations {
+	ids = slices.Clone(p.commandSecrets)
+	for id, c := range configurations {
 		ids = append(ids, secretsIn(c)...)
+		ids = append(ids, recentCommandSecrets(id, stored)...)
 	}
 	groups, err := listByID[*pb.Group](ctx, p.conn, resource.Groups, p.namespace)
 	if err != nil {

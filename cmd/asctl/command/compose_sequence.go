@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 )
 
@@ -24,7 +26,7 @@ type sequence struct {
 
 // turn is the state of one service in a sequence.
 type turn struct {
-	*translate.Service
+	*apply.Turn
 	// changes reports whether the command has anything to do for the service.
 	changes bool
 	// isAwaited reports whether the command waits for it, and isRequired whether its failure ends the command.
@@ -43,11 +45,10 @@ func (t *turn) isOnItsWay() bool { return t.isFollowed() && !t.readiness.HasStal
 
 func newSequence(p *project, whole *applier) *sequence {
 	q := &sequence{project: p, whole: whole}
-	for _, service := range p.model.Services {
+	for _, service := range p.plan.Turns {
 		hasSteps := slices.ContainsFunc(whole.steps, func(s *step) bool { return serviceOf(s) == service.ID && s.changes() })
-		t := &turn{Service: service, changes: hasSteps || app.IsHeldBack(p.groups[service.ID])}
-		decidesExclusive := t.changes && p.data[t.ID].Unseen && p.data[t.ID].Exclusive
-		t.isAwaited = p.Flags.Wait || decidesExclusive
+		t := &turn{Turn: service, changes: hasSteps || app.IsHeldBack(p.cluster.Groups[service.ID])}
+		t.isAwaited = p.Flags.Wait || p.plan.Awaits(service)
 		q.turns = append(q.turns, t)
 	}
 	isOptional := map[*turn]bool{}
@@ -67,17 +68,18 @@ func (q *sequence) turn(id string) *turn {
 	return q.turns[slices.IndexFunc(q.turns, func(t *turn) bool { return t.ID == id })]
 }
 
-// ready returns the services that were awaited with success.
-func (q *sequence) ready() (services []*translate.Service) {
-	for _, t := range q.turns {
-		if t.progress.Ready {
-			services = append(services, t.Service)
-		}
+// run follows the services twice if the command is to say "ready": the first may have failed while the last started.
+func (q *sequence) run(ctx context.Context) error {
+	if err := q.follow(ctx); err != nil || !q.Flags.Wait {
+		return err
 	}
-	return services
+	for _, t := range q.turns {
+		t.ended = false
+	}
+	return q.follow(ctx)
 }
 
-func (q *sequence) run(ctx context.Context) error {
+func (q *sequence) follow(ctx context.Context) error {
 	for { // ends, since each wait has a time limit
 		err := q.advance(ctx)
 		if err == nil && !slices.ContainsFunc(q.turns, func(t *turn) bool { return !t.ended }) {
@@ -112,14 +114,11 @@ func (q *sequence) advance(ctx context.Context) error {
 		if t.applied || waits {
 			continue
 		}
-		if err := q.applyService(ctx, q.whole, t.Service); err != nil {
+		if err := q.applyService(ctx, q.whole, t.Turn); err != nil {
 			return err
 		}
 		t.applied = true
 		t.ended = !t.isAwaited
-		if t.ended {
-			q.noteUnseenImage(t.Service)
-		}
 		t.readiness = q.FollowReadiness(q.groupName(t.ID))
 		if err := q.check(ctx, t); err != nil {
 			return err
@@ -134,7 +133,6 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 		return nil
 	}
 	t.progress, err = t.readiness.Check(ctx)
-	err = q.withoutValues(err)
 	t.ended = err != nil || t.progress.Ready
 	switch {
 	case ctx.Err() != nil:
@@ -145,10 +143,22 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 		q.tolerated = append(q.tolerated, fmt.Errorf("service %s: %w", t.Name, err))
 	case err != nil:
 		q.Note("warning: service %s, which none requires: %v", t.Name, err)
+	case t.progress.Ready:
+		q.tell(t)
+		return q.conclude(ctx, t)
 	default:
 		q.tell(t)
 	}
 	return nil
+}
+
+// conclude takes the steps that have waited for the service.
+func (q *sequence) conclude(ctx context.Context, t *turn) error {
+	if err := q.patch(ctx, t.WhenReady...); err != nil {
+		return err
+	}
+	t.WhenReady = nil
+	return q.handOver(ctx, func(id string) bool { return q.turn(id).progress.Ready })
 }
 
 func (q *sequence) tell(t *turn) {
@@ -161,13 +171,10 @@ func (q *sequence) tell(t *turn) {
 		news = "completed"
 	case t.progress.Ready:
 		news = "ready"
-	case t.Once && news != "":
-		if _, job, isJob := strings.Cut(news, "waiting for the preDeploy job"); isJob {
-			news = "running as job" + job
-		}
-		if news == "running as job" { // which has no id yet
-			news = "starting"
-		}
+	case t.Once && t.progress.Job != "":
+		news = strings.TrimSuffix("running as job "+t.progress.Job+": "+t.progress.JobDelay, ": ")
+	case t.Once && t.progress.AwaitsJob:
+		news = cmp.Or(t.progress.JobDelay, "starting")
 	case news == "" && t.told == "":
 		news = "starting"
 	}
@@ -187,5 +194,8 @@ func (q *sequence) noteUnapplied() {
 	if len(names) > 0 {
 		q.Note("not applied: %s (%d of %d services); repeat the command to continue",
 			strings.Join(names, ", "), len(names), len(q.turns))
+	}
+	if slices.ContainsFunc(q.turns, func(t *turn) bool { return t.IsNew() && !t.applied }) {
+		q.Note("note: each new service has a group already, which holds its names and launches nothing")
 	}
 }

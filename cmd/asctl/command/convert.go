@@ -49,7 +49,7 @@ func convertCompose(ctx context.Context, c *call, files []string, flags *compose
 	if err != nil {
 		return err
 	}
-	project, err := in.translate(ctx, c, flags, translate.Options{})
+	project, err := in.translate(ctx, c, flags)
 	if err != nil {
 		return err
 	}

@@ -38,6 +38,7 @@ func diffVerb() verb {
 			addManifestFlags(c, &files)
 			addPrune(c, &prune)
 			addComposeFlags(c, &compose)
+			addPlanFlags(c, &compose)
 		},
 		check: formatIgnored,
 		run: func(ctx context.Context, c *call) error {

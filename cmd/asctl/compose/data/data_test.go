@@ -41,7 +41,7 @@ func projectOf(t *testing.T, keys string) *translate.Project {
 }
 
 // factsOf returns those of a service that was applied with the keys, if there are any. The words of state describe it
-// and its volume v1.
+// and its volume v1. The next image is plain, declares /data, or is unknown.
 func factsOf(t *testing.T, keys, state string) data.Facts {
 	t.Helper()
 	is := func(word string) bool { return strings.Contains(state, word) }
@@ -52,6 +52,12 @@ func factsOf(t *testing.T, keys, state string) data.Facts {
 		f.Group = s.Group
 		f.Configuration = s.Configuration
 		f.Serves = keys != stopped && !is("starting")
+	}
+	if is("plain") {
+		f.Image = &pb.ImageFacts{}
+	}
+	if is("declares") {
+		f.Image = &pb.ImageFacts{Volumes: []string{"/data"}}
 	}
 	if is("silent") {
 		f.SilentHosts = []string{"h1"}
@@ -84,23 +90,28 @@ func factsOf(t *testing.T, keys, state string) data.Facts {
 func TestAServiceKeepsItsDataOrIsRefusedOrWarned(t *testing.T) {
 	const outer = ", volumes: ['rows:/']"
 	for name, test := range map[string]struct{ was, state, next, want, text string }{
-		"new":                     {"", "", site, "exclusive unseen", ""},
-		"interrupted":             {site, "exclusive starting", site, "exclusive unseen", ""},
-		"seen without data":       {site, "exclusive", site, "", ""},
+		"new":                     {"", "", site, "exclusive", ""},
+		"interrupted":             {site, "exclusive starting", site, "exclusive", ""},
+		"seen without data":       {site, "exclusive plain", site, "", ""},
+		"new without data":        {"", "plain", site, "", ""},
+		"new with data":           {"", "declares", site, "exclusive", "keeps data at /data"},
+		"will gain a VOLUME":      {site, "declares", newImage, "exclusive", "keeps data at /data"},
+		"will lose its VOLUME":    {site, "exclusive kept plain", newImage, "exclusive warned", "runs without volume v1"},
+		"scales from the start":   {"", "declares", three, "warned", "a volume of its own at /data"},
 		"seen with data":          {site, "exclusive kept", site, "exclusive", ""},
 		"on an older server":      {site, "exclusive kept released", site, "exclusive", ""},
-		"on a silent host":        {site, "exclusive silent", site, "exclusive unseen", ""},
-		"a new image has no gap":  {site, "", newImage, "unseen", ""},
+		"on a silent host":        {site, "exclusive silent", site, "exclusive", ""},
+		"a new image has no gap":  {site, "", newImage, "", ""},
 		"it has gained a VOLUME":  {site, "ephemeral", newImage, "exclusive", ""},
 		"it has lost its VOLUME":  {site, "exclusive kept unused", site, "exclusive", ""},
 		"gets a host name":        {worker, "kept", site, "exclusive", ""},
-		"and a new image":         {worker, "", newImage, "exclusive unseen", ""},
+		"and a new image":         {worker, "", newImage, "exclusive", ""},
 		"stops":                   {site, "exclusive kept", stopped, "exclusive", ""},
 		"stops after a gain":      {site, "ephemeral", stopped, "exclusive", ""},
 		"stops without data":      {worker, "", stopped, "", ""},
 		"stays stopped":           {stopped, "exclusive kept", stopped, "exclusive", ""},
 		"starts again":            {stopped, "kept released", site, "exclusive", ""},
-		"starts for a first time": {stopped, "", site, "exclusive unseen", ""},
+		"starts for a first time": {stopped, "", site, "exclusive", ""},
 
 		"scales":               {worker, "kept", three, "refused", "volume v1 at /data"},
 		"scales by x-as":       {worker, "kept", worker + ", x-as: {group: {maxSize: 2}}", "refused", "v1"},
@@ -120,9 +131,10 @@ func TestAServiceKeepsItsDataOrIsRefusedOrWarned(t *testing.T) {
 		"and says so":          {allowed, "ephemeral", allowed, "", ""},
 		"ends scaling":         {three, "ephemeral", site, "exclusive warned", "such as v1"},
 
-		"drops a volume":       {site + named, "", site, "exclusive unseen warned", "shop_rows"},
+		"drops a volume":       {site + named, "", site, "exclusive warned", "shop_rows"},
 		"and has inherited it": {site, "exclusive inherited", site, "exclusive", ""},
-		"and has left it":      {site, "exclusive inherited unused", site, "", ""},
+		"and has left it":      {site, "exclusive inherited unused plain", site, "", ""},
+		"and will leave it":    {site + named, "plain", site, "exclusive briefly warned", "shop_rows"},
 		"and scales":           {site + named, "", three, "warned", "shop_rows"},
 		"after delete":         {"", "inherited", three, "warned", "v1"},
 		"names another":        {worker, "kept", worker + named, "exclusive warned", "place of volume v1"},
@@ -137,26 +149,12 @@ func TestAServiceKeepsItsDataOrIsRefusedOrWarned(t *testing.T) {
 
 func summary(d data.Decision) string {
 	var words []string
-	for n, holds := range []bool{d.Exclusive, d.Unseen, len(d.Warnings) > 0, len(d.Refusals) > 0} {
+	for n, holds := range []bool{d.Exclusive, d.UntilReady, len(d.Warnings) > 0, len(d.Refusals) > 0} {
 		if holds {
-			words = append(words, []string{"exclusive", "unseen", "warned", "refused"}[n])
+			words = append(words, []string{"exclusive", "briefly", "warned", "refused"}[n])
 		}
 	}
 	return strings.Join(words, " ")
-}
-
-func TestTheOutcomeNamesAVolumeWhenItComesAndWhenItGoes(t *testing.T) {
-	p := projectOf(t, worker)
-	for _, test := range []struct{ before, after, want string }{
-		{"", "kept", "stays with volume v1 on host h1"},
-		{"kept", "kept", "[] []"},
-		{"kept", "kept unused", "runs without volume v1"},
-	} {
-		got := fmt.Sprint(data.Outcome(p, p.Services[0], factsOf(t, worker, test.before), factsOf(t, worker, test.after)))
-		if !strings.Contains(got, test.want) {
-			t.Errorf("%+v: %s", test, got)
-		}
-	}
 }
 
 func TestANewServiceLearnsOfTheVolumesOfRemovedOnes(t *testing.T) {

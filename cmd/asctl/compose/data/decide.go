@@ -9,16 +9,14 @@ import (
 // Decision is what an apply does about the data of one service.
 type Decision struct {
 	Exclusive bool
-	// Unseen reports that Exclusive is a guess, since no container has shown whether the image declares a VOLUME.
-	// Decide again when the service is ready.
-	Unseen   bool
-	Warnings []Warning
+	// UntilReady reports that the service gives up its data. It is exclusive only as long as its deploy may roll back.
+	UntilReady bool
+	// HasData reports that the next version is known to write a volume.
+	HasData         bool
+	Notes, Warnings []string
 	// Refusals have their remedies. With one, nothing may be applied.
 	Refusals []string
 }
-
-// Warning says that a service loses what it has at a path, or may.
-type Warning struct{ Path, Text string }
 
 // change is a service as the files have it, beside what the cluster has.
 type change struct {
@@ -30,7 +28,7 @@ type change struct {
 // Decide applies the package's rule to a service of the project.
 func Decide(project *translate.Project, s *translate.Service, f Facts) Decision {
 	c := change{f, project, s}
-	var d Decision
+	d := Decision{HasData: len(Written(s.Configuration))+len(c.declared()) > 0}
 	switch {
 	case s.Overlap == translate.NoOverlap:
 		d.Exclusive = true
@@ -39,14 +37,24 @@ func Decide(project *translate.Project, s *translate.Service, f Facts) Decision 
 		d.Exclusive = c.stopsWithData()
 	case runsSeveral(s.Group):
 		d.Refusals = c.obstaclesToScaling()
-	case len(c.held()) > 0 || c.mayReturnToVolume():
+	case len(c.declared()) > 0 || c.mayReturnToVolume():
 		d.Exclusive = true
-	case !c.isSeen():
-		d.Unseen = true
-		d.Exclusive = c.startsExclusive()
+	case len(c.held()) > 0 || c.mayInherit():
+		d.Exclusive = true
+		d.UntilReady = c.Image != nil
+	case c.Image == nil:
+		d.Exclusive = c.Group.GetMaxSize() == 0 || c.Group.Exclusive
 	}
-	if len(d.Refusals) == 0 {
-		d.Warnings = c.losses(d.Exclusive)
+	if len(d.Refusals) > 0 {
+		return d
+	}
+	d.Warnings = c.losses(d.Exclusive)
+	for _, target := range c.newlyDeclared(d.Exclusive) {
+		if d.Exclusive {
+			d.Notes = append(d.Notes, staysWithHost(target))
+		} else if s.Overlap == translate.OverlapWithoutData {
+			d.Warnings = append(d.Warnings, goesWithContainer(target, ""))
+		}
 	}
 	return d
 }
@@ -61,10 +69,13 @@ func (c change) held() []volume {
 	return slices.DeleteFunc(c.unnamed(), func(v volume) bool { return v.left || !c.isOpen(v.Mount) })
 }
 
-// mayReturnToVolume reports whether an earlier image had a kept volume, which a return to that image needs.
+// mayReturnToVolume reports whether an image until now had a VOLUME, whose data a return to that image needs.
 func (c change) mayReturnToVolume() bool {
-	wasKept := func(v volume) bool { return v.kept && c.isOpen(v.Mount) }
-	return c.Group.GetExclusive() && slices.ContainsFunc(c.unnamed(), wasKept)
+	return slices.ContainsFunc(c.unnamed(), func(v volume) bool {
+		isOfImage := v.kept || v.ephemeral
+		isAtHand := !v.left || c.Group.GetExclusive()
+		return isOfImage && isAtHand && c.isOpen(v.Mount)
+	})
 }
 
 func (c change) dropped() []Mount { return Dropped(c.Configuration, c.service.Configuration) }
@@ -75,17 +86,20 @@ func (c change) mayInherit() bool {
 	return slices.ContainsFunc(c.dropped(), isFree)
 }
 
-// isSeen reports whether the next container has no other unnamed volumes than a present one has shown.
-func (c change) isSeen() bool {
-	next := c.service.Configuration
-	samePaths := len(c.dropped()) == 0 && slices.Equal(disposablePaths(c.Configuration), disposablePaths(next))
-	sameImage := c.Configuration.GetImage() == next.Image
-	return c.Serves && len(c.SilentHosts) == 0 && sameImage && samePaths
+// declared returns the paths that the next image declares as VOLUME, and about which the files say nothing.
+func (c change) declared() []string {
+	isCovered := func(target string) bool { return !leavesOpen(c.service.Configuration, target) }
+	return slices.DeleteFunc(slices.Clone(c.Image.GetVolumes()), isCovered)
 }
 
-// startsExclusive guesses that an image has data, unless that would put a gap into each deploy of a site.
-func (c change) startsExclusive() bool {
-	return c.Group.GetMaxSize() == 0 || c.Group.Exclusive || c.mayInherit()
+// newlyDeclared returns those of them that the service does not have yet, or only now begins to keep.
+func (c change) newlyDeclared(exclusive bool) []string {
+	if exclusive && !c.Group.GetExclusive() {
+		return c.declared()
+	}
+	return slices.DeleteFunc(c.declared(), func(target string) bool {
+		return slices.ContainsFunc(c.held(), func(v volume) bool { return v.Path == target })
+	})
 }
 
 // isBlind reports whether a silent host may have a kept volume that no list shows.
@@ -127,7 +141,7 @@ func (c change) obstaclesToScaling() (refusals []string) {
 }
 
 // losses names each volume that the service has now, and that its next container may lack.
-func (c change) losses(exclusive bool) (warnings []Warning) {
+func (c change) losses(exclusive bool) (warnings []string) {
 	next := c.service.Configuration
 	for _, m := range c.dropped() {
 		warnings = append(warnings, noLongerMounts(m, next))
@@ -140,15 +154,16 @@ func (c change) losses(exclusive bool) (warnings []Warning) {
 	for _, v := range c.unnamed() {
 		isAccepted := c.service.Overlap == translate.AnyOverlap && !c.Group.GetExclusive()
 		staysAlone := exclusive && !runsSeveral(c.Group)
+		isUndeclared := c.Image != nil && !slices.Contains(c.Image.Volumes, v.Path)
 		switch {
 		case v.left, volumeAt(next, v.Path) == v.Volume:
 		case !leavesOpen(c.Configuration, v.Path): // an earlier apply has said so
 		case !leavesOpen(next, v.Path):
 			warnings = append(warnings, noLongerMounts(v.Mount, next))
 		case v.ephemeral && !staysAlone && !isAccepted:
-			warnings = append(warnings, goesWithContainer(v))
-		case v.ephemeral, exclusive, c.isCarried(v), c.service.Overlap == translate.NoContainer:
-		default:
+			warnings = append(warnings, goesWithContainer(v.Path, ", such as "+v.Volume))
+		case v.ephemeral && !exclusive, c.isCarried(v), c.service.Overlap == translate.NoContainer:
+		case isUndeclared, !exclusive:
 			warnings = append(warnings, runsWithout(v))
 		}
 	}

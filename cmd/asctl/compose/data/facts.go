@@ -20,6 +20,8 @@ type Facts struct {
 	GroupName     string
 	Group         *pb.Group
 	Configuration *pb.Configuration
+	// Image has the facts of the image that the service will run. It is nil if they are unknown.
+	Image *pb.ImageFacts
 	// Serves reports that the group has an instance in service, and none of another version than Configuration.
 	Serves bool
 	// Volumes are those of the namespace.
@@ -92,6 +94,16 @@ func pathIn(group string, v *pb.Volume) string {
 func Dropped(current, next *pb.Configuration) []Mount {
 	staying := mountsOf(next)
 	return slices.DeleteFunc(mountsOf(current), func(m Mount) bool { return slices.Contains(staying, m) })
+}
+
+// Written returns the named volumes that a configuration, which may be nil, mounts for writing.
+func Written(c *pb.Configuration) (volumes []string) {
+	for _, entry := range setting(c, "volumes") {
+		if name, _, _ := strings.Cut(entry, ":"); !strings.HasSuffix(entry, ":ro") {
+			volumes = append(volumes, name)
+		}
+	}
+	return volumes
 }
 
 func mountsOf(c *pb.Configuration) (mounts []Mount) {

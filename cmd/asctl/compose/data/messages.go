@@ -34,12 +34,12 @@ func cannotTell(hosts []string) string {
 		"wait for the host, or add %s", strings.Join(hosts, ", "), allowOverlap)
 }
 
-func notChecked(hosts []string) Warning {
-	return Warning{Text: fmt.Sprintf("host %s does not respond; if it has a volume of the service's image, "+
-		"the new containers run without it", strings.Join(hosts, ", "))}
+func notChecked(hosts []string) string {
+	return fmt.Sprintf("host %s does not respond; if it has a volume of the service's image, "+
+		"the new containers run without it", strings.Join(hosts, ", "))
 }
 
-func noLongerMounts(m Mount, next *pb.Configuration) Warning {
+func noLongerMounts(m Mount, next *pb.Configuration) string {
 	text := fmt.Sprintf("the files no longer mount %s, so it may run without that data", m)
 	if other := volumeAt(next, m.Path); other != "" {
 		text = fmt.Sprintf("volume %s takes the place of %s, and no data is copied", other, m)
@@ -47,22 +47,22 @@ func noLongerMounts(m Mount, next *pb.Configuration) Warning {
 	if slices.Contains(disposablePaths(next), m.Path) {
 		text = fmt.Sprintf("it gives up %s, which is now disposable", m)
 	}
-	return Warning{m.Path, text}
+	return text
 }
 
-func goesWithContainer(v volume) Warning {
-	return Warning{v.Path, fmt.Sprintf("each container has a volume of its own at %s, such as %s, which is deleted "+
-		"with it: mount a named volume there, or add %s", v.Path, v.Volume, dispose(v.Path))}
+func goesWithContainer(target, example string) string {
+	return fmt.Sprintf("each container has a volume of its own at %s%s, which is deleted with it: "+
+		"mount a named volume there, or add %s", target, example, dispose(target))
 }
 
-func runsWithout(v volume) Warning {
-	return Warning{v.Path, fmt.Sprintf("it runs without %s, which stays on host %s; to get that data, %s",
-		v.Mount, v.host, mountByName(v.Mount))}
+func runsWithout(v volume) string {
+	return fmt.Sprintf("it runs without %s, which stays on host %s; to get that data, %s",
+		v.Mount, v.host, mountByName(v.Mount))
 }
 
-func staysWithHost(v volume) string {
+func staysWithHost(target string) string {
 	return fmt.Sprintf("its image keeps data at %s, so each deploy stops its container before the next starts, and it "+
-		"stays with volume %s on host %s; if that content does not matter, add %s", v.Path, v.Volume, v.host, dispose(v.Path))
+		"stays on the host of that volume; if that content does not matter, add %s", target, dispose(target))
 }
 
 func nobodyMounts(v *pb.Volume) string {

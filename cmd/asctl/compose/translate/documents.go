@@ -20,16 +20,13 @@ var (
 	configurationKind = manifest.Kind{Name: "Configuration", Empty: &pb.Configuration{}}
 	groupKind         = manifest.Kind{Name: "Group", Empty: &pb.Group{}}
 	ruleKind          = manifest.Kind{Name: "Rule", Empty: &pb.Rule{}, InGroup: true, OneOf: "kind"}
+	taskKind          = manifest.Kind{Name: "ScheduledTask", Empty: &pb.ScheduledTask{}, InGroup: true, OneOf: "action"}
 )
 
-// Manifest returns the service's configuration, its group and its rules as YAML. secretID returns the id that a secret
-// has in the cluster; if it is nil, that is Secret.ID.
+// Manifest returns the service's configuration, its group, its rules and its tasks as YAML, in that order.
 func (s *Service) Manifest(namespace string, secretID func(Secret) string) ([]byte, error) {
-	c := proto.CloneOf(s.Configuration)
+	c := s.ConfigurationWith(secretID)
 	c.Name = "namespaces/" + namespace + "/configurations/" + s.ID
-	if secretID != nil {
-		s.renameSecrets(c, secretID)
-	}
 	g := proto.CloneOf(s.Group)
 	g.Name = "namespaces/" + namespace + "/groups/" + s.ID
 	if g.Paused { // Write takes it from the state
@@ -49,10 +46,21 @@ func (s *Service) Manifest(namespace string, secretID func(Secret) string) ([]by
 		r.Name = g.Name + "/rules/" + rule.ID
 		write(ruleKind, r)
 	}
+	for _, task := range s.Tasks {
+		t := proto.CloneOf(task.Spec)
+		t.Name = g.Name + "/scheduledTasks/" + task.ID
+		write(taskKind, t)
+	}
 	return bytes.Join(texts, []byte("---\n")), errors.Join(failures...)
 }
 
-func (s *Service) renameSecrets(c *pb.Configuration, secretID func(Secret) string) {
+// ConfigurationWith returns a copy of the configuration. secretID returns the id that a secret has in the cluster; if
+// it is nil, that is Secret.ID.
+func (s *Service) ConfigurationWith(secretID func(Secret) string) *pb.Configuration {
+	c := proto.CloneOf(s.Configuration)
+	if secretID == nil {
+		return c
+	}
 	for _, secret := range s.Secrets {
 		if secret.Variable != "" {
 			c.SecretEnv[secret.Variable] = secretID(secret)
@@ -63,6 +71,7 @@ func (s *Service) renameSecrets(c *pb.Configuration, secretID func(Secret) strin
 			}
 		}
 	}
+	return c
 }
 
 // Documents returns what Manifest returns as documents, whose position is that of the service.
@@ -71,7 +80,7 @@ func (s *Service) Documents(namespace string, secretID func(Secret) string) ([]*
 	if err != nil {
 		return nil, err
 	}
-	documents, err := manifest.Parse(s.At.File, text, []manifest.Kind{configurationKind, groupKind, ruleKind})
+	documents, err := manifest.Parse(s.At.File, text, []manifest.Kind{configurationKind, groupKind, ruleKind, taskKind})
 	for i, d := range documents {
 		documents[i] = &manifest.Document{
 			File: s.At.File, Line: s.At.Line, Kind: d.Kind, Namespace: d.Namespace, Group: d.Group, Name: d.Name,
@@ -167,14 +176,6 @@ func checkGroup(g *pb.Group) error {
 	autoscaling.NormalizeGroup(&spec)
 	spec.Desired = cmp.Or(spec.Desired, spec.Min)
 	return autoscaling.ValidateGroup(&spec)
-}
-
-func checkRule(m *pb.Rule) error {
-	var rule autoscaling.Rule
-	if err := convert.Rule(m, &rule); err != nil {
-		return err
-	}
-	return autoscaling.ValidateRule(&rule)
 }
 
 // refuseField reports a message that begins with a field of a manifest at the key that the field comes from.

@@ -22,14 +22,13 @@ type extension struct {
 	healthPath string
 	once       *bool
 	group      *pb.Group
-	// groupPaths are the fields of the group that x-as sets.
-	groupPaths []string
 	// disposablePaths are clean, and in order.
 	disposablePaths []string
 }
 
 var extensionKeys = []string{
-	"hostnames", "healthPath", "once", "group", "rules", "imagePullSecret", "hostSelector", "disposablePaths",
+	"hostnames", "healthPath", "once", "group", "rules", "scheduledTasks", "imagePullSecret", "hostSelector",
+	"disposablePaths",
 }
 
 func (s *service) readExtension() {
@@ -62,7 +61,9 @@ func (s *service) readExtension() {
 		case "disposablePaths":
 			s.readDisposablePaths(value)
 		case "rules":
-			s.readRules(value)
+			s.readList(key, ruleKind, "rule", value, s.addRule)
+		case "scheduledTasks":
+			s.readList(key, taskKind, "task", value, s.addTask)
 		case "imagePullSecret", "hostSelector":
 			s.readConfigurationField(key, value)
 		default:
@@ -120,41 +121,13 @@ func (s *service) readGroup(value any) {
 		return
 	}
 	s.x.group, _ = d.Spec.(*pb.Group)
-	s.x.groupPaths = d.Paths
+	s.GroupPaths = d.Paths
 	if !hasMax {
 		s.x.group.MaxSize = nil
+		s.GroupPaths = slices.DeleteFunc(s.GroupPaths, func(path string) bool { return path == "max_size" })
 	}
 	if s.x.group.Configuration != nil || s.x.group.HostGroup != nil {
 		s.refuse(key, "x-as.group cannot set configuration or hostGroup: the group runs the service's container")
-	}
-}
-
-func (s *service) readRules(value any) {
-	for i, item := range listOf(value) {
-		key := at("x-as", "rules", strconv.Itoa(i))
-		spec, isMapping := item.(map[string]any)
-		if !isMapping {
-			s.refuse(key, "x-as.rules must be a list of mappings, each with name and the fields of a rule")
-			continue
-		}
-		spec = maps.Clone(spec)
-		id := fmt.Sprintf("rule-%d", i+1)
-		if name, isNamed := spec["name"]; isNamed {
-			id = fmt.Sprint(name)
-			delete(spec, "name")
-		}
-		if !autoscaling.ValidID(id) || slices.ContainsFunc(s.Rules, func(r Rule) bool { return r.ID == id }) {
-			s.refuse(append(key, "name"), "the rule's name %.80q must be unique, and have %s", id, autoscaling.IDSyntax)
-			continue
-		}
-		if d := s.parseSpec(key, ruleKind, spec); d != nil {
-			rule, _ := d.Spec.(*pb.Rule)
-			rule.Labels = s.labels()
-			s.Rules = append(s.Rules, Rule{ID: id, Spec: rule})
-			if err := checkRule(rule); err != nil {
-				s.refuse(key, "x-as.rules: %v", err)
-			}
-		}
 	}
 }
 

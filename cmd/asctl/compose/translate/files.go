@@ -17,6 +17,8 @@ import (
 const (
 	secretsDirectory = "/run/secrets"
 	defaultMode      = 0o444
+	groupWrite       = 0o020
+	othersWrite      = 0o002
 )
 
 // IsHostPath reports whether the source of a bind mount was written as a path of the Docker host, and not of the
@@ -108,6 +110,10 @@ func (s *service) copyBound(key []string, v types.ServiceVolumeConfig, content *
 			isSecret = true
 		}
 		s.addFile(key, copied{path: target, mode: uint32(f.Mode.Perm()), text: f.Text, isSecret: isSecret, source: source})
+		s.UmaskBits[target] = groupWrite
+		if v.ReadOnly {
+			s.UmaskBits[target] |= othersWrite
+		}
 	}
 	subject := s.Name + ":" + v.Target
 	if content.IsDirectory {
@@ -212,6 +218,8 @@ func (s *service) addDeclared(key []string, f copied, declared types.FileObjectC
 	}
 	if mode != nil {
 		f.mode = uint32(*mode)
+	} else if f.source != "" {
+		s.UmaskBits[f.path] = groupWrite | othersWrite
 	}
 	s.addFile(key, f)
 }

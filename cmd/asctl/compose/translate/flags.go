@@ -11,9 +11,9 @@ import (
 
 // serviceFlags are the flags that name a service.
 type serviceFlags struct {
-	image     string
-	hostnames []hostname
-	ports     []int32
+	image            string
+	hostnames        []hostname
+	ports, keptPorts []int32
 	// volumes has the names of volumes by path.
 	volumes map[string]string
 }
@@ -36,6 +36,11 @@ func (t *translator) readFlags() {
 		if ok {
 			f.ports = append(f.ports, port)
 		}
+		return ok
+	})
+	t.readFlag("--port", "SERVICE=PORT", "=", t.options.KeptPorts, func(f *serviceFlags, value string) bool {
+		port, ok := parsePort(value)
+		f.keptPorts = append(f.keptPorts, port)
 		return ok
 	})
 	t.readFlag("--hostname", "SERVICE=NAME[:PORT]", "=", t.options.Hostnames, func(f *serviceFlags, value string) bool {

@@ -73,6 +73,9 @@ func (s *service) translateGroup() {
 	if replicas > maxGroupSize {
 		s.refuse(at("deploy", "replicas"), "it may have at most %d replicas", maxGroupSize)
 	}
+	if s.compose.Scale != nil || valueOf(s.compose.Deploy).Replicas != nil {
+		s.GroupPaths = append(s.GroupPaths, "min_size", "max_size")
+	}
 	if g.MaxSize == nil {
 		g.MaxSize = proto.Int32(max(replicas, g.GetMinSize()))
 	}
@@ -123,8 +126,11 @@ func (s *service) scales() bool {
 // other service writes, or nil.
 func (s *service) decideExclusive(own *mount) {
 	g := s.Group
+	writes := slices.ContainsFunc(s.mounts, func(m mount) bool { return !m.readOnly })
+	startsFirst := !s.Once && valueOf(valueOf(s.compose.Deploy).UpdateConfig).Order == "start-first"
 	switch {
-	case slices.Contains(s.x.groupPaths, "exclusive"):
+	case slices.Contains(s.GroupPaths, "exclusive"):
+	case startsFirst && !writes:
 	case g.GetMaxSize() == 0:
 	case !s.scales():
 		g.Exclusive = own != nil || len(g.Balancers) == 0
@@ -132,9 +138,12 @@ func (s *service) decideExclusive(own *mount) {
 		s.refuse(at("x-as", "group"), "it is the only writer of the volume at %s, so it cannot scale: move that data "+
 			"elsewhere, or add exclusive: false to x-as.group if several containers may write it, all on one host", own.target)
 	}
+	if startsFirst && g.Exclusive && writes {
+		s.warn(at("deploy", "update_config", "order"), "it writes a volume, so it stops first despite start-first")
+	}
 	s.Overlap = s.overlap()
 	overlapsInDeploys := s.Overlap == OverlapWithoutData && !s.scales()
-	if overlapsInDeploys && slices.ContainsFunc(s.mounts, func(m mount) bool { return !m.readOnly }) {
+	if overlapsInDeploys && writes {
 		s.warn(at("volumes"), "in a deploy, the old and the new container both write its volumes; "+
 			"if they must not, add x-as: {group: {exclusive: true}}")
 	}
@@ -144,7 +153,7 @@ func (s *service) overlap() Overlap {
 	switch {
 	case s.Group.Exclusive:
 		return NoOverlap
-	case slices.Contains(s.x.groupPaths, "exclusive"):
+	case slices.Contains(s.GroupPaths, "exclusive"):
 		return AnyOverlap
 	case s.Group.GetMaxSize() == 0:
 		return NoContainer

@@ -122,6 +122,9 @@ var serviceKeys = []Key{
 	{"configs configs.source configs.target configs.mode secrets secrets.source secrets.target secrets.mode", Translated,
 		"`files`, by default with the mode of their source; those of `secrets` come from a secret", ""},
 	{"configs.uid configs.gid secrets.uid secrets.gid", Ignored, "the file belongs to the container's user", ""},
+	{"deploy.update_config deploy.update_config.order", Translated,
+		"with `start-first`, a single service without data deploys without a gap; otherwise it stops first, unless it has " +
+			"a host name", ""},
 	{"x-as", Translated, "see [x-as](#x-as)", ""},
 	{"extends profiles", Unneeded, "resolved first, as by Compose", ""},
 	{"attach develop", Unneeded, "only for `docker compose` itself", ""},
@@ -144,7 +147,9 @@ var serviceKeys = []Key{
 	{"runtime isolation credential_spec", Ignored, "the engine's default applies", "runc default"},
 	{"deploy.mode deploy.endpoint_mode deploy.placement deploy.resources.reservations.generic_resources", Ignored,
 		"AS places replicas itself; x-as.hostSelector chooses hosts", "replicated vip"},
-	{"deploy.update_config deploy.rollback_config", Ignored, "set rollout in x-as.group", ""},
+	{"deploy.update_config.parallelism deploy.update_config.delay deploy.update_config.failure_action " +
+		"deploy.update_config.monitor deploy.update_config.max_failure_ratio deploy.rollback_config",
+		Ignored, "set rollout in x-as.group", ""},
 	{"pre_start", Ignored, "it does not run; set rollout.preDeploy in x-as.group", ""},
 	{"post_start pre_stop", Ignored, "it does not run; put it into the command", ""},
 	{"network_mode", Refused, "remove it, and reach other services by their names", "bridge"},

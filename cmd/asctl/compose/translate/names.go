@@ -54,7 +54,7 @@ func (t *translator) assignNames() {
 // getsNames reports whether the group gets the names that Compose would resolve. x-as may list others in their place.
 func (s *service) getsNames() bool {
 	switch {
-	case s.Once || slices.Contains(s.x.groupPaths, "service_names"):
+	case s.Once || slices.Contains(s.GroupPaths, "service_names"):
 		return false
 	case s.Group.ScaleToZero != nil:
 		s.warn(at("x-as", "group", "scaleToZero"), "a service with scaleToZero has no name: only its pool can wake it")

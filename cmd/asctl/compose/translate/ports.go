@@ -32,8 +32,8 @@ func (s *service) translatePorts() {
 			ports = append(ports, h.port)
 		}
 	}
-	slices.Sort(ports)
-	ports = slices.Compact(ports)
+	s.givenPorts = slices.Compact(slices.Sorted(slices.Values(ports)))
+	ports = slices.Compact(slices.Sorted(slices.Values(append(ports, s.flags.keptPorts...))))
 	if len(ports) > maxPorts {
 		key := at("ports")
 		if len(s.compose.Ports) <= maxPorts && len(s.compose.Expose) > 0 {
@@ -82,7 +82,7 @@ func (s *service) published() (ports []int32) {
 // webPort returns the port for the host names that have none, or 0 if there is no single one. The pool speaks HTTP to
 // it, so it is never 443.
 func (s *service) webPort() int32 {
-	for _, ports := range [][]int32{s.flags.ports, s.published(), s.Configuration.Ports} {
+	for _, ports := range [][]int32{s.flags.ports, s.published(), s.givenPorts} {
 		ports = slices.DeleteFunc(slices.Clone(ports), func(port int32) bool { return port == httpsPort })
 		if len(ports) == 1 {
 			return ports[0]
@@ -90,6 +90,9 @@ func (s *service) webPort() int32 {
 		if len(ports) > 1 {
 			break
 		}
+	}
+	if len(s.flags.keptPorts) == 1 {
+		return s.flags.keptPorts[0]
 	}
 	return 0
 }
@@ -141,7 +144,8 @@ func (s *service) notePublished() {
 	}
 	if len(unserved) > 0 {
 		s.t.warn(s.origin.Position("ports"), s.Name+":"+strings.Join(unserved, ","),
-			"ports are not published; --hostname SERVICE=NAME[:PORT] puts a service behind the pool "+s.t.options.Pool)
+			"ports are not published; --hostname SERVICE=NAME[:PORT] puts a service behind the pool "+s.t.options.Pool+
+				"; a port that is not HTTP needs a TCP pool (docs/compose-apply.md#ports)")
 	}
 	for _, p := range s.compose.Ports {
 		if p.Target == httpsPort || p.Published == strconv.Itoa(httpsPort) {

@@ -8,7 +8,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// The labels of every configuration, group and rule. Their values are the project's name and the service's id.
+// The labels of every configuration, group, rule and task. Their values are the project's name and the service's id.
 const (
 	ProjectLabel = "compose-project"
 	ServiceLabel = "compose-service"
@@ -22,6 +22,8 @@ type Options struct {
 	Provider, Balancer, Pool string
 	// Hostnames, Ports, Images and Volumes are the values of --hostname, --port, --image and --volume, as typed.
 	Hostnames, Ports, Images, Volumes []string
+	// KeptPorts are values of an earlier --port. A host name leads to one only if the files name no single port.
+	KeptPorts []string
 }
 
 // Project is a translated Compose project.
@@ -29,6 +31,8 @@ type Project struct {
 	// Name is the project's name in Compose, which is the prefix of its volumes.
 	Name      string
 	Namespace string
+	// WrittenName is the key name of the files, or "". Flags do not change it.
+	WrittenName string
 	// Services are those of the active profiles. Each comes after those that it depends on.
 	Services []*Service
 	// Inactive are the ids of the services that the files have, but no active profile.
@@ -37,6 +41,8 @@ type Project struct {
 	Volumes []string
 	// Warnings begin with their position, if they have one.
 	Warnings []string
+	// Confidential are the values of variables that look like credentials.
+	Confidential []Value
 }
 
 // Service is a translated service.
@@ -48,8 +54,13 @@ type Service struct {
 	Configuration *pb.Configuration
 	Group         *pb.Group
 	Rules         []Rule
+	Tasks         []Task
 	Secrets       []Secret
 	DependsOn     []Dependency
+	// GroupPaths are the fields of the group that the files set themselves.
+	GroupPaths []string
+	// UmaskBits has the bits of a file's mode that differ between checkouts, by its path in the container.
+	UmaskBits map[string]uint32
 	// Once reports that the service is a task: its group has size 0, and its command runs once for each version.
 	Once bool
 	// Overlap says whether its containers may run side by side.
@@ -60,6 +71,8 @@ type Service struct {
 	CommandVariables []string
 	// Credentials are those of them whose values must not be printed. Masked replaces them.
 	Credentials map[string]Value
+	// CommandSecret has them line by line, so that the server can mask them. No configuration names it. It may be empty.
+	CommandSecret Secret
 }
 
 // Overlap is what the files say about two containers of a service at a time.
@@ -68,8 +81,8 @@ type Overlap int
 const (
 	// NoOverlap is that of a group that is exclusive whatever its image declares.
 	NoOverlap Overlap = iota
-	// OverlapWithoutData is that of a service that is behind a pool or scales. If its image declares a VOLUME that no
-	// mount covers, each deploy loses that data. Only a cluster can tell.
+	// OverlapWithoutData is that of a service that is behind a pool, starts first or scales. If its image declares a
+	// VOLUME that no mount covers, each deploy loses that data. Only a cluster can tell.
 	OverlapWithoutData
 	// AnyOverlap is that of a service that says exclusive: false.
 	AnyOverlap
@@ -91,6 +104,12 @@ func (s *Service) SetExclusive(exclusive bool) {
 type Rule struct {
 	ID   string
 	Spec *pb.Rule
+}
+
+// Task is a scheduled task from x-as.
+type Task struct {
+	ID   string
+	Spec *pb.ScheduledTask
 }
 
 // Secret is a value that must not be printed. It is the value of a variable or the content of a file.

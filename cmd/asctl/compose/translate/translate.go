@@ -37,6 +37,8 @@ type service struct {
 	// settings become the configuration's providerConfig.
 	settings map[string]any
 	mounts   []mount
+	// givenPorts are those of the files and of this command's flags.
+	givenPorts []int32
 }
 
 // Translate returns the manifests of a project. The error is of type manifest.Problems and has all refusals.
@@ -66,6 +68,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 	for _, s := range t.services {
 		s.finish()
 	}
+	t.findConfidential()
 	t.noteProject()
 	if len(t.problems) > 0 {
 		return nil, t.sortedProblems()
@@ -111,8 +114,9 @@ func newTranslator(in *Input, options Options) *translator {
 		secretIDs: map[string]bool{}, boundAs: map[string]string{},
 	}
 	t.project = &Project{
-		Name:      in.Project.Name,
-		Namespace: cmp.Or(options.Namespace, idOf("project", in.Project.Name)),
+		Name:        in.Project.Name,
+		Namespace:   cmp.Or(options.Namespace, idOf("project", in.Project.Name)),
+		WrittenName: valueOf(in.Origin.Find("name")).Value,
 	}
 	if !autoscaling.ValidID(t.project.Namespace) {
 		t.refuse(in.Origin.Position("name"), "the project's name %q cannot be a namespace, which has %s: choose one with -n",
@@ -140,7 +144,7 @@ func newTranslator(in *Input, options Options) *translator {
 func (t *translator) newService(name string) *service {
 	s := &service{t: t, compose: t.Project.Services[name], settings: map[string]any{}}
 	s.origin = cmp.Or(t.Origin.Find("services", name), &Origin{At: t.Origin.At})
-	s.Service = &Service{Name: name, ID: serviceID(name), At: s.origin.At}
+	s.Service = &Service{Name: name, ID: serviceID(name), At: s.origin.At, UmaskBits: map[string]uint32{}}
 	s.Configuration = &pb.Configuration{Provider: t.options.Provider, Labels: s.labels()}
 	for _, other := range sortedKeys(s.compose.DependsOn) {
 		d := s.compose.DependsOn[other]

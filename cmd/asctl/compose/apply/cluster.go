@@ -1,0 +1,86 @@
+package apply
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/manifest"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// Cluster is what runs before the first change, as far as the caller may see it.
+type Cluster struct {
+	// HasLevel5 reports that the cluster has that state level, and so pools, image facts and the newer fields.
+	HasLevel5 bool
+	// Namespace is nil if it does not exist.
+	Namespace *pb.Namespace
+	// Groups and Configurations are all of the namespace, by id.
+	Groups         map[string]*pb.Group
+	Configurations map[string]*pb.Configuration
+	// Unsettled has the ids of the groups whose last deploy runs, has failed, or was rolled back.
+	Unsettled map[string]bool
+	// Elsewhere are the groups of other namespaces.
+	Elsewhere []*pb.Group
+	Volumes   *pb.ListVolumesResponse
+	Hosts     []*pb.Host
+	// Settings is nil if the servers cannot list their pools.
+	Settings *pb.ListPoolsResponse
+
+	// Placement has the host of each instance, by service. It is needed for limits of CPU or memory, and silent hosts.
+	Placement map[string][]string
+	// Images has the facts of the image that a service will run, by service.
+	Images map[string]*pb.ImageFacts
+	// Secrets are by the ids that the translation has given them.
+	Secrets map[string]Secret
+}
+
+// Secret is the secret for one value of a project.
+type Secret struct {
+	ID string
+	// Exists reports that there is a secret with this id, and IsSet that it has the value.
+	Exists, IsSet bool
+}
+
+// SecretID returns the id that a value has in the cluster.
+func (c *Cluster) SecretID(s translate.Secret) string { return c.Secrets[s.ID].ID }
+
+// IsNew reports whether a service has never had its turn. Its group may exist, as a reservation.
+func (c *Cluster) IsNew(id string) bool { return c.Groups[id].GetConfiguration().GetName() == "" }
+
+// image returns the facts of a service's image, or nil if they are unknown.
+func (c *Cluster) image(id string) *pb.ImageFacts {
+	if c.Images[id].GetUnknownReason() != "" {
+		return nil
+	}
+	return c.Images[id]
+}
+
+// containerFields lack the ports, which the plan may still add to.
+var containerFields = []string{
+	"image", "command", "args", "env", "secret_env", "files", "provider_config", "cpu_millis", "memory_mib",
+}
+
+// Deploys reports whether the service gets new containers.
+func (c *Cluster) Deploys(s *translate.Service) bool {
+	if c.IsNew(s.ID) || c.Configurations[s.ID] == nil {
+		return true
+	}
+	d := manifest.Document{Spec: s.ConfigurationWith(c.SecretID), Paths: containerFields}
+	return len(d.Changes(c.Configurations[s.ID])) > 0
+}
+
+// groups returns those of the namespace in order.
+func (c *Cluster) groups() (groups []*pb.Group) {
+	for _, id := range slices.Sorted(maps.Keys(c.Groups)) {
+		groups = append(groups, c.Groups[id])
+	}
+	return groups
+}
+
+func (p *planner) provider() string { return p.Turns[0].Configuration.Provider }
+
+// hosts returns those of the project's provider.
+func (p *planner) hosts() []*pb.Host {
+	return slices.DeleteFunc(slices.Clone(p.Hosts), func(h *pb.Host) bool { return h.Provider != p.provider() })
+}

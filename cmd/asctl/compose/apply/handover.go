@@ -1,0 +1,61 @@
+package apply
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// Handover takes host names from a service once those that get them are ready, so that no name is ever unserved.
+type Handover struct {
+	Patch
+	// Awaits has the ids of the services that have to be ready.
+	Awaits []string
+}
+
+// lostRoutes returns those of a group that the files give to no service.
+func (p *planner) lostRoutes(g *pb.Group) []route {
+	return slices.DeleteFunc(routesOf(g), func(r route) bool { return p.heirOf(r) != nil })
+}
+
+// addHandover leaves the group with the balancers, when the heirs of the moving routes are ready.
+func (p *planner) addHandover(g *pb.Group, moving []route, balancers []*pb.Group_Balancer, awaits ...string) {
+	for _, r := range moving {
+		heir := p.heirOf(r)
+		awaits = Union(awaits, []string{heir.ID})
+		p.note("%s goes from service %s to %s once that is ready", r.hostname, idOf(g), heir.Name)
+	}
+	patch := Patch{&pb.Group{Name: g.Name, Balancers: balancers}, []string{"balancers"}}
+	if len(balancers) == 0 {
+		patch.Paths = append(patch.Paths, "scale_to_zero") // which needs a pool
+	}
+	p.Handovers = append(p.Handovers, Handover{patch, awaits})
+}
+
+func (p *planner) handOverFromOrphan(g *pb.Group) {
+	if moving := without(routesOf(g), p.lostRoutes(g)); len(moving) > 0 {
+		p.addHandover(g, moving, balancersWithout(g, moving))
+	}
+}
+
+// groupUntilHandover returns the group for a service's turn. If it gives host names to others, it keeps its balancers
+// for now, unless it gets new names or no longer has their port.
+func (p *planner) groupUntilHandover(t *Turn) *pb.Group {
+	lost := p.lostRoutes(t.had)
+	moving := without(routesOf(t.had), slices.Concat(routesOf(t.Group), lost))
+	if len(moving) == 0 {
+		return t.Group
+	}
+	gains := len(without(routesOf(t.Group), routesOf(t.had))) > 0
+	losesPort := func(b *pb.Group_Balancer) bool { return !slices.Contains(t.Configuration.Ports, b.Port) }
+	if gains || slices.ContainsFunc(t.had.Balancers, losesPort) {
+		p.warn("service %s gives up %s, which is unserved until its new service is ready", t.Name, hostnamesOf(moving))
+		return t.Group
+	}
+	p.addHandover(t.had, moving, t.Group.Balancers, t.ID)
+	g := proto.CloneOf(t.Group)
+	g.Balancers = balancersWithout(t.had, lost)
+	return g
+}

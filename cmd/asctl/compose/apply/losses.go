@@ -1,0 +1,112 @@
+package apply
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/cmd/asctl/compose/data"
+)
+
+// loss is a host name or a volume that a service has, and would not have.
+type loss struct {
+	what string
+	// flag is the one that gave it to the service, and is missing now; "" if it came from the files.
+	flag string
+	// removal is the flag that drops it on purpose.
+	removal string
+}
+
+// checkLosses refuses a loss that comes from a forgotten flag or file, and warns of the others. Package data has the
+// warnings about volumes.
+func (p *planner) checkLosses(t *Turn) {
+	if t.IsNew() {
+		return
+	}
+	lost := p.lostRoutes(t.had)
+	files := p.forgottenFiles(t.last)
+	refusals := len(p.Refusals)
+	for _, l := range slices.Concat(p.hostnameLosses(t, lost), p.volumeLosses(t)) {
+		switch {
+		case l.flag != "":
+			p.refuse("service %s would lose %s: repeat %s, or put it into the files; to remove it, give %s",
+				t.Name, l.what, l.flag, l.removal)
+		case files != "":
+			p.refuse("service %s would lose %s: repeat %s; to remove it, give %s", t.Name, l.what, files, l.removal)
+		}
+	}
+	if len(lost) > 0 && len(p.Refusals) == refusals {
+		p.warn("service %s loses the host name %s", t.Name, hostnamesOf(lost))
+	}
+	for _, port := range without(t.ran.GetPorts(), slices.Concat(t.Configuration.Ports, p.image(t.ID).GetPorts())) {
+		p.warn("service %s loses port %d", t.Name, port)
+	}
+	for _, port := range p.keptPorts(t.Service, t.last) {
+		p.note("service %s keeps port %s of an earlier --port; to remove it, give --port %[1]s=", t.Name, port)
+	}
+}
+
+// forgottenFiles returns the flags for the files that the last apply had and this one lacks, or "".
+func (p *planner) forgottenFiles(last record) string {
+	var flags []string
+	for _, name := range without(last.files, p.Files) {
+		flags = append(flags, "-f "+name)
+	}
+	for _, name := range without(last.envFiles, p.EnvFiles) {
+		flags = append(flags, "--env-file "+name)
+	}
+	return strings.Join(flags, " ")
+}
+
+// hostnameLosses returns those that no flag asks for. Other values of --hostname replace its earlier ones.
+func (p *planner) hostnameLosses(t *Turn, lost []route) []loss {
+	typed := valuesFor(t.Service, "=", p.Flags.Hostnames)
+	wasFlag := func(r route) bool { return r.isIn(t.last.hostnames) }
+	if len(typed) > 0 {
+		lost = slices.DeleteFunc(slices.Clone(lost), wasFlag)
+	}
+	if len(lost) == 0 || slices.Contains(typed, "") {
+		return nil
+	}
+	l := loss{what: "its host name", removal: "--hostname " + t.Name + "="}
+	if len(routesOf(t.Group)) > 0 {
+		l.what += " " + hostnamesOf(lost)
+	}
+	if slices.ContainsFunc(lost, wasFlag) {
+		l.flag = l.removal + strings.Join(t.last.hostnames, " "+l.removal)
+	}
+	return []loss{l}
+}
+
+// volumeLosses returns the named volumes that the service would lose, and about whose paths no flag says anything.
+func (p *planner) volumeLosses(t *Turn) (losses []loss) {
+	for _, m := range data.Dropped(t.ran, t.Configuration) {
+		earlier, name := p.flagOf(t, m)
+		isAskedFor := func(value string) bool {
+			place, volume, _ := strings.Cut(value, "=")
+			movesIt := name != "" && volume == name
+			return path.Clean(place) == m.Path || place == earlier || movesIt
+		}
+		switch {
+		case slices.ContainsFunc(valuesFor(t.Service, ":", p.Flags.Volumes), isAskedFor):
+		case earlier != "":
+			removal := "--volume " + t.Name + ":" + earlier + "="
+			losses = append(losses, loss{what: "its volume at " + earlier, flag: removal + name, removal: removal})
+		default:
+			losses = append(losses, loss{what: "its " + m.String(), removal: "--volume " + t.Name + ":" + m.Path + "="})
+		}
+	}
+	return losses
+}
+
+// flagOf returns the two sides of the --volume that has given the service a mount, or nothing. Its place may be the
+// mount's source, which the configuration does not have.
+func (p *planner) flagOf(t *Turn, m data.Mount) (place, name string) {
+	for _, value := range t.last.volumes {
+		place, name, _ = strings.Cut(value, "=")
+		if path.Clean(place) == m.Path || p.project.Name+"_"+name == m.Volume || name == m.Volume {
+			return place, name
+		}
+	}
+	return "", ""
+}

@@ -1,0 +1,128 @@
+package apply
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/asctl/as/cmd/asctl/compose/data"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// Orphan is a service of the project that the files no longer have.
+type Orphan struct {
+	ID       string
+	Deletion Deletion
+}
+
+// Deletion says when an orphan is deleted. Its volumes stay.
+type Deletion int
+
+const (
+	// Never is for an apply without --remove-orphans.
+	Never Deletion = iota
+	// First is before any other step, because a service needs its volume.
+	First
+	// Last is when all services are ready, because their old versions may use it.
+	Last
+)
+
+func (o Owner) isOrphan(g *pb.Group) bool {
+	id := idOf(g)
+	isActive := slices.ContainsFunc(o.Project.Services, func(s *translate.Service) bool { return s.ID == id })
+	return !isActive && !slices.Contains(o.Project.Inactive, id) && o.Owns(g.Labels)
+}
+
+// OrphanWarnings returns a warning for each service that stays although the files no longer have it.
+func (o Owner) OrphanWarnings(c *Cluster) (warnings []string) {
+	for _, g := range c.groups() {
+		if !o.isOrphan(g) || g.State == pb.Group_DELETING {
+			continue
+		}
+		command := resource.CommandOn(g.Name, "group delete", "--force", "--wait")
+		if configuration := c.Configurations[idOf(g)]; configuration != nil {
+			command += " && " + resource.CommandOn(configuration.Name, "configuration delete")
+		}
+		warnings = append(warnings, fmt.Sprintf("service %s is not in the files, and stays; to delete it: %s", idOf(g), command))
+	}
+	return warnings
+}
+
+func (p *planner) planOrphans() {
+	for _, g := range p.groups() {
+		if !p.owner().isOrphan(g) {
+			continue
+		}
+		o := &Orphan{ID: idOf(g)}
+		p.Orphans = append(p.Orphans, o)
+		if p.RemoveOrphans {
+			o.Deletion = Last
+			p.checkDeletion(g)
+		}
+		if g.State == pb.Group_DELETING {
+			continue
+		}
+		p.planVolumeHandover(o, g)
+		if o.Deletion == First {
+			p.note("service %s is deleted first, since another one needs its volume", o.ID)
+			continue
+		}
+		p.handOverFromOrphan(g)
+	}
+	if !p.RemoveOrphans {
+		p.Warnings = append(p.Warnings, p.owner().OrphanWarnings(p.Cluster)...)
+	}
+}
+
+// checkDeletion refuses to delete a service that may be an orphan only by a slip.
+func (p *planner) checkDeletion(g *pb.Group) {
+	last := readRecord(g.Labels)
+	lost := p.lostRoutes(g)
+	lacksFlag := len(p.Flags.Hostnames) == 0 && slices.ContainsFunc(lost, func(r route) bool { return r.isIn(last.hostnames) })
+	mayHaveNamesake := p.project.WrittenName != "" && p.project.WrittenName != p.project.Name
+	refuse := func(doubt string) {
+		p.refuse("--remove-orphans would delete service %s: %s; if it should go, run %s",
+			idOf(g), doubt, resource.CommandOn(g.Name, "group delete", "--force", "--wait"))
+	}
+	switch files := p.forgottenFiles(last); {
+	case files != "":
+		refuse("repeat " + files)
+	case mayHaveNamesake && last.name == "":
+		refuse("it may come from the files of another project")
+	case lacksFlag:
+		refuse("give " + hostnamesOf(lost) + " to another service with --hostname")
+	case len(lost) > 0:
+		p.warn("the host name %s goes with service %s", hostnamesOf(lost), idOf(g))
+	}
+}
+
+// planVolumeHandover looks for a service that cannot start while the orphan writes its volume.
+func (p *planner) planVolumeHandover(o *Orphan, g *pb.Group) {
+	for _, t := range p.Turns {
+		for _, volume := range common(data.Written(t.Configuration), data.Written(p.Configurations[o.ID])) {
+			orphanShares := slices.Contains(g.SharedVolumes, volume)
+			heirShares := slices.Contains(t.Group.SharedVolumes, volume)
+			areRivals := g.Exclusive && t.Group.Exclusive && !orphanShares && !heirShares
+			switch {
+			case orphanShares && heirShares:
+			case p.RemoveOrphans:
+				o.Deletion = First
+				t.InheritsVolume = true
+			case areRivals && slices.Contains(t.gainedVolumes(), volume):
+				p.refuse("service %s needs volume %s of service %s, which is not in the files: add --remove-orphans, "+
+					"which stops %[3]s first and keeps the volume", t.Name, volume, o.ID)
+			}
+		}
+	}
+}
+
+// Deleted returns the ids of the orphans that are deleted at one of the times.
+func (p *Plan) Deleted(times ...Deletion) (ids []string) {
+	for _, o := range p.Orphans {
+		if slices.Contains(times, o.Deletion) {
+			ids = append(ids, o.ID)
+		}
+	}
+	return ids
+}

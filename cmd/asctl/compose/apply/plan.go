@@ -1,0 +1,179 @@
+// Package apply plans what "asctl apply" does with a Compose project. It is pure.
+//
+// The translation judges the files alone. The plan compares its result with the images and with what runs: what a
+// change takes away, whom it meets, and whether it fits. The dry run, diff and apply all use the same plan.
+package apply
+
+import (
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/manifest"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// Plan has the steps of an apply. With a refusal, none may be taken.
+type Plan struct {
+	// Reservations come before any container starts.
+	Reservations []Patch
+	// MovingNames are the service names that the reservations take from one group, and give to another.
+	MovingNames []string
+	// Turns are in the order of depends_on.
+	Turns     []*Turn
+	Handovers []Handover
+	Orphans   []*Orphan
+
+	Notes, Warnings []string
+	Refusals        []Refusal
+	// Hints may explain a refusal of the server, in terms of the command's flags.
+	Hints []string
+}
+
+// Turn is the change of one service. It comes when the services that it depends on are ready.
+type Turn struct {
+	*translate.Service
+	// Documents describe all that the service is to have. A field that they omit is reset.
+	Documents []*manifest.Document
+	// Afterwards follows the documents, and WhenReady the deploy.
+	Afterwards, WhenReady []Patch
+	// InheritsVolume reports that the server refuses the group until an orphan is deleted.
+	InheritsVolume bool
+
+	// had and ran are its group and its configuration in the cluster. Both are nil until it has had a turn.
+	had *pb.Group
+	ran *pb.Configuration
+	// last is the record of the last apply, and next that of this one.
+	last, next record
+}
+
+// IsNew reports whether the service has never had its turn.
+func (t *Turn) IsNew() bool { return t.had == nil }
+
+// Patch sets the fields of a group that Paths names. Without any, it creates the group.
+type Patch struct {
+	Group *pb.Group
+	Paths []string
+}
+
+// Refusal is a reason not to apply, with its remedy.
+type Refusal struct {
+	Text string
+	// IsConflict is false for a wrong value or a limit.
+	IsConflict bool
+}
+
+type planner struct {
+	*Plan
+	Request
+	*Cluster
+	project *translate.Project
+}
+
+// Make returns the plan. It changes none of its arguments.
+func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
+	p := &planner{Plan: &Plan{}, Request: r, Cluster: c, project: project}
+	p.checkOwnership()
+	if len(p.Refusals) > 0 {
+		return p.Plan, nil // all else would be a comparison with another project
+	}
+	for _, s := range project.Services {
+		p.Turns = append(p.Turns, p.newTurn(s))
+	}
+	for _, t := range p.Turns {
+		p.separateCopy(t)
+		p.keepModes(t)
+		p.keepProtection(t)
+	}
+	p.addMentionedPorts()
+	public := p.publicServices()
+	for _, t := range p.Turns {
+		d := p.decideData(t)
+		p.addDefaults(t, d, public)
+		p.checkLosses(t)
+		p.checkHostnames(t)
+		p.checkForeignVolumes(t)
+		if err := p.writeDocuments(t); err != nil {
+			return nil, err
+		}
+		p.noteResets(t)
+	}
+	p.planOrphans()
+	p.reserve()
+	p.checkSettings()
+	p.checkLimits()
+	p.checkCapacity()
+	p.checkImages()
+	p.warnOfUnclaimedVolumes()
+	p.noteOpenPorts()
+	return p.Plan, nil
+}
+
+func (p *planner) newTurn(s *translate.Service) *Turn {
+	t := &Turn{Service: new(*s)}
+	t.Group = proto.CloneOf(s.Group)
+	t.Configuration = proto.CloneOf(s.Configuration)
+	if !p.IsNew(s.ID) {
+		t.had = p.Groups[s.ID]
+		t.ran = p.Configurations[s.ID]
+	}
+	t.last = readRecord(p.Groups[s.ID].GetLabels())
+	t.next = p.recordOf(t)
+	return t
+}
+
+func (p *planner) writeDocuments(t *Turn) (err error) {
+	p.writeRecord(t)
+	s := *t.Service
+	s.Group = p.groupUntilHandover(t)
+	t.Documents, err = s.Documents(p.project.Namespace, p.SecretID)
+	for _, d := range t.Documents {
+		_, isGroup := d.Spec.(*pb.Group)
+		setsSize := t.IsNew() || t.Overlap == translate.NoContainer
+		d.ApplyDesired = isGroup && setsSize
+	}
+	return err
+}
+
+// Turn returns the turn of the service with the id, or nil.
+func (p *Plan) Turn(id string) *Turn {
+	if n := slices.IndexFunc(p.Turns, func(t *Turn) bool { return t.ID == id }); n >= 0 {
+		return p.Turns[n]
+	}
+	return nil
+}
+
+// Awaits reports whether a step comes only when the service is ready.
+func (p *Plan) Awaits(t *Turn) bool {
+	awaits := func(h Handover) bool { return slices.Contains(h.Awaits, t.ID) }
+	return len(t.WhenReady) > 0 || len(p.Deleted(Last)) > 0 || slices.ContainsFunc(p.Handovers, awaits)
+}
+
+func (p *planner) groupName(id string) string {
+	return "namespaces/" + p.project.Namespace + "/groups/" + id
+}
+
+func (p *planner) note(format string, args ...any) {
+	p.Notes = append(p.Notes, fmt.Sprintf(format, args...))
+}
+
+func (p *planner) warn(format string, args ...any) {
+	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
+}
+
+func (p *planner) refuse(format string, args ...any) {
+	p.Refusals = append(p.Refusals, Refusal{Text: fmt.Sprintf(format, args...), IsConflict: true})
+}
+
+// without returns the items of the list that are not among the others.
+func without[T comparable](list, others []T) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(item T) bool { return slices.Contains(others, item) })
+}
+
+// common returns the items of the list that are among the others.
+func common[T comparable](list, others []T) []T { return without(list, without(list, others)) }
+
+// Union returns the list, followed by the items of more that it lacks.
+func Union[T comparable](list, more []T) []T { return slices.Concat(list, without(more, list)) }
