@@ -91,7 +91,9 @@ func (f *commandFollower) call(ctx context.Context, c plan.Command) (id string, 
 	if status.State == providers.CommandRunning && !lifecycle.IsStaying(c.Job) {
 		f.signal(ctx, runner, c)
 	}
-	return id, status, err
+	masker := f.t.masker()
+	status.Message = masker.Text(c.Job, status.Message)
+	return id, status, masker.Failure(c.Job, err)
 }
 
 // signal sends SIGTERM once, because many programs take a second one as an order to skip their cleanup.

@@ -24,7 +24,7 @@ func (l *lane) resolvesImage(ctx context.Context, v fsm.View, m plan.Machine, sp
 	image, err := resolver.ResolveImage(calling, spec.Host, spec)
 	if err != nil {
 		effects, results := []plan.Machine{m}, []providers.Result{{Err: err}}
-		l.count(effects, results, began)
+		l.receive(effects, results, began)
 		l.conclude(ctx, effects, results)
 		return true
 	}

@@ -172,6 +172,7 @@ func (o *observer) begin(ctx context.Context) (n int) {
 			calling, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
 			a.listing, a.err = o.compute.List(calling, id, o.t.fence.Cluster)
 			cancel()
+			a.listing.Machines = o.t.masker().Machines(a.listing.Machines)
 			a.ended = time.Now()
 			select {
 			case o.answers <- a:

@@ -21,6 +21,7 @@ func (o *observer) confirmLosses(ctx context.Context) (facts []plan.Fact) {
 		if errors.Is(err, errors.ErrUnsupported) {
 			return append(facts, o.inventory.ConfirmByTime()...)
 		}
+		m.Message = o.t.masker().Text(s.Instance, m.Message)
 		loss := o.inventory.Confirm(s, m, err)
 		if loss == nil {
 			o.t.log.Warn("unlisted machine may still exist", "provider", o.provider, "instance", s.Instance.ID, "error", err)

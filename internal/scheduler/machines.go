@@ -48,7 +48,7 @@ func (l *lane) end(ctx context.Context, v fsm.View, m plan.Machine) {
 		began := time.Now()
 		machine, err := l.call(ctx, v, m)
 		effects, results := []plan.Machine{m}, []providers.Result{{Machine: machine, Err: err}}
-		l.count(effects, results, began)
+		l.receive(effects, results, began)
 		next, ok := m.Next(machine, err)
 		if !ok || ctx.Err() != nil || !l.limiter.Allow() {
 			l.conclude(ctx, effects, results)
@@ -86,9 +86,10 @@ func (l *lane) isDue(v fsm.View, m *plan.Machine) bool {
 	return true
 }
 
-// count counts the results of a call, one for each effect, and tells the breaker whether the
+// receive masks and counts the results of a call, one for each effect, and tells the breaker whether the
 // provider responded.
-func (l *lane) count(effects []plan.Machine, results []providers.Result, began time.Time) {
+func (l *lane) receive(effects []plan.Machine, results []providers.Result, began time.Time) {
+	l.mask(effects, results)
 	l.trace(effects, results, began)
 	action, succeeded, responded := effects[0].Action.String(), 0, false
 	for _, result := range results {

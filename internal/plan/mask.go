@@ -1,0 +1,136 @@
+package plan
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/providers"
+)
+
+// Masker hides credentials in what providers say about machines. A provider masks the secrets that it gives to a
+// machine, but cannot know that a word of a command is one. That is so if it is a line of a secret of the namespace.
+//
+// A Masker serves one call or listing, and opens secrets only for a message about a machine that has a command.
+type Masker struct {
+	State fsm.Reader
+	Open  providers.OpenSecret
+
+	known map[commandKey]credentials
+}
+
+// commandKey is equal for instances and jobs with the same commands.
+type commandKey struct {
+	configuration autoscaling.UID
+	version       int32
+	job           *autoscaling.Job
+}
+
+// Text returns a message about an instance or job, which may be nil, without the credentials of its commands.
+func (m *Masker) Text(i *autoscaling.Instance, message string) string {
+	if message == "" || i == nil {
+		return message
+	}
+	key := commandKey{i.Configuration, i.Version, i.Job}
+	if m.known == nil {
+		m.known = map[commandKey]credentials{}
+	}
+	if _, ok := m.known[key]; !ok {
+		m.known[key] = m.credentialsOf(i)
+	}
+	return m.known[key].hide(message)
+}
+
+// Failure is Text for an error, which may be nil. Its class and causes stay.
+func (m *Masker) Failure(i *autoscaling.Instance, err error) error {
+	if err == nil {
+		return nil
+	}
+	if masked := m.Text(i, err.Error()); masked != err.Error() {
+		return maskedError{masked, err}
+	}
+	return err
+}
+
+// Machines is Text for a listing. It does not change the slice, which belongs to the provider.
+func (m *Masker) Machines(listed []providers.Machine) []providers.Machine {
+	machines := listed
+	isCopy := false
+	for n := range listed {
+		message := listed[n].Message
+		if message == "" || listed[n].State == providers.MachineParked {
+			continue
+		}
+		masked := m.Text(m.State.FindInstance(instanceOf(&listed[n])), message)
+		if masked == message {
+			continue
+		}
+		if !isCopy {
+			machines = slices.Clone(listed)
+			isCopy = true
+		}
+		machines[n].Message = masked
+	}
+	return machines
+}
+
+func (m *Masker) credentialsOf(i *autoscaling.Instance) (found credentials) {
+	g := m.State.Group(i.Group)
+	commands := unquoted(strings.Join(commandWords(m.State, i), ""))
+	if g == nil || commands == "" {
+		return nil
+	}
+	for stored := range m.State.Secrets(g.Namespace) {
+		s, problem := openSecret(m.State, g.Namespace, stored.ID, m.Open)
+		if problem != "" {
+			continue
+		}
+		for value := range strings.SplitSeq(s.Value, "\n") {
+			if len(value) < minCredential || !strings.Contains(commands, unquoted(value)) {
+				continue
+			}
+			// Compose makes a secret of each variable, also of a port or the name of a database.
+			isCoincidence := len(value) < credentialWindow && isGivenToMachines(m.State, stored)
+			if !isCoincidence {
+				found = append(found, credentialsIn(value)...)
+			}
+		}
+	}
+	return found
+}
+
+// commandWords returns the words of all commands that the machine runs.
+func commandWords(r fsm.Reader, i *autoscaling.Instance) (words []string) {
+	if v := r.ConfigurationVersion(i.Configuration, i.Version); v != nil {
+		var config struct{ HealthCommand struct{ Test []string } }
+		_ = json.Unmarshal(v.Template.ProviderConfig, &config) // an empty one has no command
+		words = slices.Concat(v.Template.Command, v.Template.Args, config.HealthCommand.Test)
+	}
+	if i.Job != nil {
+		words = append(words, i.Job.Spec.Command...)
+	}
+	return words
+}
+
+// isGivenToMachines reports whether the newest version of a configuration has the secret in a variable or file.
+func isGivenToMachines(r fsm.Reader, s *autoscaling.Secret) bool {
+	for c := range r.Configurations(s.Namespace) {
+		for _, id := range r.ConfigurationVersion(c.UID, c.Latest).Template.Secrets() {
+			if id == s.ID {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+type maskedError struct {
+	message string
+	cause   error
+}
+
+func (e maskedError) Error() string { return e.message }
+
+func (e maskedError) Unwrap() error { return e.cause }
