@@ -65,6 +65,8 @@ type Host struct {
 	SharedAddress bool   `cbor:"24,keyasint,omitempty" level:"2"`
 	// Architecture is that of its CPU, as images name it, such as amd64; "": unknown.
 	Architecture string `cbor:"40,keyasint,omitempty" level:"4"`
+	// ListedAddress is the IP address on which a host of the provider's settings publishes ports; see Address.
+	ListedAddress string `cbor:"45,keyasint,omitempty" level:"5"`
 	// Added is zero unless a caller added the host.
 	Added AddedHost `cbor:"30,keyasint,omitempty" level:"3"`
 	// Bought is zero unless the host belongs to a host group.

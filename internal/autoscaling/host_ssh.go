@@ -26,9 +26,17 @@ func (h *Host) IsAdded() bool { return h.Added.SSHAddress != "" }
 // IsBeingRemoved reports whether the host is deleted once it is empty.
 func (h *Host) IsBeingRemoved() bool { return h.Drain != nil && h.Drain.Remove }
 
-// HasPublicAddress reports whether the internet may reach the published ports.
-func (a AddedHost) HasPublicAddress() bool {
-	address, err := netip.ParseAddr(a.Address)
+// Address returns the IP address on which the ports of machines are published; "": there is none, or it is unknown.
+func (h *Host) Address() string { return cmp.Or(h.Added.Address, h.ListedAddress) }
+
+// IsPublic reports whether the internet may reach the published ports, wherever the host comes from.
+func (h *Host) IsPublic() bool { return !h.Missing && isPublicAddress(h.Address()) }
+
+// HasPublicAddress is IsPublic for a host that is about to be added.
+func (a AddedHost) HasPublicAddress() bool { return isPublicAddress(a.Address) }
+
+func isPublicAddress(ip string) bool {
+	address, err := netip.ParseAddr(ip)
 	return err == nil && !address.IsLoopback() && !IsPrivateAddress(address)
 }
 

@@ -65,6 +65,9 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 		if !r.HasLevel(4) {
 			h.Architecture = ""
 		}
+		if !r.HasLevel(5) || h.IsAdded() {
+			h.ListedAddress = ""
+		}
 		was := r.Host(provider, h.ID)
 		if isOutdated(&h, was) {
 			continue
@@ -82,6 +85,7 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 			next.Store, next.Capacity, next.Unlimited = h.Store, h.Capacity, h.Unlimited
 			next.Networks, next.SharedAddress = h.Networks, h.SharedAddress
 			next.Architecture = cmp.Or(h.Architecture, was.Architecture)
+			next.ListedAddress = h.ListedAddress
 			next.Respond(now)
 			if was.IsBought() {
 				next.Capacity = was.Capacity // the one that it was bought for

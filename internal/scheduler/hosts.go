@@ -120,6 +120,7 @@ func (o *observer) recordHosts(ctx context.Context, v fsm.View, listed []answer)
 			h.Capacity = autoscaling.Resources{CPUMillis: l.Capacity.CPUMillis, MemoryMiB: l.Capacity.MemoryMiB, Instances: l.Capacity.Instances}
 			h.Networks, h.SharedAddress = joinNetworks(l.Networks), l.SharedAddress
 			h.Architecture = text.Line(l.Architecture)
+			h.ListedAddress = text.Line(l.Address)
 		} else if watched.isDown() {
 			h.Problem, h.StoreChanged = note.Text(watched.err.Error()), errors.Is(watched.err, errOtherStore)
 		}

@@ -113,8 +113,8 @@ func describeHost(d *output.Description, m proto.Message) {
 	d.Fact("  Cause", h.Bought.GetCause())
 	d.Fact("  Stays", h.Bought.GetStays())
 	d.Fact("  Cost", costOfHost(h))
+	d.Fact("Address", h.Address)
 	if s := h.Ssh; s != nil {
-		d.Fact("Address", h.Address)
 		d.Fact("SSH", s.User+"@"+s.Address+", host key "+s.HostKey)
 	}
 	d.Fact("Instances", usedOf(h, (*pb.Host_Resources).GetInstances))

@@ -74,6 +74,9 @@ func (e *engine) addNetworks(ctx context.Context, l *providers.Listing, owned []
 	slices.SortFunc(l.Networks, netip.Prefix.Compare)
 	l.Networks = slices.Compact(l.Networks)
 	l.SharedAddress = e.address.IsValid() && publishes(known.find(e.network))
+	if e.address.IsValid() {
+		l.Address = e.address.String()
+	}
 	return nil
 }
 
