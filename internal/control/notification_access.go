@@ -107,8 +107,8 @@ func readerOfSecret(r fsm.Reader, t *autoscaling.NotificationTarget, secret stri
 	return ""
 }
 
-// checkSecretsOfTargets keeps the secrets of targets with AllNamespaces out of a configuration.
-func checkSecretsOfTargets(r fsm.Reader, namespace string, template *autoscaling.Template) error {
+// CheckSecretsOfTargets keeps the secrets of targets with AllNamespaces out of a configuration.
+func CheckSecretsOfTargets(r fsm.Reader, namespace string, template *autoscaling.Template) error {
 	named := secretsOf(&autoscaling.ConfigurationVersion{Template: *template})
 	if len(named) == 0 {
 		return nil

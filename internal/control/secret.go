@@ -173,7 +173,7 @@ func checkSecrets(tx *fsm.Tx, namespace string, t *autoscaling.Template, was *au
 	if err := checkAddedSecrets(tx, t, was); err != nil { // first, so that such a caller does not learn which secrets exist
 		return err
 	}
-	if err := checkSecretsOfTargets(tx.Reader, namespace, t); err != nil {
+	if err := CheckSecretsOfTargets(tx.Reader, namespace, t); err != nil {
 		return err
 	}
 	return checkSecretsExist(tx.Reader, namespace, t)

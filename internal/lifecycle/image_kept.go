@@ -27,6 +27,25 @@ func keepPin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVer
 	return true
 }
 
+// ExpectedDigest returns the digest that the group's launches of the version will have; "": what its tag names then.
+// Neither needs to be in the state.
+func ExpectedDigest(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) string {
+	pin := g.PinOf(v.Digest)
+	isOwn := v.Version != 0 && pin.Version.Configuration == v.Configuration && pin.Version.Version == v.Version
+	isSettled := isOwn && pin.Resolved
+	if isSettled || !autoscaling.KeepsImage(v.Template.ProviderConfig) {
+		return pin.ImageDigest
+	}
+	if !isOwn {
+		pin, _ = currentPin(r, g, v)
+	}
+	awaitsRenewal := pin.Refresh != 0 && !pin.Resolved
+	if pin.ImageDigest != "" || awaitsRenewal {
+		return pin.ImageDigest
+	}
+	return sharedDigest(r, g, v)
+}
+
 // keepPinForJob is keepPin for a job, which may be the first or the only use of its version.
 func keepPinForJob(tx *fsm.Tx, group autoscaling.UID, v *autoscaling.ConfigurationVersion) {
 	if autoscaling.KeepsImage(v.Template.ProviderConfig) {

@@ -30,3 +30,21 @@ type ImageResolver interface {
 	ResolveImage(ctx context.Context, host string, spec MachineSpec) (ResolvedImage, error)
 	TagHasMoved(ctx context.Context, host string, spec MachineSpec) (bool, error)
 }
+
+// ImageFacts is what an image declares.
+type ImageFacts struct {
+	Digest       string   // in its registry; may be empty
+	Volumes      []string // clean paths, sorted
+	Ports        []int32  // TCP, sorted
+	Architecture string
+}
+
+// ImageInspector is implemented by compute providers that can describe the image that Ensure would choose on a host.
+//
+// InspectImage changes nothing. It returns NotFound if the host lacks the image.
+//
+// FetchImage first pulls what the launch of a new version would, however long that takes.
+type ImageInspector interface {
+	InspectImage(ctx context.Context, host string, spec MachineSpec) (ImageFacts, error)
+	FetchImage(ctx context.Context, host string, spec MachineSpec) (ImageFacts, error)
+}

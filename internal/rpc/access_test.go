@@ -60,7 +60,7 @@ func mayCall(role autoscaling.Role, method string) bool {
 	begins := func(verbs string) bool {
 		return slices.ContainsFunc(strings.Fields(verbs), func(v string) bool { return strings.HasPrefix(method, v) })
 	}
-	read := begins("Get List Watch Explain Forecast Query StreamInstanceLogs StreamJobLogs")
+	read := begins("Get List Watch Explain Forecast Query Inspect StreamInstanceLogs StreamJobLogs")
 	edit := begins("Create Update Delete RotateNotificationTargetSecret ForgetHost ExecInstance SetSecret RunJob ReleaseVolume") ||
 		begins("MoveVolume CancelVolumeMove")
 	cluster := strings.Contains(method, "Token") || method == "RotateInstanceKey" || method != "ListNamespaces" && method != "GetNamespace" && strings.Contains(method, "Namespace") ||

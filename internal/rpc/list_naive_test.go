@@ -41,6 +41,7 @@ var parents = map[protoreflect.Name][]string{
 	"ListNotificationTargets":   {rpctest.Namespace, "namespaces/-"},
 	"ListNotifications":         {rpctest.Web},
 	"ListOfferings":             {rpctest.Namespace + "/configurations/web"},
+	"ListPools":                 {rpctest.Namespace},
 	"ListReleasedMachines":      {rpctest.Namespace, "namespaces/-"},
 	"ListRules":                 {rpctest.Web},
 	"ListScheduledTasks":        {rpctest.Web},
@@ -52,7 +53,7 @@ var parents = map[protoreflect.Name][]string{
 // The pages of every list, filtered and ordered in any way, are those of a naive
 // implementation, which has the messages of the whole list.
 func TestPagesAreThoseOfANaiveList(t *testing.T) {
-	c := rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.V1.Engines = fakeEngines{"h0": someVolumes(), "h7": someVolumes()} })
+	c := rpctest.Start(t, 1, withPools, func(cfg *rpctest.Config) { cfg.V1.Engines = fakeEngines{"h0": someVolumes(), "h7": someVolumes()} })
 	rpctest.SetUp(t, c.Nodes[0])
 	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	for n := range 6 {

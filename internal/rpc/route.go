@@ -38,6 +38,7 @@ var handledAnywhere = map[string]bool{
 // forwarded call is repeated when its connection breaks. Queries change nothing; a
 // heartbeat moves a deadline to where the next one moves it again.
 var repeatable = map[string]bool{
+	pb.ConfigurationService_InspectImage_FullMethodName:                   true,
 	pb.MetricService_QueryMetrics_FullMethodName:                          true,
 	pb.LifecycleHookService_RecordLifecycleActionHeartbeat_FullMethodName: true,
 }

@@ -56,6 +56,14 @@ func (c *Call) May(p pb.Permission, resource string) bool {
 	return !c.limited || c.decide(p, resource) == access.Allowed
 }
 
+// Check refuses a caller who lacks a further permission for all of the call's resource.
+func (c *Call) Check(p pb.Permission) error {
+	if c.May(p, c.Resource) {
+		return nil
+	}
+	return c.denied(p, c.Resource)
+}
+
 // Edits implements fsm.Rights.
 func (c *Call) Edits(g *autoscaling.Group) bool {
 	return c.May(pb.Permission_EDIT, autoscaling.GroupResource(g.Namespace, g.ID))

@@ -196,6 +196,8 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 	if err != nil {
 		return err
 	}
+	images := newImageFinder(n.outside.compute, n.keys.Open)
+	n.api.Background("image pulls", images.pulls.run)
 	n.findings = v1.Register(n.api, v1.Config{
 		Operations: operations, Samples: n.shipper, Shortages: n.scheduler.Samples.CPUShortage, Refresh: n.platform.Look,
 		Rules: n.scheduler, Objection: n.scheduler.AlarmObjection, Keys: &n.keys.Keyring, ListHeld: n.scheduler.ListHeld,
@@ -203,6 +205,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		ProbeHost: n.probeHost, HostProviders: n.hostProviders(), Exec: n.outside.exec, Engines: engines(n.outside.compute),
 		TagHasMoved: n.newTagLookup(), MissingKeys: n.scheduler.MissingKeys, GroupWarnings: n.config.Providers.groupWarnings,
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true),
+		InspectImage: images.inspect, ContainerProviders: images.providerNames(),
 	})
 	n.http, err = rest.New(n.api, rest.Config{
 		Hosts: n.config.httpHosts(), Ready: n.ready, Gatherer: n.registry, MetricsOpen: n.config.MetricsOpen, Logger: log,

@@ -18,6 +18,8 @@ import (
 type configurationService struct {
 	pb.UnimplementedConfigurationServiceServer
 	*api
+	inspectImage       InspectImage
+	containerProviders []string
 }
 
 func (s configurationService) CreateConfiguration(

@@ -57,6 +57,10 @@ type Config struct {
 	Engines Engines
 	// TagHasMoved may be nil: no tag is looked up.
 	TagHasMoved TagLookup
+	// InspectImage may be nil: the facts of all images are unknown.
+	InspectImage InspectImage
+	// ContainerProviders are the names of the providers that run containers, in order.
+	ContainerProviders []string
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
 	Diagnose   Diagnose
 	Registerer prometheus.Registerer // nil: none
@@ -127,7 +131,9 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		service any
 	}{
 		{pb.NamespaceService_ServiceDesc, namespaceService{api: a}},
-		{pb.ConfigurationService_ServiceDesc, configurationService{api: a}},
+		{pb.ConfigurationService_ServiceDesc, configurationService{
+			api: a, inspectImage: cfg.InspectImage, containerProviders: cfg.ContainerProviders,
+		}},
 		{pb.GroupService_ServiceDesc, groupService{api: a, cache: newGroupCache()}},
 		{pb.RuleService_ServiceDesc, newRuleService(a)},
 		{pb.AlarmTaskService_ServiceDesc, newAlarmTaskService(a)},

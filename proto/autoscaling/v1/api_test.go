@@ -99,7 +99,8 @@ func TestEveryMethodHasAnHTTPBinding(t *testing.T) {
 
 func TestEveryMutationTakesRequestIDAndValidateOnly(t *testing.T) {
 	eachMethod(t, func(t *testing.T, m protoreflect.MethodDescriptor) {
-		if binding(m).GetGet() != "" || onlyGRPC(m) {
+		isRead := binding(m).GetGet() != "" || m.Name() == "InspectImage" // whose request needs a body
+		if isRead || onlyGRPC(m) {
 			return
 		}
 		if gone := missing(m.Input(), "request_id", "validate_only"); gone != nil {
@@ -211,6 +212,8 @@ func TestPathsReachTheirMethods(t *testing.T) {
 		"PATCH " + ns + "/configurations/web?updateMask=image,cpuMillis",
 		"DELETE " + ns + "/configurations/web",
 		"GET " + ns + "/configurations/web/versions",
+		"POST " + ns + "/configurations:inspectImage",
+		"GET " + ns + "/pools",
 		"POST " + ns + "/groups?groupId=web",
 		"GET " + web,
 		"GET " + ns + "/groups?pageSize=1&pageToken=x&skip=1&filter=a&orderBy=b&consistency=LINEARIZABLE",

@@ -1185,6 +1185,422 @@ func (x *ListConfigurationVersionsResponse) GetTotalSize() int32 {
 	return 0
 }
 
+type InspectImageRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}`. It need not exist.
+	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
+	// Only `provider`, `image`, `image_pull_secret`, `host_selector` and `provider_config` count.
+	Configuration *Configuration `protobuf:"bytes,2,opt,name=configuration,proto3" json:"configuration,omitempty"`
+	// The id of the group. It need not exist.
+	Group string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
+	// Lets one host pull the image if a launch would. It needs the permission `EDIT` on the namespace. Without it, only
+	// the copies that hosts have are read.
+	Pull bool `protobuf:"varint,4,opt,name=pull,proto3" json:"pull,omitempty"`
+	// The configuration differs from the one that the group names, in any field. Another `image` implies it.
+	NewVersion    bool `protobuf:"varint,5,opt,name=new_version,json=newVersion,proto3" json:"new_version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InspectImageRequest) Reset() {
+	*x = InspectImageRequest{}
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InspectImageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InspectImageRequest) ProtoMessage() {}
+
+func (x *InspectImageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InspectImageRequest.ProtoReflect.Descriptor instead.
+func (*InspectImageRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *InspectImageRequest) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
+}
+
+func (x *InspectImageRequest) GetConfiguration() *Configuration {
+	if x != nil {
+		return x.Configuration
+	}
+	return nil
+}
+
+func (x *InspectImageRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *InspectImageRequest) GetPull() bool {
+	if x != nil {
+		return x.Pull
+	}
+	return false
+}
+
+func (x *InspectImageRequest) GetNewVersion() bool {
+	if x != nil {
+		return x.NewVersion
+	}
+	return false
+}
+
+// What an image declares.
+type ImageFacts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its digest in the registry. An image that was built or loaded on its host may have none.
+	Digest string `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The paths of `VOLUME`, clean and sorted.
+	Volumes []string `protobuf:"bytes,2,rep,name=volumes,proto3" json:"volumes,omitempty"`
+	// The TCP ports of `EXPOSE`, sorted. Empty if there are more than 100, since service names then get none of them.
+	Ports []int32 `protobuf:"varint,3,rep,packed,name=ports,proto3" json:"ports,omitempty"`
+	// Such as `amd64` or `arm64`. Of an image for several, that of the host that was asked.
+	Architecture string `protobuf:"bytes,4,opt,name=architecture,proto3" json:"architecture,omitempty"`
+	// Why the fields above are not set. Empty if they are.
+	UnknownReason string `protobuf:"bytes,5,opt,name=unknown_reason,json=unknownReason,proto3" json:"unknown_reason,omitempty"`
+	// The pull goes on in the background. Repeat the call for its result; each call waits a few seconds.
+	Pulling       bool `protobuf:"varint,6,opt,name=pulling,proto3" json:"pulling,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImageFacts) Reset() {
+	*x = ImageFacts{}
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImageFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImageFacts) ProtoMessage() {}
+
+func (x *ImageFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImageFacts.ProtoReflect.Descriptor instead.
+func (*ImageFacts) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ImageFacts) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *ImageFacts) GetVolumes() []string {
+	if x != nil {
+		return x.Volumes
+	}
+	return nil
+}
+
+func (x *ImageFacts) GetPorts() []int32 {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
+func (x *ImageFacts) GetArchitecture() string {
+	if x != nil {
+		return x.Architecture
+	}
+	return ""
+}
+
+func (x *ImageFacts) GetUnknownReason() string {
+	if x != nil {
+		return x.UnknownReason
+	}
+	return ""
+}
+
+func (x *ImageFacts) GetPulling() bool {
+	if x != nil {
+		return x.Pulling
+	}
+	return false
+}
+
+// A pool of a load balancer.
+type Pool struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the balancer in the servers' configuration file.
+	Balancer string `protobuf:"bytes,1,opt,name=balancer,proto3" json:"balancer,omitempty"`
+	// The name of the pool there.
+	Pool string `protobuf:"bytes,2,opt,name=pool,proto3" json:"pool,omitempty"`
+	// It is a built-in pool in mode `http`, so groups can have host names in it.
+	RoutesHostnames bool `protobuf:"varint,3,opt,name=routes_hostnames,json=routesHostnames,proto3" json:"routes_hostnames,omitempty"`
+	// It is a built-in pool in mode `tcp`.
+	Tcp           bool `protobuf:"varint,4,opt,name=tcp,proto3" json:"tcp,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Pool) Reset() {
+	*x = Pool{}
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Pool) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Pool) ProtoMessage() {}
+
+func (x *Pool) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Pool.ProtoReflect.Descriptor instead.
+func (*Pool) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Pool) GetBalancer() string {
+	if x != nil {
+		return x.Balancer
+	}
+	return ""
+}
+
+func (x *Pool) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *Pool) GetRoutesHostnames() bool {
+	if x != nil {
+		return x.RoutesHostnames
+	}
+	return false
+}
+
+func (x *Pool) GetTcp() bool {
+	if x != nil {
+		return x.Tcp
+	}
+	return false
+}
+
+type ListPoolsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}`. It need not exist.
+	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
+	// Maximum number of results; default 50. Values above 1000 mean 1000.
+	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// `next_page_token` of the previous page. The other fields must be unchanged.
+	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Number of results to skip.
+	Skip int32 `protobuf:"varint,4,opt,name=skip,proto3" json:"skip,omitempty"`
+	// An AIP-160 filter, e.g. `balancer = "edge"`.
+	Filter string `protobuf:"bytes,5,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Fields to sort by, e.g. `pool desc`.
+	OrderBy string `protobuf:"bytes,6,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
+	// How fresh the answer must be; default `LINEARIZABLE`.
+	Consistency   Consistency `protobuf:"varint,7,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListPoolsRequest) Reset() {
+	*x = ListPoolsRequest{}
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPoolsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPoolsRequest) ProtoMessage() {}
+
+func (x *ListPoolsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPoolsRequest.ProtoReflect.Descriptor instead.
+func (*ListPoolsRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ListPoolsRequest) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
+}
+
+func (x *ListPoolsRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListPoolsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListPoolsRequest) GetSkip() int32 {
+	if x != nil {
+		return x.Skip
+	}
+	return 0
+}
+
+func (x *ListPoolsRequest) GetFilter() string {
+	if x != nil {
+		return x.Filter
+	}
+	return ""
+}
+
+func (x *ListPoolsRequest) GetOrderBy() string {
+	if x != nil {
+		return x.OrderBy
+	}
+	return ""
+}
+
+func (x *ListPoolsRequest) GetConsistency() Consistency {
+	if x != nil {
+		return x.Consistency
+	}
+	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+type ListPoolsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Pools []*Pool                `protobuf:"bytes,1,rep,name=pools,proto3" json:"pools,omitempty"`
+	// Empty on the last page only.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// Number of results on all pages together.
+	TotalSize *int32 `protobuf:"varint,3,opt,name=total_size,json=totalSize,proto3,oneof" json:"total_size,omitempty"`
+	// The compute providers of type `docker`, sorted.
+	ContainerProviders []string `protobuf:"bytes,4,rep,name=container_providers,json=containerProviders,proto3" json:"container_providers,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *ListPoolsResponse) Reset() {
+	*x = ListPoolsResponse{}
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListPoolsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListPoolsResponse) ProtoMessage() {}
+
+func (x *ListPoolsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_configuration_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListPoolsResponse.ProtoReflect.Descriptor instead.
+func (*ListPoolsResponse) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_configuration_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ListPoolsResponse) GetPools() []*Pool {
+	if x != nil {
+		return x.Pools
+	}
+	return nil
+}
+
+func (x *ListPoolsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *ListPoolsResponse) GetTotalSize() int32 {
+	if x != nil && x.TotalSize != nil {
+		return *x.TotalSize
+	}
+	return 0
+}
+
+func (x *ListPoolsResponse) GetContainerProviders() []string {
+	if x != nil {
+		return x.ContainerProviders
+	}
+	return nil
+}
+
 var File_autoscaling_v1_configuration_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_configuration_proto_rawDesc = "" +
@@ -1318,14 +1734,53 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size2\x81\b\n" +
+	"\v_total_size\"\x8d\x02\n" +
+	"\x13InspectImageRequest\x12A\n" +
+	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12N\n" +
+	"\rconfiguration\x18\x02 \x01(\v2\x1d.autoscaling.v1.ConfigurationB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\rconfiguration\x12.\n" +
+	"\x05group\x18\x03 \x01(\tB\x18\xbaH\x15r\x132\x11^[a-z0-9-]{0,63}$R\x05group\x12\x12\n" +
+	"\x04pull\x18\x04 \x01(\bR\x04pull\x12\x1f\n" +
+	"\vnew_version\x18\x05 \x01(\bR\n" +
+	"newVersion\"\xb9\x01\n" +
+	"\n" +
+	"ImageFacts\x12\x16\n" +
+	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x18\n" +
+	"\avolumes\x18\x02 \x03(\tR\avolumes\x12\x14\n" +
+	"\x05ports\x18\x03 \x03(\x05R\x05ports\x12\"\n" +
+	"\farchitecture\x18\x04 \x01(\tR\farchitecture\x12%\n" +
+	"\x0eunknown_reason\x18\x05 \x01(\tR\runknownReason\x12\x18\n" +
+	"\apulling\x18\x06 \x01(\bR\apulling\"s\n" +
+	"\x04Pool\x12\x1a\n" +
+	"\bbalancer\x18\x01 \x01(\tR\bbalancer\x12\x12\n" +
+	"\x04pool\x18\x02 \x01(\tR\x04pool\x12)\n" +
+	"\x10routes_hostnames\x18\x03 \x01(\bR\x0froutesHostnames\x12\x10\n" +
+	"\x03tcp\x18\x04 \x01(\bR\x03tcp\"\xd1\x02\n" +
+	"\x10ListPoolsRequest\x12A\n" +
+	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
+	"\n" +
+	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
+	"\x04skip\x18\x04 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x04skip\x12 \n" +
+	"\x06filter\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x10R\x06filter\x12#\n" +
+	"\border_by\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x02R\aorderBy\x12G\n" +
+	"\vconsistency\x18\a \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xcb\x01\n" +
+	"\x11ListPoolsResponse\x12*\n" +
+	"\x05pools\x18\x01 \x03(\v2\x14.autoscaling.v1.PoolR\x05pools\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
+	"\n" +
+	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01\x12/\n" +
+	"\x13container_providers\x18\x04 \x03(\tR\x12containerProvidersB\r\n" +
+	"\v_total_size2\x98\n" +
+	"\n" +
 	"\x14ConfigurationService\x12\xa5\x01\n" +
 	"\x13CreateConfiguration\x12*.autoscaling.v1.CreateConfigurationRequest\x1a\x1d.autoscaling.v1.Configuration\"C\x80\xce\x18\b\x82\xd3\xe4\x93\x029:\rconfiguration\"(/v1/{parent=namespaces/*}/configurations\x12\x90\x01\n" +
 	"\x10GetConfiguration\x12'.autoscaling.v1.GetConfigurationRequest\x1a\x1d.autoscaling.v1.Configuration\"4\x80\xce\x18\x03\x82\xd3\xe4\x93\x02*\x12(/v1/{name=namespaces/*/configurations/*}\x12\xa1\x01\n" +
 	"\x12ListConfigurations\x12).autoscaling.v1.ListConfigurationsRequest\x1a*.autoscaling.v1.ListConfigurationsResponse\"4\x80\xce\x18\x02\x82\xd3\xe4\x93\x02*\x12(/v1/{parent=namespaces/*}/configurations\x12\xb3\x01\n" +
 	"\x13UpdateConfiguration\x12*.autoscaling.v1.UpdateConfigurationRequest\x1a\x1d.autoscaling.v1.Configuration\"Q\x80\xce\x18\b\x82\xd3\xe4\x93\x02G:\rconfiguration26/v1/{configuration.name=namespaces/*/configurations/*}\x12\x8f\x01\n" +
 	"\x13DeleteConfiguration\x12*.autoscaling.v1.DeleteConfigurationRequest\x1a\x16.google.protobuf.Empty\"4\x80\xce\x18\b\x82\xd3\xe4\x93\x02**(/v1/{name=namespaces/*/configurations/*}\x12\xc1\x01\n" +
-	"\x19ListConfigurationVersions\x120.autoscaling.v1.ListConfigurationVersionsRequest\x1a1.autoscaling.v1.ListConfigurationVersionsResponse\"?\x80\xce\x18\x03\x82\xd3\xe4\x93\x025\x123/v1/{parent=namespaces/*/configurations/*}/versionsB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
+	"\x19ListConfigurationVersions\x120.autoscaling.v1.ListConfigurationVersionsRequest\x1a1.autoscaling.v1.ListConfigurationVersionsResponse\"?\x80\xce\x18\x03\x82\xd3\xe4\x93\x025\x123/v1/{parent=namespaces/*/configurations/*}/versions\x12\x95\x01\n" +
+	"\fInspectImage\x12#.autoscaling.v1.InspectImageRequest\x1a\x1a.autoscaling.v1.ImageFacts\"D\x80\xce\x18\x03\x82\xd3\xe4\x93\x02::\x01*\"5/v1/{parent=namespaces/*}/configurations:inspectImage\x12}\n" +
+	"\tListPools\x12 .autoscaling.v1.ListPoolsRequest\x1a!.autoscaling.v1.ListPoolsResponse\"+\x80\xce\x18\x03\x82\xd3\xe4\x93\x02!\x12\x1f/v1/{parent=namespaces/*}/poolsB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
 var (
 	file_autoscaling_v1_configuration_proto_rawDescOnce sync.Once
@@ -1339,7 +1794,7 @@ func file_autoscaling_v1_configuration_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_configuration_proto_rawDescData
 }
 
-var file_autoscaling_v1_configuration_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_autoscaling_v1_configuration_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_autoscaling_v1_configuration_proto_goTypes = []any{
 	(*Configuration)(nil),                     // 0: autoscaling.v1.Configuration
 	(*InstanceType)(nil),                      // 1: autoscaling.v1.InstanceType
@@ -1354,58 +1809,70 @@ var file_autoscaling_v1_configuration_proto_goTypes = []any{
 	(*DeleteConfigurationRequest)(nil),        // 10: autoscaling.v1.DeleteConfigurationRequest
 	(*ListConfigurationVersionsRequest)(nil),  // 11: autoscaling.v1.ListConfigurationVersionsRequest
 	(*ListConfigurationVersionsResponse)(nil), // 12: autoscaling.v1.ListConfigurationVersionsResponse
-	nil,                           // 13: autoscaling.v1.Configuration.ExternalNamesEntry
-	nil,                           // 14: autoscaling.v1.Configuration.LabelsEntry
-	nil,                           // 15: autoscaling.v1.Configuration.DialectFieldsEntry
-	nil,                           // 16: autoscaling.v1.Configuration.EnvEntry
-	nil,                           // 17: autoscaling.v1.Configuration.HostSelectorEntry
-	nil,                           // 18: autoscaling.v1.Configuration.SecretEnvEntry
-	(*timestamppb.Timestamp)(nil), // 19: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 20: google.protobuf.Duration
-	(*structpb.Struct)(nil),       // 21: google.protobuf.Struct
-	(Consistency)(0),              // 22: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil), // 23: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),         // 24: google.protobuf.Empty
+	(*InspectImageRequest)(nil),               // 13: autoscaling.v1.InspectImageRequest
+	(*ImageFacts)(nil),                        // 14: autoscaling.v1.ImageFacts
+	(*Pool)(nil),                              // 15: autoscaling.v1.Pool
+	(*ListPoolsRequest)(nil),                  // 16: autoscaling.v1.ListPoolsRequest
+	(*ListPoolsResponse)(nil),                 // 17: autoscaling.v1.ListPoolsResponse
+	nil,                                       // 18: autoscaling.v1.Configuration.ExternalNamesEntry
+	nil,                                       // 19: autoscaling.v1.Configuration.LabelsEntry
+	nil,                                       // 20: autoscaling.v1.Configuration.DialectFieldsEntry
+	nil,                                       // 21: autoscaling.v1.Configuration.EnvEntry
+	nil,                                       // 22: autoscaling.v1.Configuration.HostSelectorEntry
+	nil,                                       // 23: autoscaling.v1.Configuration.SecretEnvEntry
+	(*timestamppb.Timestamp)(nil),             // 24: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),               // 25: google.protobuf.Duration
+	(*structpb.Struct)(nil),                   // 26: google.protobuf.Struct
+	(Consistency)(0),                          // 27: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),             // 28: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),                     // 29: google.protobuf.Empty
 }
 var file_autoscaling_v1_configuration_proto_depIdxs = []int32{
-	13, // 0: autoscaling.v1.Configuration.external_names:type_name -> autoscaling.v1.Configuration.ExternalNamesEntry
-	14, // 1: autoscaling.v1.Configuration.labels:type_name -> autoscaling.v1.Configuration.LabelsEntry
-	19, // 2: autoscaling.v1.Configuration.create_time:type_name -> google.protobuf.Timestamp
-	19, // 3: autoscaling.v1.Configuration.update_time:type_name -> google.protobuf.Timestamp
-	15, // 4: autoscaling.v1.Configuration.dialect_fields:type_name -> autoscaling.v1.Configuration.DialectFieldsEntry
+	18, // 0: autoscaling.v1.Configuration.external_names:type_name -> autoscaling.v1.Configuration.ExternalNamesEntry
+	19, // 1: autoscaling.v1.Configuration.labels:type_name -> autoscaling.v1.Configuration.LabelsEntry
+	24, // 2: autoscaling.v1.Configuration.create_time:type_name -> google.protobuf.Timestamp
+	24, // 3: autoscaling.v1.Configuration.update_time:type_name -> google.protobuf.Timestamp
+	20, // 4: autoscaling.v1.Configuration.dialect_fields:type_name -> autoscaling.v1.Configuration.DialectFieldsEntry
 	1,  // 5: autoscaling.v1.Configuration.instance_types:type_name -> autoscaling.v1.InstanceType
-	16, // 6: autoscaling.v1.Configuration.env:type_name -> autoscaling.v1.Configuration.EnvEntry
+	21, // 6: autoscaling.v1.Configuration.env:type_name -> autoscaling.v1.Configuration.EnvEntry
 	3,  // 7: autoscaling.v1.Configuration.disks:type_name -> autoscaling.v1.Disk
-	20, // 8: autoscaling.v1.Configuration.stop_timeout:type_name -> google.protobuf.Duration
-	21, // 9: autoscaling.v1.Configuration.provider_config:type_name -> google.protobuf.Struct
-	17, // 10: autoscaling.v1.Configuration.host_selector:type_name -> autoscaling.v1.Configuration.HostSelectorEntry
-	18, // 11: autoscaling.v1.Configuration.secret_env:type_name -> autoscaling.v1.Configuration.SecretEnvEntry
+	25, // 8: autoscaling.v1.Configuration.stop_timeout:type_name -> google.protobuf.Duration
+	26, // 9: autoscaling.v1.Configuration.provider_config:type_name -> google.protobuf.Struct
+	22, // 10: autoscaling.v1.Configuration.host_selector:type_name -> autoscaling.v1.Configuration.HostSelectorEntry
+	23, // 11: autoscaling.v1.Configuration.secret_env:type_name -> autoscaling.v1.Configuration.SecretEnvEntry
 	2,  // 12: autoscaling.v1.Configuration.files:type_name -> autoscaling.v1.File
 	0,  // 13: autoscaling.v1.CreateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
-	22, // 14: autoscaling.v1.GetConfigurationRequest.consistency:type_name -> autoscaling.v1.Consistency
-	22, // 15: autoscaling.v1.ListConfigurationsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	27, // 14: autoscaling.v1.GetConfigurationRequest.consistency:type_name -> autoscaling.v1.Consistency
+	27, // 15: autoscaling.v1.ListConfigurationsRequest.consistency:type_name -> autoscaling.v1.Consistency
 	0,  // 16: autoscaling.v1.ListConfigurationsResponse.configurations:type_name -> autoscaling.v1.Configuration
 	0,  // 17: autoscaling.v1.UpdateConfigurationRequest.configuration:type_name -> autoscaling.v1.Configuration
-	23, // 18: autoscaling.v1.UpdateConfigurationRequest.update_mask:type_name -> google.protobuf.FieldMask
-	22, // 19: autoscaling.v1.ListConfigurationVersionsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	28, // 18: autoscaling.v1.UpdateConfigurationRequest.update_mask:type_name -> google.protobuf.FieldMask
+	27, // 19: autoscaling.v1.ListConfigurationVersionsRequest.consistency:type_name -> autoscaling.v1.Consistency
 	0,  // 20: autoscaling.v1.ListConfigurationVersionsResponse.versions:type_name -> autoscaling.v1.Configuration
-	5,  // 21: autoscaling.v1.ConfigurationService.CreateConfiguration:input_type -> autoscaling.v1.CreateConfigurationRequest
-	6,  // 22: autoscaling.v1.ConfigurationService.GetConfiguration:input_type -> autoscaling.v1.GetConfigurationRequest
-	7,  // 23: autoscaling.v1.ConfigurationService.ListConfigurations:input_type -> autoscaling.v1.ListConfigurationsRequest
-	9,  // 24: autoscaling.v1.ConfigurationService.UpdateConfiguration:input_type -> autoscaling.v1.UpdateConfigurationRequest
-	10, // 25: autoscaling.v1.ConfigurationService.DeleteConfiguration:input_type -> autoscaling.v1.DeleteConfigurationRequest
-	11, // 26: autoscaling.v1.ConfigurationService.ListConfigurationVersions:input_type -> autoscaling.v1.ListConfigurationVersionsRequest
-	0,  // 27: autoscaling.v1.ConfigurationService.CreateConfiguration:output_type -> autoscaling.v1.Configuration
-	0,  // 28: autoscaling.v1.ConfigurationService.GetConfiguration:output_type -> autoscaling.v1.Configuration
-	8,  // 29: autoscaling.v1.ConfigurationService.ListConfigurations:output_type -> autoscaling.v1.ListConfigurationsResponse
-	0,  // 30: autoscaling.v1.ConfigurationService.UpdateConfiguration:output_type -> autoscaling.v1.Configuration
-	24, // 31: autoscaling.v1.ConfigurationService.DeleteConfiguration:output_type -> google.protobuf.Empty
-	12, // 32: autoscaling.v1.ConfigurationService.ListConfigurationVersions:output_type -> autoscaling.v1.ListConfigurationVersionsResponse
-	27, // [27:33] is the sub-list for method output_type
-	21, // [21:27] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	0,  // 21: autoscaling.v1.InspectImageRequest.configuration:type_name -> autoscaling.v1.Configuration
+	27, // 22: autoscaling.v1.ListPoolsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	15, // 23: autoscaling.v1.ListPoolsResponse.pools:type_name -> autoscaling.v1.Pool
+	5,  // 24: autoscaling.v1.ConfigurationService.CreateConfiguration:input_type -> autoscaling.v1.CreateConfigurationRequest
+	6,  // 25: autoscaling.v1.ConfigurationService.GetConfiguration:input_type -> autoscaling.v1.GetConfigurationRequest
+	7,  // 26: autoscaling.v1.ConfigurationService.ListConfigurations:input_type -> autoscaling.v1.ListConfigurationsRequest
+	9,  // 27: autoscaling.v1.ConfigurationService.UpdateConfiguration:input_type -> autoscaling.v1.UpdateConfigurationRequest
+	10, // 28: autoscaling.v1.ConfigurationService.DeleteConfiguration:input_type -> autoscaling.v1.DeleteConfigurationRequest
+	11, // 29: autoscaling.v1.ConfigurationService.ListConfigurationVersions:input_type -> autoscaling.v1.ListConfigurationVersionsRequest
+	13, // 30: autoscaling.v1.ConfigurationService.InspectImage:input_type -> autoscaling.v1.InspectImageRequest
+	16, // 31: autoscaling.v1.ConfigurationService.ListPools:input_type -> autoscaling.v1.ListPoolsRequest
+	0,  // 32: autoscaling.v1.ConfigurationService.CreateConfiguration:output_type -> autoscaling.v1.Configuration
+	0,  // 33: autoscaling.v1.ConfigurationService.GetConfiguration:output_type -> autoscaling.v1.Configuration
+	8,  // 34: autoscaling.v1.ConfigurationService.ListConfigurations:output_type -> autoscaling.v1.ListConfigurationsResponse
+	0,  // 35: autoscaling.v1.ConfigurationService.UpdateConfiguration:output_type -> autoscaling.v1.Configuration
+	29, // 36: autoscaling.v1.ConfigurationService.DeleteConfiguration:output_type -> google.protobuf.Empty
+	12, // 37: autoscaling.v1.ConfigurationService.ListConfigurationVersions:output_type -> autoscaling.v1.ListConfigurationVersionsResponse
+	14, // 38: autoscaling.v1.ConfigurationService.InspectImage:output_type -> autoscaling.v1.ImageFacts
+	17, // 39: autoscaling.v1.ConfigurationService.ListPools:output_type -> autoscaling.v1.ListPoolsResponse
+	32, // [32:40] is the sub-list for method output_type
+	24, // [24:32] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_configuration_proto_init() }
@@ -1418,13 +1885,14 @@ func file_autoscaling_v1_configuration_proto_init() {
 	file_autoscaling_v1_configuration_proto_msgTypes[1].OneofWrappers = []any{}
 	file_autoscaling_v1_configuration_proto_msgTypes[8].OneofWrappers = []any{}
 	file_autoscaling_v1_configuration_proto_msgTypes[12].OneofWrappers = []any{}
+	file_autoscaling_v1_configuration_proto_msgTypes[17].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_configuration_proto_rawDesc), len(file_autoscaling_v1_configuration_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -26,6 +26,8 @@ const (
 	ConfigurationService_UpdateConfiguration_FullMethodName       = "/autoscaling.v1.ConfigurationService/UpdateConfiguration"
 	ConfigurationService_DeleteConfiguration_FullMethodName       = "/autoscaling.v1.ConfigurationService/DeleteConfiguration"
 	ConfigurationService_ListConfigurationVersions_FullMethodName = "/autoscaling.v1.ConfigurationService/ListConfigurationVersions"
+	ConfigurationService_InspectImage_FullMethodName              = "/autoscaling.v1.ConfigurationService/InspectImage"
+	ConfigurationService_ListPools_FullMethodName                 = "/autoscaling.v1.ConfigurationService/ListPools"
 )
 
 // ConfigurationServiceClient is the client API for ConfigurationService service.
@@ -48,6 +50,11 @@ type ConfigurationServiceClient interface {
 	DeleteConfiguration(ctx context.Context, in *DeleteConfigurationRequest, opts ...grpc.CallOption) (*emptypb.Empty, error)
 	// Lists the versions of one configuration, newest first.
 	ListConfigurationVersions(ctx context.Context, in *ListConfigurationVersionsRequest, opts ...grpc.CallOption) (*ListConfigurationVersionsResponse, error)
+	// Describes the image that a group would run with a configuration. That is the digest that the group would keep, or
+	// else what the tag names. If no host can tell, the call succeeds with `unknown_reason`. It changes no resource.
+	InspectImage(ctx context.Context, in *InspectImageRequest, opts ...grpc.CallOption) (*ImageFacts, error)
+	// Lists the pools in the servers' settings that groups of a namespace may join.
+	ListPools(ctx context.Context, in *ListPoolsRequest, opts ...grpc.CallOption) (*ListPoolsResponse, error)
 }
 
 type configurationServiceClient struct {
@@ -118,6 +125,26 @@ func (c *configurationServiceClient) ListConfigurationVersions(ctx context.Conte
 	return out, nil
 }
 
+func (c *configurationServiceClient) InspectImage(ctx context.Context, in *InspectImageRequest, opts ...grpc.CallOption) (*ImageFacts, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ImageFacts)
+	err := c.cc.Invoke(ctx, ConfigurationService_InspectImage_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *configurationServiceClient) ListPools(ctx context.Context, in *ListPoolsRequest, opts ...grpc.CallOption) (*ListPoolsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListPoolsResponse)
+	err := c.cc.Invoke(ctx, ConfigurationService_ListPools_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ConfigurationServiceServer is the server API for ConfigurationService service.
 // All implementations must embed UnimplementedConfigurationServiceServer
 // for forward compatibility.
@@ -138,6 +165,11 @@ type ConfigurationServiceServer interface {
 	DeleteConfiguration(context.Context, *DeleteConfigurationRequest) (*emptypb.Empty, error)
 	// Lists the versions of one configuration, newest first.
 	ListConfigurationVersions(context.Context, *ListConfigurationVersionsRequest) (*ListConfigurationVersionsResponse, error)
+	// Describes the image that a group would run with a configuration. That is the digest that the group would keep, or
+	// else what the tag names. If no host can tell, the call succeeds with `unknown_reason`. It changes no resource.
+	InspectImage(context.Context, *InspectImageRequest) (*ImageFacts, error)
+	// Lists the pools in the servers' settings that groups of a namespace may join.
+	ListPools(context.Context, *ListPoolsRequest) (*ListPoolsResponse, error)
 	mustEmbedUnimplementedConfigurationServiceServer()
 }
 
@@ -165,6 +197,12 @@ func (UnimplementedConfigurationServiceServer) DeleteConfiguration(context.Conte
 }
 func (UnimplementedConfigurationServiceServer) ListConfigurationVersions(context.Context, *ListConfigurationVersionsRequest) (*ListConfigurationVersionsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListConfigurationVersions not implemented")
+}
+func (UnimplementedConfigurationServiceServer) InspectImage(context.Context, *InspectImageRequest) (*ImageFacts, error) {
+	return nil, status.Error(codes.Unimplemented, "method InspectImage not implemented")
+}
+func (UnimplementedConfigurationServiceServer) ListPools(context.Context, *ListPoolsRequest) (*ListPoolsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListPools not implemented")
 }
 func (UnimplementedConfigurationServiceServer) mustEmbedUnimplementedConfigurationServiceServer() {}
 func (UnimplementedConfigurationServiceServer) testEmbeddedByValue()                              {}
@@ -295,6 +333,42 @@ func _ConfigurationService_ListConfigurationVersions_Handler(srv interface{}, ct
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ConfigurationService_InspectImage_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(InspectImageRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ConfigurationServiceServer).InspectImage(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ConfigurationService_InspectImage_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ConfigurationServiceServer).InspectImage(ctx, req.(*InspectImageRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _ConfigurationService_ListPools_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListPoolsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ConfigurationServiceServer).ListPools(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ConfigurationService_ListPools_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ConfigurationServiceServer).ListPools(ctx, req.(*ListPoolsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // ConfigurationService_ServiceDesc is the grpc.ServiceDesc for ConfigurationService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -325,6 +399,14 @@ var ConfigurationService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListConfigurationVersions",
 			Handler:    _ConfigurationService_ListConfigurationVersions_Handler,
+		},
+		{
+			MethodName: "InspectImage",
+			Handler:    _ConfigurationService_InspectImage_Handler,
+		},
+		{
+			MethodName: "ListPools",
+			Handler:    _ConfigurationService_ListPools_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -35,8 +35,19 @@ func (e *engine) exposeDeclared(ctx context.Context, c *container.Config, spec p
 	if image.Config == nil {
 		return nil
 	}
+	var numbers []string
+	for _, port := range declaredPorts(image.Config.ExposedPorts) {
+		c.ExposedPorts[port] = struct{}{}
+		numbers = append(numbers, strconv.Itoa(int(port.Num())))
+	}
+	c.Labels[labelDeclared] = strings.Join(numbers, " ")
+	return nil
+}
+
+// declaredPorts returns the TCP ports of an image's EXPOSE in order, or none if they are too many.
+func declaredPorts(exposed map[string]struct{}) []network.Port {
 	var ports []network.Port
-	for text := range image.Config.ExposedPorts {
+	for text := range exposed {
 		port, err := network.ParsePort(text)
 		if err == nil && port.Proto() == network.TCP && port.Num() > 0 {
 			ports = append(ports, port)
@@ -46,13 +57,7 @@ func (e *engine) exposeDeclared(ctx context.Context, c *container.Config, spec p
 		return nil
 	}
 	slices.SortFunc(ports, func(a, b network.Port) int { return int(a.Num()) - int(b.Num()) })
-	var numbers []string
-	for _, port := range slices.Compact(ports) {
-		c.ExposedPorts[port] = struct{}{}
-		numbers = append(numbers, strconv.Itoa(int(port.Num())))
-	}
-	c.Labels[labelDeclared] = strings.Join(numbers, " ")
-	return nil
+	return slices.Compact(ports)
 }
 
 // declaredEndpoints returns the endpoints of those ports for a machine that is reached at its own address.

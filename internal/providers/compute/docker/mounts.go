@@ -42,12 +42,15 @@ func (e *engine) declaredVolumes(ctx context.Context, image string) ([]string, e
 	case found.Config == nil:
 		return nil, nil
 	}
-	var paths []string
-	for declared := range found.Config.Volumes {
+	return volumePaths(found.Config.Volumes), nil
+}
+
+func volumePaths(volumes map[string]struct{}) (paths []string) {
+	for declared := range volumes {
 		paths = append(paths, path.Join("/", declared))
 	}
 	slices.Sort(paths)
-	return slices.Compact(paths), nil
+	return slices.Compact(paths)
 }
 
 // mountsFor returns the volumes of a new container: those that its specification names, and the kept ones that lie in

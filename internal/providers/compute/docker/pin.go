@@ -187,15 +187,12 @@ func (e *engine) providePinned(
 	if err != nil {
 		return chosen, err
 	}
-	if tagged != nil && !hasDigest(tagged, spec.ImageDigest) && !spec.ExactImage {
-		heedsPulls := provided != nil && !e.keepsImage(spec)
-		isOthers, err := e.isMovedByOthers(ctx, spec, tagged, heedsPulls)
-		if err != nil {
-			return chosen, err
-		}
-		if isOthers {
-			return e.describeTag(ctx, spec)
-		}
+	followsTag, err := e.followsTag(ctx, spec, tagged, provided != nil)
+	if err != nil {
+		return chosen, err
+	}
+	if followsTag {
+		return e.describeTag(ctx, spec)
 	}
 	chosen.name, err = e.nameOfPinned(ctx, spec)
 	if err == nil && chosen.name == "" {
@@ -210,6 +207,17 @@ func (e *engine) providePinned(
 		e.recordVersion(ctx, pinned)
 	}
 	return chosen, err
+}
+
+// followsTag reports whether the tagged image, which may be nil, takes the place of the pinned one. wasProvided says
+// that the host has been given the pinned image for this version.
+func (e *engine) followsTag(
+	ctx context.Context, spec providers.MachineSpec, tagged *image.InspectResponse, wasProvided bool,
+) (bool, error) {
+	if tagged == nil || hasDigest(tagged, spec.ImageDigest) || spec.ExactImage {
+		return false, nil
+	}
+	return e.isMovedByOthers(ctx, spec, tagged, wasProvided && !e.keepsImage(spec))
 }
 
 // nameOfPinned returns the name under which the host has the specification's digest; "": it lacks it. containerd's
