@@ -75,17 +75,23 @@ type composeProject struct {
 
 // startProject runs a cluster on two hosts, and writes the Compose file.
 func startProject(t *testing.T, providers, file string) composeProject {
+	p := prepareProject(t, file)
+	h1, h2 := p.hosts["h1"], p.hosts["h2"]
+	p.startCluster(fmt.Sprintf(providers, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address))
+	p.awaitOutput("h2", "host", "list")
+	return p
+}
+
+// prepareProject is startProject without the cluster.
+func prepareProject(t *testing.T, file string) composeProject {
 	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	w := startHosts(t, "./testdata/service")
-	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	for _, h := range w.hosts {
 		w.must(dockertest.ImportRelay(w.Context(), h.Client))
 		w.importImage(h, "keeper", "VOLUME /data")
 	}
 	// The hosts reach each other through the test's own network.
 	w.must(os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0))
-	w.startCluster(fmt.Sprintf(providers, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address))
-	w.awaitOutput("h2", "host", "list")
 	p := composeProject{world: w, dir: w.TempDir()}
 	w.must(os.WriteFile(filepath.Join(p.dir, "compose.yaml"), []byte(file), 0o600))
 	return p

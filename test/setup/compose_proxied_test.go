@@ -22,7 +22,7 @@ const (
 
 // TestProxiedProject runs Django behind its own nginx, with default settings. Each subtest also runs alone.
 func TestProxiedProject(t *testing.T) {
-	tier.Soak(t, "compose")
+	tier.Soak(t, "proxied")
 	contracttest.NeedProgram(t, "nginx", "nginx")
 	for program, debian := range stackPrograms {
 		contracttest.NeedProgram(t, program, debian)

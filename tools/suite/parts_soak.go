@@ -103,6 +103,7 @@ func hostParts() []part {
 		marked("lost-hosts", rig, django, queues, "python3-aiosmtpd mmdebstrap"),
 		marked("recipes", rig, django, queues, lxd),
 		marked("compose", rig, django, queues, lxd, "mariadbd nginx mmdebstrap"),
+		marked("proxied", rig, django, queues, "nginx mmdebstrap"),
 		marked("volumes", rig, "postgres"),
 		marked("front-door", rig, "mmdebstrap"),
 		marked("debian13", rig, "mmdebstrap"),

@@ -13,23 +13,23 @@ import (
 )
 
 type world struct {
-	*testing.T
+	testing.TB
 	apply.Cluster
 	request apply.Request
 }
 
-func newWorld(t *testing.T) *world {
+func newWorld(t testing.TB) *world {
 	host := &pb.Host{
 		Name: "hosts/containers/h1", Provider: "containers", Schedulable: true, Allocatable: &pb.Host_Resources{CpuMillis: 2000},
 	}
-	return &world{T: t, Cluster: apply.Cluster{
+	return &world{TB: t, Cluster: apply.Cluster{
 		HasLevel5: true, Namespace: &pb.Namespace{}, Hosts: []*pb.Host{host},
 		Groups: map[string]*pb.Group{}, Configurations: map[string]*pb.Configuration{},
 		Images: map[string]*pb.ImageFacts{"app": {}, "web": {}, "db": {Ports: []int32{5432}}},
 	}}
 }
 
-func (w *world) plan(services string) *apply.Plan {
+func (w *world) translate(services string) *translate.Project {
 	w.Helper()
 	files := []load.File{{Name: "compose.yaml", Content: []byte("name: shop\nvolumes: {rows: }\nservices: {" + services + "}")}}
 	in, err := load.Load(w.Context(), load.Options{Files: files, Directory: w.TempDir()})
@@ -44,7 +44,12 @@ func (w *world) plan(services string) *apply.Plan {
 	if err != nil {
 		w.Fatal(err)
 	}
-	plan, err := apply.Make(project, w.request, &w.Cluster)
+	return project
+}
+
+func (w *world) plan(services string) *apply.Plan {
+	w.Helper()
+	plan, err := apply.Make(w.translate(services), w.request, &w.Cluster)
 	if err != nil {
 		w.Fatal(err)
 	}
