@@ -52,7 +52,7 @@ func (v *ConfigurationVersion) WritableVolumes() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(writable)), func(name string) bool { return !writable[name] })
 }
 
-// FailsOver reports whether Failover is set and has an effect.
+// FailsOver reports whether the group is exclusive, except for machines without data on lost hosts.
 func (g *GroupSpec) FailsOver() bool { return g.Exclusive && g.Failover }
 
 // HealthyPercents returns the bounds that replacements keep. An exclusive group has no surge.

@@ -75,7 +75,7 @@ type GroupSpec struct {
 	ServiceNames []string `cbor:"46,keyasint,omitempty" level:"4"`
 	// SharedVolumes may be written by all groups of the namespace that list them.
 	SharedVolumes []string `cbor:"47,keyasint,omitempty" level:"4"`
-	// Failover lets an exclusive group leave a machine without data behind on a lost host. Read it with FailsOver.
+	// Failover lets a group of max size 1, also an exclusive one, leave a machine without data behind on a lost host.
 	Failover bool `cbor:"48,keyasint,omitempty" level:"5"`
 }
 

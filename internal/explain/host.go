@@ -68,7 +68,7 @@ func HostProblem(h *autoscaling.Host) string {
 	case h.Unconfirmed:
 		return problem + " Its instances are replaced on other hosts. No health check confirms the loss, so groups wait " +
 			"for `asctl host lost` if they write a volume or have max_size 1, and for --fenced if replace_unknown is off. " +
-			"Groups with failover wait only if they may have data."
+			"With failover, neither max_size 1 nor exclusive makes a group without data wait."
 	case h.LostSince != 0:
 		return problem + " Its instances are replaced on other hosts."
 	case h.Doubt != "":

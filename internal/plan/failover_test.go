@@ -51,6 +51,17 @@ func TestOnlyAGroupWithoutDataFailsOver(t *testing.T) {
 	})
 }
 
+func TestASingleInstanceThatIsNotExclusiveFailsOverUnconfirmed(t *testing.T) {
+	tier.Long(t)
+	playVolumes(t, 5, "DB on=h3 manual; 1m; DB anywhere", map[string]string{
+		"with the field": "DB failover" + hasFailedOver,
+		"without it":     "0s" + waitsOnH3,
+	})
+	playVolumes(t, 5, "DB on=h3 manual mount=data; 1m; DB anywhere", map[string]string{
+		"with a volume": "DB failover" + waitsOnH3,
+	})
+}
+
 func TestExplanationsSayWhetherAGroupFailsOver(t *testing.T) {
 	tier.Long(t)
 	for _, c := range []struct {

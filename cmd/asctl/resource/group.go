@@ -153,8 +153,8 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	if g.Exclusive {
 		d.Fact("Exclusive", "true")
 	}
-	if g.Exclusive && g.Failover {
-		d.Fact("  Failover", "while it has no volume")
+	if g.Failover {
+		d.Fact("Failover", "while it has no volume")
 	}
 	d.Fact("Shared volumes", strings.Join(g.SharedVolumes, ", "))
 	if g.Exclusive || len(g.SharedVolumes) > 0 {

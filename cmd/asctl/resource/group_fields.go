@@ -68,7 +68,7 @@ var groupFields = []Field{
 	{Flag: "exclusive", Path: "exclusive",
 		Usage: "run only one instance at a time, and keep it on the host that holds its volumes; needs --max 1"},
 	{Flag: "failover", Path: "failover",
-		Usage: "with --exclusive, replace an instance without volumes when its host is lost, although it may still run"},
+		Usage: "with --max 1, replace an instance without volumes when its host is lost, although it may still run"},
 	{Flag: "service-name", Path: "service_names",
 		Usage: "`name` by which the containers of the namespace reach the group's instances; may be repeated"},
 	{Flag: "shared-volume", Path: "shared_volumes",
