@@ -127,10 +127,10 @@ func ruleOf(pkg string) (found rule, ok bool) {
 // pure packages take time and ids as arguments and touch nothing outside.
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
-	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/volumes",
+	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/autoscaling/volumes",
 	"internal/fsm", "internal/lifecycle", "internal/moves", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate", "internal/acme/renewal",
-	"internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data",
+	"internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
 }
 
 // impure are the imports that pure packages do not have; "pkg.Name" forbids one

@@ -821,10 +821,13 @@ type Group struct {
 	ServiceNames []string `protobuf:"bytes,70,rep,name=service_names,json=serviceNames,proto3" json:"service_names,omitempty"`
 	// Named volumes that the groups of the namespace which list them may write together; at most 64. The group runs only on
 	// the host of these volumes.
-	SharedVolumes []string      `protobuf:"bytes,71,rep,name=shared_volumes,json=sharedVolumes,proto3" json:"shared_volumes,omitempty"`
-	State         Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
-	Conditions    []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
-	Counts        *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
+	SharedVolumes []string `protobuf:"bytes,71,rep,name=shared_volumes,json=sharedVolumes,proto3" json:"shared_volumes,omitempty"`
+	// While a group with `max_size` 1 has no volume on its host, its instance is replaced once that host is lost, confirmed
+	// or not. It may then run twice until the host responds. In an exclusive group, this overrides `replace_unknown`.
+	Failover   bool          `protobuf:"varint,72,opt,name=failover,proto3" json:"failover,omitempty"`
+	State      Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
+	Conditions []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
+	Counts     *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
 	// Unset if there is no cooldown.
 	CooldownUntil *timestamppb.Timestamp `protobuf:"bytes,53,opt,name=cooldown_until,json=cooldownUntil,proto3" json:"cooldown_until,omitempty"`
 	// Number of changes of the fields that callers set.
@@ -1209,6 +1212,13 @@ func (x *Group) GetSharedVolumes() []string {
 		return x.SharedVolumes
 	}
 	return nil
+}
+
+func (x *Group) GetFailover() bool {
+	if x != nil {
+		return x.Failover
+	}
+	return false
 }
 
 func (x *Group) GetState() Group_State {
@@ -3398,8 +3408,10 @@ type Group_PreDeployStatus struct {
 	Failure string `protobuf:"bytes,3,opt,name=failure,proto3" json:"failure,omitempty"`
 	// The group has no earlier version to launch instead.
 	BlocksLaunches bool `protobuf:"varint,4,opt,name=blocks_launches,json=blocksLaunches,proto3" json:"blocks_launches,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The job has `each_change`, and the state was restored since it ran. RefreshGroup runs it again.
+	Stale         bool `protobuf:"varint,5,opt,name=stale,proto3" json:"stale,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Group_PreDeployStatus) Reset() {
@@ -3456,6 +3468,13 @@ func (x *Group_PreDeployStatus) GetFailure() string {
 func (x *Group_PreDeployStatus) GetBlocksLaunches() bool {
 	if x != nil {
 		return x.BlocksLaunches
+	}
+	return false
+}
+
+func (x *Group_PreDeployStatus) GetStale() bool {
+	if x != nil {
+		return x.Stale
 	}
 	return false
 }
@@ -3828,7 +3847,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x9d9\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xcf9\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3886,7 +3905,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
 	"host_group\x180 \x01(\v2\x19.autoscaling.v1.HostGroupR\thostGroup\x128\n" +
 	"\rservice_names\x18F \x03(\tB\x13\xbaH\x10\x92\x01\r\x10\x10\x18\x01\"\ar\x05\x10\x01\x18\xfd\x01R\fserviceNames\x12:\n" +
-	"\x0eshared_volumes\x18G \x03(\tB\x13\xbaH\x10\x92\x01\r\x10@\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\rsharedVolumes\x126\n" +
+	"\x0eshared_volumes\x18G \x03(\tB\x13\xbaH\x10\x92\x01\r\x10@\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\rsharedVolumes\x12\x1a\n" +
+	"\bfailover\x18H \x01(\bR\bfailover\x126\n" +
 	"\x05state\x182 \x01(\x0e2\x1b.autoscaling.v1.Group.StateB\x03\xe0A\x03R\x05state\x12>\n" +
 	"\n" +
 	"conditions\x183 \x03(\v2\x19.autoscaling.v1.ConditionB\x03\xe0A\x03R\n" +
@@ -3953,13 +3973,14 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x13max_healthy_percent\x18\x02 \x01(\x05B\n" +
 	"\xbaH\a\x1a\x05\x18\xc8\x01(dH\x01R\x11maxHealthyPercent\x88\x01\x01B\x16\n" +
 	"\x14_min_healthy_percentB\x16\n" +
-	"\x14_max_healthy_percent\x1a\x87\x01\n" +
+	"\x14_max_healthy_percent\x1a\x9d\x01\n" +
 	"\x0fPreDeployStatus\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1f\n" +
 	"\vwait_reason\x18\x02 \x01(\tR\n" +
 	"waitReason\x12\x18\n" +
 	"\afailure\x18\x03 \x01(\tR\afailure\x12'\n" +
-	"\x0fblocks_launches\x18\x04 \x01(\bR\x0eblocksLaunches\x1a\xa0\x04\n" +
+	"\x0fblocks_launches\x18\x04 \x01(\bR\x0eblocksLaunches\x12\x14\n" +
+	"\x05stale\x18\x05 \x01(\bR\x05stale\x1a\xa0\x04\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\ainitial\x18\x01 \x01(\x05H\x00R\ainitial\x88\x01\x01\x12\x1d\n" +
 	"\apending\x18\x02 \x01(\x05H\x01R\apending\x88\x01\x01\x12\x1d\n" +

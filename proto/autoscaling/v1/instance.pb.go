@@ -361,7 +361,9 @@ type Instance struct {
 	// The instance is a canary of a refresh. The one that it replaces leaves when the refresh goes on.
 	Canary bool `protobuf:"varint,41,opt,name=canary,proto3" json:"canary,omitempty"`
 	// Identifies the image that the machine runs. Empty if its provider does not tell.
-	ImageDigest   string `protobuf:"bytes,42,opt,name=image_digest,json=imageDigest,proto3" json:"image_digest,omitempty"`
+	ImageDigest string `protobuf:"bytes,42,opt,name=image_digest,json=imageDigest,proto3" json:"image_digest,omitempty"`
+	// What `status_reason` says, for programs, e.g. `LAUNCH_WAITS` or `MUST_STAY_UP`. Empty if that is a provider's text.
+	StatusCode    string `protobuf:"bytes,43,opt,name=status_code,json=statusCode,proto3" json:"status_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -679,6 +681,13 @@ func (x *Instance) GetCanary() bool {
 func (x *Instance) GetImageDigest() string {
 	if x != nil {
 		return x.ImageDigest
+	}
+	return ""
+}
+
+func (x *Instance) GetStatusCode() string {
+	if x != nil {
+		return x.StatusCode
 	}
 	return ""
 }
@@ -1981,7 +1990,10 @@ type ExecInstanceRequest struct {
 	// The width of the terminal, sent with `rows`.
 	Columns uint32 `protobuf:"varint,5,opt,name=columns,proto3" json:"columns,omitempty"`
 	// The next part of the input, at most 32 KiB.
-	Stdin         []byte `protobuf:"bytes,6,opt,name=stdin,proto3" json:"stdin,omitempty"`
+	Stdin []byte `protobuf:"bytes,6,opt,name=stdin,proto3" json:"stdin,omitempty"`
+	// Only in the first message: who runs the command, as USER or USER:GROUP, by name or number. Default: the
+	// container's user. A node that does not know state level 5 ignores it.
+	User          string `protobuf:"bytes,7,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2056,6 +2068,13 @@ func (x *ExecInstanceRequest) GetStdin() []byte {
 		return x.Stdin
 	}
 	return nil
+}
+
+func (x *ExecInstanceRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
 }
 
 type ExecInstanceResponse struct {
@@ -2386,7 +2405,7 @@ var File_autoscaling_v1_instance_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb4\x19\n" +
+	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xda\x19\n" +
 	"\bInstance\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -2433,7 +2452,9 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x0eshared_address\x18' \x01(\bB\x03\xe0A\x03R\rsharedAddress\x12U\n" +
 	"\x16protection_expire_time\x18( \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x14protectionExpireTime\x12\x1b\n" +
 	"\x06canary\x18) \x01(\bB\x03\xe0A\x03R\x06canary\x12&\n" +
-	"\fimage_digest\x18* \x01(\tB\x03\xe0A\x03R\vimageDigest\x1a\xea\x02\n" +
+	"\fimage_digest\x18* \x01(\tB\x03\xe0A\x03R\vimageDigest\x12$\n" +
+	"\vstatus_code\x18+ \x01(\tB\x03\xe0A\x03R\n" +
+	"statusCode\x1a\xea\x02\n" +
 	"\x04Wait\x12\x12\n" +
 	"\x04hook\x18\x01 \x01(\tR\x04hook\x129\n" +
 	"\n" +
@@ -2610,14 +2631,15 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x11working_directory\x18\x03 \x01(\tR\x10workingDirectory\x12\x1e\n" +
 	"\n" +
 	"timestamps\x18\x04 \x01(\bR\n" +
-	"timestamps\"\xab\x02\n" +
+	"timestamps\"\xc9\x02\n" +
 	"\x13ExecInstanceRequest\x12n\n" +
 	"\x04name\x18\x01 \x01(\tBZ\xe0A\x02\xbaHTrR2P^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}(/instances/[a-z0-9-]{1,63})?$R\x04name\x12#\n" +
 	"\acommand\x18\x02 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\x80\bR\acommand\x12\x1a\n" +
 	"\bterminal\x18\x03 \x01(\bR\bterminal\x12\x1d\n" +
 	"\x04rows\x18\x04 \x01(\rB\t\xbaH\x06*\x04\x18\xff\xff\x03R\x04rows\x12#\n" +
 	"\acolumns\x18\x05 \x01(\rB\t\xbaH\x06*\x04\x18\xff\xff\x03R\acolumns\x12\x1f\n" +
-	"\x05stdin\x18\x06 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80\x02R\x05stdin\"\x92\x01\n" +
+	"\x05stdin\x18\x06 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80\x02R\x05stdin\x12\x1c\n" +
+	"\x04user\x18\a \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04user\"\x92\x01\n" +
 	"\x14ExecInstanceResponse\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x16\n" +
 	"\x06stdout\x18\x02 \x01(\fR\x06stdout\x12\x16\n" +
