@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -28,7 +30,7 @@ func statusCode(i *pb.Instance) string {
 	return ""
 }
 
-// doubtsOfOlderServer finds silent hosts, crash loops and outdated instances.
+// doubtsOfOlderServer finds silent hosts, crash loops, closed ports and outdated instances.
 func (a *App) doubtsOfOlderServer(ctx context.Context, g *pb.Group, e *pb.Explanation) ([]*pb.Readiness_Doubt, error) {
 	doubts, err := a.silentHostsIn(ctx, g, e)
 	if err != nil {
@@ -44,6 +46,9 @@ func (a *App) doubtsOfOlderServer(ctx context.Context, g *pb.Group, e *pb.Explan
 			doubts = append(doubts, &pb.Readiness_Doubt{Code: f.Kind, Reason: f.Cause, Advice: f.Advice, Command: f.Command})
 		}
 	}
+	if a.awaitsFirstPort(ctx, g, e) {
+		doubts = append(doubts, &pb.Readiness_Doubt{Code: "STARTING"})
+	}
 	// Before the first refresh, the count includes versions with the same content.
 	hasNotChanged := g.Refresh == nil && g.Rollout.GetOnChange() == pb.Rollout_REFRESH
 	if n := g.Counts.GetOutdated(); n > 0 && !hasNotChanged && !resource.RefreshRuns(g.Refresh) {
@@ -54,6 +59,18 @@ func (a *App) doubtsOfOlderServer(ctx context.Context, g *pb.Group, e *pb.Explan
 		})
 	}
 	return doubts, nil
+}
+
+// awaitsFirstPort reports whether the group has just entered service, and its names lead to no port yet.
+func (a *App) awaitsFirstPort(ctx context.Context, g *pb.Group, e *pb.Explanation) bool {
+	const portTime = 15 * time.Second
+	isClosed := func(s *pb.Statement) bool { return strings.Contains(s.Text, "because no instance listens on") }
+	if !slices.ContainsFunc(e.Statements, isClosed) {
+		return false
+	}
+	query := resource.Query{Parent: g.Name, Filter: "state = IN_SERVICE"}
+	_, items, _ := resource.Instances.List(ctx, a.conn, query, 1) // the wait is not worth a failure
+	return len(items) > 0 && e.Time.AsTime().Sub(items[0].(*pb.Instance).UpdateTime.AsTime()) < portTime
 }
 
 // silentHostsIn returns the silent hosts of the explanation, unless the others have the desired capacity.

@@ -22,7 +22,7 @@ const (
 	demandCapacity demand = iota + 1
 	// demandNames: other services can start, and connect to it.
 	demandNames
-	// demandVersion: it runs only the version that it names, and keeps running.
+	// demandVersion: it runs only the version that it names.
 	demandVersion
 	// demandNever is above that of any wait.
 	demandNever
@@ -36,6 +36,8 @@ type doubtRule struct {
 	timeout time.Duration
 	// isLoop makes the failure also wait for one more instance to end, since the cause may be gone.
 	isLoop bool
+	// hint ends the warning.
+	hint string
 }
 
 // doubtRules has the rules by code. Other codes are ignored.
@@ -45,7 +47,7 @@ var doubtRules = map[string]doubtRule{
 	"HOST_NEEDED":   {holdsFrom: demandCapacity, timeout: retryTimeout},
 	"CRASH_LOOP":    {holdsFrom: demandCapacity, timeout: retryTimeout, isLoop: true},
 	"STARTING":      {holdsFrom: demandNames},
-	"EXIT_LOOP":     {holdsFrom: demandVersion, warnsFrom: demandNames, timeout: retryTimeout, isLoop: true},
+	"EXIT_LOOP":     {holdsFrom: demandNever, warnsFrom: demandNames, hint: "; if it is a task, add x-as: {once: true}"},
 	"OUTDATED":      {holdsFrom: demandVersion, timeout: idleTimeout},
 	"RELAY_FAILING": {holdsFrom: demandVersion, timeout: retryTimeout},
 	"PORT_CLOSED":   {holdsFrom: demandNever, warnsFrom: demandNames},
@@ -113,11 +115,15 @@ func (c *readyCheck) judge(ctx context.Context, g *pb.Group) (verdict, error) {
 func (c *readyCheck) weigh(doubts []*pb.Readiness_Doubt, now time.Time) (v verdict, err error) {
 	before := c.seen
 	c.seen = map[string]sighting{}
+	exits := slices.ContainsFunc(doubts, func(d *pb.Readiness_Doubt) bool { return d.Code == "EXIT_LOOP" })
 	for _, d := range doubts {
+		if exits && d.Code == "STARTING" {
+			continue // a worker that exits after each round may always be starting
+		}
 		rule, isKnown := doubtRules[d.Code]
 		if !isKnown || c.demand < rule.holdsFrom {
 			if rule.warnsFrom != 0 && c.demand >= rule.warnsFrom {
-				v.warnings = append(v.warnings, d.Reason)
+				v.warnings = append(v.warnings, d.Reason+rule.hint)
 			}
 			continue
 		}
@@ -157,9 +163,6 @@ func (c *readyCheck) excuse() (loops bool) {
 
 func failureOf(d *pb.Readiness_Doubt) error {
 	lines := []string{d.Reason, d.Advice, d.Command}
-	if d.Code == "EXIT_LOOP" { // only a Compose service fails for it
-		lines[1] = "keep the program in the foreground; if it is a task, add x-as: {once: true}"
-	}
 	return errors.New(strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n  "))
 }
 
