@@ -138,6 +138,7 @@ func TestAServiceKeepsItsDataOrIsRefusedOrWarned(t *testing.T) {
 		"and scales":           {site + named, "", three, "warned", "shop_rows"},
 		"after delete":         {"", "inherited", three, "warned", "v1"},
 		"names another":        {worker, "kept", worker + named, "exclusive warned", "place of volume v1"},
+		"and may fail":         {worker, "kept", worker + named, "exclusive warned", "fails unless host h1"},
 	} {
 		p := projectOf(t, test.next)
 		d := data.Decide(p, p.Services[0], factsOf(t, test.was, test.state))

@@ -158,6 +158,8 @@ func (c change) losses(exclusive bool) (warnings []string) {
 		switch {
 		case v.left, volumeAt(next, v.Path) == v.Volume:
 		case !leavesOpen(c.Configuration, v.Path): // an earlier apply has said so
+		case v.kept && exclusive && volumeAt(next, v.Path) != "":
+			warnings = append(warnings, hidesKept(v, next))
 		case !leavesOpen(next, v.Path):
 			warnings = append(warnings, noLongerMounts(v.Mount, next))
 		case v.ephemeral && !staysAlone && !isAccepted:

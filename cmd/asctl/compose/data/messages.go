@@ -50,6 +50,11 @@ func noLongerMounts(m Mount, next *pb.Configuration) string {
 	return text
 }
 
+func hidesKept(v volume, next *pb.Configuration) string {
+	return fmt.Sprintf("%s; the deploy fails unless host %s has the new volume already; to keep the data, %s",
+		noLongerMounts(v.Mount, next), v.host, mountByName(v.Mount))
+}
+
 func goesWithContainer(target, example string) string {
 	return fmt.Sprintf("each container has a volume of its own at %s%s, which is deleted with it: "+
 		"mount a named volume there, or add %s", target, example, dispose(target))
