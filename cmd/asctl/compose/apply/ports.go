@@ -1,7 +1,6 @@
 package apply
 
 import (
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -97,29 +96,33 @@ func wordsWithColon(s *translate.Service) (words []string) {
 	return words
 }
 
-// maxAddresses is how many addresses of hosts a note lists.
-const maxAddresses = 5
-
 // noteOpenPorts says who can reach the services. Compose opens only the ports that a file publishes.
 func (p *planner) noteOpenPorts() {
-	var addresses []string
+	var public, private []string
 	for _, h := range p.hosts() {
 		if h.Public {
-			p.warn("the ports of all services on host %s are open at its public address %s: let its firewall admit only "+
-				"the cluster's hosts, or give it a private address", path.Base(h.Name), h.Address)
-		}
-		if h.Address != "" {
-			addresses = append(addresses, h.Address)
+			public = append(public, h.Address)
+		} else if h.Address != "" {
+			private = append(private, h.Address)
 		}
 	}
-	if len(addresses) > maxAddresses {
-		addresses = append(addresses[:maxAddresses], "...")
+	if len(public) > 0 {
+		p.warn("the services' ports are open at the public address of their hosts, %s: let a firewall admit only the "+
+			"cluster's hosts, or give them private addresses", listAddresses(public))
 	}
-	if len(addresses) > 0 {
-		p.note("the services' ports are open to all that reach their hosts at %s", strings.Join(addresses, ", "))
+	if len(private) > 0 {
+		p.note("the services' ports are open to all that reach their hosts at %s", listAddresses(private))
 	}
 	if len(p.Elsewhere) > 0 {
 		p.note("a service name is no firewall: containers of other namespaces can reach these services " +
 			"at the hosts' private addresses, so give each database a password")
 	}
+}
+
+func listAddresses(addresses []string) string {
+	const shown = 5
+	if len(addresses) > shown {
+		return strings.Join(addresses[:shown], ", ") + " and others"
+	}
+	return strings.Join(addresses, ", ")
 }
