@@ -24,7 +24,7 @@ type Doubt struct {
 // whether a program will listen: a worker may have the image of a server.
 const (
 	relayTime         = time.Second      // a port is open, and the relays may still be getting it
-	settleTime        = 5 * time.Second  // it has neither a port nor a check, and may be about to exit
+	settleTime        = 10 * time.Second // it has no port and no check, and a busy host reports an exit seconds late
 	portTime          = 15 * time.Second // all ports are closed
 	addressedPortTime = time.Minute      // all ports are closed, and another group connects to it
 )
