@@ -19,7 +19,7 @@
 //   - The user has released the volume, or a forced drain has named it, and the service is on another host.
 //   - The version has other mounts, another VOLUME or begins to scale, and a warning has named the volume. A restore
 //     of the state needs no warning for that.
-//   - Docker Compose has left the volume on a host that is silent, and a warning has named that host.
+//   - Docker Compose has left the volume on a host that is silent, and a warning has named both.
 //   - The path has no named volume, and the service has scaled ever since its image declares it.
 //
 // An apply during a volume's move is repeated after the move, and only then judged by P3 and P4.

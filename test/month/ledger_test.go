@@ -69,7 +69,7 @@ func (l *ledger) readWarnings(output string) {
 			u.isWarned = u.isWarned || mentions(line, u.volume.name) || mentions(line, u.outer)
 		}
 		for _, v := range l.volumes {
-			if v.isForeign && v.host.isSilent() && mentions(line, v.host.name) {
+			if v.isForeign && v.host.isSilent() && mentions(line, v.host.name) && mentions(line, v.name) {
 				v.isReleased = true
 			}
 		}

@@ -163,7 +163,7 @@ func (m *month) checkStoppedServices() {
 
 // safeAdvice matches the commands of doctor that give no data up, and have no word for the user to fill in.
 var safeAdvice = regexp.MustCompile(
-	`(?m)asctl (provider remove-machine|host uncordon|group refresh|volume move) [-a-z0-9_/ ]+$`)
+	`(?m)asctl (host uncordon|group refresh|volume move) [-a-z0-9_/ ]+$|asctl provider remove-machine \w+ \w+`)
 
 func (m *month) followDoctor() {
 	for _, command := range safeAdvice.FindAllString(m.asctl("doctor", "-A").output, -1) {

@@ -56,6 +56,7 @@ func startWorld(t *testing.T, seed uint64, nodeCount int) *world {
 	w.run(exec.Command("ip", "link", "set", "lo", "up"))
 	w.run(exec.Command("ip", "address", "replace", ownAddress+"/32", "dev", "lo"))
 	w.must(os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0)) // the hosts reach each other through here
+	w.must(startResolver())
 	w.startReceiver()
 	w.startHosts("h1", "h2", "h3")
 	w.startCluster(nodeCount)
