@@ -128,6 +128,7 @@ func TestAServiceKeepsItsDataOrIsRefusedOrWarned(t *testing.T) {
 		"scales and leaves it": {worker, "kept", allowed, "warned", "runs without volume v1"},
 		"scales and disposes":  {worker, "kept", disposable, "warned", "gives up volume v1"},
 		"scales already":       {three, "ephemeral", three, "warned", "such as v1"},
+		"ends disposing":       {disposable, "ephemeral declares", three, "warned", "a volume of its own"},
 		"and says so":          {allowed, "ephemeral", allowed, "", ""},
 		"ends scaling":         {three, "ephemeral", site, "exclusive warned", "such as v1"},
 

@@ -98,7 +98,8 @@ func (c change) newlyDeclared(exclusive bool) []string {
 		return c.declared()
 	}
 	return slices.DeleteFunc(c.declared(), func(target string) bool {
-		return slices.ContainsFunc(c.held(), func(v volume) bool { return v.Path == target })
+		isThere := func(v volume) bool { return v.Path == target }
+		return leavesOpen(c.Configuration, target) && slices.ContainsFunc(c.held(), isThere)
 	})
 }
 
