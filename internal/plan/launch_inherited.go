@@ -28,7 +28,8 @@ func (l *launchCheck) survey() Fact {
 	}
 	s := survey{Reader: l.Reader, provider: l.i.Provider, engines: l.engines, launch: l.i}
 	s.records = lifecycle.VolumeHomes(l.Reader, l.group, l.version)
-	for home := range l.Reader.VolumesMountedBy(l.group.Namespace, l.group.ID) {
+	earlier := lifecycle.NamedHomes(l.Reader, l.group, lastServedVersion(l.Reader, l.group))
+	for _, home := range slices.AppendSeq(earlier, l.Reader.VolumesMountedBy(l.group.Namespace, l.group.ID)) {
 		if !slices.Contains(s.records, home) {
 			s.records = append(s.records, home)
 		}

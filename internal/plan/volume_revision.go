@@ -1,7 +1,10 @@
 package plan
 
 import (
+	"encoding/json"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/volumes"
@@ -35,6 +38,8 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 		home.Released = true
 	case wasRemoved:
 		home.Mount = autoscaling.VolumeMount{}
+	case !isListed && home.Mount.Group == "":
+		home.Mount = s.servedMount(home)
 	case !isListed, v.Mark != "":
 	case v.LastMount == nil: // its path has another volume
 		home.Left = home.Mount.Group != ""
@@ -57,6 +62,37 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 		home.Doubt = s.remainingDoubt(home)
 	}
 	return home
+}
+
+// servedMount returns where the last instance of an exclusive group has written a named volume, or nothing. It is for a
+// host that has fallen silent before it could report that.
+func (s *survey) servedMount(home *autoscaling.VolumeHome) (none autoscaling.VolumeMount) {
+	g := s.Group(home.Group)
+	if g == nil || !g.Exclusive {
+		return none
+	}
+	last := lifecycle.LastServed(s.Reader, g)
+	v := lastServedVersion(s.Reader, g)
+	if v == nil || last.Host != home.Host {
+		return none
+	}
+	var config struct{ Volumes []string }
+	_ = json.Unmarshal(v.Template.ProviderConfig, &config) // an empty one names nothing
+	for _, volume := range config.Volumes {
+		place, isNamed := strings.CutPrefix(volume, home.Name+":")
+		if target, mode, _ := strings.Cut(place, ":"); isNamed && mode != "ro" {
+			return autoscaling.VolumeMount{Namespace: g.Namespace, Group: g.ID, Path: path.Clean(target)}
+		}
+	}
+	return none
+}
+
+// lastServedVersion may return nil.
+func lastServedVersion(r fsm.Reader, g *autoscaling.Group) *autoscaling.ConfigurationVersion {
+	if last := lifecycle.LastServed(r, g); last != nil {
+		return r.ConfigurationVersion(last.Configuration, last.Version)
+	}
+	return nil
 }
 
 func (s *survey) isOnlyInherited(home *autoscaling.VolumeHome) bool {
