@@ -18,7 +18,7 @@
 //   - The user has deleted the volume, or lists its path in disposablePaths.
 //   - The user has released the volume, or a forced drain has named it, and the service is on another host.
 //   - The version has other mounts, another VOLUME or begins to scale, and a warning has named the volume. A restore
-//     of the state needs no warning for that.
+//     of the state needs no warning for that. A path keeps the announced volume when the edit is undone.
 //   - Docker Compose has left the volume on a host that is silent, and a warning has named both.
 //   - The path has no named volume, and the service has scaled ever since its image declares it.
 //

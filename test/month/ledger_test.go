@@ -42,6 +42,7 @@ type use struct {
 	request  request
 	created  time.Time
 	isWarned bool
+	warnings string // those that have named the volume
 }
 
 // request is what a version asks for at a path.
@@ -67,6 +68,9 @@ func (l *ledger) readWarnings(output string) {
 		}
 		for _, u := range l.places {
 			u.isWarned = u.isWarned || mentions(line, u.volume.name) || mentions(line, u.outer)
+			if mentions(line, u.volume.name) {
+				u.warnings += line
+			}
 		}
 		for _, v := range l.volumes {
 			if v.isForeign && v.host.isSilent() && mentions(line, v.host.name) && mentions(line, v.name) {

@@ -64,6 +64,8 @@ func (m *month) checkPath(c container, at string, g group) {
 		m.data.handovers++
 	case last.isWarned && last.request != now.request:
 		m.remark("%s has left %s, as announced", c.groupID, last.volume.name)
+	case name != last.volume.name && mentions(last.warnings, name): // by a version that has run between two checks
+		m.remark("%s has %s in place of %s, as announced", c.groupID, name, last.volume.name)
 	default:
 		m.checkMarkers(c, at, last.volume, found)
 	}
