@@ -28,6 +28,7 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 	isListed := s.listings[home.Host] != nil && home.IsOn(h)
 	v := s.listings[home.Host][home.Name]
 	wasRemoved := isListed && v == nil
+	isSilent := h != nil && h.IsSilent()
 	wentWithHost := h == nil && home.Kept && home.Released
 	isNamed := lifecycle.IsVolumeNamed(s.Reader, was)
 	isNeeded := isNamed || lifecycle.HeirOf(s.Reader, was) != nil
@@ -38,7 +39,7 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 		home.Released = true
 	case wasRemoved:
 		home.Mount = autoscaling.VolumeMount{}
-	case !isListed && home.Mount.Group == "":
+	case isSilent && home.Mount.Group == "":
 		home.Mount = s.servedMount(home)
 	case !isListed, v.Mark != "":
 	case v.LastMount == nil: // its path has another volume
@@ -53,6 +54,8 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 	case isListed && s.isMountedBy(g, v) && v.LastMount != nil:
 		home.Left = false
 		home.Released = h.IsBought()
+	case isListed && v != nil && v.LastMount != nil && s.servedMount(home) == home.Mount: // between two surveys
+		home.Left = false
 	}
 	isElsewhere := s.launch != nil && s.launch.Host != home.Host
 	if isElsewhere && lifecycle.IsForcedOut(s.Reader, was) { // the drain may end before the launch does
@@ -64,8 +67,8 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 	return home
 }
 
-// servedMount returns where the last instance of an exclusive group has written a named volume, or nothing. It is for a
-// host that has fallen silent before it could report that.
+// servedMount returns where the last instance of an exclusive group has written a named volume, or nothing. A survey
+// may have missed that instance.
 func (s *survey) servedMount(home *autoscaling.VolumeHome) (none autoscaling.VolumeMount) {
 	g := s.Group(home.Group)
 	if g == nil || !g.Exclusive {
