@@ -10,6 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -118,6 +119,10 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 	} else if values, _ := why.Find(note.VolumeStays("", "")); len(values) > 1 {
 		host := values[1].String()
 		found.Command = asctl("default", "host", "describe", provider+"/"+host)
+		if where, move := splitVolumes(f.Reader, g, lifecycle.ConfigurationOf(f.Reader, g)); move != "" {
+			found.Advice = where + ": bring them together"
+			found.Command = move
+		}
 		if h := f.Host(provider, host); h == nil || h.LostSince != 0 {
 			found.Advice = "bring host " + host + " back; only if its data is lost, let the group start without it"
 			found.Command = asctl(g.Namespace, "group", "release-volume", g.ID)
@@ -210,7 +215,7 @@ func (f *finder) targetFailure(g *autoscaling.Group) *failure {
 // adviseOnProvider proposes to give the machines up only if the provider has lost its data.
 func adviseOnProvider(found *Finding, c autoscaling.Condition) {
 	forget := asctl("default", "provider", "forget-machines", c.Reason)
-	if strings.Contains(found.Problem, forget) {
+	if strings.Contains(found.Problem, phrase.OtherStore) {
 		found.Advice = "put the provider's data back; only if its machines are permanently lost, say so"
 		found.Command = forget
 		return

@@ -18,12 +18,14 @@
 //   - The user has deleted the volume, or lists its path in disposablePaths.
 //   - The user has released the volume, or a forced drain has named it, and the service is on another host.
 //   - The version has other mounts, another VOLUME or begins to scale, and a warning has named the volume. A restore
-//     of the state needs no warning for that.
-//   - Docker Compose has left the volume on a host that is silent, and a warning has named that host.
+//     of the state needs no warning for that. A path keeps the announced volume when the edit is undone.
+//   - Docker Compose has left the volume on a host that is silent, and a warning has named both.
 //   - The path has no named volume, and the service has scaled ever since its image declares it.
 //
-// A refusal breaks no promise. The user does what it advises, or undoes the edit. known_faults_test.go lists what AS
-// does not keep yet.
+// An apply during a volume's move is repeated after the move, and only then judged by P3 and P4.
+//
+// A refusal breaks no promise. The user does what it advises, or undoes the edit. Advice to confirm a loss or a
+// rename is followed only after an edit, never after a slip.
 //
 // # Failures
 //

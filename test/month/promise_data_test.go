@@ -64,17 +64,19 @@ func (m *month) checkPath(c container, at string, g group) {
 		m.data.handovers++
 	case last.isWarned && last.request != now.request:
 		m.remark("%s has left %s, as announced", c.groupID, last.volume.name)
+	case name != last.volume.name && mentions(last.warnings, name): // by a version that has run between two checks
+		m.remark("%s has %s in place of %s, as announced", c.groupID, name, last.volume.name)
 	default:
 		m.checkMarkers(c, at, last.volume, found)
 	}
-	if isKept || now.request.isPromised(g) {
+	if isKept || now.request.isPromised() {
 		m.markPlace(c, here, now)
 	}
 }
 
 // isPromised reports whether what a container writes at the path has to last.
-func (r request) isPromised(g group) bool {
-	keepsDeclared := r.isDeclared && g.Exclusive
+func (r request) isPromised() bool {
+	keepsDeclared := r.isDeclared && !r.scales
 	return r.named != "" || keepsDeclared
 }
 
@@ -163,7 +165,7 @@ func (m *month) checkStoppedServices() {
 
 // safeAdvice matches the commands of doctor that give no data up, and have no word for the user to fill in.
 var safeAdvice = regexp.MustCompile(
-	`(?m)asctl (provider remove-machine|host uncordon|group refresh|volume move) [-a-z0-9_/ ]+$`)
+	`(?m)asctl (host uncordon|group refresh|volume move) [-a-z0-9_/ ]+$|asctl provider remove-machine \w+ \w+`)
 
 func (m *month) followDoctor() {
 	for _, command := range safeAdvice.FindAllString(m.asctl("doctor", "-A").output, -1) {
