@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -62,9 +63,10 @@ func (t *explainer) earlyEnds() (ended []*autoscaling.Instance) {
 			return false
 		}
 		isFromOutside := i.UnhealthySource() == autoscaling.SourceHost || i.UnhealthySource() == autoscaling.SourceReport
+		wasRemoved := i.UnhealthyReason() == note.MachineLost() // as with a fenced host
 		isReplaced := g.Refresh != nil && i.CreateTime < g.Refresh.StartTime
 		isShort := serviceTime(i) < steadyAfter+g.HealthCheck.GracePeriod
-		return isShort && !isFromOutside && !isReplaced && t.SameVersion(v, i.Configuration, i.Version)
+		return isShort && !isFromOutside && !wasRemoved && !isReplaced && t.SameVersion(v, i.Configuration, i.Version)
 	}
 	for i := range t.Instances(g.UID) {
 		if isEarly(i) {

@@ -83,6 +83,12 @@ func TestALoopIsADoubtUntilAnInstanceOutlivesIt(t *testing.T) {
 	}
 }
 
+func TestMachinesThatWereRemovedAreNoLoop(t *testing.T) {
+	s := newServingStory(t)
+	s.endTwice(note.MachineLost())
+	s.wantDoubts("")
+}
+
 func TestANewVersionIsNotBlamedForALoop(t *testing.T) {
 	s := newServingStory(t)
 	s.endTwice(note.MachineEnded("exit status 3"))
