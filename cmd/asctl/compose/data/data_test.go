@@ -135,6 +135,7 @@ func TestAServiceKeepsItsDataOrIsRefusedOrWarned(t *testing.T) {
 		"drops a volume":       {site + named, "", site, "exclusive warned", "shop_rows"},
 		"and has inherited it": {site, "exclusive inherited", site, "exclusive", ""},
 		"and has left it":      {site, "exclusive inherited unused plain", site, "", ""},
+		"and will keep it":     {site + named, "declares", site, "exclusive warned", "keeps the volume"},
 		"and will leave it":    {site + named, "plain", site, "exclusive briefly warned", "shop_rows"},
 		"and scales":           {site + named, "", three, "warned", "shop_rows"},
 		"after delete":         {"", "inherited", three, "warned", "v1"},

@@ -145,6 +145,11 @@ func (c change) obstaclesToScaling() (refusals []string) {
 func (c change) losses(exclusive bool) (warnings []string) {
 	next := c.service.Configuration
 	for _, m := range c.dropped() {
+		isNamedElsewhere := slices.Contains(c.project.Volumes, m.Volume)
+		if exclusive && c.Group.GetExclusive() && !isNamedElsewhere && slices.Contains(c.declared(), m.Path) {
+			warnings = append(warnings, keepsUnnamed(m))
+			continue
+		}
 		warnings = append(warnings, noLongerMounts(m, next))
 	}
 	// A host that has been silent since before state level 5 has no records.

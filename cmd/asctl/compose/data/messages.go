@@ -50,6 +50,11 @@ func noLongerMounts(m Mount, next *pb.Configuration) string {
 	return text
 }
 
+func keepsUnnamed(m Mount) string {
+	return fmt.Sprintf("the files no longer mount %s; its image declares that path, so it keeps the volume that it had "+
+		"there last; to get another one, name that", m)
+}
+
 func hidesKept(v volume, next *pb.Configuration) string {
 	return fmt.Sprintf("%s; the deploy fails unless host %s has the new volume already; to keep the data, %s",
 		noLongerMounts(v.Mount, next), v.host, mountByName(v.Mount))
