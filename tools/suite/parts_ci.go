@@ -21,7 +21,7 @@ var (
 	// The tests of these packages run on one goroutine.
 	serial = words(`internal internal/access internal/autoscaling/... internal/control/... internal/explain internal/lifecycle
 		internal/plan internal/reports internal/simulate internal/upkeep cmd/asctl/command cmd/asctl/manifest cmd/asctl/resource
-		proto/... tools/...`)
+		cmd/asctl/compose/load proto/... tools/...`)
 	// The tests of these packages run in virtual time, or without any.
 	virtual = words("test/cluster/virtual internal/plan internal/scheduler internal/fsm bench/quality")
 )
