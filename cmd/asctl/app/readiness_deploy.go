@@ -73,7 +73,7 @@ func (r *Readiness) jobFailure(ctx context.Context, g *pb.Group) error {
 	var moved client.Warnings
 	request := &pb.GetGroupRequest{Name: g.Name, CheckImage: true}
 	_, _ = pb.NewGroupServiceClient(r.app.conn).GetGroup(ctx, request, &moved) // the failure stands without it
-	if len(moved.Texts) == 0 && g.ImageDigest != "" { // the server reuses its lookups, so it may have missed a push
+	if len(moved.Texts) == 0 && g.ImageDigest != "" {                          // the server reuses its lookups, so it may have missed a push
 		moved.Texts = []string{"after a push to the same tag, run: " + resource.CommandOn(g.Name, "group refresh", "--all")}
 	}
 	for _, text := range moved.Texts {
