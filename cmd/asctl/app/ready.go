@@ -101,7 +101,7 @@ func (c *readyCheck) judge(ctx context.Context, g *pb.Group) (verdict, error) {
 	c.next = time.Now().Add(min(explainPauseFactor*time.Since(start), maxExplainPause))
 	switch {
 	case ctx.Err() != nil, ExitCode(err) == ExitUnavailable: // the next read of the group deals with both
-		return verdict{isShort: isShort, reason: "waiting for the cluster to respond"}, nil
+		return verdict{isShort: isShort, reason: "waiting for the cluster to respond"}, nil //nolint:nilerr // see above
 	case err != nil:
 		return verdict{}, err
 	}
