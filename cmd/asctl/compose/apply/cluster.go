@@ -11,7 +11,7 @@ import (
 
 // Cluster is what runs before the first change, as far as the caller may see it.
 type Cluster struct {
-	// HasLevel5 reports that the cluster has that state level, and so pools, image facts and the newer fields.
+	// HasLevel5 reports that the cluster has that state level, and so records of kept volumes and the newer fields.
 	HasLevel5 bool
 	// Namespace is nil if it does not exist.
 	Namespace *pb.Namespace
