@@ -5,10 +5,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/compose/data"
+	"github.com/asctl/as/internal/autoscaling"
 )
-
-// maxWatched is the limit of rollout.watch.
-const maxWatched = 64
 
 // publicServices returns the ids of the services that have a host name.
 func (p *planner) publicServices() (ids []string) {
@@ -18,7 +16,7 @@ func (p *planner) publicServices() (ids []string) {
 		}
 	}
 	slices.Sort(ids)
-	return ids[:min(len(ids), maxWatched)]
+	return ids[:min(len(ids), autoscaling.MaxWatchedGroups)]
 }
 
 // addDefaults sets the fields that an older cluster would refuse, unless x-as decides about them.
