@@ -96,7 +96,10 @@ func TestAHostOfTheSettingsIsPublicByItsAddress(t *testing.T) {
 		h := rpctest.OK[*pb.Host](t)(pb.NewHostServiceClient(n.Conn).GetHost(t.Context(), &pb.GetHostRequest{Name: "hosts/sim/h1"}))
 		findings := rpctest.OK[*pb.ListFindingsResponse](t)(n.Clients().ListFindings(t.Context(), &pb.ListFindingsRequest{Parent: "namespaces/-"}))
 		isFound := strings.Contains(findings.String(), "public address "+test.address)
-		if h.Public != test.isPublic || isFound != test.isPublic || (h.Address == test.address) != (test.level == 5) {
+		if h.Address != "" {
+			t.Errorf("address = %s, by which older clients recognize an added host", h.Address)
+		}
+		if h.Public != test.isPublic || isFound != test.isPublic || (h.PortsAddress == test.address) != (test.level == 5) {
 			t.Errorf("%+v: %v\n%v", test, h, findings)
 		}
 	}

@@ -113,7 +113,7 @@ func describeHost(d *output.Description, m proto.Message) {
 	d.Fact("  Cause", h.Bought.GetCause())
 	d.Fact("  Stays", h.Bought.GetStays())
 	d.Fact("  Cost", costOfHost(h))
-	d.Fact("Address", h.Address)
+	d.Fact("Address", cmp.Or(h.PortsAddress, h.Address))
 	if s := h.Ssh; s != nil {
 		d.Fact("SSH", s.User+"@"+s.Address+", host key "+s.HostKey)
 	}

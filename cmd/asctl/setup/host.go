@@ -90,17 +90,11 @@ func chooseProvider(given string, docker []string) (string, error) {
 	return given, nil
 }
 
-// listHosts omits the addresses of hosts in a provider's settings, so that no machine is matched with such a record.
 func listHosts(ctx context.Context, api pb.HostServiceClient, parent string) (all []*pb.Host, err error) {
 	request := &pb.ListHostsRequest{Parent: parent, PageSize: 1000}
 	for {
 		page, err := api.ListHosts(ctx, request)
-		for _, h := range page.GetHosts() {
-			if h.Ssh == nil && h.Bought == nil {
-				h.Address = ""
-			}
-			all = append(all, h)
-		}
+		all = append(all, page.GetHosts()...)
 		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" {
 			return all, err
 		}

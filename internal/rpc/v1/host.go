@@ -149,11 +149,11 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Ho
 		Allocated:  resourcesMessage(taken),
 		UpdateTime: timestamp(h.UpdateTime), UnreachableTime: timestamp(h.UnreachableSince), Problem: explain.HostProblem(h),
 		Conditions: convertAll(lifecycle.HostConditions(r, h), conditionMessage), Etag: h.Etag(), Bought: boughtMessage(r, h),
-		Architecture: h.Architecture, Address: h.Address(), Public: h.IsPublic(),
+		Architecture: h.Architecture, PortsAddress: h.Address(), Public: h.IsPublic(),
 	}
 	showHostSettings(h.Settings, m)
 	if a := h.Added; h.IsAdded() {
-		m.Ssh = &pb.Host_Ssh{Address: a.SSHAddress, User: a.User, HostKey: a.HostKey}
+		m.Address, m.Ssh = a.Address, &pb.Host_Ssh{Address: a.SSHAddress, User: a.User, HostKey: a.HostKey}
 	}
 	switch {
 	case h.LostSince != 0:

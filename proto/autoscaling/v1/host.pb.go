@@ -123,8 +123,8 @@ type Host struct {
 	Etag string `protobuf:"bytes,16,opt,name=etag,proto3" json:"etag,omitempty"`
 	// What instances may take: the capacity times `overcommit`, less what is `reserved`. 0 is no limit.
 	Allocatable *Host_Resources `protobuf:"bytes,17,opt,name=allocatable,proto3" json:"allocatable,omitempty"`
-	// The IP address on which the host publishes the ports of containers. CreateHost sets it; default: the one in
-	// `ssh.address`. A host in the provider's settings has its `address` from there, with state level 5.
+	// The IP address on which an added host publishes the ports of containers. Only CreateHost sets it; default: the
+	// one in `ssh.address`.
 	Address string `protobuf:"bytes,18,opt,name=address,proto3" json:"address,omitempty"`
 	// Set for added hosts. Only CreateHost sets it, and requires it.
 	Ssh *Host_Ssh `protobuf:"bytes,19,opt,name=ssh,proto3" json:"ssh,omitempty"`
@@ -135,8 +135,11 @@ type Host struct {
 	Architecture string `protobuf:"bytes,30,opt,name=architecture,proto3" json:"architecture,omitempty"`
 	// Only in ListHosts with `measure_usage`. Unset if the host cannot be measured.
 	Usage *Host_Usage `protobuf:"bytes,31,opt,name=usage,proto3" json:"usage,omitempty"`
-	// `address` is neither private nor loopback, so the internet may reach the ports of its containers.
-	Public        bool `protobuf:"varint,32,opt,name=public,proto3" json:"public,omitempty"`
+	// `ports_address` is neither private nor loopback, so the internet may reach the ports of its containers.
+	Public bool `protobuf:"varint,32,opt,name=public,proto3" json:"public,omitempty"`
+	// The IP address on which the ports of containers are published: `address`, or with state level 5 the one in the
+	// provider's settings.
+	PortsAddress  string `protobuf:"bytes,33,opt,name=ports_address,json=portsAddress,proto3" json:"ports_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -330,6 +333,13 @@ func (x *Host) GetPublic() bool {
 		return x.Public
 	}
 	return false
+}
+
+func (x *Host) GetPortsAddress() string {
+	if x != nil {
+		return x.PortsAddress
+	}
+	return ""
 }
 
 // A host that is an instance of a host group.
@@ -2192,7 +2202,7 @@ var File_autoscaling_v1_host_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8c\x11\n" +
+	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb6\x11\n" +
 	"\x04Host\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -2223,7 +2233,8 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x06bought\x18\x14 \x01(\v2\x1a.autoscaling.v1.BoughtHostB\x03\xe0A\x03R\x06bought\x12'\n" +
 	"\farchitecture\x18\x1e \x01(\tB\x03\xe0A\x03R\farchitecture\x125\n" +
 	"\x05usage\x18\x1f \x01(\v2\x1a.autoscaling.v1.Host.UsageB\x03\xe0A\x03R\x05usage\x12\x1b\n" +
-	"\x06public\x18  \x01(\bB\x03\xe0A\x03R\x06public\x1ag\n" +
+	"\x06public\x18  \x01(\bB\x03\xe0A\x03R\x06public\x12(\n" +
+	"\rports_address\x18! \x01(\tB\x03\xe0A\x03R\fportsAddress\x1ag\n" +
 	"\tResources\x12\x1d\n" +
 	"\n" +
 	"cpu_millis\x18\x01 \x01(\x05R\tcpuMillis\x12\x1d\n" +

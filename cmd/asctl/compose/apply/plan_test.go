@@ -173,7 +173,7 @@ func TestLimitsThatDoNotFitTheHostsGetAWarning(t *testing.T) {
 
 func TestThePlanSaysWhereThePortsAreOpen(t *testing.T) {
 	w := newWorld(t)
-	w.Hosts[0].Address = "203.0.113.7"
+	w.Hosts[0].PortsAddress = "203.0.113.7"
 	w.want(w.plan("app: {image: a}").Notes, "reach their hosts at 203.0.113.7")
 	w.Hosts[0].Public = true
 	w.want(w.plan("app: {image: a}").Warnings, "public address of their hosts, 203.0.113.7")

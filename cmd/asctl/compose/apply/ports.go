@@ -101,9 +101,9 @@ func (p *planner) noteOpenPorts() {
 	var public, private []string
 	for _, h := range p.hosts() {
 		if h.Public {
-			public = append(public, h.Address)
-		} else if h.Address != "" {
-			private = append(private, h.Address)
+			public = append(public, h.PortsAddress)
+		} else if h.PortsAddress != "" {
+			private = append(private, h.PortsAddress)
 		}
 	}
 	if len(public) > 0 {
