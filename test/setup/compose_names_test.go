@@ -1,6 +1,7 @@
 package setup_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -109,12 +110,32 @@ func TestRentedHostResolvesServiceNames(t *testing.T) {
 		s.await(s.You, "asctl -n rented instance exec redis -- redis-cli get starts", "^1$")
 		s.you(`asctl -n rented instance list client --all --jq '.instances[] | .state + " " + .host'`, `^IN_SERVICE i-\w+\n$`)
 		s.awaitMachines(1)
-	})
-	s.step("the host is given back", func(s elasticSite) {
 		s.you("asctl -n rented group set-desired client 0 --wait")
+	})
+	s.step("a kept volume is taken home", elasticSite.keptVolumeLeavesRentedHost)
+	s.step("the host is given back", func(s elasticSite) {
 		s.you("sed 's/provider: containers/&, scaleInAfter: 1s, namespaces: [rented]/' hosts.yaml | asctl apply -f -")
 		s.awaitMachines(0)
 		s.await(s.You, listHosts, "^h1 READY, h2 READY, h3 READY$")
+		s.you("asctl -n rented group refresh cache --all --fast --wait")
+		s.you("asctl -n rented instance exec cache -- redis-cli get mark", "(?m)^kept$")
+		s.you("asctl apply -f compose.yaml --remove-orphans --wait")
 		s.doctorIsClean()
 	})
+}
+
+// keptVolumeLeavesRentedHost follows the advice of doctor for a service that has found room only on a rented host.
+func (s elasticSite) keptVolumeLeavesRentedHost() {
+	const inProject = "export AS_NAMESPACE=rented; "
+	s.on(s.You, `echo "$1" >cache.yaml`, `services: {cache: {image: "redis:7", restart: always, mem_limit: 1g}}`)
+	s.you("asctl apply -f compose.yaml -f cache.yaml --wait")
+	s.you(inProject+hostsOf("cache"), `^i-\w+\n$`)
+	s.you(inProject + "asctl instance exec cache -- redis-cli set mark kept")
+	s.await(s.You, inProject+"asctl doctor || true", "VOLUME_ON_RENTED_HOST")
+
+	s.you("asctl host update containers/h2 --reserved-memory-mib 256")
+	advice := s.on(s.You, inProject+`{ asctl doctor -o json || true; } | grep -o 'asctl [^"]*volume move [^"]* HOST'`)
+	s.you(inProject + strings.Replace(advice, "HOST", "h2 --wait", 1))
+	s.you(inProject+hostsOf("cache"), "^h2\n$")
+	s.you(inProject+"asctl instance exec cache -- redis-cli get mark", "(?m)^kept$")
 }
