@@ -11,7 +11,7 @@ func slips() []step {
 		{"a forgotten flag", 2, forgetFlags},
 		{"another directory", 2, applyElsewhere},
 		{"a copy with -p", 2, applyCopy},
-		{"a second project with -n", 2, applySecondProject},
+		{"a second project with -n", 4, applySecondProject},
 		{"Ctrl-C, and the command again", 3, interruptApply},
 	}
 }

@@ -75,7 +75,7 @@ func engineParts() []part {
 	newest := words("tools/newest_docker.sh")
 	withStore := words("tools/newest_docker.sh --containerd-store")
 	month := []string{
-		"-count=1", "-v", "-month.lanes=3",
+		"-count=1", "-v", "-month.lanes=3", "-timeout=3h", // SOAK_TIME may exceed the usual limit
 		"-month.time=" + cmp.Or(os.Getenv("SOAK_TIME"), "15m"), "-month.seed=" + cmp.Or(os.Getenv("SOAK_SEED"), "0"),
 	}
 	return []part{
