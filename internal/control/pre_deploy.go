@@ -51,6 +51,15 @@ func followPreDeploy(r fsm.Reader, was, g *autoscaling.Group) {
 	}
 }
 
+// followStop makes the job due in a group whose instances give way to a task. In them, the command may never have reached
+// its end. g is the caller's own copy, which does not have the new desired capacity yet.
+func followStop(g *autoscaling.Group, desired int32) {
+	isTask := g.RepeatsPreDeploy() && g.PreDeploy().OwnCommand
+	if isTask && g.Desired > 0 && desired == 0 {
+		g.PreDeploys.Passed = nil
+	}
+}
+
 // failedDigest returns the digest of the version whose deploy has failed last; "": the last deploy has not.
 func failedDigest(r fsm.Reader, g *autoscaling.Group) string {
 	launch := lifecycle.ConfigurationOf(r, g)

@@ -53,6 +53,26 @@ func (p *planner) checkOwnership() {
 	}
 }
 
+// checkRename is for a project that is said to be renamed, but would start anew, and so without its data.
+func (p *planner) checkRename() {
+	if p.RenameFrom == "" || slices.ContainsFunc(p.groups(), p.isOwn) {
+		return
+	}
+	var places []string
+	for _, g := range p.Elsewhere {
+		project := g.Labels[translate.ProjectLabel]
+		if cmp.Or(labels(g.Labels).get(nameLabel), project) == p.RenameFrom {
+			places = Union(places, []string{"-p " + project + " -n " + resource.NamespaceIn(g.Name)})
+		}
+	}
+	if len(places) == 0 {
+		p.warn("--rename-from has no effect: namespace %s has no project %q", p.project.Namespace, p.RenameFrom)
+		return
+	}
+	p.refuse("project %s is in another namespace, and --rename-from moves no data: to keep it there, add %s",
+		p.RenameFrom, strings.Join(places, ", or "))
+}
+
 func (p *planner) refuseForeign(noun, name string, l labels) {
 	what := fmt.Sprintf("%s %s exists in namespace %s", noun, path.Base(name), p.project.Namespace)
 	switch other := l[translate.ProjectLabel]; other {

@@ -76,6 +76,7 @@ type planner struct {
 func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 	p := &planner{Plan: &Plan{}, Request: r, Cluster: c, project: project}
 	p.checkOwnership()
+	p.checkRename()
 	if len(p.Refusals) > 0 {
 		return p.Plan, nil // all else would be a comparison with another project
 	}
@@ -126,12 +127,16 @@ func (p *planner) newTurn(s *translate.Service) *Turn {
 
 func (p *planner) writeDocuments(t *Turn) (err error) {
 	p.writeRecord(t)
+	wasService := t.Once && t.had.GetDesiredCapacity() > 0
+	if wasService {
+		t.Group.DesiredCapacity = new(int32(0))
+	}
 	s := *t.Service
 	s.Group = p.groupUntilHandover(t)
 	t.Documents, err = s.Documents(p.project.Namespace, p.SecretID)
 	for _, d := range t.Documents {
 		_, isGroup := d.Spec.(*pb.Group)
-		setsSize := t.IsNew() || t.Overlap == translate.NoContainer
+		setsSize := t.IsNew() || wasService || t.Overlap == translate.NoContainer
 		d.ApplyDesired = isGroup && setsSize
 	}
 	return err
