@@ -57,6 +57,7 @@ func printGroupLogs(ctx context.Context, c *call, sources *logSources, view *log
 	if err != nil {
 		return err
 	}
+	g.printTasks(ctx)
 	shown, older := g.splitOlder(instances)
 	if g.request.Follow {
 		err = g.follow(ctx, shown, older)
@@ -160,7 +161,7 @@ func (g *groupLogs) printAll(ctx context.Context, instances []*pb.Instance) erro
 	switch len(instances) {
 	case 0:
 		for _, group := range g.sources.groups {
-			if !slices.Contains(g.absent, group) {
+			if !slices.Contains(g.absent, group) && !g.sources.tasks[group] {
 				g.Note("group %s has no instances", resource.ShortName(group))
 			}
 		}

@@ -21,6 +21,8 @@ type logSources struct {
 	compose composeFlags
 	// groups has full names. It is empty for one instance, which the request names.
 	groups []string
+	// tasks has the groups of a project whose output is that of a job.
+	tasks map[string]bool
 }
 
 // isFileName reports whether a word names a Compose file. The name of a group has no dot.
@@ -118,10 +120,12 @@ func (s *logSources) readProject(ctx context.Context, c *call) error {
 	}
 	var names []string
 	groups := map[string]string{}
+	s.tasks = map[string]bool{}
 	for _, service := range model.Services {
 		names = append(names, service.Name)
 		groups[service.ID] = resource.NamespaceName(model.Namespace) + "/groups/" + service.ID
 		groups[service.Name] = groups[service.ID]
+		s.tasks[groups[service.ID]] = service.Once
 	}
 	if len(s.words) == 0 {
 		s.words = names
