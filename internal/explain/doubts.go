@@ -24,7 +24,7 @@ type Doubt struct {
 // whether a program will listen: a worker may have the image of a server.
 const (
 	relayTime         = time.Second      // a port is open, and the relays may still be getting it
-	settleTime        = 10 * time.Second // it has no port and no check, and a busy host reports an exit seconds late
+	settleTime        = 10 * time.Second // it has no check, and a busy host reports an exit seconds late
 	portTime          = 15 * time.Second // all ports are closed
 	addressedPortTime = time.Minute      // all ports are closed, and another group connects to it
 )
@@ -148,6 +148,17 @@ func (t *explainer) startDoubts() []Doubt {
 		return []Doubt{{Code: "STARTING", Reason: "nothing listens on " + describePorts(names.closed) + " yet"}}
 	case isRefusing:
 		return []Doubt{{Code: "PORT_CLOSED", Reason: names.describe(g)}}
+	case age < min(settleTime, g.RolloutOrDefault().BakeTime) && !isChecked(g, first):
+		return []Doubt{{Code: "UNPROVEN"}}
 	}
 	return nil
+}
+
+// isChecked reports whether the instance had to do more than open a port. Servers such as gunicorn do that before they
+// load the application.
+func isChecked(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	hasPath := func(b autoscaling.BalancerRef) bool { return b.HealthPath != "" }
+	probe := lifecycle.ProbeOf(g, i)
+	isProbed := probe != nil && probe.HTTPPath != ""
+	return isProbed || i.Check != autoscaling.CheckNone || slices.ContainsFunc(g.Balancers, hasPath)
 }

@@ -19,7 +19,7 @@ func (t *explainer) loopDoubts() []Doubt {
 	}
 	ended := t.earlyEnds()
 	if len(ended) == 0 {
-		return nil
+		return t.quickExitDoubts()
 	}
 	firstEnd := ended[0].UnhealthySince()
 	var proof time.Duration
@@ -47,6 +47,24 @@ func (t *explainer) loopDoubts() []Doubt {
 		d.Code = "EXIT_LOOP"
 	}
 	return []Doubt{d}
+}
+
+// quickExitDoubts is for a worker that has finished before it entered service.
+func (t *explainer) quickExitDoubts() []Doubt {
+	g := t.group
+	v := lifecycle.ConfigurationOf(t.Reader, g)
+	if v == nil || t.Counts(g.UID).Serving > 0 || !lifecycle.HasFinished(g.LastLaunchError) {
+		return nil
+	}
+	for i := range t.FinalInstances(g.UID) { // the newest first
+		if i.Served || !t.SameVersion(v, i.Configuration, i.Version) {
+			break
+		}
+		if lifecycle.IsWorker(g, i) {
+			return []Doubt{{Code: "EXIT_LOOP", Reason: "it exits with status 0, and is started again", Instance: i.ID}}
+		}
+	}
+	return nil
 }
 
 // earlyEnds returns the instances of the latest deploy that have lately ended by themselves soon after they entered

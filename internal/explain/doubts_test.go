@@ -142,3 +142,16 @@ func TestAServiceStartsUntilItsPortOpens(t *testing.T) {
 		s.wantDoubts("")
 	}
 }
+
+func TestAnOpenPortProvesLessThanACheck(t *testing.T) {
+	for path, want := range map[string]string{"": "UNPROVEN", "/up": ""} {
+		s := newServingStory(t)
+		s.alter(func(g *autoscaling.Group, _ *autoscaling.Instance) {
+			g.ServiceNames = []string{"web"}
+			g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", HealthPath: path}}
+		})
+		s.wantDoubts(want)
+		s.Advance(settleTime)
+		s.wantDoubts("")
+	}
+}

@@ -3,6 +3,7 @@ package containers_test
 import (
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"testing"
 
 	"github.com/asctl/as/internal/providers/dockertest"
@@ -37,6 +38,20 @@ func TestAComposeProjectIsReadyOnlyIfItWorks(t *testing.T) {
 		s.want(1, "exited with status 7", "apply", "--wait")
 		edit(scriptService("seed", "plain", "/busybox sleep 3000", "", quick))
 		s.want(0, "is ready", "apply", "--wait")
+	})
+
+	story("listens", func(s *dataSite, edit func(string)) {
+		edit(scriptService("web", "plain", "/busybox httpd -p 80; /busybox sleep 5; exit 3", "expose: [80],", ""))
+		s.want(1, "exited with status 3", "apply", "--wait")
+		s.want(0, "", "delete", "--force", "--yes")
+	})
+
+	story("task", func(s *dataSite, edit func(string)) {
+		edit(scriptService("seed", "plain", "echo seeded", "", ""))
+		s.want(1, "once: true", "apply", "--wait")
+		edit(scriptService("seed", "plain", "echo seeded", "", "once: true"))
+		s.want(0, "seed: completed", "apply", "--wait")
+		s.awaitOutput("seed/j-", "instance", "logs", "-f", filepath.Join(s.dir, "compose.yaml"))
 	})
 
 	story("moved", func(s *dataSite, edit func(string)) {

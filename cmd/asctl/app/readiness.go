@@ -46,6 +46,8 @@ type Readiness struct {
 // Progress is the result of a check of a Readiness.
 type Progress struct {
 	Ready bool
+	// Usable reports that the groups which depend on it can start. That may be before it is ready.
+	Usable bool
 	// Failing reports that the deploy has failed, and its rollback is still to end.
 	Failing bool
 	// Reason is what the group waits for. It may be empty.
@@ -143,17 +145,17 @@ func (r *Readiness) check(ctx context.Context) (Progress, error) {
 		return Progress{}, err
 	}
 	r.hasStalled = r.hasStalled || v.isTroubled
-	switch {
-	case deploys && halt == nil:
+	if deploys && halt == nil {
 		return r.checkDeploy(ctx, g), nil
-	case v.isShort:
-		return r.checkLaunches(ctx, g, v, activities)
 	}
-	r.stalled = time.Time{}
 	for _, warning := range v.warnings {
 		r.warn("warning: service " + output.Last(g.Name) + ": " + warning)
 	}
-	return Progress{Ready: v.ready, Reason: v.reason}, nil
+	if v.isShort {
+		return r.checkLaunches(ctx, g, v, activities)
+	}
+	r.stalled = time.Time{}
+	return Progress{Ready: v.ready, Usable: v.isUsable, Reason: v.reason}, nil
 }
 
 func (r *Readiness) warn(text string) {

@@ -47,6 +47,7 @@ var doubtRules = map[string]doubtRule{
 	"HOST_NEEDED":   {holdsFrom: demandCapacity, timeout: retryTimeout},
 	"CRASH_LOOP":    {holdsFrom: demandCapacity, timeout: retryTimeout, isLoop: true},
 	"STARTING":      {holdsFrom: demandNames},
+	"UNPROVEN":      {holdsFrom: demandNames},
 	"EXIT_LOOP":     {holdsFrom: demandNever, warnsFrom: demandNames, hint: "; if it is a task, add x-as: {once: true}"},
 	"OUTDATED":      {holdsFrom: demandVersion, timeout: idleTimeout},
 	"RELAY_FAILING": {holdsFrom: demandVersion, timeout: retryTimeout},
@@ -80,6 +81,8 @@ type sighting struct {
 // verdict is the result of a readyCheck.
 type verdict struct {
 	ready bool
+	// isUsable reports that it is ready, or only has to stay up for that.
+	isUsable bool
 	// isShort reports that capacity is missing, which the group's launches explain.
 	isShort bool
 	// isTroubled reports a doubt that ends in a failure if it lasts.
@@ -117,7 +120,8 @@ func (c *readyCheck) weigh(doubts []*pb.Readiness_Doubt, now time.Time) (v verdi
 	c.seen = map[string]sighting{}
 	exits := slices.ContainsFunc(doubts, func(d *pb.Readiness_Doubt) bool { return d.Code == "EXIT_LOOP" })
 	for _, d := range doubts {
-		if exits && d.Code == "STARTING" {
+		isYoung := d.Code == "STARTING" || d.Code == "UNPROVEN"
+		if exits && isYoung {
 			continue // a worker that exits after each round may always be starting
 		}
 		rule, isKnown := doubtRules[d.Code]
@@ -147,6 +151,9 @@ func (c *readyCheck) weigh(doubts []*pb.Readiness_Doubt, now time.Time) (v verdi
 	// The relays get a port just after it has opened, so a start ends one check later.
 	_, wasStarting := before["STARTING"]
 	v.ready = len(c.seen) == 0 && !wasStarting
+	_, isUnproven := c.seen["UNPROVEN"]
+	onlyLacksProof := isUnproven && len(c.seen) == 1 && !wasStarting
+	v.isUsable = v.ready || onlyLacksProof
 	return v, nil
 }
 

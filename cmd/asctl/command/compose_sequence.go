@@ -40,6 +40,9 @@ type turn struct {
 
 func (t *turn) isFollowed() bool { return t.applied && !t.ended }
 
+// holdsOthers reports whether the services that depend on this one have to wait.
+func (t *turn) holdsOthers() bool { return !t.ended && !t.progress.Usable }
+
 // isOnItsWay reports whether the service is starting, and has had no trouble of its own.
 func (t *turn) isOnItsWay() bool { return t.isFollowed() && !t.readiness.HasStalled() }
 
@@ -110,7 +113,7 @@ func (q *sequence) advance(ctx context.Context) error {
 		return nil
 	}
 	for _, t := range q.turns {
-		waits := slices.ContainsFunc(t.DependsOn, func(d translate.Dependency) bool { return !q.turn(d.ID).ended })
+		waits := slices.ContainsFunc(t.DependsOn, func(d translate.Dependency) bool { return q.turn(d.ID).holdsOthers() })
 		if t.applied || waits {
 			continue
 		}

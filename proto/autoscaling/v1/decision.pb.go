@@ -796,7 +796,7 @@ type Readiness_Doubt struct {
 	// - `SHORT`: capacity is missing for another reason.
 	// - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
 	// - `EXIT_LOOP`: the same for workers that exit with status 0.
-	// - `STARTING`: it is too early to tell whether the program listens, or stays up.
+	// - `STARTING`, `UNPROVEN`: it is too early to tell whether the program stays up. With the second, it listens.
 	// - `PORT_CLOSED`: the service names lead to no port, although one is expected.
 	// - `OUTDATED`: an instance has another version than the group names, and no refresh runs.
 	//
