@@ -110,7 +110,7 @@ func (t *explainer) versionDoubts() []Doubt {
 	return nil
 }
 
-// startDoubts covers the time in which an instance is in service before its names connect.
+// startDoubts covers the time in which an instance is in service before its names connect, and only to it.
 func (t *explainer) startDoubts() []Doubt {
 	g := t.group
 	if len(g.ServiceNames) == 0 {
@@ -118,6 +118,9 @@ func (t *explainer) startDoubts() []Doubt {
 	}
 	var first *autoscaling.Instance
 	for i := range t.Instances(g.UID) {
+		if t.stillAnswers(i) {
+			return []Doubt{{Code: "STARTING"}}
+		}
 		isEarlier := first == nil || i.StateTime < first.StateTime
 		if isEarlier && t.serves(i) {
 			first = i
@@ -152,6 +155,15 @@ func (t *explainer) startDoubts() []Doubt {
 		return []Doubt{{Code: "UNPROVEN"}}
 	}
 	return nil
+}
+
+// stillAnswers reports whether the relays may still lead to an instance of another version, which is leaving.
+func (t *explainer) stillAnswers(i *autoscaling.Instance) bool {
+	if !i.Naming.Is(autoscaling.AttachmentDraining) {
+		return false
+	}
+	v := lifecycle.ConfigurationOf(t.Reader, t.group)
+	return v != nil && !t.SameVersion(v, i.Configuration, i.Version)
 }
 
 // isChecked reports whether the instance had to do more than open a port. Servers such as gunicorn do that before they

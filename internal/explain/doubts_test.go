@@ -155,3 +155,25 @@ func TestAnOpenPortProvesLessThanACheck(t *testing.T) {
 		s.wantDoubts("")
 	}
 }
+
+func TestAServiceStartsUntilItsOldVersionHasLeftTheNames(t *testing.T) {
+	s := newServingStory(t)
+	s.setBuild("2")
+	s.want(2)
+	s.Drive()
+	s.Advance(time.Minute)
+	s.alter(func(g *autoscaling.Group, i *autoscaling.Instance) {
+		g.ServiceNames = []string{"web"}
+		g.Desired = 1
+		i.State = autoscaling.Terminating
+		i.Step = autoscaling.StepDrain
+		i.Deadline = s.Now.Add(time.Minute)
+	})
+	s.wantDoubts("")
+	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) {
+		i.ChangeSpec(func(spec *autoscaling.InstanceSpec) {
+			spec.Naming = &autoscaling.Naming{State: autoscaling.AttachmentDraining}
+		})
+	})
+	s.wantDoubts("STARTING")
+}
