@@ -95,7 +95,7 @@ func standInTargets(g *autoscaling.Group, taken []providers.NameTarget) (targets
 		if m.DrainUntil != 0 {
 			continue
 		}
-		i := &autoscaling.Instance{ID: m.Instance, Host: m.Host, Addresses: m.Addresses, Published: m.Published}
+		i := instanceFor(m)
 		var ports []int32
 		for _, e := range i.Endpoints() {
 			ports = append(ports, e.Port)

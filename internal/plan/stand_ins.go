@@ -19,6 +19,14 @@ func (l *look) decideStandIns() {
 	l.wakeAt(wake)
 }
 
+// instanceFor returns a stand-in as an instance. As with an attached one, its version is unknown.
+func instanceFor(m autoscaling.StandIn) *autoscaling.Instance {
+	return &autoscaling.Instance{
+		ID: m.Instance, Host: m.Host, Addresses: m.Addresses, Published: m.Published,
+		InstanceSpec: &autoscaling.InstanceSpec{Provider: m.Provider, Origin: autoscaling.OriginAttached},
+	}
+}
+
 // addStandIns adds the stand-ins of the group, which may be nil, after its instances. An instance has precedence at its
 // address.
 func (s *shares) addStandIns(g *autoscaling.Group) {
@@ -26,7 +34,7 @@ func (s *shares) addStandIns(g *autoscaling.Group) {
 		return
 	}
 	for _, m := range g.StandIns {
-		i := &autoscaling.Instance{ID: m.Instance, Addresses: m.Addresses, Published: m.Published}
+		i := instanceFor(m)
 		for _, l := range g.AccessLists {
 			s.list(i, &autoscaling.AccessListAttachment{Provider: l.Provider, List: l.List, State: autoscaling.AttachmentActive})
 		}
