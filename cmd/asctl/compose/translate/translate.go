@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
@@ -90,14 +91,16 @@ func (t *translator) refuseEmpty() {
 	t.refuse(position, "no service is active: add --profile with one of %s", strings.Join(sortedSet(profiles), ", "))
 }
 
-// Outline returns the project's names, its volumes and the order of its services, without manifests. It refuses only
-// what has no name in AS.
+// Outline returns the project's names, its volumes, its tasks and the order of its services, without manifests. It
+// refuses only what has no name in AS.
 func Outline(in *Input, options Options) (*Project, error) {
 	t := newTranslator(in, options)
 	if len(t.problems) > 0 {
 		return nil, t.sortedProblems()
 	}
 	for _, s := range t.services {
+		saysOnce, _ := strconv.ParseBool(fmt.Sprint(below(s.model(), "x-as")["once"])) // Translate refuses other values
+		s.Once = saysOnce || t.isAwaited(s.Name, Completed)
 		for _, v := range s.compose.Volumes {
 			if v.Type == types.VolumeTypeVolume && v.Source != "" {
 				t.project.Volumes = append(t.project.Volumes, t.volumeName(v.Source))
