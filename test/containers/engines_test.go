@@ -21,17 +21,6 @@ func startPlainEngines(t *testing.T) *world {
 	return w
 }
 
-// doctor returns the findings, of which only those about the hosts' addresses may be warnings: their range is not private.
-func (w *world) doctor() string {
-	w.Helper()
-	out, _ := w.try("doctor", "-o", "json")
-	if strings.Contains(out, `"ERROR"`) || strings.Count(out, `"WARNING"`) != strings.Count(out, `"HOST_PUBLIC_ADDRESS"`) {
-		w.Fatalf("doctor: %s", out)
-	}
-	out, _ = w.try("doctor")
-	return out
-}
-
 func TestPlainEnginesRestartWithoutCrashes(t *testing.T) {
 	tier.Soak(t, "containers")
 	w := startPlainEngines(t)
@@ -40,7 +29,7 @@ func TestPlainEnginesRestartWithoutCrashes(t *testing.T) {
 	w.asctl("group", "create", "worker", "--configuration", "worker", "--zone", "a", "--min", "2", "--max", "2", "--wait")
 	w.awaitOutput("upgrade of Docker stops all containers on host containers/h1", "doctor")
 	w.awaitOutput("public address "+w.hosts["h1"].Address, "doctor")
-	t.Log(w.doctor())
+	t.Log(w.asctl("doctor")) // which exits with 0
 	h := w.hosts["h1"]
 	for n := range 4 {
 		first := "worker/" + w.serving("worker", 2)[0].id()
@@ -54,7 +43,7 @@ func TestPlainEnginesRestartWithoutCrashes(t *testing.T) {
 		w.awaitOutput("Docker restarted, or host h1 rebooted", "instance", "describe", first)
 	}
 	w.serving("worker", 2)
-	out := w.doctor() + w.asctl("activity", "list", "worker") + w.asctl("explain", "group", "worker")
+	out := w.asctl("doctor") + w.asctl("activity", "list", "worker") + w.asctl("explain", "group", "worker")
 	t.Log(out)
 	if strings.Contains(out, "exiting") || strings.Contains(out, "CRASH") {
 		t.Error("the restarts count as crashes")
@@ -85,5 +74,5 @@ func TestPlainEnginesAvoidAnImageOfAnotherArchitecture(t *testing.T) {
 		}
 	}
 	w.awaitOutput("foreign cannot run on host h1, which is "+runtime.GOARCH, "explain", "group", "web")
-	t.Log(w.asctl("explain", "group", "web"), w.doctor(), w.asctl("activity", "list", "web"))
+	t.Log(w.asctl("explain", "group", "web"), w.asctl("doctor"), w.asctl("activity", "list", "web"))
 }

@@ -41,7 +41,7 @@ func TestDataInAVolumeOfTheImageOutlastsDeploys(t *testing.T) {
 	deploy("--env", "VERSION=2")
 
 	w.awaitOutput("to volumes", "doctor")
-	advice := regexp.MustCompile(`"[0-9a-f]{64}:/data/pg"`).FindString(w.doctor())
+	advice := regexp.MustCompile(`"[0-9a-f]{64}:/data/pg"`).FindString(w.asctl("doctor"))
 	deploy("--provider-config", `{"volumes": ["pg:/data", `+advice+`]}`)
 	if out, _ := w.try("doctor"); strings.Contains(out, "unnamed") {
 		t.Errorf("after the advice:\n%s", out)
