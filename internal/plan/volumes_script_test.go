@@ -153,6 +153,8 @@ func (w *volumeWorld) request(group string, settings []string) {
 			w.released["data"], w.released["logs"] = true, true
 			w.released["own"] = true
 			w.refusal = errorOf(w.ops.ReleaseVolume(tx, control.GroupRequest{Name: name}))
+		case "rollback":
+			w.refusal = errorOf(w.ops.RollbackGroup(tx, control.GroupRequest{Name: name}))
 		case "job":
 			job := autoscaling.JobSpec{Command: []string{"work"}, Timeout: time.Minute}
 			w.refusal = errorOf(w.ops.RunJob(tx, control.RunJobRequest{Group: name, Spec: job}))

@@ -207,3 +207,15 @@ func (w *volumeWorld) disturbSharers() {
 		w.disturb()
 	}
 }
+
+func TestARollbackFindsAVolumeThatTheGroupNoLongerFollows(t *testing.T) {
+	tier.Long(t)
+	const returns = "; 5m; DB rollback; 5m; ? ROLLED_BACK, IN_SERVICE on h3; - SERVICE on h0, SERVICE on h1, SERVICE on h4"
+	const ownCopy = "DB mount=data share=data n=2 on=h3; 1m; DB anywhere; 5m; "
+	playVolumes(t, 5, "0s", map[string]string{
+		"shared":    ownCopy + "DB unmount share=" + returns,
+		"read":      "CACHE mount=data share=data on=h3; 1m; DB mount=data:ro share=data n=2; 1m; DB unmount share=" + returns,
+		"exclusive": onH3("mount=data") + "; DB unmount on=h0; 3m; DB exclusive=no" + returns,
+		"scaled":    onH3("mount=data") + "; DB unmount; 3m; DB exclusive=no n=3; 3m; DB rollback; ! has had one writer",
+	})
+}
