@@ -51,7 +51,7 @@ func followPreDeploy(r fsm.Reader, was, g *autoscaling.Group) {
 	}
 }
 
-// followStop makes the job due in a group whose instances give way to a task. In them, the command may never have reached
+// followStop makes the job due in a group that becomes a task. In its instances, the command may never have reached
 // its end. g is the caller's own copy, which does not have the new desired capacity yet.
 func followStop(g *autoscaling.Group, desired int32) {
 	isTask := g.RepeatsPreDeploy() && g.PreDeploy().OwnCommand

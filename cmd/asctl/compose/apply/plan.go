@@ -131,6 +131,9 @@ func (p *planner) writeDocuments(t *Turn) (err error) {
 	if wasService {
 		t.Group.DesiredCapacity = new(int32(0))
 	}
+	if wasService && !p.HasLevel5 {
+		p.warn("service %s stops, and this cluster counts a version that has served as completed: check its result", t.Name)
+	}
 	s := *t.Service
 	s.Group = p.groupUntilHandover(t)
 	t.Documents, err = s.Documents(p.project.Namespace, p.SecretID)
