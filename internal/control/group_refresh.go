@@ -123,10 +123,8 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 		}
 		checkVolumes := o.Ownership.GuardVolumes(tx, g)
 		lifecycle.SetRefresh(tx, g, lifecycle.EnterRollback(*f, note.RefreshRolledBackBy(req.name()), tx.Now()))
-		for _, volume := range lifecycle.RegainedVolumes(tx.Reader, g, source) {
-			if volume.Rival != "" {
-				return autoscaling.Refusal(autoscaling.WrongState, volume.Rival)
-			}
+		if why := lifecycle.DescribeDroppedVolume(tx.Reader, g, source); why != "" {
+			return autoscaling.Refusal(autoscaling.WrongState, why)
 		}
 		return checkVolumes(g)
 	})

@@ -57,11 +57,11 @@ func DecideVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 	if v == nil {
 		return volumes.Decision{}
 	}
-	req := volumes.Request{FixedOnly: whyFixedOnly(r, g, v) != "", Volumes: RegainedVolumes(r, g, v)}
-	if !g.FollowsVolumes() && len(req.Volumes) == 0 {
-		return volumes.Decide(req)
+	req := volumes.Request{FixedOnly: whyFixedOnly(r, g, v) != ""}
+	if !g.FollowsVolumes() {
+		return withDroppedVolumes(r, g, v, volumes.Decide(req))
 	}
-	req.Volumes = append(FollowedVolumes(r, g, v, ""), req.Volumes...)
+	req.Volumes = FollowedVolumes(r, g, v, "")
 	req.CanStayOn = func(h *autoscaling.Host) bool { return canStayOn(r, g, v, h) }
 	req.Preferred = func() (*autoscaling.Host, string) {
 		if home := homeOfCompanion(r, g, v); home != nil {
@@ -69,7 +69,7 @@ func DecideVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 		}
 		return cmp.Or(lastHost(r, g, v), ownHostForImage(r, g, v)), ""
 	}
-	return volumes.Decide(req)
+	return withDroppedVolumes(r, g, v, volumes.Decide(req))
 }
 
 // VolumeHolding returns a volume that keeps the instance on its host through a drain, or nil.

@@ -217,5 +217,9 @@ func TestARollbackFindsAVolumeThatTheGroupNoLongerFollows(t *testing.T) {
 		"read":      "CACHE mount=data share=data on=h3; 1m; DB mount=data:ro share=data n=2; 1m; DB unmount share=" + returns,
 		"exclusive": onH3("mount=data") + "; DB unmount on=h0; 3m; DB exclusive=no" + returns,
 		"scaled":    onH3("mount=data") + "; DB unmount; 3m; DB exclusive=no n=3; 3m; DB rollback; ! has had one writer",
+		"silent":    ownCopy + "DB unmount share=; 5m; silence h3; 30s; DB rollback; ! cannot start there now",
+		"lost later": ownCopy + "DB unmount share=" + returns + h3IsLost +
+			"; DB n=3; 5m; ? needs volume data on host h3; - release-volume, SERVICE on h0, SERVICE on h1, SERVICE on h4",
+		"a copy on each host": onH3("mount=data") + "; DB exclusive=no n=3; 3m; DB unmount; 5m; DB rollback; 5m; ? ROLLED_BACK",
 	})
 }
