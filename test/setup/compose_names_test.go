@@ -119,7 +119,6 @@ func TestRentedHostResolvesServiceNames(t *testing.T) {
 		s.await(s.You, listHosts, "^h1 READY, h2 READY, h3 READY$")
 		s.you("asctl -n rented group refresh cache --all --fast --wait")
 		s.you("asctl -n rented instance exec cache -- redis-cli get mark", "(?m)^kept$")
-		s.you("asctl -n rented group delete cache --force --wait")
 		s.doctorIsClean()
 	})
 }

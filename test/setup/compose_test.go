@@ -35,7 +35,12 @@ func TestCompose(t *testing.T) {
 	s.step("the project moves", func(s *site) { s.followCompose("Move it") })
 	var held *heldConnection
 	s.step("a client connects to the database", func(s *site) { held = s.holdConnection() })
-	s.try("a second apply changes nothing", func(s *site) { s.applyChangesNothing(applyNotes) })
+	s.try("a second apply changes nothing", func(s *site) {
+		for _, node := range s.nodes { // relays outlast the last container of their host for a while
+			s.await(node, "docker ps --format '{{.Names}}' | grep -qv ^as-relay- || docker ps -q", "^$")
+		}
+		s.applyChangesNothing(applyNotes)
+	})
 	s.try("everyday commands", func(s *site) {
 		s.followCompose("Everyday commands")
 		s.await(s.You, "curl https://"+notes+"/notes", `written under AS \(3 words\)$`)
@@ -167,8 +172,8 @@ func (s *site) webScalesOut() {
 }
 
 func (s *site) doctorIsClean() {
-	// WordPress has no named volume, and the machine may be busy.
-	const expected = "^ |^$|wordpress +VOLUME_UNNAMED|" + busyMachine
+	// WordPress and the cache have no named volume, and the machine may be busy.
+	const expected = "^ |^$|(wordpress|cache) +VOLUME_UNNAMED|" + busyMachine
 	s.you("asctl doctor -A || true") // for the log
 	s.await(s.You, "asctl doctor -A | sed -E '/"+expected+"/d'", "^(nothing is late.*)?$")
 }
