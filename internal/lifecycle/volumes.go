@@ -90,7 +90,9 @@ func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
 			continue
 		}
 		next := *home
-		if !IsVolumeNamed(tx.Reader, home) {
+		mounts, _ := ConfigurationOf(tx.Reader, g).Mounts(home.Name)
+		awaitsHeir := home.Mount.Group != "" && !home.Left && !mounts // merely listing it changes nothing about its data
+		if !IsVolumeNamed(tx.Reader, home) && !awaitsHeir {
 			next.Store = ""
 		}
 		if g.Shares(home.Name) {

@@ -223,3 +223,12 @@ func TestARollbackFindsAVolumeThatTheGroupNoLongerFollows(t *testing.T) {
 		"a copy on each host": onH3("mount=data") + "; DB exclusive=no n=3; 3m; DB unmount; 5m; DB rollback; 5m; ? ROLLED_BACK",
 	})
 }
+
+func TestListingAVolumeDoesNotTakeItFromADeletedGroup(t *testing.T) {
+	tier.Long(t)
+	const returns = "; 1m; DB exclusive; 3m; ? db has data, db IN_SERVICE on h3"
+	playVolumes(t, 5, onH3("image=pg1 mount=data")+"; DB unmount; 3m; DB delete; 1m", map[string]string{
+		"by an empty group":    "CACHE n=0; CACHE share=data" + returns,
+		"by a group that runs": "CACHE on=h0; 1m; CACHE share=data" + returns,
+	})
+}
