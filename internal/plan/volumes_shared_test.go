@@ -228,7 +228,7 @@ func TestListingAVolumeDoesNotTakeItFromADeletedGroup(t *testing.T) {
 	tier.Long(t)
 	const returns = "; 1m; DB exclusive; 3m; ? db has data, db IN_SERVICE on h3"
 	playVolumes(t, 5, onH3("image=pg1 mount=data")+"; DB unmount; 3m; DB delete; 1m", map[string]string{
-		"by an empty group":    "CACHE n=0; CACHE share=data" + returns,
-		"by a group that runs": "CACHE on=h0; 1m; CACHE share=data" + returns,
+		"the only copy": "CACHE on=h0; 1m; CACHE share=data" + returns,
+		"a second copy": "CACHE on=h0 mount=data; 1m; CACHE unmount; 3m; CACHE share=data; CACHE n=2" + returns,
 	})
 }
