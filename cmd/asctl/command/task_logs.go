@@ -1,10 +1,10 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -35,15 +35,17 @@ func (g *groupLogs) printTask(ctx context.Context, group string) error {
 	if g.request.SinceTime != nil || !g.view.until.IsZero() {
 		return errors.New("its lines have no times; to see them: " + resource.CommandOn(job, "job logs"))
 	}
-	var text strings.Builder
-	err = g.ReadJobLog(ctx, &pb.StreamJobLogsRequest{Name: job, TailLines: g.request.TailLines}, func(part string) error {
-		text.WriteString(part)
-		return nil
-	})
-	for line := range strings.Lines(text.String()) {
-		if err := g.WriteLog(g.sources.label(job) + "  " + strings.TrimSuffix(line, "\n") + "\n"); err != nil {
-			return err
+	write := func(lines []logLine) error {
+		for _, line := range lines {
+			if err := g.WriteLog(g.sources.label(job) + "  " + line.text + "\n"); err != nil {
+				return err
+			}
 		}
+		return nil
 	}
-	return err
+	var splitter lineSplitter
+	err = g.ReadJobLog(ctx, &pb.StreamJobLogsRequest{Name: job, TailLines: g.request.TailLines}, func(part string) error {
+		return write(splitter.add(&pb.StreamInstanceLogsResponse{Text: part}))
+	})
+	return cmp.Or(err, write(splitter.take(len(splitter.rest))))
 }

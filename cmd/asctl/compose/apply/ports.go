@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -100,10 +101,11 @@ func wordsWithColon(s *translate.Service) (words []string) {
 func (p *planner) noteOpenPorts() {
 	var public, private []string
 	for _, h := range p.hosts() {
+		address := cmp.Or(h.PortsAddress, h.Address) // an older server has only the latter
 		if h.Public {
-			public = append(public, h.PortsAddress)
-		} else if h.PortsAddress != "" {
-			private = append(private, h.PortsAddress)
+			public = append(public, address)
+		} else if address != "" {
+			private = append(private, address)
 		}
 	}
 	if len(public) > 0 {
