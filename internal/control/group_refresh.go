@@ -123,7 +123,7 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 		}
 		checkVolumes := o.Ownership.GuardVolumes(tx, g)
 		lifecycle.SetRefresh(tx, g, lifecycle.EnterRollback(*f, note.RefreshRolledBackBy(req.name()), tx.Now()))
-		if why := lifecycle.DescribeDroppedVolume(tx.Reader, g, source); why != "" {
+		if why := lifecycle.VolumeRequest(tx.Reader, g, source).DroppedObstacle(); why != "" {
 			return autoscaling.Refusal(autoscaling.WrongState, why)
 		}
 		return checkVolumes(g)

@@ -22,18 +22,22 @@ type ListedMachine struct {
 
 // RemoveGone begins the removal of instances whose machines have ended. Unlike a replacement, it launches nothing.
 func RemoveGone(tx *fsm.Tx, group autoscaling.UID, gone []autoscaling.InstanceID) {
+	removeRestored(tx, group, gone, note.GoneSinceSaved())
+}
+
+func removeRestored(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceID, cause note.Note) {
 	var a *autoscaling.Activity
-	for _, id := range gone {
+	for _, id := range ids {
 		i := LiveInstance(tx, group, id)
 		if i == nil || !IsStaying(i) {
 			continue
 		}
 		if a == nil {
 			a = OpenActivity(tx, tx.Group(group), autoscaling.Activity{
-				Kind: autoscaling.Remove, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: note.GoneSinceSaved(),
+				Kind: autoscaling.Remove, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: cause,
 			})
 		}
-		BeginRemoval(tx, tx.Group(group), i, a, note.GoneSinceSaved())
+		BeginRemoval(tx, tx.Group(group), i, a, cause)
 	}
 	if a != nil {
 		PutActivity(tx, a)

@@ -57,9 +57,16 @@ func DecideVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 	if v == nil {
 		return volumes.Decision{}
 	}
-	req := volumes.Request{FixedOnly: whyFixedOnly(r, g, v) != ""}
+	return volumes.Decide(VolumeRequest(r, g, v))
+}
+
+// VolumeRequest returns what the state knows for DecideVolumes.
+func VolumeRequest(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) volumes.Request {
+	req := volumes.Request{
+		FixedOnly: whyFixedOnly(r, g, v) != "", Dropped: droppedVolumes(r, g, v), GoesBack: g.Refresh.GoesBack(),
+	}
 	if !g.FollowsVolumes() {
-		return withDroppedVolumes(r, g, v, volumes.Decide(req))
+		return req
 	}
 	req.Volumes = FollowedVolumes(r, g, v, "")
 	req.CanStayOn = func(h *autoscaling.Host) bool { return canStayOn(r, g, v, h) }
@@ -69,7 +76,7 @@ func DecideVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 		}
 		return cmp.Or(lastHost(r, g, v), ownHostForImage(r, g, v)), ""
 	}
-	return withDroppedVolumes(r, g, v, volumes.Decide(req))
+	return req
 }
 
 // VolumeHolding returns a volume that keeps the instance on its host through a drain, or nil.

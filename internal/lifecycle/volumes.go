@@ -131,19 +131,42 @@ func RecordListedVolumes(tx *fsm.Tx, g *autoscaling.Group, m ListedMachine) {
 	RecordVolumes(tx, g, &autoscaling.Instance{InstanceSpec: newSpec(tx, g, v), Host: m.Host, MachineID: m.ID})
 }
 
-// FailLaunchWithoutVolume gives up a restored launch on a host that the group has left since. It would serve old data.
-func FailLaunchWithoutVolume(tx *fsm.Tx, g *autoscaling.Group) {
+// LeaveOldCopies ends the restored launches and instances on a host that the group's volumes have left since. They
+// would serve old data.
+func LeaveOldCopies(tx *fsm.Tx, g *autoscaling.Group) {
 	if !g.FollowsVolumes() {
 		return
 	}
 	for _, i := range slices.Collect(tx.Instances(g.UID)) {
-		for _, home := range NamedHomes(tx.Reader, g, tx.ConfigurationVersion(i.Configuration, i.Version)) {
-			if IsFirstLaunch(i) && home.Host != i.Host {
-				FailBlockedLaunch(tx, i, note.VolumeStays(home.Name, home.Host))
-				break
-			}
+		home := volumeThatLeft(tx.Reader, g, i)
+		switch {
+		case home == nil:
+		case IsFirstLaunch(i):
+			FailBlockedLaunch(tx, i, note.VolumeStays(home.Name, home.Host))
+		default:
+			removeRestored(tx, g.UID, []autoscaling.InstanceID{i.ID}, note.VolumeStays(home.Name, home.Host))
 		}
 	}
+}
+
+// volumeThatLeft returns a record that leads away from the instance's host, or nil. An instance that has started gives
+// way only to data that is known to be its group's.
+func volumeThatLeft(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.VolumeHome {
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	for _, home := range NamedHomes(r, g, v) {
+		mounts, _ := v.Mounts(home.Name)
+		hasOwnData := mounts && wasFollowedBy(home, g) && VolumeState(r, home).HasData() && !IsVolumeTaken(r, g, home)
+		mustFollow := IsFirstLaunch(i) || hasOwnData
+		if mustFollow && home.Host != i.Host {
+			return home
+		}
+	}
+	return nil
+}
+
+// wasFollowedBy reports whether the record names the group, or its namespace as that of the sharers.
+func wasFollowedBy(home *autoscaling.VolumeHome, g *autoscaling.Group) bool {
+	return home.Group == g.UID || home.Namespace == g.Namespace
 }
 
 // VersionsInUse returns the versions that the group launches, is about to, or has machines of. Some may be nil.

@@ -217,6 +217,7 @@ func TestARollbackFindsAVolumeThatTheGroupNoLongerFollows(t *testing.T) {
 		"read":      "CACHE mount=data share=data on=h3; 1m; DB mount=data:ro share=data n=2; 1m; DB unmount share=" + returns,
 		"exclusive": onH3("mount=data") + "; DB unmount on=h0; 3m; DB exclusive=no" + returns,
 		"scaled":    onH3("mount=data") + "; DB unmount; 3m; DB exclusive=no n=3; 3m; DB rollback; ! has had one writer",
+		"automatic": onH3("mount=data") + "; DB unmount image=crashes on=h0; 5s; DB exclusive=no; 15m; ? ROLLED_BACK, IN_SERVICE on h3",
 		"silent":    ownCopy + "DB unmount share=; 5m; silence h3; 30s; DB rollback; ! cannot start there now",
 		"lost later": ownCopy + "DB unmount share=" + returns + h3IsLost +
 			"; DB n=3; 5m; ? needs volume data on host h3; - release-volume, SERVICE on h0, SERVICE on h1, SERVICE on h4",
@@ -230,5 +231,17 @@ func TestListingAVolumeDoesNotTakeItFromADeletedGroup(t *testing.T) {
 	playVolumes(t, 5, onH3("image=pg1 mount=data")+"; DB unmount; 3m; DB delete; 1m", map[string]string{
 		"the only copy": "CACHE on=h0; 1m; CACHE share=data" + returns,
 		"a second copy": "CACHE on=h0 mount=data; 1m; CACHE unmount; 3m; CACHE share=data; CACHE n=2" + returns,
+	})
+}
+
+func TestARestoreDoesNotBringBackInstancesOnAnOldCopy(t *testing.T) {
+	tier.Long(t)
+	const moves = "; 1m; save; restore abandon; 1m; WEB n=0; 1m; cordon h1; cordon h3; cordon h4; WEB release; WEB n=2; 3m; ? web is on [h0]"
+	const staysWithTheData = "; 10m; ? web serves 2, web is on [h0]"
+	playShared(t, "0s", map[string]string{
+		"writers":       "WEB BOTH n=2" + moves + "; restore" + staysWithTheData,
+		"readers":       "WEB mount=data:ro share=data n=2" + moves + "; restore" + staysWithTheData,
+		"a silent host": "WEB BOTH n=2" + moves + "; silence h1; restore; heal" + staysWithTheData,
+		"stopped since": "WEB BOTH n=2" + moves + "; WEB n=0; 1m; restore" + staysWithTheData,
 	})
 }

@@ -103,7 +103,7 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 					lifecycle.AbandonMachines(tx, g.UID, note.MachineAbandoned())
 					setStandIns(tx, g.UID, nil)
 				}
-				lifecycle.FailLaunchWithoutVolume(tx, g)
+				lifecycle.LeaveOldCopies(tx, g)
 				tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
 					return lifecycle.ClearCondition(tx, g, autoscaling.ConditionRestored)
 				})

@@ -31,6 +31,9 @@ func (v Volume) binds() bool { return v.State == Bound || v.State == Moving || v
 // Request is the question where a version of a group may run.
 type Request struct {
 	Volumes []Volume
+	// Dropped is set only for the source of a refresh, and GoesBack if the group returns to that.
+	Dropped  []Dropped
+	GoesBack bool
 	// FixedOnly rules out rented hosts, which take their volumes with them.
 	FixedOnly bool
 	// CanStayOn reports whether the host can take the version once the group's instance is gone.
@@ -130,8 +133,15 @@ func (req Request) place() Decision {
 			return v.wait(why)
 		}
 	}
-	if d := commonHost(req.Volumes); d.Kind != Anywhere {
-		return d
+	bound := commonHost(req.Volumes)
+	dropped := req.droppedHost()
+	switch {
+	case dropped.Kind == Wait:
+		return dropped
+	case bound.Kind != Anywhere:
+		return bound
+	case dropped.Kind == OnHost:
+		return dropped
 	}
 	for _, v := range req.Volumes {
 		isRuledOut := req.FixedOnly && v.Host.IsBought()
