@@ -39,10 +39,11 @@ func droppedVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 	return dropped
 }
 
-// hasHostWithout reports whether a launch could miss the volume.
+// hasHostWithout reports whether a launch could miss the volume. If not, a rollback is like any edit that mounts it:
+// further writers get a warning.
 func hasHostWithout(r fsm.Reader, home *autoscaling.VolumeHome) bool {
 	for h := range r.Hosts(home.Provider) {
-		if !home.IsOn(h) {
+		if !home.IsOn(h) && !h.Missing {
 			return true
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -106,62 +105,6 @@ func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
 			RecordVolumes(tx, g, i)
 		}
 	}
-}
-
-// RecordListedVolumes is RecordVolumes for a machine that is newer than the restored state. If it mounts a shared
-// volume on another host than the state knows, the group's shared volumes have moved there since.
-func RecordListedVolumes(tx *fsm.Tx, g *autoscaling.Group, m ListedMachine) {
-	v := ConfigurationOf(tx.Reader, g)
-	if v == nil || v.Template.Provider != m.Provider {
-		return
-	}
-	mountsShared := slices.ContainsFunc(g.SharedVolumes, func(name string) bool {
-		mounts, _ := v.Mounts(name)
-		return mounts
-	})
-	for _, home := range NamedHomes(tx.Reader, g, v) {
-		hasMoved := mountsShared && g.Shares(home.Name) && home.Host != m.Host && home.Move == nil
-		if h := tx.Host(m.Provider, m.Host); h != nil && hasMoved && !IsVolumeTaken(tx.Reader, g, home) {
-			moved := *home
-			moved.Host = h.ID
-			moved.Store = h.Store
-			tx.PutVolumeHome(&moved)
-		}
-	}
-	RecordVolumes(tx, g, &autoscaling.Instance{InstanceSpec: newSpec(tx, g, v), Host: m.Host, MachineID: m.ID})
-}
-
-// LeaveOldCopies ends the restored launches and instances on a host that the group's volumes have left since. They
-// would serve old data.
-func LeaveOldCopies(tx *fsm.Tx, g *autoscaling.Group) {
-	if !g.FollowsVolumes() {
-		return
-	}
-	for _, i := range slices.Collect(tx.Instances(g.UID)) {
-		home := volumeThatLeft(tx.Reader, g, i)
-		switch {
-		case home == nil:
-		case IsFirstLaunch(i):
-			FailBlockedLaunch(tx, i, note.VolumeStays(home.Name, home.Host))
-		default:
-			removeRestored(tx, g.UID, []autoscaling.InstanceID{i.ID}, note.VolumeStays(home.Name, home.Host))
-		}
-	}
-}
-
-// volumeThatLeft returns a record that leads away from the instance's host, or nil. An instance that has started gives
-// way only to data that is known to be its group's.
-func volumeThatLeft(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.VolumeHome {
-	v := r.ConfigurationVersion(i.Configuration, i.Version)
-	for _, home := range NamedHomes(r, g, v) {
-		mounts, _ := v.Mounts(home.Name)
-		hasOwnData := mounts && wasFollowedBy(home, g) && VolumeState(r, home).HasData() && !IsVolumeTaken(r, g, home)
-		mustFollow := IsFirstLaunch(i) || hasOwnData
-		if mustFollow && home.Host != i.Host {
-			return home
-		}
-	}
-	return nil
 }
 
 // wasFollowedBy reports whether the record names the group, or its namespace as that of the sharers.

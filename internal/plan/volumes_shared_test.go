@@ -245,3 +245,14 @@ func TestARestoreDoesNotBringBackInstancesOnAnOldCopy(t *testing.T) {
 		"stopped since": "WEB BOTH n=2" + moves + "; WEB n=0; 1m; restore" + staysWithTheData,
 	})
 }
+
+func TestANewerMachineDoesNotLeadARestoredGroupAwayFromItsData(t *testing.T) {
+	tier.Long(t)
+	const sharers = "WEB BOTH n=2; WORKER BOTH n=1; 1m; ? worker is on [h0]; save; "
+	const stays = "; 5m; restore; 1m; reboot h0; reboot h1; reboot h3; reboot h4; 10m; ? web IN_SERVICE on h0"
+	playShared(t, "0s", map[string]string{
+		"scaled":    "WEB mount=data exclusive; 1m; ? web IN_SERVICE on h0; save; WEB exclusive=no n=2" + stays,
+		"unmounted": sharers + "WEB unmount share= on=h3" + stays + ", worker is on [h0]",
+		"unshared":  sharers + "WEB share= on=h3 image=v2" + stays + ", worker is on [h0]",
+	})
+}

@@ -89,9 +89,14 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 				adapt(tx)
 			}
 		})
+		if adopt {
+			for g := range held.Groups("") {
+				d.Do(func(tx *fsm.Tx) { lifecycle.LeaveOldCopies(tx, g) })
+			}
+		}
 		for _, c := range listed.Compare(held.Reader) {
 			if c.Group != nil && len(c.Unknown) > 0 {
-				d.Do(func(tx *fsm.Tx) { lifecycle.RecordListedVolumes(tx, c.Group, c.Unknown[0]) })
+				d.Do(func(tx *fsm.Tx) { lifecycle.RecordListedVolumes(tx, c.Group, c.Unknown[0], keptVolumeRecords(hold)) })
 			}
 			if adopt && c.Group != nil {
 				d.Do(func(tx *fsm.Tx) { c.adopt(tx, hold) })
@@ -103,7 +108,7 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 					lifecycle.AbandonMachines(tx, g.UID, note.MachineAbandoned())
 					setStandIns(tx, g.UID, nil)
 				}
-				lifecycle.LeaveOldCopies(tx, g)
+				lifecycle.FailLaunchWithoutVolume(tx, g)
 				tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
 					return lifecycle.ClearCondition(tx, g, autoscaling.ConditionRestored)
 				})
@@ -118,6 +123,11 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 			return endHold(tx, hold, adopt, &listed)
 		}, nil
 	}
+}
+
+// keptVolumeRecords reports whether they are those of the cluster that ran, unlike after a take-over or a recovery.
+func keptVolumeRecords(hold *autoscaling.Hold) bool {
+	return !hold.TakeOver && hold.Why.SameCode(note.StateRestored(hold.StateTime))
 }
 
 func restoredMeanwhile() error {
