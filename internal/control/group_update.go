@@ -92,7 +92,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	lifecycle.ForgetSurveys(tx, was, &g)
 	lifecycle.EnforceLowerMax(tx, &g, was.Max)
 	followPreDeploy(tx.Reader, was, &g)
-	followStop(&g, to)
+	followStop(was, &g, to)
 	followNamedVersion(tx, &g, versionsOf(tx.Reader, was))
 	keepProgramSettings(tx, was, &g)
 	if !reflect.DeepEqual(g.WarmPool, was.WarmPool) {

@@ -53,9 +53,10 @@ func followPreDeploy(r fsm.Reader, was, g *autoscaling.Group) {
 
 // followStop makes the job due in a group that becomes a task. In its instances, the command may never have reached
 // its end. g is the caller's own copy, which does not have the new desired capacity yet.
-func followStop(g *autoscaling.Group, desired int32) {
+func followStop(was, g *autoscaling.Group, desired int32) {
 	isTask := g.RepeatsPreDeploy() && g.PreDeploy().OwnCommand
-	if isTask && g.Desired > 0 && desired == 0 {
+	wasService := was.Desired > 0 || was.PreDeploy() == nil
+	if isTask && wasService && desired == 0 {
 		g.PreDeploys.Passed = nil
 	}
 }
