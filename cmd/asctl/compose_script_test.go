@@ -41,6 +41,7 @@ import (
 //	as ROLE NAMESPACE       use a token with this grant from now on; at first it is that of an administrator
 //	settle                  let five minutes pass
 //	break|hold|mend GROUP   its machines fail, or wait for a volume, or work again
+//	die GROUP               its next machine ends, which no listing shows until the host is asked; then as break
 //	slow GROUP OTHER        for ten minutes, the machines of the first wait and those of the other fail
 //	started [GROUP...]      check which machines have started since the last time; GROUP=VALUE has the secret KEY
 //	frozen asctl...         run it, and check that it succeeds and changes nothing
@@ -67,6 +68,7 @@ func TestComposeScripts(t *testing.T) {
 			"slow":    func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).slow(args[0], args[1]) },
 			"break":   fault("break"),
 			"hold":    fault("hold"),
+			"die":     fault("die"),
 			"mend":    fault(""),
 		},
 	})
@@ -93,6 +95,7 @@ func newComposeWorld(t testing.TB) *composeWorld {
 	w.Cluster = rpctest.Start(t, 1, func(cfg *rpctest.Config) {
 		cfg.V1.Keys = w.keys
 		cfg.V1.InspectImage = factsByName
+		cfg.V1.MayHaveEnded = w.mayHaveEnded
 		cfg.V1.ContainerProviders = []string{"sim"}
 		cfg.V1.Operations.Ownership.Pools = map[ownership.Name][]string{{Provider: "edge", ID: "web"}: nil}
 		cfg.Auth = rpc.Auth{Enabled: true, Cluster: "main"}
@@ -125,6 +128,20 @@ func (w *composeWorld) useToken(setenv func(name, value string), role, namespace
 	token, err := rpctest.NewClients(w.Nodes[0].Server.Channel()).CreateToken(ctx, &pb.CreateTokenRequest{Token: wanted})
 	setenv("AS_TOKEN", token.GetToken())
 	return err
+}
+
+// mayHaveEnded also lets the next listing show an end that it reports.
+func (w *composeWorld) mayHaveEnded(_ context.Context, i *autoscaling.Instance) (hasEnded bool) {
+	w.Do(func(tx *fsm.Tx) error {
+		group := tx.Group(i.Group).ID
+		hasEnded = w.faults[group] == "die"
+		if hasEnded {
+			w.faults[group] = "break"
+			lifecycle.EndMachine(tx, i.Group, i.ID, false, "it has crashed")
+		}
+		return nil
+	})
+	return hasEnded
 }
 
 func (w *composeWorld) slow(group, other string) {

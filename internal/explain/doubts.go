@@ -24,10 +24,13 @@ type Doubt struct {
 // whether a program will listen: a worker may have the image of a server.
 const (
 	relayTime         = time.Second      // a port is open, and the relays may still be getting it
-	settleTime        = 10 * time.Second // it has no check, and a busy host reports an exit seconds late
+	settleTime        = 10 * time.Second // it has no check
 	portTime          = 15 * time.Second // all ports are closed
 	addressedPortTime = time.Minute      // all ports are closed, and another group connects to it
 )
+
+// listingLag is how long after its start an instance may have ended without the state knowing it.
+const listingLag = time.Minute
 
 // Doubts returns what speaks against calling the group ready, the most serious first.
 func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Doubt {
@@ -116,16 +119,12 @@ func (t *explainer) startDoubts() []Doubt {
 	if len(g.ServiceNames) == 0 {
 		return nil
 	}
-	var first *autoscaling.Instance
 	for i := range t.Instances(g.UID) {
 		if t.stillAnswers(i) {
 			return []Doubt{{Code: "STARTING"}}
 		}
-		isEarlier := first == nil || i.StateTime < first.StateTime
-		if isEarlier && t.serves(i) {
-			first = i
-		}
 	}
+	first := t.firstServing()
 	if first == nil {
 		return nil
 	}
@@ -155,6 +154,29 @@ func (t *explainer) startDoubts() []Doubt {
 		return []Doubt{{Code: "UNPROVEN"}}
 	}
 	return nil
+}
+
+// Unconfirmed returns the new instance that counts as working only because no listing has shown its end, or nil. A busy
+// engine lists a container as running for seconds after its exit, so the host has to be asked about it.
+func Unconfirmed(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *autoscaling.Instance {
+	if len(g.ServiceNames) == 0 || isGoing(g) {
+		return nil
+	}
+	first := newExplainer(r, g, now).firstServing()
+	if first == nil || isChecked(g, first) || now.Sub(first.StateTime) > listingLag {
+		return nil
+	}
+	return first
+}
+
+func (t *explainer) firstServing() (first *autoscaling.Instance) {
+	for i := range t.Instances(t.group.UID) {
+		isEarlier := first == nil || i.StateTime < first.StateTime
+		if isEarlier && t.serves(i) {
+			first = i
+		}
+	}
+	return first
 }
 
 // stillAnswers reports whether the relays may still lead to an instance of another version, which is leaving.

@@ -205,7 +205,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		ProbeHost: n.probeHost, HostProviders: n.hostProviders(), Exec: n.outside.exec, Engines: engines(n.outside.compute),
 		TagHasMoved: n.newTagLookup(), MissingKeys: n.scheduler.MissingKeys, GroupWarnings: n.config.Providers.groupWarnings,
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true),
-		InspectImage: images.inspect, ContainerProviders: images.providerNames(),
+		InspectImage: images.inspect, ContainerProviders: images.providerNames(), MayHaveEnded: n.outside.mayHaveEnded,
 	})
 	n.http, err = rest.New(n.api, rest.Config{
 		Hosts: n.config.httpHosts(), Ready: n.ready, Gatherer: n.registry, MetricsOpen: n.config.MetricsOpen, Logger: log,

@@ -19,9 +19,10 @@ import (
 type decisionService struct {
 	pb.UnimplementedDecisionServiceServer
 	*api
-	shortages   explain.Shortages
-	missingKeys func(autoscaling.Metric) []string
-	objection   func(fsm.Reader, *autoscaling.Group) note.Note
+	shortages    explain.Shortages
+	missingKeys  func(autoscaling.Metric) []string
+	objection    func(fsm.Reader, *autoscaling.Group) note.Note
+	mayHaveEnded func(context.Context, *autoscaling.Instance) bool
 }
 
 func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupRequest) (*pb.Explanation, error) {
@@ -48,8 +49,22 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 	}
 	e.HideGroups(rpc.CallOf(ctx).Sees)
 	m := explanationMessage(e, now)
-	m.Readiness = &pb.Readiness{Doubts: convertAll(explain.Doubts(v.Reader, g, now), doubtMessage)}
+	m.Readiness = &pb.Readiness{Doubts: convertAll(s.readinessDoubts(ctx, v.Reader, g, now), doubtMessage)}
 	return m, nil
+}
+
+// readinessDoubts asks the host of a new instance once the state has nothing against the group.
+func (s decisionService) readinessDoubts(
+	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
+) []explain.Doubt {
+	doubts := explain.Doubts(r, g, now)
+	if len(doubts) > 0 || s.mayHaveEnded == nil {
+		return doubts
+	}
+	if i := explain.Unconfirmed(r, g, now); i != nil && s.mayHaveEnded(ctx, i) {
+		return []explain.Doubt{{Code: "UNPROVEN"}}
+	}
+	return nil
 }
 
 func (s decisionService) ExplainInstance(ctx context.Context, req *pb.ExplainInstanceRequest) (*pb.Explanation, error) {

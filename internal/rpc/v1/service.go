@@ -59,6 +59,8 @@ type Config struct {
 	TagHasMoved TagLookup
 	// InspectImage may be nil: the facts of all images are unknown.
 	InspectImage InspectImage
+	// MayHaveEnded reports whether the instance's host fails to confirm that it runs. Nil: the state decides.
+	MayHaveEnded func(context.Context, *autoscaling.Instance) bool
 	// ContainerProviders are the names of the providers that run containers, in order.
 	ContainerProviders []string
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
@@ -123,7 +125,9 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 	}
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)
-	decisions := decisionService{api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys}
+	decisions := decisionService{
+		api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys, mayHaveEnded: cfg.MayHaveEnded,
+	}
 	sizes := &sizeLog{}
 	server.Background("sizes", func(ctx context.Context) { sizes.run(ctx, a.node) })
 	for _, s := range []struct {
