@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
@@ -75,6 +76,9 @@ func reasonOrCode(s *status.Status) string {
 
 func hints(s *status.Status, request *requestError) []string {
 	var lines []string
+	if s.Code() == codes.Unimplemented {
+		lines = append(lines, "the server is older than this asctl: upgrade all nodes, and run asctl cluster finalize-upgrade")
+	}
 	for _, detail := range s.Details() {
 		switch d := detail.(type) {
 		case *errdetails.BadRequest:
