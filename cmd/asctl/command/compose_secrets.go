@@ -73,6 +73,7 @@ func (p *project) nameSecrets(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	p.cluster.SecretCount = len(stored)
 	named := map[string]apply.Secret{}
 	for _, service := range p.model.Services {
 		for _, s := range service.Secrets {

@@ -33,6 +33,8 @@ type Cluster struct {
 	Images map[string]*pb.ImageFacts
 	// Secrets are by the ids that the translation has given them.
 	Secrets map[string]Secret
+	// SecretCount is how many secrets the namespace has.
+	SecretCount int
 }
 
 // Secret is the secret for one value of a project.

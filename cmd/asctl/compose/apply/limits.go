@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -47,6 +48,22 @@ func (p *planner) checkLimits() {
 	if len(names) > autoscaling.MaxNamespaceNames {
 		p.Refusals = append(p.Refusals, Refusal{Text: fmt.Sprintf("the namespace would have %d service names, and may have "+
 			"%d: remove container_name, hostname and aliases, or split the project", len(names), autoscaling.MaxNamespaceNames)})
+	}
+}
+
+// checkSecretCount counts a changed value twice: the old one stays for a rollback.
+func (p *planner) checkSecretCount() {
+	added := map[string]bool{}
+	for _, s := range p.Secrets {
+		if !s.Exists {
+			added[s.ID] = true
+		}
+	}
+	total := p.SecretCount + len(added)
+	if total > translate.MaxSecrets {
+		text := fmt.Sprintf("the namespace would have %d secrets with the old values, and may have %d: "+
+			"give each service only its own variables, or change fewer at a time (LIMIT_EXCEEDED)", total, translate.MaxSecrets)
+		p.Refusals = append(p.Refusals, Refusal{Text: text})
 	}
 }
 

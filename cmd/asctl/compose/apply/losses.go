@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -15,10 +16,12 @@ type loss struct {
 	flag string
 	// removal is the flag that drops it on purpose.
 	removal string
+	// isPartial reports that the service keeps another of its host names.
+	isPartial bool
 }
 
 // checkLosses refuses a loss that comes from a forgotten flag or file, and warns of the others. Package data has the
-// warnings about volumes.
+// warnings about volumes. A site that stays reachable is never refused: scripts drop a second name in that way.
 func (p *planner) checkLosses(t *Turn) {
 	if t.IsNew() {
 		return
@@ -26,17 +29,22 @@ func (p *planner) checkLosses(t *Turn) {
 	lost := p.lostRoutes(t.had)
 	files := p.forgottenFiles(t.last)
 	refusals := len(p.Refusals)
+	var remedy string
 	for _, l := range slices.Concat(p.hostnameLosses(t, lost), p.volumeLosses(t)) {
+		forgotten := cmp.Or(l.flag, files)
 		switch {
+		case forgotten == "":
+		case l.isPartial:
+			remedy = "; to keep it, repeat " + forgotten
 		case l.flag != "":
 			p.refuse("service %s would lose %s: repeat %s, or put it into the files; to remove it, give %s",
 				t.Name, l.what, l.flag, l.removal)
-		case files != "":
+		default:
 			p.refuse("service %s would lose %s: repeat %s; to remove it, give %s", t.Name, l.what, files, l.removal)
 		}
 	}
 	if len(lost) > 0 && len(p.Refusals) == refusals {
-		p.warn("service %s loses the host name %s", t.Name, hostnamesOf(lost))
+		p.warn("service %s loses the host name %s%s", t.Name, hostnamesOf(lost), remedy)
 	}
 	for _, port := range without(t.ran.GetPorts(), slices.Concat(t.Configuration.Ports, p.image(t.ID).GetPorts())) {
 		p.warn("service %s loses port %d", t.Name, port)
@@ -68,7 +76,8 @@ func (p *planner) hostnameLosses(t *Turn, lost []route) []loss {
 	if len(lost) == 0 || slices.Contains(typed, "") {
 		return nil
 	}
-	l := loss{what: "its host name", removal: "--hostname " + t.Name + "="}
+	kept := common(routesOf(t.had), routesOf(t.Group))
+	l := loss{what: "its host name", removal: "--hostname " + t.Name + "=", isPartial: len(kept) > 0}
 	if len(routesOf(t.Group)) > 0 {
 		l.what += " " + hostnamesOf(lost)
 	}

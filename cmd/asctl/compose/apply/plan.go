@@ -105,6 +105,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 	p.reserve()
 	p.checkSettings()
 	p.checkLimits()
+	p.checkSecretCount()
 	p.checkCapacity()
 	p.checkImages()
 	p.warnOfUnclaimedVolumes()

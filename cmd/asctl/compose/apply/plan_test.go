@@ -140,6 +140,38 @@ func TestALossIsRefusedIfAFlagOrAFileIsMissing(t *testing.T) {
 	}
 }
 
+// Scripts drop a second name by leaving out its flag or its file.
+func TestTheLossOfOneOfSeveralHostNamesGetsAWarning(t *testing.T) {
+	const one = "web: {image: a, expose: [80], x-as: {hostnames: [shop.example.com]}}"
+	const both = "web: {image: a, expose: [80], x-as: {hostnames: [shop.example.com, www.example.com]}}"
+	for flag, first := range map[string]struct {
+		services string
+		request  apply.Request
+	}{
+		"-f www.yaml":                    {both, apply.Request{Files: []string{"www.yaml"}}},
+		"--env-file www.env":             {both, apply.Request{EnvFiles: []string{"www.env"}}},
+		"--hostname web=www.example.com": {one, apply.Request{Flags: translate.Options{Hostnames: []string{"web=www.example.com"}}}},
+	} {
+		w := newWorld(t)
+		w.request = first.request
+		w.run(first.services)
+		w.request = apply.Request{}
+		p := w.plan(one)
+		w.want(p.Refusals, "")
+		w.want(p.Warnings, "loses the host name www.example.com; to keep it, repeat "+flag)
+	}
+}
+
+func TestNewValuesMustFitBesideTheSecretsThatExist(t *testing.T) {
+	const services = "app: {image: a}"
+	w := newWorld(t)
+	w.SecretCount = translate.MaxSecrets - 1
+	w.Secrets = map[string]apply.Secret{"old": {ID: "old-1", Exists: true}, "new": {ID: "new-1"}}
+	w.want(w.plan(services).Refusals, "")
+	w.Secrets["newer"] = apply.Secret{ID: "newer-1"}
+	w.want(w.plan(services).Refusals, "would have 1001 secrets")
+}
+
 func TestANameThatIsSharedAlreadyStaysSo(t *testing.T) {
 	const site = "web: {image: a, x-as: {hostnames: [shop.example.com:80]}}"
 	w := newWorld(t)

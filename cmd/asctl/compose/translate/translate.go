@@ -198,8 +198,8 @@ func (t *translator) order() []string {
 	return order
 }
 
-// maxSecrets is the number of secrets that a namespace can have.
-const maxSecrets = 1000
+// MaxSecrets is the number of secrets that a namespace can have.
+const MaxSecrets = 1000
 
 // noteProject reports what concerns the project as a whole.
 func (t *translator) noteProject() {
@@ -209,9 +209,9 @@ func (t *translator) noteProject() {
 		secrets += len(s.Secrets)
 		networks[fmt.Sprint(sortedKeys(s.compose.Networks))] = true
 	}
-	if secrets > maxSecrets {
+	if secrets > MaxSecrets {
 		t.refuse(t.Origin.Position("services"), "the services need %d secrets, and a namespace has at most %d: "+
-			"give each service an env_file with only its own variables", secrets, maxSecrets)
+			"give each service an env_file with only its own variables", secrets, MaxSecrets)
 	}
 	if len(networks) > 1 {
 		t.warn(t.Origin.Position("networks"), "", "networks do not separate services: each one reaches all others")
