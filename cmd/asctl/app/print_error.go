@@ -76,7 +76,8 @@ func reasonOrCode(s *status.Status) string {
 
 func hints(s *status.Status, request *requestError) []string {
 	var lines []string
-	if s.Code() == codes.Unimplemented {
+	isFromNode := client.Reason(s.Err()) != "" // gRPC gives the 404 of any web server the same code
+	if s.Code() == codes.Unimplemented && isFromNode {
 		lines = append(lines, "the server is older than this asctl: upgrade all nodes, and run asctl cluster finalize-upgrade")
 	}
 	for _, detail := range s.Details() {
