@@ -102,6 +102,11 @@ func warnOfVersion(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
 		rpc.Warn(ctx, "group "+g.ID+": "+warning)
 	}
 	warnOfVolumes(ctx, r, g, v)
+	warnOfWriters(ctx, g, v)
+}
+
+func warnOfWriters(ctx context.Context, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {
+	visible := rpc.CallOf(ctx).Sees(autoscaling.GroupResource(g.Namespace, g.ID))
 	volumes := slices.DeleteFunc(v.WritableVolumes(), g.Shares)
 	if len(volumes) > 0 && !g.Exclusive && visible {
 		rpc.Warn(ctx, fmt.Sprintf("group %s writes volume %s: without `exclusive: true`, a deploy runs two writers, "+

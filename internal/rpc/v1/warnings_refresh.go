@@ -10,7 +10,7 @@ import (
 )
 
 // changeVersion is changeGroup for an operation that starts or reverses a refresh. It warns of the volumes that the
-// group does not get with the version that it goes to.
+// group does not get, or writes without following them, with the version that it goes to.
 func changeVersion[Q any](
 	ctx context.Context, a *api, req rpc.Mutation, op operation[Q, *autoscaling.Group], request Q,
 ) (*pb.Group, error) {
@@ -24,7 +24,9 @@ func changeVersion[Q any](
 	if err == nil && changed != nil && changed.Refresh.Runs() {
 		r := a.node.View().Reader
 		goal := changed.Refresh.Goal()
-		warnOfVolumes(ctx, r, changed, r.ConfigurationVersion(goal.Configuration, goal.Version))
+		v := r.ConfigurationVersion(goal.Configuration, goal.Version)
+		warnOfVolumes(ctx, r, changed, v)
+		warnOfWriters(ctx, changed, v)
 	}
 	return m, err
 }

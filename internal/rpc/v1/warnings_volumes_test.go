@@ -45,6 +45,17 @@ func TestARefreshAndARollbackNameTheVolumeThatTheyLeave(t *testing.T) {
 	expect("POST ~/groups/db:rollback", "{}", "<200>", leavesNew, "!"+leavesOld)
 }
 
+func TestARollbackWarnsOfFurtherWriters(t *testing.T) {
+	c := startDatabase(t)
+	expect := restChecker(t, c.Nodes[0])
+	const twoWriters = "a deploy runs two writers"
+	expect("PATCH ~/configurations/db", `{"providerConfig": {"volumes": []}}`, "<200>")
+	expect("POST ~/groups/db:refresh", `{"all": true}`, "<200>", "!"+twoWriters)
+	c.Drive()
+	expect("PATCH ~/groups/db", `{"exclusive": false, "maxSize": 3}`, "<200>", "!"+twoWriters)
+	expect("POST ~/groups/db:rollback", "{}", "<200>", twoWriters)
+}
+
 func TestAVersionWithVolumesOnTwoHostsIsToldTheMove(t *testing.T) {
 	c := startDatabase(t)
 	expect := restChecker(t, c.Nodes[0])
