@@ -119,7 +119,11 @@ func RecordResumed(tx *fsm.Tx, group autoscaling.UID, machines []ListedMachine, 
 		return
 	}
 	for _, m := range machines {
-		c := *tx.Instance(group, m.Instance)
+		i := LiveInstance(tx, group, m.Instance)
+		if i == nil || !IsStaying(i) { // as after LeaveOldCopies
+			continue
+		}
+		c := *i
 		c.State, c.Warm, c.Served = 0, false, true // the steps in between were taken in the time that is lost
 		c.MachineRunning, c.Addresses, c.Published, c.Check = true, m.Addresses, m.Published, m.Check
 		EnterStateUncounted(tx, &g, &c, autoscaling.InService, note.ResumedSinceSaved())

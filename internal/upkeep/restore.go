@@ -38,6 +38,9 @@ func Restore(saved fsm.View) fsm.Replacement {
 			if !hold.Foreign {
 				fenceRemovedHosts(tx, saved)
 			}
+			if !hold.Foreign && hasOlderVolumeRecords(running, hold.StateTime) {
+				takeVolumeRecords(tx, saved)
+			}
 			tx.Emit(autoscaling.Event{Type: autoscaling.EventStateRestored, Subject: c.Name, Message: hold.Why})
 			return nil
 		}, nil
@@ -128,6 +131,12 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 // keptVolumeRecords reports whether they are those of the cluster that ran, unlike after a take-over or a recovery.
 func keptVolumeRecords(hold *autoscaling.Hold) bool {
 	return !hold.TakeOver && hold.Why.SameCode(note.StateRestored(hold.StateTime))
+}
+
+// hasOlderVolumeRecords reports whether a take-over or a recovery has left the cluster with records from before that time.
+func hasOlderVolumeRecords(running fsm.View, than autoscaling.Time) bool {
+	hold := running.Hold()
+	return hold != nil && !keptVolumeRecords(hold) && hold.StateTime < than
 }
 
 func restoredMeanwhile() error {

@@ -103,13 +103,17 @@ func takeRecords(tx *fsm.Tx, saved fsm.View, keys []*autoscaling.InstanceKey) {
 	for h := range saved.Hosts("") {
 		tx.PutHost(h)
 	}
+	takeVolumeRecords(tx, saved)
+	for m := range saved.AllReleased() {
+		tx.PutReleased(m)
+	}
+}
+
+func takeVolumeRecords(tx *fsm.Tx, saved fsm.View) {
 	for v := range saved.VolumeHomes() {
 		tx.PutVolumeHome(v)
 	}
 	for o := range saved.VolumeOwners() {
 		tx.PutVolumeOwner(o)
-	}
-	for m := range saved.AllReleased() {
-		tx.PutReleased(m)
 	}
 }
