@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -37,6 +38,12 @@ func VolumeWarnings(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 		}
 		warnings = append(warnings, fmt.Sprintf("group %s %s; the data stays on host %s", g.ID, warning, home.Host))
 	}
+	for _, home := range writtenWithoutMount(r, g) {
+		if isNamed, _ := v.Mounts(home.Name); !isNamed {
+			warnings = append(warnings,
+				fmt.Sprintf("group %s no longer mounts volume %s; the data stays on host %s", g.ID, home.Name, home.Host))
+		}
+	}
 	for _, name := range g.FollowedVolumes(v) {
 		state := lifecycle.VolumeState(r, r.VolumeHome(v.Template.Provider, name))
 		isNew := state == volumes.Unrecorded || state == volumes.Reserved
@@ -50,6 +57,33 @@ func VolumeWarnings(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 			"group %s cannot start while %s: cancel its refresh if one runs, and run `%s`", g.ID, where, move))
 	}
 	return warnings
+}
+
+// writtenWithoutMount returns the named volumes that the group writes, or wrote last, and whose records have no Mount
+// of it. The engines record one only for an exclusive group.
+func writtenWithoutMount(r fsm.Reader, changed *autoscaling.Group) (homes []*autoscaling.VolumeHome) {
+	g := r.GroupByID(changed.Namespace, changed.ID)
+	if g == nil || !g.FollowsVolumes() {
+		return nil
+	}
+	hasNotServed := func(i *autoscaling.Instance) bool { return !i.Served }
+	writers := slices.DeleteFunc(slices.Collect(r.Instances(g.UID)), hasNotServed)
+	if last := lifecycle.LastServed(r, g); last != nil {
+		writers = append(writers, last)
+	}
+	for _, i := range writers {
+		for _, name := range r.ConfigurationVersion(i.Configuration, i.Version).WritableVolumes() {
+			home := r.VolumeHome(i.Provider, name)
+			if !lifecycle.VolumeState(r, home).HasData() {
+				continue
+			}
+			hasMount := home.Mount.Namespace == g.Namespace && home.Mount.Group == g.ID && !home.Left
+			if !hasMount && !slices.Contains(homes, home) {
+				homes = append(homes, home)
+			}
+		}
+	}
+	return homes
 }
 
 // splitVolumes returns where two volumes of the version are, if their hosts differ, and the command that joins them.

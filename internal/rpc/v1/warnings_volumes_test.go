@@ -45,6 +45,35 @@ func TestARefreshAndARollbackNameTheVolumeThatTheyLeave(t *testing.T) {
 	expect("POST ~/groups/db:rollback", "{}", "<200>", leavesNew, "!"+leavesOld)
 }
 
+func TestEachChangeOfVersionNamesTheSharedVolumeThatItLeaves(t *testing.T) {
+	c := startDatabase(t)
+	expect := restChecker(t, c.Nodes[0])
+	const leaves = "group web no longer mounts volume uploads; the data stays on host h1"
+	const mounted, unmounted = `{"providerConfig": {"volumes": ["uploads:/data"]}}`, `{"providerConfig": {"volumes": []}}`
+	settle := func() {
+		for range 10 {
+			c.Decide()
+			c.Drive()
+		}
+	}
+	expect("POST ~/configurations?configurationId=web", `{"provider": "sim"}`, "<200>")
+	expect("POST ~/groups?groupId=web", `{"maxSize": 2, "desiredCapacity": 1, "sharedVolumes": ["uploads"], `+
+		`"configuration": {"name": "web"}}`, "<200>")
+	settle()
+	expect("PATCH ~/configurations/web", mounted, "<200>", "!no longer")
+	expect("POST ~/groups/web:refresh", "{}", "<200>", "!no longer")
+	settle()
+	c.Do(func(tx *fsm.Tx) error { // the engines record no mount for a group that is not exclusive
+		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "uploads", Host: "h1", Namespace: "default"})
+		return nil
+	})
+	expect("POST ~/groups/web:rollback", `{"validateOnly": true}`, "<200>", leaves)
+	expect("PATCH ~/configurations/web?validateOnly=true", unmounted, "<200>", leaves)
+	expect("PATCH ~/configurations/web?validateOnly=true", `{"providerConfig": {"volumes": ["new:/data"]}}`, leaves)
+	expect("PATCH ~/configurations/web?validateOnly=true", `{"env": {"A": "1"}}`, "<200>", "!no longer")
+	expect("POST ~/groups/web:rollback", "{}", "<200>", leaves)
+}
+
 func TestARollbackWarnsOfFurtherWriters(t *testing.T) {
 	c := startDatabase(t)
 	expect := restChecker(t, c.Nodes[0])
