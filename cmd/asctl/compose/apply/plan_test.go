@@ -13,16 +13,16 @@ import (
 )
 
 type world struct {
-	testing.TB
+	*testing.T
 	apply.Cluster
 	request apply.Request
 }
 
-func newWorld(t testing.TB) *world {
+func newWorld(t *testing.T) *world {
 	host := &pb.Host{
 		Name: "hosts/containers/h1", Provider: "containers", Schedulable: true, Allocatable: &pb.Host_Resources{CpuMillis: 2000},
 	}
-	return &world{TB: t, Cluster: apply.Cluster{
+	return &world{T: t, Cluster: apply.Cluster{
 		HasLevel5: true, Namespace: &pb.Namespace{}, Hosts: []*pb.Host{host},
 		Groups: map[string]*pb.Group{}, Configurations: map[string]*pb.Configuration{},
 		Images: map[string]*pb.ImageFacts{"app": {}, "web": {}, "db": {Ports: []int32{5432}}},
