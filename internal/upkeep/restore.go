@@ -133,7 +133,7 @@ func keptVolumeRecords(hold *autoscaling.Hold) bool {
 	return !hold.TakeOver && hold.Why.SameCode(note.StateRestored(hold.StateTime))
 }
 
-// hasOlderVolumeRecords reports whether a take-over or a recovery has left the cluster with records from before that time.
+// hasOlderVolumeRecords reports whether a take-over or a recovery has left records from before that time.
 func hasOlderVolumeRecords(running fsm.View, than autoscaling.Time) bool {
 	hold := running.Hold()
 	return hold != nil && !keptVolumeRecords(hold) && hold.StateTime < than
