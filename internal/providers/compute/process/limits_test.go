@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/process/cgroup"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -26,9 +27,7 @@ func newLimitingNode(t *testing.T, directory string) *Provider {
 		killAll(t, directory)
 		names, _ := p.groups.Names()
 		for _, name := range names {
-			if err := p.groups.Group(name).Remove(); err != nil {
-				t.Error(err)
-			}
+			removeWhenEmpty(t, p.groups.Group(name))
 		}
 		if err := p.groups.Group("").Remove(); err != nil {
 			t.Error(err)
@@ -36,6 +35,18 @@ func newLimitingNode(t *testing.T, directory string) *Provider {
 		_ = p.Close()
 	})
 	return p
+}
+
+// removeWhenEmpty waits for killed processes. A throttled one is still in its cgroup when killAll no longer sees it.
+func removeWhenEmpty(t *testing.T, g *cgroup.Group) {
+	deadline := time.Now().Add(10 * time.Second)
+	for err := g.Remove(); err != nil; err = g.Remove() {
+		if time.Now().After(deadline) {
+			t.Error(err)
+			return
+		}
+		<-time.After(10 * time.Millisecond)
+	}
 }
 
 func TestListingsSayThatNothingIsLimited(t *testing.T) {
