@@ -23,6 +23,7 @@ is_installed() {
 	php-fpm) ls /usr/sbin/php-fpm[0-9]* ;;
 	postgres) ls /usr/lib/postgresql/*/bin/postgres ;;
 	python3-*) [ -d "/usr/lib/python3/dist-packages/${1#python3-}" ] ;;
+	rclone | restic) [ -x "/opt/$1/bin/$1" ] && command -v "$1" ;;
 	tomcat) [ -d /usr/share/tomcat10/etc ] ;;
 	*) command -v "$1" ;;
 	esac >/dev/null 2>&1
@@ -39,6 +40,8 @@ other_source() {
 	guest-kernel) echo "Debian's cloud kernel, only unpacked, into $guest_kernel" ;;
 	node-programs) echo "npm packages into test/programs/node/node_modules" ;;
 	pebble) echo "pebble $pebble_release from its Go module, into /usr/local/bin" ;;
+	# In Debian 12, rclone cannot serve S3, and restic cannot read from a command.
+	rclone | restic) echo "$1 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	esac
 }
 
@@ -109,6 +112,12 @@ install_modules() {
 	cp "$1/package-lock.json" "$1/node_modules/.installed"
 }
 
+# usage: install_conda PROGRAM PACKAGE
+install_conda() {
+	micromamba create -y -q -p "/opt/$1" -c conda-forge "$2"
+	ln -sf "/opt/$1/bin/$1" /usr/local/bin
+}
+
 install_other() {
 	case $1 in
 	aws-clients)
@@ -136,6 +145,8 @@ install_other() {
 		;;
 	node-programs) install_modules test/programs/node ;;
 	pebble) GOBIN=/usr/local/bin go install github.com/letsencrypt/pebble/v2/cmd/pebble@$pebble_release ;;
+	rclone) install_conda rclone 'rclone>=1.68' ;;
+	restic) install_conda restic restic=0.18.1 ;;
 	esac
 }
 

@@ -38,17 +38,8 @@ func RelayArchive() ([]byte, error) {
 	if err := files.addProgram(os.Getenv("AS_HAPROXY_ROOT"), "/usr/sbin/haproxy"); err != nil {
 		return nil, err
 	}
-	if err := files.copy("/bin/busybox", "bin/busybox"); err != nil {
+	if err := files.addBusyBox(); err != nil {
 		return nil, err
-	}
-	applets, err := exec.Command("/bin/busybox", "--list").Output()
-	if err != nil {
-		return nil, fmt.Errorf("list the applets of busybox-static: %w", err)
-	}
-	for applet := range strings.FieldsSeq(string(applets)) {
-		if applet != "busybox" {
-			files.add(tar.Header{Typeflag: tar.TypeSymlink, Name: "bin/" + applet, Linkname: "busybox"}, "")
-		}
 	}
 	files.add(tar.Header{Name: "usr/local/bin/docker-entrypoint.sh"}, relayEntryPoint)
 	files.add(tar.Header{Name: "etc/passwd", Mode: 0o644}, "root:x:0:0::/:/bin/sh\nhaproxy:x:99:99::/var/lib/haproxy:\n")
@@ -57,4 +48,20 @@ func RelayArchive() ([]byte, error) {
 	files.add(tar.Header{Typeflag: tar.TypeDir, Name: "var/lib/haproxy/", Uid: 99, Gid: 99}, "")
 	files.add(tar.Header{Typeflag: tar.TypeDir, Name: "tmp/", Mode: 0o1777}, "")
 	return files.archive(), nil
+}
+
+func (f fileSystem) addBusyBox() error {
+	if err := f.copy("/bin/busybox", "bin/busybox"); err != nil {
+		return err
+	}
+	applets, err := exec.Command("/bin/busybox", "--list").Output()
+	if err != nil {
+		return fmt.Errorf("list the applets of busybox-static: %w", err)
+	}
+	for applet := range strings.FieldsSeq(string(applets)) {
+		if applet != "busybox" {
+			f.add(tar.Header{Typeflag: tar.TypeSymlink, Name: "bin/" + applet, Linkname: "busybox"}, "")
+		}
+	}
+	return nil
 }
