@@ -83,7 +83,9 @@ type Config struct {
 	// Insecure allows listening beyond loopback without TLS.
 	Insecure bool
 
-	Backup backup.Settings
+	Backup     backup.Settings
+	Repository Repository
+
 	Audit  audit.Settings
 	Limits rpc.Limits
 	// OTLPEndpoint is the URL of the collector that gets traces; empty: there are none.
@@ -110,6 +112,7 @@ func DefaultConfig() Config {
 		MaxConnections: 4096,
 		DiskTimeout:    3 * time.Second,
 		Backup:         backup.Settings{Interval: time.Hour, Keep: 48},
+		Repository:     Repository{Image: defaultResticImage},
 		Audit:          audit.Settings{MaxSizeMiB: 100, Keep: 10},
 		TLS:            TLS{ClientCertificates: "off"},
 	}
@@ -198,6 +201,9 @@ func (c *Config) Validate() error {
 	}
 	if c.Backup.Keep < 1 {
 		wrong("backup-keep: must be at least 1, not %d", c.Backup.Keep)
+	}
+	if err := c.checkRepository(); err != nil {
+		errs = append(errs, err)
 	}
 	errs = append(errs, c.checkAudit()...)
 	if err := c.checkTraces(); err != nil {

@@ -31,6 +31,7 @@ type Config struct {
 	unread              error      // what the file has beyond its first document
 	// Load parses these into Server.
 	httpHosts, webhookAllow, initialCluster, join, clusterSecret, masterKey string
+	backupCredentials, backupPassword                                       string
 }
 
 // Register defines the flags, which set the fields of c.
@@ -62,6 +63,14 @@ func (c *Config) Register(flags *pflag.FlagSet) {
 		"write backups of the state to `directory`")
 	flags.DurationVar(&s.Backup.Interval, "backup-interval", s.Backup.Interval, "write a backup every `duration`, at least 1m")
 	flags.IntVar(&s.Backup.Keep, "backup-keep", s.Backup.Keep, "keep this `number` of backups, the newest ones")
+	flags.StringVar(&s.Repository.Location, "backup-repository", "",
+		"save volumes and the state in the restic repository at `location`, such as s3:https://s3.example.com/bucket")
+	flags.StringVar(&c.backupCredentials, "backup-credentials", "",
+		"read restic's variables for backup-repository from `source`, file:PATH or env:NAME, as lines of NAME=VALUE")
+	flags.StringVar(&c.backupPassword, "backup-password", "",
+		"read the password that encrypts backup-repository from `source`, file:PATH or env:NAME")
+	flags.StringVar(&s.Repository.Image, "backup-restic-image", s.Repository.Image,
+		"run restic on the hosts from this `image`, which also needs a shell")
 	flags.StringVar(&s.Audit.File, "audit-file", "", "record changes and denied calls in `file`, one a line")
 	flags.BoolVar(&s.Audit.Required, "audit-required", false, "refuse changes that cannot be recorded in audit-file")
 	flags.IntVar(&s.Audit.MaxSizeMiB, "audit-max-size-mib", s.Audit.MaxSizeMiB, "begin another audit-file after this `number` of MiB")
@@ -136,6 +145,12 @@ func (c *Config) Load(flags *pflag.FlagSet) error {
 	if c.Server.MasterKey, err = secret.Parse(c.masterKey); err != nil {
 		return fmt.Errorf("master-key: %w", err)
 	}
+	if c.Server.Repository.Credentials, err = secret.Parse(c.backupCredentials); err != nil {
+		return fmt.Errorf("backup-credentials: %w", err)
+	}
+	if c.Server.Repository.Password, err = secret.Parse(c.backupPassword); err != nil {
+		return fmt.Errorf("backup-password: %w", err)
+	}
 	if c.Server.Dev {
 		if err := c.Server.PrepareDev(); err != nil {
 			return err
@@ -174,6 +189,8 @@ func (c *Config) Mistakes() []error {
 // otherwise be ignored without a word.
 func (c *Config) UnknownVariables(flags *pflag.FlagSet) []string {
 	known := map[string]bool{Variable("config"): true, c.Server.ClusterSecret.Env: true, c.Server.MasterKey.Env: true}
+	known[c.Server.Repository.Credentials.Env] = true
+	known[c.Server.Repository.Password.Env] = true
 	flags.VisitAll(func(f *pflag.Flag) { known[Variable(f.Name)] = true })
 	var unknown []string
 	for _, entry := range os.Environ() {

@@ -81,6 +81,9 @@ func (c *Config) readIssuers(auth *yaml.Node, directory string) error {
 // sections are the keys whose values are mappings.
 var sections = []string{"audit", "auth", "backup", "limits", "tls"}
 
+// secretSources are the keys whose values say where a secret is.
+var secretSources = []string{"backup-credentials", "backup-password", "cluster-secret", "master-key"}
+
 // setSection sets the flags of a mapping: interval in backup is the key backup-interval.
 func setSection(flags *pflag.FlagSet, section string, node *yaml.Node, directory string) error {
 	if node.Kind != yaml.MappingNode {
@@ -103,7 +106,7 @@ func setFlag(flags *pflag.FlagSet, key string, node *yaml.Node, directory string
 		return unknownKey(flags, key)
 	}
 	var value string
-	if key == "cluster-secret" || key == "master-key" {
+	if slices.Contains(secretSources, key) {
 		secret, err := readSecretSource(node, directory)
 		if err != nil {
 			return err

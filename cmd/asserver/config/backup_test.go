@@ -1,0 +1,36 @@
+package config
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestTheRepositoryIsCheckedWithItsFiles(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{"password": "planted\r\n", "keys": "A=planted\nB=c\n", "empty": "\n"} {
+		os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)
+	}
+	const bucket = "repository: 's3:s3.example.com/b', "
+	const least = bucket + "password: {file: DIR/password}, "
+	for keys, want := range map[string]string{
+		least:                                   "<nil>",
+		least + "credentials: {file: DIR/keys}": "<nil>",
+		least + "credentials: {file: DIR/password}": "password: line 1: must be NAME=VALUE",
+		least + "credentials: {file: DIR/absent}":   "backup-credentials: open ",
+		least + "restic-image: ''":                  "must name an image, such as restic/restic:",
+		bucket:                                      "backup-password: required",
+		bucket + "password: planted":                "backup.password: must be {file: PATH}",
+		bucket + "password: {file: DIR/empty}":      "must have the password",
+		bucket + "password: {file: DIR/keys}":       "as one line",
+		"password: {file: DIR/password}":            "backup-repository: required",
+		"repository: /srv/backups":                  "backup-repository: a directory is not supported",
+	} {
+		_, err := load(t, node+"backup: {"+strings.ReplaceAll(keys, "DIR", dir)+"}\n")
+		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "planted") {
+			t.Errorf("%s: %v, want %q", keys, err, want)
+		}
+	}
+}
