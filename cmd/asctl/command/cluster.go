@@ -57,6 +57,7 @@ The command is refused while the wall clocks of a majority of the nodes differ b
 			show: showTime,
 		},
 		confirmRestoreVerb(),
+		testBackupsVerb(),
 		clusterUpVerb(),
 		clusterReplaceHostVerb(),
 		clusterDownVerb(),

@@ -27,7 +27,7 @@ func clusterReplaceHostVerb() verb {
 role, zone and labels, and the asserver that the other nodes run. It may have the old address or name.
 
 To replace a node, asctl also logs in to the other nodes: as the user of the new machine, unless --node says otherwise.
-An exclusive group whose volume was on OLD stays down unless --release-volumes is given.
+A group whose volume was on OLD stays down until "asctl volume restore", or without a backup until --release-volumes.
 
 It checks all hosts before it changes one; --dry-run prints the steps. Running it again finishes what was interrupted.`,
 		examples: []string{"cluster replace-host n3 root@10.0.0.15"},
@@ -36,7 +36,7 @@ It checks all hosts before it changes one; --dry-run prints the steps. Running i
 			flags := c.command.Flags()
 			flags.StringVar(&o.Name, "name", "main", "`name` of the cluster, and of its context")
 			flags.BoolVar(&o.ReleaseVolumes, "release-volumes", false,
-				"let exclusive groups start without the data of their volumes on OLD")
+				"let exclusive groups start without the data of their volumes on OLD, unless these have a backup")
 			flags.StringSliceVar(&o.Targets, "node", nil, "log in to one of the other nodes as `USER@HOST`; may be repeated")
 			flags.StringVar(&o.Asserver, "asserver", "", "give all nodes this `file` (default: the one that they run)")
 			flags.BoolVar(&o.AllowPublicAddress, "allow-public-address", false, publicAddressUsage)

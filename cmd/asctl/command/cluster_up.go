@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 
 	"github.com/asctl/as/cmd/asctl/app"
@@ -17,7 +18,7 @@ import (
 
 func clusterUpVerb() verb {
 	var o setup.Options
-	var caFile string
+	var caFile, credentialsFile string
 	var proxyProtocol bool
 	return verb{
 		name: "up", short: "Create, upgrade or repair a cluster over SSH",
@@ -28,7 +29,10 @@ Running it again finishes what was interrupted, renews certificates, and applies
 ~/.config/as/clusters/NAME/asserver.yaml, one node at a time. It removes no node and no host.
 
 The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. To turn the last three off, give
---virtual-ip none, --behind none or --proxy-protocol=false.`,
+--virtual-ip none, --behind none or --proxy-protocol=false.
+
+With --backup-to, the cluster saves all volumes and its state in a restic repository, and each run tests that. The cluster's
+directory keeps the location, the credentials and the repository's password. --backup-to none turns backups off.`,
 		examples: []string{"cluster up root@10.0.0.11 root@10.0.0.12 root@10.0.0.13 --acme-email $EMAIL"},
 		args:     []argument{targetsTo(&o.Targets, true)},
 		setup: func(c *call) {
@@ -42,6 +46,10 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 			flags.StringSliceVar(&o.Door.Behind, "behind", nil,
 				"trust the balancer or CDN in these `networks`, and restart nodes slowly enough for its checks")
 			flags.BoolVar(&proxyProtocol, "proxy-protocol", false, "expect the PROXY protocol from the networks of --behind")
+			flags.StringVar(&o.Backups.Location, "backup-to", "",
+				"save volumes and the state at this `location` of restic, such as s3:https://s3.example.com/bucket")
+			flags.StringVar(&credentialsFile, "backup-credentials", "",
+				"read restic's variables for --backup-to from `file`, as lines such as AWS_ACCESS_KEY_ID=VALUE")
 			flags.StringVar(&o.Asserver, "asserver", "",
 				"upload this `file`, or the one for each host from an unpacked archive (default: beside asctl, on the PATH or in Go's bin)")
 			flags.BoolVar(&o.AllowPublicAddress, "allow-public-address", false, publicAddressUsage)
@@ -56,6 +64,10 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 				return errors.New("--virtual-ip must not be empty; to remove the address, give --virtual-ip none")
 			case c.command.Flags().Changed("behind") && len(o.Door.Behind) == 0:
 				return errors.New("--behind must not be empty; to trust no proxy, give --behind none")
+			case c.command.Flags().Changed("backup-to") && o.Backups.Location == "":
+				return errors.New("--backup-to must not be empty; to turn backups off, give --backup-to none")
+			case c.command.Flags().Changed("backup-credentials") && credentialsFile == "":
+				return errors.New("--backup-credentials must name a file")
 			}
 			return cmp.Or(checkName(o.Name), plainOnly(c))
 		},
@@ -66,6 +78,12 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 					return err
 				}
 				o.ACME.CA = string(content)
+			}
+			if credentialsFile != "" {
+				o.Backups.Credentials, err = readCredentials(c, credentialsFile)
+				if err != nil {
+					return err
+				}
 			}
 			if c.command.Flags().Changed("proxy-protocol") {
 				o.Door.ProxyProtocol = &proxyProtocol
@@ -80,6 +98,15 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 			return c.withinTimeout(ctx, func(ctx context.Context) error { return setup.Up(ctx, o) })
 		},
 	}
+}
+
+// readCredentials does not repeat a name that looks like the credentials themselves.
+func readCredentials(c *call, name string) ([]byte, error) {
+	content, err := c.ReadFile(name)
+	if err != nil && strings.Contains(name, "=") {
+		return nil, app.Usagef("--backup-credentials must name a readable file, which has the lines of NAME=VALUE")
+	}
+	return content, err
 }
 
 const publicAddressUsage = "publish the ports of containers although the address is public; they bypass firewalls such as ufw"

@@ -70,12 +70,14 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 	if names := slices.DeleteFunc(u.namesOf(n), func(name string) bool { return net.ParseIP(name) != nil }); len(names) > 0 {
 		settings["http-hosts"] = strings.Join(names, ",")
 	}
+	repositoryFiles := u.repository.addKeys(settings)
 	merge(settings, own)
 	text, err := yaml.Marshal(settings)
 	if err != nil {
 		return nodeConfig{}, err
 	}
 	fingerprint := checksum(fmt.Appendf(nil, "%s %q %q %q", n.binary.checksum, deploy.Unit, text, files))
+	maps.Copy(files, repositoryFiles) // a node reads them at each use, so they take no restart
 	files[settingsFile] = fmt.Appendf(nil, "%s%s%s\n", configHead, text, u.membership(n))
 	files[writtenFile] = files[settingsFile]
 	return nodeConfig{files: files, fingerprint: fingerprint, listeners: listeners(settings), web: readWebPool(text)}, nil

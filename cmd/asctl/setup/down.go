@@ -289,6 +289,9 @@ func (d *down) summarizeRemoval() {
 	case d.ends:
 		d.Print("\nDocker, its images and your volumes stay on the hosts. Take their addresses out of DNS.")
 		d.Print("Keep %s as long as you may need a snapshot: it has the master-key.", d.dir)
+		if password, _ := d.dir.read(passwordFile); password != nil {
+			d.Print("The backups in the repository stay, too. Only %s opens them.", d.dir.path(passwordFile))
+		}
 	case slices.ContainsFunc(d.leavers, (*leaver).isMember):
 		d.Print("\nRun \"asctl cluster up\" with the remaining nodes, so that their files no longer name those that have left.")
 	}

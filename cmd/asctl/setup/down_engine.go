@@ -75,8 +75,10 @@ func divideEngine(found facts, isOurs func(cluster string) bool) engineContent {
 		isReleased := func(v []string) bool { return v[1] == "released" && strings.HasPrefix(v[0], "as-"+instance+"-") }
 		isInstance := instance != "" && name == "as-"+instance
 		isRelay := instance == "" && owner != "" && relayName.MatchString(name)
+		// These run restic or load a dump. A node that is killed may leave one behind.
+		isCopier := strings.HasPrefix(name, "as-reader-copy-") && owner != "" && isOurs(owner)
 		switch {
-		case strings.HasPrefix(name, "as-reader-") && state == "created":
+		case isCopier, strings.HasPrefix(name, "as-reader-") && state == "created":
 			c.containers = append(c.containers, name)
 		case !isInstance && !isRelay:
 		case isInstance && slices.ContainsFunc(volumes, isReleased):

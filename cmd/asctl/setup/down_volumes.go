@@ -43,11 +43,14 @@ func (r mountRecord) describe() string {
 }
 
 func (v heldVolume) moveCommand() string {
-	command := "asctl volume move " + v.name + " --host HOST"
+	return "asctl volume move " + v.name + " --host HOST" + v.namespaceFlag()
+}
+
+func (v heldVolume) namespaceFlag() string {
 	if namespace, _, ok := strings.Cut(shortGroup(v.group), "/"); ok {
-		command += " -n " + namespace
+		return " -n " + namespace
 	}
-	return command
+	return ""
 }
 
 // checkLeavesNoData returns an error if a group needs a volume of a host that leaves a running cluster.

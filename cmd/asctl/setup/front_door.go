@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// None is the value that turns a flag of the front door off.
+// None is the value that turns a remembered flag off.
 const None = "none"
 
 // FrontDoor is how visitors reach the nodes. A zero field was never given.
@@ -176,8 +176,11 @@ func (u *up) addDoorKeys(web mapping, n *node) {
 	}
 }
 
-// checkLevel refuses an asserver that would take each PROXY header for a broken request.
+// checkLevel refuses an asserver that knows no repository, or would take each PROXY header for a broken request.
 func (u *up) checkLevel(n *node) error {
+	if u.repository.location != "" && n.level < backupLevel {
+		return errors.New("this asserver is too old for backups: give a newer one with --asserver, or add --backup-to none")
+	}
 	if u.Door.hasProxyProtocol() && n.level < doorLevel {
 		return errors.New("this asserver is too old for the PROXY protocol: give a newer one with --asserver, " +
 			"or turn the protocol off in your balancer and add --proxy-protocol=false")

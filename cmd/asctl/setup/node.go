@@ -45,6 +45,8 @@ type node struct {
 	needs  needs
 	// dropsKey reports that it has a master key which the cluster's directory lacks.
 	dropsKey bool
+	// dropsPassword reports the same of the password of the backups.
+	dropsPassword bool
 	// host adds it as a Docker host.
 	host *pb.CreateHostRequest
 

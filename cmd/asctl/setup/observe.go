@@ -29,7 +29,7 @@ func (u *up) observe(ctx context.Context) error {
 	if u.amend != nil {
 		u.amend()
 	}
-	if err := cmp.Or(u.checkLine(), u.identify(), u.checkCount()); err != nil {
+	if err := cmp.Or(u.checkLine(), u.identify(), u.checkCount(), u.checkBackupLevel()); err != nil {
 		return err
 	}
 	if err := u.check(checkHost, u.checkBeforeNetwork); err != nil {
@@ -211,7 +211,7 @@ func (u *up) compareNode(n *node) error {
 	if n.dropsKey = dropped > 0; n.dropsKey && kept == 0 {
 		return fmt.Errorf("%s has none of the node's master keys: add the lines of /etc/as/master-key to it", u.dir.path(masterKeyFile))
 	}
-	return cmp.Or(u.checkRecord(n), n.checkPorts(config.listeners))
+	return cmp.Or(u.checkRecord(n), u.compareRepository(n), n.checkPorts(config.listeners))
 }
 
 // compareHost finds what a node needs to be a Docker host. It may be one already, under another name.

@@ -64,6 +64,7 @@ type situation struct {
 	exists bool
 	// What the cluster's directory and the contexts need.
 	needsAuthority, needsAdmin, needsACME, needsDoor, needsContext bool
+	needsPassword, needsBackups                                    bool
 }
 
 // step is an action on a node, or on the whole cluster if node is nil.
@@ -104,6 +105,7 @@ func (p *plan) inTurn(what action, nodes []*node, needed func(needs) bool) {
 func (s situation) plan() (preparation, changes plan) {
 	preparation.once(createAuthority, s.needsAuthority)
 	preparation.once(issueAdmin, s.needsAdmin)
+	preparation.once(createPassword, s.needsPassword)
 	preparation.together(issueNode, s.nodes, func(n needs) bool { return n.certificate })
 	preparation.together(upload, s.nodes, func(n needs) bool { return n.binary })
 	preparation.together(validate, s.nodes, needs.installs)
@@ -112,6 +114,7 @@ func (s situation) plan() (preparation, changes plan) {
 
 	changes.once(saveACME, s.needsACME)
 	changes.once(saveDoor, s.needsDoor)
+	changes.once(saveBackups, s.needsBackups)
 	for _, what := range []action{installDocker, startDocker, enableLiveRestore} {
 		changes.together(what, s.nodes, func(n needs) bool { return slices.Contains(n.engine, what) })
 	}

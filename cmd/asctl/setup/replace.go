@@ -296,12 +296,16 @@ func (r *replacement) confirmReplacement(ctx context.Context, further string) er
 	for _, v := range lost {
 		r.Print("%s: %s was on this host", r.old.id, v)
 	}
+	restorable, err := r.restorable(ctx, lost)
+	if err != nil {
+		return err
+	}
 	var questions []string
 	if r.fencesHost() || r.removesMember() {
 		questions = append(questions, fmt.Sprintf("Is the old machine of %s switched off, and is %s to replace it?",
 			r.old.id, r.new.label))
 	}
-	if r.given.ReleaseVolumes && len(lost) > 0 {
+	if r.given.ReleaseVolumes && len(releasable(lost, restorable)) > 0 {
 		questions = append(questions, "Are the groups of these volumes to start without their data?")
 	}
 	if further != "" {
@@ -357,14 +361,19 @@ func (r *replacement) lostVolumes(ctx context.Context) ([]heldVolume, error) {
 	return slices.DeleteFunc(held, isPresent), err
 }
 
-// finishVolumes releases the lost volumes, or says how to.
+// finishVolumes says how to restore the lost volumes. It releases those without a backup, or says how to.
 func (r *replacement) finishVolumes(ctx context.Context) error {
 	lost, err := r.lostVolumes(ctx)
 	if err != nil {
 		return errors.Join(err, errRunAgain)
 	}
+	restorable, err := r.restorable(ctx, lost)
+	if err != nil {
+		return errors.Join(err, errRunAgain)
+	}
+	r.adviseRestore(restorable)
 	released := map[string]bool{} // one request releases all volumes of a group
-	for _, v := range lost {
+	for _, v := range releasable(lost, restorable) {
 		if !r.given.ReleaseVolumes {
 			r.Print("warning: group %s stays down, because its volume %s was on %s. To start it without that data, "+
 				"run this again with --release-volumes", shortGroup(v.group), v.name, r.old.id)

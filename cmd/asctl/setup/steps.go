@@ -52,6 +52,10 @@ func (u *up) do(ctx context.Context, s step) (err error) {
 		return u.dir.writeYAML(acmeFile, u.ACME)
 	case saveDoor:
 		return u.dir.writeYAML(clusterFile, record{u.hostLostAfter, u.Door})
+	case createPassword:
+		return u.createPassword()
+	case saveBackups:
+		return u.saveRepository()
 	case issueNode:
 		n.issued, err = u.dir.issueNode(n.id, u.namesOf(n))
 	case upload:

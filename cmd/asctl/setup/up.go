@@ -25,6 +25,8 @@ type Options struct {
 	ACME ACME
 	// Door has the flags that are given, too.
 	Door FrontDoor
+	// Backups has the flags that are given, too.
+	Backups Backups
 	// Asserver is the file to upload, or a directory that has it. Empty: the default.
 	Asserver           string
 	AllowPublicAddress bool
@@ -56,6 +58,7 @@ type up struct {
 	givenDoor FrontDoor
 	// hostLostAfter is empty for a cluster that leaves it to asserver.
 	hostLostAfter string
+	repository    repository
 
 	// What the cluster said at the start. status is nil if no member has responded, and the others need a leader.
 	status *pb.ClusterStatus
@@ -110,11 +113,12 @@ func (u *up) run(ctx context.Context) error {
 	if len(preparation)+len(changes) == 0 {
 		u.Print("nothing to change")
 	}
+	testErr := u.testRepository(ctx)
 	if u.DryRun {
 		return nil
 	}
 	u.summarize(ctx)
-	return u.dir.remove(downFile) // the cluster runs, whatever an earlier "down" has begun
+	return errors.Join(testErr, u.dir.remove(downFile)) // the cluster runs, whatever an earlier "down" has begun
 }
 
 // readLocal reads the cluster's directory and the binary.
@@ -132,12 +136,18 @@ func (u *up) readLocal() error {
 	u.needsAuthority, u.needsACME = u.authority == nil, u.ACME != saved
 	u.needsAdmin = u.needsAuthority || u.dir.adminIsDue()
 	u.binaries, err = newBinaries(u.Asserver, u.Terminal)
-	return cmp.Or(u.ACME.check(), u.readRecord(), u.checkContext(), err)
+	return cmp.Or(u.ACME.check(), u.readRecord(), u.readRepository(), u.checkContext(), err)
 }
 
 func (u *up) confirm(ctx context.Context) error {
 	if slices.ContainsFunc(u.nodes, func(n *node) bool { return n.dropsKey }) {
 		question := u.dir.path(masterKeyFile) + " lacks a key that the nodes have. Remove it there, and lose what it still seals?"
+		if err := u.Confirm(ctx, question); err != nil {
+			return err
+		}
+	}
+	if slices.ContainsFunc(u.nodes, func(n *node) bool { return n.dropsPassword }) {
+		question := u.dir.path(passwordFile) + " differs from that of the nodes. Remove theirs, and lose what only it opens?"
 		if err := u.Confirm(ctx, question); err != nil {
 			return err
 		}

@@ -27,6 +27,7 @@ var stories = map[string]func(*world){
 		w.installAnew(2, "second").facts["hostname"] = "debian"
 		w.release("level 4")
 	},
+	"backups":         func(w *world) { w.line(1); w.giveBackupFlags() },
 	"virtual address": func(w *world) { w.line(1); w.upWithVirtualIP(); w.line(3) },
 	"renewal":         func(w *world) { w.mustUp(); time.Sleep(250 * 24 * time.Hour) },
 }

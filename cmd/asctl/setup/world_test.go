@@ -41,6 +41,10 @@ type world struct {
 	members map[string]string    // Raft addresses by id
 	records map[string]*pb.Host
 	leader  string
+	level   int32
+	// repositories has the password of each, by location.
+	repositories map[string]string
+	backups      []*pb.Backup
 	// effects are the changes to hosts and cluster, in order.
 	effects, output, questions []string
 	// left is the number of printed lines and effects after which all connections are lost. Negative: no limit.
@@ -65,6 +69,8 @@ type fakeHost struct {
 func newWorld(t *testing.T, hosts int) *world {
 	w := &world{t: t, home: t.TempDir(), hosts: map[string]*fakeHost{}, members: map[string]string{}, records: map[string]*pb.Host{}, left: -1}
 	w.options = Options{Name: "main", Asserver: filepath.Join(w.home, "asserver")}
+	w.repositories = map[string]string{}
+	w.level = 3
 	w.release("level 3")
 	w.line(hosts)
 	return w
@@ -299,7 +305,7 @@ func (h *fakeHost) inspect() facts {
 }
 
 func (w *world) status() *pb.ClusterStatus {
-	s := &pb.ClusterStatus{StateLevel: 3, MayLose: -int32(len(w.members)/2 + 1)}
+	s := &pb.ClusterStatus{StateLevel: w.level, MayLose: -int32(len(w.members)/2 + 1)}
 	for _, id := range slices.Sorted(maps.Keys(w.members)) {
 		n := &pb.ClusterStatus_Node{Id: id, RaftAddress: w.members[id], Voter: true}
 		if w.at(n.RaftAddress).healthy() {
@@ -331,6 +337,10 @@ func (w *world) Invoke(_ context.Context, _ string, request, reply any, _ ...grp
 	switch r := request.(type) {
 	case *pb.GetClusterStatusRequest:
 		respond(w.status())
+	case *pb.TestBackupRepositoryRequest:
+		return w.testRepository(r.Create, reply.(*pb.TestBackupRepositoryResponse))
+	case *pb.GetBackupStatusRequest:
+		respond(&pb.BackupStatus{Newest: w.backups})
 	case *pb.AddNodeRequest:
 		if strings.Contains(w.host(1).files[settingsFile], "initial-cluster") {
 			w.t.Error("a node is added while h1 can bootstrap alone")

@@ -15,6 +15,9 @@ if [ -n "$uploaded" ]; then
 	sync $new_binary
 	mv $new_binary /usr/bin/asserver
 fi
+for secret in backup-credentials backup-password; do
+	if [ ! -e $secret ] && grep -qs "^$secret:" /etc/as/written.yaml; then rm -f /etc/as/$secret; fi
+done
 rm -f /etc/as/written.yaml
 mv -- * /etc/as/
 cd /

@@ -1,0 +1,43 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+func testBackupsVerb() verb {
+	return verb{
+		name: "test-backups", short: "Check that a host can read and write the backup repository",
+		long: `The test takes at most 30 s. Only --create and the first "cluster up" with a location create a repository, so that
+a wrong bucket never looks like one without backups.`,
+		examples: []string{"cluster test-backups", "cluster test-backups --create"},
+		method:   "TestBackupRepository",
+		flags:    []resource.Field{{Flag: "create", Path: "create", Usage: "create the repository if it does not exist"}},
+		check: func(c *call) error {
+			if c.Flags.DryRun && c.request.(*pb.TestBackupRepositoryRequest).Create {
+				return errors.New("--create has no dry run; without it, the test changes nothing")
+			}
+			return nil
+		},
+		show: showRepositoryTest,
+	}
+}
+
+func showRepositoryTest(_ context.Context, c *call, m proto.Message) error {
+	if c.AsDocument() {
+		return c.Printer().One(m, nil)
+	}
+	result := m.(*pb.TestBackupRepositoryResponse)
+	text := fmt.Sprintf("the repository works; backups in it: %d", result.Backups)
+	if result.Created {
+		text = "the repository is created, and works"
+	}
+	_, err := fmt.Fprintln(c.Out, text)
+	return err
+}
