@@ -21,6 +21,8 @@ func (p *planner) publicServices() (ids []string) {
 
 // addDefaults sets the fields that an older cluster would refuse, unless x-as decides about them.
 func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
+	staysExclusive := d.Exclusive && !d.UntilReady
+	t.UseDefaultDump(p.HasLevel5 && staysExclusive)
 	if !p.HasLevel5 {
 		return
 	}
@@ -32,7 +34,6 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 		}
 		return
 	}
-	staysExclusive := d.Exclusive && !d.UntilReady
 	isUnchecked := g.GetMaxSize() == 1 && len(g.Balancers) == 0 // no pool confirms the loss of its host
 	waitsForHost := staysExclusive || isUnchecked
 	hasVolumes := d.HasData || len(g.SharedVolumes) > 0

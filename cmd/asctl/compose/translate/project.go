@@ -73,6 +73,9 @@ type Service struct {
 	Credentials map[string]Value
 	// CommandSecret has them line by line, so that the server can mask them. No configuration names it. It may be empty.
 	CommandSecret Secret
+
+	// givenBackup is the policy of x-as, and dumpBackup the same with the image's default commands. Either may be nil.
+	givenBackup, dumpBackup *pb.BackupPolicy
 }
 
 // Overlap is what the files say about two containers of a service at a time.

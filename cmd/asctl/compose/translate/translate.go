@@ -67,6 +67,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 	t.shareVolumes()
 	t.checkHostnames()
 	for _, s := range t.services {
+		s.translateBackup()
 		s.finish()
 	}
 	t.findConfidential()

@@ -1,0 +1,73 @@
+package apply_test
+
+import (
+	"slices"
+	"testing"
+)
+
+const (
+	postgres = "image: postgres:17, environment: {POSTGRES_PASSWORD: word}"
+	mariadb  = "image: mariadb, environment: {MYSQL_ROOT_PASSWORD_FILE: /run/word}"
+)
+
+func TestADatabaseIsDumpedOnlyWhereTheDefaultCommandsWork(t *testing.T) {
+	const (
+		postgresData = "/var/lib/postgresql/data"
+		mysqlData    = "/var/lib/mysql"
+		moved        = "image: postgres, environment: {POSTGRES_PASSWORD: word, PGDATA: /rows/pg}"
+	)
+	for _, c := range []struct{ keys, dumpPath string }{
+		{postgres, postgresData},
+		{postgres + ", command: -p 5433 -c listen_addresses=*", postgresData},
+		{postgres + ", volumes: [rows:/var/lib/postgresql]", postgresData},
+		{postgres + ", volumes: [rows:/var/lib/postgresql/18/docker]", "/var/lib/postgresql/18/docker"},
+		{moved + ", volumes: [rows:/rows/]", "/rows"},
+		{mariadb + ", command: mysqld --port=3307", mysqlData},
+		{"image: mirror.example.com/library/mysql:8, environment: {MYSQL_ALLOW_EMPTY_PASSWORD: 1}", mysqlData},
+
+		{moved, ""},
+		{"image: postgres", ""},
+		{"image: team/postgres, environment: {POSTGRES_PASSWORD: word}", ""},
+		{"image: mysql, environment: {MYSQL_ROOT_PASSWORD: word, MYSQL_RANDOM_ROOT_PASSWORD: 1}", ""},
+		{"image: mariadb, environment: {MARIADB_ROOT_PASSWORD_HASH: hash}", ""},
+		{mariadb + ", command: --datadir=/rows", ""},
+		{postgres + ", command: sleep 1000", ""},
+		{postgres + ", command: -c listen_addresses=", ""},
+		{postgres + ", entrypoint: /replica.sh", ""},
+		{postgres + ", volumes: [rows:/var/lib/postgresql/data/pg_wal]", ""},
+		{postgres + ", scale: 2", ""},
+		{postgres + ", x-as: {once: true}", ""},
+		{postgres + ", x-as: {disposablePaths: [/var/lib/postgresql/data]}", ""},
+		{postgres + ", x-as: {group: {exclusive: false}}", ""},
+		{postgres + ", x-as: {group: {backup: {method: stop}}}", ""},
+	} {
+		policy := newWorld(t).plan("db: {" + c.keys + "}").Turns[0].Group.Backup
+		hasDump := len(policy.GetDump()) > 0
+		if policy.GetDumpPath() != c.dumpPath || hasDump != (c.dumpPath != "") {
+			t.Errorf("%s: dump %t of %q, want one of %q", c.keys, hasDump, policy.GetDumpPath(), c.dumpPath)
+		}
+	}
+}
+
+func TestAFileOverridesSingleFieldsOfTheDefaultDump(t *testing.T) {
+	const keys = postgres + ", x-as: {group: {backup: {method: dump, cron: 0 * * * *, restore: [load]}}}"
+	policy := newWorld(t).plan("db: {" + keys + "}").Turns[0].Group.Backup
+	if policy.Cron != "0 * * * *" || len(policy.Dump) == 0 || !slices.Equal(policy.Restore, []string{"load"}) {
+		t.Errorf("the policy is %v", policy)
+	}
+}
+
+func TestTheDefaultDumpComesAfterAnUpgradeWithoutADeploy(t *testing.T) {
+	const services = "db: {" + mariadb + ", volumes: [rows:/var/lib/mysql]}"
+	w := newWorld(t)
+	w.HasLevel5 = false
+	w.run(services)
+	if policy := w.Groups["db"].Backup; policy != nil {
+		t.Errorf("an older cluster gets %v", policy)
+	}
+	w.HasLevel5 = true
+	turn := w.plan(services).Turns[0]
+	if method := turn.Group.Backup.GetMethod(); method != "dump" || w.Deploys(turn.Service) {
+		t.Errorf("method %q, deploy %t", method, w.Deploys(turn.Service))
+	}
+}

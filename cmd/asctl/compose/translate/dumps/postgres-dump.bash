@@ -1,0 +1,1 @@
+exec pg_dumpall --no-password --clean --if-exists
