@@ -38,8 +38,13 @@ func (e *engine) sweepLeftovers(ctx context.Context) {
 		isOldProbe := age > probeLife && slices.ContainsFunc(c.Names, probeContainer.MatchString)
 		isOldReader := age > readerLife && slices.ContainsFunc(c.Names, readerContainer.MatchString)
 		isOldCopier := age > copierLife && strings.HasPrefix(nameOf(c), copierPrefix)
-		if isOldProbe || isOldReader || isOldCopier {
-			options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: readsNamedVolume(c)}
+		isLoader := strings.HasPrefix(nameOf(c), loaderPrefix)
+		isIdleRestic := strings.HasPrefix(nameOf(c), resticPrefix) && slices.Contains(idleStates, c.State)
+		isLoneLoader := isLoader && !slices.ContainsFunc(containers.Items, isRunningRestic)
+		isUnused := isIdleRestic || isLoneLoader
+		isAbandoned := isUnused && age > probeLife
+		if isOldProbe || isOldReader || isOldCopier || isAbandoned {
+			options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: isLoader || readsNamedVolume(c)}
 			_, _ = e.client().ContainerRemove(ctx, c.ID, options)
 		}
 	}
@@ -54,6 +59,11 @@ func (e *engine) sweepLeftovers(ctx context.Context) {
 			_, _ = e.client().ImageRemove(ctx, name, client.ImageRemoveOptions{})
 		}
 	}
+}
+
+// isRunningRestic reports whether the container shows that a call is under way. Each loader has such a one beside it.
+func isRunningRestic(c container.Summary) bool {
+	return strings.HasPrefix(nameOf(c), resticPrefix) && c.State == container.StateRunning
 }
 
 // readsNamedVolume reports whether the container is a reader whose unnamed volumes are only those of its image.

@@ -19,9 +19,10 @@ import (
 
 // The labels of a markEntry, besides those of its fence.
 const (
-	labelMarkVolume = "as.mark.volume"
-	labelMark       = "as.mark"
-	labelMarkCall   = "as.mark.call"
+	labelMarkVolume  = "as.mark.volume"
+	labelMark        = "as.mark"
+	labelMarkCall    = "as.mark.call"
+	labelMarkRestore = "as.mark.restore"
 )
 
 var markEntryName = regexp.MustCompile(`^as-mark-[0-9a-f]{32}-\d+$`)
@@ -34,6 +35,7 @@ type markEntry struct {
 	mark    providers.VolumeMark
 	fence   providers.Fence
 	call    string // random
+	restore string // a restoreNote in JSON, or ""
 	created time.Time
 }
 
@@ -46,6 +48,7 @@ func (m markEntry) labels() map[string]string {
 	return map[string]string{
 		labelMarkVolume: m.volume, labelMark: string(m.mark), labelMarkCall: m.call, labelCluster: m.fence.Cluster,
 		labelIncarnation: m.fence.Incarnation, labelEpoch: strconv.FormatUint(m.fence.Epoch, 10),
+		labelMarkRestore: m.restore,
 	}
 }
 
@@ -54,7 +57,7 @@ func markEntryOf(v volume.Volume) markEntry {
 	return markEntry{
 		volume: v.Labels[labelMarkVolume], number: ledgerNumber(v.Name), mark: providers.VolumeMark(v.Labels[labelMark]),
 		fence: providers.Fence{Cluster: by.cluster, Incarnation: by.incarnation, Epoch: by.epoch},
-		call:  v.Labels[labelMarkCall], created: createTime(v),
+		call:  v.Labels[labelMarkCall], restore: v.Labels[labelMarkRestore], created: createTime(v),
 	}
 }
 
@@ -88,21 +91,36 @@ func (e *engine) readMarks(ctx context.Context) (marks, error) {
 func (e *engine) lastMark(ctx context.Context, fence providers.Fence, name string) (markEntry, error) {
 	all, err := e.readMarks(ctx)
 	last := all.last(name)
-	if err == nil && last.fence.Cluster == fence.Cluster {
-		err = fence.Check(last.fence.Incarnation, last.fence.Epoch)
+	if err == nil {
+		err = last.admit(fence)
 	}
 	return last, err
+}
+
+func (m markEntry) admit(fence providers.Fence) error {
+	if m.fence.Cluster != fence.Cluster {
+		return nil
+	}
+	return fence.Check(m.fence.Incarnation, m.fence.Epoch)
+}
+
+func (m markEntry) next(fence providers.Fence, mark providers.VolumeMark) markEntry {
+	return markEntry{volume: m.volume, number: m.number + 1, mark: mark, fence: fence, call: rand.Text()}
 }
 
 // appendMark writes the entry after last, unless another call has.
 func (e *engine) appendMark(
 	ctx context.Context, fence providers.Fence, last markEntry, mark providers.VolumeMark,
 ) (markEntry, error) {
-	next := markEntry{volume: last.volume, number: last.number + 1, mark: mark, fence: fence, call: rand.Text()}
-	if err := e.createVolume(ctx, next.name(), next.labels()); err != nil {
-		return next, err
+	next := last.next(fence, mark)
+	return next, e.writeMark(ctx, next)
+}
+
+func (e *engine) writeMark(ctx context.Context, entry markEntry) error {
+	if err := e.createVolume(ctx, entry.name(), entry.labels()); err != nil {
+		return err
 	}
-	return next, e.checkStillLast(ctx, next)
+	return e.checkStillLast(ctx, entry)
 }
 
 func (e *engine) checkStillLast(ctx context.Context, entry markEntry) error {

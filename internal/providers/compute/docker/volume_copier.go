@@ -44,10 +44,7 @@ func (e *engine) createReader(ctx context.Context, prefix, name string, writable
 		Config: &container.Config{Image: copierImage, Entrypoint: []string{"/" + copierImage}},
 		HostConfig: &container.HostConfig{
 			NetworkMode: "none", LogConfig: container.LogConfig{Type: "none"},
-			Mounts: []mount.Mount{{
-				Type: mount.TypeVolume, Source: name, Target: copierPath, ReadOnly: !writable,
-				VolumeOptions: &mount.VolumeOptions{NoCopy: true},
-			}},
+			Mounts: copierMounts(name, writable),
 		},
 	}
 	created, err := e.client().ContainerCreate(ctx, options)
@@ -63,12 +60,21 @@ func (e *engine) createReader(ctx context.Context, prefix, name string, writable
 	return created.ID, nil
 }
 
-// removeReader waits while an archive is read or written through the container.
+func copierMounts(name string, writable bool) []mount.Mount {
+	return []mount.Mount{{
+		Type: mount.TypeVolume, Source: name, Target: copierPath, ReadOnly: !writable,
+		VolumeOptions: &mount.VolumeOptions{NoCopy: true},
+	}}
+}
+
+// removeReader waits while an archive is read or written through the container. A loader that is given by its name
+// takes its own volumes with it.
 func (e *engine) removeReader(ctx context.Context, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, readerRemoval)
 	defer cancel()
+	options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: strings.HasPrefix(id, loaderPrefix)}
 	for { // ends with the context
-		_, err := e.client().ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true})
+		_, err := e.client().ContainerRemove(ctx, id, options)
 		if errdefs.IsNotFound(err) {
 			return nil
 		}

@@ -61,14 +61,21 @@ func (p *Provider) CopyVolumes(ctx context.Context, fence providers.Fence, t pro
 	if c.source == nil || c.target == nil || c.source == c.target {
 		return providers.Errorf(providers.Unavailable, "%q and %q are not two hosts of the settings", t.Source, t.Target)
 	}
+	return c.watched(ctx, func(ctx context.Context) error {
+		if err := p.CheckTransfer(ctx, t); err != nil {
+			return err
+		}
+		return c.run(ctx)
+	})
+}
+
+// watched ends work when the timer stall expires.
+func (c *volumeCopy) watched(ctx context.Context, work func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	c.stall = time.AfterFunc(copyStall, func() { cancel(errCopyStalled) })
 	defer c.stall.Stop()
-	err := p.CheckTransfer(ctx, t)
-	if err == nil {
-		err = c.run(ctx)
-	}
+	err := work(ctx)
 	hasStalled := err != nil && errors.Is(context.Cause(ctx), errCopyStalled)
 	if hasStalled || isDiskFault(err) {
 		return providers.Errorf(providers.Failed, "%w", err)
@@ -76,7 +83,7 @@ func (p *Provider) CopyVolumes(ctx context.Context, fence providers.Fence, t pro
 	return err
 }
 
-// volumeCopy is one call of CopyVolumes.
+// volumeCopy is one call of CopyVolumes. That of a restore has no source.
 type volumeCopy struct {
 	providers.VolumeTransfer
 	fence          providers.Fence
@@ -106,14 +113,7 @@ func (c *volumeCopy) run(ctx context.Context) error {
 // checkSource also keeps a state that is older than the end of a move from copying over the current data.
 func (c *volumeCopy) checkSource(ctx context.Context) error {
 	for _, name := range c.Names {
-		last, err := c.source.lastMark(ctx, c.fence, name)
-		if err != nil {
-			return err
-		}
-		if last.mark != "" {
-			return invalid("host %s: volume %s is marked as %s", c.Source, name, last.mark)
-		}
-		if _, err := c.source.needVolume(ctx, name); err != nil {
+		if err := c.source.checkCurrent(ctx, c.fence, name); err != nil {
 			return err
 		}
 		if err := c.source.checkNoWriter(ctx, name); err != nil {
@@ -121,6 +121,19 @@ func (c *volumeCopy) checkSource(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// checkCurrent returns an error unless the volume exists, and has no mark.
+func (e *engine) checkCurrent(ctx context.Context, fence providers.Fence, name string) error {
+	last, err := e.lastMark(ctx, fence, name)
+	if err != nil {
+		return err
+	}
+	if last.mark != "" {
+		return invalid("host %s: volume %s is marked as %s", e.host, name, last.mark)
+	}
+	_, err = e.needVolume(ctx, name)
+	return err
 }
 
 // backUp saves what the target has under the name, and returns the entry after which that may be overwritten.
@@ -158,6 +171,18 @@ func (c *volumeCopy) overwrite(ctx context.Context, from *engine, name string, l
 	if err != nil {
 		return last, err
 	}
+	if last.volume != name { // by its labels, Docker Compose would take a backup for its own
+		original.Labels = nil
+	}
+	claim, err := c.recreate(ctx, last, original.Labels)
+	if err != nil {
+		return claim, err
+	}
+	return claim, c.fill(ctx, claim, func(copier string) error { return c.stream(ctx, from, name, copier) })
+}
+
+// recreate makes the target's volume whose ledger ends with last an empty, incomplete one.
+func (c *volumeCopy) recreate(ctx context.Context, last markEntry, labels map[string]string) (markEntry, error) {
 	claim, err := c.target.appendMark(ctx, c.fence, last, providers.VolumeIncomplete)
 	if err != nil {
 		return claim, err
@@ -167,20 +192,17 @@ func (c *volumeCopy) overwrite(ctx context.Context, from *engine, name string, l
 		return claim, err
 	}
 	c.stall.Reset(copyStall)
-	options := client.VolumeCreateOptions{Name: claim.volume, Driver: "local"}
-	if claim.volume == name { // by its labels, Docker Compose would take a backup for its own
-		options.Labels = original.Labels
-		delete(options.Labels, "com.docker.volume.anonymous") // `docker volume prune` removes such volumes
-	}
+	options := client.VolumeCreateOptions{Name: claim.volume, Driver: "local", Labels: labels}
+	delete(options.Labels, "com.docker.volume.anonymous") // `docker volume prune` removes such volumes
 	if _, err := c.target.client().VolumeCreate(ctx, options); err != nil {
 		return claim, c.target.failed(err, "create volume %s", claim.volume)
 	}
-	return claim, c.fill(ctx, from, name, claim)
+	return claim, nil
 }
 
 // fill writes through a container that existed while the claim was the last entry. A later call removes that container
 // before it writes itself.
-func (c *volumeCopy) fill(ctx context.Context, from *engine, name string, claim markEntry) error {
+func (c *volumeCopy) fill(ctx context.Context, claim markEntry, write func(copier string) error) error {
 	copier, err := c.target.createReader(ctx, copierPrefix, claim.volume, true)
 	if err != nil {
 		return err
@@ -189,7 +211,7 @@ func (c *volumeCopy) fill(ctx context.Context, from *engine, name string, claim 
 	if err := c.target.checkStillLast(ctx, claim); err != nil {
 		return err
 	}
-	if err := c.stream(ctx, from, name, copier); err != nil {
+	if err := write(copier); err != nil {
 		return err
 	}
 	// This reader stays for readerLife, so the engine refuses the removal that a deposed leader may still send.

@@ -61,7 +61,7 @@ func (e *engine) wipe(ctx context.Context, entry markEntry) error {
 		return providers.Errorf(providers.Conflict, "host %s: a container mounts volume %s", e.host, name)
 	}
 	for _, c := range containers {
-		err := e.removeReader(ctx, c.ID)
+		err := e.removeReader(ctx, nameOf(c))
 		if errors.Is(err, context.DeadlineExceeded) {
 			return providers.Errorf(providers.Failed,
 				"host %s: an earlier copy still has volume %s open; if that lasts, restart Docker there", e.host, name)
@@ -93,6 +93,15 @@ func (e *engine) containersWith(ctx context.Context, name string) ([]container.S
 	return slices.DeleteFunc(containers, func(c container.Summary) bool {
 		return !slices.ContainsFunc(volumeMounts(c.Mounts), func(m mount.Mount) bool { return m.Source == name })
 	}), err
+}
+
+// checkOnlyReaders returns Conflict if a container would keep wipe from removing the volume.
+func (e *engine) checkOnlyReaders(ctx context.Context, name string) error {
+	containers, err := e.containersWith(ctx, name)
+	if users := slices.DeleteFunc(containers, isReader); len(users) > 0 {
+		return providers.Errorf(providers.Conflict, "host %s: container %s mounts volume %s", e.host, nameOf(users[0]), name)
+	}
+	return err
 }
 
 func (e *engine) checkNoWriter(ctx context.Context, name string) error {
