@@ -65,7 +65,7 @@ func (g *GroupSpec) HealthyPercents() (least, most int32) {
 
 // ValidateExclusive refuses the settings that a group cannot have if it is exclusive or shares volumes.
 func ValidateExclusive(g *GroupSpec) error {
-	if err := checkSharedVolumes(g); err != nil {
+	if err := first(checkSharedVolumes(g), checkBackup(g)); err != nil {
 		return err
 	}
 	switch {
@@ -80,4 +80,22 @@ func ValidateExclusive(g *GroupSpec) error {
 			"must be below 100 in an exclusive group: its instance stops before the successor starts")
 	}
 	return nil
+}
+
+// MountPath returns where machines of the version have a named volume, preferably for writing; or "".
+func (v *ConfigurationVersion) MountPath(name string) (found string) {
+	var config struct{ Volumes []string }
+	_ = json.Unmarshal(v.Template.ProviderConfig, &config) // an empty one names nothing
+	for _, volume := range config.Volumes {
+		place, isNamed := strings.CutPrefix(volume, name+":")
+		if !isNamed {
+			continue
+		}
+		target, mode, _ := strings.Cut(place, ":")
+		found = path.Clean(target)
+		if mode != "ro" {
+			break
+		}
+	}
+	return found
 }

@@ -77,6 +77,8 @@ type GroupSpec struct {
 	SharedVolumes []string `cbor:"47,keyasint,omitempty" level:"4"`
 	// Failover lets a group of max size 1, also an exclusive one, leave a machine without data behind on a lost host.
 	Failover bool `cbor:"48,keyasint,omitempty" level:"5"`
+	// Backup is nil unless a caller has set it.
+	Backup *BackupPolicy `cbor:"49,keyasint,omitempty" level:"5"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.

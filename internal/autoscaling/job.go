@@ -76,6 +76,8 @@ type Job struct {
 	// one, and its MachineID is the provider's id of the command.
 	Instance InstanceID `cbor:"9,keyasint,omitempty" level:"4"`
 	Host     string     `cbor:"10,keyasint,omitempty" level:"4"`
+	// Backup is set if the job saves volumes. Host is then theirs.
+	Backup *BackupRun `cbor:"11,keyasint,omitempty" level:"5"`
 }
 
 // JobState is the state of a job.
@@ -138,8 +140,8 @@ type PreDeployStatus struct {
 	Job InstanceID `cbor:"2,keyasint,omitempty"`
 	// Failure is why the group's deploy has stopped at that job. No other one starts before the next refresh.
 	Failure note.Note `cbor:"3,keyasint,omitempty"`
-	// Stale is set for a job with EachChange from a restore of the state until the next refresh, which runs the job.
-	// Another version may have run since the backup.
+	// Stale is set for a job with EachChange from a restore of the state or of a volume until the next refresh, which runs
+	// the job. Another version may have run since the backup.
 	Stale bool `cbor:"4,keyasint,omitempty" level:"5"`
 }
 

@@ -1,5 +1,7 @@
 package autoscaling
 
+import "github.com/asctl/as/internal/autoscaling/note"
+
 // VolumeHome records the host that has the data of a volume. It outlasts the group. Package volumes has its states.
 type VolumeHome struct {
 	Provider string `cbor:"1,keyasint,omitempty"`
@@ -55,4 +57,12 @@ type VolumeCopy struct {
 func (v *VolumeHome) IsOn(h *Host) bool {
 	sameStore := v.Store == "" || v.Store == h.Store
 	return v.Host == h.ID && sameStore
+}
+
+// DescribeMove says what the groups of a volume with a Move wait for.
+func (v *VolumeHome) DescribeMove() note.Note {
+	if v.Move.IsRestore() {
+		return note.VolumeAwaitsRestore(v.Name, v.Move.Target)
+	}
+	return note.VolumeAwaitsMove(v.Name, v.Host, v.Move.Target)
 }

@@ -17,13 +17,20 @@ type VolumeMove struct {
 	Failures int32 `cbor:"8,keyasint,omitempty" level:"5"`
 	// Problem is why the move reverts.
 	Problem note.Note `cbor:"9,keyasint,omitempty" level:"5"`
+	// Sources make the move a restore, whose data comes from backups. Its target may be the volumes' own host.
+	Sources []VolumeSource `cbor:"10,keyasint,omitempty" level:"5"`
 }
+
+// IsRestore reports whether the data comes from backups.
+func (m *VolumeMove) IsRestore() bool { return len(m.Sources) > 0 }
 
 // MovePhase is what the leader does next for a move.
 //
 //	CHECKING → STOPPING → COPYING → SWITCHING → the volumes are on the target
 //	    ↓          ↓         ↓         ↓ ↑
 //	    the volumes stay on the source ← REVERTING
+//
+// A restore never leaves SWITCHING for REVERTING. It goes there from COPYING, to put back the data that it has replaced.
 type MovePhase string
 
 // The phases of a move.

@@ -121,8 +121,11 @@ func checkJobLimit(r fsm.Reader, g *autoscaling.Group) error {
 	return nil
 }
 
+// unfinishedJobs omits a backup, for which no request is refused.
 func unfinishedJobs(r fsm.Reader, g *autoscaling.Group) []*autoscaling.Instance {
-	return slices.DeleteFunc(slices.Collect(r.Jobs(g.UID)), func(j *autoscaling.Instance) bool { return !lifecycle.IsStaying(j) })
+	return slices.DeleteFunc(slices.Collect(r.Jobs(g.UID)), func(j *autoscaling.Instance) bool {
+		return !lifecycle.IsStaying(j) || j.IsBackup()
+	})
 }
 
 // runTaskJob starts the job of a scheduled task, unless its previous one is under way. t is the caller's own copy.

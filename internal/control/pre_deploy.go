@@ -16,6 +16,9 @@ func (o Operations) checkGroupJobs(tx *fsm.Tx, g *autoscaling.Group, old *autosc
 	if err := needLevel(tx.Reader, 5, "each_change"); err != nil && g.RepeatsPreDeploy() {
 		return err
 	}
+	if err := o.checkBackupCommands(tx, g, old); err != nil {
+		return err
+	}
 	hasJobs := g.PreDeploy() != nil
 	changed := hasJobs && !reflect.DeepEqual(g.PreDeploy(), old.PreDeploy())
 	for t := range tx.ScheduledTasks(g.UID) {

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/volumebackup"
 )
 
 // ListedVolume is what a host has answered about a volume's name.
@@ -150,6 +152,9 @@ func (o Operations) ForgetVolume(tx *fsm.Tx, req VolumeRequest, host HostName) {
 	home := req.homeOn(tx.Reader, host)
 	if home != nil && len(moves.Followers(tx.Reader, home)) == 0 {
 		tx.DeleteVolumeHome(host.Provider, req.Volume)
+	}
+	if tx.VolumeHome(host.Provider, req.Volume) == nil { // so it was no old copy
+		volumebackup.ReleaseDeleted(tx, req.Namespace, req.Volume, cmp.Or(home, &autoscaling.VolumeHome{}).Mount)
 	}
 	if h := tx.Host(host.Provider, host.ID); h != nil {
 		lifecycle.EmitHost(tx, h, note.VolumeDeleted(req.name(), req.Volume, h.ID))

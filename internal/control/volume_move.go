@@ -137,20 +137,9 @@ func checkIdleForMove(r fsm.Reader, g *autoscaling.Group) error {
 
 // checkRestartable refuses a group with an instance that must not stop, or would get no successor.
 func checkRestartable(r fsm.Reader, g *autoscaling.Group) error {
-	for i := range r.Instances(g.UID) {
-		why := lifecycle.DescribeLaunchHold(g).String()
-		switch {
-		case lifecycle.Suspends(g, autoscaling.ProcessTerminate):
-			why = note.TheProcessIsSuspended(autoscaling.ProcessTerminate).String()
-		case i.Protected:
-			why = "it is protected"
-		case i.State == autoscaling.Standby, i.Origin == autoscaling.OriginAttached:
-			why = "it is attached or on standby"
-		}
-		if why != "" && lifecycle.IsStaying(i) {
-			return autoscaling.Errorf(autoscaling.WrongState,
-				"the move has to replace instance %s of group %s, and %s", i.ID, g.ID, why)
-		}
+	if id, why := lifecycle.ObstacleToRestart(r, g); why != "" {
+		return autoscaling.Errorf(autoscaling.WrongState,
+			"the move has to replace instance %s of group %s, and %s", id, g.ID, why)
 	}
 	return nil
 }
@@ -161,6 +150,10 @@ func (o Operations) CancelVolumeMove(tx *fsm.Tx, req VolumeRequest) (*autoscalin
 		a := tx.Activity(m.ID())
 		if a == nil || a.Namespace != req.Namespace || !m.HasHome(req.Volume) {
 			continue
+		}
+		if m.IsCopied() && m.IsRestore() {
+			return nil, autoscaling.Errorf(autoscaling.WrongState,
+				"the restore of volume %s is in its last step on host %s: %s", req.Volume, m.Target, a.Message)
 		}
 		if m.IsCopied() {
 			return nil, autoscaling.Errorf(autoscaling.WrongState,

@@ -38,7 +38,7 @@ func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Doubt {
 		return nil
 	}
 	t := newExplainer(r, g, now)
-	return slices.Concat(t.loopDoubts(), t.capacityDoubts(), t.versionDoubts(), t.startDoubts())
+	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(), t.versionDoubts(), t.startDoubts())
 }
 
 // serves reports whether the instance is in service and works, as far as anybody can tell.

@@ -25,6 +25,8 @@ func (f *finder) inNamespace(namespace string) []Finding {
 	}
 	f.orphans(namespace)
 	f.unusedVolumes(namespace)
+	f.backups(namespace, nil)
+	f.backupRepository()
 	f.hosts()
 	return f.sorted()
 }
@@ -33,6 +35,7 @@ func (f *finder) inNamespace(namespace string) []Finding {
 func GroupFindings(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Finding {
 	f := &finder{Reader: r, now: now}
 	f.inGroup(g)
+	f.backups(g.Namespace, g)
 	return f.sorted()
 }
 

@@ -127,6 +127,10 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 			found.Advice = "bring host " + host + " back; only if its data is lost, let the group start without it"
 			found.Command = asctl(g.Namespace, "group", "release-volume", g.ID)
 		}
+		if h := f.Host(provider, host); hasBackup(f.Reader, g) && hasLostVolume(f.Reader, h, values[0].String()) {
+			found.Advice = "its host is gone, so restore the volume from its backup"
+			found.Command = restoreCommand(g)
+		}
 	} else if values, _ := why.Find(note.ExclusiveNeedsFence("")); len(values) > 0 {
 		found.Advice = "bring the host back; only if you know that it is off, say so"
 		found.Command = asctl("default", "host", "lost", provider+"/"+values[0].String(), "--fenced")

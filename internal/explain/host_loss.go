@@ -140,6 +140,7 @@ func adviseOnSilence(r fsm.Reader, h *autoscaling.Host, waiting []waitingGroup) 
 	lose := asctl("default", "host", "lost", name)
 	needsFence := slices.ContainsFunc(waiting, func(w waitingGroup) bool { return w.needsFence })
 	pinned := slices.IndexFunc(waiting, func(w waitingGroup) bool { return len(w.volumes) > 0 })
+	canRestore := pinned >= 0 && hasBackup(r, waiting[pinned].Group)
 	switch {
 	case h.StoreChanged:
 		return "", asctl("default", "provider", "forget-machines", h.Provider)
@@ -149,6 +150,11 @@ func adviseOnSilence(r fsm.Reader, h *autoscaling.Host, waiting []waitingGroup) 
 		return "start its engine again; only if you cannot, say that the host is lost", lose
 	case h.Doubt.SameCode(note.HostsSilent("", "")) && !needsFence:
 		return "check the network; only if the host is really gone, say that it is lost", lose
+	case canRestore && h.Fenced:
+		return "bring host " + h.ID + " back, or restore its volumes from their backups", restoreCommand(waiting[pinned].Group)
+	case canRestore:
+		return fmt.Sprintf("bring the host back; only if you know that it is off, say so. `%s` then restores %s",
+			restoreCommand(waiting[pinned].Group), describeVolumes(waiting[pinned].volumes)), lose + " --fenced"
 	case isNodeOfClusterUp(r, h):
 		return adviseOnNodeHost(h, waiting)
 	case pinned >= 0 && !needsFence:

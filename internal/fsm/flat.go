@@ -23,7 +23,9 @@ type flatTables struct {
 	volumeHomes  table[string, *autoscaling.VolumeHome]  // by provider, volume
 	volumeMounts table[string, *autoscaling.VolumeHome]  // by the namespace and group of Mount, provider, volume
 	volumeOwners table[string, *autoscaling.VolumeOwner] // by provider, volume, host
-	alertLedgers table[string, *autoscaling.AlertLedger] // by target
+	backups      table[string, *autoscaling.BackupRecord]
+	repositories table[string, *autoscaling.BackupRepository] // at most one
+	alertLedgers table[string, *autoscaling.AlertLedger]      // by target
 	tokens       table[string, *autoscaling.Token]
 	bootstrap    table[string, *autoscaling.Bootstrap] // at most one
 	staged       table[string, *autoscaling.StagedPart]

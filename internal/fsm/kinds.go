@@ -47,6 +47,8 @@ const (
 	kindVolumeHome
 	kindVolumeOwner
 	kindAlertLedger
+	kindBackup
+	kindRepository
 	kindCount
 )
 
@@ -63,6 +65,8 @@ var kinds = []*recordKind{
 	newKind(kindHost, "host", fromRunning, topicStores, hosts),
 	newKind(kindVolumeHome, "volume home", fromRunning, topicNone, volumeHomes),
 	newKind(kindVolumeOwner, "volume owner", fromRunning, topicNone, volumeOwners),
+	newKind(kindBackup, "backup record", fromRunning, topicNone, backupRecords),
+	newKind(kindRepository, "backup repository", fromRunning, topicNone, backupRepositories),
 	newKind(kindNamespace, "namespace", fromSnapshot, topicNone, namespaces),
 	newKind(kindToken, "token", fromRunning, topicNone, tokens),
 	newKind(kindBootstrap, "bootstrap", fromRunning, topicNone, bootstraps),

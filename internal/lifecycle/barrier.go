@@ -53,7 +53,8 @@ func WaitsAtBarrier(r fsm.Reader, a *autoscaling.Activity, now autoscaling.Time)
 }
 
 // DescribePredecessor returns which machine an exclusive group may still have; "" if none, or if it is not exclusive.
-// A record stays live until its machine is confirmed removed, or its host fenced.
+// A record stays live until its machine is confirmed removed, or its host fenced. A backup that has stopped the group
+// counts as such a machine.
 func DescribePredecessor(r fsm.Reader, g *autoscaling.Group, except autoscaling.InstanceID) note.Note {
 	if !g.Exclusive {
 		return ""
@@ -70,6 +71,9 @@ func DescribePredecessor(r fsm.Reader, g *autoscaling.Group, except autoscaling.
 			return note.ExclusiveWaits(i.ID, note.HostIsSilent(h.ID))
 		}
 		return note.ExclusiveWaits(i.ID, note.ExclusiveNeedsFence(h.ID))
+	}
+	if j := RunningBackup(r, g); j != nil && j.Job.Backup.StopDeadline != 0 {
+		return note.BackupStops(j.ID)
 	}
 	if len(g.StandIns) > 0 {
 		return note.ExclusiveUnrecorded(g.StandIns[0].MachineID, g.StandIns[0].Host)

@@ -133,6 +133,9 @@ func setJobResult(tx *fsm.Tx, j *autoscaling.Instance, result autoscaling.JobSta
 	if j.Job.PreDeploy {
 		concludePreDeploy(tx, j)
 	}
+	if j.IsBackup() {
+		concludeBackup(tx, j)
+	}
 	if was := tx.ScheduledTask(j.Group, j.Job.Task); was != nil && was.LastJob == j.ID {
 		t := *was
 		t.JobFailure = ""

@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
@@ -72,4 +74,20 @@ func WarnOfLaunch(tx *fsm.Tx, i *autoscaling.Instance, warning note.Note) {
 // RefuseLaunch fails a launch because of its volumes. That does not count against its host, which others need.
 func RefuseLaunch(tx *fsm.Tx, i *autoscaling.Instance, why note.Note) {
 	FailLaunch(tx, i, note.LaunchRefused(why))
+}
+
+// RecheckLaunches ends the pauses of the launches that wait for their volumes, in a namespace or with "" in all.
+func RecheckLaunches(tx *fsm.Tx, namespace string) {
+	for _, g := range slices.Collect(tx.Groups(namespace)) {
+		for _, i := range slices.Collect(tx.InstancesAndJobs(g.UID)) {
+			if !AwaitsMachine(i) || !i.StatusReason.SameCode(note.LaunchWaits("")) {
+				continue
+			}
+			c := *i
+			c.RetryTime = 0
+			c.Attempts = 0
+			c.StatusReason = ""
+			PutInstance(tx, &c)
+		}
+	}
 }

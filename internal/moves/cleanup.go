@@ -11,6 +11,13 @@ func (m *Move) leaveCleanup(tx *fsm.Tx, host string, cleanup autoscaling.VolumeC
 	}
 }
 
+func (m *Move) discardCopies(tx *fsm.Tx) {
+	m.leaveCleanup(tx, m.Target, autoscaling.CleanupDiscard)
+	for _, name := range m.Volumes {
+		setCleanup(tx, tx.VolumeOwner(m.Provider, name+m.BackupSuffix(), m.Target), autoscaling.CleanupDiscard)
+	}
+}
+
 func setCleanup(tx *fsm.Tx, owner *autoscaling.VolumeOwner, cleanup autoscaling.VolumeCleanup) {
 	if owner != nil {
 		changed := *owner

@@ -16,13 +16,13 @@ func (m *Move) fail(tx *fsm.Tx, why note.Note) { m.giveUp(tx, autoscaling.Activi
 
 func (m *Move) giveUp(tx *fsm.Tx, result autoscaling.ActivityStatus, why note.Note) {
 	switch {
+	case m.IsRestore():
+		m.giveUpRestore(tx, why)
+		return
 	case m.IsCopied():
 		m.leaveCleanup(tx, m.Target, autoscaling.CleanupMark)
 	case m.Phase == autoscaling.MoveCopying:
-		m.leaveCleanup(tx, m.Target, autoscaling.CleanupDiscard)
-		for _, name := range m.Volumes {
-			setCleanup(tx, tx.VolumeOwner(m.Provider, name+m.BackupSuffix(), m.Target), autoscaling.CleanupDiscard)
-		}
+		m.discardCopies(tx)
 	}
 	m.end(tx, result, note.MoveFailed(m.Source, why))
 }

@@ -5,6 +5,7 @@
 //   - The source is not changed before the state says that the target has all the data.
 //   - A move ends with the copy of its home unmarked, and the other one marked, gone, or due for a cleanup.
 //   - A move waits for a single host only if that has newer data than the other.
+//   - A restore that overwrites a volume ends with all of the backups' data or all of the old, unless its host is gone.
 package moves
 
 import (
@@ -20,7 +21,7 @@ import (
 type Move struct {
 	autoscaling.VolumeMove
 	Provider string
-	Source   string
+	Source   string // "" for a restore
 	Homes    []*autoscaling.VolumeHome
 }
 
@@ -36,7 +37,10 @@ func All(r fsm.Reader) (all []*Move) {
 		n := slices.IndexFunc(all, func(m *Move) bool { return m.ID() == home.Move.Activities[0] })
 		if n < 0 {
 			n = len(all)
-			all = append(all, &Move{VolumeMove: *home.Move, Provider: home.Provider, Source: home.Host})
+			all = append(all, &Move{VolumeMove: *home.Move, Provider: home.Provider})
+		}
+		if !home.Move.IsRestore() {
+			all[n].Source = home.Host
 		}
 		all[n].Homes = append(all[n].Homes, home)
 	}

@@ -1,8 +1,6 @@
 package moves
 
 import (
-	"cmp"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
@@ -41,7 +39,10 @@ func (m *Move) Silence(r fsm.Reader, id string) note.Note {
 
 // Obstacle returns why the volumes cannot be copied, or their groups could not run on the target; "": there is none.
 func (m *Move) Obstacle(r fsm.Reader) note.Note {
-	if why := cmp.Or(m.Silence(r, m.Source), m.Silence(r, m.Target)); why != "" {
+	if why := m.Silence(r, m.Source); why != "" && !m.IsRestore() {
+		return why
+	}
+	if why := m.Silence(r, m.Target); why != "" || m.isInPlace() {
 		return why
 	}
 	target := m.host(r, m.Target)
@@ -57,7 +58,8 @@ func (m *Move) Obstacle(r fsm.Reader) note.Note {
 		if !lifecycle.Reaches(r, g, v, target) {
 			return note.MoveExcluded(g.ID, target.ID)
 		}
-		taken = taken.Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, int64(g.Desired))
+		_, waiting := r.HostUse(g.UID, target.Provider, target.ID)
+		taken = taken.Plus(waiting, -1).Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, int64(g.Desired))
 		if !target.Allocatable().Hold(taken) {
 			return note.MoveLacksRoom(target.ID, g.ID)
 		}

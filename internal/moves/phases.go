@@ -15,10 +15,14 @@ const stopTimeout = time.Hour
 
 // Begin records a proposed move, which needs a group, and returns its first activity.
 func (m *Move) Begin(tx *fsm.Tx, trigger autoscaling.Trigger, caller string) *autoscaling.Activity {
+	cause := note.MoveRequested(caller, m.names(), m.Source, m.Target)
+	if m.IsRestore() {
+		cause = note.VolumeRestoreRequested(caller, m.names(), m.Target)
+		lifecycle.RecheckLaunches(tx, m.namespace())
+	}
 	for _, g := range m.Groups(tx.Reader) {
 		a := lifecycle.OpenActivity(tx, g, autoscaling.Activity{
-			Kind: autoscaling.MoveVolume, Trigger: trigger, From: g.Desired, To: g.Desired,
-			Cause: note.MoveRequested(caller, m.names(), m.Source, m.Target),
+			Kind: autoscaling.MoveVolume, Trigger: trigger, From: g.Desired, To: g.Desired, Cause: cause,
 		})
 		m.Activities = append(m.Activities, a.ID)
 	}
@@ -70,11 +74,11 @@ func (m *Move) failure(r fsm.Reader, now autoscaling.Time) note.Note {
 	return ""
 }
 
-// unstopped returns an instance or a job of the groups that may have a machine on the source, or nil.
+// unstopped returns an instance or a job of the groups that may have a machine with the old data, or nil.
 func (m *Move) unstopped(r fsm.Reader) *autoscaling.Instance {
 	for _, g := range m.Groups(r) {
 		for i := range r.InstancesAndJobs(g.UID) {
-			if i.Provider == m.Provider && i.Host == m.Source {
+			if i.Provider == m.Provider && m.awaits(r, i) {
 				return i
 			}
 		}
@@ -82,12 +86,25 @@ func (m *Move) unstopped(r fsm.Reader) *autoscaling.Instance {
 	return nil
 }
 
+func (m *Move) awaits(r fsm.Reader, i *autoscaling.Instance) bool {
+	if !m.IsRestore() {
+		return i.Host == m.Source
+	}
+	h := r.Host(i.Provider, i.Host)
+	return h != nil && !h.Fenced && !m.spares(i)
+}
+
+// spares reports whether the launch waits for a restore, and goes on afterwards.
+func (m *Move) spares(i *autoscaling.Instance) bool {
+	return m.IsRestore() && lifecycle.AwaitsMachine(i)
+}
+
 // stop removes the groups' instances. The groups launch others by themselves once the move has ended.
 func (m *Move) stop(tx *fsm.Tx) {
 	m.enter(tx, autoscaling.MoveStopping, note.MoveStops())
 	for _, id := range m.Activities {
 		a := *tx.Activity(id)
-		for _, i := range slices.Collect(tx.Instances(a.Group)) {
+		for _, i := range slices.DeleteFunc(slices.Collect(tx.Instances(a.Group)), m.spares) {
 			lifecycle.BeginRemoval(tx, tx.Group(a.Group), tx.Instance(a.Group, i.ID), &a, a.Cause)
 		}
 		lifecycle.PutActivity(tx, &a)

@@ -1,6 +1,8 @@
 package moves
 
 import (
+	"cmp"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -42,13 +44,17 @@ func Checked(c Content) Report {
 		m.SizeBytes = c.SizeBytes
 		m.addHomes(tx.Reader)
 		for _, name := range c.Volumes {
-			m.own(tx, name, m.Source)
+			m.own(tx, name, m.sourceOf(name))
 			m.own(tx, name, m.Target)
 		}
 		for _, name := range c.Namesakes {
 			backup := name + m.BackupSuffix()
 			m.own(tx, backup, m.Target)
-			lifecycle.NoteOnActivity(tx, m.ID(), note.MoveBacksUp(m.Target, name, backup))
+			remark := note.MoveBacksUp(m.Target, name, backup)
+			if m.IsRestore() {
+				remark = note.RestoreKeepsOld(name, backup, m.Target)
+			}
+			lifecycle.NoteOnActivity(tx, m.ID(), remark)
 		}
 		m.stop(tx)
 	}
@@ -58,12 +64,27 @@ func Checked(c Content) Report {
 func (m *Move) own(tx *fsm.Tx, name, host string) {
 	a := tx.Activity(m.ID())
 	owner := autoscaling.VolumeOwner{Provider: m.Provider, Name: name, Namespace: a.Namespace, Group: a.GroupID}
-	if recorded := tx.VolumeOwner(m.Provider, name, m.Source); recorded != nil {
+	if recorded := tx.VolumeOwner(m.Provider, name, m.sourceOf(name)); recorded != nil && m.isOwnedBy(recorded) {
 		owner = *recorded
 	}
 	owner.Host = host
 	owner.Cleanup = ""
 	tx.PutVolumeOwner(&owner)
+}
+
+// sourceOf returns the host that has a volume before the move. For one that a restore creates, that is the target.
+func (m *Move) sourceOf(name string) string {
+	for _, home := range m.Homes {
+		if home.Name == name && home.Store != "" {
+			return home.Host
+		}
+	}
+	return cmp.Or(m.Source, m.Target)
+}
+
+// isOwnedBy reports false for another namespace that had a volume of the name before a restore.
+func (m *Move) isOwnedBy(owner *autoscaling.VolumeOwner) bool {
+	return !m.IsRestore() || owner.Namespace == m.namespace()
 }
 
 // Progressed reports how much of the present attempt is copied.
@@ -92,7 +113,7 @@ func Switched(isSourceMarked bool) Report {
 	}
 }
 
-// Reverted reports that the source's copies have no mark.
+// Reverted reports that the source's copies have no mark, or that a restore's volumes have their old data.
 func Reverted(tx *fsm.Tx, m *Move) { m.fail(tx, m.Problem) }
 
 // Outdated reports that a container writes on the source. The copy lacks that, even if the container stops.
@@ -108,8 +129,9 @@ func (m *Move) needsSource(r fsm.Reader) bool {
 func Failed(why note.Note, wouldRecur bool) Report {
 	return func(tx *fsm.Tx, m *Move) {
 		m.Failures++
+		needsTarget := m.IsRestore() && m.IsCopied()
 		switch {
-		case !wouldRecur && m.Failures < maxFailures, m.needsSource(tx.Reader):
+		case !wouldRecur && m.Failures < maxFailures, m.needsSource(tx.Reader), needsTarget:
 			m.put(tx)
 			m.changeActivities(tx, func(a *autoscaling.Activity) { a.Message = note.MoveRetries(why) })
 		case m.Phase == autoscaling.MoveSwitching:

@@ -43,6 +43,16 @@ func (l *look) addJobs() {
 		} else {
 			l.wakeAt(wake)
 		}
+		if j.IsBackup() { // the leader's calls end with the job, and leave nothing to stop or delete
+			switch j.Step {
+			case autoscaling.StepStop:
+				l.decide("job", stopped(j))
+			case autoscaling.StepDelete:
+				l.decide("job", deleted(j))
+			default:
+			}
+			continue
+		}
 		if j.RunsInInstance() {
 			l.pass.Commands = append(l.pass.Commands, j)
 			continue

@@ -19,6 +19,8 @@ type Engines struct {
 	Machines func(host string) ([]providers.Machine, error)
 	// Volumes returns none if the provider has no volumes.
 	Volumes func(host string, query providers.VolumeQuery) ([]providers.Volume, error)
+	// ImageVolumes returns the paths that the version's image declares, which the instance's host may have to pull.
+	ImageVolumes func(*autoscaling.Instance, *autoscaling.ConfigurationVersion) ([]string, error)
 }
 
 // LaunchCheck compares launches with what the engines report, just before a machine is created, started or resumed.
@@ -29,6 +31,8 @@ type LaunchCheck struct {
 	Now    autoscaling.Time
 	// KeepsVolumes is set if the provider is a providers.VolumeKeeper.
 	KeepsVolumes bool
+	// Repository is the id of the backup repository, if there is one and the provider can restore from it.
+	Repository string
 
 	// These belong to the last instance. Those of a batch share their spec.
 	spec    *autoscaling.InstanceSpec
@@ -77,7 +81,9 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 	if l.hasStarted() {
 		return Verdict{}
 	}
-	steps := []func() Fact{l.survey, l.followRecords, l.refuseForeignVolume, l.hold, l.recordUse, l.doubtNewVolumes}
+	steps := []func() Fact{
+		l.survey, l.followRecords, l.refuseForeignVolume, l.hold, l.awaitRestore, l.recordUse, l.doubtNewVolumes,
+	}
 	for _, step := range steps {
 		if instead := step(); instead != nil {
 			return Verdict{Instead: instead}
@@ -251,7 +257,7 @@ func (l *launchCheck) whileDue(write func(tx *fsm.Tx, i *autoscaling.Instance)) 
 func (l *launchCheck) retry(err error) Fact { return l.m.Failure(note.Text(err.Error()), time.Second) }
 
 // wait repeats the check after a pause, for as long as it takes. Only jobs and the launches of a deploy keep their
-// timeout, so that the deploy can roll back.
+// timeout, so that the deploy can roll back, unless they wait for a restore that runs.
 func (l *launchCheck) wait(why note.Note) Fact {
 	pause := l.m.Failure(note.LaunchWaits(why), time.Second)
 	return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) {
@@ -260,7 +266,8 @@ func (l *launchCheck) wait(why note.Note) Fact {
 			return
 		}
 		pause(tx)
-		if !i.ID.IsJob() && !tx.Group(i.Group).Refresh.Advances() {
+		hasTimeout := i.ID.IsJob() || tx.Group(i.Group).Refresh.Advances()
+		if !hasTimeout || why.SameCode(note.VolumeAwaitsRestore("", "")) {
 			reports.RecordLaunchQueued(tx, i.Group, i.ID)
 		}
 	})

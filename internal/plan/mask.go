@@ -111,6 +111,9 @@ func commandWords(r fsm.Reader, i *autoscaling.Instance) (words []string) {
 	if i.Job != nil {
 		words = append(words, i.Job.Spec.Command...)
 	}
+	if g := r.Group(i.Group); g != nil && i.IsBackup() {
+		words = slices.Concat(words, g.BackupOrDefault().Dump, g.BackupOrDefault().Restore)
+	}
 	return words
 }
 

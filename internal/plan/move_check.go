@@ -27,6 +27,9 @@ type MoveCheck struct {
 // Judge returns what has to be copied, or why the move cannot take place.
 func (c MoveCheck) Judge() (content moves.Content, why note.Note) {
 	c.groups = c.Move.Groups(c.Reader)
+	if c.Move.IsRestore() {
+		return c.judgeRestore()
+	}
 	content.Volumes = c.volumes()
 	for _, home := range c.Move.Homes {
 		// A volume that groups list and none has mounted has no data. Its record must not lead them to a namesake.
@@ -51,10 +54,14 @@ func (c MoveCheck) Judge() (content moves.Content, why note.Note) {
 		content.Namesakes = append(content.Namesakes, name)
 		content.SizeBytes += sizeOfVolume(namesake)
 	}
-	if needed := content.SizeBytes + moveReserve; c.FreeBytes != nil && *c.FreeBytes < needed {
-		return content, note.MoveLacksSpace(c.Move.Target, *c.FreeBytes>>20, needed>>20)
+	return content, c.lackOfSpace(content.SizeBytes)
+}
+
+func (c MoveCheck) lackOfSpace(bytes int64) note.Note {
+	if needed := bytes + moveReserve; c.FreeBytes != nil && *c.FreeBytes < needed {
+		return note.MoveLacksSpace(c.Move.Target, *c.FreeBytes>>20, needed>>20)
 	}
-	return content, ""
+	return ""
 }
 
 // volumes returns those of the source that the groups would miss on the target, with the kept ones that lie in them.

@@ -1,10 +1,7 @@
 package plan
 
 import (
-	"encoding/json"
-	"path"
 	"slices"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/volumes"
@@ -79,13 +76,8 @@ func (s *survey) servedMount(home *autoscaling.VolumeHome) (none autoscaling.Vol
 	if v == nil || last.Host != home.Host {
 		return none
 	}
-	var config struct{ Volumes []string }
-	_ = json.Unmarshal(v.Template.ProviderConfig, &config) // an empty one names nothing
-	for _, volume := range config.Volumes {
-		place, isNamed := strings.CutPrefix(volume, home.Name+":")
-		if target, mode, _ := strings.Cut(place, ":"); isNamed && mode != "ro" {
-			return autoscaling.VolumeMount{Namespace: g.Namespace, Group: g.ID, Path: path.Clean(target)}
-		}
+	if _, writes := v.Mounts(home.Name); writes {
+		return autoscaling.VolumeMount{Namespace: g.Namespace, Group: g.ID, Path: v.MountPath(home.Name)}
 	}
 	return none
 }

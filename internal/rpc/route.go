@@ -38,6 +38,8 @@ var handledAnywhere = map[string]bool{
 // forwarded call is repeated when its connection breaks. Queries change nothing; a
 // heartbeat moves a deadline to where the next one moves it again.
 var repeatable = map[string]bool{
+	pb.BackupService_GetBackupStatus_FullMethodName:                       true,
+	pb.BackupService_FindBackups_FullMethodName:                           true,
 	pb.ConfigurationService_InspectImage_FullMethodName:                   true,
 	pb.MetricService_QueryMetrics_FullMethodName:                          true,
 	pb.LifecycleHookService_RecordLifecycleActionHeartbeat_FullMethodName: true,

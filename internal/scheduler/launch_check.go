@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
@@ -12,7 +13,11 @@ import (
 
 func (l *lane) newLaunchCheck(v fsm.View) *plan.LaunchCheck {
 	_, keeps := l.compute.(providers.VolumeKeeper)
-	return &plan.LaunchCheck{Reader: v.Reader, Policy: l.t.Operations.Ownership, Now: l.t.Now(), KeepsVolumes: keeps}
+	check := &plan.LaunchCheck{Reader: v.Reader, Policy: l.t.Operations.Ownership, Now: l.t.Now(), KeepsVolumes: keeps}
+	if _, restores := l.compute.(providers.BackupRunner); restores {
+		check.Repository = l.t.Backups.id()
+	}
+	return check
 }
 
 // passes reports whether the effect's call is to be made. If not, it has finished the effect.
@@ -59,6 +64,10 @@ func (t *term) engines(ctx context.Context, compute providers.Compute) plan.Engi
 			return listing.Machines, err
 		},
 		Volumes: list,
+		ImageVolumes: func(i *autoscaling.Instance, v *autoscaling.ConfigurationVersion) ([]string, error) {
+			image, err := t.images.fetch(ctx, i, v)
+			return image.Volumes, err
+		},
 	}
 }
 

@@ -66,6 +66,7 @@ type Config struct {
 	// Accepts tries a port behind a service name. Nil: probe.Accepts.
 	Accepts func(ctx context.Context, address string, timeout time.Duration) error
 
+	Backups Backups
 	Limits  Limits
 	Logger  hclog.Logger          // nil: none
 	Metrics prometheus.Registerer // nil: none
@@ -142,6 +143,8 @@ type Scheduler struct {
 	meter   *meter
 	leading atomic.Bool          // during Run
 	current atomic.Pointer[term] // during Run
+
+	repository *Repository
 }
 
 // New checks the configuration. It starts nothing.
@@ -172,6 +175,7 @@ func New(c Config) (*Scheduler, error) {
 		}
 	}
 	s := &Scheduler{Config: c, log: c.Logger.Named("scheduler")}
+	s.repository = &Repository{s: s, tested: make(chan struct{}, 1)}
 	c.Samples.StampServing(s.servingCapacity)
 	var err error
 	if s.meter, err = newMeter(c.Metrics); err != nil {

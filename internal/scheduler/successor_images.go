@@ -94,31 +94,36 @@ func (s *successorImages) startFetches(ctx context.Context) {
 	for _, f := range s.fetches {
 		if f.due {
 			f.due = false
-			s.t.calls.Go(func() { s.record(f, s.fetch(ctx, f.instance, f.version)) })
+			s.t.calls.Go(func() {
+				_, err := s.fetch(ctx, f.instance, f.version)
+				s.record(f, err)
+			})
 		}
 	}
 }
 
-func (s *successorImages) fetch(ctx context.Context, i *autoscaling.Instance, v *autoscaling.ConfigurationVersion) error {
+func (s *successorImages) fetch(
+	ctx context.Context, i *autoscaling.Instance, v *autoscaling.ConfigurationVersion,
+) (image providers.Image, _ error) {
 	r := s.t.State.View().Reader
 	spec, err := plan.SuccessorSpec(r, i, v, s.t.Now())
 	if err != nil {
-		return err
+		return image, err
 	}
 	var problem note.Note
 	spec.PullSecret, problem = plan.PullSecret(r, v.Configuration, v.Version, s.t.OpenSecret)
 	if problem != "" {
-		return errors.New(problem.String())
+		return image, errors.New(problem.String())
 	}
 	ctx, cancel := context.WithTimeout(ctx, preparePatience)
 	defer cancel()
 	if images, ok := s.t.Compute[i.Provider].(providers.ImageProvider); ok {
-		_, err = images.ProvideImage(ctx, i.Host, spec)
+		image, err = images.ProvideImage(ctx, i.Host, spec)
 	}
 	if failed := plan.RollbackFailed(i.Group, err); failed != nil {
 		s.t.reporter.report(fact{apply: failed})
 	}
-	return err
+	return image, err
 }
 
 func (s *successorImages) record(f *imageFetch, err error) {

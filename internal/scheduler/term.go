@@ -100,6 +100,7 @@ func (t *term) run(ctx context.Context) error {
 	start(t.names.run)
 	start(t.adoptVolumes)
 	start(t.moveVolumes)
+	start(t.keepBackups)
 	for name, compute := range t.Compute {
 		if keeper, ok := compute.(providers.HostKeeper); ok {
 			start(func(ctx context.Context) { t.keepHosts(ctx, name, keeper) })

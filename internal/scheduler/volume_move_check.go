@@ -42,7 +42,9 @@ func (s *moveStep) askHosts(ctx context.Context) (plan.MoveCheck, error) {
 	all := providers.VolumeQuery{Sizes: true}
 	var sourceErr, targetErr error
 	var calls sync.WaitGroup
-	calls.Go(func() { c.Source, sourceErr = s.hosts.ListVolumes(ctx, s.m.Source, all) })
+	if !s.m.IsRestore() {
+		calls.Go(func() { c.Source, sourceErr = s.hosts.ListVolumes(ctx, s.m.Source, all) })
+	}
 	calls.Go(func() { c.Target, targetErr = s.hosts.ListVolumes(ctx, s.m.Target, all) })
 	if meter, ok := s.hosts.(providers.HostMeter); ok {
 		if usage, err := meter.MeasureHost(ctx, s.m.Target); err == nil { // else a full disk fails the copy
@@ -63,7 +65,7 @@ func (s *moveStep) fetchImages(ctx context.Context) error {
 		}
 		successor := *r.Instance(g.UID, running[0])
 		successor.Host = s.m.Target
-		if err := s.t.images.fetch(ctx, &successor, v); err != nil {
+		if _, err := s.t.images.fetch(ctx, &successor, v); err != nil {
 			return err
 		}
 	}

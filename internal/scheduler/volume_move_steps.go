@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -100,6 +101,9 @@ func (s *moveStep) call(ctx context.Context) (moves.Report, error) {
 		return nil, providers.Errorf(providers.Failed, "provider %s cannot copy volumes", s.m.Provider)
 	}
 	s.hosts = hosts
+	if s.m.IsRestore() {
+		return s.callForRestore(ctx)
+	}
 	switch s.m.Phase {
 	case autoscaling.MoveChecking:
 		return s.check(ctx)
@@ -114,7 +118,7 @@ func (s *moveStep) call(ctx context.Context) (moves.Report, error) {
 
 func (s *moveStep) transfer(names []string) providers.VolumeTransfer {
 	return providers.VolumeTransfer{
-		Source: s.m.Source, Target: s.m.Target, Names: names, BackupSuffix: s.m.BackupSuffix(),
+		Source: cmp.Or(s.m.Source, s.m.Target), Target: s.m.Target, Names: names, BackupSuffix: s.m.BackupSuffix(),
 		Progress: func(bytes int) { s.copied.Add(int64(bytes)) },
 	}
 }

@@ -27,7 +27,7 @@ func (o *outside) readLog(
 	ctx context.Context, i *autoscaling.Instance, options providers.LogOptions,
 ) (providers.Log, error) {
 	if runner, ok := o.compute[i.Provider].(providers.CommandRunner); ok && i.RunsInInstance() {
-		if i.Job.Instance == "" {
+		if i.Job.Instance == "" && !i.IsBackup() {
 			return providers.Log{}, autoscaling.Errorf(autoscaling.NotFound, "job %s has no output: it never ran", i.ID)
 		}
 		return runner.ReadCommandLog(ctx, plan.CommandSpec(i), options.Tail)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"iter"
 	"net"
 	"net/http"
@@ -167,6 +168,10 @@ func (n *Node) build() error {
 		MetricSources: n.outside.metricSources, Notifier: notify.Sender{Webhooks: n.outside.webhooks}, OpenSecret: n.keys.Open,
 		Checks: n.platform, Samples: store, Measured: n.shipper.PutMeasured, Logger: n.log, Metrics: n.registry,
 		Tracer: n.tracer, Replaced: n.cluster.MeetIncarnation, Peers: n.cluster,
+		Backups: scheduler.Backups{
+			Location: c.Repository.Location, Settings: c.repositorySettings,
+			WriteState: n.writeState, StateInterval: c.Backup.Interval,
+		},
 	})
 	if err != nil {
 		return err
@@ -204,7 +209,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry, MajorityHasKey: n.cluster.MajorityHasKey,
 		ProbeHost: n.probeHost, HostProviders: n.hostProviders(), Exec: n.outside.exec, Engines: engines(n.outside.compute),
 		TagHasMoved: n.newTagLookup(), MissingKeys: n.scheduler.MissingKeys, GroupWarnings: n.config.Providers.groupWarnings,
-		Uncovered: n.uncovered(false), Awaited: n.uncovered(true),
+		Uncovered: n.uncovered(false), Awaited: n.uncovered(true), Repository: n.scheduler.Repository(),
 		InspectImage: images.inspect, ContainerProviders: images.providerNames(), MayHaveEnded: n.outside.mayHaveEnded,
 	})
 	n.http, err = rest.New(n.api, rest.Config{
@@ -224,6 +229,11 @@ func (n *Node) index() uint64 {
 func (n *Node) savedState() (fsm.View, uint64) {
 	index := n.cluster.AppliedIndex() // read first: the state may be newer
 	return n.cluster.View(), index
+}
+
+func (n *Node) writeState(ctx context.Context, to io.Writer) error {
+	state, index := n.savedState()
+	return backup.Write(ctx, to, state, index, &n.keys.Keyring)
 }
 
 // hasCurrentState reports whether the node leads or keeps up with a leader, in a cluster that has been bootstrapped.

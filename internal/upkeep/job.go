@@ -45,10 +45,14 @@ func followsHost(r fsm.Reader, j *autoscaling.Instance) bool {
 
 // jobDeadline returns when the job's command times out, or else its present step.
 func jobDeadline(j *autoscaling.Instance) autoscaling.Time {
-	if j.State == autoscaling.InService {
-		return j.RunningSince.Add(j.Job.Spec.TimeoutOrDefault())
+	if j.State != autoscaling.InService {
+		return j.Deadline
 	}
-	return j.Deadline
+	timeout := j.RunningSince.Add(j.Job.Spec.TimeoutOrDefault())
+	if j.IsBackup() {
+		return autoscaling.Earliest(timeout, j.Job.Backup.StopDeadline)
+	}
+	return timeout
 }
 
 // jobEnd returns the result with which the service ends the job now, and why; "": it does not.
@@ -59,6 +63,8 @@ func jobEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autosc
 	switch {
 	case !lifecycle.IsStaying(j):
 		return "", ""
+	case j.IsBackup():
+		return lifecycle.BackupEnd(r, j, now)
 	case h.LostSince != 0 && !lifecycle.NeedsConfirmation(r, h, j):
 		return autoscaling.JobUnknown, note.HostIsLost(h.ID)
 	case late && started && h.IsSilent():

@@ -160,7 +160,7 @@ func (req Request) place() Decision {
 // obstacle returns why the group cannot have the volume on any host, or "".
 func (v Volume) obstacle() note.Note {
 	if v.Rival == "" && v.State == Moving {
-		return note.VolumeAwaitsMove(v.Name, v.Home.Host, v.Home.Move.Target)
+		return v.Home.DescribeMove()
 	}
 	return v.Rival
 }

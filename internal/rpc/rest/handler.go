@@ -110,6 +110,7 @@ func (h *handler) newGateway() (http.Handler, error) {
 		pb.RegisterNamespaceServiceHandlerClient(ctx, gateway, pb.NewNamespaceServiceClient(channel)),
 		pb.RegisterHostServiceHandlerClient(ctx, gateway, pb.NewHostServiceClient(channel)),
 		pb.RegisterCertificateServiceHandlerClient(ctx, gateway, pb.NewCertificateServiceClient(channel)),
+		pb.RegisterBackupServiceHandlerClient(ctx, gateway, pb.NewBackupServiceClient(channel)),
 		pb.RegisterVolumeServiceHandlerClient(ctx, gateway, pb.NewVolumeServiceClient(channel)),
 		pb.RegisterSecretServiceHandlerClient(ctx, gateway, pb.NewSecretServiceClient(channel)),
 		pb.RegisterTokenServiceHandlerClient(ctx, gateway, pb.NewTokenServiceClient(channel)),

@@ -75,14 +75,16 @@ func startActivity[Q any](
 func changeGroup[Q any](
 	ctx context.Context, a *api, req rpc.Mutation, op operation[Q, *autoscaling.Group], request Q,
 ) (*pb.Group, error) {
-	return change(ctx, a, req, op, request, answer[*autoscaling.Group, *pb.Group]{
-		of: func(tx *fsm.Tx, g *autoscaling.Group) (*pb.Group, error) {
-			return groupMessage(tx.Reader, tx.Now(), g), nil
-		},
-		again: func(tx *fsm.Tx, name string) (*pb.Group, error) {
-			return readGroup(tx.Reader, groupName(name), tx.Stamp())
-		},
-	})
+	return change(ctx, a, req, op, request, changedGroup)
+}
+
+var changedGroup = answer[*autoscaling.Group, *pb.Group]{
+	of: func(tx *fsm.Tx, g *autoscaling.Group) (*pb.Group, error) {
+		return groupMessage(tx.Reader, tx.Now(), g), nil
+	},
+	again: func(tx *fsm.Tx, name string) (*pb.Group, error) {
+		return readGroup(tx.Reader, groupName(name), tx.Stamp())
+	},
 }
 
 // caller returns what is recorded of a request's caller.

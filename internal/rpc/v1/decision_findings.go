@@ -36,6 +36,7 @@ func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) 
 	}
 	if !a.isAlerted {
 		stored = append(stored, explain.LiveRestoreFindings(v.Reader, s.withoutLiveRestore())...)
+		stored = append(stored, explain.UnsavedVolumeFindings(v.Reader, a.namespace, a.sees)...)
 	}
 	status := s.node.Status()
 	return alerting.Findings{Stored: stored, Observed: slices.Concat(

@@ -212,5 +212,12 @@ func (s groupService) RebalanceGroup(ctx context.Context, req *pb.RebalanceGroup
 
 func (s groupService) ReleaseVolume(ctx context.Context, req *pb.ReleaseVolumeRequest) (*pb.Group, error) {
 	asked := control.GroupRequest{Caller: caller(ctx, req), Name: groupName(req.GetName())}
-	return changeGroup(ctx, s.api, req, s.operations.ReleaseVolume, asked)
+	released := changedGroup
+	released.of = func(tx *fsm.Tx, g *autoscaling.Group) (*pb.Group, error) {
+		if g == nil {
+			return &pb.Group{Name: req.GetName()}, nil
+		}
+		return changedGroup.of(tx, g)
+	}
+	return change(ctx, s.api, req, s.operations.ReleaseVolume, asked, released)
 }

@@ -151,7 +151,7 @@ func jobMessage(r fsm.Reader, j *autoscaling.Instance) *pb.Job {
 		State: enum[pb.Job_State](pb.Job_State_value, string(j.JobState())), ExitCode: job.ExitCode,
 		Timeout: duration(job.Spec.TimeoutOrDefault()), Reason: j.StatusReason.String(),
 		PreDeploy: job.PreDeploy, ScheduledTask: job.Task, Principal: job.Caller,
-		InInstance: job.Spec.InInstance, Instance: string(job.Instance),
+		InInstance: job.Spec.InInstance && !j.IsBackup(), Instance: string(job.Instance), Backup: j.IsBackup(),
 		CreateTime: timestamp(j.CreateTime), StartTime: timestamp(j.RunningSince),
 		Configuration: versionReference(lifecycle.RefOf(r, r.ConfigurationVersion(j.Configuration, j.Version))),
 	}

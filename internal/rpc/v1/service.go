@@ -55,6 +55,8 @@ type Config struct {
 	Exec Exec // required for ExecInstance
 	// Engines asks the providers about their hosts' volumes and containers. Nil: they have none.
 	Engines Engines
+	// Repository may be nil: there are no backups.
+	Repository Repository
 	// TagHasMoved may be nil: no tag is looked up.
 	TagHasMoved TagLookup
 	// InspectImage may be nil: the facts of all images are unknown.
@@ -153,6 +155,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
 		{pb.HostService_ServiceDesc, hostService{api: a, probe: cfg.ProbeHost, takers: cfg.HostProviders}},
 		{pb.VolumeService_ServiceDesc, volumeService{api: a}},
+		{pb.BackupService_ServiceDesc, newBackupService(a, cfg.Repository)},
 		{pb.SecretService_ServiceDesc, secretService{api: a}},
 		{pb.CertificateService_ServiceDesc, certService{api: a}},
 		{pb.TokenService_ServiceDesc, tokenService{api: a}},

@@ -29,7 +29,8 @@ func (s clusterService) SaveSnapshot(
 	if err != nil {
 		return err
 	}
-	err = backup.Write(ctx, snapshotSender{stream}, state, index, s.keys)
+	send := func(part []byte) error { return stream.Send(&pb.SaveSnapshotResponse{Data: part}) }
+	err = backup.Write(ctx, snapshotSender(send), state, index, s.keys)
 	if ctx.Err() != nil && stream.Context().Err() == nil {
 		return rpc.NoLeader("the node is stopping: save the snapshot from another node")
 	}
@@ -50,14 +51,12 @@ func (a *api) beginSnapshot() error {
 func (a *api) endSnapshot() { <-a.snapshots }
 
 // snapshotSender sends what is written to it.
-type snapshotSender struct {
-	to grpc.ServerStreamingServer[pb.SaveSnapshotResponse]
-}
+type snapshotSender func(part []byte) error
 
 func (s snapshotSender) Write(b []byte) (int, error) {
 	for sent := 0; sent < len(b); {
 		part := b[sent:min(len(b), sent+maxSnapshotPart)]
-		if err := s.to.Send(&pb.SaveSnapshotResponse{Data: part}); err != nil {
+		if err := s(part); err != nil {
 			return sent, err
 		}
 		sent += len(part)

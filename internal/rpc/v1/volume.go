@@ -41,6 +41,7 @@ func (s volumeService) ListVolumes(ctx context.Context, req *pb.ListVolumesReque
 			response.UnreachableHosts = append(response.UnreachableHosts, view.unreachable(answer))
 		}
 	}
+	view.addBackups(rows)
 	key := func(m *pb.Volume) rpc.Key { return rpc.Key{Text: m.Provider + "\x00" + m.Id + "\x00" + m.Host} }
 	page, err := rpc.List(req, rpc.Lister[*pb.Volume, *pb.Volume]{
 		Records: rpc.SortedByKey(slices.Values(rows), key), Key: key, Message: func(m *pb.Volume) *pb.Volume { return m },

@@ -42,7 +42,7 @@ const (
 	Activity_DELETE_GROUP  Activity_Kind = 11
 	// Fills the warm pool, or removes instances from it.
 	Activity_WARM_POOL Activity_Kind = 12
-	// Stops the instances, and copies their volumes to another host.
+	// Stops the instances, and copies their volumes to another host, or restores them from backups.
 	Activity_MOVE_VOLUME Activity_Kind = 13
 )
 

@@ -824,7 +824,9 @@ type Group struct {
 	SharedVolumes []string `protobuf:"bytes,71,rep,name=shared_volumes,json=sharedVolumes,proto3" json:"shared_volumes,omitempty"`
 	// While a group with `max_size` 1 has no volume on its host, its instance is replaced once that host is lost, confirmed
 	// or not. It may then run twice until the host responds. In an exclusive group, this overrides `replace_unknown`.
-	Failover   bool          `protobuf:"varint,72,opt,name=failover,proto3" json:"failover,omitempty"`
+	Failover bool `protobuf:"varint,72,opt,name=failover,proto3" json:"failover,omitempty"`
+	// How its volumes are saved, if the cluster has a backup repository. Default: each night.
+	Backup     *BackupPolicy `protobuf:"bytes,73,opt,name=backup,proto3" json:"backup,omitempty"`
 	State      Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
 	Conditions []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
 	Counts     *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
@@ -1219,6 +1221,13 @@ func (x *Group) GetFailover() bool {
 		return x.Failover
 	}
 	return false
+}
+
+func (x *Group) GetBackup() *BackupPolicy {
+	if x != nil {
+		return x.Backup
+	}
+	return nil
 }
 
 func (x *Group) GetState() Group_State {
@@ -3847,7 +3856,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xcf9\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x85:\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3906,7 +3915,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"host_group\x180 \x01(\v2\x19.autoscaling.v1.HostGroupR\thostGroup\x128\n" +
 	"\rservice_names\x18F \x03(\tB\x13\xbaH\x10\x92\x01\r\x10\x10\x18\x01\"\ar\x05\x10\x01\x18\xfd\x01R\fserviceNames\x12:\n" +
 	"\x0eshared_volumes\x18G \x03(\tB\x13\xbaH\x10\x92\x01\r\x10@\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\rsharedVolumes\x12\x1a\n" +
-	"\bfailover\x18H \x01(\bR\bfailover\x126\n" +
+	"\bfailover\x18H \x01(\bR\bfailover\x124\n" +
+	"\x06backup\x18I \x01(\v2\x1c.autoscaling.v1.BackupPolicyR\x06backup\x126\n" +
 	"\x05state\x182 \x01(\x0e2\x1b.autoscaling.v1.Group.StateB\x03\xe0A\x03R\x05state\x12>\n" +
 	"\n" +
 	"conditions\x183 \x03(\v2\x19.autoscaling.v1.ConditionB\x03\xe0A\x03R\n" +
@@ -4345,15 +4355,16 @@ var file_autoscaling_v1_group_proto_goTypes = []any{
 	(*WarmPool)(nil),                               // 55: autoscaling.v1.WarmPool
 	(*ScaleToZero)(nil),                            // 56: autoscaling.v1.ScaleToZero
 	(*HostGroup)(nil),                              // 57: autoscaling.v1.HostGroup
-	(*Condition)(nil),                              // 58: autoscaling.v1.Condition
-	(*VersionReference)(nil),                       // 59: autoscaling.v1.VersionReference
-	(*Refresh)(nil),                                // 60: autoscaling.v1.Refresh
-	(Consistency)(0),                               // 61: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                  // 62: google.protobuf.FieldMask
-	(Rule_AdjustmentType)(0),                       // 63: autoscaling.v1.Rule.AdjustmentType
-	(*structpb.Value)(nil),                         // 64: google.protobuf.Value
-	(*Activity)(nil),                               // 65: autoscaling.v1.Activity
-	(*status.Status)(nil),                          // 66: google.rpc.Status
+	(*BackupPolicy)(nil),                           // 58: autoscaling.v1.BackupPolicy
+	(*Condition)(nil),                              // 59: autoscaling.v1.Condition
+	(*VersionReference)(nil),                       // 60: autoscaling.v1.VersionReference
+	(*Refresh)(nil),                                // 61: autoscaling.v1.Refresh
+	(Consistency)(0),                               // 62: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                  // 63: google.protobuf.FieldMask
+	(Rule_AdjustmentType)(0),                       // 64: autoscaling.v1.Rule.AdjustmentType
+	(*structpb.Value)(nil),                         // 65: google.protobuf.Value
+	(*Activity)(nil),                               // 66: autoscaling.v1.Activity
+	(*status.Status)(nil),                          // 67: google.rpc.Status
 }
 var file_autoscaling_v1_group_proto_depIdxs = []int32{
 	45, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
@@ -4387,83 +4398,84 @@ var file_autoscaling_v1_group_proto_depIdxs = []int32{
 	55, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
 	56, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
 	57, // 30: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
-	0,  // 31: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
-	58, // 32: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
-	44, // 33: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
-	51, // 34: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
-	59, // 35: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
-	60, // 36: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
-	43, // 37: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
-	48, // 38: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
-	13, // 39: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
-	11, // 40: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
-	49, // 41: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
-	52, // 42: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
-	12, // 43: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
-	61, // 44: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	61, // 45: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	12, // 46: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
-	12, // 47: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
-	62, // 48: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
-	23, // 49: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
-	50, // 50: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	63, // 51: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	7,  // 52: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	7,  // 53: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	52, // 54: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
-	64, // 55: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	52, // 56: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	52, // 57: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	64, // 58: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
-	52, // 59: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
-	10, // 60: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
-	52, // 61: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	52, // 62: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	65, // 63: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	66, // 64: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	15, // 65: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	16, // 66: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	17, // 67: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	19, // 68: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	20, // 69: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	23, // 70: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	24, // 71: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	26, // 72: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	27, // 73: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	28, // 74: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	29, // 75: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	30, // 76: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	22, // 77: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	21, // 78: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	31, // 79: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	32, // 80: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	33, // 81: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	35, // 82: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
-	34, // 83: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	12, // 84: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	12, // 85: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	18, // 86: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	12, // 87: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	65, // 88: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	65, // 89: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	25, // 90: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	65, // 91: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	12, // 92: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	12, // 93: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	12, // 94: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	12, // 95: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	65, // 96: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	12, // 97: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	12, // 98: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	12, // 99: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	12, // 100: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	12, // 101: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
-	12, // 102: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	84, // [84:103] is the sub-list for method output_type
-	65, // [65:84] is the sub-list for method input_type
-	65, // [65:65] is the sub-list for extension type_name
-	65, // [65:65] is the sub-list for extension extendee
-	0,  // [0:65] is the sub-list for field type_name
+	58, // 31: autoscaling.v1.Group.backup:type_name -> autoscaling.v1.BackupPolicy
+	0,  // 32: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
+	59, // 33: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
+	44, // 34: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
+	51, // 35: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
+	60, // 36: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
+	61, // 37: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
+	43, // 38: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
+	48, // 39: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
+	13, // 40: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
+	11, // 41: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
+	49, // 42: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
+	52, // 43: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
+	12, // 44: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
+	62, // 45: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	62, // 46: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	12, // 47: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
+	12, // 48: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
+	63, // 49: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
+	23, // 50: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
+	50, // 51: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	64, // 52: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	7,  // 53: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	7,  // 54: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	52, // 55: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
+	65, // 56: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	52, // 57: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	52, // 58: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	65, // 59: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
+	52, // 60: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
+	10, // 61: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
+	52, // 62: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	52, // 63: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	66, // 64: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	67, // 65: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	15, // 66: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	16, // 67: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	17, // 68: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	19, // 69: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	20, // 70: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	23, // 71: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	24, // 72: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	26, // 73: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	27, // 74: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	28, // 75: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	29, // 76: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	30, // 77: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	22, // 78: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	21, // 79: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	31, // 80: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	32, // 81: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	33, // 82: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	35, // 83: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	34, // 84: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	12, // 85: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	12, // 86: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	18, // 87: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	12, // 88: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	66, // 89: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	66, // 90: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	25, // 91: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	66, // 92: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	12, // 93: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	12, // 94: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	12, // 95: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	12, // 96: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	66, // 97: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	12, // 98: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	12, // 99: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	12, // 100: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	12, // 101: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	12, // 102: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	12, // 103: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	85, // [85:104] is the sub-list for method output_type
+	66, // [66:85] is the sub-list for method input_type
+	66, // [66:66] is the sub-list for extension type_name
+	66, // [66:66] is the sub-list for extension extendee
+	0,  // [0:66] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }
@@ -4472,6 +4484,7 @@ func file_autoscaling_v1_group_proto_init() {
 		return
 	}
 	file_autoscaling_v1_activity_proto_init()
+	file_autoscaling_v1_backup_policy_proto_init()
 	file_autoscaling_v1_condition_proto_init()
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_host_proto_init()

@@ -96,7 +96,8 @@ type GroupServiceClient interface {
 	// Cancels the refresh. Its canaries leave and all other instances stay. The group launches the refresh's source until
 	// it names another version. Errors: `WRONG_STATE` unless it runs.
 	CancelRefresh(ctx context.Context, in *CancelRefreshRequest, opts ...grpc.CallOption) (*Group, error)
-	// Lets an exclusive group start on another host than that of its volumes, without their data.
+	// Lets an exclusive group start on another host than that of its volumes, without their data. It also allows
+	// an empty start beside their backups. For that, the group need not exist yet, and the response then has only its name.
 	ReleaseVolume(ctx context.Context, in *ReleaseVolumeRequest, opts ...grpc.CallOption) (*Group, error)
 	// Takes the newest refresh back to its source, even if it has ended. Errors: `NO_CHANGE` if there is no refresh or
 	// everything is at its source, `DEPENDENCY_MISSING` if the source was deleted, `GROUP_DELETING`.
@@ -357,7 +358,8 @@ type GroupServiceServer interface {
 	// Cancels the refresh. Its canaries leave and all other instances stay. The group launches the refresh's source until
 	// it names another version. Errors: `WRONG_STATE` unless it runs.
 	CancelRefresh(context.Context, *CancelRefreshRequest) (*Group, error)
-	// Lets an exclusive group start on another host than that of its volumes, without their data.
+	// Lets an exclusive group start on another host than that of its volumes, without their data. It also allows
+	// an empty start beside their backups. For that, the group need not exist yet, and the response then has only its name.
 	ReleaseVolume(context.Context, *ReleaseVolumeRequest) (*Group, error)
 	// Takes the newest refresh back to its source, even if it has ended. Errors: `NO_CHANGE` if there is no refresh or
 	// everything is at its source, `DEPENDENCY_MISSING` if the source was deleted, `GROUP_DELETING`.

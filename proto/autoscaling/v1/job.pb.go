@@ -107,8 +107,10 @@ type Job struct {
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime       *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	// Set if the command runs in an instance. `instance` has its id once it is chosen.
-	InInstance    bool   `protobuf:"varint,15,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
-	Instance      string `protobuf:"bytes,16,opt,name=instance,proto3" json:"instance,omitempty"`
+	InInstance bool   `protobuf:"varint,15,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
+	Instance   string `protobuf:"bytes,16,opt,name=instance,proto3" json:"instance,omitempty"`
+	// Set if the job saves volumes. `command` then names them.
+	Backup        bool `protobuf:"varint,17,opt,name=backup,proto3" json:"backup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -253,6 +255,13 @@ func (x *Job) GetInstance() string {
 		return x.Instance
 	}
 	return ""
+}
+
+func (x *Job) GetBackup() bool {
+	if x != nil {
+		return x.Backup
+	}
+	return false
 }
 
 type RunJobRequest struct {
@@ -672,7 +681,7 @@ var File_autoscaling_v1_job_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x18autoscaling/v1/job.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfe\x05\n" +
+	"\x18autoscaling/v1/job.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x96\x06\n" +
 	"\x03Job\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x123\n" +
@@ -694,7 +703,8 @@ const file_autoscaling_v1_job_proto_rawDesc = "" +
 	"\bend_time\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\x1f\n" +
 	"\vin_instance\x18\x0f \x01(\bR\n" +
 	"inInstance\x12\x1a\n" +
-	"\binstance\x18\x10 \x01(\tR\binstance\"o\n" +
+	"\binstance\x18\x10 \x01(\tR\binstance\x12\x16\n" +
+	"\x06backup\x18\x11 \x01(\bR\x06backup\"o\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aPENDING\x10\x01\x12\v\n" +

@@ -11,6 +11,7 @@ import (
 	_ "google.golang.org/genproto/googleapis/api/annotations"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -100,7 +101,11 @@ type Volume struct {
 	// The host does not respond. The volume is known only because an exclusive group wrote it there.
 	Unreachable bool `protobuf:"varint,9,opt,name=unreachable,proto3" json:"unreachable,omitempty"`
 	// No instance starts with a volume that has a mark.
-	Mark          Volume_Mark `protobuf:"varint,10,opt,name=mark,proto3,enum=autoscaling.v1.Volume_Mark" json:"mark,omitempty"`
+	Mark Volume_Mark `protobuf:"varint,10,opt,name=mark,proto3,enum=autoscaling.v1.Volume_Mark" json:"mark,omitempty"`
+	// `dump`, `stop`, `files` or `none`. Empty if the cluster has no repository, or no group follows this copy.
+	BackupMethod string `protobuf:"bytes,11,opt,name=backup_method,json=backupMethod,proto3" json:"backup_method,omitempty"`
+	// When this cluster's newest backup of it began.
+	BackupTime    *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=backup_time,json=backupTime,proto3" json:"backup_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +215,20 @@ func (x *Volume) GetMark() Volume_Mark {
 		return x.Mark
 	}
 	return Volume_MARK_UNSPECIFIED
+}
+
+func (x *Volume) GetBackupMethod() string {
+	if x != nil {
+		return x.BackupMethod
+	}
+	return ""
+}
+
+func (x *Volume) GetBackupTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.BackupTime
+	}
+	return nil
 }
 
 type MoveVolumeRequest struct {
@@ -811,7 +830,7 @@ var File_autoscaling_v1_volume_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\n" +
-	"\x1bautoscaling/v1/volume.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\"\xfa\x05\n" +
+	"\x1bautoscaling/v1/volume.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe6\x06\n" +
 	"\x06Volume\x12\x13\n" +
 	"\x02id\x18\x01 \x01(\tB\x03\xe0A\x03R\x02id\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -826,7 +845,10 @@ const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\x05mount\x18\x14 \x01(\v2\x1c.autoscaling.v1.Volume.MountB\x03\xe0A\x03R\x05mount\x12%\n" +
 	"\vunreachable\x18\t \x01(\bB\x03\xe0A\x03R\vunreachable\x124\n" +
 	"\x04mark\x18\n" +
-	" \x01(\x0e2\x1b.autoscaling.v1.Volume.MarkB\x03\xe0A\x03R\x04mark\x1a\xa5\x01\n" +
+	" \x01(\x0e2\x1b.autoscaling.v1.Volume.MarkB\x03\xe0A\x03R\x04mark\x12(\n" +
+	"\rbackup_method\x18\v \x01(\tB\x03\xe0A\x03R\fbackupMethod\x12@\n" +
+	"\vbackup_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"backupTime\x1a\xa5\x01\n" +
 	"\x04User\x12!\n" +
 	"\tcontainer\x18\x01 \x01(\tB\x03\xe0A\x03R\tcontainer\x12\x19\n" +
 	"\x05group\x18\x02 \x01(\tB\x03\xe0A\x03R\x05group\x12\x1f\n" +
@@ -914,30 +936,32 @@ var file_autoscaling_v1_volume_proto_goTypes = []any{
 	(*Volume_User)(nil),                         // 7: autoscaling.v1.Volume.User
 	(*Volume_Mount)(nil),                        // 8: autoscaling.v1.Volume.Mount
 	(*ListVolumesResponse_UnreachableHost)(nil), // 9: autoscaling.v1.ListVolumesResponse.UnreachableHost
-	(Consistency)(0),                            // 10: autoscaling.v1.Consistency
-	(*Activity)(nil),                            // 11: autoscaling.v1.Activity
+	(*timestamppb.Timestamp)(nil),               // 10: google.protobuf.Timestamp
+	(Consistency)(0),                            // 11: autoscaling.v1.Consistency
+	(*Activity)(nil),                            // 12: autoscaling.v1.Activity
 }
 var file_autoscaling_v1_volume_proto_depIdxs = []int32{
 	7,  // 0: autoscaling.v1.Volume.users:type_name -> autoscaling.v1.Volume.User
 	8,  // 1: autoscaling.v1.Volume.mount:type_name -> autoscaling.v1.Volume.Mount
 	0,  // 2: autoscaling.v1.Volume.mark:type_name -> autoscaling.v1.Volume.Mark
-	10, // 3: autoscaling.v1.ListVolumesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	1,  // 4: autoscaling.v1.ListVolumesResponse.volumes:type_name -> autoscaling.v1.Volume
-	9,  // 5: autoscaling.v1.ListVolumesResponse.unreachable_hosts:type_name -> autoscaling.v1.ListVolumesResponse.UnreachableHost
-	1,  // 6: autoscaling.v1.ListVolumesResponse.ephemeral_volumes:type_name -> autoscaling.v1.Volume
-	5,  // 7: autoscaling.v1.VolumeService.ListVolumes:input_type -> autoscaling.v1.ListVolumesRequest
-	2,  // 8: autoscaling.v1.VolumeService.MoveVolume:input_type -> autoscaling.v1.MoveVolumeRequest
-	3,  // 9: autoscaling.v1.VolumeService.CancelVolumeMove:input_type -> autoscaling.v1.CancelVolumeMoveRequest
-	4,  // 10: autoscaling.v1.VolumeService.DeleteVolume:input_type -> autoscaling.v1.DeleteVolumeRequest
-	6,  // 11: autoscaling.v1.VolumeService.ListVolumes:output_type -> autoscaling.v1.ListVolumesResponse
-	11, // 12: autoscaling.v1.VolumeService.MoveVolume:output_type -> autoscaling.v1.Activity
-	11, // 13: autoscaling.v1.VolumeService.CancelVolumeMove:output_type -> autoscaling.v1.Activity
-	1,  // 14: autoscaling.v1.VolumeService.DeleteVolume:output_type -> autoscaling.v1.Volume
-	11, // [11:15] is the sub-list for method output_type
-	7,  // [7:11] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	10, // 3: autoscaling.v1.Volume.backup_time:type_name -> google.protobuf.Timestamp
+	11, // 4: autoscaling.v1.ListVolumesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	1,  // 5: autoscaling.v1.ListVolumesResponse.volumes:type_name -> autoscaling.v1.Volume
+	9,  // 6: autoscaling.v1.ListVolumesResponse.unreachable_hosts:type_name -> autoscaling.v1.ListVolumesResponse.UnreachableHost
+	1,  // 7: autoscaling.v1.ListVolumesResponse.ephemeral_volumes:type_name -> autoscaling.v1.Volume
+	5,  // 8: autoscaling.v1.VolumeService.ListVolumes:input_type -> autoscaling.v1.ListVolumesRequest
+	2,  // 9: autoscaling.v1.VolumeService.MoveVolume:input_type -> autoscaling.v1.MoveVolumeRequest
+	3,  // 10: autoscaling.v1.VolumeService.CancelVolumeMove:input_type -> autoscaling.v1.CancelVolumeMoveRequest
+	4,  // 11: autoscaling.v1.VolumeService.DeleteVolume:input_type -> autoscaling.v1.DeleteVolumeRequest
+	6,  // 12: autoscaling.v1.VolumeService.ListVolumes:output_type -> autoscaling.v1.ListVolumesResponse
+	12, // 13: autoscaling.v1.VolumeService.MoveVolume:output_type -> autoscaling.v1.Activity
+	12, // 14: autoscaling.v1.VolumeService.CancelVolumeMove:output_type -> autoscaling.v1.Activity
+	1,  // 15: autoscaling.v1.VolumeService.DeleteVolume:output_type -> autoscaling.v1.Volume
+	12, // [12:16] is the sub-list for method output_type
+	8,  // [8:12] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_volume_proto_init() }

@@ -1,0 +1,192 @@
+package control
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/volumebackup"
+)
+
+// CheckBackupLevel refuses what needs backups while an upgrade is not finalized.
+func CheckBackupLevel(r fsm.Reader) error { return needLevel(r, 5, "a backup repository") }
+
+// BackUpVolumeRequest asks for a backup now.
+type BackUpVolumeRequest struct {
+	VolumeRequest
+	Accept bool // its size
+}
+
+// BackUpVolume starts the job that saves a volume.
+func (o Operations) BackUpVolume(tx *fsm.Tx, req BackUpVolumeRequest) (*autoscaling.Instance, error) {
+	v, err := volumebackup.Find(tx.Reader, req.Namespace, req.Volume)
+	if err := cmp.Or(CheckBackupLevel(tx.Reader), err); err != nil {
+		return nil, err
+	}
+	switch {
+	case v.Method == autoscaling.BackupNone:
+		return nil, autoscaling.Errorf(autoscaling.WrongState, "group %s has `backup.method: none`", v.Group.ID)
+	case !v.IsSaved(tx.Reader):
+		return nil, autoscaling.Errorf(autoscaling.WrongState,
+			"none of your own hosts has volume %s: see `asctl volume list`", v.Name)
+	}
+	if why := v.Obstacle(tx.Reader); why != "" {
+		return nil, autoscaling.Errorf(autoscaling.ActivityRunning, "volume %s cannot be saved now: %s", v.Name, why)
+	}
+	if err := volumebackup.CheckStop(tx.Reader, v.Group); err != nil && v.MethodNow(tx.Reader) == autoscaling.BackupStop {
+		return nil, autoscaling.Errorf(autoscaling.WrongState, "%s", err)
+	}
+	return volumebackup.Start(tx, []volumebackup.Volume{v}, req.Principal, req.Accept), nil
+}
+
+// RestoreVolumesRequest asks to restore Volume, or with All the missing ones.
+type RestoreVolumesRequest struct {
+	VolumeRequest
+	volumebackup.Restorer
+	All   bool
+	Group string // limits All
+	To    string // NAMESPACE/VOLUME
+}
+
+// Validate needs neither the catalog nor the listings.
+func (req RestoreVolumesRequest) Validate() error {
+	namespace, volume := req.Target()
+	isWhole := namespace != "" && volume != ""
+	switch {
+	case req.All == (req.Volume != ""):
+		return autoscaling.FieldErrorf("volume", "give either a volume or all")
+	case req.Group != "" && !req.All:
+		return autoscaling.FieldErrorf("group", "needs all")
+	case req.To != "" && req.All:
+		return autoscaling.FieldErrorf("to", "needs a volume")
+	case req.To != "" && !isWhole:
+		return autoscaling.FieldErrorf("to", "is %q, and must be NAMESPACE/VOLUME", req.To)
+	}
+	return nil
+}
+
+// Target returns the volume that is filled.
+func (req RestoreVolumesRequest) Target() (namespace, volume string) {
+	namespace, volume, _ = strings.Cut(cmp.Or(req.To, req.Namespace+"/"+req.Volume), "/")
+	return namespace, volume
+}
+
+// VolumeRestores are restores that one activity carries out. There are none if an earlier request has begun it.
+type VolumeRestores struct {
+	Activity autoscaling.ActivityID
+	Host     string
+	Restores []volumebackup.Restore
+}
+
+// RestoreVolumes begins a move from backups for each set of volumes that must be on one host.
+func (o Operations) RestoreVolumes(tx *fsm.Tx, req RestoreVolumesRequest) ([]VolumeRestores, error) {
+	if err := cmp.Or(CheckBackupLevel(tx.Reader), req.Validate()); err != nil {
+		return nil, err
+	}
+	if req.All {
+		return req.restoreMissing(tx)
+	}
+	namespace, volume := req.Target()
+	named, err := req.Named(tx.Reader, namespace, volume, req.Catalog.KeyOf(tx.Reader, req.Namespace, req.Volume))
+	if err != nil {
+		return nil, err
+	}
+	return req.begin(tx, named.Group, named)
+}
+
+func (req RestoreVolumesRequest) restoreMissing(tx *fsm.Tx) (all []VolumeRestores, _ error) {
+	isMeant := func(g *autoscaling.Group) bool { return req.isInNamespace(g) && cmp.Or(req.Group, g.ID) == g.ID }
+	groups := slices.Collect(tx.Groups(req.Namespace))
+	if !slices.ContainsFunc(groups, isMeant) {
+		return nil, autoscaling.Errorf(autoscaling.NotFound,
+			"namespace %s has no group to restore volumes for: run `asctl apply --restore`", req.Namespace)
+	}
+	for _, m := range moves.All(tx.Reader) {
+		if m.IsRestore() && tx.Activity(m.ID()) != nil && slices.ContainsFunc(m.Groups(tx.Reader), isMeant) {
+			all = append(all, VolumeRestores{Activity: m.ID(), Host: m.Target})
+		}
+	}
+	for _, g := range groups {
+		if !isMeant(g) || !g.FollowsVolumes() {
+			continue
+		}
+		begun, err := req.begin(tx, g)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, begun...)
+	}
+	return all, nil
+}
+
+// begin begins the restores together with those of the group's missing volumes, if that makes any.
+func (req RestoreVolumesRequest) begin(
+	tx *fsm.Tx, g *autoscaling.Group, named ...volumebackup.Restore,
+) ([]VolumeRestores, error) {
+	hosts, err := req.Hosts(tx.Reader)
+	if err != nil {
+		return nil, err
+	}
+	restores, err := req.WithMissing(tx.Reader, g, named...)
+	if err != nil || len(restores) == 0 {
+		return nil, err
+	}
+	m, err := req.Propose(tx, restores, hosts)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkRestore(tx.Reader, m, g.Namespace); err != nil {
+		return nil, err
+	}
+	a := m.Begin(tx, newManualRequest(req.Caller, "").trigger, req.name())
+	return []VolumeRestores{{Activity: a.ID, Host: m.Target, Restores: restores}}, nil
+}
+
+func checkRestore(r fsm.Reader, m *moves.Move, namespace string) error {
+	groups := m.Groups(r)
+	isForeign := func(g *autoscaling.Group) bool { return g.Namespace != namespace }
+	if len(groups) == 0 || slices.ContainsFunc(groups, isForeign) {
+		return autoscaling.Errorf(autoscaling.InUse,
+			"volume %s must be followed by groups of namespace %s, and by no others", m.Homes[0].Name, namespace)
+	}
+	for _, g := range groups {
+		if refused := refuseDuringMove(r, g); refused != nil {
+			return autoscaling.Errorf(autoscaling.ActivityRunning,
+				"a volume of group %s is being moved or restored: wait, or run `asctl volume cancel-move`", g.ID)
+		}
+		if !hasMachine(r, g) { // a deploy or a job may be waiting for this very restore
+			continue
+		}
+		if err := cmp.Or(checkIdleForMove(r, g), checkRestartable(r, g)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func hasMachine(r fsm.Reader, g *autoscaling.Group) bool {
+	for i := range r.InstancesAndJobs(g.UID) {
+		if lifecycle.IsStaying(i) && !lifecycle.AwaitsMachine(i) && !i.HostLost {
+			return true
+		}
+	}
+	return false
+}
+
+// checkBackupCommands refuses a caller who may not choose commands for the group's configuration.
+func (o Operations) checkBackupCommands(tx *fsm.Tx, g *autoscaling.Group, old *autoscaling.GroupSpec) error {
+	policy := g.BackupOrDefault()
+	was := old.BackupOrDefault()
+	hasSameCommands := slices.Equal(policy.Dump, was.Dump) && slices.Equal(policy.Restore, was.Restore)
+	isUnchanged := hasSameCommands && g.Configuration.ID == old.Configuration.ID
+	if isUnchanged || len(policy.Dump)+len(policy.Restore) == 0 {
+		return nil
+	}
+	named := *g
+	named.Refresh = nil
+	return o.Ownership.CheckJob(tx, &named, lifecycle.ProviderOf(tx.Reader, &named))
+}

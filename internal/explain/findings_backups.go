@@ -1,0 +1,181 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/volumebackup"
+)
+
+// Kinds of findings about the backups in the repository.
+const (
+	KindBackupOverdue           = "BACKUP_OVERDUE"
+	KindBackupShrank            = "BACKUP_SHRANK"
+	KindBackupRepositoryFailing = "BACKUP_REPOSITORY_FAILING"
+	KindBackupsOff              = "BACKUPS_OFF"
+)
+
+// backups adds the findings of the namespace's volumes, or only of those that one group saves.
+func (f *finder) backups(namespace string, only *autoscaling.Group) {
+	if f.BackupRepository() == nil {
+		return
+	}
+	for _, v := range volumebackup.Volumes(f.Reader, namespace) {
+		isMeant := only == nil || only.UID == v.Group.UID
+		if isMeant && v.IsSaved(f.Reader) {
+			f.volumeBackups(v)
+		}
+	}
+}
+
+func (f *finder) volumeBackups(v volumebackup.Volume) {
+	g := v.Group
+	record := f.BackupRecord(v.Key)
+	add := func(found Finding) {
+		found.Resource = autoscaling.NamespaceResource(g.Namespace) + "/volumes/" + v.Name
+		found.Group = autoscaling.GroupResource(g.Namespace, g.ID)
+		f.add(found)
+	}
+	if record.Failure != "" {
+		add(Finding{
+			Kind: "JOB_FAILED", Severity: Warning, Since: record.RunTime,
+			Problem: fmt.Sprintf("the last backup of volume %s, job %s, has failed", v.Name, record.Job),
+			Cause:   record.Failure.String(), Next: "it is not repeated before its next time",
+			Command: asctl(g.Namespace, "volume", "backup", v.Name),
+		})
+	}
+	if missed := v.MissedRun(f.Reader, f.now); missed != 0 {
+		add(Finding{
+			Kind: KindBackupOverdue, Severity: Error, Since: missed,
+			Problem: fmt.Sprintf("volume %s has had no backup since one was due at %s", v.Name, formatTime(missed)),
+			Cause:   f.whyOverdue(v, record), Command: asctl(g.Namespace, "volume", "backup", v.Name),
+		})
+	}
+	if shrunk := record.Shrunk; shrunk.Time != 0 {
+		add(Finding{
+			Kind: KindBackupShrank, Severity: Error, Since: shrunk.Time,
+			Problem: fmt.Sprintf("the backup of volume %s at %s has less than half the size of the one before",
+				v.Name, formatTime(shrunk.Time)),
+			Next: "no backup of it is removed until you accept one",
+			Advice: fmt.Sprintf("if data is missing, run `%s`. Once the data is right, run `%s`",
+				asctl(g.Namespace, "volume", "restore", v.Name, "--at", "TIME"),
+				asctl(g.Namespace, "volume", "backup", v.Name, "--accept")),
+			Command: asctl(g.Namespace, "volume", "backups", v.Name),
+		})
+	}
+}
+
+func (f *finder) whyOverdue(v volumebackup.Volume, record autoscaling.BackupRecord) string {
+	switch obstacle := v.Obstacle(f.Reader); {
+	case record.Failure != "":
+		return record.Failure.String()
+	case obstacle == "" && volumebackup.NextJob(f.Reader) != nil:
+		return "backups run one at a time, and another one has not ended"
+	default:
+		return obstacle
+	}
+}
+
+func (f *finder) backupRepository() {
+	repository := f.BackupRepository()
+	if repository == nil {
+		return
+	}
+	found := Finding{
+		Kind: KindBackupRepositoryFailing, Severity: Warning, Resource: "cluster", Command: "asctl cluster test-backups",
+	}
+	switch state := f.BackupRecord(volumebackup.StateKey); {
+	case repository.Problem != "":
+		found.Problem = "the backup repository cannot be read"
+		found.Cause = repository.Problem.String()
+		found.Next = "the leader tries again each minute"
+	case repository.CheckProblem != "":
+		found.Severity = Error
+		found.Problem = "the last check of the backup repository has failed"
+		found.Cause = repository.CheckProblem.String()
+		found.Next = "it is repeated each day"
+		found.Advice = "run `restic check --read-data`, and follow its advice"
+		found.Command = ""
+	case state.Failure != "":
+		found.Problem = "the last backup of the state to the repository has failed"
+		found.Cause = state.Failure.String()
+	default:
+		return
+	}
+	f.add(found)
+}
+
+// UnsavedVolumeFindings returns one notice with the volumes that a repository would save, if the cluster has none.
+func UnsavedVolumeFindings(r fsm.Reader, namespace string, sees func(resource string) bool) []Finding {
+	if r.BackupRepository() != nil {
+		return nil
+	}
+	var names []string
+	for _, v := range volumebackup.Volumes(r, namespace) {
+		if v.IsSaved(r) && sees(autoscaling.GroupResource(v.Group.Namespace, v.Group.ID)) {
+			names = append(names, v.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	if more := len(names) - maxListed; more > 0 {
+		names = append(names[:maxListed], fmt.Sprintf("and %d more", more))
+	}
+	found := Finding{
+		Kind: KindBackupsOff, Severity: Notice, Resource: "cluster",
+		Problem: "these volumes have no backups, and are lost with their hosts: " + strings.Join(names, ", "),
+		Advice:  "give the cluster a repository with `asctl cluster up --backup-to`, or with `backup.repository`",
+	}
+	if !r.HasLevel(5) {
+		found.Advice += ", and run `asctl cluster finalize-upgrade`"
+	}
+	return []Finding{found.inSentences()}
+}
+
+// hasBackup reports whether a volume that the group follows can be restored.
+func hasBackup(r fsm.Reader, g *autoscaling.Group) bool {
+	return slices.ContainsFunc(lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)), func(home *autoscaling.VolumeHome) bool {
+		named := r.BackupRecord(volumebackup.NameKey(g.Namespace, home.Name))
+		kept := r.BackupRecord(volumebackup.PathKey(g.Namespace, g.ID, home.Mount.Path))
+		return volumebackup.IsAwaited(named) || volumebackup.IsAwaited(kept)
+	})
+}
+
+func restoreCommand(g *autoscaling.Group) string {
+	return asctl(g.Namespace, "volume", "restore", "--all", "--wait")
+}
+
+// backupDoubts says that a launch or a job waits in place of creating a volume.
+func (t *explainer) backupDoubts() []Doubt {
+	if t.BackupRepository() == nil {
+		return nil
+	}
+	for i := range t.InstancesAndJobs(t.group.UID) {
+		if !lifecycle.AwaitsMachine(i) {
+			continue
+		}
+		why := strings.TrimPrefix(i.StatusReason.String(), "waiting: ")
+		if _, found := i.StatusReason.Find(note.VolumeHasBackup("")); found {
+			return []Doubt{{Code: "VOLUME_HAS_BACKUP", Reason: why, Command: restoreCommand(t.group)}}
+		}
+		if _, found := i.StatusReason.Find(note.BackupsNotListed("")); found && !t.BackupRepository().Listed {
+			return []Doubt{{Code: "BACKUPS_NOT_LISTED", Reason: why, Command: "asctl cluster test-backups"}}
+		}
+	}
+	return nil
+}
+
+// hasLostVolume reports whether the volume's host, which may be nil, is gone or has been set up anew.
+func hasLostVolume(r fsm.Reader, h *autoscaling.Host, volume string) bool {
+	if h == nil || h.Fenced {
+		return true
+	}
+	home := r.VolumeHome(h.Provider, volume)
+	return home != nil && home.Host == h.ID && !home.IsOn(h)
+}

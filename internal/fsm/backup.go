@@ -1,0 +1,60 @@
+package fsm
+
+import (
+	"iter"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+var backupRecords = flat(
+	func(st *state) *table[string, *autoscaling.BackupRecord] { return &st.backups },
+	func(b *autoscaling.BackupRecord) key { return backupKey(b.Key) },
+).fromLevel(5)
+
+func backupKey(k autoscaling.BackupKey) key {
+	return key{a: name(k.Namespace, k.Volume), b: name(k.Group, k.Path)}
+}
+
+// BackupRecord returns a copy of the key's record, or one with only the key.
+func (r Reader) BackupRecord(k autoscaling.BackupKey) autoscaling.BackupRecord {
+	id := backupKey(k)
+	if b, found := r.st.backups.get(id.name()); found {
+		return *b
+	}
+	return autoscaling.BackupRecord{Key: k}
+}
+
+// BackupRecords returns all records, by key.
+func (r Reader) BackupRecords() iter.Seq[*autoscaling.BackupRecord] { return backupRecords.all(r.st) }
+
+// ChangeBackupRecord writes the record if the change has an effect. One that has only its key is deleted.
+func (tx *Tx) ChangeBackupRecord(k autoscaling.BackupKey, change func(*autoscaling.BackupRecord)) {
+	b := tx.BackupRecord(k)
+	change(&b)
+	switch b {
+	case tx.BackupRecord(k):
+	case autoscaling.BackupRecord{Key: k}:
+		tx.delete(kindBackup, backupKey(k))
+	default:
+		tx.put(kindBackup, &b)
+	}
+}
+
+const repositoryKey = "repository"
+
+var backupRepositories = flat(
+	func(st *state) *table[string, *autoscaling.BackupRepository] { return &st.repositories },
+	func(*autoscaling.BackupRepository) key { return key{a: repositoryKey} },
+).fromLevel(5)
+
+// BackupRepository returns nil if the cluster has none.
+func (r Reader) BackupRepository() *autoscaling.BackupRepository {
+	b, _ := r.st.repositories.get(repositoryKey)
+	return b
+}
+
+// PutBackupRepository panics below state level 5.
+func (tx *Tx) PutBackupRepository(b *autoscaling.BackupRepository) { tx.put(kindRepository, b) }
+
+// DeleteBackupRepository needs state level 5.
+func (tx *Tx) DeleteBackupRepository() { tx.delete(kindRepository, key{a: repositoryKey}) }

@@ -1,0 +1,99 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/providers"
+)
+
+// judgeRestore is Judge for a restore. What the target has under a name is copied, and removed before the backup comes.
+func (c MoveCheck) judgeRestore() (content moves.Content, why note.Note) {
+	var oldBytes int64
+	for _, source := range c.Move.Sources {
+		content.Volumes = append(content.Volumes, source.Volume)
+		old := volumeNamed(c.Target, source.Volume)
+		switch {
+		case old == nil || old.Mark == providers.VolumeIncomplete:
+			continue
+		case c.isOfOtherGroup(c.Move.Target, old.Name):
+			return content, note.MoveMeetsOwner(old.Name, c.Move.Target)
+		case slices.ContainsFunc(old.Users, func(u providers.VolumeUser) bool { return !c.stops(u) }):
+			return content, note.MoveMeetsUser(old.Name, c.Move.Target)
+		}
+		content.Namesakes = append(content.Namesakes, old.Name)
+		oldBytes += sizeOfVolume(old)
+	}
+	content.SizeBytes = c.Move.SizeBytes + oldBytes
+	return content, c.lackOfSpace(max(c.Move.SizeBytes, oldBytes))
+}
+
+// RestoredVolumes returns what the provider needs for a restore. To undo one it needs no secret and no command, so with
+// a nil open there is no error.
+func RestoredVolumes(
+	r fsm.Reader, m *moves.Move, open providers.OpenSecret, now autoscaling.Time,
+) (volumes []providers.RestoredVolume, _ error) {
+	for _, source := range m.Sources {
+		v := providers.RestoredVolume{Name: source.Volume, Snapshot: source.Snapshot, Path: source.Path}
+		g := r.Group(source.Writer)
+		var err error
+		if g != nil {
+			v.Writer, err = writerSpec(r, g, m.Target, open, now)
+		}
+		if source.IsDump && g != nil {
+			v.Load = g.BackupOrDefault().Restore
+		}
+		if source.IsDump && len(v.Load) == 0 {
+			err = fmt.Errorf("the writer of volume %s has no `backup.restore` command any more", v.Name)
+		}
+		if err != nil && open != nil {
+			return nil, err
+		}
+		volumes = append(volumes, v)
+	}
+	return volumes, nil
+}
+
+// writerSpec returns the specification of the group's next machine on the host.
+func writerSpec(
+	r fsm.Reader, g *autoscaling.Group, host string, open providers.OpenSecret, now autoscaling.Time,
+) (*providers.MachineSpec, error) {
+	v, problem := lifecycle.ResolveConfiguration(r, g)
+	if problem != nil {
+		return nil, problem
+	}
+	next := &autoscaling.Instance{Host: host, CreateTime: now, InstanceSpec: &autoscaling.InstanceSpec{
+		Group: g.UID, Configuration: v.Configuration, Version: v.Version, Provider: v.Template.Provider,
+		StopTimeout: v.Template.StopTimeout,
+	}}
+	spec, err := Spec(r, next)
+	if err != nil || open == nil {
+		return &spec, err
+	}
+	var lacksSecret, lacksLogin note.Note
+	spec.Secrets, lacksSecret = Secrets(r, next, open)
+	spec.PullSecret, lacksLogin = PullSecret(r, v.Configuration, v.Version, open)
+	if why := cmp.Or(lacksSecret, lacksLogin); why != "" {
+		return nil, errors.New(why.String())
+	}
+	return &spec, nil
+}
+
+// RestoreFailure is Failure for a restore, which runs the commands of its volumes' writers.
+func (m *Masker) RestoreFailure(restore *moves.Move, err error) error {
+	for _, g := range restore.Groups(m.State) {
+		if v := lifecycle.ConfigurationOf(m.State, g); v != nil {
+			job := &autoscaling.Job{Backup: &autoscaling.BackupRun{}}
+			spec := &autoscaling.InstanceSpec{Group: g.UID, Configuration: v.Configuration, Version: v.Version, Job: job}
+			err = m.Failure(&autoscaling.Instance{InstanceSpec: spec}, err)
+		}
+	}
+	return err
+}

@@ -1,0 +1,201 @@
+package v1
+
+import (
+	"context"
+	"io"
+	"slices"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/volumebackup"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// Repository is the backup repository of this node's configuration. Its errors are for callers.
+type Repository interface {
+	// ID is "" if there is none.
+	ID() string
+	// Check returns an error unless there is one, and the state level allows it.
+	Check() error
+	List(ctx context.Context) (volumebackup.Catalog, error)
+	Read(ctx context.Context, id string, to io.Writer) error
+	Test(ctx context.Context, create bool) (_ volumebackup.Catalog, created bool, _ error)
+}
+
+// maxRepositoryCalls bounds the containers that requests run on a host.
+const maxRepositoryCalls = 4
+
+type backupService struct {
+	pb.UnimplementedBackupServiceServer
+	*api
+	repository Repository
+	calls      chan struct{} // one element for each listing
+}
+
+func newBackupService(a *api, repository Repository) backupService {
+	return backupService{api: a, repository: repository, calls: make(chan struct{}, maxRepositoryCalls)}
+}
+
+func (s backupService) check() error {
+	if s.repository == nil {
+		return autoscaling.Errorf(autoscaling.WrongState, "the cluster has no backup repository")
+	}
+	return s.repository.Check()
+}
+
+func (s backupService) list(ctx context.Context) (volumebackup.Catalog, error) {
+	if err := s.check(); err != nil {
+		return nil, err
+	}
+	select {
+	case s.calls <- struct{}{}:
+		defer func() { <-s.calls }()
+		return s.repository.List(ctx)
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// listHosts asks all hosts which volumes they have.
+func (s backupService) listHosts(ctx context.Context) (listings volumebackup.Listings) {
+	for _, answer := range (volumeService{api: s.api}).askHosts(ctx, slices.Collect(s.node.View().Hosts("")), false) {
+		listing := volumebackup.Listing{Provider: answer.host.Provider, Host: answer.host.ID}
+		for _, v := range answer.volumes {
+			if v.Mark == "" {
+				mount := autoscaling.VolumeMount{Namespace: segment(v.LastGroup, 1), Group: segment(v.LastGroup, 3), Path: v.LastPath}
+				listing.Volumes = append(listing.Volumes, v.Name)
+				listing.Mounts = append(listing.Mounts, mount)
+			}
+		}
+		if answer.failure == "" {
+			listings = append(listings, listing)
+		}
+	}
+	return listings
+}
+
+func (s backupService) GetBackupStatus(ctx context.Context, req *pb.GetBackupStatusRequest) (*pb.BackupStatus, error) {
+	v, err := s.server.View(ctx, pb.Consistency_LINEARIZABLE)
+	if err != nil || s.check() != nil {
+		return &pb.BackupStatus{}, err
+	}
+	status := &pb.BackupStatus{HasRepository: true, Listed: volumebackup.IsListed(v.Reader, s.repository.ID())}
+	if repository := v.BackupRepository(); repository != nil {
+		status.Problem = repository.Problem.String()
+	}
+	records := slices.DeleteFunc(slices.Collect(v.BackupRecords()), func(b *autoscaling.BackupRecord) bool {
+		return b.Key.Namespace != namespaceOf(req.GetParent()) || b.Newest.Time == 0
+	})
+	if len(records) == 0 {
+		return status, nil
+	}
+	listings := s.listHosts(ctx)
+	for _, b := range records {
+		m := backupMessage(volumebackup.Snapshot{BackupSummary: b.Newest, Key: b.Key, Shrank: b.Shrunk.Time != 0})
+		status.Newest = append(status.Newest, m)
+		if listings.IsMissing(v.Reader, *b) {
+			status.Missing = append(status.Missing, m)
+		}
+	}
+	return status, nil
+}
+
+func (s backupService) FindBackups(ctx context.Context, req *pb.FindBackupsRequest) (*pb.FindBackupsResponse, error) {
+	catalog, err := s.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	namespace := namespaceOf(req.GetParent())
+	found := catalog.In(namespace)
+	if req.GetVolume() != "" {
+		found = found.Of(found.KeyOf(s.node.View().Reader, namespace, req.GetVolume()))
+	}
+	return &pb.FindBackupsResponse{Backups: convertAll(found, backupMessage)}, nil
+}
+
+func (s backupService) BackUpVolume(ctx context.Context, req *pb.BackUpVolumeRequest) (*pb.Job, error) {
+	if err := s.check(); err != nil {
+		return nil, err
+	}
+	asked := control.BackUpVolumeRequest{VolumeRequest: volumeRequest(caller(ctx, req), req.GetName(), "")}
+	asked.Accept = req.GetAccept()
+	return change(ctx, s.api, req, s.operations.BackUpVolume, asked, changedJob)
+}
+
+func (s backupService) RestoreVolumes(
+	ctx context.Context, req *pb.RestoreVolumesRequest,
+) (_ *pb.RestoreVolumesResponse, err error) {
+	asked := control.RestoreVolumesRequest{
+		VolumeRequest: control.VolumeRequest{
+			Caller: caller(ctx, req), Namespace: namespaceOf(req.GetParent()), Volume: req.GetVolume(), Host: req.GetHost(),
+		},
+		All: req.GetAll(), Group: req.GetGroup(), To: req.GetTo(),
+	}
+	if err := asked.Validate(); err != nil {
+		return nil, err
+	}
+	if target, _ := asked.Target(); !rpc.CallOf(ctx).May(pb.Permission_EDIT, autoscaling.NamespaceResource(target)) {
+		return nil, autoscaling.Errorf(autoscaling.PermissionDenied,
+			"%s may not restore a volume of namespace %s: that needs the role editor there", asked.Principal, target)
+	}
+	asked.Choice = backupChoice(req.GetTime(), req.GetFromCluster())
+	asked.Catalog, err = s.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	asked.Listings = s.listHosts(ctx)
+	return change(ctx, s.api, req, s.operations.RestoreVolumes, asked, begunRestores)
+}
+
+var begunRestores = answer[[]control.VolumeRestores, *pb.RestoreVolumesResponse]{
+	of: func(tx *fsm.Tx, all []control.VolumeRestores) (*pb.RestoreVolumesResponse, error) {
+		return restoresMessage(tx.Reader, all), nil
+	},
+	again: func(*fsm.Tx, string) (*pb.RestoreVolumesResponse, error) {
+		return nil, autoscaling.Errorf(autoscaling.ActivityRunning, "the restores have begun: see `asctl activity list`")
+	},
+}
+
+// backupChoice takes a time before 1970 as early, and not as unset.
+func backupChoice(notAfter *timestamppb.Timestamp, cluster string) volumebackup.Choice {
+	choice := volumebackup.Choice{Cluster: cluster}
+	if notAfter != nil {
+		choice.NotAfter = max(autoscaling.TimeOf(notAfter.AsTime()), 1)
+	}
+	return choice
+}
+
+func (s backupService) TestBackupRepository(
+	ctx context.Context, req *pb.TestBackupRepositoryRequest,
+) (*pb.TestBackupRepositoryResponse, error) {
+	if err := s.check(); err != nil {
+		return nil, err
+	}
+	catalog, created, err := s.repository.Test(ctx, req.GetCreate())
+	if err != nil {
+		return nil, err
+	}
+	return &pb.TestBackupRepositoryResponse{Created: created, Backups: int32(len(catalog.Backups()))}, nil
+}
+
+func (s backupService) ReadStateBackup(
+	req *pb.ReadStateBackupRequest, stream grpc.ServerStreamingServer[pb.ReadStateBackupResponse],
+) error {
+	ctx, cancel := s.untilStopping(stream.Context())
+	defer cancel()
+	catalog, err := s.list(ctx)
+	if err != nil {
+		return err
+	}
+	backup, err := catalog.Choose(volumebackup.StateKey, backupChoice(req.GetTime(), req.GetFromCluster()))
+	if err != nil {
+		return err
+	}
+	send := func(part []byte) error { return stream.Send(&pb.ReadStateBackupResponse{Data: part}) }
+	return s.repository.Read(ctx, backup.ID, snapshotSender(send))
+}

@@ -1,0 +1,68 @@
+package v1
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/volumebackup"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+func backupPolicyMessage(p *autoscaling.BackupPolicy) *pb.BackupPolicy {
+	if p == nil {
+		return nil
+	}
+	m := &pb.BackupPolicy{
+		Method: string(p.Method), Cron: p.Cron, TimeZone: p.TimeZone, Dump: p.Dump, Restore: p.Restore, DumpPath: p.DumpPath,
+	}
+	if k := p.Keep; k != nil {
+		m.Keep = &pb.BackupPolicy_Keep{Hours: k.Hours, Daily: k.Daily, Weekly: k.Weekly, Monthly: k.Monthly}
+	}
+	return m
+}
+
+func backupMessage(s volumebackup.Snapshot) *pb.Backup {
+	return &pb.Backup{
+		Id: s.ID, Volume: s.Volume, Group: s.Group, KeptPath: s.Key.Path, Time: timestamp(s.Time), SizeBytes: s.SizeBytes,
+		Method: string(s.Method), Cluster: s.Cluster, Shrank: s.Shrank,
+	}
+}
+
+func restoresMessage(r fsm.Reader, all []control.VolumeRestores) *pb.RestoreVolumesResponse {
+	response := &pb.RestoreVolumesResponse{}
+	for _, begun := range all {
+		response.Activities = append(response.Activities, activitySummary(r, r.Activity(begun.Activity)))
+		for _, restore := range begun.Restores {
+			m := &pb.RestoreVolumesResponse_Restore{Backup: backupMessage(restore.Backup), Volume: restore.Name, Host: begun.Host}
+			if restore.Replaces != nil {
+				m.ReplacedHost = restore.Replaces.ID
+			}
+			response.Restores = append(response.Restores, m)
+		}
+	}
+	return response
+}
+
+// addBackups tells of each row that has a volume's data how it is saved, and when it was.
+func (v volumeView) addBackups(rows []*pb.Volume) {
+	if v.BackupRepository() == nil {
+		return
+	}
+	mounted := map[*autoscaling.VolumeHome]volumebackup.Volume{}
+	for _, volume := range volumebackup.Volumes(v.Reader, v.namespace) {
+		if volume.Home != nil && v.call.Sees(v.fullName(volume.Group.UID)) {
+			mounted[volume.Home] = volume
+		}
+	}
+	for _, row := range rows {
+		volume, found := mounted[v.VolumeHome(row.Provider, row.Id)]
+		if !found || volume.Home.Host != row.Host {
+			continue
+		}
+		row.BackupTime = timestamp(v.BackupRecord(volume.Key).SaveTime)
+		row.BackupMethod = string(autoscaling.BackupNone)
+		if volume.IsSaved(v.Reader) {
+			row.BackupMethod = string(volume.Method)
+		}
+	}
+}

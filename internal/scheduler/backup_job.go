@@ -1,0 +1,244 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumebackup"
+)
+
+// maxBackupLog is how much of the end of a backup's log is kept.
+const maxBackupLog = 32 << 10
+
+// backupJob is one leader's attempt at the job of a backup.
+type backupJob struct {
+	backupWriter
+	volumebackup.Run
+	record   *autoscaling.Instance // as it was at the start
+	progress atomic.Value          // a note.Note
+	log      backupLog
+}
+
+func newBackupJob(t *term, j *autoscaling.Instance) *backupJob {
+	b := &backupJob{backupWriter: backupWriter{t: t}, Run: volumebackup.Run{Group: j.Group, ID: j.ID}, record: j}
+	b.progress.Store(j.StatusReason)
+	return b
+}
+
+// run returns when the job has its result, or the term has ended.
+func (b *backupJob) run(ctx context.Context) error {
+	calling, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		defer cancel()
+		b.watch(calling)
+	})
+	failure := b.t.masker().Failure(b.record, b.saveAll(calling))
+	cancel()
+	watching.Wait()
+	if ctx.Err() != nil {
+		return ctx.Err() // the next leader repeats it
+	}
+	b.keepLog(ctx, failure)
+	if err := b.t.record(ctx, func(tx *fsm.Tx) { b.End(tx, failure) }); err != nil {
+		return err
+	}
+	if failure != nil && len(b.expired) == 0 {
+		return nil
+	}
+	return b.removeOld(ctx)
+}
+
+// watch records the progress, and returns when something else has ended the job.
+func (b *backupJob) watch(ctx context.Context) {
+	var recorded time.Time
+	for providers.Pause(ctx, moveInterval) == nil {
+		j := b.Job(b.t.State.View().Reader)
+		if j == nil {
+			return
+		}
+		progress, _ := b.progress.Load().(note.Note)
+		if progress != j.StatusReason && time.Since(recorded) >= moveProgressInterval {
+			recorded = time.Now()
+			_ = b.t.record(ctx, func(tx *fsm.Tx) { b.Progress(tx, progress) }) // the next one makes up for it
+		}
+	}
+}
+
+func (b *backupJob) write(ctx context.Context, step func(*fsm.Tx) error) error {
+	return b.t.do(ctx, func(tx *fsm.Tx, _ control.Operations) error { return step(tx) })
+}
+
+// saveAll goes on after a volume that fails, and returns the first error.
+func (b *backupJob) saveAll(ctx context.Context) (failure error) {
+	defer recovered(&failure)
+	if err := b.write(ctx, b.Begin); err != nil {
+		return err
+	}
+	if err := b.list(ctx); err != nil {
+		return err
+	}
+	cold, live, err := b.Volumes(b.t.State.View().Reader)
+	if err != nil {
+		return err
+	}
+	if len(cold) > 0 {
+		failure = b.saveStopped(ctx, cold)
+	}
+	for _, v := range live {
+		s, err := b.pass(ctx, v, false)
+		if err == nil {
+			err = b.keep(ctx, v, s)
+		}
+		failure = cmp.Or(failure, err)
+	}
+	return failure
+}
+
+func (b *backupJob) list(ctx context.Context) (err error) {
+	b.repository, err = b.t.repository.open(b.t.fence, b.record.Provider, b.record.Job.Host)
+	if err != nil {
+		return err
+	}
+	b.catalog, err = listSnapshots(ctx, b.repository)
+	return err
+}
+
+// saveStopped reads all volumes during one stop. They become backups only after the state has confirmed that stop.
+func (b *backupJob) saveStopped(ctx context.Context, volumes []volumebackup.Volume) error {
+	if isStopping := b.record.Job.Backup.StopDeadline != 0; !isStopping {
+		if err := b.stop(ctx, volumes); err != nil {
+			return err
+		}
+	}
+	failure := b.await(ctx, b.IsStopped)
+	snapshots := make([]volumebackup.Snapshot, len(volumes))
+	for n, v := range volumes {
+		if failure == nil {
+			snapshots[n], failure = b.pass(ctx, v, true)
+		}
+	}
+	failure = cmp.Or(failure, b.write(ctx, b.Resume))
+	for n, v := range volumes {
+		if failure == nil {
+			failure = b.keep(ctx, v, snapshots[n])
+		}
+	}
+	return failure
+}
+
+// stop first does all that it can while the group runs: it uploads the data, and makes sure of the successor's image.
+func (b *backupJob) stop(ctx context.Context, volumes []volumebackup.Volume) error {
+	if err := volumebackup.CheckStop(b.t.State.View().Reader, volumes[0].Group); err != nil {
+		return err
+	}
+	for _, v := range volumes {
+		if _, err := b.pass(ctx, v, false); err != nil {
+			b.log.say("the first pass has failed, so the group is not stopped")
+			return err
+		}
+	}
+	r := b.t.State.View().Reader
+	if i := volumes[0].Instance(r); i != nil {
+		if _, err := b.t.images.fetch(ctx, i, r.ConfigurationVersion(i.Configuration, i.Version)); err != nil {
+			return fmt.Errorf("the group could not start again: %w", err)
+		}
+	}
+	waiting, cancel := context.WithTimeout(ctx, lifecycle.MaxBackupStop)
+	defer cancel()
+	if b.await(waiting, func(r fsm.Reader) bool { return !b.HasOtherJob(r) }) != nil {
+		return errors.New("a stop would end another job of the group: give the backup another time with `backup.cron`")
+	}
+	b.log.say("stopping the group")
+	b.progress.Store(note.BackupStops(b.ID))
+	return b.write(ctx, b.Stop)
+}
+
+func (b *backupJob) await(ctx context.Context, holds func(fsm.Reader) bool) (err error) {
+	for err == nil && !holds(b.t.State.View().Reader) {
+		err = providers.Pause(ctx, moveInterval)
+	}
+	return err
+}
+
+// pass reads a volume or its dump into a snapshot.
+func (b *backupJob) pass(ctx context.Context, v volumebackup.Volume, isCold bool) (volumebackup.Snapshot, error) {
+	s := volumebackup.Snapshot{
+		BackupSummary: autoscaling.BackupSummary{Method: v.Method, Volume: v.Name, Group: v.Group.ID},
+		Key:           v.Key, Cluster: b.t.fence.Cluster, Accepted: b.record.Job.Backup.Accept,
+	}
+	request := providers.SaveRequest{
+		Log: &b.log, Progress: func(bytes int64) { b.progress.Store(note.BackupReads(v.Name, int(bytes>>20))) },
+	}
+	switch i := v.Instance(b.t.State.View().Reader); {
+	case v.Method != autoscaling.BackupDump:
+		request.Volume = v.Name
+		request.Parent = b.catalog.Parent(s)
+		request.Cold = isCold
+	case i == nil:
+		return s, fmt.Errorf("group %s has no instance in service for its dump", v.Group.ID)
+	default:
+		request.Dump = v.Group.BackupOrDefault().Dump
+		request.Instance = string(i.ID)
+	}
+	request.Progress(0)
+	b.log.say("reading volume %s, with the method %s", v.Name, v.Method)
+	return b.save(ctx, s, request)
+}
+
+func (b *backupJob) keep(ctx context.Context, v volumebackup.Volume, s volumebackup.Snapshot) error {
+	backup, err := b.commit(ctx, s, v.Group.BackupOrDefault().KeepOrDefault())
+	if err != nil {
+		return err
+	}
+	b.log.say("saved %d bytes of volume %s", backup.SizeBytes, v.Name)
+	backups := b.catalog.Of(v.Key)
+	return b.write(ctx, func(tx *fsm.Tx) error { return b.Saved(tx, backups, backup) })
+}
+
+func (b *backupJob) keepLog(ctx context.Context, failure error) {
+	if failure != nil {
+		b.log.say("failed: %s", failure)
+	}
+	if runner, ok := b.t.Compute[b.record.Provider].(providers.BackupRunner); ok {
+		ctx, cancel := context.WithTimeout(ctx, scheduleInterval)
+		defer cancel()
+		runner.KeepLog(ctx, b.record.Job.Host, string(b.ID), b.t.masker().Text(b.record, b.log.String()))
+	}
+}
+
+// backupLog keeps the last lines that are written to it.
+type backupLog struct {
+	mu   sync.Mutex
+	text string
+}
+
+func (l *backupLog) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.text += string(p)
+	if over := len(l.text) - maxBackupLog; over > 0 {
+		_, l.text, _ = strings.Cut(l.text[over:], "\n")
+	}
+	return len(p), nil
+}
+
+func (l *backupLog) say(format string, args ...any) { _, _ = fmt.Fprintf(l, format+"\n", args...) }
+
+func (l *backupLog) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text
+}

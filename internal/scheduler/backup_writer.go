@@ -1,0 +1,62 @@
+package scheduler
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumebackup"
+)
+
+// backupWriter adds backups to a repository that was just listed, and keeps that listing current.
+type backupWriter struct {
+	t          *term
+	repository providers.Repository
+	catalog    volumebackup.Catalog
+	expired    []string
+}
+
+// save returns a whole snapshot that is no backup yet. People name one by its second.
+func (w *backupWriter) save(
+	ctx context.Context, s volumebackup.Snapshot, request providers.SaveRequest,
+) (volumebackup.Snapshot, error) {
+	request.Time = w.t.Now().Std().Truncate(time.Second)
+	request.Tags = s.Tags()
+	saved, err := w.repository.Save(ctx, request)
+	if err != nil {
+		return s, err
+	}
+	s.ID = saved.ID
+	s.Time = autoscaling.TimeOf(request.Time)
+	s.SizeBytes = saved.SizeBytes
+	w.catalog = append(w.catalog, s)
+	return s, nil
+}
+
+// commit makes a snapshot a backup.
+func (w *backupWriter) commit(
+	ctx context.Context, s volumebackup.Snapshot, keep autoscaling.BackupKeep,
+) (volumebackup.Snapshot, error) {
+	backup := w.catalog.Approve(s)
+	if err := w.repository.Tag(ctx, s.ID, backup.GoodTags()); err != nil {
+		return s, err
+	}
+	w.catalog[slices.Index(w.catalog, s)] = backup
+	w.expired = append(w.expired, w.catalog.Expired(backup, keep)...)
+	return backup, nil
+}
+
+// removeOld removes what the new backups push out, and the cluster's snapshots that are no backups.
+func (w *backupWriter) removeOld(ctx context.Context) error {
+	inUse := volumebackup.BeingRestored(w.t.State.View().Reader)
+	old := slices.Concat(w.expired, w.catalog.Unfinished(w.t.fence.Cluster))
+	old = slices.DeleteFunc(old, func(id string) bool { return slices.Contains(inUse, id) })
+	if len(old) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, maintenanceTimeout)
+	defer cancel()
+	return w.repository.Forget(ctx, old)
+}

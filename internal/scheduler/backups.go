@@ -1,0 +1,161 @@
+package scheduler
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumebackup"
+)
+
+const (
+	// scheduleInterval is how often the schedules of backups are read, and the first pause after a failed listing.
+	scheduleInterval = 5 * time.Second
+	longestListPause = time.Minute
+	// The repository is checked each week, and each day while that fails.
+	repositoryCheckInterval = 7 * 24 * time.Hour
+	repositoryRecheck       = 24 * time.Hour
+	// maintenanceTimeout bounds the writes that no job has.
+	maintenanceTimeout = 6 * time.Hour
+)
+
+// backupKeeper makes all writes to the repository, one at a time: restic tags and removes snapshots only while nothing
+// else has a lock.
+type backupKeeper struct {
+	t         *term
+	nextList  time.Time
+	listPause time.Duration // after the last failure
+	scheduled time.Time
+}
+
+// keepBackups wakes up at events, since a job starts with one.
+func (t *term) keepBackups(ctx context.Context) {
+	id := t.Backups.id()
+	for volumebackup.RepositoryID(t.State.View().Reader) != id && ctx.Err() == nil {
+		set := func(tx *fsm.Tx) { volumebackup.SetRepository(tx, id) }
+		if !t.State.View().HasLevel(5) || t.record(ctx, set) != nil {
+			_ = providers.Pause(ctx, time.Second)
+		}
+	}
+	if id == "" {
+		return
+	}
+	changes := t.State.Subscribe().OnlyEvents()
+	defer changes.Close()
+	k := &backupKeeper{t: t}
+	for providers.Pause(ctx, moveInterval) == nil {
+		if err := k.step(ctx); err != nil && ctx.Err() == nil {
+			t.log.Warn("backups not kept", "error", err)
+		}
+		select {
+		case <-ctx.Done():
+		case <-changes.Ready:
+		case <-t.repository.tested:
+			k.nextList = time.Time{}
+		case <-time.After(scheduleInterval):
+		}
+	}
+}
+
+// step does what is due. A job comes first, because the last leader may have stopped its group.
+func (k *backupKeeper) step(ctx context.Context) (err error) {
+	defer recovered(&err)
+	if j := volumebackup.NextJob(k.t.State.View().Reader); j != nil {
+		if err := newBackupJob(k.t, j).run(ctx); err != nil {
+			return err
+		}
+		if k.t.State.View().BackupRepository().Problem != "" {
+			k.nextList = time.Time{}
+		}
+	}
+	if err := k.schedule(ctx); err != nil {
+		return err
+	}
+	if time.Now().After(k.nextList) || k.isStateDue() {
+		return k.tend(ctx)
+	}
+	return nil
+}
+
+func (k *backupKeeper) schedule(ctx context.Context) error {
+	if time.Since(k.scheduled) < scheduleInterval {
+		return nil
+	}
+	k.scheduled = time.Now()
+	if volumebackup.ScheduleDue(k.t.State.View().Reader, k.t.Now()) == nil {
+		return nil
+	}
+	return k.t.record(ctx, func(tx *fsm.Tx) {
+		if change := volumebackup.ScheduleDue(tx.Reader, tx.Now()); change != nil {
+			change(tx)
+		}
+	})
+}
+
+// isStateDue reports false for a state without groups, which would hide that of a lost cluster.
+func (k *backupKeeper) isStateDue() bool {
+	r := k.t.State.View().Reader
+	isOld := k.t.Now().Sub(r.BackupRecord(volumebackup.StateKey).RunTime) >= k.t.Backups.StateInterval
+	for range r.Groups("") {
+		return isOld && k.listPause == 0
+	}
+	return false
+}
+
+// tend lists the repository. If that is due, it then saves the state, and checks the repository.
+func (k *backupKeeper) tend(term context.Context) error {
+	ctx, cancel := context.WithTimeout(term, maintenanceTimeout)
+	defer cancel()
+	repository, catalog, failure := k.t.repository.listAnywhere(ctx, k.t.fence)
+	err := k.t.recordOutcome(term, func(tx *fsm.Tx) { volumebackup.RecordListing(tx, catalog, failure) })
+	if failure != nil || err != nil {
+		k.listPause = min(max(2*k.listPause, scheduleInterval), longestListPause)
+		k.nextList = time.Now().Add(k.listPause)
+		return err
+	}
+	k.listPause = 0
+	k.nextList = time.Now().Add(k.t.Backups.StateInterval)
+	if k.isStateDue() {
+		failure := k.saveState(ctx, &backupWriter{t: k.t, repository: repository, catalog: catalog})
+		err = k.t.recordOutcome(term, func(tx *fsm.Tx) { volumebackup.RecordStateBackup(tx, failure) })
+		k.nextList = time.Now().Add(k.t.Backups.StateInterval)
+	}
+	if err == nil && k.isCheckDue() {
+		failure := repository.Maintain(ctx)
+		err = k.t.recordOutcome(term, func(tx *fsm.Tx) { volumebackup.RecordCheck(tx, failure) })
+	}
+	return err
+}
+
+func (k *backupKeeper) saveState(ctx context.Context, w *backupWriter) error {
+	stream := func(to io.Writer) error { return k.t.Backups.WriteState(ctx, to) }
+	s, err := w.save(ctx, volumebackup.Snapshot{Cluster: k.t.fence.Cluster}, providers.SaveRequest{Stream: stream})
+	if err == nil {
+		_, err = w.commit(ctx, s, autoscaling.BackupPolicy{}.KeepOrDefault())
+	}
+	if err == nil {
+		err = w.removeOld(ctx)
+	}
+	return err
+}
+
+// isCheckDue reports false during a restore, which takes no lock, and would miss the data that is repacked.
+func (k *backupKeeper) isCheckDue() bool {
+	r := k.t.State.View().Reader
+	interval := repositoryCheckInterval
+	if r.BackupRepository().CheckProblem != "" {
+		interval = repositoryRecheck
+	}
+	return k.t.Now().Sub(r.BackupRepository().CheckTime) >= interval && len(volumebackup.BeingRestored(r)) == 0
+}
+
+// recordOutcome records nothing about a call that the end of the term has cancelled.
+func (t *term) recordOutcome(ctx context.Context, fn func(*fsm.Tx)) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return t.record(ctx, fn)
+}

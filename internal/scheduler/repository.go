@@ -1,0 +1,176 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumebackup"
+)
+
+// listTimeout bounds a listing of a repository that responds slowly.
+const listTimeout = 10 * time.Minute
+
+// Backups configures the repository. Without a Location there is none.
+type Backups struct {
+	Location string
+	Settings func() (providers.RepositorySettings, error)
+	// WriteState writes a backup of the state, which is saved at each StateInterval.
+	WriteState    func(context.Context, io.Writer) error
+	StateInterval time.Duration
+}
+
+func (b Backups) id() string {
+	if b.Location == "" {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(b.Location))
+	return fmt.Sprintf("%x", sum[:16])
+}
+
+// Repository reads the backup repository for requests, also while the state is held. Its errors are for callers.
+type Repository struct {
+	s *Scheduler
+	// failures counts the listings that have failed. After each, the next host has its turn.
+	failures atomic.Uint32
+	// tested wakes the leader's loop, which may be waiting to try again.
+	tested chan struct{}
+}
+
+// Repository returns the same one each time.
+func (s *Scheduler) Repository() *Repository { return s.repository }
+
+// ID returns what the state calls the repository, or "" if this node has none.
+func (r *Repository) ID() string { return r.s.Backups.id() }
+
+// Check returns an error unless the cluster has a repository, and may use it.
+func (r *Repository) Check() error {
+	if r.ID() == "" {
+		return autoscaling.Errorf(autoscaling.WrongState, "the cluster has no backup repository: "+
+			"give it one with `asctl cluster up --backup-to`, or with `backup.repository` in the nodes' files")
+	}
+	return control.CheckBackupLevel(r.s.State.View().Reader)
+}
+
+// List returns all snapshots.
+func (r *Repository) List(ctx context.Context) (volumebackup.Catalog, error) {
+	_, catalog, err := r.listAnywhere(ctx, r.readingFence())
+	return catalog, repositoryRefusal(err)
+}
+
+// Read copies a backup of the state.
+func (r *Repository) Read(ctx context.Context, id string, to io.Writer) error {
+	repository, err := r.openAnywhere(r.readingFence())
+	if err == nil {
+		err = repository.Read(ctx, id, to)
+	}
+	return repositoryRefusal(err)
+}
+
+// Test reads and writes the repository, and reports whether it has created it.
+func (r *Repository) Test(ctx context.Context, create bool) (_ volumebackup.Catalog, created bool, _ error) {
+	repository, catalog, err := r.listAnywhere(ctx, r.readingFence())
+	switch {
+	case create && errors.Is(err, errNoRepository):
+		created = true
+		err = repository.Create(ctx)
+	case err == nil:
+		err = repository.CheckWritable(ctx)
+	}
+	select {
+	case r.tested <- struct{}{}:
+	default:
+	}
+	return catalog, created, repositoryRefusal(err)
+}
+
+func repositoryRefusal(err error) error {
+	if err == nil {
+		return nil
+	}
+	return autoscaling.Errorf(autoscaling.WrongState, "%s", text.Line(err.Error()))
+}
+
+func (r *Repository) readingFence() providers.Fence {
+	return providers.Fence{Cluster: string(cmp.Or(r.s.State.View().Cluster(), &autoscaling.Cluster{}).ID)}
+}
+
+func (r *Repository) runner(provider string) (providers.BackupRunner, providers.RepositorySettings, error) {
+	runner, ok := r.s.Compute[provider].(providers.BackupRunner)
+	if !ok {
+		return nil, providers.RepositorySettings{}, fmt.Errorf("provider %s cannot run restic", provider)
+	}
+	if err := r.Check(); err != nil {
+		return nil, providers.RepositorySettings{}, err
+	}
+	settings, err := r.s.Backups.Settings()
+	return runner, settings, err
+}
+
+func (r *Repository) open(fence providers.Fence, provider, host string) (providers.Repository, error) {
+	runner, settings, err := r.runner(provider)
+	if err != nil {
+		return nil, err
+	}
+	return runner.Repository(settings, fence, host), nil
+}
+
+// openAnywhere gives the credentials to a rented host only if no other responds.
+func (r *Repository) openAnywhere(fence providers.Fence) (providers.Repository, error) {
+	var hosts, rented []*autoscaling.Host
+	for h := range r.s.State.View().Hosts("") {
+		switch _, runsRestic := r.s.Compute[h.Provider].(providers.BackupRunner); {
+		case !runsRestic, h.Missing, h.IsSilent():
+		case h.IsBought():
+			rented = append(rented, h)
+		default:
+			hosts = append(hosts, h)
+		}
+	}
+	if len(hosts) == 0 {
+		hosts = rented
+	}
+	if len(hosts) == 0 {
+		return nil, errors.New("restic runs on a Docker host, and none responds")
+	}
+	h := hosts[int(r.failures.Load())%len(hosts)]
+	return r.open(fence, h.Provider, h.ID)
+}
+
+func (r *Repository) listAnywhere(
+	ctx context.Context, fence providers.Fence,
+) (providers.Repository, volumebackup.Catalog, error) {
+	repository, err := r.openAnywhere(fence)
+	if err != nil {
+		return nil, nil, err
+	}
+	catalog, err := listSnapshots(ctx, repository)
+	if err != nil && !errors.Is(err, errNoRepository) {
+		r.failures.Add(1)
+	}
+	return repository, catalog, err
+}
+
+var errNoRepository = errors.New("if the location is right and new, run `asctl cluster test-backups --create`")
+
+func listSnapshots(ctx context.Context, repository providers.Repository) (catalog volumebackup.Catalog, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	snapshots, err := repository.List(ctx)
+	if providers.ClassOf(err) == providers.NotFound {
+		return nil, fmt.Errorf("%w; %w", err, errNoRepository)
+	}
+	for _, s := range snapshots {
+		catalog = append(catalog, volumebackup.ParseSnapshot(s.ID, autoscaling.TimeOf(s.Time), s.SizeBytes, s.Tags))
+	}
+	return catalog, err
+}

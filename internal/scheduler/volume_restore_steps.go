@@ -1,0 +1,51 @@
+package scheduler
+
+import (
+	"context"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
+)
+
+// callForRestore is call for a move from backups.
+func (s *moveStep) callForRestore(ctx context.Context) (moves.Report, error) {
+	switch s.m.Phase {
+	case autoscaling.MoveChecking:
+		return s.check(ctx)
+	case autoscaling.MoveCopying:
+		return moves.Copied, s.fill(ctx)
+	case autoscaling.MoveSwitching:
+		return moves.Restored, s.mark(ctx, s.m.Target, "")
+	default:
+		return moves.Reverted, s.undoRestore(ctx)
+	}
+}
+
+func (s *moveStep) fill(ctx context.Context) error {
+	runner, settings, err := s.t.repository.runner(s.m.Provider)
+	if err != nil {
+		return err
+	}
+	volumes, err := plan.RestoredVolumes(s.t.State.View().Reader, s.m, s.t.OpenSecret, s.t.Now())
+	if err != nil {
+		return err
+	}
+	return s.t.masker().RestoreFailure(s.m, runner.RestoreVolumes(ctx, s.t.fence, settings, s.restoreOf(volumes)))
+}
+
+// undoRestore needs neither the repository nor secrets, whose lack may be why the restore has failed.
+func (s *moveStep) undoRestore(ctx context.Context) error {
+	runner, ok := s.hosts.(providers.BackupRunner)
+	if !ok {
+		return nil // so it has changed nothing
+	}
+	volumes, _ := plan.RestoredVolumes(s.t.State.View().Reader, s.m, nil, s.t.Now())
+	return runner.UndoRestore(ctx, s.t.fence, s.restoreOf(volumes))
+}
+
+func (s *moveStep) restoreOf(volumes []providers.RestoredVolume) providers.VolumeRestore {
+	t := s.transfer(s.m.Volumes)
+	return providers.VolumeRestore{Host: t.Target, Volumes: volumes, BackupSuffix: t.BackupSuffix, Progress: t.Progress}
+}

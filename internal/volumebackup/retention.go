@@ -1,0 +1,78 @@
+package volumebackup
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+// Approve returns a whole snapshot as the backup that it becomes. Its size is compared with the last accepted one of its
+// method. A cluster that has none compares with the others, because it may have started empty in their place.
+func (c Catalog) Approve(s Snapshot) Snapshot {
+	accepted := c.Of(s.Key).where(func(old Snapshot) bool { return old.Method == s.Method && !old.Shrank })
+	if own := accepted.By(s.Cluster); len(own) > 0 {
+		accepted = own
+	}
+	isJudged := s.Key != StateKey && !s.Accepted
+	s.Shrank = isJudged && 2*s.SizeBytes < accepted.Newest().SizeBytes
+	s.Good = true
+	return s
+}
+
+// shrunk returns the first of one volume's backups that has shrunk since a person accepted one, or the zero value. Later
+// growth does not end that: an emptied database fills up again, too.
+func (c Catalog) shrunk() (first Snapshot) {
+	for _, s := range slices.Backward(c) {
+		if s.Accepted {
+			break
+		}
+		if s.Shrank {
+			first = s
+		}
+	}
+	return first
+}
+
+// Unfinished returns the ids of the cluster's snapshots that have not become backups.
+func (c Catalog) Unfinished(cluster string) []string {
+	return c.By(cluster).where(func(s Snapshot) bool { return !s.Good }).ids()
+}
+
+// Expired returns the ids of the backups that a new one pushes out. Periods without a backup do not count, so an outage
+// costs no backup, and one that has shrunk stands for no period.
+func (c Catalog) Expired(latest Snapshot, keep autoscaling.BackupKeep) []string {
+	own := c.Of(latest.Key).By(latest.Cluster)
+	if own.shrunk().Shrank {
+		return nil
+	}
+	sound := own.where(func(s Snapshot) bool { return !s.Shrank })
+	kept := slices.Concat(
+		sound.lastOfEach(keep.Daily, func(t time.Time) string { return t.Format(time.DateOnly) }),
+		sound.lastOfEach(keep.Weekly, func(t time.Time) string { return fmt.Sprint(t.ISOWeek()) }),
+		sound.lastOfEach(keep.Monthly, func(t time.Time) string { return t.Format("2006-01") }),
+	)
+	recent := latest.Time.Add(-time.Duration(keep.Hours) * time.Hour)
+	return own.where(func(s Snapshot) bool { return s.Time < recent && !slices.Contains(kept, s.ID) }).ids()
+}
+
+// lastOfEach returns the ids of the last snapshots of the newest periods.
+func (c Catalog) lastOfEach(periods int32, periodOf func(time.Time) string) (ids []string) {
+	last := ""
+	for _, s := range slices.Backward(c) {
+		period := periodOf(s.Time.Std().UTC())
+		if period != last && len(ids) < int(periods) {
+			ids = append(ids, s.ID)
+		}
+		last = period
+	}
+	return ids
+}
+
+func (c Catalog) ids() (ids []string) {
+	for _, s := range c {
+		ids = append(ids, s.ID)
+	}
+	return ids
+}

@@ -1,0 +1,111 @@
+package volumebackup
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+const (
+	// Without a schedule, a group gets a minute of the night by its name.
+	nightStartHour = 1
+	nightMinutes   = 4 * 60
+	// overdueAfter is how long after its time a backup may still be missing, unless the next one is due before.
+	overdueAfter = 3 * time.Hour
+)
+
+// nextRun returns the first time of the group's schedule after an instant.
+func nextRun(g *autoscaling.Group, after autoscaling.Time) autoscaling.Time {
+	policy := g.BackupOrDefault()
+	minute := crc32.ChecksumIEEE([]byte(g.Namespace+"/"+g.ID)) % nightMinutes
+	nightly := fmt.Sprintf("%d %d * * *", minute%60, nightStartHour+minute/60)
+	cron, err := autoscaling.ParseCron(cmp.Or(policy.Cron, nightly), policy.TimeZone)
+	if err != nil { // this node does not know the zone
+		return after.Add(24 * time.Hour)
+	}
+	return cron.Next(after)
+}
+
+// MissedRun returns the time from which the volume's backup is overdue, or 0.
+func (v Volume) MissedRun(r fsm.Reader, now autoscaling.Time) autoscaling.Time {
+	record := r.BackupRecord(v.Key)
+	if record.ScheduledSince == 0 {
+		return 0
+	}
+	due := nextRun(v.Group, max(record.ScheduledSince, record.SaveTime))
+	if now < min(due.Add(overdueAfter), nextRun(v.Group, due)) {
+		return 0
+	}
+	return due
+}
+
+// ScheduleDue returns the change that the schedules ask for, or nil. It is for a transaction on that very state.
+func ScheduleDue(r fsm.Reader, now autoscaling.Time) func(*fsm.Tx) {
+	saved := slices.DeleteFunc(Volumes(r, ""), func(v Volume) bool { return !v.IsSaved(r) })
+	if change := followVolumes(r, saved); change != nil {
+		return change
+	}
+	if due := longestDue(r, saved, now); len(due) > 0 && NextJob(r) == nil {
+		return func(tx *fsm.Tx) { Start(tx, due, "", false) }
+	}
+	return nil
+}
+
+// followVolumes returns the change that starts the schedules of the saved volumes, and ends those of others; or nil.
+func followVolumes(r fsm.Reader, saved []Volume) func(*fsm.Tx) {
+	var changed []autoscaling.BackupKey
+	isSaved := map[autoscaling.BackupKey]bool{}
+	for _, v := range saved {
+		isSaved[v.Key] = true
+		if r.BackupRecord(v.Key).ScheduledSince == 0 {
+			changed = append(changed, v.Key)
+		}
+	}
+	for record := range r.BackupRecords() {
+		if record.ScheduledSince != 0 && !isSaved[record.Key] {
+			changed = append(changed, record.Key)
+		}
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+	return func(tx *fsm.Tx) {
+		for _, key := range changed {
+			tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) {
+				if isSaved[key] {
+					b.ScheduledSince = tx.Now()
+					return
+				}
+				b.ScheduledSince = 0
+				b.RunTime = 0
+				b.Job = ""
+				b.Failure = ""
+			})
+		}
+	}
+}
+
+// longestDue returns the due volumes of the group that has waited longest, among those whose backup can start.
+func longestDue(r fsm.Reader, saved []Volume, now autoscaling.Time) []Volume {
+	due := map[*autoscaling.Group][]Volume{}
+	var first *autoscaling.Group
+	earliest := now
+	for _, v := range saved {
+		record := r.BackupRecord(v.Key)
+		at := nextRun(v.Group, max(record.ScheduledSince, record.RunTime))
+		if at > now || v.Obstacle(r) != "" {
+			continue
+		}
+		due[v.Group] = append(due[v.Group], v)
+		if at <= earliest {
+			earliest = at
+			first = v.Group
+		}
+	}
+	return due[first]
+}
