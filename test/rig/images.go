@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"bytes"
 	"context"
 	"embed"
 	"errors"
@@ -26,7 +27,7 @@ var pushScript string
 func (r *Rig) PushOfficial(ctx context.Context, images ...string) error {
 	for _, image := range images {
 		name, _, _ := strings.Cut(image, ":")
-		built, err := officialImage(ctx, name)
+		built, err := OfficialImage(ctx, name)
 		if err != nil {
 			return err
 		}
@@ -44,7 +45,7 @@ func (r *Rig) PushOfficial(ctx context.Context, images ...string) error {
 // PushApplication pushes registry.example.com/IMAGE, which has the files of an official image and those below a
 // directory. settings is the JSON of its entry point, its variables and the like.
 func (r *Rig) PushApplication(ctx context.Context, image, official, directory, settings string) error {
-	built, err := officialImage(ctx, official)
+	built, err := OfficialImage(ctx, official)
 	if err != nil {
 		return err
 	}
@@ -59,6 +60,18 @@ func (r *Rig) PushApplication(ctx context.Context, image, official, directory, s
 		return fmt.Errorf("%s: %w", pack, err)
 	}
 	return r.push(ctx, image, settings, filepath.Join(built, "layer.gz"), layer.Name())
+}
+
+// PushArchive lets the hosts pull an image of Docker Hub, such as "restic/restic:0.18.1", with the files of a tar archive.
+func (r *Rig) PushArchive(ctx context.Context, image, settings string, files []byte) error {
+	const layer = "/srv/archive.gz"
+	pack := r.Services.Command(ctx, "gzip -1 >"+layer)
+	pack.Stdin = bytes.NewReader(files)
+	if output, err := pack.CombinedOutput(); err != nil {
+		return fmt.Errorf("compress %s: %w: %s", image, err, output)
+	}
+	_, err := r.Services.Run(ctx, pushScript, image, settings, layer)
+	return err
 }
 
 func (r *Rig) push(ctx context.Context, image, settings string, layers ...string) error {
@@ -79,8 +92,8 @@ func (r *Rig) push(ctx context.Context, image, settings string, layers ...string
 	return err
 }
 
-// officialImage returns the directory with the layer and the settings of an image.
-func officialImage(ctx context.Context, name string) (string, error) {
+// OfficialImage returns the directory with the layer and the settings of an image.
+func OfficialImage(ctx context.Context, name string) (string, error) {
 	scripts, err := fs.Sub(imageScripts, "images")
 	if err != nil {
 		return "", err

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 copy usr/sbin/mariadbd usr/bin/mariadb usr/bin/mariadb-admin usr/bin/mariadb-install-db usr/bin/my_print_defaults \
-	usr/bin/resolveip usr/bin/dash
+	usr/bin/resolveip usr/bin/dash usr/bin/bash usr/bin/mariadb-dump
 for directory in usr/share/mysql usr/share/mariadb; do
 	[ ! -d /$directory ] || copy $directory
 done
