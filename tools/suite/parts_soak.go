@@ -82,6 +82,7 @@ func engineParts() []part {
 		{name: "month", programs: programs(engines), steps: []step{{tiers: words("month"), flags: month}}},
 		marked("docker", forProvider),
 		marked("containers", engines),
+		marked("backups", rig, "postgres mariadbd sqlite3"),
 		{name: "compose-files", programs: programs(engines), steps: []step{
 			{tiers: words("compose-files"), flags: words("-count=1 -parallel 6 -v")},
 		}},
@@ -105,6 +106,7 @@ func hostParts() []part {
 		marked("compose", rig, django, queues, lxd, "mariadbd nginx mmdebstrap"),
 		marked("proxied", rig, django, queues, "nginx mmdebstrap"),
 		marked("volumes", rig, "postgres"),
+		marked("site-restore", rig, django, queues, "nginx mmdebstrap"),
 		marked("front-door", rig, "mmdebstrap"),
 		marked("debian13", rig, "mmdebstrap"),
 		marked("kernel", rig, "mmdebstrap qemu-system-x86_64 mkfs.ext4"),

@@ -4,7 +4,7 @@ import "strings"
 
 // Sets of programs, by their names in tools/install.sh.
 const (
-	engines   = "dockerd iptables ip tini busybox haproxy docker-registry docker-compose ssh sshd"
+	engines   = "dockerd iptables ip tini busybox haproxy docker-registry docker-compose ssh sshd restic rclone"
 	rig       = engines + " curl dnsmasq pebble ps sudo systemctl"
 	django    = "gunicorn postgres python3-django python3-psycopg2"
 	queues    = "celery python3-rq redis-server tini"
