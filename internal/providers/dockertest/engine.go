@@ -158,6 +158,7 @@ func (e *Engine) Close() {
 		_ = e.command.Wait()
 		_ = syscall.Unmount(e.Path("data"), 0) // an engine that was killed leaves a mount behind
 	}
+	_ = syscall.Unmount(e.Path("exec/netns/default"), syscall.MNT_DETACH) // if a container had the host's network
 	if e.podman {
 		_ = syscall.Unmount(e.Path("data/overlay"), syscall.MNT_DETACH) // unless its service has done so
 	}
