@@ -14,7 +14,7 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
 	database=${POSTGRES_DB:-$user}
 	[ -z "$POSTGRES_PASSWORD_FILE" ] || POSTGRES_PASSWORD=$(cat "$POSTGRES_PASSWORD_FILE")
 	export PGPASSWORD="${POSTGRES_PASSWORD:?a new database needs a password}"
-	printenv PGPASSWORD >/tmp/password
+	printf '%s\n' "$PGPASSWORD" >/tmp/password
 	# shellcheck disable=SC2086 # these are several words
 	initdb --username "$user" --pwfile /tmp/password --encoding UTF8 --auth trust $POSTGRES_INITDB_ARGS
 	rm /tmp/password
