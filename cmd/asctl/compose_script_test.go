@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,6 +24,7 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/ownership"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/rpc"
@@ -45,6 +47,10 @@ import (
 //	slow GROUP OTHER        for ten minutes, the machines of the first wait and those of the other fail
 //	started [GROUP...]      check which machines have started since the last time; GROUP=VALUE has the secret KEY
 //	frozen asctl...         run it, and check that it succeeds and changes nothing
+//
+// The scripts backups_* have a repository, and a restored volume counts as started:
+//
+//	backup [NAMESPACE VOLUME GROUP METHOD]   add a backup, and list the repository; without arguments, fail to
 func TestComposeScripts(t *testing.T) {
 	fault := func(kind string) func(*testscript.TestScript, bool, []string) {
 		return func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).faults[args[0]] = kind }
@@ -52,7 +58,7 @@ func TestComposeScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/compose_apply",
 		Setup: func(env *testscript.Env) error {
-			w := newComposeWorld(env.T().(testing.TB))
+			w := newComposeWorld(env.T().(testing.TB), strings.Contains(filepath.Base(env.WorkDir), "backups_"))
 			env.Values["world"] = w
 			return w.useToken(env.Setenv, "admin", "*")
 		},
@@ -66,6 +72,7 @@ func TestComposeScripts(t *testing.T) {
 			"started": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).wantStarted(ts, args) },
 			"frozen":  func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).runFrozen(ts, args) },
 			"slow":    func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).slow(args[0], args[1]) },
+			"backup":  addBackup,
 			"break":   fault("break"),
 			"hold":    fault("hold"),
 			"die":     fault("die"),
@@ -81,13 +88,14 @@ type composeWorld struct {
 	// mendTime is when all faults end, if it is not 0.
 	mendTime int64
 	frozen   bool
-	// started is written by the cluster's writer.
-	started []string
+	// started and restored are written by the cluster's writer.
+	started, restored []string
+	backups           *scriptBackups // nil without a repository
 }
 
 func worldOf(ts *testscript.TestScript) *composeWorld { return ts.Value("world").(*composeWorld) }
 
-func newComposeWorld(t testing.TB) *composeWorld {
+func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
 	w := &composeWorld{keys: &secret.Keyring{}, faults: map[string]string{}}
 	if err := w.keys.Set(secret.NewKey()); err != nil {
 		t.Fatal(err)
@@ -98,11 +106,16 @@ func newComposeWorld(t testing.TB) *composeWorld {
 		cfg.V1.MayHaveEnded = w.mayHaveEnded
 		cfg.V1.ContainerProviders = []string{"sim"}
 		cfg.V1.Operations.Ownership.Pools = map[ownership.Name][]string{{Provider: "edge", ID: "web"}: nil}
+		if hasRepository {
+			w.backups = &scriptBackups{world: w}
+			cfg.V1.Repository = w.backups
+			cfg.V1.Engines = w.backups
+		}
 		cfg.Auth = rpc.Auth{Enabled: true, Cluster: "main"}
 	})
 	w.Do(func(tx *fsm.Tx) error {
 		tx.RaiseStateLevel(fsm.StateLevel, "test")
-		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", Zone: autoscaling.DefaultZone})
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", Zone: autoscaling.DefaultZone, Store: "disk"})
 		return nil
 	})
 	return w
@@ -157,6 +170,9 @@ func (w *composeWorld) pass(steps int) {
 		for range 4 {
 			w.Decide()
 			w.Do(func(tx *fsm.Tx) error {
+				for _, m := range moves.All(tx.Reader) {
+					m.Advance(tx, w.advanceRestore)
+				}
 				for _, g := range slices.Collect(tx.Groups("")) {
 					for _, portion := range upkeep.Portions(tx.Reader, w.Operations().Platform, g.UID, tx.Now()) {
 						portion(tx)
@@ -183,6 +199,7 @@ func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Ins
 		lifecycle.ExitJob(tx, g.UID, i.ID, 3, "exit code 3")
 	case i.ID.IsJob() && i.State == autoscaling.InService:
 		lifecycle.ExitJob(tx, g.UID, i.ID, 0, "")
+	case w.holdForBackup(tx, g, i):
 	case starts && w.faults[g.ID] == "hold":
 		held := *i
 		held.StatusReason = "waiting: container old-db writes the volume"

@@ -119,6 +119,14 @@ spec:
   failover: true
   sharedVolumes: [uploads]
   serviceNames: [db]
+  backup:
+    method: dump
+    cron: "30 2 * * *"
+    timeZone: Europe/Berlin
+    keep: {hours: 48, daily: 14, weekly: 8, monthly: 12}
+    dump: [sqlite3, /data/app.db, .dump]
+    restore: [sqlite3, -bail, /data/app.db]
+    dumpPath: /data
 ---
 kind: Group
 metadata: {name: hosts}

@@ -33,6 +33,8 @@ type moving struct {
 	// reason is why the first instance that is late waits, such as the last error of its health check.
 	reason string
 	told   string
+	// isHeld reports that a launch waits for something else than its machine.
+	isHeld bool
 }
 
 // read reads the instances if the last time was a while ago. It never fails: waiting works without it.
@@ -51,12 +53,14 @@ func (m *moving) read(ctx context.Context, conn grpc.ClientConnInterface, activi
 	counts := map[string]int{}
 	var order []string
 	m.reason = ""
+	m.isHeld = false
 	for _, item := range items {
 		i := item.(*pb.Instance)
 		if i.State == pb.Instance_IN_SERVICE || i.State == pb.Instance_STANDBY {
 			continue // it has arrived
 		}
 		m.reason = cmp.Or(m.reason, reasonOf(i, now))
+		m.isHeld = m.isHeld || statusCode(i) == "LAUNCH_WAITS"
 		what := stageOf(i)
 		if counts[what] == 0 {
 			order = append(order, what)

@@ -83,6 +83,16 @@ func (r *Readiness) Excuse() {
 	}
 }
 
+// Restart gives the wait all of its time again, after the command has waited for something else.
+func (r *Readiness) Restart() {
+	r.Excuse()
+	r.start = r.app.Now()
+	r.read = r.start
+	r.deployed = r.start
+	r.stalled = time.Time{}
+	clear(r.ready.seen)
+}
+
 // Check reads the group. An error means that the group will not be ready, or has not been in time. A group that was
 // ready may be checked again, which starts another wait.
 func (r *Readiness) Check(ctx context.Context) (Progress, error) {

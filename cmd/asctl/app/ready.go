@@ -18,8 +18,10 @@ import (
 type demand int
 
 const (
+	// demandVolumes: it does not wait for a decision about a backup.
+	demandVolumes demand = iota + 1
 	// demandCapacity: the desired capacity serves on hosts that respond, and does not crash in a loop.
-	demandCapacity demand = iota + 1
+	demandCapacity
 	// demandNames: other services can start, and connect to it.
 	demandNames
 	// demandVersion: it runs only the version that it names.
@@ -52,6 +54,9 @@ var doubtRules = map[string]doubtRule{
 	"OUTDATED":      {holdsFrom: demandVersion, timeout: idleTimeout},
 	"RELAY_FAILING": {holdsFrom: demandVersion, timeout: retryTimeout},
 	"PORT_CLOSED":   {holdsFrom: demandNever, warnsFrom: demandNames},
+	// A launch takes a moment to notice a restore or a release.
+	"VOLUME_HAS_BACKUP":  {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},
+	"BACKUPS_NOT_LISTED": {holdsFrom: demandVolumes, timeout: retryTimeout},
 	// An older server takes a minute to see that a loop has ended.
 	"INSTANCES_CRASHING": {holdsFrom: demandCapacity, timeout: time.Minute + retryTimeout},
 }

@@ -43,6 +43,7 @@ func (a *App) WaitForActivity(ctx context.Context, activity *pb.Activity) (*pb.A
 	bar := a.newProgress()
 	defer bar.Done()
 	blockers, members := a.blockersOf(activity), moving{activity: activity.Name}
+	hold := a.watchBackupHold(activity.Group)
 	for {
 		members.read(waiting, conn, activity, a.Now())
 		a.showProgress(bar, activity, members.text)
@@ -58,6 +59,9 @@ func (a *App) WaitForActivity(ctx context.Context, activity *pb.Activity) (*pb.A
 			bar.Done()
 			a.showWarnings(activity)
 			return activity, outcome(activity)
+		}
+		if err := hold.check(waiting, members.isHeld); err != nil {
+			return nil, err
 		}
 		if err := client.Sleep(waiting, PollInterval); err != nil {
 			return nil, stoppedWaiting(ctx, activity, patience)

@@ -102,7 +102,11 @@ func (a *App) awaitPreDeploy(ctx context.Context, g *pb.Group) (_ *pb.Group, err
 	waiting, cancel := a.withTimeout(ctx)
 	defer cancel()
 	name, reported := g.Name, ""
+	hold := a.watchBackupHold(name)
 	for g.PreDeployStatus != nil && g.State == pb.Group_ACTIVE { // ends with the job
+		if err := hold.check(waiting, followsVolumes(g)); err != nil {
+			return nil, err
+		}
 		if g, err = pollGroup(waiting, a.conn, name); err != nil {
 			return nil, stoppedBy(waiting, err, "to follow the deploy: "+resource.CommandOn(name, "group get", "--wait"))
 		}

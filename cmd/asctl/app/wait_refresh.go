@@ -36,6 +36,7 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 	name, follow := RefreshName(g), resource.CommandOn(g.Name, "group get", "--wait")
 	launches := a.FollowReadiness(g.Name)
 	_, _ = launches.activities(waiting) // for their warnings; waiting works without them
+	hold := a.watchBackupHold(g.Name)
 	for {
 		v.show(g)
 		if !resource.RefreshRuns(g.Refresh) {
@@ -45,6 +46,9 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 				a.Note("warning: %s: %s", name, warning)
 			}
 			return g, a.withJobOutput(ctx, g, v.outcome(g))
+		}
+		if err := hold.check(waiting, followsVolumes(g)); err != nil {
+			return nil, err
 		}
 		next, err := pollGroup(waiting, conn, g.Name)
 		switch {

@@ -138,9 +138,17 @@ func mayRetry(a attempt, repeatable bool) bool {
 
 // longCalls are the calls that may take longer than callPatience. ConfirmRestore writes the whole state anew.
 var longCalls = map[string]time.Duration{
-	pb.ClusterService_ConfirmRestore_FullMethodName: 10 * time.Minute,
-	pb.HostService_CreateHost_FullMethodName:        time.Minute,
+	pb.ClusterService_ConfirmRestore_FullMethodName:      10 * time.Minute,
+	pb.HostService_CreateHost_FullMethodName:             time.Minute,
+	pb.BackupService_FindBackups_FullMethodName:          repositoryTimeout,
+	pb.BackupService_RestoreVolumes_FullMethodName:       repositoryTimeout,
+	pb.BackupService_BackUpVolume_FullMethodName:         repositoryTimeout,
+	pb.BackupService_TestBackupRepository_FullMethodName: repositoryTimeout,
+	pb.BackupService_GetBackupStatus_FullMethodName:      time.Minute,
 }
+
+// repositoryTimeout gives the first attempt, which gets less than half of it, the minute that a backup repository has.
+const repositoryTimeout = 3 * time.Minute
 
 // notRemembered are the changes that the servers do not remember by their request id.
 var notRemembered = map[string]bool{

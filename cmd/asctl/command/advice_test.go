@@ -44,6 +44,7 @@ func TestEveryCommandThatExplainBuildsCanBeTyped(t *testing.T) {
 				if literal, is := arg.(*ast.BasicLit); is && literal.Value != `"MAX"` {
 					word = strings.Trim(literal.Value, `"`)
 				}
+				word = strings.ReplaceAll(word, "TIME", "2026-01-31T18:00:00Z")
 				words = append(words, strings.Fields(word)...)
 			}
 			seen++

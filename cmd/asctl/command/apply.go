@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -50,11 +51,16 @@ A file with the key services is a Compose file. Each service becomes a configura
 the project's name unless you give -n. A service changes when those that it depends on are ready; --wait waits for all.
 What the files omit returns to its default, and a deploy that has failed or was rolled back is tried again. A service that
 the files no longer have stays, unless you give --remove-orphans. Give the same files and flags each time: --hostname SERVICE=,
---port SERVICE= and --volume SERVICE:PATH= remove what they have added. asctl convert prints the manifests.`,
+--port SERVICE= and --volume SERVICE:PATH= remove what they have added. asctl convert prints the manifests.
+
+If the files need a volume that has a backup and that no host has, nothing is applied. --restore fills each such volume
+from its newest backup before its group starts, waits for that, and then runs the tasks. It replaces no data of a host
+that responds. --timeout applies to each restore by itself. To start empty, run asctl group release-volume.`,
 		examples: []string{
 			"apply -f web.yaml", "apply -f *.yaml --prune --wait", "apply -R -f manifests/ --dry-run",
 			"apply -f compose.yaml --hostname web=shop.example.com --wait",
 			"apply -f compose.yaml -f compose.as.yaml -p staging --env-file staging.env",
+			"apply -f compose.yaml --restore --wait",
 		},
 		args: moreFiles(&files),
 		setup: func(c *call) {
@@ -70,12 +76,12 @@ the files no longer have stays, unless you give --remove-orphans. Give the same 
 			case in != nil:
 				return applyCompose(ctx, c, in, &compose)
 			}
-			return applyFiles(ctx, c, files, prune)
+			return applyFiles(ctx, c, files, prune, compose.restore)
 		},
 	}
 }
 
-func applyFiles(ctx context.Context, c *call, files []string, prune bool) error {
+func applyFiles(ctx context.Context, c *call, files []string, prune bool, restore apply.Restore) error {
 	documents, err := loadManifests(c, files)
 	if err != nil {
 		return err
@@ -94,6 +100,11 @@ func applyFiles(ctx context.Context, c *call, files []string, prune bool) error 
 		return err
 	}
 	if err := a.plan(ctx); err != nil {
+		return err
+	}
+	backups, err := a.planBackups(ctx, restore)
+	if err != nil {
+		a.Note("nothing was applied")
 		return err
 	}
 	if changes := slices.DeleteFunc(slices.Clone(a.steps), func(s *step) bool { return !s.changes() }); len(changes) > 1 || prune || c.Flags.DryRun {
@@ -121,6 +132,11 @@ func applyFiles(ctx context.Context, c *call, files []string, prune bool) error 
 	}
 	if err := a.showResults(); err != nil {
 		return err
+	}
+	for _, b := range backups {
+		if err := b.restoreAll(ctx); err != nil {
+			return err
+		}
 	}
 	refreshes.checkImages(ctx, a.steps)
 	if err := refreshes.finish(ctx); err != nil || !c.Flags.Wait || c.Flags.DryRun {

@@ -89,6 +89,7 @@ func (p *project) patch(ctx context.Context, patches ...apply.Patch) (err error)
 
 // showDryRun prints what apply would do.
 func (p *project) showDryRun(ctx context.Context, whole *applier) error {
+	p.backups().showDryRun(p.plan.Backup)
 	for _, service := range p.model.Services {
 		if err := p.setSecrets(ctx, service); err != nil {
 			return err
@@ -101,7 +102,8 @@ func (p *project) showDryRun(ctx context.Context, whole *applier) error {
 				return err
 			}
 		}
-		if app.IsHeldBack(p.cluster.Groups[service.ID]) {
+		followsRestore := service.Once && !p.cluster.IsNew(service.ID) && len(p.plan.Backup.Restores) > 0
+		if followsRestore || app.IsHeldBack(p.cluster.Groups[service.ID]) {
 			p.report(resource.Groups, p.groupName(service.ID), "deployed again")
 		}
 	}

@@ -157,13 +157,9 @@ func (p *project) inspectImages(ctx context.Context, services []*translate.Servi
 	calls, ctx := errgroup.WithContext(ctx)
 	calls.SetLimit(imageCalls)
 	for n, s := range services {
-		c := s.Configuration
 		request := &pb.InspectImageRequest{
 			Parent: p.namespace, Group: s.ID, Pull: pull, NewVersion: p.cluster.Deploys(s),
-			Configuration: &pb.Configuration{
-				Provider: c.Provider, Image: c.Image, ImagePullSecret: c.ImagePullSecret, HostSelector: c.HostSelector,
-				ProviderConfig: c.ProviderConfig,
-			},
+			Configuration: imageFields(s.Configuration),
 		}
 		calls.Go(func() (err error) {
 			facts[n], err = pb.NewConfigurationServiceClient(p.conn).InspectImage(ctx, request)
@@ -174,4 +170,12 @@ func (p *project) inspectImages(ctx context.Context, services []*translate.Servi
 		})
 	}
 	return facts, calls.Wait()
+}
+
+// imageFields returns the part of a configuration that selects its image.
+func imageFields(c *pb.Configuration) *pb.Configuration {
+	return &pb.Configuration{
+		Provider: c.Provider, Image: c.Image, ImagePullSecret: c.ImagePullSecret, HostSelector: c.HostSelector,
+		ProviderConfig: c.ProviderConfig,
+	}
 }

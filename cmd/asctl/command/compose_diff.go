@@ -59,5 +59,5 @@ func (p *project) otherDifferences() (texts []string) {
 	for _, id := range p.plan.Deleted(apply.First, apply.Last) {
 		texts = append(texts, fmt.Sprintf("--- server Group %s\n+++ is deleted\n", id))
 	}
-	return texts
+	return append(texts, restoreDifferences(p.plan.Backup)...)
 }

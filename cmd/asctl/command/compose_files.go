@@ -22,6 +22,8 @@ type composeFlags struct {
 	options            translate.Options
 	renameFrom         string
 	removeOrphans      bool
+	// restore is for manifests, too.
+	restore apply.Restore
 }
 
 var composeFlagNames = []string{
@@ -59,6 +61,7 @@ func addPlanFlags(c *call, f *composeFlags) {
 		"Compose: confirm that the groups from files with this `name` are of this project")
 	flags.BoolVar(&f.removeOrphans, "remove-orphans", false,
 		"Compose: delete the services that the files no longer have, and keep their volumes")
+	addRestoreFlags(c, &f.restore)
 }
 
 // given returns the name of one of the flags that the command line has, or "".

@@ -28,19 +28,33 @@ func (p *project) makePlan(ctx context.Context, pull bool) error {
 		err = p.readPlacement(ctx)
 	}
 	if err == nil {
-		p.plan, err = apply.Make(p.model, p.request, &p.cluster)
+		err = p.backups().plan(ctx, p.planWith)
 	}
 	if err != nil {
 		return err
 	}
-	for _, warning := range p.plan.Warnings {
-		p.Note("warning: %s", warning)
+	return p.showMessages(p.plan.Messages)
+}
+
+func (p *project) planWith(backups apply.Backups) (_ *apply.BackupPlan, err error) {
+	p.cluster.Backups = backups
+	p.plan, err = apply.Make(p.model, p.request, &p.cluster)
+	if err != nil {
+		return nil, err
 	}
-	if len(p.plan.Refusals) > 0 {
-		return errorOfRefusals(p.plan.Refusals)
+	return p.plan.Backup, nil
+}
+
+// showMessages prints those of a plan. The error has its refusals.
+func (c *call) showMessages(m apply.Messages) error {
+	for _, warning := range m.Warnings {
+		c.Note("warning: %s", warning)
 	}
-	for _, note := range p.plan.Notes {
-		p.Note("note: %s", note)
+	if len(m.Refusals) > 0 {
+		return errorOfRefusals(m.Refusals)
+	}
+	for _, note := range m.Notes {
+		c.Note("note: %s", note)
 	}
 	return nil
 }
@@ -104,6 +118,7 @@ func (p *project) withoutFutureParts(m proto.Message) {
 		comesLater := mustShrink(g) || p.plan.Turn(id).InheritsVolume
 		if m.Exclusive && comesLater {
 			m.Exclusive = g.GetExclusive()
+			m.Backup = g.GetBackup()
 			m.SharedVolumes = apply.Union(g.GetSharedVolumes(), m.SharedVolumes)
 		}
 	}

@@ -33,6 +33,9 @@ type project struct {
 
 // composeInput returns the files if they are Compose files, and nil if they are manifests.
 func composeInput(c *call, files []string, flags *composeFlags) (*composeFiles, error) {
+	if err := checkRestoreFlags(flags.restore); err != nil {
+		return nil, app.Usage(err)
+	}
 	in, err := readCompose(c, files)
 	if err != nil || in != nil {
 		return in, err
@@ -63,6 +66,7 @@ func newProject(ctx context.Context, c *call, in *composeFiles, flags *composeFl
 func (in *composeFiles) request(flags *composeFlags) apply.Request {
 	r := apply.Request{
 		Flags: flags.options, HasProjectName: flags.name != "", RenameFrom: flags.renameFrom, RemoveOrphans: flags.removeOrphans,
+		Restore: flags.restore,
 	}
 	for _, f := range in.files {
 		r.Files = append(r.Files, filepath.Base(f.Name))
@@ -116,10 +120,10 @@ func (p *project) documentOf(k *resource.Kind, s *translate.Service) *manifest.D
 }
 
 // report says what was done to a resource that is not among the results of an output format.
-func (p *project) report(k *resource.Kind, name, what string) {
-	if p.Flags.FormatGiven {
-		p.Note("%s/%s %s", k.Noun, resource.ShortName(name), what)
+func (c *call) report(k *resource.Kind, name, what string) {
+	if c.Flags.FormatGiven {
+		c.Note("%s/%s %s", k.Noun, resource.ShortName(name), what)
 		return
 	}
-	p.Done(k.Noun, name, what)
+	c.Done(k.Noun, name, what)
 }

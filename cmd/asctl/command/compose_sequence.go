@@ -31,9 +31,10 @@ type turn struct {
 	changes bool
 	// isAwaited reports whether the command waits for it, and isRequired whether its failure ends the command.
 	isAwaited, isRequired bool
-	applied, ended        bool
-	readiness             *app.Readiness
-	progress              app.Progress
+	// isWritten reports that the server has its documents, and applied that it has had its turn.
+	isWritten, applied, ended bool
+	readiness                 *app.Readiness
+	progress                  app.Progress
 	// told is the last reason that was printed.
 	told string
 }
@@ -48,10 +49,12 @@ func (t *turn) isOnItsWay() bool { return t.isFollowed() && !t.readiness.HasStal
 
 func newSequence(p *project, whole *applier) *sequence {
 	q := &sequence{project: p, whole: whole}
+	hasTasks := slices.ContainsFunc(p.plan.Turns, func(t *apply.Turn) bool { return t.Once })
+	tasksFollow := hasTasks && len(p.plan.Backup.Groups) > 0 // the restores, and they may need any service
 	for _, service := range p.plan.Turns {
 		hasSteps := slices.ContainsFunc(whole.steps, func(s *step) bool { return serviceOf(s) == service.ID && s.changes() })
 		t := &turn{Turn: service, changes: hasSteps || app.IsHeldBack(p.cluster.Groups[service.ID])}
-		t.isAwaited = p.Flags.Wait || p.plan.Awaits(service)
+		t.isAwaited = p.Flags.Wait || p.plan.Awaits(service) || tasksFollow
 		q.turns = append(q.turns, t)
 	}
 	isOptional := map[*turn]bool{}
@@ -73,7 +76,10 @@ func (q *sequence) turn(id string) *turn {
 
 // run follows the services twice if the command is to say "ready": the first may have failed while the last started.
 func (q *sequence) run(ctx context.Context) error {
-	if err := q.follow(ctx); err != nil || !q.Flags.Wait {
+	if err := q.follow(ctx); err != nil {
+		return err
+	}
+	if err := q.runStaleTasks(ctx); err != nil || !q.Flags.Wait {
 		return err
 	}
 	for _, t := range q.turns {
@@ -113,11 +119,13 @@ func (q *sequence) advance(ctx context.Context) error {
 		return nil
 	}
 	for _, t := range q.turns {
-		waits := slices.ContainsFunc(t.DependsOn, func(d translate.Dependency) bool { return q.turn(d.ID).holdsOthers() })
-		if t.applied || waits {
+		if !q.isDue(t) || q.yieldsToRestore(t) {
 			continue
 		}
-		if err := q.applyService(ctx, q.whole, t.Turn); err != nil {
+		if err := q.write(ctx, t); err != nil {
+			return err
+		}
+		if err := q.restore(ctx, t); err != nil {
 			return err
 		}
 		t.applied = true
@@ -128,6 +136,21 @@ func (q *sequence) advance(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// write gives the server the documents of a service, once.
+func (q *sequence) write(ctx context.Context, t *turn) error {
+	if t.isWritten {
+		return nil
+	}
+	t.isWritten = true
+	return q.applyService(ctx, q.whole, t.Turn)
+}
+
+// isDue reports whether the service's turn has come.
+func (q *sequence) isDue(t *turn) bool {
+	waits := slices.ContainsFunc(t.DependsOn, func(d translate.Dependency) bool { return q.turn(d.ID).holdsOthers() })
+	return !t.applied && !waits
 }
 
 // check reads how far a service is, and prints what is new.

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/resource"
 )
 
@@ -48,7 +49,7 @@ func diffVerb() verb {
 			case in != nil:
 				err = diffCompose(ctx, c, in, &compose)
 			default:
-				err = diffFiles(ctx, c, files, prune)
+				err = diffFiles(ctx, c, files, prune, compose.restore)
 			}
 			if app.ExitCode(err) == app.ExitError && !errors.Is(err, errDiffers) {
 				return errors.Join(app.Exit{Code: exitDiffFailed}, err)
@@ -58,7 +59,7 @@ func diffVerb() verb {
 	}
 }
 
-func diffFiles(ctx context.Context, c *call, files []string, prune bool) error {
+func diffFiles(ctx context.Context, c *call, files []string, prune bool, restore apply.Restore) error {
 	documents, err := loadManifests(c, files)
 	if err != nil {
 		return err
@@ -74,6 +75,13 @@ func diffFiles(ctx context.Context, c *call, files []string, prune bool) error {
 	texts, err := diffTexts(a.steps)
 	if err != nil {
 		return err
+	}
+	backups, err := a.planBackups(ctx, restore)
+	if err != nil {
+		return err
+	}
+	for _, b := range backups {
+		texts = append(texts, restoreDifferences(b.planned)...)
 	}
 	return showDiff(c, texts, a.check(ctx))
 }

@@ -150,13 +150,20 @@ func checkAdjustment(c *call) error {
 func releaseVolumeVerb(group argument) verb {
 	return verb{
 		name: "release-volume", short: "Let an exclusive group start on another host, without the data of its volumes",
-		long:     "The group moves only if its host cannot take it, as in a drain. No volume is deleted.",
+		long: "The group moves only if its host cannot take it, as in a drain. No volume is deleted.\n" +
+			"It may also start empty although a volume that no host has is in the backups. For that, it need not exist yet.",
 		examples: []string{"group release-volume redis"}, method: "ReleaseVolume", args: []argument{group},
 		run: func(ctx context.Context, c *call) error {
 			if err := c.Confirm(ctx, "The data stay behind, and do not move with the group. Release its volumes?"); err != nil {
 				return err
 			}
-			return verb{method: "ReleaseVolume", done: "released from its volumes"}.execute(ctx, c)
+			return verb{method: "ReleaseVolume", show: showReleased}.execute(ctx, c)
 		},
 	}
+}
+
+func showReleased(ctx context.Context, c *call, g proto.Message) error {
+	exists := g.(*pb.Group).State != pb.Group_STATE_UNSPECIFIED
+	c.Flags.Wait = c.Flags.Wait && exists
+	return c.ShowChanged(ctx, resource.Groups, g, "released from its volumes")
 }

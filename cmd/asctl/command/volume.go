@@ -25,8 +25,9 @@ func volumeVerbs() []verb {
 			method:   "MoveVolume", args: volume, check: needTargetHost,
 			flags: []resource.Field{{Flag: "host", Path: "host", Usage: "the new host, as HOST or PROVIDER/HOST"}},
 		},
+		backUpVolumeVerb(volume), findBackupsVerb(), restoreVolumesVerb(),
 		{
-			name: "cancel-move", short: "End the move of a volume, and start its groups on the old host again",
+			name: "cancel-move", short: "End the move or restore of a volume, and start its groups with the old data",
 			examples: []string{"volume cancel-move shop_data"},
 			method:   "CancelVolumeMove", args: volume, show: showCancelledMove,
 		},
@@ -44,12 +45,16 @@ func volumeVerbs() []verb {
 
 var volumeNamePattern = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}$`)
 
-func readVolume(c *call, words []string) error {
-	if !volumeNamePattern.MatchString(words[0]) {
-		return fmt.Errorf("%q is not the name of a volume: see `asctl volume list`", words[0])
+func checkVolumeName(name string) error {
+	if !volumeNamePattern.MatchString(name) {
+		return fmt.Errorf("%q is not the name of a volume: see `asctl volume list`", name)
 	}
-	resource.SetText(c.request, "name", c.Namespace()+"/volumes/"+words[0])
 	return nil
+}
+
+func readVolume(c *call, words []string) error {
+	resource.SetText(c.request, "name", c.Namespace()+"/volumes/"+words[0])
+	return checkVolumeName(words[0])
 }
 
 func volumeID(m proto.Message) string { return m.(*pb.Volume).GetId() }

@@ -24,10 +24,7 @@ var neverOmitted = []string{
 // in the server's resource. An update that names them as well resets them.
 func (d *Document) Omitted(current proto.Message) []string {
 	// Defaults may depend on other fields, so they are judged in the resource as the document leaves it.
-	merged, spec := proto.Clone(current), proto.Clone(d.Spec)
-	for _, path := range d.applied() {
-		copyField(merged, spec, path)
-	}
+	merged := d.Merged(current)
 	if g, ok := merged.(*pb.Group); ok && g.Configuration != nil &&
 		d.canonical(g).(*pb.Group).Configuration.Name != d.canonical(current).(*pb.Group).GetConfiguration().GetName() {
 		g.Configuration.Version = nil // a version belongs to one configuration
@@ -39,6 +36,16 @@ func (d *Document) Omitted(current proto.Message) []string {
 		merged = without(merged, paths...)
 	}
 	return omitted
+}
+
+// Merged returns a copy of the server's resource with the fields that the document sets.
+func (d *Document) Merged(current proto.Message) proto.Message {
+	merged := proto.Clone(current)
+	spec := proto.Clone(d.Spec)
+	for _, path := range d.applied() {
+		copyField(merged, spec, path)
+	}
+	return merged
 }
 
 // notDefault returns the paths of the fields that the document does not set, and without which m means something else.

@@ -26,6 +26,8 @@ var variants = map[string][]string{
 		"rollout: {onChange: refresh, bakeTime: 1m}", "healthCheck: {gracePeriod: 7s}",
 		"healthCheck: {types: [PROBE], probe: {}}", "healthCheck: {types: [PROBE], probe: {http: /up, port: 8080}}",
 		"balancers: [{provider: edge, pool: web}]", "healthCheck: {}, maintenance: {}, zones: [], defaultWarmup: 0s",
+		"backup: {}", "backup: {method: files, keep: {daily: 3}}", "backup: {cron: '0 3 * * *', keep: {hours: 2}}",
+		"exclusive: true, backup: {dump: [save], restore: [load]}",
 	},
 	"AlarmTask": {
 		"metric: {name: cpu}, comparison: GREATER_THAN, threshold: 1, rules: [add-two], ",

@@ -75,6 +75,19 @@ func (p *Progress) ShowWaiting(what string, percent int, elapsed time.Duration, 
 	p.last = state + reason
 }
 
+// ShowText shows progress whose end is unknown.
+func (p *Progress) ShowText(text string) {
+	text = Escape(text)
+	switch {
+	case p.Terminal:
+		p.drawn = true
+		fmt.Fprint(p.Out, "\r\x1b[K"+Cut(text, max(p.Width-1, 0), true))
+	case text != p.last:
+		fmt.Fprintln(p.Out, text)
+	}
+	p.last = text
+}
+
 // Done ends the line of a bar, so that other output begins on a new line.
 func (p *Progress) Done() {
 	if p.drawn {

@@ -160,6 +160,7 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	if g.Exclusive || len(g.SharedVolumes) > 0 {
 		d.Fact("Volume hosts", labels(g.VolumeHosts))
 	}
+	d.Fact("Backup", describeBackupPolicy(g.Backup))
 	d.Fact("Zones", join(g.Zones, (*pb.Group_Zone).GetZone))
 	d.Fact("Balancers", balancersOfGroup(g))
 	if names := hostnamesOfGroup(g); names != "" {

@@ -156,6 +156,8 @@ func IDWithoutName(m proto.Message) string {
 	switch m := m.(type) {
 	case *pb.LifecycleAction:
 		return m.Token
+	case *pb.Backup:
+		return m.Id
 	case *pb.Delivery:
 		return m.Id
 	case *pb.ClusterStatus_Node:

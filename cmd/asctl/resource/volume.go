@@ -24,6 +24,8 @@ var Volumes = &Kind{
 		output.Col("USERS", volumeUsers),
 		output.ColIfSet("KEPT FOR", func(v *pb.Volume) string { return v.KeptPath }),
 		output.ColIfSet("MARK", volumeMark),
+		output.ColIfSet("BACKUP", (*pb.Volume).GetBackupMethod),
+		lastBackupColumn(),
 	},
 }
 
@@ -42,10 +44,14 @@ func VolumeSize(v *pb.Volume) string {
 	if v.SizeBytes == nil {
 		return "unknown"
 	}
-	if v.GetSizeBytes() < 1024 {
-		return fmt.Sprintf("%d B", v.GetSizeBytes())
+	return byteSize(v.GetSizeBytes())
+}
+
+func byteSize(bytes int64) string {
+	if bytes < 1024 {
+		return fmt.Sprintf("%d B", bytes)
 	}
-	size := float64(v.GetSizeBytes()) / 1024
+	size := float64(bytes) / 1024
 	for _, unit := range []string{"KiB", "MiB", "GiB"} {
 		if size < 1024 {
 			return fmt.Sprintf("%.1f %s", size, unit)

@@ -23,6 +23,7 @@ type Cluster struct {
 	// Elsewhere are the groups of other namespaces.
 	Elsewhere []*pb.Group
 	Volumes   *pb.ListVolumesResponse
+	Backups   Backups
 	Hosts     []*pb.Host
 	// Settings is nil if the servers cannot list their pools.
 	Settings *pb.ListPoolsResponse

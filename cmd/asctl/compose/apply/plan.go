@@ -25,11 +25,17 @@ type Plan struct {
 	Turns     []*Turn
 	Handovers []Handover
 	Orphans   []*Orphan
+	Backup    *BackupPlan
 
-	Notes, Warnings []string
-	Refusals        []Refusal
+	Messages
 	// Hints may explain a refusal of the server, in terms of the command's flags.
 	Hints []string
+}
+
+// Messages are what a plan tells the user.
+type Messages struct {
+	Notes, Warnings []string
+	Refusals        []Refusal
 }
 
 // Turn is the change of one service. It comes when the services that it depends on are ready.
@@ -74,7 +80,7 @@ type planner struct {
 
 // Make returns the plan. It changes none of its arguments.
 func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
-	p := &planner{Plan: &Plan{}, Request: r, Cluster: c, project: project}
+	p := &planner{Plan: &Plan{Backup: &BackupPlan{}}, Request: r, Cluster: c, project: project}
 	p.checkOwnership()
 	p.checkRename()
 	if len(p.Refusals) > 0 {
@@ -109,6 +115,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 	p.checkCapacity()
 	p.checkImages()
 	p.warnOfUnclaimedVolumes()
+	p.checkBackups()
 	p.noteOpenPorts()
 	return p.Plan, nil
 }
@@ -164,16 +171,16 @@ func (p *planner) groupName(id string) string {
 	return "namespaces/" + p.project.Namespace + "/groups/" + id
 }
 
-func (p *planner) note(format string, args ...any) {
-	p.Notes = append(p.Notes, fmt.Sprintf(format, args...))
+func (m *Messages) note(format string, args ...any) {
+	m.Notes = append(m.Notes, fmt.Sprintf(format, args...))
 }
 
-func (p *planner) warn(format string, args ...any) {
-	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
+func (m *Messages) warn(format string, args ...any) {
+	m.Warnings = append(m.Warnings, fmt.Sprintf(format, args...))
 }
 
-func (p *planner) refuse(format string, args ...any) {
-	p.Refusals = append(p.Refusals, Refusal{Text: fmt.Sprintf(format, args...), IsConflict: true})
+func (m *Messages) refuse(format string, args ...any) {
+	m.Refusals = append(m.Refusals, Refusal{Text: fmt.Sprintf(format, args...), IsConflict: true})
 }
 
 // without returns the items of the list that are not among the others.

@@ -29,6 +29,7 @@ type Request struct {
 	HasProjectName bool
 	RenameFrom     string
 	RemoveOrphans  bool
+	Restore        Restore
 }
 
 // Additions returns the flags without the values that only confirm a removal.

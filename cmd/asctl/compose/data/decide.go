@@ -61,7 +61,7 @@ func Decide(project *translate.Project, s *translate.Service, f Facts) Decision 
 
 // isOpen reports whether the service names neither the volume nor anything for its path.
 func (c change) isOpen(m Mount) bool {
-	return leavesOpen(c.service.Configuration, m.Path) && !names(c.service.Configuration, m.Volume)
+	return LeavesOpen(c.service.Configuration, m.Path) && !names(c.service.Configuration, m.Volume)
 }
 
 // held returns the volumes that the service has now, and keeps only as an exclusive group.
@@ -88,7 +88,7 @@ func (c change) mayInherit() bool {
 
 // declared returns the paths that the next image declares as VOLUME, and about which the files say nothing.
 func (c change) declared() []string {
-	isCovered := func(target string) bool { return !leavesOpen(c.service.Configuration, target) }
+	isCovered := func(target string) bool { return !LeavesOpen(c.service.Configuration, target) }
 	return slices.DeleteFunc(slices.Clone(c.Image.GetVolumes()), isCovered)
 }
 
@@ -99,7 +99,7 @@ func (c change) newlyDeclared(exclusive bool) []string {
 	}
 	return slices.DeleteFunc(c.declared(), func(target string) bool {
 		isThere := func(v volume) bool { return v.Path == target }
-		return leavesOpen(c.Configuration, target) && slices.ContainsFunc(c.held(), isThere)
+		return LeavesOpen(c.Configuration, target) && slices.ContainsFunc(c.held(), isThere)
 	})
 }
 
@@ -163,10 +163,10 @@ func (c change) losses(exclusive bool) (warnings []string) {
 		isUndeclared := c.Image != nil && !slices.Contains(c.Image.Volumes, v.Path)
 		switch {
 		case v.left, volumeAt(next, v.Path) == v.Volume:
-		case !leavesOpen(c.Configuration, v.Path): // an earlier apply has said so
+		case !LeavesOpen(c.Configuration, v.Path): // an earlier apply has said so
 		case v.kept && exclusive && volumeAt(next, v.Path) != "":
 			warnings = append(warnings, hidesKept(v, next))
-		case !leavesOpen(next, v.Path):
+		case !LeavesOpen(next, v.Path):
 			warnings = append(warnings, noLongerMounts(v.Mount, next))
 		case v.ephemeral && !staysAlone && !isAccepted:
 			warnings = append(warnings, goesWithContainer(v.Path, ", such as "+v.Volume))

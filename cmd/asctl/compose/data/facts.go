@@ -92,8 +92,8 @@ func pathIn(group string, v *pb.Volume) string {
 
 // Dropped returns the mounts that a configuration names, and the next one does not.
 func Dropped(current, next *pb.Configuration) []Mount {
-	staying := mountsOf(next)
-	return slices.DeleteFunc(mountsOf(current), func(m Mount) bool { return slices.Contains(staying, m) })
+	staying := Mounts(next)
+	return slices.DeleteFunc(Mounts(current), func(m Mount) bool { return slices.Contains(staying, m) })
 }
 
 // Written returns the named volumes that a configuration, which may be nil, mounts for writing.
@@ -106,7 +106,8 @@ func Written(c *pb.Configuration) (volumes []string) {
 	return volumes
 }
 
-func mountsOf(c *pb.Configuration) (mounts []Mount) {
+// Mounts returns the named volumes of a configuration, which may be nil.
+func Mounts(c *pb.Configuration) (mounts []Mount) {
 	for _, entry := range setting(c, "volumes") {
 		if parts := strings.Split(entry, ":"); len(parts) > 1 {
 			mounts = append(mounts, Mount{parts[0], path.Clean(parts[1])})
@@ -116,12 +117,12 @@ func mountsOf(c *pb.Configuration) (mounts []Mount) {
 }
 
 func names(c *pb.Configuration, volume string) bool {
-	return slices.ContainsFunc(mountsOf(c), func(m Mount) bool { return m.Volume == volume })
+	return slices.ContainsFunc(Mounts(c), func(m Mount) bool { return m.Volume == volume })
 }
 
 // volumeAt returns the volume that a configuration names for a path, or "".
 func volumeAt(c *pb.Configuration, target string) string {
-	for _, m := range mountsOf(c) {
+	for _, m := range Mounts(c) {
 		if m.Path == target {
 			return m.Volume
 		}
@@ -131,8 +132,8 @@ func volumeAt(c *pb.Configuration, target string) string {
 
 func disposablePaths(c *pb.Configuration) []string { return setting(c, "disposablePaths") }
 
-// leavesOpen reports whether a configuration says nothing about a path.
-func leavesOpen(c *pb.Configuration, target string) bool {
+// LeavesOpen reports whether a configuration says nothing about a path.
+func LeavesOpen(c *pb.Configuration, target string) bool {
 	return volumeAt(c, target) == "" && !slices.Contains(disposablePaths(c), target)
 }
 

@@ -1,0 +1,77 @@
+package command
+
+import (
+	"context"
+	"slices"
+
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+)
+
+func (p *project) backups() namespaceBackups {
+	return namespaceBackups{p.call, p.namespace, p.request.Restore}
+}
+
+// mayRestore reports whether the service's turn includes a restore of the volumes that it lacks.
+func (q *sequence) mayRestore(t *turn) bool { return slices.Contains(q.plan.Backup.Groups, t.ID) }
+
+// yieldsToRestore reports whether the service is a task, and another whose turn has come may have data to restore.
+func (q *sequence) yieldsToRestore(t *turn) bool {
+	restores := func(other *turn) bool { return !other.Once && q.mayRestore(other) && q.isDue(other) }
+	return t.Once && slices.ContainsFunc(q.turns, restores)
+}
+
+// restore follows the documents of a service. The server holds its launches and jobs until it has its volumes.
+func (q *sequence) restore(ctx context.Context, t *turn) error {
+	if q.mayRestore(t) {
+		if err := q.fillVolumes(ctx, t); err != nil {
+			return err
+		}
+	}
+	isThis := func(d translate.Dependency) bool { return d.ID == t.ID }
+	if !slices.ContainsFunc(q.turns, func(other *turn) bool { return slices.ContainsFunc(other.DependsOn, isThis) }) {
+		return nil // a task that holds up no service can wait for the last restore
+	}
+	_, err := q.runIfStale(ctx, t)
+	return err
+}
+
+// fillVolumes waits for the restore, which does not count against the time of any service.
+func (q *sequence) fillVolumes(ctx context.Context, t *turn) error {
+	for _, loader := range q.plan.Loaders(t.Turn) {
+		if err := q.write(ctx, q.turn(loader.ID)); err != nil {
+			return err
+		}
+	}
+	err := q.backups().restoreGroup(ctx, t.ID)
+	for _, other := range q.turns {
+		if other.applied {
+			other.readiness.Restart()
+		}
+	}
+	return err
+}
+
+func (q *sequence) runIfStale(ctx context.Context, t *turn) (started bool, err error) {
+	if !t.Once || !q.cluster.Backups.Status.GetHasRepository() {
+		return false, nil
+	}
+	started, err = q.backups().runStaleTask(ctx, t.ID)
+	t.changes = t.changes || started
+	return started, err
+}
+
+// runStaleTasks runs, in order, the tasks that have not run since the last restore. So the next apply has none to run.
+func (q *sequence) runStaleTasks(ctx context.Context) error {
+	for _, t := range q.turns {
+		started, err := q.runIfStale(ctx, t)
+		if started {
+			t.ended = false
+			t.readiness.Restart()
+			err = q.follow(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

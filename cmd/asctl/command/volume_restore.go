@@ -1,0 +1,164 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+func restoreVolumesVerb() verb {
+	return verb{
+		name: "restore", short: "Stop a volume's groups, fill it from a backup, and start them again",
+		long: "It asks first. The data that it replaces stays until you delete it, and is used again after a failure.\n" +
+			"asctl volume cancel-move ends a restore. A dead host first needs asctl host lost --fenced.\n" +
+			"--wait has no time limit for the restore, unless you give --timeout.",
+		examples: []string{
+			"volume restore shop_data --at 2026-01-31T03:00:00Z --wait", "volume restore --all --wait",
+			"volume restore shop_data --to staging/staging_data",
+		},
+		method: "RestoreVolumes", args: []argument{optionalVolume()}, check: checkVolumeRestore, run: restoreVolumes,
+		flags: []resource.Field{
+			{Flag: "all", Path: "all", Usage: "restore each volume that a group of the namespace needs and no host has"},
+			{Flag: "at", Path: "time", Usage: "take the newest backup that is not later than this (default: the newest)"},
+			{Flag: "host", Path: "host", Usage: "the host, as HOST or PROVIDER/HOST (default: that of the groups' volumes)"},
+			{Flag: "to", Path: "to", Usage: "fill this `NAMESPACE/VOLUME` instead, such as that of a staging copy"},
+			{Flag: "from-cluster", Path: "from_cluster", Usage: "take only backups of the cluster with this `id`"},
+		},
+	}
+}
+
+func checkVolumeRestore(c *call) error {
+	r := c.request.(*pb.RestoreVolumesRequest)
+	r.Parent = c.Namespace()
+	namespace, volume, _ := strings.Cut(r.To, "/")
+	switch {
+	case r.All == (r.Volume != ""):
+		return errors.New("expected either VOLUME or --all: `asctl volume backups` shows what can be restored")
+	case !c.command.Flags().Changed("to"): // an empty value must not select the original
+		return nil
+	case r.All:
+		return errors.New("--to takes one volume, so it is not possible with --all")
+	case namespace == "" || !volumeNamePattern.MatchString(volume):
+		return fmt.Errorf("--to: expected NAMESPACE/VOLUME, got %q", r.To)
+	}
+	return nil
+}
+
+func restoreVolumes(ctx context.Context, c *call) error {
+	request := c.request.(*pb.RestoreVolumesRequest)
+	asks := !c.Flags.Yes && !c.Flags.DryRun
+	if asks {
+		if err := confirmVolumeRestore(ctx, c, request); err != nil {
+			return err
+		}
+	}
+	m, err := c.Call(ctx, "RestoreVolumes", request)
+	if err != nil {
+		return err
+	}
+	response := m.(*pb.RestoreVolumesResponse)
+	if !asks {
+		noteRestores(c, response)
+	}
+	if len(response.Restores)+len(response.Activities) == 0 {
+		c.Note("nothing to restore: no group of namespace %s lacks a volume that has a backup", c.Flags.Namespace)
+	}
+	var failure error
+	if c.Flags.DryRun {
+		response.Activities = nil
+	} else if c.Flags.Wait {
+		failure = awaitRestores(ctx, c, response)
+	}
+	if c.Flags.Wait && failure == nil {
+		failure = awaitRestoredGroups(ctx, c, response)
+	}
+	return errors.Join(showRestores(c, response), failure)
+}
+
+// confirmVolumeRestore asks about what a dry run finds. It limits the request to those backups, since a newer one may
+// end while the person reads.
+func confirmVolumeRestore(ctx context.Context, c *call, request *pb.RestoreVolumesRequest) error {
+	trial := proto.CloneOf(request)
+	trial.ValidateOnly = true
+	m, err := c.Call(ctx, "RestoreVolumes", trial)
+	if err != nil {
+		return err
+	}
+	found := m.(*pb.RestoreVolumesResponse)
+	if len(found.Restores) == 0 {
+		return nil
+	}
+	noteRestores(c, found)
+	var names []string
+	request.Time = nil
+	for _, r := range found.Restores {
+		names = append(names, r.Volume)
+		if r.Backup.GetTime().AsTime().After(request.Time.AsTime()) {
+			request.Time = r.Backup.Time
+		}
+	}
+	return c.Confirm(ctx, fmt.Sprintf("Stop the groups that use %s, and restore the data?", strings.Join(names, ", ")))
+}
+
+// noteRestores says which backup each volume gets, and what that replaces.
+func noteRestores(c *call, response *pb.RestoreVolumesResponse) {
+	for _, r := range response.Restores {
+		c.Note("volume %s on host %s gets %s", r.Volume, r.Host, resource.DescribeBackup(r.Backup))
+		if r.ReplacedHost != "" {
+			c.Note("  this replaces its data on host %s, which stays there until you delete it", r.ReplacedHost)
+		}
+		warnIfShrunk(c, r.Backup)
+	}
+}
+
+func warnIfShrunk(c *call, b *pb.Backup) {
+	if b.GetShrank() {
+		c.Note("warning: that backup of %s shrank to less than half; asctl volume backups lists the earlier ones, "+
+			"and asctl volume restore --at takes one", b.Volume)
+	}
+}
+
+// awaitRestores replaces the activities by the ended ones. A failure does not end the wait for the others.
+func awaitRestores(ctx context.Context, c *call, response *pb.RestoreVolumesResponse) error {
+	var failures []error
+	for n, activity := range response.Activities {
+		ended, err := c.WaitForRestore(ctx, activity)
+		failures = append(failures, err)
+		if ended == nil {
+			break
+		}
+		response.Activities[n] = ended
+	}
+	return errors.Join(failures...)
+}
+
+func awaitRestoredGroups(ctx context.Context, c *call, response *pb.RestoreVolumesResponse) error {
+	for _, activity := range response.Activities {
+		g, err := c.Call(ctx, "GetGroup", &pb.GetGroupRequest{Name: activity.Group})
+		if err == nil {
+			_, err = c.WaitUntilServing(ctx, g.(*pb.Group))
+		}
+		if err != nil {
+			return fmt.Errorf("the data is restored, but group %s is not ready: %w", output.Last(activity.Group), err)
+		}
+	}
+	return nil
+}
+
+func showRestores(c *call, response *pb.RestoreVolumesResponse) error {
+	if len(response.Activities) == 0 && !c.AsDocument() {
+		return nil
+	}
+	var activities []proto.Message
+	for _, activity := range response.Activities {
+		activities = append(activities, activity)
+	}
+	return c.Printer().List(response, activities, resource.Activities.Columns)
+}

@@ -1,0 +1,127 @@
+package apply_test
+
+import (
+	"testing"
+
+	"github.com/asctl/as/cmd/asctl/compose/apply"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+const database = "db: {image: a, volumes: [rows:/data]}"
+
+func rowsOf(cluster string) *pb.Backup {
+	return &pb.Backup{Volume: "shop_rows", Group: "old-db", Cluster: cluster}
+}
+
+// lacking returns a cluster with a repository, whose hosts have none of the backups' volumes.
+func lacking(t *testing.T, backups ...*pb.Backup) *world {
+	w := newWorld(t)
+	status := &pb.BackupStatus{HasRepository: true, Listed: true, Newest: backups, Missing: backups}
+	w.Backups = apply.Backups{Status: status, Found: backups}
+	return w
+}
+
+func TestAServiceDoesNotStartEmptyBesideABackup(t *testing.T) {
+	declares := &pb.ImageFacts{Volumes: []string{"/kept"}}
+	for _, c := range []struct {
+		services string
+		image    *pb.ImageFacts
+		refusal  string
+	}{
+		{database, &pb.ImageFacts{}, "add --restore\n  to start empty: asctl group release-volume old-db -n shop"},
+		{"db: {image: a, volumes: [rows:/data], x-as: {once: true}}", nil, "volume shop_rows"},
+		{"db: {image: a}", declares, "the volume of db at /kept"},
+		{"db: {image: a}", &pb.ImageFacts{UnknownReason: "no host has it"}, "the volume of db at /kept"},
+		{"db: {image: a}", &pb.ImageFacts{}, ""},
+		{"db: {image: a, x-as: {disposablePaths: [/kept]}}", declares, ""},
+		{"db: {image: a, scale: 0, volumes: [rows:/data]}", nil, ""},
+		{"other: {image: a}", declares, ""},
+	} {
+		t.Run(c.services, func(t *testing.T) {
+			w := lacking(t, rowsOf("c1"), &pb.Backup{Volume: "kept-1", Group: "db", KeptPath: "/kept"})
+			w.Images["db"] = c.image
+			w.want(w.plan(c.services).Refusals, c.refusal)
+		})
+	}
+}
+
+func TestOnlyANewVolumeWaitsForTheFirstListing(t *testing.T) {
+	w := newWorld(t)
+	w.Backups.Status = &pb.BackupStatus{HasRepository: true, Problem: "the bucket does not exist"}
+	p := w.plan(database)
+	w.want(p.Backup.AwaitsListing, "true")
+	w.want(p.Warnings, "the bucket does not exist")
+	w.want(p.Refusals, "")
+	w.want(w.plan("app: {image: a}").Backup.AwaitsListing, "false")
+	w.Volumes = &pb.ListVolumesResponse{Volumes: []*pb.Volume{{Id: "shop_rows"}}}
+	w.want(w.plan(database).Backup.AwaitsListing, "false")
+}
+
+func TestARestoreNeedsBackupsOfTheNamespace(t *testing.T) {
+	for refusal, status := range map[string]*pb.BackupStatus{
+		"state level 5":                  nil,
+		"--backup-to":                    {},
+		"cannot be read: wrong password": {HasRepository: true, Problem: "wrong password"},
+		"no backup of namespace shop":    {HasRepository: true, Listed: true},
+	} {
+		w := newWorld(t)
+		w.Backups.Status = status
+		w.want(w.plan(database).Refusals, "")
+		w.request.Restore.IsWanted = true
+		w.want(w.plan(database).Refusals, refusal)
+	}
+}
+
+func TestARestoreTakesTheBackupOfOneCluster(t *testing.T) {
+	w := lacking(t, rowsOf(""))
+	w.Backups.Found = []*pb.Backup{rowsOf("c1"), rowsOf("c1"), rowsOf("c2"), {Volume: "other", Cluster: "c3"}}
+	w.request.Restore.IsWanted = true
+	w.want(w.plan(database).Refusals, "choose one with --from-cluster: c2")
+	w.request.Restore.FromCluster = "c3"
+	w.want(w.plan(database).Refusals, "cluster c3 has no backup of volume shop_rows")
+	w.request.Restore.FromCluster = "c1"
+	w.Images["app"].Volumes = []string{"/cache"}
+	p := w.plan(database + ", app: {image: a}")
+	w.want(p.Refusals, "")
+	w.want(p.Warnings, "[the volume of app at /cache has no backup, and starts empty]")
+	w.want(p.Backup.Groups, "[db]")
+	if got := p.Backup.Restores; len(got) != 1 || got[0] != w.Backups.Found[1] {
+		t.Errorf("it restores %v, want the newest backup of c1", got)
+	}
+}
+
+func TestARepeatedRestoreAsksForAVolumeThatIsNoLongerMissing(t *testing.T) {
+	w := lacking(t, rowsOf("c1"))
+	w.Backups.Status.Missing = nil
+	w.request.Restore.IsWanted = true
+	w.want(w.plan(database).Backup.Groups, "[db]")
+	w.want(w.plan(database).Backup.Restores, "")
+}
+
+func TestThePlanNamesAMethodThatIsNewOrChanges(t *testing.T) {
+	with := func(policy string) string {
+		return "db: {image: a, volumes: [rows:/data], x-as: {group: {backup: {" + policy + "}}}}"
+	}
+	for services, method := range map[string]string{
+		database: "stop",
+		database + ", app: {image: a, volumes: [rows:/data:ro]}":                  "stop",
+		database + ", app: {image: a, volumes: [rows:/data], x-as: {once: true}}": "stop",
+		database + ", app: {image: a, volumes: [rows:/data]}":                     "files",
+		"db: {image: a, scale: 2, volumes: [rows:/data]}":                         "files",
+		with("method: none"):                                 "none",
+		with("dump: [a], restore: [b]"):                      "dump",
+		with("dump: [a], restore: [b], dumpPath: /data/pg"):  "dump",
+		with("dump: [a], restore: [b], dumpPath: /database"): "stop",
+	} {
+		t.Run(services, func(t *testing.T) {
+			w := lacking(t)
+			w.want(w.plan(services).Backup.Notes, " "+method)
+			volume := &pb.Volume{Id: "shop_rows", BackupMethod: "another"}
+			w.Volumes = &pb.ListVolumesResponse{Volumes: []*pb.Volume{volume}}
+			w.want(w.plan(services).Backup.Notes, " "+method)
+			volume.BackupMethod = method
+			w.want(w.plan(services).Backup.Notes, "")
+			w.want(newWorld(t).plan(services).Backup.Notes, "")
+		})
+	}
+}

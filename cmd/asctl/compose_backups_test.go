@@ -1,0 +1,106 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/moves"
+	v1 "github.com/asctl/as/internal/rpc/v1"
+	"github.com/asctl/as/internal/volumebackup"
+)
+
+// scriptBackups is the repository of a script, and the volumes of its host. test/month has real ones.
+type scriptBackups struct {
+	v1.Repository
+	v1.Engines
+	world   *composeWorld
+	catalog volumebackup.Catalog
+}
+
+func (*scriptBackups) ID() string                                           { return "repository" }
+func (*scriptBackups) Check() error                                         { return nil }
+func (b *scriptBackups) List(context.Context) (volumebackup.Catalog, error) { return b.catalog, nil }
+func (*scriptBackups) HasVolumes(string) bool                               { return true }
+func (*scriptBackups) Remarks() map[autoscaling.InstanceID]explain.Remark   { return nil }
+func (*scriptBackups) WithoutLiveRestore() map[string][]string              { return nil }
+func (*scriptBackups) TemplateWarnings(*autoscaling.Template) []string      { return nil }
+
+func (b *scriptBackups) ListVolumes(context.Context, string, string, bool) (volumes []v1.HostVolume, _ error) {
+	b.world.Do(func(*fsm.Tx) error {
+		for _, name := range b.world.restored {
+			var v v1.HostVolume
+			v.Name = name
+			volumes = append(volumes, v)
+		}
+		return nil
+	})
+	return volumes, nil
+}
+
+// addBackup is the command "backup".
+func addBackup(ts *testscript.TestScript, _ bool, args []string) {
+	w := worldOf(ts)
+	failure := errors.New("the bucket does not respond")
+	if len(args) > 0 {
+		failure = nil
+		tags := []string{
+			"good", "cluster=old", "namespace=" + args[0], "volume=" + args[1], "group=" + args[2], "method=" + args[3],
+		}
+		w.backups.catalog = append(w.backups.catalog, volumebackup.ParseSnapshot(args[1], 1, 1<<20, tags))
+	}
+	w.Do(func(tx *fsm.Tx) error {
+		volumebackup.SetRepository(tx, w.backups.ID())
+		volumebackup.RecordListing(tx, w.backups.catalog, failure)
+		return nil
+	})
+}
+
+// holdForBackup does what the check of a launch does, and reports whether the launch waits.
+func (w *composeWorld) holdForBackup(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	if w.backups == nil || i.Step != autoscaling.StepCreate {
+		return false
+	}
+	for name := range autoscaling.Volumes(tx.ConfigurationVersion(i.Configuration, i.Version).Template.ProviderConfig) {
+		why := volumebackup.ObstacleToCreate(tx.Reader, w.backups.ID(), g, volumebackup.NameKey(g.Namespace, name))
+		if why != "" && !slices.Contains(w.restored, name) {
+			held := *i
+			held.StatusReason = note.LaunchWaits(why)
+			lifecycle.PutInstance(tx, &held)
+			return true
+		}
+	}
+	return false
+}
+
+// restoreTime is how long each restore takes.
+const restoreTime = 2 * time.Minute
+
+// advanceRestore answers for the host. "break", "hold" and "mend" take "restore" in place of a group.
+func (w *composeWorld) advanceRestore(tx *fsm.Tx, m *moves.Move) {
+	var names []string
+	for _, source := range m.Sources {
+		names = append(names, source.Volume)
+	}
+	switch {
+	case w.faults["restore"] == "break":
+		moves.Failed("the backup is damaged", true)(tx, m)
+	case m.Phase == autoscaling.MoveChecking:
+		moves.Checked(moves.Content{Volumes: names})(tx, m)
+	case w.faults["restore"] == "hold":
+	case m.Phase == autoscaling.MoveCopying && tx.Now().Sub(m.StartTime) > restoreTime:
+		moves.Copied(tx, m)
+	case m.Phase == autoscaling.MoveSwitching:
+		moves.Restored(tx, m)
+		w.restored = append(w.restored, names...)
+		w.started = append(w.started, names...)
+	}
+}
