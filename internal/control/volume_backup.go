@@ -2,6 +2,7 @@ package control
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -34,13 +35,30 @@ func (o Operations) BackUpVolume(tx *fsm.Tx, req BackUpVolumeRequest) (*autoscal
 		return nil, autoscaling.Errorf(autoscaling.WrongState,
 			"none of your own hosts has volume %s: see `asctl volume list`", v.Name)
 	}
-	if why := v.Obstacle(tx.Reader); why != "" {
-		return nil, autoscaling.Errorf(autoscaling.ActivityRunning, "volume %s cannot be saved now: %s", v.Name, why)
+	volumes := []volumebackup.Volume{v}
+	if !req.Accept { // which is meant for this volume alone
+		volumes = v.WithCompanions(tx.Reader)
 	}
-	if err := volumebackup.CheckStop(tx.Reader, v.Group); err != nil && v.MethodNow(tx.Reader) == autoscaling.BackupStop {
-		return nil, autoscaling.Errorf(autoscaling.WrongState, "%s", err)
+	for _, v := range volumes {
+		if why := v.Obstacle(tx.Reader); why != "" {
+			return nil, autoscaling.Errorf(autoscaling.ActivityRunning, "volume %s cannot be saved now: %s", v.Name, why)
+		}
+		if v.MethodNow(tx.Reader) != autoscaling.BackupStop {
+			continue
+		}
+		if err := o.CheckBackupStop(tx.Reader, v.Group); err != nil {
+			return nil, autoscaling.Errorf(autoscaling.WrongState, "%s", err)
+		}
 	}
-	return volumebackup.Start(tx, []volumebackup.Volume{v}, req.Principal, req.Accept), nil
+	return volumebackup.Start(tx, volumes, req.Principal, req.Accept), nil
+}
+
+// CheckBackupStop returns an error unless the group would start again after a stop.
+func (o Operations) CheckBackupStop(r fsm.Reader, g *autoscaling.Group) error {
+	if _, problem := o.usableVersion(r, g, lifecycle.ResolveConfiguration); problem != nil && g.Desired > 0 {
+		return fmt.Errorf("group %s could not start again after a stop: %w", g.ID, problem)
+	}
+	return volumebackup.CheckStop(r, g)
 }
 
 // RestoreVolumesRequest asks to restore Volume, or with All the missing ones.
@@ -95,7 +113,7 @@ func (o Operations) RestoreVolumes(tx *fsm.Tx, req RestoreVolumesRequest) ([]Vol
 	if err != nil {
 		return nil, err
 	}
-	return req.begin(tx, named.Group, named)
+	return req.begin(tx, named[0].Group, named...)
 }
 
 func (req RestoreVolumesRequest) restoreMissing(tx *fsm.Tx) (all []VolumeRestores, _ error) {

@@ -151,11 +151,12 @@ func (o Operations) CancelVolumeMove(tx *fsm.Tx, req VolumeRequest) (*autoscalin
 		if a == nil || a.Namespace != req.Namespace || !m.HasHome(req.Volume) {
 			continue
 		}
-		if m.IsCopied() && m.IsRestore() {
+		isTooLate := m.IsCopied() && !m.IsStuck()
+		if isTooLate && m.IsRestore() {
 			return nil, autoscaling.Errorf(autoscaling.WrongState,
 				"the restore of volume %s is in its last step on host %s: %s", req.Volume, m.Target, a.Message)
 		}
-		if m.IsCopied() {
+		if isTooLate {
 			return nil, autoscaling.Errorf(autoscaling.WrongState,
 				"volume %s is copied, and its move ends as soon as host %s or %s responds", req.Volume, m.Target, m.Source)
 		}

@@ -17,6 +17,7 @@ const (
 	KindBackupOverdue           = "BACKUP_OVERDUE"
 	KindBackupShrank            = "BACKUP_SHRANK"
 	KindBackupRepositoryFailing = "BACKUP_REPOSITORY_FAILING"
+	KindBackupPartial           = "BACKUP_PARTIAL"
 	KindBackupsOff              = "BACKUPS_OFF"
 )
 
@@ -40,6 +41,13 @@ func (f *finder) volumeBackups(v volumebackup.Volume) {
 		found.Resource = autoscaling.NamespaceResource(g.Namespace) + "/volumes/" + v.Name
 		found.Group = autoscaling.GroupResource(g.Namespace, g.ID)
 		f.add(found)
+	}
+	if v.Method == autoscaling.BackupDump && v.HasOtherWriter {
+		add(Finding{
+			Kind: KindBackupPartial, Severity: Warning,
+			Problem: fmt.Sprintf("the backups of volume %s have the dump of group %s, and not what other groups write", v.Name, g.ID),
+			Advice:  "give their files a volume of their own, or let them mount this one read-only",
+		})
 	}
 	if record.Failure != "" {
 		add(Finding{
@@ -140,7 +148,8 @@ func UnsavedVolumeFindings(r fsm.Reader, namespace string, sees func(resource st
 
 // hasBackup reports whether a volume that the group follows can be restored.
 func hasBackup(r fsm.Reader, g *autoscaling.Group) bool {
-	return slices.ContainsFunc(lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g)), func(home *autoscaling.VolumeHome) bool {
+	homes := lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g))
+	return slices.ContainsFunc(homes, func(home *autoscaling.VolumeHome) bool {
 		named := r.BackupRecord(volumebackup.NameKey(g.Namespace, home.Name))
 		kept := r.BackupRecord(volumebackup.PathKey(g.Namespace, g.ID, home.Mount.Path))
 		return volumebackup.IsAwaited(named) || volumebackup.IsAwaited(kept)

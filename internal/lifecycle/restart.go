@@ -27,6 +27,10 @@ func ObstacleToRestart(r fsm.Reader, g *autoscaling.Group) (autoscaling.Instance
 
 // CanReturnTo reports whether the successor of the group's only instance would start on its host.
 func CanReturnTo(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, h *autoscaling.Host) bool {
+	limit, isLimited := r.Namespace(g.Namespace).Quota(autoscaling.QuotaInstances)
+	if isLimited && r.ExistingInstances(g.Namespace) > limit {
+		return false
+	}
 	uncordoned := *h
 	uncordoned.Cordoned = false
 	return DecideVolumes(r, g, v).Allows(h) && canStayOn(r, g, v, &uncordoned) && PreDeployBarrier(r, g) == nil

@@ -57,10 +57,10 @@ func Find(r fsm.Reader, id autoscaling.ActivityID) *Move {
 	return nil
 }
 
-// Of returns the move that takes a volume along, or nil.
+// Of returns the move that takes a volume along or keeps old data in it, or nil.
 func Of(r fsm.Reader, provider, volume string) *Move {
 	for _, m := range All(r) {
-		isAmong := m.HasHome(volume) || slices.Contains(m.Volumes, volume)
+		isAmong := m.HasHome(volume) || slices.Contains(m.Volumes, strings.TrimSuffix(volume, m.BackupSuffix()))
 		if m.Provider == provider && isAmong {
 			return m
 		}

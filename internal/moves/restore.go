@@ -97,6 +97,12 @@ func Restored(tx *fsm.Tx, m *Move) {
 	}
 }
 
+// IsStuck reports whether a restore keeps failing to put the old data back. A person may cancel it then. What is not
+// back stays marked as incomplete, so its groups wait for another restore.
+func (m *Move) IsStuck() bool {
+	return m.IsRestore() && m.Phase == autoscaling.MoveReverting && m.Failures >= maxFailures
+}
+
 // giveUpRestore ends the restore, after it has put back what it has overwritten.
 func (m *Move) giveUpRestore(tx *fsm.Tx, why note.Note) {
 	switch {

@@ -53,11 +53,11 @@ func (l *launchCheck) newNamedVolumes() (keys []autoscaling.BackupKey) {
 
 // mayMissKeptVolume reports whether it matters which paths the image declares.
 func (l *launchCheck) mayMissKeptVolume() bool {
-	if !l.group.Exclusive || !l.Surveys() {
+	if !l.group.FollowsVolumes() || !l.Surveys() {
 		return false
 	}
 	if !volumebackup.IsListed(l.Reader, l.Repository) {
-		return true
+		return l.group.Exclusive
 	}
 	return slices.ContainsFunc(slices.Collect(l.Reader.BackupRecords()), func(b *autoscaling.BackupRecord) bool {
 		isOfGroup := b.Key.Namespace == l.group.Namespace && b.Key.Group == l.group.ID
@@ -68,10 +68,7 @@ func (l *launchCheck) mayMissKeptVolume() bool {
 // createsVolumeAt reports whether the machine gets a new kept volume if its image declares the path, while no host has
 // the one before. A forced drain leaves that on its host, and so does an image that has stopped declaring the path.
 func (l *launchCheck) createsVolumeAt(path string) bool {
-	for home := range l.Reader.VolumesMountedBy(l.group.Namespace, l.group.ID) {
-		if home.Mount.Path != path {
-			continue
-		}
+	for _, home := range volumebackup.HomesOf(l.Reader, volumebackup.PathKey(l.group.Namespace, l.group.ID, path)) {
 		h := l.Reader.Host(home.Provider, home.Host)
 		if h == nil || h.Fenced || !home.IsOn(h) || h.IsSilent() {
 			continue
@@ -81,5 +78,5 @@ func (l *launchCheck) createsVolumeAt(path string) bool {
 			return false
 		}
 	}
-	return l.version.Inherits(path)
+	return volumebackup.MayKeep(l.group, l.version, path)
 }

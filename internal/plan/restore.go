@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -12,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumebackup"
 )
 
 // judgeRestore is Judge for a restore. What the target has under a name is copied, and removed before the backup comes.
@@ -49,6 +51,8 @@ func RestoredVolumes(
 		}
 		if source.IsDump && g != nil {
 			v.Load = g.BackupOrDefault().Restore
+			v.LoadPath = g.BackupOrDefault().DumpPath
+			err = cmp.Or(err, checkLoaderMounts(r, g, m))
 		}
 		if source.IsDump && len(v.Load) == 0 {
 			err = fmt.Errorf("the writer of volume %s has no `backup.restore` command any more", v.Name)
@@ -59,6 +63,20 @@ func RestoredVolumes(
 		volumes = append(volumes, v)
 	}
 	return volumes, nil
+}
+
+// checkLoaderMounts stands in for the check before a launch: the machine that loads a dump can read the group's volumes.
+func checkLoaderMounts(r fsm.Reader, g *autoscaling.Group, m *moves.Move) error {
+	v := lifecycle.ConfigurationOf(r, g)
+	if v == nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(autoscaling.Volumes(v.Template.ProviderConfig))) {
+		if volumebackup.IsForeign(r, g, m.Provider, name, m.Target) {
+			return fmt.Errorf("volume %s on host %s belongs to another namespace", name, m.Target)
+		}
+	}
+	return nil
 }
 
 // writerSpec returns the specification of the group's next machine on the host.

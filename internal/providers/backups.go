@@ -24,8 +24,8 @@ type BackupRunner interface {
 	// RestoreVolumes gives the host durable volumes with the content of backups, marked VolumeIncomplete. It is
 	// VolumeMover.CopyVolumes with another source, and has the same guarantees.
 	RestoreVolumes(ctx context.Context, fence Fence, settings RepositorySettings, restore VolumeRestore) error
-	// UndoRestore gives each volume the content and the mount records that it had before RestoreVolumes, however far that
-	// came, without a mark. It removes one that did not exist, and the copies with BackupSuffix. It can be repeated.
+	// UndoRestore gives each volume the content, the mark and the mount records that it had before RestoreVolumes, however
+	// far that came. It removes one that did not exist, and the copies with BackupSuffix. It can be repeated.
 	UndoRestore(ctx context.Context, fence Fence, restore VolumeRestore) error
 }
 
@@ -104,4 +104,6 @@ type RestoredVolume struct {
 	// Load is set if the backup is a dump. This command reads it, in a machine of Writer that no network leads to, once
 	// that accepts TCP connections. The machine writes no other volume, and is stopped cleanly and removed afterwards.
 	Load []string
+	// LoadPath is where that machine keeps its data, if that is known. The load fails if it lies in another volume.
+	LoadPath string
 }

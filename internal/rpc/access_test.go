@@ -60,12 +60,12 @@ func mayCall(role autoscaling.Role, method string) bool {
 	begins := func(verbs string) bool {
 		return slices.ContainsFunc(strings.Fields(verbs), func(v string) bool { return strings.HasPrefix(method, v) })
 	}
-	read := begins("Get List Watch Explain Forecast Query Inspect StreamInstanceLogs StreamJobLogs")
+	read := begins("Get List Find Watch Explain Forecast Query Inspect StreamInstanceLogs StreamJobLogs")
 	edit := begins("Create Update Delete RotateNotificationTargetSecret ForgetHost ExecInstance SetSecret RunJob ReleaseVolume") ||
-		begins("MoveVolume CancelVolumeMove")
+		begins("MoveVolume CancelVolumeMove BackUpVolume RestoreVolumes")
 	cluster := strings.Contains(method, "Token") || method == "RotateInstanceKey" || method != "ListNamespaces" && method != "GetNamespace" && strings.Contains(method, "Namespace") ||
 		begins("CreateHost DeleteHost EnsureHostSshKey") ||
-		begins("SetCertificate DeleteCertificate") ||
+		begins("SetCertificate DeleteCertificate TestBackupRepository ReadStateBackup") ||
 		begins("TailAuditLog AddNode RemoveNode PromoteNode DemoteNode SetAutopilot TransferLeadership ForgetMachines RemoveMachine SetTime SaveSnapshot RestoreSnapshot ConfirmRestore CollectDiagnostics FinalizeUpgrade")
 	metrics := begins("PutMetrics")
 	switch {

@@ -141,7 +141,7 @@ func (b *backupJob) saveStopped(ctx context.Context, volumes []volumebackup.Volu
 
 // stop first does all that it can while the group runs: it uploads the data, and makes sure of the successor's image.
 func (b *backupJob) stop(ctx context.Context, volumes []volumebackup.Volume) error {
-	if err := volumebackup.CheckStop(b.t.State.View().Reader, volumes[0].Group); err != nil {
+	if err := b.t.Operations.CheckBackupStop(b.t.State.View().Reader, volumes[0].Group); err != nil {
 		return err
 	}
 	for _, v := range volumes {
@@ -163,7 +163,15 @@ func (b *backupJob) stop(ctx context.Context, volumes []volumebackup.Volume) err
 	}
 	b.log.say("stopping the group")
 	b.progress.Store(note.BackupStops(b.ID))
-	return b.write(ctx, b.Stop)
+	b.time = time.Time{} // the data is that of the stop
+	return b.write(ctx, func(tx *fsm.Tx) error {
+		if g := tx.Group(b.Group); g != nil {
+			if err := b.t.Operations.CheckBackupStop(tx.Reader, g); err != nil {
+				return err
+			}
+		}
+		return b.Stop(tx)
+	})
 }
 
 func (b *backupJob) await(ctx context.Context, holds func(fsm.Reader) bool) (err error) {

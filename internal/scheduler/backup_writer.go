@@ -16,13 +16,18 @@ type backupWriter struct {
 	repository providers.Repository
 	catalog    volumebackup.Catalog
 	expired    []string
+	// time is that of all its backups, so that a restore finds them together. People name it by its second.
+	time time.Time
 }
 
-// save returns a whole snapshot that is no backup yet. People name one by its second.
+// save returns a whole snapshot that is no backup yet.
 func (w *backupWriter) save(
 	ctx context.Context, s volumebackup.Snapshot, request providers.SaveRequest,
 ) (volumebackup.Snapshot, error) {
-	request.Time = w.t.Now().Std().Truncate(time.Second)
+	if w.time.IsZero() {
+		w.time = w.t.Now().Std().Truncate(time.Second)
+	}
+	request.Time = w.time
 	request.Tags = s.Tags()
 	saved, err := w.repository.Save(ctx, request)
 	if err != nil {

@@ -24,27 +24,44 @@ type place struct {
 	isSilent bool // so the host may have it, and may be writing it
 }
 
+// HomesOf returns the records that say where the key's data is. A volume that its group has left counts only without a
+// successor.
+func HomesOf(r fsm.Reader, key autoscaling.BackupKey) []*autoscaling.VolumeHome {
+	var current, left []*autoscaling.VolumeHome
+	for home := range r.VolumeHomes() {
+		switch {
+		case home.Name != key.Volume && home.Mount != mountOf(key), !lifecycle.VolumeState(r, home).HasData():
+		case home.Left:
+			left = append(left, home)
+		default:
+			current = append(current, home)
+		}
+	}
+	if len(current) == 0 {
+		return left
+	}
+	return current
+}
+
+func mountOf(key autoscaling.BackupKey) autoscaling.VolumeMount {
+	return autoscaling.VolumeMount{Namespace: key.Namespace, Group: key.Group, Path: key.Path}
+}
+
 // locate believes a record that names a host, since other hosts can only have older copies.
 func (l Listings) locate(r fsm.Reader, key autoscaling.BackupKey) place {
-	mount := autoscaling.VolumeMount{Namespace: key.Namespace, Group: key.Group, Path: key.Path}
-	isRecorded := false
-	for home := range r.VolumeHomes() {
-		isOfKey := home.Name == key.Volume || home.Mount == mount
-		if !isOfKey || !lifecycle.VolumeState(r, home).HasData() {
-			continue
-		}
-		isRecorded = true
+	homes := HomesOf(r, key)
+	for _, home := range homes {
 		if found := l.locateHome(r, home); found.host != nil {
 			return found
 		}
 	}
-	if isRecorded {
+	if len(homes) > 0 {
 		return place{}
 	}
 	for _, listing := range l {
 		owner := r.VolumeOwner(listing.Provider, key.Volume, listing.Host)
 		isNamesake := owner != nil && owner.Namespace != key.Namespace
-		hasIt := slices.Contains(listing.Volumes, key.Volume) || slices.Contains(listing.Mounts, mount)
+		hasIt := slices.Contains(listing.Volumes, key.Volume) || slices.Contains(listing.Mounts, mountOf(key))
 		if hasIt && !isNamesake {
 			return place{host: r.Host(listing.Provider, listing.Host)}
 		}

@@ -135,9 +135,12 @@ func (run Run) Volumes(r fsm.Reader) (cold, live []Volume, _ error) {
 			continue
 		}
 		v.Method = v.MethodNow(r)
-		if v.Method == autoscaling.BackupStop {
+		switch v.Method {
+		case autoscaling.BackupStop:
 			cold = append(cold, v)
-		} else {
+		case autoscaling.BackupDump: // first, since it has the data of the moment at which it starts
+			live = slices.Insert(live, 0, v)
+		default:
 			live = append(live, v)
 		}
 	}
@@ -157,12 +160,13 @@ func (run Run) Progress(tx *fsm.Tx, progress note.Note) {
 
 // Saved records a backup, which the catalog has already.
 func (run Run) Saved(tx *fsm.Tx, c Catalog, s Snapshot) error {
+	isReleased := func(home *autoscaling.VolumeHome) bool { return home.Released }
 	recordKey(tx, s.Key, c.Of(s.Key))
 	tx.ChangeBackupRecord(s.Key, func(b *autoscaling.BackupRecord) {
 		b.RunTime = s.Time
 		b.Job = run.ID
 		b.Failure = ""
-		b.Released = false
+		b.Released = b.Released && slices.ContainsFunc(HomesOf(tx.Reader, s.Key), isReleased)
 	})
 	if run.Job(tx.Reader) == nil {
 		return nil

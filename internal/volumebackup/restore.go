@@ -33,28 +33,55 @@ func (p Restorer) targets(r fsm.Reader, namespace string) []Volume {
 	for _, s := range p.Catalog.In(namespace) {
 		g := r.GroupByID(namespace, s.Key.Group)
 		isKnown := slices.ContainsFunc(targets, func(v Volume) bool { return v.Key == s.Key })
-		if isKnown || g == nil || !g.Exclusive {
+		if isKnown || g == nil {
 			continue
 		}
-		if version := lifecycle.ConfigurationOf(r, g); version != nil && version.Inherits(s.Key.Path) {
+		if version := lifecycle.ConfigurationOf(r, g); MayKeep(g, version, s.Key.Path) {
 			targets = append(targets, Volume{Provider: version.Template.Provider, Group: g}.unnamedAt(s.Key.Path))
 		}
 	}
 	return targets
 }
 
-// Named returns the restore of a namespace's volume from the backups of a key.
-func (p Restorer) Named(r fsm.Reader, namespace, name string, from autoscaling.BackupKey) (Restore, error) {
-	if v, err := Find(r, namespace, name); err == nil {
-		return p.restoreOf(r, v, from)
+// Named returns the restore of a namespace's volume from the backups of a key, followed by those of the kept ones in it.
+func (p Restorer) Named(r fsm.Reader, namespace, name string, from autoscaling.BackupKey) ([]Restore, error) {
+	targets := p.targets(r, namespace)
+	n := slices.IndexFunc(targets, func(v Volume) bool { return v.Name == name })
+	if n < 0 {
+		key := p.Catalog.KeyOf(r, namespace, name)
+		n = slices.IndexFunc(targets, func(v Volume) bool { return v.Key == key })
 	}
-	key := p.Catalog.KeyOf(r, namespace, name)
-	for _, v := range p.targets(r, namespace) {
-		if v.Key == key {
-			return p.restoreOf(r, v, from)
+	if n < 0 {
+		return nil, notMounted(namespace, name)
+	}
+	outer, err := p.restoreOf(r, targets[n], from)
+	if err != nil {
+		return nil, err
+	}
+	restores := []Restore{outer}
+	for _, v := range targets {
+		key := PathKey(from.Namespace, outer.Backup.Group, v.Path)
+		if !outer.contains(v) || !p.isCurrent(v, key) {
+			continue
 		}
+		inner, err := p.restoreOf(r, v, key)
+		if err != nil {
+			return nil, err
+		}
+		restores = append(restores, inner)
 	}
-	return Restore{}, notMounted(namespace, name)
+	return restores, nil
+}
+
+// isCurrent reports whether the key has backups that the volume should get unasked. A group dumps one volume, so an
+// older dump at another path is that of an earlier image.
+func (p Restorer) isCurrent(v Volume, key autoscaling.BackupKey) bool {
+	newest := p.Catalog.Of(key).Newest()
+	if v.Name != "" || newest.Method != autoscaling.BackupDump {
+		return newest.Good
+	}
+	isDumpOfGroup := func(s Snapshot) bool { return s.Method == autoscaling.BackupDump && s.Group == newest.Group }
+	return p.Catalog.In(key.Namespace).where(isDumpOfGroup).Newest() == newest
 }
 
 func (p Restorer) restoreOf(r fsm.Reader, v Volume, from autoscaling.BackupKey) (Restore, error) {
@@ -98,7 +125,7 @@ func (p Restorer) WithMissing(r fsm.Reader, g *autoscaling.Group, restores ...Re
 }
 
 func (p Restorer) mayBeMissing(r fsm.Reader, v Volume) bool {
-	if len(p.Catalog.Of(v.Key)) == 0 || r.BackupRecord(v.Key).Released {
+	if !p.isCurrent(v, v.Key) || r.BackupRecord(v.Key).Released {
 		return false
 	}
 	isUnderWay := v.Home != nil && v.Home.Move != nil
@@ -173,7 +200,8 @@ func (restore Restore) source() autoscaling.VolumeSource {
 		Volume: restore.Name, Key: restore.Key, Snapshot: restore.Backup.ID,
 		IsDump: restore.Backup.Method == autoscaling.BackupDump,
 	}
-	if restore.Group.Exclusive && restore.writes {
+	writesAlone := restore.Group.Exclusive && restore.writes
+	if writesAlone || restore.Key.Path != "" {
 		source.Writer = restore.Group.UID
 		source.Path = restore.Path
 	}

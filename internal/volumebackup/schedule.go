@@ -56,13 +56,17 @@ func ScheduleDue(r fsm.Reader, now autoscaling.Time) func(*fsm.Tx) {
 	return nil
 }
 
-// followVolumes returns the change that starts the schedules of the saved volumes, and ends those of others; or nil.
+// followVolumes returns the change that starts the schedules of the saved volumes, and ends those of others; or nil. It
+// also ends the release of a volume with which its group serves, so that a later loss is not taken for that one.
 func followVolumes(r fsm.Reader, saved []Volume) func(*fsm.Tx) {
 	var changed []autoscaling.BackupKey
 	isSaved := map[autoscaling.BackupKey]bool{}
+	isSettled := map[autoscaling.BackupKey]bool{}
 	for _, v := range saved {
 		isSaved[v.Key] = true
-		if r.BackupRecord(v.Key).ScheduledSince == 0 {
+		record := r.BackupRecord(v.Key)
+		isSettled[v.Key] = record.Released && !v.Home.Released && v.Instance(r) != nil
+		if record.ScheduledSince == 0 || isSettled[v.Key] {
 			changed = append(changed, v.Key)
 		}
 	}
@@ -78,7 +82,8 @@ func followVolumes(r fsm.Reader, saved []Volume) func(*fsm.Tx) {
 		for _, key := range changed {
 			tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) {
 				if isSaved[key] {
-					b.ScheduledSince = tx.Now()
+					b.ScheduledSince = cmp.Or(b.ScheduledSince, tx.Now())
+					b.Released = b.Released && !isSettled[key]
 					return
 				}
 				b.ScheduledSince = 0

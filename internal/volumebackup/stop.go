@@ -19,7 +19,8 @@ func CheckStop(r fsm.Reader, g *autoscaling.Group) error {
 	}
 	next := lifecycle.ConfigurationOf(r, g)
 	for i := range r.Instances(g.UID) {
-		isCurrent := next != nil && next.Digest == r.ConfigurationVersion(i.Configuration, i.Version).Digest
+		running := r.ConfigurationVersion(i.Configuration, i.Version)
+		isCurrent := next != nil && running != nil && next.Digest == running.Digest
 		switch h := r.Host(i.Provider, i.Host); {
 		case !lifecycle.IsStaying(i):
 		case !isCurrent:
@@ -37,16 +38,13 @@ func (run Run) HasOtherJob(r fsm.Reader) bool {
 	return slices.ContainsFunc(slices.Collect(r.Jobs(run.Group)), isOther)
 }
 
-// Stop replaces the group's instance. The successor waits for Resume, or for the end of the job.
+// Stop replaces the instance of a group that has passed CheckStop. The successor waits for Resume, or for the end of the job.
 func (run Run) Stop(tx *fsm.Tx) error {
 	deadline := tx.Now().Add(lifecycle.MaxBackupStop)
 	if err := run.change(tx, func(b *autoscaling.BackupRun) { b.StopDeadline = deadline }); err != nil {
 		return err
 	}
 	g := *tx.Group(run.Group)
-	if err := CheckStop(tx.Reader, &g); err != nil {
-		return err
-	}
 	for _, id := range lifecycle.StayingInstances(tx.Reader, g.UID, 1) {
 		a := lifecycle.BeginActivity(tx, &g, autoscaling.Activity{
 			Kind: autoscaling.Replace, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem},
@@ -76,5 +74,28 @@ func (run Run) Resume(tx *fsm.Tx) error {
 	if !run.IsStopped(tx.Reader) {
 		return errors.New("the group has not stayed stopped")
 	}
+	if task := run.writerDuringStop(tx.Reader); task != nil {
+		return fmt.Errorf("job %s of group %s may have written a volume during the stop", task.ID, tx.Group(task.Group).ID)
+	}
 	return run.change(tx, func(b *autoscaling.BackupRun) { b.StopDeadline = 0 })
+}
+
+// writerDuringStop returns a job of another group that has had one of the volumes since the stop began, or nil.
+func (run Run) writerDuringStop(r fsm.Reader) *autoscaling.Instance {
+	backup := run.Job(r).Job.Backup
+	began := backup.StopDeadline.Add(-lifecycle.MaxBackupStop)
+	for g := range r.Groups(r.Group(run.Group).Namespace) {
+		if !isTask(g) {
+			continue // with any other writer, the method is not stop
+		}
+		for _, j := range slices.AppendSeq(slices.Collect(r.Jobs(g.UID)), r.FinalJobs(g.UID)) {
+			written := r.ConfigurationVersion(j.Configuration, j.Version).WritableVolumes()
+			isWritten := func(key autoscaling.BackupKey) bool { return slices.Contains(written, key.Volume) }
+			overlaps := !j.State.Final() || j.EndTime > began
+			if overlaps && !j.IsBackup() && slices.ContainsFunc(backup.Keys, isWritten) {
+				return j
+			}
+		}
+	}
+	return nil
 }

@@ -2,7 +2,6 @@ package volumebackup
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strings"
 
@@ -21,6 +20,8 @@ type Volume struct {
 	Group  *autoscaling.Group
 	Method autoscaling.BackupMethod
 	Path   string
+	// HasOtherWriter is set if another service writes it.
+	HasOtherWriter bool
 
 	writes bool
 }
@@ -56,7 +57,8 @@ func mountsOf(r fsm.Reader, g *autoscaling.Group) (mounts []Volume) {
 		case followed.Rival != "":
 		case followed.Inherited:
 			mounts = append(mounts, v.unnamedAt(v.Home.Mount.Path))
-		case followed.Mounted && !isForeign(r, g, v.Home):
+		case followed.State.HasData() && IsForeign(r, g, v.Provider, v.Name, v.Home.Host):
+		case followed.Mounted:
 			v.Key = NameKey(g.Namespace, v.Name)
 			v.Path = version.MountPath(v.Name)
 			_, v.writes = version.Mounts(v.Name)
@@ -64,8 +66,7 @@ func mountsOf(r fsm.Reader, g *autoscaling.Group) (mounts []Volume) {
 		}
 	}
 	for home := range r.VolumesMountedBy(g.Namespace, g.ID) {
-		liesInShared := slices.ContainsFunc(mounts, func(v Volume) bool { return v.Name == home.Below })
-		if liesInShared && !g.Exclusive && !home.Left {
+		if !g.Exclusive && home.Kept && !home.Left && MayKeep(g, version, home.Mount.Path) {
 			v := Volume{Name: home.Name, Provider: home.Provider, Home: home, Group: g}
 			mounts = append(mounts, v.unnamedAt(home.Mount.Path))
 		}
@@ -83,91 +84,55 @@ func (v Volume) unnamedAt(path string) Volume {
 	return v
 }
 
-// isForeign reports whether the group has only put the name of another namespace's volume into its configuration.
-func isForeign(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
-	if !lifecycle.VolumeState(r, home).HasData() {
-		return false
+// IsForeign reports whether the group has only put the name of another namespace's volume into its configuration. If it
+// has served with the volume, its launch has checked that it may.
+func IsForeign(r fsm.Reader, g *autoscaling.Group, provider, volume, host string) bool {
+	namespace := g.Namespace
+	if home := r.VolumeHome(provider, volume); home != nil && home.Kept {
+		namespace = cmp.Or(home.Mount.Namespace, namespace)
+	} else if owner := r.VolumeOwner(provider, volume, host); owner != nil {
+		namespace = owner.Namespace
 	}
-	owner := r.VolumeOwner(home.Provider, home.Name, home.Host)
-	if owner == nil || owner.Namespace == g.Namespace {
+	if namespace == g.Namespace {
 		return false
 	}
 	last := lifecycle.LastServed(r, g)
-	if last == nil || last.Host != home.Host {
+	if last == nil || last.Host != host {
 		return true
 	}
-	hasMounted, _ := r.ConfigurationVersion(last.Configuration, last.Version).Mounts(home.Name)
+	hasMounted, _ := r.ConfigurationVersion(last.Configuration, last.Version).Mounts(volume)
 	return !hasMounted
 }
 
-// methodAmong returns the method that the group asks for. A dump stands for one of its volumes.
-func (v Volume) methodAmong(mounts []Volume) autoscaling.BackupMethod {
-	policy := v.Group.BackupOrDefault()
-	switch method := policy.MethodOrDefault(); {
-	case method == autoscaling.BackupNone, method == autoscaling.BackupFiles:
-		return method
-	case !v.Group.Exclusive, !v.writes, isTask(v.Group):
-		return autoscaling.BackupFiles
-	case method == autoscaling.BackupStop:
-		return method
+// MayKeep reports whether machines of the version, which may be nil, get a volume that the group has kept at the path.
+// Unless the group is exclusive, that has to lie in a shared one.
+func MayKeep(g *autoscaling.Group, version *autoscaling.ConfigurationVersion, path string) bool {
+	if version == nil || !version.Inherits(path) {
+		return false
 	}
-	switch dumpedAmong(mounts, policy.DumpPath).Path {
-	case "":
-		return autoscaling.BackupStop
-	case v.Path:
-		return autoscaling.BackupDump
-	}
-	return autoscaling.BackupFiles
+	return g.Exclusive || slices.ContainsFunc(g.SharedVolumes, func(name string) bool {
+		outer := version.MountPath(name)
+		return outer != "" && strings.HasPrefix(path, outer+"/")
+	})
 }
 
-// dumpedAmong returns the innermost volume with the directory, or without one the only volume; else the zero value.
-func dumpedAmong(mounts []Volume, directory string) (dumped Volume) {
-	written := slices.DeleteFunc(slices.Clone(mounts), func(v Volume) bool { return !v.writes })
-	if directory == "" && len(written) == 1 {
-		return written[0]
-	}
-	for _, v := range written {
-		hasDirectory := strings.HasPrefix(path.Clean(directory)+"/", v.Path+"/")
-		if hasDirectory && len(v.Path) > len(dumped.Path) {
-			dumped = v
+// contains reports whether the other volume is a kept one that lies in this one. To people, they are one.
+func (v Volume) contains(other Volume) bool {
+	return other.Group.UID == v.Group.UID && strings.HasPrefix(other.Key.Path, v.Path+"/")
+}
+
+// WithCompanions returns the volume with those whose backups must be of the same time: the kept ones in it, and those
+// that are saved during the same stop.
+func (v Volume) WithCompanions(r fsm.Reader) []Volume {
+	all := []Volume{v}
+	for _, other := range Volumes(r, v.Group.Namespace) {
+		sharesStop := other.Group.UID == v.Group.UID && other.Method == v.Method && v.Method == autoscaling.BackupStop
+		belongs := sharesStop || v.contains(other)
+		if belongs && other.Key != v.Key && other.IsSaved(r) {
+			all = append(all, other)
 		}
 	}
-	return dumped
-}
-
-// isTask reports whether the group runs only during deploys.
-func isTask(g *autoscaling.Group) bool {
-	return g.Desired == 0 && g.PreDeploy() != nil && g.PreDeploy().OwnCommand
-}
-
-// chooseSaver returns the mount of one volume whose group saves it. The writers decide, if there are any.
-func chooseSaver(mounts []Volume) Volume {
-	writers := slices.DeleteFunc(slices.Clone(mounts), func(v Volume) bool { return !v.writes || isTask(v.Group) })
-	if len(writers) > 0 {
-		mounts = writers
-	}
-	saver := slices.MinFunc(mounts, func(a, b Volume) int { return cmp.Compare(a.rank(), b.rank()) })
-	hasOtherWriter := slices.ContainsFunc(writers, func(v Volume) bool { return v.Group != saver.Group })
-	if hasOtherWriter && saver.Method == autoscaling.BackupStop {
-		saver.Method = autoscaling.BackupFiles
-	}
-	return saver
-}
-
-// rank orders the mounts of a volume. A group that saves nothing does not decide that for the others. After a release,
-// a path may have two volumes for a while.
-func (v Volume) rank() int {
-	switch {
-	case v.Key.Path != "" && v.Home.Released:
-		return 4
-	case v.Method == autoscaling.BackupNone:
-		return 3
-	case v.Method == autoscaling.BackupDump:
-		return 0
-	case v.Group.Backup != nil:
-		return 1
-	}
-	return 2
+	return all
 }
 
 // IsSaved reports whether the volume has backups on a schedule. One on a rented host is meant to go with that.

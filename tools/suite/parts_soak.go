@@ -82,7 +82,7 @@ func engineParts() []part {
 		{name: "month", programs: programs(engines), steps: []step{{tiers: words("month"), flags: month}}},
 		marked("docker", forProvider),
 		marked("containers", engines),
-		marked("backups", rig, "postgres mariadbd sqlite3"),
+		marked("backups", rig, "postgres mariadbd sqlite3 redis-server"),
 		{name: "compose-files", programs: programs(engines), steps: []step{
 			{tiers: words("compose-files"), flags: words("-count=1 -parallel 6 -v")},
 		}},

@@ -43,7 +43,13 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"POST /v1/{name=namespaces/*/groups/*}:releaseVolume": true,
 		// It needs engines: see TestVolumesAreListedOverREST.
 		"GET /v1/{parent=namespaces/*}/volumes": true,
-		// So do these: see TestVolumesAreChangedOverREST.
+		// They need a repository: see TestBackupsOverREST.
+		"GET /v1/{parent=namespaces/*}/backupStatus":     true,
+		"GET /v1/{parent=namespaces/*}/backups":          true,
+		"POST /v1/{name=namespaces/*/volumes/*}:backUp":  true,
+		"POST /v1/{parent=namespaces/*}/volumes:restore": true,
+		"POST /v1/cluster/backupRepository:test":         true,
+		// They need engines: see TestVolumesAreChangedOverREST.
 		"POST /v1/{name=namespaces/*/volumes/*}:move":       true,
 		"POST /v1/{name=namespaces/*/volumes/*}:cancelMove": true,
 		"DELETE /v1/{name=namespaces/*/volumes/*}":          true,

@@ -1,0 +1,143 @@
+package moves_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/volumebackup"
+)
+
+// tryRestore has a backup with each of the tags. h1 has all volumes unless it is silent, and h2 has none.
+func (w *world) tryRestore(volume, host string, tags ...string) error {
+	req := control.RestoreVolumesRequest{VolumeRequest: request(volume, host), All: volume == ""}
+	for _, own := range tags {
+		all := strings.Fields("good cluster=c namespace=default " + own)
+		req.Catalog = append(req.Catalog, volumebackup.ParseSnapshot(own, w.Now, 1, all))
+	}
+	req.Listings = volumebackup.Listings{{Provider: "sim", Host: "h2"}}
+	if !w.View().Host("sim", "h1").IsSilent() {
+		req.Listings = append(req.Listings, volumebackup.Listing{Provider: "sim", Host: "h1", Volumes: []string{"data", "aa", "bb"}})
+	}
+	return w.Do(func(tx *fsm.Tx) error {
+		begun, err := w.Ops.RestoreVolumes(tx, req)
+		for _, restores := range begun {
+			w.id = restores.Activity
+		}
+		return err
+	})
+}
+
+func (w *world) finishRestore() {
+	var content moves.Content
+	for _, source := range w.move().Sources {
+		content.Volumes = append(content.Volumes, source.Volume)
+	}
+	for _, r := range []moves.Report{moves.Checked(content), nil, moves.Copied, moves.Restored} {
+		w.Drive()
+		w.report(r)
+	}
+}
+
+func exclusively(policy *autoscaling.BackupPolicy, shared ...string) func(*autoscaling.GroupSpec) {
+	return func(s *autoscaling.GroupSpec) {
+		s.Exclusive = true
+		s.Backup = policy
+		s.SharedVolumes = shared
+	}
+}
+
+func TestTheVolumesOfADeadHostAreRestoredTogetherOnceItIsFenced(t *testing.T) {
+	w := newWorld(t)
+	w.group("web", sharing("aa"), "aa:/a")
+	w.group("worker", sharing("aa", "bb"), "aa:/a", "bb:/b")
+	w.editHost("h1", func(h *autoscaling.Host) { h.UnreachableSince = w.Now })
+	w.expect(w.tryRestore("aa", "", "volume=aa", "volume=bb"), "asctl host lost h1 --fenced")
+	w.expect(w.tryRestore("", "", "volume=aa", "volume=bb"), "asctl host lost h1 --fenced")
+	w.editHost("h1", func(h *autoscaling.Host) {
+		h.LostSince = w.Now
+		h.Fenced = true
+	})
+	w.expect(w.tryRestore("aa", "", "volume=aa", "volume=bb"), "<nil>")
+	w.finishRestore()
+	w.expect(w.outcome("worker"), "SUCCESSFUL [h2] [MARK h1 MARK h1] volume aa, bb is restored on host h2")
+}
+
+func TestARestoreThatCannotWorkStopsNothing(t *testing.T) {
+	w := newWorld(t)
+	w.group("app", exclusively(nil), "aa:/a", "bb:/b")
+	w.own("bb", "h1", "default", "app")
+	w.expect(w.tryRestore("aa", "h2", "volume=aa"), "also needs volume bb on host h1")
+	w.expect(w.tryRestore("aa", "h9", "volume=aa"), "does not exist")
+	w.expect(w.tryRestore("aa", "", "volume=aa method=dump"), "has no `backup.restore` command")
+	w.expect(w.tryRestore("aa", "", "volume=aa namespace=other"), "has no backup of volume aa")
+	w.expect(w.tryRestore("cc", "", "volume=cc"), "apply the project first")
+	w.expect(w.tryRestore("", "", "volume=aa"), "<nil>")
+	w.expect(len(moves.All(w.View().Reader)), "0")
+	w.expect(w.tryRestore("aa", "", "volume=aa"), "<nil>")
+	w.expect(w.tryRestore("bb", "", "volume=bb"), "is being moved or restored")
+}
+
+func TestAKeptVolumeIsRestoredUnderANewNameOrLeavesNoRecord(t *testing.T) {
+	const backup = "volume=kept-db-old group=db path=/cache"
+	w := newWorld(t)
+	w.expect(w.tryRestore("", "", backup), "<nil>")
+	name := w.move().Homes[0].Name
+	w.report(moves.Failed("broken", true))
+	w.expect(w.View().VolumeHome("sim", name), "<nil>")
+	w.expect(w.tryRestore("kept-db-old", "", backup), "<nil>")
+	w.finishRestore()
+	w.expect(w.outcome("db"), "SUCCESSFUL [h1] [] volume kept-db-")
+	w.expect(w.methods(), "db:/data:stop db:/cache:stop")
+}
+
+func (w *world) methods() (all []string) {
+	for _, v := range volumebackup.Volumes(w.View().Reader, "") {
+		all = append(all, fmt.Sprintf("%s:%s:%s", v.Group.ID, v.Path, v.Method))
+	}
+	return all
+}
+
+func TestEachVolumeIsSavedOnceByTheMethodOfItsWriter(t *testing.T) {
+	dumpOf := func(path string) *autoscaling.BackupPolicy {
+		return &autoscaling.BackupPolicy{Dump: []string{"dump"}, Restore: []string{"load"}, DumpPath: path}
+	}
+	none := &autoscaling.BackupPolicy{Method: autoscaling.BackupNone}
+	for _, test := range []struct {
+		policy             *autoscaling.BackupPolicy
+		own, sharers, want string
+	}{
+		{nil, "aa:/a", "aa:/w:ro", "[app:/a:stop db"},
+		{nil, "aa:/a", "aa:/w", "[app:/a:files db"},
+		{none, "aa:/a", "aa:/w:ro", "[app:/a:none db"},
+		{none, "aa:/a", "aa:/w", "[web:/w:files db"},
+		{dumpOf(""), "aa:/a", "aa:/w", "[app:/a:dump db"},
+		{dumpOf(""), "aa:/a bb:/b", "", "[app:/a:stop app:/b:stop db"},
+		{dumpOf("/ab"), "aa:/a", "", "[app:/a:stop db"},
+		{dumpOf("/a/b/c"), "aa:/a bb:/a/b", "", "[app:/a:files app:/a/b:dump db"},
+	} {
+		w := newWorld(t)
+		w.group("app", exclusively(test.policy, "aa"), strings.Fields(test.own)...)
+		w.group("web", sharing("aa"), strings.Fields(test.sharers)...)
+		w.expect(w.methods(), test.want)
+	}
+}
+
+func TestANightWithoutABackupIsOverdueByTheMorning(t *testing.T) {
+	w := newWorld(t)
+	w.Write(func(tx *fsm.Tx) { volumebackup.ScheduleDue(tx.Reader, w.Now)(tx) })
+	r := w.View().Reader
+	v := volumebackup.Volumes(r, "")[0]
+	due := v.MissedRun(r, w.Now.Add(27*time.Hour))
+	if hour := due.Std().UTC().Hour(); due == 0 || hour < 1 || hour > 4 || v.MissedRun(r, due.Add(time.Hour)) != 0 {
+		t.Fatalf("the backup was due at %s", due)
+	}
+	if volumebackup.ScheduleDue(r, due.Add(-time.Second)) != nil || volumebackup.ScheduleDue(r, due) == nil {
+		t.Errorf("the backup does not start at %s", due)
+	}
+}
