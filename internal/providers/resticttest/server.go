@@ -98,9 +98,9 @@ func (s *Server) Start() error {
 		return err
 	}
 	defer log.Close()
-	// Without a cache, it sees what a test does to the files.
+	// With so short a cache, it sees what a test does to the files. With none, its timer takes a whole core.
 	command := s.inNetwork(context.Background(), "rclone", "serve", "s3", s.root(), "--addr", s.Address,
-		"--auth-key", AccessKey+","+SecretKey, "--config", "", "--dir-cache-time", "0", "--etag-hash", "")
+		"--auth-key", AccessKey+","+SecretKey, "--config", "", "--dir-cache-time", "20ms", "--etag-hash", "")
 	command.Stderr = log
 	if err := command.Start(); err != nil {
 		return err
