@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/iotest"
 	"time"
@@ -234,13 +235,16 @@ func (r *backupRig) failsInTime(call func() error, class providers.Class, words 
 	}
 }
 
-// saveUntil saves an endless stream, and returns after it has caused the fault.
+// saveUntil saves an endless stream, and returns when restic's buffers have filled after the fault.
 func (r *backupRig) saveUntil(fault func()) (wait func() error) {
 	packs := len(r.objects("data/*/*"))
 	ended := make(chan error, 1)
-	go func() { ended <- r.saveError(streamOf(rand.Reader)) }()
+	var lastRead atomic.Pointer[time.Time]
+	reads := &countingWriter{Writer: io.Discard, progressed: func(int) { lastRead.Store(new(time.Now())) }}
+	go func() { ended <- r.saveError(streamOf(io.TeeReader(rand.Reader, reads))) }()
 	r.await("the upload starts", func() bool { return len(r.objects("data/*/*")) > packs })
 	fault()
+	r.await("restic stops reading", func() bool { return time.Since(*lastRead.Load()) > 3*time.Second })
 	return func() error { return <-ended }
 }
 

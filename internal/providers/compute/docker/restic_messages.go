@@ -43,7 +43,7 @@ var (
 	noSnapshot   = regexp.MustCompile(`no matching ID|failed to (find|load) snapshot.*(not exist|no such file)`)
 	// restic exits with 0 after these.
 	skippedSnapshot = regexp.MustCompile(`^(Ignoring |could not load snapshots|unable to (modify the tags|remove .?snap))`)
-	damagedData     = regexp.MustCompile(`(?i)ciphertext verification|invalid data|damaged|contains errors|too short|` +
+	damagedData     = regexp.MustCompile(`(?i)ciphertext verification|invalid data|damaged|contains errors|too.short|` +
 		`not found in (repo|index)|wrong data|hash does not match|<data/.*not exist|specified key does not exist|` +
 		`range is not satisfiable|packs from index missing|index is not complete`)
 )

@@ -17,7 +17,7 @@ const probeAfter = 5 * time.Second
 
 // resticScript writes its pid to the file $1, and becomes restic. It puts the credentials that must be files into
 // memory. Commands that restic starts have its input as descriptor 3. Its S3 client would repeat each request
-// silently for half a minute before restic reports a failure.
+// silently for half a minute before restic reports a failure. It needs two attempts to find a bucket's region.
 const resticScript = `set -e
 echo $$ >"$1"
 shift
@@ -35,7 +35,7 @@ if [ -n "$CA_CERTIFICATE" ]; then
 	decode CA_CERTIFICATE "$CA_CERTIFICATE"
 	set -- --cacert "/dev/shm/CA_CERTIFICATE.$$" "$@"
 fi
-exec restic -o s3.retries=1 "$@" 3<&0`
+exec restic -o s3.retries=2 "$@" 3<&0`
 
 // resticRun is one command of restic.
 type resticRun struct {

@@ -98,7 +98,23 @@ func (l loader) create(ctx context.Context, fence providers.Fence) error {
 	if err != nil {
 		return err
 	}
+	if err := l.checkLoadPath(created); err != nil {
+		return err
+	}
 	return e.giveFiles(ctx, created, spec)
+}
+
+// checkLoadPath refuses a loader whose data would be removed with it.
+func (l loader) checkLoadPath(c *container.InspectResponse) error {
+	v := l.volume
+	if v.LoadPath == "" {
+		return nil
+	}
+	if holder, _ := placeOf(path.Join(v.LoadPath, "file"), volumeMounts(c.Mounts)); holder != v.Name {
+		return invalid("the dump is loaded into %s, which with image %s is not on volume %s at %s: "+
+			"mount the volume at %[1]s", v.LoadPath, v.Writer.Image, v.Name, v.Path)
+	}
+	return nil
 }
 
 // mounts returns the volume, and those that the writer only reads. Its other paths get volumes that go with the loader.

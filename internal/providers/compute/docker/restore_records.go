@@ -60,6 +60,9 @@ func (r *volumeRestore) assign(ctx context.Context, v *restoring) error {
 	if !hasWriter(v.RestoredVolume) {
 		return nil
 	}
+	if !v.Writer.Exclusive && !isUnnamed(v.Name) { // a shared volume has no records
+		return nil
+	}
 	e := r.target
 	by := writer{r.fence.Cluster, v.Writer.Group}
 	h, err := e.readMounts(ctx, by.cluster)

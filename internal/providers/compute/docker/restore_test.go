@@ -72,7 +72,7 @@ func (r *backupRig) wantVolumes(want ...string) {
 
 func (r *backupRig) dumpInto(snapshot, server, load string) providers.RestoredVolume {
 	writer := r.script(server, "db:/db", "other:/other")
-	return providers.RestoredVolume{Name: "db", Snapshot: snapshot, Writer: &writer, Path: "/db", Load: []string{"sh", "-c", load}}
+	return providers.RestoredVolume{Name: "db", Snapshot: snapshot, Writer: &writer, Path: "/db", LoadPath: "/db", Load: []string{"sh", "-c", load}}
 }
 
 func TestFilesAndADumpAreRestored(t *testing.T) {
@@ -169,6 +169,10 @@ func undoesFailedLoads(r *backupRig) {
 	try(serverScript, "head -c 100000", "before the end")
 	try(serverScript, "head -c 100000; sleep 2; exit 6", "code 6")
 	try(strings.Replace(serverScript, "exit", "exit 5", 1), "cat >/dev/null", "did not stop cleanly")
+	hidden := r.dumpInto(id, serverScript, "cat")
+	hidden.Writer.Image = r.d.build(r.T, "VOLUME /db/pg")
+	hidden.LoadPath = "/db/pg/data"
+	r.fails(r.restore(hidden), providers.InvalidConfiguration, "/db/pg/data")
 	r.damage("data/*/*")
 	try(serverScript, "cat", "damaged")
 	r.undo(r.dumpInto(id, "", ""))
@@ -206,7 +210,7 @@ func restoresKeptVolumes(r *backupRig) {
 
 func restoresOuterVolume(r *backupRig) {
 	writer := r.spec(r.d.build(r.T, "VOLUME /data/pg"), "data:/data")
-	outer := providers.RestoredVolume{Name: "data", Snapshot: r.backupOf("printf saved >rows"), Writer: &writer, Path: "/data"}
+	outer := providers.RestoredVolume{Name: "data", Snapshot: r.backupOf("mkdir pg; printf saved >rows"), Writer: &writer, Path: "/data"}
 	inner := providers.RestoredVolume{Name: newKeptName("web"), Snapshot: outer.Snapshot, Writer: &writer, Path: "/data/pg"}
 	check := func() {
 		r.Helper()
@@ -222,6 +226,11 @@ func restoresOuterVolume(r *backupRig) {
 	check()
 	succeed(r.T, r.p.UndoRestore(r.Context(), fence(1), again))
 	check()
+
+	succeed(r.T, r.d.Empty())
+	writer.Exclusive = false
+	r.restored(inner, outer)
+	r.finds(writer, pgRows, "saved")
 }
 
 func keepsReplacedMark(r *backupRig) {
