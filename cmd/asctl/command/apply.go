@@ -99,6 +99,9 @@ func applyFiles(ctx context.Context, c *call, files []string, prune bool, restor
 	if err := a.awaitDeletions(ctx); err != nil {
 		return err
 	}
+	if err := a.omitUnknownPolicies(ctx); err != nil {
+		return err
+	}
 	if err := a.plan(ctx); err != nil {
 		return err
 	}

@@ -69,6 +69,9 @@ func diffFiles(ctx context.Context, c *call, files []string, prune bool, restore
 		return err
 	}
 	a := applier{call: c, conn: conn, documents: documents, prune: prune, withGroup: map[string]bool{}}
+	if err := a.omitUnknownPolicies(ctx); err != nil {
+		return err
+	}
 	if err := a.plan(ctx); err != nil {
 		return err
 	}

@@ -14,7 +14,8 @@ func backUpVolumeVerb(volume []argument) verb {
 	return verb{
 		name: "backup", short: "Save a volume in the backup repository now",
 		long: "It follows the backup's job, and fails if that does. Ctrl-C and --timeout end only the waiting.\n" +
-			"With the method stop, the volume's group is down for a moment. asctl volume list shows the methods.",
+			"With the method stop, the volume's group is down for a moment. asctl volume list shows the methods.\n" +
+			"The kept volumes that lie in it are saved with it, and with stop also the group's others.",
 		examples: []string{"volume backup shop_data", "volume backup shop_data --accept"},
 		method:   "BackUpVolume", args: volume, show: showBackupJob,
 		flags: []resource.Field{

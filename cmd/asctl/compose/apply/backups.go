@@ -148,7 +148,7 @@ func (c BackupCheck) warnOfEmptyVolumes(p *BackupPlan) {
 		switch {
 		case v.among(c.Volumes) != nil, slices.ContainsFunc(c.Status.Missing, v.has):
 		case slices.ContainsFunc(c.Status.Newest, v.has):
-			p.warn("%s has a backup, and starts empty if it was released or deleted; asctl volume restore fills it then", v)
+			p.warn("%s is being restored already, or else was released or deleted: then only asctl volume restore fills it", v)
 		default:
 			p.warn("%s has no backup, and starts empty", v)
 		}
