@@ -69,3 +69,25 @@ func TestSnapshotIsInspectedWithoutAServer(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStateFromTheRepositoryIsCheckedBeforeItIsRestored(t *testing.T) {
+	whole := savedState(t)
+	for _, test := range []struct {
+		file, args  string
+		code, calls int
+		want        string
+	}{
+		{whole, "--from-repository --dry-run", 0, 1, "the backup is as it was written: the state of cluster main"},
+		{whole[:len(whole)-1], "--from-repository --yes", 1, 1, "the backup: the snapshot is damaged"},
+		{whole, "", 2, 0, "expected FILE or --from-repository"},
+		{whole, "a --from-repository", 2, 0, "not both"},
+		{whole, "a --from-cluster b", 2, 0, "need --from-repository"},
+		{whole, "--from-repository --at noon", 2, 0, "--at"},
+	} {
+		server := newFake().answer("ReadStateBackup", &pb.ReadStateBackupResponse{Data: []byte(test.file)}, nil)
+		r := run(t, server, "", strings.Fields("snapshot restore "+test.args)...)
+		if r.code != test.code || !strings.Contains(r.err.String(), test.want) || len(server.recorded()) != test.calls {
+			t.Errorf("%s: exit code %d after %q: %s", test.args, r.code, server.recorded(), &r.err)
+		}
+	}
+}

@@ -12,13 +12,13 @@ import (
 	"strconv"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/backup/archive"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -26,6 +26,9 @@ import (
 func snapshotVerbs() []verb {
 	name, takeOver := "", false
 	file := argument{label: "FILE", read: func(_ *call, words []string) error { name = words[0]; return nil }}
+	optionalFile := file
+	optionalFile.optional = true
+	fromRepository := false
 	return []verb{
 		{
 			name: "save", short: "Save the cluster's state to a file",
@@ -47,12 +50,27 @@ With --take-over, a cluster without groups continues the saved one, which has lo
 cluster's identity and tokens, and can adopt its machines. Never use it while the saved cluster is meant to work on.
 
 Nothing is launched, changed or removed until "asctl cluster confirm-restore" says what becomes of the machines that run.`,
-			examples: []string{"snapshot restore as.snapshot", "snapshot restore as.snapshot --take-over"},
-			args:     []argument{file},
+			examples: []string{
+				"snapshot restore as.snapshot", "snapshot restore as.snapshot --take-over", "snapshot restore --from-repository",
+			},
+			args:    []argument{optionalFile},
+			request: &pb.ReadStateBackupRequest{},
+			flags: []resource.Field{
+				{Flag: "at", Path: "time", Usage: "with --from-repository, take the newest backup that is not later than this"},
+				{Flag: "from-cluster", Path: "from_cluster", Usage: "with --from-repository, the id of the cluster that saved it"},
+			},
+			check: func(c *call) error { return checkSnapshotSource(c, name, fromRepository) },
 			setup: func(c *call) {
+				c.command.Flags().BoolVar(&fromRepository, "from-repository", false,
+					"read the state from the backup repository instead of FILE")
 				c.command.Flags().BoolVar(&takeOver, "take-over", false, "continue the saved cluster, with its identity, tokens and machines")
 			},
-			run: func(ctx context.Context, c *call) error { return restoreSnapshot(ctx, c, name, takeOver) },
+			run: func(ctx context.Context, c *call) error {
+				if fromRepository {
+					return restoreFromRepository(ctx, c, takeOver)
+				}
+				return restoreFile(ctx, c, name, takeOver)
+			},
 		},
 		{
 			name: "inspect", short: "Check a saved state and show what it has, without a server",
@@ -77,7 +95,7 @@ func saveSnapshot(ctx context.Context, c *call, name string) error {
 	}
 	var header archive.Header
 	save := func(to io.Writer) (err error) {
-		header, err = archive.Check(io.TeeReader(&snapshotParts{stream: stream}, to))
+		header, err = archive.Check(io.TeeReader(readParts(stream.Recv), to))
 		return err
 	}
 	if name == "-" {
@@ -93,17 +111,24 @@ func saveSnapshot(ctx context.Context, c *call, name string) error {
 
 // snapshotParts reads the file that a stream carries.
 type snapshotParts struct {
-	stream grpc.ServerStreamingClient[pb.SaveSnapshotResponse]
-	part   []byte
+	next func() ([]byte, error)
+	part []byte
+}
+
+func readParts[Response interface{ GetData() []byte }](receive func() (Response, error)) io.Reader {
+	return &snapshotParts{next: func() ([]byte, error) {
+		response, err := receive()
+		return response.GetData(), err
+	}}
 }
 
 func (s *snapshotParts) Read(b []byte) (int, error) {
 	for len(s.part) == 0 { // ends with the stream
-		response, err := s.stream.Recv()
+		part, err := s.next()
 		if err != nil {
 			return 0, err
 		}
-		s.part = response.GetData()
+		s.part = part
 	}
 	n := copy(b, s.part)
 	s.part = s.part[n:]
@@ -113,22 +138,32 @@ func (s *snapshotParts) Read(b []byte) (int, error) {
 // restoredPart is the size of the parts that a file is sent in.
 const restoredPart = 256 << 10
 
-func restoreSnapshot(ctx context.Context, c *call, name string, takeOver bool) error {
+// snapshotSource is an open snapshot, with its name in messages and the argument that selects it.
+type snapshotSource struct {
+	file           io.ReadSeeker
+	name, argument string
+}
+
+func restoreFile(ctx context.Context, c *call, name string, takeOver bool) error {
 	f, err := os.Open(c.Path(name))
 	if err != nil {
 		return app.FileError(name, err)
 	}
 	defer f.Close()
-	header, err := archive.Check(f)
+	return restoreSnapshot(ctx, c, snapshotSource{file: f, name: name, argument: "FILE"}, takeOver)
+}
+
+func restoreSnapshot(ctx context.Context, c *call, source snapshotSource, takeOver bool) error {
+	header, err := archive.Check(source.file)
 	if err == nil {
-		_, err = f.Seek(0, io.SeekStart)
+		_, err = source.file.Seek(0, io.SeekStart)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+		return fmt.Errorf("%s: %w", source.name, err)
 	}
 	at := header.Time.Format(time.RFC3339)
 	if c.Flags.DryRun {
-		c.Note("%s is as it was written: the state of cluster %s at %s", name, header.Cluster, at)
+		c.Note("%s is as it was written: the state of cluster %s at %s", source.name, header.Cluster, at)
 		return nil
 	}
 	question := "Replace all groups by those of cluster " + header.Cluster + " at " + at + "?"
@@ -147,14 +182,14 @@ func restoreSnapshot(ctx context.Context, c *call, name string, takeOver bool) e
 		return err
 	}
 	for part := make([]byte, restoredPart); ; { // ends with the file
-		n, err := f.Read(part)
+		n, err := source.file.Read(part)
 		if n > 0 && stream.Send(&pb.RestoreSnapshotRequest{Data: part[:n], TakeOver: takeOver}) != nil {
 			break // the response has the reason
 		}
 		if errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
-			return app.FileError(name, err)
+			return app.FileError(source.name, err)
 		}
 	}
 	status, err := stream.CloseAndRecv()
@@ -163,7 +198,7 @@ func restoreSnapshot(ctx context.Context, c *call, name string, takeOver bool) e
 	}
 	adopt := "asctl cluster confirm-restore --adopt    takes over the machines of this state"
 	if status.GetClusterId() != header.ClusterID {
-		adopt = "asctl snapshot restore FILE --take-over  continues that cluster, if it is lost, with its machines"
+		adopt = "asctl snapshot restore " + source.argument + " --take-over  continues that cluster, if it is lost, with its machines"
 	}
 	c.Note("restored the state of cluster %s at %s; nothing is launched or removed until it is confirmed:\n  %s\n"+
 		"  asctl cluster confirm-restore --abandon  leaves all machines alone and launches new ones", header.Cluster, at, adopt)
