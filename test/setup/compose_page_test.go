@@ -44,22 +44,27 @@ func (s *site) needCompose() {
 	}
 }
 
-// startUnderCompose writes the page's project to your computer and the first host. There it starts the project with
-// Docker Compose, and saves a note.
-func (s *site) startUnderCompose() {
+// prepareNotes pushes the images of the page's project, and writes its files to the machines.
+func (s *site) prepareNotes(machines ...*rig.Machine) {
 	s.must(s.Resolve(s.Context(), notes, s.nodes...))
 	s.must(s.PushOfficial(s.Context(), "postgres:15", "redis:7"))
 	for _, tag := range []string{"1", "2"} {
 		settings := strings.Replace(notesSettings, "TAG", tag, 1)
 		s.must(s.PushApplication(s.Context(), "notes:"+tag, "python", "testdata/compose/notes", settings))
 	}
-	host := s.nodes[0]
 	project := between(s.page("docs/"+composePage), "\n## The project\n", "\n## ")
-	for _, m := range []*rig.Machine{s.You, host} {
+	for _, m := range machines {
 		s.must(os.Mkdir(m.Path("/root/notes"), 0o700))
 		s.must(os.WriteFile(m.Path("/root/notes/compose.yaml"), []byte(between(project, "```yaml\n", "```")), 0o644))
 		s.must(os.WriteFile(m.Path("/root/notes/.env"), []byte(between(project, "```sh\n", "```")), 0o600))
 	}
+}
+
+// startUnderCompose writes the page's project to your computer and the first host. There it starts the project with
+// Docker Compose, and saves a note.
+func (s *site) startUnderCompose() {
+	host := s.nodes[0]
+	s.prepareNotes(s.You, host)
 	s.on(host, "cd notes; docker compose up --detach")
 	s.await(host, "curl -fsS localhost:8000/", "notes: 0$")
 	s.on(host, "curl -fsS localhost:8000/notes -d 'written under Compose'")

@@ -172,8 +172,8 @@ func (s *site) webScalesOut() {
 }
 
 func (s *site) doctorIsClean() {
-	// WordPress and the cache have no named volume, and the machine may be busy.
-	const expected = "^ |^$|(wordpress|cache) +VOLUME_UNNAMED|" + busyMachine
+	// WordPress and the cache have no named volume, the cluster has no repository, and the machine may be busy.
+	const expected = "^ |^$|(wordpress|cache) +VOLUME_UNNAMED|BACKUPS_OFF|" + busyMachine
 	s.you("asctl doctor -A || true") // for the log
 	s.await(s.You, "asctl doctor -A | sed -E '/"+expected+"/d'", "^(nothing is late.*)?$")
 }

@@ -13,7 +13,7 @@ import (
 
 const (
 	postgresPage = "postgresql.md"
-	listDumps    = "ssh root@10.0.0.20 ls '~dumps' | sed -n '/dump$/p'"
+	countBackups = "asctl volume backups --jq '[.backups[]? | select(.method == \"dump\")] | length'"
 	// listServers prints the id of each running container of the database.
 	listServers = "docker ps -q --filter expose=5432"
 )
@@ -29,7 +29,7 @@ func TestPostgreSQL(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t, 1, 2, 3)
 			s.needLimits()
-			store := s.boot(10)[0]
+			s.startBucket()
 			s.step("the database starts", func(s *site) { s.startDatabase(mount) })
 			s.try("its volume is listed", func(s *site) { s.you("asctl volume list", `\bdb\b`) })
 			l := s.startLedger()
@@ -41,7 +41,7 @@ func TestPostgreSQL(t *testing.T) {
 			})
 			s.step("a deploy", func(s *site) {
 				s.followPostgres("Deploy a new version")
-				s.match(s.on(s.nodes[s.databaseHost()], "docker ps"), "db:2")
+				s.match(s.on(s.nodes[s.databaseHost()], "docker ps"), "postgres:17.6")
 				l.expectAll(s)
 			})
 			s.step("a restore of the state before the deploy", func(s *site) { s.restoreMeetsTheNewServer(l) })
@@ -53,7 +53,10 @@ func TestPostgreSQL(t *testing.T) {
 				l.relays.replace(n, rebooted)
 				l.expectAll(s)
 			})
-			s.try("dumps by hand", func(s *site) { s.onlyWholeDumpsCount(store) })
+			s.try("a backup by hand", func(s *site) {
+				s.databaseHost()
+				s.followPostgres("Check the backup")
+			})
 			s.step("the host is lost", func(s *site) { s.lastNightsRowsReturn(l) })
 		})
 	}
@@ -80,19 +83,8 @@ func (s *site) saveBlock(heading, language, file string, replacements ...string)
 }
 
 func (s *site) startDatabase(mount string) {
-	s.must(os.CopyFS(s.You.Path("/root/postgres"), os.DirFS("testdata/postgres")))
-	built := make(chan error, 1)
-	go func() {
-		_, err := s.You.Run(s.Context(), "sh postgres/image.sh")
-		built <- err
-	}()
-	s.you(s.up())
-	s.must(<-built)
-
-	s.followPostgres("Prepare the machine for the dumps")
-	// The rig reaches neither Docker Hub nor Debian's archive. Its image has ssh already.
-	s.saveBlock("Build the image", "dockerfile", "/root/db.Dockerfile", "FROM ", "FROM registry.example.com/", "RUN apt-get", "#")
-	s.followPostgres("Build the image")
+	s.must(s.PushOfficial(s.Context(), "postgres:17.5", "postgres:17.6"))
+	s.you(s.up() + backupFlags)
 	s.saveBlock("Run the database", "yaml", "/root/db.yaml",
 		"db:/var/lib/postgresql/data", mount, "onChange: refresh", "onChange: refresh, checkpointDelay: 1s, bakeTime: 1s")
 	s.followPostgres("Run the database")
@@ -129,28 +121,13 @@ func (s *site) restoreMeetsTheNewServer(l *ledger) {
 	l.expectAll(s)
 }
 
-func (s *site) onlyWholeDumpsCount(store *rig.Machine) {
-	const dump = "asctl job run db --in-instance -- "
-	s.databaseHost()
-	s.on(store, "touch -d '20 days ago' ~dumps/shop-20000101T020000Z.dump")
-	checkDumps := s.unchanged(listDumps, s.You)
-	s.exits("1", dump+"bash -c 'PGUSER=nobody dump'", `role "nobody" does not exist`)
-	s.on(store, "systemctl stop ssh")
-	s.exits("255", dump+"dump", "Connection refused")
-	s.on(store, "systemctl start ssh")
-	checkDumps()
-
-	s.match(s.followPostgres("Check the dump"), `wrote shop-\w+\.dump`, "SUCCEEDED", "FAILED")
-	s.you(listDumps, `^shop-\w+\.dump\n$`)
-}
-
 func (s *site) lastNightsRowsReturn(l *ledger) {
 	l.expectAll(s)
 	evening := l.committed()
-	earlier := s.on(s.You, listDumps+" | wc -l")
+	earlier := s.on(s.You, countBackups)
 	checkServers := s.unchanged(listServers, s.nodes...)
 	s.you(`sed 's/"0 2 /"* * /' db.yaml >night.yaml; asctl apply -f night.yaml --wait`)
-	s.await(s.You, listDumps+" | wc -l | grep -vx "+earlier, `^\d+$`)
+	s.await(s.You, countBackups+" | grep -vx "+earlier, `^\d+$`)
 	s.you("asctl apply -f db.yaml --wait")
 	checkServers()
 
@@ -160,5 +137,5 @@ func (s *site) lastNightsRowsReturn(l *ledger) {
 	l.stop()
 	s.followPostgres("Restore after the loss of the host", "containers/n3", "containers/"+host.Name)
 	l.expect(s, evening)
-	s.you("asctl job run db --in-instance -- dump", "wrote")
+	s.followPostgres("Check the backup")
 }

@@ -49,7 +49,7 @@ func TestStack(t *testing.T) {
 		}
 		s.await(s.You, getShop, "^v1$")
 		s.match(s.on(s.You, psql(migrations)), "^1$")
-		const expected = "^ |" + busyMachine
+		const expected = "^ |BACKUPS_OFF|" + busyMachine
 		s.await(s.You, "asctl doctor | sed -E '\\,"+expected+",d'", "^(nothing is late.*)?$")
 	})
 	s.try("a slow upload", (*site).slowUploadsBlockNobody)
