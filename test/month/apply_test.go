@@ -71,11 +71,16 @@ func (m *month) applyOnce(p project) result {
 		m.checkDiagnoses(p)
 		return r
 	}
+	m.checkApplied(p)
+	return r
+}
+
+// checkApplied follows an "apply --wait" that has succeeded.
+func (m *month) checkApplied(p project) {
 	m.settleRoutes(p)
 	m.checkReady(p)
 	m.check()
 	m.checkSecondApply(p)
-	return r
 }
 
 func (m *month) prepare(p project) {

@@ -91,7 +91,8 @@ func (w *world) read(value any, args ...string) {
 	var r result
 	isRead := within(patientWait, func() bool {
 		r = w.query(append(args, "-o", "json")...)
-		return json.NewDecoder(strings.NewReader(r.output)).Decode(value) == nil
+		_, document, _ := strings.Cut("\n"+r.output, "\n{") // warnings may come first
+		return json.NewDecoder(strings.NewReader("{"+document)).Decode(value) == nil
 	})
 	if !isRead {
 		w.Fatalf("asctl %s:\n%s", strings.Join(args, " "), r.output)

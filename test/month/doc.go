@@ -1,21 +1,22 @@
 // Package month looks for a sequence of ordinary commands, slips and accidents that breaks a promise of AS.
 //
 // A seed draws one node or three, a Compose project of two to five services, and the steps of steps_test.go. They run
-// on three Docker engines. The test changes the cluster only with asctl, and judges by what containers, disks and
-// visitors have. After each step it checks the promises:
+// on three Docker engines, with restic and an S3 server. The test changes the cluster only with asctl, and judges by
+// what containers, disks and visitors have. After each step it checks the promises:
 //
 //	P1  Data       A service runs with all that it has written, or does not run and says why. Nothing deletes that.
 //	P2  Visitors   A host name leads only to its current service, and a service name never to another namespace.
 //	P3  Ready      After "apply --wait", each service and task has the file's version, and each name connects.
 //	P4  One apply  After it, diff is empty and a second one changes nothing. A dry run refuses what it refuses.
 //	P5  Recovery   Once a dead host is lost, each service without data runs again.
-//	P6  Secrets    No output and no alert has a credential from .env.
+//	P6  Secrets    No output and no alert has a credential from .env, or of the repository.
 //
 // # Exceptions
 //
 // A service may run without its earlier data only in these cases:
 //
 //   - The user has deleted the volume, or lists its path in disposablePaths.
+//   - The user has restored the volume. It then has exactly what it had at the backup, and the rest is on some disk.
 //   - The user has released the volume, or a forced drain has named it, and the service is on another host.
 //   - The version has other mounts, another VOLUME or begins to scale, and a warning has named the volume. A restore
 //     of the state needs no warning for that. A path keeps the announced volume when the edit is undone.
@@ -23,6 +24,9 @@
 //   - The path has no named volume, and the service has scaled ever since its image declares it.
 //
 // An apply during a volume's move is repeated after the move, and only then judged by P3 and P4.
+//
+// A backup or a restore leaves no service stopped, and fails only after an accident. The next apply runs the tasks. No
+// schedule starts a backup, so a seed is the same at night. The flag -month.backups sets the share of these steps.
 //
 // A refusal breaks no promise. The user does what it advises, or undoes the edit. Advice to confirm a loss or a
 // rename is followed only after an edit, never after a slip.

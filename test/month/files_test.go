@@ -73,6 +73,9 @@ func (p project) firstKeys(s service) mapping {
 	if s.isMistyped {
 		keys["command"] = fmt.Sprintf("[%q]", keys["command"])
 	}
+	if p.backup != "" {
+		keys.at("x-as").at("group")["backup"] = p.backup
+	}
 	if s.isTask {
 		keys.at("x-as")["once"] = true
 		return keys

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/internal/providers/resticttest"
 )
 
 // hostsStarted numbers the hosts of all seeds, which share a network.
@@ -39,7 +40,9 @@ func (w *world) startHosts(names ...string) {
 			h.Host, failures[i] = dockertest.StartHost(w.Context(), number, "--dns", ownAddress)
 			if failures[i] == nil {
 				w.Cleanup(h.Close)
-				failures[i] = dockertest.ImportRelay(w.Context(), h.Client)
+				failures[i] = errors.Join(
+					dockertest.ImportRelay(w.Context(), h.Client),
+					dockertest.ImportRestic(w.Context(), h.Client, resticttest.Image))
 			}
 		})
 	}

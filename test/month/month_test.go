@@ -16,12 +16,13 @@ import (
 )
 
 var (
-	firstSeed   = flag.Uint64("month.seed", 0, "the first seed; 0: another one each time")
-	stepCount   = flag.Int("month.steps", 30, "the steps of each seed")
-	laneCount   = flag.Int("month.lanes", 1, "how many seeds run side by side")
-	soakTime    = flag.Duration("month.time", 0, "for how long further seeds start")
-	waitTimeout = flag.Duration("month.wait", 45*time.Second, "how long the user waits for a deploy or a replacement")
-	outputDir   = flag.String("month.dir", "../../var/month", "where transcripts and logs go")
+	firstSeed     = flag.Uint64("month.seed", 0, "the first seed; 0: another one each time")
+	stepCount     = flag.Int("month.steps", 30, "the steps of each seed")
+	laneCount     = flag.Int("month.lanes", 1, "how many seeds run side by side")
+	soakTime      = flag.Duration("month.time", 0, "for how long further seeds start")
+	waitTimeout   = flag.Duration("month.wait", 45*time.Second, "how long the user waits for a deploy or a replacement")
+	backupPercent = flag.Int("month.backups", 12, "the percentage of steps that are backups and restores")
+	outputDir     = flag.String("month.dir", "../../var/month", "where transcripts and logs go")
 )
 
 func TestMain(m *testing.M) {
@@ -74,9 +75,10 @@ type month struct {
 	older   project // before the last edit
 	serial  int     // the last number in a name or a tag
 
-	data   ledger
-	routes map[string]route // by host name
-	moved  groupID          // whose volume the user has moved last, until that has ended
+	data    ledger
+	backups []backup         // the oldest first
+	routes  map[string]route // by host name
+	moved   groupID          // whose volume the user has moved last, until that has ended
 	// isNested is set while a step runs in the middle of another.
 	isNested bool
 }

@@ -51,6 +51,7 @@ type project struct {
 	suffix   string // follows the name in the file, after a rename
 	dir      string
 	services []service
+	backup   string // the policy of each service, or ""
 	// With renameFlag, which is -p or -n, it goes to the namespace alias.
 	renameFlag, alias string
 	// extraFlags are added to those of the services.
@@ -128,6 +129,9 @@ func (s service) isBroken() bool {
 // drawProject returns a project whose first service has data, and whose second has visitors.
 func (m *month) drawProject(name string, size int) project {
 	p := project{name: name, dir: name}
+	if m.hasBackups {
+		p.backup = m.distantSchedule()
+	}
 	for _, serviceName := range []string{"db", "web", "api", "migrate", "cache"}[:size] {
 		s := m.drawService(p, serviceName)
 		switch serviceName {

@@ -3,10 +3,14 @@ package month
 import (
 	"slices"
 	"strings"
+
+	"github.com/asctl/as/internal/providers/resticttest"
 )
 
 // discreetVerbs are the commands whose output people paste into tickets and logs.
-var discreetVerbs = []string{"apply", "diff", "convert", "explain", "doctor"}
+var discreetVerbs = []string{"apply", "diff", "convert", "explain", "doctor", "volume"}
+
+var credentials = []string{password, token, repositoryPassword, resticttest.SecretKey}
 
 func (w *world) checkOutput(args []string, r result) {
 	if slices.Contains(discreetVerbs, args[0]) {
@@ -16,7 +20,7 @@ func (w *world) checkOutput(args []string, r result) {
 
 func (w *world) checkText(what, text string) {
 	for line := range strings.Lines(text) {
-		if strings.Contains(line, password) || strings.Contains(line, token) {
+		if slices.ContainsFunc(credentials, func(value string) bool { return strings.Contains(line, value) }) {
 			w.remark("%s has: %s", what, line)
 			w.broken(hidesSecrets, "a credential is in %s", what)
 			return

@@ -33,20 +33,28 @@ func silenceHost(m *month) bool {
 func killHost(m *month) bool {
 	h := m.drawHost()
 	before := m.containers()
-	m.remark("the power of %s is cut", h.name)
-	h.disconnect()
-	h.PowerOff()
-	m.awaitSilence(h)
+	m.cutPower(h)
 	m.checkRecovery(h, before)
 	if !m.oneIn(4) {
 		m.asctl("host", "lost", h.fullName(), "--fenced", "--yes")
 	}
 	m.check()
 	m.meanwhile(pick(m, edits(), volumeCommands()))
+	m.restorePower(h)
+	return true
+}
+
+func (m *month) cutPower(h *host) {
+	m.remark("the power of %s is cut", h.name)
+	h.disconnect()
+	h.PowerOff()
+	m.awaitSilence(h)
+}
+
+func (m *month) restorePower(h *host) {
 	m.must(h.Boot())
 	m.startEngine(h)
 	m.resume(h)
-	return true
 }
 
 func restartEngine(m *month) bool {
@@ -79,6 +87,12 @@ func killLeader(m *month) bool {
 	if !m.isNested {
 		edited = m.beginDeploy()
 	}
+	m.restartLeader()
+	m.deploy(edited)
+	return true
+}
+
+func (m *month) restartLeader() {
 	ctx, cancel := context.WithTimeout(m.Context(), patientWait)
 	defer cancel()
 	leader, err := m.cluster.Leader(ctx)
@@ -86,6 +100,4 @@ func killLeader(m *month) bool {
 	m.remark("the leader %s is killed, and starts again", leader.ID)
 	leader.Kill()
 	m.startNodes()
-	m.deploy(edited)
-	return true
 }

@@ -1,6 +1,9 @@
 package month
 
-import "slices"
+import (
+	"math/rand/v2"
+	"slices"
+)
 
 // step is something that a user does, or that happens to a cluster. It ends with a check, and with all hosts in use.
 type step struct {
@@ -17,7 +20,11 @@ func (m *month) nextSteps() []step {
 		start := func(_ *month, p *project, _ *service) { p.services[stopped].replicas = 1 }
 		return []step{{"one replica again", 1, edit(start)}}
 	}
-
+	// With a source of its own, this draw leaves the other steps the same for programs without backups.
+	isDrawn := rand.New(rand.NewPCG(uint64(m.step), m.seed)).IntN(100) < *backupPercent
+	if isDrawn && m.hasBackups && len(m.savedVolumes()) > 0 {
+		return backupSteps()
+	}
 	return slices.Concat(edits(), slips(), commands(), volumeCommands(), accidents())
 }
 

@@ -36,6 +36,8 @@ type world struct {
 	hosts    []*host
 	images   map[image]bool // all that the user has built
 	receiver *receiver
+	// hasBackups reports that the cluster has a repository.
+	hasBackups bool
 
 	home    string // the user's directory
 	workDir string // the current one, below home
@@ -44,7 +46,7 @@ type world struct {
 func startWorld(t *testing.T, seed uint64, nodeCount int) *world {
 	for program, debian := range map[string]string{
 		"dockerd": "docker.io", "iptables": "iptables", "ip": "iproute2", "tini": "tini",
-		"haproxy": "haproxy", "busybox": "busybox-static",
+		"haproxy": "haproxy", "busybox": "busybox-static", "restic": "restic", "rclone": "rclone",
 	} {
 		contracttest.NeedProgram(t, program, debian)
 	}
@@ -57,9 +59,13 @@ func startWorld(t *testing.T, seed uint64, nodeCount int) *world {
 	w.run(exec.Command("ip", "address", "replace", ownAddress+"/32", "dev", "lo"))
 	w.must(os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0)) // the hosts reach each other through here
 	w.must(startResolver())
+	w.hasBackups = w.knowsBackups()
 	w.startReceiver()
 	w.startHosts("h1", "h2", "h3")
 	w.startCluster(nodeCount)
+	if w.hasBackups {
+		w.mustRun("cluster", "test-backups", "--create")
+	}
 	w.mustRun("notification-target", "create", "team",
 		"--url", w.receiver.url+"/alerts", "--format", "slack", "--findings", "warning")
 	return w
@@ -70,6 +76,9 @@ func (w *world) startCluster(size int) {
 	for _, h := range w.hosts {
 		options.Providers += fmt.Sprintf("        %s: {zone: default, endpoint: %q, address: %s}\n",
 			h.name, "unix://"+h.proxySocket(), h.Address)
+	}
+	if w.hasBackups {
+		options.Providers += w.startRepository()
 	}
 	w.must(options.UseCertificates()) // the user is an administrator, as after "cluster up"
 	var err error
