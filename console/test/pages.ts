@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Activity, Cluster, Explanation, Finding, Group, Host } from "../src/api/types";
+import type { Activity, Cluster, Explanation, Finding, Group, Host, Volume } from "../src/api/types";
 import {
   cells,
   cluster,
@@ -138,6 +138,29 @@ describe("each page equals the API", () => {
     expect(await described("Hooks", "Hook")).toEqual([
       ["save-logs", expect.stringContaining("terminating instances for 2 min")],
     ]);
+  });
+
+  test("a group's volumes have the age of their last backup", async () => {
+    await newGroup("db", 0, { maxSize: 1, exclusive: true });
+    const page = await open("default/groups/db/definition");
+    await shows(page.getByRole("main"), "Volumes The group has none.");
+    // Simulated hosts have no volumes, so these take the place of the response.
+    const own = { host: "h1", groups: ["namespaces/default/groups/db"] };
+    const volumes: Volume[] = [
+      { ...own, id: "rows", backupMethod: "dump", backupTime: new Date(Date.now() - 5 * 3_600_000).toISOString() },
+      { ...own, id: "rows", host: "h2", mark: "REPLACED" },
+      { ...own, id: "uploads", backupMethod: "files" },
+      { ...own, id: "cache", backupMethod: "none" },
+      { id: "other", groups: ["namespaces/default/groups/web"] },
+    ];
+    await page.route(/\/volumes\?/, (route) => route.fulfill({ json: { volumes } }));
+    await page.reload();
+    expect(await cells(table(page, "Volumes"), "Volume", "Backup method", "Last backup")).toEqual([
+      ["rows", "dump", "5 h ago"],
+      ["uploads", "files (live copy)", "none yet"],
+      ["cache", "none", "not backed up"],
+    ]);
+    await cluster.asctl("group", "delete", "db", "--yes", "--wait");
   });
 
   test("hosts", async () => {

@@ -14,6 +14,7 @@ test.for<[string, boolean]>([
   [`${web}/metrics:query`, false],
   [`${web}/instances/i-1:logs`, false],
   ["namespaces/default/configurations/web/versions", false],
+  ["namespaces/default/volumes", false],
   ["cluster", false],
 ])("an event of a group concerns %s: %s", ([path, concerned]) => {
   expect(concerns({ namespace: "default", group: "web" }, path)).toBe(concerned);

@@ -21,3 +21,4 @@ export type { RefreshJson as Refresh } from "../gen/autoscaling/v1/rollout_pb";
 export type { RuleJson as Rule } from "../gen/autoscaling/v1/rule_pb";
 export type { ScheduledTaskJson as ScheduledTask } from "../gen/autoscaling/v1/scheduled_task_pb";
 export type { CallerJson as Caller } from "../gen/autoscaling/v1/token_pb";
+export type { VolumeJson as Volume } from "../gen/autoscaling/v1/volume_pb";

@@ -4,6 +4,7 @@ import { duration, last, list, number, pairs, seconds, version, words } from "..
 import { Command, Data, Facts, Headline, Section } from "../parts/basics";
 import { scopeOf } from "../routes";
 import { Triggers } from "./triggers";
+import { Volumes } from "./volumes";
 
 function poolOf(b: NonNullable<Group["balancers"]>[number]): string {
   return list([
@@ -99,6 +100,7 @@ export function Definition({ group }: { group: Group }) {
           {launched ? <Launched group={group} /> : <p className="empty">The group has none.</p>}
         </Section>
       </div>
+      <Volumes group={group} />
       <Triggers group={group.name ?? ""} />
     </>
   );
