@@ -145,9 +145,13 @@ func (c BackupCheck) chooseBackup(p *BackupPlan, v dataVolume) {
 
 func (c BackupCheck) warnOfEmptyVolumes(p *BackupPlan) {
 	for _, v := range c.usedVolumes() {
+		present := v.among(c.Volumes)
+		hasBackup := slices.ContainsFunc(c.Status.Newest, v.has)
 		switch {
-		case v.among(c.Volumes) != nil, slices.ContainsFunc(c.Status.Missing, v.has):
-		case slices.ContainsFunc(c.Status.Newest, v.has):
+		case present.GetUnreachable() && !hasBackup:
+			p.warn("%s has no backup, so its groups wait for host %s, or for asctl group release-volume", v, present.Host)
+		case present != nil, slices.ContainsFunc(c.Status.Missing, v.has):
+		case hasBackup:
 			p.warn("%s is being restored already, or else was released or deleted: then only asctl volume restore fills it", v)
 		default:
 			p.warn("%s has no backup, and starts empty", v)

@@ -90,6 +90,13 @@ func TestARestoreTakesTheBackupOfOneCluster(t *testing.T) {
 	}
 }
 
+func TestARestoreNamesAVolumeOfALostHostThatHasNoBackup(t *testing.T) {
+	w := lacking(t, &pb.Backup{Volume: "other"})
+	w.Volumes = &pb.ListVolumesResponse{Volumes: []*pb.Volume{{Id: "shop_rows", Host: "h2", Unreachable: true}}}
+	w.request.Restore.IsWanted = true
+	w.want(w.plan(database).Backup.Warnings, "shop_rows has no backup, so its groups wait for host h2")
+}
+
 func TestARepeatedRestoreAsksForAVolumeThatIsNoLongerMissing(t *testing.T) {
 	w := lacking(t, rowsOf("c1"))
 	w.Backups.Status.Missing = nil
