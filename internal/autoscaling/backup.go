@@ -48,8 +48,8 @@ type BackupRecord struct {
 	Job     InstanceID `cbor:"7,keyasint,omitempty"`
 	Failure note.Note  `cbor:"8,keyasint,omitempty"`
 
-	// Released allows an empty start beside the backups, until the next backup or restore. With a key of a group without a
-	// path, it allows that group any volume until the repository is listed.
+	// Released allows an empty start beside the backups, until a group serves with the volume. With a key of a group
+	// without a path, it allows that group any volume until the repository is listed.
 	Released bool `cbor:"9,keyasint,omitempty"`
 }
 

@@ -61,12 +61,9 @@ func checkBackup(g *GroupSpec) error {
 	if p == nil {
 		return nil
 	}
-	needsExclusive := p.Method == BackupStop || p.MethodOrDefault() == BackupDump
 	switch {
 	case !slices.Contains([]BackupMethod{"", BackupDump, BackupStop, BackupFiles, BackupNone}, p.Method):
 		return FieldErrorf("backup.method", "is %q, and must be dump, stop, files or none", p.Method)
-	case needsExclusive && !g.Exclusive:
-		return FieldErrorf("backup.method", "%s needs an exclusive group: use files, or set exclusive", p.MethodOrDefault())
 	case p.Method == BackupDump && len(p.Dump) == 0:
 		return FieldErrorf("backup.dump", "is required with the method dump")
 	case len(p.Dump) > 0 && len(p.Restore) == 0:

@@ -65,7 +65,7 @@ func (g *GroupSpec) HealthyPercents() (least, most int32) {
 
 // ValidateExclusive refuses the settings that a group cannot have if it is exclusive or shares volumes.
 func ValidateExclusive(g *GroupSpec) error {
-	if err := first(checkSharedVolumes(g), checkBackup(g)); err != nil {
+	if err := checkSharedVolumes(g); err != nil {
 		return err
 	}
 	switch {

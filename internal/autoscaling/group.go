@@ -151,6 +151,8 @@ type GroupStatus struct {
 	ForcedEnds []ForcedEnd `cbor:"110,keyasint,omitempty" level:"4"`
 	// Mismatches are where its images cannot run. They are forgotten together with its launch failures.
 	Mismatches []Mismatch `cbor:"111,keyasint,omitempty" level:"4"`
+	// VolumeRestoreTime is when one of its volumes was restored last. Instances that failed before had other data.
+	VolumeRestoreTime Time `cbor:"112,keyasint,omitempty" time:"since" level:"5"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -63,6 +63,7 @@ func ValidateGroup(g *GroupSpec) error {
 		checkMaintenance(g.Maintenance),
 		checkHostGroup(g),
 		ValidateExclusive(g),
+		checkBackup(g),
 		checkPreDeploy(g),
 		checkLifetime(g.MaxInstanceLifetime),
 		checkUptime(g),

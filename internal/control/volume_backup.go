@@ -208,3 +208,15 @@ func (o Operations) checkBackupCommands(tx *fsm.Tx, g *autoscaling.Group, old *a
 	named.Refresh = nil
 	return o.Ownership.CheckJob(tx, &named, lifecycle.ProviderOf(tx.Reader, &named))
 }
+
+// checkBackupMethod judges only a new method. A group that stops being exclusive is saved as files, since its editor
+// may not know the policy that a Compose file has given it.
+func checkBackupMethod(g *autoscaling.Group, old *autoscaling.GroupSpec) error {
+	method := g.BackupOrDefault().MethodOrDefault()
+	needsExclusive := method == autoscaling.BackupDump || g.BackupOrDefault().Method == autoscaling.BackupStop
+	isNew := old.Backup == nil || method != old.Backup.MethodOrDefault()
+	if needsExclusive && isNew && !g.Exclusive {
+		return autoscaling.FieldErrorf("backup.method", "%s needs an exclusive group: use files, or set exclusive", method)
+	}
+	return nil
+}

@@ -80,6 +80,9 @@ func (t *explainer) earlyEnds() (ended []*autoscaling.Instance) {
 		if !i.Served || i.Health != autoscaling.HealthUnhealthy || lifecycle.IsInterruption(i.UnhealthyReason()) {
 			return false
 		}
+		if i.UnhealthySince() < g.VolumeRestoreTime {
+			return false
+		}
 		isFromOutside := i.UnhealthySource() == autoscaling.SourceHost || i.UnhealthySource() == autoscaling.SourceReport
 		wasRemoved := i.UnhealthyReason() == note.MachineLost() // as with a fenced host
 		isReplaced := g.Refresh != nil && i.CreateTime < g.Refresh.StartTime

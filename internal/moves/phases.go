@@ -94,9 +94,11 @@ func (m *Move) awaits(r fsm.Reader, i *autoscaling.Instance) bool {
 	return h != nil && !h.Fenced && !m.spares(i)
 }
 
-// spares reports whether the launch waits for a restore, and goes on afterwards.
+// spares reports whether the launch waits for a restore, and goes on afterwards. Beside the old data, an instance may
+// have passed its check already.
 func (m *Move) spares(i *autoscaling.Instance) bool {
-	return m.IsRestore() && lifecycle.AwaitsMachine(i)
+	isHeld := i.ID.IsJob() || !m.isInPlace()
+	return m.IsRestore() && lifecycle.AwaitsMachine(i) && isHeld
 }
 
 // stop removes the groups' instances. The groups launch others by themselves once the move has ended.

@@ -88,6 +88,12 @@ func Restored(tx *fsm.Tx, m *Move) {
 	for _, source := range m.Sources {
 		tx.ChangeBackupRecord(source.Key, func(b *autoscaling.BackupRecord) { b.Released = false })
 	}
+	for _, was := range m.Groups(tx.Reader) { // it may have failed because of its old data
+		g := *was
+		g.VolumeRestoreTime = tx.Now()
+		lifecycle.ResetLaunchFailures(tx, &g)
+		lifecycle.PutGroup(tx, &g)
+	}
 	m.end(tx, autoscaling.ActivitySuccessful, note.VolumeRestored(m.names(), m.Target))
 	lifecycle.RecheckLaunches(tx, m.namespace())
 	for _, g := range slices.Collect(tx.Groups(m.namespace())) {

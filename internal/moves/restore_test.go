@@ -8,8 +8,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumebackup"
 )
 
@@ -139,5 +142,42 @@ func TestANightWithoutABackupIsOverdueByTheMorning(t *testing.T) {
 	}
 	if volumebackup.ScheduleDue(r, due.Add(-time.Second)) != nil || volumebackup.ScheduleDue(r, due) == nil {
 		t.Errorf("the backup does not start at %s", due)
+	}
+}
+
+func TestARestoreStopsNothingWhileAnOrphanHasTheTargetsCopy(t *testing.T) {
+	w := newWorld(t)
+	orphan := w.instances("db")[0]
+	w.Gone(orphan)
+	w.Drive()
+	w.expect(w.tryRestore("data", "h2", "volume=data"), "<nil>")
+	old := providers.Volume{Name: "data", Users: []providers.VolumeUser{{Instance: string(orphan.ID)}}}
+	check := plan.MoveCheck{Reader: w.View().Reader, Move: w.move(), Target: []providers.Volume{old}}
+	_, why := check.Judge()
+	w.expect(fmt.Sprintln(check.AwaitsOrphan(w.Now), check.AwaitsOrphan(w.Now.Add(time.Hour)), why), "true false a container")
+}
+
+func TestAGroupThatStopsBeingExclusiveIsSavedAsFiles(t *testing.T) {
+	w := newWorld(t)
+	w.group("app", exclusively(&autoscaling.BackupPolicy{Dump: []string{"dump"}, Restore: []string{"load"}}, "aa"), "aa:/a")
+	update := func(edit func(*autoscaling.GroupSpec)) error {
+		return w.Do(func(tx *fsm.Tx) error {
+			_, err := w.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, control.GroupName{Namespace: "default", ID: "app"}, edit))
+			return err
+		})
+	}
+	w.expect(update(func(s *autoscaling.GroupSpec) { s.Exclusive = false }), "<nil>")
+	w.expect(w.methods(), "app:/a:files")
+	for want, policy := range map[string]autoscaling.BackupPolicy{
+		"stop needs an exclusive group": {Method: "stop"},
+		"must be dump, stop":            {Method: "tar"},
+		"backup.dump":                   {Method: "dump"},
+		"backup.restore":                {Dump: []string{"dump"}},
+		"backup.cron":                   {Cron: "nightly"},
+		"backup.time_zone":              {TimeZone: "Mars"},
+		"only the newest":               {Keep: &autoscaling.BackupKeep{}},
+		"backup.keep.daily":             {Keep: &autoscaling.BackupKeep{Daily: -1}},
+	} {
+		w.expect(update(func(s *autoscaling.GroupSpec) { s.Backup = &policy }), want)
 	}
 }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -13,6 +14,9 @@ import (
 
 // moveReserve is what the target must have free besides the volumes, so that containers still start there.
 const moveReserve = 64 << 20
+
+// orphanTimeout is how long a move waits for the removal of an orphan.
+const orphanTimeout = 3 * time.Minute
 
 // MoveCheck compares a move with what its hosts report, while the groups still run.
 type MoveCheck struct {
@@ -100,7 +104,18 @@ func (c MoveCheck) wouldBeMissed(v providers.Volume) bool {
 // stops reports whether the move removes the container.
 func (c MoveCheck) stops(u providers.VolumeUser) bool {
 	i := c.Reader.FindInstance(autoscaling.InstanceID(u.Instance))
-	return i != nil && slices.Contains(c.groups, c.Reader.Group(i.Group))
+	return i != nil && !i.State.Final() && slices.Contains(c.groups, c.Reader.Group(i.Group))
+}
+
+// AwaitsOrphan reports whether the target's copy of a volume has the container of an instance that was given up, as on a
+// fenced host that has returned. The leader is about to remove that.
+func (c MoveCheck) AwaitsOrphan(now autoscaling.Time) bool {
+	isOrphan := func(u providers.VolumeUser) bool {
+		i := c.Reader.FindInstance(autoscaling.InstanceID(u.Instance))
+		return i != nil && i.State.Final()
+	}
+	hasOrphan := func(v providers.Volume) bool { return c.Move.HasHome(v.Name) && slices.ContainsFunc(v.Users, isOrphan) }
+	return slices.ContainsFunc(c.Target, hasOrphan) && now.Sub(c.Move.StartTime) < orphanTimeout
 }
 
 func (c MoveCheck) obstacleOn(host string, v *providers.Volume) note.Note {

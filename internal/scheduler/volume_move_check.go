@@ -21,6 +21,9 @@ func (s *moveStep) check(ctx context.Context) (moves.Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.AwaitsOrphan(s.t.Now()) {
+		return nil, providers.Pause(ctx, moveRetryPause)
+	}
 	content, why := c.Judge()
 	for _, name := range content.Volumes {
 		if owner := c.Reader.VolumeOwner(s.m.Provider, name, s.m.Target); owner != nil && owner.Cleanup != "" {

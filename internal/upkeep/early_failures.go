@@ -155,9 +155,9 @@ func latestEarlyFailures(r fsm.Reader, g *autoscaling.Group, version *autoscalin
 }
 
 // failedEarly reports whether an instance of the version became unhealthy soon after it
-// entered service.
+// entered service, and with the data that the group has now.
 func failedEarly(g *autoscaling.Group, version *autoscaling.ConfigurationVersion, i *autoscaling.Instance) bool {
-	if i.UnhealthySince() == 0 || i.Configuration != version.Configuration || i.Version != version.Version {
+	if i.UnhealthySince() <= g.VolumeRestoreTime || i.Configuration != version.Configuration || i.Version != version.Version {
 		return false
 	}
 	if lifecycle.IsInterruption(i.UnhealthyReason()) {

@@ -445,7 +445,8 @@ type RestoreVolumesRequest struct {
 	// Makes a retry safe for 24 hours.
 	RequestId    string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	ValidateOnly bool   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	// The name of a volume. The missing volumes of its groups are restored with it. Set either this or `all`.
+	// The name of a volume. The kept ones in it, and the missing ones of its groups, are restored with it.
+	// Set either this or `all`.
 	Volume string `protobuf:"bytes,4,opt,name=volume,proto3" json:"volume,omitempty"`
 	// Each volume that a group of the namespace needs, that no host has, and that nobody has released. There may be none.
 	// The response also has the activities of restores that run already.

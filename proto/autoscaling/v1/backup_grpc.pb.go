@@ -39,7 +39,8 @@ type BackupServiceClient interface {
 	GetBackupStatus(ctx context.Context, in *GetBackupStatusRequest, opts ...grpc.CallOption) (*BackupStatus, error)
 	// Reads the backups of a namespace, which need not exist, from the repository. The oldest comes first.
 	FindBackups(ctx context.Context, in *FindBackupsRequest, opts ...grpc.CallOption) (*FindBackupsResponse, error)
-	// Starts a job that saves a volume. While it runs, its `reason` says how far it is.
+	// Starts a job that saves a volume, with the kept ones in it and those that need the same stop.
+	// While it runs, its `reason` says how far it is.
 	// Errors: `ACTIVITY_IN_PROGRESS` during another backup of the group, a deploy, a move or a restore.
 	BackUpVolume(ctx context.Context, in *BackUpVolumeRequest, opts ...grpc.CallOption) (*Job, error)
 	// Stops the groups that follow the volumes, fills these from backups, and lets the groups start again. After a failure
@@ -140,7 +141,8 @@ type BackupServiceServer interface {
 	GetBackupStatus(context.Context, *GetBackupStatusRequest) (*BackupStatus, error)
 	// Reads the backups of a namespace, which need not exist, from the repository. The oldest comes first.
 	FindBackups(context.Context, *FindBackupsRequest) (*FindBackupsResponse, error)
-	// Starts a job that saves a volume. While it runs, its `reason` says how far it is.
+	// Starts a job that saves a volume, with the kept ones in it and those that need the same stop.
+	// While it runs, its `reason` says how far it is.
 	// Errors: `ACTIVITY_IN_PROGRESS` during another backup of the group, a deploy, a move or a restore.
 	BackUpVolume(context.Context, *BackUpVolumeRequest) (*Job, error)
 	// Stops the groups that follow the volumes, fills these from backups, and lets the groups start again. After a failure

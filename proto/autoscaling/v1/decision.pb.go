@@ -799,6 +799,7 @@ type Readiness_Doubt struct {
 	// - `STARTING`, `UNPROVEN`: it is too early to tell whether the program stays up. With the second, it listens.
 	// - `PORT_CLOSED`: the service names lead to no port, although one is expected.
 	// - `OUTDATED`: an instance has another version than the group names, and no refresh runs.
+	// - `VOLUME_HAS_BACKUP`, `BACKUPS_NOT_LISTED`: a launch does not create a volume that has a backup, or may have one.
 	//
 	// More may be added.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
