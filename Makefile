@@ -147,10 +147,10 @@ bench: build ## Measure three nodes, and report what is worse by a quarter than 
 
 .PHONY: bench-short
 bench-short: build ## Check in a few minutes that every measurement works; a part of soak (root; installs what is missing).
-	tools/install.sh caddy redis-server $(RIG)
+	tools/install.sh caddy postgres rclone redis-server restic $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --short --before bin/asserver
-	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,VOLUME-MOVE,COMPOSE-PLAN
+	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,VOLUME-MOVE,BACKUP,COMPOSE-PLAN
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -180,6 +180,12 @@ bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one; a l
 	tools/install.sh $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --only CLUSTER-UP,LAUNCH-SSH,JOB,VOLUME-MOVE
+
+.PHONY: bench-backups
+bench-backups: build ## Measure backups of 2 GB, beside plain restic. Takes 6 GB of memory and 20 GB of disk (root; installs what is missing).
+	tools/install.sh postgres rclone restic $(RIG)
+	$(BUILD) -o bin/as-bench ./bench
+	bin/as-bench --only BACKUP --repeat 3
 
 .PHONY: bench-names
 bench-names: build ## Measure queries to Redis through a service name, beside a pool, and a relay's memory (root; installs what is missing).

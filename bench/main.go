@@ -141,6 +141,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{dialectGoal}, measureDialect},
 		{[]string{clusterUpGoal}, measureClusterUp},
 		{[]string{volumeMoveGoal}, measureVolumeMove},
+		{[]string{backupGoal}, measureBackups},
 		{[]string{composePlanGoal}, measureComposePlan},
 	}
 	for _, step := range steps {
