@@ -87,7 +87,7 @@ func (b *bank) applyArgs(flags ...string) []string {
 
 func (b *bank) apply(flags ...string) {
 	b.Helper()
-	b.Log(b.asctl(b.applyArgs(flags...)...))
+	b.asctl(b.applyArgs(flags...)...)
 	for _, l := range b.ledgers {
 		l.transfers()
 	}

@@ -30,8 +30,6 @@ func (w backupWorld) wantFailure(pattern string, args ...string) {
 	}
 }
 
-func lastLine(text string) string { return text[strings.LastIndex(text, "\n")+1:] }
-
 func TestABackupSaysWhatIsWrongWithTheRepository(t *testing.T) {
 	tier.Soak(t, "backups")
 	w := startBackups(t, backupOptions{})
@@ -189,11 +187,12 @@ func TestABackupIsHiddenFromOtherNamespacesAndShowsNoCredential(t *testing.T) {
 	t.Setenv("AS_CLIENT_CERT", "")
 	t.Setenv("AS_CLIENT_KEY", "")
 	t.Setenv("AS_TOKEN", token)
-	w.wantText(w.asctl("volume", "backups", "-n", "other"), "no backups")
-	w.wantText(w.asctl("volume", "backups", volume, "-n", "other"), "no backups")
+	if listed := w.asctl("volume", "backups", "-n", "other") + w.asctl("volume", "backups", volume, "-n", "other"); listed != "" {
+		t.Errorf("another namespace lists:\n%s", listed)
+	}
 	w.wantFailure("no backup", "volume", "restore", volume, "-n", "other", "--yes", other.asTarget())
 	w.wantFailure(volume, "volume", "backup", volume, "-n", "other")
-	const denied = "may not|needs|denied"
+	const denied = "PERMISSION_DENIED"
 	w.wantFailure(denied, "volume", "backups", "-n", "bank")
 	w.wantFailure(denied, "volume", "restore", volume, "-n", "bank", "--yes", other.asTarget())
 	other.backUp()

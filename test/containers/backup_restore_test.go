@@ -79,17 +79,17 @@ func TestABackupThatDoesNotRestoreLeavesTheOldData(t *testing.T) {
 	}
 }
 
-// damageData changes a byte in each pack that is too large to have only directories.
+// damageData changes bytes in each pack that is too large to have only directories.
 func (w backupWorld) damageData() {
 	packs, err := filepath.Glob(w.bucket.Path("data/*/*"))
 	w.must(err)
 	for _, pack := range packs {
 		content, err := os.ReadFile(pack)
 		w.must(err)
-		if len(content) > 4<<10 {
-			content[len(content)/2]++
-			w.must(os.WriteFile(pack, content, 0o600))
+		for offset := 4 << 10; offset < len(content); offset += 1 << 10 {
+			content[offset]++
 		}
+		w.must(os.WriteFile(pack, content, 0o600))
 	}
 }
 
@@ -111,7 +111,7 @@ func TestABackupIsRestoredAlthoughTheLeaderDies(t *testing.T) {
 		activity := l.asctl("volume", "restore", l.volume(), "-n", l.name, "--yes", "--jq", ".activities[0].name")
 		w.run(awaitProcess(h, process, ":"))
 		w.killLeader()
-		w.awaitOutput("SUCCESSFUL", "activity", "get", lastLine(activity), "--jq", ".state")
+		w.awaitOutput("SUCCESSFUL", "activity", "get", activity, "--jq", ".state")
 		l.wantTransfers(1, 1)
 	}
 }

@@ -1,6 +1,7 @@
 package containers_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
@@ -156,11 +158,20 @@ func (w backupWorld) try(args ...string) (string, error) {
 	return out, err
 }
 
+// asctl returns the standard output of a command that must succeed.
 func (w backupWorld) asctl(args ...string) string {
 	w.Helper()
-	out := w.world.asctl(args...)
-	w.wantNoCredential("asctl "+strings.Join(args, " "), out)
-	return strings.TrimSpace(out)
+	ctx, cancel := context.WithTimeout(w.Context(), 5*time.Minute)
+	defer cancel()
+	var messages strings.Builder
+	command := exec.CommandContext(ctx, binaries.Path(w, "asctl"), append(args, "--addr", strings.Join(w.GRPCAddresses(), ","))...)
+	command.Stderr = &messages
+	out, err := command.Output()
+	w.wantNoCredential(command.String(), string(out)+messages.String())
+	if err != nil {
+		w.Fatalf("%s: %v\n%s%s", command, err, out, &messages)
+	}
+	return strings.TrimSpace(string(out))
 }
 
 // decode reads the JSON that a command of asctl prints.
