@@ -38,6 +38,7 @@ const (
 	goldenVolumes    = "entry-v1-volumes.cbor"    // as goldenACME, with jobs and volumes
 	goldenOwners     = "entry-v1-owners.cbor"     // as goldenVolumes, with the owners of volumes
 	goldenAlerts     = "entry-v1-alerts.cbor"     // as goldenOwners, with alerts
+	goldenBackups    = "entry-v1-backups.cbor"    // as goldenAlerts, with backups
 
 	// goldenRepaired is that state with its strings repaired: the files of version 1
 	// hold what was not refused then. Every version must repair in the same way.
@@ -61,7 +62,7 @@ func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
 		writeGolden(t)
 	}
 	seen := map[recordKey]bool{}
-	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts} {
+	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts, goldenBackups} {
 		entry := golden(t, file)
 		head, changes := decodeEntry(t, entry)
 		again, err := encodeEntry(head.before, head.at, head.stamp, changes)
@@ -174,6 +175,7 @@ func writeGolden(t *testing.T) {
 	writeGoldenFile(t, goldenVolumes, puts)
 	writeGoldenFile(t, goldenOwners, puts)
 	writeGoldenFile(t, goldenAlerts, puts)
+	writeGoldenFile(t, goldenBackups, puts)
 	writeGoldenFile(t, goldenSnapshot, snapshotOf(t, m))
 	writeGoldenFile(t, goldenDeletes, batch(func(tx *Tx) {
 		tx.DeleteInstance(g, "i-0a1b2c3d4e5f60718")
@@ -300,6 +302,10 @@ func putEachKind(tx *Tx, r *rand.Rand) {
 			tx.PutVolumeHome(record)
 		case *autoscaling.VolumeOwner:
 			tx.PutVolumeOwner(record)
+		case *autoscaling.BackupRecord:
+			tx.put(kindBackup, record)
+		case *autoscaling.BackupRepository:
+			tx.PutBackupRepository(record)
 		case *autoscaling.AlertLedger:
 			tx.PutAlertLedger(record)
 		case *autoscaling.InstanceKey:

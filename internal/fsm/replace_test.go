@@ -35,6 +35,8 @@ func TestARestoreReplacesTheStateOnEachNodeAlike(t *testing.T) {
 		tx.PutACMEAccount(&autoscaling.ACMEAccount{Directory: "d"})
 		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "data"})
 		tx.PutVolumeOwner(&autoscaling.VolumeOwner{Provider: "sim", Name: "data", Host: "h1"})
+		tx.ChangeBackupRecord(autoscaling.BackupKey{}, func(b *autoscaling.BackupRecord) { b.Released = true })
+		tx.PutBackupRepository(&autoscaling.BackupRepository{ID: "r"})
 		tx.PutAlertLedger(&autoscaling.AlertLedger{Target: goldenTarget})
 		tx.PutToken(&autoscaling.Token{ID: "12345678"})
 		tx.PutBootstrap(&autoscaling.Bootstrap{Time: 1})
