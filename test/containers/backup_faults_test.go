@@ -127,7 +127,7 @@ func (r backupRound) play(fault backupFault) (job backupJob) {
 type transferRange struct{ before, after int }
 
 func TestABackupThatIsListedRestoresWhateverFailed(t *testing.T) {
-	tier.Soak(t, "backups")
+	tier.Soak(t, "backup-faults")
 	w := startBackups(t, backupOptions{nodes: 3})
 	kinds := []*databaseKind{postgresKind, mariadbKind, sqliteKind}
 	b := w.openBank("bank", "teller", kinds...)
@@ -159,10 +159,10 @@ func TestABackupThatIsListedRestoresWhateverFailed(t *testing.T) {
 			t.Errorf("no backup has failed from a %s", fault.name)
 		}
 	}
-	b.ledgers[0].wantNoCredentialAnywhere()
 	for n, target := range w.openBank("staging", "teller", kinds...).ledgers {
 		b.ledgers[n].restoreEach(target, expected)
 	}
+	b.ledgers[0].wantNoCredentialAnywhere()
 }
 
 func (l ledger) wantReported(job backupJob) {

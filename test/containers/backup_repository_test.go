@@ -204,7 +204,8 @@ func TestABackupIsHiddenFromOtherNamespacesAndShowsNoCredential(t *testing.T) {
 // wantNoCredentialAnywhere reads all that a user can see of a ledger whose variables have no password.
 func (l ledger) wantNoCredentialAnywhere() {
 	l.wantNoCredential("docker inspect", l.inspect("{{json .}}"))
-	for _, noun := range []string{"group", "configuration", "volume", "job", "activity"} {
+	l.asctl("activity", "list", l.service, "-n", l.name, "-o", "json")
+	for _, noun := range []string{"group", "configuration", "volume", "job"} {
 		l.asctl(noun, "list", "-n", l.name, "-o", "json")
 	}
 	for job := range strings.FieldsSeq(l.asctl("job", "list", "-n", l.name, "--jq", ".jobs[].name")) {
