@@ -49,7 +49,7 @@ func (m *Move) Obstacle(r fsm.Reader) note.Note {
 	if target.Cordoned {
 		return note.HostIsCordoned(target.ID)
 	}
-	taken, _ := r.HostUse("", target.Provider, target.ID)
+	taken := m.takenOn(r, target)
 	for _, g := range m.Groups(r) {
 		v := lifecycle.ConfigurationOf(r, g)
 		if v == nil {
@@ -58,11 +58,35 @@ func (m *Move) Obstacle(r fsm.Reader) note.Note {
 		if !lifecycle.Reaches(r, g, v, target) {
 			return note.MoveExcluded(g.ID, target.ID)
 		}
-		_, waiting := r.HostUse(g.UID, target.Provider, target.ID)
-		taken = taken.Plus(waiting, -1).Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, int64(g.Desired))
+		taken = taken.Plus(stillNeeded(r, g, target), 1)
 		if !target.Allocatable().Hold(taken) {
 			return note.MoveLacksRoom(target.ID, g.ID)
 		}
 	}
 	return ""
+}
+
+// takenOn returns what is in use on the host, and what the groups of earlier moves are going to use there.
+func (m *Move) takenOn(r fsm.Reader, h *autoscaling.Host) autoscaling.Resources {
+	taken, _ := r.HostUse("", h.Provider, h.ID)
+	for _, other := range All(r) {
+		isEarlier := len(m.Activities) == 0 || other.ID() < m.ID()
+		if !isEarlier || other.Provider != h.Provider || other.Target != h.ID {
+			continue
+		}
+		for _, g := range other.Groups(r) {
+			taken = taken.Plus(stillNeeded(r, g, h), 1)
+		}
+	}
+	return taken
+}
+
+// stillNeeded returns what the group needs on the host besides what its launches have there.
+func stillNeeded(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) (needed autoscaling.Resources) {
+	v := lifecycle.ConfigurationOf(r, g)
+	if v == nil {
+		return needed
+	}
+	_, own := r.HostUse(g.UID, h.Provider, h.ID)
+	return needed.Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, int64(g.Desired)).Plus(own, -1)
 }

@@ -42,7 +42,6 @@ func (m *Move) rank(r fsm.Reader, h *autoscaling.Host) []int64 {
 	isChosen := slices.ContainsFunc(m.Groups(r), func(g *autoscaling.Group) bool {
 		return lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).Host == h
 	})
-	taken, _ := r.HostUse("", h.Provider, h.ID)
 	switch {
 	case h.Fenced, h.Missing, h.IsSilent():
 		return []int64{3}
@@ -51,7 +50,7 @@ func (m *Move) rank(r fsm.Reader, h *autoscaling.Host) []int64 {
 	case isChosen:
 		return []int64{1}
 	}
-	return []int64{2, int64(taken.Instances)}
+	return []int64{2, int64(m.takenOn(r, h).Instances)}
 }
 
 // separation returns why a group would have its volumes on two hosts, or "".

@@ -181,3 +181,17 @@ func TestAGroupThatStopsBeingExclusiveIsSavedAsFiles(t *testing.T) {
 		w.expect(update(func(s *autoscaling.GroupSpec) { s.Backup = &policy }), want)
 	}
 }
+
+func TestRestoresThatBeginTogetherCountEachOthersGroups(t *testing.T) {
+	w := newWorld(t)
+	w.group("app", exclusively(nil), "aa:/a")
+	w.Write(func(tx *fsm.Tx) { tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h3", Store: "store-h3"}) })
+	w.editHost("h1", func(h *autoscaling.Host) {
+		h.UnreachableSince = w.Now
+		h.LostSince = w.Now
+		h.Fenced = true
+	})
+	w.expect(w.tryRestore("", "", "volume=aa", "volume=data"), "<nil>")
+	all := moves.All(w.View().Reader)
+	w.expect(all[0].Target+all[1].Target, "h2h3")
+}

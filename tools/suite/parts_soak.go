@@ -83,6 +83,7 @@ func engineParts() []part {
 		marked("docker", forProvider),
 		marked("containers", engines),
 		marked("backups", rig, "postgres mariadbd sqlite3 redis-server"),
+		marked("backup-faults", rig, "postgres mariadbd sqlite3"),
 		{name: "compose-files", programs: programs(engines), steps: []step{
 			{tiers: words("compose-files"), flags: words("-count=1 -parallel 6 -v")},
 		}},

@@ -56,7 +56,7 @@ var doubtRules = map[string]doubtRule{
 	"PORT_CLOSED":   {holdsFrom: demandNever, warnsFrom: demandNames},
 	// A launch takes a moment to notice a restore or a release.
 	"VOLUME_HAS_BACKUP":  {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},
-	"BACKUPS_NOT_LISTED": {holdsFrom: demandVolumes, timeout: retryTimeout},
+	"BACKUPS_NOT_LISTED": {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},
 	// An older server takes a minute to see that a loop has ended.
 	"INSTANCES_CRASHING": {holdsFrom: demandCapacity, timeout: time.Minute + retryTimeout},
 }

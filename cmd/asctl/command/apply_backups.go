@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// listingTimeout is how long an apply waits for the cluster's first listing of its repository.
-	listingTimeout  = time.Minute
+	// listingTimeout is how long an apply waits for the cluster's first listing of its repository. One that hangs
+	// has failed by then.
+	listingTimeout  = 30 * time.Second
 	listingInterval = 500 * time.Millisecond
 )
 
