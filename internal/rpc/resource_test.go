@@ -20,7 +20,7 @@ func TestEveryMethodNamesItsResource(t *testing.T) {
 		got := strings.Join(path, ".")
 		switch {
 		case m.Parent().Name() == "ClusterService", name == "WatchEvents", name == "CreateNamespace", name == "ListNamespaces",
-			name == "ListCertificates", name == "EnsureHostSshKey",
+			name == "ListCertificates", name == "EnsureHostSshKey", name == "TestBackupRepository", name == "ReadStateBackup",
 			name == "TailAuditLog", name == "BootstrapToken", name == "RotateInstanceKey", name == "WhoAmI":
 			want = ""
 		case name == "CreateToken": // which needs a grant for the whole cluster, whatever it names

@@ -146,16 +146,23 @@ func (r *Repository) openAnywhere(fence providers.Fence) (providers.Repository, 
 	return r.open(fence, h.Provider, h.ID)
 }
 
+// listAnywhere asks a second host if the first one has just died, which is when people look for backups.
 func (r *Repository) listAnywhere(
 	ctx context.Context, fence providers.Fence,
-) (providers.Repository, volumebackup.Catalog, error) {
-	repository, err := r.openAnywhere(fence)
-	if err != nil {
-		return nil, nil, err
-	}
-	catalog, err := listSnapshots(ctx, repository)
-	if err != nil && !errors.Is(err, errNoRepository) {
+) (repository providers.Repository, catalog volumebackup.Catalog, err error) {
+	for range 2 {
+		repository, err = r.openAnywhere(fence)
+		if err != nil {
+			break
+		}
+		catalog, err = listSnapshots(ctx, repository)
+		if err == nil || errors.Is(err, errNoRepository) {
+			break
+		}
 		r.failures.Add(1)
+		if isFaultOfRepository := providers.ClassOf(err) == providers.Failed; isFaultOfRepository {
+			break
+		}
 	}
 	return repository, catalog, err
 }
