@@ -111,7 +111,7 @@ func TestABackupIsRestoredAlthoughTheLeaderDies(t *testing.T) {
 		activity := l.asctl("volume", "restore", l.volume(), "-n", l.name, "--yes", "--jq", ".activities[0].name")
 		w.run(awaitProcess(h, process, ":"))
 		w.killLeader()
-		w.awaitOutput("SUCCESSFUL", "activity", "get", activity, "--jq", ".state")
+		w.awaitOutput("SUCCESSFUL", "activity", "get", activity, "--jq", ".status")
 		l.wantTransfers(1, 1)
 	}
 }
