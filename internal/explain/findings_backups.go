@@ -170,10 +170,10 @@ func (t *explainer) backupDoubts() []Doubt {
 			continue
 		}
 		why := strings.TrimPrefix(i.StatusReason.String(), "waiting: ")
-		if _, found := i.StatusReason.Find(note.VolumeHasBackup("")); found {
+		if _, found := i.StatusReason.Find(note.VolumeHasBackup("", "", "")); found {
 			return []Doubt{{Code: "VOLUME_HAS_BACKUP", Reason: why, Command: restoreCommand(t.group)}}
 		}
-		if _, found := i.StatusReason.Find(note.BackupsNotListed("")); found && !t.BackupRepository().Listed {
+		if _, found := i.StatusReason.Find(note.BackupsNotListed("", "", "")); found && !t.BackupRepository().Listed {
 			return []Doubt{{Code: "BACKUPS_NOT_LISTED", Reason: why, Command: "asctl cluster test-backups"}}
 		}
 	}

@@ -112,6 +112,12 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 	changed = c.limit(&i.RetryTime, lifecycle.MaxEffectRetry) || changed
 	changed = c.limit(&i.ProtectedUntil, autoscaling.MaxProtection) || changed
 	changed = c.limit(&i.SelfProtectedUntil, autoscaling.MaxProtection) || changed
+	if i.InstanceSpec != nil && i.IsBackup() {
+		if run := *i.Job.Backup; c.limit(&run.StopDeadline, lifecycle.MaxBackupStop) {
+			i.ChangeJob(func(job *autoscaling.Job) { job.Backup = &run })
+			changed = true
+		}
+	}
 	if g != nil {
 		changed = c.limit(&i.GraceUntil, g.For(&i).HealthCheck.GracePeriod) || changed
 		changed = c.limit(&i.WarmUntil, lifecycle.LongestWarmup(c.Reader, g.For(&i))) || changed

@@ -75,6 +75,7 @@ func adaptations(r fsm.Reader, now autoscaling.Time, late time.Duration) []Adapt
 	collect(&a, r.AllReleased(), clampHistory, func(tx *fsm.Tx, m *autoscaling.Released) *autoscaling.Released {
 		return tx.Released(m.Provider, m.MachineID)
 	}, (*fsm.Tx).PutReleased)
+	a.backups()
 	return a.found
 }
 
@@ -144,6 +145,22 @@ func (a *adapting) group(g *autoscaling.Group) {
 	instance := func(tx *fsm.Tx, i *autoscaling.Instance) *autoscaling.Instance { return tx.Instance(i.Group, i.ID) }
 	collect(a, a.r.LiveRecords(g.UID), adaptInstance, instance, (*fsm.Tx).PutInstance)
 	collect(a, a.r.OldestInstances(g.UID), adaptInstance, instance, (*fsm.Tx).PutInstance)
+}
+
+// backups keeps the schedules from waiting for a time that was wrong.
+func (a *adapting) backups() {
+	read := func(tx *fsm.Tx, b *autoscaling.BackupRecord) *autoscaling.BackupRecord {
+		return new(tx.BackupRecord(b.Key))
+	}
+	collect(a, a.r.BackupRecords(), clampHistory, read, func(tx *fsm.Tx, next *autoscaling.BackupRecord) {
+		tx.ChangeBackupRecord(next.Key, func(b *autoscaling.BackupRecord) { *b = *next })
+	})
+	if repository := a.r.BackupRepository(); repository != nil {
+		read := func(tx *fsm.Tx, _ *autoscaling.BackupRepository) *autoscaling.BackupRepository {
+			return tx.BackupRepository()
+		}
+		collect(a, single(repository), clampHistory, read, (*fsm.Tx).PutBackupRepository)
+	}
 }
 
 func (a *adapting) target(t *autoscaling.NotificationTarget) {

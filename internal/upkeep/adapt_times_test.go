@@ -53,6 +53,8 @@ var adapters = map[reflect.Type]func(c adaptClock, record any) any{
 	reflect.TypeFor[autoscaling.Released]():           adapter(clampHistory[autoscaling.Released]),
 	reflect.TypeFor[autoscaling.NotificationTarget](): adapter(adaptTarget),
 	reflect.TypeFor[autoscaling.Delivery]():           adapter(adaptDelivery),
+	reflect.TypeFor[autoscaling.BackupRecord]():       adapter(clampHistory[autoscaling.BackupRecord]),
+	reflect.TypeFor[autoscaling.BackupRepository]():   adapter(clampHistory[autoscaling.BackupRepository]),
 	// These have history only.
 	reflect.TypeFor[autoscaling.Cluster]():              nil,
 	reflect.TypeFor[autoscaling.Node]():                 nil,

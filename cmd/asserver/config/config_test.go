@@ -47,7 +47,7 @@ func TestEveryFlagIsAKeyOfTheFile(t *testing.T) {
 	s.Register(flags)
 	flags.VisitAll(func(f *pflag.Flag) {
 		value := map[string]string{"string": "x", "bool": "true", "int": "7", "duration": "7s"}[f.Value.Type()]
-		if f.Name == "cluster-secret" || f.Name == "master-key" {
+		if f.Name == "cluster-secret" || f.Name == "master-key" || f.Name == "backup-password" || f.Name == "backup-credentials" {
 			value = "{env: X}"
 		}
 		name := filepath.Join(t.TempDir(), "node.yaml")
