@@ -49,9 +49,9 @@ func eachMethod(t *testing.T, check func(t *testing.T, m protoreflect.MethodDesc
 }
 
 // onlyGRPC reports whether REST lacks the method. A restore reads a file in parts, and one that is repeated has the same
-// result. An exec streams in both directions.
+// result. An exec streams in both directions. A backup of the state is read only for such a restore.
 func onlyGRPC(m protoreflect.MethodDescriptor) bool {
-	return m.Name() == "RestoreSnapshot" || m.Name() == "ExecInstance"
+	return m.Name() == "RestoreSnapshot" || m.Name() == "ExecInstance" || m.Name() == "ReadStateBackup"
 }
 
 func binding(m protoreflect.MethodDescriptor) *annotations.HttpRule {
@@ -100,7 +100,8 @@ func TestEveryMethodHasAnHTTPBinding(t *testing.T) {
 func TestEveryMutationTakesRequestIDAndValidateOnly(t *testing.T) {
 	eachMethod(t, func(t *testing.T, m protoreflect.MethodDescriptor) {
 		isRead := binding(m).GetGet() != "" || m.Name() == "InspectImage" // whose request needs a body
-		if isRead || onlyGRPC(m) {
+		leavesState := m.Name() == "TestBackupRepository"                 // and can be repeated
+		if isRead || leavesState || onlyGRPC(m) {
 			return
 		}
 		if gone := missing(m.Input(), "request_id", "validate_only"); gone != nil {
@@ -113,6 +114,9 @@ func TestEveryGetAndListTakesConsistency(t *testing.T) {
 	eachMethod(t, func(t *testing.T, m protoreflect.MethodDescriptor) {
 		name := string(m.Name())
 		if name == "GetClusterStatus" { // each node returns what it knows
+			return
+		}
+		if name == "GetBackupStatus" { // the repository is that of the leader's configuration
 			return
 		}
 		if strings.HasPrefix(name, "Get") || strings.HasPrefix(name, "List") {
