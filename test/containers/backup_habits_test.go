@@ -26,7 +26,7 @@ services:
   mariadb:
     <<: *common
     image: mariadb:10
-    environment: {MARIADB_ROOT_PASSWORD: 'pass&word!123#("$$x y'}
+    environment: {MARIADB_ROOT_PASSWORD: 'pass&word!123#("$$x y', MARIADB_DATABASE: shop, MARIADB_USER: shop, MARIADB_PASSWORD: shop}
     volumes: [mariadb:/var/lib/mysql]
   redis:
     <<: *common
@@ -86,7 +86,7 @@ func (l ledger) postgresHabits() {
 }
 
 func (l ledger) mariadbHabits() {
-	const mariadb = `MYSQL_PWD=$MARIADB_ROOT_PASSWORD mariadb -N -h "$(hostname -i)" -e `
+	const mariadb = `MYSQL_PWD=$MARIADB_ROOT_PASSWORD mariadb -N -e `
 
 	l.Log("a password with a shell's characters, and several databases")
 	l.wantOutput(mariadb+`'CREATE DATABASE a; CREATE DATABASE b; CREATE TABLE a.t SELECT 1 n; CREATE TABLE b.t SELECT 2 n'`, "")
@@ -96,7 +96,7 @@ func (l ledger) mariadbHabits() {
 	l.wantOutput(mariadb+`'SELECT * FROM a.t, b.t'`, "1 2")
 
 	l.Log("the dump cannot log in")
-	l.wantOutput(mariadb+`"ALTER USER root@localhost IDENTIFIED BY 'other', root@'%' IDENTIFIED BY 'other'"`, "")
+	l.wantOutput(mariadb+`"ALTER USER root@localhost IDENTIFIED BY 'other'"`, "")
 	l.wantFailure("Access denied", "volume", "backup", l.volume(), "-n", l.name)
 	l.wantBackups(1)
 }
