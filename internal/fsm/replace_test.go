@@ -30,7 +30,7 @@ func TestARestoreReplacesTheStateOnEachNodeAlike(t *testing.T) {
 		tx.PutInstance(serving(gone, "i-gone"))
 		tx.PutActivity(&autoscaling.Activity{ID: 1000, Group: gone, Status: autoscaling.ActivitySuccessful})
 		tx.PutNode(&autoscaling.Node{ID: "n1"})
-		tx.RaiseStateLevel(4, "v4")
+		tx.RaiseStateLevel(5, "v5")
 		tx.PutCertificate(&autoscaling.Certificate{ID: "own"})
 		tx.PutACMEAccount(&autoscaling.ACMEAccount{Directory: "d"})
 		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "data"})
