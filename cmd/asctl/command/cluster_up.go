@@ -54,23 +54,7 @@ directory keeps the location, the credentials and the repository's password. --b
 				"upload this `file`, or the one for each host from an unpacked archive (default: beside asctl, on the PATH or in Go's bin)")
 			flags.BoolVar(&o.AllowPublicAddress, "allow-public-address", false, publicAddressUsage)
 		},
-		check: func(c *call) error {
-			switch {
-			case c.Flags.Context != "" && c.Flags.Context != o.Name:
-				return errors.New("--context does not choose the cluster here; --name does")
-			case c.command.Flags().Changed("acme-email") && o.ACME.Email == "":
-				return errors.New("--acme-email must not be empty")
-			case c.command.Flags().Changed("virtual-ip") && o.Door.VirtualIP == "":
-				return errors.New("--virtual-ip must not be empty; to remove the address, give --virtual-ip none")
-			case c.command.Flags().Changed("behind") && len(o.Door.Behind) == 0:
-				return errors.New("--behind must not be empty; to trust no proxy, give --behind none")
-			case c.command.Flags().Changed("backup-to") && o.Backups.Location == "":
-				return errors.New("--backup-to must not be empty; to turn backups off, give --backup-to none")
-			case c.command.Flags().Changed("backup-credentials") && credentialsFile == "":
-				return errors.New("--backup-credentials must name a file")
-			}
-			return cmp.Or(checkName(o.Name), plainOnly(c))
-		},
+		check: func(c *call) error { return checkClusterUp(c, &o, credentialsFile) },
 		run: func(ctx context.Context, c *call) (err error) {
 			if caFile != "" {
 				content, err := c.ReadFile(caFile)
@@ -98,6 +82,24 @@ directory keeps the location, the credentials and the repository's password. --b
 			return c.withinTimeout(ctx, func(ctx context.Context) error { return setup.Up(ctx, o) })
 		},
 	}
+}
+
+func checkClusterUp(c *call, o *setup.Options, credentialsFile string) error {
+	switch {
+	case c.Flags.Context != "" && c.Flags.Context != o.Name:
+		return errors.New("--context does not choose the cluster here; --name does")
+	case c.command.Flags().Changed("acme-email") && o.ACME.Email == "":
+		return errors.New("--acme-email must not be empty")
+	case c.command.Flags().Changed("virtual-ip") && o.Door.VirtualIP == "":
+		return errors.New("--virtual-ip must not be empty; to remove the address, give --virtual-ip none")
+	case c.command.Flags().Changed("behind") && len(o.Door.Behind) == 0:
+		return errors.New("--behind must not be empty; to trust no proxy, give --behind none")
+	case c.command.Flags().Changed("backup-to") && o.Backups.Location == "":
+		return errors.New("--backup-to must not be empty; to turn backups off, give --backup-to none")
+	case c.command.Flags().Changed("backup-credentials") && credentialsFile == "":
+		return errors.New("--backup-credentials must name a file")
+	}
+	return cmp.Or(checkName(o.Name), plainOnly(c))
 }
 
 // readCredentials does not repeat a name that looks like the credentials themselves.
