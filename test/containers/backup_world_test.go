@@ -35,6 +35,7 @@ providers:
     engines:
       type: docker
       host-lost-after: 30s
+      pull: never
       hosts:
 `
 )
