@@ -25,6 +25,7 @@ const (
 	PriorityDelete                   // machines cost money
 	PriorityProgress                 // other reads, and calls that continue a launch
 	PriorityNew
+	PriorityMeasure // a rule gains nothing from data while its launches wait
 )
 
 // Bounds of a budget, and of the pause after a platform has throttled a request.

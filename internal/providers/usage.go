@@ -38,6 +38,20 @@ type UsageReporter interface {
 	Usage(ctx context.Context, host, cluster string) ([]Usage, error)
 }
 
+// CPUReader is implemented by compute providers that measure only CPU, and pay for it from a budget of requests.
+type CPUReader interface {
+	// ReadCPU returns the usage of the machine, and of others that the same request tells, by machine id.
+	ReadCPU(ctx context.Context, machineID string) (map[string]CPUUsage, error)
+	// CPUPause returns the least time between two calls of ReadCPU.
+	CPUPause() time.Duration
+}
+
+// CPUUsage is a recent average of a machine's CPU. The zero value means that the platform has none.
+type CPUUsage struct {
+	Percent float64   // as in Usage
+	Since   time.Time // the start of the average
+}
+
 // NetworkBytes is what a machine has received and sent since its interfaces exist.
 type NetworkBytes struct{ In, Out uint64 }
 

@@ -37,7 +37,10 @@ func (t *term) measure(ctx context.Context) {
 		all := !began.Before(next)
 		groups, asking := t.measured(all), time.Duration(0)
 		if len(groups) > 0 {
-			for name := range t.observed {
+			for name, o := range t.observed {
+				if _, hasCloudMeter := o.compute.(providers.CPUReader); hasCloudMeter {
+					continue
+				}
 				asked := time.Now()
 				usages := t.usages(ctx, name, calls)
 				asking += time.Since(asked)

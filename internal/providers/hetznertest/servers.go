@@ -16,8 +16,9 @@ import (
 // Server is a server and the request that has created it.
 type Server struct {
 	schema.Server
-	Request   schema.ServerCreateRequest `json:"-"`
-	busyUntil time.Time
+	Request        schema.ServerCreateRequest `json:"-"`
+	MetricRequests int                        `json:"-"`
+	busyUntil      time.Time
 }
 
 type action struct {
@@ -72,8 +73,11 @@ func (a *API) routeServers() {
 	routeList(a, "servers/actions", &a.actions, func(r *http.Request, x *action) bool {
 		return allows(r, "status", x.Status)
 	})
-	a.routeServer("GET /v1/servers/{id}", func(s *Server) (int, object) { return http.StatusOK, object{"server": s} })
-	a.routeServer("DELETE /v1/servers/{id}", func(s *Server) (int, object) {
+	a.routeServer("GET /v1/servers/{id}", func(_ *http.Request, s *Server) (int, object) {
+		return http.StatusOK, object{"server": s}
+	})
+	a.routeServer("GET /v1/servers/{id}/metrics", a.metrics)
+	a.routeServer("DELETE /v1/servers/{id}", func(_ *http.Request, s *Server) (int, object) {
 		s.Status = "deleting"
 		return http.StatusOK, object{"action": a.begin(s, "delete_server", func() { a.remove(s) })}
 	})
@@ -82,14 +86,14 @@ func (a *API) routeServers() {
 		"shutdown": {"shutdown_server", "", "off"},
 		"poweroff": {"stop_server", "stopping", "off"},
 	} {
-		a.routeServer("POST /v1/servers/{id}/actions/"+path, func(s *Server) (int, object) {
+		a.routeServer("POST /v1/servers/{id}/actions/"+path, func(_ *http.Request, s *Server) (int, object) {
 			s.Status = cmp.Or(change.during, s.Status)
 			return http.StatusCreated, object{"action": a.begin(s, change.command, func() { s.Status = change.after })}
 		})
 	}
 }
 
-func (a *API) routeServer(pattern string, serve func(*Server) (int, object)) {
+func (a *API) routeServer(pattern string, serve func(*http.Request, *Server) (int, object)) {
 	a.route(pattern, func(r *http.Request) (int, object) {
 		id, _ := strconv.ParseInt(r.PathValue("id"), 10, 64)
 		n := slices.IndexFunc(a.project.Servers, func(s *Server) bool { return s.ID == id })
@@ -99,7 +103,7 @@ func (a *API) routeServer(pattern string, serve func(*Server) (int, object)) {
 		if r.Method != http.MethodGet && time.Now().Before(a.project.Servers[n].busyUntil) {
 			return refuse(http.StatusLocked, "locked", "server is locked")
 		}
-		return serve(a.project.Servers[n])
+		return serve(r, a.project.Servers[n])
 	})
 }
 

@@ -58,7 +58,7 @@ func TestCloudGroupHasACostAndEndsByPaidPeriod(t *testing.T) {
 }
 
 func TestCloudGroupIsWarnedOfMetricsThatItLacks(t *testing.T) {
-	const warning, cpu = "report no CPU", `"metric": {"source": "provider", "name": "cpu_utilization"}`
+	const warning, cpu = "does not report cpu", `"metric": {"source": "provider", "name": "cpu_utilization"}`
 	const zones = `"zones": [{"zone": "a", "network": "back"}]`
 	_, expect := cloudGroup(t)
 	expect("POST ~/groups?groupId=other", `{"maxSize": 1, `+zones+"}", "network of a zone")
@@ -69,4 +69,22 @@ func TestCloudGroupIsWarnedOfMetricsThatItLacks(t *testing.T) {
 	expect("PATCH ~/configurations/web", `{"image": "v2"}`, warning)
 	expect("POST ~/groups/web/rules?ruleId=cpu", `{"targetTracking": {"target": 50, `+cpu+"}}", warning)
 	expect("PATCH ~/groups/other", `{"configuration": {"name": "web"}}`, warning)
+}
+
+func TestCloudThatMeasuresCPUIsWarnedOnlyOfOtherMetrics(t *testing.T) {
+	c := rpctest.Start(t, 1, func(c *rpctest.Config) {
+		c.V1.Operations.Ownership.Clouds = map[string][]string{"sim": nil}
+		c.V1.CloudsWithCPU = map[string]bool{"sim": true}
+	})
+	c.Do(func(tx *fsm.Tx) error {
+		tx.RaiseStateLevel(2, "test")
+		return nil
+	})
+	const alarm = `{"comparison": "GREATER_THAN", "threshold": 80, "metric": {"source": "provider", "name": `
+	expect := restChecker(t, c.Nodes[0])
+	expect("POST ~/configurations?configurationId=web", `{"provider": "sim"}`, "<200>")
+	expect("POST ~/groups?groupId=web", `{"maxSize": 4, "configuration": {"name": "web"}}`, "<200>")
+	expect("POST ~/groups/web/alarmTasks?alarmTaskId=a", alarm+`"cpu_utilization"}}`, "<200>", "!does not report")
+	expect("POST ~/groups/web/alarmTasks?alarmTaskId=b", alarm+`"memory_utilization"}}`, "does not report memory")
+	expect("PATCH ~/configurations/web", `{"image": "v2"}`, "does not report memory", "!does not report cpu")
 }

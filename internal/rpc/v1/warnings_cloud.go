@@ -14,11 +14,11 @@ import (
 // warnOfProvider warns of the group's settings that only clouds heed, or that they cannot serve.
 func (a *api) warnOfProvider(ctx context.Context, g *autoscaling.Group) {
 	hasNetworks := slices.ContainsFunc(g.Zones, func(z autoscaling.Zone) bool { return z.Network != "" })
-	if hasNetworks && !a.namesCloud(g) {
+	if hasNetworks && a.cloudOf(g) == "" {
 		rpc.Warn(ctx, "group "+g.ID+": the network of a zone has no effect unless the provider is a cloud")
 	}
-	if stored := a.node.View().GroupByID(g.Namespace, g.ID); stored != nil && a.namesCloud(g) {
-		a.warnOfStoredUsage(ctx, stored)
+	if stored := a.node.View().GroupByID(g.Namespace, g.ID); stored != nil {
+		a.warnOfStoredUsage(ctx, stored, a.cloudOf(g))
 	}
 	a.warnOfMixedTypes(ctx, g)
 	if v, _ := lifecycle.NamedVersion(a.node.View().Reader, g); v != nil && a.doubts != nil {
@@ -42,18 +42,23 @@ func (a *api) warnOfMixedTypes(ctx context.Context, g *autoscaling.Group) {
 	}
 }
 
-func (a *api) namesCloud(g *autoscaling.Group) bool {
+// cloudOf returns the provider that the group names, or "" if that is no cloud.
+func (a *api) cloudOf(g *autoscaling.Group) string {
 	v, _ := lifecycle.NamedVersion(a.node.View().Reader, g)
-	return v != nil && a.operations.Ownership.IsCloud(v.Template.Provider)
+	if v == nil || !a.operations.Ownership.IsCloud(v.Template.Provider) {
+		return ""
+	}
+	return v.Template.Provider
 }
 
-// warnOfCloudMetric warns of a rule or an alarm on the usage of cloud machines.
+// warnOfCloudMetric warns of a rule or an alarm on a metric that the group's cloud does not measure.
 func (a *api) warnOfCloudMetric(ctx context.Context, resource string, metric *pb.Metric) {
 	if len(a.operations.Ownership.Clouds) == 0 || metric.GetSource() != autoscaling.MetricSourceProvider {
 		return
 	}
 	name := childName(resource)
-	if g := a.node.View().GroupByID(name.Namespace, name.Group); g != nil && a.namesCloud(g) {
+	g := a.node.View().GroupByID(name.Namespace, name.Group)
+	if g != nil && a.lacksMetric(a.cloudOf(g), metric.GetName()) {
 		warnOfNoUsage(ctx, g, metric.GetName())
 	}
 }
@@ -66,21 +71,24 @@ func (a *api) warnOfCloudGroups(ctx context.Context, c *pb.Configuration) {
 		if visible {
 			a.warnOfMixedTypes(ctx, g)
 		}
-		if visible && a.namesCloud(g) && a.warnOfStoredUsage(ctx, g) {
+		if visible && a.warnOfStoredUsage(ctx, g, a.cloudOf(g)) {
 			return
 		}
 	}
 }
 
-func (a *api) warnOfStoredUsage(ctx context.Context, g *autoscaling.Group) (warned bool) {
+func (a *api) warnOfStoredUsage(ctx context.Context, g *autoscaling.Group, cloud string) (warned bool) {
+	isBlind := func(m *autoscaling.Metric) bool {
+		return m != nil && m.Source == autoscaling.MetricSourceProvider && a.lacksMetric(cloud, m.Name)
+	}
 	for rule := range a.node.View().Rules(g.UID) {
-		if m, _ := rule.Measures(); m != nil && m.Source == autoscaling.MetricSourceProvider {
+		if m, _ := rule.Measures(); isBlind(m) {
 			warnOfNoUsage(ctx, g, m.Name)
 			return true
 		}
 	}
 	for alarm := range a.node.View().AlarmTasks(g.UID) {
-		if alarm.Metric.Source == autoscaling.MetricSourceProvider {
+		if isBlind(&alarm.Metric) {
 			warnOfNoUsage(ctx, g, alarm.Metric.Name)
 			return true
 		}
@@ -88,7 +96,12 @@ func (a *api) warnOfStoredUsage(ctx context.Context, g *autoscaling.Group) (warn
 	return false
 }
 
+func (a *api) lacksMetric(cloud, metric string) bool {
+	isMeasured := metric == autoscaling.MetricCPU && a.measuresCPU[cloud]
+	return cloud != "" && !isMeasured
+}
+
 func warnOfNoUsage(ctx context.Context, g *autoscaling.Group, metric string) {
-	rpc.Warn(ctx, fmt.Sprintf("group %s: cloud machines report no CPU or memory, so rules and alarms on %s have no data; "+
+	rpc.Warn(ctx, fmt.Sprintf("group %s: its cloud does not report %s, so rules and alarms on it have no data; "+
 		"use the balancer's metrics, pushed ones or a metric source", g.ID, metric))
 }

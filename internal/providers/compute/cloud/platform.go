@@ -60,6 +60,7 @@ type Server struct {
 	Labels     map[string]string
 	State      State
 	Type       string   // its name; "": the cloud has none
+	Cores      int      // of its type; 0: unknown
 	Image      string   // the id of the one that it was created from; "": unknown
 	Addresses  []string // the private one first
 	CreateTime time.Time

@@ -66,6 +66,9 @@ func Open(c Common, d providers.Dependencies, base http.RoundTripper,
 	if p.recorded == nil {
 		p.recorded = func(string) string { return "" }
 	}
+	if meter, ok := platform.(Meter); ok {
+		return metered{p, meter}, nil
+	}
 	return p, nil
 }
 

@@ -29,7 +29,8 @@ type account struct {
 type accountKey struct{}
 
 func withPriority(ctx context.Context, p providers.Priority) context.Context {
-	return context.WithValue(ctx, accountKey{}, &account{priority: p, changes: p != providers.PriorityList})
+	onlyReads := p == providers.PriorityList || p == providers.PriorityMeasure
+	return context.WithValue(ctx, accountKey{}, &account{priority: p, changes: !onlyReads})
 }
 
 func accountOf(ctx context.Context) *account {

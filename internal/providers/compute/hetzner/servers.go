@@ -66,7 +66,7 @@ func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {
 func (p *platform) describe(ctx context.Context, from *hcloud.Server) (cloud.Server, error) {
 	s := cloud.Server{
 		ID: strconv.FormatInt(from.ID, 10), Labels: from.Labels, State: cmp.Or(states[from.Status], cloud.Running),
-		Type: from.ServerType.Name, CreateTime: from.Created,
+		Type: from.ServerType.Name, Cores: from.ServerType.Cores, CreateTime: from.Created,
 	}
 	if from.Image != nil {
 		s.Image = strconv.FormatInt(from.Image.ID, 10)

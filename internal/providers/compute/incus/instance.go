@@ -24,6 +24,7 @@ type instance struct {
 	Created      time.Time                                      `json:"created_at"`
 	Started      time.Time                                      `json:"last_used_at"`
 	State        struct {
+		CPU     struct{ Usage time.Duration }
 		Network map[string]struct {
 			Hwaddr    string
 			Addresses []struct{ Address string }

@@ -24,8 +24,9 @@ type platform struct {
 	client   *http.Client
 	base     string
 
-	mu   sync.Mutex
-	seen map[string]sighting // by name
+	mu     sync.Mutex
+	seen   map[string]sighting // by name
+	counts map[string]cpuCount // by name, of the last call of CPU
 }
 
 func (*platform) Catalog(context.Context) (autoscaling.Catalog, error) {
@@ -150,6 +151,8 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 	return cloud.Server{ID: name, State: cloud.Building}, err
 }
 
+const allowanceFormat = "%dms/100ms"
+
 func configOf(spec providers.MachineSpec) map[string]string {
 	config := map[string]string{}
 	for key, value := range spec.Labels {
@@ -165,7 +168,7 @@ func configOf(spec providers.MachineSpec) map[string]string {
 		config["limits.cpu"] = strconv.Itoa(int(spec.CPUMillis+999) / 1000)
 	}
 	if spec.CPUMillis%1000 != 0 {
-		config["limits.cpu.allowance"] = fmt.Sprintf("%dms/100ms", (spec.CPUMillis+9)/10)
+		config["limits.cpu.allowance"] = fmt.Sprintf(allowanceFormat, (spec.CPUMillis+9)/10)
 	}
 	return config
 }

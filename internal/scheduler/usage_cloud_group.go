@@ -1,0 +1,120 @@
+package scheduler
+
+import (
+	"cmp"
+	"hash/crc32"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/internal/providers"
+)
+
+// cpuGroup is what a cloudMeter knows of a group.
+type cpuGroup struct {
+	uid       autoscaling.UID
+	instances []*autoscaling.Instance // those that take turns
+	cursor    uint32                  // of takeTurn
+	turns     int                     // the responses that had machines of the group
+	readings  map[autoscaling.InstanceID]cpuReading
+}
+
+type cpuReading struct {
+	percent float64 // negative: unknown
+	serving int32   // the group's capacity at the start of the average
+	turn    int
+}
+
+// takeTurn returns the instance to read. The order is that of a hash, which mixes old and new instances.
+func (g *cpuGroup) takeTurn() *autoscaling.Instance {
+	distance := func(i *autoscaling.Instance) uint32 { return crc32.ChecksumIEEE([]byte(i.ID)) - g.cursor }
+	next := slices.MinFunc(g.instances, func(a, b *autoscaling.Instance) int {
+		return cmp.Compare(distance(a), distance(b))
+	})
+	g.cursor += distance(next) + 1
+	return next
+}
+
+// record keeps what a response says about the group's machines.
+func (g *cpuGroup) record(v fsm.View, usages map[string]providers.CPUUsage, now autoscaling.Time) {
+	turn := g.turns + 1
+	serving := map[time.Time]int32{} // the averages of one response mostly start together
+	for _, i := range g.instances {
+		u, ok := usages[i.MachineID]
+		if !ok {
+			continue
+		}
+		g.turns = turn
+		start := now.Add(-time.Since(u.Since))
+		includesBoot := start < i.StateTime
+		if u.Since.IsZero() || includesBoot {
+			g.readings[i.ID] = cpuReading{percent: -1, turn: turn}
+			continue
+		}
+		if serving[u.Since] == 0 {
+			serving[u.Since] = servingAt(v.Instances(g.uid), start) + servingAt(v.FinalInstances(g.uid), start)
+		}
+		g.readings[i.ID] = cpuReading{percent: u.Percent, serving: serving[u.Since], turn: turn}
+	}
+}
+
+// servingAt returns the capacity that was in service at a time, which may be before this term.
+func servingAt(instances iter.Seq[*autoscaling.Instance], at autoscaling.Time) (capacity int32) {
+	for i := range instances {
+		served := false
+		for e := range i.Timeline.All() {
+			if e.Time <= at {
+				served = e.State == autoscaling.InService
+			}
+		}
+		if served {
+			capacity += i.Capacity()
+		}
+	}
+	return capacity
+}
+
+func (g *cpuGroup) forget() {
+	g.turns = 0
+	clear(g.readings)
+}
+
+func (g *cpuGroup) keepLast(turns int) {
+	maps.DeleteFunc(g.readings, func(_ autoscaling.InstanceID, r cpuReading) bool { return r.turn <= g.turns-turns })
+}
+
+// samples returns the readings of warm instances for alarms, and the mean for rules. A rule multiplies the mean by the
+// present capacity. So while a reading is from another capacity, the mean is a lower bound: only the smallest of them
+// is known to have had that load.
+func (g *cpuGroup) samples(serving int32, now autoscaling.Time) (samples []metrics.Sample) {
+	mean := metrics.Sample{Metric: metrics.GroupMean(autoscaling.MetricCPU), Time: now}
+	least := serving
+	var sum, weights float64
+	for _, i := range g.instances {
+		r, ok := g.readings[i.ID]
+		if !ok || r.percent < 0 {
+			continue
+		}
+		sum += r.percent * float64(i.Capacity())
+		weights += float64(i.Capacity())
+		least = min(least, r.serving)
+		if now < i.WarmUntil {
+			mean.Doubt = metrics.Warming
+			continue
+		}
+		if r.serving != serving {
+			mean.Doubt = metrics.Resized
+		}
+		sample := metrics.Sample{Metric: autoscaling.MetricCPU, Instance: i.ID, Value: rounded(r.percent), Time: now}
+		samples = append(samples, sample)
+	}
+	if weights == 0 || serving == 0 {
+		return nil
+	}
+	mean.Value = sum / weights * float64(least) / float64(serving)
+	return append(samples, mean)
+}
