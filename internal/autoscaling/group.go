@@ -79,6 +79,8 @@ type GroupSpec struct {
 	Failover bool `cbor:"48,keyasint,omitempty" level:"5"`
 	// Backup is nil unless a caller has set it.
 	Backup *BackupPolicy `cbor:"49,keyasint,omitempty" level:"5"`
+	// MaxConnections is how many connections an instance takes through the service names; 0: unknown.
+	MaxConnections int32 `cbor:"50,keyasint,omitempty" level:"5"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.

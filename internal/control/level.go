@@ -23,6 +23,9 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 	if g.Backup != nil {
 		return needLevel(r, 5, "backup")
 	}
+	if g.MaxConnections != 0 {
+		return needLevel(r, 5, "max_connections")
+	}
 	if g.Failover {
 		return needLevel(r, 5, "failover")
 	}

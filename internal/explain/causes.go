@@ -76,7 +76,7 @@ func (f failure) cause() cause {
 		if values, ok := row.match(f); ok {
 			c := row.word(f, values)
 			c.class = row.class
-			return c
+			return c.withShortage(f.shortage())
 		}
 	}
 	panic("causeTable has no row for anything of an origin")

@@ -37,6 +37,7 @@ type failure struct {
 	port          int32 // at which the check fails; 0: unknown
 	isOfProbe     bool  // and not of a pool
 	hasServed     bool  // the instance was in service, so its port and address were right
+	isPast        bool  // so the group's present conditions do not explain it
 }
 
 // wrappers are the notes that have an error as one of their values, the outer ones first.

@@ -41,6 +41,8 @@ func (f *finder) condition(g *autoscaling.Group, c autoscaling.Condition) Findin
 		f.adviseOnRollback(&found, g)
 	case autoscaling.ConditionProviderDown:
 		adviseOnProvider(&found, c)
+	case autoscaling.ConditionConnectionsMayRunOut, autoscaling.ConditionConnectionsLow:
+		adviseOnConnections(&found, c)
 	case autoscaling.ConditionHealthStorm:
 		found.Advice = "look for a cause that the instances share, such as their database; " +
 			"to replace them anyway, set `healthCheck.stormThreshold` to 100"
@@ -191,6 +193,10 @@ func (f *finder) adviseOnRollback(found *Finding, g *autoscaling.Group) {
 	found.Problem = fmt.Sprintf("group %s still launches %s, because refresh %d to %s is %s",
 		g.ID, r.Source, r.ID, r.Target, r.State)
 	found.Cause = r.Cause.String()
+	if _, lacked := r.Cause.Find(note.RefreshLackedConnections("", "")); lacked {
+		found.Advice = connectionsAdvice + "; then deploy again"
+		return
+	}
 	mayWorkNextTime := g.PreDeploys.Failure != "" || r.Is(autoscaling.RefreshCancelled) ||
 		slices.ContainsFunc(blameless, r.Cause.SameCode)
 	if mayWorkNextTime {
@@ -216,7 +222,9 @@ func (f *finder) targetFailure(g *autoscaling.Group) *failure {
 	if _, isOfInstance := r.Cause.Find(note.RefreshInstanceFailed("", "")); !isOfInstance {
 		return nil
 	}
-	return new(failureOf(f.Reader, g, f.ConfigurationVersion(r.Target.Configuration, r.Target.Version), r.Cause))
+	failed := failureOf(f.Reader, g, f.ConfigurationVersion(r.Target.Configuration, r.Target.Version), r.Cause)
+	failed.isPast = true
+	return &failed
 }
 
 // adviseOnProvider proposes to give the machines up only if the provider has lost its data.

@@ -80,6 +80,9 @@ func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 		found.Cause = "all instances are busy, and clients gave up while their requests waited in the balancer"
 		found.Next = "requests fail until the load falls or the group grows"
 		found.Command = asctl(g.Namespace, "rule", "list", g.ID)
+	case g.UsedUpConnections() != "":
+		found.Cause = g.UsedUpConnections().String()
+		found.Advice = connectionsAdvice
 	case seen.Unanswered > failed/2:
 		found.Cause = "clients gave up before a response came, so instances hang or are overloaded"
 	}

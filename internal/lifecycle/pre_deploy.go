@@ -128,6 +128,9 @@ func concludePreDeploy(tx *fsm.Tx, j *autoscaling.Instance) {
 // refreshAfterPreDeploy returns the refresh as it goes on from CANARY, in which it has waited for its job.
 func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.RefreshStatus) autoscaling.RefreshStatus {
 	failure := g.PreDeploys.Failure
+	if shortage := g.UsedUpConnections(); shortage != "" && failure != "" {
+		failure = note.RefreshLackedConnections(shortage, failure)
+	}
 	hasSource := f.Source.Digest != f.Target.Digest && !g.NeedsPreDeploy(f.Source.Digest)
 	expectsGap := g.Exclusive || g.ScalesToZero()
 	nothingServes := tx.Counts(g.UID).Serving == 0

@@ -39,8 +39,12 @@ type NameTarget struct {
 //
 // NameConnections returns how many connections the machines on the host have open through the name to each of the
 // targets, which may be former ones.
+//
+// NameClients returns how many connections each machine on the host has open through the names, by the id of its
+// instance or job. One that has just closed its last may be listed with 0. The id "" stands for all unknown clients.
 type NameKeeper interface {
 	SetNames(ctx context.Context, fence Fence, host, namespace string, names []ServiceName) error
 	NamespacesWithNames(ctx context.Context, host, cluster string) ([]string, error)
 	NameConnections(ctx context.Context, host, cluster, namespace, name string, targets []NameTarget) ([]int, error)
+	NameClients(ctx context.Context, host, cluster, namespace string, names []string) (map[string]int, error)
 }

@@ -87,3 +87,17 @@ func RecordRelayProblem(tx *fsm.Tx, group autoscaling.UID, problem note.Note) {
 		return lifecycle.RaiseCondition(tx, g, autoscaling.ConditionRelayFailing, "NAMES_NOT_SET", problem)
 	})
 }
+
+// RecordConnections sets the group's conditions about connections, and clears each that has no message.
+func RecordConnections(tx *fsm.Tx, group autoscaling.UID, mayRunOut, low autoscaling.Condition) {
+	set := func(t autoscaling.ConditionType, c autoscaling.Condition) {
+		tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
+			if c.Message == "" || g.State == autoscaling.GroupDeleted {
+				return lifecycle.ClearCondition(tx, g, t)
+			}
+			return lifecycle.RaiseCondition(tx, g, t, c.Reason, c.Message)
+		})
+	}
+	set(autoscaling.ConditionConnectionsMayRunOut, mayRunOut)
+	set(autoscaling.ConditionConnectionsLow, low)
+}

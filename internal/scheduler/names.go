@@ -44,6 +44,8 @@ type namespaceNames struct {
 	telling  bool      // a condition is being written
 	dirty    bool
 	wake     time.Time // zero: only a change leads to more work
+
+	connections connectionWatch
 }
 
 func newNameKeeper(t *term) *nameKeeper {
@@ -180,7 +182,8 @@ func (k *nameKeeper) reconcile(ctx context.Context, ns *namespaceNames) (err err
 	k.keepSites(ctx, view, ns)
 	k.finishSteps(ctx, ns, work)
 	k.tellProblem(view, ns)
-	if len(ns.names)+len(ns.sites) == 0 {
+	k.watchConnections(ctx, view, ns)
+	if len(ns.names)+len(ns.sites) == 0 && !ns.connections.isBusy {
 		delete(k.namespaces, ns.id)
 	}
 	return nil

@@ -35,6 +35,7 @@ type relayCloud struct {
 	fault       func(ctx context.Context, host string) error
 	specs       map[string]*providers.NameSpec // by instance
 	connections int                            // that each relay has to each target
+	clients     map[string]int                 // connections by machine, which h1 reports
 	listens     func(address string) bool
 	accepted    map[string]int // by address
 	dials       int
@@ -98,6 +99,13 @@ func (c *relayCloud) NamespacesWithNames(_ context.Context, host, _ string) ([]s
 
 func (c *relayCloud) NameConnections(_ context.Context, _, _, _, _ string, targets []providers.NameTarget) (counts []int, _ error) {
 	c.with(func() { counts = slices.Repeat([]int{c.connections}, len(targets)) })
+	return counts, nil
+}
+
+func (c *relayCloud) NameClients(_ context.Context, host, _, _ string, _ []string) (counts map[string]int, _ error) {
+	if host == "h1" {
+		c.with(func() { counts = maps.Clone(c.clients) })
+	}
 	return counts, nil
 }
 

@@ -230,7 +230,7 @@ func (k *nameKeeper) tellProblem(view fsm.View, ns *namespaceNames) {
 	}
 	var groups []autoscaling.UID
 	for g := range view.NamedGroups(ns.id) {
-		if relayProblemOf(g) != problem {
+		if g.ConditionOf(autoscaling.ConditionRelayFailing).Message != problem {
 			groups = append(groups, g.UID)
 		}
 	}
@@ -262,13 +262,4 @@ func (ns *namespaceNames) problem() (problem note.Note, isKnown bool) {
 		}
 	}
 	return "", isKnown
-}
-
-func relayProblemOf(g *autoscaling.Group) note.Note {
-	for _, c := range g.Conditions {
-		if c.Type == autoscaling.ConditionRelayFailing {
-			return c.Message
-		}
-	}
-	return ""
 }

@@ -256,6 +256,9 @@ func (d *refreshDecision) blocked() *RefreshStep {
 }
 
 func (d *refreshDecision) fail(cause note.Note) *RefreshStep {
+	if shortage := d.g.LowConnections(); shortage != "" && mayFollowFromConnections(cause) {
+		cause = note.RefreshLackedConnections(shortage, cause)
+	}
 	if d.oldFailing > 0 && d.oldOnesFail() {
 		cause = note.RefreshFailedInOutage(cause)
 	} else if d.f.State == autoscaling.RefreshBaking {

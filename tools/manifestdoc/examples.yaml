@@ -119,6 +119,7 @@ spec:
   failover: true
   sharedVolumes: [uploads]
   serviceNames: [db]
+  maxConnections: 97
   backup:
     method: dump
     cron: "30 2 * * *"

@@ -167,6 +167,9 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 		d.Fact("Host names", names)
 	}
 	d.Fact("Service names", strings.Join(g.ServiceNames, ", "))
+	if g.MaxConnections > 0 {
+		d.Fact("Max connections", fmt.Sprint(g.MaxConnections))
+	}
 	d.Fact("Access lists", accessListsOfGroup(g))
 	d.Fact("Health checks", join(g.GetHealthCheck().GetTypes(), pb.HealthCheck_Type.String))
 	if m := g.Maintenance; m != nil {

@@ -71,6 +71,8 @@ var groupFields = []Field{
 		Usage: "with --max 1, replace an instance without volumes when its host is lost, although it may still run"},
 	{Flag: "service-name", Path: "service_names",
 		Usage: "`name` by which the containers of the namespace reach the group's instances; may be repeated"},
+	{Flag: "max-connections", Path: "max_connections",
+		Usage: "connections that an instance takes through the service names; doctor warns before they run out"},
 	{Flag: "shared-volume", Path: "shared_volumes",
 		Usage: "`volume` that the groups which list it may write together, on its host; may be repeated"},
 	{Flag: "host-namespace", Path: "host_group.namespaces",

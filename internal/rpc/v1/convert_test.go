@@ -21,14 +21,15 @@ var labels = map[string]string{"a": "b"}
 func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 	full := autoscaling.GroupSpec{
 		Min: 1, Max: 9, Desired: 3, DesiredMode: autoscaling.DesiredFollows,
-		Configuration: autoscaling.ConfigurationRef{ID: "web", Version: 7},
-		Zones:         []autoscaling.Zone{{Name: "a", Network: "n"}, {Name: "b"}},
-		ZonePolicy:    autoscaling.ZonePriority,
-		Pack:          true,
-		OnePerHost:    true,
-		KeepUnknown:   true,
-		Exclusive:     true,
-		Failover:      true,
+		Configuration:  autoscaling.ConfigurationRef{ID: "web", Version: 7},
+		Zones:          []autoscaling.Zone{{Name: "a", Network: "n"}, {Name: "b"}},
+		ZonePolicy:     autoscaling.ZonePriority,
+		Pack:           true,
+		OnePerHost:     true,
+		KeepUnknown:    true,
+		Exclusive:      true,
+		Failover:       true,
+		MaxConnections: 97,
 		Backup: &autoscaling.BackupPolicy{
 			Method: autoscaling.BackupDump, Cron: "@daily", TimeZone: "Europe/Rome", Dump: []string{"dump"}, Restore: []string{"load"},
 			DumpPath: "/data", Keep: &autoscaling.BackupKeep{Hours: 1, Daily: 2, Weekly: 3, Monthly: 4},

@@ -826,10 +826,13 @@ type Group struct {
 	// or not. It may then run twice until the host responds. In an exclusive group, this overrides `replace_unknown`.
 	Failover bool `protobuf:"varint,72,opt,name=failover,proto3" json:"failover,omitempty"`
 	// How its volumes are saved, if the cluster has a backup repository. Default: each night.
-	Backup     *BackupPolicy `protobuf:"bytes,73,opt,name=backup,proto3" json:"backup,omitempty"`
-	State      Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
-	Conditions []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
-	Counts     *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
+	Backup *BackupPolicy `protobuf:"bytes,73,opt,name=backup,proto3" json:"backup,omitempty"`
+	// How many connections one instance takes, such as a database's limit; at most 1000000. AS counts those through
+	// `service_names`, and warns before they run out. It enforces nothing. Default: 0, which counts nothing.
+	MaxConnections int32         `protobuf:"varint,74,opt,name=max_connections,json=maxConnections,proto3" json:"max_connections,omitempty"`
+	State          Group_State   `protobuf:"varint,50,opt,name=state,proto3,enum=autoscaling.v1.Group_State" json:"state,omitempty"`
+	Conditions     []*Condition  `protobuf:"bytes,51,rep,name=conditions,proto3" json:"conditions,omitempty"`
+	Counts         *Group_Counts `protobuf:"bytes,52,opt,name=counts,proto3" json:"counts,omitempty"`
 	// Unset if there is no cooldown.
 	CooldownUntil *timestamppb.Timestamp `protobuf:"bytes,53,opt,name=cooldown_until,json=cooldownUntil,proto3" json:"cooldown_until,omitempty"`
 	// Number of changes of the fields that callers set.
@@ -1228,6 +1231,13 @@ func (x *Group) GetBackup() *BackupPolicy {
 		return x.Backup
 	}
 	return nil
+}
+
+func (x *Group) GetMaxConnections() int32 {
+	if x != nil {
+		return x.MaxConnections
+	}
+	return 0
 }
 
 func (x *Group) GetState() Group_State {
@@ -3856,7 +3866,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x85:\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xbb:\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3916,7 +3926,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\rservice_names\x18F \x03(\tB\x13\xbaH\x10\x92\x01\r\x10\x10\x18\x01\"\ar\x05\x10\x01\x18\xfd\x01R\fserviceNames\x12:\n" +
 	"\x0eshared_volumes\x18G \x03(\tB\x13\xbaH\x10\x92\x01\r\x10@\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\rsharedVolumes\x12\x1a\n" +
 	"\bfailover\x18H \x01(\bR\bfailover\x124\n" +
-	"\x06backup\x18I \x01(\v2\x1c.autoscaling.v1.BackupPolicyR\x06backup\x126\n" +
+	"\x06backup\x18I \x01(\v2\x1c.autoscaling.v1.BackupPolicyR\x06backup\x124\n" +
+	"\x0fmax_connections\x18J \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00R\x0emaxConnections\x126\n" +
 	"\x05state\x182 \x01(\x0e2\x1b.autoscaling.v1.Group.StateB\x03\xe0A\x03R\x05state\x12>\n" +
 	"\n" +
 	"conditions\x183 \x03(\v2\x19.autoscaling.v1.ConditionB\x03\xe0A\x03R\n" +

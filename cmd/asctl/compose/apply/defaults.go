@@ -34,6 +34,9 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 		}
 		return
 	}
+	if !sets("max_connections") {
+		g.MaxConnections = t.ConnectionLimit
+	}
 	isUnchecked := g.GetMaxSize() == 1 && len(g.Balancers) == 0 // no pool confirms the loss of its host
 	waitsForHost := staysExclusive || isUnchecked
 	hasVolumes := d.HasData || len(g.SharedVolumes) > 0

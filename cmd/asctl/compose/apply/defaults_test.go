@@ -71,3 +71,46 @@ func TestTheDefaultDumpComesAfterAnUpgradeWithoutADeploy(t *testing.T) {
 		t.Errorf("method %q, deploy %t", method, w.Deploys(turn.Service))
 	}
 }
+
+func TestADatabaseGetsTheConnectionLimitThatItsFileShows(t *testing.T) {
+	for _, c := range []struct {
+		keys string
+		want int32
+	}{
+		{postgres, 97},
+		{postgres + ", command: postgres -c max_connections=200", 197},
+		{postgres + ", command: -N 50 --max-connections=30", 27},
+		{postgres + ", command: -N50 -c superuser_reserved_connections=5 -c reserved_connections=1", 44},
+		{postgres + ", x-as: {group: {maxConnections: 40}}", 40},
+		{mariadb, 151},
+		{mariadb + ", command: --max_connections 500 --extra-max-connections=2", 500},
+		{mariadb + ", command: --max-connections=500, volumes: [rows:/etc/mysql/conf.d]", 500},
+		{"image: mysql:8, command: --mysqlx-max-connections=5", 151},
+
+		{mariadb + ", command: --max-connections=1K", 0},
+		{mariadb + ", volumes: [rows:/etc/mysql/conf.d]", 0},
+		{postgres + ", command: -c config_file=/etc/own", 0},
+		{postgres + ", command: -N 99999999999", 0},
+		{postgres + ", entrypoint: /replica.sh", 0},
+		{postgres + ", x-as: {group: {maxConnections: 0}}", 0},
+		{"image: team/postgres", 0},
+	} {
+		if got := newWorld(t).plan("db: {" + c.keys + "}").Turns[0].Group.MaxConnections; got != c.want {
+			t.Errorf("%s: %d, want %d", c.keys, got, c.want)
+		}
+	}
+}
+
+func TestTheConnectionLimitComesAfterAnUpgradeWithoutADeploy(t *testing.T) {
+	const services = "db: {" + postgres + "}"
+	w := newWorld(t)
+	w.HasLevel5 = false
+	w.run(services)
+	if limit := w.Groups["db"].MaxConnections; limit != 0 {
+		t.Errorf("an older cluster gets %d", limit)
+	}
+	w.HasLevel5 = true
+	if turn := w.plan(services).Turns[0]; turn.Group.MaxConnections != 97 || w.Deploys(turn.Service) {
+		t.Errorf("limit %d, deploy %t", turn.Group.MaxConnections, w.Deploys(turn.Service))
+	}
+}

@@ -73,6 +73,8 @@ type Service struct {
 	Credentials map[string]Value
 	// CommandSecret has them line by line, so that the server can mask them. No configuration names it. It may be empty.
 	CommandSecret Secret
+	// ConnectionLimit is the default of the group's max_connections, which needs state level 5; 0: none.
+	ConnectionLimit int32
 
 	// givenBackup is the policy of x-as, and dumpBackup the same with the image's default commands. Either may be nil.
 	givenBackup, dumpBackup *pb.BackupPolicy

@@ -68,6 +68,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 	t.checkHostnames()
 	for _, s := range t.services {
 		s.translateBackup()
+		s.ConnectionLimit = s.connectionLimit()
 		s.finish()
 	}
 	t.findConfidential()
