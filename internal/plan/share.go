@@ -141,7 +141,8 @@ func (s *shares) pool(i *autoscaling.Instance, b *autoscaling.BalancerAttachment
 		Concurrency: ref.Concurrency, QueueTimeout: ref.QueueTimeout,
 		Affinity: ref.Affinity, Version: s.deploy.versionOf(i),
 	})
-	if ref.SlowStart > 0 && i.State == autoscaling.InService {
+	readsServingSince := ref.SlowStart > 0 || s.g.ScalesToZero()
+	if readsServingSince && i.State == autoscaling.InService {
 		sh.Targets[len(sh.Targets)-1].ServingSince = i.StateTime.Std().UnixNano()
 	}
 	switch {

@@ -106,6 +106,8 @@ type Traffic struct {
 	// Unanswered counts slow requests whose clients left before the response. They are not in Errors.
 	Unanswered uint64
 	Open       int64 // requests in flight
+	// OpenOn has those that each instance has; nil: not counted.
+	OpenOn map[string]int32
 	// Age is how long ago the counts were taken; 0: during the call.
 	Age time.Duration
 	// Latencies of the requests that have ended since the process began; nil: not measured.

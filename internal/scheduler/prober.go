@@ -160,7 +160,8 @@ func (p *prober) check(ctx context.Context, w *probed) {
 	isExcused := errors.Is(err, probe.ErrTimeout) && p.isBusy(w)
 	p.mu.Lock()
 	w.running = false
-	if isExcused {
+	if isExcused { // it counts, but never as the last failure: a hang is then found soon after its excuse has ended
+		w.failures = min(w.failures+1, cmp.Or(config.UnhealthyThreshold, autoscaling.DefaultUnhealthyThreshold)-1)
 		p.mu.Unlock()
 		return
 	}
@@ -188,7 +189,7 @@ func (p *prober) check(ctx context.Context, w *probed) {
 	p.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordProbe(tx, r) }})
 }
 
-// isBusy reports whether the instance serves all that a balancer gives it, so that a probe waits behind requests.
+// isBusy reports whether the instance works on requests of a balancer, so that a probe waits behind them.
 func (p *prober) isBusy(w *probed) bool {
 	i := p.t.State.View().Instance(w.group, w.id)
 	return i != nil && slices.ContainsFunc(i.Balancers, func(b autoscaling.BalancerAttachment) bool {

@@ -55,3 +55,10 @@ func (l Limit) Stalled() Limit {
 
 // Load is what a balancer compares among targets: the one with the lowest load gets the request.
 func Load(open, weight int32) float64 { return float64(open+1) / float64(max(weight, 1)) }
+
+// overdueFactor times the usual time of a response is far longer than usual.
+const overdueFactor = 10
+
+// OverdueAfter returns how long a target may be silent with an open request. After that it gets no further one until it
+// responds, or a wait test has passed.
+func OverdueAfter(usual time.Duration) time.Duration { return max(SlowTest, overdueFactor*usual) }

@@ -32,15 +32,18 @@ type Report struct {
 
 // Queue is providers.Queue on one node.
 type Queue struct {
-	Arrivals  float64       `cbor:"1,keyasint,omitempty"`
-	Completed float64       `cbor:"2,keyasint,omitempty"`
-	LongWaits float64       `cbor:"3,keyasint,omitempty"`
-	Waits     []uint64      `cbor:"4,keyasint,omitempty"`
-	Queued    float64       `cbor:"5,keyasint,omitempty"`
-	Oldest    time.Duration `cbor:"6,keyasint,omitempty"`
-	GivingUp  bool          `cbor:"7,keyasint,omitempty"`
-	Hidden    int32         `cbor:"8,keyasint,omitempty"`
-	Parallel  int32         `cbor:"9,keyasint,omitempty"`
+	Arrivals  float64           `cbor:"1,keyasint,omitempty"`
+	Completed float64           `cbor:"2,keyasint,omitempty"`
+	LongWaits float64           `cbor:"3,keyasint,omitempty"`
+	Waits     []uint64          `cbor:"4,keyasint,omitempty"`
+	Good      map[string]uint64 `cbor:"10,keyasint,omitempty"`
+	Errors    map[string]uint64 `cbor:"11,keyasint,omitempty"`
+	Queued    float64           `cbor:"5,keyasint,omitempty"`
+	Oldest    time.Duration     `cbor:"6,keyasint,omitempty"`
+	Pinned    float64           `cbor:"12,keyasint,omitempty"`
+	GivingUp  bool              `cbor:"7,keyasint,omitempty"`
+	Hidden    int32             `cbor:"8,keyasint,omitempty"`
+	Parallel  int32             `cbor:"9,keyasint,omitempty"`
 }
 
 // Responses is providers.Responses on one node.

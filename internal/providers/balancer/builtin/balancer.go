@@ -25,6 +25,8 @@ type poolSet struct {
 	fence   providers.Fence
 	index   uint64
 	targets []providers.Target
+
+	progress progress
 }
 
 var (
@@ -44,13 +46,6 @@ func NewBalancer(pools map[string]PoolConfig, reports providers.ReportSource, ch
 		checker.isBusy = func(pool string, key targetKey) bool { return b.IsBusy(pool, key.instance) }
 	}
 	return b
-}
-
-// IsBusy implements providers.BusyReporter.
-func (b *Balancer) IsBusy(pool, instance string) bool {
-	return slices.ContainsFunc(b.reports.Reports(pool), func(r providers.NodeReport) bool {
-		return r.Reachable && slices.Contains(r.Busy, instance)
-	})
 }
 
 func (b *Balancer) find(pool string) (*poolSet, error) {
@@ -176,6 +171,7 @@ func (b *Balancer) Traffic(_ context.Context, pool string) ([]providers.Traffic,
 		t.Unanswered, t.Responses = r.Unanswered, r.Responses
 		t.Age, t.Cohorts, t.Groups = r.Age, r.Cohorts, r.Groups
 		t.Queues = r.Queues
+		t.OpenOn = r.Open
 		for _, open := range r.Open {
 			t.Open += int64(open)
 		}

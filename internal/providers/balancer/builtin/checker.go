@@ -165,6 +165,10 @@ func (c *Checker) check(ctx context.Context, k *checked) {
 		if err == nil {
 			err = p.checkSilent(ctx, k.key, config)
 		}
+		passed := err == nil || errors.Is(err, probe.ErrRedirected)
+		if t := p.find(k.key); t != nil && passed {
+			t.gate.notePassedCheck()
+		}
 	}
 	if errors.Is(err, probe.ErrTimeout) && c.isBusy(k.pool, k.key) {
 		err = errExcused

@@ -3,11 +3,13 @@ package builtin
 import (
 	"container/list"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/overload"
+	"github.com/asctl/as/internal/providers"
 )
 
 var errQueueTimeout = errors.New("the request has waited for the group's queue timeout")
@@ -26,13 +28,14 @@ type clientQueue struct {
 	homes   homes
 	order   overload.Order
 	wanted  int // waiting requests that show demand and have a client
+	sticky  int // those of them that stay with an instance
 }
 
 // queued is a request in a clientQueue.
 type queued struct {
 	wish        wish
 	since       time.Time
-	showsDemand bool  // it waits for its first target, in a group that is awake
+	showsDemand bool  // it waits for its first target
 	isBeacon    bool  // its client has left without waiting, so it is still delivered
 	memory      claim // released by the queue
 	place       *list.Element
@@ -50,9 +53,7 @@ func (q *clientQueue) enter(r *queued, hasMemory bool) {
 	r.place = q.waiting.PushBack(r)
 	q.length.Add(1)
 	q.homes.add(r.wish, 1)
-	if r.showsDemand {
-		q.wanted++
-	}
+	q.countWanted(r, 1)
 	if !hasMemory {
 		oldest := q.waiting.Front().Value.(*queued)
 		r.memory = oldest.memory
@@ -101,8 +102,8 @@ func (q *clientQueue) leave(r *queued, err error) {
 func (q *clientQueue) keepAsBeacon(r *queued) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if r.place != nil && r.showsDemand {
-		q.wanted--
+	if r.place != nil {
+		q.countWanted(r, -1)
 	}
 	r.isBeacon = true
 }
@@ -165,9 +166,7 @@ func (q *clientQueue) remove(r *queued, t *target, err error) {
 	q.waiting.Remove(r.place)
 	q.length.Add(-1)
 	q.homes.add(r.wish, -1)
-	if r.showsDemand && !r.isBeacon {
-		q.wanted--
-	}
+	q.countWanted(r, -1)
 	now := time.Now()
 	q.order.Waited(now, now.Sub(r.since))
 	r.memory.release()
@@ -177,15 +176,43 @@ func (q *clientQueue) remove(r *queued, t *target, err error) {
 	close(r.done)
 }
 
-// state returns the requests that show demand, the wait of the oldest one, and whether clients give up.
-func (q *clientQueue) state(now time.Time) (requests int, oldest time.Duration, givingUp bool) {
+func (q *clientQueue) countWanted(r *queued, n int) {
+	if !r.showsDemand || r.isBeacon {
+		return
+	}
+	q.wanted += n
+	if r.wish.bond == bondFirm {
+		q.sticky += n
+	}
+}
+
+// state returns the fields that describe the moment. With a spare instance, requests that stay with theirs are pinned.
+func (q *clientQueue) state(now time.Time, hasSpare bool) providers.Queue {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	state := providers.Queue{Queued: float64(q.wanted), GivingUp: q.order.ClientsGiveUp(now)}
+	if hasSpare {
+		state.Pinned = float64(q.sticky)
+	}
 	for e := q.waiting.Front(); e != nil; e = e.Next() {
-		if r := e.Value.(*queued); r.showsDemand {
-			oldest = now.Sub(r.since)
+		r := e.Value.(*queued)
+		isPinned := hasSpare && r.wish.bond == bondFirm
+		if r.showsDemand && !isPinned {
+			state.Oldest = now.Sub(r.since)
 			break
 		}
 	}
-	return q.wanted, oldest, q.order.ClientsGiveUp(now)
+	return state
+}
+
+// hasSpareInstance reports whether clients wait for their own instances, while no request waits for another healthy one.
+// That one has a place, or will with its next response.
+func (r *route) hasSpareInstance() bool {
+	q := &r.clients
+	a := r.affinities.Load()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.sticky > 0 && slices.ContainsFunc(*r.live.Load(), func(t *target) bool {
+		return t.rank() == rankHealthy && q.homes[a.membershipOf(t).instance] == 0
+	})
 }

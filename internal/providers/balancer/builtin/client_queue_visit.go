@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/overload"
+	"github.com/asctl/as/internal/providers"
 )
 
 // waitWithClient returns a target that counts the request as open. While all are full, the request waits until its client
 // leaves or the group's queue timeout ends.
 func (v *visit) waitWithClient(ctx context.Context, w wish) (*target, error) {
 	q := &v.route.clients
-	showsDemand := len(w.tried) == 0 && v.heldFor == 0 && w.bond != bondOnly
+	showsDemand := len(w.tried) == 0 && w.bond != bondOnly
 	if q.length.Load() == 0 {
 		t, busy := v.route.takeImmediately(w)
 		if t != nil {
@@ -27,11 +28,19 @@ func (v *visit) waitWithClient(ctx context.Context, w wish) (*target, error) {
 	var hasMemory bool
 	r.memory, hasMemory = v.pool.node.waiting.take(v.route.payer(), v.cost)
 	q.enter(r, hasMemory)
+	isPinned := showsDemand && w.bond == bondFirm && v.route.hasSpareInstance()
+	if isPinned {
+		v.route.counts.arrivals.Add(-1)
+	}
 	v.awaitTurn(ctx, r)
+	if isPinned && r.target != nil {
+		v.route.counts.arrivals.Add(1)
+	}
 	wait := time.Since(r.since)
 	v.queuedFor += wait
 	isUnserved := r.err != nil && !errors.Is(r.err, errNoTarget)
-	v.route.counts.addWait(showsDemand, wait, isUnserved)
+	isLong := isUnserved || wait >= providers.LongWait
+	v.route.counts.addWait(showsDemand, wait, isLong && !isPinned)
 	if isUnserved && w.bond != bondOnly {
 		v.route.countUnserved(w, r.since)
 	}

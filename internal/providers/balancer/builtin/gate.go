@@ -19,6 +19,7 @@ type gate struct {
 	isBroken  atomic.Bool  // see failsMost
 	setting   atomic.Int32 // the group's autoscaling.Concurrency; 0 only where max-requests-per-target decides
 	wanted    atomic.Bool  // a request has found the gate full, and no wait test has begun since
+	overdueAt atomic.Int64 // Unix nanoseconds, see isOverdue; 0: it owes no response
 	startTest func()       // runs a wait test in the background; called without mu
 
 	mu        sync.Mutex
@@ -57,7 +58,7 @@ func (g *gate) isFull() bool {
 
 // hasPlace is for a request that would take the target. If the gate is full, a wait test finds out whether it has to be.
 func (g *gate) hasPlace() bool {
-	if !g.isFull() {
+	if !g.isFull() && !g.isOverdue() {
 		return true
 	}
 	if !g.wanted.Load() {
@@ -82,6 +83,9 @@ func (g *gate) askForTest() {
 func (g *gate) send(now time.Time) ticket {
 	g.mu.Lock()
 	g.sent++
+	if g.overdueAt.Load() == 0 {
+		g.restartDeadline(now)
+	}
 	g.history.sent.Add(now, 1)
 	t := ticket{sent: now, test: g.test.number}
 	starts := g.wanted.Load() && g.claimTest()
@@ -107,6 +111,9 @@ func (g *gate) leave(t ticket, status int) {
 	g.sent--
 	g.test.requestEnded(t, status != 0)
 	g.history.add(now, status, now.Sub(t.sent))
+	if status != 0 {
+		g.restartDeadline(now)
+	}
 	if status >= http.StatusInternalServerError || g.isBroken.Load() {
 		g.isBroken.Store(g.history.failsMost(now))
 	}

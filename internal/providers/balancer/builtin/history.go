@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/overload"
+	"github.com/asctl/as/internal/providers"
 )
 
 const (
@@ -34,6 +35,8 @@ type history struct {
 	fullAt    time.Time       // when a request last found the gate full, or a test all workers held
 	completed int64           // good responses since the last report
 	pace      pace
+
+	allGood, allBad uint64 // since the target joined the pool
 }
 
 func (h *history) add(now time.Time, status int, took time.Duration) {
@@ -41,9 +44,11 @@ func (h *history) add(now time.Time, status int, took time.Duration) {
 	case status == 0:
 	case status >= http.StatusInternalServerError:
 		h.bad.Add(now, 1)
+		h.allBad++
 	default:
 		h.good.Add(now, 1)
 		h.completed++
+		h.allGood++
 		h.pace.add(now, took)
 	}
 }
@@ -139,4 +144,17 @@ func (g *gate) takeCompleted() int64 {
 	completed := g.history.completed
 	g.history.completed = 0
 	return completed
+}
+
+// addResponsesTo adds the target's responses to those of its instance.
+func (t *target) addResponsesTo(q providers.Queue) {
+	t.gate.mu.Lock()
+	defer t.gate.mu.Unlock()
+	h := &t.gate.history
+	if h.allGood > 0 {
+		q.Good[t.key.instance] += h.allGood
+	}
+	if h.allBad > 0 {
+		q.Errors[t.key.instance] += h.allBad
+	}
 }

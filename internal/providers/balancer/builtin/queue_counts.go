@@ -10,7 +10,7 @@ import (
 
 // routeCounts has what a route has counted since it was last added to the queues of its groups, see providers.Queue.
 type routeCounts struct {
-	arrivals  atomic.Uint64
+	arrivals  atomic.Int64 // may be negative for a while, since pinned requests are taken out again
 	longWaits atomic.Uint64
 	waits     [providers.LatencyBuckets]atomic.Uint64
 
@@ -18,12 +18,12 @@ type routeCounts struct {
 }
 
 // addWait counts a request that has got a target, or is unserved.
-func (c *routeCounts) addWait(showsDemand bool, wait time.Duration, unserved bool) {
+func (c *routeCounts) addWait(showsDemand bool, wait time.Duration, isLong bool) {
 	if !showsDemand {
 		return
 	}
 	c.waits[providers.LatencyBucket(wait)].Add(1)
-	if unserved || wait >= providers.LongWait {
+	if isLong {
 		c.longWaits.Add(1)
 	}
 }
@@ -57,7 +57,8 @@ func (p *pool) collectCounts() {
 		return
 	}
 	for _, r := range p.table.Load().all {
-		arrivals := float64(r.counts.arrivals.Swap(0))
+		arrivals := max(r.counts.arrivals.Load(), 0)
+		r.counts.arrivals.Add(-arrivals)
 		longWaits := float64(r.counts.longWaits.Swap(0))
 		var waits [providers.LatencyBuckets]uint64
 		for n := range waits {
@@ -65,7 +66,7 @@ func (p *pool) collectCounts() {
 		}
 		for group, share := range r.counts.shares {
 			q := p.queueOf(group)
-			q.Arrivals += share * arrivals
+			q.Arrivals += share * float64(arrivals)
 			q.LongWaits += share * longWaits
 			for n, count := range waits {
 				q.Waits[n] += count
@@ -106,24 +107,31 @@ func (p *pool) reportQueues() (queues map[string]providers.Queue, busy []string)
 	for group, counts := range p.queues {
 		q := *counts
 		q.Waits = slices.Clone(q.Waits)
+		q.Good = map[string]uint64{}
+		q.Errors = map[string]uint64{}
 		queues[group] = q
 	}
 	now := time.Now()
 	for _, r := range p.table.Load().all {
-		requests, oldest, givingUp := r.clients.state(now)
+		state := r.clients.state(now, r.hasSpareInstance())
 		for group, share := range r.counts.shares {
 			q := queues[group]
-			q.Queued += share * float64(requests)
-			q.Oldest = max(q.Oldest, oldest)
-			q.GivingUp = q.GivingUp || givingUp
+			q.Queued += share * state.Queued
+			q.Pinned += share * state.Pinned
+			q.Oldest = max(q.Oldest, state.Oldest)
+			q.GivingUp = q.GivingUp || state.GivingUp
 			queues[group] = q
 		}
 	}
 	for key, t := range p.targets {
-		if t.isBusy(now) {
+		if t.hasWork(now) {
 			busy = append(busy, key.instance)
 		}
-		q := queues[t.group]
+		q, isCounted := queues[t.group]
+		if !isCounted {
+			continue
+		}
+		t.addResponsesTo(q)
 		hidden, parallel := t.gate.hiddenQueue(now, q)
 		if hidden > q.Hidden {
 			q.Hidden = hidden

@@ -68,10 +68,7 @@ func NewServer(config Config) (*Server, error) {
 	}
 	s.checker = newChecker(pools)
 	s.checker.routed = s.pools
-	s.checker.isBusy = func(pool string, key targetKey) bool {
-		t := s.pools[pool].find(key)
-		return t != nil && t.isBusy(time.Now())
-	}
+	s.checker.isBusy = func(pool string, key targetKey) bool { return s.pools[pool].excusesTimeout(key) }
 	return s, nil
 }
 

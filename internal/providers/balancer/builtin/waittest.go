@@ -109,6 +109,9 @@ func (g *gate) endTest(open int, check *HealthCheck, err error) time.Duration {
 		g.followCheckTest(result, err)
 	}
 	g.publishLimit()
+	if !errors.Is(err, probe.ErrTimeout) || g.measured.Requests == 0 {
+		g.restartDeadline(time.Now())
+	}
 
 	hasGrown := g.measured.Requests > before.Requests
 	wasIdle := open == 0 && err == nil

@@ -1,0 +1,91 @@
+package builtin
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+// A check that times out may have waited behind requests. This file decides when that excuses it: on a node, which
+// routes by its own checks, and on the leader, which replaces instances.
+
+// longestWork is how long an instance with open requests may go without a good response, and still count as busy.
+const longestWork = time.Minute
+
+// excusesTimeout reports whether this node is to ignore a check that times out. That admits a target for which requests
+// are held, once the leader has it in service: the requests that other nodes have released may hold all its workers.
+func (p *pool) excusesTimeout(key targetKey) bool {
+	t := p.find(key)
+	if t == nil {
+		return false
+	}
+	isInService := t.slow.since.Load() != 0
+	isAwaited := !t.admitted.Load() && isInService && p.awaitedAmong(key) > 0
+	return isAwaited || t.isBusy(time.Now())
+}
+
+// hasWork reports whether this node tells the leader that the target is busy.
+func (t *target) hasWork(now time.Time) bool {
+	hasRequests := t.admitted.Load() && t.gate.places.Load() > 0
+	return hasRequests || t.isBusy(now)
+}
+
+// IsBusy implements providers.BusyReporter.
+func (b *Balancer) IsBusy(pool, instance string) bool {
+	set := b.sets[pool]
+	if set == nil {
+		return false
+	}
+	var hasWork bool
+	var good uint64
+	for _, r := range b.reports.Reports(pool) {
+		if r.Reachable {
+			hasWork = hasWork || slices.Contains(r.Busy, instance)
+			good += goodResponses(r, instance)
+		}
+	}
+	return hasWork && set.progress.silentFor(instance, good, time.Now()) < longestWork
+}
+
+// goodResponses returns a count that changes when the instance gives the node a good response.
+func goodResponses(r providers.NodeReport, instance string) (good uint64) {
+	for _, q := range r.Queues {
+		good += q.Good[instance]
+		if len(q.Good) == 0 { // a node of an earlier release counts only by group
+			good += uint64(q.Completed)
+		}
+	}
+	return good
+}
+
+// progress follows the good responses of the instances whose checks time out, over all nodes.
+type progress struct {
+	mu   sync.Mutex
+	last map[string]progressMark
+}
+
+type progressMark struct {
+	good           uint64
+	changed, asked time.Time
+}
+
+// silentFor returns how long the count has stayed the same. That begins with the first question, since an instance that
+// was idle has no recent response.
+func (p *progress) silentFor(instance string, good uint64, now time.Time) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.last == nil {
+		p.last = map[string]progressMark{}
+	}
+	maps.DeleteFunc(p.last, func(_ string, m progressMark) bool { return now.Sub(m.asked) > 5*longestWork })
+	mark, isKnown := p.last[instance]
+	if !isKnown || mark.good != good {
+		mark = progressMark{good: good, changed: now}
+	}
+	mark.asked = now
+	p.last[instance] = mark
+	return now.Sub(mark.changed)
+}

@@ -1,0 +1,31 @@
+package builtin
+
+import (
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/overload"
+	"github.com/asctl/as/internal/providers/probe"
+)
+
+func TestASilentTargetGetsNoRequestUntilAWaitTestEnds(t *testing.T) {
+	for _, end := range []error{nil, syscall.ECONNREFUSED} {
+		tests := 0
+		g := gate{startTest: func() { tests++ }, measured: overload.Limit{Requests: 20}}
+		g.configure(autoscaling.ConcurrencyAuto)
+		g.leave(g.send(time.Now().Add(-5*time.Second)), 0)
+		if g.hasPlace() || tests != 1 {
+			t.Fatalf("it has a place, or %d tests", tests)
+		}
+		g.endTest(0, nil, probe.ErrTimeout)
+		if g.hasPlace() {
+			t.Error("it has a place after a test that timed out")
+		}
+		g.endTest(0, nil, end)
+		if !g.hasPlace() {
+			t.Errorf("it has no place after a test that ended with %v", end)
+		}
+	}
+}
