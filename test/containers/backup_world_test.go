@@ -31,6 +31,8 @@ backup:
   credentials: {file: {{.Shared}}/repository-credentials}
   restic-image: %s
 providers:
+  balancer:
+    edge: {type: builtin, pools: {web: {listen: "{{.Balancer}}", mode: http}}}
   compute:
     engines:
       type: docker
