@@ -39,9 +39,9 @@ volumes: {data: {name: data}, rows: {name: rows}}`
 		asctl apply --wait -f compose.yaml`
 	plainRestic = `env $(cat restic.env) restic --quiet `
 	inDatabase  = `docker exec $(docker ps -q --filter volume=rows) `
-	// fillDatabase writes $1 new rows of 1 kB.
+	// fillDatabase writes $1 new rows of 1 kB, which compress well, as text does.
 	fillDatabase = inDatabase + `psql -U postgres -v ON_ERROR_STOP=1 -c "DROP TABLE IF EXISTS notes;
-		CREATE UNLOGGED TABLE notes AS SELECT n, (SELECT string_agg(md5(random()::text), '') FROM generate_series(n, n + 30))
+		CREATE UNLOGGED TABLE notes AS SELECT n, repeat(encode(sha512(float8send(random())), 'hex'), 8)
 		FROM generate_series(1, $1) n" -c 'VACUUM ANALYZE notes'`
 	changeVolume = `head -c 10MB /dev/urandom >/var/lib/docker/volumes/data/_data/changes`
 	// startVisits notes the time of each response that the database's container gets from the service.
