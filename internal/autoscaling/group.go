@@ -145,6 +145,8 @@ type GroupStatus struct {
 	Latency *LatencyStatus `cbor:"87,keyasint,omitempty" level:"3"`
 	// DemandSize is set from when a queue asks for capacity until that has decayed.
 	DemandSize *DemandSize `cbor:"88,keyasint,omitempty" level:"4"`
+	// Growth is set while a scale-out is judged, and while its failure limits the rules.
+	Growth *Growth `cbor:"114,keyasint,omitempty" level:"5"`
 	// VolumeRights is nil until the group names a volume at state level 4.
 	VolumeRights *VolumeRights `cbor:"99,keyasint,omitempty" level:"4"`
 	// Images has a pin for each of the last versions whose image the group has resolved, the newest last.

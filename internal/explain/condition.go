@@ -48,10 +48,7 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 			Warning, "each wait ends when its hook is completed, or at its deadline", "group delete GROUP --force --skip-hooks",
 		}
 	case autoscaling.ConditionGrowthDidNotHelp:
-		return conditionWords{
-			Warning, "the queue adds no instances for at least 10 minutes, or until it is gone; " +
-				"look for a bottleneck that the instances share, such as their database or their hosts", "instance logs GROUP",
-		}
+		return wordsOfGrowth(g)
 	case autoscaling.ConditionHealthStorm:
 		return conditionWords{
 			Warning, "replacements continue when enough health checks pass again", "instance logs GROUP --tail 20",
@@ -97,6 +94,16 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		}
 	}
 	return conditionWords{severity: Warning}
+}
+
+func wordsOfGrowth(g *autoscaling.Group) conditionWords {
+	next := "the queue adds no instances for at least 10 minutes, or until it is gone; " +
+		"look for a bottleneck that the instances share, such as their database or their hosts"
+	if g.Growth.IsHeld() {
+		next = "look for a limit that the instances share, such as their database's connections; " +
+			"a new version or `asctl rule reset` lets the group grow again"
+	}
+	return conditionWords{Warning, next, "instance logs GROUP"}
 }
 
 func wordsBelowDesired(reason string) conditionWords {

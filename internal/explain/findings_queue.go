@@ -30,6 +30,7 @@ const (
 // Queue is what the built-in balancers have measured of a group's queue in the last QueueWindow.
 type Queue struct {
 	Queued    float64       // requests, in the latest sample
+	Pinned    float64       // those of them that wait for one instance while others have places
 	Wait      time.Duration // the highest 99th percentile of the waits that have ended
 	Completed float64       // responses a second
 
@@ -44,6 +45,16 @@ func (q Queue) stands() bool {
 	return q.Queued >= 1 && isSlow
 }
 
+func (q Queue) waitsForSomeInstances() bool { return q.stands() && q.Pinned > q.Queued/2 }
+
+// whoIsBusy begins the cause of a queue that stands.
+func (q Queue) whoIsBusy() string {
+	if q.waitsForSomeInstances() {
+		return "affinity keeps clients with busy instances while others have places"
+	}
+	return "all instances are busy"
+}
+
 // queued adds a notice about a queue that stands, with the size that it asks for.
 func (f *finder) queued(g *autoscaling.Group, q Queue, statuses []autoscaling.RuleStatus) {
 	if !q.stands() {
@@ -53,9 +64,12 @@ func (f *finder) queued(g *autoscaling.Group, q Queue, statuses []autoscaling.Ru
 	found := Finding{
 		Kind: KindRequestsQueued, Severity: Notice, Resource: name, Group: name,
 		Problem: fmt.Sprintf("%.0f requests are queued", q.Queued),
-		Cause:   "all instances are busy, and complete " + formatNumber(q.Completed) + " requests a second",
+		Cause:   q.whoIsBusy(),
 		Next:    "the queue shrinks when the load falls or the group grows",
 		Command: asctl(g.Namespace, "rule", "list", g.ID),
+	}
+	if !q.waitsForSomeInstances() {
+		found.Cause += ", and complete " + formatNumber(q.Completed) + " requests a second"
 	}
 	if q.Queued < 1.5 {
 		found.Problem = "1 request is queued"
@@ -68,6 +82,10 @@ func (f *finder) queued(g *autoscaling.Group, q Queue, statuses []autoscaling.Ru
 	case g.Exclusive:
 		found.Next = "an exclusive group has one instance, so give the program more workers or make its responses faster"
 		found.Command = asctl(g.Namespace, "configuration", "describe", g.Configuration.ID)
+	case q.waitsForSomeInstances():
+		found.Next = "the queue does not grow the group, since a new instance would not get these requests"
+	case g.Growth.IsHeld():
+		found.Next = "the queue does not grow the group for now, since the instances that it added have failed"
 	case !scales:
 		found.Next = "the queue does not grow the group, which has no active tracking or latency rule with from_queue"
 	case size > g.Max:

@@ -72,3 +72,39 @@ func TestAQueueIsShownWithTheSizeThatItAsksFor(t *testing.T) {
 	judge("exclusive", Requests{Queue: long, Statuses: asking(2, 0)})
 	golden(t, "queue.txt", b.String())
 }
+
+type fixedClients map[autoscaling.InstanceID]autoscaling.Clients
+
+func (c fixedClients) Clients(id autoscaling.InstanceID) autoscaling.Clients { return c[id] }
+
+func (fixedClients) Load(autoscaling.InstanceID) (float64, bool) { return 0, false }
+
+func TestIdleInstancesAreShownWithWhatKeepsClientsAway(t *testing.T) {
+	s := newState(t)
+	g := webGroup()
+	var b strings.Builder
+	judge := func(title string, affinity autoscaling.Affinity, seen Requests) {
+		next := *g
+		next.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Affinity: affinity}}
+		s.do(t, func(tx *fsm.Tx) {
+			tx.PutGroup(&next)
+			for _, id := range []autoscaling.InstanceID{"i-1", "i-2"} {
+				i := anInstance(autoscaling.InService, autoscaling.StepNone)
+				i.ID = id
+				tx.PutInstance(i)
+			}
+		})
+		seen.Time = start.Add(time.Hour)
+		r := s.reader()
+		found := RequestFindings(r, r.Groups(""), func(autoscaling.UID) Requests { return seen })
+		fmt.Fprintf(&b, "## %s\n%s", title, findingsText(found))
+	}
+	oneClient := fixedClients{"i-1": {Open: 1, Rate: 5}}
+	pinned := Queue{Queued: 200, Pinned: 200, Wait: 5 * time.Second, Completed: 5}
+	judge("a sticky client is served", autoscaling.AffinityInstance, Requests{Use: oneClient})
+	judge("it waits", autoscaling.AffinityInstance, Requests{Use: oneClient, Queue: pinned, All: 100, Unanswered: 80})
+	judge("channels", "", Requests{Use: fixedClients{"i-1": {Open: 8}}, IsTCP: true})
+	judge("channels on both", "", Requests{Use: fixedClients{"i-1": {Open: 8}, "i-2": {Open: 2}}, IsTCP: true})
+	judge("channels and short connections", "", Requests{Use: fixedClients{"i-1": {Open: 8}}, IsTCP: true, All: 600})
+	golden(t, "uneven.txt", b.String())
+}

@@ -32,6 +32,8 @@ type Requests struct {
 
 	Queue    Queue
 	Statuses []autoscaling.RuleStatus // of the group's rules, for the size that the queue asks for
+	Use      InstanceUse              // may be nil
+	Time     autoscaling.Time
 }
 
 // RequestFindings returns the findings of the groups whose requests fail or queue.
@@ -44,6 +46,7 @@ func RequestFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], of func(
 			f.requests(g, seen)
 			f.queued(g, seen.Queue, seen.Statuses)
 			f.hiddenQueue(g, seen.Queue)
+			f.idleInstances(g, seen)
 		}
 	}
 	return f.sorted()
@@ -77,8 +80,11 @@ func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 		found.Next = "requests fail until the load falls or the group grows"
 		found.Command = asctl(g.Namespace, "group", "describe", g.ID)
 	case seen.Unanswered > failed/2 && isOverloaded:
-		found.Cause = "all instances are busy, and clients gave up while their requests waited in the balancer"
+		found.Cause = seen.Queue.whoIsBusy() + ", and clients gave up while their requests waited in the balancer"
 		found.Next = "requests fail until the load falls or the group grows"
+		if seen.Queue.waitsForSomeInstances() {
+			found.Next = "requests fail until those clients send fewer"
+		}
 		found.Command = asctl(g.Namespace, "rule", "list", g.ID)
 	case g.UsedUpConnections() != "":
 		found.Cause = g.UsedUpConnections().String()

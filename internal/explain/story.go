@@ -23,7 +23,7 @@ func (e *Explanation) AddFindings(g *autoscaling.Group, findings []Finding) {
 	told := slices.Clone(toldByGroup)
 	for _, f := range (&finder{found: findings}).sorted() {
 		isCondition := lifecycle.HasCondition(g, autoscaling.ConditionType(f.Kind))
-		isMinor := f.Severity == Notice && f.Kind != KindRequestsQueued
+		isMinor := f.Severity == Notice && f.Kind != KindRequestsQueued && f.Kind != KindInstancesIdle
 		if isMinor || isCondition || slices.Contains(told, f.Kind) {
 			continue
 		}
@@ -67,6 +67,8 @@ func (t *explainer) sizeByRule(statuses []autoscaling.RuleStatus) string {
 	for rule := range t.Rules(g.UID) {
 		switch s := rule.StatusIn(statuses); {
 		case s == nil, !s.Wins, !rule.IsActive(), s.State == autoscaling.RuleBlind, g.IsAsleep():
+		case g.Growth.IsHeld() && g.Desired == g.Growth.Limit.Size:
+			return "the instances beyond that have failed their requests"
 		case s.Capacity > g.Max && g.Desired == g.Max:
 			return fmt.Sprintf("that is the maximum, although rule %s asks for %d", rule.ID, s.Capacity)
 		case s.Capacity <= g.Min && g.Desired == g.Min:

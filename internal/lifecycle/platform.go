@@ -39,6 +39,8 @@ type Platform interface {
 	// Load returns how busy the instance was last seen, in percent of its CPU allotment;
 	// known is false without recent samples. LEAST_BUSY orders victims by it.
 	Load(autoscaling.InstanceID) (percent float64, known bool)
+	// Clients returns what the built-in balancers have recently given the instance.
+	Clients(autoscaling.InstanceID) autoscaling.Clients
 }
 
 // PoolStatus is the last known state of a load balancer's pool.

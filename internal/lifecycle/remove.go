@@ -38,7 +38,7 @@ func RemoveCapacity(tx *fsm.Tx, platform Platform, g *autoscaling.Group, a *auto
 	a.ToRemove = n - removed
 	a.ToLower = min(a.ToRemove, lowered)
 	if a.ToRemove > 0 && tx.Counts(g.UID).Live <= maxSurvey {
-		victims := PickVictims(tx.Reader, platform.Load, g, a, tx.Now())
+		victims := PickVictims(tx.Reader, platform, g, a, tx.Now())
 		portion := victims[:min(len(victims), Portion)]
 		removed += removeVictims(tx, g, a, portion)
 		if len(portion) == len(victims) {
@@ -98,12 +98,15 @@ func RemoveNext(tx *fsm.Tx, id autoscaling.ActivityID, victims []placement.Choic
 	SettleActivity(tx, id)
 }
 
-// PickVictims picks instances that add up to at most a.ToRemove of capacity. load may be
-// nil when only the capacity matters. If the service itself removes surplus, replacements
-// that are starting and the instances that they replace are spared.
-func PickVictims(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bool), g *autoscaling.Group,
+// PickVictims picks instances that add up to at most a.ToRemove of capacity. If the service
+// itself removes surplus, replacements that are starting and the instances that they
+// replace are spared.
+func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 	a *autoscaling.Activity, now autoscaling.Time) []placement.Choice {
-	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Staying: r.StayingOnHost}
+	if a.Decision != nil && a.Decision.NewestFail {
+		return placement.PickNewest(slices.Collect(r.Instances(g.UID)), a.ToRemove)
+	}
+	rules := placement.VictimRules{Group: WithZones(r, g), Load: platform.Load, Clients: platform.Clients, Staying: r.StayingOnHost}
 	rules.Catalog, rules.Now, rules.BoughtUse = r.Catalog, now, boughtHostUse(r, g)
 	if a.Trigger.Kind == autoscaling.TriggerSystem {
 		live, spared := removableSurplus(r, g)

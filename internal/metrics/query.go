@@ -14,6 +14,9 @@ const Unanswered = "unanswered"
 // providers.Queue.Parallel of the nodes.
 const HiddenQueue = "hidden_queue"
 
+// Pinned is likewise for findings. It has samples only while providers.Queue.Pinned is above 0.
+const Pinned = "pinned"
+
 // Query selects the points of one metric in [From, To).
 type Query struct {
 	Source    string

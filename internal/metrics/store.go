@@ -32,12 +32,13 @@ type Store struct {
 	maxBytes int
 	bytes    atomic.Int64 // of the buckets of all series
 
-	mu     sync.RWMutex     // held for reading while a group's mu is taken
-	since  autoscaling.Time // the store has all samples since then, see Listen
-	groups map[autoscaling.UID]*group
-	series int
-	pushed int // of series
-	loads  loads
+	mu      sync.RWMutex     // held for reading while a group's mu is taken
+	since   autoscaling.Time // the store has all samples since then, see Listen
+	groups  map[autoscaling.UID]*group
+	series  int
+	pushed  int // of series
+	loads   loads
+	clients clients
 
 	received received
 	arrivals atomic.Pointer[Arrivals]                    // nil: not collected

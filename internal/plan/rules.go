@@ -95,7 +95,7 @@ func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 		s.slot.addLoad(lifecycle.HistoryRule(r, g.UID), outcome.Statuses, now)
 		outcome.Latency = s.latencyStatus(r, g, to)
 	}
-	outcome.DemandSize = s.demandSize(g)
+	outcome.DemandSize = s.demandSize(r, g)
 	outcome.Slots = s.endSlots(r, g, to, now)
 	return outcome
 }
@@ -183,6 +183,7 @@ func (s *Rules) fleet(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, 
 		version = v.Digest
 	}
 	return scaling.Fleet{
+		MaxErrorPercent: g.RolloutOrDefault().MaxErrorPercent, Shortage: g.UsedUpConnections(),
 		Version: version, Launching: r.Counts(g.UID).Serving < g.Desired, Refreshing: g.Refresh.Runs(),
 		Desired: g.Desired, Min: g.AutomaticMin(), Max: g.Max, LaunchTime: s.launchTime, Asleep: g.IsAsleep(),
 		HasAllotment: v != nil && v.Template.CPUMillis > 0,

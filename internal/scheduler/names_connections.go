@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/reports"
@@ -24,15 +23,6 @@ type connectionWatch struct {
 	verdicts map[autoscaling.UID]plan.ConnectionVerdict // nil: unknown before the term's first count
 	counted  time.Time
 	isBusy   bool // a count or a write is under way
-}
-
-// usedUpConnections returns "" unless a service that the group uses has its connections used up. Any goroutine may
-// call it.
-func (t *term) usedUpConnections(client autoscaling.UID) note.Note {
-	if g := t.State.View().Group(client); g != nil {
-		return g.UsedUpConnections()
-	}
-	return ""
 }
 
 // watchConnections records what the last count has shown, or starts the next one if it is due.

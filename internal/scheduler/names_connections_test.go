@@ -26,7 +26,6 @@ func TestConditionsFollowTheConnectionsToAService(t *testing.T) {
 		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(5, "test"); return nil })
 		db, web := f.withClients(1, func(s *autoscaling.GroupSpec) { s.MaxConnections = 99 })
 		bystander := f.group("bystander", 1, nil)
-		reader := &term{Scheduler: f.scheduler}
 		want := func(warning, reason string) {
 			t.Helper()
 			got := f.finding(string(autoscaling.ConditionConnectionsMayRunOut)).Problem
@@ -34,7 +33,7 @@ func TestConditionsFollowTheConnectionsToAService(t *testing.T) {
 				t.Errorf("the warning is %q, want %q", got, warning)
 			}
 			low := f.View().Group(web).ConditionOf(autoscaling.ConditionConnectionsLow)
-			isUsedUp := reader.usedUpConnections(web) != ""
+			isUsedUp := f.View().Group(web).UsedUpConnections() != ""
 			if low.Reason != reason || isUsedUp != (reason == autoscaling.ConnectionsUsedUp) {
 				t.Errorf("web has %+v, used up: %t; want %q", low, isUsedUp, reason)
 			}

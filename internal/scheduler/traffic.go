@@ -94,6 +94,7 @@ func (t *term) measureTraffic(ctx context.Context) {
 		t.cohorts.add(before, now)
 		t.history.add(t.State.View().Reader, t.Now(), before, now)
 		t.responses.add(t.State.View(), before, now)
+		t.Samples.SeeClients(clientsBetween(before, now), t.Now())
 		before = now
 		_ = providers.Pause(ctx, pace.pause(time.Since(began))) // fails when ctx ends
 	}

@@ -5,20 +5,23 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 
 // queueSample is what happened in a group's queues, on all nodes and in all its pools, between two readings.
 type queueSample struct {
-	scaling.Traffic
-	waits   providers.Latencies
-	isKnown bool // some process has a queue for the group
+	plan.Traffic
+	waits  providers.Latencies
+	pinned float64 // they are not in Queued
 }
 
 // queueBetween compares two readings. The caller has made sure that ratesBetween accepts them.
 func queueBetween(before, now map[poolKey]reading, g *autoscaling.Group) queueSample {
 	q := queueSample{waits: make(providers.Latencies, providers.LatencyBuckets)}
+	q.Good = map[autoscaling.InstanceID]float64{}
+	q.Errors = map[autoscaling.InstanceID]float64{}
 	for n, b := range g.Balancers {
 		key := poolKey{b.Provider, b.Pool}
 		if !slices.ContainsFunc(g.Balancers[:n], b.SamePool) {
@@ -55,9 +58,16 @@ func (q *queueSample) add(was, is providers.Queue, span time.Duration) {
 	q.Arrivals += scale * (is.Arrivals - was.Arrivals)
 	q.Completed += scale * (is.Completed - was.Completed)
 	q.LongWaits += scale * (is.LongWaits - was.LongWaits)
-	q.Queued += is.Queued
+	q.Queued += max(is.Queued-is.Pinned, 0)
+	q.pinned += is.Pinned
 	q.Oldest = max(q.Oldest, is.Oldest)
-	q.isKnown = true
+	q.CountsInstances = true
+	for id, responses := range increases(was.Good, is.Good) {
+		q.Good[id] += responses
+	}
+	for id, responses := range increases(was.Errors, is.Errors) {
+		q.Errors[id] += responses
+	}
 
 	if was.Waits == nil {
 		was.Waits = make([]uint64, providers.LatencyBuckets)
@@ -69,10 +79,13 @@ func (q *queueSample) add(was, is providers.Queue, span time.Duration) {
 
 // addMetrics adds the queue's metrics of the source "balancer" to values.
 func (q *queueSample) addMetrics(values map[string]float64) {
-	if !q.isKnown {
+	if hasQueue := q.CountsInstances; !hasQueue {
 		return
 	}
-	values[autoscaling.MetricQueued] = q.Queued
+	values[autoscaling.MetricQueued] = q.Queued + q.pinned
+	if q.pinned > 0 {
+		values[metrics.Pinned] = q.pinned
+	}
 	values[autoscaling.MetricCompleted] = q.Completed / q.Span.Seconds()
 	if wait, ok := q.waits.Quantile(0.99); ok {
 		values[autoscaling.MetricQueueTimeP99] = wait.Seconds()
@@ -80,7 +93,7 @@ func (q *queueSample) addMetrics(values map[string]float64) {
 }
 
 // seeTraffic passes a sample to the group's rules, and has them evaluated if they ask for that.
-func (r *rules) seeTraffic(uid autoscaling.UID, traffic scaling.Traffic) {
+func (r *rules) seeTraffic(uid autoscaling.UID, traffic plan.Traffic) {
 	r.mu.Lock()
 	g := r.groups[uid]
 	r.mu.Unlock()

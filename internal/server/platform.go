@@ -129,6 +129,10 @@ func (p *platform) Load(id autoscaling.InstanceID) (percent float64, known bool)
 	return p.samples.Load(id)
 }
 
+func (p *platform) Clients(id autoscaling.InstanceID) autoscaling.Clients {
+	return p.samples.Clients(id)
+}
+
 // CheckPool asks the balancer about a pool and remembers the result.
 func (p *platform) CheckPool(ctx context.Context, provider, pool string) lifecycle.PoolStatus {
 	balancer, ok := p.outside.balancers[provider]

@@ -23,7 +23,8 @@ type balancedQueue struct {
 	databaseFree time.Duration // when a saturated database has answered all that it was asked
 
 	clientTimeout time.Duration
-	traffic       scaling.Traffic // the counts since the last sample
+	traffic       scaling.Traffic           // the counts since the last sample
+	instances     []scaling.InstanceTraffic // of the last sample
 	score         requestScore
 }
 
@@ -47,7 +48,7 @@ func (q *balancedQueue) size() int { return len(q.balancers[0].targets) }
 // resize adds instances, or removes the newest. Those finish the requests that they have.
 func (q *balancedQueue) resize(serving int) {
 	for q.size() < serving {
-		added := &instance{index: q.size(), free: make([]time.Duration, q.options.Workers)}
+		added := &instance{index: q.size(), since: q.now, free: make([]time.Duration, q.options.Workers)}
 		for n := range q.balancers {
 			q.balancers[n].admit(added)
 		}
@@ -105,6 +106,16 @@ func (q *balancedQueue) advance(to time.Duration) {
 type instance struct {
 	index int
 	free  []time.Duration // when its workers have finished all that it was sent, in ascending order
+
+	since        time.Duration // when it entered service
+	good, errors float64       // its responses since the last sample
+}
+
+// lacksConnection reports whether the next request of an instance meets a worker that the database has refused.
+func (q *balancedQueue) lacksConnection(i *instance) bool {
+	o := &q.options
+	connected := o.MaxConnections - i.index*o.Workers
+	return o.MaxConnections > 0 && connected < o.Workers && q.random.IntN(o.Workers) >= connected
 }
 
 // work sends a request to an instance, and returns when it responds.
@@ -132,6 +143,15 @@ func (q *balancedQueue) takeTraffic(span time.Duration) scaling.Traffic {
 	q.traffic = scaling.Traffic{}
 	t.Span = span
 	t.Serving = float64(q.size())
+	t.CountsInstances = true
+	q.instances = q.instances[:0]
+	for _, target := range q.balancers[0].targets {
+		i := target.instance
+		q.instances = append(q.instances, scaling.InstanceTraffic{Age: q.now - i.since, Capacity: 1, Good: i.good, Errors: i.errors})
+		i.good = 0
+		i.errors = 0
+	}
+	t.Instances = q.instances
 	for n := range q.balancers {
 		if waiting := q.balancers[n].waiting; len(waiting) > 0 {
 			t.Queued += float64(len(waiting))

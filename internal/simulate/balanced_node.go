@@ -31,6 +31,8 @@ type target struct {
 	instance *instance
 	open     int
 	limit    overload.Limit
+	// silentSince is the time of its last response or wait test, or of the first request after that.
+	silentSince time.Duration
 
 	isTested  bool
 	test      overload.WaitTest
@@ -128,7 +130,7 @@ func (b *balancer) pick() (best *target) {
 		switch {
 		case b.isWitness(t) && !takesOwnTurn:
 		case best != nil && t.load() >= best.load():
-		case t.open >= t.limit.Requests:
+		case t.open >= t.limit.Requests, t.isOverdue():
 			b.beginTest(t)
 		default:
 			if best == nil {
@@ -145,6 +147,11 @@ func (b *balancer) pick() (best *target) {
 
 func (t *target) load() float64 { return overload.Load(int32(t.open), 1) }
 
+func (t *target) isOverdue() bool {
+	q := t.balancer.queue
+	return t.open > 0 && q.now-t.silentSince > overload.OverdueAfter(q.options.ServiceTime)
+}
+
 // isWitness reports whether the target gets one request at a time, from one balancer.
 func (b *balancer) isWitness(t *target) bool {
 	return b.queue.hasWitness && t.instance.index == 0 && len(b.targets) > 1
@@ -152,6 +159,14 @@ func (b *balancer) isWitness(t *target) bool {
 
 func (b *balancer) send(t *target, arrived time.Duration) {
 	q := b.queue
+	if q.lacksConnection(t.instance) {
+		t.instance.errors++
+		q.score.addResponse(t.instance.index, request{arrived: arrived, sent: q.now}, q.now, false)
+		return
+	}
+	if t.open == 0 {
+		t.silentSince = q.now
+	}
 	t.open++
 	r := request{arrived: arrived, sent: q.now, isAlone: b.isWitness(t)}
 	q.events.push(event{at: q.work(t.instance), kind: responded, target: t, request: r})
@@ -164,6 +179,8 @@ func (b *balancer) respond(t *target, r request) {
 	if r.sent <= t.testBegan {
 		t.test.StillOpen--
 	}
+	t.silentSince = q.now
+	t.instance.good++
 	q.traffic.Completed++
 	isServed := q.now-r.arrived <= q.clientTimeout
 	if !isServed {
@@ -191,6 +208,7 @@ func (b *balancer) beginTest(t *target) {
 func (t *target) endTest(now time.Duration) {
 	before := t.limit.Requests
 	t.isTested = false
+	t.silentSince = now
 	t.limit = t.limit.After(t.test)
 	if t.limit.Requests <= before {
 		t.nextTest = now + overload.TestPause

@@ -82,7 +82,8 @@ func (g *group) fleetForRules(f *Fleet) scaling.Fleet {
 	in := scaling.Fleet{
 		Desired: f.Desired, Min: g.spec.Min, Max: g.spec.Max, Launching: f.Pending() > 0,
 		LaunchTime: g.workload.options.LaunchTime, HasAllotment: true,
-		HasTasks: len(g.alarms) > 0 || slices.ContainsFunc(g.tasks, (*task).hasRuns),
+		MaxErrorPercent: g.spec.RolloutOrDefault().MaxErrorPercent,
+		HasTasks:        len(g.alarms) > 0 || slices.ContainsFunc(g.tasks, (*task).hasRuns),
 	}
 	if g.alarmsObject(f, true) {
 		in.Objection = held

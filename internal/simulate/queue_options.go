@@ -30,6 +30,9 @@ type QueueOptions struct {
 	Balanced bool
 	// ClientTimeout is how long a client of the balancers waits for its response. 0 is the default.
 	ClientTimeout time.Duration
+	// MaxConnections is how many workers a database takes. Those of the newest instances beyond it fail their requests
+	// immediately. 0 is any number. Only a Balanced model has it.
+	MaxConnections int
 }
 
 func (o *QueueOptions) clientTimeout(objective time.Duration) time.Duration {
@@ -92,6 +95,8 @@ func (o *QueueOptions) validate() error {
 		return autoscaling.FieldErrorf("latency", "is required with --service-time, and above 0, such as 300ms")
 	case o.ClientTimeout < 0:
 		return autoscaling.FieldErrorf("client-timeout", "%s must be above 0", o.ClientTimeout)
+	case o.MaxConnections < 0:
+		return autoscaling.FieldErrorf("max-connections", "%d must not be negative", o.MaxConnections)
 	case !(o.Percentile >= 50 && o.Percentile <= 99):
 		return autoscaling.FieldErrorf("percentile", "%g is not between 50 and 99", o.Percentile)
 	}

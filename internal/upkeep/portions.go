@@ -46,7 +46,7 @@ func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, 
 	if oldest.ToRemove == 0 {
 		return portions
 	}
-	victims := lifecycle.PickVictims(r, platform.Load, r.Group(group), oldest, now)
+	victims := lifecycle.PickVictims(r, platform, r.Group(group), oldest, now)
 	for some := range slices.Chunk(victims, lifecycle.Portion) {
 		portions = append(portions, func(tx *fsm.Tx) { lifecycle.RemoveNext(tx, id, some) })
 	}

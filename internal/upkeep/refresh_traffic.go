@@ -2,16 +2,16 @@ package upkeep
 
 import (
 	"cmp"
-	"math"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/scaling"
 )
 
 const (
 	// Less traffic than this says nothing about a version.
-	minErrors          = 5
+	minErrors          = scaling.MinErrors
 	minLatencyRequests = 50
 	minLatencyIncrease = 50 * time.Millisecond
 
@@ -48,7 +48,7 @@ const (
 // exceeds reports whether the outcome's share among new requests is above another by more than limit and chance allow.
 func (t Traffic) exceeds(outcome int, share float64, limits autoscaling.Rollout) bool {
 	n := int64(t.NewShares[outcome]*float64(t.New.Requests) + 0.5)
-	return t.HasOldShares && n >= minErrors && 100*(wilsonLowerBound(n, t.New.Requests)-share) > limits.MaxErrorPercent
+	return t.HasOldShares && scaling.FailsMore(n, t.New.Requests, share, limits.MaxErrorPercent)
 }
 
 func (t Traffic) describe(as func(...any) note.Note, outcome int) note.Note {
@@ -140,7 +140,7 @@ func (t *RefreshTally) WarmFor() time.Duration {
 func JudgeTraffic(limits autoscaling.Rollout, traffic autoscaling.RefreshTraffic) note.Note {
 	is, was := traffic.New, traffic.Old
 	oldShare := float64(was.Errors) / float64(max(was.Requests, 1))
-	if is.Errors >= minErrors && 100*(wilsonLowerBound(is.Errors, is.Requests)-oldShare) > limits.MaxErrorPercent {
+	if scaling.FailsMore(is.Errors, is.Requests, oldShare, limits.MaxErrorPercent) {
 		return note.RefreshErrors(is.Errors, is.Requests, was.Errors, was.Requests)
 	}
 	if isSlower(limits, is, was) {
@@ -153,13 +153,4 @@ func isSlower(limits autoscaling.Rollout, is, was autoscaling.CohortTraffic) boo
 	compared := limits.MaxLatencyFactor > 0 && min(is.Requests, was.Requests) >= minLatencyRequests
 	allowed := max(limits.MaxLatencyFactor*float64(was.LatencyP90), float64(was.LatencyP90+minLatencyIncrease))
 	return compared && float64(is.LatencyP90) > allowed
-}
-
-// wilsonLowerBound returns a share that the true one is above, unless the sample is off by three standard deviations.
-// The margin is wide because the comparison is repeated many times.
-func wilsonLowerBound(errors, requests int64) float64 {
-	const z = 3
-	n := float64(max(requests, errors))
-	p := float64(errors) / n
-	return (p + z*z/(2*n) - z*math.Sqrt(p*(1-p)/n+z*z/(4*n*n))) / (1 + z*z/n)
 }

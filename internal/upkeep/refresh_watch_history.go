@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/scaling"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -107,7 +108,7 @@ func (r errorRate) capped() errorRate { return errorRate{max(r.requests, r.error
 
 func (r errorRate) share() float64 { return float64(r.errors) / float64(max(r.requests, r.errors, 1)) }
 
-func (r errorRate) lowerBound() float64 { return wilsonLowerBound(r.errors, r.requests) }
+func (r errorRate) lowerBound() float64 { return scaling.WilsonLowerBound(r.errors, r.requests) }
 
 // usualPeak returns the share of errors that a site with this rate may reach by itself. Errors come in bursts, so their
 // share swings by more than that of independent requests would.
@@ -119,7 +120,7 @@ func (r errorRate) exceeds(was errorRate, limit float64) bool {
 	if r.errors < minErrors || was.requests == 0 {
 		return false
 	}
-	upperBound := 1 - wilsonLowerBound(was.requests-was.errors, was.requests)
+	upperBound := 1 - scaling.WilsonLowerBound(was.requests-was.errors, was.requests)
 	margin := math.Hypot(r.share()-r.lowerBound(), upperBound-was.share())
 	return r.share()-was.usualPeak()-margin > limit
 }

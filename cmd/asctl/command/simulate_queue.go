@@ -15,13 +15,15 @@ func (s *simulation) addQueueFlags(c *call) {
 	f.Var((*daysFlag)(&o.Latency), "latency", "count the minutes in which requests take longer, such as 300ms")
 	f.Var((*daysFlag)(&o.ClientTimeout), "client-timeout",
 		"time after which a client gives up; adds the column FAILED (default 10s, or twice --latency if that is more)")
+	f.IntVar(&o.MaxConnections, "max-connections", 0,
+		"workers that a database takes; the others fail their requests; adds the column FAILED (default: any number)")
 	f.Float64Var(&o.Percentile, "percentile", autoscaling.DefaultPercentile, "percentile that must meet --latency")
 }
 
 // checkQueueFlags takes the load as requests per second, unless a flag scales it.
 func (s *simulation) checkQueueFlags(c *call) (setsCapacity bool, err error) {
 	given, o := c.command.Flags().Changed, &s.model.Queue
-	flags := []string{"service-time", "workers", "latency", "percentile", "client-timeout"}
+	flags := []string{"service-time", "workers", "latency", "percentile", "client-timeout", "max-connections"}
 	if o.ServiceTime == 0 && slices.ContainsFunc(flags, given) {
 		return false, errors.New("the model with a queue needs a --service-time above 0, such as 50ms")
 	}
@@ -46,9 +48,9 @@ func withQueueColumn(rows [][]string, results []simulate.Result) [][]string {
 	return rows
 }
 
-// withFailedColumn leaves the table as it is without --client-timeout, since programs may read it.
+// withFailedColumn leaves the table as it is without a flag that asks for it, since programs may read it.
 func (s *simulation) withFailedColumn(rows [][]string, results []simulate.Result) [][]string {
-	if s.model.Queue.ClientTimeout == 0 {
+	if s.model.Queue.ClientTimeout == 0 && s.model.Queue.MaxConnections == 0 {
 		return rows
 	}
 	rows[0] = append(rows[0], "FAILED")

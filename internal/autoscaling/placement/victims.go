@@ -15,6 +15,8 @@ type VictimRules struct {
 	// Load returns how busy an instance is, for LEAST_BUSY. If it is nil or the
 	// load is unknown, the policy treats the instance as idle.
 	Load func(autoscaling.InstanceID) (load float64, known bool)
+	// Clients is for DEFAULT in a group whose clients stay with their instances. It may be nil.
+	Clients func(autoscaling.InstanceID) autoscaling.Clients
 	// Spare are never chosen, but they count for their zones.
 	Spare map[autoscaling.InstanceID]bool
 	// NewestLaunchFirst replaces the termination policies for instances that have not served yet: those that are
@@ -237,6 +239,11 @@ func compareVictims(a, b victim) int {
 	return cmp.Compare(a.ID, b.ID)
 }
 
+// fewestClients is a part of DEFAULT, and no policy that a group can name.
+const fewestClients autoscaling.TerminationRule = "fewest clients"
+
+func (r VictimRules) countsClients() bool { return r.Clients != nil && r.Group.KeepsClients() }
+
 // filters returns the termination policies of the group, with DEFAULT expanded.
 func (r VictimRules) filters() []autoscaling.TerminationRule {
 	policies := r.Group.TerminationPolicies
@@ -245,10 +252,13 @@ func (r VictimRules) filters() []autoscaling.TerminationRule {
 	}
 	filters := make([]autoscaling.TerminationRule, 0, len(policies)+1)
 	for _, p := range policies {
-		if p == autoscaling.TerminateDefault {
-			filters = append(filters, autoscaling.TerminateOldestConfiguration, autoscaling.TerminateOldestInstance)
-		} else {
+		switch {
+		case p != autoscaling.TerminateDefault:
 			filters = append(filters, p)
+		case r.countsClients():
+			filters = append(filters, autoscaling.TerminateOldestConfiguration, fewestClients, autoscaling.TerminateOldestInstance)
+		default:
+			filters = append(filters, autoscaling.TerminateOldestConfiguration, autoscaling.TerminateOldestInstance)
 		}
 	}
 	return filters
@@ -265,6 +275,8 @@ func (r VictimRules) victim(i *autoscaling.Instance) victim {
 			v.keys[n] = -float64(i.CreateTime)
 		case autoscaling.TerminateOldestConfiguration:
 			v.keys[n] = float64(r.firstUse(i))
+		case fewestClients:
+			v.keys[n] = r.Clients(i.ID).Count()
 		case autoscaling.TerminateLeastBusy:
 			v.keys[n] = r.load(i)
 		case autoscaling.TerminateClosestToNextHour:

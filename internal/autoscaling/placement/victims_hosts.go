@@ -27,5 +27,6 @@ func (r VictimRules) hostsDecide(a, b victim) bool {
 	policies := r.Group.TerminationPolicies
 	isDefault := len(policies) == 0 || policies[0] == autoscaling.TerminateDefault
 	sameVersion := a.keys[0] == b.keys[0]
-	return isDefault && sameVersion && a.host.others != b.host.others
+	clientsDecide := isDefault && r.countsClients() && a.keys[1] != b.keys[1]
+	return isDefault && !clientsDecide && sameVersion && a.host.others != b.host.others
 }

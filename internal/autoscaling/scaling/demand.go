@@ -51,6 +51,9 @@ type demand struct {
 	draining float64
 	// ignoresSlower is set if requests that have become slower are left to a latency rule's witness.
 	ignoresSlower bool
+	// awaitsCanary is set while new instances fail. The canary finds the size then, so no trial fails.
+	awaitsCanary bool
+	usualAtGrant float64
 }
 
 // restore continues from the decision of another leader, as if its queue had stood until now. The record's arrivals
@@ -58,7 +61,7 @@ type demand struct {
 func (d *demand) restore(now autoscaling.Time, record autoscaling.DemandSize) {
 	d.record = record
 	d.rate = record.Rate
-	if record.IsOnTrial || record.DidNotHelp() {
+	if record.IsOnTrial || record.DidNotHelp() || record.Backlog > 0 {
 		d.stoodAt = now
 	}
 }
@@ -75,7 +78,7 @@ func (d *demand) step(now autoscaling.Time, f *Fleet) {
 		return
 	}
 	d.draining = 0
-	if m.completed > drainingBy*m.arrivals {
+	if m.isDraining() {
 		d.draining = m.serving * m.arrivals / m.completed
 	}
 	if d.record.DidNotHelp() && !d.mayRetry(now, m, f) {
@@ -88,7 +91,7 @@ func (d *demand) step(now autoscaling.Time, f *Fleet) {
 		d.rate = m.completed / m.serving
 	}
 	mayGrow := !d.hasGrown(m) && !d.record.DidNotHelp()
-	if mayGrow && m.isShort && d.hasLongWait() {
+	if mayGrow && d.hasLongWait() {
 		d.grant(now, m, f)
 	}
 }
@@ -100,6 +103,9 @@ func (d *demand) expire(now autoscaling.Time) {
 	isGone := !d.stoodWithin(goneAfter, now)
 	if r.IsOnTrial && isGone {
 		d.endTrial()
+	}
+	if r.Backlog > 0 && isGone {
+		d.endBacklog()
 	}
 	if isGone {
 		d.usual = max(d.usual, min(d.granted, d.recent))
@@ -146,6 +152,7 @@ func (d *demand) judge(now autoscaling.Time, m measurement, f *Fleet) {
 	case !isDue && !isOver:
 	case hasPaid:
 		d.endTrial()
+	case d.awaitsCanary:
 	case isOver && !d.last.Partial: // a silent node may have the missing responses
 		d.endTrial()
 		helped := r.Serving
@@ -153,6 +160,7 @@ func (d *demand) judge(now autoscaling.Time, m measurement, f *Fleet) {
 			helped = m.completed / d.rate
 		}
 		r.Size = min(r.Size, helped)
+		r.Backlog = 0
 		r.Time = now
 		r.GrownTo = m.serving
 		r.GrownCompleted = m.completed
@@ -168,7 +176,9 @@ func (d *demand) endTrial() {
 // grant sets the size that the measurement asks for, if that is clearly more. It does not wait for launches: the size is
 // computed from the capacity that serves, so asking again adds nothing.
 func (d *demand) grant(now autoscaling.Time, m measurement, f *Fleet) {
-	size := m.serving * d.growth(m)
+	forArrivals := d.growth(m)
+	forBacklog := d.backlogGrowth(m, f)
+	size := m.serving * max(forArrivals, forBacklog)
 	was := d.record
 	isSlower := was.IsSlower
 	if d.known >= leastUsual {
@@ -176,13 +186,17 @@ func (d *demand) grant(now autoscaling.Time, m measurement, f *Fleet) {
 	}
 	mayBeSlower := isSlower || d.known < leastUsual
 	isIgnored := mayBeSlower && d.ignoresSlower
-	if isIgnored || size < leastGrowth*d.size(now) {
+	if isIgnored || size == 0 || size < leastGrowth*d.size(now) {
 		return
 	}
 	d.record = autoscaling.DemandSize{
 		Size: min(size, largestCapacity), Time: now, Hold: nextHold(&was, now),
 		Arrivals: m.arrivals, Serving: m.serving, Rate: m.completed / m.serving, IsOnTrial: true,
 		RaisedFrom: was.RaisedFrom, RaiseTime: was.RaiseTime, IsSlower: isSlower,
+	}
+	if forBacklog > forArrivals {
+		d.record.Backlog = d.last.Queued
+		d.usualAtGrant = d.usual
 	}
 	if size > float64(f.Desired) && !was.IsYoung(now) {
 		d.record.RaisedFrom = f.Desired
@@ -192,9 +206,12 @@ func (d *demand) grant(now autoscaling.Time, m measurement, f *Fleet) {
 	d.recent = m.arrivals
 }
 
-// growth returns by how much to multiply the capacity. More requests are granted at once. Slower requests get a doubling
-// at most, since their cause may be a dependency that more instances would burden.
+// growth returns by how much the arrivals multiply the capacity, or 0. More requests are granted in one step. Slower
+// requests get a doubling at most, since their cause may be a dependency that more instances would burden.
 func (d *demand) growth(m measurement) float64 {
+	if !m.isShort {
+		return 0
+	}
 	if m.completed == 0 {
 		return boundFactor
 	}
@@ -218,6 +235,9 @@ func nextHold(was *autoscaling.DemandSize, now autoscaling.Time) time.Duration {
 
 // size returns the demand size before rounding; 0: there is none.
 func (d *demand) size(now autoscaling.Time) float64 {
+	if d.record.Backlog > 0 {
+		return d.ceiling(now)
+	}
 	return min(d.ceiling(now), d.busy()/demandUtilization)
 }
 

@@ -12,9 +12,14 @@ func (s *Scaler) Expected(lead time.Duration) (capacity int32) {
 		return 0
 	}
 	for _, r := range s.rules {
-		if r.looksAhead() {
-			capacity = max(capacity, r.expected(s.fleet.LaunchTime, lead))
+		if !r.looksAhead() {
+			continue
 		}
+		expected := r.expected(s.fleet.LaunchTime, lead)
+		if r.followsVisitors() {
+			expected = min(expected, s.canary.ceiling())
+		}
+		capacity = max(capacity, expected)
 	}
 	return min(capacity, s.fleet.Max)
 }

@@ -39,10 +39,12 @@ type Fleet struct {
 	Objection         note.Note // why the group must not shrink now
 	Hold              note.Note // why desired must not change at all
 
-	// These are only for a latency rule.
-	Version    string // the digest of what the group launches
-	Launching  bool   // capacity is on its way
-	Refreshing bool   // there is no witness then
+	// These are only for a latency rule and for the canary.
+	Version         string    // the digest of what the group launches
+	Launching       bool      // capacity is on its way
+	Refreshing      bool      // there is no witness then, and no scale-out is judged
+	MaxErrorPercent float64   // of the group's rollout
+	Shortage        note.Note // a known cause for which new instances would fail
 }
 
 // Scaler turns the continuous rules of one group into its desired capacity. The leader and the simulator call it in
@@ -51,6 +53,7 @@ type Scaler struct {
 	rules        []*ruleState // by id
 	samplesSince autoscaling.Time
 	demand       demand
+	canary       canary
 
 	// The other fields are of the last Step or Raise.
 
@@ -79,6 +82,7 @@ func (s *Scaler) SetRules(rules []*autoscaling.Rule) {
 		r := s.stateOf(rule)
 		if r != nil && r.rule.Resets != rule.Resets {
 			s.demand = demand{gauge: s.demand.gauge}
+			s.canary.reset()
 		}
 		if r == nil || !r.continuesAs(rule) {
 			r = &ruleState{}
@@ -144,8 +148,8 @@ func (s *Scaler) Step(now autoscaling.Time, f Fleet, observe func(*autoscaling.R
 	return s.decide(true)
 }
 
-// Raise is for a sample that arrives between two periods. It evaluates only load rules and the demand size, and never
-// returns less than f.Desired.
+// Raise is for a sample that arrives between two periods. It evaluates only load rules and the demand size, and returns
+// less than f.Desired only to remove an instance of a scale-out that has failed.
 func (s *Scaler) Raise(now autoscaling.Time, f Fleet, observe func(*autoscaling.Rule) Observation) (desired int32) {
 	s.begin(now, &f)
 	for _, r := range s.rules {
@@ -153,7 +157,7 @@ func (s *Scaler) Raise(now autoscaling.Time, f Fleet, observe func(*autoscaling.
 			r.raiseLoad(now, observe(r.rule))
 		}
 	}
-	return s.decide(false)
+	return s.decide(s.canary.moved < 0)
 }
 
 // begin takes note of what has happened since the previous call. It reports whether another party has set desired.
@@ -167,6 +171,7 @@ func (s *Scaler) begin(now autoscaling.Time, f *Fleet) (wasSet bool) {
 		r.seeDesired(now, f.Desired, outside)
 	}
 	s.now, s.fleet = now, *f
+	s.stepCanary()
 	s.stepDemand()
 	return wasSet
 }
@@ -178,13 +183,14 @@ func (s *Scaler) decide(mayScaleIn bool) int32 {
 	scalesIn, measures := false, false
 	for _, r := range s.rules {
 		r.recommend(f.Desired)
+		s.obeyCanary(r)
 		if r.rule.Observes {
 			continue
 		}
 		if s.winner == nil || r.beats(s.winner) {
 			s.winner = r
 		}
-		if s.objector == nil && r.objects(s.now, s.samplesSince) {
+		if s.objector == nil && !r.isLimited && r.objects(s.now, s.samplesSince) {
 			s.objector = r
 		}
 		scalesIn, measures = scalesIn || r.scalesIn(), measures || r.rule.Window == nil
@@ -193,6 +199,10 @@ func (s *Scaler) decide(mayScaleIn bool) int32 {
 		s.release.settle(f, s.largestOut(), measures)
 		lowersDesired := scalesIn || s.release == releasePending
 		s.follow(mayScaleIn && lowersDesired)
+	}
+	isScaleOut := s.desired > f.Desired && s.canary.moved == 0
+	if isScaleOut && s.winner.followsVisitors() {
+		s.canary.watch(f)
 	}
 	switch {
 	case s.clamp != ClampMax:

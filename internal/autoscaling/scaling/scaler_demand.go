@@ -1,6 +1,7 @@
 package scaling
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -31,14 +32,16 @@ func (s *Scaler) SeeTraffic(now autoscaling.Time, t Traffic) (isUrgent bool) {
 		return false
 	}
 	s.demand.see(now, t)
-	isAbove := min(s.demand.size(now), float64(s.fleet.Max)) > float64(s.fleet.Desired)
-	return s.demand.isFresh || isAbove
+	s.canary.see(t)
+	largest := min(s.fleet.Max, s.canary.ceiling())
+	isAbove := min(s.demand.size(now), float64(largest)) > float64(s.fleet.Desired)
+	return s.demand.isFresh || isAbove || s.ComparesInstances()
 }
 
 // DemandSize returns what a successor needs of the demand size. It is zero unless an active rule follows one.
 func (s *Scaler) DemandSize() autoscaling.DemandSize {
 	for _, r := range s.rules {
-		if r.rule.ScalesFromQueue() && !r.rule.Observes {
+		if r.followsVisitors() {
 			return s.demand.record
 		}
 	}
@@ -61,7 +64,7 @@ func (s *Scaler) RecallArrivals(rate float64) {
 // GrowthDidNotHelp returns the message of that condition, or "".
 func (s *Scaler) GrowthDidNotHelp() note.Note {
 	d := s.DemandSize()
-	return WhyGrowthDidNotHelp(&d)
+	return cmp.Or(WhyGrowthIsHeld(&s.canary.record), WhyGrowthDidNotHelp(&d))
 }
 
 // WhyGrowthDidNotHelp returns the message of that condition for a demand size, which may be nil, or "".
@@ -76,6 +79,7 @@ func WhyGrowthDidNotHelp(d *autoscaling.DemandSize) note.Note {
 func (s *Scaler) stepDemand() {
 	d := &s.demand
 	d.ignoresSlower = s.hasOnlyWitness()
+	d.awaitsCanary = s.canary.suspectsNewest(&s.fleet)
 	d.step(s.now, &s.fleet)
 	size := d.size(s.now)
 	isStopped := s.fleet.Desired == 0 || s.fleet.Asleep
@@ -84,7 +88,10 @@ func (s *Scaler) stepDemand() {
 		if size == 0 || isStopped || !r.rule.ScalesFromQueue() {
 			continue
 		}
-		r.queue = queueView{size: size, capacity: r.withSpare(size), stoodFor: d.stoodFor}
+		r.queue = queueView{size: size, capacity: r.withSpare(size)}
+		if d.record.Backlog == 0 { // no rule on requests would see a backlog either
+			r.queue.stoodFor = d.stoodFor
+		}
 		if d.stoodWithin(r.rule.TargetTracking.Period, s.now) && !d.record.DidNotHelp() {
 			r.queue.busy = d.explainedLoad()
 		}
@@ -103,7 +110,7 @@ func (s *Scaler) hasOnlyWitness() bool {
 	found := false
 	for _, r := range s.rules {
 		switch {
-		case r.rule.Observes || !r.rule.ScalesFromQueue():
+		case !r.followsVisitors():
 		case r.rule.Latency() == nil:
 			return false
 		default:
@@ -161,6 +168,8 @@ func (d *demand) describe(now autoscaling.Time) note.Note {
 	switch {
 	case r.DidNotHelp():
 		return note.DemandWaits(WhyGrowthDidNotHelp(r), capacity, max(now, r.Time.Add(futileFor)))
+	case r.Backlog > 0:
+		return note.DemandBacklog(math.Round(r.Backlog), r.Serving, completed, capacity)
 	case isAsGranted && isBounded:
 		return note.DemandBounded(arrivals, r.Serving, completed, capacity)
 	case isAsGranted && r.Serving == 1:

@@ -66,6 +66,8 @@ type ruleState struct {
 	objective objective
 	zeroSince autoscaling.Time // of the metric of a load rule
 	window    window
+
+	isLimited bool // the canary has set capacity
 }
 
 // continuesAs reports whether the state is valid for a new version of its rule.

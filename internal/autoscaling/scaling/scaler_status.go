@@ -15,6 +15,7 @@ func (s *Scaler) Decision() *autoscaling.Decision {
 	}
 	d := &autoscaling.Decision{Winner: s.winner.rule.ID, Clamp: string(s.clamp)}
 	d.IsOverloaded = s.demand.stoodWithin(goneAfter, s.now)
+	d.NewestFail = s.canary.suspectsNewest(&s.fleet)
 	for _, r := range s.rules {
 		if !r.rule.Observes && r.sight != sightUnevaluated {
 			d.Recommendations = append(d.Recommendations, r.recommendation())
@@ -54,7 +55,7 @@ func (s *Scaler) stateNow(r *ruleState) autoscaling.RuleState {
 		return autoscaling.RuleBlind
 	case r.rule.Observes:
 		return autoscaling.RuleObserving
-	case r.capacity > s.desired, s.scaleInIsHeld(r):
+	case r.capacity > s.desired, r.isLimited, s.scaleInIsHeld(r):
 		return autoscaling.RuleHeld
 	}
 	return autoscaling.RuleTracking
@@ -76,6 +77,8 @@ func (s *Scaler) scaleInIsHeld(r *ruleState) bool {
 func (s *Scaler) reason(r *ruleState) note.Note {
 	f, why := &s.fleet, note.Note("")
 	switch {
+	case r.isLimited:
+		return describeLimit(&s.canary.record.Limit)
 	case r.followsQueue():
 		why = r.withExtras(s.demand.describe(s.now))
 	case r.isBlind():

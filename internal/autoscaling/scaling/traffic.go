@@ -21,6 +21,12 @@ type Traffic struct {
 	Oldest  time.Duration
 	Serving float64 // the capacity in service, warming instances included
 	Partial bool    // a node is silent, so the counts are lower bounds
+
+	// CountsInstances is set if the balancers count the responses of each instance. The next two fields are needed only
+	// while Scaler.ComparesInstances.
+	CountsInstances bool
+	Instances       []InstanceTraffic // the oldest first
+	IsStopping      bool              // an instance has left service, and still runs
 }
 
 // UsualOver is the time whose mean are a group's usual arrivals.
@@ -39,7 +45,7 @@ const (
 	burstSlack  = 3
 
 	// The usual arrivals count once leastUsual is known. Samples with a wait of calmWait are left out, and so are
-	// those in which nothing serves.
+	// those in which nothing serves, and the sample before either.
 	leastUsual = 10 * time.Second
 	calmWait   = time.Second
 	// recentOver is the time constant of the arrivals that the demand size follows.
@@ -58,6 +64,8 @@ type gauge struct {
 	recent float64       // arrivals a second
 	usual  float64       // likewise
 	known  time.Duration // for how long usual has been measured, at most UsualOver
+	// unusual is how many more requests than usual have come since the samples were last calm.
+	unusual float64
 
 	stoodAt autoscaling.Time // the end of the last sample throughout which requests waited
 	// samples has such samples since the queue was last empty or the capacity changed. The newest of count is at
@@ -76,13 +84,15 @@ type measurement struct {
 	isShort             bool // more requests arrive than are completed, by more than chance
 }
 
+func (m measurement) isDraining() bool { return m.completed > drainingBy*m.arrivals }
+
 func (g *gauge) see(now autoscaling.Time, t Traffic) {
 	was := g.last
 	g.last = t
 	if isFirst := was.Span == 0; isFirst {
 		g.recent = t.Arrivals / t.Span.Seconds()
 	}
-	g.average(&t)
+	g.average(&was, &t)
 
 	isSteady := t.Serving == was.Serving && t.Partial == was.Partial
 	if t.Queued == 0 || !isSteady {
@@ -103,17 +113,20 @@ func (g *gauge) see(now autoscaling.Time, t Traffic) {
 	}
 }
 
-func (g *gauge) average(t *Traffic) {
+func (g *gauge) average(was, t *Traffic) {
 	rate := t.Arrivals / t.Span.Seconds()
 	if rate > g.recent || !t.Partial {
 		g.recent += (rate - g.recent) * gain(t.Span, recentOver)
 	}
-	isCalm := t.Oldest < calmWait && t.LongWaits == 0
-	if isCalm && t.Serving > 0 {
-		g.known = min(g.known+t.Span, UsualOver)
-		g.usual += (rate - g.usual) * gain(t.Span, g.known)
+	if was.isCalm() && t.isCalm() { // a burst at the end of a sample has not waited yet
+		g.known = min(g.known+was.Span, UsualOver)
+		g.usual += (was.Arrivals/was.Span.Seconds() - g.usual) * gain(was.Span, g.known)
+		g.unusual = 0
 	}
+	g.unusual += t.Arrivals - g.usual*t.Span.Seconds()
 }
+
+func (t *Traffic) isCalm() bool { return t.Oldest < calmWait && t.LongWaits == 0 && t.Serving > 0 }
 
 // hasLongWait reports whether a request has waited so long that the group counts as too small.
 func (g *gauge) hasLongWait() bool { return g.last.Oldest >= longWait || g.last.LongWaits > 0 }

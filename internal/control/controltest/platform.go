@@ -95,6 +95,8 @@ func (p *Platform) Machine(provider, machineID string) lifecycle.MachineStatus {
 
 func (p *Platform) MetricSource(name string) lifecycle.MetricSource { return p.Sources[name] }
 
+func (p *Platform) Clients(autoscaling.InstanceID) autoscaling.Clients { return autoscaling.Clients{} }
+
 func (p *Platform) Load(id autoscaling.InstanceID) (float64, bool) {
 	load, known := p.Loads[id]
 	return load, known

@@ -62,6 +62,8 @@ func (platform) MetricSource(string) lifecycle.MetricSource { return lifecycle.M
 
 func (platform) Load(autoscaling.InstanceID) (float64, bool) { return 0, false }
 
+func (platform) Clients(autoscaling.InstanceID) autoscaling.Clients { return autoscaling.Clients{} }
+
 // Samples keeps samples and the last query, and has one point.
 type Samples struct {
 	Err error // returned by Put and Query

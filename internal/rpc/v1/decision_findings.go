@@ -120,6 +120,8 @@ func (s decisionService) requests(group autoscaling.UID, now autoscaling.Time) (
 		seen.Rejected, _ = count(autoscaling.MetricRejected)
 		seen.Unanswered, _ = count(metrics.Unanswered)
 	}
+	seen.Use = s.operations.Platform
+	seen.Time = now
 	seen.Queue = s.queue(group, now)
 	if seen.Queue.Queued > 0 {
 		seen.Statuses = s.ruleStatuses(group)

@@ -30,6 +30,9 @@ func (s decisionService) queue(group autoscaling.UID, now autoscaling.Time) (q e
 	if q.Queued == 0 {
 		return q
 	}
+	for _, p := range query(metrics.Pinned, autoscaling.StatisticMaximum, explain.QueueWindow/2, time.Second) {
+		q.Pinned = p.Value
+	}
 	waits := query(autoscaling.MetricQueueTimeP99, autoscaling.StatisticMaximum, explain.QueueWindow, time.Second)
 	for _, p := range waits {
 		q.Wait = max(q.Wait, time.Duration(p.Value*float64(time.Second)))

@@ -346,7 +346,7 @@ type Group_TerminationPolicy int32
 
 const (
 	Group_TERMINATION_POLICY_UNSPECIFIED Group_TerminationPolicy = 0
-	// The instance with the oldest configuration, then the oldest instance.
+	// The instance with the oldest configuration, with affinity INSTANCE then the fewest clients, then the oldest.
 	Group_DEFAULT         Group_TerminationPolicy = 1
 	Group_OLDEST_INSTANCE Group_TerminationPolicy = 2
 	Group_NEWEST_INSTANCE Group_TerminationPolicy = 3

@@ -56,6 +56,8 @@ func (p platform) MetricSource(string) lifecycle.MetricSource { return lifecycle
 
 func (p platform) Load(autoscaling.InstanceID) (float64, bool) { return 0, false }
 
+func (p platform) Clients(autoscaling.InstanceID) autoscaling.Clients { return autoscaling.Clients{} }
+
 // CheckPool and CheckList have nothing to refresh.
 
 func (p platform) CheckPool(_ context.Context, provider, pool string) lifecycle.PoolStatus {
