@@ -114,7 +114,7 @@ test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own client
 
 .PHONY: test-programs
 test-programs: ## Take real servers through overload, deploys and mistakes, and print what visitors got; parts of soak (root; installs the servers; ONLY).
-	@$(SUITE) run programs mistakes browsers comparisons
+	@$(SUITE) run programs mistakes browsers comparisons growth
 
 .PHONY: check-compose
 check-compose: linux-only ## Compare the containers of AS with those of Docker Compose, for the files of a directory; a part of soak (root; FILES, AT_LEAST).
@@ -203,8 +203,8 @@ bench-latency: build ## Run the latency rule on three nodes with gunicorn. Takes
 	BENCH_LATENCY_BIN=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v -run TestLatencyRule ./bench
 
 .PHONY: bench-surge
-bench-surge: $(if $(BIN),,build) ## Overload gunicorn on three nodes, beside HAProxy. Takes 7 minutes (CASES; TIMELINE=1; SERIES: a CSV file to write; BIN: a directory with another asserver and asctl).
-	tools/install.sh gunicorn haproxy
+bench-surge: $(if $(BIN),,build) ## Overload gunicorn on three nodes, beside HAProxy. Takes 10 minutes (CASES; TIMELINE=1; SERIES: a CSV file to write; BIN: a directory with another asserver and asctl).
+	tools/install.sh gunicorn haproxy postgres python3-psycopg2
 	BENCH_SURGE_BIN=$(abspath $(or $(BIN),bin)) BENCH_SURGE_CASES=$(CASES) BENCH_SURGE_TIMELINE=$(TIMELINE) \
 		BENCH_SURGE_SERIES=$(abspath $(SERIES)) $(GO) test -count=1 -timeout 15m -v -run TestSurge ./bench
 

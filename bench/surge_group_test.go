@@ -21,6 +21,9 @@ type surgeGroup struct {
 	// With a database, which is a file to lock, the group starts larger, its rate does not change, and its case is longer.
 	database string
 	maxconn  int // above 0: clients reach it through HAProxy
+	// With PostgreSQL, the group has threads, and its load falls again.
+	usesPostgres bool
+	size         int // at the start; 0: surgeStartSize
 
 	balancers []string // their addresses
 	sizes     []surgeSize
@@ -33,7 +36,22 @@ func (g *surgeGroup) length() time.Duration {
 	if g.database != "" {
 		return databaseLength
 	}
+	if g.usesPostgres {
+		return connectionsLength
+	}
 	return surgeLength
+}
+
+// rateAt returns the requests per second at a time.
+func (g *surgeGroup) rateAt(at time.Duration) float64 {
+	isInCase := at >= 0 && at < connectionsFallAt
+	switch {
+	case isInCase, g.database != "":
+		return g.rate
+	case g.usesPostgres:
+		return connectedRate
+	}
+	return usualRate
 }
 
 type surgeSize struct {
@@ -75,11 +93,7 @@ func (g *surgeGroup) sendLoad(ctx context.Context, start time.Time, seed uint64)
 			defer g.mu.Unlock()
 			g.visits = append(g.visits, visit)
 		})
-		rate := g.rate
-		if due < 0 && g.database == "" {
-			rate = usualRate
-		}
-		due += time.Duration(gaps.ExpFloat64() / rate * float64(time.Second))
+		due += time.Duration(gaps.ExpFloat64() / g.rateAt(due) * float64(time.Second))
 	}
 }
 

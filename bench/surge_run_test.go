@@ -22,12 +22,12 @@ kind: Configuration
 metadata: {name: %[1]s}
 spec:
   provider: web
-  command: [gunicorn, --preload, --pythonpath, %[2]q, --bind, "${AS_ADDRESS}:8080", surge]
+  command: [gunicorn, --preload, --threads, "%[8]d", --pythonpath, %[2]q, --bind, "${AS_ADDRESS}:8080", surge]
   providerConfig: {expand: true}
   ports: [8080]
   cpuMillis: %[3]d
   stopTimeout: 2s
-  env: {PYTHONDONTWRITEBYTECODE: "1", CPU_SECONDS: "%[4]g", DATABASE: %[6]q}
+  env: {PYTHONDONTWRITEBYTECODE: "1", CPU_SECONDS: "%[4]g", DATABASE: %[6]q, POSTGRES: %[9]q}
 ---
 kind: Group
 metadata: {name: %[1]s}
@@ -113,13 +113,19 @@ func (r *surgeRun) manifest(g *surgeGroup) string {
 		cpuMillis = 25
 		cpuSeconds = 0.005 // all that the instance has in 200 ms
 	}
-	size := surgeStartSize
+	size := max(g.size, surgeStartSize)
 	var warmup string
 	if g.database != "" {
 		size = databaseSize
 		warmup = "\n  defaultWarmup: 30s" // a group whose instances all warm up does not shrink
 	}
-	manifest := fmt.Sprintf(surgeManifest, g.name, source, cpuMillis, cpuSeconds, size, g.database, warmup)
+	threads := 1
+	var dsn string
+	if g.usesPostgres {
+		threads = connectedThreads
+		dsn = startPostgres(r.T)
+	}
+	manifest := fmt.Sprintf(surgeManifest, g.name, source, cpuMillis, cpuSeconds, size, g.database, warmup, threads, dsn)
 	if g.hasRule {
 		manifest += fmt.Sprintf(surgeRule, g.name)
 	}

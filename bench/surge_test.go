@@ -42,6 +42,7 @@ func surgeCases(t *testing.T) []surgeCase {
 		{[]*surgeGroup{{name: "no-cpu", rate: 3 * usualRate, hasRule: true}}, noCPUGoals},
 		{[]*surgeGroup{{name: "dependency", rate: usualRate, hasRule: true, usesCPU: true, hasOutage: true}}, outageGoals},
 		{[]*surgeGroup{database}, databaseGoals},
+		connectionsCase(),
 		{append([]*surgeGroup{fixed}, peers...), func(g *surgeGroup) []surgeGoal { return fixedGoals(g, peers) }},
 	}
 }
@@ -114,7 +115,7 @@ func TestSurge(t *testing.T) {
 	tier.Long(t)
 	bin := os.Getenv("BENCH_SURGE_BIN")
 	if bin == "" {
-		t.Skip("takes 7 minutes: make bench-surge")
+		t.Skip("takes 10 minutes: make bench-surge")
 	}
 	cases := chooseSurgeCases(t, os.Getenv("BENCH_SURGE_CASES"))
 	var groups []*surgeGroup
@@ -128,7 +129,7 @@ func TestSurge(t *testing.T) {
 			r.printActivities(g)
 		}
 		t.Logf("%s: %.1f %% served; the latest request was sent %s late", g.name, g.servedPercent(), g.longestLag())
-		if failed := g.count(-surgeLead, 0).failed(); failed > 0 {
+		if failed := g.count(-surgeLead, 0).failed(); failed > 0 && g.size*connectedThreads <= maxConnections {
 			t.Errorf("%s: %d requests failed before the case began", g.name, failed)
 		}
 	}

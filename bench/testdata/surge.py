@@ -2,7 +2,10 @@
 
 import fcntl
 import os
+import threading
 import time
+
+import psycopg2
 
 SERVICE_SECONDS = 0.2
 LAUNCH_SECONDS = 30
@@ -10,6 +13,7 @@ QUERY_SECONDS = 1 / 15
 CPU_SECONDS = float(os.environ["CPU_SECONDS"])
 
 charged = 0.0  # the CPU time of the worker that earlier requests account for
+thread = threading.local()
 
 
 def process_age() -> float:
@@ -39,8 +43,18 @@ def query_database():
         time.sleep(QUERY_SECONDS)
 
 
+def query_postgres():
+    """Each thread keeps its connection, as Django's do with CONN_MAX_AGE. gunicorn answers 500 if it gets none."""
+    if not hasattr(thread, "connection"):
+        thread.connection = psycopg2.connect(os.environ["POSTGRES"])
+    thread.connection.cursor().execute("SELECT pg_sleep(0.8)")
+
+
 def application(environ, start_response):
-    if environ["PATH_INFO"] != "/up":
+    is_check = environ["PATH_INFO"] == "/up"
+    if os.environ["POSTGRES"] and not is_check:
+        query_postgres()
+    elif not is_check:
         end = time.monotonic() + SERVICE_SECONDS + dependency(environ["QUERY_STRING"])
         use_cpu()
         if environ["PATH_INFO"] == "/database":

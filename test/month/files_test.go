@@ -85,6 +85,9 @@ func (p project) firstKeys(s service) mapping {
 	if s.maxSize > 0 {
 		group["maxSize"] = s.maxSize
 	}
+	if hasLevel5 := p.backup != ""; hasLevel5 && s.maxSize > 0 {
+		group["maxConnections"] = 1 // its warnings must break no promise
+	}
 	if s.replicas != 1 {
 		keys.at("deploy")["replicas"] = s.replicas
 	}

@@ -11,8 +11,9 @@ import (
 type hang struct {
 	name    string
 	program program
-	check   string  // the type of health check that replaces instances
-	rate    float64 // visitors a second
+	check   string        // the type of health check that replaces instances
+	rate    float64       // visitors a second
+	waits   time.Duration // a visitor; 0: patience
 }
 
 var hangs = []hang{
@@ -21,10 +22,11 @@ var hangs = []hang{
 	{name: "a hang under load", program: idle(node), check: "BALANCER", rate: 20},
 	{name: "a hang under overload", program: gunicorn, check: "BALANCER", rate: 20},
 	{name: "a hang under load, with a probe", program: gunicornThreads, check: "PROBE", rate: 6},
+	{name: "a hang with patient visitors", program: gunicornThreads, check: "PROBE", rate: 6, waits: 100 * time.Second},
 }
 
-// busyTime is how long an instance that has responded counts as busy, and not as dead, plus one more probe.
-const busyTime = 10*time.Second + 10*time.Second
+// busyTime is how long an instance with open requests counts as busy, and not as dead.
+const busyTime = time.Minute
 
 func (h hang) settings() string {
 	if h.check == "PROBE" {
@@ -34,7 +36,7 @@ func (h hang) settings() string {
 }
 
 func (h hang) play(s *site) []result {
-	visitors := s.crowd(patience, get("/"))
+	visitors := s.crowd(max(patience, h.waits), get("/"))
 	visitors.arriveAt(h.rate, 5*time.Second)
 	replaced := make(chan visit, 1)
 	go func() {
@@ -70,7 +72,7 @@ func (s *site) hangUntilReplaced() error {
 	if err := syscall.Kill(-pid, syscall.SIGSTOP); err != nil {
 		return err
 	}
-	return eventually(2*time.Minute, func() error {
+	return eventually(90*time.Second, func() error {
 		now, err := s.instances()
 		others := 0
 		for _, i := range now {

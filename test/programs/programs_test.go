@@ -17,6 +17,8 @@ type program struct {
 	container bool // it runs behind a published port, and not as a process
 	heavy     bool // its start or its load takes much of a core, so it gets no twin
 	instances int
+	// maxInstances is the size to which its group may grow; 0: it does not.
+	maxInstances int
 
 	workers int           // how many queries an instance makes at a time; 0: any number
 	query   time.Duration // how long the database usually takes

@@ -22,14 +22,14 @@ kind: Group
 metadata: {name: %[1]s}
 spec:
   minSize: %[3]d
-  maxSize: %[3]d
+  maxSize: %[6]d
   configuration: %[1]s
   launchTimeout: 150s
   balancers: [{provider: edge, pool: web, hostnames: [%[1]s, %[1]s.localhost], healthPath: /up, %[4]s}]
   %[5]s
 `
 
-// site is a group of a fixed size that runs a program, and its database.
+// site is a group that runs a program, and its database.
 type site struct {
 	*cluster
 	program  program
@@ -75,7 +75,8 @@ func (s *site) startDeploy(t *testing.T, balancer string) {
 }
 
 func (s *site) manifest(t *testing.T, balancer string) string {
-	return fmt.Sprintf(manifest, s.name, s.configuration(t), s.program.instances, balancer, s.settings)
+	largest := max(s.program.instances, s.program.maxInstances)
+	return fmt.Sprintf(manifest, s.name, s.configuration(t), s.program.instances, balancer, s.settings, largest)
 }
 
 func (s *site) configuration(t *testing.T) []byte {

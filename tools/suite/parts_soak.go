@@ -128,6 +128,7 @@ func outsideParts() []part {
 		marked("mistakes", servers),
 		marked("browsers", servers),
 		marked("comparisons", servers),
+		marked("growth", servers, django),
 		marked("clouds", lxd),
 		{name: "openstack", programs: words("curl ip"), steps: []step{
 			{command: words("tools/openstack/run.sh"), tiers: words("openstack"), flags: twoAtATime},
