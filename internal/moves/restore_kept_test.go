@@ -129,3 +129,30 @@ func TestAGroupThatCouldNotStartAgainIsNotStoppedForABackup(t *testing.T) {
 		w.expect(err, want)
 	}
 }
+
+func TestAKeptVolumeComesBackWithTheOuterOneAfterItsGroupWasRenamed(t *testing.T) {
+	backups := []string{
+		"volume=cc group=former", "volume=rows group=former path=/c/rows", "volume=cache group=former path=/cache",
+		"volume=logs group=stranger path=/c/logs",
+	}
+	for _, test := range []struct {
+		volume string
+		shared []string
+		want   string
+	}{
+		{"", nil, "[/c /c/rows]"},
+		{"cc", nil, "[/c /c/rows]"},
+		{"", []string{"cc"}, "[/c]"},
+	} {
+		w := newWorld(t)
+		w.group("app", exclusively(nil, test.shared...), "cc:/c")
+		w.expect(w.tryRestore(test.volume, "", backups...), "<nil>")
+		w.expect(w.restoredPaths(), test.want)
+	}
+	w := newWorld(t)
+	w.group("app", exclusively(nil), "cc:/c")
+	w.keep("rows", "gone", autoscaling.VolumeMount{Namespace: "default", Group: "app", Path: "/c/rows"},
+		func(home *autoscaling.VolumeHome) { home.Below = "cc" })
+	w.expect(w.tryRestore("", "", backups...), "<nil>")
+	w.expect(w.move().HasHome("rows"), "true")
+}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
@@ -26,10 +27,10 @@ type Restore struct {
 	Replaces *autoscaling.Host // that has the present data; nil: none does
 }
 
-// targets returns the volumes that a restore can fill: those that groups mount, and the kept ones of which only backups
-// are left.
+// targets returns the volumes that a restore can fill: those that groups start with, and the kept ones of which only
+// backups are left.
 func (p Restorer) targets(r fsm.Reader, namespace string) []Volume {
-	targets := Volumes(r, namespace)
+	targets := volumesBy(r, namespace, nextMounts)
 	for _, s := range p.Catalog.In(namespace) {
 		g := r.GroupByID(namespace, s.Key.Group)
 		isKnown := slices.ContainsFunc(targets, func(v Volume) bool { return v.Key == s.Key })
@@ -111,7 +112,7 @@ func (p Restorer) WithMissing(r fsm.Reader, g *autoscaling.Group, restores ...Re
 		groups := append(groupsOf(r, restores), g)
 		for _, v := range candidates {
 			isAdded := slices.ContainsFunc(restores, func(other Restore) bool { return other.Key == v.Key })
-			if isAdded || !slices.ContainsFunc(groups, v.isFollowedBy) || !p.mayBeMissing(r, v) {
+			if isAdded || !slices.ContainsFunc(groups, v.isFollowedBy) || !p.mayBeMissing(r, v, v.Key) {
 				continue
 			}
 			restore, err := p.restoreOf(r, v, v.Key)
@@ -121,11 +122,53 @@ func (p Restorer) WithMissing(r fsm.Reader, g *autoscaling.Group, restores ...Re
 			restores = append(restores, restore)
 		}
 	}
+	return p.withRenamed(r, candidates, restores)
+}
+
+// withRenamed adds the missing kept volumes in the restored ones that have backups only under their group's former name.
+func (p Restorer) withRenamed(r fsm.Reader, targets []Volume, restores []Restore) ([]Restore, error) {
+	for _, outer := range restores {
+		for _, from := range p.formerKeys(r, outer) {
+			v := Volume{Provider: outer.Provider, Group: outer.Group}.unnamedAt(from.Path)
+			if n := slices.IndexFunc(targets, func(target Volume) bool { return target.Key == v.Key }); n >= 0 {
+				v = targets[n]
+			}
+			isAdded := slices.ContainsFunc(restores, func(other Restore) bool { return other.Key == v.Key })
+			hasOwnBackup := len(p.Catalog.Of(v.Key)) > 0
+			if isAdded || hasOwnBackup || !p.mayBeMissing(r, v, from) {
+				continue
+			}
+			inner, err := p.restoreOf(r, v, from)
+			if err != nil {
+				return nil, err
+			}
+			restores = append(restores, inner)
+		}
+	}
 	return restores, nil
 }
 
-func (p Restorer) mayBeMissing(r fsm.Reader, v Volume) bool {
-	if !p.isCurrent(v, v.Key) || r.BackupRecord(v.Key).Released {
+// formerKeys returns those of the kept volumes in the outer one, if its group had another name at its backup. A shared
+// volume tells nothing about that, since any of its groups may have saved it.
+func (p Restorer) formerKeys(r fsm.Reader, outer Restore) (keys []autoscaling.BackupKey) {
+	g := outer.Group
+	isRenamed := outer.Backup.Key == outer.Key && outer.Backup.Group != g.ID && !g.Shares(outer.Name)
+	if !isRenamed {
+		return nil
+	}
+	for _, s := range p.Catalog.In(g.Namespace) {
+		isInside := s.Key.Group == outer.Backup.Group && strings.HasPrefix(s.Key.Path, outer.Path+"/")
+		if isInside && !slices.Contains(keys, s.Key) && MayKeep(g, lifecycle.ConfigurationOf(r, g), s.Key.Path) {
+			keys = append(keys, s.Key)
+		}
+	}
+	return keys
+}
+
+// mayBeMissing reports whether the volume is to get a backup of the key unasked.
+func (p Restorer) mayBeMissing(r fsm.Reader, v Volume, from autoscaling.BackupKey) bool {
+	isReleased := r.BackupRecord(v.Key).Released || r.BackupRecord(from).Released
+	if isReleased || !p.isCurrent(v, from) {
 		return false
 	}
 	isUnderWay := v.Home != nil && v.Home.Move != nil

@@ -27,10 +27,17 @@ type Volume struct {
 }
 
 // Volumes returns each volume of the namespace once, with the group that saves it. "" stands for all namespaces.
-func Volumes(r fsm.Reader, namespace string) (all []Volume) {
+func Volumes(r fsm.Reader, namespace string) []Volume { return volumesBy(r, namespace, runningMounts) }
+
+// volumesBy is Volumes with the mounts that a function returns for each group.
+func volumesBy(r fsm.Reader, namespace string, mountsOf func(fsm.Reader, *autoscaling.Group) []Volume) (all []Volume) {
 	var keys []autoscaling.BackupKey
 	mounts := map[autoscaling.BackupKey][]Volume{}
 	for g := range r.Groups(namespace) {
+		isLeaving := g.State == autoscaling.GroupDeleting || g.State == autoscaling.GroupDeleted
+		if !g.FollowsVolumes() || isLeaving {
+			continue
+		}
 		for _, v := range mountsOf(r, g) {
 			if mounts[v.Key] == nil {
 				keys = append(keys, v.Key)
@@ -44,13 +51,32 @@ func Volumes(r fsm.Reader, namespace string) (all []Volume) {
 	return all
 }
 
-// mountsOf returns the group's volumes, with the methods that they would have without other groups.
-func mountsOf(r fsm.Reader, g *autoscaling.Group) (mounts []Volume) {
-	isLeaving := g.State == autoscaling.GroupDeleting || g.State == autoscaling.GroupDeleted
-	if !g.FollowsVolumes() || isLeaving {
-		return nil
+// runningMounts returns the volumes of the group's instances, or without any those of its next one. Until a refresh, an
+// instance writes what its own version mounts.
+func runningMounts(r fsm.Reader, g *autoscaling.Group) (mounts []Volume) {
+	var versions []*autoscaling.ConfigurationVersion
+	for i := range r.Instances(g.UID) {
+		version := r.ConfigurationVersion(i.Configuration, i.Version)
+		runs := i.Served && lifecycle.IsStaying(i)
+		if runs && !slices.Contains(versions, version) {
+			versions = append(versions, version)
+			mounts = append(mounts, mountsWith(r, g, version)...)
+		}
 	}
-	version := lifecycle.ConfigurationOf(r, g)
+	if len(versions) == 0 {
+		return nextMounts(r, g)
+	}
+	return mounts
+}
+
+// nextMounts returns the volumes of the group's next instance.
+func nextMounts(r fsm.Reader, g *autoscaling.Group) []Volume {
+	return mountsWith(r, g, lifecycle.ConfigurationOf(r, g))
+}
+
+// mountsWith returns the group's volumes in a version, which may be nil, with the methods that they would have without
+// other groups.
+func mountsWith(r fsm.Reader, g *autoscaling.Group, version *autoscaling.ConfigurationVersion) (mounts []Volume) {
 	for _, followed := range lifecycle.FollowedVolumes(r, g, version, "") {
 		v := Volume{Name: followed.Name, Provider: version.Template.Provider, Home: followed.Home, Group: g}
 		switch {
