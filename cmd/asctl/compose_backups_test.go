@@ -24,15 +24,26 @@ type scriptBackups struct {
 	v1.Engines
 	world   *composeWorld
 	catalog volumebackup.Catalog
+	// isBehind is set while the records lack a backup.
+	isBehind bool
 }
 
-func (*scriptBackups) ID() string                                           { return "repository" }
-func (*scriptBackups) Check() error                                         { return nil }
-func (b *scriptBackups) List(context.Context) (volumebackup.Catalog, error) { return b.catalog, nil }
-func (*scriptBackups) HasVolumes(string) bool                               { return true }
-func (*scriptBackups) Remarks() map[autoscaling.InstanceID]explain.Remark   { return nil }
-func (*scriptBackups) WithoutLiveRestore() map[string][]string              { return nil }
-func (*scriptBackups) TemplateWarnings(*autoscaling.Template) []string      { return nil }
+func (*scriptBackups) ID() string                                         { return "repository" }
+func (*scriptBackups) Check() error                                       { return nil }
+func (*scriptBackups) HasVolumes(string) bool                             { return true }
+func (*scriptBackups) Remarks() map[autoscaling.InstanceID]explain.Remark { return nil }
+func (*scriptBackups) WithoutLiveRestore() map[string][]string            { return nil }
+func (*scriptBackups) TemplateWarnings(*autoscaling.Template) []string    { return nil }
+
+func (b *scriptBackups) List(context.Context) (volumebackup.Catalog, error) {
+	b.world.Do(func(tx *fsm.Tx) error {
+		if b.isBehind {
+			volumebackup.RecordListing(tx, b.catalog, nil)
+		}
+		return nil
+	})
+	return b.catalog, nil
+}
 
 func (b *scriptBackups) ListVolumes(context.Context, string, string, bool) (volumes []v1.HostVolume, _ error) {
 	b.world.Do(func(*fsm.Tx) error {
@@ -56,6 +67,10 @@ func addBackup(ts *testscript.TestScript, _ bool, args []string) {
 			"good", "cluster=old", "namespace=" + args[0], "volume=" + args[1], "group=" + args[2], "method=" + args[3],
 		}
 		w.backups.catalog = append(w.backups.catalog, volumebackup.ParseSnapshot(args[1], 1, 1<<20, tags))
+	}
+	w.backups.isBehind = slices.Contains(args, "unlisted")
+	if w.backups.isBehind {
+		return
 	}
 	w.Do(func(tx *fsm.Tx) error {
 		volumebackup.SetRepository(tx, w.backups.ID())

@@ -51,6 +51,7 @@ import (
 // The scripts backups_* have a repository, and a restored volume counts as started:
 //
 //	backup [NAMESPACE VOLUME GROUP METHOD]   add a backup, and list the repository; without arguments, fail to
+//	backup ... unlisted                      only add it, as another cluster does
 func TestComposeScripts(t *testing.T) {
 	fault := func(kind string) func(*testscript.TestScript, bool, []string) {
 		return func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).faults[args[0]] = kind }

@@ -294,3 +294,15 @@ func TestAGroupStartsEmptyBesideABackupOnlyAfterARelease(t *testing.T) {
 		})
 	}
 }
+
+func TestARequestThatFindsAnotherClustersBackupGetsItRecorded(t *testing.T) {
+	withSaving(t, asItIs, func(t *testing.T, s *saving) {
+		s.cloud.locked(func() { withABackup(s.cloud) })
+		if _, err := s.scheduler.Repository().List(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		s.eventually(time.Minute, "the backup is recorded", func() bool {
+			return volumebackup.IsAwaited(s.View().BackupRecord(volumebackup.NameKey("default", "data")))
+		})
+	})
+}

@@ -42,7 +42,7 @@ type Repository struct {
 	s *Scheduler
 	// failures counts the listings that have failed. After each, the next host has its turn.
 	failures atomic.Uint32
-	// tested wakes the leader's loop, which may be waiting to try again.
+	// tested wakes the leader's loop for a listing, after a request has read the repository.
 	tested chan struct{}
 }
 
@@ -61,10 +61,20 @@ func (r *Repository) Check() error {
 	return control.CheckBackupLevel(r.s.State.View().Reader)
 }
 
-// List returns all snapshots.
+// List returns all snapshots. If the records lack one of their volumes, the leader's loop lists them too.
 func (r *Repository) List(ctx context.Context) (volumebackup.Catalog, error) {
 	_, catalog, err := r.listAnywhere(ctx, r.readingFence())
+	if catalog.HasUnrecorded(r.s.State.View().Reader) {
+		r.requestListing()
+	}
 	return catalog, repositoryRefusal(err)
+}
+
+func (r *Repository) requestListing() {
+	select {
+	case r.tested <- struct{}{}:
+	default:
+	}
 }
 
 // Read copies a backup of the state.
@@ -86,10 +96,7 @@ func (r *Repository) Test(ctx context.Context, create bool) (_ volumebackup.Cata
 	case err == nil:
 		err = repository.CheckWritable(ctx)
 	}
-	select {
-	case r.tested <- struct{}{}:
-	default:
-	}
+	r.requestListing()
 	return catalog, created, repositoryRefusal(err)
 }
 

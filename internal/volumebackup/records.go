@@ -104,6 +104,14 @@ func IsListed(r fsm.Reader, repository string) bool {
 	return RepositoryID(r) == repository && r.BackupRepository().Listed
 }
 
+// HasUnrecorded reports whether a volume has got its first backup since the last listing, as from another cluster.
+func (c Catalog) HasUnrecorded(r fsm.Reader) bool {
+	return slices.ContainsFunc(c, func(s Snapshot) bool {
+		isOfVolume := s.Good && s.Key != StateKey
+		return isOfVolume && r.BackupRecord(s.Key).Newest.Time == 0
+	})
+}
+
 // IsAwaited reports whether the record's volume must not be created empty.
 func IsAwaited(b autoscaling.BackupRecord) bool { return b.Newest.Time != 0 && !b.Released }
 

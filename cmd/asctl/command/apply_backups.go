@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// listingTimeout is how long an apply waits for the cluster's first listing of its repository. One that hangs
-	// has failed by then.
+	// listingTimeout is how long an apply waits for the cluster's listing of its repository. One that hangs has
+	// failed by then.
 	listingTimeout  = 30 * time.Second
 	listingInterval = 500 * time.Millisecond
 )
@@ -41,7 +41,7 @@ type namespaceBackups struct {
 	restore   apply.Restore
 }
 
-// plan calls makePlan with the backups, and again while that waits for the first listing of the repository.
+// plan calls makePlan with the backups, and again while that waits for a listing of the repository.
 func (n namespaceBackups) plan(ctx context.Context, makePlan func(apply.Backups) (*apply.BackupPlan, error)) error {
 	var deadline time.Time
 	for {
@@ -72,7 +72,7 @@ func (n namespaceBackups) read(ctx context.Context) (b apply.Backups, _ error) {
 	}
 	service := pb.NewBackupServiceClient(conn)
 	b.Status, err = service.GetBackupStatus(ctx, &pb.GetBackupStatusRequest{Parent: n.namespace})
-	if !n.restore.IsWanted || len(b.Status.GetMissing()) == 0 {
+	if !n.restore.IsWanted || !b.Status.GetListed() {
 		return b, unlessWithheld(err)
 	}
 	found, err := service.FindBackups(ctx, &pb.FindBackupsRequest{Parent: n.namespace})

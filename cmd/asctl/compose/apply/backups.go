@@ -22,7 +22,7 @@ type Restore struct {
 type Backups struct {
 	// Status is nil if the servers are too old for it, or the caller may not see it.
 	Status *pb.BackupStatus
-	// Found has the repository's backups, the oldest first. It is needed only to restore a missing volume.
+	// Found has the repository's backups, the oldest first. It is needed only with --restore.
 	Found []*pb.Backup
 }
 
@@ -95,6 +95,10 @@ func (c BackupCheck) planRestores(p *BackupPlan) {
 	case !c.Status.Listed:
 		p.AwaitsListing = true
 		p.refuse("--restore: the backup repository cannot be read: %s", c.problem())
+	case slices.ContainsFunc(c.Found, c.isUnrecorded):
+		p.AwaitsListing = true
+		p.refuse("--restore: the repository has backups that the cluster has not recorded yet; it does so once its " +
+			"running backup or check has ended: try again then")
 	case len(c.Status.Newest) == 0:
 		p.refuse("--restore: the repository has no backup of namespace %s; check the project's name and the bucket",
 			c.Namespace)
@@ -103,7 +107,7 @@ func (c BackupCheck) planRestores(p *BackupPlan) {
 		return
 	}
 	for _, b := range c.Status.Missing {
-		if slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return u.needs(b) }) {
+		if c.isNeeded(b) || slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return c.inherits(u, b) }) {
 			c.chooseBackup(p, volumeOf(b))
 		}
 	}
@@ -116,6 +120,34 @@ func (c BackupCheck) planRestores(p *BackupPlan) {
 		p.note("--restore finds no missing volume with a backup; those of a dead host count after asctl host lost --fenced")
 	}
 	c.warnOfEmptyVolumes(p)
+}
+
+func (c BackupCheck) isNeeded(b *pb.Backup) bool {
+	return slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return u.needs(b) })
+}
+
+// isUnrecorded reports whether a needed volume has got its first backup since the cluster's last listing.
+func (c BackupCheck) isUnrecorded(b *pb.Backup) bool {
+	return !slices.ContainsFunc(c.Status.Newest, volumeOf(b).has) && c.isNeeded(b)
+}
+
+// inherits reports whether the backup is of the group's kept volume under the group's former name. The server restores
+// it with the missing volume in which it lies.
+func (c BackupCheck) inherits(u VolumeUser, b *pb.Backup) bool {
+	isOuter := func(m data.Mount) bool {
+		isSavedWithIt := func(outer *pb.Backup) bool { return outer.Volume == m.Volume && outer.Group == b.Group }
+		isUnshared := !slices.Contains(u.Group.SharedVolumes, m.Volume)
+		return isUnshared && strings.HasPrefix(b.KeptPath, m.Path+"/") && slices.ContainsFunc(c.Status.Missing, isSavedWithIt)
+	}
+	hasOwnBackup := slices.ContainsFunc(c.Status.Newest, dataVolume{group: u.ID, path: b.KeptPath}.has)
+	return !hasOwnBackup && u.mayKeep(b.KeptPath) && slices.ContainsFunc(data.Mounts(u.Configuration), isOuter)
+}
+
+// isInherited reports whether the volume gets a backup from before its group's rename.
+func (c BackupCheck) isInherited(v dataVolume) bool {
+	n := slices.IndexFunc(c.Users, func(u VolumeUser) bool { return u.ID == v.group })
+	isItsBackup := func(b *pb.Backup) bool { return b.KeptPath == v.path && c.inherits(c.Users[n], b) }
+	return n >= 0 && slices.ContainsFunc(c.Status.Missing, isItsBackup)
 }
 
 func (c BackupCheck) chooseBackup(p *BackupPlan, v dataVolume) {
@@ -148,6 +180,7 @@ func (c BackupCheck) warnOfEmptyVolumes(p *BackupPlan) {
 		present := v.among(c.Volumes)
 		hasBackup := slices.ContainsFunc(c.Status.Newest, v.has)
 		switch {
+		case c.isInherited(v):
 		case present.GetUnreachable() && !hasBackup:
 			p.warn("%s has no backup, so its groups wait for host %s, or for asctl group release-volume", v, present.Host)
 		case present != nil, slices.ContainsFunc(c.Status.Missing, v.has):

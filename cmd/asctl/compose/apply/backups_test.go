@@ -132,3 +132,14 @@ func TestThePlanNamesAMethodThatIsNewOrChanges(t *testing.T) {
 		})
 	}
 }
+
+func TestARenamedServiceGetsTheKeptVolumeInItsNamedOne(t *testing.T) {
+	w := lacking(t, rowsOf("c1"), &pb.Backup{Volume: "kept-1", Group: "old-db", KeptPath: "/data/rows", Cluster: "c1"})
+	w.Images["db"] = &pb.ImageFacts{Volumes: []string{"/data/rows"}}
+	w.request.Restore.IsWanted = true
+	p := w.plan(database).Backup
+	w.want(p.Warnings, "")
+	w.want(p.Restores, "kept-1")
+	w.Backups.Status.Missing = w.Backups.Status.Missing[1:]
+	w.want(w.plan(database).Backup.Restores, "")
+}
