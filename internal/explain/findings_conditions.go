@@ -194,7 +194,7 @@ func (f *finder) adviseOnRollback(found *Finding, g *autoscaling.Group) {
 		g.ID, r.Source, r.ID, r.Target, r.State)
 	found.Cause = r.Cause.String()
 	if _, lacked := r.Cause.Find(note.RefreshLackedConnections("", "")); lacked {
-		found.Advice = connectionsAdvice + "; then deploy again"
+		found.Advice = connectionsAdvice + "; then deploy again; if that is not the cause, apply a corrected manifest"
 		return
 	}
 	mayWorkNextTime := g.PreDeploys.Failure != "" || r.Is(autoscaling.RefreshCancelled) ||

@@ -109,26 +109,22 @@ func (d *refreshDecision) judgeChecks() (*RefreshStep, bool) {
 	return d.fail(cause), true
 }
 
-// programFailures are the notes of an instance whose program has run, and has exited or failed a check.
-var programFailures = []note.Note{
+// connectionSymptoms are the notes of a program that has run, and has exited, failed a check or responded badly.
+var connectionSymptoms = []note.Note{
 	note.MachineEnded(""), note.MachineFinished(""), note.MachineNotUp("", ""), note.MachineCheckFails(""),
-	note.ProbesFailed("", ""), note.RefreshFailsPool("", ""),
+	note.ProbesFailed("", ""), note.RefreshFailsPool("", ""), note.RefreshAlarmed("", ""),
+	note.RefreshErrors("", "", "", ""), note.RefreshClientErrors("", "", ""), note.RefreshUnanswered("", "", ""),
+	note.RefreshLatency("", ""), note.WatchErrors("", "", "", "", ""),
 }
 
 // mayFollowFromConnections reports whether refused connections can lead to this cause of a failed refresh. They cannot
 // lead to a missing image, for example.
 func mayFollowFromConnections(cause note.Note) bool {
-	has := func(like note.Note) bool {
-		_, found := cause.Find(like)
-		return found
-	}
 	if values, _ := cause.Find(note.StepTimedOut("", "", "")); len(values) > 0 {
 		return values[0].String() == autoscaling.StepCheck.String()
 	}
-	isOfLaunch := has(note.RefreshInstanceFailed("", "")) || has(note.HostDegraded("", "", ""))
-	isOfWait := has(note.RefreshNotApproved()) || has(note.RefreshStalled(""))
-	if isOfLaunch || isOfWait {
-		return slices.ContainsFunc(programFailures, has)
-	}
-	return true
+	return slices.ContainsFunc(connectionSymptoms, func(symptom note.Note) bool {
+		_, found := cause.Find(symptom)
+		return found
+	})
 }
