@@ -94,11 +94,16 @@ func readyInstance(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 	return ready
 }
 
-// decideUnnamed clears what a group that no longer has names has left from them.
+// decideUnnamed clears what is left from names that the group, or its whole namespace, no longer has.
 func (l *look) decideUnnamed() {
 	group := l.g.UID
 	if len(l.g.ServiceNames) == 0 && lifecycle.HasCondition(l.g, autoscaling.ConditionRelayFailing) {
 		l.decide("names", func(tx *fsm.Tx) { reports.RecordRelayProblem(tx, group, "") })
+	}
+	hasVerdict := !ConnectionVerdict{}.IsRecordedIn(l.g)
+	if hasVerdict && !l.r.HasServiceNames(l.g.Namespace) {
+		var none autoscaling.Condition
+		l.decide("names", func(tx *fsm.Tx) { reports.RecordConnections(tx, group, none, none) })
 	}
 	for some := range slices.Chunk(l.unnamed, maxPerDecision) {
 		l.decide("names", func(tx *fsm.Tx) {

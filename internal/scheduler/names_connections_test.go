@@ -72,6 +72,29 @@ func TestConditionsFollowTheConnectionsToAService(t *testing.T) {
 	})
 }
 
+func TestANewLeaderEndsTheShortageOfAServiceThatIsGone(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(5, "test"); return nil })
+		db, web := f.withClients(1, func(s *autoscaling.GroupSpec) { s.MaxConnections = 10 })
+		f.connect(web, 5, 0)
+		if f.View().Group(web).UsedUpConnections() == "" {
+			t.Fatal("the connections are not used up")
+		}
+
+		// The old leader removes the relays, and loses its majority before it clears the conditions.
+		f.resign()
+		f.update(db, withNames())
+		f.relays.with(func() { clear(f.relays.names) })
+		f.lead()
+		time.Sleep(time.Minute)
+		for _, group := range []autoscaling.UID{db, web} {
+			if g := f.View().Group(group); len(g.Conditions) > 0 {
+				t.Errorf("%s keeps %v", g.ID, g.Conditions)
+			}
+		}
+	})
+}
+
 func TestMaxConnectionsNeedsStateLevel5(t *testing.T) {
 	w := controltest.NewAtLevel(4)
 	spec := autoscaling.DefaultGroupSpec()
