@@ -191,6 +191,9 @@ func GroupWarnings(g *GroupSpec) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("%q is taken as the name of one zone; names usually have only letters and digits, "+
 			"and spaces and . _ : - between them", g.Zones[n].Name))
 	}
+	if g.MaxConnections > 0 && len(g.ServiceNames) == 0 {
+		warnings = append(warnings, "max_connections has no effect without service_names, whose relays count the connections")
+	}
 	return append(warnings, idleWarnings(g)...)
 }
 

@@ -69,6 +69,7 @@ func TestSettingsWithoutEffectGetAWarning(t *testing.T) {
 	for want, spec := range map[string]*GroupSpec{
 		`"a,b" is taken as`:  {Zones: []Zone{{Name: "a,b"}}},
 		"health_check.probe": {HealthCheck: HealthCheck{Types: []HealthType{HealthProvider}, Probe: &Probe{}}},
+		"max_connections":    {MaxConnections: 97},
 	} {
 		if got := GroupWarnings(spec); len(got) != 1 || !strings.HasPrefix(got[0], want) {
 			t.Errorf("%q, want %s", got, want)
