@@ -19,7 +19,7 @@ func (p *Provider) NameClients(
 }
 
 func (e *engine) nameClients(ctx context.Context, s scope, names []string) (map[string]int, error) {
-	filters := client.Filters{}.Add("label", labelCluster+"="+s.cluster)
+	filters := client.Filters{}.Add("label", labelCluster+"="+s.cluster).Add("network", s.networkName())
 	listed, err := e.client().ContainerList(ctx, client.ContainerListOptions{Filters: filters})
 	if err != nil {
 		return nil, e.failed(err, "list the containers of namespace %s", s.namespace)
