@@ -113,4 +113,8 @@ func TestTheConnectionLimitComesAfterAnUpgradeWithoutADeploy(t *testing.T) {
 	if turn := w.plan(services).Turns[0]; turn.Group.MaxConnections != 97 || w.Deploys(turn.Service) {
 		t.Errorf("limit %d, deploy %t", turn.Group.MaxConnections, w.Deploys(turn.Service))
 	}
+	w.run(services)
+	again := w.plan(services)
+	w.want(again.Notes, "")
+	w.want(again.Turns[0].Documents[1].Changes(w.Groups["db"]), "")
 }
