@@ -67,6 +67,7 @@ type NodeReport struct {
 	Responses  map[string]Responses    // see Traffic
 	Queues     map[string]Queue        // see Traffic
 	Busy       []string                // instances whose checks may time out: they are at their limit, and respond
+	Working    []string                // instances that have a request, and may as well hang
 	Age        time.Duration           // see Traffic
 	Demand     map[string]Demand       // by the uid of each group that holds requests
 }

@@ -24,7 +24,7 @@ func poolReports(edges map[string]*builtin.Edge) []peer.Report {
 			}
 			cohorts := convertValues(r.Cohorts, func(c providers.CohortCounts) peer.Cohort { return peer.Cohort(c) })
 			reports = append(reports, peer.Report{
-				Pool: name + "/" + r.Pool, Index: r.Index, Open: open, Unanswered: r.Unanswered,
+				Pool: name + "/" + r.Pool, Index: r.Index, Open: open, Unanswered: r.Unanswered, Working: r.Working,
 				Requests: r.Requests, Errors: r.Errors, Rejected: r.Rejected, Latencies: r.Latencies, Cohorts: cohorts,
 				Queues: convertValues(r.Queues, func(q providers.Queue) peer.Queue { return peer.Queue(q) }), Busy: r.Busy,
 				Demand: convertValues(r.Demand, func(d providers.Demand) peer.Demand { return peer.Demand(d) }),
@@ -125,7 +125,7 @@ func (r balancerReports) Reports(pool string) []providers.NodeReport {
 	for _, n := range r.node().Reports(r.balancer + "/" + pool) {
 		cohorts := convertValues(n.Cohorts, func(c peer.Cohort) providers.CohortCounts { return providers.CohortCounts(c) })
 		reports = append(reports, providers.NodeReport{
-			Node: n.Node, Reachable: n.Reachable, Index: n.Index, Open: n.Open, Age: n.Age, Unanswered: n.Unanswered,
+			Node: n.Node, Reachable: n.Reachable, Index: n.Index, Open: n.Open, Age: n.Age, Unanswered: n.Unanswered, Working: n.Working,
 			Requests: n.Requests, Errors: n.Errors, Rejected: n.Rejected, Latencies: n.Latencies, Cohorts: cohorts,
 			Queues: convertValues(n.Queues, func(q peer.Queue) providers.Queue { return providers.Queue(q) }), Busy: n.Busy,
 			Demand: convertValues(n.Demand, func(d peer.Demand) providers.Demand { return providers.Demand(d) }),

@@ -28,6 +28,8 @@ type Report struct {
 	Queues map[string]Queue `cbor:"13,keyasint,omitempty"`
 	// Busy has the instances that are at their concurrency limit, and respond.
 	Busy []string `cbor:"14,keyasint,omitempty"`
+	// Working has the instances that have a request. A leader of an earlier release would excuse them in Busy for ever.
+	Working []string `cbor:"15,keyasint,omitempty"`
 }
 
 // Queue is providers.Queue on one node.

@@ -34,7 +34,7 @@ func sameReport(a, b Report) bool {
 		a.Rejected == b.Rejected && maps.Equal(a.Open, b.Open) && slices.Equal(a.Latencies, b.Latencies) &&
 		maps.EqualFunc(a.Cohorts, b.Cohorts, sameCohort) && maps.Equal(a.Demand, b.Demand) &&
 		maps.EqualFunc(a.Groups, b.Groups, sameGroupTraffic) && maps.EqualFunc(a.Responses, b.Responses, sameResponses) &&
-		maps.EqualFunc(a.Queues, b.Queues, sameQueue) && slices.Equal(a.Busy, b.Busy)
+		maps.EqualFunc(a.Queues, b.Queues, sameQueue) && slices.Equal(a.Busy, b.Busy) && slices.Equal(a.Working, b.Working)
 }
 
 func sameQueue(a, b Queue) bool {

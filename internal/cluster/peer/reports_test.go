@@ -46,7 +46,7 @@ func TestEachChangeOfAQueueIsShipped(t *testing.T) {
 	report := func(q Queue) Report { return Report{Queues: map[string]Queue{"g": q}} }
 	changes := []Queue{
 		{Arrivals: 1}, {Completed: 1}, {LongWaits: 1}, {Waits: []uint64{1}}, {Queued: 1}, {Oldest: 1}, {GivingUp: true},
-		{Hidden: 1}, {Parallel: 1},
+		{Hidden: 1}, {Parallel: 1}, {Pinned: 1}, {Good: map[string]uint64{"i": 1}}, {Errors: map[string]uint64{"i": 1}},
 	}
 	if fields := reflect.TypeFor[Queue]().NumField(); fields != len(changes) {
 		t.Errorf("a Queue has %d fields, of which %d are tested", fields, len(changes))
@@ -56,7 +56,7 @@ func TestEachChangeOfAQueueIsShipped(t *testing.T) {
 			t.Errorf("%+v is not compared", q)
 		}
 	}
-	if sameReport(Report{}, Report{Busy: []string{"i"}}) {
+	if sameReport(Report{}, Report{Busy: []string{"i"}}) || sameReport(Report{}, Report{Working: []string{"i"}}) {
 		t.Error("a busy instance is not shipped")
 	}
 }

@@ -27,10 +27,25 @@ func (p *pool) excusesTimeout(key targetKey) bool {
 	return isAwaited || t.isBusy(time.Now())
 }
 
-// hasWork reports whether this node tells the leader that the target is busy.
-func (t *target) hasWork(now time.Time) bool {
-	hasRequests := t.admitted.Load() && t.gate.places.Load() > 0
-	return hasRequests || t.isBusy(now)
+// hasWork reports whether the target has a request. One that sends its body has no place, and an orphan is not open.
+func (t *target) hasWork() bool {
+	hasRequests := t.open.Load() > 0 || t.gate.places.Load() > 0
+	return hasRequests && t.admitted.Load()
+}
+
+// instancesWith returns the sorted instances of the targets that meet the condition. A connection in mode tcp excuses
+// no check, since it shows no responses. p.mu is held.
+func (p *pool) instancesWith(condition func(*target) bool) (instances []string) {
+	if p.config.Mode == ModeTCP {
+		return nil
+	}
+	for key, t := range p.targets {
+		if condition(t) {
+			instances = append(instances, key.instance)
+		}
+	}
+	slices.Sort(instances)
+	return slices.Compact(instances)
 }
 
 // IsBusy implements providers.BusyReporter.
@@ -43,7 +58,7 @@ func (b *Balancer) IsBusy(pool, instance string) bool {
 	var good uint64
 	for _, r := range b.reports.Reports(pool) {
 		if r.Reachable {
-			hasWork = hasWork || slices.Contains(r.Busy, instance)
+			hasWork = hasWork || slices.Contains(r.Working, instance) || slices.Contains(r.Busy, instance)
 			good += goodResponses(r, instance)
 		}
 	}

@@ -36,3 +36,40 @@ func TestAnInstanceIsBusyForAMinuteAfterAGoodResponseToAnyNode(t *testing.T) {
 		want(11*time.Second, false, "after a minute, though another node has just sent a request")
 	})
 }
+
+// reportOf returns what the leader holds of a pool whose target i-1 has been changed.
+func reportOf(config PoolConfig, change func(*target)) providers.NodeReport {
+	p := newPool(web, config, poolMetrics{}, &bell{})
+	given := providers.Target{Instance: "i-1", Address: "192.0.2.1", Port: 80, Group: "g"}
+	p.set(1, []providers.Target{given})
+	only := p.find(keyOf(given))
+	only.admitted.Store(true)
+	change(only)
+	return p.report().By("n1", true)
+}
+
+func TestAnInstanceIsBusyUntilItsResponseIsComplete(t *testing.T) {
+	streams := func(only *target) { only.open.Add(1) }
+	for name, c := range map[string]struct {
+		mode   Mode
+		change func(*target)
+		isBusy bool
+	}{
+		"it is idle":          {ModeHTTP, func(*target) {}, false},
+		"its client has left": {ModeHTTP, func(only *target) { only.gate.enter() }, true},
+		"it sends a body":     {ModeHTTP, streams, true},
+		"it has a connection": {ModeTCP, streams, false},
+	} {
+		nodes := fixedReports{reportOf(PoolConfig{Mode: c.mode}, c.change)}
+		if NewBalancer(map[string]PoolConfig{web: {}}, nodes, nil).IsBusy(web, "i-1") != c.isBusy {
+			t.Errorf("%s, and busy is %t", name, !c.isBusy)
+		}
+	}
+}
+
+func TestALeaderOfAnEarlierReleaseDoesNotExcuseAHang(t *testing.T) {
+	report := reportOf(PoolConfig{}, func(only *target) { only.enter(0, false) })
+	if len(report.Busy) > 0 {
+		t.Errorf("it would excuse %v without a time limit", report.Busy)
+	}
+}

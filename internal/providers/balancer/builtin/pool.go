@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/probe"
@@ -210,7 +211,10 @@ func (p *pool) report() PoolReport {
 	defer p.mu.Unlock()
 	table := p.table.Load()
 	r.Problem, r.Cohorts, r.Demand, r.Groups = p.problem, p.cohortCounts(), p.holder.demand(table), table.traffic()
-	r.Queues, r.Busy = p.reportQueues()
+	r.Queues = p.reportQueues()
+	now := time.Now()
+	r.Busy = p.instancesWith(func(t *target) bool { return t.isBusy(now) })
+	r.Working = p.instancesWith((*target).hasWork)
 	for key, t := range p.targets {
 		if open := t.reportedOpen(); open > 0 {
 			r.Targets = append(r.Targets, TargetReport{Instance: key.instance, Open: open})

@@ -96,14 +96,14 @@ func (p *pool) forgetQueues() {
 	}
 }
 
-// reportQueues returns the queues of all groups, and the instances that are busy. p.mu is held.
-func (p *pool) reportQueues() (queues map[string]providers.Queue, busy []string) {
+// reportQueues returns the queues of all groups. p.mu is held.
+func (p *pool) reportQueues() map[string]providers.Queue {
 	p.collectCounts()
 	p.forgetQueues()
 	if len(p.queues) == 0 {
-		return nil, nil
+		return nil
 	}
-	queues = make(map[string]providers.Queue, len(p.queues))
+	queues := make(map[string]providers.Queue, len(p.queues))
 	for group, counts := range p.queues {
 		q := *counts
 		q.Waits = slices.Clone(q.Waits)
@@ -123,10 +123,7 @@ func (p *pool) reportQueues() (queues map[string]providers.Queue, busy []string)
 			queues[group] = q
 		}
 	}
-	for key, t := range p.targets {
-		if t.hasWork(now) {
-			busy = append(busy, key.instance)
-		}
+	for _, t := range p.targets {
 		q, isCounted := queues[t.group]
 		if !isCounted {
 			continue
@@ -140,6 +137,5 @@ func (p *pool) reportQueues() (queues map[string]providers.Queue, busy []string)
 			queues[t.group] = q
 		}
 	}
-	slices.Sort(busy)
-	return queues, slices.Compact(busy)
+	return queues
 }

@@ -26,6 +26,8 @@ type PoolReport struct {
 	Groups map[string]providers.GroupTraffic // see providers.Traffic
 	Queues map[string]providers.Queue        // see providers.Traffic
 	Busy   []string                          // see providers.NodeReport
+
+	Working []string // see providers.NodeReport
 }
 
 // TargetReport has the number of a target's open requests, or connections in mode tcp.
@@ -45,6 +47,7 @@ func (r PoolReport) By(node string, reachable bool) providers.NodeReport {
 	n.Groups, n.Unanswered, n.Responses = r.Groups, r.Unanswered, r.Responses
 	n.Queues = r.Queues
 	n.Busy = r.Busy
+	n.Working = r.Working
 	for _, t := range r.Targets {
 		n.Open[t.Instance] += t.Open
 	}
