@@ -56,9 +56,12 @@ func (g *gate) isFull() bool {
 	return limit > 0 && g.places.Load() >= limit
 }
 
+// isClosed reports whether a request that would take the target has to wait.
+func (g *gate) isClosed() bool { return g.isFull() || g.isOverdue() }
+
 // hasPlace is for a request that would take the target. If the gate is full, a wait test finds out whether it has to be.
 func (g *gate) hasPlace() bool {
-	if !g.isFull() && !g.isOverdue() {
+	if !g.isClosed() {
 		return true
 	}
 	if !g.wanted.Load() {

@@ -29,3 +29,15 @@ func TestASilentTargetGetsNoRequestUntilAWaitTestEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOverdueTargetPassesNoTurnToAGroupWithALowWeight(t *testing.T) {
+	var site, trial target
+	site.weight.Store(99)
+	trial.weight.Store(1)
+	site.gate.measured = overload.Limit{Requests: 20}
+	site.gate.configure(autoscaling.ConcurrencyAuto)
+	site.gate.send(time.Now().Add(-5 * time.Second)) // a long poll
+	if trial.takesOverflowOf(&site) {
+		t.Error("the trial gets the turn")
+	}
+}

@@ -130,7 +130,7 @@ func (t *target) takesOverflowOf(full *target) bool {
 	if t.gate.failsMost() {
 		return false
 	}
-	if t.weight.Load() >= full.weight.Load() || !full.gate.isFull() {
+	if t.weight.Load() >= full.weight.Load() || !full.gate.isClosed() {
 		return true
 	}
 	own := t.peers.Load()
