@@ -182,7 +182,7 @@ func (d *demand) grant(now autoscaling.Time, m measurement, f *Fleet) {
 	was := d.record
 	isSlower := was.IsSlower
 	if d.known >= leastUsual {
-		isSlower = m.completed < demandUtilization*d.usual
+		isSlower = d.isSlower(m)
 	}
 	mayBeSlower := isSlower || d.known < leastUsual
 	isIgnored := mayBeSlower && d.ignoresSlower
@@ -205,6 +205,9 @@ func (d *demand) grant(now autoscaling.Time, m measurement, f *Fleet) {
 	d.rate = d.record.Rate
 	d.recent = m.arrivals
 }
+
+// isSlower reports whether the group completes clearly less than usually arrives.
+func (d *demand) isSlower(m measurement) bool { return m.completed < demandUtilization*d.usual }
 
 // growth returns by how much the arrivals multiply the capacity, or 0. More requests are granted in one step. Slower
 // requests get a doubling at most, since their cause may be a dependency that more instances would burden.

@@ -31,22 +31,25 @@ func (d *demand) backlogGrowth(m measurement, f *Fleet) float64 {
 	if m.completed == 0 {
 		return boundFactor
 	}
-	growth := (m.arrivals + queued/backlogGoal.Seconds()) / m.completed
+	oneForEach := 1 + queued/m.serving // more would idle, however long a request takes
+	growth := m.arrivals/m.completed + min(queued/backlogGoal.Seconds()/m.completed, oneForEach)
 	mayHaveBeenUsual := d.known < leastUsual && m.isShort
 	isFromMoreRequests := d.unusual >= queued/2 && d.granted == 0 && !mayHaveBeenUsual
-	if isFromMoreRequests {
+	if isFromMoreRequests && !d.isSlower(m) {
 		return growth
 	}
 	return min(growth, boundFactor)
 }
 
-// endBacklog keeps the capacity from before the backlog, and what the arrivals need that have come with it. Clients that
-// wait for each response send more as the group grows, and would bring the backlog back.
+// endBacklog keeps the capacity from before the backlog, and what the arrivals need that would bring it back: those that
+// the capacity did not complete, or those that have come since. Clients that wait for each response send more as the
+// group grows.
 func (d *demand) endBacklog() {
 	r := &d.record
 	r.Backlog = 0
 	if d.rate > 0 {
-		added := max(d.recent-d.usualAtGrant, 0)
+		uncompleted := r.Arrivals - r.Rate*r.Serving
+		added := max(uncompleted, d.recent-d.usualAtGrant, 0)
 		r.Size = min(r.Size, r.Serving+math.Round(added/d.rate/demandUtilization))
 	}
 }

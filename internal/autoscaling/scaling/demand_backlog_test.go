@@ -89,3 +89,40 @@ func TestARetryGetsADoublingAlthoughThereIsABacklog(t *testing.T) {
 		t.Errorf("a retry grew the group from 2 to %d", s.largest)
 	}
 }
+
+func TestMoreRequestsDoNotExcuseABacklogFromAStall(t *testing.T) {
+	s := patientSite(200*time.Millisecond, 2)
+	s.arrivals = 6
+	s.database = 0.1
+	s.run(time.Minute)
+	s.want(t, "with three times the requests", 2, 4)
+}
+
+func TestABacklogGetsNoMoreInstancesThanItHasRequests(t *testing.T) {
+	s := patientSite(time.Minute, 0)
+	s.burst(10)
+	s.run(24 * time.Second)
+	if s.largest < 2 || s.largest > 11 {
+		t.Errorf("10 requests grew the group to %d", s.largest)
+	}
+}
+
+func TestABacklogLeavesTheSizeThatSlowerResponsesNeed(t *testing.T) {
+	s := patientSite(4*time.Second, 0)
+	s.Min = 8
+	s.run(time.Minute)
+	s.arrivals = 1.2
+	s.run(time.Hour)
+	s.reasons = nil
+	s.each = 0.125 // 1.2 requests a second need 9.6 instances
+	for s.DemandSize().Backlog == 0 && s.Desired == 8 {
+		s.run(trafficSpan)
+	}
+	if s.DemandSize().Backlog == 0 {
+		t.Fatalf("it grew without a backlog: %q", s.reasons)
+	}
+	s.run(8 * time.Minute)
+	if s.queued > 0 || len(s.reasons) != 1 {
+		t.Errorf("%.0f requests wait at the size %d, after %q", s.queued, s.Desired, s.reasons)
+	}
+}
