@@ -100,7 +100,8 @@ func setDemandSize(tx *fsm.Tx, group autoscaling.UID, demand autoscaling.DemandS
 		case g.Growth.IsHeld():
 			lifecycle.RaiseCondition(tx, g, condition, "NEW_INSTANCES_FAIL", scaling.WhyGrowthIsHeld(g.Growth))
 		case g.DemandSize.DidNotHelp():
-			lifecycle.RaiseCondition(tx, g, condition, "RESPONSES_DID_NOT_RISE", scaling.WhyGrowthDidNotHelp(g.DemandSize))
+			why := scaling.WithShortage(scaling.WhyGrowthDidNotHelp(g.DemandSize), g.UsedUpConnections())
+			lifecycle.RaiseCondition(tx, g, condition, "RESPONSES_DID_NOT_RISE", why)
 		default:
 			lifecycle.ClearCondition(tx, g, condition)
 		}

@@ -66,6 +66,9 @@ func (c *canary) step(now autoscaling.Time, f *Fleet) {
 	}
 	r := &c.record
 	c.expire(now)
+	if f.Refreshing { // it replaces the instances that were counted
+		c.prove(r.Proven)
+	}
 	if c.isFresh && r.Proven > 0 && f.Version == r.Version {
 		c.judge(now, f)
 	}
@@ -138,10 +141,7 @@ func (c *canary) judgeScaleOut(now autoscaling.Time, f *Fleet) {
 func (c *canary) describeFailure(f *Fleet) note.Note {
 	percent := func(counts responseCounts) float64 { return math.Round(100 * counts.share()) }
 	why := note.NewInstancesFail(c.record.Proven, c.last.Serving, percent(c.window.newer), percent(c.window.older))
-	if f.Shortage != "" {
-		return note.GrowthFailedFor(why, f.Shortage)
-	}
-	return why
+	return WithShortage(why, f.Shortage)
 }
 
 func (c *canary) judgeRemoval(now autoscaling.Time, f *Fleet) {
@@ -210,5 +210,9 @@ func (c *canary) ceiling() int32 {
 	}
 }
 
-// suspectsNewest reports whether the newest instances fail, or may turn out to. The old ones must stay then.
-func (c *canary) suspectsNewest(f *Fleet) bool { return c.isRemoving() || c.sinceStart.newOnesFail(f) }
+// suspectsNewest reports whether the newest instances fail, or may turn out to. The old ones must stay then. During a
+// refresh the newest are its own.
+func (c *canary) suspectsNewest(f *Fleet) bool {
+	isSuspect := c.isRemoving() || c.sinceStart.newOnesFail(f)
+	return isSuspect && !f.Refreshing
+}

@@ -220,3 +220,40 @@ func TestALimitEndsAlthoughASilentNodeStopsItsRetry(t *testing.T) {
 	s.run(10 * time.Minute)
 	s.wantSizes(t, "in all", 6, 5, 4, 3, 4, 6)
 }
+
+func TestANewLeaderRemovesFailingInstancesDespiteALongScaleInWindow(t *testing.T) {
+	s := newGrowing()
+	s.run(time.Minute)
+	growth := s.Growth()
+	rule := *s.rules[0].rule
+	rule.TargetTracking.ScaleInWindow = time.Hour
+	s.Scaler = NewScaler(s.time)
+	s.RestoreGrowth(&growth)
+	s.SetRules([]*autoscaling.Rule{&rule})
+	s.run(4 * time.Minute)
+	s.wantSizes(t, "in all", 6, 5, 4, 3)
+}
+
+func TestARemovalWaitsForTheScaleInWindowOfASizeThatAPersonSets(t *testing.T) {
+	s := newGrowing()
+	s.run(110 * time.Second)
+	s.Desired = 7
+	s.run(50 * time.Second)
+	s.wantSizes(t, "in the window", 6)
+	s.run(2 * time.Minute)
+	s.wantSizes(t, "afterwards", 6, 5, 4, 3)
+}
+
+func TestARefreshEndsWhatWasKnownOfTheInstancesBeforeIt(t *testing.T) {
+	s := newGrowing()
+	s.run(110 * time.Second)
+	s.Refreshing = true
+	s.run(time.Minute)
+	if s.Decision().NewestFail {
+		t.Error("a scale-in would take the instances of the refresh")
+	}
+	s.fails = beyond(100)
+	s.Refreshing = false
+	s.run(5 * time.Minute)
+	s.wantSizes(t, "in all", 6)
+}

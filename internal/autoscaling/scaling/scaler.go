@@ -54,6 +54,7 @@ type Scaler struct {
 	samplesSince autoscaling.Time
 	demand       demand
 	canary       canary
+	lastSet      setting
 
 	// The other fields are of the last Step or Raise.
 
@@ -166,6 +167,9 @@ func (s *Scaler) begin(now autoscaling.Time, f *Fleet) (wasSet bool) {
 	if outside && f.Desired != s.fleet.Desired { // otherwise our own change may just not have been written
 		s.release.cancel()
 		wasSet = s.now != autoscaling.Never
+	}
+	if wasSet {
+		s.lastSet = setting{time: now, capacity: f.Desired}
 	}
 	for _, r := range s.rules {
 		r.seeDesired(now, f.Desired, outside)

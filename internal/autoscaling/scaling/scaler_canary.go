@@ -28,6 +28,14 @@ func WhyGrowthIsHeld(g *autoscaling.Growth) note.Note {
 	return describeLimit(&g.Limit)
 }
 
+// WithShortage adds Fleet.Shortage, if there is one, to why growth did not help.
+func WithShortage(why, shortage note.Note) note.Note {
+	if shortage == "" {
+		return why
+	}
+	return note.GrowthFailedFor(why, shortage)
+}
+
 func describeLimit(l *autoscaling.GrowthLimit) note.Note {
 	switch l.Phase {
 	case autoscaling.GrowthRemoving:
@@ -49,6 +57,20 @@ func (s *Scaler) stepCanary() {
 	s.canary.step(s.now, &s.fleet)
 }
 
+// setting is a desired capacity that another party has set. The one that a new leader finds is none.
+type setting struct {
+	time     autoscaling.Time
+	capacity int32
+}
+
+// keptBy returns the capacity during the rule's scale_in_window, and 0 afterwards.
+func (s setting) keptBy(r *ruleState, now autoscaling.Time) int32 {
+	if now.Sub(s.time) >= r.scaleInWindow() {
+		return 0
+	}
+	return s.capacity
+}
+
 // obeyCanary limits a rule's recommendation. A hold only forbids growth, so it keeps what others have set.
 func (s *Scaler) obeyCanary(r *ruleState) {
 	r.isLimited = false
@@ -63,7 +85,7 @@ func (s *Scaler) obeyCanary(r *ruleState) {
 	}
 	kept := desired
 	if s.canary.isRemoving() {
-		kept = min(desired, max(r.outside.highest(), r.leastAllowed()))
+		kept = min(desired, max(s.lastSet.keptBy(r, s.now), r.leastAllowed()))
 	}
 	allowed := max(ceiling, kept)
 	wouldKeepMore := desired > allowed && r.objects(s.now, s.samplesSince)
