@@ -84,7 +84,7 @@ func (s decisionService) observedFindings(
 		explain.OrderFindings(r, groups, s.awaited, s.node.Now()),
 		explain.RequestFindings(r, groups, func(g autoscaling.UID) explain.Requests {
 			seen := s.requests(g, now)
-			seen.IsTCP = seen.Errors > 0 && !slices.ContainsFunc(r.Group(g).Balancers, s.isHTTP)
+			seen.IsTCP = !slices.ContainsFunc(r.Group(g).Balancers, s.isHTTP)
 			return seen
 		}),
 	)
