@@ -1,4 +1,4 @@
-"""The application for uvicorn. It also echoes the messages of a WebSocket."""
+"""The application for uvicorn. It also echoes the messages of a WebSocket, and /block stops its event loop for 40 s."""
 import asyncio
 import os
 import time
@@ -39,6 +39,8 @@ async def app(scope, receive, send):
         await echo(receive, send)
     if scope["type"] != "http":
         return
+    if scope["path"] == "/block":
+        time.sleep(40)
     body = b"up\n"
     if scope["path"] != "/up":
         size = await body_size(receive)
