@@ -3,6 +3,7 @@ package explain
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -36,5 +37,10 @@ func TestAShortageOfConnectionsIsTheCauseOfWhatItCanExplain(t *testing.T) {
 		want(causeOf(note.UnhealthyLoop(3, "1m", note.ProbesFailed(3, "status 500"))), isUsedUp)
 		failing := func(autoscaling.UID) Requests { return Requests{All: 100, Errors: 42} }
 		want(RequestFindings(s.reader(), s.reader().Groups(""), failing)[0].Cause, isUsedUp)
+		queued := func(autoscaling.UID) Requests { return Requests{Queue: Queue{Queued: 200, Wait: 5 * time.Second}} }
+		next := RequestFindings(s.reader(), s.reader().Groups(""), queued)[0].Next
+		if strings.Contains(next, "would not help") != isUsedUp {
+			t.Errorf("with %s, the advice for a queue is %q", reason, next)
+		}
 	}
 }

@@ -84,6 +84,8 @@ func (f *finder) queued(g *autoscaling.Group, q Queue, statuses []autoscaling.Ru
 		found.Command = asctl(g.Namespace, "configuration", "describe", g.Configuration.ID)
 	case q.waitsForSomeInstances():
 		found.Next = "the queue does not grow the group, since a new instance would not get these requests"
+	case g.UsedUpConnections() != "":
+		found.Next = "more instances would not help, since the connections of a service that they use have run out"
 	case g.Growth.IsHeld():
 		found.Next = "the queue does not grow the group for now, since the instances that it added have failed"
 	case !scales:

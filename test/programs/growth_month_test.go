@@ -26,6 +26,7 @@ func TestGrowthInAFirstMonth(t *testing.T) {
 		"four exports":                c.fourExports,
 		"a long request that wakes":   c.aLongRequestThatWakes,
 		"a scale-in during an export": c.aScaleInDuringAnExport,
+		"an export outlasts a drain":  c.anExportOutlastsADrain,
 		"new sessions":                c.newSessions,
 		"a blocked event loop":        c.aBlockedEventLoop,
 		"all children are busy":       c.allChildrenAreBusy,
@@ -181,6 +182,17 @@ func (s *site) batch(t *testing.T, count int, takes string) visits {
 	t.Logf("all are answered after %.0f s, by %v", time.Since(all[0].start).Seconds(), all.instances())
 	wantAllServed(t, all)
 	return all
+}
+
+// anExportOutlastsADrain runs on the older of two instances, and uses no CPU.
+func (c *cluster) anExportOutlastsADrain(t *testing.T) {
+	s := c.deploy(t, sized(idle(node), 1, 2), "terminationPolicies: [LEAST_BUSY]")
+	export := s.crowd(3*time.Minute, get("/?takes=100s"))
+	export.arrive(1, 0)
+	s.resize(t, 2)
+	time.Sleep(40 * time.Second)
+	s.resize(t, 1)
+	wantAllServed(t, export.wait())
 }
 
 // resize returns when the group has that many instances in service.

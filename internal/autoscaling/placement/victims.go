@@ -2,6 +2,7 @@ package placement
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -15,7 +16,7 @@ type VictimRules struct {
 	// Load returns how busy an instance is, for LEAST_BUSY. If it is nil or the
 	// load is unknown, the policy treats the instance as idle.
 	Load func(autoscaling.InstanceID) (load float64, known bool)
-	// Clients is for DEFAULT in a group whose clients stay with their instances. It may be nil.
+	// Clients is for LEAST_BUSY, and for DEFAULT in a group whose clients stay with their instances. It may be nil.
 	Clients func(autoscaling.InstanceID) autoscaling.Clients
 	// Spare are never chosen, but they count for their zones.
 	Spare map[autoscaling.InstanceID]bool
@@ -239,8 +240,11 @@ func compareVictims(a, b victim) int {
 	return cmp.Compare(a.ID, b.ID)
 }
 
-// fewestClients is a part of DEFAULT, and no policy that a group can name.
-const fewestClients autoscaling.TerminationRule = "fewest clients"
+// These are parts of DEFAULT and of LEAST_BUSY, and no policies that a group can name.
+const (
+	fewestClients autoscaling.TerminationRule = "fewest clients"
+	fewestOpen    autoscaling.TerminationRule = "fewest open requests"
+)
 
 func (r VictimRules) countsClients() bool { return r.Clients != nil && r.Group.KeepsClients() }
 
@@ -253,6 +257,8 @@ func (r VictimRules) filters() []autoscaling.TerminationRule {
 	filters := make([]autoscaling.TerminationRule, 0, len(policies)+1)
 	for _, p := range policies {
 		switch {
+		case p == autoscaling.TerminateLeastBusy && r.Clients != nil: // a request that waits uses no CPU
+			filters = append(filters, fewestOpen, p)
 		case p != autoscaling.TerminateDefault:
 			filters = append(filters, p)
 		case r.countsClients():
@@ -277,6 +283,8 @@ func (r VictimRules) victim(i *autoscaling.Instance) victim {
 			v.keys[n] = float64(r.firstUse(i))
 		case fewestClients:
 			v.keys[n] = r.Clients(i.ID).Count()
+		case fewestOpen:
+			v.keys[n] = math.Round(r.Clients(i.ID).Open)
 		case autoscaling.TerminateLeastBusy:
 			v.keys[n] = r.load(i)
 		case autoscaling.TerminateClosestToNextHour:
