@@ -75,6 +75,7 @@ func (p poolGroups) settings(g *autoscaling.Group, namesPool func(autoscaling.Ba
 			IsSwamped: l.Belief.Episode.IsSwamped,
 		}
 	}
+	settings.HasGaps = g.Exclusive && g.State == autoscaling.GroupActive && g.Desired > 0
 	if g.HoldsRequests() {
 		settings.HoldTimeout, settings.QuietPaths, settings.Asleep = g.ScaleToZero.HoldTimeout, g.ScaleToZero.QuietPaths, g.IsAsleep()
 		if lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessLoadBalancer) {

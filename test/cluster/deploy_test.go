@@ -20,6 +20,14 @@ func TestGoodVersionsRollAndBadOnesAreRolledBack(t *testing.T) {
 	deploytest.Run(t, w.Cluster, asctl(), fmt.Sprintf("provider: local, command: [%q]", webapp()))
 }
 
+func TestAnExclusiveProcessDeploysWithoutAFailedRequest(t *testing.T) {
+	tier.Soak(t, "routes")
+	t.Parallel()
+	compute, _, _ := strings.Cut(processProviders(), "  balancer:\n")
+	w := start(t, nodes.Options{Providers: compute + deploytest.ExclusiveBalancer()})
+	deploytest.RunExclusive(t, w.Cluster, asctl(), fmt.Sprintf("provider: local, command: [%q]", webapp()))
+}
+
 func TestThePageOnDeploysWorks(t *testing.T) {
 	tier.Real(t)
 	t.Parallel()

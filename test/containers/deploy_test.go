@@ -34,3 +34,18 @@ providers:
 		deploytest.Run(t, w.Cluster, binaries.Path(w, "asctl"), "provider: containers, image: app")
 	})
 }
+
+func TestAnExclusiveContainerDeploysWithoutAFailedRequest(t *testing.T) {
+	tier.Soak(t, "routes")
+	w := startHosts(t, "../../examples/webapp")
+	h1 := w.hosts["h1"]
+	w.startCluster(fmt.Sprintf(`
+providers:
+  compute:
+    containers:
+      type: docker
+      hosts:
+        h1: {zone: a, endpoint: %q, address: %s}
+`, h1.Endpoint(), h1.Address) + deploytest.ExclusiveBalancer())
+	deploytest.RunExclusive(t, w.Cluster, binaries.Path(w, "asctl"), "provider: containers, image: app")
+}

@@ -53,13 +53,17 @@ func (v version) size() int {
 // Balancer returns the entry "balancer" of the nodes' providers. The pools of a node share the port of Node.Balancer, each
 // on a loopback address of its own.
 func Balancer() string {
+	return balancer(versions, "{http: /healthz, interval: 500ms, timeout: 10s, healthy-threshold: 1}")
+}
+
+func balancer(versions []version, healthCheck string) string {
 	text := "  balancer:\n    edge:\n      type: builtin\n      pools:\n"
 	for n, v := range versions {
 		text += fmt.Sprintf(`        %s:
           listen: '127.0.0.%d{{slice .Balancer (len "127.0.0.1")}}'
           mode: http
-          health-check: {http: /healthz, interval: 500ms, timeout: 10s, healthy-threshold: 1}
-`, v.group, n+1)
+          health-check: %s
+`, v.group, n+1, healthCheck)
 	}
 	return text
 }
@@ -112,7 +116,7 @@ func Run(t *testing.T, cluster *nodes.Cluster, asctl, template string) {
 		old[v.group] = s.instances(v.group)
 	}
 	s.awaitAnswers(func(version) string { return "v1" })
-	s.load = startLoad(cluster.Followers(s.leader())[0])
+	s.load = startLoad(cluster.Followers(s.leader())[0], versions)
 	defer s.load.stop()
 
 	ctx, cancel := context.WithCancel(t.Context())

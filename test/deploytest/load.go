@@ -35,7 +35,7 @@ type load struct {
 	counts map[string]map[answer]int // by group
 }
 
-func startLoad(node *nodes.Node) *load {
+func startLoad(node *nodes.Node, versions []version) *load {
 	ctx, cancel := context.WithCancel(context.Background())
 	var requests sync.WaitGroup
 	l := &load{node: node, counts: map[string]map[answer]int{}, stop: func() { cancel(); requests.Wait() }}
@@ -44,21 +44,21 @@ func startLoad(node *nodes.Node) *load {
 	}
 	requests.Go(func() {
 		for ; ctx.Err() == nil; time.Sleep(interval) {
-			for n := range versions {
-				requests.Go(func() { l.send(n) })
+			for n, v := range versions {
+				requests.Go(func() { l.send(n, v.group) })
 			}
 		}
 	})
 	return l
 }
 
-func (l *load) send(n int) {
+func (l *load) send(n int, group string) {
 	l.routing.RLock()
 	a := post(url(l.node, n))
 	l.routing.RUnlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.counts[versions[n].group][a]++
+	l.counts[group][a]++
 }
 
 // avoid moves the load off a node that is about to be killed, to one of the others that has never been.

@@ -129,6 +129,7 @@ func outsideParts() []part {
 		marked("browsers", servers),
 		marked("comparisons", servers),
 		marked("growth", servers, django),
+		marked("routes", servers, django),
 		marked("clouds", lxd),
 		{name: "openstack", programs: words("curl ip"), steps: []step{
 			{command: words("tools/openstack/run.sh"), tiers: words("openstack"), flags: twoAtATime},

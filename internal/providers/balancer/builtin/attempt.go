@@ -38,7 +38,7 @@ func (x *exchange) startAttempt(c *cohort, begin time.Time) *attempt {
 		return nil
 	}
 	a := &attempt{x: x, cohort: c, begin: begin}
-	if !x.guest.isStatic { // see head
+	if !x.guest.isStatic && x.target.admitted.Load() { // see head
 		a.count()
 	}
 	a.timer = time.AfterFunc(hangTime, func() {
@@ -60,7 +60,8 @@ func (a *attempt) count() {
 }
 
 // head takes the result of readHead, and goes on to watch the body if the outcome depends on it. A static file that is
-// missing may be another version's, and is left to countMissing.
+// missing may be another version's, and is left to countMissing. A published port accepts connections before its program
+// does, so one that closes before the target's first passed check counts as refused.
 func (a *attempt) head(response *http.Response, err error) {
 	if a == nil {
 		return
@@ -68,6 +69,11 @@ func (a *attempt) head(response *http.Response, err error) {
 	isMisplaced := err == nil && a.x.guest.isStatic && a.x.guest.misses(response)
 	if isMisplaced {
 		a.took = time.Since(a.begin)
+		a.end(false)
+		return
+	}
+	isRefused := err != nil && !a.isCounted.Load() && !a.x.target.admitted.Load()
+	if isRefused {
 		a.end(false)
 		return
 	}

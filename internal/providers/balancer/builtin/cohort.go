@@ -55,6 +55,13 @@ func (c *cohort) count(begin time.Time, failed bool) {
 	}
 }
 
+// countRefusal counts a connection that the target has not accepted, unless its program may still be starting.
+func (c *cohort) countRefusal(t *target, begin time.Time) {
+	if t.admitted.Load() {
+		c.count(begin, true)
+	}
+}
+
 // cohortCounts returns the counts of all cohorts. p.mu is held.
 func (p *pool) cohortCounts() map[string]providers.CohortCounts {
 	if len(p.cohorts) == 0 {

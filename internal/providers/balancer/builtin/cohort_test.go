@@ -15,6 +15,11 @@ func TestErrorsAndFailedAttemptsCountForTheirCohorts(t *testing.T) {
 	old.Cohort = "old"
 	s.SetTargets(web, 1, []providers.Target{gone})
 	ask(t, s, http.MethodGet, "")
+	if c := s.Report()[0].Cohorts["new"]; c.Requests != 0 {
+		t.Errorf("before the first passed check: %d errors of %d", c.Errors, c.Requests)
+	}
+	s.pools[web].observe(keyOf(gone), providers.TargetHealthy)
+	ask(t, s, http.MethodGet, "")
 	s.SetTargets(web, 2, []providers.Target{old, gone})
 	for range 4 {
 		ask(t, s, http.MethodGet, "")

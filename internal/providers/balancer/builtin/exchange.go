@@ -31,6 +31,8 @@ type leg struct {
 	attempt *attempt
 	stay    stay
 	unwatch func() bool // stops watching the client; false: it has left
+
+	isStream bool // see markStream
 }
 
 var (
@@ -68,7 +70,7 @@ func (x *exchange) send(w wish) (*http.Response, error) {
 		if err := x.sendHead(last == nil, chance); err != nil {
 			if last = err; !x.reusedConn() {
 				t.failed(time.Now())
-				cohort.count(begin, true)
+				cohort.countRefusal(t, begin)
 			}
 			if x.reusedConn() || chance.take(t, err) {
 				w.tried = w.tried[:len(w.tried)-1] // a new connection may work
@@ -198,6 +200,10 @@ func (x *exchange) release(reusable bool) {
 				x.upload.finish(0) // the body must not be read after the handler has returned
 			}
 		}
+	}
+	if x.isStream {
+		x.isStream = false
+		x.target.streams.Add(-1)
 	}
 	if x.target != nil {
 		x.vacate(0)

@@ -19,6 +19,8 @@ type Group struct {
 	// Ports is empty if the group has no host names in the pool.
 	Ports     []GroupPort `json:",omitempty"`
 	Objective Objective   `json:"-"`
+	// HasGaps is set if the group is to run, and stops its instance before it starts the next.
+	HasGaps bool `json:"-"`
 	// HoldTimeout is how long a request waits for an instance. 0: none is held, and the fields below are zero.
 	HoldTimeout time.Duration `json:",omitempty"`
 	QuietPaths  []string      `json:",omitempty"`
@@ -28,7 +30,7 @@ type Group struct {
 // Equal reports whether both have the same settings.
 func (g Group) Equal(other Group) bool {
 	return g.UID == other.UID && g.HoldTimeout == other.HoldTimeout && g.Asleep == other.Asleep &&
-		slices.Equal(g.QuietPaths, other.QuietPaths) && g.Objective == other.Objective &&
+		slices.Equal(g.QuietPaths, other.QuietPaths) && g.Objective == other.Objective && g.HasGaps == other.HasGaps &&
 		slices.EqualFunc(g.Ports, other.Ports, func(a, b GroupPort) bool { return a.Port == b.Port && slices.Equal(a.Hostnames, b.Hostnames) })
 }
 

@@ -56,15 +56,20 @@ func (t *routeTable) find(host string) *route {
 	return t.rest
 }
 
-// setGroups routes by the host names of these groups. Routes get their targets before requests can find them.
 func (p *pool) setGroups(groups []Group) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.groups = groups
+	p.routeGroups()
+}
+
+// routeGroups routes by the host names of the groups. Routes get their targets before requests can find them. p.mu is held.
+func (p *pool) routeGroups() {
 	defer p.holder.changed.ring()
 	defer p.wakeQueues()
 	p.collectCounts()
-	p.groups = groups
 	p.assignScores()
+	groups := p.groupsWithGaps()
 	old := p.table.Load()
 	if old.groups == nil && !slices.ContainsFunc(groups, func(g Group) bool { return len(g.Ports) > 0 }) {
 		p.rest.setGroups(groups)

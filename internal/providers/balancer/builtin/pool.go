@@ -51,6 +51,7 @@ type pool struct {
 	given   []providers.Target // the last set as it was given
 	targets map[targetKey]*target
 	groups  []Group
+	gaps    map[string]time.Time // the start of each group's gap
 	cohorts map[string]*cohort
 	queues  map[string]*providers.Queue // by group
 	limits  bool                        // see Server.SetLimits
@@ -68,6 +69,7 @@ func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *p
 	p.stored.Store(&Stored{})
 	p.background = make(background, maxUnstarted)
 	p.queues = map[string]*providers.Queue{}
+	p.gaps = map[string]time.Time{}
 	p.known = make(chan struct{})
 	p.setKnown = sync.OnceFunc(func() { close(p.known) })
 	p.stopAnnounced = make(chan struct{})
@@ -81,6 +83,7 @@ func (p *pool) set(index uint64, targets []providers.Target) (changed bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if changed = !slices.Equal(p.given, targets); changed {
+		p.followGaps(targets)
 		p.given = slices.Clone(targets)
 		p.used.Store(true)
 		p.replace(targets)
@@ -216,7 +219,7 @@ func (p *pool) report() PoolReport {
 	r.Busy = p.instancesWith(func(t *target) bool { return t.isBusy(now) })
 	r.Working = p.instancesWith((*target).hasWork)
 	for key, t := range p.targets {
-		if open := t.reportedOpen(); open > 0 {
+		if open := p.openForDrain(t); open > 0 {
 			r.Targets = append(r.Targets, TargetReport{Instance: key.instance, Open: open})
 		}
 	}

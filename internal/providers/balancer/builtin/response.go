@@ -71,6 +71,7 @@ func (x *exchange) inform(response *http.Response) {
 func (x *exchange) relay(response *http.Response) error {
 	if response.StatusCode == http.StatusSwitchingProtocols {
 		x.measure()
+		x.markStream()
 		return x.tunnel(response)
 	}
 	if response.StatusCode >= http.StatusInternalServerError && !x.clientLeft() {
@@ -81,6 +82,7 @@ func (x *exchange) relay(response *http.Response) error {
 	x.writeHeader(response)
 	if isStream(response) {
 		x.measure()
+		x.markStream()
 	}
 	if x.upload != nil && response.StatusCode < http.StatusMultipleChoices {
 		x.upload.start() // a client that expected status 100 may send its body now

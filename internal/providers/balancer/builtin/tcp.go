@@ -94,7 +94,11 @@ func (f *tcpFront) connect(ctx context.Context, v *visit) (*target, net.Conn, er
 		}
 		begin, cohort := time.Now(), t.cohort.Load()
 		conn, err := t.dial(ctx, chance)
-		cohort.count(begin, err != nil && ctx.Err() == nil)
+		if err != nil && ctx.Err() == nil {
+			cohort.countRefusal(t, begin)
+		} else {
+			cohort.count(begin, false)
+		}
 		if err == nil {
 			t.worked()
 			return t, conn, nil

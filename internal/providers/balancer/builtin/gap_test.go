@@ -1,0 +1,126 @@
+package builtin
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/providers"
+)
+
+func exclusiveTarget(n int) providers.Target {
+	target := at(n)
+	target.Group = "g"
+	return target
+}
+
+// exclusivePool returns a pool without a listener, whose exclusive group has a healthy target.
+func exclusivePool() (*pool, providers.Target) {
+	first := exclusiveTarget(1)
+	p := limitedPool(0)
+	p.setGroups([]Group{{UID: "g", HasGaps: true}})
+	p.set(2, []providers.Target{first})
+	p.observe(keyOf(first), providers.TargetHealthy)
+	return p, first
+}
+
+func drained(target providers.Target) []providers.Target {
+	target.Drain = true
+	return []providers.Target{target}
+}
+
+func wantWait(t *testing.T, p *pool, want time.Duration, wantErr error) {
+	t.Helper()
+	start := time.Now()
+	v := p.arrive("", "/", nil)
+	defer v.end()
+	target, err := v.acquire(t.Context(), wish{})
+	if err == nil {
+		v.release(target)
+	}
+	if !errors.Is(err, wantErr) || time.Since(start) != want {
+		t.Errorf("%v after %s, want %v after %s", err, time.Since(start), wantErr, want)
+	}
+}
+
+func TestARequestIsHeldUntilTheNextExclusiveInstanceIsHealthy(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p, first := exclusivePool()
+		second := exclusiveTarget(2)
+		p.set(3, drained(first))
+		time.AfterFunc(time.Second, func() { p.set(4, []providers.Target{second}) })
+		time.AfterFunc(20*time.Second, func() { p.observe(keyOf(second), providers.TargetHealthy) })
+		wantWait(t, p, 20*time.Second, nil)
+
+		p.set(5, nil) // it has crashed
+		wantWait(t, p, 0, errNoTarget)
+	})
+}
+
+func TestALongGapHoldsNothing(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p, first := exclusivePool()
+		p.set(3, drained(first))
+		p.set(4, nil)
+		wantWait(t, p, gapHoldTimeout, errNoTarget)
+		time.Sleep(20 * time.Second)
+		wantWait(t, p, 10*time.Second, errNoTarget)
+		wantWait(t, p, 0, errNoTarget)
+	})
+}
+
+func TestOnlyAPlannedStopIsAGap(t *testing.T) {
+	for name, stop := range map[string]func(*pool, providers.Target){
+		"a crash": func(p *pool, _ providers.Target) { p.set(3, nil) },
+		"a silent host": func(p *pool, first providers.Target) {
+			p.observe(keyOf(first), providers.TargetUnhealthy)
+			p.set(3, drained(first))
+		},
+		"a failed probe": func(p *pool, first providers.Target) {
+			first.Unhealthy = true
+			p.set(3, drained(first))
+		},
+		"size 0 during the gap": func(p *pool, first providers.Target) {
+			p.set(3, drained(first))
+			p.setGroups([]Group{{UID: "g"}})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				p, first := exclusivePool()
+				stop(p, first)
+				wantWait(t, p, 0, errNoTarget)
+			})
+		})
+	}
+}
+
+func TestOnlyRequestsProlongTheDrainOfAGap(t *testing.T) {
+	s := serve(t, PoolConfig{})
+	s.SetGroups(web, []Group{{UID: "g", HasGaps: true}})
+	target := startBackend(t, "i-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/events":
+			_ = http.NewResponseController(w).Flush()
+		case "/socket":
+			conn, _, _ := http.NewResponseController(w).Hijack()
+			defer conn.Close()
+			_, _ = io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n")
+			_, _ = io.Copy(conn, conn)
+			return
+		}
+		<-r.Context().Done()
+	})).target()
+	target.Group = "g"
+	s.SetTargets(web, 1, []providers.Target{target})
+	soon(t, "the target is admitted", s.pools[web].rest.hasAdmitted)
+	sendText(t, s, getOf("/events"))
+	sendText(t, s, "GET /socket HTTP/1.1\r\nHost: web\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n")
+	sendText(t, s, getOf("/slow"))
+	soon(t, "all are open", func() bool { return open(s, "i-1") == 3 })
+	s.SetTargets(web, 2, drained(target))
+	until(t, s, "only the slow request counts", func() bool { return open(s, "i-1") == 1 })
+}
