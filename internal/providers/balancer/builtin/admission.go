@@ -1,8 +1,6 @@
 package builtin
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"net/http"
 )
@@ -52,31 +50,4 @@ func (p *pool) admit(host string, cost int64, fields int) (claim, error) {
 		return claim{}, errNoMemory
 	}
 	return memory, nil
-}
-
-// takeTurn is route.acquire, but waits in the queue only if the budget allows it.
-func (v *visit) takeTurn(ctx context.Context, w wish) (*target, error) {
-	if v.route.usesClients.Load() {
-		return v.waitWithClient(ctx, w)
-	}
-	if w.bond == bondOnly { // its first try still counts against the limit, so two of them could wait for each other
-		if t := v.route.takeBeyondLimit(w); t != nil {
-			return t, nil
-		}
-		return nil, errNoTarget
-	}
-	if v.route.queue == nil {
-		return v.route.acquire(ctx, w)
-	}
-	if memory, ok := v.pool.node.waiting.take(v.route.payer(), v.cost); ok {
-		defer memory.release()
-		return v.route.acquire(ctx, w)
-	}
-	ended, cancel := context.WithCancel(ctx)
-	cancel()
-	t, err := v.route.acquire(ended, w)
-	if errors.Is(err, context.Canceled) {
-		return nil, errNoMemory
-	}
-	return t, err
 }

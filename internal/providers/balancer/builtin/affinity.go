@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// guest is what a route with affinities knows of a request. It is zero on other routes.
-type guest struct {
+// clientAffinity is what a route with affinities knows of a request. It is zero on other routes.
+type clientAffinity struct {
 	purpose
 	cookie             cookie // the client's, or a new one
 	home               tag    // the lane that was chosen for the request
@@ -17,20 +17,20 @@ type guest struct {
 	isUncounted bool
 }
 
-// welcome reads the request's cookie, and returns the targets that may serve it.
-func (x *exchange) welcome() wish {
-	r := x.visit.route
+// readAffinity reads the request's cookie, and returns the targets that may serve it.
+func (x *exchange) readAffinity() preference {
+	r := x.route
 	if r == nil {
-		return wish{}
+		return preference{}
 	}
 	a := r.affinities.Load()
 	if a == nil {
-		return wish{}
+		return preference{}
 	}
-	g := &x.guest
+	g := &x.affinity
 	g.purpose = purposeOf(x.request)
 	if a.findInstance(g, x.request.Header) {
-		return wish{home: g.home, bond: bondFirm}
+		return preference{home: g.home, stickiness: stickyFirm}
 	}
 	isOfBrowser := g.isNavigation || g.isOfPage
 	k := a.only
@@ -41,11 +41,11 @@ func (x *exchange) welcome() wish {
 	if k != nil && !k.byInstance {
 		k.findVersion(g, x.request.Header, r)
 	}
-	return wish{home: g.home}
+	return preference{home: g.home}
 }
 
 // findInstance reports whether a cookie names an instance of the route.
-func (a *affinities) findInstance(g *guest, header http.Header) bool {
+func (a *affinities) findInstance(g *clientAffinity, header http.Header) bool {
 	for _, k := range a.groups {
 		if !k.byInstance {
 			continue
@@ -61,7 +61,7 @@ func (a *affinities) findInstance(g *guest, header http.Header) bool {
 	return false
 }
 
-func (k *keeper) findVersion(g *guest, header http.Header, r *route) {
+func (k *groupAffinity) findVersion(g *clientAffinity, header http.Header, r *route) {
 	var hasCookie bool
 	g.cookie, hasCookie = readCookie(header, k.cookie)
 	if !hasCookie {
@@ -78,14 +78,14 @@ func (k *keeper) findVersion(g *guest, header http.Header, r *route) {
 	g.isCookieCurrent = chosen == own && age < versionCookieLife/2
 }
 
-// seeOff gives the client the cookie that brings it back to the target or to its version. No static file has one: a
+// setAffinityCookie gives the client the cookie that brings it back to the target or to its version. No static file has one: a
 // cache in front would remove the client's own cookie from the request, and would not store the response.
-func (x *exchange) seeOff(response *http.Response) {
-	own := x.visit.route.affinities.Load().membershipOf(x.target)
+func (x *exchange) setAffinityCookie(response *http.Response) {
+	own := x.route.affinities.Load().membershipOf(x.target)
 	if own.group == nil {
 		return
 	}
-	g := &x.guest
+	g := &x.affinity
 	isPartOfPage := g.isNavigation || g.isAsset
 	isServed := response.StatusCode < http.StatusBadRequest
 	needsAssets := isPartOfPage && isServed

@@ -105,11 +105,11 @@ func TestAClientWaitsForItsInstanceIfThatIsFullOrNotCheckedYet(t *testing.T) {
 	p.setLimits(true)
 	p.observe(keyOf(other), providers.TargetHealthy)
 	p.observe(keyOf(own), providers.TargetUnhealthy) // it was still starting
-	w := wish{home: tagOf("", "instance", "own"), bond: bondFirm}
-	if got, _ := p.rest.take(w); got == nil || got.key.instance != "own" {
+	pref := preference{home: tagOf("", "instance", "own"), stickiness: stickyFirm}
+	if got, _ := p.rest.take(pref); got == nil || got.key.instance != "own" {
 		t.Fatalf("the client got %v", got)
 	}
-	if got, busy := p.rest.take(w); got != nil || !busy {
+	if got, busy := p.rest.take(pref); got != nil || !busy {
 		t.Errorf("the next request got %v", got)
 	}
 }

@@ -19,15 +19,15 @@ const otherGroups tag = 1
 // affinities has the lanes of a route. It is nil while none of the route's groups keeps its clients, and is replaced
 // when the targets change.
 type affinities struct {
-	groups  map[string]*keeper // by uid
+	groups  map[string]*groupAffinity // by uid
 	lanes   map[tag]lane
 	members map[*target]membership
-	only    *keeper       // nil: the route has several groups
-	cursor  atomic.Uint64 // chooses among those
+	only    *groupAffinity // nil: the route has several groups
+	cursor  atomic.Uint64  // chooses among those
 }
 
-// keeper keeps the clients of one group with their instance or their version.
-type keeper struct {
+// groupAffinity keeps the clients of one group with their instance or their version.
+type groupAffinity struct {
 	cookie     string // its name
 	byInstance bool
 	versions   []*version // the goal first, and then the newer before the older; none outside a refresh
@@ -39,7 +39,7 @@ type keeper struct {
 
 // membership is a target's place in the affinities. It is zero if its group keeps no clients.
 type membership struct {
-	group    *keeper
+	group    *groupAffinity
 	instance tag      // 0: clients do not stay with it
 	version  *version // nil outside a refresh
 }
@@ -85,7 +85,7 @@ func (p *pool) newAffinities(r *route, given []providers.Target) *affinities {
 	if !slices.ContainsFunc(given, hasAffinity) {
 		return nil
 	}
-	a := &affinities{groups: map[string]*keeper{}, lanes: map[tag]lane{}, members: map[*target]membership{}}
+	a := &affinities{groups: map[string]*groupAffinity{}, lanes: map[tag]lane{}, members: map[*target]membership{}}
 	start := uint64(time.Now().UnixMicro())
 	a.cursor.Store(start)
 	var others []*target
@@ -121,7 +121,7 @@ func (a *affinities) add(given providers.Target, t *target) {
 	k := a.groups[given.Group]
 	if k == nil {
 		byInstance := given.Affinity == autoscaling.AffinityInstance
-		k = &keeper{cookie: cookieName(given.Group, byInstance), byInstance: byInstance}
+		k = &groupAffinity{cookie: cookieName(given.Group, byInstance), byInstance: byInstance}
 		a.groups[given.Group] = k
 	}
 	k.serves = k.serves || !given.Drain
@@ -140,7 +140,7 @@ func (a *affinities) add(given providers.Target, t *target) {
 	a.members[t] = own
 }
 
-func (k *keeper) addToVersion(given providers.Target, t *target) *version {
+func (k *groupAffinity) addToVersion(given providers.Target, t *target) *version {
 	name := tagOf(given.Group, "version", given.Version.Name)
 	v := k.version(name)
 	if v == nil {
@@ -158,7 +158,7 @@ func (k *keeper) addToVersion(given providers.Target, t *target) *version {
 }
 
 // addVersionLanes orders the versions, and gives each a lane. That of a version that only drains is for second tries.
-func (a *affinities) addVersionLanes(k *keeper, start uint64) {
+func (a *affinities) addVersionLanes(k *groupAffinity, start uint64) {
 	slices.SortFunc(k.versions, func(v, w *version) int {
 		return cmp.Or(cmp.Compare(w.order(), v.order()), cmp.Compare(v.tag, w.tag))
 	})
@@ -183,7 +183,7 @@ func (a *affinities) addVersionLanes(k *keeper, start uint64) {
 
 // markLingering lets instances drain a while longer for their clients, and the last ones of a version for the assets of
 // the pages that they have just served. None does while the group waits for it to end, as an exclusive one does.
-func (a *affinities) markLingering(k *keeper) {
+func (a *affinities) markLingering(k *groupAffinity) {
 	if !k.serves {
 		return
 	}

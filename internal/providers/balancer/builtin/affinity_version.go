@@ -41,7 +41,7 @@ func (v *version) order() int64 {
 	return v.since
 }
 
-func (k *keeper) version(name tag) *version {
+func (k *groupAffinity) version(name tag) *version {
 	for _, v := range k.versions {
 		if v.tag == name {
 			return v
@@ -51,7 +51,7 @@ func (k *keeper) version(name tag) *version {
 }
 
 // inheritExcess drops the credit, which was for other shares.
-func (k *keeper) inheritExcess(earlier *keeper) {
+func (k *groupAffinity) inheritExcess(earlier *groupAffinity) {
 	for _, v := range k.versions {
 		if was := earlier.version(v.tag); was != nil {
 			v.excess.Store(max(was.excess.Load(), 0))
@@ -61,7 +61,7 @@ func (k *keeper) inheritExcess(earlier *keeper) {
 
 // versionOf returns the serving version that the cookie names, or nil. A cookie from before the version's instances is
 // left from an earlier deploy, and its visitor may have loaded pages of another version since.
-func (k *keeper) versionOf(c cookie) *version {
+func (k *groupAffinity) versionOf(c cookie) *version {
 	v := k.version(c.home)
 	if v == nil || len(v.serving) == 0 || int64(c.issued) < v.since {
 		return nil
@@ -69,10 +69,10 @@ func (k *keeper) versionOf(c cookie) *version {
 	return v
 }
 
-// versionShares has a part of the healthy instances for each of a keeper's versions. They add up to 1, or are all 0.
+// versionShares has a part of the healthy instances for each of a group's versions. They add up to 1, or are all 0.
 type versionShares []float64
 
-func (k *keeper) shares(buffer versionShares) versionShares {
+func (k *groupAffinity) shares(buffer versionShares) versionShares {
 	var sum float64
 	for _, v := range k.versions {
 		var size int64
@@ -91,7 +91,7 @@ func (k *keeper) shares(buffer versionShares) versionShares {
 }
 
 // position returns the visitor's place in the line for the goal, from 0 to 1. In a rollback, the last to come go first.
-func (k *keeper) position(c cookie) float64 {
+func (k *groupAffinity) position(c cookie) float64 {
 	position := (float64(c.number) + 0.5) / (math.MaxUint16 + 1)
 	if k.rollsBack {
 		return 1 - position
@@ -101,7 +101,7 @@ func (k *keeper) position(c cookie) float64 {
 
 // versionAt lays the shares of all versions but one end to end, and returns the version at the position. It returns nil
 // if none of them has a healthy target.
-func (k *keeper) versionAt(position float64, all versionShares, without *version) *version {
+func (k *groupAffinity) versionAt(position float64, all versionShares, without *version) *version {
 	var length float64
 	for n, v := range k.versions {
 		if v != without {
@@ -122,7 +122,7 @@ func (k *keeper) versionAt(position float64, all versionShares, without *version
 }
 
 // choose returns the version for a request, or nil if any will do. own is that of the visitor's cookie, or nil.
-func (k *keeper) choose(g *guest, own *version, r *route) *version {
+func (k *groupAffinity) choose(g *clientAffinity, own *version, r *route) *version {
 	if g.isStatic {
 		return k.chooseForStatic(g, own, r)
 	}
@@ -142,7 +142,7 @@ func (k *keeper) choose(g *guest, own *version, r *route) *version {
 
 // chooseForStatic lets a file without a cookie go anywhere while the old version is full. A cache in front removes the
 // cookies of all of them, and the second try finds each.
-func (k *keeper) chooseForStatic(g *guest, own *version, r *route) *version {
+func (k *groupAffinity) chooseForStatic(g *clientAffinity, own *version, r *route) *version {
 	if own != nil || !g.isOfPage {
 		return own
 	}
@@ -153,7 +153,7 @@ func (k *keeper) chooseForStatic(g *guest, own *version, r *route) *version {
 	return k.oldest
 }
 
-func (k *keeper) chooseForPage(position float64, own *version, all versionShares) *version {
+func (k *groupAffinity) chooseForPage(position float64, own *version, all versionShares) *version {
 	isAtHealthyGoal := own != nil && own.isGoal && all[0] > 0
 	if isAtHealthyGoal {
 		return own
@@ -166,7 +166,7 @@ func (k *keeper) chooseForPage(position float64, own *version, all versionShares
 
 // keepOrYield returns own, unless its excess has reached the visitor's position. Nobody leaves the goal, or moves into
 // a queue.
-func (k *keeper) keepOrYield(own *version, position float64, all versionShares, r *route) *version {
+func (k *groupAffinity) keepOrYield(own *version, position float64, all versionShares, r *route) *version {
 	excess := float64(own.excess.Load()) / excessUnit
 	if own.isGoal || position >= (excess-firstExcess)/(lastExcess-firstExcess) {
 		return own
@@ -180,7 +180,7 @@ func (k *keeper) keepOrYield(own *version, position float64, all versionShares, 
 
 // countExcess counts a request. Without a chosen version it takes turns, so each version gets its share of it. A
 // version with a queue may keep no more than its share.
-func (k *keeper) countExcess(chosen *version, all versionShares, r *route) {
+func (k *groupAffinity) countExcess(chosen *version, all versionShares, r *route) {
 	for n, v := range k.versions {
 		share := all[n]
 		allowed := min(mostOfShare*share, 1-leastOfShare*(1-share))

@@ -86,8 +86,8 @@ func TestASecondTryDoesNotWaitForAFixedLimit(t *testing.T) {
 	given := providers.Target{Instance: "old", Version: providers.TargetVersion{Name: "v1"}}
 	p := poolOf(PoolConfig{MaxRequestsPerTarget: 1}, given)
 	v := p.arrive("", "", nil)
-	for _, bond := range []bond{bondLoose, bondOnly} {
-		if _, err := v.acquire(t.Context(), wish{home: tagOf("", "version", "v1"), bond: bond}); err != nil {
+	for _, stickiness := range []stickiness{stickyLoose, stickyOnly} {
+		if _, err := v.acquire(t.Context(), preference{home: tagOf("", "version", "v1"), stickiness: stickiness}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -274,8 +274,8 @@ func TestOneVersionsVisitorsDoNotBlockTheOthers(t *testing.T) {
 		p.setLimits(true)
 		acquire := func(version string) (*target, error) {
 			v := p.arrive("", "", nil)
-			v.arrived = time.Now().Add(-time.Minute)
-			return v.acquire(t.Context(), wish{home: tagOf("", "version", version)})
+			v.begin = time.Now().Add(-time.Minute)
+			return v.acquire(t.Context(), preference{home: tagOf("", "version", version)})
 		}
 		if got, err := acquire("v2"); err != nil || got.key.instance != "new" {
 			t.Fatal(got, err)

@@ -38,7 +38,7 @@ func (x *exchange) startAttempt(c *cohort, begin time.Time) *attempt {
 		return nil
 	}
 	a := &attempt{x: x, cohort: c, begin: begin}
-	if !x.guest.isStatic && x.target.admitted.Load() { // see head
+	if !x.affinity.isStatic && x.target.admitted.Load() { // see head
 		a.count()
 	}
 	a.timer = time.AfterFunc(hangTime, func() {
@@ -66,7 +66,7 @@ func (a *attempt) head(response *http.Response, err error) {
 	if a == nil {
 		return
 	}
-	isMisplaced := err == nil && a.x.guest.isStatic && a.x.guest.misses(response)
+	isMisplaced := err == nil && a.x.affinity.isStatic && a.x.affinity.misses(response)
 	if isMisplaced {
 		a.took = time.Since(a.begin)
 		a.end(false)
@@ -95,7 +95,7 @@ func (a *attempt) head(response *http.Response, err error) {
 
 // countMissing counts the response for a static file that no version has.
 func (a *attempt) countMissing(response *http.Response) {
-	if a == nil || !a.x.guest.isStatic {
+	if a == nil || !a.x.affinity.isStatic {
 		return
 	}
 	a.count()

@@ -172,7 +172,7 @@ func TestAQuietPathNeedsALeaderButOutlastsAnElection(t *testing.T) {
 			p.node.hasLeader = func() bool { return time.Since(began) >= without }
 			p.setGroups([]Group{sleeper})
 			v := p.arrive("", "/quiet", nil)
-			if _, err := v.acquire(t.Context(), wish{}); !errors.Is(err, want) || time.Since(began) > electionTimeout {
+			if _, err := v.acquire(t.Context(), preference{}); !errors.Is(err, want) || time.Since(began) > electionTimeout {
 				t.Errorf("%s without a leader: %v after %s, want %v", without, err, time.Since(began), want)
 			}
 		})

@@ -36,8 +36,8 @@ func (p *pool) assignCohorts(given []providers.Target) {
 
 // cohortOn returns the cohort that counts the request on the target, or nil if it says nothing about a version. A
 // second try may be for an asset that exists nowhere, and the errors of a draining target do not count.
-func (x *exchange) cohortOn(t *target, w wish) *cohort {
-	if w.bond == bondOnly || x.guest.isUncounted || t.draining.Load() {
+func (x *exchange) cohortOn(t *target, pref preference) *cohort {
+	if pref.stickiness == stickyOnly || x.affinity.isUncounted || t.draining.Load() {
 		return nil
 	}
 	return t.cohort.Load()

@@ -7,7 +7,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// SetLimits turns the concurrency limits of all pools on or off. They are off until the cluster can store a group's wish
+// SetLimits turns the concurrency limits of all pools on or off. They are off until the cluster can store a group's preference
 // to do without them.
 func (s *Server) SetLimits(on bool) {
 	for _, p := range s.pools {
@@ -61,7 +61,7 @@ func (p *pool) assignConcurrency(table *routeTable, serving []providers.Target) 
 	}
 	for _, r := range table.all {
 		timeout, hasConcurrency := timeouts[r]
-		r.clients.timeout.Store(int64(timeout))
-		r.usesClients.Store(hasConcurrency)
+		r.queue.timeout.Store(int64(timeout))
+		r.hasConcurrency.Store(hasConcurrency)
 	}
 }

@@ -4,21 +4,38 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"time"
 )
 
-// exchange is one request on its way to a target and back.
+// exchange is one request on its way to a target and back. In mode tcp it is a connection, and has only the fields
+// before request.
 type exchange struct {
-	pool     *pool
-	visit    visit
+	pool       *pool
+	begin      time.Time
+	host, path string
+	cost       int64 // bytes of memory
+
+	table   *routeTable // in which the route was found
+	route   *route      // nil: no group has the host
+	tallies []*tally    // of the route
+	quiet   bool
+
+	// watched is the client's connection while the request waits; nil: its context ends when the client leaves.
+	watched      net.Conn
+	holdDeadline time.Time       // zero: it has not been held
+	heldFor      time.Duration   // so far
+	queuedFor    time.Duration   // so far
+	leftAt       time.Time       // when its client left the queue; zero: it did not
+	aborted      <-chan struct{} // closed when the node waits for no request any more
+
 	request  *http.Request
 	w        http.ResponseWriter
 	client   *http.ResponseController
 	stopping <-chan struct{} // closed when clients should go elsewhere
-	begin    time.Time
-	measured bool // its latency is recorded, or does not count
-	guest    guest
+	measured bool            // its latency is recorded, or does not count
+	affinity clientAffinity
 	upload   *upload
 	leg      // the current one
 }
@@ -29,7 +46,7 @@ type leg struct {
 	place   place
 	conn    *targetConn
 	attempt *attempt
-	stay    stay
+	scoring scoring
 	unwatch func() bool // stops watching the client; false: it has left
 
 	isStream bool // see markStream
@@ -42,13 +59,13 @@ var (
 
 // send returns the head of a target's response. A request that could not be sent goes to other targets. One that a
 // target may have received is repeated once at most, because it may be what made the target fail.
-func (x *exchange) send(w wish) (*http.Response, error) {
+func (x *exchange) send(pref preference) (*http.Response, error) {
 	var last error
 	var chance secondChance
 	repeatable := isRepeatable(x.request)
 	for range maxAttempts {
 		x.release(false)
-		t, err := x.visit.acquire(x.request.Context(), w)
+		t, err := x.acquire(x.request.Context(), pref)
 		if errors.Is(err, errNoTarget) {
 			break
 		} else if err != nil {
@@ -61,11 +78,11 @@ func (x *exchange) send(w wish) (*http.Response, error) {
 			x.pool.metrics.retries.Inc()
 		}
 		x.target = t
-		w.tried = append(w.tried, t)
+		pref.tried = append(pref.tried, t)
 		x.place.target = t
-		begin, cohort := time.Now(), x.cohortOn(t, w)
-		if x.stay = (stay{board: t.board.Load(), begin: begin}); x.stay.board != nil {
-			x.stay.number, x.stay.alone = t.seat.enter(begin)
+		begin, cohort := time.Now(), x.cohortOn(t, pref)
+		if x.scoring = (scoring{board: t.board.Load(), begin: begin}); x.scoring.board != nil {
+			x.scoring.number, x.scoring.alone = t.witnessLoad.enter(begin)
 		}
 		if err := x.sendHead(last == nil, chance); err != nil {
 			if last = err; !x.reusedConn() {
@@ -73,14 +90,14 @@ func (x *exchange) send(w wish) (*http.Response, error) {
 				cohort.countRefusal(t, begin)
 			}
 			if x.reusedConn() || chance.take(t, err) {
-				w.tried = w.tried[:len(w.tried)-1] // a new connection may work
+				pref.tried = pref.tried[:len(pref.tried)-1] // a new connection may work
 			}
 			continue
 		}
 		x.attempt = x.startAttempt(cohort, begin)
 		awaited := x.conn.tcp
 		t.awaiting.add(awaited)
-		response, err := x.awaitHead(w)
+		response, err := x.awaitHead(pref)
 		t.awaiting.remove(awaited)
 		x.attempt.head(response, err)
 		if x.clientLeft() {
@@ -88,7 +105,7 @@ func (x *exchange) send(w wish) (*http.Response, error) {
 		}
 		if err == nil {
 			t.worked()
-			x.vacate(x.statusOfWork(response))
+			x.freePlace(x.statusOfWork(response))
 			x.scoreHead(response)
 			return response, nil
 		}
@@ -98,13 +115,13 @@ func (x *exchange) send(w wish) (*http.Response, error) {
 			return nil, last // the target is not at fault
 		}
 		t.failed(time.Now())
-		losesSession := w.bond == bondFirm && x.reusedConn()
+		losesSession := pref.stickiness == stickyFirm && x.reusedConn()
 		switch {
 		case !repeatable:
 			return nil, last
-		case x.visit.route.hasAlternative(t, w) && !losesSession:
+		case x.route.hasAlternative(t, pref) && !losesSession:
 		case x.reusedConn():
-			w.tried = w.tried[:len(w.tried)-1] // the target may have closed it while the request was under way
+			pref.tried = pref.tried[:len(pref.tried)-1] // the target may have closed it while the request was under way
 		default:
 			return nil, last
 		}
@@ -162,7 +179,7 @@ func (x *exchange) sendHead(reuse bool, chance secondChance) error {
 // target is not told: see orphan.
 func (x *exchange) watchClient() {
 	conn, upload := x.conn, x.upload
-	queue := &x.visit.route.clients
+	queue := &x.route.queue
 	x.unwatch = context.AfterFunc(x.request.Context(), func() {
 		conn.untold.Store(queue.length.Load() > 0)
 		conn.abandon()
@@ -177,7 +194,7 @@ func (x *exchange) watchClient() {
 }
 
 func (x *exchange) clientLeft() bool {
-	if !x.visit.leftAt.IsZero() {
+	if !x.leftAt.IsZero() {
 		return true
 	}
 	return x.request.Context().Err() != nil || x.conn != nil && x.conn.abandoned.Load()
@@ -191,7 +208,7 @@ func (x *exchange) bodyUnread() bool {
 // release ends the current attempt, and keeps its connection if that is reusable.
 func (x *exchange) release(reusable bool) {
 	x.attempt.end(false)
-	x.endStay()
+	x.endScoring()
 	if x.conn != nil {
 		watched := x.unwatch != nil && x.unwatch()
 		if !reusable || !watched || x.conn.in.Buffered() > 0 || x.target.draining.Load() || !x.target.idle.put(x.conn) {
@@ -206,8 +223,8 @@ func (x *exchange) release(reusable bool) {
 		x.target.streams.Add(-1)
 	}
 	if x.target != nil {
-		x.vacate(0)
-		x.visit.countOpen(-1)
+		x.freePlace(0)
+		x.countOpen(-1)
 		x.pool.finish(x.target)
 	}
 	x.target, x.conn, x.unwatch, x.attempt = nil, nil, nil, nil
@@ -216,7 +233,7 @@ func (x *exchange) release(reusable bool) {
 // end ends the exchange, however far it has come.
 func (x *exchange) end() {
 	x.release(false)
-	x.visit.end()
+	x.leaveRoute()
 	x.measure()
 	if x.bodyUnread() { // the server reads on for a while, so that closing does not destroy the response
 		_ = x.client.SetReadDeadline(time.Now().Add(lingerTimeout))
@@ -229,10 +246,10 @@ func (x *exchange) measure() {
 		return
 	}
 	x.measured = true
-	latency := time.Since(x.begin) - x.visit.heldFor // a wake does not show that the targets are slow
-	if !x.visit.leftAt.IsZero() {
-		latency -= max(time.Since(x.visit.leftAt)-lingerTimeout, 0) // a beacon waits on without its client
+	latency := time.Since(x.begin) - x.heldFor // a wake does not show that the targets are slow
+	if !x.leftAt.IsZero() {
+		latency -= max(time.Since(x.leftAt)-lingerTimeout, 0) // a beacon waits on without its client
 	}
-	x.visit.countLatency(latency)
+	x.countLatency(latency)
 	x.pool.metrics.duration.Observe(latency.Seconds())
 }

@@ -21,6 +21,7 @@ func exclusiveTarget(n int) providers.Target {
 func exclusivePool() (*pool, providers.Target) {
 	first := exclusiveTarget(1)
 	p := limitedPool(0)
+	p.holder.hurry = func() {}
 	p.setGroups([]Group{{UID: "g", HasGaps: true}})
 	p.set(2, []providers.Target{first})
 	p.observe(keyOf(first), providers.TargetHealthy)
@@ -36,10 +37,10 @@ func wantWait(t *testing.T, p *pool, want time.Duration, wantErr error) {
 	t.Helper()
 	start := time.Now()
 	v := p.arrive("", "/", nil)
-	defer v.end()
-	target, err := v.acquire(t.Context(), wish{})
+	defer v.leaveRoute()
+	target, err := v.acquire(t.Context(), preference{})
 	if err == nil {
-		v.release(target)
+		v.releaseTarget(target)
 	}
 	if !errors.Is(err, wantErr) || time.Since(start) != want {
 		t.Errorf("%v after %s, want %v after %s", err, time.Since(start), wantErr, want)

@@ -137,7 +137,7 @@ func TestHeldRequestsHaveANewTargetCheckedWithoutBackoff(t *testing.T) {
 		s.SetTargets(web, 1, []providers.Target{{Instance: "i-1", Address: "127.0.0.1", Port: 1}})
 		time.Sleep(9500 * time.Millisecond) // the next check is due in more than a second
 		v := s.pools[web].arrive("", "/", nil)
-		if _, err := v.acquire(t.Context(), wish{}); err != nil || time.Since(ready) > heldPause {
+		if _, err := v.acquire(t.Context(), preference{}); err != nil || time.Since(ready) > heldPause {
 			t.Errorf("released %s after the target was ready: %v", time.Since(ready), err)
 		}
 	})

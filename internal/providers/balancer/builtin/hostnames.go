@@ -204,7 +204,7 @@ func (p *pool) distribute(table *routeTable) {
 	p.assignAffinities(table, served)
 	for _, r := range table.all {
 		if len(targets[r]) == 0 {
-			r.clients.sendOn() // to the last targets, whose drain waits for these requests
+			r.queue.sendOn() // to the last targets, whose drain waits for these requests
 		}
 		r.counts.shares = groupShares(targets[r], weights[r])
 		r.live.Store(new(newRotation(targets[r], weights[r])))

@@ -51,13 +51,13 @@ func reached(t *testing.T, p *pool, host string) string {
 	seen := map[string]bool{}
 	for range 12 {
 		v := p.arrive(host, "/", nil)
-		if target, err := v.acquire(t.Context(), wish{}); err != nil {
+		if target, err := v.acquire(t.Context(), preference{}); err != nil {
 			seen[err.Error()] = true
 		} else {
 			seen[fmt.Sprint(target.key.instance, ":", target.key.port)] = true
-			v.release(target)
+			v.releaseTarget(target)
 		}
-		v.end()
+		v.leaveRoute()
 	}
 	return strings.NewReplacer("map[", "", ":true", "", "]", "").Replace(fmt.Sprint(seen))
 }
@@ -207,11 +207,11 @@ func TestAnOverloadedGroupDelaysNoOther(t *testing.T) {
 		p := limitedPool(1, unreal("busy", 80), unreal("calm", 80))
 		p.setGroups([]Group{groupNamed("busy", "busy"), groupNamed("calm", "calm")})
 		first := p.arrive("busy", "/", nil)
-		first.acquire(t.Context(), wish{})
+		first.acquire(t.Context(), preference{})
 		waited := make(chan error)
 		go func() {
 			v := p.arrive("busy", "/", nil)
-			_, err := v.acquire(t.Context(), wish{})
+			_, err := v.acquire(t.Context(), preference{})
 			waited <- err
 		}()
 		time.Sleep(time.Millisecond)
@@ -234,13 +234,13 @@ func TestRoutesShareTheLimitOfATarget(t *testing.T) {
 			clients.Go(func() {
 				for range 50 {
 					v := p.arrive([]string{"x", "y"}[n%2], "/", nil)
-					target, err := v.acquire(t.Context(), wish{})
+					target, err := v.acquire(t.Context(), preference{})
 					if err != nil || target.open.Load() != 1 {
 						t.Errorf("%s: %v, or the limit is exceeded", v.host, err)
 						return
 					}
 					time.Sleep(20 * time.Millisecond)
-					v.release(target)
+					v.releaseTarget(target)
 				}
 			})
 		}

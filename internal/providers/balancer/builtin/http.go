@@ -80,11 +80,13 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 			return
 		}
 	}
-	x := &exchange{pool: f.pool, request: r, w: w, client: http.NewResponseController(w), stopping: f.stopping, begin: time.Now()}
-	x.visit = f.pool.arrive(r.Host, r.URL.Path, unwatchedClient(r))
-	x.visit.cost = cost
-	x.visit.arrived = x.begin
-	x.visit.aborted = f.aborted
+	x := f.pool.arrive(r.Host, r.URL.Path, unwatchedClient(r))
+	x.cost = cost
+	x.aborted = f.aborted
+	x.request = r
+	x.w = w
+	x.client = http.NewResponseController(w)
+	x.stopping = f.stopping
 	defer x.end()
 	defer f.recover(r)
 	if refusal != nil {
@@ -96,7 +98,7 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 		http.Error(w, "a load balancer does not support "+r.Method, http.StatusMethodNotAllowed)
 		return
 	}
-	response, err := x.send(x.welcome())
+	response, err := x.send(x.readAffinity())
 	if errors.Is(err, errAsleep) || errors.Is(err, errNoRoute) {
 		status := http.StatusOK
 		if errors.Is(err, errNoRoute) {
@@ -112,7 +114,7 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 		return
 	}
 	response = x.findAsset(response)
-	x.seeOff(response)
+	x.setAffinityCookie(response)
 	if err := x.relay(response); err != nil {
 		f.logger.Debug("response broken off", "pool", f.pool.name, "error", err)
 		panic(http.ErrAbortHandler)
@@ -157,7 +159,7 @@ func (f *httpFront) fail(x *exchange, err error) {
 	switch {
 	case errors.Is(err, errBusy), errors.Is(err, errNoMemory), errors.Is(err, errQueueTimeout):
 		status, text, outcome = http.StatusServiceUnavailable, err.Error(), f.pool.metrics.rejected
-		x.visit.countRejected()
+		x.countRejected()
 		x.measured = true // quick rejections would make an overloaded pool look fast
 	case errors.Is(err, errNoTarget):
 		status, text, outcome = http.StatusServiceUnavailable, errNoTarget.Error(), f.pool.metrics.noTarget
@@ -177,7 +179,7 @@ func (f *httpFront) fail(x *exchange, err error) {
 	outcome.Inc()
 	x.score(false)
 	if !x.clientLeft() { // a client that has gone is no fault of the targets
-		x.visit.countError()
+		x.countError()
 	} else {
 		x.countUnanswered()
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 )
 
@@ -17,20 +16,20 @@ func tagOf(names ...string) tag {
 	return tag(binary.BigEndian.Uint64(sum[:]))
 }
 
-// wish says which targets may take a request. The zero value allows all.
-type wish struct {
-	tried []*target
-	home  tag // the lane that the request stays in while that can serve it
-	bond  bond
+// preference says which targets may take a request. The zero value allows all.
+type preference struct {
+	tried      []*target
+	home       tag // the lane that the request stays in while that can serve it
+	stickiness stickiness
 }
 
-// bond is how firmly a request stays in its lane.
-type bond uint8
+// stickiness is how firmly a request stays in its lane.
+type stickiness uint8
 
 const (
-	bondLoose bond = iota // it leaves a lane whose targets have just failed an attempt
-	bondFirm              // it leaves only if they are unhealthy, or have failed this request
-	bondOnly              // the same, but then it has no target
+	stickyLoose stickiness = iota // it leaves a lane whose targets have just failed an attempt
+	stickyFirm                    // it leaves only if they are unhealthy, or have failed this request
+	stickyOnly                    // the same, but then it has no target
 )
 
 // lane is targets that take turns: all of a route, those of a version, or one instance.
@@ -52,14 +51,14 @@ func newLane(targets []*target, start uint64) lane {
 }
 
 // laneFor returns the lane from which the request gets its next target.
-func (r *route) laneFor(w wish) lane {
-	if w.home != 0 {
-		home := r.affinities.Load().lane(w.home)
-		if slices.ContainsFunc(home.targets, w.staysFor) {
+func (r *route) laneFor(pref preference) lane {
+	if pref.home != 0 {
+		home := r.affinities.Load().lane(pref.home)
+		if slices.ContainsFunc(home.targets, pref.staysFor) {
 			return home
 		}
 	}
-	if w.bond == bondOnly {
+	if pref.stickiness == stickyOnly {
 		return lane{cursor: &r.cursor}
 	}
 	return lane{targets: *r.live.Load(), cursor: &r.cursor}
@@ -67,13 +66,13 @@ func (r *route) laneFor(w wish) lane {
 
 // staysFor reports whether the target is a reason to stay in its lane. One that this node has not admitted yet is: the
 // client comes from a node whose check has passed earlier.
-func (w wish) staysFor(t *target) bool {
+func (pref preference) staysFor(t *target) bool {
 	hasFallenIll := t.down.Load() && t.admitted.Load()
 	leavesBroken := t.draining.Load() && t.gate.failsMost()
-	if hasFallenIll || leavesBroken || t.marked.Load() || slices.Contains(w.tried, t) {
+	if hasFallenIll || leavesBroken || t.marked.Load() || slices.Contains(pref.tried, t) {
 		return false
 	}
-	return w.bond != bondLoose || !t.isSkipped()
+	return pref.stickiness != stickyLoose || !t.isSkipped()
 }
 
 // leastLoaded is target.leastLoaded within the lane.
@@ -84,42 +83,35 @@ func (l lane) leastLoaded(t *target, from uint64, tried []*target, poolLimit int
 	return t.leastLoaded(from, tried, poolLimit)
 }
 
-// homes counts the requests of a queue by their wish's home, so that a full lane does not block the others.
+// homes counts the requests of a queue by the home that they prefer, so that a full lane does not block the others.
 type homes map[tag]int
 
-func (h homes) add(w wish, n int) {
-	h[w.home] += n
-	if h[w.home] == 0 {
-		delete(h, w.home)
+func (h homes) add(pref preference, n int) {
+	h[pref.home] += n
+	if h[pref.home] == 0 {
+		delete(h, pref.home)
 	}
 }
 
 // hasQueueFor reports whether requests wait for the lane.
 func (r *route) hasQueueFor(home tag) bool {
-	if r.usesClients.Load() {
-		return r.clients.length.Load() > 0 && r.clients.homes.has(&r.clients.mu, home)
+	if r.hasConcurrency.Load() {
+		return r.queue.waitsFor(home)
 	}
-	return r.queue != nil && r.queue.homes.has(&r.queue.mu, home)
-}
-
-// has takes the queue's lock.
-func (h homes) has(mu *sync.Mutex, home tag) bool {
-	mu.Lock()
-	defer mu.Unlock()
-	return h[home] > 0
+	return r.fixedQueue != nil && r.fixedQueue.waitsFor(home)
 }
 
 // fullLanes are the homes in which one pass through a queue has found no place.
 type fullLanes []tag
 
-func (f fullLanes) has(w wish) bool { return slices.Contains(f, w.home) }
+func (f fullLanes) has(pref preference) bool { return slices.Contains(f, pref.home) }
 
 // with notes that the request has found no place. That says nothing about others if it avoids some targets.
-func (f fullLanes) with(w wish) fullLanes {
-	if len(w.tried) > 0 {
+func (f fullLanes) with(pref preference) fullLanes {
+	if len(pref.tried) > 0 {
 		return f
 	}
-	return append(f, w.home)
+	return append(f, pref.home)
 }
 
 // areAll reports whether the rest of the queue need not be read.

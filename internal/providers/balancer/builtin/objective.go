@@ -104,9 +104,9 @@ func (p *pool) scoreUnserved(r *route, o outcome) {
 // scoreHead counts a request when the head of its response has come.
 func (x *exchange) scoreHead(response *http.Response) {
 	switch {
-	case x.stay.board == nil:
+	case x.scoring.board == nil:
 	case response.StatusCode == http.StatusSwitchingProtocols, isEventStream(response):
-		x.endStay()
+		x.endScoring()
 	default:
 		x.score(response.StatusCode < http.StatusInternalServerError)
 	}
@@ -124,10 +124,10 @@ func (x *exchange) score(served bool) {
 		o.abandoned = x.clientLeft()
 		o.failed = !o.abandoned
 	}
-	switch s := x.stay; {
-	case x.visit.heldFor > 0: // held requests reach a cold instance all together
+	switch s := x.scoring; {
+	case x.heldFor > 0: // held requests reach a cold instance all together
 	case x.target == nil:
-		x.pool.scoreUnserved(x.visit.route, o)
+		x.pool.scoreUnserved(x.route, o)
 	case s.alone:
 		o.took -= s.begin.Sub(x.begin)
 		s.board.witness.add(o, s.board.Latency)

@@ -180,12 +180,12 @@ func poolWithWitness() (*pool, *target) {
 // passRequest takes a request through the counts, and reports whether it was the witness's.
 func passRequest(p *pool) bool {
 	x := exchange{pool: p, begin: time.Now()}
-	x.target, _ = p.rest.take(wish{})
-	x.stay.board, x.stay.begin = x.target.board.Load(), x.begin
-	x.stay.number, x.stay.alone = x.target.seat.enter(x.begin)
-	defer x.endStay()
+	x.target, _ = p.rest.take(preference{})
+	x.scoring.board, x.scoring.begin = x.target.board.Load(), x.begin
+	x.scoring.number, x.scoring.alone = x.target.witnessLoad.enter(x.begin)
+	defer x.endScoring()
 	x.score(true)
-	return x.stay.alone
+	return x.scoring.alone
 }
 
 func TestWitnessAwaitsEarlierRequestsButNotForEver(t *testing.T) {
@@ -198,14 +198,14 @@ func TestWitnessAwaitsEarlierRequestsButNotForEver(t *testing.T) {
 				t.Errorf("%s: free is %t", when, got)
 			}
 		}
-		endless, _ := witness.seat.enter(time.Now())
+		endless, _ := witness.witnessLoad.enter(time.Now())
 		wantFree("with an earlier request", false)
-		time.Sleep(time.Second + seatPatience)
+		time.Sleep(time.Second + witnessStreamTime)
 		wantFree("with an endless one", true)
-		next, _ := witness.seat.enter(time.Now())
-		witness.seat.leave(endless)
+		next, _ := witness.witnessLoad.enter(time.Now())
+		witness.witnessLoad.leave(endless)
 		wantFree("after the end of a forgotten one", false)
-		witness.seat.leave(next)
+		witness.witnessLoad.leave(next)
 		wantFree("without any", true)
 	})
 }
@@ -232,7 +232,7 @@ func TestWitnessOfASwampedGroupStandsInForNobody(t *testing.T) {
 		drowned := p.find(targetKey{instance: "1"})
 		drowned.down.Store(true)
 		for _, tried := range [][]*target{nil, {drowned}} {
-			if got, _ := p.rest.take(wish{tried: tried}); (got == witness) == swamped {
+			if got, _ := p.rest.take(preference{tried: tried}); (got == witness) == swamped {
 				t.Errorf("swamped %t, after %d attempts: the witness is taken: %t", swamped, len(tried), swamped)
 			}
 		}

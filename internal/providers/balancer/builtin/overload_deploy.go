@@ -7,18 +7,18 @@ import "time"
 
 // takeForNewVersion takes a target of a new version beyond its measured limit, if that has the turn and only another
 // version has a free place. It returns nil otherwise. While all targets are full, requests queue as usual.
-func (r *route) takeForNewVersion(w wish) *target {
-	l := r.laneFor(w)
+func (r *route) takeForNewVersion(pref preference) *target {
+	l := r.laneFor(pref)
 	cursor := l.cursor.Load() + 1
-	t := l.targets.from(cursor, w.tried)
+	t := l.targets.from(cursor, pref.tried)
 	if t == nil || !t.keepsItsTurn() {
 		return nil
 	}
-	free, _, _ := r.live.Load().pick(cursor, w.tried, r.limit)
+	free, _, _ := r.live.Load().pick(cursor, pref.tried, r.limit)
 	if free == nil || free.cohort.Load() == t.cohort.Load() {
 		return nil
 	}
-	t = l.leastLoaded(t, cursor, w.tried, r.limit)
+	t = l.leastLoaded(t, cursor, pref.tried, r.limit)
 	if !l.cursor.CompareAndSwap(cursor-1, cursor) || !t.begin(0, false) {
 		return nil
 	}
@@ -34,8 +34,8 @@ func (t *target) keepsItsTurn() bool {
 
 // countUnserved counts a request that has failed in the queue as an error of its lane's targets, which take turns at that. A
 // slower version completes fewer requests for each of these errors.
-func (r *route) countUnserved(w wish, queuedAt time.Time) {
-	if t := r.laneFor(w).targets.from(r.unserved.Add(1), nil); t != nil {
+func (r *route) countUnserved(pref preference, queuedAt time.Time) {
+	if t := r.laneFor(pref).targets.from(r.unserved.Add(1), nil); t != nil {
 		t.cohort.Load().count(queuedAt, true)
 	}
 }

@@ -86,7 +86,7 @@ func TestANewVersionGetsItsShareWhileTheOldOneHasRoom(t *testing.T) {
 			each.gate.test.running = true // so that none starts
 		}
 		for range 20 {
-			got, _ := p.rest.takeImmediately(wish{})
+			got, _ := p.rest.takeImmediately(preference{})
 			if got != nil && got.key.instance == "other" && !c.isOtherFull {
 				p.release(got)
 			}

@@ -127,7 +127,7 @@ func (v visitor) status(t *testing.T) int {
 	return response.StatusCode
 }
 
-func queueLength(s *Server) int { return int(s.pools[web].rest.clients.length.Load()) }
+func queueLength(s *Server) int { return int(s.pools[web].rest.queue.length.Load()) }
 
 // enqueue sends a request, and returns when it is the last one of the queue.
 func enqueue(t *testing.T, s *Server, path, body string) visitor {
@@ -442,11 +442,11 @@ func TestAPoolWithItsOwnLimitKeepsItUnlessTheGroupHasAConcurrency(t *testing.T) 
 		p.set(1, []providers.Target{{Instance: "a", Concurrency: concurrency}})
 		var taken int32
 		for range 5 {
-			if got, _ := p.rest.take(wish{}); got != nil {
+			if got, _ := p.rest.take(preference{}); got != nil {
 				taken++
 			}
 		}
-		if taken != want || p.rest.usesClients.Load() != (concurrency != 0) {
+		if taken != want || p.rest.hasConcurrency.Load() != (concurrency != 0) {
 			t.Errorf("concurrency %d: the target took %d requests, want %d", concurrency, taken, want)
 		}
 	}

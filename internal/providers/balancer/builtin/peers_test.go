@@ -19,7 +19,7 @@ func poolOf(config PoolConfig, targets ...providers.Target) *pool {
 func spread(p *pool, requests int, slow string) map[string]int {
 	counts := map[string]int{}
 	for range requests {
-		t, _ := p.rest.take(wish{})
+		t, _ := p.rest.take(preference{})
 		counts[t.key.instance]++
 		if t.key.instance != slow {
 			p.release(t)
@@ -73,7 +73,7 @@ func TestGroupsThatShareAHostNameShareItsArrivals(t *testing.T) {
 		providers.Target{Instance: "a", Group: "blue", Weight: 3}, providers.Target{Instance: "b", Group: "green", Weight: 1})
 	for range 8 {
 		v := p.arrive("", "/", nil)
-		v.end()
+		v.leaveRoute()
 	}
 	if q := p.report().Queues; q["blue"].Arrivals != 6 || q["green"].Arrivals != 2 {
 		t.Errorf("%+v", q)
@@ -92,7 +92,7 @@ func limitedTo(targets ...providers.Target) *pool {
 
 // fail ends a request with status 500.
 func fail(p *pool, t *target) {
-	p.vacate(place{t, t.gate.send(time.Now())}, http.StatusInternalServerError)
+	p.freePlace(place{t, t.gate.send(time.Now())}, http.StatusInternalServerError)
 	p.finish(t)
 }
 
@@ -104,7 +104,7 @@ func TestATargetThatFailsFastGetsNoOverflow(t *testing.T) {
 		p := limitedTo(broken, providers.Target{Instance: "a"}, providers.Target{Instance: "b"})
 		failed := 0
 		for range 100 {
-			if got, _ := p.rest.take(wish{}); got != nil && got.key.instance == "broken" {
+			if got, _ := p.rest.take(preference{}); got != nil && got.key.instance == "broken" {
 				fail(p, got)
 				failed++
 			}
@@ -118,7 +118,7 @@ func TestATargetThatFailsFastGetsNoOverflow(t *testing.T) {
 func TestTargetsThatAllFailAreNotThrottled(t *testing.T) {
 	p := limitedTo(providers.Target{Instance: "a"}, providers.Target{Instance: "b"})
 	for n := range 100 {
-		got, _ := p.rest.take(wish{})
+		got, _ := p.rest.take(preference{})
 		if got == nil {
 			t.Fatalf("request %d has to wait", n)
 		}
@@ -154,7 +154,7 @@ func TestOnlyALighterGroupGetsNoOverflow(t *testing.T) {
 		p.find(keyOf(providers.Target{Instance: "stable"})).gate.enter()
 		taken := 0
 		for range 20 {
-			if got, _ := p.rest.take(wish{}); got != nil {
+			if got, _ := p.rest.take(preference{}); got != nil {
 				p.release(got)
 				taken++
 			}

@@ -19,8 +19,8 @@ type place struct {
 	ticket ticket
 }
 
-// vacate frees a place. status is that of the response, or 0.
-func (p *pool) vacate(at place, status int) {
+// freePlace frees a place. status is that of the response, or 0.
+func (p *pool) freePlace(at place, status int) {
 	if at.target == nil {
 		return
 	}
@@ -29,18 +29,17 @@ func (p *pool) vacate(at place, status int) {
 	p.wakeQueuesOf(at.target)
 }
 
-func (x *exchange) vacate(status int) {
-	x.pool.vacate(x.place, status)
+func (x *exchange) freePlace(status int) {
+	x.pool.freePlace(x.place, status)
 	x.place = place{}
 }
 
 // noteLostClient tells the queue and the gate that the client has left before the head of a response.
 func (x *exchange) noteLostClient() {
-	v := &x.visit
-	if v.route == nil || v.wasBeacon() {
+	if x.route == nil || x.wasBeacon() {
 		return
 	}
-	v.route.clients.clientLeft(v.queuedFor)
+	x.route.queue.clientLeft(x.queuedFor)
 	if x.waitedForTarget() {
 		x.place.target.gate.loseClient()
 	}
@@ -71,7 +70,7 @@ func (x *exchange) orphan() {
 	at := x.place
 	conn := x.conn
 	request := &http.Request{Method: x.request.Method}
-	if !p.background.start(func(ctx context.Context) { p.vacate(at, conn.awaitStatus(ctx, request)) }) {
+	if !p.background.start(func(ctx context.Context) { p.freePlace(at, conn.awaitStatus(ctx, request)) }) {
 		return
 	}
 	x.place = place{}

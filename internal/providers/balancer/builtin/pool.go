@@ -136,7 +136,7 @@ func (p *pool) release(t *target) {
 	p.finish(t)
 }
 
-// finish is release for a request that has vacated its place.
+// finish is release for a request that has freed its place.
 func (p *pool) finish(t *target) {
 	t.end()
 	p.wakeQueuesOf(t)

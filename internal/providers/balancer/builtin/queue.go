@@ -2,125 +2,233 @@ package builtin
 
 import (
 	"container/list"
-	"context"
 	"errors"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/asctl/as/internal/autoscaling/overload"
+	"github.com/asctl/as/internal/providers"
 )
 
-// queueTime is the longest wait for a target that is below its limit of requests.
-const queueTime = time.Second
+var errQueueTimeout = errors.New("the request has waited for the group's queue timeout")
 
-var errBusy = errors.New("all targets are at their limit of requests")
-
-// queue gives targets to the requests of a pool with a limit, in the order of arrival. A request that times out shows
-// how many are served in queueTime. While the overload lasts, requests beyond that depth are rejected immediately.
+// queue has the requests of a route that wait because all targets are full. overload.Order says which goes next: the
+// oldest, until it is told that clients give up. There are two policies for how long a request waits: as long as its
+// client does, see waitWithClient, or as fixedQueue allows.
 type queue struct {
-	take func(wish) (t *target, busy bool) // called under mu, which makes the limit exact
+	route *route
 
-	mu       sync.Mutex
-	waiting  list.List // of *waiter
-	homes    homes
-	served   int
-	depth    int       // 0: unbounded
-	rejected time.Time // when the last request was
+	length  atomic.Int32 // of waiting; read without mu, so that a request that need not wait takes no lock
+	timeout atomic.Int64 // nanoseconds; 0: none
+
+	mu      sync.Mutex
+	waiting list.List // of *queued, oldest first
+	homes   homes
+	order   overload.Order
+	served  int // requests that have got a target
+	wanted  int // waiting requests that show demand and have a client
+	sticky  int // those of them that stay with an instance
 }
 
-type waiter struct {
-	wish   wish
-	since  time.Time // zero: it did not have to wait
-	served int       // the queue's count at that time
-	place  *list.Element
-	done   chan struct{} // closed when place is nil and the result is set
+// queued is a request in a queue.
+type queued struct {
+	pref        preference
+	since       time.Time
+	showsDemand bool  // it waits for its first target
+	isBeacon    bool  // its client has left without waiting, so it is still delivered
+	memory      claim // released by the queue
+	place       *list.Element
+	done        chan struct{} // closed when place is nil and the result is set
 
 	target *target
 	err    error
 }
 
-// wait returns a target that counts the request as open, or errBusy, errNoTarget or the error of ctx.
-func (q *queue) wait(ctx context.Context, wanted wish) (*target, error) {
-	w := &waiter{wish: wanted, done: make(chan struct{})}
-	if q.enter(w) {
-		timer := time.NewTimer(queueTime)
-		defer timer.Stop()
-		select {
-		case <-w.done:
-		case <-timer.C:
-			q.leave(w, errBusy)
-		case <-ctx.Done():
-			q.leave(w, ctx.Err())
-		}
-	}
-	return w.target, w.err
-}
-
-// enter reports whether the request has to wait.
-func (q *queue) enter(w *waiter) bool {
+// enter adds a request. Without memory it takes that of the oldest request, which has to go: with status 503 if clients
+// give up, and otherwise to a target, beyond the limit.
+func (q *queue) enter(r *queued, hasMemory bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	w.place = q.waiting.PushBack(w)
-	q.homes.add(w.wish, 1)
-	if q.serve(); w.place == nil {
-		return false
+	q.push(r)
+	if !hasMemory {
+		oldest := q.waiting.Front().Value.(*queued)
+		r.memory = oldest.memory
+		oldest.memory = claim{}
+		q.evict(oldest)
 	}
-	w.since, w.served = time.Now(), q.served
-	if w.since.Sub(q.rejected) > queueTime {
-		q.depth = 0
+	q.serve()
+}
+
+func (q *queue) push(r *queued) {
+	r.place = q.waiting.PushBack(r)
+	q.length.Add(1)
+	q.homes.add(r.pref, 1)
+	q.countWanted(r, 1)
+}
+
+func (q *queue) evict(r *queued) {
+	if q.order.ClientsGiveUp(time.Now()) {
+		q.remove(r, nil, errNoMemory)
+		return
 	}
-	if q.depth > 0 && q.waiting.Len() > q.depth {
-		q.rejected = w.since
-		q.remove(w, nil, errBusy)
-		return false
+	q.sendBeyondLimit(r)
+}
+
+// sendOn gives all waiting requests to the targets, whatever their limits.
+func (q *queue) sendOn() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for q.waiting.Len() > 0 {
+		q.sendBeyondLimit(q.waiting.Front().Value.(*queued))
 	}
-	return true
+}
+
+func (q *queue) sendBeyondLimit(r *queued) {
+	t := q.route.takeBeyondLimit(r.pref)
+	if t == nil {
+		q.remove(r, nil, errNoTarget)
+		return
+	}
+	q.remove(r, t, nil)
 }
 
 // leave ends the wait with err, unless it has just ended.
-func (q *queue) leave(w *waiter, err error) {
+func (q *queue) leave(r *queued, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if w.place == nil {
-		return
+	if r.place != nil {
+		q.remove(r, nil, err)
 	}
-	if errors.Is(err, errBusy) {
-		q.depth, q.rejected = max(q.served-w.served, 1), time.Now()
+}
+
+// keepAsBeacon lets a request wait on without its client.
+func (q *queue) keepAsBeacon(r *queued) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if r.place != nil {
+		q.countWanted(r, -1)
 	}
-	q.remove(w, nil, err)
+	r.isBeacon = true
+}
+
+// clientLeft records that a request has lost its client, after this wait in the queue.
+func (q *queue) clientLeft(wait time.Duration) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.order.Left(time.Now(), wait)
 }
 
 // wake is called when a target may have become available.
 func (q *queue) wake() {
+	if q.length.Load() == 0 {
+		return
+	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.serve()
 }
 
+// serve gives targets to requests until all are full. The loop ends, because each round but the last removes a request.
 func (q *queue) serve() {
-	full := make(fullLanes, 0, 4)
-	for next := q.waiting.Front(); next != nil && !full.areAll(q.homes); {
-		w := next.Value.(*waiter)
-		next = next.Next()
-		if full.has(w.wish) {
-			continue
-		}
-		switch t, busy := q.take(w.wish); {
-		case t != nil:
-			q.served++
-			if q.depth > 0 && !w.since.IsZero() && time.Since(w.since) < queueTime/2 {
-				q.depth++ // the targets have become faster, or more
-			}
-			q.remove(w, t, nil)
-		case !busy:
-			q.remove(w, nil, errNoTarget)
-		default:
-			full = full.with(w.wish)
-		}
+	for q.waiting.Len() > 0 && q.serveNext() {
 	}
 }
 
-func (q *queue) remove(w *waiter, t *target, err error) {
-	q.waiting.Remove(w.place)
-	q.homes.add(w.wish, -1)
-	w.place, w.target, w.err = nil, t, err
-	close(w.done)
+// serveNext reports whether a request has left the queue. Those that wait for a target that they have not tried, or for
+// a lane that is full, are passed over.
+func (q *queue) serveNext() bool {
+	now := time.Now()
+	next := q.waiting.Front()
+	step := (*list.Element).Next
+	if q.order.NewestIsNext(now, now.Sub(next.Value.(*queued).since)) {
+		next = q.waiting.Back()
+		step = (*list.Element).Prev
+	}
+	full := make(fullLanes, 0, 4)
+	for ; next != nil && !full.areAll(q.homes); next = step(next) {
+		r := next.Value.(*queued)
+		if full.has(r.pref) {
+			continue
+		}
+		t, busy := q.route.take(r.pref)
+		switch {
+		case t != nil:
+			q.served++
+			q.order.Served()
+			q.remove(r, t, nil)
+			return true
+		case !busy:
+			q.remove(r, nil, errNoTarget)
+			return true
+		}
+		full = full.with(r.pref)
+	}
+	return false
+}
+
+func (q *queue) remove(r *queued, t *target, err error) {
+	q.waiting.Remove(r.place)
+	q.length.Add(-1)
+	q.homes.add(r.pref, -1)
+	q.countWanted(r, -1)
+	now := time.Now()
+	q.order.Waited(now, now.Sub(r.since))
+	r.memory.release()
+	r.place = nil
+	r.target = t
+	r.err = err
+	close(r.done)
+}
+
+func (q *queue) countWanted(r *queued, n int) {
+	if !r.showsDemand || r.isBeacon {
+		return
+	}
+	q.wanted += n
+	if r.pref.stickiness == stickyFirm {
+		q.sticky += n
+	}
+}
+
+// waitsFor reports whether a request waits for the lane.
+func (q *queue) waitsFor(home tag) bool {
+	if q.length.Load() == 0 {
+		return false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.homes[home] > 0
+}
+
+// state returns the fields that describe the moment. With a spare instance, requests that stay with theirs are pinned.
+func (q *queue) state(now time.Time, hasSpare bool) providers.Queue {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	state := providers.Queue{Queued: float64(q.wanted), GivingUp: q.order.ClientsGiveUp(now)}
+	if hasSpare {
+		state.Pinned = float64(q.sticky)
+	}
+	for e := q.waiting.Front(); e != nil; e = e.Next() {
+		r := e.Value.(*queued)
+		isPinned := hasSpare && r.pref.stickiness == stickyFirm
+		if r.showsDemand && !isPinned {
+			state.Oldest = now.Sub(r.since)
+			break
+		}
+	}
+	return state
+}
+
+// hasSpareInstance reports whether clients wait for their own instances, while no request waits for another healthy one.
+// That one has a place, or will with its next response.
+func (r *route) hasSpareInstance() bool {
+	q := &r.queue
+	a := r.affinities.Load()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.sticky > 0 && slices.ContainsFunc(*r.live.Load(), func(t *target) bool {
+		return t.rank() == rankHealthy && q.homes[a.membershipOf(t).instance] == 0
+	})
 }

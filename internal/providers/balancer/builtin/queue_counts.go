@@ -113,7 +113,7 @@ func (p *pool) reportQueues() map[string]providers.Queue {
 	}
 	now := time.Now()
 	for _, r := range p.table.Load().all {
-		state := r.clients.state(now, r.hasSpareInstance())
+		state := r.queue.state(now, r.hasSpareInstance())
 		for group, share := range r.counts.shares {
 			q := queues[group]
 			q.Queued += share * state.Queued

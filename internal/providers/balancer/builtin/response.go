@@ -75,7 +75,7 @@ func (x *exchange) relay(response *http.Response) error {
 		return x.tunnel(response)
 	}
 	if response.StatusCode >= http.StatusInternalServerError && !x.clientLeft() {
-		x.visit.countError()
+		x.countError()
 	} else if x.clientLeft() {
 		x.countUnanswered()
 	}

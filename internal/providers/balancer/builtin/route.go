@@ -9,13 +9,13 @@ import (
 // route is where the requests for some host names go: the targets of all groups that have these names. Health, retries,
 // the queue and holding each stay within a route.
 type route struct {
-	limit int    // of open requests on a target; 0: none
-	queue *queue // nil without a limit
+	limit      int         // of open requests on a target; 0: none
+	fixedQueue *fixedQueue // nil without a limit
 
-	clients     clientQueue
-	usesClients atomic.Bool // a target has a concurrency, so requests wait in clients and not in queue
-	counts      routeCounts
-	unserved    atomic.Uint64 // a cursor, see countUnserved
+	queue          queue
+	hasConcurrency atomic.Bool // a target has a concurrency, so requests wait in queue and not in fixedQueue
+	counts         routeCounts
+	unserved       atomic.Uint64 // a cursor, see countUnserved
 
 	live    atomic.Pointer[rotation] // the targets that get new traffic
 	size    atomic.Int32             // their number
@@ -30,11 +30,10 @@ type route struct {
 func newRoute(limit int) *route {
 	r := &route{limit: limit}
 	if limit > 0 {
-		r.queue = &queue{take: r.take, homes: homes{}}
+		r.fixedQueue = &fixedQueue{queue: queue{route: r, homes: homes{}}}
 	}
-	r.clients.homes = homes{}
-	r.clients.take = r.take
-	r.clients.takeBeyondLimit = r.takeBeyondLimit
+	r.queue.route = r
+	r.queue.homes = homes{}
 	r.live.Store(&rotation{})
 	r.setGroups(nil)
 	r.tallies.Store(new([]*tally))
@@ -57,25 +56,25 @@ func (r *route) payer() string {
 	return ""
 }
 
-// acquire returns a target that fits the wish and counts the request as open until pool.release. It fails with
+// acquire returns a target that fits the preference and counts the request as open until pool.release. It fails with
 // errNoTarget, with errBusy, or when ctx ends in the queue.
-func (r *route) acquire(ctx context.Context, w wish) (*target, error) {
-	if r.queue != nil {
-		return r.queue.wait(ctx, w)
+func (r *route) acquire(ctx context.Context, pref preference) (*target, error) {
+	if r.fixedQueue != nil {
+		return r.fixedQueue.wait(ctx, pref)
 	}
-	if t, _ := r.take(w); t != nil {
+	if t, _ := r.take(pref); t != nil {
 		return t, nil
 	}
 	return nil, errNoTarget
 }
 
-// take picks a target that fits the wish and counts the request on it. It returns nil if there is none. The loop ends,
+// take picks a target that fits the preference and counts the request on it. It returns nil if there is none. The loop ends,
 // because a round fails only if its target passes its turn or drains, or another request has begun or ended on it.
-func (r *route) take(w wish) (*target, bool) {
+func (r *route) take(pref preference) (*target, bool) {
 	for {
-		l := r.laneFor(w)
+		l := r.laneFor(pref)
 		cursor := l.cursor.Add(1)
-		t, passed, busy := l.targets.pick(cursor, w.tried, r.limit)
+		t, passed, busy := l.targets.pick(cursor, pref.tried, r.limit)
 		if t == nil {
 			l.cursor.CompareAndSwap(cursor, cursor-1) // or requests that wait would use up the turns of full targets
 			return nil, busy
@@ -86,10 +85,10 @@ func (r *route) take(w wish) (*target, bool) {
 		if !t.slow.takesTurn() {
 			continue
 		}
-		if other, busy := r.spareWitness(t, l, w); other != nil || busy {
+		if other, busy := r.spareWitness(t, l, pref); other != nil || busy {
 			return other, busy
 		}
-		t = l.leastLoaded(t, cursor, w.tried, r.limit)
+		t = l.leastLoaded(t, cursor, pref.tried, r.limit)
 		if t.enter(r.limit, l.isExact) {
 			return t, false
 		}
@@ -97,18 +96,18 @@ func (r *route) take(w wish) (*target, bool) {
 }
 
 // takeImmediately is take for a request that finds no queue.
-func (r *route) takeImmediately(w wish) (*target, bool) {
-	if t := r.takeForNewVersion(w); t != nil {
+func (r *route) takeImmediately(pref preference) (*target, bool) {
+	if t := r.takeForNewVersion(pref); t != nil {
 		return t, false
 	}
-	return r.take(w)
+	return r.take(pref)
 }
 
 // takeBeyondLimit is take as if no target had a limit. The loop ends, because a round fails only if its target drains.
-func (r *route) takeBeyondLimit(w wish) *target {
+func (r *route) takeBeyondLimit(pref preference) *target {
 	for {
-		l := r.laneFor(w)
-		t := l.targets.from(l.cursor.Add(1), w.tried)
+		l := r.laneFor(pref)
+		t := l.targets.from(l.cursor.Add(1), pref.tried)
 		if t == nil {
 			return nil
 		}
@@ -120,15 +119,15 @@ func (r *route) takeBeyondLimit(w wish) *target {
 }
 
 func (r *route) wakeQueue() {
-	r.clients.wake()
-	if r.queue != nil {
-		r.queue.wake()
+	r.queue.wake()
+	if r.fixedQueue != nil {
+		r.fixedQueue.wake()
 	}
 }
 
 // hasAlternative reports whether a target that was not tried may stand in for t. No unhealthy one does for a healthy one.
-func (r *route) hasAlternative(t *target, w wish) bool {
-	other := r.laneFor(w).targets.from(0, w.tried)
+func (r *route) hasAlternative(t *target, pref preference) bool {
+	other := r.laneFor(pref).targets.from(0, pref.tried)
 	return other != nil && (other.rank() < rankUnhealthy || t.rank() >= rankUnhealthy)
 }
 

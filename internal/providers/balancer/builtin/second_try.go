@@ -12,10 +12,10 @@ const secondTryTimeout = 5 * time.Second
 // findAsset asks the group's other versions for an asset that the first response lacks. No cookie says which version a
 // second tab or a cache needs. It returns the response that the client gets, whose attempt is then the current one.
 func (x *exchange) findAsset(first *http.Response) *http.Response {
-	if !x.guest.misses(first) {
+	if !x.affinity.misses(first) {
 		return first
 	}
-	own := x.visit.route.affinities.Load().membershipOf(x.target)
+	own := x.route.affinities.Load().membershipOf(x.target)
 	var versions []*version
 	if own.group != nil {
 		versions = own.group.versions
@@ -26,7 +26,7 @@ func (x *exchange) findAsset(first *http.Response) *http.Response {
 		}
 		found := x.askVersion(v)
 		if found != nil {
-			x.guest.isFromOtherVersion = true
+			x.affinity.isFromOtherVersion = true
 			return found
 		}
 	}
@@ -38,8 +38,8 @@ func (x *exchange) findAsset(first *http.Response) *http.Response {
 func (x *exchange) askVersion(v *version) *http.Response {
 	first := x.leg
 	x.leg = leg{}
-	response, err := x.send(wish{home: v.tag, bond: bondOnly})
-	if err != nil || !isDelivered(response) || x.guest.misses(response) {
+	response, err := x.send(preference{home: v.tag, stickiness: stickyOnly})
+	if err != nil || !isDelivered(response) || x.affinity.misses(response) {
 		x.release(false)
 		x.leg = first
 		return nil
@@ -52,8 +52,8 @@ func (x *exchange) askVersion(v *version) *http.Response {
 }
 
 // awaitHead is readHead, but gives a second try up in time.
-func (x *exchange) awaitHead(w wish) (*http.Response, error) {
-	if w.bond == bondOnly {
+func (x *exchange) awaitHead(pref preference) (*http.Response, error) {
+	if pref.stickiness == stickyOnly {
 		conn := x.conn.tcp
 		timer := time.AfterFunc(secondTryTimeout, func() { _ = conn.Close() }) // ends the read
 		defer timer.Stop()

@@ -30,7 +30,7 @@ func wantShareOfFirst(t *testing.T, name string, p *pool, want float64) {
 	const requests = 20_000
 	got := 0.0
 	for range requests {
-		picked, _ := p.rest.take(wish{})
+		picked, _ := p.rest.take(preference{})
 		if picked.key.instance == "0" {
 			got += 1.0 / requests
 		}
@@ -83,7 +83,7 @@ func TestNewTargetTakesWhatBusyOnesCannot(t *testing.T) {
 	p := newPool(web, PoolConfig{MaxRequestsPerTarget: 2}, poolMetrics{}, &bell{})
 	setHealthy(p, aged(0, 1), providers.Target{})
 	for n := range 5 {
-		if _, busy := p.rest.take(wish{}); busy != (n == 4) {
+		if _, busy := p.rest.take(preference{}); busy != (n == 4) {
 			t.Errorf("request %d: busy is %t", n, busy)
 		}
 	}

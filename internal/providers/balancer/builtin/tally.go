@@ -36,24 +36,24 @@ func (t *routeTable) traffic() map[string]providers.GroupTraffic {
 	return all
 }
 
-func (v *visit) countError() {
-	v.pool.errors.Add(1)
-	for _, c := range v.tallies {
+func (x *exchange) countError() {
+	x.pool.errors.Add(1)
+	for _, c := range x.tallies {
 		c.errors.Add(1)
 	}
 }
 
-func (v *visit) countRejected() {
-	v.pool.rejected.Add(1)
-	for _, c := range v.tallies {
+func (x *exchange) countRejected() {
+	x.pool.rejected.Add(1)
+	for _, c := range x.tallies {
 		c.rejected.Add(1)
 	}
 }
 
-func (v *visit) countLatency(latency time.Duration) {
+func (x *exchange) countLatency(latency time.Duration) {
 	bucket := providers.LatencyBucket(latency)
-	v.pool.latency[bucket].Add(1)
-	for _, c := range v.tallies {
+	x.pool.latency[bucket].Add(1)
+	for _, c := range x.tallies {
 		c.latency[bucket].Add(1)
 	}
 }
@@ -65,7 +65,7 @@ func (x *exchange) countUnanswered() {
 		return
 	}
 	x.pool.unanswered.Add(1)
-	for _, c := range x.visit.tallies {
+	for _, c := range x.tallies {
 		c.unanswered.Add(1)
 	}
 }

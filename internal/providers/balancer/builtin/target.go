@@ -44,20 +44,20 @@ type target struct {
 	awaiting awaitingConns
 	drained  func() // called when the last open request of a draining target ends
 
-	open     atomic.Int32
-	streams  atomic.Int32 // the part of open that may last as long as its clients like
-	draining atomic.Bool
-	admitted atomic.Bool // this node's first check has succeeded
-	down     atomic.Bool // it fails this node's check
-	marked   atomic.Bool // see providers.Target.Unhealthy
-	cohort   atomic.Pointer[cohort]
-	seat     seat
-	board    atomic.Pointer[scoreboard] // nil: its group has no objective
-	slow     slowStart
-	gate     gate
-	peers    atomic.Pointer[peers] // nil in mode tcp
-	weight   atomic.Int32
-	group    string // guarded by pool.mu
+	open        atomic.Int32
+	streams     atomic.Int32 // the part of open that may last as long as its clients like
+	draining    atomic.Bool
+	admitted    atomic.Bool // this node's first check has succeeded
+	down        atomic.Bool // it fails this node's check
+	marked      atomic.Bool // see providers.Target.Unhealthy
+	cohort      atomic.Pointer[cohort]
+	witnessLoad witnessLoad
+	board       atomic.Pointer[scoreboard] // nil: its group has no objective
+	slow        slowStart
+	gate        gate
+	peers       atomic.Pointer[peers] // nil in mode tcp
+	weight      atomic.Int32
+	group       string // guarded by pool.mu
 
 	routes atomic.Pointer[[]*route] // nil: it has never taken traffic
 	turn   atomic.Uint64            // which of them is woken first

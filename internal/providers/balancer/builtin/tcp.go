@@ -53,16 +53,15 @@ func (f *tcpFront) pass(ctx context.Context, client net.Conn) {
 			f.logger.Error("connection panicked", "pool", f.pool.name, "error", p, "stack", string(debug.Stack()))
 		}
 	}()
-	begin := time.Now()
 	f.pool.requests.Add(1)
-	v := f.pool.arrive("", "", client)
-	v.cost = tcpCost
-	defer v.end()
-	t, server, err := f.connect(ctx, &v)
+	x := f.pool.arrive("", "", client)
+	x.cost = tcpCost
+	defer x.leaveRoute()
+	t, server, err := f.connect(ctx, x)
 	if err != nil {
-		v.countError()
+		x.countError()
 		if errors.Is(err, errBusy) || errors.Is(err, errNoMemory) {
-			v.countRejected()
+			x.countRejected()
 			f.pool.metrics.rejected.Inc()
 		} else {
 			f.pool.metrics.noTarget.Inc()
@@ -70,20 +69,20 @@ func (f *tcpFront) pass(ctx context.Context, client net.Conn) {
 		f.logger.Debug("connection refused", "pool", f.pool.name, "error", err)
 		return
 	}
-	defer v.release(t)
+	defer x.releaseTarget(t)
 	defer server.Close()
 	join(ctx, client, server)
 	f.pool.metrics.passed.Inc()
-	f.pool.metrics.duration.Observe(time.Since(begin).Seconds())
+	f.pool.metrics.duration.Observe(time.Since(x.begin).Seconds())
 }
 
 // connect returns a connection to a target that counts it as open.
-func (f *tcpFront) connect(ctx context.Context, v *visit) (*target, net.Conn, error) {
+func (f *tcpFront) connect(ctx context.Context, x *exchange) (*target, net.Conn, error) {
 	var tried []*target
 	var last error
 	var chance secondChance
 	for range maxAttempts {
-		t, err := v.acquire(ctx, wish{tried: tried})
+		t, err := x.acquire(ctx, preference{tried: tried})
 		if errors.Is(err, errNoTarget) {
 			break
 		} else if err != nil {
@@ -104,7 +103,7 @@ func (f *tcpFront) connect(ctx context.Context, v *visit) (*target, net.Conn, er
 			return t, conn, nil
 		}
 		t.failed(time.Now()) // first, or the queue would give the target to the next connection
-		v.release(t)
+		x.releaseTarget(t)
 		if ctx.Err() != nil {
 			return nil, nil, err
 		}

@@ -7,13 +7,13 @@ import (
 
 const (
 	// Requests count as streams when none has begun or ended on the witness for this long beyond the objective.
-	seatPatience = 10 * time.Second
+	witnessStreamTime = 10 * time.Second
 	// A free witness passes one of so many turns, or it would always get the same one of requests that come in a cycle.
 	passEvery = 8
 )
 
-// seat follows this node's requests on a target, which may become the witness while it has some.
-type seat struct {
+// witnessLoad follows this node's requests on a target, which may become the witness while it has some.
+type witnessLoad struct {
 	mu        sync.Mutex
 	last      uint64 // the number of the newest request
 	forgotten uint64 // requests up to this number are not in open
@@ -24,11 +24,11 @@ type seat struct {
 }
 
 // reserve reports whether the witness is free and takes this turn.
-func (s *seat) reserve(objective time.Duration) bool {
+func (s *witnessLoad) reserve(objective time.Duration) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	occupied := s.reserved || s.open > 0
-	if occupied && time.Since(s.changed) < objective+seatPatience {
+	if occupied && time.Since(s.changed) < objective+witnessStreamTime {
 		return false
 	}
 	s.turns++
@@ -38,7 +38,7 @@ func (s *seat) reserve(objective time.Duration) bool {
 }
 
 // enter returns the number with which a request leaves, and whether it has the witness to itself.
-func (s *seat) enter(now time.Time) (number uint64, alone bool) {
+func (s *witnessLoad) enter(now time.Time) (number uint64, alone bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.last++
@@ -47,7 +47,7 @@ func (s *seat) enter(now time.Time) (number uint64, alone bool) {
 	return s.last, alone
 }
 
-func (s *seat) leave(number uint64) {
+func (s *witnessLoad) leave(number uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if number > s.forgotten {
@@ -55,18 +55,18 @@ func (s *seat) leave(number uint64) {
 	}
 }
 
-// stay is an attempt on a target of a group with an objective, or zero.
-type stay struct {
+// scoring is an attempt on a target of a group with an objective, or zero.
+type scoring struct {
 	board  *scoreboard
 	begin  time.Time
 	number uint64
 	alone  bool
 }
 
-func (x *exchange) endStay() {
-	if x.stay.board != nil {
-		x.target.seat.leave(x.stay.number)
-		x.stay = stay{}
+func (x *exchange) endScoring() {
+	if x.scoring.board != nil {
+		x.target.witnessLoad.leave(x.scoring.number)
+		x.scoring = scoring{}
 	}
 }
 
@@ -77,23 +77,23 @@ func (t *target) isWitness() bool {
 }
 
 // spareWitness is take without t, if t is a witness that passes its turn. With nil and false, the request is t's.
-func (r *route) spareWitness(t *target, l lane, w wish) (other *target, busy bool) {
+func (r *route) spareWitness(t *target, l lane, pref preference) (other *target, busy bool) {
 	s := t.board.Load()
 	if s == nil || !t.isWitness() {
 		return nil, false
 	}
-	w.tried = append(append(make([]*target, 0, maxAttempts), w.tried...), t)
-	peer := l.targets.from(0, w.tried)
+	pref.tried = append(append(make([]*target, 0, maxAttempts), pref.tried...), t)
+	peer := l.targets.from(0, pref.tried)
 	isNeeded := peer == nil || peer.rank() > t.rank()
 	isShielded := s.IsSwamped && len(l.targets) > 1
 	if isNeeded && !isShielded {
 		return nil, false // other nodes may need it too, so it proves nothing
 	}
-	if s.SendsToWitness && t.seat.reserve(s.Latency) {
+	if s.SendsToWitness && t.witnessLoad.reserve(s.Latency) {
 		return nil, false
 	}
 	if peer == nil {
-		return nil, !r.usesClients.Load() // there the request would wait in vain, and a limit shields the witness
+		return nil, !r.hasConcurrency.Load() // there the request would wait in vain, and a limit shields the witness
 	}
-	return r.take(w)
+	return r.take(pref)
 }

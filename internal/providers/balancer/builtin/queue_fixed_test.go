@@ -40,7 +40,7 @@ func offerTooMuch(t *testing.T, limit int) (served, immediate float64) {
 		for range requests {
 			clients.Go(func() {
 				begin := time.Now()
-				target, err := p.rest.acquire(t.Context(), wish{})
+				target, err := p.rest.acquire(t.Context(), preference{})
 				if err != nil {
 					if waited := time.Since(begin); !errors.Is(err, errBusy) || waited > queueTime {
 						t.Errorf("%v after %s", err, waited)
@@ -81,15 +81,15 @@ func TestOverloadedTargetsServeWhatTheyCan(t *testing.T) {
 func TestQueueTakesABurstAgainAfterAnOverload(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		p := limitedPool(1, at(1))
-		held, _ := p.rest.acquire(t.Context(), wish{})
-		if _, err := p.rest.acquire(t.Context(), wish{}); !errors.Is(err, errBusy) {
+		held, _ := p.rest.acquire(t.Context(), preference{})
+		if _, err := p.rest.acquire(t.Context(), preference{}); !errors.Is(err, errBusy) {
 			t.Fatalf("got %v at the limit", err)
 		}
 		time.Sleep(2 * queueTime)
 		order := make(chan int, 50)
 		for n := range cap(order) {
 			go func() {
-				target, err := p.rest.acquire(t.Context(), wish{})
+				target, err := p.rest.acquire(t.Context(), preference{})
 				if err != nil {
 					t.Errorf("request %d: %v", n, err)
 					return
@@ -123,17 +123,17 @@ func TestWaitingRequestFollowsThePoolAndItsClient(t *testing.T) {
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			p, begin := limitedPool(1, at(1)), time.Now()
-			p.rest.acquire(t.Context(), wish{})
+			p.rest.acquire(t.Context(), preference{})
 			ctx, leave := context.WithCancel(t.Context())
 			defer leave()
 			result := make(chan error)
 			go func() {
-				_, err := p.rest.acquire(ctx, wish{})
+				_, err := p.rest.acquire(ctx, preference{})
 				result <- err
 			}()
 			synctest.Wait()
 			test.change(p, leave)
-			if err := <-result; !errors.Is(err, test.want) || time.Since(begin) != test.after || p.rest.queue.waiting.Len() != 0 {
+			if err := <-result; !errors.Is(err, test.want) || time.Since(begin) != test.after || p.rest.fixedQueue.waiting.Len() != 0 {
 				t.Errorf("%s: %v after %s, want %v after %s", name, err, time.Since(begin), test.want, test.after)
 			}
 		})
