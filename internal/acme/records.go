@@ -56,7 +56,7 @@ func hostnameUsers(view fsm.View, pool autoscaling.BalancerRef) map[string][]str
 			if !b.SamePool(pool) {
 				continue
 			}
-			for _, name := range b.Hostnames {
+			for _, name := range b.Hosts() {
 				users[name] = append(users[name], g.Namespace)
 			}
 		}

@@ -15,6 +15,9 @@ func (b BalancerRef) HTTPField() string {
 	if b.Affinity != "" && b.Affinity != AffinityNone {
 		return "affinity"
 	}
+	if b.RequestHeaders {
+		return "request_headers"
+	}
 	return b.QueueField()
 }
 

@@ -265,7 +265,7 @@ type BalancerRef struct {
 	Port         int32         `cbor:"3,keyasint,omitempty"`
 	Weight       int32         `cbor:"4,keyasint,omitempty"`
 	DrainTimeout time.Duration `cbor:"5,keyasint,omitempty"`
-	// Hostnames and HealthPath need state level 2.
+	// Hostnames and HealthPath need state level 2, and a name with a path prefix needs level 5.
 	Hostnames  []string `cbor:"6,keyasint,omitempty" level:"2"` // see NormalHostname; none: the names that no group has
 	HealthPath string   `cbor:"7,keyasint,omitempty" level:"2"` // "": the pool's
 	// SlowStart is the time in which a new instance's share rises to its weight.
@@ -275,6 +275,10 @@ type BalancerRef struct {
 	Concurrency  Concurrency   `cbor:"9,keyasint,omitempty" level:"4"`
 	QueueTimeout time.Duration `cbor:"10,keyasint,omitempty" level:"4"`
 	Affinity     Affinity      `cbor:"11,keyasint,omitempty" level:"4"`
+	// RedirectHostnames get status 308 with MainHost.
+	RedirectHostnames []string `cbor:"12,keyasint,omitempty" level:"5"`
+	// RequestHeaders gives the program X-Request-Id and X-Request-Start.
+	RequestHeaders bool `cbor:"13,keyasint,omitempty" level:"5"`
 }
 
 // AccessListRef is an access list that contains the addresses of the group's

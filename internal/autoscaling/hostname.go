@@ -12,16 +12,18 @@ const MaxHostnameLength = 253
 
 var hostnamePattern = regexp.MustCompile(`^(\*\.)?([a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?(\.|$))+$`)
 
-// NormalHostname returns the form in which a host name is stored and compared: in lower case, without a trailing dot.
-func NormalHostname(name string) string {
+// NormalHost returns the form in which a host is stored and compared: in lower case, without a trailing dot.
+func NormalHost(name string) string {
 	if !strings.HasSuffix(name, "..") { // which stays invalid
 		name = strings.TrimSuffix(name, ".")
 	}
 	return strings.ToLower(name)
 }
 
-// HostnamesOverlap reports whether a request can match both names. A wildcard stands for one or more labels.
+// HostnamesOverlap reports whether a request can match the hosts of both names. A wildcard stands for one or more labels.
 func HostnamesOverlap(a, b string) bool {
+	a = HostOf(a)
+	b = HostOf(b)
 	covers := func(wildcard, name string) bool {
 		return strings.HasPrefix(wildcard, "*") && strings.HasSuffix(name, wildcard[1:])
 	}
@@ -32,7 +34,9 @@ func HostnamesOverlap(a, b string) bool {
 func (b BalancerRef) Equal(other BalancerRef) bool {
 	return b.SamePool(other) && b.Port == other.Port && b.Weight == other.Weight && b.DrainTimeout == other.DrainTimeout &&
 		b.HealthPath == other.HealthPath && b.SlowStart == other.SlowStart && slices.Equal(b.Hostnames, other.Hostnames) &&
-		b.Concurrency == other.Concurrency && b.QueueTimeout == other.QueueTimeout && b.Affinity == other.Affinity
+		slices.Equal(b.RedirectHostnames, other.RedirectHostnames) &&
+		b.Concurrency == other.Concurrency && b.QueueTimeout == other.QueueTimeout && b.Affinity == other.Affinity &&
+		b.RequestHeaders == other.RequestHeaders
 }
 
 // SamePool reports whether both name the same pool of the same balancer.
@@ -56,15 +60,13 @@ func (b BalancerRef) RoutingField() string {
 // CheckHost returns the Host of health checks: the first name that is no wildcard, or else a name that the first
 // wildcard matches. It is "" without host names.
 func (b BalancerRef) CheckHost() string {
-	for _, name := range b.Hostnames {
-		if !strings.HasPrefix(name, "*") {
-			return name
-		}
+	if host := b.MainHost(); host != "" {
+		return host
 	}
 	if len(b.Hostnames) == 0 {
 		return ""
 	}
-	return "www" + b.Hostnames[0][1:]
+	return "www" + HostOf(b.Hostnames[0])[1:]
 }
 
 // WithoutRouting returns the balancers without host names and health paths. It does not change its argument.
@@ -75,6 +77,7 @@ func WithoutRouting(balancers []BalancerRef) []BalancerRef {
 	balancers = slices.Clone(balancers)
 	for n := range balancers {
 		balancers[n].Hostnames, balancers[n].HealthPath = nil, ""
+		balancers[n].RedirectHostnames = nil
 	}
 	return balancers
 }
@@ -86,6 +89,10 @@ func normalizeHostnames(balancers []BalancerRef) []BalancerRef {
 		balancers[n].Hostnames = nil
 		for _, name := range b.Hostnames {
 			balancers[n].Hostnames = append(balancers[n].Hostnames, NormalHostname(name))
+		}
+		balancers[n].RedirectHostnames = nil
+		for _, name := range b.RedirectHostnames {
+			balancers[n].RedirectHostnames = append(balancers[n].RedirectHostnames, NormalHostname(name))
 		}
 	}
 	return balancers
@@ -106,6 +113,9 @@ func checkRouting(at string, b BalancerRef, all []BalancerRef) error {
 			return err
 		}
 	}
+	if err := checkRedirects(at, b, all); err != nil {
+		return err
+	}
 	if path := b.HealthPath; path != "" {
 		if _, err := url.ParseRequestURI(path); err != nil || path[0] != '/' || strings.ContainsAny(path, " #") {
 			return FieldErrorf(at+".health_path", "must be a path that begins with /, such as /up, not %q", path)
@@ -116,25 +126,28 @@ func checkRouting(at string, b BalancerRef, all []BalancerRef) error {
 		return b.SamePool(other) && other.Port != 0 && b.RoutingField()+other.RoutingField() != ""
 	}) {
 		return FieldErrorf(at+".port", "is required, because the group names pool %s more than once with "+
-			"hostnames, health_path, slow_start, concurrency, queue_timeout or affinity", b.Pool)
+			"hostnames, health_path, slow_start, concurrency, queue_timeout, request_headers or affinity", b.Pool)
 	}
 	return nil
 }
 
 func checkHostname(field, name string) error {
-	if err := checkLength(field, name, 1, MaxHostnameLength); err != nil {
+	host := HostOf(name)
+	if err := checkLength(field, host, 1, MaxHostnameLength); err != nil && !strings.HasPrefix(name, "/") {
 		return err
 	}
 	var hint string
 	switch {
-	case hostnamePattern.MatchString(name):
-		return nil
+	case hostnamePattern.MatchString(host):
+		return checkPrefix(field, name)
+	case host == "":
+		hint = "; a path follows a name, as in shop.example.com/api"
 	case name == "*":
 		hint = "; a group without hostnames gets all other names"
-	case strings.ContainsAny(name, ":/"):
-		hint = "; leave out scheme, port and path"
+	case strings.Contains(host, ":"):
+		hint = "; leave out scheme and port"
 	case strings.ContainsFunc(name, func(r rune) bool { return r > '~' }):
 		hint = "; write an international name in its xn-- form"
 	}
-	return FieldErrorf(field, "must be a name such as shop.example.com or *.example.com, not %q%s", name, hint)
+	return FieldErrorf(field, "must be a name such as shop.example.com or *.example.com, not %.300q%s", name, hint)
 }

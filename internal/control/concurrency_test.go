@@ -38,6 +38,10 @@ func TestSettingsOfQueueAndAffinityNeedLevel4AndABuiltInPoolInModeHTTP(t *testin
 		{4, ref{Affinity: autoscaling.AffinityNone}, pool{TCP: true}, "<nil>"},
 		{4, ref{Affinity: autoscaling.AffinityVersion}, pool{CannotHold: true}, "affinity: needs a balancer of type builtin"},
 		{4, ref{Affinity: autoscaling.AffinityInstance}, pool{TCP: true}, "affinity: needs a pool in mode http"},
+		{5, ref{RequestHeaders: true}, pool{}, "<nil>"},
+		{4, ref{RequestHeaders: true, Concurrency: 8}, pool{}, "request_headers needs state level 5"},
+		{5, ref{RequestHeaders: true}, pool{CannotHold: true}, "request_headers: needs a balancer of type builtin"},
+		{5, ref{RequestHeaders: true}, pool{TCP: true}, "request_headers: needs a pool in mode http"},
 		{4, ref{Affinity: "CLIENT"}, pool{}, "affinity: must be version, instance or none"},
 	} {
 		s := story.Run()

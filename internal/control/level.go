@@ -20,6 +20,9 @@ func needLevel(r fsm.Reader, level int32, feature string) error {
 func needLevel2(r fsm.Reader, feature string) error { return needLevel(r, 2, feature) }
 
 func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
+	if err := checkPathLevel(r, g); err != nil {
+		return err
+	}
 	if g.Backup != nil {
 		return needLevel(r, 5, "backup")
 	}
@@ -31,6 +34,9 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 	}
 	if len(g.RolloutOrDefault().Watch) > 0 {
 		return needLevel(r, 5, "rollout.watch")
+	}
+	if slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.RequestHeaders }) {
+		return needLevel(r, 5, "request_headers")
 	}
 	for _, b := range g.Balancers {
 		if field := b.QueueField(); field != "" {

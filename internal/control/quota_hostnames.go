@@ -7,13 +7,13 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// countHostnames returns how many different host names the groups of a namespace have. If changed is not nil, it
+// countHostnames returns how many different hosts the groups of a namespace serve or redirect. If changed is not nil, it
 // counts in place of the stored group with its id.
 func countHostnames(r fsm.Reader, namespace string, changed *autoscaling.Group) int32 {
 	names := map[string]bool{}
 	add := func(g *autoscaling.Group) {
 		for _, b := range g.Balancers {
-			for _, name := range b.Hostnames {
+			for _, name := range b.Hosts() {
 				names[name] = true
 			}
 		}

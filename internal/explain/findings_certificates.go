@@ -53,7 +53,7 @@ func OrderFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], awaited Un
 	for g := range groups {
 		for _, b := range g.Balancers {
 			missing := awaited(b)
-			for _, name := range b.Hostnames {
+			for _, name := range b.Hosts() {
 				if found := orderFinding(r, name, slices.Contains(missing, name), now); found.Kind != "" {
 					addWaitForShare(&found, r, g.Namespace, r.Certificate(name), now)
 					found.Group = autoscaling.GroupResource(g.Namespace, g.ID)

@@ -193,6 +193,7 @@ func (f *finder) adviseOnRollback(found *Finding, g *autoscaling.Group) {
 	found.Problem = fmt.Sprintf("group %s still launches %s, because refresh %d to %s is %s",
 		g.ID, r.Source, r.ID, r.Target, r.State)
 	found.Cause = r.Cause.String()
+	found.Next += showRequestsOfRollback(g)
 	if _, lacked := r.Cause.Find(note.RefreshLackedConnections("", "")); lacked {
 		found.Advice = connectionsAdvice + "; then deploy again; if that is not the cause, apply a corrected manifest"
 		return

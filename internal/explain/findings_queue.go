@@ -160,10 +160,14 @@ func balancerFlag(b autoscaling.BalancerRef, concurrency string) string {
 	for _, name := range b.Hostnames {
 		option("hostname", name, true)
 	}
+	for _, name := range b.RedirectHostnames {
+		option("redirect-hostname", name, true)
+	}
 	option("health-path", b.HealthPath, b.HealthPath != "")
 	option("slow-start", b.SlowStart, b.SlowStart != 0)
 	option("queue-timeout", b.QueueTimeout, b.QueueTimeout != 0)
 	option("affinity", strings.ToLower(string(b.Affinity)), b.Affinity != "")
+	option("request-headers", true, b.RequestHeaders)
 	option("concurrency", concurrency, true)
 	if len(b.Hostnames) > 0 || b.HealthPath != "" {
 		return "'" + text + "'"

@@ -29,6 +29,7 @@ type Requests struct {
 	Rejected   float64 // those of the errors that the pool has shed
 	Unanswered float64 // the client gave up
 	IsTCP      bool    // the pools pass connections on, and Errors are those that reached no instance
+	AreKept    bool    // a pool is built in and has mode http, so that the nodes keep its recent requests
 
 	Queue    Queue
 	Statuses []autoscaling.RuleStatus // of the group's rules, for the size that the queue asks for
@@ -91,6 +92,13 @@ func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 		found.Advice = connectionsAdvice
 	case seen.Unanswered > failed/2:
 		found.Cause = "clients gave up before a response came, so instances hang or are overloaded"
+	}
+	if seen.AreKept {
+		status := "5xx"
+		if seen.Unanswered > failed/2 {
+			status = "499"
+		}
+		found.Next += showRequests(g.Namespace, g.ID, "--status", status)
 	}
 	if seen.Errors >= max(minOutage, outageShare*all) { // clients of long polls give up although nothing is wrong
 		found.Severity = Error

@@ -11,8 +11,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// Route is the requests of a pool for one host name or wildcard. Without a name, it is all other requests. The groups
-// that have a route share it by weight.
+// Route is the requests of a pool for one host name, wildcard or prefix. Without a name, it is all other requests. The
+// groups that have a route share it by weight.
 type Route struct {
 	Pool     Name
 	Hostname string
@@ -29,7 +29,7 @@ func (r Route) String() string {
 func Routes(g *autoscaling.Group) iter.Seq2[Route, int32] {
 	return func(yield func(Route, int32) bool) {
 		for _, b := range g.Balancers {
-			names := b.Hostnames
+			names := b.ClaimedNames()
 			if len(names) == 0 {
 				names = []string{""}
 			}
@@ -88,7 +88,8 @@ func (p Policy) checkRoutes(tx *fsm.Tx, g, was *autoscaling.Group) error {
 // ForeignHostname returns a name of b that overlaps one of another namespace in the same pool, or "". Groups that
 // rights edits do not count; it may be nil. A group keeps its names until it is deleted.
 func ForeignHostname(r fsm.Reader, namespace string, b autoscaling.BalancerRef, rights fsm.Rights) string {
-	if len(b.Hostnames) == 0 {
+	names := b.ClaimedNames()
+	if len(names) == 0 {
 		return ""
 	}
 	counts := func(g *autoscaling.Group) bool { return rights == nil || !rights.Edits(g) }
@@ -97,10 +98,10 @@ func ForeignHostname(r fsm.Reader, namespace string, b autoscaling.BalancerRef, 
 			if g.Namespace == namespace || !b.SamePool(other) {
 				continue
 			}
-			for _, taken := range other.Hostnames {
+			for _, taken := range other.ClaimedNames() {
 				overlaps := func(name string) bool { return autoscaling.HostnamesOverlap(name, taken) }
-				if at := slices.IndexFunc(b.Hostnames, overlaps); at >= 0 && counts(g) {
-					return b.Hostnames[at]
+				if at := slices.IndexFunc(names, overlaps); at >= 0 && counts(g) {
+					return names[at]
 				}
 			}
 		}
@@ -110,7 +111,7 @@ func ForeignHostname(r fsm.Reader, namespace string, b autoscaling.BalancerRef, 
 
 // IsPublicWildcard reports whether the name is a wildcard over an ICANN suffix, such as *.com or *.co.uk.
 func IsPublicWildcard(name string) bool {
-	domain, isWildcard := strings.CutPrefix(name, "*.")
+	domain, isWildcard := strings.CutPrefix(autoscaling.HostOf(name), "*.")
 	if !isWildcard || domain == "home.arpa" { // it is listed, but each network has its own (RFC 8375)
 		return false
 	}

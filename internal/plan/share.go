@@ -139,7 +139,7 @@ func (s *shares) pool(i *autoscaling.Instance, b *autoscaling.BalancerAttachment
 		Group: string(s.group), GroupPort: cmp.Or(s.g.SpecPort(i, ref), b.Port),
 		CheckPath: ref.HealthPath, CheckHost: ref.CheckHost(), SlowStart: ref.SlowStart,
 		Concurrency: ref.Concurrency, QueueTimeout: ref.QueueTimeout,
-		Affinity: ref.Affinity, Version: s.deploy.versionOf(i),
+		Affinity: ref.Affinity, Version: s.deploy.versionOf(i), RequestHeaders: ref.RequestHeaders,
 	})
 	readsServingSince := ref.SlowStart > 0 || s.g.ScalesToZero()
 	if readsServingSince && i.State == autoscaling.InService {

@@ -47,7 +47,7 @@ func (s *shares) addStandIns(g *autoscaling.Group) {
 				sh.Targets = append(sh.Targets, providers.Target{
 					Instance: string(m.Instance), Address: ip, Port: port, Weight: b.Weight, Drain: m.DrainUntil != 0,
 					Group: string(g.UID), GroupPort: groupPort, CheckPath: b.HealthPath, CheckHost: b.CheckHost(),
-					Affinity: b.Affinity, Version: s.deploy.versionOf(i),
+					Affinity: b.Affinity, Version: s.deploy.versionOf(i), RequestHeaders: b.RequestHeaders,
 				})
 			}
 		}

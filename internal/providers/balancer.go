@@ -35,6 +35,8 @@ type Target struct {
 	// Affinity is the group's setting for the built-in balancer. Version is set while a refresh runs or rolls back.
 	Affinity autoscaling.Affinity `json:",omitempty"`
 	Version  TargetVersion        `json:",omitzero"`
+	// RequestHeaders makes the built-in balancer send X-Request-Id and X-Request-Start.
+	RequestHeaders bool `json:",omitempty"`
 }
 
 // TargetVersion is the place of a target in its group's refresh.

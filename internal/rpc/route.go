@@ -30,6 +30,7 @@ var handledAnywhere = map[string]bool{
 	pb.InstanceService_StreamInstanceLogs_FullMethodName: true,
 	pb.InstanceService_ExecInstance_FullMethodName:       true,
 	pb.JobService_StreamJobLogs_FullMethodName:           true,
+	pb.RequestService_QueryRequests_FullMethodName:       true,
 	pb.AuditService_TailAuditLog_FullMethodName:          true,
 	pb.TokenService_WhoAmI_FullMethodName:                true,
 }
@@ -42,6 +43,7 @@ var repeatable = map[string]bool{
 	pb.BackupService_FindBackups_FullMethodName:                           true,
 	pb.ConfigurationService_InspectImage_FullMethodName:                   true,
 	pb.MetricService_QueryMetrics_FullMethodName:                          true,
+	pb.RequestService_QueryRequests_FullMethodName:                        true,
 	pb.LifecycleHookService_RecordLifecycleActionHeartbeat_FullMethodName: true,
 }
 

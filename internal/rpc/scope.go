@@ -154,10 +154,10 @@ func (c *Call) CheckGroupSpec(r fsm.Reader, was *autoscaling.Group, spec *autosc
 		return nil
 	}
 	for _, b := range spec.Balancers {
-		for _, name := range b.Hostnames {
+		for _, name := range b.ClaimedNames() {
 			name = autoscaling.NormalHostname(name)
 			had := slices.ContainsFunc(was.Balancers, func(old autoscaling.BalancerRef) bool {
-				return old.Provider == b.Provider && old.Pool == b.Pool && slices.Contains(old.Hostnames, name)
+				return old.Provider == b.Provider && old.Pool == b.Pool && slices.Contains(old.ClaimedNames(), name)
 			})
 			if !had && c.othersServe(r, b, name) {
 				return c.outOfScope("add the host name " + name + ", whose requests another group gets")
@@ -172,7 +172,7 @@ func (c *Call) othersServe(r fsm.Reader, b autoscaling.BalancerRef, name string)
 	overlaps := func(other string) bool { return autoscaling.HostnamesOverlap(name, other) }
 	for g := range r.Groups("") {
 		for _, other := range g.Balancers {
-			if b.SamePool(other) && (len(other.Hostnames) == 0 || slices.ContainsFunc(other.Hostnames, overlaps)) &&
+			if b.SamePool(other) && (len(other.Hostnames) == 0 || slices.ContainsFunc(other.ClaimedNames(), overlaps)) &&
 				c.decide(pb.Permission_EDIT, autoscaling.GroupResource(g.Namespace, g.ID)) != access.Allowed {
 				return true
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/providers/balancer/builtin"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/notify/webhook"
+	"github.com/asctl/as/internal/requestlog"
 )
 
 // outside are the open providers, by name.
@@ -24,6 +25,7 @@ type outside struct {
 	webhooks      *webhook.Client
 	edges         map[string]*builtin.Edge // the built-in ones of the balancers
 	reports       *peerReports             // what the nodes report of those
+	requests      *requestlog.Log          // the recent ones of this node; set by shareNode
 	closers       []io.Closer
 }
 
@@ -68,7 +70,7 @@ func open[P any](o *outside, kind string, named Named[P], d providers.Dependenci
 
 // shareNode tells the built-in pools that they run on one node.
 func (o *outside) shareNode(node *cluster.Node) {
-	builtin.ShareNode(o.edges, func() bool {
+	o.requests = builtin.ShareNode(o.edges, func() bool {
 		_, known := node.Leader()
 		return known
 	})

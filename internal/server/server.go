@@ -211,7 +211,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		TagHasMoved: n.newTagLookup(), MissingKeys: n.scheduler.MissingKeys, GroupWarnings: n.config.Providers.groupWarnings,
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true), Repository: n.scheduler.Repository(),
 		InspectImage: images.inspect, ContainerProviders: images.providerNames(), MayHaveEnded: n.outside.mayHaveEnded,
-		CloudsWithCPU: n.cloudsWithCPU(),
+		CloudsWithCPU: n.cloudsWithCPU(), NodeID: n.config.NodeID, Requests: n.outside.requests,
 	})
 	n.http, err = rest.New(n.api, rest.Config{
 		Hosts: n.config.httpHosts(), Ready: n.ready, Gatherer: n.registry, MetricsOpen: n.config.MetricsOpen, Logger: log,

@@ -177,7 +177,7 @@ func beyondLoopback(addresses ...string) string {
 // uncoveredHostnames implements explain.UncoveredHostnames. Only the certificates of built-in pools are known.
 func (o *outside) uncoveredHostnames(b autoscaling.BalancerRef) []string {
 	if edge := o.edges[b.Provider]; edge != nil {
-		return edge.Server.UncoveredHostnames(b.Pool, b.Hostnames, time.Now())
+		return edge.Server.UncoveredHostnames(b.Pool, b.Hosts(), time.Now())
 	}
 	return nil
 }

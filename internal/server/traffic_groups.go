@@ -61,11 +61,11 @@ func (p poolGroups) read(uid autoscaling.UID, g *autoscaling.Group) {
 }
 
 func (p poolGroups) settings(g *autoscaling.Group, namesPool func(autoscaling.BalancerRef) bool) builtin.Group {
-	settings := builtin.Group{UID: string(g.UID)}
+	settings := builtin.Group{UID: string(g.UID), Namespace: g.Namespace}
 	if slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return namesPool(b) && len(b.Hostnames) > 0 }) {
 		for _, b := range g.Balancers {
 			if namesPool(b) {
-				settings.Ports = append(settings.Ports, builtin.GroupPort{Port: b.Port, Hostnames: b.Hostnames})
+				settings.Ports = append(settings.Ports, groupPort(b))
 			}
 		}
 	}
@@ -83,6 +83,14 @@ func (p poolGroups) settings(g *autoscaling.Group, namesPool func(autoscaling.Ba
 		}
 	}
 	return settings
+}
+
+func groupPort(b autoscaling.BalancerRef) builtin.GroupPort {
+	port := builtin.GroupPort{Port: b.Port, Hostnames: b.Hostnames, RedirectHostnames: b.RedirectHostnames}
+	if len(b.RedirectHostnames) > 0 {
+		port.RedirectTo = b.MainHost()
+	}
+	return port
 }
 
 // setGroups tells the pools whose groups have changed, and reports whether they differ from the saved ones.

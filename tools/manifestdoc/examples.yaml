@@ -52,12 +52,14 @@ spec:
       port: 8080
       weight: 2
       hostnames: [shop.example.com]
+      redirectHostnames: [www.shop.example.com]
       healthPath: /up
       drainTimeout: 1m
       slowStart: 30s
       concurrency: 4
       queueTimeout: 10s
       affinity: INSTANCE
+      requestHeaders: true
   accessLists:
     - {provider: files, list: db}
   healthCheck:

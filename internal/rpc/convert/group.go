@@ -69,8 +69,10 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 			Weight:       ValueOr(b.Weight, autoscaling.DefaultBalancerWeight),
 			DrainTimeout: PositiveOr(b.GetDrainTimeout(), autoscaling.DefaultDrainTimeout),
 			Hostnames:    b.GetHostnames(), HealthPath: b.GetHealthPath(), SlowStart: b.GetSlowStart().AsDuration(),
-			QueueTimeout: b.GetQueueTimeout().AsDuration(),
-			Affinity:     EnumName[pb.Group_Balancer_Affinity, autoscaling.Affinity](b.GetAffinity()),
+			QueueTimeout: b.GetQueueTimeout().AsDuration(), RedirectHostnames: b.GetRedirectHostnames(),
+			Affinity: EnumName[pb.Group_Balancer_Affinity, autoscaling.Affinity](b.GetAffinity()),
+
+			RequestHeaders: b.GetRequestHeaders(),
 		}
 	})
 	g.AccessLists = All(m.GetAccessLists(), func(l *pb.Group_AccessList) autoscaling.AccessListRef {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/requestlog"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rest"
 	"github.com/asctl/as/internal/rpc/v1"
@@ -37,6 +38,8 @@ type Node struct {
 	HTTP    http.Handler
 	Conn    *grpc.ClientConn // of a client
 	Samples *Samples
+	// Requests are those of the node's built-in balancers.
+	Requests *requestlog.Log
 	// Pretends makes the node believe in this leader.
 	Pretends  atomic.Pointer[rpc.Leader]
 	Transfers atomic.Pointer[string] // to which leadership was transferred last
@@ -55,6 +58,7 @@ type Node struct {
 
 func newNode(c *Cluster, id string) *Node {
 	n := &Node{cluster: c, ID: id, machine: fsm.NewMachine(), listen: bufconn.Listen(1 << 20), Samples: &Samples{}}
+	n.Requests = requestlog.New(time.Unix(1, 0))
 	n.machine.Level = fsm.StateLevel + 1 // see FinalizeUpgrade
 	n.machine.CheckLevels()
 	return n
@@ -72,6 +76,8 @@ func (n *Node) start(configure []func(*Config), dial func(context.Context, strin
 		V1:   v1.Config{Operations: n.cluster.Operations(), Samples: n.Samples, Registerer: registry},
 		REST: rest.Config{Gatherer: registry},
 	}
+	cfg.V1.NodeID = n.ID
+	cfg.V1.Requests = n.Requests
 	for _, f := range configure {
 		f(&cfg)
 	}

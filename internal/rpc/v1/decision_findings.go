@@ -85,6 +85,7 @@ func (s decisionService) observedFindings(
 		explain.RequestFindings(r, groups, func(g autoscaling.UID) explain.Requests {
 			seen := s.requests(g, now)
 			seen.IsTCP = !slices.ContainsFunc(r.Group(g).Balancers, s.isHTTP)
+			seen.AreKept = seen.All > 0 && slices.ContainsFunc(r.Group(g).Balancers, s.keepsRequests)
 			return seen
 		}),
 	)
@@ -92,6 +93,11 @@ func (s decisionService) observedFindings(
 
 func (s decisionService) isHTTP(b autoscaling.BalancerRef) bool {
 	return !s.operations.Platform.Pool(b.Provider, b.Pool).TCP
+}
+
+func (s decisionService) keepsRequests(b autoscaling.BalancerRef) bool {
+	pool := s.operations.Platform.Pool(b.Provider, b.Pool)
+	return !pool.CannotHold && !pool.TCP
 }
 
 const (

@@ -33,7 +33,10 @@ func TestFindingsAndTheExplanationAgreeOnFailingRequests(t *testing.T) {
 			Parent: rpctest.Namespace, Group: group, Filter: `kind = "REQUESTS_FAILING"`,
 		})).GetFindings()
 		if len(found) != 1 || !strings.Contains(found[0].GetProblem(), want) {
-			t.Errorf("group %q: %v", group, found)
+			t.Fatalf("group %q: %v", group, found)
+		}
+		if next := found[0].GetNext(); !strings.Contains(next, "asctl group requests web --status 499") {
+			t.Errorf("group %q: %s", group, next)
 		}
 	}
 	e := rpctest.OK[*pb.Explanation](t)(api.ExplainGroup(t.Context(), &pb.ExplainGroupRequest{Name: rpctest.Web}))

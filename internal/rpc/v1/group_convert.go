@@ -137,6 +137,8 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 			Hostnames: slices.Clone(b.Hostnames), HealthPath: b.HealthPath, Concurrency: convert.ConcurrencyValue(b.Concurrency),
 			Affinity: enum[pb.Group_Balancer_Affinity](pb.Group_Balancer_Affinity_value, string(b.Affinity)),
 		}
+		entry.RequestHeaders = b.RequestHeaders
+		entry.RedirectHostnames = slices.Clone(b.RedirectHostnames)
 		if b.QueueTimeout > 0 {
 			entry.QueueTimeout = duration(b.QueueTimeout)
 		}

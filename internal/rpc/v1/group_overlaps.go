@@ -16,6 +16,7 @@ func (s groupService) warnOfOverlaps(ctx context.Context, g *pb.Group) {
 	for _, b := range g.GetBalancers() {
 		group := groupName(g.GetName())
 		ref := autoscaling.BalancerRef{Provider: b.GetProvider(), Pool: b.GetPool(), Hostnames: b.GetHostnames()}
+		ref.RedirectHostnames = b.GetRedirectHostnames()
 		if name := ownership.ForeignHostname(s.node.View().Reader, group.Namespace, ref, nil); name != "" {
 			rpc.Warn(ctx, fmt.Sprintf("group %s: %s overlaps a host name that another namespace has in pool %s of %s",
 				group.ID, name, ref.Pool, ref.Provider))

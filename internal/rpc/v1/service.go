@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/internal/requestlog"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/secret"
 	"github.com/asctl/as/internal/upkeep"
@@ -55,6 +56,9 @@ type Config struct {
 	// Logs opens the output of an instance's machine. Nil: none is kept.
 	Logs OpenLog
 	Exec Exec // required for ExecInstance
+	// Requests has the recent requests of this node, whose id is NodeID. It is required for QueryRequests.
+	Requests *requestlog.Log
+	NodeID   string
 	// Engines asks the providers about their hosts' volumes and containers. Nil: they have none.
 	Engines Engines
 	// Repository may be nil: there are no backups.
@@ -155,6 +159,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		{pb.ActivityService_ServiceDesc, activityService{api: a}},
 		{pb.DecisionService_ServiceDesc, decisions},
 		{pb.MetricService_ServiceDesc, metricService{api: a, sizes: sizes}},
+		{pb.RequestService_ServiceDesc, requestService{api: a, log: cfg.Requests, self: cfg.NodeID}},
 		{pb.EventService_ServiceDesc, events},
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
 		{pb.HostService_ServiceDesc, hostService{api: a, probe: cfg.ProbeHost, takers: cfg.HostProviders}},

@@ -3174,7 +3174,8 @@ type Group_Balancer struct {
 	// Time that requests in progress may take to finish when an instance leaves; 0 to 3600 s, default 30 s.
 	DrainTimeout *durationpb.Duration `protobuf:"bytes,5,opt,name=drain_timeout,json=drainTimeout,proto3" json:"drain_timeout,omitempty"`
 	// Names whose requests go to this group, such as `shop.example.com` or `*.example.com`; at most 100. Without any,
-	// the group gets the requests for all names that no group has. Only for the built-in balancer in mode http.
+	// the group gets the requests for all names that no group has. A name may end in a path prefix, as in
+	// `shop.example.com/api`, which needs state level 5. Only for the built-in balancer in mode http.
 	Hostnames []string `protobuf:"bytes,6,rep,name=hostnames,proto3" json:"hostnames,omitempty"`
 	// Path that the pool's health check requests from this group, in place of the pool's own. Only for the built-in
 	// balancer.
@@ -3191,9 +3192,15 @@ type Group_Balancer struct {
 	QueueTimeout *durationpb.Duration `protobuf:"bytes,10,opt,name=queue_timeout,json=queueTimeout,proto3" json:"queue_timeout,omitempty"`
 	// What a client stays with; default VERSION. Other values than NONE are only for the built-in balancer in mode
 	// http. Needs state level 4.
-	Affinity      Group_Balancer_Affinity `protobuf:"varint,11,opt,name=affinity,proto3,enum=autoscaling.v1.Group_Balancer_Affinity" json:"affinity,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Affinity Group_Balancer_Affinity `protobuf:"varint,11,opt,name=affinity,proto3,enum=autoscaling.v1.Group_Balancer_Affinity" json:"affinity,omitempty"`
+	// Names, such as `www.shop.example.com`, whose requests get status 308 with the first of `hostnames` that is no
+	// wildcard, and with their own path and query; at most 100, without wildcards or paths. Needs state level 5.
+	RedirectHostnames []string `protobuf:"bytes,12,rep,name=redirect_hostnames,json=redirectHostnames,proto3" json:"redirect_hostnames,omitempty"`
+	// Gives each request the headers `X-Request-Id`, which `asctl group requests` shows, and `X-Request-Start`; default
+	// false. Only for the built-in balancer in mode http. Needs state level 5.
+	RequestHeaders bool `protobuf:"varint,13,opt,name=request_headers,json=requestHeaders,proto3" json:"request_headers,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Group_Balancer) Reset() {
@@ -3301,6 +3308,20 @@ func (x *Group_Balancer) GetAffinity() Group_Balancer_Affinity {
 		return x.Affinity
 	}
 	return Group_Balancer_AFFINITY_UNSPECIFIED
+}
+
+func (x *Group_Balancer) GetRedirectHostnames() []string {
+	if x != nil {
+		return x.RedirectHostnames
+	}
+	return nil
+}
+
+func (x *Group_Balancer) GetRequestHeaders() bool {
+	if x != nil {
+		return x.RequestHeaders
+	}
+	return false
 }
 
 // An access list that contains the addresses of the instances.
@@ -3866,7 +3887,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xbb:\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x9d;\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3961,7 +3982,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x16ConfigurationReference\x12\x1c\n" +
 	"\x04name\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04name\x12\xb6\x02\n" +
 	"\aversion\x18\x02 \x01(\v2\x16.google.protobuf.ValueB\x83\x02\xbaH\xff\x01\xba\x01\xfb\x01\n" +
-	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\x9c\x05\n" +
+	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\xfe\x05\n" +
 	"\bBalancer\x12(\n" +
 	"\bprovider\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\bprovider\x12!\n" +
 	"\x04pool\x18\x02 \x01(\tB\r\xe0A\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x04pool\x12\x1f\n" +
@@ -3978,7 +3999,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\vconcurrency\x18\t \x01(\v2\x16.google.protobuf.ValueR\vconcurrency\x12>\n" +
 	"\rqueue_timeout\x18\n" +
 	" \x01(\v2\x19.google.protobuf.DurationR\fqueueTimeout\x12M\n" +
-	"\baffinity\x18\v \x01(\x0e2'.autoscaling.v1.Group.Balancer.AffinityB\b\xbaH\x05\x82\x01\x02\x10\x01R\baffinity\"I\n" +
+	"\baffinity\x18\v \x01(\x0e2'.autoscaling.v1.Group.Balancer.AffinityB\b\xbaH\x05\x82\x01\x02\x10\x01R\baffinity\x127\n" +
+	"\x12redirect_hostnames\x18\f \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\x11redirectHostnames\x12'\n" +
+	"\x0frequest_headers\x18\r \x01(\bR\x0erequestHeaders\"I\n" +
 	"\bAffinity\x12\x18\n" +
 	"\x14AFFINITY_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aVERSION\x10\x01\x12\f\n" +

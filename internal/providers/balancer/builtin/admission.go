@@ -13,7 +13,7 @@ func (f *httpFront) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer f.serving.end()
 	head, fields := headCost(r)
 	cost := requestCost + head + bodyCost(r)
-	memory, refusal := f.pool.admit(r.Host, cost, fields)
+	memory, refusal := f.pool.admit(r, cost, fields)
 	if refusal != nil && r.ProtoMajor == 2 {
 		_ = r.Body.Close() // drops what is buffered
 		var ok bool
@@ -35,17 +35,18 @@ func (f *httpFront) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer memory.release()
 		defer conn.chargeHead(head) // the server keeps it while it waits for the client
 	}
-	isAnswered := f.answerPlain(w, r) || f.answerReady(w, r) || f.pool.answerChallenge(w, r)
+	isAnswered := f.answerPlain(w, r) || f.answerReady(w, r) || f.pool.answerChallenge(w, r) || f.answerRedirect(w, r)
 	if !isAnswered {
 		f.respond(w, r, cost, refusal)
 	}
 }
 
-func (p *pool) admit(host string, cost int64, fields int) (claim, error) {
+func (p *pool) admit(r *http.Request, cost int64, fields int) (claim, error) {
 	if fields > maxFields {
 		return claim{}, errManyFields
 	}
-	memory, ok := p.node.requests.take(p.table.Load().find(host).payer(), cost)
+	payer := p.table.Load().find(r.Host, routingPath(r.URL)).payer()
+	memory, ok := p.node.requests.take(payer, cost)
 	if !ok {
 		return claim{}, errNoMemory
 	}

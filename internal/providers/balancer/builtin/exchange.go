@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"github.com/asctl/as/internal/requestlog"
 )
 
 // exchange is one request on its way to a target and back. In mode tcp it is a connection, and has only the fields
@@ -35,6 +37,8 @@ type exchange struct {
 	client   *http.ResponseController
 	stopping <-chan struct{} // closed when clients should go elsewhere
 	measured bool            // its latency is recorded, or does not count
+	recorded bool            // it is among the node's recent requests
+	id       requestlog.ID   // zero: no target has asked for one
 	affinity clientAffinity
 	upload   *upload
 	leg      // the current one
@@ -43,6 +47,7 @@ type exchange struct {
 // leg is a request's way to one target. Each field is nil until the request has come that far.
 type leg struct {
 	target  *target // counts the request as open
+	tried   *target // the last one, also after its release
 	place   place
 	conn    *targetConn
 	attempt *attempt
@@ -78,6 +83,7 @@ func (x *exchange) send(pref preference) (*http.Response, error) {
 			x.pool.metrics.retries.Inc()
 		}
 		x.target = t
+		x.tried = t
 		pref.tried = append(pref.tried, t)
 		x.place.target = t
 		begin, cohort := time.Now(), x.cohortOn(t, pref)
@@ -160,7 +166,9 @@ func (x *exchange) sendHead(reuse bool, chance secondChance) error {
 		}
 		x.conn = newTargetConn(tcp)
 	}
-	if err := writeHead(x.conn.out, x.request, x.target.hostPort, x.pool.forwarding); err != nil {
+	header := forwardedHeader(x.request, x.pool.forwarding)
+	x.setRequestHeaders(header)
+	if err := writeHead(x.conn.out, x.request, header, x.target.hostPort); err != nil {
 		return err
 	}
 	now := time.Now()

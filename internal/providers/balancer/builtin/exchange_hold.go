@@ -53,7 +53,7 @@ func (x *exchange) hold(ctx context.Context) error {
 	for {
 		changed := h.changed.changed()
 		switch policy := x.route.policy.Load(); {
-		case policy == nil || x.route.hasAdmitted() || p.table.Load().find(x.host) != x.route:
+		case policy == nil || x.route.hasAdmitted() || p.table.Load().find(x.host, x.path) != x.route:
 			return nil
 		case x.quiet && policy.asleep:
 			return p.node.confirmAsleep(ctx)

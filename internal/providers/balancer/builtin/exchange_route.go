@@ -10,7 +10,7 @@ import (
 // arrive finds the route of a request, and counts it there until leaveRoute. Host and path are empty in mode tcp.
 func (p *pool) arrive(host, path string, client net.Conn) *exchange {
 	x := &exchange{pool: p, begin: time.Now(), host: host, path: path, watched: client, table: p.table.Load()}
-	x.enterRoute(x.table.find(host))
+	x.enterRoute(x.table.find(host, path))
 	return x
 }
 
@@ -44,8 +44,8 @@ func (x *exchange) countDemand(n int32) {
 	}
 }
 
-// reroute moves the request to the route that its host has now. It reports whether the routes have changed, also if the host's
-// is the same: it may have been another in between.
+// reroute moves the request to the route that its host and path have now. It reports whether the routes have changed, also if
+// its own is the same: it may have been another in between.
 func (x *exchange) reroute() bool {
 	x.pool.mu.Lock() // waits for a change that has taken the route's targets and not yet replaced the table
 	table := x.pool.table.Load()
@@ -54,7 +54,7 @@ func (x *exchange) reroute() bool {
 		return false
 	}
 	x.table = table
-	if r := table.find(x.host); r != x.route {
+	if r := table.find(x.host, x.path); r != x.route {
 		x.leaveRoute()
 		x.enterRoute(r)
 	}

@@ -39,9 +39,12 @@ func (t trustedProxies) contain(address netip.Addr) bool {
 
 // senderOf parses an address with or without a port. It returns zero for other text.
 func senderOf(text string) netip.Addr {
-	withPort, err := netip.ParseAddrPort(text)
-	address := withPort.Addr()
-	if err != nil {
+	var address netip.Addr
+	hasPort := strings.HasPrefix(text, "[") || strings.Count(text, ":") == 1 // a parse that fails allocates its error
+	if hasPort {
+		withPort, _ := netip.ParseAddrPort(text)
+		address = withPort.Addr()
+	} else {
 		address, _ = netip.ParseAddr(text)
 	}
 	return address.Unmap().WithZone("")
@@ -100,6 +103,9 @@ func (f forwarding) forward(header http.Header, r *http.Request) {
 // written what is before that.
 func (f forwarding) findClient(r *http.Request) (client netip.Addr, hops int) {
 	client = senderOf(r.RemoteAddr)
+	if !f.believes(client) {
+		return client, 0
+	}
 	list := strings.Join(r.Header["X-Forwarded-For"], ",")
 	for f.believes(client) { // ends with the list
 		hops++

@@ -76,12 +76,15 @@ func (p *pool) endLongGaps() {
 	p.routeGroups()
 }
 
-// groupsWithGaps returns the groups, with a hold timeout for those in a gap. p.mu is held.
+// groupsWithGaps returns the groups, with a hold timeout for those in a gap or with a new prefix. p.mu is held.
 func (p *pool) groupsWithGaps() []Group {
 	groups := slices.Clone(p.groups)
 	for n, g := range groups {
 		_, isInGap := p.gaps[g.UID]
-		if isInGap && g.HasGaps && g.HoldTimeout == 0 {
+		_, hasNewPrefix := p.newPrefixes[g.UID]
+		isReplaced := isInGap && g.HasGaps
+		awaitsTarget := isReplaced || hasNewPrefix
+		if awaitsTarget && g.HoldTimeout == 0 {
 			groups[n].HoldTimeout = gapHoldTimeout
 		}
 	}

@@ -15,7 +15,8 @@ const maxHeld = 1000
 
 // Group has the settings of one of the groups that name a pool, whether or not it has instances.
 type Group struct {
-	UID string
+	UID       string
+	Namespace string `json:",omitempty"`
 	// Ports is empty if the group has no host names in the pool.
 	Ports     []GroupPort `json:",omitempty"`
 	Objective Objective   `json:"-"`
@@ -31,7 +32,7 @@ type Group struct {
 func (g Group) Equal(other Group) bool {
 	return g.UID == other.UID && g.HoldTimeout == other.HoldTimeout && g.Asleep == other.Asleep &&
 		slices.Equal(g.QuietPaths, other.QuietPaths) && g.Objective == other.Objective && g.HasGaps == other.HasGaps &&
-		slices.EqualFunc(g.Ports, other.Ports, func(a, b GroupPort) bool { return a.Port == b.Port && slices.Equal(a.Hostnames, b.Hostnames) })
+		g.Namespace == other.Namespace && slices.EqualFunc(g.Ports, other.Ports, GroupPort.equal)
 }
 
 // holdPolicy combines the settings of the groups that a request is held for. It never changes.

@@ -16,6 +16,14 @@ var errNoRoute = errors.New("no group has this host name")
 type GroupPort struct {
 	Port      int32    `json:",omitempty"` // see providers.Target.GroupPort; 0 only if it is the group's only one
 	Hostnames []string `json:",omitempty"` // normalized; none: the names that no group has
+
+	RedirectHostnames []string `json:",omitempty"`
+	RedirectTo        string   `json:",omitempty"` // a host; empty without RedirectHostnames
+}
+
+func (p GroupPort) equal(other GroupPort) bool {
+	hasSameRedirects := p.RedirectTo == other.RedirectTo && slices.Equal(p.RedirectHostnames, other.RedirectHostnames)
+	return p.Port == other.Port && slices.Equal(p.Hostnames, other.Hostnames) && hasSameRedirects
 }
 
 // member is the targets of a group on one port.
@@ -26,39 +34,55 @@ type member struct {
 
 // routeTable finds the routes of requests and of targets. It never changes.
 type routeTable struct {
-	byName  map[string]*route // a wildcard without its star; empty: the pool has no host names
-	rest    *route            // of all other names; nil: no group takes them
-	all     []*route          // the first is pool.rest
-	byKey   map[string]*route // by the list of members, so that a route outlives a change of its names
+	byName  map[string]*virtualHost // by host, a wildcard without its star; empty: the pool has no host names
+	rest    *route                  // of all other names; nil: no group takes them
+	all     []*route                // the first is pool.rest
+	byKey   map[string]*route       // by the list of members, so that a route outlives a change of its names
 	members map[member][]*route
 	groups  map[string]Group  // by uid; nil if no group has had host names
 	tallies map[string]*tally // see providers.Traffic.Groups
+
+	redirects map[string]string // from host to host
 }
 
-// find returns the route of a request's host, or nil.
-func (t *routeTable) find(host string) *route {
+// find returns the route of a request, or nil. The path is that of routingPath.
+func (t *routeTable) find(host, path string) *route {
 	if len(t.byName) == 0 {
 		return t.rest
 	}
-	host, _, _ = strings.Cut(host, ":") // what remains of an IPv6 address is no name
-	host = autoscaling.NormalHostname(host)
-	if r := t.byName[host]; r != nil && host[0] != '.' {
-		return r
+	host = normalHost(host)
+	if v := t.byName[host]; v != nil && host[0] != '.' {
+		return v.find(path)
 	}
+	if v := t.findWildcard(host); v != nil {
+		return v.find(path)
+	}
+	return t.rest
+}
+
+// findWildcard returns the virtual host of the longest wildcard that covers the host, or nil.
+func (t *routeTable) findWildcard(host string) *virtualHost {
 	for at := max(1, len(host)-autoscaling.MaxHostnameLength); at < len(host); at++ {
 		if host[at] != '.' {
 			continue
 		}
-		if r := t.byName[host[at:]]; r != nil {
-			return r
+		if v := t.byName[host[at:]]; v != nil {
+			return v
 		}
 	}
-	return t.rest
+	return nil
+}
+
+// normalHost returns the name in a request's Host.
+func normalHost(host string) string {
+	host, _, _ = strings.Cut(host, ":") // what remains of an IPv6 address is no name
+	return autoscaling.NormalHost(host)
 }
 
 func (p *pool) setGroups(groups []Group) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.followPrefixes(groups)
 	p.groups = groups
 	p.routeGroups()
 }
@@ -92,8 +116,9 @@ func (p *pool) routeGroups() {
 // their groups.
 func (p *pool) newTable(old *routeTable, groups []Group) *routeTable {
 	t := &routeTable{
-		byName: map[string]*route{}, all: []*route{p.rest}, byKey: map[string]*route{},
+		byName: map[string]*virtualHost{}, all: []*route{p.rest}, byKey: map[string]*route{},
 		members: map[member][]*route{}, groups: make(map[string]Group, len(groups)), tallies: map[string]*tally{},
+		redirects: map[string]string{},
 	}
 	var others []member
 	named := map[string][]member{}
@@ -109,6 +134,7 @@ func (p *pool) newTable(old *routeTable, groups []Group) *routeTable {
 			for _, name := range port.Hostnames {
 				named[name] = append(named[name], m)
 			}
+			t.addRedirects(port)
 		}
 	}
 	for name, members := range named {
@@ -121,12 +147,13 @@ func (p *pool) newTable(old *routeTable, groups []Group) *routeTable {
 			t.byKey[key], t.all = r, append(t.all, r)
 			t.join(old, r, members)
 		}
-		t.byName[strings.TrimPrefix(name, "*")] = t.byKey[key]
+		t.addName(name, t.byKey[key])
 	}
 	t.join(old, p.rest, others)
 	if len(others) > 0 || len(named) == 0 {
 		t.rest = p.rest
 	}
+	t.linkFallbacks()
 	return t
 }
 

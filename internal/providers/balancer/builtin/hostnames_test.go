@@ -146,10 +146,10 @@ func TestRoutesFollowGroupsAndPorts(t *testing.T) {
 		t.Error("a pool without host names counts by group")
 	}
 	want(map[string]string{"x": "a:80 b:80", "y": "b:80", "admin": "a:90", "z": "c:80"},
-		Group{UID: "a", Ports: []GroupPort{{80, []string{"x"}}, {90, []string{"admin"}}}}, b, c)
-	want(map[string]string{"x": "a:80 b:80", "admin": "a:90 c:80"}, Group{UID: "a", Ports: []GroupPort{{80, []string{"x"}}, {90, nil}}}, b, c)
+		Group{UID: "a", Ports: []GroupPort{{Port: 80, Hostnames: []string{"x"}}, {Port: 90, Hostnames: []string{"admin"}}}}, b, c)
+	want(map[string]string{"x": "a:80 b:80", "admin": "a:90 c:80"}, Group{UID: "a", Ports: []GroupPort{{Port: 80, Hostnames: []string{"x"}}, {Port: 90, Hostnames: nil}}}, b, c)
 	// The instances have not followed these changes yet.
-	want(map[string]string{"x": "a:80", "y": "c:80"}, Group{UID: "a", Ports: []GroupPort{{80, []string{"x"}}}}, c)
+	want(map[string]string{"x": "a:80", "y": "c:80"}, Group{UID: "a", Ports: []GroupPort{{Port: 80, Hostnames: []string{"x"}}}}, c)
 	want(map[string]string{"x": "c:80"}, c)
 	if want(map[string]string{"x": all}, Group{UID: "a"}, Group{UID: "b"}, c); p.report().Groups != nil {
 		t.Error("a pool that has lost its host names counts by group")

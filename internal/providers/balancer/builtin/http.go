@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/asctl/as/internal/requestlog"
 )
 
 const (
@@ -73,14 +75,17 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 		defer f.streams.Add(-1)
 		if f.streams.Add(1) > int64(f.pool.config.MaxConnections) { // each takes a connection to a target
 			f.pool.rejected.Add(1)
-			f.pool.scoreUnserved(f.pool.table.Load().find(r.Host), outcome{failed: true})
+			to := f.pool.table.Load().find(r.Host, routingPath(r.URL))
+			f.pool.scoreUnserved(to, outcome{failed: true})
+			row := requestlog.Request{Time: time.Now(), Status: http.StatusServiceUnavailable, Reason: errBusy.Error()}
+			f.pool.record(&row, r, to, nil)
 			f.pool.metrics.rejected.Inc()
 			w.Header().Set("Retry-After", "1")
 			f.writeError(w, r, http.StatusServiceUnavailable, errBusy.Error())
 			return
 		}
 	}
-	x := f.pool.arrive(r.Host, r.URL.Path, unwatchedClient(r))
+	x := f.pool.arrive(r.Host, routingPath(r.URL), unwatchedClient(r))
 	x.cost = cost
 	x.aborted = f.aborted
 	x.request = r
@@ -96,6 +101,7 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 	if r.Method == http.MethodConnect || r.Method == "PRI" { // PRI begins HTTP/2 without TLS
 		x.closeIfNeeded()
 		http.Error(w, "a load balancer does not support "+r.Method, http.StatusMethodNotAllowed)
+		x.record(http.StatusMethodNotAllowed, "a load balancer does not support this method")
 		return
 	}
 	response, err := x.send(x.readAffinity())
@@ -107,6 +113,7 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 		x.closeIfNeeded()
 		http.Error(w, fmt.Sprintf("pool %s: %s", f.pool.name, err), status)
 		f.pool.metrics.answered(status)
+		x.record(status, err.Error())
 		return
 	}
 	if err != nil {
@@ -117,6 +124,7 @@ func (f *httpFront) respond(w http.ResponseWriter, r *http.Request, cost int64, 
 	x.setAffinityCookie(response)
 	if err := x.relay(response); err != nil {
 		f.logger.Debug("response broken off", "pool", f.pool.name, "error", err)
+		x.recordBrokenOff(response.StatusCode)
 		panic(http.ErrAbortHandler)
 	}
 	f.pool.metrics.answered(response.StatusCode)
@@ -153,6 +161,8 @@ func (f *httpFront) recover(r *http.Request) {
 	panic(http.ErrAbortHandler)
 }
 
+var textRefused = errNoTarget.Error() + ": connection refused"
+
 // fail responds to a request that got no response from a target.
 func (f *httpFront) fail(x *exchange, err error) {
 	status, text, outcome := http.StatusBadGateway, errBrokenOff.Error(), f.pool.metrics.failed
@@ -164,7 +174,7 @@ func (f *httpFront) fail(x *exchange, err error) {
 	case errors.Is(err, errNoTarget):
 		status, text, outcome = http.StatusServiceUnavailable, errNoTarget.Error(), f.pool.metrics.noTarget
 		if errors.Is(err, syscall.ECONNREFUSED) {
-			text += ": connection refused" // the error itself has the target's address
+			text = textRefused // the error itself has the target's address
 		}
 		f.logger.Debug("request failed", "pool", f.pool.name, "error", err)
 	case errors.Is(err, context.Canceled): // in the queue
@@ -177,6 +187,7 @@ func (f *httpFront) fail(x *exchange, err error) {
 		f.logger.Debug("request failed", "pool", f.pool.name, "error", err)
 	}
 	outcome.Inc()
+	x.recordFailure(status, text)
 	x.score(false)
 	if !x.clientLeft() { // a client that has gone is no fault of the targets
 		x.countError()

@@ -224,7 +224,7 @@ func TestPlainHTTPIsRedirected(t *testing.T) {
 		t.Errorf("%s to %s", response.Status, to)
 	}
 	w := httptest.NewRecorder()
-	if new(pool).redirect("443")(w, httptest.NewRequest(http.MethodGet, "http://[::1]//other.example", nil)); w.Header().Get("Location") != "https://[::1]//other.example" {
+	if limitedPool(0).redirect("443")(w, httptest.NewRequest(http.MethodGet, "http://[::1]//other.example", nil)); w.Header().Get("Location") != "https://[::1]//other.example" {
 		t.Errorf("to %s", w.Header().Get("Location"))
 	}
 }

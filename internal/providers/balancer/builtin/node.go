@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/requestlog"
 )
 
 // node is what all pools of a node share.
@@ -14,6 +15,7 @@ type node struct {
 	waiting   budget // those of them that are held or queued
 	refusals  budget // streams of HTTP/2 that only wait to be told
 	heads     headBudget
+	recent    *requestlog.Log
 	hasLeader func() bool
 }
 
@@ -23,19 +25,21 @@ func newNode(memory int64, hasLeader func() bool) *node {
 		waiting:   budget{limit: min(memory/4, 256<<20)},
 		refusals:  budget{limit: memory / 16},
 		heads:     headBudget{limit: min(memory/16, 256<<20)},
+		recent:    requestlog.New(time.Now()),
 		hasLeader: hasLeader,
 	}
 }
 
 // ShareNode gives the pools of all edges the same budgets of memory. hasLeader reports whether the node knows a leader.
-// Call it before the servers run.
-func ShareNode(edges map[string]*Edge, hasLeader func() bool) {
+// Call it before the servers run. It returns the log that has the recent requests of all pools.
+func ShareNode(edges map[string]*Edge, hasLeader func() bool) *requestlog.Log {
 	n := newNode(intake.MemoryLimit(), hasLeader)
 	for _, e := range edges {
 		for _, p := range e.Server.pools {
 			p.node = n
 		}
 	}
+	return n.recent
 }
 
 const (

@@ -57,6 +57,8 @@ type pool struct {
 	limits  bool                        // see Server.SetLimits
 	address string                      // that the pool listens on; empty: none yet
 	problem string                      // why the pool does not listen
+
+	newPrefixes map[string]time.Time // when each group has gained one, see followPrefixes
 }
 
 func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *pool {
@@ -70,6 +72,7 @@ func newPool(name string, config PoolConfig, metrics poolMetrics, bell *bell) *p
 	p.background = make(background, maxUnstarted)
 	p.queues = map[string]*providers.Queue{}
 	p.gaps = map[string]time.Time{}
+	p.newPrefixes = map[string]time.Time{}
 	p.known = make(chan struct{})
 	p.setKnown = sync.OnceFunc(func() { close(p.known) })
 	p.stopAnnounced = make(chan struct{})
@@ -109,6 +112,7 @@ func (p *pool) replace(given []providers.Target) {
 		}
 		member[t] = true
 		t.group = g.Group
+		t.settings.Store(&targetSettings{group: g.Group, requestHeaders: g.RequestHeaders})
 		if !g.Drain && !takes[t] {
 			takes[t] = true
 			t.marked.Store(g.Unhealthy)

@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"cmp"
 	"net"
 	"net/http"
 	"net/url"
@@ -34,7 +35,8 @@ func (f *httpFront) answerPlain(w http.ResponseWriter, r *http.Request) (answere
 	return true
 }
 
-// redirect sends clients to the same URL with HTTPS at the port. Status 308 keeps the method and the body.
+// redirect sends clients to the same URL with HTTPS at the port, and those of a redirected name on to the other name in
+// the same hop. Status 308 keeps the method and the body.
 func (p *pool) redirect(port string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		asksAboutServer := r.Method == http.MethodOptions && r.RequestURI == "*"
@@ -46,7 +48,8 @@ func (p *pool) redirect(port string) http.HandlerFunc {
 			http.Error(w, "this port only redirects to HTTPS, which needs a host and a path", http.StatusBadRequest)
 			return
 		}
-		w.Header().Set("Location", "https://"+strings.TrimSuffix(net.JoinHostPort(host, port), ":443")+r.URL.RequestURI())
+		host = cmp.Or(p.table.Load().findRedirect(host), host)
+		w.Header().Set("Location", "https://"+strings.TrimSuffix(net.JoinHostPort(host, port), ":443")+pathAndQuery(r))
 		w.WriteHeader(http.StatusPermanentRedirect)
 	}
 }

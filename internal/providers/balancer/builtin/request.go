@@ -11,9 +11,8 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// writeHead writes the request's line and headers as they came, but for those of this hop. The server has validated them.
-// A request of HTTP/1.0 may lack a host, and then gets the target's.
-func writeHead(out *bufio.Writer, r *http.Request, target string, forwarding forwarding) error {
+// forwardedHeader returns the request's headers as they came, but for those of this hop. The server has validated them.
+func forwardedHeader(r *http.Request, forwarding forwarding) http.Header {
 	header := r.Header.Clone()
 	delete(header, "Host") // HTTP/2 may have it beside the authority
 	removeHopByHop(header)
@@ -32,6 +31,11 @@ func writeHead(out *bufio.Writer, r *http.Request, target string, forwarding for
 	} else if r.ContentLength > 0 || r.Header["Content-Length"] != nil {
 		header["Content-Length"] = []string{strconv.FormatInt(r.ContentLength, 10)}
 	}
+	return header
+}
+
+// writeHead writes the request's line and the headers. A request of HTTP/1.0 may lack a host, and then gets the target's.
+func writeHead(out *bufio.Writer, r *http.Request, header http.Header, target string) error {
 	host := r.Host
 	if host == "" && !r.ProtoAtLeast(1, 1) {
 		host = target

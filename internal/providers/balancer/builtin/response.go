@@ -72,6 +72,7 @@ func (x *exchange) relay(response *http.Response) error {
 	if response.StatusCode == http.StatusSwitchingProtocols {
 		x.measure()
 		x.markStream()
+		x.record(response.StatusCode, "")
 		return x.tunnel(response)
 	}
 	if response.StatusCode >= http.StatusInternalServerError && !x.clientLeft() {
@@ -83,6 +84,9 @@ func (x *exchange) relay(response *http.Response) error {
 	if isStream(response) {
 		x.measure()
 		x.markStream()
+	}
+	if isEventStream(response) {
+		x.record(response.StatusCode, "") // or each one would count as slow
 	}
 	if x.upload != nil && response.StatusCode < http.StatusMultipleChoices {
 		x.upload.start() // a client that expected status 100 may send its body now
@@ -99,6 +103,7 @@ func (x *exchange) relay(response *http.Response) error {
 		header[http.TrailerPrefix+name] = values
 	}
 	x.measure()
+	x.record(response.StatusCode, "")
 	reusable := !response.Close
 	if x.upload != nil { // the target may read on after its response
 		_ = x.client.Flush()

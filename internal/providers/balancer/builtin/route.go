@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// route is where the requests for some host names go: the targets of all groups that have these names. Health, retries,
-// the queue and holding each stay within a route.
+// route is where the requests for some host names or prefixes go: the targets of all groups that have
+// them. Health, retries, the queue and holding each stay within a route.
 type route struct {
 	limit      int         // of open requests on a target; 0: none
 	fixedQueue *fixedQueue // nil without a limit

@@ -58,6 +58,7 @@ type target struct {
 	peers       atomic.Pointer[peers] // nil in mode tcp
 	weight      atomic.Int32
 	group       string // guarded by pool.mu
+	settings    atomic.Pointer[targetSettings]
 
 	routes atomic.Pointer[[]*route] // nil: it has never taken traffic
 	turn   atomic.Uint64            // which of them is woken first
@@ -72,6 +73,12 @@ type target struct {
 	// A target that refused a connection gets no requests until then. The time grows with each refusal in a row.
 	skipUntil atomic.Int64 // Unix nanoseconds; 0: not left out
 	skipped   atomic.Int64 // the length of the last time
+}
+
+// targetSettings is what requests read of a target's group without a lock. It never changes.
+type targetSettings struct {
+	group          string
+	requestHeaders bool
 }
 
 func newTarget(key targetKey, idleTimeout time.Duration, drained func()) *target {
