@@ -85,6 +85,7 @@ web refresh 2 SUCCESSFUL, 4 of 4 replaced
 			1, "", `web refresh 2 CANARY, 0 of 4 replaced
 refresh 2 of group web is rolling back to web@1: new instances fail; last log line: no database
   new: 38 of 40 requests failed, p90 2ms; old: 0 of 160 requests failed, p90 6ms
+  see: asctl group requests web --status 5xx
 web refresh 2 ROLLING_BACK, 0 of 4 replaced
 web refresh 2 ROLLING_BACK, 1 of 4 replaced; a wave runs
 web refresh 2 ROLLED_BACK, 4 of 4 replaced
@@ -98,6 +99,7 @@ asctl: refresh 2 of group web ended ROLLED_BACK
 web refresh 2 FAILED, 0 of 4 replaced
 asctl: refresh 2 of group web ended FAILED: new instances fail; last log line: no database
   new: 38 of 40 requests failed, p90 2ms; old: 0 of 160 requests failed, p90 6ms
+  see: asctl group requests web --status 5xx
   the group launches web@1
 `,
 		},

@@ -104,7 +104,7 @@ func (v *refreshView) show(g *pb.Group) {
 	f, now := g.Refresh, v.app.Now()
 	if f.State == pb.Refresh_ROLLING_BACK && v.goal != pb.Refresh_ROLLED_BACK && v.failure == "" && f.Message != "" {
 		v.bar.Done()
-		v.app.Note("%s is rolling back to %s%s", RefreshName(g), resource.VersionName(f.Source), v.explanation(f))
+		v.app.Note("%s is rolling back to %s%s", RefreshName(g), resource.VersionName(f.Source), v.explanation(g))
 		v.failure = f.Message
 	}
 	percent, reason := 100*int(f.GetReplaced())/int(max(f.GetReplaced()+f.GetRemaining(), 1)), output.Line(v.news(f))
@@ -138,7 +138,8 @@ func (v *refreshView) news(f *pb.Refresh) string {
 }
 
 // explanation returns what has not been printed about a failure, to be appended to a sentence.
-func (v *refreshView) explanation(f *pb.Refresh) string {
+func (v *refreshView) explanation(g *pb.Group) string {
+	f := g.Refresh
 	text := v.news(f)
 	if text != "" {
 		text = ": " + text
@@ -147,7 +148,18 @@ func (v *refreshView) explanation(f *pb.Refresh) string {
 	if traffic := resource.RefreshTraffic(f); traffic != "" && judged {
 		text += "\n  " + traffic
 	}
+	if judged && f.GetTraffic().GetNew().GetRequests() > 0 {
+		text += "\n  see: " + requestsCommand(g)
+	}
 	return text
+}
+
+// requestsCommand returns the command that shows the requests by which the group's refresh was judged.
+func requestsCommand(g *pb.Group) string {
+	if g.Refresh.GetTraffic().GetNew().GetErrors() > 0 {
+		return resource.CommandOn(g.Name, "group requests", "--status", "5xx")
+	}
+	return resource.CommandOn(g.Name, "group requests")
 }
 
 // outcome returns an error unless the refresh has ended as asked.
@@ -155,7 +167,7 @@ func (v *refreshView) outcome(g *pb.Group) error {
 	if g.Refresh.State == v.goal {
 		return nil
 	}
-	text := fmt.Sprintf("%s ended %s%s", RefreshName(g), g.Refresh.State, v.explanation(g.Refresh))
+	text := fmt.Sprintf("%s ended %s%s", RefreshName(g), g.Refresh.State, v.explanation(g))
 	if version := resource.VersionName(g.LaunchConfiguration); version != "" && g.State != pb.Group_DELETING {
 		text += "\n  the group launches " + version
 	}

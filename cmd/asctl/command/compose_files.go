@@ -42,7 +42,7 @@ func addComposeFlags(c *call, f *composeFlags) {
 	flags.StringArrayVar(&f.envFiles, "env-file", nil,
 		"Compose: read variables from `file` instead of .env; may be repeated")
 	flags.StringArrayVar(&o.Hostnames, "hostname", nil,
-		"Compose: put a service behind the pool, as `SERVICE=NAME[:PORT]`; may be repeated")
+		"Compose: put a service behind the pool, as `SERVICE=NAME[:PORT][/PATH]`; may be repeated")
 	flags.StringArrayVar(&o.Ports, "port", nil,
 		"Compose: add a port to a service's name, as `SERVICE=PORT`; may be repeated")
 	flags.StringArrayVar(&o.Images, "image", nil, "Compose: set a service's image, as `SERVICE=IMAGE`; may be repeated")

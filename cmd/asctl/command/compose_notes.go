@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -55,12 +56,16 @@ func (p *project) noteSites(ctx context.Context) {
 	for _, s := range p.plan.Turns {
 		for _, b := range s.Group.Balancers {
 			for _, name := range b.Hostnames {
-				_, domain, _ := strings.Cut(name, ".")
-				if slices.Contains(certified, name) || slices.Contains(certified, "*."+domain) {
+				host := autoscaling.HostOf(name)
+				_, domain, _ := strings.Cut(host, ".")
+				if slices.Contains(certified, host) || slices.Contains(certified, "*."+domain) {
 					p.Note("%s is at https://%s", s.Name, name)
 				} else {
 					p.Note("%s is at %s, in pool %s of balancer %s", s.Name, name, b.Pool, b.Provider)
 				}
+			}
+			for _, name := range b.RedirectHostnames {
+				p.Note("%s redirects to %s", name, autoscaling.BalancerRef{Hostnames: b.Hostnames}.MainHost())
 			}
 		}
 	}

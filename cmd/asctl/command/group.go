@@ -15,7 +15,7 @@ import (
 
 func groupVerbs() []verb {
 	group := nameIn("name", resource.Groups)
-	return slices.Concat(capacityVerbs(group), stateVerbs(group), refreshVerbs(group), []verb{releaseVolumeVerb(group)})
+	return slices.Concat(capacityVerbs(group), stateVerbs(group), refreshVerbs(group), []verb{releaseVolumeVerb(group), requestsVerb()})
 }
 
 func capacityVerbs(group argument) []verb {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -40,9 +41,10 @@ func (d *Document) canonical(m proto.Message) proto.Message {
 			}
 			canonicalQueue(b)
 			for n, name := range b.Hostnames {
-				if !strings.HasSuffix(name, "..") { // which the server rejects
-					b.Hostnames[n] = strings.ToLower(strings.TrimSuffix(name, "."))
-				}
+				b.Hostnames[n] = autoscaling.NormalHostname(name)
+			}
+			for n, name := range b.RedirectHostnames {
+				b.RedirectHostnames[n] = autoscaling.NormalHostname(name)
 			}
 			if b.DrainTimeout == nil {
 				b.DrainTimeout = durationpb.New(30 * time.Second)

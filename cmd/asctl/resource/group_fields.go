@@ -8,8 +8,10 @@ var groupFields = []Field{
 		Usage: "`configuration` to launch from, as ID[@VERSION]; VERSION is a number, LATEST (the default) or DEFAULT"},
 	{Flag: "balancer", Path: "balancers", Parse: parseBalancer,
 		Usage: "`pool` in which instances are registered, as PROVIDER/POOL[:PORT][,weight=N][,drain=DURATION]" +
-			"[,hostname=NAME]...[,health-path=PATH][,slow-start=DURATION]" +
-			"[,concurrency=auto|unlimited|N][,queue-timeout=DURATION][,affinity=version|instance|none]; may be repeated"},
+			"[,hostname=NAME[/PATH]]...[,redirect-hostname=NAME]..." +
+			"[,health-path=PATH][,slow-start=DURATION]" +
+			"[,concurrency=auto|unlimited|N][,queue-timeout=DURATION][,affinity=version|instance|none]" +
+			"[,request-headers=true]; may be repeated"},
 	{Flag: "access-list", Path: "access_lists", Parse: parseAccessList,
 		Usage: "`list` to which instances' addresses are added, as PROVIDER/LIST; may be repeated"},
 	{Flag: "zone", Path: "zones", Parse: parseZone,

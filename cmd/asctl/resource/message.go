@@ -90,13 +90,20 @@ func parseBalancer(s string) (proto.Message, error) {
 			if b.Affinity == pb.Group_Balancer_AFFINITY_UNSPECIFIED {
 				return nil, fmt.Errorf("affinity: expected version, instance or none, got %q", value)
 			}
+		case "request-headers":
+			var err error
+			if b.RequestHeaders, err = strconv.ParseBool(value); err != nil {
+				return nil, fmt.Errorf("request-headers: expected true or false, got %q", value)
+			}
 		case "hostname":
 			b.Hostnames = append(b.Hostnames, value)
+		case "redirect-hostname":
+			b.RedirectHostnames = append(b.RedirectHostnames, value)
 		case "health-path":
 			b.HealthPath = value
 		default:
 			return nil, fmt.Errorf("unknown option %q: expected weight, drain, slow-start, concurrency, queue-timeout, "+
-				"affinity, hostname (once for each name) or health-path", key)
+				"affinity, request-headers, hostname, redirect-hostname (both once for each name) or health-path", key)
 		}
 	}
 	return b, nil

@@ -41,14 +41,17 @@ func (p *planner) handOverFromOrphan(g *pb.Group) {
 }
 
 // groupUntilHandover returns the group for a service's turn. If it gives host names to others, it keeps its balancers
-// for now, unless it gets new names or no longer has their port.
+// for now, unless it gets new hosts or no longer has their port. It gets a prefix of such a name immediately, so that
+// the heir never gets those requests.
 func (p *planner) groupUntilHandover(t *Turn) *pb.Group {
 	lost := p.lostRoutes(t.had)
 	moving := without(routesOf(t.had), slices.Concat(routesOf(t.Group), lost))
 	if len(moving) == 0 {
 		return t.Group
 	}
-	gains := len(without(routesOf(t.Group), routesOf(t.had))) > 0
+	gained := without(routesOf(t.Group), routesOf(t.had))
+	prefixes := slices.DeleteFunc(slices.Clone(gained), func(r route) bool { return !slices.Contains(moving, r.host()) })
+	gains := len(gained) > len(prefixes)
 	losesPort := func(b *pb.Group_Balancer) bool { return !slices.Contains(t.Configuration.Ports, b.Port) }
 	if gains || slices.ContainsFunc(t.had.Balancers, losesPort) {
 		p.warn("service %s gives up %s, which is unserved until its new service is ready", t.Name, hostnamesOf(moving))
@@ -57,5 +60,17 @@ func (p *planner) groupUntilHandover(t *Turn) *pb.Group {
 	p.addHandover(t.had, moving, t.Group.Balancers, t.ID)
 	g := proto.CloneOf(t.Group)
 	g.Balancers = balancersWithout(t.had, lost)
+	for _, r := range prefixes {
+		addPrefix(g, r)
+	}
 	return g
+}
+
+// addPrefix gives the route to the entry that serves its host.
+func addPrefix(g *pb.Group, r route) {
+	for _, b := range g.Balancers {
+		if slices.ContainsFunc(b.Hostnames, func(name string) bool { return routeOf(b, name) == r.host() }) {
+			b.Hostnames = append(b.Hostnames, r.hostname)
+		}
+	}
 }

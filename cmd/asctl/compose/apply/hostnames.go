@@ -14,7 +14,7 @@ import (
 
 type pool struct{ balancer, name string }
 
-// route is a host name in a pool. It leads to one service.
+// route is a host name in a pool, with its prefix. One service serves or redirects it.
 type route struct {
 	pool
 	hostname string
@@ -23,7 +23,7 @@ type route struct {
 // routesOf returns those of a group, which may be nil.
 func routesOf(g *pb.Group) (routes []route) {
 	for _, b := range g.GetBalancers() {
-		for _, name := range b.Hostnames {
+		for _, name := range slices.Concat(b.Hostnames, b.RedirectHostnames) {
 			routes = append(routes, routeOf(b, name))
 		}
 	}
@@ -34,11 +34,22 @@ func routeOf(b *pb.Group_Balancer, hostname string) route {
 	return route{pool{b.Provider, b.Pool}, autoscaling.NormalHostname(hostname)}
 }
 
+// host returns the route without its prefix.
+func (r route) host() route { return route{r.pool, autoscaling.HostOf(r.hostname)} }
+
+// onHostsOf returns the routes whose hosts the others have too, with any prefix.
+func onHostsOf(routes, others []route) []route {
+	return slices.DeleteFunc(slices.Clone(routes), func(r route) bool {
+		return !slices.ContainsFunc(others, func(other route) bool { return other.host() == r.host() })
+	})
+}
+
 // isIn reports whether one of the values of --hostname has the route's name.
 func (r route) isIn(values []string) bool {
 	return slices.ContainsFunc(values, func(value string) bool {
-		name, _, _ := strings.Cut(value, ":")
-		return autoscaling.NormalHostname(name) == r.hostname
+		address, prefix := autoscaling.SplitHostname(value)
+		host, _, _ := strings.Cut(address, ":")
+		return autoscaling.NormalHostname(host+prefix) == r.hostname
 	})
 }
 
@@ -55,9 +66,12 @@ func hostnamesOf(routes []route) string {
 func balancersWithout(g *pb.Group, routes []route) (balancers []*pb.Group_Balancer) {
 	for _, b := range g.Balancers {
 		rest := proto.CloneOf(b)
-		rest.Hostnames = slices.DeleteFunc(rest.Hostnames, func(name string) bool {
-			return slices.Contains(routes, routeOf(b, name))
-		})
+		goes := func(name string) bool { return slices.Contains(routes, routeOf(b, name)) }
+		rest.Hostnames = slices.DeleteFunc(rest.Hostnames, goes)
+		rest.RedirectHostnames = slices.DeleteFunc(rest.RedirectHostnames, goes)
+		if !canRedirect(rest) {
+			rest.RedirectHostnames = nil
+		}
 		if len(rest.Hostnames) > 0 || len(b.Hostnames) == 0 {
 			balancers = append(balancers, rest)
 		}
@@ -99,21 +113,25 @@ func (p *planner) separateCopy(t *Turn) {
 	}
 }
 
-// checkHostnames refuses to take visitors from another project. Names that are shared already stay so.
+// checkHostnames refuses to take visitors from another project, which has all paths of its hosts. Names that are
+// shared already stay so.
 func (p *planner) checkHostnames(t *Turn) {
 	routes := routesOf(t.Group)
 	if len(routes) == 0 {
 		return
 	}
 	for _, g := range slices.Concat(p.groups(), p.Elsewhere) {
+		namespace := resource.NamespaceIn(g.Name)
+		isOtherProject := g.Labels[translate.ProjectLabel] != "" && !p.isOwn(g)
+		isForeign := isOtherProject || namespace != p.project.Namespace
 		shared := common(routes, routesOf(g))
+		if isForeign {
+			shared = onHostsOf(routes, routesOf(g))
+		}
 		handsOver := p.isOwn(g) && !slices.Contains(p.project.Inactive, idOf(g))
 		if len(shared) == 0 || handsOver || g.State == pb.Group_DELETING {
 			continue
 		}
-		namespace := resource.NamespaceIn(g.Name)
-		isOtherProject := g.Labels[translate.ProjectLabel] != "" && !p.isOwn(g)
-		isForeign := isOtherProject || namespace != p.project.Namespace
 		gained := slices.DeleteFunc(slices.Clone(shared), p.isServed)
 		if isForeign && len(gained) > 0 {
 			p.refuse("service %s would take visitors of %s from group %s in namespace %s: remove the name there first, or "+

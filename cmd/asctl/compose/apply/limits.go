@@ -35,7 +35,7 @@ func (p *planner) checkLimits() {
 		}
 		for _, r := range routesOf(g) {
 			if isReplaced := p.Turn(idOf(g)) != nil; !isReplaced {
-				hostnames[r.hostname] = true
+				hostnames[r.host().hostname] = true
 			}
 		}
 	}

@@ -101,6 +101,8 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 		p.addDefaults(t, d, public)
 		p.checkLosses(t)
 		p.checkHostnames(t)
+		p.checkRedirects(t)
+		p.checkPathLevel(t)
 		p.checkForeignVolumes(t)
 		if err := p.writeDocuments(t); err != nil {
 			return nil, err

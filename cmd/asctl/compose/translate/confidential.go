@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 // MinHidden keeps values such as 1 and true from hiding every text that has them.
@@ -16,7 +18,7 @@ func (t *translator) findConfidential() {
 	for _, s := range t.services {
 		names = append(names, s.Name, s.ID, s.Configuration.Image)
 		for _, h := range s.hostnames() {
-			names = append(names, h.name)
+			names = append(names, autoscaling.HostOf(h.name)) // a path may be a secret
 		}
 	}
 	public := strings.Join(names, " ")

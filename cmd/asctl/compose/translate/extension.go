@@ -23,12 +23,13 @@ type extension struct {
 	once       *bool
 	group      *pb.Group
 	// disposablePaths are clean, and in order.
-	disposablePaths []string
+	disposablePaths   []string
+	redirectHostnames []string
 }
 
 var extensionKeys = []string{
 	"hostnames", "healthPath", "once", "group", "rules", "scheduledTasks", "imagePullSecret", "hostSelector",
-	"disposablePaths",
+	"disposablePaths", "redirectHostnames",
 }
 
 func (s *service) readExtension() {
@@ -45,6 +46,8 @@ func (s *service) readExtension() {
 		switch key {
 		case "hostnames":
 			s.readHostnames(value)
+		case "redirectHostnames":
+			s.readRedirects(value)
 		case "healthPath":
 			s.x.healthPath, _ = value.(string)
 			if !strings.HasPrefix(s.x.healthPath, "/") {
@@ -97,7 +100,8 @@ func (s *service) readHostnames(value any) {
 		text, _ := item.(string)
 		name, ok := parseHostname(text)
 		if !ok {
-			s.refuse(at("x-as", "hostnames"), "x-as.hostnames must be a list of NAME or NAME:PORT, such as [shop.example.com]")
+			s.refuse(at("x-as", "hostnames"),
+				"x-as.hostnames must be a list of NAME[:PORT][/PATH], such as [shop.example.com] or [shop.example.com:8000/api]")
 			continue
 		}
 		s.x.hostnames = append(s.x.hostnames, name)

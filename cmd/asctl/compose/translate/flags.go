@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/manifest"
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 // serviceFlags are the flags that name a service.
@@ -18,7 +19,7 @@ type serviceFlags struct {
 	volumes map[string]string
 }
 
-// hostname is a name that the pool serves. port is 0 if the service's ports decide.
+// hostname is a name that the pool serves, with its path. port is 0 if the service's ports decide.
 type hostname struct {
 	name string
 	port int32
@@ -43,7 +44,7 @@ func (t *translator) readFlags() {
 		f.keptPorts = append(f.keptPorts, port)
 		return ok
 	})
-	t.readFlag("--hostname", "SERVICE=NAME[:PORT]", "=", t.options.Hostnames, func(f *serviceFlags, value string) bool {
+	t.readFlag("--hostname", "SERVICE=NAME[:PORT][/PATH]", "=", t.options.Hostnames, func(f *serviceFlags, value string) bool {
 		name, ok := parseHostname(value)
 		if ok {
 			f.hostnames = append(f.hostnames, name)
@@ -97,10 +98,14 @@ func (f *serviceFlags) addVolume(value string) bool {
 }
 
 func parseHostname(text string) (hostname, bool) {
-	name, number, hasPort := strings.Cut(text, ":")
+	address, prefix := autoscaling.SplitHostname(text)
+	if strings.Contains(prefix, ":") { // the port comes before the path
+		return hostname{}, false
+	}
+	name, number, hasPort := strings.Cut(address, ":")
 	port, isPort := parsePort(number)
 	isWellFormed := isPort || !hasPort
-	return hostname{strings.ToLower(name), port}, isWellFormed && name != ""
+	return hostname{strings.ToLower(name) + prefix, port}, isWellFormed && name != ""
 }
 
 func parsePort(text string) (int32, bool) {

@@ -104,6 +104,9 @@ func (s *service) translateBalancer() {
 		if s.x.healthPath != "" {
 			s.warn(at("x-as", "healthPath"), "x-as.healthPath has no effect without a host name")
 		}
+		if len(s.x.redirectHostnames) > 0 {
+			s.warn(at("x-as", "redirectHostnames"), "x-as.redirectHostnames has no effect without a host name")
+		}
 		return
 	}
 	o := s.t.options
@@ -113,6 +116,7 @@ func (s *service) translateBalancer() {
 	}
 	b := s.Group.Balancers[slices.IndexFunc(s.Group.Balancers, isPool)]
 	b.HealthPath = cmp.Or(s.x.healthPath, b.HealthPath)
+	b.RedirectHostnames = append(b.RedirectHostnames, s.x.redirectHostnames...)
 	for _, h := range names {
 		b.Port = cmp.Or(b.Port, h.port)
 		if h.port != 0 && h.port != b.Port {
@@ -125,7 +129,8 @@ func (s *service) translateBalancer() {
 	}
 	b.Port = cmp.Or(b.Port, s.webPort())
 	if b.Port == 0 {
-		s.refuse(at("ports"), "say which of its ports speaks HTTP, as in --hostname %s=%s:8080", s.Name, names[0].name)
+		host, prefix := autoscaling.SplitHostname(names[0].name)
+		s.refuse(at("ports"), "say which of its ports speaks HTTP, as in --hostname %s=%s:8080%s", s.Name, host, prefix)
 	}
 }
 
@@ -155,7 +160,7 @@ func (s *service) notePublished() {
 	}
 }
 
-// checkHostnames refuses a host name that two services have in one pool.
+// checkHostnames refuses a host name that two services have in one pool, unless their prefixes differ.
 func (t *translator) checkHostnames() {
 	owners := map[[3]string]*service{}
 	for _, s := range t.services {

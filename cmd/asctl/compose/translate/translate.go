@@ -66,6 +66,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 	t.assignNames()
 	t.shareVolumes()
 	t.checkHostnames()
+	t.checkRedirects()
 	for _, s := range t.services {
 		s.translateBackup()
 		s.ConnectionLimit = s.connectionLimit()
