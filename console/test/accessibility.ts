@@ -103,7 +103,7 @@ test("the keyboard alone signs in, finds an instance, changes it and reaches eve
   await page.keyboard.press("Escape");
   await expect.poll(() => hasFocus(link(id))).toBe(true);
 
-  for (const name of ["Activities", "Jobs", "Definition", "Hosts", "Cluster", "Events"]) {
+  for (const name of ["Activities", "Requests", "Jobs", "Definition", "Hosts", "Cluster", "Events"]) {
     await use(link(name));
     await expect.poll(() => page.title()).toContain(name);
   }

@@ -6,6 +6,7 @@ import "./running";
 import "./accessibility";
 import "./access";
 import "./markup";
+import "./requests";
 import "./actions";
 import "./live";
 import "./expiry";

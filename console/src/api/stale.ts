@@ -2,9 +2,9 @@ import type { Query } from "@tanstack/react-query";
 import { isDenied, queries } from "./queries";
 import type { Event } from "./types";
 
-/** concerns reports whether an event may change the path. Metrics, logs, versions and volumes are only polled. */
+/** concerns reports whether an event may change the path. Queries, logs, versions and volumes are only polled. */
 export function concerns(event: Event, path: string): boolean {
-  if (/(metrics:query|:logs|:ticks|\/configurations\/[^/]+\/versions)$|^caller$/.test(path)) return false;
+  if (/(:query|:logs|:ticks|\/configurations\/[^/]+\/versions)$|^caller$/.test(path)) return false;
   if (/^namespaces\/[^/]+\/volumes$/.test(path)) return false;
   if (!event.group) return true;
   const group = /^namespaces\/([^/]+)\/groups\/([^/:]+)/.exec(path);

@@ -17,6 +17,10 @@ export type { JobJson as Job } from "../gen/autoscaling/v1/job_pb";
 export type { LifecycleHookJson as Hook } from "../gen/autoscaling/v1/lifecycle_hook_pb";
 export type { MetricJson as Metric, QueryMetricsResponseJson as Points } from "../gen/autoscaling/v1/metric_pb";
 export type { PermissionJson as Permission } from "../gen/autoscaling/v1/permission_pb";
+export type {
+  QueryRequestsResponseJson as RecentRequests,
+  RecentRequestJson as RecentRequest,
+} from "../gen/autoscaling/v1/request_pb";
 export type { RefreshJson as Refresh } from "../gen/autoscaling/v1/rollout_pb";
 export type { RuleJson as Rule } from "../gen/autoscaling/v1/rule_pb";
 export type { ScheduledTaskJson as ScheduledTask } from "../gen/autoscaling/v1/scheduled_task_pb";

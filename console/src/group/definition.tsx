@@ -11,11 +11,13 @@ function poolOf(b: NonNullable<Group["balancers"]>[number]): string {
     `${b.provider}/${b.pool}`,
     b.port && `port ${b.port}`,
     ...(b.hostnames ?? []),
+    ...(b.redirectHostnames ?? []).map((name) => `redirect from ${name}`),
     b.healthPath && `health path ${b.healthPath}`,
     seconds(b.slowStart) > 0 && `slow start ${duration(b.slowStart)}`,
     b.concurrency !== undefined && `concurrency ${b.concurrency}`,
     seconds(b.queueTimeout) > 0 && `queue timeout ${duration(b.queueTimeout)}`,
     b.affinity && `affinity ${words(b.affinity)}`,
+    b.requestHeaders && "request headers",
   ]);
 }
 

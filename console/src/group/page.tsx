@@ -11,11 +11,13 @@ import { Definition } from "./definition";
 import { Instances } from "./instances";
 import { Jobs } from "./jobs";
 import { Overview } from "./overview";
+import { Requests } from "./requests";
 
 const tabs = [
   { path: "", title: "Overview", Content: Overview },
   { path: "instances", title: "Instances", Content: Instances },
   { path: "activities", title: "Activities", Content: Activities },
+  { path: "requests", title: "Requests", Content: Requests },
   { path: "jobs", title: "Jobs", Content: Jobs },
   { path: "definition", title: "Definition", Content: Definition },
 ];
