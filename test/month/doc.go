@@ -23,6 +23,8 @@
 //   - Docker Compose has left the volume on a host that is silent, and a warning has named both.
 //   - The path has no named volume, and the service has scaled ever since its image declares it.
 //
+// The paths of a prefix may lead to another service of the project, except after an apply that has succeeded.
+//
 // An apply during a volume's move is repeated after the move, and only then judged by P3 and P4.
 //
 // A backup or a restore leaves no service stopped, and fails only after an accident. The next apply runs the tasks. No

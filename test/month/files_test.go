@@ -41,7 +41,7 @@ func (m mapping) String() string {
 func (s service) keysIn(file source) mapping {
 	keys := mapping{}
 	if s.hasHostnameIn(file) {
-		keys.at("x-as")["hostnames"] = fmt.Sprintf(`["%s:8080"]`, s.hostname)
+		keys.at("x-as")["hostnames"] = fmt.Sprintf("[%q]", withPort(s.hostname))
 	}
 	var mounts []string
 	if s.volume != "" {

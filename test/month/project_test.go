@@ -36,7 +36,7 @@ type service struct {
 
 	exposes    bool
 	peer       string // the service whose URL it has in a variable
-	hostname   string
+	hostname   string // it may end in a path
 	hostnameIn source
 
 	volume     string // the key of the one at dataPath
@@ -104,7 +104,7 @@ func (p project) command(verb string, flags ...string) []string {
 	for _, s := range p.services {
 		needsFlag := s.hasHostnameIn(inFlag) || p.hostnameOf(s) != s.hostname
 		if needsFlag && !p.forgetsFlags {
-			args = append(args, "--hostname", s.name+"="+p.hostnameOf(s)+":8080")
+			args = append(args, "--hostname", s.name+"="+withPort(p.hostnameOf(s)))
 		}
 	}
 	if verb == "apply" && p.removesOrphans {
@@ -140,6 +140,10 @@ func (m *month) drawProject(name string, size int) project {
 			s.replicas = 1
 		case "web":
 			s.hostname = name + ".example.com"
+		case "api":
+			if m.knowsPrefixes() && m.seed%2 == 1 {
+				s.hostname = name + ".example.com/api"
+			}
 		case "migrate":
 			s = m.drawTask(serviceName)
 		}

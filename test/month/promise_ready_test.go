@@ -54,8 +54,12 @@ func (m *month) whyNotReady(p project, s service, running []container) string {
 		return ""
 	}
 	if hostname := p.hostnameOf(s); m.routes[hostname].belongsTo(p) {
-		if _, ok := m.visit(hostname); !ok {
+		got, ok := m.visit(hostname)
+		if !ok {
 			return hostname + " does not respond"
+		}
+		if got.groupID != want.groupID {
+			return fmt.Sprintf("%s leads to %s, not to %s", hostname, got, want.groupID)
 		}
 	}
 	for _, caller := range callers(running) {

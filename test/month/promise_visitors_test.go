@@ -24,10 +24,8 @@ func (r route) allows(i identity) bool {
 func (m *month) claimRoutes(p project) {
 	for _, s := range p.services {
 		hostname := p.hostnameOf(s)
-		r, isTaken := m.routes[hostname]
-		isForeign := isTaken && !r.belongsTo(p)
-		if hostname != "" && !isForeign {
-			m.routes[hostname] = route{p.name, p.namespace(), append(r.services, s.name)}
+		if hostname != "" && !m.isForeignHost(p, hostname) {
+			m.routes[hostname] = route{p.name, p.namespace(), append(m.routes[hostname].services, s.name)}
 		}
 	}
 }
@@ -49,7 +47,7 @@ func (m *month) checkVisitors(running []container) {
 			if !ok {
 				break
 			}
-			if !r.allows(got) {
+			if !r.allows(got) && !r.fallsBackTo(hostname, got) {
 				m.broken(leadsVisitors, "%s responds to %s, which belongs to %s/%s of %s",
 					got, hostname, r.namespace, r.services[0], r.project)
 			}
@@ -81,9 +79,10 @@ var browser = &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{
 // visit requests a host name from the pool.
 func (w *world) visit(hostname string) (i identity, ok bool) {
 	node := w.cluster.Nodes[w.step%len(w.cluster.Nodes)]
-	request, err := http.NewRequestWithContext(w.Context(), http.MethodGet, "http://"+node.Balancer, nil)
+	host, prefix := splitPrefix(hostname)
+	request, err := http.NewRequestWithContext(w.Context(), http.MethodGet, "http://"+node.Balancer+prefix+"/", nil)
 	w.must(err)
-	request.Host = hostname
+	request.Host = host
 	response, err := browser.Do(request)
 	if err != nil {
 		return i, false

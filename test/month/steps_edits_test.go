@@ -31,6 +31,7 @@ func edits() []step {
 		{"a removed volume", 2, edit(func(_ *month, _ *project, s *service) { s.volume = "" })},
 		{"a shared volume more or less", 2, edit(func(_ *month, _ *project, s *service) { s.shares = !s.shares })},
 		{"a new or renamed host name", 2, edit(nameHost)},
+		{"a path of a host name", 2, edit(namePrefix)},
 		{"a removed host name", 1, edit(func(_ *month, _ *project, s *service) { s.hostname = "" })},
 		{"a disposable path more or less", 2, edit(toggleDisposable)},
 	}

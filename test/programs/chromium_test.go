@@ -89,7 +89,7 @@ func (b *chromium) openURL(t *testing.T, beside *tab, address string) *tab {
 	parsed, err := url.Parse(address)
 	must(t, err)
 	b.tabs++
-	p := &tab{browser: b, id: b.tabs, origin: "http://" + parsed.Host}
+	p := &tab{browser: b, id: b.tabs, origin: parsed.Scheme + "://" + parsed.Host}
 	c := command{Do: "open", URL: address}
 	if beside != nil {
 		c.Beside = beside.id

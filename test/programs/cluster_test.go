@@ -50,10 +50,16 @@ func startClusterThatPulls(t *testing.T, binaries, pull string) *cluster {
 	importImage(t, host.Client)
 
 	c := &cluster{binaries: binaries, gateway: fmt.Sprintf("198.19.%d.1", number), engine: host.Client}
+	c.startNodes(t, fmt.Sprintf(providers, number, pull, host.Endpoint(), host.Address))
+	return c
+}
+
+func (c *cluster) startNodes(t *testing.T, providers string) {
+	var err error
 	c.Cluster, err = nodes.New(nodes.Options{
-		Binary:    filepath.Join(binaries, "asserver"),
+		Binary:    filepath.Join(c.binaries, "asserver"),
 		Dir:       t.TempDir(),
-		Providers: fmt.Sprintf(providers, number, pull, host.Endpoint(), host.Address),
+		Providers: providers,
 	})
 	must(t, err)
 	t.Cleanup(func() {
@@ -68,7 +74,6 @@ func startClusterThatPulls(t *testing.T, binaries, pull string) *cluster {
 	ready, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	must(t, c.WaitReady(ready))
-	return c
 }
 
 // imageScript writes an image with the applications in /app, and this machine's settings of the servers.

@@ -30,6 +30,8 @@
 //
 //	npm ci --prefix test/programs/node
 //
+// One test has no nginx in front: Chromium reaches each node by HTTPS, and uses Vite and api.py on one host name.
+//
 // Two cores cannot run hundreds of browsers. So the crowds that judge canaries are Go clients with a cookie jar. They
 // send the headers that Chromium has sent at the start of the test for a page, a script and a call of fetch.
 package programs

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -25,7 +26,7 @@ spec:
   maxSize: %[6]d
   configuration: %[1]s
   launchTimeout: 150s
-  balancers: [{provider: edge, pool: web, hostnames: [%[1]s, %[1]s.localhost], healthPath: /up, %[4]s}]
+  balancers: [{provider: edge, pool: web, hostnames: [%[7]s], healthPath: /up, %[4]s}]
   %[5]s
 `
 
@@ -36,6 +37,8 @@ type site struct {
 	name     string // of the group, and its host name
 	settings string // a further line of the group's spec
 	database *database
+
+	hostnames string // in place of those that follow from its name
 }
 
 var sites atomic.Int32
@@ -76,7 +79,8 @@ func (s *site) startDeploy(t *testing.T, balancer string) {
 
 func (s *site) manifest(t *testing.T, balancer string) string {
 	largest := max(s.program.instances, s.program.maxInstances)
-	return fmt.Sprintf(manifest, s.name, s.configuration(t), s.program.instances, balancer, s.settings, largest)
+	hostnames := cmp.Or(s.hostnames, s.name+", "+s.name+".localhost")
+	return fmt.Sprintf(manifest, s.name, s.configuration(t), s.program.instances, balancer, s.settings, largest, hostnames)
 }
 
 func (s *site) configuration(t *testing.T) []byte {

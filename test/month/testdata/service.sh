@@ -7,8 +7,10 @@ fi
 case $1 in
 serve)
 	trap 'exit 0' TERM
-	mkdir -p /www
-	echo "$identity" >/www/index.html
+	for path in / /api /api/v2 /admin; do # the prefixes that a service can get
+		mkdir -p "/www$path"
+		echo "$identity" >"/www$path/index.html"
+	done
 	httpd -f -p 8080 -h /www &
 	wait
 	;;

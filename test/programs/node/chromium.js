@@ -1,5 +1,5 @@
 // Drives a headless Chromium for chromium_test.go. Each line of the input is a command in JSON, and gets one line of
-// output. All host names lead to loopback.
+// output. All host names lead to loopback, and any certificate is accepted.
 import { createInterface } from "node:readline";
 import { chromium } from "playwright-core";
 
@@ -40,7 +40,7 @@ function watch(page) {
 const commands = {
   // A tab shares cookies and cache with the tab "beside". Without one, it is that of a new visitor.
   async open({ tab, beside, url }) {
-    const profile = tabs.get(beside)?.page.context() ?? (await browser.newContext());
+    const profile = tabs.get(beside)?.page.context() ?? (await browser.newContext({ ignoreHTTPSErrors: true }));
     const page = await profile.newPage();
     tabs.set(tab, { page, lost: watch(page) });
     await page.goto(url, { timeout });

@@ -1,0 +1,46 @@
+package month
+
+import "strings"
+
+func (w *world) knowsPrefixes() bool { return w.applyHasFlag("[/PATH]") }
+
+// namePrefix gives a service a path of a host that the project has. That may be its own host, or another's prefix.
+func namePrefix(m *month, p *project, s *service) {
+	var hosts []string
+	for _, other := range p.services {
+		if host, _ := splitPrefix(other.hostname); host != "" {
+			hosts = append(hosts, host)
+		}
+	}
+	if len(hosts) > 0 && m.knowsPrefixes() {
+		s.hostname = pick(m, hosts...) + pick(m, "/api", "/api/v2", "/admin")
+	}
+}
+
+func splitPrefix(hostname string) (host, prefix string) {
+	host, _, _ = strings.Cut(hostname, "/")
+	return host, hostname[len(host):]
+}
+
+// withPort returns a host name as --hostname and x-as take it.
+func withPort(hostname string) string {
+	host, prefix := splitPrefix(hostname)
+	return host + ":8080" + prefix
+}
+
+// isForeignHost reports whether another project has the host of a name, with any prefix.
+func (m *month) isForeignHost(p project, hostname string) bool {
+	wanted, _ := splitPrefix(hostname)
+	for taken, r := range m.routes {
+		if host, _ := splitPrefix(taken); host == wanted && !r.belongsTo(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// fallsBackTo reports whether a service may respond for a prefix that no group has at the moment.
+func (r route) fallsBackTo(hostname string, i identity) bool {
+	_, prefix := splitPrefix(hostname)
+	return prefix != "" && i.project == r.project && i.namespace == r.namespace
+}
