@@ -58,7 +58,7 @@ func comparePools(ctx context.Context, o options, dir string, shape poolShape, r
 	if err := alternate(ctx, o, poolClients, sides...); err != nil {
 		return err
 	}
-	what := fmt.Sprintf("CPU time for a request with %d targets, beside the earlier server (at most 1.10)", shape.targets)
+	what := fmt.Sprintf("CPU time for a request with %d targets, beside the earlier server (at most 1.05)", shape.targets)
 	if shape.prefixes > 0 {
 		what = fmt.Sprintf("CPU time for a request with %d prefixes, beside the earlier server with one name (at most 1.05)",
 			shape.prefixes)
