@@ -54,7 +54,8 @@ type leg struct {
 	scoring scoring
 	unwatch func() bool // stops watching the client; false: it has left
 
-	isStream bool // see markStream
+	isStream  bool // see markStream
+	isEndless bool // a stream that only one of its sides ends
 }
 
 var (
@@ -217,6 +218,7 @@ func (x *exchange) bodyUnread() bool {
 func (x *exchange) release(reusable bool) {
 	x.attempt.end(false)
 	x.endScoring()
+	x.unmarkStream()
 	if x.conn != nil {
 		watched := x.unwatch != nil && x.unwatch()
 		if !reusable || !watched || x.conn.in.Buffered() > 0 || x.target.draining.Load() || !x.target.idle.put(x.conn) {
@@ -225,10 +227,6 @@ func (x *exchange) release(reusable bool) {
 				x.upload.finish(0) // the body must not be read after the handler has returned
 			}
 		}
-	}
-	if x.isStream {
-		x.isStream = false
-		x.target.streams.Add(-1)
 	}
 	if x.target != nil {
 		x.freePlace(0)

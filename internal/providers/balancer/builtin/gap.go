@@ -1,6 +1,8 @@
 package builtin
 
 import (
+	"maps"
+	"net/http"
 	"slices"
 	"time"
 
@@ -65,14 +67,13 @@ func (p *pool) findLeaving(group string, next []providers.Target) (leaves, isHea
 	return leaves, isHealthy
 }
 
+// endLongGaps ends the holding for gaps and for new prefixes after maxGap.
 func (p *pool) endLongGaps() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for group, start := range p.gaps {
-		if time.Since(start) >= maxGap {
-			delete(p.gaps, group)
-		}
-	}
+	isOver := func(_ string, start time.Time) bool { return time.Since(start) >= maxGap }
+	maps.DeleteFunc(p.gaps, isOver)
+	maps.DeleteFunc(p.newPrefixes, isOver)
 	p.routeGroups()
 }
 
@@ -101,8 +102,32 @@ func (p *pool) openForDrain(t *target) int32 {
 	return open
 }
 
-// markStream counts the current attempt as a stream until its release.
-func (x *exchange) markStream() {
+// closeEndlessInGap closes the endless streams of a target that has left the pool. A program that stops gracefully
+// would wait for them until it is killed. Other responses without a length may still end. p.mu is held.
+func (p *pool) closeEndlessInGap(t *target) {
+	if _, isInGap := p.gaps[t.group]; isInGap {
+		t.endless.closeAll()
+	}
+}
+
+// markStream counts the current attempt as a stream until unmarkStream.
+func (x *exchange) markStream(response *http.Response) {
 	x.isStream = true
 	x.target.streams.Add(1)
+	x.isEndless = response.StatusCode == http.StatusSwitchingProtocols || isEventStream(response)
+	if x.isEndless {
+		x.target.endless.add(x.conn.tcp)
+	}
+}
+
+// unmarkStream has to precede the reuse of the connection.
+func (x *exchange) unmarkStream() {
+	if x.isEndless {
+		x.isEndless = false
+		x.target.endless.remove(x.conn.tcp)
+	}
+	if x.isStream {
+		x.isStream = false
+		x.target.streams.Add(-1)
+	}
 }

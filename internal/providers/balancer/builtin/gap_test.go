@@ -125,3 +125,48 @@ func TestOnlyRequestsProlongTheDrainOfAGap(t *testing.T) {
 	s.SetTargets(web, 2, drained(target))
 	until(t, s, "only the slow request counts", func() bool { return open(s, "i-1") == 1 })
 }
+
+func TestEndlessStreamsAreClosedWhenTheirTargetLeavesInAGap(t *testing.T) {
+	s := serve(t, PoolConfig{})
+	s.SetGroups(web, []Group{{UID: "g", HasGaps: true}})
+	ended := make(chan string, 3)
+	finish := make(chan struct{})
+	target := startBackend(t, "i-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/events":
+			w.Header().Set("Content-Type", "text/event-stream")
+			_ = http.NewResponseController(w).Flush()
+			<-r.Context().Done()
+			ended <- r.URL.Path
+		case "/socket":
+			conn, _, _ := http.NewResponseController(w).Hijack()
+			defer conn.Close()
+			_, _ = io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n")
+			_, _ = io.Copy(conn, conn)
+			ended <- r.URL.Path
+		case "/download":
+			_ = http.NewResponseController(w).Flush()
+			select {
+			case <-finish:
+				_, _ = io.WriteString(w, "the rest")
+			case <-r.Context().Done():
+			}
+		}
+	})).target()
+	target.Group = "g"
+	s.SetTargets(web, 1, []providers.Target{target})
+	soon(t, "the target is admitted", s.pools[web].rest.hasAdmitted)
+	sendText(t, s, getOf("/events"))
+	sendText(t, s, "GET /socket HTTP/1.1\r\nHost: web\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n")
+	download := sendText(t, s, getOf("/download"))
+	soon(t, "all are open", func() bool { return open(s, "i-1") == 3 })
+	s.SetTargets(web, 2, drained(target))
+	until(t, s, "the drain is over", func() bool { return open(s, "i-1") == 0 })
+	if len(ended) > 0 {
+		t.Fatalf("%s has ended during the drain", <-ended)
+	}
+	s.SetTargets(web, 3, nil)
+	soon(t, "the program sees both streams end", func() bool { return len(ended) == 2 })
+	close(finish)
+	wantResponse(t, download, http.StatusOK, "the rest")
+}

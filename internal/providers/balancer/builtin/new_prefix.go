@@ -1,7 +1,6 @@
 package builtin
 
 import (
-	"maps"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -27,15 +26,8 @@ func (p *pool) followPrefixes(next []Group) {
 		}
 	}
 	if isGained {
-		time.AfterFunc(maxGap, p.endNewPrefixes)
+		time.AfterFunc(maxGap, p.endLongGaps)
 	}
-}
-
-func (p *pool) endNewPrefixes() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	maps.DeleteFunc(p.newPrefixes, func(_ string, start time.Time) bool { return time.Since(start) >= maxGap })
-	p.routeGroups()
 }
 
 // groupPrefix is a host name with a prefix, and a group that has it.

@@ -128,6 +128,9 @@ func (p *pool) replace(given []providers.Target) {
 		if !takes[t] {
 			t.drain()
 		}
+		if !member[t] {
+			p.closeEndlessInGap(t)
+		}
 		if !member[t] && t.open.Load() == 0 {
 			delete(p.targets, key)
 		}

@@ -71,7 +71,7 @@ func (x *exchange) inform(response *http.Response) {
 func (x *exchange) relay(response *http.Response) error {
 	if response.StatusCode == http.StatusSwitchingProtocols {
 		x.measure()
-		x.markStream()
+		x.markStream(response)
 		x.record(response.StatusCode, "")
 		return x.tunnel(response)
 	}
@@ -83,7 +83,7 @@ func (x *exchange) relay(response *http.Response) error {
 	x.writeHeader(response)
 	if isStream(response) {
 		x.measure()
-		x.markStream()
+		x.markStream(response)
 	}
 	if isEventStream(response) {
 		x.record(response.StatusCode, "") // or each one would count as slow

@@ -41,8 +41,9 @@ type target struct {
 	hostPort string
 	dialer   net.Dialer
 	idle     idleConns
-	awaiting awaitingConns
-	drained  func() // called when the last open request of a draining target ends
+	awaiting connSet // whose request has no response yet
+	endless  connSet // upgraded ones, and those of event streams
+	drained  func()  // called when the last open request of a draining target ends
 
 	open        atomic.Int32
 	streams     atomic.Int32 // the part of open that may last as long as its clients like
