@@ -19,5 +19,5 @@ def items(request):
     return JsonResponse(result, status=int(os.environ.get("STATUS", 200)))
 
 
-urlpatterns = [path("up", lambda request: HttpResponse()), path("api/items", items)]
+urlpatterns = [path("up", lambda request: HttpResponse()), path("api/items", items), path("api/orders/", items)]
 application = get_wsgi_application()

@@ -1,4 +1,4 @@
-# The application for puma.
+# The application for puma. /fail raises an error with the request's id and start.
 require "socket"
 
 query = lambda do |text|
@@ -11,6 +11,7 @@ end
 app = lambda do |request|
   body = case request["PATH_INFO"]
          when "/up" then ["up\n"]
+         when "/fail" then raise "request #{request["HTTP_X_REQUEST_ID"]} #{request["HTTP_X_REQUEST_START"]}"
          when "/events" then (1..10).lazy.map { query.call(request["QUERY_STRING"]) }
          else [query.call("#{request["QUERY_STRING"]}&bytes=#{request["rack.input"].read.bytesize}")]
          end

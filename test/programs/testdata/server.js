@@ -1,4 +1,4 @@
-// The application for Node.
+// The application for Node. A path with /echo/ gets its own URL.
 const { once } = require("node:events");
 const http = require("node:http");
 const net = require("node:net");
@@ -24,6 +24,7 @@ async function query(text) {
 async function respond(request, response) {
   const [path, text = ""] = request.url.split("?");
   if (path === "/up") return response.end("up\n");
+  if (path.includes("/echo/")) return response.end(request.url);
   if (env.STATUS) return response.writeHead(Number(env.STATUS)).end();
   if (path === "/events") {
     for (let i = 0; i < 10; i++) response.write(await query(text));
