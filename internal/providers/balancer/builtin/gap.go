@@ -61,7 +61,8 @@ func (p *pool) findLeaving(group string, next []providers.Target) (leaves, isHea
 			leaves = true
 		case next[at].Drain:
 			leaves = true
-			isHealthy = !next[at].Unhealthy && !t.down.Load()
+			passes := !next[at].Unhealthy && !t.down.Load()
+			isHealthy = isHealthy || passes // one of its ports is enough
 		}
 	}
 	return leaves, isHealthy

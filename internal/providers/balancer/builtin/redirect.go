@@ -2,6 +2,7 @@ package builtin
 
 import (
 	"cmp"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -13,6 +14,9 @@ import (
 
 // maxRedirectConnections is the number of connections that a pool's redirect-from has for itself.
 const maxRedirectConnections = 256
+
+// maxRedirectedBody is how much of a body a node reads only to deliver a redirect.
+const maxRedirectedBody = 32 << 20
 
 // newRedirectFront returns the front of redirect-from. to is the address of the pool's HTTPS.
 func newRedirectFront(p *pool, to net.Addr, logger hclog.Logger) *httpFront {
@@ -49,7 +53,19 @@ func (p *pool) redirect(port string) http.HandlerFunc {
 			return
 		}
 		host = cmp.Or(p.table.Load().findRedirect(host), host)
-		w.Header().Set("Location", "https://"+strings.TrimSuffix(net.JoinHostPort(host, port), ":443")+pathAndQuery(r))
-		w.WriteHeader(http.StatusPermanentRedirect)
+		writeRedirect(w, r, "https://"+strings.TrimSuffix(net.JoinHostPort(host, port), ":443"))
+	}
+}
+
+// writeRedirect sends the client to the same path and query at the origin. In HTTP/1 it then reads the body until the
+// connection's deadline, since closing with unread data would reset a client that has not read the response yet.
+func writeRedirect(w http.ResponseWriter, r *http.Request, origin string) {
+	w.Header().Set("Location", origin+pathAndQuery(r))
+	w.Header().Set("Content-Length", "0")
+	w.WriteHeader(http.StatusPermanentRedirect)
+	sendsBody := r.ProtoMajor == 1 && r.ContentLength != 0 && !expectsContinue(r)
+	if sendsBody {
+		_ = http.NewResponseController(w).Flush() // the read fails, too
+		_, _ = io.CopyN(io.Discard, r.Body, maxRedirectedBody)
 	}
 }

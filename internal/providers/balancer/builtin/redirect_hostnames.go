@@ -40,8 +40,7 @@ func (f *httpFront) answerRedirect(w http.ResponseWriter, r *http.Request) (answ
 		w.Header().Set("Connection", "close")
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(readHeaderTimeout)) // for the body
 	}
-	w.Header().Set("Location", scheme+"://"+host+pathAndQuery(r))
-	w.WriteHeader(http.StatusPermanentRedirect)
+	writeRedirect(w, r, scheme+"://"+host)
 	f.pool.metrics.answered(http.StatusPermanentRedirect)
 	return true
 }

@@ -3,9 +3,11 @@ package builtin
 import (
 	"bufio"
 	"crypto/tls"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 )
@@ -75,4 +77,12 @@ func TestARedirectTakesOneHopFromHTTPAndFromHTTPS(t *testing.T) {
 		wantRedirect(t, conn, "https://shop.test:7500/a?b")
 		conn.Close()
 	}
+}
+
+func TestAClientThatFirstSendsItsWholeBodyGetsTheRedirect(t *testing.T) {
+	const size = 8 << 20
+	s := serve(t, PoolConfig{})
+	s.SetGroups(web, redirectingGroups())
+	head := fmt.Sprintf("POST /a HTTP/1.1\r\nHost: www.test\r\nConnection: close\r\nContent-Length: %d\r\n\r\n", size)
+	wantRedirect(t, sendText(t, s, head+strings.Repeat("x", size)), "http://shop.test/a")
 }
