@@ -46,6 +46,9 @@ func (p poolGroups) drainIfLeft(key plan.SetKey, group autoscaling.UID, targets 
 
 // read follows a change of a group. g is nil if it is gone.
 func (p poolGroups) read(uid autoscaling.UID, g *autoscaling.Group) {
+	if g != nil && g.State == autoscaling.GroupDeleting {
+		g = withoutPrefixes(g)
+	}
 	for key, groups := range p.byPool {
 		namesPool := func(b autoscaling.BalancerRef) bool { return b.Provider == key.Provider && b.Pool == key.Name }
 		was, had := groups[uid]
@@ -58,6 +61,21 @@ func (p poolGroups) read(uid autoscaling.UID, g *autoscaling.Group) {
 			groups[uid], p.changed[key] = is, true
 		}
 	}
+}
+
+// withoutPrefixes returns a copy whose paths go to the groups that serve the rest of their hosts. An entry that loses
+// all its names is left out, or it would get the requests for all other names.
+func withoutPrefixes(g *autoscaling.Group) *autoscaling.Group {
+	c := *g
+	c.Balancers = nil
+	for _, b := range g.Balancers {
+		hadNames := len(b.Hostnames) > 0
+		b.Hostnames = slices.DeleteFunc(slices.Clone(b.Hostnames), autoscaling.HasPathPrefix)
+		if !hadNames || len(b.Hostnames) > 0 {
+			c.Balancers = append(c.Balancers, b)
+		}
+	}
+	return &c
 }
 
 func (p poolGroups) settings(g *autoscaling.Group, namesPool func(autoscaling.BalancerRef) bool) builtin.Group {

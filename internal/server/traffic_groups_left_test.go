@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -41,5 +42,26 @@ func TestAGroupThatLeftAPoolTakesNoRequestsFromOthers(t *testing.T) {
 	running.follow(fsm.Change{Groups: []autoscaling.UID{"s"}}, machine.View())
 	if !drains(running) || !drains(start()) {
 		t.Error("the instance shares the requests of another group")
+	}
+}
+
+func TestAGroupGivesUpItsPrefixesWhenItsDeletionStarts(t *testing.T) {
+	key := plan.SetKey{Kind: plan.Pool, Provider: "edge", Name: "web"}
+	groups := newPoolGroups()
+	groups.reset(slices.Values([]plan.SetKey{key}))
+	deleting := func(names ...string) (builtin.Group, bool) {
+		g := &autoscaling.Group{Meta: autoscaling.Meta{UID: "api"}}
+		g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Hostnames: names}}
+		groups.read(g.UID, g)
+		g.State = autoscaling.GroupDeleting
+		groups.read(g.UID, g)
+		settings, namesPool := groups.byPool[key][g.UID]
+		return settings, namesPool
+	}
+	if settings, _ := deleting("shop.test/api", "api.test"); !slices.Equal(settings.Ports[0].Hostnames, []string{"api.test"}) {
+		t.Errorf("it keeps %+v", settings.Ports)
+	}
+	if settings, namesPool := deleting("shop.test/api"); namesPool {
+		t.Errorf("without a name it stays in the pool: %+v", settings)
 	}
 }

@@ -35,6 +35,7 @@ func TestRoutesInAFirstMonth(t *testing.T) {
 		"escapes in a path":            c.escapesInAPath,
 		"a nested prefix that sleeps":  c.aNestedPrefixThatSleeps,
 		"a prefix that comes and goes": c.aPrefixThatComesAndGoes,
+		"an old prefix is deleted":     c.anOldPrefixIsDeleted,
 		"two sticky prefixes":          c.twoStickyPrefixes,
 		"a form that is sent to www":   c.aFormThatIsSentToWWW,
 		"another namespace's prefix":   c.anotherNamespacesPrefix,
@@ -291,4 +292,18 @@ func (c *cluster) aLeaderDiesInAGap(t *testing.T) {
 	if rows := s.asctl(t, "group", "requests", s.name, "--slower", "2s"); !strings.Contains(rows, s.instanceIDs(t)[0]) {
 		t.Errorf("no request has waited for the new instance:\n%s", rows)
 	}
+}
+
+// anOldPrefixIsDeleted deletes the group of a prefix that is no longer new. Its visitors must pass to the name's group.
+func (c *cluster) anOldPrefixIsDeleted(t *testing.T) {
+	const blog = "http://firm.test/blog/1"
+	whole := c.mount(t, oneNode, "firm.test", "", "")
+	whole.wantServes(t, blog)
+	whole.wantServedDuring(t, getURL(blog), func() {
+		t.Run("with its own group", func(t *testing.T) { // whose cleanup deletes the group
+			c.mount(t, sized(php, 1, 1), "firm.test/blog", "", "").wantServes(t, blog)
+			time.Sleep(62 * time.Second) // a new prefix holds requests for a minute
+		})
+		whole.wantServes(t, blog)
+	})
 }
