@@ -2,9 +2,9 @@ package builtin
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -15,7 +15,7 @@ func (r fixedReports) Reports(string) []providers.NodeReport { return r }
 func (fixedReports) Changed() <-chan struct{} { return nil }
 
 func TestAnInstanceIsBusyForAMinuteAfterAGoodResponseToAnyNode(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		good := map[string]uint64{"i-1": 7}
 		nodes := fixedReports{{Reachable: true}, {Reachable: true, Queues: map[string]providers.Queue{"web": {Good: good}}}}
 		b := NewBalancer(map[string]PoolConfig{"web": {}}, nodes, nil)
