@@ -3,6 +3,7 @@ package programs
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -60,7 +61,7 @@ func (s *site) wantServes(t *testing.T, urls ...string) {
 		for _, n := range s.Nodes {
 			for _, url := range urls {
 				if v := s.visit(n.Balancer, patience, getURL(url)); !slices.Contains(own, v.instance) {
-					return fmt.Errorf("%s gives %s to %q, want one of %v: %v", n.ID, url, v.instance, own, v.err)
+					return errors.Join(v.err, fmt.Errorf("%s gives %s to %q, want one of %v", n.ID, url, v.instance, own))
 				}
 			}
 		}

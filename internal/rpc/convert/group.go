@@ -63,18 +63,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 		})
 	}
 	g.TerminationPolicies = All(m.GetTerminationPolicies(), EnumName[pb.Group_TerminationPolicy, autoscaling.TerminationRule])
-	g.Balancers = All(m.GetBalancers(), func(b *pb.Group_Balancer) autoscaling.BalancerRef {
-		return autoscaling.BalancerRef{
-			Provider: b.GetProvider(), Pool: b.GetPool(), Port: b.GetPort(),
-			Weight:       ValueOr(b.Weight, autoscaling.DefaultBalancerWeight),
-			DrainTimeout: PositiveOr(b.GetDrainTimeout(), autoscaling.DefaultDrainTimeout),
-			Hostnames:    b.GetHostnames(), HealthPath: b.GetHealthPath(), SlowStart: b.GetSlowStart().AsDuration(),
-			QueueTimeout: b.GetQueueTimeout().AsDuration(), RedirectHostnames: b.GetRedirectHostnames(),
-			Affinity: EnumName[pb.Group_Balancer_Affinity, autoscaling.Affinity](b.GetAffinity()),
-
-			RequestHeaders: b.GetRequestHeaders(),
-		}
-	})
+	g.Balancers = All(m.GetBalancers(), readBalancer)
 	g.AccessLists = All(m.GetAccessLists(), func(l *pb.Group_AccessList) autoscaling.AccessListRef {
 		return autoscaling.AccessListRef{Provider: l.GetProvider(), List: l.GetList()}
 	})
@@ -91,6 +80,24 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 	}
 	g.Configuration, err = readConfigurationReference(m.GetConfiguration(), namespace)
 	return g, err
+}
+
+// readBalancer reads all fields but the concurrency, which may be invalid.
+func readBalancer(b *pb.Group_Balancer) autoscaling.BalancerRef {
+	return autoscaling.BalancerRef{
+		Provider:          b.GetProvider(),
+		Pool:              b.GetPool(),
+		Port:              b.GetPort(),
+		Weight:            ValueOr(b.Weight, autoscaling.DefaultBalancerWeight),
+		DrainTimeout:      PositiveOr(b.GetDrainTimeout(), autoscaling.DefaultDrainTimeout),
+		Hostnames:         b.GetHostnames(),
+		RedirectHostnames: b.GetRedirectHostnames(),
+		HealthPath:        b.GetHealthPath(),
+		SlowStart:         b.GetSlowStart().AsDuration(),
+		QueueTimeout:      b.GetQueueTimeout().AsDuration(),
+		Affinity:          EnumName[pb.Group_Balancer_Affinity, autoscaling.Affinity](b.GetAffinity()),
+		RequestHeaders:    b.GetRequestHeaders(),
+	}
 }
 
 func readHealthCheck(m *pb.HealthCheck, h *autoscaling.HealthCheck) {
