@@ -1,6 +1,7 @@
 package autoscaling
 
 import (
+	"cmp"
 	"net/url"
 	"regexp"
 	"slices"
@@ -60,13 +61,14 @@ func (b BalancerRef) RoutingField() string {
 // CheckHost returns the Host of health checks: the first name that is no wildcard, or else a name that the first
 // wildcard matches. It is "" without host names.
 func (b BalancerRef) CheckHost() string {
-	if host := b.MainHost(); host != "" {
-		return host
-	}
 	if len(b.Hostnames) == 0 {
 		return ""
 	}
-	return "www" + HostOf(b.Hostnames[0])[1:]
+	host := cmp.Or(b.MainHost(), HostOf(b.Hostnames[0]))
+	if domain, isWildcard := strings.CutPrefix(host, "*"); isWildcard {
+		return "www" + domain
+	}
+	return host
 }
 
 // WithoutRouting returns the balancers without host names and health paths. It does not change its argument.
