@@ -38,7 +38,7 @@ var listedSkips = []struct {
 	{
 		reason:   "It is a measurement, with a target of its own.",
 		packages: "bench",
-		messages: []string{"takes 25 minutes: make bench-latency", "takes 7 minutes: make bench-surge"},
+		messages: []string{"takes 25 minutes: make bench-latency", "takes 10 minutes: make bench-surge"},
 	},
 	{
 		reason:   "Debian 12 has PostgreSQL 15. The part newest runs the test.",
