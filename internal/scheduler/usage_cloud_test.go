@@ -29,7 +29,6 @@ type hetznerFixture struct {
 }
 
 func onHetzner(t *testing.T, size int32, test func(*testing.T, hetznerFixture)) {
-	tier.Long(t)
 	t.Setenv("FAKE_TOKEN", hetznertest.Token)
 	bubble.Test(t, func(t *testing.T) {
 		limits := hoursOfRules
@@ -125,6 +124,7 @@ func (f hetznerFixture) reaches(total float64, within time.Duration, from, to in
 }
 
 func TestHetznerGroupOf50FollowsItsCPUWithinTheBudget(t *testing.T) {
+	tier.Long(t)
 	for name, predictive := range map[string]bool{"plain": false, "predictive": true} {
 		t.Run(name, func(t *testing.T) {
 			onHetzner(t, 50, func(t *testing.T, f hetznerFixture) {
@@ -149,6 +149,7 @@ func TestHetznerGroupOf50FollowsItsCPUWithinTheBudget(t *testing.T) {
 }
 
 func TestHetznerGroupsThatActOnCPUShareSixReadsAMinute(t *testing.T) {
+	tier.Long(t)
 	onHetzner(t, 5, func(t *testing.T, f hetznerFixture) {
 		for _, id := range []string{"alarmed", "disabled", "memory"} {
 			f.group(id, 3, func(s *autoscaling.GroupSpec) { s.DefaultWarmup = time.Second })
@@ -181,6 +182,7 @@ func TestHetznerGroupsThatActOnCPUShareSixReadsAMinute(t *testing.T) {
 }
 
 func TestHetznerFailoverDoesNotRepeatAScaleOut(t *testing.T) {
+	tier.Long(t)
 	onHetzner(t, 2, func(_ *testing.T, f hetznerFixture) {
 		f.load(190, time.Minute)
 		f.trackCPU("web", false)
@@ -191,6 +193,7 @@ func TestHetznerFailoverDoesNotRepeatAScaleOut(t *testing.T) {
 }
 
 func TestHetznerFirstServerDoesNotStandForItsGroup(t *testing.T) {
+	tier.Long(t)
 	onHetzner(t, 10, func(_ *testing.T, f hetznerFixture) {
 		var first *hetznertest.Server
 		f.setCPU(func(s *hetznertest.Server, _ time.Time) float64 {
@@ -206,6 +209,7 @@ func TestHetznerFirstServerDoesNotStandForItsGroup(t *testing.T) {
 }
 
 func TestHetznerGroupKeepsItsSizeWithoutData(t *testing.T) {
+	tier.Long(t)
 	onHetzner(t, 8, func(t *testing.T, f hetznerFixture) {
 		f.trackCPU("web", false)
 		f.load(390, 2*time.Minute)
@@ -231,6 +235,7 @@ func TestHetznerGroupKeepsItsSizeWithoutData(t *testing.T) {
 }
 
 func TestHetznerCPUThatGrowthDoesNotLowerStopsTheGrowth(t *testing.T) {
+	tier.Long(t)
 	onHetzner(t, 4, func(_ *testing.T, f hetznerFixture) {
 		f.setCPU(func(*hetznertest.Server, time.Time) float64 { return 96 })
 		f.trackCPU("web", true)
