@@ -71,7 +71,8 @@ func TestSiteRestore(t *testing.T) {
 		defer s.destroyHosts()()
 		s.you(forgetNodes + s.up())
 		chosen := strings.NewReplacer(" restore --", " restore"+fromFirst+" --")
-		s.you("set -e\n" + chosen.Replace(s.backupsScript("Restore the state")))
+		section := between(s.page("docs/operate/snapshots.md"), "\n## Take over a lost cluster\n", "\n## ")
+		s.you("set -e\n" + chosen.Replace(between(section, "```sh\n", "```")))
 		s.awaitNote()
 	})
 	s.try("the cluster ends during a backup", func(s *site) {
