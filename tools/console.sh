@@ -5,6 +5,7 @@
 #        tools/console.sh run ...  runs a program of console/node_modules in console/
 set -eu
 cd "$(dirname -- "$0")/.."
+. tools/go-env.sh
 
 if ! node -e 'const [a, b] = process.versions.node.split(".").map(Number); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)'; then
 	echo "the console needs Node.js 20.19 or later, with npm" >&2

@@ -4,6 +4,7 @@
 # findings. With --check nothing is written: it fails when what is there differs from what would be generated.
 set -eu
 cd "$(dirname -- "$0")/.."
+. tools/go-env.sh
 
 fresh=$(mktemp -d)
 trap 'rm -rf "$fresh"' EXIT

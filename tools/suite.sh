@@ -3,9 +3,7 @@
 set -eu
 cd "$(dirname -- "$0")/.."
 
-# With the flags of a release, tests, linters and archives share one compilation of the tree, also among clones.
-GOFLAGS="$(go env GOFLAGS) -trimpath -gcflags=all=-dwarf=false"
-export GOFLAGS CGO_ENABLED=0
+. tools/go-env.sh
 
 # Property tests draw the same cases in each run, so that they fail for what was changed. Go's test cache does not see
 # these two variables, so other values bypass it.
