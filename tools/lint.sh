@@ -4,11 +4,12 @@
 # CHECK: format, synctest, build, vet, golangci, dialects, protos, generated, console, workflows
 set -eu
 cd "$(dirname -- "$0")/.."
+. tools/go-env.sh
 
 # golangci-lint reports only on Go files that this commit does not have.
 baseline=b21bfb9aba04c561fe57e5dd8e38d0797d38ccd8
 # The API stays compatible with the previous release. test/cluster/released_test.go names the same commit.
-released=27722063f51c49643cc21685b7024e2537e2d7da
+released=8854416fd91be9d9552e6e038049abbe759baf6b
 
 for commit in $baseline $released; do
 	if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then

@@ -45,7 +45,7 @@ spec: {latency: {objective: 0.3s, timeZone: Europe/Berlin}, mode: OBSERVE}
 // soak the directory has a snapshot of Raft, too.
 func TestDataOfEachReleaseOpens(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, openReleasedData, firstRelease, secondRelease, thirdRelease, fourthRelease, released)
+	withEach(t, openReleasedData, firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, released)
 }
 
 func openReleasedData(t *testing.T, r *release) {
@@ -77,6 +77,11 @@ func openReleasedData(t *testing.T, r *release) {
 			run(line)
 		}
 		groups = append(groups, "limited", "timed")
+	}
+	if r.level >= 5 {
+		run("group create single --max 1 --configuration web --failover --watch-group shop")
+		run("group create api --max 1 --configuration web --balancer edge/web:80,hostname=shop.test/api")
+		groups = append(groups, "single", "api")
 	}
 	w.awaitSettled("web", 1)
 	if tier.In("upgrades") {

@@ -22,7 +22,7 @@ import (
 // finalizes the upgrade.
 func TestNodesAreExchangedOneByOne(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, exchangeOneByOne, secondRelease, thirdRelease, fourthRelease, released)
+	withEach(t, exchangeOneByOne, secondRelease, thirdRelease, fourthRelease, fifthRelease, released)
 }
 
 func exchangeOneByOne(t *testing.T, from *release) {
