@@ -2,6 +2,7 @@
 # Installs those of the named programs that are missing, and first says what that takes. The servers among them are not
 # started: tests and demos start their own.
 # usage: tools/install.sh [--dry-run] PROGRAM...
+#        tools/install.sh --packages PROGRAM...    only prints their Debian packages
 set -eu
 cd "$(dirname -- "$0")/.."
 
@@ -158,6 +159,14 @@ install_other() {
 	restic) install_conda restic restic=0.18.1 ;;
 	esac
 }
+
+if [ "${1-}" = --packages ]; then
+	shift
+	for program; do
+		debian_packages "$program"
+	done
+	exit 0
+fi
 
 dry_run=false
 if [ "${1-}" = --dry-run ]; then

@@ -22,14 +22,16 @@ func WantError(t testing.TB, err error, class providers.Class, words ...string) 
 	}
 }
 
-// NeedProgram skips a test without the program, which a Debian package has. In CI and soak, that fails the target.
+// NeedProgram skips a test without the program, which a Debian package has. In CI and soak, that fails the target,
+// and so does a program that the running part does not name.
 func NeedProgram(t testing.TB, program, debianPackage string) {
 	t.Helper()
 	if tier.HasOnlyGo() {
 		t.Fatalf("this test runs %s, so its first line must be tier.Real or tier.Soak", program)
 	}
+	tier.NeedNamed(t, program, debianPackage)
 	if _, err := exec.LookPath(program); err == nil {
 		return
 	}
-	t.Skipf("NOT TESTED: %s is not installed (Debian package %s)", program, debianPackage)
+	t.Skipf("NOT TESTED: %s is not installed (tools/install.sh %s)", program, debianPackage)
 }

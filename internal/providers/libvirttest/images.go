@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -17,11 +19,13 @@ const (
 	Image = "guest.img"
 )
 
+var guestPrograms = []string{
+	"libvirtd", "qemu-system-x86_64", "qemu-img", "dnsmasq", "tini", "busybox", "virsh", "mkfs.vfat", "mcopy", "syslinux",
+}
+
 // MissingForGuests returns why no guests can boot here, or "".
 func MissingForGuests() string {
-	for _, program := range []string{
-		"libvirtd", "qemu-system-x86_64", "qemu-img", "dnsmasq", "tini", "busybox", "virsh", "mkfs.vfat", "mcopy", "syslinux",
-	} {
+	for _, program := range guestPrograms {
 		if _, err := exec.LookPath(program); err != nil {
 			return program + " is not installed"
 		}
@@ -38,6 +42,10 @@ func MissingForGuests() string {
 // NeedGuests skips the test if no guests can boot here.
 func NeedGuests(t testing.TB) {
 	t.Helper()
+	tier.NeedNamed(t, "guest-kernel")
+	for _, program := range guestPrograms {
+		tier.NeedNamed(t, program)
+	}
 	if reason := MissingForGuests(); reason != "" {
 		t.Skip("NOT TESTED: ", reason, "; see tools/install.sh")
 	}

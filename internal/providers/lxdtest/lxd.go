@@ -86,7 +86,7 @@ func Need(t testing.TB) {
 		contracttest.NeedProgram(t, "cloud-init", "cloud-init")
 	} else {
 		contracttest.NeedProgram(t, "lxd", "lxd")
-		contracttest.NeedProgram(t, "/opt/cloud-init/usr/bin/cloud-init", "cloud-init, by tools/install.sh guest-cloud-init")
+		contracttest.NeedProgram(t, "/opt/cloud-init/usr/bin/cloud-init", "guest-cloud-init")
 	}
 	if os.Geteuid() != 0 {
 		t.Skip("LXD needs root")

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	_ "github.com/go-sql-driver/mysql" // registers "mysql"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // Server is a MariaDB server with a directory, a port and a socket of its own. It knows clients by address.
@@ -30,6 +32,9 @@ var ErrMissing = errors.New("MariaDB is not installed (Debian package mariadb-se
 
 // New makes a data directory and starts its server. Close ends it.
 func New() (*Server, error) {
+	if err := tier.CheckNamed("mariadbd"); err != nil {
+		return nil, err
+	}
 	if _, err := exec.LookPath("mariadbd"); err != nil {
 		return nil, ErrMissing
 	}

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // Server is a PostgreSQL server with a directory, a port and a socket of its own.
@@ -39,6 +41,9 @@ func New() (*Server, error) { return NewAt("127.0.0.1", 0) }
 // NewAt does the same at an address. Port 0 is a free one. The programs are Debian's, or those in the directory that
 // AS_TEST_POSTGRES names.
 func NewAt(address string, port int) (*Server, error) {
+	if err := tier.CheckNamed("postgres"); err != nil {
+		return nil, err
+	}
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin") // the pattern is valid
 	if programs := os.Getenv("AS_TEST_POSTGRES"); programs != "" {
 		found = []string{programs}

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 // insideKey marks the process that runs in a network namespace of its own.
@@ -19,6 +21,10 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run())
 	}
 	flag.Parse()
+	if err := tier.CheckNamed("nft"); err != nil {
+		fmt.Println(err)
+		os.Exit(1)
+	}
 	_, missing := exec.LookPath("nft")
 	if os.Geteuid() != 0 || missing != nil {
 		fmt.Println("nftables: SKIPPED: the tests need root and the program nft (Debian package nftables)")

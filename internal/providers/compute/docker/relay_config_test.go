@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -92,5 +93,11 @@ func TestTheSettingsOfNamesAreCheckedAndChangeNoDigestByDefault(t *testing.T) {
 		if !strings.Contains(got, "service-subnet: ") || !strings.Contains(got, "relay-image: ") {
 			t.Errorf("%s: %s", subnet, got)
 		}
+	}
+}
+
+func TestARelayHasNoTimeoutForIdleConnections(t *testing.T) {
+	if found := regexp.MustCompile(`timeout (client|server|tunnel) .*`).FindString(relayPreamble); found != "" {
+		t.Errorf("%q would close the idle connections of a database's pool", found)
 	}
 }
