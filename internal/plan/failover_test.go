@@ -128,7 +128,7 @@ func (w *jobWorld) noteLeftBehind(g *autoscaling.Group) {
 func TestFailoverSimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
 	leftBehind := 0
-	for seed := uint64(1); seed <= max(4, *jobSeedsFlag/10); seed++ {
+	for seed := range seedsOf(max(4, *jobSeedsFlag/10)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := newJobWorld(t, seed, 5, map[string]int{})
 			create := "create exclusive failover " + pick(w.deploys, "unbalanced", "migrating", "hooks", "mortal")
@@ -152,7 +152,7 @@ func TestFailoverSimulation(t *testing.T) {
 			leftBehind += len(w.leftBehind)
 		})
 	}
-	if leftBehind == 0 {
+	if leftBehind == 0 && hasFixedSeeds() {
 		t.Error("no seed left a machine behind")
 	}
 }

@@ -27,12 +27,8 @@ var deploySeedsFlag = flag.Int("sim.deploys", defaultDeploySeeds, "how many seed
 // a refresh needs a group that is left alone now and then. Replay a seed with -sim.seed.
 func TestDeploySimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
-	first, last := uint64(1), uint64(*deploySeedsFlag)
-	if *seedFlag != 0 {
-		first, last = *seedFlag, *seedFlag
-	}
 	seen, ran := map[string]int{}, 0
-	for seed := first; seed <= last; seed++ {
+	for seed := range seedsOf(uint64(*deploySeedsFlag)) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			d := newDeploys(t, seed, seen)
 			d.populate()
@@ -44,7 +40,7 @@ func TestDeploySimulation(t *testing.T) {
 			ran++
 		})
 	}
-	if ran >= defaultDeploySeeds {
+	if hasFixedSeeds() && ran >= defaultDeploySeeds {
 		t.Log(seen)
 		for _, what := range mustHappen() {
 			if seen[what] == 0 {

@@ -19,21 +19,13 @@ var tenantGroups = []string{"web", "api", "db"}
 // TestHostSimulation disturbs a hostWorld at random. Even seeds have no faults, so no group may lose capacity in them.
 // Replay one with -sim.seed.
 func TestHostSimulation(t *testing.T) {
-	tier.Long(t, "host-simulations", "reasons")
-	seeds := []uint64{
+	tier.Long(t, "simulations", "reasons")
+	failed := []uint64{
 		80,  // a small container takes the room that a drain had found for a large one
 		279, // rebalancing moves back what a cancelled drain has moved
 		669, // a move between zones briefly takes the capacity that a scale-out waits for
 	}
-	for n := range *hostSeedsFlag {
-		if !slices.Contains(seeds, n+1) {
-			seeds = append(seeds, n+1)
-		}
-	}
-	if *seedFlag != 0 {
-		seeds = []uint64{*seedFlag}
-	}
-	for _, seed := range seeds {
+	for seed := range seedsOf(*hostSeedsFlag, failed...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w, hasFaults := newHostWorld(t, seed), seed%2 == 1
 			w.drawGroups()

@@ -28,23 +28,12 @@ var jobSeedsFlag = flag.Uint64("sim.jobs", defaultJobSeeds, "how many seeds Test
 // Half of the seeds have a max size at which a large group meets its runaway bound. A third have jobs in instances.
 func TestJobSimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
-	first, last := uint64(1), *jobSeedsFlag
-	if *seedFlag != 0 {
-		first, last = *seedFlag, *seedFlag
-	} else if testing.Short() {
-		last = 10
+	count := *jobSeedsFlag
+	if testing.Short() {
+		count = 10
 	}
 	seen := map[string]int{}
-	var seeds []uint64
-	for seed := first; seed <= last; seed++ {
-		seeds = append(seeds, seed)
-	}
-	for _, seed := range []uint64{returningHostSeed, presumedLossSeed} {
-		if *seedFlag == 0 && last < seed {
-			seeds = append(seeds, seed)
-		}
-	}
-	for _, seed := range seeds {
+	for seed := range seedsOf(count, returningHostSeed, presumedLossSeed) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			level := int32(3)
 			if seed%3 == 0 {
@@ -76,7 +65,7 @@ func TestJobSimulation(t *testing.T) {
 	}
 	t.Log(seen)
 	for _, what := range []string{"moves", "SUCCEEDED", "FAILED", "CANCELLED", "UNKNOWN", "SUCCEEDED in an instance"} {
-		if seen["seeds"] >= defaultJobSeeds && seen[what] == 0 {
+		if hasFixedSeeds() && seen["seeds"] >= defaultJobSeeds && seen[what] == 0 {
 			t.Errorf("no seed had: %s", what)
 		}
 	}

@@ -24,13 +24,9 @@ var uselessImages = []string{"never-joins", "never-starts", "falls-silent", "die
 // TestRentalSimulation checks that after its first hour, a group in which nothing serves rents at most one machine in
 // each billing period. Replay a seed with -sim.seed.
 func TestRentalSimulation(t *testing.T) {
-	tier.Long(t, "host-simulations", "reasons")
-	first, last, judged := uint64(1), *rentalSeedsFlag, 0
-	if *seedFlag != 0 {
-		first = *seedFlag
-		last = first
-	}
-	for seed := first; seed <= last; seed++ {
+	tier.Long(t, "simulations", "reasons")
+	judged := 0
+	for seed := range seedsOf(*rentalSeedsFlag) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w := newRentalWorld(t, seed)
 			w.play("finalize")
@@ -42,7 +38,7 @@ func TestRentalSimulation(t *testing.T) {
 		})
 	}
 	t.Logf("%d rentals were after a first hour", judged)
-	if judged == 0 && *seedFlag == 0 {
+	if judged == 0 && hasFixedSeeds() {
 		t.Error("the invariant never applied")
 	}
 }

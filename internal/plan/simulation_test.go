@@ -23,7 +23,7 @@ import (
 
 var (
 	seedFlag    = flag.Uint64("sim.seed", 0, "run the simulation with this seed only")
-	seedsFlag   = flag.Int("sim.seeds", 4, "how many seeds are run; make soak runs more")
+	seedsFlag   = flag.Int("sim.seeds", 4, "how many seeds are run")
 	reasonsFlag = flag.Bool("sim.reasons", false, "check the explanations at every pass, not only at changes")
 	stepsFlag   = flag.Int("sim.steps", 12_000, "steps of each seed")
 )
@@ -34,14 +34,7 @@ var (
 // settled state after the faults have ended. Replay a seed with -sim.seed.
 func TestSimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
-	seeds := make([]uint64, *seedsFlag)
-	for n := range seeds {
-		seeds[n] = uint64(n + 1)
-	}
-	if *seedFlag != 0 {
-		seeds = []uint64{*seedFlag}
-	}
-	for _, seed := range seeds {
+	for seed := range seedsOf(uint64(*seedsFlag)) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			s := newSimulation(t, seed)
 			if seed%2 == 1 {

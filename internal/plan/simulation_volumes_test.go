@@ -19,22 +19,20 @@ var volumeSeedsFlag = flag.Uint64("sim.volumes", defaultVolumeSeeds, "how many s
 // failing programs. Replay a seed with -sim.seed.
 func TestVolumeSimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
-	first, last := uint64(1), *volumeSeedsFlag
-	if *seedFlag != 0 {
-		first, last = *seedFlag, *seedFlag
-	} else if testing.Short() {
-		last = 5
+	count := *volumeSeedsFlag
+	if testing.Short() {
+		count = 5
 	}
 	seen := map[string]int{}
-	for seed := first; seed <= last; seed++ {
+	for seed := range seedsOf(count) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) { newVolumeWorld(t, seed, levelOf(seed), seen).run() })
 	}
 	t.Log(seen)
-	if *seedFlag == 0 && seen[startsWithInherited] == 0 {
+	if hasFixedSeeds() && seen[startsWithInherited] == 0 {
 		t.Error("no machine has inherited a volume")
 	}
 	for _, what := range volumeFindings {
-		if last-first+1 >= defaultVolumeSeeds && seen[what] == 0 {
+		if hasFixedSeeds() && count >= defaultVolumeSeeds && seen[what] == 0 {
 			t.Errorf("no seed had: %s", what)
 		}
 	}

@@ -169,15 +169,12 @@ func TestOnlyOneNamespaceSharesAVolume(t *testing.T) {
 // TestSharedVolumeSimulation is TestVolumeSimulation for groups that mostly list their volumes.
 func TestSharedVolumeSimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
-	first, last := uint64(1), *volumeSeedsFlag
-	if *seedFlag != 0 {
-		first = *seedFlag
-		last = *seedFlag
-	} else if testing.Short() {
-		last = 5
+	count := *volumeSeedsFlag
+	if testing.Short() {
+		count = 5
 	}
 	seen := map[string]int{}
-	for seed := first; seed <= last; seed++ {
+	for seed := range seedsOf(count) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w := newVolumeWorld(t, seed, levelOf(seed), seen)
 			w.sharing = true
@@ -185,7 +182,7 @@ func TestSharedVolumeSimulation(t *testing.T) {
 		})
 	}
 	t.Log(seen)
-	if *seedFlag == 0 && seen["starts of sharers"] < int(last) {
+	if hasFixedSeeds() && seen["starts of sharers"] < int(count) {
 		t.Errorf("only %d machines started with a shared volume", seen["starts of sharers"])
 	}
 }

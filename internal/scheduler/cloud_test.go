@@ -126,7 +126,12 @@ func soakSize(usual, soak int) int {
 
 func TestCloudConvergesUnderRandomFaults(t *testing.T) {
 	tier.Long(t, "simulations")
-	for seed := range uint64(soakSize(6, 200)) {
+	first := uint64(0)
+	if tier.In("simulations") {
+		first = tier.FirstNewSeed()
+	}
+	for n := range uint64(soakSize(6, 60)) {
+		seed := first + n
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random, steps := rand.New(rand.NewPCG(seed, 1)), rand.New(rand.NewPCG(seed, 2))
 			seconds := func(n int) time.Duration { return time.Duration(steps.IntN(n)) * time.Second }
