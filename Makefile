@@ -1,6 +1,9 @@
 GO    := go
 BUILD := $(GO) build
 
+export GOFLAGS     := $(shell GOFLAGS="$(GOFLAGS)"; export GOFLAGS; . tools/go-env.sh; echo "$$GOFLAGS")
+export CGO_ENABLED := 0
+
 EVERYDAY := build run demo test test-long test-real lint generate docs console soak
 
 .PHONY: help
@@ -17,7 +20,7 @@ linux-only:
 .PHONY: build
 build: linux-only ## Build asserver, asctl and the examples into bin/.
 	$(BUILD) -o bin/ ./cmd/asserver ./cmd/asctl
-	CGO_ENABLED=0 $(BUILD) -o bin/as-webapp ./examples/webapp
+	$(BUILD) -o bin/as-webapp ./examples/webapp
 	$(BUILD) -o bin/as-receiver ./examples/receiver
 	$(BUILD) -o bin/as-provider-shell ./examples/provider-shell
 
@@ -92,12 +95,12 @@ test-race: linux-only ## Run the tests of packages with goroutines or unsafe cod
 	@$(SUITE) run race
 
 .PHONY: test-real
-test-real: linux-only ## Test with real clusters, outside programs, packages, virtual machines and faults (root; installs what is missing).
+test-real: linux-only ## Test with real clusters, providers, a browser and faults (root; installs what is missing).
 	@$(SUITE) run test-real
 
 .PHONY: soak
-soak: linux-only ## Run the parts of soak that have not passed on this commit, which takes hours (root; PART runs one; SOAK_TIME, SOAK_SEED).
-	@$(SUITE) $(if $(PART),run $(PART),resume soak)
+soak: linux-only ## Run the parts of soak that have not passed since the last release (root; MINUTES: the most urgent ones that fit; PART runs one).
+	@$(SUITE) $(if $(MINUTES),-minutes '$(MINUTES)') soak $(PART)
 
 .PHONY: soak-parts
 soak-parts: ## Print the names of the parts of soak.
@@ -114,7 +117,7 @@ test-dialects: ## Test the APIs of AWS, Alibaba and Huawei with their own client
 
 .PHONY: test-programs
 test-programs: ## Take real servers through overload, deploys and mistakes, and print what visitors got; parts of soak (root; installs the servers; ONLY).
-	@$(SUITE) run programs mistakes browsers comparisons growth
+	@$(SUITE) run programs mistakes browsers habits growth
 
 .PHONY: check-compose
 check-compose: linux-only ## Compare the containers of AS with those of Docker Compose, for the files of a directory; a part of soak (root; FILES, AT_LEAST).

@@ -1,12 +1,16 @@
 #!/bin/sh
-# Runs each fuzz target for a time, also after one has failed.
+# Runs each fuzz target for a time, also after one has failed. With SOAK_SEED, a quarter of the targets has its turn.
 # usage: tools/fuzz.sh DURATION
 set -eu
 cd "$(dirname -- "$0")/.."
+. tools/go-env.sh
 
 found=$(git grep -oE '^func Fuzz\w*' -- '*_test.go')
 failed=
+turn=${SOAK_SEED:-0}
 for entry in $(echo "$found" | sed 's/func //'); do
+	turn=$((turn + 1))
+	[ -z "${SOAK_SEED-}" ] || [ $((turn % 4)) -eq 0 ] || continue
 	package=./$(dirname "${entry%:*}")
 	target=${entry##*:}
 	go test -vet=off -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 100x "$package" || failed="$failed $target"

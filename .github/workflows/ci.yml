@@ -17,5 +17,5 @@ jobs:
   ci:
     uses: ./.github/workflows/parts.yml
     with:
-      list: .ci/run --list
+      list: (.ci/run --list && echo race) # a part of soak that each change needs
       run: .ci/run "$NAME"

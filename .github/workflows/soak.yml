@@ -13,4 +13,5 @@ jobs:
     uses: ./.github/workflows/parts.yml
     with:
       list: make -s soak-parts
-      run: make soak PART="$NAME"
+      # Nobody commits the table here, so the number of the run brings the next cases.
+      run: make soak PART="$NAME" SOAK_SEED=$((10000 + GITHUB_RUN_NUMBER))

@@ -15,7 +15,7 @@ import (
 
 // No request may fail and no instance may be refused by the database, although the leader is killed during the scale-out.
 func TestContainersBehindRealPartsServeWithoutAFailure(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "demos")
 	needPrograms(t, map[string]string{"prometheus": "prometheus", "pg_createcluster": "postgresql"})
 	if failed := failures(t, "demo-real"); failed > 0 {
 		t.Errorf("%d requests failed", failed)

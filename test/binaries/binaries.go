@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -21,12 +22,12 @@ var Build = sync.OnceValues(func() (string, error) {
 	if dir := os.Getenv(Variable); dir != "" {
 		return dir, nil
 	}
-	return build("plain", `CGO_ENABLED=0 go build -ldflags='-s -w' -o "$OUT/" \
+	return build("bin/test/plain", `CGO_ENABLED=0 go build -ldflags='-s -w' -o "$OUT/" \
 		./cmd/asserver ./cmd/asctl ./examples/webapp ./examples/receiver ./examples/provider-shell`)
 })
 
 var buildRaced = sync.OnceValues(func() (string, error) {
-	return build("raced", `CGO_ENABLED=1 go build -race -ldflags='-s -w' -o "$OUT/" ./cmd/asserver`)
+	return build("bin/test/raced", `CGO_ENABLED=1 go build -race -ldflags='-s -w' -o "$OUT/" ./cmd/asserver`)
 })
 
 // Dir returns the directory of Build, or fails the test.
@@ -55,14 +56,18 @@ func RacedServer(t testing.TB) string {
 	return filepath.Join(dir, "asserver")
 }
 
-// Release returns a directory with the asserver and the asctl of a commit.
+// Release returns a directory with the asserver and the asctl of a commit. It is in the user's cache, for all clones.
 func Release(t testing.TB, commit string) string {
 	t.Helper()
 	out, err := exec.Command("git", "cat-file", "-e", commit+"^{commit}").CombinedOutput()
 	if err != nil {
 		t.Skipf("NOT TESTED: this clone lacks commit %s (git fetch --unshallow): %v: %s", commit, err, out)
 	}
-	dir, err := build(commit[:8], `
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, err := build(filepath.Join(cache, "as-releases", runtime.GOARCH, commit[:8]), `
 		[ ! -e "$OUT/complete" ] || exit 0
 		source=$(mktemp -d)
 		trap 'rm -rf "$source"' EXIT
@@ -75,15 +80,17 @@ func Release(t testing.TB, commit string) string {
 	return dir
 }
 
-// build runs a script in the module's root, with the named directory in OUT. A lock lets packages that run side by
+// build runs a script in the module's root, with a directory in OUT. A lock lets packages that run side by
 // side wait for one build.
-func build(name, script string) (string, error) {
+func build(dir, script string) (string, error) {
 	listed, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/asctl/as").Output()
 	if err != nil {
 		return "", fmt.Errorf("find the module's root: %w", err)
 	}
 	root := strings.TrimSpace(string(listed))
-	dir := filepath.Join(root, "bin", "test", name)
+	if !filepath.IsAbs(dir) {
+		dir = filepath.Join(root, dir)
+	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}

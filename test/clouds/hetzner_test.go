@@ -66,13 +66,13 @@ func hetznerFixture(t *testing.T) (fixture, *hetznertest.API) {
 }
 
 func TestHetznerSurvivesFaults(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "clouds")
 	f, _ := hetznerFixture(t)
 	survivesFaults(t, f)
 }
 
 func TestHetznerExampleFallsBackToArm(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "clouds")
 	f, api := hetznerFixture(t)
 	api.With(func(p *hetznertest.Project) {
 		p.SoldOut = []string{"cx23@fsn1", "cx23@nbg1"}
@@ -100,7 +100,7 @@ func TestHetznerExampleFallsBackToArm(t *testing.T) {
 }
 
 func TestHetznerTokenOfAnotherProjectReplacesNothing(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "clouds")
 	f, api := hetznerFixture(t)
 	r, tokenFile := start(t, f), regexp.MustCompile(`file: (.*?)}`).FindStringSubmatch(f.Provider)[1]
 	r.apply("web", 2, "")
@@ -120,7 +120,7 @@ func TestHetznerTokenOfAnotherProjectReplacesNothing(t *testing.T) {
 }
 
 func TestHetznerExplainsErrors(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "clouds")
 	f, api := hetznerFixture(t)
 	r := start(t, f)
 	r.explainsError("image", "image: nope, instanceTypes: [{type: cx23}]", "image not found")

@@ -55,7 +55,7 @@ func TestIncusSurvivesFaults(t *testing.T) {
 }
 
 func TestIncusExplainsErrors(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "clouds")
 	s, f := newLXD(t, 2)
 	r := start(t, f)
 	r.explainsError("image", "image: nope", `has no image "nope"`)
@@ -67,7 +67,7 @@ func TestIncusExplainsErrors(t *testing.T) {
 }
 
 func TestIncusExample(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "clouds")
 	s, f := newLXD(t, 3)
 	cert, key := contracttest.Certificate(t)
 	lxc(t, s, "config set core.https_address "+s.Address+":8443")

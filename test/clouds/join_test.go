@@ -75,7 +75,7 @@ func (r joinRig) mustJoin(name string) providers.Listing {
 }
 
 func TestOnlyTheRightMachineJoinsAfterCloudInit(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "clouds")
 	r := newJoinRig(t, 21)
 	r.boot("good", lxdtest.Debian, "#!/bin/sh\nsleep 1; echo grüß >/root/done")
 	r.boot("bad", lxdtest.Docker, "#!/bin/sh\nexit 3")

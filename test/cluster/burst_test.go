@@ -127,7 +127,7 @@ func (w *world) burst(group string, requests int) map[string]int {
 func TestOneRequestIDIsOneActivityAcrossALeaderChange(t *testing.T) {
 	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Binary: racedServer(t), Providers: simProviders(time.Second)})
+	w := start(t, nodes.Options{Binary: serverFor(t), Providers: simProviders(time.Second)})
 	w.createConfiguration(&pb.Configuration{Provider: "sim"})
 	w.createGroup("web", simGroup(0))
 	w.createRule("web", "add-one", 1)

@@ -12,7 +12,7 @@ import (
 // TestLeaderKilledWhileHooksHold kills the leader at each point of a launch and
 // of a removal that hooks hold, and completes each wait once.
 func TestLeaderKilledWhileHooksHold(t *testing.T) {
-	tier.Soak(t, "crashes", "raced-crashes")
+	tier.Soak(t, "crashes")
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

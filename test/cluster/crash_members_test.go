@@ -102,7 +102,7 @@ var moves = []move{
 // leader with kill -9 at each point of it. The process is the same all the time:
 // nothing starts another one, and nothing ends it.
 func TestLeaderKilledInTheMiddleOfEachMove(t *testing.T) {
-	tier.Soak(t, "crashes", "raced-crashes")
+	tier.Soak(t, "crashes")
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

@@ -15,7 +15,7 @@ import (
 // rebalancing: one instance is launched in the empty zone, and only when it
 // serves one of the full zone goes.
 func TestLeaderKilledWhileZonesAreRebalanced(t *testing.T) {
-	tier.Soak(t, "crashes", "raced-crashes")
+	tier.Soak(t, "crashes")
 	t.Parallel()
 	w := start(t, nodes.Options{Providers: processProviders()})
 	w.createConfiguration(webConfiguration())

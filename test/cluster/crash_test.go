@@ -66,7 +66,7 @@ var removalArrows = []arrow{
 // sample returns every other arrow, or in soak all of them. Tests in virtual time have all fates at all arrows.
 func sample(all []arrow) (some []arrow) {
 	for n, a := range all {
-		if n%2 == 0 || isSoak() {
+		if n%2 == 0 || tier.In("crashes") {
 			some = append(some, a)
 		}
 	}

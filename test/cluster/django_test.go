@@ -58,7 +58,7 @@ spec:
 // Each case has a group of its own, and all run concurrently, since they mostly wait. In soak, the leader is killed
 // while the canaries serve.
 func TestDjangoIsDeployedAndRolledBack(t *testing.T) {
-	tier.Real(t)
+	tier.Real(t, "crashes")
 	t.Parallel()
 	contracttest.NeedProgram(t, "gunicorn", "gunicorn")
 	contracttest.NeedProgram(t, "django-admin", "python3-django")
@@ -82,7 +82,7 @@ func TestDjangoIsDeployedAndRolledBack(t *testing.T) {
 		})
 	}
 	run("good", steady, func(s *site) {
-		if isSoak() {
+		if tier.In("crashes") {
 			defer s.whenCanaryServes(leader.Kill)()
 		}
 		s.deployWithoutFailure(8080)

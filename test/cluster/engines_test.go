@@ -45,7 +45,7 @@ var engines = map[string]func(*testing.T) engine{
 // TestLeaderKilledWhileMachinesChange kills the leader at each step of scale-outs and scale-ins. Each machine that was
 // decided is made and started once, and each removal happens once.
 func TestLeaderKilledWhileMachinesChange(t *testing.T) {
-	tier.Soak(t, "crashes", "raced-crashes")
+	tier.Soak(t, "crashes")
 	t.Parallel()
 	for name, start := range engines {
 		t.Run(name, func(t *testing.T) {
@@ -117,7 +117,7 @@ func (h *hosted) killLeaderAfter(a arrow, desired int32) {
 // TestGroupsConvergeWhateverTheirEngineDoes breaks the engine while one of its groups scales out to 20 and another one in
 // to 2. Afterwards both converge by themselves. A group of another provider is not delayed.
 func TestGroupsConvergeWhateverTheirEngineDoes(t *testing.T) {
-	tier.Soak(t, "raced-crashes")
+	tier.Soak(t, "crashes")
 	t.Parallel()
 	for name, start := range engines {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,7 @@ import (
 func TestHooksHoldBetweenAccessListAndBalancer(t *testing.T) {
 	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Binary: racedServer(t), Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: serverFor(t), Providers: processProviders()})
 	w.createConfiguration(webConfiguration())
 	w.createGroup("web", webGroup(0))
 	w.createHook("web", "boot", pb.LifecycleHook_LAUNCHING)

@@ -21,7 +21,7 @@ import (
 func TestASecondApplicationIsAddedWithoutTouchingANode(t *testing.T) {
 	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Binary: racedServer(t), Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: serverFor(t), Providers: processProviders()})
 	run := func(wantCode int, args ...string) string {
 		t.Helper()
 		out, code := w.asctl(args...)

@@ -15,7 +15,7 @@ import (
 func TestAJobRunsAndPrintsOnceOverAChangeOfLeader(t *testing.T) {
 	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Binary: racedServer(t), Size: 3, Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: serverFor(t), Size: 3, Providers: processProviders()})
 	w.manifestCommand(fmt.Sprintf(migratingManifest, 1, 0, "", ""), "apply", 0)
 	runs, leader := filepath.Join(t.TempDir(), "runs"), w.leader()
 	addresses := leader.GRPC + "," + w.Followers(leader)[0].GRPC + "," + w.Followers(leader)[1].GRPC

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/asctl/as/test/binaries"
-	"github.com/asctl/as/test/tier"
 )
 
 // built is the directory of the programs.
@@ -26,26 +25,12 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// racedServer returns asserver with the race detector, if the tests have it. The tests that ask for it keep most parts
-// of a node busy between them.
-func racedServer(t *testing.T) string {
+// serverFor returns asserver, with the race detector if the tests have it.
+func serverFor(t *testing.T) string {
 	if raceEnabled {
 		return binaries.RacedServer(t)
 	}
 	return asserver()
-}
-
-// serverFor returns the binary of the other tests. The race detector makes nodes many times slower, so only soak gives
-// it to them.
-func serverFor(t *testing.T) string {
-	if isSoak() {
-		return racedServer(t)
-	}
-	return asserver()
-}
-
-func isSoak() bool {
-	return tier.In("crashes") || tier.In("raced-crashes") || tier.In("raced-nodes") || tier.In("upgrades")
 }
 
 func asserver() string { return filepath.Join(built, "asserver") }

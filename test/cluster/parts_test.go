@@ -27,7 +27,7 @@ import (
 // TestGroupsConvergeWhateverTheirPartsDo breaks HAProxy, PostgreSQL and MariaDB in the middle of a scale-out and of a scale-in
 // by 18. Afterwards the group converges by itself. Another group is not delayed, and lines of others stay.
 func TestGroupsConvergeWhateverTheirPartsDo(t *testing.T) {
-	tier.Soak(t, "raced-crashes")
+	tier.Soak(t, "crashes")
 	t.Parallel()
 	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	database, err := postgrestest.New()

@@ -22,7 +22,7 @@ import (
 func TestClientsOfAllNodesSeeNoFailure(t *testing.T) {
 	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Binary: racedServer(t), Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: serverFor(t), Providers: processProviders()})
 	w.createConfiguration(webConfiguration())
 	w.createGroup("web", webGroup(3))
 	w.awaitSettled("web", 3)

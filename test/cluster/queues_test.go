@@ -39,7 +39,7 @@ spec:
 
 // TestQueuesLoseNoTask runs real workers with the queries, commands and settings of the manual.
 func TestQueuesLoseNoTask(t *testing.T) {
-	tier.Soak(t, "raced-crashes")
+	tier.Real(t, "crashes")
 	for program, debian := range map[string]string{"celery": "celery", "redis-server": "redis-server", "rq": "python3-rq", "tini": "tini"} {
 		contracttest.NeedProgram(t, program, debian)
 	}
@@ -63,6 +63,7 @@ func TestQueuesLoseNoTask(t *testing.T) {
 		startQueue(t, "rq", query, quote("`(rq worker.*?)`"), "").losesNoTask()
 	})
 	t.Run("Celery", func(t *testing.T) {
+		tier.Soak(t, "crashes")
 		command := strings.Replace(quote("`(tini .*?)`"), "APP", "queues", 1) + " --concurrency 1"
 		settings := quote("`((?:task|worker)_\\w+ = \\w+)`")
 		startQueue(t, "celery", quote("\\| Celery \\| `(.*?)`"), command, settings).losesNoTask()

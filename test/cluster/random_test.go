@@ -27,7 +27,7 @@ var (
 // them, and instances are killed at random moments. When that is over the group
 // has what it wants, and nothing is left of what it does not.
 func TestRandomKillsEndInOrder(t *testing.T) {
-	tier.Soak(t, "raced-crashes")
+	tier.Soak(t, "crashes")
 	t.Parallel()
 	seed := *randomSeed
 	if seed == 0 {

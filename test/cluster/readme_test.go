@@ -89,7 +89,7 @@ func (r *reader) follow(name string) {
 	for _, c := range commands {
 		switch {
 		case strings.HasPrefix(c.line, "curl ") && noCurl != nil:
-			r.Log("NOT TESTED: a line with curl, which make test-real installs")
+			r.Log("NOT TESTED: a line with curl, which is not installed")
 		case strings.HasPrefix(c.line, "as-receiver "):
 			r.startReceiver(c.line)
 		case strings.HasPrefix(c.line, "asctl event watch "): // it runs until Ctrl-C, or until its output is closed

@@ -30,7 +30,7 @@ func TestProcessesOutliveRestores(t *testing.T) {
 	tier.Real(t)
 	t.Parallel()
 	settings := processProviders()
-	w := start(t, nodes.Options{Binary: racedServer(t), Providers: settings})
+	w := start(t, nodes.Options{Binary: serverFor(t), Providers: settings})
 	w.createConfiguration(&pb.Configuration{Provider: "local", Command: []string{"sleep", "300"}})
 	w.createGroup("web", simGroup(2))
 	written := simGroup(0)

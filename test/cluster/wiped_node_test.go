@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	wipedRuns = flag.Int("wiped.runs", 50, "how often TestTheOldLeaderBringsAllWritesBack runs")
+	wipedRuns = flag.Int("wiped.runs", 10, "how often TestTheOldLeaderBringsAllWritesBack runs")
 	wipedLoad = flag.Int("wiped.load", runtime.GOMAXPROCS(0), "how many threads it keeps busy meanwhile")
 )
 

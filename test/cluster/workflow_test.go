@@ -17,7 +17,7 @@ import (
 // event log.
 func TestWorkflowIsInTheEventLogInOrder(t *testing.T) {
 	t.Parallel()
-	w := start(t, nodes.Options{Binary: racedServer(t), Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: serverFor(t), Providers: processProviders()})
 	// The instances look themselves whether their address is in the list before
 	// they run: the shell becomes the program only then.
 	list, trespass := filepath.Join(w.Dir, "access", "db.txt"), filepath.Join(w.Dir, "trespass")

@@ -19,7 +19,7 @@ import (
 func TestTheExampleWakesOnARequestAndSleepsAgain(t *testing.T) {
 	tier.Real(t)
 	t.Parallel()
-	w := start(t, nodes.Options{Binary: racedServer(t), Providers: processProviders()})
+	w := start(t, nodes.Options{Binary: serverFor(t), Providers: processProviders()})
 	if out, code := w.asctl("apply", "-f", "../../examples/scale-to-zero.yaml", "--wait"); code != 0 {
 		t.Fatal(out)
 	}

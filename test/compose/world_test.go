@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -52,6 +53,7 @@ func start(t *testing.T) *world {
 	if os.Geteuid() != 0 {
 		t.Skip("NOT TESTED: containers need root")
 	}
+	tier.NeedNamed(t, "docker-compose")
 	if err := exec.Command("docker", "compose", "version").Run(); err != nil {
 		contracttest.NeedProgram(t, "docker compose", "docker-compose")
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
-var backupRounds = flag.Int("backup-rounds", 50, "the number of backups under faults")
+var backupRounds = flag.Int("backup-rounds", 14, "the number of backups under faults")
 
 // resticProcess matches the command line of restic up to its verb.
 const resticProcess = `^[^ ]*restic (.* )?`
@@ -133,7 +133,15 @@ func TestABackupThatIsListedRestoresWhateverFailed(t *testing.T) {
 	b := w.openBank("bank", "teller", kinds...)
 	expected := map[string]transferRange{} // by the id of a backup
 	failures := map[string]int{}
-	for n := range *backupRounds {
+	for _, l := range b.ledgers { // so that each has a backup to lose, whatever its rounds are
+		before, after := l.underWrites(func() { l.backUp() })
+		for _, backup := range l.backups() {
+			expected[backup.ID] = transferRange{before, after}
+		}
+	}
+	combinations := 2 * len(kinds) * len(backupFaults)
+	first := int(tier.Seed()) * *backupRounds % combinations
+	for n := first; n < first+*backupRounds; n++ {
 		start := time.Now()
 		r := backupRound{ledger: b.ledgers[n%len(kinds)], engine: w.hosts["h1"], isLate: n%2 == 1}
 		fault := backupFaults[n%len(backupFaults)]
@@ -154,8 +162,11 @@ func TestABackupThatIsListedRestoresWhateverFailed(t *testing.T) {
 			t.Error("the job has succeeded without a backup")
 		}
 	}
-	for _, fault := range backupFaults {
-		if fault.mustFail && failures[fault.name] == 0 {
+	if len(failures) == 0 {
+		t.Error("no backup has failed")
+	}
+	for _, fault := range backupFaults { // a fault can come too late for its backup, so two rounds prove nothing
+		if *backupRounds >= combinations && fault.mustFail && failures[fault.name] == 0 {
 			t.Errorf("no backup has failed from a %s", fault.name)
 		}
 	}

@@ -101,7 +101,7 @@ func prepareProject(t *testing.T, file string) composeProject {
 // TestAComposeProjectOutlastsInterruptions kills asctl and the leader while a migration runs. The page has a word for
 // each run of the migration.
 func TestAComposeProjectOutlastsInterruptions(t *testing.T) {
-	tier.Soak(t, "containers", "containerd")
+	tier.Soak(t, "projects", "containerd")
 	p := startProject(t, interruptedProviders, interruptedProject)
 	w := p.world
 

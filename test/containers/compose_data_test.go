@@ -33,7 +33,7 @@ type dataSite struct {
 
 // TestAComposeServiceRunsWithItsData takes a project of its own through each kind of edit.
 func TestAComposeServiceRunsWithItsData(t *testing.T) {
-	tier.Soak(t, "containers")
+	tier.Soak(t, "projects")
 	p := startProject(t, interruptedProviders, "")
 	p.importBusyBox("declares", "VOLUME /data")
 	p.importBusyBox("plain")

@@ -17,7 +17,7 @@ func scriptService(name, image, script, keys, extension string) string {
 }
 
 func TestAComposeProjectIsReadyOnlyIfItWorks(t *testing.T) {
-	tier.Soak(t, "containers")
+	tier.Soak(t, "projects")
 	p := startProject(t, interruptedProviders, "")
 	p.importBusyBox("plain")
 	const quick = "group: {rollout: {checkpointDelay: 1s, bakeTime: 1s}}"

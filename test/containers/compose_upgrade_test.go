@@ -12,7 +12,7 @@ import (
 )
 
 func TestAProjectOfTheFifthReleaseIsAppliedAgainWithoutARestart(t *testing.T) {
-	tier.Soak(t, "containers")
+	tier.Soak(t, "projects")
 	old := binaries.Release(t, fifthRelease)
 	p := prepareProject(t, interruptedProject)
 	h1, h2 := p.hosts["h1"], p.hosts["h2"]

@@ -12,7 +12,7 @@ import (
 )
 
 func TestAnApplicationRunsOnTwoOrdinaryHosts(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "containers")
 	w := start(t)
 	w.awaitOutput("h2", "host", "list")
 	w.awaitOutput("h1", "host", "list")

@@ -11,7 +11,7 @@ import (
 
 // TestDeploys has two stories on the same hosts and nodes, which are slow to start.
 func TestDeploys(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "containers")
 	w := startHosts(t, "../../examples/webapp")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	files := w.shopFiles()

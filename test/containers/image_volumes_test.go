@@ -18,7 +18,7 @@ import (
 
 // The group becomes exclusive after its launch, so its container is one like those of the fourth release.
 func TestDataInAVolumeOfTheImageOutlastsDeploys(t *testing.T) {
-	tier.Soak(t, "containers")
+	tier.Soak(t, "projects")
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("db", "VOLUME /data/pg")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]

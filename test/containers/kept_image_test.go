@@ -35,7 +35,7 @@ spec:
 // TestKeepImageUpgradesOnlyOnPurpose starts where Docker Compose has left h2: with the data, and an image whose tag has
 // moved in the registry since.
 func TestKeepImageUpgradesOnlyOnPurpose(t *testing.T) {
-	tier.Soak(t, "containers", "containerd")
+	tier.Soak(t, "projects", "containerd")
 	w := startHosts(t, "./testdata/app")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	r := w.startRegistry()

@@ -108,7 +108,7 @@ func (w *world) exchangeNodes(binary string) {
 }
 
 func TestAnUpgradedClusterDoesNotDrainKeptVolumesAway(t *testing.T) {
-	tier.Soak(t, "containers")
+	tier.Soak(t, "projects")
 	w := startOldDatabases(t, 3)
 	before := w.starts()
 	w.exchangeNodes(binaries.Path(w, "asserver"))
@@ -143,7 +143,7 @@ func TestAnUpgradedClusterDoesNotDrainKeptVolumesAway(t *testing.T) {
 }
 
 func TestTheFifthReleaseReadsTheMountRecordsOfThisOne(t *testing.T) {
-	tier.Soak(t, "containers")
+	tier.Soak(t, "projects")
 	w := startOldDatabases(t, 1)
 	w.exchangeNodes(binaries.Path(w, "asserver"))
 	w.createDatabase("new", `{}`)
@@ -161,7 +161,7 @@ func TestTheFifthReleaseReadsTheMountRecordsOfThisOne(t *testing.T) {
 
 // The old cluster ends as docs/providers/docker.md says. test/setup ends one with "cluster down".
 func TestANewClusterOnTheOldHostsGetsTheKeptVolumes(t *testing.T) {
-	tier.Soak(t, "containers")
+	tier.Soak(t, "projects")
 	w := startOldDatabases(t, 1)
 	cluster := strings.TrimSpace(w.asctl("cluster", "status", "--jq", ".clusterId"))
 	w.Stop()

@@ -37,7 +37,7 @@ spec: {minSize: 1, maxSize: 1, configuration: worker, sharedVolumes: [uploads], 
 
 // TestGroupsShareAVolume takes over a volume that another program's container writes on the second of two engines.
 func TestGroupsShareAVolume(t *testing.T) {
-	tier.Soak(t, "containers")
+	tier.Soak(t, "projects")
 	w := startHosts(t, "./testdata/app")
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	providers := fmt.Sprintf(withAccessControl, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address)

@@ -1,5 +1,5 @@
 // Package containers_test runs an application on two Docker hosts with default networking, behind the built-in balancer
-// of three nodes. The tests have a network of their own.
+// of three nodes. Each test has a process and a network of its own.
 package containers_test
 
 import (
@@ -30,8 +30,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	hosttest.EnterOwnNetwork()
-	m.Run()
+	os.Exit(hosttest.RunApart(m))
 }
 
 // providers have the addresses of the hosts in comments, until publishPorts.

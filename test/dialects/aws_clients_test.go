@@ -17,6 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/autoscaling"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+
+	"github.com/asctl/as/test/tier"
 )
 
 const awsRegion = "us-east-1"
@@ -25,8 +27,9 @@ const awsRegion = "us-east-1"
 type awsClient func(service, operation, input string) (output []byte, err error)
 
 // need returns the path of an installed program. Without it the test is skipped, or fails in CI.
-func (w *world) need(path string) string {
+func (w *world) need(program, path string) string {
 	w.Helper()
+	tier.NeedNamed(w, program)
 	if _, err := os.Stat(path); err != nil {
 		w.Skipf("%v; make test-dialects installs it", err)
 	}
@@ -36,7 +39,7 @@ func (w *world) need(path string) string {
 // installed returns the path of a file in the conda environment of the clients.
 func (w *world) installed(path string) string {
 	w.Helper()
-	return w.need(filepath.Join(cmp.Or(os.Getenv("AS_CLIENTS"), "/opt/aws-clients"), path))
+	return w.need("aws-clients", filepath.Join(cmp.Or(os.Getenv("AS_CLIENTS"), "/opt/aws-clients"), path))
 }
 
 // awsEnv sends every service to the cluster, and turns off the search for other credentials.

@@ -33,7 +33,7 @@ func TestAWSClientsWalkThroughTheLifeOfAnInstance(t *testing.T) {
 		{"CLI", (*world).awsCLI, true, ""},
 		{"boto3", func(w *world) awsClient { return w.boto3(w.installed("bin/python3")) }, true, "json"},
 		{"boto3 of Debian", func(w *world) awsClient {
-			w.need("/usr/lib/python3/dist-packages/boto3")
+			w.need("python3-boto3", "/usr/lib/python3/dist-packages/boto3")
 			return w.boto3("/usr/bin/python3")
 		}, true, "xml"},
 		{"Go SDK", func(w *world) awsClient { return w.goSDK(w.awsConfig(w.key)) }, false, ""},

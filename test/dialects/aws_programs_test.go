@@ -93,7 +93,7 @@ scrape_configs:
 func (w *world) startPrometheus() (address string) {
 	ports, err := nodes.FreePorts(1)
 	w.must(err)
-	c := exec.CommandContext(w.Context(), w.need("/usr/bin/prometheus"), "--web.listen-address", ports[0], "--log.level", "warn",
+	c := exec.CommandContext(w.Context(), w.need("prometheus", "/usr/bin/prometheus"), "--web.listen-address", ports[0], "--log.level", "warn",
 		"--config.file", w.file("prometheus.yml", fmt.Sprintf(discovery, w.endpoint)), "--storage.tsdb.path", w.TempDir())
 	// Prometheus brings its own HTTP client, with which the SDK takes no AWS_CA_BUNDLE.
 	c.Env, c.Stderr = append(w.awsEnv(), "AWS_CA_BUNDLE=", "SSL_CERT_FILE="+w.caFile()), w.Output()

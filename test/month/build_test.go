@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/providers/dockertest"
+	"github.com/asctl/as/test/tier"
 )
 
 // origin is where a service's image comes from.
@@ -145,6 +146,7 @@ func (w *world) startComputer() {
 	if w.computer != nil {
 		return
 	}
+	tier.NeedNamed(w.T, "docker-compose")
 	if out, err := exec.Command("docker", "compose", "version").CombinedOutput(); err != nil {
 		w.Skipf("NOT TESTED: builds need Docker Compose (tools/install.sh docker-compose): %v: %s", err, out)
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	firstSeed     = flag.Uint64("month.seed", 0, "the first seed; 0: another one each time")
+	firstSeed     = flag.Uint64("month.seed", 0, "the first seed; 0: a new one")
 	stepCount     = flag.Int("month.steps", 30, "the steps of each seed")
 	laneCount     = flag.Int("month.lanes", 1, "how many seeds run side by side")
 	soakTime      = flag.Duration("month.time", 0, "for how long further seeds start")
@@ -47,7 +47,7 @@ func TestMonthsKeepThePromises(t *testing.T) {
 	tier.Soak(t, "month")
 	first := *firstSeed
 	if first == 0 {
-		first = 1 + rand.Uint64N(1_000_000)
+		first = tier.FirstNewSeed()
 	}
 	end := time.Now().Add(*soakTime)
 	var started atomic.Uint64

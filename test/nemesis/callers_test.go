@@ -32,7 +32,7 @@ const (
 // pace is the time between two calls of one caller. A long run has more lanes, and
 // is there for many faults, which take as long as the nodes find time for.
 func pace() time.Duration {
-	if *nemesisTime >= soakTime {
+	if isLongRun() {
 		return 400 * time.Millisecond
 	}
 	return 80 * time.Millisecond

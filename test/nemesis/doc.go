@@ -4,5 +4,6 @@
 // were told.
 //
 // The tests need root, iproute2, nftables and e2fsprogs. `make test-real` runs a
-// short form, `make soak` runs twenty minutes, and adds faults of clocks and hanging disks.
+// short form. `make soak` meets each fault, also those of clocks and hanging disks, and with
+// SOAK_TIME=20m each rare one 50 times.
 package nemesis

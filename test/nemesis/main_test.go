@@ -16,7 +16,7 @@ import (
 
 var (
 	nemesisTime = flag.Duration("nemesis.time", 40*time.Second, "how long each lane attacks its cluster")
-	nemesisSeed = flag.Uint64("nemesis.seed", 1, "seed of the faults; 0: another one each time")
+	nemesisSeed = flag.Uint64("nemesis.seed", 1, "seed of the faults; 0: a new one")
 	nemesisKeep = flag.Bool("nemesis.keep", false, "keep the directories of nodes of a failed lane")
 )
 
@@ -83,7 +83,7 @@ func run(m *testing.M) int {
 		return m.Run()
 	}
 	flag.Parse()
-	if *nemesisTime < soakTime {
+	if !isLongRun() {
 		var built string
 		built, err = binaries.Build()
 		asserver = filepath.Join(built, "asserver")

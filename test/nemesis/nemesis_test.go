@@ -18,6 +18,11 @@ const (
 	soakTime  = 10 * time.Minute
 )
 
+func isSoak() bool { return tier.In("nemesis") || tier.In("amnesia") }
+
+// isLongRun reports whether the run has all lanes, and meets each of their faults.
+func isLongRun() bool { return isSoak() || *nemesisTime >= soakTime }
+
 // TestNothingAcknowledgedIsLostUnderFaults attacks clusters of real processes
 // with faults drawn from a seed, while eight callers of each keep calling. In
 // the end every caller has been told the truth, and the replicas are equal.
@@ -26,7 +31,7 @@ func TestNothingAcknowledgedIsLostUnderFaults(t *testing.T) {
 	t.Parallel()
 	seed := *nemesisSeed
 	if seed == 0 {
-		seed = rand.Uint64()
+		seed = tier.FirstNewSeed()
 	}
 	t.Logf("seed %d", seed)
 	all := &tally{faults: map[string]int{}, failOvers: map[bool][]time.Duration{}}
@@ -48,11 +53,10 @@ func TestNothingAcknowledgedIsLostUnderFaults(t *testing.T) {
 		{"amnesia", "forgetting again", 3, certificates, forgettingFaults},
 		{"nemesis", "damage and hanging disks", 3, inTheClear, slices.Concat(damageFaults[:5], allDisksHang, allDisksHang)},
 	} {
-		if i >= soakLanes && *nemesisTime < soakTime {
+		if i >= soakLanes && !isLongRun() {
 			break
 		}
-		isSoak := tier.In("nemesis") || tier.In("amnesia")
-		if isSoak && !tier.In(lane.part) {
+		if isSoak() && !tier.In(lane.part) {
 			continue
 		}
 		all.planned = append(all.planned, lane.faults...)
@@ -70,7 +74,7 @@ func TestNothingAcknowledgedIsLostUnderFaults(t *testing.T) {
 // machineFaults has those of clocks and hanging disks only in a long run, because they need a second compilation of
 // everything.
 func machineFaults() []fault {
-	if *nemesisTime < soakTime {
+	if !isLongRun() {
 		return slices.Concat(processFaults, diskFaults)
 	}
 	return slices.Concat(processFaults, clockFaults, diskFaults, hangingDisks, allDisksHang)

@@ -43,8 +43,11 @@ func (s *tally) met(fault string) {
 	s.faults[fault]++
 }
 
-// lacks reports whether the run has met a rare fault too seldom.
+// lacks reports whether the run has met a fault too seldom.
 func (s *tally) lacks(fault string) bool {
+	if isLongRun() && s.times([]string{fault}) == 0 {
+		return true
+	}
 	i := slices.IndexFunc(rare, func(names []string) bool { return slices.Contains(names, fault) })
 	return *nemesisTime >= fullRun && i >= 0 && s.times(rare[i]) < enough
 }

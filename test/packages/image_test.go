@@ -42,10 +42,11 @@ func (c *compose) run(line string) {
 
 // TestContainersFormACluster builds the image, and runs what compose.yaml describes.
 func TestContainersFormACluster(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "packages")
 	t.Parallel()
 	contracttest.NeedProgram(t, "dockerd", "docker.io")
 	contracttest.NeedProgram(t, "iptables", "iptables")
+	tier.NeedNamed(t, "docker-compose")
 	if output, err := exec.Command("docker", "compose", "version").CombinedOutput(); err != nil {
 		t.Skipf("NOT TESTED: Docker Compose is not installed: %v: %s", err, output)
 	}

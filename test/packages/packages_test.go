@@ -91,7 +91,7 @@ func sh(directory, script string, args ...string) error {
 }
 
 func TestPackagesInstallRunAndLeave(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "packages")
 	if os.Getuid() != 0 {
 		t.Skip("only root can boot a machine")
 	}

@@ -50,14 +50,13 @@ func versionName(number int) string { return fmt.Sprintf("v%d", number) }
 // assetEvent is a course that a deploy takes.
 type assetEvent struct {
 	name        string
-	sample      string // the program whose cell runs in CI
 	killsLeader bool   // while the canary serves
 	lastCommand string // of asctl group, when one old instance is left
 	want        string // the state in which the refresh ends
 }
 
 var assetEvents = []assetEvent{
-	{name: "a good deploy", sample: "vite", lastCommand: "continue-refresh", want: "SUCCESSFUL"},
+	{name: "a good deploy", lastCommand: "continue-refresh", want: "SUCCESSFUL"},
 	{name: "a rollback", lastCommand: "rollback", want: "ROLLED_BACK"},
 	{name: "a killed leader", killsLeader: true, lastCommand: "continue-refresh", want: "SUCCESSFUL"},
 }
@@ -68,15 +67,15 @@ const stepwiseRollout = "rollout: {onChange: refresh, requireApproval: true, che
 var assetGrid = &table{title: "Pages and lazy chunks that lost no asset, of all whose version had an instance"}
 
 func TestProgramsKeepAssetsThroughDeploys(t *testing.T) {
-	tier.Real(t, "browsers")
+	tier.Soak(t, "browsers")
 	needMachine(t)
 	needNodeModules(t)
 	shared := startCluster(t, binaries.Dir(t))
 	lanes := newLanes()
 	defer lanes.wait()
-	for _, e := range assetEvents {
-		for _, b := range bundledPrograms {
-			if !tier.In("browsers") && e.sample != b.name {
+	for column, e := range assetEvents {
+		for row, b := range bundledPrograms {
+			if !tier.HasTurn(row+column, 3) {
 				continue
 			}
 			cell := assetGrid.cell(b.name, e.name)

@@ -15,11 +15,13 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/cluster/nodes"
+	"github.com/asctl/as/test/tier"
 )
 
 // needNodeModules returns the directory with the npm packages. The tests have no network, so they cannot install them.
 func needNodeModules(t *testing.T) string {
 	need(t, map[string]string{"node": "nodejs"})
+	tier.NeedNamed(t, "node-programs")
 	dir, err := filepath.Abs("node/node_modules")
 	must(t, err)
 	if _, err := os.Stat(dir); err != nil {

@@ -33,14 +33,17 @@ var deploys = &table{title: "How a deploy ends, and the visitors who were served
 
 // The queue hides a slow version's backlog from the refresh, and shows it an overload that no version has caused.
 func TestDeploysAreJudgedUnderAQueue(t *testing.T) {
-	tier.Soak(t, "comparisons")
+	tier.Soak(t, "habits")
 	needMachine(t)
 	c := startCluster(t, binaries.Dir(t))
 	lanes := newLanes()
 	defer lanes.wait()
 	p := gunicorn
 	p.instances = 4
-	for _, d := range deployments {
+	for index, d := range deployments {
+		if !tier.HasTurn(index, 3) {
+			continue
+		}
 		cell := deploys.cell(d.name, p.name)
 		lanes.run(t, d.name, p, func(t *testing.T) {
 			cell.follow(t)

@@ -1,14 +1,13 @@
 // Package programs takes real servers through ordinary events, behind the built-in balancer of three real nodes. Only
 // what visitors get decides whether a test passes. The tests need root, and have a network of their own.
 //
-// The grid has a row for each entry of programs, and a column for each entry of events. In soak all of its cells
-// run, and so do deploys under load and the comparisons with a release that has no concurrency limit. Otherwise a sample
-// of the cells runs.
+// The grid has a row for each entry of programs, and a column for each entry of events. A run of soak has a third of
+// its cells, and so of the deploys under load and of the habits that a concurrency limit could harm.
 //
 // Each server has its default settings and a small application from testdata:
 //
 //   - /up responds immediately.
-//   - /events streams the results of ten queries, where a comparison needs that.
+//   - /events streams the results of ten queries, where a habit needs that.
 //   - Any other path reads the request's body, computes for CPU_MS if the server has no workers, and makes one query.
 //     The response is the instance's id, a space, and the query's result.
 //
@@ -19,14 +18,13 @@
 // # Mistakes
 //
 // Other tests apply needy.py with an ordinary mistake, as a site or as a worker under RQ or Celery. They read the first
-// sentence of `asctl explain group`, follow its advice, and wait until the application works. In CI two of
-// them run.
+// sentence of `asctl explain group`, follow its advice, and wait until the application works.
 //
 // # Browsers
 //
 // Other tests have headless Chromium as the visitor, and nginx gives its requests to the three nodes in turn. They take
 // two builds of a Vite and of a Django application through deploys, and socket.io through a scale-out and a deploy.
-// In CI only the good deploy of Vite runs. They need the npm packages of the directory node:
+// They need the npm packages of the directory node:
 //
 //	npm ci --prefix test/programs/node
 //

@@ -3,7 +3,6 @@ package programs
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -17,16 +16,15 @@ type event struct {
 	load     float64       // arrivals, as a multiple of the usual capacity
 	delay    time.Duration // added to each query
 	settings string        // a further line of the group's spec
-	sample   []string      // the programs whose cells run in CI
 
 	// weakSpots has a lower share than minShare for programs whose limits docs/scaling/surges.md names.
 	weakSpots map[string]float64
 }
 
 var events = []event{
-	{name: "twice its capacity", load: 2, sample: []string{"gunicorn", "puma", "node"}},
+	{name: "twice its capacity", load: 2},
 	{
-		name: "a slow database", load: usualLoad, delay: time.Second, sample: []string{"gunicorn-threads"},
+		name: "a slow database", load: usualLoad, delay: time.Second,
 		// Each node gives the only worker a request, so a visitor waits for three slow queries.
 		weakSpots: map[string]float64{"gunicorn": 0.3},
 	},
@@ -49,14 +47,14 @@ const (
 var grid = &table{title: "Served of what the program can serve; time until all requests are served again"}
 
 func TestProgramsServeThroughEvents(t *testing.T) {
-	tier.Real(t, "programs")
+	tier.Soak(t, "programs")
 	needMachine(t)
 	c := startCluster(t, binaries.Dir(t))
 	lanes := newLanes()
 	defer lanes.wait()
-	for _, p := range programs {
-		for _, e := range events {
-			if !tier.In("programs") && !slices.Contains(e.sample, p.name) {
+	for row, p := range programs {
+		for column, e := range events {
+			if !tier.HasTurn(row+column, 3) {
 				continue
 			}
 			cell := grid.cell(p.name, e.name)

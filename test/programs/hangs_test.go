@@ -14,6 +14,7 @@ type hang struct {
 	check   string        // the type of health check that replaces instances
 	rate    float64       // visitors a second
 	waits   time.Duration // a visitor; 0: patience
+	mayLose float64       // the share of a minute's visitors that may fail
 }
 
 var hangs = []hang{
@@ -24,9 +25,6 @@ var hangs = []hang{
 	{name: "a hang under load, with a probe", program: gunicornThreads, check: "PROBE", rate: 6},
 	{name: "a hang with patient visitors", program: gunicornThreads, check: "PROBE", rate: 6, waits: 100 * time.Second},
 }
-
-// busyTime is how long an instance with open requests counts as busy, and not as dead.
-const busyTime = time.Minute
 
 func (h hang) settings() string {
 	if h.check == "PROBE" {
@@ -45,11 +43,10 @@ func (h hang) play(s *site) []result {
 		v.end = time.Now()
 		replaced <- v
 	}()
-	// Both builds get as many visitors, however soon they replace the instance.
 	visitors.arriveAt(h.rate, time.Minute)
-	results := []result{{who: "replaced ", visits: visits{<-replaced}, slack: busyTime}}
+	results := []result{{who: "replaced ", visits: visits{<-replaced}}}
 	if all := visitors.wait(); len(all) > 0 {
-		results = append(results, result{who: "visitors ", visits: all, lossy: true})
+		results = append(results, result{who: "visitors ", visits: all, mayLose: h.mayLose})
 	}
 	return results
 }

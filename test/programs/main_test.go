@@ -10,13 +10,10 @@ import (
 	"github.com/asctl/as/internal/providers/hosttest"
 )
 
-// unlimitedRelease is the last release whose balancer gives a target every request immediately.
-const unlimitedRelease = "0d668c28"
-
 func TestMain(m *testing.M) {
 	hosttest.EnterOwnNetwork()
 	m.Run()
-	fmt.Print(grid, comparisons, deploys, assetGrid, browserDeploys, repairs)
+	fmt.Print(grid, habitGrid, deploys, assetGrid, browserDeploys, repairs)
 }
 
 // needMachine skips a test that this machine cannot run, and prepares the network.

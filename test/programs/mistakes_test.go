@@ -16,7 +16,6 @@ type mistake struct {
 	right  setup
 	make   func(*setup)
 	latent bool // it only shows when the application is used
-	sample bool // it runs in CI
 
 	cause string // a pattern for the first sentence
 	field string // that the advice must name
@@ -44,11 +43,11 @@ var mistakes = []mistake{
 		cause: `health check.*GET /healthz answered 404`, field: "healthPath", logs: `Listening at`,
 	},
 	{
-		name: "a wrong secret", right: web, make: useWrongPassword, sample: true,
+		name: "a wrong secret", right: web, make: useWrongPassword,
 		cause: `exited with status 3.*invalid username-password pair`, field: "secretEnv", logs: `failed to boot`,
 	},
 	{
-		name: "too little memory", right: web, make: useLittleMemory, latent: true, sample: true,
+		name: "too little memory", right: web, make: useLittleMemory, latent: true,
 		cause: `memory limit of 128 MiB`, field: "memoryMib",
 	},
 	{
@@ -83,7 +82,7 @@ const (
 var repairs = &table{title: "Time until explain names the cause; time from its remedy until the application works"}
 
 func TestProgramsWithMistakesAreExplained(t *testing.T) {
-	tier.Real(t, "mistakes")
+	tier.Soak(t, "mistakes")
 	needMachine(t)
 	c := startClusterWithRegistry(t)
 	lanes := newLanes()
@@ -95,13 +94,11 @@ func TestProgramsWithMistakesAreExplained(t *testing.T) {
 			cell.text = test(t)
 		})
 	}
-	if tier.In("mistakes") {
+	if tier.HasTurn(0, 3) {
 		start("a database that is away for five minutes", func(t *testing.T) string { return loseDatabase(t, c) })
 	}
 	for _, m := range mistakes {
-		if tier.In("mistakes") || m.sample {
-			start(m.name, func(t *testing.T) string { return m.run(t, c) })
-		}
+		start(m.name, func(t *testing.T) string { return m.run(t, c) })
 	}
 }
 

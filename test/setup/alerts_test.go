@@ -41,7 +41,8 @@ threading.Event().wait()
 // inbox returns the messages that a receiver has got.
 type inbox func() []string
 
-// TestADeadHostIsToldOnce takes about 12 minutes.
+// TestADeadHostIsToldOnce leaves the message of the host's return to TestADeadHostSendsOneMessageAndItsReturnAnother,
+// which runs in virtual time.
 func TestADeadHostIsToldOnce(t *testing.T) {
 	tier.Soak(t, "lost-hosts")
 	contracttest.NeedProgram(t, "aiosmtpd", "python3-aiosmtpd")
@@ -76,9 +77,6 @@ func TestADeadHostIsToldOnce(t *testing.T) {
 	s.nodes[victim], err = powerOn(s.Context())
 	s.must(err)
 	s.awaitHealthy()
-	s.awaitMessages(inboxes, 2, time.Now().Add(11*time.Minute), `\[main\] RESOLVED: Host `+host, `RESOLVED +node/`)
-	time.Sleep(time.Minute) // in which a late end could follow
-	s.awaitMessages(inboxes, 2, time.Now())
 }
 
 // awaitMessages waits until each inbox has exactly so many messages. The last one must match the patterns.

@@ -36,7 +36,7 @@ CMD ["sh", "/start.sh"]
 // TestBuildsOnHosts follows the sections of docs/guide/production.md on builds, and then loses whatever has an image.
 // The registry has only official images. In the part "mixed-stores", the rented host alone has containerd's image store.
 func TestBuildsOnHosts(t *testing.T) {
-	tier.Soak(t, "builds-on-hosts", "mixed-stores")
+	tier.Soak(t, "mixed-stores")
 	s := elasticSite{site: newSite(t, 1, 2, 3)}
 	s.needLimits()
 	s.needBuilds()
@@ -90,6 +90,7 @@ func TestComposePageWithBuilds(t *testing.T) {
 func (s *site) needBuilds() {
 	s.Helper()
 	s.needCompose()
+	tier.NeedNamed(s.T, "docker-buildx")
 	if _, err := s.You.Run(s.Context(), "docker buildx version"); err != nil {
 		contracttest.NeedProgram(s.T, "docker buildx", "docker-buildx")
 	}

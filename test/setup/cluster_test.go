@@ -11,7 +11,7 @@ import (
 
 // TestThreeHosts follows a cluster through its life. With -v, it prints the terminal's transcript.
 func TestThreeHosts(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "setup")
 	s := newSite(t, 1, 2, 3)
 	s.needLimits()
 	s.recordSSH()

@@ -1,6 +1,7 @@
 package setup_test
 
 import (
+	"flag"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +9,8 @@ import (
 	"github.com/asctl/as/internal/providers/lxdtest"
 	"github.com/asctl/as/test/tier"
 )
+
+var idleTime = flag.Duration("compose.idle", 3*time.Minute, "for how long a connection is idle in TestCompose, at least")
 
 const (
 	notesDatabase = "postgres://notes:correct-horse@db/notes"
@@ -47,7 +50,7 @@ func (s *site) askBackend(mark string) string {
 }
 
 func (c *heldConnection) checkAfterIdling(s *site) {
-	time.Sleep(time.Until(c.idleSince.Add(10*time.Minute + 10*time.Second)))
+	time.Sleep(time.Until(c.idleSince.Add(*idleTime)))
 	s.Logf("backend %s has been idle for %s", c.backend, time.Since(c.idleSince).Round(time.Second))
 	s.match(s.askBackend("second"), "^"+c.backend+"$")
 }

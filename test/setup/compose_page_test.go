@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/rig"
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -49,6 +50,7 @@ func (s *site) needCompose() {
 	for program, debian := range stackPrograms {
 		contracttest.NeedProgram(s.T, program, debian)
 	}
+	tier.NeedNamed(s.T, "docker-compose")
 	if _, err := s.You.Run(s.Context(), "docker compose version"); err != nil {
 		contracttest.NeedProgram(s.T, "docker compose", "docker-compose")
 	}

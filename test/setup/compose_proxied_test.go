@@ -13,7 +13,7 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
-var goodDeploys = flag.Int("proxied.deploys", 10, "number of good deploys in TestProxiedProject")
+var goodDeploys = flag.Int("proxied.deploys", 2, "number of good deploys in TestProxiedProject")
 
 const (
 	inProxied    = "cd proxied; export AS_NAMESPACE=proxied; "

@@ -17,8 +17,7 @@ const (
 		"sed -n '/^as-names-/p'"
 )
 
-// TestCompose runs docs/guide/compose.md with the default waits, beside two more projects, and disturbs them. It takes about
-// 20 minutes, since one connection has to be idle for ten.
+// TestCompose runs docs/guide/compose.md with the default waits, beside two more projects, and disturbs them.
 func TestCompose(t *testing.T) {
 	tier.Soak(t, "compose")
 	contracttest.NeedProgram(t, "mariadbd", "mariadb-server")

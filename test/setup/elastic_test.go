@@ -21,7 +21,7 @@ type elasticSite struct {
 
 // TestElasticHosts runs the commands of docs/guide/elastic-hosts.md, and disturbs the hosts that they buy.
 func TestElasticHosts(t *testing.T) {
-	tier.Real(t, "recipes")
+	tier.Soak(t, "recipes")
 	s := elasticSite{site: newSite(t, 1, 2, 3)}
 	s.needLimits()
 	s.must(s.Services.InNetwork(func() error { s.cloud = lxdtest.New(t, 1); return nil }))
@@ -142,14 +142,12 @@ func (s elasticSite) deletedHostIsReplaced() {
 }
 
 func (s elasticSite) rebootedHostServesAgain() {
-	tier.Soak(s.T, "recipes")
 	s.lxc("restart " + s.awaitMachines(2)[0])
 	s.awaitShop(14)
 	s.await(s.You, listHosts, `^(\S+ READY(, )?)+$`)
 }
 
 func (s elasticSite) deployAndJobBuyHosts() {
-	tier.Soak(s.T, "recipes")
 	defer s.startLoad(shop)()
 	s.you("asctl group update shop --min 15 --max 18 --wait")
 	s.you("asctl configuration update shop --image " + rig.Image + ":2 && asctl group refresh shop --fast --wait")

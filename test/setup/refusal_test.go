@@ -69,7 +69,7 @@ func (s *site) refusesEach(obstacles []obstacle, command string, host *rig.Machi
 }
 
 func TestRefusalsAndOneHost(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "setup")
 	s := newSite(t, 1, 2)
 	second, third := s.nodes[1], s.boot(3)[0]
 	s.step("cluster up refuses", func(s *site) { s.refusesEach(append(hostObstacles, nodeObstacles...), s.up(), third) })

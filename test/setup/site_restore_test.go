@@ -26,7 +26,7 @@ const (
 
 // TestSiteRestore follows docs/guide/backups.md, and destroys all hosts three times.
 func TestSiteRestore(t *testing.T) {
-	tier.Soak(t, "site-restore")
+	tier.Soak(t, "volumes")
 	for program, debian := range stackPrograms {
 		contracttest.NeedProgram(t, program, debian)
 	}

@@ -9,11 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/asctl/as/test/rig"
-	"github.com/asctl/as/test/tier"
 )
 
 // startCounter increments a key through the relay of each host in turn until the test ends, and fails it if a value does
@@ -97,7 +95,6 @@ func (s *site) counterNeverRepeats() {
 }
 
 func (s *site) redisStartsElsewhere() {
-	tier.Soak(s.T, "recipes")
 	host := s.nodes[s.redisHost()]
 	host.PowerOff()
 	s.await(s.You, listHosts, host.Name+" UNREACHABLE")

@@ -33,7 +33,7 @@ var stackPrograms = map[string]string{
 
 // TestStack runs "asctl example stack" by the commands of docs/guide/recipes.md, with the application in testdata/stack.
 func TestStack(t *testing.T) {
-	tier.Real(t, "recipes")
+	tier.Soak(t, "recipes")
 	for program, debian := range stackPrograms {
 		contracttest.NeedProgram(t, program, debian)
 	}
@@ -184,7 +184,6 @@ func (s *site) workersLoseNoTask() {
 
 // stagingIsSeparate follows the tables of the sections on staging and on other services.
 func (s *site) stagingIsSeparate() {
-	tier.Soak(s.T, "recipes")
 	defer s.unchanged("asctl instance exec redis -- redis-cli get orders", s.You)()
 	s.must(s.Resolve(s.Context(), "staging.example.com", s.nodes...))
 	s.on(s.You, psql("create database staging")+`

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/test/rig"
-	"github.com/asctl/as/test/tier"
 )
 
 const uploadBytes = 5 << 20
@@ -23,9 +22,7 @@ func (s *site) slowUploadsBlockNobody() {
 		s.await(s.You, "asctl instance exec redis -- redis-cli scard receivers", fmt.Sprintf("^%d$", receivers+1))
 	}
 	s.you("curl -fsS -m 10 --fail-early 'https://"+shop+"/?[1-4]'", "^(v1\n){4}$")
-	if tier.In("recipes") {
-		time.Sleep(35 * time.Second) // gunicorn kills a worker that is silent for 30 s
-	}
+	time.Sleep(35 * time.Second) // gunicorn kills a worker that is silent for 30 s
 }
 
 // startUpload sends the start of a body. finish sends the rest, and fails the test unless the shop has read it all.

@@ -11,7 +11,7 @@ import (
 )
 
 func TestVirtualMachinesServeAndAreReplaced(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "demos")
 	w := start(t)
 	w.asctl("configuration", "create", "web", "--provider", "vms", "--image", libvirttest.Image, "--port", "8080",
 		"--memory-mib", "96", "--cpu-millis", "1000", "--user-data", "hello", "--stop-timeout", "10s")

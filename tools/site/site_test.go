@@ -40,7 +40,7 @@ func TestAnIndexMustListEachPage(t *testing.T) {
 }
 
 func TestTheSite(t *testing.T) {
-	tier.Real(t)
+	tier.Soak(t, "manual")
 	contracttest.NeedProgram(t, "mkdocs", "mkdocs-material")
 	site := t.TempDir()
 	if err := build("../..", site); err != nil {

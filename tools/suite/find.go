@@ -113,7 +113,11 @@ func tiersOf(node ast.Node) (tiers []string) {
 	if !isSelector || fmt.Sprint(function.X) != "tier" {
 		return nil
 	}
-	if name := function.Sel.Name; name == "Long" || name == "Real" {
+	name := function.Sel.Name
+	if !slices.Contains(words("Long Real Soak In"), name) {
+		return nil
+	}
+	if name == "Long" || name == "Real" {
 		tiers = append(tiers, strings.ToLower(name))
 	}
 	for _, argument := range call.Args {

@@ -16,8 +16,28 @@ type part struct {
 	programs []string // for tools/install.sh
 	steps    []step
 
-	// computes marks a part that no clock judges. It runs beside the others, in the CPU time that they leave.
+	// paths has the files and folders whose change makes a part of soak due, besides the folders of its tests.
+	paths []string
+	// followsEachChange lets such a change put the part before older ones.
+	followsEachChange bool
+
+	// computes marks a part of CI that no clock judges. It runs beside the others, in the CPU time that they leave.
 	computes bool
+}
+
+func (p part) hasOneOf(tests []test) bool {
+	return slices.ContainsFunc(p.steps, func(s step) bool { return s.choose(tests) != nil })
+}
+
+func (p part) watchedPaths(tests []test) []string {
+	paths := slices.Clone(p.paths)
+	for _, s := range p.steps {
+		for _, t := range s.choose(tests) {
+			paths = append(paths, t.dir)
+		}
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
 }
 
 // timeout bounds the tests of one package. Those that compute may wait long for the CPU.
@@ -42,6 +62,7 @@ type step struct {
 	except   []string
 	module   string // the directory of another module, which command enters
 	race     bool
+	period   int      // if set, the tests take turns: so many runs of soak in a row have them all
 	flags    []string // with -v, the terminal also gets the output of the tests that pass
 }
 
@@ -111,7 +132,7 @@ func (s step) commandLine(chosen []test, only string, timeout time.Duration) []s
 	}
 	// Tests of other tiers skip themselves, but unit tests have no line for that.
 	pattern := only
-	if !slices.Contains(s.tiers, "unit") {
+	if !slices.Contains(s.tiers, "unit") || s.period > 0 {
 		_, subtests, _ := strings.Cut(only, "/")
 		pattern = "^(" + strings.Join(names, "|") + ")$/" + subtests
 	}

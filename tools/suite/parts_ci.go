@@ -26,7 +26,10 @@ var (
 	virtual = words("test/cluster/virtual internal/plan internal/scheduler internal/fsm bench/quality")
 )
 
-func ciParts() []part { return slices.Concat(partsWithOnlyGo(), realParts(), staticParts()) }
+func ciParts() []part {
+	lint := partOf("lint", makeStep("lint"), "node console-modules")
+	return slices.Concat([]part{lint}, partsWithOnlyGo(), realParts())
+}
 
 func partsWithOnlyGo() []part {
 	return []part{
@@ -42,49 +45,23 @@ func partsWithOnlyGo() []part {
 		{name: "virtual-time", target: "test-long", computes: true, steps: []step{
 			{env: fast, tiers: words("long"), packages: virtual},
 		}},
-		// -short samples the exhaustive loops. The code of internal/cluster runs below the tests of the scheduler, the API
-		// and the server, and its own tests get the detector in soak.
-		{name: "race", programs: words("gcc"), steps: []step{{
-			env: fast, race: true, tiers: words("unit long"), flags: words("-short " + manyPackages),
-			packages: slowestFirst, except: slices.Concat(serial, words("internal/cluster test/cluster test/cluster/virtual")),
-		}}},
 	}
 }
 
 func realParts() []part {
 	real := words("real")
 	parts := []part{
-		{
-			name: "providers",
-			programs: programs(lxd, guests, "gcc nft socat nginx caddy postgres mariadbd prometheus redis-server podman pebble",
-				"python3-aiosmtpd"),
-			steps: []step{{
-				race: true, tiers: real, flags: words("-count=1 -p 3 -parallel 2"),
-				packages: words("internal/providers/compute/... ..."), except: words("test/... examples/... tools/site"),
-			}},
-		},
-		{name: "clusters", programs: programs(besideNodes, packaging, lxd, queues), steps: []step{
-			// Each of a rig's machines has the CPU share of a whole step, so nodes beside them would starve.
-			{name: "hosts", tiers: real, packages: words("test/setup"), flags: twoAtATime},
-			{name: "nodes", race: true, tiers: words("real unit"), packages: words("test/cluster"), flags: twoAtATime},
-			{
-				name: "engines, clouds and packages", tiers: real, flags: words("-count=1 -p 3 -parallel 2"),
-				packages: words("test/containers test/clouds test/packages test/month"),
-			},
+		{name: "providers", programs: programs(engines, "socat podman"), steps: []step{{
+			tiers: real, flags: words("-count=1 -p 3 -parallel 2"),
+			packages: words(dockerProvider + " internal/providers/compute/process internal/providers/balancer/haproxy internal/providers/hosttest"),
+		}}},
+		{name: "clusters", programs: programs(besideNodes, queues), steps: []step{
+			{tiers: real, packages: words("test/cluster"), flags: words("-count=1 -parallel 4")},
 		}},
-		// Virtual machines need both cores, and so does the demo, whose requests have five seconds.
-		{name: "machines", programs: programs(engines, guests, "postgres prometheus"), steps: []step{
-			{tiers: real, packages: words("examples/demo test/vms"), flags: twoAtATime},
+		{name: "stories", programs: programs(engines, "postgres"), steps: []step{
+			{tiers: real, packages: words("test/containers test/month"), flags: words("-count=1 -p 2 -parallel 2")},
 		}},
-		{name: "visitors", programs: programs(servers), steps: []step{
-			{tiers: real, packages: words("test/programs"), flags: twoAtATime},
-		}},
-		{name: "console", programs: programs("chromium node console-modules"), steps: []step{
-			{name: "browser", command: words("make --no-print-directory test-console")},
-		}},
-		{name: "manual", programs: programs("mkdocs-material chromium node node-programs"), steps: []step{
-			{tiers: real, packages: words("tools/site"), flags: words("-count=1")},
-		}},
+		partOf("console", makeStep("test-console"), "chromium node console-modules"),
 		// Most faults are waiting, so the clusters run side by side.
 		{name: "faults", programs: programs(disks), steps: []step{
 			{tiers: real, packages: words("test/nemesis"), flags: words("-count=1 -parallel 10")},
@@ -94,18 +71,4 @@ func realParts() []part {
 		parts[i].target = "test-real"
 	}
 	return parts
-}
-
-func staticParts() []part {
-	return []part{
-		{name: "lint", computes: true, programs: programs("node console-modules"), steps: []step{
-			{name: "checks", command: words("make --no-print-directory lint")},
-		}},
-		// Each archive has asserver for both of these platforms, so they need the least further compilation.
-		{name: "release", computes: true, steps: []step{archives("linux/amd64 linux/arm64")}},
-	}
-}
-
-func archives(platforms string) step {
-	return step{name: "archives", command: []string{"make", "--no-print-directory", "release", "PLATFORMS=" + platforms}}
 }

@@ -4,120 +4,168 @@ import (
 	"cmp"
 	"os"
 	"slices"
+	"strconv"
+	"strings"
 )
 
-const dockerProvider = "internal/providers/compute/docker"
+// Folders that several parts watch.
+const (
+	dockerProvider = "internal/providers/compute/docker"
+	balancerCode   = "internal/providers/balancer/builtin internal/autoscaling/overload"
+	backupCode     = "internal/volumebackup internal/moves"
+	buildCode      = "internal/layers cmd/asctl/image"
+	composeCode    = "cmd/asctl/compose"
+	decisionCode   = "internal/lifecycle internal/upkeep internal/reports internal/control"
+	raftCode       = "internal/cluster"
+	setupCode      = "cmd/asctl/setup internal/providers/hostinit"
+)
 
+// soakParts returns the parts in the order in which a budget runs those that are equally urgent.
 func soakParts() []part {
-	return slices.Concat(computingParts(), nodeParts(), engineParts(), hostParts(), outsideParts())
+	return slices.Concat(computingParts(), nodeParts(), engineParts(), serverParts(), hostParts(), outsideParts())
 }
 
 // marked returns a part that runs the tests that name it.
 func marked(name string, sets ...string) part {
-	p := part{name: name, steps: []step{{tiers: []string{name}, flags: twoAtATime}}}
+	return partOf(name, step{tiers: []string{name}, flags: twoAtATime}, sets...)
+}
+
+func partOf(name string, only step, sets ...string) part {
+	p := part{name: name, steps: []step{only}}
 	if sets != nil {
 		p.programs = programs(sets...)
 	}
 	return p
 }
 
+func (p part) watching(paths ...string) part {
+	p.paths = words(strings.Join(paths, " "))
+	return p
+}
+
+// with adds flags of "go test" to the only step of a part.
+func (p part) with(flags ...string) part {
+	only := p.steps[0]
+	only.flags = slices.Concat(only.flags, flags)
+	p.steps = []step{only}
+	return p
+}
+
+func (p part) atATime(tests int) part { return p.with("-parallel", strconv.Itoa(tests)) }
+
+func soakTime(usual string) string { return cmp.Or(os.Getenv("SOAK_TIME"), usual) }
+
+func makeStep(target string, variables ...string) step {
+	return step{name: target, command: append(words("make --no-print-directory "+target), variables...)}
+}
+
 func computingParts() []part {
-	plan := func(tier, flags string) step {
-		return step{name: "plan", env: fast, tiers: words(tier), packages: words("internal/plan"), flags: words("-count=1 " + flags)}
-	}
-	raced := func(name, packages string) part {
-		return part{name: name, computes: true, programs: words("gcc"), steps: []step{
-			{env: fast, race: true, tiers: words("unit long"), packages: words(packages), flags: words("-count=1")},
-		}}
-	}
+	const plan = "internal/plan"
 	return []part{
-		{name: "simulations", computes: true, steps: []step{
-			plan("simulations", "-sim.seeds=10 -sim.deploys=1000 -sim.jobs=1500 -sim.volumes=1500"),
-			{name: "clouds", env: fast, tiers: words("simulations"), except: words("internal/plan"), flags: words("-count=1")},
+		// -short samples the exhaustive loops.
+		{name: "race", programs: words("gcc"), paths: words("internal cmd"), followsEachChange: true, steps: []step{{
+			env: fast, race: true, tiers: words("unit long"), flags: words("-short " + manyPackages),
+			packages: slowestFirst, except: slices.Concat(serial, words(raftCode+" test/cluster test/cluster/virtual")),
+		}}},
+		{name: "simulations", paths: words(decisionCode + " internal/autoscaling internal/explain"), steps: []step{
+			{
+				name: "seeds", env: fast, tiers: words("simulations"), packages: words(plan), beside: true,
+				flags: words("-count=1 -sim.time=" + soakTime("25s")),
+			},
+			{
+				name: "reasons", env: fast, tiers: words("reasons"), packages: words(plan), beside: true,
+				flags: words("-count=1 -sim.reasons -sim.time=5s -sim.steps=3000"),
+			},
+			{name: "clouds", env: fast, tiers: words("simulations"), except: words(plan), flags: words("-count=1")},
 		}},
-		{name: "host-simulations", computes: true, steps: []step{plan("host-simulations", "-sim.hosts=1000 -sim.rentals=1500")}},
-		{name: "reasons", computes: true, steps: []step{plan("reasons", "-sim.reasons")}},
-		raced("raced-state", "internal/scheduler internal/fsm internal/metrics"),
-		raced("raced-virtual", "test/cluster/virtual"),
-		{name: "platforms", computes: true, steps: []step{archives("darwin/amd64 darwin/arm64")}},
 	}
 }
 
 func nodeParts() []part {
-	nemesis := []string{
-		"-count=1", "-parallel=10",
-		"-nemesis.time=" + cmp.Or(os.Getenv("SOAK_TIME"), "20m"), "-nemesis.seed=" + cmp.Or(os.Getenv("SOAK_SEED"), "0"),
-	}
+	faults := []string{"-nemesis.time=" + soakTime("3m"), "-nemesis.seed=0"}
 	return []part{
-		{name: "upgrades", programs: words("gcc"), steps: []step{{race: true, tiers: words("upgrades"), flags: twoAtATime}}},
-		marked("wiped-node"),
-		marked("floods"),
-		marked("crashes", besideNodes),
-		{name: "raced-crashes", programs: programs(besideNodes, queues, "mariadbd"), steps: []step{
-			{race: true, tiers: words("raced-crashes"), flags: twoAtATime},
+		marked("upgrades").atATime(6).watching("internal/fsm internal/backup proto"),
+		marked("wiped-node").watching(raftCode),
+		marked("floods").watching("internal/intake internal/rpc", balancerCode),
+		marked("crashes", besideNodes, queues, guests, "mariadbd").atATime(4).watching("internal/scheduler internal/lifecycle"),
+		// The detector makes whole nodes many times slower, so their tests take turns.
+		{name: "raced-nodes", programs: programs(besideNodes, queues, guests, "gcc mariadbd"), paths: words("internal/server"), steps: []step{
+			{name: "processes", race: true, period: 8, tiers: words("unit real crashes"), packages: words("test/cluster"), flags: twoAtATime},
+			{
+				name: "virtual time", env: fast, race: true, period: 4, tiers: words("unit long"),
+				packages: words(raftCode + " test/cluster/virtual"), flags: words("-count=1 -short"),
+			},
 		}},
-		{name: "raced-nodes", programs: programs(besideNodes), steps: []step{
-			{race: true, tiers: words("unit real raced-nodes"), packages: words("test/cluster"), flags: twoAtATime},
-		}},
-		{name: "raced-raft", programs: words("gcc"), steps: []step{
-			{env: fast, race: true, tiers: words("unit long"), packages: words("internal/cluster"), flags: words("-count=1")},
-		}},
-		{name: "nemesis", programs: programs(disks), steps: []step{{tiers: words("nemesis"), flags: nemesis}}},
-		{name: "amnesia", programs: programs(disks), steps: []step{{tiers: words("amnesia"), flags: nemesis}}},
-		// The fuzzer counts in seconds, and takes an input that waits for the CPU as a hang.
-		{name: "fuzz", steps: []step{{name: "targets", env: fast, command: words("make --no-print-directory fuzz")}}},
-		{name: "benchmarks", steps: []step{{name: "stages", command: words("make --no-print-directory bench-short")}}},
+		marked("nemesis", disks).atATime(10).with(faults...).watching(raftCode),
+		marked("amnesia", disks).atATime(10).with(faults...).watching(raftCode),
 	}
 }
 
 func engineParts() []part {
 	const forProvider = engines + " podman qemu-aarch64"
-	newest := words("tools/newest_docker.sh")
+	const databases = "postgres mariadbd sqlite3 redis-server"
 	withStore := words("tools/newest_docker.sh --containerd-store")
-	month := []string{
-		"-count=1", "-v", "-month.lanes=3", "-timeout=3h", // SOAK_TIME may exceed the usual limit
-		"-month.time=" + cmp.Or(os.Getenv("SOAK_TIME"), "15m"), "-month.seed=" + cmp.Or(os.Getenv("SOAK_SEED"), "0"),
-	}
+	month := words("-v -month.lanes=3 -timeout=3h -month.time=" + soakTime("15m")) // SOAK_TIME may exceed the usual limit
+	provider := step{tiers: words("real docker containerd"), packages: words(dockerProvider), flags: twoAtATime}
+
+	newestWithStore := provider
+	newestWithStore.command = withStore
+
+	debians := provider
+	debians.name = "Debian's engine"
+	debians.race = true
+	debians.period = 5
+	debians.beside = true
+
+	newest := provider
+	newest.name = "the newest engine"
+	newest.command = words("tools/newest_docker.sh")
+	newest.period = 6
+
+	clustersWithStore := step{command: withStore, period: 3, tiers: words("containerd"), except: words(dockerProvider), flags: twoAtATime}
 	return []part{
-		{name: "month", programs: programs(engines), steps: []step{{tiers: words("month"), flags: month}}},
-		marked("docker", forProvider),
-		marked("containers", engines),
-		marked("builds", engines, "docker-buildx"),
-		marked("backups", rig, "postgres mariadbd sqlite3 redis-server"),
-		marked("backup-faults", rig, "postgres mariadbd sqlite3"),
-		{name: "compose-files", programs: programs(engines), steps: []step{
-			{tiers: words("compose-files"), flags: words("-count=1 -parallel 6 -v")},
-		}},
-		{name: "newest-docker", programs: programs(forProvider), steps: []step{
-			{command: newest, tiers: words("real docker"), packages: words(dockerProvider), flags: twoAtATime},
-		}},
-		{name: "containerd", programs: programs(forProvider), steps: []step{
-			{command: withStore, tiers: words("real docker containerd"), packages: words(dockerProvider), flags: twoAtATime},
-		}},
-		{name: "containerd-clusters", programs: programs(forProvider, "docker-buildx"), steps: []step{
-			{command: withStore, tiers: words("containerd"), except: words(dockerProvider), flags: twoAtATime},
-		}},
+		marked("month", engines).with(month...).watching(composeCode, backupCode, "internal/autoscaling/volumes internal/plan"),
+		partOf("containerd", newestWithStore, forProvider),
+		{name: "docker", programs: programs(forProvider, "gcc"), steps: []step{debians, newest}},
+		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
+		marked("containers", engines).atATime(3).watching(dockerProvider, "internal/plan"),
+		marked("projects", engines).atATime(3).watching(composeCode, "internal/autoscaling/volumes"),
+		marked("builds", engines, "docker-buildx").watching(buildCode),
+		marked("backups", rig, databases).atATime(3).watching(backupCode),
+		marked("backup-faults", rig, databases).watching(backupCode, dockerProvider),
+		marked("compose-files", engines).atATime(6).with("-v").watching(composeCode),
+	}
+}
+
+func serverParts() []part {
+	return []part{
+		marked("programs", servers).watching(balancerCode),
+		marked("mistakes", servers).watching("internal/explain"),
+		marked("browsers", servers).watching(balancerCode),
+		marked("habits", servers).watching(balancerCode),
+		marked("growth", servers, django).watching(balancerCode, "internal/autoscaling/scaling"),
+		marked("routes", servers, django, "curl").watching(balancerCode),
 	}
 }
 
 func hostParts() []part {
+	const stack = rig + " " + django + " " + queues + " nginx mmdebstrap"
 	return []part{
-		marked("setup", rig, django, queues, "mmdebstrap"),
-		marked("lost-hosts", rig, django, queues, "python3-aiosmtpd mmdebstrap"),
-		marked("recipes", rig, django, queues, lxd),
-		marked("compose", rig, django, queues, lxd, "mariadbd nginx mmdebstrap"),
-		marked("proxied", rig, django, queues, "nginx mmdebstrap"),
-		marked("volumes", rig, "postgres"),
-		marked("site-restore", rig, django, queues, "nginx mmdebstrap"),
-		marked("builds-on-hosts", rig, django, queues, lxd, "docker-buildx"),
-		{name: "mixed-stores", programs: programs(rig, django, queues, lxd, "docker-buildx"), steps: []step{
-			{command: words("tools/newest_docker.sh --containerd-store"), tiers: words("mixed-stores"), flags: twoAtATime},
+		marked("setup", stack).atATime(3).watching(setupCode, "docs/guide/production.md"),
+		marked("lost-hosts", stack, "python3-aiosmtpd").watching(setupCode, "internal/alerting docs/operate/host-failures.md"),
+		marked("recipes", stack, lxd).watching("examples docs/guide"),
+		marked("compose", stack, lxd, "mariadbd").watching(composeCode, "docs/guide/compose.md"),
+		marked("proxied", stack).watching("internal/upkeep"),
+		marked("volumes", stack).watching(backupCode, "docs/guide/backups.md docs/applications/move-volumes.md"),
+		{name: "builds-on-hosts", programs: programs(stack, lxd, "docker-buildx"), paths: words(buildCode + " docs/guide"), steps: []step{
+			{name: "the guide", tiers: words("builds-on-hosts"), flags: twoAtATime, beside: true},
+			{name: "mixed stores", command: words("tools/newest_docker.sh --containerd-store"), tiers: words("mixed-stores"), flags: twoAtATime},
 		}},
-		marked("front-door", rig, "mmdebstrap"),
-		marked("debian13", rig, "mmdebstrap"),
-		marked("kernel", rig, "mmdebstrap qemu-system-x86_64 mkfs.ext4"),
-		marked("packages", packaging, "mmdebstrap postgres prometheus"),
-		marked("demos", lxd, guests),
+		marked("front-door", rig, "mmdebstrap").watching(setupCode, "docs/setup/front-door.md"),
+		marked("debian13", stack, lxd).watching(setupCode),
+		marked("kernel", rig, "mmdebstrap qemu-system-x86_64 mkfs.ext4").watching("internal/providers/hostinit"),
+		marked("packages", packaging, "mmdebstrap postgres prometheus").watching("deploy docs/setup/by-hand.md"),
+		marked("demos", lxd, guests, "make postgres prometheus").watching("internal/providers/compute/libvirt"),
 	}
 }
 
@@ -128,25 +176,30 @@ func outsideParts() []part {
 			tiers: words("real"), packages: words(packages), flags: twoAtATime,
 		}
 	}
+	openstack := step{command: words("tools/openstack/run.sh"), tiers: words("openstack"), flags: twoAtATime}
+	dialects := step{
+		command: words("test/dialects/run.sh"), module: "test/dialects", tiers: words("dialects"), flags: words("-count=1 -parallel 10"),
+	}
 	return []part{
-		marked("programs", servers),
-		marked("mistakes", servers),
-		marked("browsers", servers),
-		marked("comparisons", servers),
-		marked("growth", servers, django),
-		marked("routes", servers, django),
-		marked("clouds", lxd),
-		{name: "openstack", programs: words("curl ip"), steps: []step{
-			{command: words("tools/openstack/run.sh"), tiers: words("openstack"), flags: twoAtATime},
-		}},
-		{name: "dialects", programs: words("aws-clients python3-boto3 prometheus ip"), steps: []step{{
-			command: words("test/dialects/run.sh"), module: "test/dialects",
-			tiers: words("dialects"), flags: words("-count=1 -parallel 10"),
-		}}},
-		{name: "newest", programs: words("postgres mariadbd"), steps: []step{
+		{
+			name: "other-providers", target: "test-real",
+			programs: programs(lxd, guests, "gcc nft socat nginx caddy postgres mariadbd prometheus redis-server pebble python3-aiosmtpd"),
+			steps: []step{{
+				race: true, tiers: words("real"), flags: words("-count=1 -p 3 -parallel 2"),
+				packages: words("internal/providers/compute/... internal/..."), except: words(dockerProvider),
+			}},
+		},
+		marked("clouds", lxd).watching("internal/providers/compute/cloud internal/providers/compute/hetzner internal/providers/compute/incus"),
+		partOf("openstack", openstack, "curl ip").watching("internal/providers/compute/cloud internal/providers/compute/openstack"),
+		partOf("dialects", dialects, "aws-clients python3-boto3 prometheus ip").watching("internal/rpc/dialects"),
+		{name: "newest", programs: words("postgres mariadbd prometheus redis-server"), steps: []step{
 			newest("postgresql", "postgres", "internal/providers/accesslist/postgres internal/providers/metricsource/sql"),
 			newest("prometheus", "prometheus", "internal/providers/metricsource/prometheus"),
 			newest("valkey-server", "valkey-server", "internal/providers/metricsource/redis"),
 		}},
+		marked("manual", "mkdocs-material chromium node node-programs").watching("docs README.md"),
+		partOf("fuzz", makeStep("fuzz", "GOGC=400")).watching("internal/fsm cmd/asctl/manifest"),
+		partOf("benchmarks", makeStep("bench-short"), rig, "caddy postgres redis-server").watching("bench"),
+		partOf("platforms", makeStep("release")).watching("go.mod tools/release.sh tools/build-static.sh"),
 	}
 }

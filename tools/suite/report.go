@@ -55,10 +55,6 @@ func printTable(out io.Writer, results []partResult) {
 	}
 	for _, p := range results {
 		total := p.total()
-		if p.isEarlier {
-			row(p.Name, total, "passed earlier")
-			continue
-		}
 		row(p.Name, total, total.verdict())
 		if len(p.Steps) > 1 {
 			for _, s := range p.Steps {

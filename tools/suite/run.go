@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -18,18 +19,21 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
-const logDirectory = "var/logs"
+const (
+	logDirectory = "var/logs"
+	installStep  = "install"
+)
 
 // idly runs a command with the lowest priority. A kernel with autogroups shares the CPU among sessions first.
 var idly = []string{"sh", "-c", `[ ! -e /proc/self/autogroup ] || echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"`, "sh"}
 
 // runner runs parts in the current directory.
 type runner struct {
-	tests   []test
-	only    string
-	out     io.Writer // two goroutines write to it
-	isCI    bool
-	resumes bool
+	tests []test
+	only  string
+	out   io.Writer // two goroutines write to it
+	isCI  bool
+	seed  string // of soak; "": no test waits for its turn
 }
 
 // keepOnly drops the tests that a pattern of "go test -run" does not match.
@@ -45,7 +49,7 @@ func (r *runner) keepOnly(pattern string, parts []part) error {
 	r.only = pattern
 	r.tests = slices.DeleteFunc(r.tests, func(t test) bool { return !names.MatchString(t.name) })
 	for _, p := range parts {
-		if slices.ContainsFunc(p.steps, func(s step) bool { return s.choose(r.tests) != nil }) {
+		if p.hasOneOf(r.tests) {
 			return nil
 		}
 	}
@@ -54,16 +58,13 @@ func (r *runner) keepOnly(pattern string, parts []part) error {
 
 // run runs the parts in two queues, one for those that compute and one for those that mostly wait, and prints the table.
 func (r *runner) run(ctx context.Context, parts []part) error {
-	if err := os.MkdirAll(logDirectory, 0o755); err != nil {
-		return err
-	}
 	results := make([]partResult, len(parts))
 	var queues sync.WaitGroup
 	for _, computes := range []bool{false, true} {
 		queues.Go(func() {
 			for i, p := range parts {
 				if p.computes == computes {
-					results[i] = r.runAndRecord(ctx, p)
+					results[i] = r.runPart(ctx, p)
 				}
 			}
 		})
@@ -72,26 +73,13 @@ func (r *runner) run(ctx context.Context, parts []part) error {
 	return report(r.out, results)
 }
 
-// runAndRecord keeps the result of a whole part, if the tree was the same commit before and after it.
-func (r *runner) runAndRecord(ctx context.Context, p part) partResult {
-	commit := cleanCommit()
-	if earlier, hasPassed := passedEarlier(commit, p.name); hasPassed && r.resumes {
-		return earlier
-	}
+func (r *runner) runPart(ctx context.Context, p part) partResult {
 	if ctx.Err() != nil {
 		return failedPart(p.name, errors.New("not run: interrupted"))
 	}
-	result := r.runPart(ctx, p)
-	isWhole := r.only == "" && hasDefaults() && ctx.Err() == nil
-	if isWhole && commit != "" && commit == cleanCommit() {
-		if err := record(commit, result); err != nil {
-			fmt.Fprintf(r.out, "the result of %s is not kept: %v\n", p.name, err)
-		}
+	if err := os.MkdirAll(logDirectory, 0o755); err != nil {
+		return failedPart(p.name, err)
 	}
-	return result
-}
-
-func (r *runner) runPart(ctx context.Context, p part) partResult {
 	log, err := os.Create(logFile(p.name))
 	if err != nil {
 		return failedPart(p.name, err)
@@ -99,7 +87,7 @@ func (r *runner) runPart(ctx context.Context, p part) partResult {
 	defer log.Close()
 	steps := p.steps
 	if p.programs != nil {
-		steps = slices.Concat([]step{{name: "install", command: append([]string{installer}, p.programs...)}}, steps)
+		steps = slices.Concat([]step{{name: installStep, command: append([]string{installer}, p.programs...)}}, steps)
 	}
 	start := time.Now()
 	result := partResult{Name: p.name, Steps: make([]stepResult, len(steps))}
@@ -126,6 +114,11 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 		}
 		return stepResult{Name: name, Failures: []string{"no test states the tier " + strings.Join(s.tiers, " or ")}}
 	}
+	chosen = r.inTurn(chosen, s.period)
+	env, err := r.environment(p, s)
+	if err != nil {
+		return stepResult{Name: name, Failures: []string{err.Error()}}
+	}
 	line := s.commandLine(chosen, r.only, p.timeout())
 	if p.computes {
 		line = slices.Concat(idly, line)
@@ -136,10 +129,7 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	output.isVerbose = slices.Contains(s.flags, "-v")
 
 	c := exec.CommandContext(ctx, line[0], line[1:]...)
-	c.Env = slices.Concat(os.Environ(), s.env, []string{tier.Variable + "=" + strings.Join(s.tiers, ",")})
-	if s.race {
-		c.Env = append(c.Env, "CGO_ENABLED=1")
-	}
+	c.Env = env
 	c.Stdout = output
 	c.Stderr = output
 	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -148,7 +138,7 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 
 	fmt.Fprintf(r.out, "=== %s: %s\n", p.name, name)
 	start := time.Now()
-	err := c.Run()
+	err = c.Run()
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = nil
 	}
@@ -157,6 +147,32 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	result.Time = time.Since(start)
 	fmt.Fprintf(r.out, "=== %s: %s %s in %s\n", p.name, name, result.verdict(), result.Time.Round(time.Second))
 	return result
+}
+
+// inTurn returns one test in period, which the seed selects.
+func (r *runner) inTurn(tests []test, period int) (some []test) {
+	seed, err := strconv.ParseUint(r.seed, 10, 32)
+	takeTurns := err == nil && r.only == "" && period > 1 && len(tests) >= period
+	if !takeTurns {
+		return tests
+	}
+	for index, t := range tests {
+		if tier.IsTurn(seed, index, period) {
+			some = append(some, t)
+		}
+	}
+	return some
+}
+
+// environment tells the tests of a step their tiers, their seed and the programs that they may use.
+func (r *runner) environment(p part, s step) ([]string, error) {
+	env := slices.Concat(os.Environ(), s.env)
+	env = append(env, tier.Variable+"="+strings.Join(s.tiers, ","), tier.SeedVariable+"="+r.seed)
+	if s.race {
+		env = append(env, "CGO_ENABLED=1")
+	}
+	named, err := withPackages(p.programs)
+	return append(env, tier.ProgramsVariable+"="+strings.Join(named, " ")), err
 }
 
 func isSoak(tiers []string) bool {

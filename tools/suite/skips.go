@@ -29,8 +29,8 @@ var listedSkips = []struct {
 		},
 	},
 	{
-		reason:   "The race detector runs with -short in CI. The test runs whole without the detector.",
-		packages: "bench internal/fsm internal/scheduler",
+		reason:   "The race detector runs with -short. The test runs whole without the detector.",
+		packages: "bench internal/fsm internal/scheduler test/cluster/virtual",
 		messages: []string{
 			"it fills a table to its limit", "it needs many records", "long stretches of virtual time", "simulates two hours",
 		},

@@ -2,7 +2,6 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -12,12 +11,14 @@ import (
 
 // module returns a tree with a package for each body of a test.
 func module(t *testing.T, bodies map[string]string) fstest.MapFS {
-	helper, err := os.ReadFile("../../test/tier/tier.go")
-	must(t, err)
 	files := fstest.MapFS{
-		"go.mod":            {Data: []byte("module github.com/asctl/as\ngo 1.26\n")},
-		".gitignore":        {Data: []byte("var\n")},
-		"test/tier/tier.go": {Data: helper},
+		"go.mod":     {Data: []byte("module github.com/asctl/as\ngo 1.26\n")},
+		".gitignore": {Data: []byte("var\n")},
+	}
+	for _, name := range []string{"test/tier/tier.go", "test/tier/programs.go", installer} {
+		text, err := os.ReadFile("../../" + name)
+		must(t, err)
+		files[name] = &fstest.MapFile{Data: text, Mode: 0o755}
 	}
 	for name, body := range bodies {
 		source := "package p\nimport \"testing\"\nimport \"github.com/asctl/as/test/tier\"\nvar _ = tier.In\n" +
@@ -123,42 +124,27 @@ func TestATestWithoutATargetIsNamed(t *testing.T) {
 	}
 }
 
-const commit = "git add . && git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -m test"
-
-func TestSoakGoesOnAfterAFailureAndRepeatsOnlyWhatHasNotPassed(t *testing.T) {
-	r := enter(t, module(t, nil))
-	r.resumes = true
-	var parts []part
-	for _, program := range []string{"false", "true"} {
-		parts = append(parts, part{name: program, steps: []step{{command: words(program)}}})
-	}
-	for _, c := range []struct{ change, result string }{
-		{"git init && " + commit, "passed"},
-		{"true", "passed earlier"},
-		{"for f in var/results/*/*; do echo {} >$f; done", "passed"},
-		{"touch new", "passed"},
-		{"true", "passed"},
-		{commit, "passed"},
-		{"true", "passed earlier"},
-	} {
-		must(t, exec.Command("sh", "-c", c.change).Run())
-		out, err := runParts(t, r, parts...)
-		if err == nil {
-			t.Error("the run passes")
-		}
-		want(t, out, "=== false", `\nfalse .* FAILED\n`, `\ntrue .* `+c.result+`\n`)
-	}
+func TestAProgramThatThePartDoesNotNameFailsItAlthoughItIsInstalled(t *testing.T) {
+	r := enter(t, module(t, map[string]string{
+		"ByName":    `tier.Soak(t, "p"); tier.NeedNamed(t, "sh")`,
+		"ByPackage": `tier.Soak(t, "p"); tier.NeedNamed(t, "git-shell", "git")`,
+	}))
+	out, _ := runParts(t, r, marked("p", "git"))
+	want(t, out, "needs sh, which its part does not name", "1 passed, 1 failed")
+	out, _ = runParts(t, r, marked("p"))
+	want(t, out, "0 passed, 2 failed")
 }
 
-func TestAShortenedRunIsNotRecorded(t *testing.T) {
-	r := enter(t, module(t, nil))
-	must(t, exec.Command("sh", "-c", "git init && "+commit).Run())
-	t.Setenv("SOAK_TIME", "1m")
-	_, err := runParts(t, r, part{name: "p", steps: []step{{command: words("true")}}})
-	must(t, err)
-	if _, hasPassed := passedEarlier(cleanCommit(), "p"); hasPassed {
-		t.Error("it counts as passed")
+func TestRunsInARowHaveEachTestOnce(t *testing.T) {
+	tests := []test{{name: "a"}, {name: "b"}, {name: "c"}, {name: "d"}}
+	ran := ""
+	for _, seed := range []string{"7", "8", "9", ""} {
+		for _, chosen := range (&runner{seed: seed}).inTurn(tests, 3) {
+			ran += chosen.name
+		}
+		ran += " "
 	}
+	want(t, ran, "^c b ad abcd $")
 }
 
 func TestEachPartHasItsOwnName(t *testing.T) {

@@ -3,7 +3,6 @@ package programs
 import (
 	"fmt"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -75,63 +74,43 @@ func lingering(name, seconds string) program {
 	}
 }
 
-var comparisons = &table{title: "Served of all, and the time within which 95 % of those were served"}
+var habitGrid = &table{title: "Served of all, and the time within which 95 % of those were served"}
 
-// TestNothingGetsWorse gives two clusters the same visitors at the same time.
-func TestNothingGetsWorse(t *testing.T) {
-	tier.Soak(t, "comparisons")
+func TestHabitsAndHangsCostFewRequests(t *testing.T) {
+	tier.Soak(t, "habits")
 	needMachine(t)
-	both := builds{
-		released: startCluster(t, binaries.Release(t, unlimitedRelease)),
-		current:  startCluster(t, binaries.Dir(t)),
-		lanes:    newLanes(),
-	}
-	defer both.lanes.wait()
-	for _, h := range habits {
-		for _, p := range h.programs {
-			both.compare(t, h.name, p, "", h.play)
-		}
+	c := startCluster(t, binaries.Dir(t))
+	lanes := newLanes()
+	defer lanes.wait()
+	start := func(name string, p program, settings string, play func(*site) []result) {
+		cell := habitGrid.cell(name+", "+p.name, "served")
+		lanes.run(t, name+"/"+p.name, p, func(t *testing.T) {
+			cell.follow(t)
+			results := play(c.deploy(t, p, settings))
+			cell.text = describe(results)
+			for _, r := range results {
+				r.judge(t)
+			}
+		})
 	}
 	for _, h := range hangs {
-		both.compare(t, h.name, h.program, h.settings(), h.play)
+		start(h.name, h.program, h.settings(), h.play)
 	}
-}
-
-type builds struct {
-	released, current *cluster
-	lanes             *lanes
+	for row, h := range habits {
+		for column, p := range h.programs {
+			if tier.HasTurn(row+column, 3) {
+				start(h.name, p, "", h.play)
+			}
+		}
+	}
 }
 
 // result is what one kind of visitors got.
 type result struct {
-	who    string
-	visits visits
-	slack  time.Duration // by which they may wait longer than with the release, beyond noise
-	lossy  bool          // the release fails some of them
-}
-
-// compare runs a subtest that plays something on a site of each build.
-func (b builds) compare(t *testing.T, name string, p program, settings string, play func(*site) []result) {
-	before := comparisons.cell(name+", "+p.name, unlimitedRelease)
-	after := comparisons.cell(name+", "+p.name, "this build")
-	b.lanes.run(t, name+"/"+p.name, p, func(t *testing.T) {
-		before.ran = true
-		after.follow(t)
-		released := b.released.deploy(t, p, settings)
-		current := b.current.deploy(t, p, settings)
-
-		var playing sync.WaitGroup
-		var old []result
-		playing.Go(func() { old = play(released) })
-		results := play(current)
-		playing.Wait()
-
-		before.text = describe(old)
-		after.text = describe(results)
-		for i, r := range results {
-			r.compareWith(t, old[i])
-		}
-	})
+	who     string
+	visits  visits
+	mayLose float64       // the share of them that may fail
+	maxWait time.Duration // of 95 % of them; 0: as long as they are willing to wait
 }
 
 func (h habit) play(s *site) []result {
@@ -152,18 +131,12 @@ func (h habit) play(s *site) []result {
 	return results
 }
 
-// compareWith fails the test if fewer visitors were served than by the release, or if they waited clearly longer.
-func (r result) compareWith(t *testing.T, old result) {
-	minShare := max(old.share(), 0.9) // two builds that fail alike prove nothing
-	if r.lossy {
-		minShare = old.share() - 0.1
+func (r result) judge(t *testing.T) {
+	if r.share() < 1-r.mayLose {
+		t.Errorf("too few are served: %s; failures: %v", r, r.visits.failures())
 	}
-	if r.share() < minShare {
-		t.Errorf("too few are served: %s, and with the release %s; failures: %v", r, old, r.visits.failures())
-	}
-	waitsLonger := r.p95() > old.p95()*5/4+time.Second+r.slack
-	if waitsLonger && old.share() > 0 {
-		t.Errorf("visitors wait longer: %s, and with the release %s", r, old)
+	if r.maxWait > 0 && r.p95() > r.maxWait {
+		t.Errorf("visitors wait longer than %s: %s", r.maxWait, r)
 	}
 }
 

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	// releaseFile names the commit of the last release.
+	releaseFile = "tools/lint.sh"
+	// withoutTable is a pathspec of git.
+	withoutTable = ":!" + tableFile + "*"
+)
+
+// history is what git knows about the commits of the table.
+type history struct {
+	release      string
+	commits      []string // HEAD and its ancestors, the newest first
+	sinceRelease []string
+}
+
+func readHistory() (history, error) {
+	script, err := os.ReadFile(releaseFile)
+	if err != nil {
+		return history{}, err
+	}
+	match := regexp.MustCompile(`(?m)^released=(\w+)`).FindSubmatch(script)
+	if match == nil {
+		return history{}, fmt.Errorf("%s does not name the last release", releaseFile)
+	}
+	h := history{release: string(match[1])}
+	h.sinceRelease, err = git("rev-list", h.release+"..HEAD")
+	if err != nil {
+		return history{}, fmt.Errorf("soak needs a clone with its history (git fetch --unshallow): %w", err)
+	}
+	h.commits, err = git("rev-list", "HEAD")
+	return h, err
+}
+
+// age returns how many commits have followed the abbreviated one, or -1 if HEAD does not have it, as after a rebase.
+func (h history) age(commit string) int {
+	if commit == "" {
+		return -1
+	}
+	return slices.IndexFunc(h.commits, func(full string) bool { return strings.HasPrefix(full, commit) })
+}
+
+func (h history) isSinceRelease(commit string) bool {
+	age := h.age(commit)
+	return age >= 0 && slices.Contains(h.sinceRelease, h.commits[age])
+}
+
+// hasChanged reports whether the working tree differs from the commit below one of the paths. No test reads a DESIGN.md.
+func hasChanged(commit string, paths []string) (bool, error) {
+	if paths == nil {
+		return false, nil
+	}
+	pathspec := slices.Concat([]string{"--", withoutTable, ":!*/DESIGN.md"}, paths)
+	changed, err := git(append([]string{"diff", "--name-only", commit}, pathspec...)...)
+	if err != nil {
+		return false, err
+	}
+	added, err := git(append(words("ls-files --others --exclude-standard"), pathspec...)...)
+	return len(changed)+len(added) > 0, err
+}
+
+// cleanCommit returns the commit that the working tree equals, apart from the table.
+func cleanCommit() (string, error) {
+	changes, err := git("status", "--porcelain", "--untracked-files=normal", "--", withoutTable)
+	if err != nil {
+		return "", err
+	}
+	if len(changes) > 0 {
+		return "", fmt.Errorf("the tree has changes that are not committed, such as %s", changes[0][len("XY "):])
+	}
+	head, err := git("rev-parse", "--short=8", "HEAD")
+	if err != nil {
+		return "", err
+	}
+	return head[0], nil
+}
+
+// git returns the lines that a command prints.
+func git(args ...string) ([]string, error) {
+	var complaint bytes.Buffer
+	command := exec.Command("git", args...)
+	command.Stderr = &complaint
+	out, err := command.Output()
+	if err != nil {
+		return nil, fmt.Errorf("git %s: %w: %s", args[0], err, bytes.TrimSpace(complaint.Bytes()))
+	}
+	return strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' }), nil
+}

@@ -1,0 +1,204 @@
+package main
+
+import (
+	"context"
+	"maps"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const (
+	commitAll = "git add . && git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit --allow-empty -m test"
+	release   = "echo released=$(git rev-parse HEAD) >" + releaseFile + " && " + commitAll
+)
+
+// project is a repository whose parts a, b, c and d watch a folder with their name. Each runs the script var/NAME.
+type project struct {
+	*testing.T
+	parts []part
+}
+
+func newProject(t *testing.T) *project {
+	enter(t, module(t, nil))
+	p := &project{T: t}
+	for _, name := range words("a b c d") {
+		p.parts = append(p.parts, partOf(name, step{command: words("sh var/" + name)}).watching(name))
+		p.sh("mkdir -p var " + name + "; touch var/" + name + "; echo " + name + " '~1' 1 new >>" + tableFile)
+	}
+	p.sh("git init && " + commitAll + " && " + release)
+	return p
+}
+
+func (p *project) sh(script string) {
+	p.Helper()
+	if out, err := exec.Command("sh", "-ec", script).CombinedOutput(); err != nil {
+		p.Fatalf("%s: %v: %s", script, err, out)
+	}
+}
+
+// soak checks which parts a run starts, and returns its output.
+func (p *project) soak(r soakRun, wantStarted string) (string, error) {
+	p.Helper()
+	var out strings.Builder
+	r.out = &out
+	r.parts = p.parts
+	err := r.run(p.Context())
+	started := ""
+	for _, match := range regexp.MustCompile(`=== (\w): tests\n`).FindAllStringSubmatch(out.String(), -1) {
+		started += match[1]
+	}
+	if started != wantStarted {
+		p.Errorf("started %q, want %q: %v\n%s", started, wantStarted, err, out.String())
+	}
+	return out.String(), err
+}
+
+func (p *project) wantStatus(isGreen bool, patterns ...string) {
+	p.Helper()
+	standings, err := standingsOf(p.parts, nil)
+	must(p.T, err)
+	var out strings.Builder
+	if err := printStatus(&out, standings); (err == nil) != isGreen {
+		p.Errorf("want green = %t: %v\n%s", isGreen, err, out.String())
+	}
+	want(p.T, out.String(), patterns...)
+}
+
+func TestSoakIsGreenFromItsLastPartUntilAFailureOrARelease(t *testing.T) {
+	p := newProject(t)
+	p.wantStatus(false, "takes 4 minutes, of which 4 are estimates")
+	p.sh("echo false >var/b")
+	if _, err := p.soak(soakRun{}, "abcd"); err == nil {
+		t.Error("the run passes")
+	}
+	p.wantStatus(false, `b +~1 +failed`)
+	p.sh("echo true >var/b; touch a/code; " + commitAll)
+	p.soak(soakRun{}, "b")
+	p.wantStatus(true, `a .*changed since`)
+	p.soak(soakRun{}, "")
+
+	p.sh("echo false >var/c")
+	p.soak(soakRun{names: words("c")}, "c")
+	p.wantStatus(false)
+	p.sh("echo true >var/c")
+	p.soak(soakRun{}, "c")
+	p.sh(release)
+	p.wantStatus(false, "before the last release")
+}
+
+func TestABudgetRunsWhatFailedThenWhatChangedThenTheOldest(t *testing.T) {
+	p := newProject(t)
+	p.sh("echo false >var/d")
+	for _, name := range words("b a c d") {
+		p.soak(soakRun{names: words(name)}, name)
+		p.sh(commitAll)
+	}
+	p.sh("touch c/code a/DESIGN.md README.md; " + commitAll)
+	out, _ := p.soak(soakRun{minutes: 30}, "dcba")
+	want(t, out, "Left for the next run, about 1 minutes: d\n")
+}
+
+func TestAPartThatFollowsEachChangeComesBeforeNewOnes(t *testing.T) {
+	p := newProject(t)
+	p.parts[0].followsEachChange = true
+	p.soak(soakRun{names: words("a b")}, "ab")
+	p.sh("touch a/code b/code; " + commitAll)
+	p.soak(soakRun{minutes: 30}, "acdb")
+}
+
+func TestABudgetStartsNoPartThatWouldEndAfterIt(t *testing.T) {
+	p := newProject(t)
+	p.sh("echo sleep 1 >var/b")
+	must(t, writeRow("a", row{minutes: 31, outcome: neverRun}))
+	must(t, writeRow("c", row{minutes: 29.99, outcome: neverRun}))
+	out, err := p.soak(soakRun{minutes: 30}, "bd")
+	must(t, err)
+	want(t, out, "about 61 minutes: a c\n", "more than 30 minutes: a\n")
+}
+
+func TestAFailureIsRepeatedWithItsSeed(t *testing.T) {
+	p := newProject(t)
+	p.sh(`echo 'echo seed $SOAK_SEED; [ $SOAK_SEED != 2 ]' >var/a`)
+	for _, seed := range words("1 2 2") {
+		out, _ := p.soak(soakRun{names: words("a")}, "a")
+		want(t, out, "seed "+seed+"\n")
+	}
+}
+
+func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
+	for _, c := range []struct{ script, variable, reason string }{
+		{script: "touch forgotten", reason: "such as forgotten"},
+		{script: "echo touch edited >var/a", reason: "such as edited"},
+		{script: "echo '" + commitAll + "' >var/a", reason: "another commit"},
+		{variable: "SOAK_TIME=1m", reason: "SOAK_TIME"},
+		{variable: "AS_ENGINE=podman", reason: "AS_ENGINE"},
+		{variable: "RAPID_CHECKS=1", reason: "RAPID_CHECKS"},
+		{variable: "GOFLAGS=-trimpath -short", reason: "GOFLAGS"},
+	} {
+		t.Run(c.reason, func(t *testing.T) {
+			p := newProject(t)
+			p.sh(c.script)
+			out, _ := p.soak(soakRun{names: words("a"), environ: []string{"RAPID_SEED=1", c.variable}}, "a")
+			want(t, out, "recorded: .*"+c.reason)
+			p.wantStatus(false, `a +~1 +new`)
+		})
+	}
+}
+
+func TestAnInterruptedRunFailsAndRecordsNothing(t *testing.T) {
+	p := newProject(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	r := soakRun{runner: runner{out: interruptOnOutput(cancel)}, parts: p.parts}
+	if err := r.run(ctx); err == nil {
+		t.Error("the run passes")
+	}
+	p.sh("git diff --exit-code")
+}
+
+type interruptOnOutput func()
+
+func (interrupt interruptOnOutput) Write(text []byte) (int, error) {
+	interrupt()
+	return len(text), nil
+}
+
+func TestAResultOfAnotherBranchDoesNotCount(t *testing.T) {
+	p := newProject(t)
+	p.soak(soakRun{}, "abcd")
+	p.sh(commitAll + " --amend")
+	p.wantStatus(false, "this branch does not have")
+}
+
+func TestADamagedTableIsRefusedWithItsLine(t *testing.T) {
+	p := newProject(t)
+	for _, line := range []string{"<<<<<<< HEAD", "a 1 1 new", "b 1 1 passed", "b -1 1 new", "b NaN 1 new", "b 1,5 1 new"} {
+		must(t, os.WriteFile(tableFile, []byte("\ufeffa 1 1 new\r\n"+line), 0o644))
+		if _, err := p.soak(soakRun{}, ""); err == nil || !strings.HasPrefix(err.Error(), tableFile+":2: ") {
+			t.Errorf("%s: %v", line, err)
+		}
+	}
+}
+
+func TestTheTableHasEachPartAndTheirPathsExist(t *testing.T) {
+	t.Chdir("../..")
+	rows, err := readTable()
+	must(t, err)
+	for _, p := range soakParts() {
+		if _, exists := rows[p.name]; !exists {
+			t.Errorf("%s lacks a row with an estimate, such as %q", tableFile, p.name+" ~5 1 new")
+		}
+		delete(rows, p.name)
+		for _, path := range p.paths {
+			if _, err := os.Stat(path); err != nil {
+				t.Errorf("%s watches a path that is gone: %v", p.name, err)
+			}
+		}
+	}
+	if len(rows) > 0 {
+		t.Errorf("%s has rows of parts that are gone: %v", tableFile, slices.Sorted(maps.Keys(rows)))
+	}
+}
