@@ -1,7 +1,7 @@
 GO    := go
 BUILD := $(GO) build
 
-export GOFLAGS     := $(shell GOFLAGS="$(GOFLAGS)"; export GOFLAGS; . tools/go-env.sh; echo "$$GOFLAGS")
+override export GOFLAGS := $(shell GOFLAGS="$(GOFLAGS)"; export GOFLAGS; . tools/go-env.sh 2>/dev/null; echo "$$GOFLAGS")
 export CGO_ENABLED := 0
 
 EVERYDAY := build run demo test test-long test-real lint generate docs console soak

@@ -7,10 +7,9 @@ cd "$(dirname -- "$0")/.."
 
 found=$(git grep -oE '^func Fuzz\w*' -- '*_test.go')
 failed=
-turn=${SOAK_SEED:-0}
 for entry in $(echo "$found" | sed 's/func //'); do
-	turn=$((turn + 1))
-	[ -z "${SOAK_SEED-}" ] || [ $((turn % 4)) -eq 0 ] || continue
+	turn=$(echo "$entry" | cksum | cut -d' ' -f1)
+	[ -z "${SOAK_SEED-}" ] || [ $(((SOAK_SEED + turn) % 4)) -eq 0 ] || continue
 	package=./$(dirname "${entry%:*}")
 	target=${entry##*:}
 	go test -vet=off -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 100x "$package" || failed="$failed $target"

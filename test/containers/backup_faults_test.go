@@ -1,7 +1,6 @@
 package containers_test
 
 import (
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os/exec"
@@ -13,8 +12,6 @@ import (
 	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/test/tier"
 )
-
-var backupRounds = flag.Int("backup-rounds", 14, "the number of backups under faults")
 
 // resticProcess matches the command line of restic up to its verb.
 const resticProcess = `^[^ ]*restic (.* )?`
@@ -139,9 +136,11 @@ func TestABackupThatIsListedRestoresWhateverFailed(t *testing.T) {
 			expected[backup.ID] = transferRange{before, after}
 		}
 	}
-	combinations := 2 * len(kinds) * len(backupFaults)
-	first := int(tier.Seed()) * *backupRounds % combinations
-	for n := first; n < first+*backupRounds; n++ {
+	roundsOfATurn := 2 * len(backupFaults) // each fault early and late
+	for n := range roundsOfATurn * len(kinds) {
+		if !tier.HasTurn(n/roundsOfATurn, len(kinds)) {
+			continue
+		}
 		start := time.Now()
 		r := backupRound{ledger: b.ledgers[n%len(kinds)], engine: w.hosts["h1"], isLate: n%2 == 1}
 		fault := backupFaults[n%len(backupFaults)]
@@ -162,11 +161,8 @@ func TestABackupThatIsListedRestoresWhateverFailed(t *testing.T) {
 			t.Error("the job has succeeded without a backup")
 		}
 	}
-	if len(failures) == 0 {
-		t.Error("no backup has failed")
-	}
-	for _, fault := range backupFaults { // a fault can come too late for its backup, so two rounds prove nothing
-		if *backupRounds >= combinations && fault.mustFail && failures[fault.name] == 0 {
+	for _, fault := range backupFaults {
+		if fault.mustFail && failures[fault.name] == 0 {
 			t.Errorf("no backup has failed from a %s", fault.name)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/test/cluster/nodes"
 	"github.com/asctl/as/test/tier"
@@ -59,6 +60,8 @@ type builtWorld struct {
 }
 
 func startBuilds(t *testing.T) builtWorld {
+	tier.NeedNamed(t, "docker-compose")
+	contracttest.NeedProgram(t, "haproxy", "haproxy")
 	w := startHosts(t, "./testdata/app")
 	for _, h := range w.hosts {
 		w.must(dockertest.ImportRelay(w.Context(), h.Client))

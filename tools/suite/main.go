@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"regexp"
 	"slices"
 	"strconv"
 	"syscall"
@@ -130,8 +131,8 @@ func newRunner(only string, parts []part) (*runner, error) {
 		return nil, err
 	}
 	seed := os.Getenv(tier.SeedVariable)
-	if _, err := strconv.ParseUint(seed, 10, 32); seed != "" && err != nil {
-		return nil, fmt.Errorf("%s must be a number of up to nine digits, not %q", tier.SeedVariable, seed)
+	if !regexp.MustCompile(`^(|0|[1-9]\d{0,8})$`).MatchString(seed) {
+		return nil, fmt.Errorf("%s must be a number such as 7, not %q", tier.SeedVariable, seed)
 	}
 	r := &runner{tests: tests, out: os.Stdout, isCI: os.Getenv("CI") != "", seed: seed}
 	return r, r.keepOnly(only, parts)

@@ -14,6 +14,7 @@ const (
 	balancerCode   = "internal/providers/balancer/builtin internal/autoscaling/overload"
 	backupCode     = "internal/volumebackup internal/moves"
 	buildCode      = "internal/layers cmd/asctl/image"
+	cloudCode      = "internal/providers/compute/cloud docs/providers"
 	composeCode    = "cmd/asctl/compose"
 	decisionCode   = "internal/lifecycle internal/upkeep internal/reports internal/control"
 	raftCode       = "internal/cluster"
@@ -101,11 +102,18 @@ func nodeParts() []part {
 	}
 }
 
+// months returns a part with three new seeds side by side. There are two such parts, so that each fits into a budget.
+// Their seeds in the table are far apart.
+func months(name string) part {
+	flags := words("-count=1 -v -month.lanes=3 -timeout=3h -month.time=" + soakTime("0s")) // SOAK_TIME may exceed the usual limit
+	seeds := step{tiers: words("month"), flags: flags}
+	return partOf(name, seeds, engines).watching(composeCode, backupCode, "internal/autoscaling/volumes internal/plan")
+}
+
 func engineParts() []part {
 	const forProvider = engines + " podman qemu-aarch64"
 	const databases = "postgres mariadbd sqlite3 redis-server"
 	withStore := words("tools/newest_docker.sh --containerd-store")
-	month := words("-v -month.lanes=3 -timeout=3h -month.time=" + soakTime("15m")) // SOAK_TIME may exceed the usual limit
 	provider := step{tiers: words("real docker containerd"), packages: words(dockerProvider), flags: twoAtATime}
 
 	newestWithStore := provider
@@ -124,11 +132,12 @@ func engineParts() []part {
 
 	clustersWithStore := step{command: withStore, period: 3, tiers: words("containerd"), except: words(dockerProvider), flags: twoAtATime}
 	return []part{
-		marked("month", engines).with(month...).watching(composeCode, backupCode, "internal/autoscaling/volumes internal/plan"),
+		months("month"),
+		months("month-2"),
 		partOf("containerd", newestWithStore, forProvider),
 		{name: "docker", programs: programs(forProvider, "gcc"), steps: []step{debians, newest}},
 		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
-		marked("containers", engines).atATime(3).watching(dockerProvider, "internal/plan"),
+		marked("containers", engines, "postgres").atATime(3).watching(dockerProvider, "internal/plan"),
 		marked("projects", engines).atATime(3).watching(composeCode, "internal/autoscaling/volumes"),
 		marked("builds", engines, "docker-buildx").watching(buildCode),
 		marked("backups", rig, databases).atATime(3).watching(backupCode),
@@ -156,7 +165,7 @@ func hostParts() []part {
 		marked("recipes", stack, lxd).watching("examples docs/guide"),
 		marked("compose", stack, lxd, "mariadbd").watching(composeCode, "docs/guide/compose.md"),
 		marked("proxied", stack).watching("internal/upkeep"),
-		marked("volumes", stack).watching(backupCode, "docs/guide/backups.md docs/applications/move-volumes.md"),
+		marked("volumes", stack).watching(backupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md"),
 		{name: "builds-on-hosts", programs: programs(stack, lxd, "docker-buildx"), paths: words(buildCode + " docs/guide"), steps: []step{
 			{name: "the guide", tiers: words("builds-on-hosts"), flags: twoAtATime, beside: true},
 			{name: "mixed stores", command: words("tools/newest_docker.sh --containerd-store"), tiers: words("mixed-stores"), flags: twoAtATime},
@@ -189,8 +198,8 @@ func outsideParts() []part {
 				packages: words("internal/providers/compute/... internal/..."), except: words(dockerProvider),
 			}},
 		},
-		marked("clouds", lxd).watching("internal/providers/compute/cloud internal/providers/compute/hetzner internal/providers/compute/incus"),
-		partOf("openstack", openstack, "curl ip").watching("internal/providers/compute/cloud internal/providers/compute/openstack"),
+		marked("clouds", lxd).watching(cloudCode, "internal/providers/compute/hetzner internal/providers/compute/incus"),
+		partOf("openstack", openstack, "curl ip").watching(cloudCode, "internal/providers/compute/openstack"),
 		partOf("dialects", dialects, "aws-clients python3-boto3 prometheus ip").watching("internal/rpc/dialects"),
 		{name: "newest", programs: words("postgres mariadbd prometheus redis-server"), steps: []step{
 			newest("postgresql", "postgres", "internal/providers/accesslist/postgres internal/providers/metricsource/sql"),

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"os"
 	"os/exec"
@@ -149,17 +150,20 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	return result
 }
 
-// inTurn returns one test in period, which the seed selects.
+// inTurn returns about one test in period, which the seed selects. A test's turn follows from its name, so that a new
+// test does not take that of one that has failed.
 func (r *runner) inTurn(tests []test, period int) (some []test) {
 	seed, err := strconv.ParseUint(r.seed, 10, 32)
-	takeTurns := err == nil && r.only == "" && period > 1 && len(tests) >= period
-	if !takeTurns {
+	if takeTurns := err == nil && r.only == "" && period > 1; !takeTurns {
 		return tests
 	}
-	for index, t := range tests {
-		if tier.IsTurn(seed, index, period) {
+	for _, t := range tests {
+		if tier.IsTurn(seed, int(crc32.ChecksumIEEE([]byte(t.name))), period) {
 			some = append(some, t)
 		}
+	}
+	if some == nil {
+		return tests
 	}
 	return some
 }
@@ -168,6 +172,7 @@ func (r *runner) inTurn(tests []test, period int) (some []test) {
 func (r *runner) environment(p part, s step) ([]string, error) {
 	env := slices.Concat(os.Environ(), s.env)
 	env = append(env, tier.Variable+"="+strings.Join(s.tiers, ","), tier.SeedVariable+"="+r.seed)
+	env = append(env, "MAKEFLAGS=") // "make -i soak" would let the steps of make pass
 	if s.race {
 		env = append(env, "CGO_ENABLED=1")
 	}

@@ -21,22 +21,39 @@ type soakRun struct {
 
 func (r *soakRun) run(ctx context.Context) error {
 	start := time.Now()
+	lock, err := lockTable()
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
 	standings, err := standingsOf(r.parts, r.tests)
 	if err != nil {
 		return err
 	}
+	wanted := those(standings, r.wants)
+	if wanted == nil {
+		fmt.Fprintln(r.out, "Soak is green. With MINUTES, it also runs the parts that have changed, and the oldest.")
+		return nil
+	}
 	var results []partResult
-	for _, s := range those(standings, r.wants) {
+	var remarks strings.Builder
+	for _, s := range wanted {
 		fits := r.minutes == 0 || time.Since(start).Minutes()+s.minutes <= r.minutes
-		if fits && ctx.Err() == nil {
-			results = append(results, r.runAndRecord(ctx, s))
+		if !fits || ctx.Err() != nil {
+			continue
+		}
+		result, err := r.runAndRecord(ctx, s)
+		results = append(results, result)
+		if err != nil {
+			fmt.Fprintf(&remarks, "%s is not recorded: %v\n", s.name, err)
 		}
 	}
 	if results == nil {
-		fmt.Fprintln(r.out, "No part has run.")
+		err = fmt.Errorf("no part fits into %g minutes", r.minutes)
 	} else {
 		err = report(r.out, results)
 	}
+	fmt.Fprint(r.out, remarks.String())
 	return errors.Join(err, context.Cause(ctx), r.printWhatIsLeft())
 }
 
@@ -52,8 +69,9 @@ func (r *soakRun) wants(s standing) bool {
 	return !s.isGreen
 }
 
-// runAndRecord keeps the result of a whole part, if the tree was the same commit before and after it.
-func (r *soakRun) runAndRecord(ctx context.Context, s standing) partResult {
+// runAndRecord runs a part, and returns an error if its result is not recorded. A pass counts only if the tree has not
+// changed meanwhile. A failure counts anyway, since a test that fails may leave a file.
+func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, error) {
 	one := r.runner
 	if one.seed == "" && r.only == "" { // a test that the user names does not wait for its turn
 		one.seed = strconv.FormatUint(s.seed, 10)
@@ -61,22 +79,21 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) partResult {
 	commit, err := r.testedCommit()
 	if err != nil {
 		fmt.Fprintf(r.out, "=== %s will not be recorded: %v\n", s.name, err)
-		return one.runPart(ctx, s.part)
+		return one.runPart(ctx, s.part), err
 	}
 	result := one.runPart(ctx, s.part)
-	commitAfter, err := r.testedCommit()
-	switch {
-	case ctx.Err() != nil:
-		err = errors.New("it was interrupted")
-	case err == nil && commitAfter != commit:
-		err = errors.New("another commit was checked out meanwhile")
-	case err == nil:
-		err = writeRow(s.name, s.after(result, commit))
+	if ctx.Err() != nil {
+		return result, errors.New("it was interrupted")
 	}
+	next := s.after(result, commit)
+	isChanged, err := hasChanged(commit, words("."))
 	if err != nil {
-		fmt.Fprintf(r.out, "=== %s is not recorded: %v\n", s.name, err)
+		return result, err
 	}
-	return result
+	if isChanged && next.outcome == passed {
+		return result, errors.New("the tree has changed meanwhile")
+	}
+	return result, writeRow(s.name, next)
 }
 
 // testedCommit returns the commit for which a result would count, or why it would count for none.
@@ -98,12 +115,12 @@ func changesTests(entry string) bool {
 	if name == "GOFLAGS" {
 		return slices.ContainsFunc(words(value), func(flag string) bool {
 			name, _, _ := strings.Cut(flag, "=")
-			return !slices.Contains(words("-buildvcs -gcflags -mod -modcacherw -trimpath"), name)
+			return !slices.Contains(words("-buildvcs -gcflags -mod -modcacherw -p -trimpath"), name)
 		})
 	}
 	family, _, _ := strings.Cut(name, "_")
-	isReadByTests := slices.Contains(words("AS COMPOSE FUZZ RAPID SOAK"), family)
-	isUsual := value == "" || slices.Contains(words("RAPID_SEED=1 RAPID_CHECKS=50"), entry)
+	isReadByTests := slices.Contains(words("AS COMPOSE FUZZ GOARCH GOOS GORACE PLATFORMS RAPID SOAK"), family)
+	isUsual := value == "" || slices.Contains(words("RAPID_SEED=1 RAPID_CHECKS=50 GORACE=atexit_sleep_ms=0"), entry)
 	return isReadByTests && !isUsual
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -132,8 +133,9 @@ func TestAFailureIsRepeatedWithItsSeed(t *testing.T) {
 func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 	for _, c := range []struct{ script, variable, reason string }{
 		{script: "touch forgotten", reason: "such as forgotten"},
-		{script: "echo touch edited >var/a", reason: "such as edited"},
-		{script: "echo '" + commitAll + "' >var/a", reason: "another commit"},
+		{script: "echo touch edited >var/a", reason: "has changed meanwhile"},
+		{script: "echo 'touch new; " + commitAll + "' >var/a", reason: "meanwhile"},
+		{variable: "PLATFORMS=linux/amd64", reason: "PLATFORMS"},
 		{variable: "SOAK_TIME=1m", reason: "SOAK_TIME"},
 		{variable: "AS_ENGINE=podman", reason: "AS_ENGINE"},
 		{variable: "RAPID_CHECKS=1", reason: "RAPID_CHECKS"},
@@ -147,6 +149,24 @@ func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 			p.wantStatus(false, `a +~1 +new`)
 		})
 	}
+}
+
+func TestAFailureThatLeavesAFileAndAPassBesideACommitOfTheTableAreRecorded(t *testing.T) {
+	p := newProject(t)
+	p.sh("echo '" + commitAll + "' >var/b; echo 'touch input; false' >var/c")
+	p.soak(soakRun{}, "abcd")
+	p.wantStatus(false, `b .*passed`, `c .*failed`, `d .*new`)
+}
+
+func TestASecondRunAndATooSmallBudgetFail(t *testing.T) {
+	p := newProject(t)
+	_, err := p.soak(soakRun{minutes: 0.5}, "")
+	want(t, fmt.Sprint(err), "no part fits")
+	lock, err := lockTable()
+	must(t, err)
+	defer lock.Close()
+	_, err = p.soak(soakRun{}, "")
+	want(t, fmt.Sprint(err), "already runs")
 }
 
 func TestAnInterruptedRunFailsAndRecordsNothing(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -135,16 +136,23 @@ func TestAProgramThatThePartDoesNotNameFailsItAlthoughItIsInstalled(t *testing.T
 	want(t, out, "0 passed, 2 failed")
 }
 
-func TestRunsInARowHaveEachTestOnce(t *testing.T) {
-	tests := []test{{name: "a"}, {name: "b"}, {name: "c"}, {name: "d"}}
-	ran := ""
-	for _, seed := range []string{"7", "8", "9", ""} {
-		for _, chosen := range (&runner{seed: seed}).inTurn(tests, 3) {
-			ran += chosen.name
+func TestRunsInARowHaveEachTestOnceAndANewTestMovesNoOther(t *testing.T) {
+	turns := func(names string) (ran string) {
+		var tests []test
+		for _, name := range words(names) {
+			tests = append(tests, test{name: name})
 		}
-		ran += " "
+		for _, seed := range words("7 8 9") {
+			for _, chosen := range (&runner{seed: seed}).inTurn(tests, 3) {
+				ran += chosen.name
+			}
+			ran += " "
+		}
+		return ran
 	}
-	want(t, ran, "^c b ad abcd $")
+	before := turns("a b c d e f g h i j")
+	want(t, strings.Join(slices.Sorted(strings.SplitSeq(before, "")), ""), "^   abcdefghij$")
+	want(t, strings.Replace(turns("X a b c d e f g h i j"), "X", "", 1), "^"+before+"$")
 }
 
 func TestEachPartHasItsOwnName(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 // tableFile has the last result of each part of soak. It is committed.
 const tableFile = "test/soak.txt"
 
-const tableHeader = `# The last result of each part of soak. "make soak" updates this table; commit it with your change.
+const tableHeader = `# The last result of each part of soak. "make soak" updates this table; give that a commit of its own.
 # MINUTES is the time of the last run that passed, or an estimate after "~". SEED is that of the next run.
 `
 
@@ -127,16 +127,21 @@ func (t table) text() []byte {
 	return text.Bytes()
 }
 
-// writeRow replaces one row of the file. A lock keeps the rows of runs that end at the same time.
-func writeRow(part string, r row) error {
+// lockTable admits one run of soak in a clone, until the file is closed. Two would overwrite each other's results.
+func lockTable() (*os.File, error) {
 	lock, err := os.Open(filepath.Dir(tableFile))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return err
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		lock.Close()
+		return nil, fmt.Errorf("soak already runs in this clone, so wait for it: %w", err)
 	}
+	return lock, nil
+}
+
+// writeRow replaces one row of the file.
+func writeRow(part string, r row) error {
 	rows, err := readTable()
 	if err != nil {
 		return err

@@ -2,11 +2,13 @@ package hosttest
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,27 +27,26 @@ var verdictLine = regexp.MustCompile("(?m)^\x16?(PASS|FAIL)\n")
 // the others. It returns the exit status for TestMain.
 func RunApart(m *testing.M, alone ...string) int {
 	flag.Parse()
-	if !needsOwnNetwork() || flag.Lookup("test.list").Value.String() != "" {
+	tests := separableTests()
+	if len(tests) < 2 {
+		EnterOwnNetwork()
 		return m.Run()
 	}
-	pattern, subtests, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
-	listed, err := exec.Command("/proc/self/exe", "-test.list=("+pattern+")").CombinedOutput()
-	if err != nil {
-		fmt.Printf("list the tests: %v: %s", err, listed)
-		return 1
-	}
 	var together, last []string
-	for name := range strings.FieldsSeq(string(listed)) {
+	for _, name := range tests {
 		if slices.Contains(alone, name) {
 			last = append(last, name)
 		} else {
 			together = append(together, name)
 		}
 	}
-	r := &apartRun{subtests: subtests, hasPattern: pattern != ""}
-	r.runAll(together, flag.Lookup("test.parallel").Value.(flag.Getter).Get().(int))
-	r.runAll(last, 1)
-	if r.hasFailed {
+	// An interrupt reaches the tests' processes too. This one stays to print their output.
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	r := &apartRun{start: time.Now()}
+	r.runAll(ctx, together, testFlag[int]("parallel"))
+	r.runAll(ctx, last, 1)
+	if r.hasFailed || ctx.Err() != nil {
 		fmt.Println("FAIL")
 		return 1
 	}
@@ -53,20 +54,39 @@ func RunApart(m *testing.M, alone ...string) int {
 	return 0
 }
 
+func testFlag[T any](name string) T { return flag.Lookup("test." + name).Value.(flag.Getter).Get().(T) }
+
+// separableTests returns the selected tests, or nil if the flags ask for something that takes a single process.
+func separableTests() []string {
+	pattern := testFlag[string]("run")
+	selectsSubtests := strings.Contains(pattern, "/")
+	hasOtherJob := testFlag[string]("list") != "" || testFlag[string]("bench") != ""
+	if !needsOwnNetwork() || selectsSubtests || hasOtherJob || testFlag[bool]("failfast") {
+		return nil
+	}
+	listed, err := exec.Command("/proc/self/exe", "-test.list=("+pattern+")").Output()
+	if err != nil {
+		return nil // the single process reports a wrong pattern
+	}
+	return strings.Fields(string(listed))
+}
+
 // apartRun starts the processes of RunApart, and prints the output of each when it has ended.
 type apartRun struct {
-	subtests   string // the rest of -run
-	hasPattern bool
+	start time.Time
 
 	mu        sync.Mutex
 	hasFailed bool
 }
 
-func (r *apartRun) runAll(tests []string, atATime int) {
+func (r *apartRun) runAll(ctx context.Context, tests []string, atATime int) {
 	slots := make(chan struct{}, max(atATime, 1))
 	var running sync.WaitGroup
 	for _, name := range tests {
 		slots <- struct{}{}
+		if ctx.Err() != nil {
+			break
+		}
 		running.Go(func() {
 			r.run(name)
 			<-slots
@@ -76,8 +96,12 @@ func (r *apartRun) runAll(tests []string, atATime int) {
 }
 
 func (r *apartRun) run(test string) {
-	process := againInOwnNetwork(strings.TrimSuffix("-test.run=^"+test+"$/"+r.subtests, "/"))
-	if !r.hasPattern && os.Getenv(tier.Variable) == "" {
+	process := againInOwnNetwork("-test.run=^" + test + "$")
+	if timeout := testFlag[time.Duration]("timeout"); timeout > 0 {
+		left := max(timeout-time.Since(r.start), time.Millisecond)
+		process.Args = append(process.Args, "-test.timeout="+left.String())
+	}
+	if testFlag[string]("run") == "" && os.Getenv(tier.Variable) == "" {
 		// A test of soak runs if -run names it, but this pattern is not the user's.
 		process.Env = append(process.Env, tier.Variable+"=unit,long,real")
 	}
