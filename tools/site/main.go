@@ -5,6 +5,7 @@
 package main
 
 import (
+	_ "embed"
 	"fmt"
 	"io/fs"
 	"os"
@@ -13,6 +14,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 )
+
+//go:embed manual.css
+var styles []byte
 
 func main() {
 	if len(os.Args) != 2 {
@@ -35,6 +39,9 @@ func build(repository, site string) error {
 
 	docs := os.DirFS(filepath.Join(repository, "docs"))
 	if err := copyPages(docs, filepath.Join(scratch, "docs")); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(scratch, "docs", "manual.css"), styles, 0o644); err != nil {
 		return err
 	}
 	settings := filepath.Join(scratch, "mkdocs.yml")

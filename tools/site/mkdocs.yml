@@ -9,6 +9,8 @@ theme:
     primary: blue grey
   features: [navigation.indexes, navigation.top, search.highlight]
 
+extra_css: [manual.css]
+
 # With repo_url, each page would ask GitHub for the number of stars.
 extra:
   generator: false

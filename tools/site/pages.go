@@ -30,7 +30,7 @@ func copyPages(docs fs.FS, directory string) error {
 			return err
 		}
 		if isPage(name) {
-			content = []byte(linkToRepository(name, string(content)))
+			content = []byte(renderTranscripts(linkToRepository(name, string(content))))
 		}
 		return os.WriteFile(target, content, 0o644)
 	})

@@ -23,6 +23,21 @@ func TestOnlyLinksThatLeaveTheManualLeadToTheRepository(t *testing.T) {
 	}
 }
 
+func TestTranscriptsTellCommandsFromOutput(t *testing.T) {
+	short := strings.NewReplacer(`<span class="prompt">`, "(", `<span class="command">`, "(", "</span>", ")")
+	for transcript, want := range map[string]string{
+		"you$ ls\n<b>\nn1# id\n":       "(you$ )(ls\n)&lt;b&gt;\n(n1# )(id\n)",
+		"$ a \\\n  b\n# output\n":      "($ )(a \\\n)(  b\n)# output\n",
+		"$ cat <<END\n$ a\nEND\nout\n": "($ )(cat &lt;&lt;END\n)($ a\n)(END\n)out\n",
+	} {
+		const rest = "\n\n```sh\n$ a\n```\n"
+		got := short.Replace(renderTranscripts("```console\n" + transcript + "```" + rest))
+		if got != `<pre class="transcript"><code>`+want+"</code></pre>"+rest {
+			t.Errorf("%q becomes %q, want the code %q", transcript, got, want)
+		}
+	}
+}
+
 func TestAnIndexMustListEachPage(t *testing.T) {
 	if _, err := navigation(os.DirFS("../../docs"), "."); err != nil {
 		t.Error(err)
