@@ -1,4 +1,4 @@
-# tools/lint.sh reports these findings in new files only, and runs `go vet` on all files.
+# tools/lint.sh reports these findings in new files only, and adds govet for all files.
 version: "2"
 
 run:

@@ -1,12 +1,12 @@
 #!/bin/sh
 # Runs every static check, prints the time of each, and fails if any of them fails.
 # usage: tools/lint.sh [CHECK...]
-# CHECK: format, synctest, build, vet, golangci, dialects, protos, generated, console, workflows
+# CHECK: format, synctest, golangci, dialects, protos, generated, console, workflows
 set -eu
 cd "$(dirname -- "$0")/.."
 . tools/go-env.sh
 
-# golangci-lint reports only on Go files that this commit does not have.
+# Apart from vet, golangci-lint reports only on Go files that this commit does not have.
 baseline=b21bfb9aba04c561fe57e5dd8e38d0797d38ccd8
 # The API stays compatible with the previous release. test/cluster/released_test.go names the same commit.
 released=8854416fd91be9d9552e6e038049abbe759baf6b
@@ -38,24 +38,19 @@ check_synctest() {
 	fi
 }
 
-check_build() { go build ./...; }
-
-check_vet() { go vet ./...; }
-
-# check_golangci analyzes the packages that have a new file. It passes the new files as a patch, to which
-# golangci-lint limits its report.
+# check_golangci compiles and analyzes all packages once. Errors of the compiler and findings of vet count in every file,
+# and those of the other linters in new files.
 check_golangci() {
 	tools/new-go-files.sh $baseline >"$scratch/new"
-	: >"$scratch/packages"
-	while read -r file; do
-		case $file in
-		*.pb.go | *.pb.gw.go | */testdata/* | bench/peers/* | test/dialects/*) continue ;; # generated, or not of this module
-		esac
-		echo "./$(dirname "$file")" >>"$scratch/packages"
-		printf 'diff --git a/%s b/%s\n--- /dev/null\n+++ b/%s\n@@ -0,0 +1 @@\n+\n' "$file" "$file" "$file"
-	done <"$scratch/new" >"$scratch/patch"
-	[ -s "$scratch/packages" ] || return 0
-	sort -u "$scratch/packages" | xargs tools/golangci-lint.sh run --new-from-patch "$scratch/patch" --whole-files
+	git ls-files --cached --others --exclude-standard -- '*.go' | grep -vxFf "$scratch/new" >"$scratch/old"
+	tools/golangci-lint.sh run --enable govet --uniq-by-line=false --issues-exit-code 0 --show-stats=false \
+		--output.text.path "$scratch/findings" --output.text.print-issued-lines=false --output.text.colors=false ./...
+	awk -F : '
+		NR == FNR { old[$0]; next }
+		$1 in old && !/\((govet|typecheck)\)$/ { next }
+		{ print; found = 1 }
+		END { exit found }
+	' "$scratch/old" "$scratch/findings"
 }
 
 # check_dialects lints the module test/dialects. It leaves out the linters that would analyze the SDKs, too.
@@ -85,7 +80,7 @@ check_workflows() {
 	"$prefix/bin/actionlint" -shellcheck= -pyflakes=
 }
 
-[ $# -gt 0 ] || set -- format synctest build vet golangci dialects protos generated console workflows
+[ $# -gt 0 ] || set -- format synctest golangci dialects protos generated console workflows
 failed=
 for check; do
 	start=$(date +%s)
