@@ -166,7 +166,10 @@ RELEASED_SERVER := bin/$(RELEASED)/asserver
 
 $(RELEASED_SERVER):
 	source=$$(mktemp -d) && trap 'rm -rf "$$source"' EXIT && git archive $(RELEASED) | tar -x -C "$$source" && \
-		cd "$$source" && $(BUILD) -o $(CURDIR)/$@ ./cmd/asserver
+		cd "$$source" && $(BUILD) -o $(CURDIR)/$(@D)/ ./cmd/asserver ./cmd/asctl
+
+.PHONY: released
+released: $(RELEASED_SERVER)
 
 .PHONY: bench-pool
 bench-pool: build $(if $(BEFORE),,$(RELEASED_SERVER)) ## Measure the built-in balancer's CPU time for a request, beside caddy, haproxy and the previous release (BEFORE: another asserver).

@@ -24,7 +24,10 @@ unpack() {
 	touch $root/complete
 }
 
-[ -e $root/complete ] || unpack
+(
+	flock 8 # steps run side by side
+	[ -e $root/complete ] || unpack
+) 8<"$0"
 PATH=$root/usr/sbin:$root/usr/bin:$PATH
 dockerd --version
 containerd --version

@@ -42,6 +42,8 @@ func partsWithOnlyGo() []part {
 		{name: "long", target: "test-long", steps: []step{
 			{env: fast, tiers: words("long"), except: virtual, flags: words(manyPackages)},
 		}},
+		// This fills the build cache for the part "clusters", whose tests would wait for the compiler.
+		{name: "released", computes: true, steps: []step{makeStep("released", fast...)}},
 		{name: "virtual-time", target: "test-long", computes: true, steps: []step{
 			{env: fast, tiers: words("long"), packages: virtual},
 		}},

@@ -113,29 +113,21 @@ func months(name string) part {
 func engineParts() []part {
 	const forProvider = engines + " podman qemu-aarch64"
 	const databases = "postgres mariadbd sqlite3 redis-server"
+	provider := words(dockerProvider)
+	newest := words("tools/newest_docker.sh")
 	withStore := words("tools/newest_docker.sh --containerd-store")
-	provider := step{tiers: words("real docker containerd"), packages: words(dockerProvider), flags: twoAtATime}
-
-	newestWithStore := provider
-	newestWithStore.command = withStore
-
-	debians := provider
-	debians.name = "Debian's engine"
-	debians.race = true
-	debians.period = 5
-	debians.beside = true
-
-	newest := provider
-	newest.name = "the newest engine"
-	newest.command = words("tools/newest_docker.sh")
-	newest.period = 6
-
-	clustersWithStore := step{command: withStore, period: 3, tiers: words("containerd"), except: words(dockerProvider), flags: twoAtATime}
+	clustersWithStore := step{command: withStore, period: 3, tiers: words("containerd"), except: provider, flags: twoAtATime}
 	return []part{
 		months("month"),
 		months("month-2"),
-		partOf("containerd", newestWithStore, forProvider),
-		{name: "docker", programs: programs(forProvider, "gcc"), steps: []step{debians, newest}},
+		{name: "containerd", programs: programs(forProvider), steps: []step{
+			{name: "the tests of CI", command: withStore, tiers: words("real"), packages: provider, flags: twoAtATime, beside: true},
+			{name: "the others", command: withStore, tiers: words("docker containerd"), packages: provider, flags: twoAtATime},
+		}},
+		{name: "docker", programs: programs(forProvider, "gcc"), steps: []step{
+			{name: "Debian's engine", race: true, period: 5, tiers: words("real docker"), packages: provider, flags: twoAtATime, beside: true},
+			{name: "the newest engine", command: newest, period: 6, tiers: words("real docker"), packages: provider, flags: twoAtATime},
+		}},
 		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
 		marked("containers", engines, "postgres").atATime(3).watching(dockerProvider, "internal/plan"),
 		marked("projects", engines).atATime(3).watching(composeCode, "internal/autoscaling/volumes"),
@@ -160,7 +152,7 @@ func serverParts() []part {
 func hostParts() []part {
 	const stack = rig + " " + django + " " + queues + " nginx mmdebstrap"
 	return []part{
-		marked("setup", stack).atATime(3).watching(setupCode, "docs/guide/production.md"),
+		marked("setup", stack).watching(setupCode, "docs/guide/production.md"),
 		marked("lost-hosts", stack, "python3-aiosmtpd").watching(setupCode, "internal/alerting docs/operate/host-failures.md"),
 		marked("recipes", stack, lxd).watching("examples docs/guide"),
 		marked("compose", stack, lxd, "mariadbd").watching(composeCode, "docs/guide/compose.md"),
@@ -207,7 +199,7 @@ func outsideParts() []part {
 			newest("valkey-server", "valkey-server", "internal/providers/metricsource/redis"),
 		}},
 		marked("manual", "mkdocs-material chromium node node-programs").watching("docs README.md"),
-		partOf("fuzz", makeStep("fuzz", "GOGC=400")).watching("internal/fsm cmd/asctl/manifest"),
+		partOf("fuzz", makeStep("fuzz", fast...)).watching("internal/fsm cmd/asctl/manifest"),
 		partOf("benchmarks", makeStep("bench-short"), rig, "caddy postgres redis-server").watching("bench"),
 		partOf("platforms", makeStep("release")).watching("go.mod tools/release.sh tools/build-static.sh"),
 	}
