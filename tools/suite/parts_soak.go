@@ -131,8 +131,8 @@ func engineParts() []part {
 		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
 		marked("containers", engines, "postgres").atATime(3).watching(dockerProvider, "internal/plan"),
 		marked("projects", engines).atATime(3).watching(composeCode, "internal/autoscaling/volumes"),
-		marked("builds", engines, "docker-buildx").watching(buildCode),
-		marked("backups", rig, databases).atATime(3).watching(backupCode),
+		marked("builds", engines, "docker-buildx").with("-p=2").watching(buildCode),
+		marked("backups", rig, databases).atATime(3).with("-p=2").watching(backupCode),
 		marked("backup-faults", rig, databases).watching(backupCode, dockerProvider),
 		marked("compose-files", engines).atATime(6).with("-v").watching(composeCode),
 	}
