@@ -152,6 +152,9 @@ func (v *Inventory) take(l *Listing) (changed bool) {
 func (v *Inventory) DropHost(id string, now fsm.View) {
 	delete(v.hosts, id)
 	v.takeAll(now)
+	if len(v.unknown) > 0 {
+		v.unknown = v.strangers()
+	}
 }
 
 // takeHost replaces the last listing of a host and reports whether they differ. Groups whose

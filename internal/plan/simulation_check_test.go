@@ -77,7 +77,7 @@ func (s *simulation) checkOutside() {
 // onStart checks that a machine is in the access list before it runs.
 func (s *simulation) onStart(m *providers.Machine, late bool) {
 	i := s.view().FindInstance(autoscaling.InstanceID(m.Instance))
-	if late || i == nil || len(i.AccessLists) == 0 || i.State != autoscaling.Pending {
+	if late || i == nil || len(i.AccessLists) == 0 || i.State != autoscaling.Pending || s.olderThanList[i.ID] {
 		return
 	}
 	if _, in := s.list.entries[m.Instance]; !in {
@@ -88,6 +88,9 @@ func (s *simulation) onStart(m *providers.Machine, late bool) {
 // onTargets checks that a machine is in the access list before it gets traffic.
 func (s *simulation) onTargets(targets []providers.Target) {
 	for _, t := range targets {
+		if s.olderThanList[autoscaling.InstanceID(t.Instance)] {
+			continue
+		}
 		i := s.view().FindInstance(autoscaling.InstanceID(t.Instance))
 		if _, in := s.list.entries[t.Instance]; !in && i != nil && i.State == autoscaling.PendingProceed && len(i.AccessLists) > 0 &&
 			i.AccessLists[0].State < autoscaling.AttachmentRemoving { // else the group has left the list

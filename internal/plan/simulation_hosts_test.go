@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/upkeep"
@@ -132,4 +133,23 @@ func (c *cloud) powerOff(host string) {
 			m.State, m.Message = providers.MachineStopped, "power failure"
 		}
 	}
+}
+
+// dropRemovedHosts makes the inventory forget the hosts that the provider no longer has, as the scheduler does after
+// "asctl host remove".
+func (l *leader) dropRemovedHosts(listing plan.Listing) {
+	var kept []string
+	for _, h := range listing.Hosts {
+		kept = append(kept, h.Host)
+	}
+	for _, id := range l.listedHosts {
+		switch {
+		case slices.Contains(kept, id):
+		case listing.Whole:
+			l.inventory.DropHost(id, listing.Now)
+		default:
+			kept = append(kept, id)
+		}
+	}
+	l.listedHosts = kept
 }

@@ -17,6 +17,8 @@ import (
 // leader is what a leader has in memory: all of it is dropped when the next one
 // begins.
 type leader struct {
+	listedHosts []string // those that the inventory remembers
+
 	term      uint64
 	grace     autoscaling.Time
 	busy      map[autoscaling.InstanceID]bool
@@ -353,6 +355,7 @@ func (s *simulation) compareListing() {
 	l.listings = l.listings[1:]
 	compared := got.Listing
 	compared.Now = s.view()
+	l.dropRemovedHosts(compared)
 	fresh := plan.Inventory{Provider: l.inventory.Provider, Lag: l.inventory.Lag, Missing: maps.Clone(l.inventory.Missing)}
 	want, unknown := fresh.Compare(compared)
 	facts, strangers := l.inventory.Compare(compared)

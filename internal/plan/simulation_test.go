@@ -34,7 +34,11 @@ var (
 // settled state after the faults have ended. Replay a seed with -sim.seed.
 func TestSimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
-	for seed := range seedsOf(uint64(*seedsFlag)) {
+	failed := []uint64{
+		200015, // a host is removed after it has listed a stranger, and nothing else changes
+		200020, // a group gets its access list while an instance is being registered
+	}
+	for seed := range seedsOf(uint64(*seedsFlag), failed...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			s := newSimulation(t, seed)
 			if seed%2 == 1 {
@@ -97,7 +101,9 @@ type simulation struct {
 	born      int // groups
 	// leftList are groups that people once took out of the list.
 	leftList map[autoscaling.UID]bool
-	used     map[autoscaling.UID]int32 // of the runaway bound, when it was looked at last
+	// olderThanList are instances that had passed their step ALLOW when people gave their group the list.
+	olderThanList map[autoscaling.InstanceID]bool
+	used          map[autoscaling.UID]int32 // of the runaway bound, when it was looked at last
 
 	givenUp map[autoscaling.InstanceID]bool // see rememberGivenUp
 }
@@ -107,6 +113,8 @@ func newSimulation(t judge, seed uint64) *simulation {
 	s := &simulation{
 		t: t, rng: rand.New(rand.NewPCG(seed, 42)), machine: fsm.NewMachine(),
 		ops: control.Operations{Platform: controltest.NewPlatform()}, now: controltest.Start,
+		olderThanList: map[autoscaling.InstanceID]bool{},
+
 		cloud: newCloud(), list: newGuarded(), pool: newGuarded(), leftList: map[autoscaling.UID]bool{}, ended: map[autoscaling.UID]bool{}, unproven: map[autoscaling.UID]int{}, used: map[autoscaling.UID]int32{},
 		givenUp: map[autoscaling.InstanceID]bool{},
 	}
