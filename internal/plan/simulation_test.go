@@ -37,6 +37,7 @@ func TestSimulation(t *testing.T) {
 	failed := []uint64{
 		200015, // a host is removed after it has listed a stranger, and nothing else changes
 		200020, // a group gets its access list while an instance is being registered
+		300004, // the same while a machine is being attached
 	}
 	for seed := range seedsOf(uint64(*seedsFlag), failed...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
@@ -101,7 +102,7 @@ type simulation struct {
 	born      int // groups
 	// leftList are groups that people once took out of the list.
 	leftList map[autoscaling.UID]bool
-	// olderThanList are instances that had passed their step ALLOW when people gave their group the list.
+	// olderThanList are instances that existed when people gave their group the list. They join it at whatever step they are.
 	olderThanList map[autoscaling.InstanceID]bool
 	used          map[autoscaling.UID]int32 // of the runaway bound, when it was looked at last
 

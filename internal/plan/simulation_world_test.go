@@ -144,8 +144,7 @@ func (s *simulation) changeAttachments(tx *fsm.Tx, name control.GroupName) error
 			s.leftList[tx.GroupByID(name.Namespace, name.ID).UID] = true
 			spec.AccessLists = toggled(spec.AccessLists, theLists)
 			for i := range tx.Instances(tx.GroupByID(name.Namespace, name.ID).UID) {
-				isPastAllow := i.MachineRunning || i.Step == autoscaling.StepStart
-				s.olderThanList[i.ID] = isPastAllow && len(spec.AccessLists) > 0
+				s.olderThanList[i.ID] = len(spec.AccessLists) > 0
 			}
 		} else {
 			spec.Balancers = toggled(spec.Balancers, thePools)
