@@ -132,7 +132,8 @@ func engineParts() []part {
 		marked("containers", engines, "postgres").atATime(3).watching(dockerProvider, "internal/plan"),
 		marked("projects", engines).atATime(3).watching(composeCode, "internal/autoscaling/volumes"),
 		marked("builds", engines, "docker-buildx").with("-p=2").watching(buildCode),
-		marked("backups", rig, databases).atATime(3).with("-p=2").watching(backupCode),
+		marked("backups", rig, databases).atATime(3).watching(backupCode),
+		marked("repository", rig, databases), // its tests judge by the clock, so they run alone
 		marked("backup-faults", rig, databases).watching(backupCode, dockerProvider),
 		marked("compose-files", engines).atATime(6).with("-v").watching(composeCode),
 	}

@@ -56,7 +56,7 @@ func TestOnlyVanishedFilesMayBeMissingFromALiveBackup(t *testing.T) {
 }
 
 func TestRepository(t *testing.T) {
-	tier.Soak(t, "backups")
+	tier.Soak(t, "repository")
 	runBackupTests(t, map[string]func(*backupRig){
 		"snapshots are tagged and forgotten":       keepsSnapshots,
 		"wrong settings are named":                 namesWrongSettings,

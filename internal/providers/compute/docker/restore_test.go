@@ -93,7 +93,7 @@ func TestFilesAndADumpAreRestored(t *testing.T) {
 }
 
 func TestRestores(t *testing.T) {
-	tier.Soak(t, "backups")
+	tier.Soak(t, "repository")
 	runBackupTests(t, map[string]func(*backupRig){
 		"an interrupted restore keeps the old data": survivesInterruptions,
 		"what cannot work changes nothing":          checksBeforeRestore,
@@ -247,7 +247,7 @@ func keepsReplacedMark(r *backupRig) {
 }
 
 func TestARestoreThatFillsTheDiskIsUndone(t *testing.T) {
-	tier.Soak(t, "backups")
+	tier.Soak(t, "repository")
 	d := startDaemon(t, dockertest.NewSmall)
 	defer d.Close()
 	succeed(t, exec.Command("mount", "-o", "remount,size=150m", d.Path("data")).Run()) // for restic's image
