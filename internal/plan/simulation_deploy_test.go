@@ -1,7 +1,6 @@
 package plan_test
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"slices"
@@ -260,13 +259,7 @@ func (d *deploys) writePortions(g *autoscaling.Group) {
 
 // write writes a decision, and reports whether that has changed anything.
 func (d *deploys) write(g *autoscaling.Group, decision plan.Decision, how string) bool {
-	return d.do(g.ID+": "+decision.Name+how, func(tx *fsm.Tx) error {
-		err := decision.Apply(tx, d.ops)
-		if errors.Is(err, upkeep.ErrNothingChanged) { // the pass is outdated
-			return autoscaling.Errorf(autoscaling.NoChange, "%v", err)
-		}
-		return err
-	})
+	return d.do(g.ID+": "+decision.Name+how, func(tx *fsm.Tx) error { return decision.Apply(tx, d.ops) })
 }
 
 // decideUntilDone checks that decisions come to an end while time stands still.

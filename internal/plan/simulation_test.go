@@ -18,6 +18,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/fsm/codec"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/upkeep"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -38,6 +39,7 @@ func TestSimulation(t *testing.T) {
 		200015, // a host is removed after it has listed a stranger, and nothing else changes
 		200020, // a group gets its access list while an instance is being registered
 		300004, // the same while a machine is being attached
+		300032, // a replacement removes the surplus that the same pass has counted
 	}
 	for seed := range seedsOf(uint64(*seedsFlag), failed...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
@@ -170,7 +172,8 @@ func (s *simulation) do(what string, fn func(*fsm.Tx) error) bool {
 	s.t.Helper()
 	b := s.machine.Begin(1, s.now, &s.ids)
 	err := b.Run(fn)
-	if err != nil {
+	isOutdated := errors.Is(err, upkeep.ErrNothingChanged) // the scheduler makes another pass
+	if err != nil && !isOutdated {
 		if _, refused := errors.AsType[*autoscaling.Error](err); !refused {
 			s.fail("%s: %v", what, err)
 		}
