@@ -55,25 +55,45 @@ func (b *Balancer) IsBusy(pool, instance string) bool {
 		return false
 	}
 	var hasWork bool
-	var good uint64
+	good := responseCounts{}
 	for _, r := range b.reports.Reports(pool) {
 		if r.Reachable {
 			hasWork = hasWork || slices.Contains(r.Working, instance) || slices.Contains(r.Busy, instance)
-			good += goodResponses(r, instance)
+			good.add(r, instance)
 		}
 	}
 	return hasWork && set.progress.silentFor(instance, good, time.Now()) < longestWork
 }
 
-// goodResponses returns a count that changes when the instance gives the node a good response.
-func goodResponses(r providers.NodeReport, instance string) (good uint64) {
-	for _, q := range r.Queues {
-		good += q.Good[instance]
+// responseCounts are the counts that rise when an instance gives a good response. They are kept apart, because their
+// sum would also change when a node or another group comes or goes.
+type responseCounts map[responseCounter]uint64
+
+type responseCounter struct {
+	node  string
+	group string // "": it counts the instance's own responses
+}
+
+func (c responseCounts) add(r providers.NodeReport, instance string) {
+	for group, q := range r.Queues {
+		c[responseCounter{node: r.Node}] += q.Good[instance]
 		if len(q.Good) == 0 { // a node of an earlier release counts only by group
-			good += uint64(q.Completed)
+			c[responseCounter{node: r.Node, group: group}] = uint64(q.Completed)
 		}
 	}
-	return good
+}
+
+// exceed reports whether a count has risen. That of a group also appears when the group has lost its instances, so its
+// first value shows nothing.
+func (c responseCounts) exceed(before responseCounts) bool {
+	for counter, count := range c {
+		was, isKnown := before[counter]
+		isComparable := isKnown || counter.group == ""
+		if isComparable && count > was {
+			return true
+		}
+	}
+	return false
 }
 
 // progress follows the good responses of the instances whose checks time out, over all nodes.
@@ -83,13 +103,13 @@ type progress struct {
 }
 
 type progressMark struct {
-	good           uint64
+	good           responseCounts
 	changed, asked time.Time
 }
 
-// silentFor returns how long the count has stayed the same. That begins with the first question, since an instance that
+// silentFor returns for how long no count has risen. That begins with the first question, since an instance that
 // was idle has no recent response.
-func (p *progress) silentFor(instance string, good uint64, now time.Time) time.Duration {
+func (p *progress) silentFor(instance string, good responseCounts, now time.Time) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.last == nil {
@@ -97,9 +117,13 @@ func (p *progress) silentFor(instance string, good uint64, now time.Time) time.D
 	}
 	maps.DeleteFunc(p.last, func(_ string, m progressMark) bool { return now.Sub(m.asked) > 5*longestWork })
 	mark, isKnown := p.last[instance]
-	if !isKnown || mark.good != good {
-		mark = progressMark{good: good, changed: now}
+	if !isKnown {
+		mark.good = responseCounts{}
 	}
+	if !isKnown || good.exceed(mark.good) {
+		mark.changed = now
+	}
+	maps.Copy(mark.good, good) // the counts of an unreachable node stay
 	mark.asked = now
 	p.last[instance] = mark
 	return now.Sub(mark.changed)

@@ -73,3 +73,44 @@ func TestALeaderOfAnEarlierReleaseDoesNotExcuseAHang(t *testing.T) {
 		t.Errorf("it would excuse %v without a time limit", report.Busy)
 	}
 }
+
+func TestOnlyAResponseOfItsOwnGivesAHungInstanceAnotherMinute(t *testing.T) {
+	for name, change := range map[string]func(*providers.NodeReport){
+		"another group loses its instances": func(r *providers.NodeReport) { r.Queues["api"] = providers.Queue{Completed: 9} },
+		"a sleeping group is deleted":       func(r *providers.NodeReport) { delete(r.Queues, "asleep") },
+		"a node is unreachable":             func(r *providers.NodeReport) { r.Reachable = false },
+		"a node restarts":                   func(r *providers.NodeReport) { r.Queues = nil },
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			nodes := fixedReports{
+				{Node: "n1", Reachable: true, Working: []string{"i-1"}},
+				{Node: "n2", Reachable: true, Queues: map[string]providers.Queue{
+					"web":    {Completed: 7, Good: map[string]uint64{"i-1": 7}},
+					"api":    {Completed: 9, Good: map[string]uint64{"i-2": 9}},
+					"asleep": {Completed: 3},
+				}},
+			}
+			b := NewBalancer(map[string]PoolConfig{web: {}}, nodes, nil)
+			b.IsBusy(web, "i-1")
+			time.Sleep(longestWork)
+			change(&nodes[1])
+			if b.IsBusy(web, "i-1") {
+				t.Errorf("%s, and the instance counts as busy again", name)
+			}
+		})
+	}
+}
+
+func TestANodeThatCountsOnlyByGroupStillShowsProgress(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		queues := map[string]providers.Queue{}
+		b := NewBalancer(map[string]PoolConfig{web: {}}, fixedReports{{Reachable: true, Busy: []string{"i-1"}, Queues: queues}}, nil)
+		for n := range 3 {
+			queues["web"] = providers.Queue{Completed: float64(n)}
+			if !b.IsBusy(web, "i-1") {
+				t.Errorf("it is not busy after %d minutes with responses", n)
+			}
+			time.Sleep(longestWork)
+		}
+	})
+}
