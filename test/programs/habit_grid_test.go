@@ -18,44 +18,45 @@ type habit struct {
 	count    int           // of its visitors
 	within   time.Duration // in which they arrive
 	beside   float64       // ordinary visitors a second, meanwhile
+	takes    time.Duration // the longest that a visit takes by itself, or the server for all of a burst
 }
 
 var habits = []habit{
-	{name: "a burst", programs: []program{gunicorn}, do: get("/"), count: 250, within: time.Second},
-	{name: "a burst", programs: []program{puma, php}, do: get("/"), count: 600, within: 2 * time.Second},
+	{name: "a burst", programs: []program{gunicorn}, do: get("/"), count: 250, takes: 25 * time.Second, within: time.Second},
+	{name: "a burst", programs: []program{puma, php}, do: get("/"), count: 600, takes: 25 * time.Second, within: 2 * time.Second},
 	{
 		name: "long polls", programs: []program{idle(node), idle(uvicorn)},
-		do: get("/?takes=20s"), count: 300, within: 3 * time.Second, beside: 5,
+		do: get("/?takes=20s"), count: 300, takes: 20 * time.Second, within: 3 * time.Second, beside: 5,
 	},
 	{
 		name: "long polls", programs: []program{tomcat},
-		do: get("/?takes=20s"), count: 150, within: 3 * time.Second, beside: 5,
+		do: get("/?takes=20s"), count: 150, takes: 20 * time.Second, within: 3 * time.Second, beside: 5,
 	},
-	{name: "WebSockets", programs: []program{idle(uvicorn)}, do: chat, count: 200, within: 3 * time.Second, beside: 5},
+	{name: "WebSockets", programs: []program{idle(uvicorn)}, do: chat, count: 200, takes: 20 * time.Second, within: 3 * time.Second, beside: 5},
 	{
 		name: "event streams", programs: []program{idle(node)},
-		do: listen, count: 100, within: 3 * time.Second, beside: 5,
+		do: listen, count: 100, takes: 20 * time.Second, within: 3 * time.Second, beside: 5,
 	},
 	{
 		name: "event streams", programs: []program{gunicornThreads, puma},
-		do: listen, count: 3, within: time.Second, beside: 3,
+		do: listen, count: 3, takes: 20 * time.Second, within: time.Second, beside: 3,
 	},
 	{
 		name: "slow uploads", programs: []program{idle(node), puma, php},
-		do: upload, count: 30, within: 3 * time.Second, beside: 5,
+		do: upload, count: 30, takes: 20 * time.Second, within: 3 * time.Second, beside: 5,
 	},
-	{name: "slow uploads", programs: []program{gunicornThreads}, do: upload, count: 3, within: time.Second, beside: 3},
+	{name: "slow uploads", programs: []program{gunicornThreads}, do: upload, count: 3, takes: 20 * time.Second, within: time.Second, beside: 3},
 	{
 		name: "requests of a minute", programs: []program{gunicornThreads, puma},
-		do: get("/?takes=1m"), count: 3, within: time.Second, beside: 3,
+		do: get("/?takes=1m"), count: 3, takes: time.Minute, within: time.Second, beside: 3,
 	},
 	{
 		name: "beacons", programs: []program{gunicorn, gunicornThreads, idle(node)},
-		do: beacon, count: 100, within: 2 * time.Second,
+		do: beacon, count: 100, takes: 10 * time.Second, within: 2 * time.Second,
 	},
 	{
 		name: "a steady load", programs: []program{lingering("closes-late", "0.3"), lingering("never-closes", "86400")},
-		do: get("/"), count: 400, within: 20 * time.Second,
+		do: get("/"), count: 400, takes: time.Second, within: 20 * time.Second,
 	},
 }
 
@@ -124,7 +125,7 @@ func (h habit) play(s *site) []result {
 	for len(ended) == 0 {
 		ordinary.arriveAt(h.beside, time.Second)
 	}
-	results := []result{{visits: <-ended}}
+	results := []result{{visits: <-ended, maxWait: h.takes*5/4 + time.Second}}
 	if h.beside > 0 {
 		results = append(results, result{who: "others ", visits: ordinary.wait()})
 	}

@@ -19,11 +19,11 @@ type hang struct {
 
 var hangs = []hang{
 	{name: "a hang while idle", program: gunicorn, check: "BALANCER"},
-	{name: "a hang under load", program: gunicorn, check: "BALANCER", rate: 3},
-	{name: "a hang under load", program: idle(node), check: "BALANCER", rate: 20},
-	{name: "a hang under overload", program: gunicorn, check: "BALANCER", rate: 20},
-	{name: "a hang under load, with a probe", program: gunicornThreads, check: "PROBE", rate: 6},
-	{name: "a hang with patient visitors", program: gunicornThreads, check: "PROBE", rate: 6, waits: 100 * time.Second},
+	{name: "a hang under load", program: gunicorn, check: "BALANCER", rate: 3, mayLose: 0.1},
+	{name: "a hang under load", program: idle(node), check: "BALANCER", rate: 20, mayLose: 0.1},
+	{name: "a hang under overload", program: gunicorn, check: "BALANCER", rate: 20, mayLose: 0.75}, // one instance serves a quarter,
+	{name: "a hang under load, with a probe", program: gunicornThreads, check: "PROBE", rate: 6, mayLose: 0.1},
+	{name: "a hang with patient visitors", program: gunicornThreads, check: "PROBE", rate: 6, waits: 100 * time.Second, mayLose: 0.1},
 }
 
 func (h hang) settings() string {
