@@ -148,12 +148,15 @@ bench: build ## Measure three nodes, and report what is worse by a quarter than 
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench
 
+# In soak, two commands that begin with this, one with 0 and one with 1, take turns.
+IN_TURN = $(if $(SOAK_SEED),[ $$(($(SOAK_SEED) % 2)) -ne $(1) ] ||)
+
 .PHONY: bench-short
 bench-short: build ## Check in a few minutes that every measurement works; a part of soak (root; installs what is missing).
 	tools/install.sh caddy postgres rclone redis-server restic $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --short --before bin/asserver
-	bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,VOLUME-MOVE,BACKUP,IMAGES,COMPOSE-PLAN
+	$(call IN_TURN,0) bin/as-bench --short --before bin/asserver
+	$(call IN_TURN,1) bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,VOLUME-MOVE,BACKUP,IMAGES,COMPOSE-PLAN
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).

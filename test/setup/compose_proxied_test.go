@@ -46,8 +46,11 @@ func TestProxiedProject(t *testing.T) {
 		s.you("curl -s -o /dev/null -w '%{http_code}' https://"+notes+"/", "^500")
 	})
 	s.try("power cuts", func(s *site) {
-		s.proxiedOutlivesPowerCut(2)
-		s.proxiedOutlivesPowerCut(3)
+		for _, host := range []int{2, 3} {
+			if tier.HasTurn(host, 2) {
+				s.proxiedOutlivesPowerCut(host)
+			}
+		}
 	})
 }
 

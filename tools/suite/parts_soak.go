@@ -52,6 +52,14 @@ func (p part) with(flags ...string) part {
 	return p
 }
 
+// inHalves lets the tests of a part with one step take turns. It is for long stories that seldom find anything.
+func (p part) inHalves() part {
+	only := p.steps[0]
+	only.period = 2
+	p.steps = []step{only}
+	return p
+}
+
 func (p part) atATime(tests int) part { return p.with("-parallel", strconv.Itoa(tests)) }
 
 func soakTime(usual string) string { return cmp.Or(os.Getenv("SOAK_TIME"), usual) }
@@ -129,9 +137,9 @@ func engineParts() []part {
 			{name: "the newest engine", command: newest, period: 6, tiers: words("real docker"), packages: provider, flags: twoAtATime},
 		}},
 		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
-		marked("containers", engines, "postgres").atATime(3).watching(dockerProvider, "internal/plan"),
+		marked("containers", engines, "postgres").inHalves().atATime(3).watching(dockerProvider, "internal/plan"),
 		marked("projects", engines).atATime(3).watching(composeCode, "internal/autoscaling/volumes"),
-		marked("builds", engines, "docker-buildx").with("-p=2").watching(buildCode),
+		marked("builds", engines, "docker-buildx").inHalves().with("-p=2").watching(buildCode),
 		marked("backups", rig, databases).atATime(3).watching(backupCode),
 		marked("repository", rig, databases), // its tests judge by the clock, so they run alone
 		marked("backup-faults", rig, databases).watching(backupCode, dockerProvider),
@@ -145,17 +153,17 @@ func serverParts() []part {
 		marked("mistakes", servers).watching("internal/explain"),
 		marked("browsers", servers).watching(balancerCode),
 		marked("habits", servers).watching(balancerCode),
-		marked("growth", servers, django).watching(balancerCode, "internal/autoscaling/scaling"),
-		marked("routes", servers, django, "curl").watching(balancerCode),
+		marked("growth", servers, django).inHalves().watching(balancerCode, "internal/autoscaling/scaling"),
+		marked("routes", servers, django, "curl").inHalves().watching(balancerCode),
 	}
 }
 
 func hostParts() []part {
 	const stack = rig + " " + django + " " + queues + " nginx mmdebstrap"
 	return []part{
-		marked("setup", stack).watching(setupCode, "docs/guide/production.md"),
-		marked("lost-hosts", stack, "python3-aiosmtpd").watching(setupCode, "internal/alerting docs/operate/host-failures.md"),
-		marked("recipes", stack, lxd).watching("examples docs/guide"),
+		marked("setup", stack).inHalves().watching(setupCode, "docs/guide/production.md"),
+		marked("lost-hosts", stack, "python3-aiosmtpd").inHalves().watching(setupCode, "internal/alerting docs/operate/host-failures.md"),
+		marked("recipes", stack, lxd).inHalves().watching("examples docs/guide"),
 		marked("compose", stack, lxd, "mariadbd").watching(composeCode, "docs/guide/compose.md"),
 		marked("proxied", stack).watching("internal/upkeep"),
 		marked("volumes", stack).watching(backupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md"),
@@ -163,11 +171,11 @@ func hostParts() []part {
 			{name: "the guide", tiers: words("builds-on-hosts"), flags: twoAtATime, beside: true},
 			{name: "mixed stores", command: words("tools/newest_docker.sh --containerd-store"), tiers: words("mixed-stores"), flags: twoAtATime},
 		}},
-		marked("front-door", rig, "mmdebstrap").watching(setupCode, "docs/setup/front-door.md"),
-		marked("debian13", stack, lxd).watching(setupCode),
+		marked("front-door", rig, "mmdebstrap").inHalves().watching(setupCode, "docs/setup/front-door.md"),
+		marked("debian13", stack, lxd).inHalves().watching(setupCode),
 		marked("kernel", rig, "mmdebstrap qemu-system-x86_64 mkfs.ext4").watching("internal/providers/hostinit"),
 		marked("packages", packaging, "mmdebstrap postgres prometheus").watching("deploy docs/setup/by-hand.md"),
-		marked("demos", lxd, guests, "make postgres prometheus").watching("internal/providers/compute/libvirt"),
+		marked("demos", lxd, guests, "make postgres prometheus").inHalves().watching("internal/providers/compute/libvirt"),
 	}
 }
 
@@ -192,7 +200,7 @@ func outsideParts() []part {
 			}},
 		},
 		marked("clouds", lxd).watching(cloudCode, "internal/providers/compute/hetzner internal/providers/compute/incus"),
-		partOf("openstack", openstack, "curl ip").watching(cloudCode, "internal/providers/compute/openstack"),
+		partOf("openstack", openstack, "curl ip").inHalves().watching(cloudCode, "internal/providers/compute/openstack"),
 		partOf("dialects", dialects, "aws-clients python3-boto3 prometheus ip").watching("internal/rpc/dialects"),
 		{name: "newest", programs: words("postgres mariadbd prometheus redis-server"), steps: []step{
 			newest("postgresql", "postgres", "internal/providers/accesslist/postgres internal/providers/metricsource/sql"),
@@ -200,7 +208,7 @@ func outsideParts() []part {
 			newest("valkey-server", "valkey-server", "internal/providers/metricsource/redis"),
 		}},
 		marked("manual", "mkdocs-material chromium node node-programs").watching("docs README.md"),
-		partOf("fuzz", makeStep("fuzz", fast...)).watching("internal/fsm cmd/asctl/manifest"),
+		partOf("fuzz", makeStep("fuzz", "GOGC=400", "FUZZ_TIME="+cmp.Or(os.Getenv("FUZZ_TIME"), "15s"))).watching("internal/fsm cmd/asctl/manifest"),
 		partOf("benchmarks", makeStep("bench-short"), rig, "caddy postgres redis-server").watching("bench"),
 		partOf("platforms", makeStep("release")).watching("go.mod tools/release.sh tools/build-static.sh"),
 	}
