@@ -13,6 +13,9 @@ import (
 
 const defaultVolumeSeeds = 20
 
+// failedVolumeSeeds have found a bug in one of the two simulations of volumes.
+var failedVolumeSeeds = []uint64{860, 1267}
+
 var volumeSeedsFlag = flag.Uint64("sim.volumes", defaultVolumeSeeds, "how many seeds TestVolumeSimulation runs")
 
 // TestVolumeSimulation disturbs a volumeWorld at random, with restores, changes of groups and hosts, silent hosts and
@@ -24,7 +27,7 @@ func TestVolumeSimulation(t *testing.T) {
 		count = 5
 	}
 	seen := map[string]int{}
-	for seed := range seedsOf(count) {
+	for seed := range seedsOf(count, failedVolumeSeeds...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) { newVolumeWorld(t, seed, levelOf(seed), seen).run() })
 	}
 	t.Log(seen)
