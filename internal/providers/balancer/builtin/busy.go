@@ -88,8 +88,11 @@ func (c responseCounts) add(r providers.NodeReport, instance string) {
 func (c responseCounts) exceed(before responseCounts) bool {
 	for counter, count := range c {
 		was, isKnown := before[counter]
-		isComparable := isKnown || counter.group == ""
-		if isComparable && count > was {
+		hasRisen := isKnown && count > was
+		if counter.group == "" {
+			hasRisen = count > 0 && count != was // it starts from 0 when its node restarts
+		}
+		if hasRisen {
 			return true
 		}
 	}

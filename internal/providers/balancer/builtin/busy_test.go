@@ -28,6 +28,8 @@ func TestAnInstanceIsBusyForAMinuteAfterAGoodResponseToAnyNode(t *testing.T) {
 		want(0, false, "without requests")
 		nodes[0].Busy = []string{"i-1"}
 		want(time.Hour, true, "with its first request in an hour")
+		good["i-1"] = 1 // its node has restarted
+		want(50*time.Second, true, "after a first response to a node")
 		good["i-1"]++
 		want(50*time.Second, true, "after a response to another node")
 		want(50*time.Second, true, "50 s later")
