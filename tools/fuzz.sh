@@ -8,7 +8,7 @@ cd "$(dirname -- "$0")/.."
 found=$(git grep -oE '^func Fuzz\w*' -- '*_test.go')
 failed=
 for entry in $(echo "$found" | sed 's/func //'); do
-	turn=$(echo "$entry" | cksum | cut -d' ' -f1)
+	turn=$(echo "${entry##*:}" | cksum | cut -d' ' -f1)
 	[ -z "${SOAK_SEED-}" ] || [ $(((SOAK_SEED + turn) % 4)) -eq 0 ] || continue
 	package=./$(dirname "${entry%:*}")
 	target=${entry##*:}

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs every static check, prints the time of each, and fails if any of them fails.
 # usage: tools/lint.sh [CHECK...]
-# CHECK: format, synctest, golangci, dialects, protos, generated, console, workflows
+# CHECK: format, synctest, build, golangci, dialects, protos, generated, console, workflows
 set -eu
 cd "$(dirname -- "$0")/.."
 . tools/go-env.sh
@@ -38,7 +38,9 @@ check_synctest() {
 	fi
 }
 
-# check_golangci compiles and analyzes all packages once. Errors of the compiler and findings of vet count in every file,
+check_build() { go build ./...; }
+
+# check_golangci analyzes all packages once. Findings of vet count in all files that are not generated,
 # and those of the other linters in new files.
 check_golangci() {
 	tools/new-go-files.sh $baseline >"$scratch/new"
@@ -80,7 +82,7 @@ check_workflows() {
 	"$prefix/bin/actionlint" -shellcheck= -pyflakes=
 }
 
-[ $# -gt 0 ] || set -- format synctest golangci dialects protos generated console workflows
+[ $# -gt 0 ] || set -- format synctest build golangci dialects protos generated console workflows
 failed=
 for check; do
 	start=$(date +%s)

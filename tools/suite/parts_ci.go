@@ -55,7 +55,8 @@ func realParts() []part {
 	parts := []part{
 		{name: "providers", programs: programs(engines, "socat podman"), steps: []step{{
 			tiers: real, flags: words("-count=1 -p 3 -parallel 2"),
-			packages: words(dockerProvider + " internal/providers/compute/process internal/providers/balancer/haproxy internal/providers/hosttest"),
+			packages: words(dockerProvider + ` internal/providers/compute/process internal/providers/balancer/haproxy
+				internal/providers/hosttest`),
 		}}},
 		{name: "clusters", programs: programs(besideNodes, queues), steps: []step{
 			{tiers: real, packages: words("test/cluster"), flags: words("-count=1 -parallel 4")},

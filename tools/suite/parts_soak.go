@@ -166,7 +166,8 @@ func hostParts() []part {
 		marked("recipes", stack, lxd).inHalves().watching("examples docs/guide"),
 		marked("compose", stack, lxd, "mariadbd").watching(composeCode, "docs/guide/compose.md"),
 		marked("proxied", stack).watching("internal/upkeep"),
-		marked("volumes", stack).watching(backupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md"),
+		marked("volumes", stack).inHalves().
+			watching(backupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md"),
 		{name: "builds-on-hosts", programs: programs(stack, lxd, "docker-buildx"), paths: words(buildCode + " docs/guide"), steps: []step{
 			{name: "the guide", tiers: words("builds-on-hosts"), flags: twoAtATime, beside: true},
 			{name: "mixed stores", command: words("tools/newest_docker.sh --containerd-store"), tiers: words("mixed-stores"), flags: twoAtATime},
@@ -174,7 +175,7 @@ func hostParts() []part {
 		marked("front-door", rig, "mmdebstrap").inHalves().watching(setupCode, "docs/setup/front-door.md"),
 		marked("debian13", stack, lxd).inHalves().watching(setupCode),
 		marked("kernel", rig, "mmdebstrap qemu-system-x86_64 mkfs.ext4").watching("internal/providers/hostinit"),
-		marked("packages", packaging, "mmdebstrap postgres prometheus").watching("deploy docs/setup/by-hand.md"),
+		marked("packages", packaging, "mmdebstrap postgres prometheus").inHalves().watching("deploy docs/setup/by-hand.md"),
 		marked("demos", lxd, guests, "make postgres prometheus").inHalves().watching("internal/providers/compute/libvirt"),
 	}
 }
@@ -186,6 +187,7 @@ func outsideParts() []part {
 			tiers: words("real"), packages: words(packages), flags: twoAtATime,
 		}
 	}
+	fuzz := makeStep("fuzz", "GOGC=400", "FUZZ_TIME="+cmp.Or(os.Getenv("FUZZ_TIME"), "15s"))
 	openstack := step{command: words("tools/openstack/run.sh"), tiers: words("openstack"), flags: twoAtATime}
 	dialects := step{
 		command: words("test/dialects/run.sh"), module: "test/dialects", tiers: words("dialects"), flags: words("-count=1 -parallel 10"),
@@ -200,7 +202,8 @@ func outsideParts() []part {
 			}},
 		},
 		marked("clouds", lxd).watching(cloudCode, "internal/providers/compute/hetzner internal/providers/compute/incus"),
-		partOf("openstack", openstack, "curl ip").inHalves().watching(cloudCode, "internal/providers/compute/openstack"),
+		partOf("openstack", openstack, "curl ip").inHalves().
+			watching(cloudCode, "internal/providers/compute/openstack"),
 		partOf("dialects", dialects, "aws-clients python3-boto3 prometheus ip").watching("internal/rpc/dialects"),
 		{name: "newest", programs: words("postgres mariadbd prometheus redis-server"), steps: []step{
 			newest("postgresql", "postgres", "internal/providers/accesslist/postgres internal/providers/metricsource/sql"),
@@ -208,7 +211,7 @@ func outsideParts() []part {
 			newest("valkey-server", "valkey-server", "internal/providers/metricsource/redis"),
 		}},
 		marked("manual", "mkdocs-material chromium node node-programs").watching("docs README.md"),
-		partOf("fuzz", makeStep("fuzz", "GOGC=400", "FUZZ_TIME="+cmp.Or(os.Getenv("FUZZ_TIME"), "15s"))).watching("internal/fsm cmd/asctl/manifest"),
+		partOf("fuzz", fuzz).watching("internal/fsm cmd/asctl/manifest"),
 		partOf("benchmarks", makeStep("bench-short"), rig, "caddy postgres redis-server").watching("bench"),
 		partOf("platforms", makeStep("release")).watching("go.mod tools/release.sh tools/build-static.sh"),
 	}

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -35,6 +36,8 @@ type runner struct {
 	out   io.Writer // two goroutines write to it
 	isCI  bool
 	seed  string // of soak; "": no test waits for its turn
+	// followsFailure runs the tests of all turns, since the fix may have renamed the one that failed.
+	followsFailure bool
 }
 
 // keepOnly drops the tests that a pattern of "go test -run" does not match.
@@ -134,7 +137,11 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	c.Stdout = output
 	c.Stderr = output
 	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGINT) }
+	var failedBeforeInterrupt atomic.Bool
+	c.Cancel = func() error {
+		failedBeforeInterrupt.Store(output.hasFailedTest.Load())
+		return syscall.Kill(-c.Process.Pid, syscall.SIGINT)
+	}
 	c.WaitDelay = time.Minute // a process that a test left behind may keep the pipe open
 
 	fmt.Fprintf(r.out, "=== %s: %s\n", p.name, name)
@@ -145,16 +152,20 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	}
 	result := output.finish(err)
 	result.Name = name
+	result.hasOwnFailure = result.Failures != nil
+	if ctx.Err() != nil {
+		result.hasOwnFailure = failedBeforeInterrupt.Load()
+	}
 	result.Time = time.Since(start)
 	fmt.Fprintf(r.out, "=== %s: %s %s in %s\n", p.name, name, result.verdict(), result.Time.Round(time.Second))
 	return result
 }
 
 // inTurn returns about one test in period, which the seed selects. A test's turn follows from its name, so that a new
-// test does not take that of one that has failed.
+// test moves no other.
 func (r *runner) inTurn(tests []test, period int) (some []test) {
 	seed, err := strconv.ParseUint(r.seed, 10, 32)
-	if takeTurns := err == nil && r.only == "" && period > 1; !takeTurns {
+	if takeTurns := err == nil && r.only == "" && !r.followsFailure && period > 1; !takeTurns {
 		return tests
 	}
 	for _, t := range tests {

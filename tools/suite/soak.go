@@ -73,6 +73,7 @@ func (r *soakRun) wants(s standing) bool {
 // changed meanwhile. A failure counts anyway, since a test that fails may leave a file.
 func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, error) {
 	one := r.runner
+	one.followsFailure = s.outcome == failed
 	if one.seed == "" && r.only == "" { // a test that the user names does not wait for its turn
 		one.seed = strconv.FormatUint(s.seed, 10)
 	}
@@ -82,7 +83,7 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 		return one.runPart(ctx, s.part), err
 	}
 	result := one.runPart(ctx, s.part)
-	if ctx.Err() != nil {
+	if ctx.Err() != nil && !result.total().hasOwnFailure {
 		return result, errors.New("it was interrupted")
 	}
 	next := s.after(result, commit)

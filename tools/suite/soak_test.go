@@ -169,21 +169,39 @@ func TestASecondRunAndATooSmallBudgetFail(t *testing.T) {
 	want(t, fmt.Sprint(err), "already runs")
 }
 
-func TestAnInterruptedRunFailsAndRecordsNothing(t *testing.T) {
-	p := newProject(t)
-	ctx, cancel := context.WithCancel(t.Context())
-	r := soakRun{runner: runner{out: interruptOnOutput(cancel)}, parts: p.parts}
-	if err := r.run(ctx); err == nil {
-		t.Error("the run passes")
+func TestAnInterruptedRunRecordsOnlyAFailureThatCameBefore(t *testing.T) {
+	for action, row := range map[string]string{"pass": "new", "fail": "failed"} {
+		t.Run(action, func(t *testing.T) {
+			p := newProject(t)
+			must(t, os.WriteFile("var/a", []byte(`echo '{"Action": "`+action+`", "Test": "TestA"}'; echo Ctrl-C; exec sleep 2`), 0o644))
+			ctx, cancel := context.WithCancel(t.Context())
+			r := soakRun{runner: runner{out: interrupter(cancel)}, parts: p.parts}
+			if err := r.run(ctx); err == nil {
+				t.Error("the run passes")
+			}
+			p.wantStatus(false, `a +~1 +`+row, `b +~1 +new`)
+		})
 	}
-	p.sh("git diff --exit-code")
 }
 
-type interruptOnOutput func()
+// interrupter is a terminal whose user interrupts the run when a step asks for it.
+type interrupter func()
 
-func (interrupt interruptOnOutput) Write(text []byte) (int, error) {
-	interrupt()
+func (interrupt interrupter) Write(text []byte) (int, error) {
+	if string(text) == "Ctrl-C\n" {
+		interrupt()
+	}
 	return len(text), nil
+}
+
+func TestAPartThatHasFailedRunsTheTestsOfAllTurns(t *testing.T) {
+	p := newProject(t)
+	p.parts = []part{partOf("a", step{command: words("echo"), tiers: words("a")}).inHalves()}
+	tests := []test{{dir: "a", name: "TestC", tiers: words("a")}, {dir: "a", name: "TestD", tiers: words("a")}}
+	for _, pattern := range []string{`\(Test[CD]\)`, `\(TestC\|TestD\)`} { // it fails, since no test reports
+		out, _ := p.soak(soakRun{runner: runner{tests: tests}}, "a")
+		want(t, out, pattern)
+	}
 }
 
 func TestAResultOfAnotherBranchDoesNotCount(t *testing.T) {
