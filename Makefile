@@ -149,7 +149,7 @@ bench: build ## Measure three nodes, and report what is worse by a quarter than 
 	bin/as-bench
 
 # In soak, two commands that begin with this, one with 0 and one with 1, take turns.
-IN_TURN = $(if $(SOAK_SEED),[ $$(($(SOAK_SEED) % 2)) -ne $(1) ] ||)
+IN_TURN = $(if $(SOAK_TURN),[ $$(($(SOAK_TURN) % 2)) -ne $(1) ] ||)
 
 .PHONY: bench-short
 bench-short: build ## Check in a few minutes that every measurement works; a part of soak (root; installs what is missing).

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs each fuzz target for a time, also after one has failed. With SOAK_SEED, a quarter of the targets has its turn.
+# Runs each fuzz target for a time, also after one has failed. With SOAK_TURN, a quarter of the targets has its turn.
 # usage: tools/fuzz.sh DURATION
 set -eu
 cd "$(dirname -- "$0")/.."
@@ -9,7 +9,7 @@ found=$(git grep -oE '^func Fuzz\w*' -- '*_test.go')
 failed=
 for entry in $(echo "$found" | sed 's/func //'); do
 	turn=$(echo "${entry##*:}" | cksum | cut -d' ' -f1)
-	[ -z "${SOAK_SEED-}" ] || [ $(((SOAK_SEED + turn) % 4)) -eq 0 ] || continue
+	[ -z "${SOAK_TURN-}" ] || [ $(((SOAK_TURN + turn) % 4)) -eq 0 ] || continue
 	package=./$(dirname "${entry%:*}")
 	target=${entry##*:}
 	go test -vet=off -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 100x "$package" || failed="$failed $target"

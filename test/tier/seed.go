@@ -11,6 +11,9 @@ import (
 // passes, so its next run has other cases, and a run that has failed is repeated with the same ones.
 const SeedVariable = "SOAK_SEED"
 
+// TurnVariable names the environment variable whose number selects the sample of a run. Without one, all cases run.
+const TurnVariable = "SOAK_TURN"
+
 // Seed returns the seed of the run. Outside soak it returns a random number.
 func Seed() uint64 {
 	text := os.Getenv(SeedVariable)
@@ -31,15 +34,16 @@ func FirstNewSeed() uint64 {
 }
 
 // HasTurn reports whether the case with an index runs, of cases that take turns. A run of soak has one case in period,
-// so that period runs in a row have them all. Outside soak, all cases run.
+// so that period runs in a row have them all. Outside soak, and after a failure, all cases run.
 func HasTurn(index, period int) bool {
-	if os.Getenv(SeedVariable) == "" {
+	turn, err := strconv.ParseUint(os.Getenv(TurnVariable), 10, 32)
+	if err != nil {
 		return true
 	}
-	return IsTurn(Seed(), index, period)
+	return IsTurn(turn, index, period)
 }
 
-// IsTurn is HasTurn for a run of soak with the seed.
-func IsTurn(seed uint64, index, period int) bool {
-	return (seed+uint64(index))%uint64(period) == 0
+// IsTurn is HasTurn for a run of soak with that turn.
+func IsTurn(turn uint64, index, period int) bool {
+	return (turn+uint64(index))%uint64(period) == 0
 }

@@ -134,7 +134,7 @@ func newRunner(only string, parts []part) (*runner, error) {
 	if !regexp.MustCompile(`^(|0|[1-9]\d{0,8})$`).MatchString(seed) {
 		return nil, fmt.Errorf("%s must be a number such as 7, not %q", tier.SeedVariable, seed)
 	}
-	r := &runner{tests: tests, out: os.Stdout, isCI: os.Getenv("CI") != "", seed: seed}
+	r := &runner{tests: tests, out: os.Stdout, isCI: os.Getenv("CI") != "", seed: seed, turn: seed}
 	return r, r.keepOnly(only, parts)
 }
 

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/asctl/as/test/tier"
 )
@@ -30,8 +29,6 @@ type output struct {
 	awaited map[string]bool     // the chosen tests without a result, as "directory name"
 	running map[string][]string // what each test has printed so far
 	result  stepResult
-
-	hasFailedTest atomic.Bool // another goroutine reads it at an interrupt
 }
 
 func newOutput(terminal, log io.Writer, chosen []test, isStrict bool) *output {
@@ -119,7 +116,6 @@ func (o *output) end(id string) {
 }
 
 func (o *output) fail(id, remark string) {
-	o.hasFailedTest.Store(true)
 	fmt.Fprint(o.terminal, strings.Join(o.running[id], ""))
 	o.result.Failures = append(o.result.Failures, id+remark)
 	o.end(id)

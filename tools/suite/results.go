@@ -8,9 +8,6 @@ type stepResult struct {
 	Passed   int
 	Failures []string
 	Skips    []string
-
-	// hasOwnFailure is set if the step has failed, and not just because it was interrupted.
-	hasOwnFailure bool
 }
 
 func (s stepResult) verdict() string {
@@ -35,7 +32,6 @@ func (p partResult) total() stepResult {
 	total := stepResult{Name: p.Name, Time: p.Time}
 	for _, s := range p.Steps {
 		total.Passed += s.Passed
-		total.hasOwnFailure = total.hasOwnFailure || s.hasOwnFailure
 		total.Failures = append(total.Failures, s.Failures...)
 		total.Skips = append(total.Skips, s.Skips...)
 	}

@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -35,9 +34,8 @@ type runner struct {
 	only  string
 	out   io.Writer // two goroutines write to it
 	isCI  bool
-	seed  string // of soak; "": no test waits for its turn
-	// followsFailure runs the tests of all turns, since the fix may have renamed the one that failed.
-	followsFailure bool
+	seed  string // of soak, or ""
+	turn  string // selects the sample; "": all cases run
 }
 
 // keepOnly drops the tests that a pattern of "go test -run" does not match.
@@ -137,11 +135,7 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	c.Stdout = output
 	c.Stderr = output
 	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	var failedBeforeInterrupt atomic.Bool
-	c.Cancel = func() error {
-		failedBeforeInterrupt.Store(output.hasFailedTest.Load())
-		return syscall.Kill(-c.Process.Pid, syscall.SIGINT)
-	}
+	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGINT) }
 	c.WaitDelay = time.Minute // a process that a test left behind may keep the pipe open
 
 	fmt.Fprintf(r.out, "=== %s: %s\n", p.name, name)
@@ -152,24 +146,20 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	}
 	result := output.finish(err)
 	result.Name = name
-	result.hasOwnFailure = result.Failures != nil
-	if ctx.Err() != nil {
-		result.hasOwnFailure = failedBeforeInterrupt.Load()
-	}
 	result.Time = time.Since(start)
 	fmt.Fprintf(r.out, "=== %s: %s %s in %s\n", p.name, name, result.verdict(), result.Time.Round(time.Second))
 	return result
 }
 
-// inTurn returns about one test in period, which the seed selects. A test's turn follows from its name, so that a new
+// inTurn returns about one test in period. A test's turn follows from its name, so that a new
 // test moves no other.
 func (r *runner) inTurn(tests []test, period int) (some []test) {
-	seed, err := strconv.ParseUint(r.seed, 10, 32)
-	if takeTurns := err == nil && r.only == "" && !r.followsFailure && period > 1; !takeTurns {
+	turn, err := strconv.ParseUint(r.turn, 10, 32)
+	if takeTurns := err == nil && r.only == "" && period > 1; !takeTurns {
 		return tests
 	}
 	for _, t := range tests {
-		if tier.IsTurn(seed, int(crc32.ChecksumIEEE([]byte(t.name))), period) {
+		if tier.IsTurn(turn, int(crc32.ChecksumIEEE([]byte(t.name))), period) {
 			some = append(some, t)
 		}
 	}
@@ -182,7 +172,7 @@ func (r *runner) inTurn(tests []test, period int) (some []test) {
 // environment tells the tests of a step their tiers, their seed and the programs that they may use.
 func (r *runner) environment(p part, s step) ([]string, error) {
 	env := slices.Concat(os.Environ(), s.env)
-	env = append(env, tier.Variable+"="+strings.Join(s.tiers, ","), tier.SeedVariable+"="+r.seed)
+	env = append(env, tier.Variable+"="+strings.Join(s.tiers, ","), tier.SeedVariable+"="+r.seed, tier.TurnVariable+"="+r.turn)
 	env = append(env, "MAKEFLAGS=") // "make -i soak" would let the steps of make pass
 	if s.race {
 		env = append(env, "CGO_ENABLED=1")

@@ -73,17 +73,22 @@ func (r *soakRun) wants(s standing) bool {
 // changed meanwhile. A failure counts anyway, since a test that fails may leave a file.
 func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, error) {
 	one := r.runner
-	one.followsFailure = s.outcome == failed
 	if one.seed == "" && r.only == "" { // a test that the user names does not wait for its turn
 		one.seed = strconv.FormatUint(s.seed, 10)
+		if s.outcome != failed { // else the fix may have moved the case that failed to another turn
+			one.turn = one.seed
+		}
 	}
 	commit, err := r.testedCommit()
 	if err != nil {
 		fmt.Fprintf(r.out, "=== %s will not be recorded: %v\n", s.name, err)
 		return one.runPart(ctx, s.part), err
 	}
+	if err := writeRow(s.name, s.during(commit)); err != nil {
+		return failedPart(s.name, err), err
+	}
 	result := one.runPart(ctx, s.part)
-	if ctx.Err() != nil && !result.total().hasOwnFailure {
+	if ctx.Err() != nil {
 		return result, errors.New("it was interrupted")
 	}
 	next := s.after(result, commit)
@@ -92,7 +97,7 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 		return result, err
 	}
 	if isChanged && next.outcome == passed {
-		return result, errors.New("the tree has changed meanwhile")
+		return result, errors.Join(errors.New("the tree has changed meanwhile"), writeRow(s.name, s.row))
 	}
 	return result, writeRow(s.name, next)
 }

@@ -121,10 +121,10 @@ func TestABudgetStartsNoPartThatWouldEndAfterIt(t *testing.T) {
 	want(t, out, "about 61 minutes: a c\n", "more than 30 minutes: a\n")
 }
 
-func TestAFailureIsRepeatedWithItsSeed(t *testing.T) {
+func TestAFailureIsRepeatedWithItsSeedAndAllTurns(t *testing.T) {
 	p := newProject(t)
-	p.sh(`echo 'echo seed $SOAK_SEED; [ $SOAK_SEED != 2 ]' >var/a`)
-	for _, seed := range words("1 2 2") {
+	p.sh(`echo 'echo seed $SOAK_SEED/$SOAK_TURN; [ $SOAK_SEED != 2 ]' >var/a`)
+	for _, seed := range words("1/1 2/2 2/") {
 		out, _ := p.soak(soakRun{names: words("a")}, "a")
 		want(t, out, "seed "+seed+"\n")
 	}
@@ -169,19 +169,16 @@ func TestASecondRunAndATooSmallBudgetFail(t *testing.T) {
 	want(t, fmt.Sprint(err), "already runs")
 }
 
-func TestAnInterruptedRunRecordsOnlyAFailureThatCameBefore(t *testing.T) {
-	for action, row := range map[string]string{"pass": "new", "fail": "failed"} {
-		t.Run(action, func(t *testing.T) {
-			p := newProject(t)
-			must(t, os.WriteFile("var/a", []byte(`echo '{"Action": "`+action+`", "Test": "TestA"}'; echo Ctrl-C; exec sleep 2`), 0o644))
-			ctx, cancel := context.WithCancel(t.Context())
-			r := soakRun{runner: runner{out: interrupter(cancel)}, parts: p.parts}
-			if err := r.run(ctx); err == nil {
-				t.Error("the run passes")
-			}
-			p.wantStatus(false, `a +~1 +`+row, `b +~1 +new`)
-		})
+func TestAnInterruptedPartIsNoLongerGreen(t *testing.T) {
+	p := newProject(t)
+	p.soak(soakRun{}, "abcd")
+	p.sh("echo 'echo Ctrl-C; exec sleep 2' >var/a")
+	ctx, cancel := context.WithCancel(t.Context())
+	r := soakRun{runner: runner{out: interrupter(cancel)}, parts: p.parts, names: words("a b")}
+	if err := r.run(ctx); err == nil {
+		t.Error("the run passes")
 	}
+	p.wantStatus(false, `a .*unfinished`, `b .*passed`)
 }
 
 // interrupter is a terminal whose user interrupts the run when a step asks for it.

@@ -61,7 +61,7 @@ func (h history) standingOf(p part, r row, tests []test) (standing, error) {
 	case r.outcome == failed:
 		s.urgency = hasFailed
 		return s, nil
-	case r.outcome == neverRun:
+	case r.outcome != passed:
 		return s, nil
 	case h.age(r.commit) < 0:
 		s.remark = "which this branch does not have"

@@ -143,7 +143,7 @@ func TestRunsInARowHaveEachTestOnceAndANewTestMovesNoOther(t *testing.T) {
 			tests = append(tests, test{name: name})
 		}
 		for _, seed := range words("7 8 9") {
-			for _, chosen := range (&runner{seed: seed}).inTurn(tests, 3) {
+			for _, chosen := range (&runner{turn: seed}).inTurn(tests, 3) {
 				ran += chosen.name
 			}
 			ran += " "

@@ -28,9 +28,10 @@ var columns = words("PART MINUTES SEED RESULT")
 type outcome string
 
 const (
-	neverRun outcome = "new"
-	passed   outcome = "passed"
-	failed   outcome = "failed"
+	neverRun   outcome = "new"
+	unfinished outcome = "unfinished"
+	passed     outcome = "passed"
+	failed     outcome = "failed"
 )
 
 // row is the line of one part.
@@ -39,7 +40,7 @@ type row struct {
 	isEstimate bool
 	seed       uint64
 	outcome    outcome
-	commit     string // on which it passed or failed
+	commit     string // on which it ran
 }
 
 // table has the rows by the names of their parts.
@@ -53,6 +54,16 @@ func (t table) row(part string) row {
 	return row{minutes: 10, isEstimate: true, seed: 1, outcome: neverRun}
 }
 
+// during returns the row while the part runs. It takes the place of a pass, so that a run that is interrupted or killed
+// after a failure does not leave the part green.
+func (r row) during(commit string) row {
+	if r.outcome != failed {
+		r.outcome = unfinished
+		r.commit = commit
+	}
+	return r
+}
+
 // after returns the row after a run. A failure keeps the seed, so that other cases cannot hide it, and the minutes,
 // since it may have ended early.
 func (r row) after(result partResult, commit string) row {
@@ -60,6 +71,9 @@ func (r row) after(result partResult, commit string) row {
 		r.outcome = failed
 		r.commit = commit
 		return r
+	}
+	if r.outcome == failed { // this run had all turns, so the next takes less
+		return row{minutes: r.minutes, isEstimate: r.isEstimate, seed: r.seed + 1, outcome: passed, commit: commit}
 	}
 	tenths := math.Ceil(result.testTime().Minutes() * 10)
 	return row{minutes: tenths / 10, seed: r.seed + 1, outcome: passed, commit: commit}
@@ -75,7 +89,7 @@ func (r row) minutesText() string {
 
 func (r row) resultText() string { return strings.TrimSpace(string(r.outcome) + " " + r.commit) }
 
-var rowPattern = regexp.MustCompile(`^(\S+) (~?)(\d{1,4}(?:\.\d+)?) (\d{1,9}) (new|(?:passed|failed) [0-9a-f]{7,40})$`)
+var rowPattern = regexp.MustCompile(`^(\S+) (~?)(\d{1,4}(?:\.\d+)?) (\d{1,9}) (new|(?:passed|failed|unfinished) [0-9a-f]{7,40})$`)
 
 func readTable() (table, error) {
 	text, err := os.ReadFile(tableFile)
