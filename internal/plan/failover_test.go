@@ -128,7 +128,7 @@ func (w *jobWorld) noteLeftBehind(g *autoscaling.Group) {
 func TestFailoverSimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
 	leftBehind := 0
-	for seed := range seedsOf(max(4, *jobSeedsFlag/10)) {
+	for seed := range seedsOf(seedCounts{fixed: max(4, *jobSeedsFlag/10), new: 250}) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := newJobWorld(t, seed, 5, map[string]int{})
 			create := "create exclusive failover " + pick(w.deploys, "unbalanced", "migrating", "hooks", "mortal")

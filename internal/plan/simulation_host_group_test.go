@@ -25,7 +25,7 @@ func TestHostSimulation(t *testing.T) {
 		279, // rebalancing moves back what a cancelled drain has moved
 		669, // a move between zones briefly takes the capacity that a scale-out waits for
 	}
-	for seed := range seedsOf(*hostSeedsFlag, failed...) {
+	for seed := range seedsOf(seedCounts{fixed: *hostSeedsFlag, new: 50}, failed...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w, hasFaults := newHostWorld(t, seed), seed%2 == 1
 			w.drawGroups()

@@ -33,7 +33,7 @@ func TestJobSimulation(t *testing.T) {
 		count = 10
 	}
 	seen := map[string]int{}
-	for seed := range seedsOf(count, returningHostSeed, presumedLossSeed) {
+	for seed := range seedsOf(seedCounts{fixed: count, new: 300}, returningHostSeed, presumedLossSeed) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			level := int32(3)
 			if seed%3 == 0 {

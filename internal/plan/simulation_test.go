@@ -41,7 +41,7 @@ func TestSimulation(t *testing.T) {
 		300004, // the same while a machine is being attached
 		300032, // a replacement removes the surplus that the same pass has counted
 	}
-	for seed := range seedsOf(uint64(*seedsFlag), failed...) {
+	for seed := range seedsOf(seedCounts{fixed: uint64(*seedsFlag), new: 25}, failed...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			s := newSimulation(t, seed)
 			if seed%2 == 1 {

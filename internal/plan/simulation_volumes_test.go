@@ -27,7 +27,7 @@ func TestVolumeSimulation(t *testing.T) {
 		count = 5
 	}
 	seen := map[string]int{}
-	for seed := range seedsOf(count, failedVolumeSeeds...) {
+	for seed := range seedsOf(seedCounts{fixed: count, new: 100}, failedVolumeSeeds...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) { newVolumeWorld(t, seed, levelOf(seed), seen).run() })
 	}
 	t.Log(seen)

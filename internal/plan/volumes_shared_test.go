@@ -174,7 +174,7 @@ func TestSharedVolumeSimulation(t *testing.T) {
 		count = 5
 	}
 	seen := map[string]int{}
-	for seed := range seedsOf(count, failedVolumeSeeds...) {
+	for seed := range seedsOf(seedCounts{fixed: count, new: 80}, failedVolumeSeeds...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w := newVolumeWorld(t, seed, levelOf(seed), seen)
 			w.sharing = true

@@ -79,11 +79,11 @@ func computingParts() []part {
 		{name: "simulations", paths: words(decisionCode + " internal/autoscaling internal/explain"), steps: []step{
 			{
 				name: "seeds", env: fast, tiers: words("simulations"), packages: words(plan), beside: true,
-				flags: words("-count=1 -sim.time=" + soakTime("25s")),
+				flags: words("-count=1 -sim.new=100 -sim.time=" + soakTime("0s")),
 			},
 			{
 				name: "reasons", env: fast, tiers: words("reasons"), packages: words(plan), beside: true,
-				flags: words("-count=1 -sim.reasons -sim.time=5s -sim.steps=3000"),
+				flags: words("-count=1 -sim.reasons -sim.new=5 -sim.steps=3000"),
 			},
 			{name: "clouds", env: fast, tiers: words("simulations"), except: words(plan), flags: words("-count=1")},
 		}},
