@@ -17,6 +17,7 @@ const module = "github.com/asctl/as/"
 
 // A rule says which packages of this module a package may import, besides those
 // below itself. It holds for everything below pkg that has no rule of its own.
+// Within the tree of volumes, each package is admitted only by its own name.
 // Imports point downward only, so that each part can be read, tested and replaced
 // knowing only what is below it.
 type rule struct {
@@ -27,12 +28,13 @@ type rule struct {
 
 // The layers of pure functions over the state, and what everything above may use.
 var (
-	state     = []string{"internal/autoscaling", "internal/fsm"}
+	state     = []string{"internal/autoscaling", "internal/volumes", "internal/fsm"}
 	decisions = append([]string{"internal/lifecycle", "internal/moves", "internal/volumebackup", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control"}, state...)
 )
 
 var rules = []rule{
 	{"internal/autoscaling", nil, "the vocabulary stands on nothing"},
+	{"internal/volumes", []string{"internal/autoscaling"}, "where a group with volumes runs follows from records alone"},
 	{"internal/fsm", []string{"internal/autoscaling"}, "the state knows records, not their writers"},
 	{"internal/lifecycle", state, "the engine moves instances and activities; it does not know why"},
 	{"internal/moves", with(state, "internal/lifecycle"), "a volume's move is decided on the state; the scheduler calls the hosts"},
@@ -120,6 +122,26 @@ var rules = []rule{
 
 func with(packages []string, more ...string) []string { return slices.Concat(packages, more) }
 
+// volumesTree has packages of several layers, so its root admits none of them.
+const volumesTree = "internal/volumes"
+
+func (r rule) admits(pkg string) bool {
+	return slices.ContainsFunc(with(r.imports, r.pkg), func(listed string) bool {
+		if listed == volumesTree {
+			return pkg == listed
+		}
+		return within(pkg, listed)
+	})
+}
+
+func TestTheRootOfATreeAdmitsNoPackageOfIt(t *testing.T) {
+	for _, importer := range []string{volumesTree, "internal/lifecycle", "internal/control"} {
+		if r, ok := ruleOf(importer); !ok || r.admits(volumesTree+"/keeper") {
+			t.Errorf("%s has no rule, or may import the keeper", importer)
+		}
+	}
+}
+
 // ruleOf returns the rule of the package or of the nearest package above it that
 // has one.
 func ruleOf(pkg string) (found rule, ok bool) {
@@ -134,7 +156,7 @@ func ruleOf(pkg string) (found rule, ok bool) {
 // pure packages take time and ids as arguments and touch nothing outside.
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
-	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/autoscaling/volumes",
+	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
 	"internal/fsm", "internal/lifecycle", "internal/moves", "internal/volumebackup", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate", "internal/acme/renewal",
 	"internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
@@ -159,7 +181,7 @@ func TestImportsPointDownward(t *testing.T) {
 		}
 		for _, imported := range f.imports {
 			ours, is := strings.CutPrefix(imported, module)
-			if !is || within(ours, rule.pkg) || slices.ContainsFunc(rule.imports, func(p string) bool { return within(ours, p) }) {
+			if !is || rule.admits(ours) {
 				continue
 			}
 			t.Errorf("%s imports %s; %s must not: %s", f.name, ours, rule.pkg, rule.why)

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/volumes"
 )
 
 // An exclusive group inherits the volume that it had at a path, unless its version names another one there. Only the

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/volumes"
 )
 
 // droppedVolumes returns the volumes that the source of the group's refresh has had, and that the group neither follows

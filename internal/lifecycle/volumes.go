@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/volumes"
 )
 
 // VolumeHomes returns the records of the volumes that the group follows with the version, which may be nil.

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/volumes"
 )
 
 // The recorded owner of a volume wins, whether or not its group exists.

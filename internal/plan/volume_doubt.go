@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes"
 )
 
 // doubtNewVolumes returns the fact that the launch creates volumes which a silent host may have, or nil.

@@ -115,7 +115,7 @@ func nodeParts() []part {
 func months(name string) part {
 	flags := words("-count=1 -v -month.lanes=3 -timeout=3h -month.time=" + soakTime("0s")) // SOAK_TIME may exceed the usual limit
 	seeds := step{tiers: words("month"), flags: flags}
-	return partOf(name, seeds, engines).watching(composeCode, backupCode, "internal/autoscaling/volumes internal/plan")
+	return partOf(name, seeds, engines).watching(composeCode, backupCode, "internal/volumes internal/plan")
 }
 
 func engineParts() []part {
@@ -138,7 +138,7 @@ func engineParts() []part {
 		}},
 		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
 		marked("containers", engines, "postgres").inHalves().atATime(3).watching(dockerProvider, "internal/plan"),
-		marked("projects", engines).atATime(3).watching(composeCode, "internal/autoscaling/volumes"),
+		marked("projects", engines).atATime(3).watching(composeCode, "internal/volumes"),
 		marked("builds", engines, "docker-buildx").inHalves().with("-p=2").watching(buildCode),
 		marked("backups", rig, databases).inHalves().atATime(3).watching(backupCode),
 		marked("repository", rig, databases), // its tests judge by the clock, so they run alone
