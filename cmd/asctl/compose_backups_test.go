@@ -13,9 +13,9 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/moves"
 	v1 "github.com/asctl/as/internal/rpc/v1"
 	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // scriptBackups is the repository of a script, and the volumes of its host. test/month has real ones.

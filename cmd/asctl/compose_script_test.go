@@ -24,7 +24,6 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/ownership"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/rpc"
@@ -32,6 +31,7 @@ import (
 	v1 "github.com/asctl/as/internal/rpc/v1"
 	"github.com/asctl/as/internal/secret"
 	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/internal/volumes/moves"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

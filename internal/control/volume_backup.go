@@ -9,8 +9,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // CheckBackupLevel refuses what needs backups while an upgrade is not finalized.

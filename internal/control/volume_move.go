@@ -8,7 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // VolumeRequest is about a volume of a namespace's groups.

@@ -11,9 +11,9 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // judgeRestore is Judge for a restore. What the target has under a name is copied, and removed before the backup comes.

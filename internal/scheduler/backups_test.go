@@ -14,9 +14,9 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/moves"
 	"github.com/asctl/as/test/tier"
 )
 

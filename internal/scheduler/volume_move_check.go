@@ -7,9 +7,9 @@ import (
 	"sync"
 
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // check finds out all that it can while the groups still run, and gives the target their images.

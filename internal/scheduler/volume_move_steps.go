@@ -10,8 +10,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 const moveProgressInterval = 2 * time.Second

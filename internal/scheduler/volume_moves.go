@@ -7,8 +7,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // copyingCloud has the volume "data". Each change takes a second before its effect, and one after it.

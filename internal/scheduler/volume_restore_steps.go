@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // callForRestore is call for a move from backups.

@@ -9,7 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // Forecast returns the capacity that the group's predictive rules will ask for within the lead time; 0: unknown.

@@ -10,7 +10,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // Restorer plans restores from what the repository and the hosts have answered.

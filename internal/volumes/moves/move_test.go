@@ -8,7 +8,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 func TestAGroupWaitsForItsVolumeAndFollowsIt(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // tryRestore has a backup with each of the tags. h1 has all volumes unless it is silent, and h2 has none.

@@ -6,9 +6,9 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/moves"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 func (w *world) keep(name, host string, mount autoscaling.VolumeMount, edit func(*autoscaling.VolumeHome)) {

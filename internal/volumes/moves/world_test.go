@@ -11,7 +11,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/moves"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // world has the hosts h1 and h2, and on h1 the exclusive group db with the volume data.
