@@ -29,7 +29,7 @@ type rule struct {
 // The layers of pure functions over the state, and what everything above may use.
 var (
 	state     = []string{"internal/autoscaling", "internal/volumes", "internal/fsm"}
-	decisions = append([]string{"internal/lifecycle", "internal/volumes/moves", "internal/volumebackup", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control"}, state...)
+	decisions = append([]string{"internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control"}, state...)
 )
 
 var rules = []rule{
@@ -38,11 +38,11 @@ var rules = []rule{
 	{"internal/fsm", []string{"internal/autoscaling"}, "the state knows records, not their writers"},
 	{"internal/lifecycle", state, "the engine moves instances and activities; it does not know why"},
 	{"internal/volumes/moves", with(state, "internal/lifecycle"), "a volume's move is decided on the state; the scheduler calls the hosts"},
-	{"internal/volumebackup", with(state, "internal/lifecycle", "internal/volumes/moves"), "backups are decided on the state and a listing; the scheduler runs restic"},
+	{"internal/volumes/backups", with(state, "internal/lifecycle", "internal/volumes/moves"), "backups are decided on the state and a listing; the scheduler runs restic"},
 	{"internal/upkeep", with(state, "internal/lifecycle", "internal/volumes/moves"), "what the service decides by itself needs no caller and no report"},
 	{"internal/reports", with(state, "internal/lifecycle"), "a report records what happened outside; it decides nothing"},
 	{"internal/ownership", with(state, "internal/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
-	{"internal/control", with(state, "internal/lifecycle", "internal/volumes/moves", "internal/volumebackup", "internal/ownership"), "requests are functions over the state; every API and the scheduler call them"},
+	{"internal/control", with(state, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/ownership"), "requests are functions over the state; every API and the scheduler call them"},
 	{"internal/plan", with(decisions, "internal/providers", "internal/metrics"), "the leader and the tests share one path to every decision"},
 	{"internal/simulate", []string{"internal/autoscaling"}, "it runs the leader's decisions in a model, without a server"},
 	{"internal/control/controltest", with(decisions, "internal/plan"), "it drives all decisions in tests, by the leader's path"},
@@ -157,7 +157,7 @@ func ruleOf(pkg string) (found rule, ok bool) {
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
-	"internal/fsm", "internal/lifecycle", "internal/volumes/moves", "internal/volumebackup", "internal/upkeep", "internal/reports", "internal/ownership",
+	"internal/fsm", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate", "internal/acme/renewal",
 	"internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
 }

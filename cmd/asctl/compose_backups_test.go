@@ -14,7 +14,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	v1 "github.com/asctl/as/internal/rpc/v1"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -23,7 +23,7 @@ type scriptBackups struct {
 	v1.Repository
 	v1.Engines
 	world   *composeWorld
-	catalog volumebackup.Catalog
+	catalog backups.Catalog
 	// isBehind is set while the records lack a backup.
 	isBehind bool
 }
@@ -35,10 +35,10 @@ func (*scriptBackups) Remarks() map[autoscaling.InstanceID]explain.Remark { retu
 func (*scriptBackups) WithoutLiveRestore() map[string][]string            { return nil }
 func (*scriptBackups) TemplateWarnings(*autoscaling.Template) []string    { return nil }
 
-func (b *scriptBackups) List(context.Context) (volumebackup.Catalog, error) {
+func (b *scriptBackups) List(context.Context) (backups.Catalog, error) {
 	b.world.Do(func(tx *fsm.Tx) error {
 		if b.isBehind {
-			volumebackup.RecordListing(tx, b.catalog, nil)
+			backups.RecordListing(tx, b.catalog, nil)
 		}
 		return nil
 	})
@@ -66,15 +66,15 @@ func addBackup(ts *testscript.TestScript, _ bool, args []string) {
 		tags := []string{
 			"good", "cluster=old", "namespace=" + args[0], "volume=" + args[1], "group=" + args[2], "method=" + args[3],
 		}
-		w.backups.catalog = append(w.backups.catalog, volumebackup.ParseSnapshot(args[1], 1, 1<<20, tags))
+		w.backups.catalog = append(w.backups.catalog, backups.ParseSnapshot(args[1], 1, 1<<20, tags))
 	}
 	w.backups.isBehind = slices.Contains(args, "unlisted")
 	if w.backups.isBehind {
 		return
 	}
 	w.Do(func(tx *fsm.Tx) error {
-		volumebackup.SetRepository(tx, w.backups.ID())
-		volumebackup.RecordListing(tx, w.backups.catalog, failure)
+		backups.SetRepository(tx, w.backups.ID())
+		backups.RecordListing(tx, w.backups.catalog, failure)
 		return nil
 	})
 }
@@ -85,7 +85,7 @@ func (w *composeWorld) holdForBackup(tx *fsm.Tx, g *autoscaling.Group, i *autosc
 		return false
 	}
 	for name := range autoscaling.Volumes(tx.ConfigurationVersion(i.Configuration, i.Version).Template.ProviderConfig) {
-		why := volumebackup.ObstacleToCreate(tx.Reader, w.backups.ID(), g, volumebackup.NameKey(g.Namespace, name))
+		why := backups.ObstacleToCreate(tx.Reader, w.backups.ID(), g, backups.NameKey(g.Namespace, name))
 		if why != "" && !slices.Contains(w.restored, name) {
 			held := *i
 			held.StatusReason = note.LaunchWaits(why)

@@ -5,20 +5,20 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // ReleaseVolume lets a group start on another host than that of its volumes. Their data stay there. It also allows an
 // empty start beside their backups. For that, the group need not exist yet, and nil is returned.
 func (o Operations) ReleaseVolume(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group, error) {
-	if _, err := FindGroup(tx.Reader, req.Name); err != nil && volumebackup.ReleaseGroup(tx, req.Name.Namespace, req.Name.ID) {
+	if _, err := FindGroup(tx.Reader, req.Name); err != nil && backups.ReleaseGroup(tx, req.Name.Namespace, req.Name.ID) {
 		return nil, nil
 	}
 	g, err := changeableGroup(tx, req.Name)
 	if err != nil {
 		return nil, err
 	}
-	found := volumebackup.ReleaseGroup(tx, g.Namespace, g.ID)
+	found := backups.ReleaseGroup(tx, g.Namespace, g.ID)
 	if found {
 		tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupUpdated, "", note.BackupReleased(req.name())))
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -24,7 +24,7 @@ type BackUpVolumeRequest struct {
 
 // BackUpVolume starts the job that saves a volume.
 func (o Operations) BackUpVolume(tx *fsm.Tx, req BackUpVolumeRequest) (*autoscaling.Instance, error) {
-	v, err := volumebackup.Find(tx.Reader, req.Namespace, req.Volume)
+	v, err := backups.Find(tx.Reader, req.Namespace, req.Volume)
 	if err := cmp.Or(CheckBackupLevel(tx.Reader), err); err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func (o Operations) BackUpVolume(tx *fsm.Tx, req BackUpVolumeRequest) (*autoscal
 		return nil, autoscaling.Errorf(autoscaling.WrongState,
 			"none of your own hosts has volume %s: see `asctl volume list`", v.Name)
 	}
-	volumes := []volumebackup.Volume{v}
+	volumes := []backups.Volume{v}
 	if !req.Accept { // which is meant for this volume alone
 		volumes = v.WithCompanions(tx.Reader)
 	}
@@ -50,7 +50,7 @@ func (o Operations) BackUpVolume(tx *fsm.Tx, req BackUpVolumeRequest) (*autoscal
 			return nil, autoscaling.Errorf(autoscaling.WrongState, "%s", err)
 		}
 	}
-	return volumebackup.Start(tx, volumes, req.Principal, req.Accept), nil
+	return backups.Start(tx, volumes, req.Principal, req.Accept), nil
 }
 
 // CheckBackupStop returns an error unless the group would start again after a stop.
@@ -58,13 +58,13 @@ func (o Operations) CheckBackupStop(r fsm.Reader, g *autoscaling.Group) error {
 	if _, problem := o.usableVersion(r, g, lifecycle.ResolveConfiguration); problem != nil && g.Desired > 0 {
 		return fmt.Errorf("group %s could not start again after a stop: %w", g.ID, problem)
 	}
-	return volumebackup.CheckStop(r, g)
+	return backups.CheckStop(r, g)
 }
 
 // RestoreVolumesRequest asks to restore Volume, or with All the missing ones.
 type RestoreVolumesRequest struct {
 	VolumeRequest
-	volumebackup.Restorer
+	backups.Restorer
 	All   bool
 	Group string // limits All
 	To    string // NAMESPACE/VOLUME
@@ -97,7 +97,7 @@ func (req RestoreVolumesRequest) Target() (namespace, volume string) {
 type VolumeRestores struct {
 	Activity autoscaling.ActivityID
 	Host     string
-	Restores []volumebackup.Restore
+	Restores []backups.Restore
 }
 
 // RestoreVolumes begins a move from backups for each set of volumes that must be on one host.
@@ -143,7 +143,7 @@ func (req RestoreVolumesRequest) restoreMissing(tx *fsm.Tx) (all []VolumeRestore
 
 // begin begins the restores together with those of the group's missing volumes, if that makes any.
 func (req RestoreVolumesRequest) begin(
-	tx *fsm.Tx, g *autoscaling.Group, named ...volumebackup.Restore,
+	tx *fsm.Tx, g *autoscaling.Group, named ...backups.Restore,
 ) ([]VolumeRestores, error) {
 	hosts, err := req.Hosts(tx.Reader)
 	if err != nil {

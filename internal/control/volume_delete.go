@@ -9,7 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -154,7 +154,7 @@ func (o Operations) ForgetVolume(tx *fsm.Tx, req VolumeRequest, host HostName) {
 		tx.DeleteVolumeHome(host.Provider, req.Volume)
 	}
 	if tx.VolumeHome(host.Provider, req.Volume) == nil { // so it was no old copy
-		volumebackup.ReleaseDeleted(tx, req.Namespace, req.Volume, cmp.Or(home, &autoscaling.VolumeHome{}).Mount)
+		backups.ReleaseDeleted(tx, req.Namespace, req.Volume, cmp.Or(home, &autoscaling.VolumeHome{}).Mount)
 	}
 	if h := tx.Host(host.Provider, host.ID); h != nil {
 		lifecycle.EmitHost(tx, h, note.VolumeDeleted(req.name(), req.Volume, h.ID))

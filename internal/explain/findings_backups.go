@@ -9,7 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // Kinds of findings about the backups in the repository.
@@ -26,7 +26,7 @@ func (f *finder) backups(namespace string, only *autoscaling.Group) {
 	if f.BackupRepository() == nil {
 		return
 	}
-	for _, v := range volumebackup.Volumes(f.Reader, namespace) {
+	for _, v := range backups.Volumes(f.Reader, namespace) {
 		isMeant := only == nil || only.UID == v.Group.UID
 		if isMeant && v.IsSaved(f.Reader) {
 			f.volumeBackups(v)
@@ -34,7 +34,7 @@ func (f *finder) backups(namespace string, only *autoscaling.Group) {
 	}
 }
 
-func (f *finder) volumeBackups(v volumebackup.Volume) {
+func (f *finder) volumeBackups(v backups.Volume) {
 	g := v.Group
 	record := f.BackupRecord(v.Key)
 	add := func(found Finding) {
@@ -78,11 +78,11 @@ func (f *finder) volumeBackups(v volumebackup.Volume) {
 	}
 }
 
-func (f *finder) whyOverdue(v volumebackup.Volume, record autoscaling.BackupRecord) string {
+func (f *finder) whyOverdue(v backups.Volume, record autoscaling.BackupRecord) string {
 	switch obstacle := v.Obstacle(f.Reader); {
 	case record.Failure != "":
 		return record.Failure.String()
-	case obstacle == "" && volumebackup.NextJob(f.Reader) != nil:
+	case obstacle == "" && backups.NextJob(f.Reader) != nil:
 		return "backups run one at a time, and another one has not ended"
 	default:
 		return obstacle
@@ -97,7 +97,7 @@ func (f *finder) backupRepository() {
 	found := Finding{
 		Kind: KindBackupRepositoryFailing, Severity: Warning, Resource: "cluster", Command: "asctl cluster test-backups",
 	}
-	switch state := f.BackupRecord(volumebackup.StateKey); {
+	switch state := f.BackupRecord(backups.StateKey); {
 	case repository.Problem != "":
 		found.Problem = "the backup repository cannot be read"
 		found.Cause = repository.Problem.String()
@@ -124,7 +124,7 @@ func UnsavedVolumeFindings(r fsm.Reader, namespace string, sees func(resource st
 		return nil
 	}
 	var names []string
-	for _, v := range volumebackup.Volumes(r, namespace) {
+	for _, v := range backups.Volumes(r, namespace) {
 		if v.IsSaved(r) && sees(autoscaling.GroupResource(v.Group.Namespace, v.Group.ID)) {
 			names = append(names, v.Name)
 		}
@@ -150,9 +150,9 @@ func UnsavedVolumeFindings(r fsm.Reader, namespace string, sees func(resource st
 func hasBackup(r fsm.Reader, g *autoscaling.Group) bool {
 	homes := lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g))
 	return slices.ContainsFunc(homes, func(home *autoscaling.VolumeHome) bool {
-		named := r.BackupRecord(volumebackup.NameKey(g.Namespace, home.Name))
-		kept := r.BackupRecord(volumebackup.PathKey(g.Namespace, g.ID, home.Mount.Path))
-		return volumebackup.IsAwaited(named) || volumebackup.IsAwaited(kept)
+		named := r.BackupRecord(backups.NameKey(g.Namespace, home.Name))
+		kept := r.BackupRecord(backups.PathKey(g.Namespace, g.ID, home.Mount.Path))
+		return backups.IsAwaited(named) || backups.IsAwaited(kept)
 	})
 }
 

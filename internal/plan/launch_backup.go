@@ -6,7 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // awaitRestore keeps a launch from creating a volume that has a backup, or may have one. The steps before it have taken
@@ -26,12 +26,12 @@ func (l *launchCheck) awaitRestore() Fact {
 		}
 		for _, path := range declared {
 			if l.createsVolumeAt(path) {
-				keys = append(keys, volumebackup.PathKey(l.group.Namespace, l.group.ID, path))
+				keys = append(keys, backups.PathKey(l.group.Namespace, l.group.ID, path))
 			}
 		}
 	}
 	for _, key := range keys {
-		if why := volumebackup.ObstacleToCreate(l.Reader, l.Repository, l.group, key); why != "" {
+		if why := backups.ObstacleToCreate(l.Reader, l.Repository, l.group, key); why != "" {
 			return l.wait(why)
 		}
 	}
@@ -45,7 +45,7 @@ func (l *launchCheck) newNamedVolumes() (keys []autoscaling.BackupKey) {
 		isElsewhere := lifecycle.VolumeState(l.Reader, home).HasData() && home.Host != l.i.Host
 		isOwnCopy := isElsewhere && !l.follows(name)
 		if l.here[name] == nil && !isOwnCopy {
-			keys = append(keys, volumebackup.NameKey(l.group.Namespace, name))
+			keys = append(keys, backups.NameKey(l.group.Namespace, name))
 		}
 	}
 	return keys
@@ -56,19 +56,19 @@ func (l *launchCheck) mayMissKeptVolume() bool {
 	if !l.group.FollowsVolumes() || !l.Surveys() {
 		return false
 	}
-	if !volumebackup.IsListed(l.Reader, l.Repository) {
+	if !backups.IsListed(l.Reader, l.Repository) {
 		return l.group.Exclusive
 	}
 	return slices.ContainsFunc(slices.Collect(l.Reader.BackupRecords()), func(b *autoscaling.BackupRecord) bool {
 		isOfGroup := b.Key.Namespace == l.group.Namespace && b.Key.Group == l.group.ID
-		return isOfGroup && volumebackup.IsAwaited(*b) && l.createsVolumeAt(b.Key.Path)
+		return isOfGroup && backups.IsAwaited(*b) && l.createsVolumeAt(b.Key.Path)
 	})
 }
 
 // createsVolumeAt reports whether the machine gets a new kept volume if its image declares the path, while no host has
 // the one before. A forced drain leaves that on its host, and so does an image that has stopped declaring the path.
 func (l *launchCheck) createsVolumeAt(path string) bool {
-	for _, home := range volumebackup.HomesOf(l.Reader, volumebackup.PathKey(l.group.Namespace, l.group.ID, path)) {
+	for _, home := range backups.HomesOf(l.Reader, backups.PathKey(l.group.Namespace, l.group.ID, path)) {
 		h := l.Reader.Host(home.Provider, home.Host)
 		if h == nil || h.Fenced || !home.IsOn(h) || h.IsSilent() {
 			continue
@@ -78,5 +78,5 @@ func (l *launchCheck) createsVolumeAt(path string) bool {
 			return false
 		}
 	}
-	return volumebackup.MayKeep(l.group, l.version, path)
+	return backups.MayKeep(l.group, l.version, path)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -72,7 +72,7 @@ func checkLoaderMounts(r fsm.Reader, g *autoscaling.Group, m *moves.Move) error 
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(autoscaling.Volumes(v.Template.ProviderConfig))) {
-		if volumebackup.IsForeign(r, g, m.Provider, name, m.Target) {
+		if backups.IsForeign(r, g, m.Provider, name, m.Target) {
 			return fmt.Errorf("volume %s on host %s belongs to another namespace", name, m.Target)
 		}
 	}

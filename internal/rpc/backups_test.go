@@ -11,7 +11,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	v1 "github.com/asctl/as/internal/rpc/v1"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -22,14 +22,14 @@ func (listedRepository) ID() string { return "id" }
 
 func (listedRepository) Check() error { return nil }
 
-func (listedRepository) List(context.Context) (c volumebackup.Catalog, _ error) {
+func (listedRepository) List(context.Context) (c backups.Catalog, _ error) {
 	for _, tag := range []string{"namespace=default", "namespace=other", "state"} {
-		c = append(c, volumebackup.ParseSnapshot(tag, 1, 1, []string{"good", "cluster=c", "volume=data", "group=db", tag}))
+		c = append(c, backups.ParseSnapshot(tag, 1, 1, []string{"good", "cluster=c", "volume=data", "group=db", tag}))
 	}
 	return c, nil
 }
 
-func (r listedRepository) Test(ctx context.Context, _ bool) (volumebackup.Catalog, bool, error) {
+func (r listedRepository) Test(ctx context.Context, _ bool) (backups.Catalog, bool, error) {
 	c, err := r.List(ctx)
 	return c, false, err
 }
@@ -61,8 +61,8 @@ func TestBackupsOverREST(t *testing.T) {
 	catalog, _ := listedRepository{}.List(t.Context())
 	c.Do(func(tx *fsm.Tx) error {
 		tx.RaiseStateLevel(5, "test")
-		volumebackup.SetRepository(tx, "id")
-		volumebackup.RecordListing(tx, catalog, nil)
+		backups.SetRepository(tx, "id")
+		backups.RecordListing(tx, catalog, nil)
 		return nil
 	})
 	for _, test := range []struct{ path, body, want string }{
@@ -88,7 +88,7 @@ func TestBackupsOverREST(t *testing.T) {
 			t.Errorf("%+v: %d: %s", test, response.Code, response.Body)
 		}
 	}
-	if volumebackup.IsAwaited(c.Nodes[0].View().BackupRecord(volumebackup.NameKey("other", "data"))) {
+	if backups.IsAwaited(c.Nodes[0].View().BackupRecord(backups.NameKey("other", "data"))) {
 		t.Error("the volume is not released")
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // maxBackupLog is how much of the end of a backup's log is kept.
@@ -25,14 +25,14 @@ const maxBackupLog = 32 << 10
 // backupJob is one leader's attempt at the job of a backup.
 type backupJob struct {
 	backupWriter
-	volumebackup.Run
+	backups.Run
 	record   *autoscaling.Instance // as it was at the start
 	progress atomic.Value          // a note.Note
 	log      backupLog
 }
 
 func newBackupJob(t *term, j *autoscaling.Instance) *backupJob {
-	b := &backupJob{backupWriter: backupWriter{t: t}, Run: volumebackup.Run{Group: j.Group, ID: j.ID}, record: j}
+	b := &backupJob{backupWriter: backupWriter{t: t}, Run: backups.Run{Group: j.Group, ID: j.ID}, record: j}
 	b.progress.Store(j.StatusReason)
 	return b
 }
@@ -117,14 +117,14 @@ func (b *backupJob) list(ctx context.Context) (err error) {
 }
 
 // saveStopped reads all volumes during one stop. They become backups only after the state has confirmed that stop.
-func (b *backupJob) saveStopped(ctx context.Context, volumes []volumebackup.Volume) error {
+func (b *backupJob) saveStopped(ctx context.Context, volumes []backups.Volume) error {
 	if isStopping := b.record.Job.Backup.StopDeadline != 0; !isStopping {
 		if err := b.stop(ctx, volumes); err != nil {
 			return err
 		}
 	}
 	failure := b.await(ctx, b.IsStopped)
-	snapshots := make([]volumebackup.Snapshot, len(volumes))
+	snapshots := make([]backups.Snapshot, len(volumes))
 	for n, v := range volumes {
 		if failure == nil {
 			snapshots[n], failure = b.pass(ctx, v, true)
@@ -140,7 +140,7 @@ func (b *backupJob) saveStopped(ctx context.Context, volumes []volumebackup.Volu
 }
 
 // stop first does all that it can while the group runs: it uploads the data, and makes sure of the successor's image.
-func (b *backupJob) stop(ctx context.Context, volumes []volumebackup.Volume) error {
+func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 	if err := b.t.Operations.CheckBackupStop(b.t.State.View().Reader, volumes[0].Group); err != nil {
 		return err
 	}
@@ -182,8 +182,8 @@ func (b *backupJob) await(ctx context.Context, holds func(fsm.Reader) bool) (err
 }
 
 // pass reads a volume or its dump into a snapshot.
-func (b *backupJob) pass(ctx context.Context, v volumebackup.Volume, isCold bool) (volumebackup.Snapshot, error) {
-	s := volumebackup.Snapshot{
+func (b *backupJob) pass(ctx context.Context, v backups.Volume, isCold bool) (backups.Snapshot, error) {
+	s := backups.Snapshot{
 		BackupSummary: autoscaling.BackupSummary{Method: v.Method, Volume: v.Name, Group: v.Group.ID},
 		Key:           v.Key, Cluster: b.t.fence.Cluster, Accepted: b.record.Job.Backup.Accept,
 	}
@@ -206,14 +206,14 @@ func (b *backupJob) pass(ctx context.Context, v volumebackup.Volume, isCold bool
 	return b.save(ctx, s, request)
 }
 
-func (b *backupJob) keep(ctx context.Context, v volumebackup.Volume, s volumebackup.Snapshot) error {
+func (b *backupJob) keep(ctx context.Context, v backups.Volume, s backups.Snapshot) error {
 	backup, err := b.commit(ctx, s, v.Group.BackupOrDefault().KeepOrDefault())
 	if err != nil {
 		return err
 	}
 	b.log.say("saved %d bytes of volume %s", backup.SizeBytes, v.Name)
-	backups := b.catalog.Of(v.Key)
-	return b.write(ctx, func(tx *fsm.Tx) error { return b.Saved(tx, backups, backup) })
+	ofVolume := b.catalog.Of(v.Key)
+	return b.write(ctx, func(tx *fsm.Tx) error { return b.Saved(tx, ofVolume, backup) })
 }
 
 func (b *backupJob) keepLog(ctx context.Context, failure error) {

@@ -7,14 +7,14 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // backupWriter adds backups to a repository that was just listed, and keeps that listing current.
 type backupWriter struct {
 	t          *term
 	repository providers.Repository
-	catalog    volumebackup.Catalog
+	catalog    backups.Catalog
 	expired    []string
 	// time is that of all its backups, so that a restore finds them together. People name it by its second.
 	time time.Time
@@ -22,8 +22,8 @@ type backupWriter struct {
 
 // save returns a whole snapshot that is no backup yet.
 func (w *backupWriter) save(
-	ctx context.Context, s volumebackup.Snapshot, request providers.SaveRequest,
-) (volumebackup.Snapshot, error) {
+	ctx context.Context, s backups.Snapshot, request providers.SaveRequest,
+) (backups.Snapshot, error) {
 	if w.time.IsZero() {
 		w.time = w.t.Now().Std().Truncate(time.Second)
 	}
@@ -42,8 +42,8 @@ func (w *backupWriter) save(
 
 // commit makes a snapshot a backup.
 func (w *backupWriter) commit(
-	ctx context.Context, s volumebackup.Snapshot, keep autoscaling.BackupKeep,
-) (volumebackup.Snapshot, error) {
+	ctx context.Context, s backups.Snapshot, keep autoscaling.BackupKeep,
+) (backups.Snapshot, error) {
 	backup := w.catalog.Approve(s)
 	if err := w.repository.Tag(ctx, s.ID, backup.GoodTags()); err != nil {
 		return s, err
@@ -55,7 +55,7 @@ func (w *backupWriter) commit(
 
 // removeOld removes what the new backups push out, and the cluster's snapshots that are no backups.
 func (w *backupWriter) removeOld(ctx context.Context) error {
-	inUse := volumebackup.BeingRestored(w.t.State.View().Reader)
+	inUse := backups.BeingRestored(w.t.State.View().Reader)
 	old := slices.Concat(w.expired, w.catalog.Unfinished(w.t.fence.Cluster))
 	old = slices.DeleteFunc(old, func(id string) bool { return slices.Contains(inUse, id) })
 	if len(old) == 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 const (
@@ -34,8 +34,8 @@ type backupKeeper struct {
 // keepBackups wakes up at events, since a job starts with one.
 func (t *term) keepBackups(ctx context.Context) {
 	id := t.Backups.id()
-	for volumebackup.RepositoryID(t.State.View().Reader) != id && ctx.Err() == nil {
-		set := func(tx *fsm.Tx) { volumebackup.SetRepository(tx, id) }
+	for backups.RepositoryID(t.State.View().Reader) != id && ctx.Err() == nil {
+		set := func(tx *fsm.Tx) { backups.SetRepository(tx, id) }
 		if !t.State.View().HasLevel(5) || t.record(ctx, set) != nil {
 			_ = providers.Pause(ctx, time.Second)
 		}
@@ -63,7 +63,7 @@ func (t *term) keepBackups(ctx context.Context) {
 // step does what is due. A job comes first, because the last leader may have stopped its group.
 func (k *backupKeeper) step(ctx context.Context) (err error) {
 	defer recovered(&err)
-	if j := volumebackup.NextJob(k.t.State.View().Reader); j != nil {
+	if j := backups.NextJob(k.t.State.View().Reader); j != nil {
 		if err := newBackupJob(k.t, j).run(ctx); err != nil {
 			return err
 		}
@@ -85,11 +85,11 @@ func (k *backupKeeper) schedule(ctx context.Context) error {
 		return nil
 	}
 	k.scheduled = time.Now()
-	if volumebackup.ScheduleDue(k.t.State.View().Reader, k.t.Now()) == nil {
+	if backups.ScheduleDue(k.t.State.View().Reader, k.t.Now()) == nil {
 		return nil
 	}
 	return k.t.record(ctx, func(tx *fsm.Tx) {
-		if change := volumebackup.ScheduleDue(tx.Reader, tx.Now()); change != nil {
+		if change := backups.ScheduleDue(tx.Reader, tx.Now()); change != nil {
 			change(tx)
 		}
 	})
@@ -98,7 +98,7 @@ func (k *backupKeeper) schedule(ctx context.Context) error {
 // isStateDue reports false for a state without groups, which would hide that of a lost cluster.
 func (k *backupKeeper) isStateDue() bool {
 	r := k.t.State.View().Reader
-	isOld := k.t.Now().Sub(r.BackupRecord(volumebackup.StateKey).RunTime) >= k.t.Backups.StateInterval
+	isOld := k.t.Now().Sub(r.BackupRecord(backups.StateKey).RunTime) >= k.t.Backups.StateInterval
 	for range r.Groups("") {
 		return isOld && k.listPause == 0
 	}
@@ -110,7 +110,7 @@ func (k *backupKeeper) tend(term context.Context) error {
 	ctx, cancel := context.WithTimeout(term, maintenanceTimeout)
 	defer cancel()
 	repository, catalog, failure := k.t.repository.listAnywhere(ctx, k.t.fence)
-	err := k.t.recordOutcome(term, func(tx *fsm.Tx) { volumebackup.RecordListing(tx, catalog, failure) })
+	err := k.t.recordOutcome(term, func(tx *fsm.Tx) { backups.RecordListing(tx, catalog, failure) })
 	if failure != nil || err != nil {
 		k.listPause = min(max(2*k.listPause, scheduleInterval), longestListPause)
 		k.nextList = time.Now().Add(k.listPause)
@@ -120,19 +120,19 @@ func (k *backupKeeper) tend(term context.Context) error {
 	k.nextList = time.Now().Add(k.t.Backups.StateInterval)
 	if k.isStateDue() {
 		failure := k.saveState(ctx, &backupWriter{t: k.t, repository: repository, catalog: catalog})
-		err = k.t.recordOutcome(term, func(tx *fsm.Tx) { volumebackup.RecordStateBackup(tx, failure) })
+		err = k.t.recordOutcome(term, func(tx *fsm.Tx) { backups.RecordStateBackup(tx, failure) })
 		k.nextList = time.Now().Add(k.t.Backups.StateInterval)
 	}
 	if err == nil && k.isCheckDue() {
 		failure := repository.Maintain(ctx)
-		err = k.t.recordOutcome(term, func(tx *fsm.Tx) { volumebackup.RecordCheck(tx, failure) })
+		err = k.t.recordOutcome(term, func(tx *fsm.Tx) { backups.RecordCheck(tx, failure) })
 	}
 	return err
 }
 
 func (k *backupKeeper) saveState(ctx context.Context, w *backupWriter) error {
 	stream := func(to io.Writer) error { return k.t.Backups.WriteState(ctx, to) }
-	s, err := w.save(ctx, volumebackup.Snapshot{Cluster: k.t.fence.Cluster}, providers.SaveRequest{Stream: stream})
+	s, err := w.save(ctx, backups.Snapshot{Cluster: k.t.fence.Cluster}, providers.SaveRequest{Stream: stream})
 	if err == nil {
 		_, err = w.commit(ctx, s, autoscaling.BackupPolicy{}.KeepOrDefault())
 	}
@@ -149,7 +149,7 @@ func (k *backupKeeper) isCheckDue() bool {
 	if r.BackupRepository().CheckProblem != "" {
 		interval = repositoryRecheck
 	}
-	return k.t.Now().Sub(r.BackupRepository().CheckTime) >= interval && len(volumebackup.BeingRestored(r)) == 0
+	return k.t.Now().Sub(r.BackupRepository().CheckTime) >= interval && len(backups.BeingRestored(r)) == 0
 }
 
 // recordOutcome records nothing about a call that the end of the term has cancelled.

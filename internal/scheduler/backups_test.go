@@ -15,7 +15,7 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	"github.com/asctl/as/internal/volumes/moves"
 	"github.com/asctl/as/test/tier"
 )
@@ -86,7 +86,7 @@ func (s *saving) restore(request control.RestoreVolumesRequest) (id autoscaling.
 	request.Namespace = "default"
 	request.Catalog, _ = s.scheduler.Repository().List(s.t.Context())
 	for _, host := range []string{"h1", "h2"} {
-		listing := volumebackup.Listing{Provider: "sim", Host: host}
+		listing := backups.Listing{Provider: "sim", Host: host}
 		if found, _ := s.cloud.ListVolumes(s.t.Context(), host, providers.VolumeQuery{}); len(found) > 0 {
 			listing.Volumes = []string{"data"}
 		}
@@ -302,7 +302,7 @@ func TestARequestThatFindsAnotherClustersBackupGetsItRecorded(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.eventually(time.Minute, "the backup is recorded", func() bool {
-			return volumebackup.IsAwaited(s.View().BackupRecord(volumebackup.NameKey("default", "data")))
+			return backups.IsAwaited(s.View().BackupRecord(backups.NameKey("default", "data")))
 		})
 	})
 }

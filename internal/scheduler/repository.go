@@ -14,7 +14,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/text"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // listTimeout bounds a listing of a repository that responds slowly.
@@ -62,7 +62,7 @@ func (r *Repository) Check() error {
 }
 
 // List returns all snapshots. If the records lack one of their volumes, the leader's loop lists them too.
-func (r *Repository) List(ctx context.Context) (volumebackup.Catalog, error) {
+func (r *Repository) List(ctx context.Context) (backups.Catalog, error) {
 	_, catalog, err := r.listAnywhere(ctx, r.readingFence())
 	if catalog.HasUnrecorded(r.s.State.View().Reader) {
 		r.requestListing()
@@ -87,7 +87,7 @@ func (r *Repository) Read(ctx context.Context, id string, to io.Writer) error {
 }
 
 // Test reads and writes the repository, and reports whether it has created it.
-func (r *Repository) Test(ctx context.Context, create bool) (_ volumebackup.Catalog, created bool, _ error) {
+func (r *Repository) Test(ctx context.Context, create bool) (_ backups.Catalog, created bool, _ error) {
 	repository, catalog, err := r.listAnywhere(ctx, r.readingFence())
 	switch {
 	case create && errors.Is(err, errNoRepository):
@@ -156,7 +156,7 @@ func (r *Repository) openAnywhere(fence providers.Fence) (providers.Repository, 
 // listAnywhere asks a second host if the first one has just died, which is when people look for backups.
 func (r *Repository) listAnywhere(
 	ctx context.Context, fence providers.Fence,
-) (repository providers.Repository, catalog volumebackup.Catalog, err error) {
+) (repository providers.Repository, catalog backups.Catalog, err error) {
 	for range 2 {
 		repository, err = r.openAnywhere(fence)
 		if err != nil {
@@ -176,7 +176,7 @@ func (r *Repository) listAnywhere(
 
 var errNoRepository = errors.New("if the location is right and new, run `asctl cluster test-backups --create`")
 
-func listSnapshots(ctx context.Context, repository providers.Repository) (catalog volumebackup.Catalog, _ error) {
+func listSnapshots(ctx context.Context, repository providers.Repository) (catalog backups.Catalog, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	snapshots, err := repository.List(ctx)
@@ -184,7 +184,7 @@ func listSnapshots(ctx context.Context, repository providers.Repository) (catalo
 		return nil, fmt.Errorf("%w; %w", err, errNoRepository)
 	}
 	for _, s := range snapshots {
-		catalog = append(catalog, volumebackup.ParseSnapshot(s.ID, autoscaling.TimeOf(s.Time), s.SizeBytes, s.Tags))
+		catalog = append(catalog, backups.ParseSnapshot(s.ID, autoscaling.TimeOf(s.Time), s.SizeBytes, s.Tags))
 	}
 	return catalog, err
 }

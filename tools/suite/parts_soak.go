@@ -12,7 +12,7 @@ import (
 const (
 	dockerProvider = "internal/providers/compute/docker"
 	balancerCode   = "internal/providers/balancer/builtin internal/autoscaling/overload"
-	backupCode     = "internal/volumebackup internal/volumes/moves"
+	backupCode     = "internal/volumes/backups internal/volumes/moves"
 	buildCode      = "internal/layers cmd/asctl/image"
 	cloudCode      = "internal/providers/compute/cloud docs/providers"
 	composeCode    = "cmd/asctl/compose"

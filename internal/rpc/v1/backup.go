@@ -12,7 +12,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -22,9 +22,9 @@ type Repository interface {
 	ID() string
 	// Check returns an error unless there is one, and the state level allows it.
 	Check() error
-	List(ctx context.Context) (volumebackup.Catalog, error)
+	List(ctx context.Context) (backups.Catalog, error)
 	Read(ctx context.Context, id string, to io.Writer) error
-	Test(ctx context.Context, create bool) (_ volumebackup.Catalog, created bool, _ error)
+	Test(ctx context.Context, create bool) (_ backups.Catalog, created bool, _ error)
 }
 
 // maxRepositoryCalls bounds the containers that requests run on a host.
@@ -48,7 +48,7 @@ func (s backupService) check() error {
 	return s.repository.Check()
 }
 
-func (s backupService) list(ctx context.Context) (volumebackup.Catalog, error) {
+func (s backupService) list(ctx context.Context) (backups.Catalog, error) {
 	if err := s.check(); err != nil {
 		return nil, err
 	}
@@ -62,9 +62,9 @@ func (s backupService) list(ctx context.Context) (volumebackup.Catalog, error) {
 }
 
 // listHosts asks all hosts which volumes they have.
-func (s backupService) listHosts(ctx context.Context) (listings volumebackup.Listings) {
+func (s backupService) listHosts(ctx context.Context) (listings backups.Listings) {
 	for _, answer := range (volumeService{api: s.api}).askHosts(ctx, slices.Collect(s.node.View().Hosts("")), false) {
-		listing := volumebackup.Listing{Provider: answer.host.Provider, Host: answer.host.ID}
+		listing := backups.Listing{Provider: answer.host.Provider, Host: answer.host.ID}
 		for _, v := range answer.volumes {
 			if v.Mark == "" {
 				mount := autoscaling.VolumeMount{Namespace: segment(v.LastGroup, 1), Group: segment(v.LastGroup, 3), Path: v.LastPath}
@@ -84,7 +84,7 @@ func (s backupService) GetBackupStatus(ctx context.Context, req *pb.GetBackupSta
 	if err != nil || s.check() != nil {
 		return &pb.BackupStatus{}, err
 	}
-	status := &pb.BackupStatus{HasRepository: true, Listed: volumebackup.IsListed(v.Reader, s.repository.ID())}
+	status := &pb.BackupStatus{HasRepository: true, Listed: backups.IsListed(v.Reader, s.repository.ID())}
 	if repository := v.BackupRepository(); repository != nil {
 		status.Problem = repository.Problem.String()
 	}
@@ -96,7 +96,7 @@ func (s backupService) GetBackupStatus(ctx context.Context, req *pb.GetBackupSta
 	}
 	listings := s.listHosts(ctx)
 	for _, b := range records {
-		m := backupMessage(volumebackup.Snapshot{BackupSummary: b.Newest, Key: b.Key, Shrank: b.Shrunk.Time != 0})
+		m := backupMessage(backups.Snapshot{BackupSummary: b.Newest, Key: b.Key, Shrank: b.Shrunk.Time != 0})
 		status.Newest = append(status.Newest, m)
 		if listings.IsMissing(v.Reader, *b) {
 			status.Missing = append(status.Missing, m)
@@ -162,8 +162,8 @@ var begunRestores = answer[[]control.VolumeRestores, *pb.RestoreVolumesResponse]
 }
 
 // backupChoice takes a time before 1970 as early, and not as unset.
-func backupChoice(notAfter *timestamppb.Timestamp, cluster string) volumebackup.Choice {
-	choice := volumebackup.Choice{Cluster: cluster}
+func backupChoice(notAfter *timestamppb.Timestamp, cluster string) backups.Choice {
+	choice := backups.Choice{Cluster: cluster}
 	if notAfter != nil {
 		choice.NotAfter = max(autoscaling.TimeOf(notAfter.AsTime()), 1)
 	}
@@ -192,7 +192,7 @@ func (s backupService) ReadStateBackup(
 	if err != nil {
 		return err
 	}
-	backup, err := catalog.Choose(volumebackup.StateKey, backupChoice(req.GetTime(), req.GetFromCluster()))
+	backup, err := catalog.Choose(backups.StateKey, backupChoice(req.GetTime(), req.GetFromCluster()))
 	if err != nil {
 		return err
 	}

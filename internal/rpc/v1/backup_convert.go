@@ -4,7 +4,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -21,7 +21,7 @@ func backupPolicyMessage(p *autoscaling.BackupPolicy) *pb.BackupPolicy {
 	return m
 }
 
-func backupMessage(s volumebackup.Snapshot) *pb.Backup {
+func backupMessage(s backups.Snapshot) *pb.Backup {
 	return &pb.Backup{
 		Id: s.ID, Volume: s.Volume, Group: s.Group, KeptPath: s.Key.Path, Time: timestamp(s.Time), SizeBytes: s.SizeBytes,
 		Method: string(s.Method), Cluster: s.Cluster, Shrank: s.Shrank,
@@ -48,8 +48,8 @@ func (v volumeView) addBackups(rows []*pb.Volume) {
 	if v.BackupRepository() == nil {
 		return
 	}
-	mounted := map[*autoscaling.VolumeHome]volumebackup.Volume{}
-	for _, volume := range volumebackup.Volumes(v.Reader, v.namespace) {
+	mounted := map[*autoscaling.VolumeHome]backups.Volume{}
+	for _, volume := range backups.Volumes(v.Reader, v.namespace) {
 		if volume.Home != nil && v.call.Sees(v.fullName(volume.Group.UID)) {
 			mounted[volume.Home] = volume
 		}

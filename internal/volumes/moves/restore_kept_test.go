@@ -7,7 +7,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -105,10 +105,10 @@ func TestARestoreThatCannotPutTheOldDataBackCanBeCancelled(t *testing.T) {
 
 func TestAReleaseEndsOnceTheGroupServesWithTheVolume(t *testing.T) {
 	w := newWorld(t)
-	key := volumebackup.NameKey("default", "data")
+	key := backups.NameKey("default", "data")
 	w.Write(func(tx *fsm.Tx) {
 		tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) { b.Released = true })
-		volumebackup.ScheduleDue(tx.Reader, w.Now)(tx)
+		backups.ScheduleDue(tx.Reader, w.Now)(tx)
 	})
 	w.expect(w.View().BackupRecord(key).Released, "false")
 }
@@ -131,7 +131,7 @@ func TestAGroupThatCouldNotStartAgainIsNotStoppedForABackup(t *testing.T) {
 }
 
 func TestAKeptVolumeComesBackWithTheOuterOneAfterItsGroupWasRenamed(t *testing.T) {
-	backups := []string{
+	saved := []string{
 		"volume=cc group=former", "volume=rows group=former path=/c/rows", "volume=cache group=former path=/cache",
 		"volume=logs group=stranger path=/c/logs",
 	}
@@ -146,13 +146,13 @@ func TestAKeptVolumeComesBackWithTheOuterOneAfterItsGroupWasRenamed(t *testing.T
 	} {
 		w := newWorld(t)
 		w.group("app", exclusively(nil, test.shared...), "cc:/c")
-		w.expect(w.tryRestore(test.volume, "", backups...), "<nil>")
+		w.expect(w.tryRestore(test.volume, "", saved...), "<nil>")
 		w.expect(w.restoredPaths(), test.want)
 	}
 	w := newWorld(t)
 	w.group("app", exclusively(nil), "cc:/c")
 	w.keep("rows", "gone", autoscaling.VolumeMount{Namespace: "default", Group: "app", Path: "/c/rows"},
 		func(home *autoscaling.VolumeHome) { home.Below = "cc" })
-	w.expect(w.tryRestore("", "", backups...), "<nil>")
+	w.expect(w.tryRestore("", "", saved...), "<nil>")
 	w.expect(w.move().HasHome("rows"), "true")
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumebackup"
+	"github.com/asctl/as/internal/volumes/backups"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -21,11 +21,11 @@ func (w *world) tryRestore(volume, host string, tags ...string) error {
 	req := control.RestoreVolumesRequest{VolumeRequest: request(volume, host), All: volume == ""}
 	for _, own := range tags {
 		all := strings.Fields("good cluster=c namespace=default " + own)
-		req.Catalog = append(req.Catalog, volumebackup.ParseSnapshot(own, w.Now, 1, all))
+		req.Catalog = append(req.Catalog, backups.ParseSnapshot(own, w.Now, 1, all))
 	}
-	req.Listings = volumebackup.Listings{{Provider: "sim", Host: "h2"}}
+	req.Listings = backups.Listings{{Provider: "sim", Host: "h2"}}
 	if !w.View().Host("sim", "h1").IsSilent() {
-		req.Listings = append(req.Listings, volumebackup.Listing{Provider: "sim", Host: "h1", Volumes: []string{"data", "aa", "bb"}})
+		req.Listings = append(req.Listings, backups.Listing{Provider: "sim", Host: "h1", Volumes: []string{"data", "aa", "bb"}})
 	}
 	return w.Do(func(tx *fsm.Tx) error {
 		begun, err := w.Ops.RestoreVolumes(tx, req)
@@ -100,7 +100,7 @@ func TestAKeptVolumeIsRestoredUnderANewNameOrLeavesNoRecord(t *testing.T) {
 }
 
 func (w *world) methods() (all []string) {
-	for _, v := range volumebackup.Volumes(w.View().Reader, "") {
+	for _, v := range backups.Volumes(w.View().Reader, "") {
 		all = append(all, fmt.Sprintf("%s:%s:%s", v.Group.ID, v.Path, v.Method))
 	}
 	return all
@@ -133,14 +133,14 @@ func TestEachVolumeIsSavedOnceByTheMethodOfItsWriter(t *testing.T) {
 
 func TestANightWithoutABackupIsOverdueByTheMorning(t *testing.T) {
 	w := newWorld(t)
-	w.Write(func(tx *fsm.Tx) { volumebackup.ScheduleDue(tx.Reader, w.Now)(tx) })
+	w.Write(func(tx *fsm.Tx) { backups.ScheduleDue(tx.Reader, w.Now)(tx) })
 	r := w.View().Reader
-	v := volumebackup.Volumes(r, "")[0]
+	v := backups.Volumes(r, "")[0]
 	due := v.MissedRun(r, w.Now.Add(27*time.Hour))
 	if hour := due.Std().UTC().Hour(); due == 0 || hour < 1 || hour > 4 || v.MissedRun(r, due.Add(time.Hour)) != 0 {
 		t.Fatalf("the backup was due at %s", due)
 	}
-	if volumebackup.ScheduleDue(r, due.Add(-time.Second)) != nil || volumebackup.ScheduleDue(r, due) == nil {
+	if backups.ScheduleDue(r, due.Add(-time.Second)) != nil || backups.ScheduleDue(r, due) == nil {
 		t.Errorf("the backup does not start at %s", due)
 	}
 }

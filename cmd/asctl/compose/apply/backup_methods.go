@@ -10,7 +10,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-// The server chooses the methods in package volumebackup. This file foretells them for groups that it has not seen.
+// The server chooses the methods in package backups. This file foretells them for groups that it has not seen.
 
 var methodTexts = map[autoscaling.BackupMethod]string{
 	autoscaling.BackupDump:  "is backed up with the method dump, while it is in use",

@@ -1,4 +1,4 @@
-// Package volumebackup decides about the backups in the cluster's repository: what is saved, how and when, which backups
+// Package backups decides about the backups in the cluster's repository: what is saved, how and when, which backups
 // stay, and which ones a restore takes. It is pure: the scheduler runs restic, and reports here. DESIGN.md has the
 // reasons for these invariants:
 //
@@ -6,4 +6,4 @@
 //   - A cluster removes only its own snapshots, and none of a volume whose backup has shrunk.
 //   - A group is stopped only while its backup's job is unfinished, and at most for lifecycle.MaxBackupStop.
 //   - No volume is created beside a backup, or before the repository was listed, unless a person has released it.
-package volumebackup
+package backups

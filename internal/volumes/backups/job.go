@@ -1,4 +1,4 @@
-package volumebackup
+package backups
 
 import (
 	"errors"
