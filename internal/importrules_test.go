@@ -44,6 +44,7 @@ var rules = []rule{
 	{"internal/ownership", with(state, "internal/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
 	{"internal/control", with(state, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/ownership"), "requests are functions over the state; every API and the scheduler call them"},
 	{"internal/plan", with(decisions, "internal/providers", "internal/metrics"), "the leader and the tests share one path to every decision"},
+	{"internal/volumes/inspect", with(decisions, "internal/plan", "internal/providers"), "it judges what engines report, and calls none"},
 	{"internal/simulate", []string{"internal/autoscaling"}, "it runs the leader's decisions in a model, without a server"},
 	{"internal/control/controltest", with(decisions, "internal/plan"), "it drives all decisions in tests, by the leader's path"},
 	{"internal/explain", decisions, "explanations follow from the state, by the functions that decide"},
@@ -81,7 +82,7 @@ var rules = []rule{
 	{"internal/providers/postgrestest", []string{"internal/providers", "test/tier"}, "it runs PostgreSQL for the tests that may have it"},
 	{"internal/providers/lxdtest", []string{"internal/providers", "test/tier"}, "it runs LXD for the tests that may have it"},
 	{"internal/providers/compute/plugin", []string{"internal/providers", "internal/secret", "proto/provider"}, "it translates calls into those of another program"},
-	{"internal/scheduler", with(decisions, "internal/plan", "internal/providers", "internal/metrics"), "the scheduler and the API meet in the state, not in each other"},
+	{"internal/scheduler", with(decisions, "internal/plan", "internal/volumes/inspect", "internal/providers", "internal/metrics"), "the scheduler and the API meet in the state, not in each other"},
 	{"internal/rpc", with(decisions, "internal/access", "internal/alerting", "internal/audit", "internal/beat", "internal/certs", "internal/console", "internal/pki", "internal/backup", "internal/explain", "internal/heap", "internal/intake", "internal/layers", "internal/metrics", "internal/oidc", "internal/requestlog", "internal/secret", "internal/violation", "proto"), "the API and the scheduler meet in the state, not in each other"},
 	{"internal/rpc/dialects", []string{"internal/autoscaling", "internal/intake", "internal/rpc", "proto"}, "a dialect translates to v1, and reads no state by itself"},
 	{"internal/rpc/convert", []string{"internal/autoscaling", "proto"}, "the server and the simulator read a message in the same way"},
@@ -159,7 +160,7 @@ var pure = []string{
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
 	"internal/fsm", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate", "internal/acme/renewal",
-	"internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
+	"internal/volumes/inspect", "internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
 }
 
 // impure are the imports that pure packages do not have; "pkg.Name" forbids one

@@ -68,7 +68,7 @@ func NeedsSurvey(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bo
 	return describeData(r, g, i) == note.GroupMayHaveData()
 }
 
-// surveyAtLaunch returns the SurveyedIn of a new instance or job. plan.LaunchCheck records the volumes of an exclusive
+// surveyAtLaunch returns the SurveyedIn of a new instance or job. inspect.LaunchCheck records the volumes of an exclusive
 // group's machine before it starts.
 func surveyAtLaunch(r fsm.Reader, g *autoscaling.Group) autoscaling.UID {
 	if !g.Exclusive || !r.HasLevel(5) {

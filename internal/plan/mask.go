@@ -7,7 +7,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // Masker hides credentials in what providers say about machines. A provider masks the secrets that it gives to a
@@ -137,3 +139,15 @@ type maskedError struct {
 func (e maskedError) Error() string { return e.message }
 
 func (e maskedError) Unwrap() error { return e.cause }
+
+// RestoreFailure is Failure for a restore, which runs the commands of its volumes' writers.
+func (m *Masker) RestoreFailure(restore *moves.Move, err error) error {
+	for _, g := range restore.Groups(m.State) {
+		if v := lifecycle.ConfigurationOf(m.State, g); v != nil {
+			job := &autoscaling.Job{Backup: &autoscaling.BackupRun{}}
+			spec := &autoscaling.InstanceSpec{Group: g.UID, Configuration: v.Configuration, Version: v.Version, Job: job}
+			err = m.Failure(&autoscaling.Instance{InstanceSpec: spec}, err)
+		}
+	}
+	return err
+}

@@ -67,10 +67,11 @@ func isReadyForNames(g *autoscaling.Group, i *autoscaling.Instance) bool {
 
 func isInDoubt(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
 	isUnwell := i.Health == autoscaling.HealthUnhealthy || i.FailingPool() != nil || isUnhealthy(g.For(i), i)
-	return isUnwell || isOnSilentHost(r, i)
+	return isUnwell || IsOnSilentHost(r, i)
 }
 
-func isOnSilentHost(r fsm.Reader, i *autoscaling.Instance) bool {
+// IsOnSilentHost reports whether the instance has a host that does not respond.
+func IsOnSilentHost(r fsm.Reader, i *autoscaling.Instance) bool {
 	h := r.Host(i.Provider, i.Host)
 	return h != nil && h.IsSilent()
 }

@@ -58,7 +58,7 @@ func NameWorkOf(r fsm.Reader, namespace string) (w NameWork) {
 				w.Draining = append(w.Draining, DrainingInstance{i, drainedNames(r, g, i)})
 			case isReadyForNames(g, i):
 				w.Ready = append(w.Ready, readyInstance(r, g, i, usual))
-				isUntried := i.Naming == nil && !isOnSilentHost(r, i)
+				isUntried := i.Naming == nil && !IsOnSilentHost(r, i)
 				w.IsIncomplete = w.IsIncomplete || isUntried
 			}
 		}
@@ -69,7 +69,7 @@ func NameWorkOf(r fsm.Reader, namespace string) (w NameWork) {
 // drainedNames returns none for an exclusive group. Its clients hold idle connections, and the successor starts only
 // after the drain.
 func drainedNames(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) []string {
-	if g.Exclusive || !i.MachineRunning || isOnSilentHost(r, i) {
+	if g.Exclusive || !i.MachineRunning || IsOnSilentHost(r, i) {
 		return nil
 	}
 	return g.ServiceNames

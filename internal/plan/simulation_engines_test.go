@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/inspect"
 )
 
 // hostVolume is a volume of one host.
@@ -46,12 +47,12 @@ func (d *disks) create(spec providers.MachineSpec, exclusive bool) {
 	}
 }
 
-func (s *simulation) launchCheck() *plan.LaunchCheck {
-	return &plan.LaunchCheck{Reader: s.view().Reader, Policy: s.ops.Ownership, Now: s.now, KeepsVolumes: s.disks.kept != nil}
+func (s *simulation) launchCheck() *inspect.LaunchCheck {
+	return &inspect.LaunchCheck{Reader: s.view().Reader, Policy: s.ops.Ownership, Now: s.now, KeepsVolumes: s.disks.kept != nil}
 }
 
-func (s *simulation) engines() plan.Engines {
-	return plan.Engines{Machines: s.listMachines, Volumes: s.listVolumes}
+func (s *simulation) engines() inspect.Engines {
+	return inspect.Engines{Machines: s.listMachines, Volumes: s.listVolumes}
 }
 
 // checkLaunch is the scheduler's check before a call. It returns what to write instead, or nil.

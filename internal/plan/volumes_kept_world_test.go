@@ -13,8 +13,8 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/inspect"
 )
 
 // In a volumeWorld, an image whose name begins with "pg" declares /data as a volume. A named volume is at /NAME.
@@ -161,12 +161,12 @@ func (w *volumeWorld) survey() {
 	if !w.launchCheck().Surveys() || w.disks.kept.paused || w.chance(70) {
 		return
 	}
-	for _, i := range plan.UnsurveyedMachines(w.view().Reader, "sim") {
-		if fact, _ := plan.SurveyMachine(w.view().Reader, i, w.engines()); fact != nil {
+	for _, i := range inspect.UnsurveyedMachines(w.view().Reader, "sim") {
+		if fact, _ := inspect.SurveyMachine(w.view().Reader, i, w.engines()); fact != nil {
 			w.leader.facts = append(w.leader.facts, queued{fact: fact, then: func() {}})
 		}
 	}
-	if fact, _ := plan.SurveyVolumes(w.view().Reader, "sim", w.engines()); fact != nil {
+	if fact, _ := inspect.SurveyVolumes(w.view().Reader, "sim", w.engines()); fact != nil {
 		w.leader.facts = append(w.leader.facts, queued{fact: fact, then: func() {}})
 	}
 }

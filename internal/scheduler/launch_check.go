@@ -9,11 +9,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/inspect"
 )
 
-func (l *lane) newLaunchCheck(v fsm.View) *plan.LaunchCheck {
+func (l *lane) newLaunchCheck(v fsm.View) *inspect.LaunchCheck {
 	_, keeps := l.compute.(providers.VolumeKeeper)
-	check := &plan.LaunchCheck{Reader: v.Reader, Policy: l.t.Operations.Ownership, Now: l.t.Now(), KeepsVolumes: keeps}
+	check := &inspect.LaunchCheck{Reader: v.Reader, Policy: l.t.Operations.Ownership, Now: l.t.Now(), KeepsVolumes: keeps}
 	if _, restores := l.compute.(providers.BackupRunner); restores {
 		check.Repository = l.t.Backups.id()
 	}
@@ -21,7 +22,7 @@ func (l *lane) newLaunchCheck(v fsm.View) *plan.LaunchCheck {
 }
 
 // passes reports whether the effect's call is to be made. If not, it has finished the effect.
-func (l *lane) passes(ctx context.Context, check *plan.LaunchCheck, m plan.Machine) bool {
+func (l *lane) passes(ctx context.Context, check *inspect.LaunchCheck, m plan.Machine) bool {
 	if !check.Applies(m) {
 		return true
 	}
@@ -46,7 +47,7 @@ func (l *lane) checkStarts(ctx context.Context, v fsm.View, effects []plan.Machi
 	return slices.DeleteFunc(effects, func(m plan.Machine) bool { return !l.passes(ctx, check, m) })
 }
 
-func (t *term) engines(ctx context.Context, compute providers.Compute) plan.Engines {
+func (t *term) engines(ctx context.Context, compute providers.Compute) inspect.Engines {
 	list := func(host string, query providers.VolumeQuery) ([]providers.Volume, error) {
 		lister, ok := compute.(providers.VolumeLister)
 		if !ok {
@@ -56,7 +57,7 @@ func (t *term) engines(ctx context.Context, compute providers.Compute) plan.Engi
 		defer cancel()
 		return lister.ListVolumes(ctx, host, query)
 	}
-	return plan.Engines{
+	return inspect.Engines{
 		Machines: func(host string) ([]providers.Machine, error) {
 			ctx, cancel := context.WithTimeout(ctx, t.Limits.CallTimeout)
 			defer cancel()

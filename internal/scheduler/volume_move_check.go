@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/inspect"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -38,10 +38,10 @@ func (s *moveStep) check(ctx context.Context) (moves.Report, error) {
 	return moves.Checked(content), s.hosts.CheckTransfer(ctx, s.transfer(content.Volumes))
 }
 
-func (s *moveStep) askHosts(ctx context.Context) (plan.MoveCheck, error) {
+func (s *moveStep) askHosts(ctx context.Context) (inspect.MoveCheck, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.t.Limits.CallTimeout)
 	defer cancel()
-	c := plan.MoveCheck{Reader: s.t.State.View().Reader, Move: s.m}
+	c := inspect.MoveCheck{Reader: s.t.State.View().Reader, Move: s.m}
 	all := providers.VolumeQuery{Sizes: true}
 	var sourceErr, targetErr error
 	var calls sync.WaitGroup

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/inspect"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -28,7 +28,7 @@ func (s *moveStep) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	volumes, err := plan.RestoredVolumes(s.t.State.View().Reader, s.m, s.t.OpenSecret, s.t.Now())
+	volumes, err := inspect.RestoredVolumes(s.t.State.View().Reader, s.m, s.t.OpenSecret, s.t.Now())
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (s *moveStep) undoRestore(ctx context.Context) error {
 	if !ok {
 		return nil // so it has changed nothing
 	}
-	volumes, _ := plan.RestoredVolumes(s.t.State.View().Reader, s.m, nil, s.t.Now())
+	volumes, _ := inspect.RestoredVolumes(s.t.State.View().Reader, s.m, nil, s.t.Now())
 	return runner.UndoRestore(ctx, s.t.fence, s.restoreOf(volumes))
 }
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/inspect"
 )
 
 // surveyInterval is how soon a volume is missed that something else has removed.
@@ -46,7 +46,7 @@ func (s *surveyor) run(ctx context.Context) {
 // surveyMachines asks about each machine that needs it, and again after surveyInterval.
 func (s *surveyor) surveyMachines(ctx context.Context, r fsm.Reader) {
 	maps.DeleteFunc(s.asked, func(_ autoscaling.InstanceID, at time.Time) bool { return time.Since(at) >= surveyInterval })
-	for _, i := range plan.UnsurveyedMachines(r, s.provider) {
+	for _, i := range inspect.UnsurveyedMachines(r, s.provider) {
 		if _, wasAsked := s.asked[i.ID]; wasAsked {
 			continue
 		}
@@ -62,7 +62,7 @@ func (s *surveyor) surveyMachine(ctx context.Context, r fsm.Reader, i *autoscali
 	if err := s.keep(ctx, r.Group(i.Group), i); err != nil {
 		return err
 	}
-	surveyed, err := plan.SurveyMachine(r, i, s.t.engines(ctx, s.t.Compute[s.provider]))
+	surveyed, err := inspect.SurveyMachine(r, i, s.t.engines(ctx, s.t.Compute[s.provider]))
 	if surveyed != nil {
 		s.t.reporter.report(fact{apply: surveyed})
 	}
@@ -83,7 +83,7 @@ func (s *surveyor) surveyIfDue(ctx context.Context, r fsm.Reader) {
 	if !isOld && slices.Equal(hosts, s.hosts) && maps.Equal(settled, s.settled) {
 		return
 	}
-	changes, err := plan.SurveyVolumes(r, s.provider, s.t.engines(ctx, s.t.Compute[s.provider]))
+	changes, err := inspect.SurveyVolumes(r, s.provider, s.t.engines(ctx, s.t.Compute[s.provider]))
 	if changes != nil {
 		s.t.reporter.report(fact{apply: changes})
 	}
@@ -105,7 +105,7 @@ func (s *surveyor) keepSettled(ctx context.Context, r fsm.Reader) map[autoscalin
 		if !g.Exclusive {
 			continue
 		}
-		i := plan.SettledInstance(r, g)
+		i := inspect.SettledInstance(r, g)
 		if i == nil || i.Provider != s.provider {
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 const (
 	dockerProvider = "internal/providers/compute/docker"
 	balancerCode   = "internal/providers/balancer/builtin internal/autoscaling/overload"
-	backupCode     = "internal/volumes/backups internal/volumes/moves"
+	backupCode     = "internal/volumes"
 	buildCode      = "internal/layers cmd/asctl/image"
 	cloudCode      = "internal/providers/compute/cloud docs/providers"
 	composeCode    = "cmd/asctl/compose"
@@ -76,7 +76,7 @@ func computingParts() []part {
 			env: fast, race: true, tiers: words("unit long"), flags: words("-short " + manyPackages),
 			packages: slowestFirst, except: slices.Concat(serial, words(raftCode+" test/cluster test/cluster/virtual")),
 		}}},
-		{name: "simulations", paths: words(decisionCode + " internal/autoscaling internal/explain"), steps: []step{
+		{name: "simulations", paths: words(decisionCode + " internal/autoscaling internal/explain internal/volumes"), steps: []step{
 			{
 				name: "seeds", env: fast, tiers: words("simulations"), packages: words(plan), beside: true,
 				flags: words("-count=1 -sim.new=100 -sim.time=" + soakTime("0s")),
@@ -115,7 +115,7 @@ func nodeParts() []part {
 func months(name string) part {
 	flags := words("-count=1 -v -month.lanes=3 -timeout=3h -month.time=" + soakTime("0s")) // SOAK_TIME may exceed the usual limit
 	seeds := step{tiers: words("month"), flags: flags}
-	return partOf(name, seeds, engines).watching(composeCode, backupCode, "internal/volumes internal/plan")
+	return partOf(name, seeds, engines).watching(composeCode, backupCode, "internal/plan")
 }
 
 func engineParts() []part {

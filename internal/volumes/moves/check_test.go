@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/volumes/inspect"
 )
 
 func TestTheHostsDecideWhatIsCopied(t *testing.T) {
@@ -40,7 +40,7 @@ func TestTheHostsDecideWhatIsCopied(t *testing.T) {
 		{volumes{files, {Name: "data"}}, nil, "data on host h1 belongs to a group"},
 		{volumes{files, {Name: "logs"}}, volumes{{Name: "logs"}}, "logs on host h2 belongs to a group"},
 	} {
-		content, why := plan.MoveCheck{
+		content, why := inspect.MoveCheck{
 			Reader: w.View().Reader, Move: w.move(), Source: test.source, Target: test.target, FreeBytes: new(int64(1 << 30)),
 		}.Judge()
 		w.expect(fmt.Sprintf("%v %s.", content, why), test.want)

@@ -6,8 +6,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/volumes/backups"
+	"github.com/asctl/as/internal/volumes/inspect"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -82,7 +82,7 @@ func TestNamingAnotherNamespacesVolumeGivesNoWayToReadIt(t *testing.T) {
 		_, err := w.tryBackup("bb")
 		w.expect(err, "no group of namespace default mounts")
 		w.expect(w.tryRestore("aa", "h1", "volume=aa method=dump"), "<nil>")
-		_, err = plan.RestoredVolumes(w.View().Reader, w.move(), func(string, string, []byte) (string, error) { return "", nil }, w.Now)
+		_, err = inspect.RestoredVolumes(w.View().Reader, w.move(), func(string, string, []byte) (string, error) { return "", nil }, w.Now)
 		w.expect(err, "volume bb on host h1 belongs to")
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes/backups"
+	"github.com/asctl/as/internal/volumes/inspect"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
@@ -152,7 +152,7 @@ func TestARestoreStopsNothingWhileAnOrphanHasTheTargetsCopy(t *testing.T) {
 	w.Drive()
 	w.expect(w.tryRestore("data", "h2", "volume=data"), "<nil>")
 	old := providers.Volume{Name: "data", Users: []providers.VolumeUser{{Instance: string(orphan.ID)}}}
-	check := plan.MoveCheck{Reader: w.View().Reader, Move: w.move(), Target: []providers.Volume{old}}
+	check := inspect.MoveCheck{Reader: w.View().Reader, Move: w.move(), Target: []providers.Volume{old}}
 	_, why := check.Judge()
 	w.expect(fmt.Sprintln(check.AwaitsOrphan(w.Now), check.AwaitsOrphan(w.Now.Add(time.Hour)), why), "true false a container")
 }

@@ -1,4 +1,4 @@
-package plan
+package inspect
 
 import (
 	"maps"
@@ -6,12 +6,13 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes"
 )
 
 // doubtNewVolumes returns the fact that the launch creates volumes which a silent host may have, or nil.
-func (l *launchCheck) doubtNewVolumes() Fact {
+func (l *launchCheck) doubtNewVolumes() plan.Fact {
 	if !l.Surveys() || !l.group.FollowsVolumes() {
 		return nil
 	}

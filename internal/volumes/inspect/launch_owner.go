@@ -1,4 +1,4 @@
-package plan
+package inspect
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -75,7 +76,7 @@ func (l *launchCheck) ownerHere(r fsm.Reader, name string) *autoscaling.VolumeOw
 }
 
 // refuseForeignVolume takes the launch to another host, or fails it, if its group may not mount a volume here.
-func (l *launchCheck) refuseForeignVolume() Fact {
+func (l *launchCheck) refuseForeignVolume() plan.Fact {
 	if l.hereErr != nil && l.Policy.AccessControl {
 		return l.retry(l.hereErr) // only the engine knows some owners
 	}
@@ -84,7 +85,7 @@ func (l *launchCheck) refuseForeignVolume() Fact {
 		if owner == nil || l.Policy.MayMount(l.Reader, l.group, owner, l.writable[name]) {
 			continue
 		}
-		why, hasMachine := note.VolumeNotShared(name, l.i.Host), l.m.Action != Ensure
+		why, hasMachine := note.VolumeNotShared(name, l.i.Host), l.m.Action != plan.Ensure
 		return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) {
 			if hasMachine || !lifecycle.TryNextPlacement(tx, i, why) {
 				lifecycle.RefuseLaunch(tx, i, why)
@@ -122,7 +123,7 @@ func (l *launchCheck) newOwners(r fsm.Reader) (changed []*autoscaling.VolumeOwne
 
 // recordUse returns the fact that the group uses the volumes of this host, or nil if the state has it. The writer takes
 // one such fact at a time, so two launches cannot both find a volume without an owner.
-func (l *launchCheck) recordUse() Fact {
+func (l *launchCheck) recordUse() plan.Fact {
 	if len(l.newOwners(l.Reader)) == 0 && lifecycle.AreVolumesConfirmed(l.Reader, l.group, l.i) {
 		return nil
 	}

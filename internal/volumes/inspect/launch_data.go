@@ -1,4 +1,4 @@
-package plan
+package inspect
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes"
 )
@@ -22,13 +23,13 @@ func (l *launchCheck) follows(name string) bool {
 
 // decide returns the fact that follows from the volumes' decision, or nil if the launch is in the right place. Without
 // listings, only the records count.
-func (l *launchCheck) decide(listings volumes.Listings) Fact {
+func (l *launchCheck) decide(listings volumes.Listings) plan.Fact {
 	own := l.Reader.Host(l.i.Provider, l.i.Host)
 	if own == nil {
 		return nil
 	}
 	launch := &volumes.Launch{
-		Instance: l.i, Host: own, HasMachine: l.m.Action != Ensure, Listings: listings,
+		Instance: l.i, Host: own, HasMachine: l.m.Action != plan.Ensure, Listings: listings,
 		ObstacleOn: func(h *autoscaling.Host) note.Note { return lifecycle.ObstacleToMove(l.Reader, l.i, h, l.Now) },
 	}
 	for _, name := range l.names {

@@ -1,24 +1,25 @@
-package plan
+package inspect
 
 import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // awaitRestore keeps a launch from creating a volume that has a backup, or may have one. The steps before it have taken
 // the launch to the host with its data, if there is one.
-func (l *launchCheck) awaitRestore() Fact {
-	if l.Repository == "" || l.m.Action != Ensure || !l.Reader.HasLevel(5) {
+func (l *launchCheck) awaitRestore() plan.Fact {
+	if l.Repository == "" || l.m.Action != plan.Ensure || !l.Reader.HasLevel(5) {
 		return nil
 	}
 	keys := l.newNamedVolumes()
 	if l.mayMissKeptVolume() {
 		declared, err := l.engines.ImageVolumes(l.i, l.version)
-		if FailsLaunch(err) {
+		if plan.FailsLaunch(err) {
 			return l.m.LaunchFailure(err)
 		}
 		if err != nil {

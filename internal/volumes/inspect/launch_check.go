@@ -1,4 +1,4 @@
-package plan
+package inspect
 
 import (
 	"maps"
@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/ownership"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
 )
@@ -44,14 +45,14 @@ type LaunchCheck struct {
 // Verdict is the result of a LaunchCheck. Without Instead, the call is made.
 type Verdict struct {
 	// Instead is written in place of the call. If the effect is still due then, it is checked again.
-	Instead Fact
+	Instead plan.Fact
 	// Warning is written beside the call. It may be nil.
-	Warning Fact
+	Warning plan.Fact
 }
 
 // Applies reports whether the effect needs a check: its group follows volumes, or its machine has some.
-func (c *LaunchCheck) Applies(m Machine) bool {
-	if m.Action != Ensure && m.Action != Start && m.Action != Resume {
+func (c *LaunchCheck) Applies(m plan.Machine) bool {
+	if m.Action != plan.Ensure && m.Action != plan.Start && m.Action != plan.Resume {
 		return false
 	}
 	if i := m.Instance; i.InstanceSpec != c.spec {
@@ -64,7 +65,7 @@ func (c *LaunchCheck) Applies(m Machine) bool {
 }
 
 // Judge decides whether the call of an effect is made.
-func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
+func (c *LaunchCheck) Judge(m plan.Machine, engines Engines) Verdict {
 	if !c.Applies(m) {
 		return Verdict{}
 	}
@@ -81,7 +82,7 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 	if l.hasStarted() {
 		return Verdict{}
 	}
-	steps := []func() Fact{
+	steps := []func() plan.Fact{
 		l.survey, l.followRecords, l.refuseForeignVolume, l.hold, l.awaitRestore, l.recordUse, l.doubtNewVolumes,
 	}
 	for _, step := range steps {
@@ -95,7 +96,7 @@ func (c *LaunchCheck) Judge(m Machine, engines Engines) Verdict {
 // launchCheck is the check of one effect.
 type launchCheck struct {
 	*LaunchCheck
-	m        Machine
+	m        plan.Machine
 	i        *autoscaling.Instance
 	engines  Engines
 	names    []string                     // of the volumes that it mounts
@@ -124,16 +125,16 @@ func (l *launchCheck) volumesOn(host string) (map[string]*providers.Volume, erro
 func (l *launchCheck) hasStarted() bool {
 	isOwn := func(u providers.VolumeUser) bool { return u.Running && u.Instance == string(l.i.ID) }
 	for _, v := range l.here {
-		if l.m.Action != Resume && slices.ContainsFunc(v.Users, isOwn) {
+		if l.m.Action != plan.Resume && slices.ContainsFunc(v.Users, isOwn) {
 			return true
 		}
 	}
 	return false
 }
 
-func (l *launchCheck) followRecords() Fact { return l.decide(nil) }
+func (l *launchCheck) followRecords() plan.Fact { return l.decide(nil) }
 
-func (l *launchCheck) hold() Fact {
+func (l *launchCheck) hold() plan.Fact {
 	switch {
 	case l.group.Exclusive:
 		return l.holdExclusive()
@@ -144,16 +145,16 @@ func (l *launchCheck) hold() Fact {
 }
 
 // holdExclusive returns what an exclusive group does instead of starting beside a writer, or without its data.
-func (l *launchCheck) holdExclusive() Fact {
+func (l *launchCheck) holdExclusive() plan.Fact {
 	if l.hereErr != nil {
 		return l.retry(l.hereErr)
 	}
-	if l.m.Action == Ensure {
+	if l.m.Action == plan.Ensure {
 		if instead := l.awaitUnrecorded(); instead != nil {
 			return instead
 		}
 	}
-	if l.m.Action == Ensure || len(l.group.SharedVolumes) > 0 {
+	if l.m.Action == plan.Ensure || len(l.group.SharedVolumes) > 0 {
 		if instead := l.decide(l); instead != nil {
 			return instead
 		}
@@ -165,7 +166,7 @@ func (l *launchCheck) holdExclusive() Fact {
 }
 
 // awaitUnrecorded waits for a machine of the group that a restore has forgotten or abandoned, on any host that responds.
-func (l *launchCheck) awaitUnrecorded() Fact {
+func (l *launchCheck) awaitUnrecorded() plan.Fact {
 	hosts := []string{l.i.Host}
 	for h := range l.Reader.Hosts(l.i.Provider) {
 		if h.ID != l.i.Host && !h.Missing && !h.IsSilent() {
@@ -225,7 +226,7 @@ func (l *launchCheck) doubt() note.Note {
 }
 
 // warning returns the warnings of a launch that goes on; nil: there is none.
-func (l *launchCheck) warning() Fact {
+func (l *launchCheck) warning() plan.Fact {
 	warnings := l.recordWarnings()
 	if doubt := l.doubt(); doubt != "" {
 		warnings = append(warnings, doubt)
@@ -244,7 +245,7 @@ func (l *launchCheck) warning() Fact {
 }
 
 // whileDue returns a fact that does nothing if the instance has left its step or its host.
-func (l *launchCheck) whileDue(write func(tx *fsm.Tx, i *autoscaling.Instance)) Fact {
+func (l *launchCheck) whileDue(write func(tx *fsm.Tx, i *autoscaling.Instance)) plan.Fact {
 	was := l.i
 	return func(tx *fsm.Tx) {
 		i := lifecycle.LiveInstance(tx, was.Group, was.ID)
@@ -254,11 +255,13 @@ func (l *launchCheck) whileDue(write func(tx *fsm.Tx, i *autoscaling.Instance)) 
 	}
 }
 
-func (l *launchCheck) retry(err error) Fact { return l.m.Failure(note.Text(err.Error()), time.Second) }
+func (l *launchCheck) retry(err error) plan.Fact {
+	return l.m.Failure(note.Text(err.Error()), time.Second)
+}
 
 // wait repeats the check after a pause, for as long as it takes. Only jobs and the launches of a deploy keep their
 // timeout, so that the deploy can roll back, unless they wait for a restore that runs.
-func (l *launchCheck) wait(why note.Note) Fact {
+func (l *launchCheck) wait(why note.Note) plan.Fact {
 	pause := l.m.Failure(note.LaunchWaits(why), time.Second)
 	return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) {
 		if lifecycle.IsSuperseded(tx.Reader, i) {

@@ -1,4 +1,4 @@
-package plan
+package inspect
 
 import (
 	"maps"
@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -16,12 +17,12 @@ func (c *LaunchCheck) Surveys() bool { return c.KeepsVolumes && c.Reader.HasLeve
 
 // ChecksStart reports whether a machine needs another check between its creation and its start. Only then do its kept
 // volumes exist, and they are recorded before anything is written to them.
-func (c *LaunchCheck) ChecksStart(m Machine) bool {
+func (c *LaunchCheck) ChecksStart(m plan.Machine) bool {
 	return c.Surveys() && c.Reader.Group(m.Instance.Group).Exclusive
 }
 
 // survey returns the fact that brings the records of the group's volumes up to date, or nil if they are.
-func (l *launchCheck) survey() Fact {
+func (l *launchCheck) survey() plan.Fact {
 	own := l.Reader.Host(l.i.Provider, l.i.Host)
 	if !l.Surveys() || !l.group.FollowsVolumes() || own == nil {
 		return nil
@@ -37,7 +38,7 @@ func (l *launchCheck) survey() Fact {
 	hosts := []*autoscaling.Host{own}
 	lacksOne := slices.ContainsFunc(l.names, func(name string) bool { return l.follows(name) && l.here[name] == nil })
 	mayBeElsewhere := l.group.Exclusive || lacksOne
-	if l.m.Action == Ensure && mayBeElsewhere {
+	if l.m.Action == plan.Ensure && mayBeElsewhere {
 		hosts = slices.Collect(l.Reader.Hosts(l.i.Provider))
 	}
 	fact, err := s.run(hosts)
@@ -66,7 +67,7 @@ func (l *launchCheck) earlierVolumes() (homes []*autoscaling.VolumeHome) {
 
 // addInheritedMounts lets the checks of owners and writers see the named volumes that the machine has inherited, also
 // if another group has taken one since. It waits for one whose record is of another host: nothing would bind the group.
-func (l *launchCheck) addInheritedMounts(listing map[string]*providers.Volume) Fact {
+func (l *launchCheck) addInheritedMounts(listing map[string]*providers.Volume) plan.Fact {
 	for _, name := range slices.Sorted(maps.Keys(listing)) {
 		v := listing[name]
 		if v.Kept != nil || !isUser(l.i, v) || slices.Contains(l.names, name) {
@@ -95,7 +96,7 @@ func (l *launchCheck) recordWarnings() (warnings []note.Note) {
 	for _, home := range l.earlierVolumes() {
 		wasRemoved := home.Host == l.i.Host && l.here[home.Name] == nil
 		switch {
-		case l.m.Action != Start || isUser(l.i, l.here[home.Name]):
+		case l.m.Action != plan.Start || isUser(l.i, l.here[home.Name]):
 		case !wasRemoved:
 			warnings = append(warnings, note.VolumeLeftBehind(home.Name, home.Mount.Path, home.Host))
 		case last != nil:

@@ -1,4 +1,4 @@
-package plan
+package inspect
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/text"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -27,12 +28,12 @@ type survey struct {
 
 // SurveyVolumes returns what to write so that the provider's records agree with its engines, or nil. With an error,
 // that covers the other hosts.
-func SurveyVolumes(r fsm.Reader, provider string, engines Engines) (Fact, error) {
+func SurveyVolumes(r fsm.Reader, provider string, engines Engines) (plan.Fact, error) {
 	s := survey{Reader: r, provider: provider, engines: engines, records: slices.Collect(r.VolumeHomes())}
 	return s.run(slices.Collect(r.Hosts(provider)))
 }
 
-func (s *survey) run(hosts []*autoscaling.Host) (_ Fact, failure error) {
+func (s *survey) run(hosts []*autoscaling.Host) (_ plan.Fact, failure error) {
 	s.records = slices.DeleteFunc(s.records, func(home *autoscaling.VolumeHome) bool { return home.Provider != s.provider })
 	s.listings = hostVolumes{}
 	for _, h := range hosts {

@@ -1,9 +1,10 @@
-package plan
+package inspect
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -15,7 +16,7 @@ func UnsurveyedMachines(r fsm.Reader, provider string) (found []*autoscaling.Ins
 			continue
 		}
 		for i := range r.InstancesAndJobs(g.UID) {
-			isReached := i.Provider == provider && i.Host != "" && !isOnSilentHost(r, i)
+			isReached := i.Provider == provider && i.Host != "" && !plan.IsOnSilentHost(r, i)
 			if isReached && lifecycle.NeedsSurvey(r, g, i) {
 				found = append(found, i)
 			}
@@ -26,7 +27,7 @@ func UnsurveyedMachines(r fsm.Reader, provider string) (found []*autoscaling.Ins
 
 // SurveyMachine returns the fact that all volumes of the instance and its group on its host are recorded, or nil if one
 // is not. The provider must have been told to keep the machine's volumes, or it does not list them.
-func SurveyMachine(r fsm.Reader, i *autoscaling.Instance, engines Engines) (Fact, error) {
+func SurveyMachine(r fsm.Reader, i *autoscaling.Instance, engines Engines) (plan.Fact, error) {
 	listed, err := engines.Volumes(i.Host, providers.VolumeQuery{MountedIn: string(r.Cluster().ID)})
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package plan
+package inspect
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes/backups"
 	"github.com/asctl/as/internal/volumes/moves"
@@ -91,27 +92,15 @@ func writerSpec(
 		Group: g.UID, Configuration: v.Configuration, Version: v.Version, Provider: v.Template.Provider,
 		StopTimeout: v.Template.StopTimeout,
 	}}
-	spec, err := Spec(r, next)
+	spec, err := plan.Spec(r, next)
 	if err != nil || open == nil {
 		return &spec, err
 	}
 	var lacksSecret, lacksLogin note.Note
-	spec.Secrets, lacksSecret = Secrets(r, next, open)
-	spec.PullSecret, lacksLogin = PullSecret(r, v.Configuration, v.Version, open)
+	spec.Secrets, lacksSecret = plan.Secrets(r, next, open)
+	spec.PullSecret, lacksLogin = plan.PullSecret(r, v.Configuration, v.Version, open)
 	if why := cmp.Or(lacksSecret, lacksLogin); why != "" {
 		return nil, errors.New(why.String())
 	}
 	return &spec, nil
-}
-
-// RestoreFailure is Failure for a restore, which runs the commands of its volumes' writers.
-func (m *Masker) RestoreFailure(restore *moves.Move, err error) error {
-	for _, g := range restore.Groups(m.State) {
-		if v := lifecycle.ConfigurationOf(m.State, g); v != nil {
-			job := &autoscaling.Job{Backup: &autoscaling.BackupRun{}}
-			spec := &autoscaling.InstanceSpec{Group: g.UID, Configuration: v.Configuration, Version: v.Version, Job: job}
-			err = m.Failure(&autoscaling.Instance{InstanceSpec: spec}, err)
-		}
-	}
-	return err
 }

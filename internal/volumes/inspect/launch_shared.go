@@ -1,16 +1,17 @@
-package plan
+package inspect
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 
 // holdShared returns what a group with shared volumes does instead of starting without their data, if it is not
 // exclusive. Only its first start waits for a writer that does not list the volume, which may be the program that the
 // group is to replace. Later ones warn: a stranger's container must not keep a group from repairing itself.
-func (l *launchCheck) holdShared() Fact {
+func (l *launchCheck) holdShared() plan.Fact {
 	if l.hereErr != nil {
 		return l.retry(l.hereErr)
 	}
