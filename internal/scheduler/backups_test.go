@@ -16,6 +16,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes/backups"
+	"github.com/asctl/as/internal/volumes/keeper"
 	"github.com/asctl/as/internal/volumes/moves"
 	"github.com/asctl/as/test/tier"
 )
@@ -40,10 +41,10 @@ func withSaving(t *testing.T, prepare func(*savingCloud), test func(*testing.T, 
 		s := &saving{fixture: hostedBy(t, cloud), cloud: cloud}
 		s.ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
 		s.scheduler.Operations = s.ops
-		s.scheduler.Backups = Backups{
+		s.scheduler.repository = keeper.NewRepository(keeper.Backups{
 			Location: "s3:bucket", StateInterval: time.Hour, WriteState: func(context.Context, io.Writer) error { return nil },
 			Settings: func() (providers.RepositorySettings, error) { return providers.RepositorySettings{}, nil },
-		}
+		}, s.scheduler.State, s.scheduler.Compute)
 		s.must(func(tx *fsm.Tx) error {
 			tx.RaiseStateLevel(5, "test")
 			return nil

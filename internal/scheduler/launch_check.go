@@ -16,7 +16,7 @@ func (l *lane) newLaunchCheck(v fsm.View) *inspect.LaunchCheck {
 	_, keeps := l.compute.(providers.VolumeKeeper)
 	check := &inspect.LaunchCheck{Reader: v.Reader, Policy: l.t.Operations.Ownership, Now: l.t.Now(), KeepsVolumes: keeps}
 	if _, restores := l.compute.(providers.BackupRunner); restores {
-		check.Repository = l.t.Backups.id()
+		check.Repository = l.t.repository.ID()
 	}
 	return check
 }

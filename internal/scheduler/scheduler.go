@@ -17,6 +17,7 @@ import (
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/probe"
+	"github.com/asctl/as/internal/volumes/keeper"
 )
 
 // Writer is the cluster's writer. Do returns when the changes of fn are applied.
@@ -66,7 +67,7 @@ type Config struct {
 	// Accepts tries a port behind a service name. Nil: probe.Accepts.
 	Accepts func(ctx context.Context, address string, timeout time.Duration) error
 
-	Backups Backups
+	Backups keeper.Backups
 	Limits  Limits
 	Logger  hclog.Logger          // nil: none
 	Metrics prometheus.Registerer // nil: none
@@ -144,7 +145,7 @@ type Scheduler struct {
 	leading atomic.Bool          // during Run
 	current atomic.Pointer[term] // during Run
 
-	repository *Repository
+	repository *keeper.Repository
 }
 
 // New checks the configuration. It starts nothing.
@@ -175,7 +176,7 @@ func New(c Config) (*Scheduler, error) {
 		}
 	}
 	s := &Scheduler{Config: c, log: c.Logger.Named("scheduler")}
-	s.repository = &Repository{s: s, tested: make(chan struct{}, 1)}
+	s.repository = keeper.NewRepository(c.Backups, c.State, c.Compute)
 	c.Samples.StampServing(s.servingCapacity)
 	var err error
 	if s.meter, err = newMeter(c.Metrics); err != nil {

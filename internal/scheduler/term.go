@@ -99,8 +99,9 @@ func (t *term) run(ctx context.Context) error {
 	start(t.images.run)
 	start(t.names.run)
 	start(t.adoptVolumes)
-	start(t.moveVolumes)
-	start(t.keepBackups)
+	volumes := t.forVolumes()
+	start(volumes.MoveVolumes)
+	start(volumes.KeepBackups)
 	for name, compute := range t.Compute {
 		if keeper, ok := compute.(providers.HostKeeper); ok {
 			start(func(ctx context.Context) { t.keepHosts(ctx, name, keeper) })

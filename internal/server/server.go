@@ -42,6 +42,7 @@ import (
 	"github.com/asctl/as/internal/scheduler"
 	"github.com/asctl/as/internal/upkeep"
 	"github.com/asctl/as/internal/version"
+	"github.com/asctl/as/internal/volumes/keeper"
 )
 
 // Node is one node of a cluster with all its parts.
@@ -172,7 +173,7 @@ func (n *Node) build() error {
 		MetricSources: n.outside.metricSources, Notifier: notify.Sender{Webhooks: n.outside.webhooks}, OpenSecret: n.keys.Open,
 		Checks: n.platform, Samples: store, Measured: n.shipper.PutMeasured, Logger: n.log, Metrics: n.registry,
 		Tracer: n.tracer, Replaced: n.cluster.MeetIncarnation, Peers: n.cluster,
-		Backups: scheduler.Backups{
+		Backups: keeper.Backups{
 			Location: c.Repository.Location, Settings: c.repositorySettings,
 			WriteState: n.writeState, StateInterval: c.Backup.Interval,
 		},

@@ -8,4 +8,14 @@
 //   - A release only permits: the group stays with its data while that host can take it.
 //   - The groups that share a volume leave its host together.
 //   - The engines outrank a record that they have not confirmed. Between two copies, a person chooses.
+//
+// The other decisions about volumes are in the packages below this one, which it does not import:
+//
+//	moves    the phases of a move to another host, and of a restore
+//	backups  what is saved, how and when; which backups stay, and which one a restore takes
+//	inspect  the comparison of the state with what the engines report
+//	keeper   the leader's loops, which call the hosts; the only one that is not pure
+//
+// The records are in package autoscaling, the operations in control, the rights in ownership, and the findings in
+// explain. The Docker provider has all that touches a volume's files.
 package volumes

@@ -1,5 +1,5 @@
 // Package backups decides about the backups in the cluster's repository: what is saved, how and when, which backups
-// stay, and which ones a restore takes. It is pure: the scheduler runs restic, and reports here. DESIGN.md has the
+// stay, and which ones a restore takes. It is pure: package keeper runs restic, and reports here. DESIGN.md has the
 // reasons for these invariants:
 //
 //   - A snapshot is a backup only with the tag "good", which it gets once it is known to be whole.

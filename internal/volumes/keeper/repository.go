@@ -1,4 +1,4 @@
-package scheduler
+package keeper
 
 import (
 	"cmp"
@@ -39,18 +39,22 @@ func (b Backups) id() string {
 
 // Repository reads the backup repository for requests, also while the state is held. Its errors are for callers.
 type Repository struct {
-	s *Scheduler
+	config  Backups
+	state   State
+	compute map[string]providers.Compute
 	// failures counts the listings that have failed. After each, the next host has its turn.
 	failures atomic.Uint32
 	// tested wakes the leader's loop for a listing, after a request has read the repository.
 	tested chan struct{}
 }
 
-// Repository returns the same one each time.
-func (s *Scheduler) Repository() *Repository { return s.repository }
+// NewRepository returns the repository that the providers' hosts reach. It makes no call.
+func NewRepository(config Backups, state State, compute map[string]providers.Compute) *Repository {
+	return &Repository{config: config, state: state, compute: compute, tested: make(chan struct{}, 1)}
+}
 
 // ID returns what the state calls the repository, or "" if this node has none.
-func (r *Repository) ID() string { return r.s.Backups.id() }
+func (r *Repository) ID() string { return r.config.id() }
 
 // Check returns an error unless the cluster has a repository, and may use it.
 func (r *Repository) Check() error {
@@ -58,13 +62,13 @@ func (r *Repository) Check() error {
 		return autoscaling.Errorf(autoscaling.WrongState, "the cluster has no backup repository: "+
 			"give it one with `asctl cluster up --backup-to`, or with `backup.repository` in the nodes' files")
 	}
-	return control.CheckBackupLevel(r.s.State.View().Reader)
+	return control.CheckBackupLevel(r.state.View().Reader)
 }
 
 // List returns all snapshots. If the records lack one of their volumes, the leader's loop lists them too.
 func (r *Repository) List(ctx context.Context) (backups.Catalog, error) {
 	_, catalog, err := r.listAnywhere(ctx, r.readingFence())
-	if catalog.HasUnrecorded(r.s.State.View().Reader) {
+	if catalog.HasUnrecorded(r.state.View().Reader) {
 		r.requestListing()
 	}
 	return catalog, repositoryRefusal(err)
@@ -108,18 +112,18 @@ func repositoryRefusal(err error) error {
 }
 
 func (r *Repository) readingFence() providers.Fence {
-	return providers.Fence{Cluster: string(cmp.Or(r.s.State.View().Cluster(), &autoscaling.Cluster{}).ID)}
+	return providers.Fence{Cluster: string(cmp.Or(r.state.View().Cluster(), &autoscaling.Cluster{}).ID)}
 }
 
 func (r *Repository) runner(provider string) (providers.BackupRunner, providers.RepositorySettings, error) {
-	runner, ok := r.s.Compute[provider].(providers.BackupRunner)
+	runner, ok := r.compute[provider].(providers.BackupRunner)
 	if !ok {
 		return nil, providers.RepositorySettings{}, fmt.Errorf("provider %s cannot run restic", provider)
 	}
 	if err := r.Check(); err != nil {
 		return nil, providers.RepositorySettings{}, err
 	}
-	settings, err := r.s.Backups.Settings()
+	settings, err := r.config.Settings()
 	return runner, settings, err
 }
 
@@ -134,8 +138,8 @@ func (r *Repository) open(fence providers.Fence, provider, host string) (provide
 // openAnywhere gives the credentials to a rented host only if no other responds.
 func (r *Repository) openAnywhere(fence providers.Fence) (providers.Repository, error) {
 	var hosts, rented []*autoscaling.Host
-	for h := range r.s.State.View().Hosts("") {
-		switch _, runsRestic := r.s.Compute[h.Provider].(providers.BackupRunner); {
+	for h := range r.state.View().Hosts("") {
+		switch _, runsRestic := r.compute[h.Provider].(providers.BackupRunner); {
 		case !runsRestic, h.Missing, h.IsSilent():
 		case h.IsBought():
 			rented = append(rented, h)

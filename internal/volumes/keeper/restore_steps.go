@@ -1,4 +1,4 @@
-package scheduler
+package keeper
 
 import (
 	"context"
@@ -24,7 +24,7 @@ func (s *moveStep) callForRestore(ctx context.Context) (moves.Report, error) {
 }
 
 func (s *moveStep) fill(ctx context.Context) error {
-	runner, settings, err := s.t.repository.runner(s.m.Provider)
+	runner, settings, err := s.t.Repository.runner(s.m.Provider)
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (s *moveStep) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.t.masker().RestoreFailure(s.m, runner.RestoreVolumes(ctx, s.t.fence, settings, s.restoreOf(volumes)))
+	return s.t.masker().RestoreFailure(s.m, runner.RestoreVolumes(ctx, s.t.Fence, settings, s.restoreOf(volumes)))
 }
 
 // undoRestore needs neither the repository nor secrets, whose lack may be why the restore has failed.
@@ -42,7 +42,7 @@ func (s *moveStep) undoRestore(ctx context.Context) error {
 		return nil // so it has changed nothing
 	}
 	volumes, _ := inspect.RestoredVolumes(s.t.State.View().Reader, s.m, nil, s.t.Now())
-	return runner.UndoRestore(ctx, s.t.fence, s.restoreOf(volumes))
+	return runner.UndoRestore(ctx, s.t.Fence, s.restoreOf(volumes))
 }
 
 func (s *moveStep) restoreOf(volumes []providers.RestoredVolume) providers.VolumeRestore {

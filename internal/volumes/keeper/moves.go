@@ -1,4 +1,4 @@
-package scheduler
+package keeper
 
 import (
 	"context"
@@ -19,13 +19,13 @@ const (
 
 // volumeMover has a goroutine for each move, and for each cleanup on a host that responds.
 type volumeMover struct {
-	t        *term
+	t        *Term
 	moving   sync.Map // by the move's id
 	cleaning sync.Map // by autoscaling.VolumeOwner
 }
 
-// moveVolumes wakes up at events, since a move begins and ends with one.
-func (t *term) moveVolumes(ctx context.Context) {
+// MoveVolumes wakes up at events, since a move begins and ends with one.
+func (t *Term) MoveVolumes(ctx context.Context) {
 	if !t.movesVolumes() {
 		return
 	}
@@ -50,7 +50,7 @@ func (t *term) moveVolumes(ctx context.Context) {
 }
 
 // movesVolumes reports whether a provider has volumes, so that the state can have a move.
-func (t *term) movesVolumes() bool {
+func (t *Term) movesVolumes() bool {
 	for _, compute := range t.Compute {
 		if _, ok := compute.(providers.VolumeLister); ok {
 			return true
@@ -79,7 +79,7 @@ func (v *volumeMover) startOnce(busy *sync.Map, key any, work func()) {
 	if _, isBusy := busy.LoadOrStore(key, true); isBusy {
 		return
 	}
-	v.t.calls.Go(func() {
+	v.t.Calls.Go(func() {
 		defer busy.Delete(key)
 		work()
 	})
@@ -96,26 +96,26 @@ func (v *volumeMover) hasEndedWork(r fsm.Reader) bool {
 }
 
 // cleanUpCopy makes one attempt.
-func (t *term) cleanUpCopy(ctx context.Context, owner *autoscaling.VolumeOwner) {
+func (t *Term) cleanUpCopy(ctx context.Context, owner *autoscaling.VolumeOwner) {
 	r := t.State.View().Reader
 	mover, ok := t.Compute[owner.Provider].(providers.VolumeMover)
 	if !ok || r.VolumeOwner(owner.Provider, owner.Name, owner.Host).Cleanup != owner.Cleanup {
 		return
 	}
-	calling, cancel := context.WithTimeout(ctx, t.Limits.CallTimeout)
+	calling, cancel := context.WithTimeout(ctx, t.CallTimeout)
 	defer cancel()
 	var err error
 	switch {
 	case owner.Cleanup == autoscaling.CleanupDiscard:
-		err = mover.DiscardCopy(calling, t.fence, owner.Host, owner.Name)
+		err = mover.DiscardCopy(calling, t.Fence, owner.Host, owner.Name)
 	case !moves.IsHomeAgain(r, owner):
-		err = mover.MarkVolume(calling, t.fence, owner.Host, owner.Name, providers.VolumeReplaced)
+		err = mover.MarkVolume(calling, t.Fence, owner.Host, owner.Name, providers.VolumeReplaced)
 	}
 	if err == nil || providers.ClassOf(err) == providers.NotFound {
 		err = t.record(ctx, func(tx *fsm.Tx) { moves.RecordCleanup(tx, owner) })
 	}
 	if err != nil && ctx.Err() == nil {
-		t.log.Warn("copy of a volume not cleaned up", "volume", owner.Name, "host", owner.Host, "error", err)
+		t.Log.Warn("copy of a volume not cleaned up", "volume", owner.Name, "host", owner.Host, "error", err)
 		_ = providers.Pause(ctx, moveRetryPause)
 	}
 }

@@ -1,4 +1,4 @@
-package scheduler
+package keeper
 
 import (
 	"context"
@@ -33,13 +33,13 @@ func (s *moveStep) check(ctx context.Context) (moves.Report, error) {
 	if why != "" {
 		return moves.Failed(why, true), nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.t.Limits.CallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.t.CallTimeout)
 	defer cancel()
 	return moves.Checked(content), s.hosts.CheckTransfer(ctx, s.transfer(content.Volumes))
 }
 
 func (s *moveStep) askHosts(ctx context.Context) (inspect.MoveCheck, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.t.Limits.CallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.t.CallTimeout)
 	defer cancel()
 	c := inspect.MoveCheck{Reader: s.t.State.View().Reader, Move: s.m}
 	all := providers.VolumeQuery{Sizes: true}
@@ -68,7 +68,7 @@ func (s *moveStep) fetchImages(ctx context.Context) error {
 		}
 		successor := *r.Instance(g.UID, running[0])
 		successor.Host = s.m.Target
-		if _, err := s.t.images.fetch(ctx, &successor, v); err != nil {
+		if _, err := s.t.FetchImage(ctx, &successor, v); err != nil {
 			return err
 		}
 	}

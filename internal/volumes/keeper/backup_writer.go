@@ -1,4 +1,4 @@
-package scheduler
+package keeper
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 
 // backupWriter adds backups to a repository that was just listed, and keeps that listing current.
 type backupWriter struct {
-	t          *term
+	t          *Term
 	repository providers.Repository
 	catalog    backups.Catalog
 	expired    []string
@@ -56,7 +56,7 @@ func (w *backupWriter) commit(
 // removeOld removes what the new backups push out, and the cluster's snapshots that are no backups.
 func (w *backupWriter) removeOld(ctx context.Context) error {
 	inUse := backups.BeingRestored(w.t.State.View().Reader)
-	old := slices.Concat(w.expired, w.catalog.Unfinished(w.t.fence.Cluster))
+	old := slices.Concat(w.expired, w.catalog.Unfinished(w.t.Fence.Cluster))
 	old = slices.DeleteFunc(old, func(id string) bool { return slices.Contains(inUse, id) })
 	if len(old) == 0 {
 		return nil

@@ -1,4 +1,4 @@
-package scheduler
+package keeper
 
 import (
 	"context"
@@ -25,15 +25,15 @@ const (
 // backupKeeper makes all writes to the repository, one at a time: restic tags and removes snapshots only while nothing
 // else has a lock.
 type backupKeeper struct {
-	t         *term
+	t         *Term
 	nextList  time.Time
 	listPause time.Duration // after the last failure
 	scheduled time.Time
 }
 
-// keepBackups wakes up at events, since a job starts with one.
-func (t *term) keepBackups(ctx context.Context) {
-	id := t.Backups.id()
+// KeepBackups wakes up at events, since a job starts with one.
+func (t *Term) KeepBackups(ctx context.Context) {
+	id := t.Repository.ID()
 	for backups.RepositoryID(t.State.View().Reader) != id && ctx.Err() == nil {
 		set := func(tx *fsm.Tx) { backups.SetRepository(tx, id) }
 		if !t.State.View().HasLevel(5) || t.record(ctx, set) != nil {
@@ -48,12 +48,12 @@ func (t *term) keepBackups(ctx context.Context) {
 	k := &backupKeeper{t: t}
 	for providers.Pause(ctx, moveInterval) == nil {
 		if err := k.step(ctx); err != nil && ctx.Err() == nil {
-			t.log.Warn("backups not kept", "error", err)
+			t.Log.Warn("backups not kept", "error", err)
 		}
 		select {
 		case <-ctx.Done():
 		case <-changes.Ready:
-		case <-t.repository.tested:
+		case <-t.Repository.tested:
 			k.nextList = time.Time{}
 		case <-time.After(scheduleInterval):
 		}
@@ -98,7 +98,7 @@ func (k *backupKeeper) schedule(ctx context.Context) error {
 // isStateDue reports false for a state without groups, which would hide that of a lost cluster.
 func (k *backupKeeper) isStateDue() bool {
 	r := k.t.State.View().Reader
-	isOld := k.t.Now().Sub(r.BackupRecord(backups.StateKey).RunTime) >= k.t.Backups.StateInterval
+	isOld := k.t.Now().Sub(r.BackupRecord(backups.StateKey).RunTime) >= k.t.Repository.config.StateInterval
 	for range r.Groups("") {
 		return isOld && k.listPause == 0
 	}
@@ -109,7 +109,7 @@ func (k *backupKeeper) isStateDue() bool {
 func (k *backupKeeper) tend(term context.Context) error {
 	ctx, cancel := context.WithTimeout(term, maintenanceTimeout)
 	defer cancel()
-	repository, catalog, failure := k.t.repository.listAnywhere(ctx, k.t.fence)
+	repository, catalog, failure := k.t.Repository.listAnywhere(ctx, k.t.Fence)
 	err := k.t.recordOutcome(term, func(tx *fsm.Tx) { backups.RecordListing(tx, catalog, failure) })
 	if failure != nil || err != nil {
 		k.listPause = min(max(2*k.listPause, scheduleInterval), longestListPause)
@@ -117,11 +117,11 @@ func (k *backupKeeper) tend(term context.Context) error {
 		return err
 	}
 	k.listPause = 0
-	k.nextList = time.Now().Add(k.t.Backups.StateInterval)
+	k.nextList = time.Now().Add(k.t.Repository.config.StateInterval)
 	if k.isStateDue() {
 		failure := k.saveState(ctx, &backupWriter{t: k.t, repository: repository, catalog: catalog})
 		err = k.t.recordOutcome(term, func(tx *fsm.Tx) { backups.RecordStateBackup(tx, failure) })
-		k.nextList = time.Now().Add(k.t.Backups.StateInterval)
+		k.nextList = time.Now().Add(k.t.Repository.config.StateInterval)
 	}
 	if err == nil && k.isCheckDue() {
 		failure := repository.Maintain(ctx)
@@ -131,8 +131,8 @@ func (k *backupKeeper) tend(term context.Context) error {
 }
 
 func (k *backupKeeper) saveState(ctx context.Context, w *backupWriter) error {
-	stream := func(to io.Writer) error { return k.t.Backups.WriteState(ctx, to) }
-	s, err := w.save(ctx, backups.Snapshot{Cluster: k.t.fence.Cluster}, providers.SaveRequest{Stream: stream})
+	stream := func(to io.Writer) error { return k.t.Repository.config.WriteState(ctx, to) }
+	s, err := w.save(ctx, backups.Snapshot{Cluster: k.t.Fence.Cluster}, providers.SaveRequest{Stream: stream})
 	if err == nil {
 		_, err = w.commit(ctx, s, autoscaling.BackupPolicy{}.KeepOrDefault())
 	}
@@ -153,7 +153,7 @@ func (k *backupKeeper) isCheckDue() bool {
 }
 
 // recordOutcome records nothing about a call that the end of the term has cancelled.
-func (t *term) recordOutcome(ctx context.Context, fn func(*fsm.Tx)) error {
+func (t *Term) recordOutcome(ctx context.Context, fn func(*fsm.Tx)) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -1,4 +1,4 @@
-package scheduler
+package keeper
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 const moveProgressInterval = 2 * time.Second
 
 // runMove returns when the move or the term has ended.
-func (t *term) runMove(ctx context.Context, id autoscaling.ActivityID) {
+func (t *Term) runMove(ctx context.Context, id autoscaling.ActivityID) {
 	for ctx.Err() == nil {
 		r := t.State.View().Reader
 		m := moves.Find(r, id)
@@ -38,13 +38,13 @@ func (t *term) runMove(ctx context.Context, id autoscaling.ActivityID) {
 	}
 }
 
-func (t *term) advanceMove(ctx context.Context, m *moves.Move, report moves.Report) error {
+func (t *Term) advanceMove(ctx context.Context, m *moves.Move, report moves.Report) error {
 	return t.record(ctx, func(tx *fsm.Tx) { m.Advance(tx, report) })
 }
 
 // moveStep is one attempt at the calls of a move's phase.
 type moveStep struct {
-	t      *term
+	t      *Term
 	m      *moves.Move
 	hosts  movingHosts
 	copied atomic.Int64
@@ -108,7 +108,7 @@ func (s *moveStep) call(ctx context.Context) (moves.Report, error) {
 	case autoscaling.MoveChecking:
 		return s.check(ctx)
 	case autoscaling.MoveCopying:
-		return moves.Copied, hosts.CopyVolumes(ctx, s.t.fence, s.transfer(s.m.Volumes))
+		return moves.Copied, hosts.CopyVolumes(ctx, s.t.Fence, s.transfer(s.m.Volumes))
 	case autoscaling.MoveSwitching:
 		return s.switchToTarget(ctx)
 	default:
@@ -140,10 +140,10 @@ func (s *moveStep) mark(ctx context.Context, host string, mark providers.VolumeM
 	if why := s.m.Silence(s.t.State.View().Reader, host); why != "" {
 		return errors.New(why.String())
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.t.Limits.CallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, s.t.CallTimeout)
 	defer cancel()
 	for _, name := range s.m.Volumes {
-		err := s.hosts.MarkVolume(ctx, s.t.fence, host, name, mark)
+		err := s.hosts.MarkVolume(ctx, s.t.Fence, host, name, mark)
 		needsNoMark := host == s.m.Source && providers.ClassOf(err) == providers.NotFound
 		if err != nil && !needsNoMark {
 			return err

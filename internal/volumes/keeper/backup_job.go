@@ -1,4 +1,4 @@
-package scheduler
+package keeper
 
 import (
 	"cmp"
@@ -12,7 +12,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
@@ -31,7 +30,7 @@ type backupJob struct {
 	log      backupLog
 }
 
-func newBackupJob(t *term, j *autoscaling.Instance) *backupJob {
+func newBackupJob(t *Term, j *autoscaling.Instance) *backupJob {
 	b := &backupJob{backupWriter: backupWriter{t: t}, Run: backups.Run{Group: j.Group, ID: j.ID}, record: j}
 	b.progress.Store(j.StatusReason)
 	return b
@@ -77,14 +76,10 @@ func (b *backupJob) watch(ctx context.Context) {
 	}
 }
 
-func (b *backupJob) write(ctx context.Context, step func(*fsm.Tx) error) error {
-	return b.t.do(ctx, func(tx *fsm.Tx, _ control.Operations) error { return step(tx) })
-}
-
 // saveAll goes on after a volume that fails, and returns the first error.
 func (b *backupJob) saveAll(ctx context.Context) (failure error) {
 	defer recovered(&failure)
-	if err := b.write(ctx, b.Begin); err != nil {
+	if err := b.t.Write(ctx, b.Begin); err != nil {
 		return err
 	}
 	if err := b.list(ctx); err != nil {
@@ -108,7 +103,7 @@ func (b *backupJob) saveAll(ctx context.Context) (failure error) {
 }
 
 func (b *backupJob) list(ctx context.Context) (err error) {
-	b.repository, err = b.t.repository.open(b.t.fence, b.record.Provider, b.record.Job.Host)
+	b.repository, err = b.t.Repository.open(b.t.Fence, b.record.Provider, b.record.Job.Host)
 	if err != nil {
 		return err
 	}
@@ -130,7 +125,7 @@ func (b *backupJob) saveStopped(ctx context.Context, volumes []backups.Volume) e
 			snapshots[n], failure = b.pass(ctx, v, true)
 		}
 	}
-	failure = cmp.Or(failure, b.write(ctx, b.Resume))
+	failure = cmp.Or(failure, b.t.Write(ctx, b.Resume))
 	for n, v := range volumes {
 		if failure == nil {
 			failure = b.keep(ctx, v, snapshots[n])
@@ -152,7 +147,7 @@ func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 	}
 	r := b.t.State.View().Reader
 	if i := volumes[0].Instance(r); i != nil {
-		if _, err := b.t.images.fetch(ctx, i, r.ConfigurationVersion(i.Configuration, i.Version)); err != nil {
+		if _, err := b.t.FetchImage(ctx, i, r.ConfigurationVersion(i.Configuration, i.Version)); err != nil {
 			return fmt.Errorf("the group could not start again: %w", err)
 		}
 	}
@@ -164,7 +159,7 @@ func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 	b.log.say("stopping the group")
 	b.progress.Store(note.BackupStops(b.ID))
 	b.time = time.Time{} // the data is that of the stop
-	return b.write(ctx, func(tx *fsm.Tx) error {
+	return b.t.Write(ctx, func(tx *fsm.Tx) error {
 		if g := tx.Group(b.Group); g != nil {
 			if err := b.t.Operations.CheckBackupStop(tx.Reader, g); err != nil {
 				return err
@@ -185,7 +180,7 @@ func (b *backupJob) await(ctx context.Context, holds func(fsm.Reader) bool) (err
 func (b *backupJob) pass(ctx context.Context, v backups.Volume, isCold bool) (backups.Snapshot, error) {
 	s := backups.Snapshot{
 		BackupSummary: autoscaling.BackupSummary{Method: v.Method, Volume: v.Name, Group: v.Group.ID},
-		Key:           v.Key, Cluster: b.t.fence.Cluster, Accepted: b.record.Job.Backup.Accept,
+		Key:           v.Key, Cluster: b.t.Fence.Cluster, Accepted: b.record.Job.Backup.Accept,
 	}
 	request := providers.SaveRequest{
 		Log: &b.log, Progress: func(bytes int64) { b.progress.Store(note.BackupReads(v.Name, int(bytes>>20))) },
@@ -213,7 +208,7 @@ func (b *backupJob) keep(ctx context.Context, v backups.Volume, s backups.Snapsh
 	}
 	b.log.say("saved %d bytes of volume %s", backup.SizeBytes, v.Name)
 	ofVolume := b.catalog.Of(v.Key)
-	return b.write(ctx, func(tx *fsm.Tx) error { return b.Saved(tx, ofVolume, backup) })
+	return b.t.Write(ctx, func(tx *fsm.Tx) error { return b.Saved(tx, ofVolume, backup) })
 }
 
 func (b *backupJob) keepLog(ctx context.Context, failure error) {
