@@ -95,6 +95,7 @@ func (p *warmPlan) findUseless(r fsm.Reader, g *autoscaling.Group, now autoscali
 			p.wakeAt(lifecycle.LifetimeEnd(g, i))
 		default:
 			unready = append(unready, i)
+			p.wakeAt(lifecycle.LifetimeEnd(g, i))
 		}
 	}
 	// A group below desired is about to resume instances, so these are no surplus.
