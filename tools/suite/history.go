@@ -69,22 +69,6 @@ func hasChanged(commit string, paths []string) (bool, error) {
 	return len(changed)+len(added) > 0, err
 }
 
-// cleanCommit returns the commit that the working tree equals, apart from the table.
-func cleanCommit() (string, error) {
-	changes, err := git("status", "--porcelain", "--untracked-files=normal", "--", withoutTable)
-	if err != nil {
-		return "", err
-	}
-	if len(changes) > 0 {
-		return "", fmt.Errorf("the tree has changes that are not committed, such as %s", changes[0][len("XY "):])
-	}
-	head, err := git("rev-parse", "--short=8", "HEAD")
-	if err != nil {
-		return "", err
-	}
-	return head[0], nil
-}
-
 // git returns the lines that a command prints.
 func git(args ...string) ([]string, error) {
 	var complaint bytes.Buffer

@@ -17,6 +17,9 @@ type soakRun struct {
 	names   []string // of those that the user asks for; nil: the table decides
 	minutes float64  // the budget; 0: none
 	environ []string
+
+	tree       tree  // as it was at the start
+	unrecorded error // why the run records nothing, or nil
 }
 
 func (r *soakRun) run(ctx context.Context) error {
@@ -26,6 +29,7 @@ func (r *soakRun) run(ctx context.Context) error {
 		return err
 	}
 	defer lock.Close()
+	r.tree, r.unrecorded = r.testedTree()
 	standings, err := standingsOf(r.parts, r.tests)
 	if err != nil {
 		return err
@@ -36,7 +40,7 @@ func (r *soakRun) run(ctx context.Context) error {
 		return nil
 	}
 	var results []partResult
-	var remarks strings.Builder
+	var stopped error
 	for _, s := range wanted {
 		fits := r.minutes == 0 || time.Since(start).Minutes()+s.minutes <= r.minutes
 		if !fits || ctx.Err() != nil {
@@ -45,7 +49,8 @@ func (r *soakRun) run(ctx context.Context) error {
 		result, err := r.runAndRecord(ctx, s)
 		results = append(results, result)
 		if err != nil {
-			fmt.Fprintf(&remarks, "%s is not recorded: %v\n", s.name, err)
+			stopped = fmt.Errorf("soak has stopped after %s: %w", s.name, err)
+			break
 		}
 	}
 	if results == nil {
@@ -53,8 +58,12 @@ func (r *soakRun) run(ctx context.Context) error {
 	} else {
 		err = report(r.out, results)
 	}
-	fmt.Fprint(r.out, remarks.String())
-	return errors.Join(err, context.Cause(ctx), r.printWhatIsLeft())
+	if r.unrecorded != nil {
+		fmt.Fprintf(r.out, "Nothing is recorded: %v\n", r.unrecorded)
+	} else if results != nil {
+		fmt.Fprintf(r.out, "Commit %s, also after a failure.\n", tableFile)
+	}
+	return errors.Join(err, stopped, context.Cause(ctx), r.printWhatIsLeft())
 }
 
 func (r *soakRun) wants(s standing) bool {
@@ -69,49 +78,44 @@ func (r *soakRun) wants(s standing) bool {
 	return !s.isGreen
 }
 
-// runAndRecord runs a part, and returns an error if its result is not recorded. A pass counts only if the tree has not
-// changed meanwhile. A failure counts anyway, since a test that fails may leave a file.
+// runAndRecord runs a part, and returns an error if the run must stop. It must once the tree has changed, since the parts
+// and their tests are those of its start. A pass does not count then. A failure does, since a test that fails may leave
+// a file.
 func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, error) {
 	one := r.runner
 	if one.seed == "" && r.only == "" { // a test that the user names does not wait for its turn
 		one.seed = strconv.FormatUint(s.seed, 10)
-		if s.outcome != failed { // else the fix may have moved the case that failed to another turn
+		if !s.needsAllTurns() {
 			one.turn = one.seed
 		}
 	}
-	commit, err := r.testedCommit()
-	if err != nil {
-		fmt.Fprintf(r.out, "=== %s will not be recorded: %v\n", s.name, err)
-		return one.runPart(ctx, s.part), err
+	if r.unrecorded != nil {
+		fmt.Fprintf(r.out, "=== %s will not be recorded: %v\n", s.name, r.unrecorded)
+		return one.runPart(ctx, s.part), nil
 	}
-	if err := writeRow(s.name, s.during(commit)); err != nil {
+	next := s.during(r.tree.commit)
+	if err := writeRow(s.name, next); err != nil {
 		return failedPart(s.name, err), err
 	}
 	result := one.runPart(ctx, s.part)
-	if ctx.Err() != nil {
-		return result, errors.New("it was interrupted")
+	changed := r.tree.checkUnchanged()
+	counts := changed == nil || result.total().Failures != nil
+	if counts && ctx.Err() == nil {
+		next = s.after(result, r.tree.commit)
 	}
-	next := s.after(result, commit)
-	isChanged, err := hasChanged(commit, words("."))
-	if err != nil {
-		return result, err
-	}
-	if isChanged && next.outcome == passed {
-		return result, errors.Join(errors.New("the tree has changed meanwhile"), writeRow(s.name, s.row))
-	}
-	return result, writeRow(s.name, next)
+	return result, errors.Join(changed, writeRow(s.name, next))
 }
 
-// testedCommit returns the commit for which a result would count, or why it would count for none.
-func (r *soakRun) testedCommit() (string, error) {
+// testedTree returns the tree for which results count, or why they count for none.
+func (r *soakRun) testedTree() (tree, error) {
 	if r.only != "" {
-		return "", errors.New("ONLY selects its tests")
+		return tree{}, errors.New("ONLY selects its tests")
 	}
 	if index := slices.IndexFunc(r.environ, changesTests); index >= 0 {
 		name, _, _ := strings.Cut(r.environ[index], "=")
-		return "", fmt.Errorf("the environment variable %s is changed", name)
+		return tree{}, fmt.Errorf("the environment variable %s is changed", name)
 	}
-	return cleanCommit()
+	return cleanTree()
 }
 
 // changesTests reports whether an entry of the environment can shorten a part, or give it other programs, cases or

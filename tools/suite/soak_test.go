@@ -133,8 +133,6 @@ func TestAFailureIsRepeatedWithItsSeedAndAllTurns(t *testing.T) {
 func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 	for _, c := range []struct{ script, variable, reason string }{
 		{script: "touch forgotten", reason: "such as forgotten"},
-		{script: "echo touch edited >var/a", reason: "has changed meanwhile"},
-		{script: "echo 'touch new; " + commitAll + "' >var/a", reason: "meanwhile"},
 		{variable: "PLATFORMS=linux/amd64", reason: "PLATFORMS"},
 		{variable: "SOAK_TIME=1m", reason: "SOAK_TIME"},
 		{variable: "AS_ENGINE=podman", reason: "AS_ENGINE"},
@@ -151,10 +149,23 @@ func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 	}
 }
 
+func TestARunStopsWithoutAPassOnceTheTreeHasChanged(t *testing.T) {
+	for _, script := range []string{"touch new", "touch new; " + commitAll, "rm go.mod", "echo >>go.mod; git checkout ."} {
+		t.Run("", func(t *testing.T) {
+			p := newProject(t)
+			p.soak(soakRun{}, "abcd")
+			p.sh("echo '" + script + "' >var/a; " + commitAll)
+			_, err := p.soak(soakRun{names: words("a b")}, "a")
+			want(t, fmt.Sprint(err), "has changed meanwhile")
+			p.wantStatus(false, `a .*unfinished`)
+		})
+	}
+}
+
 func TestAFailureThatLeavesAFileAndAPassBesideACommitOfTheTableAreRecorded(t *testing.T) {
 	p := newProject(t)
 	p.sh("echo '" + commitAll + "' >var/b; echo 'touch input; false' >var/c")
-	p.soak(soakRun{}, "abcd")
+	p.soak(soakRun{}, "abc")
 	p.wantStatus(false, `b .*passed`, `c .*failed`, `d .*new`)
 }
 
@@ -179,6 +190,9 @@ func TestAnInterruptedPartIsNoLongerGreen(t *testing.T) {
 		t.Error("the run passes")
 	}
 	p.wantStatus(false, `a .*unfinished`, `b .*passed`)
+	p.sh(`echo 'echo turn [$SOAK_TURN]' >var/a`)
+	out, _ := p.soak(soakRun{}, "a")
+	want(t, out, `turn \[\]`)
 }
 
 // interrupter is a terminal whose user interrupts the run when a step asks for it.

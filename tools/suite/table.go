@@ -72,12 +72,15 @@ func (r row) after(result partResult, commit string) row {
 		r.commit = commit
 		return r
 	}
-	if r.outcome == failed { // this run had all turns, so the next takes less
+	if r.needsAllTurns() { // so the next run takes less
 		return row{minutes: r.minutes, isEstimate: r.isEstimate, seed: r.seed + 1, outcome: passed, commit: commit}
 	}
 	tenths := math.Ceil(result.testTime().Minutes() * 10)
 	return row{minutes: tenths / 10, seed: r.seed + 1, outcome: passed, commit: commit}
 }
+
+// needsAllTurns reports whether a case may have failed in the last run. Its fix may have moved it to another turn.
+func (r row) needsAllTurns() bool { return r.outcome == failed || r.outcome == unfinished }
 
 func (r row) minutesText() string {
 	text := strconv.FormatFloat(r.minutes, 'f', -1, 64)
