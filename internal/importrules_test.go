@@ -29,16 +29,17 @@ type rule struct {
 // The layers of pure functions over the state, and what everything above may use.
 var (
 	state     = []string{"internal/autoscaling", "internal/volumes", "internal/fsm"}
-	decisions = append([]string{"internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control"}, state...)
+	decisions = append([]string{"internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/volumes/dumps", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control"}, state...)
 )
 
 var rules = []rule{
 	{"internal/autoscaling", nil, "the vocabulary stands on nothing"},
 	{"internal/volumes", []string{"internal/autoscaling"}, "where a group with volumes runs follows from records alone"},
+	{"internal/volumes/dumps", nil, "asctl puts the commands into policies, and the leader runs them"},
 	{"internal/fsm", []string{"internal/autoscaling"}, "the state knows records, not their writers"},
 	{"internal/lifecycle", state, "the engine moves instances and activities; it does not know why"},
 	{"internal/volumes/moves", with(state, "internal/lifecycle"), "a volume's move is decided on the state; the keeper calls the hosts"},
-	{"internal/volumes/backups", with(state, "internal/lifecycle", "internal/volumes/moves"), "backups are decided on the state and a listing; the keeper runs restic"},
+	{"internal/volumes/backups", with(state, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/dumps"), "backups are decided on the state and a listing; the keeper runs restic"},
 	{"internal/upkeep", with(state, "internal/lifecycle", "internal/volumes/moves"), "what the service decides by itself needs no caller and no report"},
 	{"internal/reports", with(state, "internal/lifecycle"), "a report records what happened outside; it decides nothing"},
 	{"internal/ownership", with(state, "internal/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
@@ -91,7 +92,7 @@ var rules = []rule{
 	{"proto", nil, "the API's messages stand on nothing"},
 	{"plugin", []string{"internal/certs", "proto/provider"}, "authors of plug-ins import it; they need nothing else of ours"},
 	{"cmd/asserver", []string{"internal/fsm", "internal/units", "internal/providers/configfile", "internal/webapp", "internal/heap", "internal/server", "internal/secret", "internal/version", "internal/providers/compute/process"}, "flags, environment, file and signals; nothing else (process: the starter is asserver itself)"},
-	{"cmd/asctl", []string{"deploy", "internal/secret", "internal/certs", "examples", "internal/autoscaling", "internal/simulate", "internal/rpc/convert", "internal/backup/archive", "internal/pki", "internal/units", "internal/version", "internal/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins that it tests; certificates and their grants are made without a server"},
+	{"cmd/asctl", []string{"deploy", "internal/secret", "internal/certs", "examples", "internal/autoscaling", "internal/volumes", "internal/volumes/dumps", "internal/simulate", "internal/rpc/convert", "internal/backup/archive", "internal/pki", "internal/units", "internal/version", "internal/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins that it tests; certificates and their grants are made without a server"},
 	{"deploy", nil, "it embeds files of the package"},
 	{"examples", nil, "it embeds manifests"},
 	{"examples/demo", []string{"proto", "internal/console", "test/cluster/nodes", "internal/providers/dockertest", "internal/providers/libvirttest", "internal/providers/lxdtest", "internal/providers/postgrestest"}, "it runs binaries and calls the API"},
@@ -161,7 +162,7 @@ var pure = []string{
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
 	"internal/fsm", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate", "internal/acme/renewal",
-	"internal/volumes/inspect", "internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
+	"internal/volumes/inspect", "internal/volumes/dumps", "internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
 }
 
 // impure are the imports that pure packages do not have; "pkg.Name" forbids one

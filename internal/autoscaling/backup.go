@@ -2,8 +2,8 @@ package autoscaling
 
 import "github.com/asctl/as/internal/autoscaling/note"
 
-// BackupKey says whose data a backup has, in any cluster. That is a volume's name, or the group and the path of a volume
-// that the group gets without naming it. The zero key is that of the state.
+// BackupKey says whose data a backup has, in any cluster. Volume is the volume's id. Without one it is its name, or the
+// key has the group and the path of a volume that the group gets without naming it. The zero key is that of the state.
 type BackupKey struct {
 	Namespace string `cbor:"1,keyasint,omitempty" level:"5"`
 	Volume    string `cbor:"2,keyasint,omitempty" level:"5"`
@@ -29,6 +29,32 @@ type BackupSummary struct {
 	Method    BackupMethod `cbor:"3,keyasint,omitempty"`
 	Volume    string       `cbor:"4,keyasint,omitempty"` // the name that it had
 	Group     string       `cbor:"5,keyasint,omitempty"` // the id of the one that saved it
+	// Path is where Group got the volume without naming it. Below and Within are as in VolumeHome.
+	Path   string `cbor:"6,keyasint,omitempty" level:"6"`
+	Below  string `cbor:"7,keyasint,omitempty" level:"6"`
+	Within string `cbor:"8,keyasint,omitempty" level:"6"`
+	// Left is set if Below has a later backup without this volume in it.
+	Left bool `cbor:"9,keyasint,omitempty" level:"6"`
+	// Former is set if the namespace has been deleted since.
+	Former bool `cbor:"10,keyasint,omitempty" level:"6"`
+}
+
+// BackupTrial is what the trial restores of a volume's backups have shown. Backups are named by their times.
+type BackupTrial struct {
+	// These are of the last trial with a result. Setup is a digest of the image and the commands.
+	Time    Time      `cbor:"1,keyasint,omitempty" level:"6" time:"since"`
+	Backup  Time      `cbor:"2,keyasint,omitempty" level:"6" time:"history"`
+	Setup   string    `cbor:"3,keyasint,omitempty" level:"6"`
+	Failure note.Note `cbor:"4,keyasint,omitempty" level:"6"`
+	// These are of the last one that has succeeded.
+	PassTime Time `cbor:"5,keyasint,omitempty" level:"6" time:"history"`
+	Passed   Time `cbor:"6,keyasint,omitempty" level:"6" time:"history"`
+	// Obstacle is why the attempt at AttemptTime has had no result.
+	AttemptTime Time      `cbor:"7,keyasint,omitempty" level:"6" time:"since"`
+	Obstacle    note.Note `cbor:"8,keyasint,omitempty" level:"6"`
+	// Requested is set from a person's request until its trial begins. Reads has the id of the snapshot while one runs.
+	Requested bool   `cbor:"9,keyasint,omitempty" level:"6"`
+	Reads     string `cbor:"10,keyasint,omitempty" level:"6"`
 }
 
 // BackupRecord is what the state knows about the backups of one key. It outlasts groups and a restore. State level 5.
@@ -51,6 +77,14 @@ type BackupRecord struct {
 	// Released allows an empty start beside the backups, until a group serves with the volume. With a key of a group
 	// without a path, it allows that group any volume until the repository is listed.
 	Released bool `cbor:"9,keyasint,omitempty"`
+
+	// Retries counts the scheduled runs that have failed in a row and may be repeated before the next time.
+	Retries int32 `cbor:"10,keyasint,omitempty" level:"6"`
+	// Warning is what the newest dump has said that it lacks.
+	Warning note.Note   `cbor:"11,keyasint,omitempty" level:"6"`
+	Trial   BackupTrial `cbor:"12,keyasint,omitempty" level:"6"`
+	// DeleteTime is when a namespace was deleted last, in the record whose key has only that namespace.
+	DeleteTime Time `cbor:"13,keyasint,omitempty" level:"6" time:"history"`
 }
 
 // BackupRepository exists while the leader's configuration has a repository. State level 5.
@@ -66,20 +100,6 @@ type BackupRepository struct {
 	CheckProblem note.Note `cbor:"5,keyasint,omitempty"`
 }
 
-// BackupRun makes a job that of a backup. Like a job in an instance, it has no machine.
-type BackupRun struct {
-	// Keys are of the volumes that are not saved yet.
-	Keys   []BackupKey `cbor:"1,keyasint,omitempty" level:"5"`
-	Accept bool        `cbor:"2,keyasint,omitempty" level:"5"` // their sizes
-	// Attempts counts the leaders that have begun the run.
-	Attempts int32 `cbor:"3,keyasint,omitempty" level:"5"`
-	// StopDeadline is set while the group must have no machine.
-	StopDeadline Time `cbor:"4,keyasint,omitempty" level:"5" time:"deadline"`
-}
-
-// IsBackup reports whether the record is that of a backup's job.
-func (i *Instance) IsBackup() bool { return i.Job != nil && i.Job.Backup != nil }
-
 // VolumeSource is the backup from which a restore fills a volume.
 type VolumeSource struct {
 	Volume   string    `cbor:"1,keyasint,omitempty" level:"5"`
@@ -89,4 +109,12 @@ type VolumeSource struct {
 	// Writer is the exclusive group that has the volume at Path, if there is one.
 	Writer UID    `cbor:"5,keyasint,omitempty" level:"5"`
 	Path   string `cbor:"6,keyasint,omitempty" level:"5"`
+	// The volume's record gets these when the restore has succeeded, unless they are empty.
+	ID       string `cbor:"7,keyasint,omitempty" level:"6"`
+	Hostname string `cbor:"8,keyasint,omitempty" level:"6"`
+	// Load reads the dump into LoadPath. Without it, the writer's policy says how.
+	Load     []string `cbor:"9,keyasint,omitempty" level:"6" text:"verbatim"`
+	LoadPath string   `cbor:"10,keyasint,omitempty" level:"6"`
+	// KeepsGoing is set if Load skips what fails.
+	KeepsGoing bool `cbor:"11,keyasint,omitempty" level:"6"`
 }

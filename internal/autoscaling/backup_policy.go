@@ -28,6 +28,10 @@ type BackupPolicy struct {
 	Restore  []string     `cbor:"6,keyasint,omitempty" level:"5" text:"verbatim"`
 	// DumpPath lies in the volume whose data the dump has.
 	DumpPath string `cbor:"7,keyasint,omitempty" level:"5"`
+	// Try says whether dumps get trial restores; nil: they do.
+	Try *bool `cbor:"8,keyasint,omitempty" level:"6"`
+	// MayShrink says whether each size is accepted; nil: it is not.
+	MayShrink *bool `cbor:"9,keyasint,omitempty" level:"6"`
 }
 
 // BackupKeep says which backups stay: all of some hours, and the last ones of some days, weeks and months.
@@ -47,6 +51,12 @@ func (g *GroupSpec) BackupOrDefault() BackupPolicy { return *cmp.Or(g.Backup, &B
 func (p BackupPolicy) KeepOrDefault() BackupKeep {
 	return *cmp.Or(p.Keep, &BackupKeep{Hours: 48, Daily: 7, Weekly: 4, Monthly: 6})
 }
+
+// HasTrials reports whether dumps are restored for a test without a request.
+func (p BackupPolicy) HasTrials() bool { return p.Try == nil || *p.Try }
+
+// AcceptsAnySize reports whether no backup counts as shrunk.
+func (p BackupPolicy) AcceptsAnySize() bool { return p.MayShrink != nil && *p.MayShrink }
 
 // MethodOrDefault returns the method of a volume's only writer, if that is exclusive.
 func (p BackupPolicy) MethodOrDefault() BackupMethod {

@@ -28,6 +28,12 @@ type VolumeHome struct {
 	Move *VolumeMove `cbor:"12,keyasint,omitempty" level:"5"`
 	// Below is the volume in which a kept one lies. Whoever mounts that one gets this one, too.
 	Below string `cbor:"13,keyasint,omitempty" level:"5"`
+	// Within is the path of a kept volume, relative to that of Below.
+	Within string `cbor:"14,keyasint,omitempty" level:"6"`
+	// ID is what the volume's backups are filed under, whatever becomes of its names. It is set with its schedule.
+	ID string `cbor:"15,keyasint,omitempty" level:"6"`
+	// Hostname is that of the machines of its exclusive writer. Some programs file their data under it.
+	Hostname string `cbor:"16,keyasint,omitempty" level:"6"`
 }
 
 // VolumeMount is a path of a group. It has the group's name, because it also holds for a successor of that name.

@@ -55,6 +55,8 @@ type MoveProgress struct {
 	Percent int32 `cbor:"1,keyasint,omitempty" level:"5"`
 	// Result is set when the move has ended. The activity ends with it, once its instances have left.
 	Result ActivityStatus `cbor:"2,keyasint,omitempty" level:"5"`
+	// IsRestore is set if the data comes from backups.
+	IsRestore bool `cbor:"3,keyasint,omitempty" level:"6"`
 }
 
 // AwaitsMove reports whether the activity is of a move that has not ended.

@@ -20,6 +20,12 @@ func needLevel(r fsm.Reader, level int32, feature string) error {
 func needLevel2(r fsm.Reader, feature string) error { return needLevel(r, 2, feature) }
 
 func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
+	if g.BackupOrDefault().Try != nil {
+		return needLevel(r, 6, "backup.try")
+	}
+	if g.BackupOrDefault().MayShrink != nil {
+		return needLevel(r, 6, "backup.may_shrink")
+	}
 	if err := checkPathLevel(r, g); err != nil {
 		return err
 	}

@@ -57,6 +57,8 @@ type Snapshot struct {
 	Time      time.Time
 	Tags      []string
 	SizeBytes int64 // of its files
+	// IsEmpty is set by Save if a volume has no file, apart from directories.
+	IsEmpty bool
 }
 
 // SaveRequest asks for a snapshot of Volume, Dump or Stream. It has a volume's files in /volume, and a stream in /dump.
@@ -81,29 +83,4 @@ type SaveRequest struct {
 	Log io.Writer
 	// Progress is called with the number of bytes that are read so far. It may be nil, and must not block.
 	Progress func(bytes int64)
-}
-
-// VolumeRestore fills volumes of one host from backups.
-type VolumeRestore struct {
-	Host    string
-	Volumes []RestoredVolume
-	// BackupSuffix and Progress are as in VolumeTransfer.
-	BackupSuffix string
-	Progress     func(bytes int)
-}
-
-// RestoredVolume is a volume with its backup.
-type RestoredVolume struct {
-	Name     string
-	Snapshot string
-	// Writer is the specification of the next machine of the volume's exclusive writer, with its secrets and files; nil if
-	// there is none. That machine gets the volume at Path, also if it does not name it. The volume may be a new kept one.
-	// For UndoRestore, the specification has no secrets.
-	Writer *MachineSpec
-	Path   string
-	// Load is set if the backup is a dump. This command reads it, in a machine of Writer that no network leads to, once
-	// that accepts TCP connections. The machine writes no other volume, and is stopped cleanly and removed afterwards.
-	Load []string
-	// LoadPath is where that machine keeps its data, if that is known. The load fails if it lies in another volume.
-	LoadPath string
 }

@@ -93,6 +93,8 @@ type KeptVolume struct {
 	// Below is the volume in which Path lies. Whoever mounts that one gets this one, too. Without one, the next machines
 	// of Group on the host get it.
 	Below string
+	// Within is Path, relative to that of Below.
+	Within string
 }
 
 // VolumeKeeper is implemented by compute providers that remove a machine's unnamed volumes with it.

@@ -124,6 +124,8 @@ spec:
   maxConnections: 97
   backup:
     method: dump
+    try: false
+    mayShrink: true
     cron: "30 2 * * *"
     timeZone: Europe/Berlin
     keep: {hours: 48, daily: 14, weekly: 8, monthly: 12}

@@ -32,6 +32,7 @@ var (
 	RestoreLacksHost       = define("RESTORE_LACKS_HOST", "a restore needs a host of provider {provider} that is not rented")
 	RestoreSeparates       = define("RESTORE_SEPARATES",
 		"group {group} also needs volume {volume} on host {host}: restore there, and then run `asctl volume move`")
+	RestoreSkipped  = define("RESTORE_SKIPPED", "not loaded into volume {volume}: {error}")
 	RestoreKeepsOld = define("RESTORE_KEEPS_OLD",
 		"the old data of volume {volume} stays in volume {backup} on host {host}, until you delete that")
 )

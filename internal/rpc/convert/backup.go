@@ -11,7 +11,7 @@ func backupPolicy(m *pb.BackupPolicy) *autoscaling.BackupPolicy {
 	}
 	p := &autoscaling.BackupPolicy{
 		Method: autoscaling.BackupMethod(m.Method), Cron: m.Cron, TimeZone: m.TimeZone,
-		Dump: m.Dump, Restore: m.Restore, DumpPath: m.DumpPath,
+		Dump: m.Dump, Restore: m.Restore, DumpPath: m.DumpPath, Try: m.Try, MayShrink: m.MayShrink,
 	}
 	if k := m.Keep; k != nil {
 		p.Keep = &autoscaling.BackupKeep{Hours: k.Hours, Daily: k.Daily, Weekly: k.Weekly, Monthly: k.Monthly}

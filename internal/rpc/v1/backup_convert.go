@@ -14,6 +14,7 @@ func backupPolicyMessage(p *autoscaling.BackupPolicy) *pb.BackupPolicy {
 	}
 	m := &pb.BackupPolicy{
 		Method: string(p.Method), Cron: p.Cron, TimeZone: p.TimeZone, Dump: p.Dump, Restore: p.Restore, DumpPath: p.DumpPath,
+		Try: p.Try, MayShrink: p.MayShrink,
 	}
 	if k := p.Keep; k != nil {
 		m.Keep = &pb.BackupPolicy_Keep{Hours: k.Hours, Daily: k.Daily, Weekly: k.Weekly, Monthly: k.Monthly}

@@ -20,6 +20,7 @@ type Snapshot struct {
 	Good     bool
 	Shrank   bool // to less than half of the last accepted one
 	Accepted bool // by a person, whatever its size
+	IsEmpty  bool // it has no file; known only to the run that has saved it
 }
 
 // StateKey is that of the backups of the state.

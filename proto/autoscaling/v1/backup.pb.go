@@ -44,7 +44,19 @@ type Backup struct {
 	// The id of the cluster that saved it.
 	Cluster string `protobuf:"bytes,8,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	// It has less than half the size of the last accepted backup.
-	Shrank        bool `protobuf:"varint,9,opt,name=shrank,proto3" json:"shrank,omitempty"`
+	Shrank bool `protobuf:"varint,9,opt,name=shrank,proto3" json:"shrank,omitempty"`
+	// The id of the volume, which stays when its names change.
+	VolumeId string `protobuf:"bytes,10,opt,name=volume_id,json=volumeId,proto3" json:"volume_id,omitempty"`
+	// For a kept volume, the volume in which it lies. If the backup does not say, those in which it may lie.
+	LiesIn []string `protobuf:"bytes,11,rep,name=lies_in,json=liesIn,proto3" json:"lies_in,omitempty"`
+	// The path of a kept volume, relative to that of `lies_in`; empty if the backup does not say.
+	InnerPath string `protobuf:"bytes,12,opt,name=inner_path,json=innerPath,proto3" json:"inner_path,omitempty"`
+	// The image of the group that saved it.
+	Image string `protobuf:"bytes,13,opt,name=image,proto3" json:"image,omitempty"`
+	// `ok` or `failed` if the volume's last trial, or its last successful one, has restored this backup.
+	Tried string `protobuf:"bytes,14,opt,name=tried,proto3" json:"tried,omitempty"`
+	// It is from before the namespace was deleted. Only an admin of the cluster sees it.
+	Former        bool `protobuf:"varint,15,opt,name=former,proto3" json:"former,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -142,6 +154,139 @@ func (x *Backup) GetShrank() bool {
 	return false
 }
 
+func (x *Backup) GetVolumeId() string {
+	if x != nil {
+		return x.VolumeId
+	}
+	return ""
+}
+
+func (x *Backup) GetLiesIn() []string {
+	if x != nil {
+		return x.LiesIn
+	}
+	return nil
+}
+
+func (x *Backup) GetInnerPath() string {
+	if x != nil {
+		return x.InnerPath
+	}
+	return ""
+}
+
+func (x *Backup) GetImage() string {
+	if x != nil {
+		return x.Image
+	}
+	return ""
+}
+
+func (x *Backup) GetTried() string {
+	if x != nil {
+		return x.Tried
+	}
+	return ""
+}
+
+func (x *Backup) GetFormer() bool {
+	if x != nil {
+		return x.Former
+	}
+	return false
+}
+
+// What the trial restores of a volume's backups have shown.
+type BackupTrial struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the volume.
+	Volume string `protobuf:"bytes,1,opt,name=volume,proto3" json:"volume,omitempty"`
+	// A trial is requested, or runs.
+	Pending bool `protobuf:"varint,2,opt,name=pending,proto3" json:"pending,omitempty"`
+	// When the last trial with a result has ended.
+	Time *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	// The time of the backup that it has read.
+	BackupTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=backup_time,json=backupTime,proto3" json:"backup_time,omitempty"`
+	// Why that backup does not restore; empty if it does.
+	Failure string `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`
+	// Why the last attempt has had no result, such as a lack of space.
+	Obstacle      string `protobuf:"bytes,6,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupTrial) Reset() {
+	*x = BackupTrial{}
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupTrial) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupTrial) ProtoMessage() {}
+
+func (x *BackupTrial) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupTrial.ProtoReflect.Descriptor instead.
+func (*BackupTrial) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *BackupTrial) GetVolume() string {
+	if x != nil {
+		return x.Volume
+	}
+	return ""
+}
+
+func (x *BackupTrial) GetPending() bool {
+	if x != nil {
+		return x.Pending
+	}
+	return false
+}
+
+func (x *BackupTrial) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *BackupTrial) GetBackupTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.BackupTime
+	}
+	return nil
+}
+
+func (x *BackupTrial) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *BackupTrial) GetObstacle() string {
+	if x != nil {
+		return x.Obstacle
+	}
+	return ""
+}
+
 type GetBackupStatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `namespaces/{namespace}`.
@@ -152,7 +297,7 @@ type GetBackupStatusRequest struct {
 
 func (x *GetBackupStatusRequest) Reset() {
 	*x = GetBackupStatusRequest{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -164,7 +309,7 @@ func (x *GetBackupStatusRequest) String() string {
 func (*GetBackupStatusRequest) ProtoMessage() {}
 
 func (x *GetBackupStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -177,7 +322,7 @@ func (x *GetBackupStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBackupStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetBackupStatusRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{1}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetBackupStatusRequest) GetParent() string {
@@ -199,14 +344,18 @@ type BackupStatus struct {
 	// The newest backup of each volume, without `id` and `cluster`.
 	Newest []*Backup `protobuf:"bytes,4,rep,name=newest,proto3" json:"newest,omitempty"`
 	// Those of `newest` whose volume no host has, and nobody has deleted or released. A group that needs one waits.
-	Missing       []*Backup `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`
+	Missing []*Backup `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`
+	// Those of `newest` whose volume no host has, and which hold back no launch. ReclaimBackups makes them missing.
+	Released []*Backup `protobuf:"bytes,6,rep,name=released,proto3" json:"released,omitempty"`
+	// One for each volume that has had a trial, or awaits one.
+	Trials        []*BackupTrial `protobuf:"bytes,7,rep,name=trials,proto3" json:"trials,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -218,7 +367,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -231,7 +380,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *BackupStatus) GetHasRepository() bool {
@@ -269,6 +418,20 @@ func (x *BackupStatus) GetMissing() []*Backup {
 	return nil
 }
 
+func (x *BackupStatus) GetReleased() []*Backup {
+	if x != nil {
+		return x.Released
+	}
+	return nil
+}
+
+func (x *BackupStatus) GetTrials() []*BackupTrial {
+	if x != nil {
+		return x.Trials
+	}
+	return nil
+}
+
 type FindBackupsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `namespaces/{namespace}`.
@@ -281,7 +444,7 @@ type FindBackupsRequest struct {
 
 func (x *FindBackupsRequest) Reset() {
 	*x = FindBackupsRequest{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -293,7 +456,7 @@ func (x *FindBackupsRequest) String() string {
 func (*FindBackupsRequest) ProtoMessage() {}
 
 func (x *FindBackupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -306,7 +469,7 @@ func (x *FindBackupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindBackupsRequest.ProtoReflect.Descriptor instead.
 func (*FindBackupsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FindBackupsRequest) GetParent() string {
@@ -332,7 +495,7 @@ type FindBackupsResponse struct {
 
 func (x *FindBackupsResponse) Reset() {
 	*x = FindBackupsResponse{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -344,7 +507,7 @@ func (x *FindBackupsResponse) String() string {
 func (*FindBackupsResponse) ProtoMessage() {}
 
 func (x *FindBackupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -357,7 +520,7 @@ func (x *FindBackupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindBackupsResponse.ProtoReflect.Descriptor instead.
 func (*FindBackupsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FindBackupsResponse) GetBackups() []*Backup {
@@ -382,7 +545,7 @@ type BackUpVolumeRequest struct {
 
 func (x *BackUpVolumeRequest) Reset() {
 	*x = BackUpVolumeRequest{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -394,7 +557,7 @@ func (x *BackUpVolumeRequest) String() string {
 func (*BackUpVolumeRequest) ProtoMessage() {}
 
 func (x *BackUpVolumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -407,7 +570,7 @@ func (x *BackUpVolumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackUpVolumeRequest.ProtoReflect.Descriptor instead.
 func (*BackUpVolumeRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *BackUpVolumeRequest) GetName() string {
@@ -438,6 +601,220 @@ func (x *BackUpVolumeRequest) GetAccept() bool {
 	return false
 }
 
+type TryBackupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}/volumes/{volume}`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Makes a retry safe for 24 hours.
+	RequestId     string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	ValidateOnly  bool   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TryBackupRequest) Reset() {
+	*x = TryBackupRequest{}
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TryBackupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TryBackupRequest) ProtoMessage() {}
+
+func (x *TryBackupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TryBackupRequest.ProtoReflect.Descriptor instead.
+func (*TryBackupRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *TryBackupRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TryBackupRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *TryBackupRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+type TryBackupResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The names of the volumes whose backups are tried.
+	Volumes       []string `protobuf:"bytes,1,rep,name=volumes,proto3" json:"volumes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TryBackupResponse) Reset() {
+	*x = TryBackupResponse{}
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TryBackupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TryBackupResponse) ProtoMessage() {}
+
+func (x *TryBackupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TryBackupResponse.ProtoReflect.Descriptor instead.
+func (*TryBackupResponse) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *TryBackupResponse) GetVolumes() []string {
+	if x != nil {
+		return x.Volumes
+	}
+	return nil
+}
+
+type ReclaimBackupsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}`.
+	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
+	// Makes a retry safe for 24 hours.
+	RequestId    string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	ValidateOnly bool   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// The `volume_id` of backups.
+	VolumeIds     []string `protobuf:"bytes,4,rep,name=volume_ids,json=volumeIds,proto3" json:"volume_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReclaimBackupsRequest) Reset() {
+	*x = ReclaimBackupsRequest{}
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReclaimBackupsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReclaimBackupsRequest) ProtoMessage() {}
+
+func (x *ReclaimBackupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReclaimBackupsRequest.ProtoReflect.Descriptor instead.
+func (*ReclaimBackupsRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ReclaimBackupsRequest) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
+}
+
+func (x *ReclaimBackupsRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *ReclaimBackupsRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *ReclaimBackupsRequest) GetVolumeIds() []string {
+	if x != nil {
+		return x.VolumeIds
+	}
+	return nil
+}
+
+type ReclaimBackupsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReclaimBackupsResponse) Reset() {
+	*x = ReclaimBackupsResponse{}
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReclaimBackupsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReclaimBackupsResponse) ProtoMessage() {}
+
+func (x *ReclaimBackupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReclaimBackupsResponse.ProtoReflect.Descriptor instead.
+func (*ReclaimBackupsResponse) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{10}
+}
+
 type RestoreVolumesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `namespaces/{namespace}`, whose backups are read.
@@ -460,14 +837,21 @@ type RestoreVolumesRequest struct {
 	// `{namespace}/{volume}`: fills this volume instead. The caller must be an editor of both namespaces.
 	To string `protobuf:"bytes,9,opt,name=to,proto3" json:"to,omitempty"`
 	// The id of the cluster whose backups count. Required if several have a candidate.
-	FromCluster   string `protobuf:"bytes,10,opt,name=from_cluster,json=fromCluster,proto3" json:"from_cluster,omitempty"`
+	FromCluster string `protobuf:"bytes,10,opt,name=from_cluster,json=fromCluster,proto3" json:"from_cluster,omitempty"`
+	// The names of further volumes, which are restored in the same stop if they have a group in common.
+	MoreVolumes []string `protobuf:"bytes,11,rep,name=more_volumes,json=moreVolumes,proto3" json:"more_volumes,omitempty"`
+	// Loads what it can of a dump by a built-in command. The activity's notes have the errors. Needs state level 6.
+	KeepGoing bool `protobuf:"varint,12,opt,name=keep_going,json=keepGoing,proto3" json:"keep_going,omitempty"`
+	// Which command reads a dump whose `backup.dump` the group no longer has: `present` for the group's `backup.restore`,
+	// or the digest of the command that is stored with the backup. The refusal shows both. A digest needs state level 6.
+	RunCommand    string `protobuf:"bytes,13,opt,name=run_command,json=runCommand,proto3" json:"run_command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreVolumesRequest) Reset() {
 	*x = RestoreVolumesRequest{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -479,7 +863,7 @@ func (x *RestoreVolumesRequest) String() string {
 func (*RestoreVolumesRequest) ProtoMessage() {}
 
 func (x *RestoreVolumesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -492,7 +876,7 @@ func (x *RestoreVolumesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreVolumesRequest.ProtoReflect.Descriptor instead.
 func (*RestoreVolumesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RestoreVolumesRequest) GetParent() string {
@@ -565,18 +949,41 @@ func (x *RestoreVolumesRequest) GetFromCluster() string {
 	return ""
 }
 
+func (x *RestoreVolumesRequest) GetMoreVolumes() []string {
+	if x != nil {
+		return x.MoreVolumes
+	}
+	return nil
+}
+
+func (x *RestoreVolumesRequest) GetKeepGoing() bool {
+	if x != nil {
+		return x.KeepGoing
+	}
+	return false
+}
+
+func (x *RestoreVolumesRequest) GetRunCommand() string {
+	if x != nil {
+		return x.RunCommand
+	}
+	return ""
+}
+
 type RestoreVolumesResponse struct {
 	state    protoimpl.MessageState            `protogen:"open.v1"`
 	Restores []*RestoreVolumesResponse_Restore `protobuf:"bytes,1,rep,name=restores,proto3" json:"restores,omitempty"`
 	// One of kind `MOVE_VOLUME` for each set of volumes that are restored together.
-	Activities    []*Activity `protobuf:"bytes,2,rep,name=activities,proto3" json:"activities,omitempty"`
+	Activities []*Activity `protobuf:"bytes,2,rep,name=activities,proto3" json:"activities,omitempty"`
+	// What may go wrong, such as a volume of the same stop that is not restored.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreVolumesResponse) Reset() {
 	*x = RestoreVolumesResponse{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +995,7 @@ func (x *RestoreVolumesResponse) String() string {
 func (*RestoreVolumesResponse) ProtoMessage() {}
 
 func (x *RestoreVolumesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +1008,7 @@ func (x *RestoreVolumesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreVolumesResponse.ProtoReflect.Descriptor instead.
 func (*RestoreVolumesResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{7}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RestoreVolumesResponse) GetRestores() []*RestoreVolumesResponse_Restore {
@@ -618,6 +1025,13 @@ func (x *RestoreVolumesResponse) GetActivities() []*Activity {
 	return nil
 }
 
+func (x *RestoreVolumesResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 type TestBackupRepositoryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Creates the repository if it does not exist. Nothing else does, so a wrong bucket never looks like an empty one.
@@ -628,7 +1042,7 @@ type TestBackupRepositoryRequest struct {
 
 func (x *TestBackupRepositoryRequest) Reset() {
 	*x = TestBackupRepositoryRequest{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +1054,7 @@ func (x *TestBackupRepositoryRequest) String() string {
 func (*TestBackupRepositoryRequest) ProtoMessage() {}
 
 func (x *TestBackupRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +1067,7 @@ func (x *TestBackupRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestBackupRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*TestBackupRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{8}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TestBackupRepositoryRequest) GetCreate() bool {
@@ -668,14 +1082,16 @@ type TestBackupRepositoryResponse struct {
 	// Whether this call has created the repository.
 	Created bool `protobuf:"varint,1,opt,name=created,proto3" json:"created,omitempty"`
 	// The number of backups in it, of all clusters.
-	Backups       int32 `protobuf:"varint,2,opt,name=backups,proto3" json:"backups,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Backups int32 `protobuf:"varint,2,opt,name=backups,proto3" json:"backups,omitempty"`
+	// Why it was not checked that snapshots can be removed; empty if it was.
+	RemovalUnchecked string `protobuf:"bytes,3,opt,name=removal_unchecked,json=removalUnchecked,proto3" json:"removal_unchecked,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *TestBackupRepositoryResponse) Reset() {
 	*x = TestBackupRepositoryResponse{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -687,7 +1103,7 @@ func (x *TestBackupRepositoryResponse) String() string {
 func (*TestBackupRepositoryResponse) ProtoMessage() {}
 
 func (x *TestBackupRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -700,7 +1116,7 @@ func (x *TestBackupRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestBackupRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*TestBackupRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{9}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TestBackupRepositoryResponse) GetCreated() bool {
@@ -717,6 +1133,13 @@ func (x *TestBackupRepositoryResponse) GetBackups() int32 {
 	return 0
 }
 
+func (x *TestBackupRepositoryResponse) GetRemovalUnchecked() string {
+	if x != nil {
+		return x.RemovalUnchecked
+	}
+	return ""
+}
+
 type ReadStateBackupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Takes the newest backup that is not later than this. Default: the newest.
@@ -729,7 +1152,7 @@ type ReadStateBackupRequest struct {
 
 func (x *ReadStateBackupRequest) Reset() {
 	*x = ReadStateBackupRequest{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -741,7 +1164,7 @@ func (x *ReadStateBackupRequest) String() string {
 func (*ReadStateBackupRequest) ProtoMessage() {}
 
 func (x *ReadStateBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -754,7 +1177,7 @@ func (x *ReadStateBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadStateBackupRequest.ProtoReflect.Descriptor instead.
 func (*ReadStateBackupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{10}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReadStateBackupRequest) GetTime() *timestamppb.Timestamp {
@@ -781,7 +1204,7 @@ type ReadStateBackupResponse struct {
 
 func (x *ReadStateBackupResponse) Reset() {
 	*x = ReadStateBackupResponse{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -793,7 +1216,7 @@ func (x *ReadStateBackupResponse) String() string {
 func (*ReadStateBackupResponse) ProtoMessage() {}
 
 func (x *ReadStateBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -806,7 +1229,7 @@ func (x *ReadStateBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadStateBackupResponse.ProtoReflect.Descriptor instead.
 func (*ReadStateBackupResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{11}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReadStateBackupResponse) GetData() []byte {
@@ -832,7 +1255,7 @@ type RestoreVolumesResponse_Restore struct {
 
 func (x *RestoreVolumesResponse_Restore) Reset() {
 	*x = RestoreVolumesResponse_Restore{}
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +1267,7 @@ func (x *RestoreVolumesResponse_Restore) String() string {
 func (*RestoreVolumesResponse_Restore) ProtoMessage() {}
 
 func (x *RestoreVolumesResponse_Restore) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_backup_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_backup_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +1280,7 @@ func (x *RestoreVolumesResponse_Restore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreVolumesResponse_Restore.ProtoReflect.Descriptor instead.
 func (*RestoreVolumesResponse_Restore) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{7, 0}
+	return file_autoscaling_v1_backup_proto_rawDescGZIP(), []int{12, 0}
 }
 
 func (x *RestoreVolumesResponse_Restore) GetBackup() *Backup {
@@ -892,7 +1315,7 @@ var File_autoscaling_v1_backup_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_backup_proto_rawDesc = "" +
 	"\n" +
-	"\x1bautoscaling/v1/backup.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x18autoscaling/v1/job.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa9\x02\n" +
+	"\x1bautoscaling/v1/backup.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x18autoscaling/v1/job.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe0\x03\n" +
 	"\x06Backup\x12\x13\n" +
 	"\x02id\x18\x01 \x01(\tB\x03\xe0A\x03R\x02id\x12\x1b\n" +
 	"\x06volume\x18\x02 \x01(\tB\x03\xe0A\x03R\x06volume\x12\x19\n" +
@@ -903,15 +1326,33 @@ const file_autoscaling_v1_backup_proto_rawDesc = "" +
 	"size_bytes\x18\x06 \x01(\x03B\x03\xe0A\x03R\tsizeBytes\x12\x1b\n" +
 	"\x06method\x18\a \x01(\tB\x03\xe0A\x03R\x06method\x12\x1d\n" +
 	"\acluster\x18\b \x01(\tB\x03\xe0A\x03R\acluster\x12\x1b\n" +
-	"\x06shrank\x18\t \x01(\bB\x03\xe0A\x03R\x06shrank\"c\n" +
+	"\x06shrank\x18\t \x01(\bB\x03\xe0A\x03R\x06shrank\x12 \n" +
+	"\tvolume_id\x18\n" +
+	" \x01(\tB\x03\xe0A\x03R\bvolumeId\x12\x1c\n" +
+	"\alies_in\x18\v \x03(\tB\x03\xe0A\x03R\x06liesIn\x12\"\n" +
+	"\n" +
+	"inner_path\x18\f \x01(\tB\x03\xe0A\x03R\tinnerPath\x12\x19\n" +
+	"\x05image\x18\r \x01(\tB\x03\xe0A\x03R\x05image\x12\x19\n" +
+	"\x05tried\x18\x0e \x01(\tB\x03\xe0A\x03R\x05tried\x12\x1b\n" +
+	"\x06former\x18\x0f \x01(\bB\x03\xe0A\x03R\x06former\"\x80\x02\n" +
+	"\vBackupTrial\x12\x1b\n" +
+	"\x06volume\x18\x01 \x01(\tB\x03\xe0A\x03R\x06volume\x12\x1d\n" +
+	"\apending\x18\x02 \x01(\bB\x03\xe0A\x03R\apending\x123\n" +
+	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x04time\x12@\n" +
+	"\vbackup_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"backupTime\x12\x1d\n" +
+	"\afailure\x18\x05 \x01(\tB\x03\xe0A\x03R\afailure\x12\x1f\n" +
+	"\bobstacle\x18\x06 \x01(\tB\x03\xe0A\x03R\bobstacle\"c\n" +
 	"\x16GetBackupStatusRequest\x12I\n" +
-	"\x06parent\x18\x01 \x01(\tB1\xe0A\x02\xbaH+\xc8\x01\x01r&2$^namespaces/[a-z0-9][a-z0-9-]{0,62}$R\x06parent\"\xe2\x01\n" +
+	"\x06parent\x18\x01 \x01(\tB1\xe0A\x02\xbaH+\xc8\x01\x01r&2$^namespaces/[a-z0-9][a-z0-9-]{0,62}$R\x06parent\"\xd5\x02\n" +
 	"\fBackupStatus\x12*\n" +
 	"\x0ehas_repository\x18\x01 \x01(\bB\x03\xe0A\x03R\rhasRepository\x12\x1b\n" +
 	"\x06listed\x18\x02 \x01(\bB\x03\xe0A\x03R\x06listed\x12\x1d\n" +
 	"\aproblem\x18\x03 \x01(\tB\x03\xe0A\x03R\aproblem\x123\n" +
 	"\x06newest\x18\x04 \x03(\v2\x16.autoscaling.v1.BackupB\x03\xe0A\x03R\x06newest\x125\n" +
-	"\amissing\x18\x05 \x03(\v2\x16.autoscaling.v1.BackupB\x03\xe0A\x03R\amissing\"\x81\x01\n" +
+	"\amissing\x18\x05 \x03(\v2\x16.autoscaling.v1.BackupB\x03\xe0A\x03R\amissing\x127\n" +
+	"\breleased\x18\x06 \x03(\v2\x16.autoscaling.v1.BackupB\x03\xe0A\x03R\breleased\x128\n" +
+	"\x06trials\x18\a \x03(\v2\x1b.autoscaling.v1.BackupTrialB\x03\xe0A\x03R\x06trials\"\x81\x01\n" +
 	"\x12FindBackupsRequest\x12I\n" +
 	"\x06parent\x18\x01 \x01(\tB1\xe0A\x02\xbaH+\xc8\x01\x01r&2$^namespaces/[a-z0-9][a-z0-9-]{0,62}$R\x06parent\x12 \n" +
 	"\x06volume\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x06volume\"G\n" +
@@ -922,7 +1363,22 @@ const file_autoscaling_v1_backup_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x16\n" +
-	"\x06accept\x18\x04 \x01(\bR\x06accept\"\x98\x03\n" +
+	"\x06accept\x18\x04 \x01(\bR\x06accept\"\xc8\x01\n" +
+	"\x10TryBackupRequest\x12f\n" +
+	"\x04name\x18\x01 \x01(\tBR\xe0A\x02\xbaHL\xc8\x01\x01rG2E^namespaces/[a-z0-9-]{1,63}/volumes/[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"-\n" +
+	"\x11TryBackupResponse\x12\x18\n" +
+	"\avolumes\x18\x01 \x03(\tR\avolumes\"\xda\x01\n" +
+	"\x15ReclaimBackupsRequest\x12I\n" +
+	"\x06parent\x18\x01 \x01(\tB1\xe0A\x02\xbaH+\xc8\x01\x01r&2$^namespaces/[a-z0-9][a-z0-9-]{0,62}$R\x06parent\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12(\n" +
+	"\n" +
+	"volume_ids\x18\x04 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\tvolumeIds\"\x18\n" +
+	"\x16ReclaimBackupsResponse\"\x8e\x04\n" +
 	"\x15RestoreVolumesRequest\x12I\n" +
 	"\x06parent\x18\x01 \x01(\tB1\xe0A\x02\xbaH+\xc8\x01\x01r&2$^namespaces/[a-z0-9][a-z0-9-]{0,62}$R\x06parent\x12'\n" +
 	"\n" +
@@ -935,32 +1391,41 @@ const file_autoscaling_v1_backup_proto_rawDesc = "" +
 	"\x04host\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x02R\x04host\x12\x18\n" +
 	"\x02to\x18\t \x01(\tB\b\xbaH\x05r\x03\x18\xc0\x02R\x02to\x12*\n" +
 	"\ffrom_cluster\x18\n" +
-	" \x01(\tB\a\xbaH\x04r\x02\x18@R\vfromCluster\"\xab\x02\n" +
+	" \x01(\tB\a\xbaH\x04r\x02\x18@R\vfromCluster\x12+\n" +
+	"\fmore_volumes\x18\v \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\vmoreVolumes\x12\x1d\n" +
+	"\n" +
+	"keep_going\x18\f \x01(\bR\tkeepGoing\x12(\n" +
+	"\vrun_command\x18\r \x01(\tB\a\xbaH\x04r\x02\x18@R\n" +
+	"runCommand\"\xc7\x02\n" +
 	"\x16RestoreVolumesResponse\x12J\n" +
 	"\brestores\x18\x01 \x03(\v2..autoscaling.v1.RestoreVolumesResponse.RestoreR\brestores\x128\n" +
 	"\n" +
 	"activities\x18\x02 \x03(\v2\x18.autoscaling.v1.ActivityR\n" +
-	"activities\x1a\x8a\x01\n" +
+	"activities\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x1a\x8a\x01\n" +
 	"\aRestore\x12.\n" +
 	"\x06backup\x18\x01 \x01(\v2\x16.autoscaling.v1.BackupR\x06backup\x12\x16\n" +
 	"\x06volume\x18\x02 \x01(\tR\x06volume\x12\x12\n" +
 	"\x04host\x18\x03 \x01(\tR\x04host\x12#\n" +
 	"\rreplaced_host\x18\x04 \x01(\tR\freplacedHost\"5\n" +
 	"\x1bTestBackupRepositoryRequest\x12\x16\n" +
-	"\x06create\x18\x01 \x01(\bR\x06create\"R\n" +
+	"\x06create\x18\x01 \x01(\bR\x06create\"\x7f\n" +
 	"\x1cTestBackupRepositoryResponse\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12\x18\n" +
-	"\abackups\x18\x02 \x01(\x05R\abackups\"t\n" +
+	"\abackups\x18\x02 \x01(\x05R\abackups\x12+\n" +
+	"\x11removal_unchecked\x18\x03 \x01(\tR\x10removalUnchecked\"t\n" +
 	"\x16ReadStateBackupRequest\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12*\n" +
 	"\ffrom_cluster\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18@R\vfromCluster\"-\n" +
 	"\x17ReadStateBackupResponse\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data2\xd7\x06\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data2\x82\t\n" +
 	"\rBackupService\x12\x8b\x01\n" +
 	"\x0fGetBackupStatus\x12&.autoscaling.v1.GetBackupStatusRequest\x1a\x1c.autoscaling.v1.BackupStatus\"2\x80\xce\x18\x03\x82\xd3\xe4\x93\x02(\x12&/v1/{parent=namespaces/*}/backupStatus\x12\x85\x01\n" +
 	"\vFindBackups\x12\".autoscaling.v1.FindBackupsRequest\x1a#.autoscaling.v1.FindBackupsResponse\"-\x80\xce\x18\x03\x82\xd3\xe4\x93\x02#\x12!/v1/{parent=namespaces/*}/backups\x12\x81\x01\n" +
 	"\fBackUpVolume\x12#.autoscaling.v1.BackUpVolumeRequest\x1a\x13.autoscaling.v1.Job\"7\x80\xce\x18\b\x82\xd3\xe4\x93\x02-:\x01*\"(/v1/{name=namespaces/*/volumes/*}:backUp\x12\x99\x01\n" +
-	"\x0eRestoreVolumes\x12%.autoscaling.v1.RestoreVolumesRequest\x1a&.autoscaling.v1.RestoreVolumesResponse\"8\x80\xce\x18\b\x82\xd3\xe4\x93\x02.:\x01*\")/v1/{parent=namespaces/*}/volumes:restore\x12\xa3\x01\n" +
+	"\x0eRestoreVolumes\x12%.autoscaling.v1.RestoreVolumesRequest\x1a&.autoscaling.v1.RestoreVolumesResponse\"8\x80\xce\x18\b\x82\xd3\xe4\x93\x02.:\x01*\")/v1/{parent=namespaces/*}/volumes:restore\x12\x99\x01\n" +
+	"\x0eReclaimBackups\x12%.autoscaling.v1.ReclaimBackupsRequest\x1a&.autoscaling.v1.ReclaimBackupsResponse\"8\x80\xce\x18\b\x82\xd3\xe4\x93\x02.:\x01*\")/v1/{parent=namespaces/*}/backups:reclaim\x12\x8c\x01\n" +
+	"\tTryBackup\x12 .autoscaling.v1.TryBackupRequest\x1a!.autoscaling.v1.TryBackupResponse\":\x80\xce\x18\b\x82\xd3\xe4\x93\x020:\x01*\"+/v1/{name=namespaces/*/volumes/*}:tryBackup\x12\xa3\x01\n" +
 	"\x14TestBackupRepository\x12+.autoscaling.v1.TestBackupRepositoryRequest\x1a,.autoscaling.v1.TestBackupRepositoryResponse\"0\x80\xce\x18\t\x82\xd3\xe4\x93\x02&:\x01*\"!/v1/cluster/backupRepository:test\x12j\n" +
 	"\x0fReadStateBackup\x12&.autoscaling.v1.ReadStateBackupRequest\x1a'.autoscaling.v1.ReadStateBackupResponse\"\x04\x80\xce\x18\t0\x01B8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
@@ -976,52 +1441,65 @@ func file_autoscaling_v1_backup_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_backup_proto_rawDescData
 }
 
-var file_autoscaling_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_autoscaling_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_autoscaling_v1_backup_proto_goTypes = []any{
 	(*Backup)(nil),                         // 0: autoscaling.v1.Backup
-	(*GetBackupStatusRequest)(nil),         // 1: autoscaling.v1.GetBackupStatusRequest
-	(*BackupStatus)(nil),                   // 2: autoscaling.v1.BackupStatus
-	(*FindBackupsRequest)(nil),             // 3: autoscaling.v1.FindBackupsRequest
-	(*FindBackupsResponse)(nil),            // 4: autoscaling.v1.FindBackupsResponse
-	(*BackUpVolumeRequest)(nil),            // 5: autoscaling.v1.BackUpVolumeRequest
-	(*RestoreVolumesRequest)(nil),          // 6: autoscaling.v1.RestoreVolumesRequest
-	(*RestoreVolumesResponse)(nil),         // 7: autoscaling.v1.RestoreVolumesResponse
-	(*TestBackupRepositoryRequest)(nil),    // 8: autoscaling.v1.TestBackupRepositoryRequest
-	(*TestBackupRepositoryResponse)(nil),   // 9: autoscaling.v1.TestBackupRepositoryResponse
-	(*ReadStateBackupRequest)(nil),         // 10: autoscaling.v1.ReadStateBackupRequest
-	(*ReadStateBackupResponse)(nil),        // 11: autoscaling.v1.ReadStateBackupResponse
-	(*RestoreVolumesResponse_Restore)(nil), // 12: autoscaling.v1.RestoreVolumesResponse.Restore
-	(*timestamppb.Timestamp)(nil),          // 13: google.protobuf.Timestamp
-	(*Activity)(nil),                       // 14: autoscaling.v1.Activity
-	(*Job)(nil),                            // 15: autoscaling.v1.Job
+	(*BackupTrial)(nil),                    // 1: autoscaling.v1.BackupTrial
+	(*GetBackupStatusRequest)(nil),         // 2: autoscaling.v1.GetBackupStatusRequest
+	(*BackupStatus)(nil),                   // 3: autoscaling.v1.BackupStatus
+	(*FindBackupsRequest)(nil),             // 4: autoscaling.v1.FindBackupsRequest
+	(*FindBackupsResponse)(nil),            // 5: autoscaling.v1.FindBackupsResponse
+	(*BackUpVolumeRequest)(nil),            // 6: autoscaling.v1.BackUpVolumeRequest
+	(*TryBackupRequest)(nil),               // 7: autoscaling.v1.TryBackupRequest
+	(*TryBackupResponse)(nil),              // 8: autoscaling.v1.TryBackupResponse
+	(*ReclaimBackupsRequest)(nil),          // 9: autoscaling.v1.ReclaimBackupsRequest
+	(*ReclaimBackupsResponse)(nil),         // 10: autoscaling.v1.ReclaimBackupsResponse
+	(*RestoreVolumesRequest)(nil),          // 11: autoscaling.v1.RestoreVolumesRequest
+	(*RestoreVolumesResponse)(nil),         // 12: autoscaling.v1.RestoreVolumesResponse
+	(*TestBackupRepositoryRequest)(nil),    // 13: autoscaling.v1.TestBackupRepositoryRequest
+	(*TestBackupRepositoryResponse)(nil),   // 14: autoscaling.v1.TestBackupRepositoryResponse
+	(*ReadStateBackupRequest)(nil),         // 15: autoscaling.v1.ReadStateBackupRequest
+	(*ReadStateBackupResponse)(nil),        // 16: autoscaling.v1.ReadStateBackupResponse
+	(*RestoreVolumesResponse_Restore)(nil), // 17: autoscaling.v1.RestoreVolumesResponse.Restore
+	(*timestamppb.Timestamp)(nil),          // 18: google.protobuf.Timestamp
+	(*Activity)(nil),                       // 19: autoscaling.v1.Activity
+	(*Job)(nil),                            // 20: autoscaling.v1.Job
 }
 var file_autoscaling_v1_backup_proto_depIdxs = []int32{
-	13, // 0: autoscaling.v1.Backup.time:type_name -> google.protobuf.Timestamp
-	0,  // 1: autoscaling.v1.BackupStatus.newest:type_name -> autoscaling.v1.Backup
-	0,  // 2: autoscaling.v1.BackupStatus.missing:type_name -> autoscaling.v1.Backup
-	0,  // 3: autoscaling.v1.FindBackupsResponse.backups:type_name -> autoscaling.v1.Backup
-	13, // 4: autoscaling.v1.RestoreVolumesRequest.time:type_name -> google.protobuf.Timestamp
-	12, // 5: autoscaling.v1.RestoreVolumesResponse.restores:type_name -> autoscaling.v1.RestoreVolumesResponse.Restore
-	14, // 6: autoscaling.v1.RestoreVolumesResponse.activities:type_name -> autoscaling.v1.Activity
-	13, // 7: autoscaling.v1.ReadStateBackupRequest.time:type_name -> google.protobuf.Timestamp
-	0,  // 8: autoscaling.v1.RestoreVolumesResponse.Restore.backup:type_name -> autoscaling.v1.Backup
-	1,  // 9: autoscaling.v1.BackupService.GetBackupStatus:input_type -> autoscaling.v1.GetBackupStatusRequest
-	3,  // 10: autoscaling.v1.BackupService.FindBackups:input_type -> autoscaling.v1.FindBackupsRequest
-	5,  // 11: autoscaling.v1.BackupService.BackUpVolume:input_type -> autoscaling.v1.BackUpVolumeRequest
-	6,  // 12: autoscaling.v1.BackupService.RestoreVolumes:input_type -> autoscaling.v1.RestoreVolumesRequest
-	8,  // 13: autoscaling.v1.BackupService.TestBackupRepository:input_type -> autoscaling.v1.TestBackupRepositoryRequest
-	10, // 14: autoscaling.v1.BackupService.ReadStateBackup:input_type -> autoscaling.v1.ReadStateBackupRequest
-	2,  // 15: autoscaling.v1.BackupService.GetBackupStatus:output_type -> autoscaling.v1.BackupStatus
-	4,  // 16: autoscaling.v1.BackupService.FindBackups:output_type -> autoscaling.v1.FindBackupsResponse
-	15, // 17: autoscaling.v1.BackupService.BackUpVolume:output_type -> autoscaling.v1.Job
-	7,  // 18: autoscaling.v1.BackupService.RestoreVolumes:output_type -> autoscaling.v1.RestoreVolumesResponse
-	9,  // 19: autoscaling.v1.BackupService.TestBackupRepository:output_type -> autoscaling.v1.TestBackupRepositoryResponse
-	11, // 20: autoscaling.v1.BackupService.ReadStateBackup:output_type -> autoscaling.v1.ReadStateBackupResponse
-	15, // [15:21] is the sub-list for method output_type
-	9,  // [9:15] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	18, // 0: autoscaling.v1.Backup.time:type_name -> google.protobuf.Timestamp
+	18, // 1: autoscaling.v1.BackupTrial.time:type_name -> google.protobuf.Timestamp
+	18, // 2: autoscaling.v1.BackupTrial.backup_time:type_name -> google.protobuf.Timestamp
+	0,  // 3: autoscaling.v1.BackupStatus.newest:type_name -> autoscaling.v1.Backup
+	0,  // 4: autoscaling.v1.BackupStatus.missing:type_name -> autoscaling.v1.Backup
+	0,  // 5: autoscaling.v1.BackupStatus.released:type_name -> autoscaling.v1.Backup
+	1,  // 6: autoscaling.v1.BackupStatus.trials:type_name -> autoscaling.v1.BackupTrial
+	0,  // 7: autoscaling.v1.FindBackupsResponse.backups:type_name -> autoscaling.v1.Backup
+	18, // 8: autoscaling.v1.RestoreVolumesRequest.time:type_name -> google.protobuf.Timestamp
+	17, // 9: autoscaling.v1.RestoreVolumesResponse.restores:type_name -> autoscaling.v1.RestoreVolumesResponse.Restore
+	19, // 10: autoscaling.v1.RestoreVolumesResponse.activities:type_name -> autoscaling.v1.Activity
+	18, // 11: autoscaling.v1.ReadStateBackupRequest.time:type_name -> google.protobuf.Timestamp
+	0,  // 12: autoscaling.v1.RestoreVolumesResponse.Restore.backup:type_name -> autoscaling.v1.Backup
+	2,  // 13: autoscaling.v1.BackupService.GetBackupStatus:input_type -> autoscaling.v1.GetBackupStatusRequest
+	4,  // 14: autoscaling.v1.BackupService.FindBackups:input_type -> autoscaling.v1.FindBackupsRequest
+	6,  // 15: autoscaling.v1.BackupService.BackUpVolume:input_type -> autoscaling.v1.BackUpVolumeRequest
+	11, // 16: autoscaling.v1.BackupService.RestoreVolumes:input_type -> autoscaling.v1.RestoreVolumesRequest
+	9,  // 17: autoscaling.v1.BackupService.ReclaimBackups:input_type -> autoscaling.v1.ReclaimBackupsRequest
+	7,  // 18: autoscaling.v1.BackupService.TryBackup:input_type -> autoscaling.v1.TryBackupRequest
+	13, // 19: autoscaling.v1.BackupService.TestBackupRepository:input_type -> autoscaling.v1.TestBackupRepositoryRequest
+	15, // 20: autoscaling.v1.BackupService.ReadStateBackup:input_type -> autoscaling.v1.ReadStateBackupRequest
+	3,  // 21: autoscaling.v1.BackupService.GetBackupStatus:output_type -> autoscaling.v1.BackupStatus
+	5,  // 22: autoscaling.v1.BackupService.FindBackups:output_type -> autoscaling.v1.FindBackupsResponse
+	20, // 23: autoscaling.v1.BackupService.BackUpVolume:output_type -> autoscaling.v1.Job
+	12, // 24: autoscaling.v1.BackupService.RestoreVolumes:output_type -> autoscaling.v1.RestoreVolumesResponse
+	10, // 25: autoscaling.v1.BackupService.ReclaimBackups:output_type -> autoscaling.v1.ReclaimBackupsResponse
+	8,  // 26: autoscaling.v1.BackupService.TryBackup:output_type -> autoscaling.v1.TryBackupResponse
+	14, // 27: autoscaling.v1.BackupService.TestBackupRepository:output_type -> autoscaling.v1.TestBackupRepositoryResponse
+	16, // 28: autoscaling.v1.BackupService.ReadStateBackup:output_type -> autoscaling.v1.ReadStateBackupResponse
+	21, // [21:29] is the sub-list for method output_type
+	13, // [13:21] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_backup_proto_init() }
@@ -1038,7 +1516,7 @@ func file_autoscaling_v1_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_backup_proto_rawDesc), len(file_autoscaling_v1_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,6 +23,8 @@ const (
 	BackupService_FindBackups_FullMethodName          = "/autoscaling.v1.BackupService/FindBackups"
 	BackupService_BackUpVolume_FullMethodName         = "/autoscaling.v1.BackupService/BackUpVolume"
 	BackupService_RestoreVolumes_FullMethodName       = "/autoscaling.v1.BackupService/RestoreVolumes"
+	BackupService_ReclaimBackups_FullMethodName       = "/autoscaling.v1.BackupService/ReclaimBackups"
+	BackupService_TryBackup_FullMethodName            = "/autoscaling.v1.BackupService/TryBackup"
 	BackupService_TestBackupRepository_FullMethodName = "/autoscaling.v1.BackupService/TestBackupRepository"
 	BackupService_ReadStateBackup_FullMethodName      = "/autoscaling.v1.BackupService/ReadStateBackup"
 )
@@ -46,7 +48,14 @@ type BackupServiceClient interface {
 	// Stops the groups that follow the volumes, fills these from backups, and lets the groups start again. After a failure
 	// they have their old data. CancelVolumeMove ends a restore, too.
 	RestoreVolumes(ctx context.Context, in *RestoreVolumesRequest, opts ...grpc.CallOption) (*RestoreVolumesResponse, error)
-	// Checks within 30 seconds that a host can read and write the repository.
+	// Takes back the release or the deletion of volumes, so that groups wait for their restore again. An admin of the
+	// cluster also gives the namespace the backups from before its deletion, if one of the volumes has no later one.
+	ReclaimBackups(ctx context.Context, in *ReclaimBackupsRequest, opts ...grpc.CallOption) (*ReclaimBackupsResponse, error)
+	// Asks for a restore of the volume's newest backup into a scratch volume, and of those of the kept volumes in it.
+	// GetBackupStatus has the results. Needs state level 6.
+	TryBackup(ctx context.Context, in *TryBackupRequest, opts ...grpc.CallOption) (*TryBackupResponse, error)
+	// Checks that a host can read and write the repository, and remove a snapshot. It fails within 30 seconds if the
+	// repository does not respond.
 	TestBackupRepository(ctx context.Context, in *TestBackupRepositoryRequest, opts ...grpc.CallOption) (*TestBackupRepositoryResponse, error)
 	// Streams a backup of the state from the repository, as the file that RestoreSnapshot takes. REST does not have it.
 	ReadStateBackup(ctx context.Context, in *ReadStateBackupRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReadStateBackupResponse], error)
@@ -94,6 +103,26 @@ func (c *backupServiceClient) RestoreVolumes(ctx context.Context, in *RestoreVol
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(RestoreVolumesResponse)
 	err := c.cc.Invoke(ctx, BackupService_RestoreVolumes_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backupServiceClient) ReclaimBackups(ctx context.Context, in *ReclaimBackupsRequest, opts ...grpc.CallOption) (*ReclaimBackupsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReclaimBackupsResponse)
+	err := c.cc.Invoke(ctx, BackupService_ReclaimBackups_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backupServiceClient) TryBackup(ctx context.Context, in *TryBackupRequest, opts ...grpc.CallOption) (*TryBackupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(TryBackupResponse)
+	err := c.cc.Invoke(ctx, BackupService_TryBackup_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +177,14 @@ type BackupServiceServer interface {
 	// Stops the groups that follow the volumes, fills these from backups, and lets the groups start again. After a failure
 	// they have their old data. CancelVolumeMove ends a restore, too.
 	RestoreVolumes(context.Context, *RestoreVolumesRequest) (*RestoreVolumesResponse, error)
-	// Checks within 30 seconds that a host can read and write the repository.
+	// Takes back the release or the deletion of volumes, so that groups wait for their restore again. An admin of the
+	// cluster also gives the namespace the backups from before its deletion, if one of the volumes has no later one.
+	ReclaimBackups(context.Context, *ReclaimBackupsRequest) (*ReclaimBackupsResponse, error)
+	// Asks for a restore of the volume's newest backup into a scratch volume, and of those of the kept volumes in it.
+	// GetBackupStatus has the results. Needs state level 6.
+	TryBackup(context.Context, *TryBackupRequest) (*TryBackupResponse, error)
+	// Checks that a host can read and write the repository, and remove a snapshot. It fails within 30 seconds if the
+	// repository does not respond.
 	TestBackupRepository(context.Context, *TestBackupRepositoryRequest) (*TestBackupRepositoryResponse, error)
 	// Streams a backup of the state from the repository, as the file that RestoreSnapshot takes. REST does not have it.
 	ReadStateBackup(*ReadStateBackupRequest, grpc.ServerStreamingServer[ReadStateBackupResponse]) error
@@ -173,6 +209,12 @@ func (UnimplementedBackupServiceServer) BackUpVolume(context.Context, *BackUpVol
 }
 func (UnimplementedBackupServiceServer) RestoreVolumes(context.Context, *RestoreVolumesRequest) (*RestoreVolumesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RestoreVolumes not implemented")
+}
+func (UnimplementedBackupServiceServer) ReclaimBackups(context.Context, *ReclaimBackupsRequest) (*ReclaimBackupsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReclaimBackups not implemented")
+}
+func (UnimplementedBackupServiceServer) TryBackup(context.Context, *TryBackupRequest) (*TryBackupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method TryBackup not implemented")
 }
 func (UnimplementedBackupServiceServer) TestBackupRepository(context.Context, *TestBackupRepositoryRequest) (*TestBackupRepositoryResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method TestBackupRepository not implemented")
@@ -273,6 +315,42 @@ func _BackupService_RestoreVolumes_Handler(srv interface{}, ctx context.Context,
 	return interceptor(ctx, in, info, handler)
 }
 
+func _BackupService_ReclaimBackups_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReclaimBackupsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackupServiceServer).ReclaimBackups(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: BackupService_ReclaimBackups_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackupServiceServer).ReclaimBackups(ctx, req.(*ReclaimBackupsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _BackupService_TryBackup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TryBackupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackupServiceServer).TryBackup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: BackupService_TryBackup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackupServiceServer).TryBackup(ctx, req.(*TryBackupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _BackupService_TestBackupRepository_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(TestBackupRepositoryRequest)
 	if err := dec(in); err != nil {
@@ -324,6 +402,14 @@ var BackupService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RestoreVolumes",
 			Handler:    _BackupService_RestoreVolumes_Handler,
+		},
+		{
+			MethodName: "ReclaimBackups",
+			Handler:    _BackupService_ReclaimBackups_Handler,
+		},
+		{
+			MethodName: "TryBackup",
+			Handler:    _BackupService_TryBackup_Handler,
 		},
 		{
 			MethodName: "TestBackupRepository",

@@ -39,7 +39,13 @@ type BackupPolicy struct {
 	Restore []string `protobuf:"bytes,6,rep,name=restore,proto3" json:"restore,omitempty"`
 	// The directory whose data the dump has. The group's other volumes are saved as `files`. Default: that of its only
 	// volume; with several, the method is `stop`.
-	DumpPath      string `protobuf:"bytes,7,opt,name=dump_path,json=dumpPath,proto3" json:"dump_path,omitempty"`
+	DumpPath string `protobuf:"bytes,7,opt,name=dump_path,json=dumpPath,proto3" json:"dump_path,omitempty"`
+	// Whether dumps are restored into a scratch volume for a test: the first one, the first after a change of the image
+	// or the commands, and one each week. Default true. Needs state level 6.
+	Try *bool `protobuf:"varint,8,opt,name=try,proto3,oneof" json:"try,omitempty"`
+	// Whether a backup may have less than half the size of the one before, as that of a queue. Default false; true for
+	// Redis and Valkey in a Compose file. Needs state level 6.
+	MayShrink     *bool `protobuf:"varint,9,opt,name=may_shrink,json=mayShrink,proto3,oneof" json:"may_shrink,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -123,6 +129,20 @@ func (x *BackupPolicy) GetDumpPath() string {
 	return ""
 }
 
+func (x *BackupPolicy) GetTry() bool {
+	if x != nil && x.Try != nil {
+		return *x.Try
+	}
+	return false
+}
+
+func (x *BackupPolicy) GetMayShrink() bool {
+	if x != nil && x.MayShrink != nil {
+		return *x.MayShrink
+	}
+	return false
+}
+
 // Which backups of a volume stay. One that any field selects stays, and so does the newest.
 type BackupPolicy_Keep struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -200,7 +220,7 @@ var File_autoscaling_v1_backup_policy_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_backup_policy_proto_rawDesc = "" +
 	"\n" +
-	"\"autoscaling/v1/backup_policy.proto\x12\x0eautoscaling.v1\"\xbf\x02\n" +
+	"\"autoscaling/v1/backup_policy.proto\x12\x0eautoscaling.v1\"\x91\x03\n" +
 	"\fBackupPolicy\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x12\n" +
 	"\x04cron\x18\x02 \x01(\tR\x04cron\x12\x1b\n" +
@@ -208,12 +228,17 @@ const file_autoscaling_v1_backup_policy_proto_rawDesc = "" +
 	"\x04keep\x18\x04 \x01(\v2!.autoscaling.v1.BackupPolicy.KeepR\x04keep\x12\x12\n" +
 	"\x04dump\x18\x05 \x03(\tR\x04dump\x12\x18\n" +
 	"\arestore\x18\x06 \x03(\tR\arestore\x12\x1b\n" +
-	"\tdump_path\x18\a \x01(\tR\bdumpPath\x1ad\n" +
+	"\tdump_path\x18\a \x01(\tR\bdumpPath\x12\x15\n" +
+	"\x03try\x18\b \x01(\bH\x00R\x03try\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"may_shrink\x18\t \x01(\bH\x01R\tmayShrink\x88\x01\x01\x1ad\n" +
 	"\x04Keep\x12\x14\n" +
 	"\x05hours\x18\x01 \x01(\x05R\x05hours\x12\x14\n" +
 	"\x05daily\x18\x02 \x01(\x05R\x05daily\x12\x16\n" +
 	"\x06weekly\x18\x03 \x01(\x05R\x06weekly\x12\x18\n" +
-	"\amonthly\x18\x04 \x01(\x05R\amonthlyB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
+	"\amonthly\x18\x04 \x01(\x05R\amonthlyB\x06\n" +
+	"\x04_tryB\r\n" +
+	"\v_may_shrinkB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
 var (
 	file_autoscaling_v1_backup_policy_proto_rawDescOnce sync.Once
@@ -246,6 +271,7 @@ func file_autoscaling_v1_backup_policy_proto_init() {
 	if File_autoscaling_v1_backup_policy_proto != nil {
 		return
 	}
+	file_autoscaling_v1_backup_policy_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -2,7 +2,6 @@ package translate
 
 import (
 	"cmp"
-	_ "embed" // for the scripts
 	"path"
 	"regexp"
 	"slices"
@@ -12,28 +11,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/volumes/dumps"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
-)
-
-// The scripts read the container's variables, so a manifest has no credential. Each official image has bash.
-var (
-	//go:embed dumps/postgres-connect.bash
-	postgresConnect string
-	//go:embed dumps/postgres-dump.bash
-	postgresDump string
-	//go:embed dumps/postgres-restore.bash
-	postgresRestore string
-	//go:embed dumps/mysql-connect.bash
-	mysqlConnect string
-	//go:embed dumps/mysql-dump.bash
-	mysqlDump string
-	//go:embed dumps/mysql-restore.bash
-	mysqlRestore string
 )
 
 // databaseImage describes the official image of a database.
 type databaseImage struct {
-	dump, restore string
+	database dumps.Database
 	// servers are the commands for which its entry point initializes an empty volume.
 	servers []string
 	// logins are variables of which it needs one to do so. With one of obstacles, the scripts cannot work.
@@ -44,22 +28,22 @@ type databaseImage struct {
 
 var databaseImages = map[string]databaseImage{
 	"postgres": {
-		dump: postgresConnect + postgresDump, restore: postgresConnect + postgresRestore,
+		database:  dumps.Postgres,
 		servers:   []string{"postgres"},
 		logins:    []string{"POSTGRES_PASSWORD", "POSTGRES_HOST_AUTH_METHOD"},
 		obstacles: []string{"POSTGRES_INITDB_WALDIR"},
 		dataPath:  "/var/lib/postgresql/data", dataVariable: "PGDATA",
 	},
 	"mysql": {
-		dump: mysqlConnect + mysqlDump, restore: mysqlConnect + mysqlRestore,
+		database:  dumps.MySQL,
 		servers:   []string{"mysqld"},
 		logins:    []string{"MYSQL_ROOT_PASSWORD", "MYSQL_ALLOW_EMPTY_PASSWORD"},
 		obstacles: []string{"MYSQL_RANDOM_ROOT_PASSWORD", "MYSQL_ONETIME_PASSWORD"},
 		dataPath:  "/var/lib/mysql",
 	},
 	"mariadb": {
-		dump: mysqlConnect + mysqlDump, restore: mysqlConnect + mysqlRestore,
-		servers: []string{"mariadbd", "mysqld"},
+		database: dumps.MySQL,
+		servers:  []string{"mariadbd", "mysqld"},
 		logins: []string{
 			"MARIADB_ROOT_PASSWORD", "MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD", "MYSQL_ALLOW_EMPTY_PASSWORD",
 		},
@@ -104,10 +88,10 @@ func (s *service) translateBackup() {
 			"creates its databases: set restore too, or test it with `asctl volume restore --to`")
 	}
 	if len(policy.Dump) == 0 {
-		policy.Dump = []string{"bash", "-c", image.dump}
+		policy.Dump = image.database.Dump()
 	}
 	if len(policy.Restore) == 0 {
-		policy.Restore = []string{"bash", "-c", image.restore}
+		policy.Restore = image.database.Restore()
 	}
 	s.dumpBackup = policy
 	s.UseDefaultDump(s.Group.Exclusive)

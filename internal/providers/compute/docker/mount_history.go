@@ -135,7 +135,7 @@ func (records mountRecords) kept(volume string) *providers.KeptVolume {
 	if r == nil {
 		return nil
 	}
-	return &providers.KeptVolume{Name: r.volume, Group: r.group, Path: r.path, Below: r.below}
+	return &providers.KeptVolume{Name: r.volume, Group: r.group, Path: r.path, Below: r.below, Within: r.within}
 }
 
 // isCurrent reports whether another use of the mount would change nothing: it is the latest of its volume and path.
