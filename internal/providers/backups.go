@@ -12,6 +12,10 @@ type RepositorySettings struct {
 	Password    string
 	Credentials []string // NAME=VALUE
 	Image       string   // has restic and a shell
+	Options     []string // restic's extended options, as NAME=VALUE
+	// OutageTimeout is how long a call waits for a repository that has responded before, or says that it is busy. It does
+	// not apply to a cold Save.
+	OutageTimeout time.Duration
 }
 
 // BackupRunner is implemented by compute providers whose hosts can run restic.
@@ -30,8 +34,9 @@ type BackupRunner interface {
 }
 
 // Repository is a restic repository. Its errors say in one line what is wrong, and have no credential. A call fails
-// within 30 s of the moment from which the repository does not respond, or refuses the host. restic stops when ctx ends
-// or the node is gone, and the lock that a killed run of this cluster has left holds no later call.
+// within 30 s of the moment from which the repository refuses the host, or, unless OutageTimeout applies, does not
+// respond. restic stops when ctx ends or the node is gone, and the lock that a killed run of this cluster has left holds
+// no later call.
 type Repository interface {
 	// Create creates the repository.
 	Create(ctx context.Context) error
