@@ -96,6 +96,10 @@ func (v Volume) Follows(h *autoscaling.Host) bool {
 func (v Volume) After(u Use) autoscaling.VolumeHome {
 	state := v.next(u)
 	home := autoscaling.VolumeHome{Provider: u.Host.Provider, Name: v.Name, Host: u.Host.ID}
+	if v.Home != nil {
+		home.ID = v.Home.ID
+		home.Hostname = v.Home.Hostname
+	}
 	if v.isOn(u.Host) {
 		home = *v.Home
 	}

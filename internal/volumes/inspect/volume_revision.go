@@ -42,7 +42,7 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 	case v.LastMount == nil: // its path has another volume
 		home.Left = home.Mount.Group != ""
 	default:
-		describeMount(home, v)
+		s.describeMount(home, v)
 	}
 	switch g := s.GroupByID(home.Mount.Namespace, home.Mount.Group); {
 	case g == nil:

@@ -138,7 +138,7 @@ func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscali
 		return nil
 	}
 	home := &autoscaling.VolumeHome{Provider: s.provider, Name: v.Name, Host: h.ID, Store: h.Store, Released: h.IsBought()}
-	describeMount(home, v)
+	s.describeMount(home, v)
 	g := s.GroupByID(home.Mount.Namespace, home.Mount.Group)
 	mayBeNamed := !home.Kept || was != nil
 	switch {
@@ -155,6 +155,8 @@ func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscali
 		home.Group = was.Group
 		home.Namespace = was.Namespace
 		home.Released = was.Released
+		home.ID = was.ID
+		home.Hostname = was.Hostname
 	}
 	last := lifecycle.LastServed(s.Reader, g)
 	isNewHere := last == nil || last.Host != h.ID
@@ -192,10 +194,13 @@ func mountOf(v *providers.Volume) autoscaling.VolumeMount {
 	return autoscaling.VolumeMount{Namespace: namespace, Group: id, Path: text.Line(v.LastMount.Path)}
 }
 
-func describeMount(home *autoscaling.VolumeHome, v *providers.Volume) {
+func (s *survey) describeMount(home *autoscaling.VolumeHome, v *providers.Volume) {
 	home.Mount = mountOf(v)
 	home.Kept = v.Kept != nil
 	if home.Kept {
 		home.Below = text.Line(v.Kept.Below)
+	}
+	if home.Kept && s.HasLevel(6) {
+		home.Within = text.Line(v.Kept.Within)
 	}
 }
