@@ -3,11 +3,16 @@
 package dumps
 
 import (
+	"crypto/sha256"
 	_ "embed" // for the scripts
+	"fmt"
 	"slices"
+	"strings"
 )
 
 // The scripts read the container's variables, so a manifest has no credential. Each official image has bash.
+//
+// These are in policies, where `asctl diff` would show any change.
 var (
 	//go:embed postgres-connect.bash
 	postgresConnect string
@@ -21,6 +26,18 @@ var (
 	mysqlDump string
 	//go:embed mysql-restore.bash
 	mysqlRestore string
+)
+
+// Only the leader adds these, so fixes belong here. A database's load script defines the functions that load.bash calls.
+var (
+	//go:embed load.bash
+	load string
+	//go:embed postgres-load.bash
+	postgresLoad string
+	//go:embed mysql-load.bash
+	mysqlLoad string
+	//go:embed mysql-warn.bash
+	mysqlWarn string
 )
 
 // Database names a pair of commands. Backups store it.
@@ -43,31 +60,54 @@ type Options struct {
 	KeepsGoing bool
 }
 
-type scripts struct{ dump, restore string }
+type scripts struct{ connect, warn, dump, restore, load string }
 
 var databases = map[Database]scripts{
-	Postgres: {postgresConnect + postgresDump, postgresConnect + postgresRestore},
-	MySQL:    {mysqlConnect + mysqlDump, mysqlConnect + mysqlRestore},
+	Postgres: {connect: postgresConnect, dump: postgresDump, restore: postgresRestore, load: postgresLoad},
+	MySQL:    {connect: mysqlConnect, warn: mysqlWarn, dump: mysqlDump, restore: mysqlRestore, load: mysqlLoad},
+}
+
+// policyDigests has each command that any release has put into policies. No entry is ever removed.
+var policyDigests = map[string]Database{
+	"fa09a3bd641c33d43520e3ae0e859782d83a0a1be7b170b9724a71465a3a3e1f": Postgres, // dump
+	"550b9481966aa3272e60e856cead8085f637dc43cc65374cb497073db7f434e3": Postgres, // restore
+	"658c09310ecdce1877832027892020ab924cd8ba1720033c02cf2c09cf9dcb0e": MySQL,    // dump
+	"a6882796de5b89f3056231ea6a93b4ded92dafbc8b4e7c92d3c4bd951dc39e64": MySQL,    // restore
 }
 
 // IsKnown reports whether this release has commands of that name.
 func (d Database) IsKnown() bool { return databases[d].dump != "" }
 
-// Dump returns the command that prints the data.
-func (d Database) Dump() []string { return []string{"bash", "-c", databases[d].dump} }
+// PolicyDump returns the dump command for a group's policy. It prints no warnings.
+func (d Database) PolicyDump() []string { return d.command(databases[d].dump) }
 
-// Restore returns the command for a group's policy.
-func (d Database) Restore() []string { return []string{"bash", "-c", databases[d].restore} }
+// Restore returns the restore command for a group's policy. It keeps the target's users, and stops at an error.
+func (d Database) Restore() []string { return d.command(databases[d].restore) }
 
-// Load returns Restore with options.
-func (d Database) Load(Options) []string { return d.Restore() }
+// Dump returns the command that prints the data, and warns about what that lacks.
+func (d Database) Dump() []string { return d.command(databases[d].warn + databases[d].dump) }
 
-// Of returns the database whose Dump or Restore the command is, or "".
+// Load returns the command that reads a dump into a server after its first start.
+func (d Database) Load(o Options) []string {
+	options := fmt.Sprintf("keeps_users=%t\nkeeps_going=%t\n", o.KeepsUsers, o.KeepsGoing)
+	restore := "restore() {\n" + databases[d].restore + "}\n"
+	return d.command(options + restore + databases[d].load + load)
+}
+
+func (d Database) command(script string) []string {
+	return []string{"bash", "-c", databases[d].connect + script}
+}
+
+// Of returns the database whose Dump the command is, or whose PolicyDump or Restore in any release; otherwise "".
 func Of(command []string) Database {
 	for d := range databases {
-		if slices.Equal(command, d.Dump()) || slices.Equal(command, d.Restore()) {
+		if slices.Equal(command, d.Dump()) {
 			return d
 		}
 	}
-	return ""
+	return policyDigests[digest(command)]
+}
+
+func digest(command []string) string {
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(command, "\x00"))))
 }

@@ -1,0 +1,109 @@
+# These win over the settings that the dump gives to a database or a role.
+prepare_server() {
+  export PGOPTIONS='-c default_transaction_read_only=off -c statement_timeout=0 -c role=none'
+  PGOPTIONS+=' -c client_min_messages=warning -c lc_messages=C'
+}
+
+is_whole() { [ "$2" = '-- PostgreSQL database cluster dump' ]; }
+
+# Only POSTGRES_USER stays. The dump itself replaces the databases postgres and template1.
+empty_server() {
+  local roles='FROM pg_roles WHERE oid >= 16384 AND rolname <> current_user'
+  local disown="SELECT format('REASSIGN OWNED BY %1\$I TO CURRENT_USER; DROP OWNED BY %1\$I', rolname) $roles"
+  psql -Xq --no-password -v ON_ERROR_STOP=1 -v VERBOSITY=terse <<END
+SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname), format('DROP DATABASE %I', datname)
+  FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1') \gexec
+$disown \gexec
+\connect template1
+$disown \gexec
+SELECT format('DROP ROLE %I', rolname) $roles \gexec
+END
+}
+
+# Each session of a lenient load gets these. One error in a COPY would lose all rows of its table.
+read -r -d '' helpers <<'END' || true
+CREATE TEMPORARY TABLE IF NOT EXISTS postponed_checks (owner regclass, id name, definition text, remark text);
+
+/* A dump clears the search path, but the body of a function may name others without their schema. */
+CREATE OR REPLACE FUNCTION pg_temp.search_all_schemas() RETURNS text LANGUAGE sql AS $$
+  SELECT set_config('search_path', string_agg(quote_ident(nspname), ',' ORDER BY nspname <> 'public', nspname), false)
+    FROM pg_namespace WHERE nspname !~ '^pg_|^information_schema$'
+$$;
+
+/* Without their table, psql would run the rows as SQL. A check may read a table that is still empty. */
+CREATE OR REPLACE FUNCTION pg_temp.before_rows(target text) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  id text := substring(target FROM '^(?:"[^"]*"|[^ "])+');
+  columns text := btrim(substr(target, length(id) + 1), ' ()');
+  c record;
+BEGIN
+  IF to_regclass(id) IS NULL THEN
+    EXECUTE format('CREATE SCHEMA IF NOT EXISTS %I', (parse_ident(id))[1]);
+    EXECUTE format('CREATE TABLE %s (%s)', id, regexp_replace(columns, '("[^"]*")+|[^ ,"]+', '\& text', 'g'));
+    RAISE WARNING 'ERROR:  table % could not be created, so all its columns have the type text', id;
+  END IF;
+  FOR c IN SELECT oid, conname FROM pg_constraint WHERE conrelid = to_regclass(id) AND contype = 'c'
+    AND coninhcount = 0 AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhparent = conrelid)
+  LOOP
+    INSERT INTO pg_temp.postponed_checks
+      VALUES (to_regclass(id), c.conname, pg_get_constraintdef(c.oid), obj_description(c.oid, 'pg_constraint'));
+    EXECUTE format('ALTER TABLE %s DROP CONSTRAINT %I', id, c.conname);
+  END LOOP;
+END $$;
+
+CREATE OR REPLACE FUNCTION pg_temp.add_checks() RETURNS void LANGUAGE plpgsql AS $$
+DECLARE c record;
+BEGIN
+  PERFORM pg_temp.search_all_schemas();
+  FOR c IN DELETE FROM pg_temp.postponed_checks RETURNING * LOOP
+    BEGIN
+      EXECUTE format('ALTER TABLE %s ADD CONSTRAINT %I %s', c.owner, c.id, c.definition);
+    EXCEPTION WHEN OTHERS THEN
+      RAISE WARNING 'ERROR:  %, so constraint % is NOT VALID', SQLERRM, c.id;
+      EXECUTE format('ALTER TABLE %s ADD CONSTRAINT %I %s NOT VALID', c.owner, c.id, c.definition);
+    END;
+    EXECUTE format('COMMENT ON CONSTRAINT %I ON %s IS %L', c.id, c.owner, c.remark);
+  END LOOP;
+END $$;
+END
+
+# Rows pass unchanged. Only tables get the search path: it lets a user's function stand in for a built-in one.
+call_helpers() {
+  LC_ALL=C sed -E '/^COPY .* FROM stdin;$/ {
+      h
+      s/^COPY (.*) FROM stdin;$/SELECT pg_temp.before_rows($_$\1$_$);/
+      G
+      :row
+      n
+      /^\\\.$/!b row
+    }
+    s/^SET client_min_messages = warning;$/& :helpers/
+    s/^-- (Data for )?Name: .*; Type: TABLE( DATA)?; .*/SELECT pg_temp.search_all_schemas();/
+    s/^-- Name: .*; Type: .*/SET search_path = pg_catalog;/
+    s/^-- PostgreSQL database dump complete$/SELECT pg_temp.add_checks();/'
+}
+
+# Each error gets the start of its statement, which ends before a literal that might be a password.
+print_errors() {
+  local line error statement
+  while IFS= read -r line; do
+    case $line in
+    psql:*'STATEMENT:  '*)
+      statement=${line#*STATEMENT:  }
+      printf '%s; in: %.120s\n' "$error" "${statement%%\'*}"
+      error=
+      ;;
+    psql:*ERROR:* | psql:*FATAL:* | psql:*PANIC:* | psql:*error:*)
+      [ -z "$error" ] || printf '%s\n' "$error"
+      error=${line#psql*: }
+      error=${error#WARNING:  }
+      ;;
+    esac
+  done
+  [ -z "$error" ] || printf '%s\n' "$error"
+}
+
+restore_leniently() {
+  psql() { LANGUAGE=en command psql "$@" -v ON_ERROR_STOP=0 -v ECHO=errors -v helpers="$helpers"; }
+  call_helpers | restore 2>&1 | print_errors >&2
+}
