@@ -43,8 +43,8 @@ func (e *engine) sweepLeftovers(ctx context.Context) {
 		isLoneLoader := isLoader && !slices.ContainsFunc(containers.Items, isRunningRestic)
 		isUnused := isIdleRestic || isLoneLoader
 		isAbandoned := isUnused && age > probeLife
-		if isOldProbe || isOldReader || isOldCopier || isAbandoned {
-			options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: isLoader || readsNamedVolume(c)}
+		if isOldProbe || isOldReader || isOldCopier || isAbandoned || isOfEndedTrial(c, containers.Items) {
+			options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: e.ownsUnnamedVolumes(nameOf(c)) || readsNamedVolume(c)}
 			_, _ = e.client().ContainerRemove(ctx, c.ID, options)
 		}
 	}
@@ -64,6 +64,14 @@ func (e *engine) sweepLeftovers(ctx context.Context) {
 // isRunningRestic reports whether the container shows that a call is under way. Each loader has such a one beside it.
 func isRunningRestic(c container.Summary) bool {
 	return strings.HasPrefix(nameOf(c), resticPrefix) && c.State == container.StateRunning
+}
+
+// isOfEndedTrial reports whether the container is a trial's loader whose restic has lost its lease.
+func isOfEndedTrial(c container.Summary, all []container.Summary) bool {
+	feedsIt := func(other container.Summary) bool {
+		return isRunningRestic(other) && trialLoaderOf(nameOf(other)) == nameOf(c)
+	}
+	return strings.HasPrefix(nameOf(c), trialPrefix) && !slices.ContainsFunc(all, feedsIt)
 }
 
 // readsNamedVolume reports whether the container is a reader whose unnamed volumes are only those of its image.

@@ -56,11 +56,23 @@ func (p *Provider) RestoreVolumes(
 
 // check finds what would fail the restore, before anything is changed.
 func (r *volumeRestore) check(ctx context.Context, c *resticContainer) error {
-	if err := r.target.checkCopyable(ctx, r.Names); err != nil {
+	if err := r.target.checkRestorable(ctx, r.Names); err != nil {
+		return err
+	}
+	return c.checkBackups(ctx, r.volumes...)
+}
+
+func (e *engine) checkRestorable(ctx context.Context, names []string) error {
+	if err := e.checkCopyable(ctx, names); err != nil {
 		return providers.Errorf(providers.ClassOf(err), "a restore has the limits of a move: %w", err)
 	}
+	return nil
+}
+
+// checkBackups returns an error unless each volume's snapshot exists, and has what its restore reads.
+func (c *resticContainer) checkBackups(ctx context.Context, volumes ...providers.RestoredVolume) error {
 	var ids []string
-	for _, v := range r.volumes {
+	for _, v := range volumes {
 		ids = append(ids, v.Snapshot)
 	}
 	found, ignored, err := c.snapshots(ctx, ids...)
@@ -70,14 +82,14 @@ func (r *volumeRestore) check(ctx context.Context, c *resticContainer) error {
 	if len(ignored) > 0 {
 		return c.explain(ignored...)
 	}
-	for _, v := range r.volumes {
+	for _, v := range volumes {
 		content := copierPath
 		if len(v.Load) > 0 {
 			content = dumpPath
 		}
 		fits := func(s resticSnapshot) bool { return s.ID == v.Snapshot && slices.Equal(s.Paths, []string{content}) }
 		if !slices.ContainsFunc(found, fits) {
-			return invalid("backup %.8s of volume %s does not consist of %s", v.Snapshot, v.Name, content)
+			return providers.NotRestorable{Err: invalid("backup %.8s of volume %s does not consist of %s", v.Snapshot, v.Name, content)}
 		}
 		if content == dumpPath && !hasWriter(v) {
 			return invalid("the backup of volume %s is a dump, and no exclusive group is there to load it", v.Name)
@@ -161,19 +173,23 @@ func (r *volumeRestore) replace(ctx context.Context, v *restoring) (err error) {
 	})
 }
 
-// writeFiles takes no lock, so it works with a repository that is full or locked. restic verifies all that it reads.
 func (r *volumeRestore) writeFiles(ctx context.Context, c *resticContainer, v *restoring) error {
 	if err := r.target.checkStillLast(ctx, v.last); err != nil { // see fill
 		return err
 	}
+	return c.restoreFiles(ctx, v.Snapshot, r.Progress)
+}
+
+// restoreFiles takes no lock, so it works with a repository that is full or locked. restic verifies all that it reads.
+func (c *resticContainer) restoreFiles(ctx context.Context, snapshot string, progress func(bytes int)) error {
 	var reported int64
 	_, err := c.run(ctx, resticRun{
 		args: []string{
 			"restore", "--json", "--no-lock", "--sparse", "--exclude-xattr", "security.selinux", "--target", "/",
-			"--", v.Snapshot,
+			"--", snapshot,
 		},
 		progress: func(bytes int64) {
-			r.Progress(int(bytes - reported))
+			progress(int(bytes - reported))
 			reported = bytes
 		},
 	})

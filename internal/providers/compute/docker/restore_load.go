@@ -3,10 +3,12 @@ package docker
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 	"io"
 	"path"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
@@ -41,6 +43,8 @@ type loader struct {
 	engine *engine
 	name   string
 	volume providers.RestoredVolume
+	// isTrial puts an unnamed volume in the place of the real one.
+	isTrial bool
 }
 
 func (r *volumeRestore) load(ctx context.Context, c *resticContainer, v *restoring) error {
@@ -53,12 +57,18 @@ func (r *volumeRestore) load(ctx context.Context, c *resticContainer, v *restori
 	if err := e.checkStillLast(ctx, v.last); err != nil { // see fill
 		return err
 	}
+	return l.run(ctx, c, r.Progress)
+}
+
+// run starts the server, loads the dump, and stops the server.
+func (l loader) run(ctx context.Context, c *resticContainer, progress func(bytes int)) error {
+	e := l.engine
 	if _, err := e.client().ContainerStart(ctx, l.name, client.ContainerStartOptions{}); err != nil {
-		return e.startFailed(err, "the server that loads volume "+v.Name)
+		return e.startFailed(err, "the server that loads volume "+l.volume.Name)
 	}
 	err := l.awaitListener(ctx)
 	if err == nil {
-		err = l.feed(ctx, c, r.Progress)
+		err = l.feed(ctx, c, progress)
 	}
 	if exit := l.checkRuns(ctx); exit != nil { // it says more than a command that ended with it
 		return exit
@@ -86,9 +96,15 @@ func (l loader) create(ctx context.Context, fence providers.Fence) error {
 		labelSecrets: config.Labels[labelSecrets], labelSecretFiles: config.Labels[labelSecretFiles],
 	}
 	options.HostConfig.NetworkMode = "none"
-	options.HostConfig.Mounts, err = l.mounts(ctx)
+	mounts, err := l.mounts(ctx)
 	if err != nil {
 		return err
+	}
+	options.HostConfig.Mounts = mounts
+	if l.isTrial {
+		options.HostConfig.Mounts = withScratchFor(l.volume.Name, mounts)
+		options.HostConfig.CPUShares = trialCPUShares
+		options.HostConfig.OomScoreAdj = trialOOMScore
 	}
 	e.correctDefaults(ctx, options.HostConfig)
 	if _, err := e.client().ContainerCreate(ctx, options); err != nil {
@@ -98,21 +114,38 @@ func (l loader) create(ctx context.Context, fence providers.Fence) error {
 	if err != nil {
 		return err
 	}
-	if err := l.checkLoadPath(created); err != nil {
+	if err := l.checkLoadPath(created, mounts); err != nil {
 		return err
 	}
 	return e.giveFiles(ctx, created, spec)
 }
 
-// checkLoadPath refuses a loader whose data would be removed with it.
-func (l loader) checkLoadPath(c *container.InspectResponse) error {
+// withScratchFor returns the mounts with an unnamed volume at each path of the named one.
+func withScratchFor(name string, mounts []mount.Mount) (replaced []mount.Mount) {
+	for _, m := range mounts {
+		if m.Source == name {
+			m = mount.Mount{Type: mount.TypeVolume, Target: m.Target}
+		}
+		replaced = append(replaced, m)
+	}
+	return replaced
+}
+
+// checkLoadPath refuses a loader whose data would be removed with it. The mounts are those of a real restore, without
+// the image's.
+func (l loader) checkLoadPath(c *container.InspectResponse, mounts []mount.Mount) error {
 	v := l.volume
 	if v.LoadPath == "" {
 		return nil
 	}
-	if holder, _ := placeOf(path.Join(v.LoadPath, "file"), volumeMounts(c.Mounts)); holder != v.Name {
-		return invalid("the dump is loaded into %s, which with image %s is not on volume %s at %s: "+
-			"mount the volume at %[1]s", v.LoadPath, v.Writer.Image, v.Name, v.Path)
+	for _, m := range volumeMounts(c.Mounts) {
+		if mountAt(mounts, m.Target) == nil {
+			mounts = append(mounts, m)
+		}
+	}
+	if holder, _ := placeOf(path.Join(v.LoadPath, "file"), mounts); holder != v.Name {
+		return providers.NotRestorable{Err: invalid("the dump is loaded into %s, which with image %s is not on volume %s at %s: "+
+			"mount the volume at %[1]s", v.LoadPath, v.Writer.Image, v.Name, v.Path)}
 	}
 	return nil
 }
@@ -153,6 +186,15 @@ func (l loader) failed(format string, args ...any) error {
 	return providers.Errorf(providers.Failed, "host %s: load the dump of volume %s: "+format, append(prefix, args...)...)
 }
 
+// exited is failed for a process that has exited. Unless a signal has ended it, another load would fail in the same way.
+func (l loader) exited(code int, format string, args ...any) error {
+	err := l.failed(format, args...)
+	if code == exitKilled || slices.Contains(cleanExits, code) {
+		return err
+	}
+	return providers.NotRestorable{Err: err}
+}
+
 func (l loader) checkRuns(ctx context.Context) error {
 	c, err := l.inspect(ctx)
 	switch {
@@ -163,7 +205,7 @@ func (l loader) checkRuns(ctx context.Context) error {
 	case c.State.OOMKilled:
 		return l.failed("the server ran out of memory")
 	}
-	return l.failed("the server exited with code %d%s", c.State.ExitCode, l.engine.lastWords(ctx, c))
+	return l.exited(c.State.ExitCode, "the server exited with code %d%s", c.State.ExitCode, l.engine.lastWords(ctx, c))
 }
 
 // awaitListener pauses after each check: a server opens its port shortly before it serves, and the engine reports an
@@ -186,7 +228,8 @@ func (l loader) awaitListener(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return l.failed("the server accepts no TCP connections after %s%s", loaderTimeout, l.engine.lastWords(ctx, c))
+	words := l.engine.lastWords(ctx, c)
+	return providers.NotRestorable{Err: l.failed("the server accepts no TCP connections after %s%s", loaderTimeout, words)}
 }
 
 // feed pipes the dump into the command that loads it.
@@ -201,24 +244,52 @@ func (l loader) feed(ctx context.Context, from *resticContainer, progress func(b
 	}
 	isSent := false
 	var stderr recording
+	skipped := skippedErrors{mask: providers.MaskOf(l.volume.Writer.Secrets)}
+	lines := &lineWriter{each: skipped.add}
 	code, err := l.engine.runPiped(ctx, pipedCommand{
-		container: l.name, args: l.volume.Load, stdout: io.Discard, stderr: &stderr,
+		container: l.name, args: l.volume.Load, stdout: io.Discard, stderr: io.MultiWriter(&stderr, lines),
 		input: func(ctx context.Context, to io.Writer) error {
 			err := from.readDump(ctx, l.volume.Snapshot, &countingWriter{Writer: to, progressed: progressed})
 			isSent = err == nil
 			return err
 		},
 	})
-	words := lastOutput(providers.MaskOf(l.volume.Writer.Secrets).Apply(stderr.end.all()))
+	words := lastOutput(skipped.mask.Apply(stderr.end.all()))
 	switch {
 	case err != nil:
 		return err
 	case code != 0:
-		return l.failed("the command exited with code %d%s", code, words)
+		return l.exited(int(code), "the command exited with code %d%s", code, words)
 	case !isSent:
-		return l.failed("the command exited before the end of its input%s", words)
+		return providers.NotRestorable{Err: l.failed("the command exited before the end of its input%s", words)}
 	}
+	lines.flush()
+	skipped.report(l.volume.Skipped)
 	return nil
+}
+
+// skippedErrors keeps the first lines of a load's error output, since later errors often follow from those.
+type skippedErrors struct {
+	mask  *providers.Mask
+	lines []string
+	count int
+}
+
+func (s *skippedErrors) add(line string) {
+	s.count++
+	s.lines = remember(s.lines, s.mask.Apply(line))
+}
+
+func (s *skippedErrors) report(to func(line string)) {
+	if to == nil {
+		return
+	}
+	for _, line := range s.lines {
+		to(strings.ToValidUTF8(line, "?"))
+	}
+	if more := s.count - len(s.lines); more > 0 {
+		to(fmt.Sprintf("and %d more errors", more))
+	}
 }
 
 func (l loader) stop(ctx context.Context) error {
@@ -229,5 +300,5 @@ func (l loader) stop(ctx context.Context) error {
 	if err != nil || slices.Contains(cleanExits, c.State.ExitCode) {
 		return err
 	}
-	return l.failed("the server did not stop cleanly: exit code %d%s", c.State.ExitCode, l.engine.lastWords(ctx, c))
+	return l.exited(c.State.ExitCode, "the server did not stop cleanly: exit code %d%s", c.State.ExitCode, l.engine.lastWords(ctx, c))
 }

@@ -101,6 +101,8 @@ func TestRestores(t *testing.T) {
 		"kept volumes reach their paths":            restoresKeptVolumes,
 		"an outer volume keeps its inner one":       restoresOuterVolume,
 		"an outdated copy keeps its mark":           keepsReplacedMark,
+		"a trial blames only the backup":            judgesTrials,
+		"a trial disturbs and leaves nothing":       isolatesTrials,
 	})
 }
 
@@ -255,6 +257,7 @@ func TestARestoreThatFillsTheDiskIsUndone(t *testing.T) {
 	v := providers.RestoredVolume{Name: "data", Snapshot: r.backupOf("yes | head -c 80M >file")}
 	r.inVolume("data", "echo old >file")
 	r.inVolume("filler", "head -c 80M /dev/zero >file")
+	endsTrialsBeforeTheDiskIsFull(r)
 	r.fails(r.restore(v), providers.Failed, "no space left")
 	r.undo(v)
 	r.wantVolumes("data", "filler")

@@ -67,12 +67,22 @@ func copierMounts(name string, writable bool) []mount.Mount {
 	}}
 }
 
-// removeReader waits while an archive is read or written through the container. A loader that is given by its name
-// takes its own volumes with it.
+// ownsUnnamedVolumes reports whether the temporary container of that name is removed with the volumes that were created
+// for it. Podman would also remove a kept volume that restic has read.
+func (e *engine) ownsUnnamedVolumes(name string) bool {
+	if strings.HasPrefix(name, resticPrefix) {
+		isMeasured := e.knownFacts().architecture != ""
+		return isMeasured && !e.podman.Load()
+	}
+	return strings.HasPrefix(name, loaderPrefix)
+}
+
+// removeReader waits while an archive is read or written through the container. One that is given by its name takes
+// its own volumes with it.
 func (e *engine) removeReader(ctx context.Context, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, readerRemoval)
 	defer cancel()
-	options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: strings.HasPrefix(id, loaderPrefix)}
+	options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: e.ownsUnnamedVolumes(id)}
 	for { // ends with the context
 		_, err := e.client().ContainerRemove(ctx, id, options)
 		if errdefs.IsNotFound(err) {
