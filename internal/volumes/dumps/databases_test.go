@@ -52,7 +52,7 @@ func startMariaDB(t *testing.T) server {
 func (s server) try(args []string, input string) (stdout, stderr string, _ error) {
 	var messages strings.Builder
 	command := exec.CommandContext(s.Context(), args[0], args[1:]...)
-	command.Env = append([]string{"PATH=" + os.Getenv("PATH")}, s.env...)
+	command.Env = append([]string{"PATH=" + os.Getenv("PATH"), "WORKER_PASSWORD=it's set"}, s.env...)
 	command.Stdin = strings.NewReader(input)
 	command.Stderr = &messages
 	out, err := command.Output()
@@ -93,11 +93,13 @@ func TestPostgresGetsTheUsersOfItsBackup(t *testing.T) {
 	s := startPostgres(t)
 	const md5 = "SET password_encryption = md5;"
 	s.want(md5+`CREATE USER app PASSWORD 'saved'; ALTER USER postgres PASSWORD 'saved'; CREATE TABLE t AS SELECT 7;
-		CREATE DATABASE archive; \c archive
+		CREATE USER worker PASSWORD 'saved'; CREATE DATABASE archive; \c archive
 		CREATE TABLE t (); ALTER DATABASE archive SET default_transaction_read_only = on`, "")
 	dump := s.run(s.PolicyDump(), "")
 	s.want(md5+`ALTER USER app PASSWORD 'first'; ALTER USER postgres PASSWORD 'first';
 		CREATE USER "go ne" PASSWORD 'first'; CREATE DATABASE gone OWNER "go ne" IS_TEMPLATE true`, "")
+	s.want("ALTER USER worker PASSWORD 'it''s set'; CREATE USER retired PASSWORD 'it''s set'", "")
+	const fromVariable = "SELECT rolname FROM pg_authid WHERE rolpassword LIKE 'SCRAM%'"
 	const fromFirstStart = `SELECT rolname FROM pg_authid WHERE rolpassword = 'md5' || md5('first' || rolname) ORDER BY 1;
 		SELECT datname FROM pg_database WHERE datname = 'gone'`
 
@@ -106,6 +108,7 @@ func TestPostgresGetsTheUsersOfItsBackup(t *testing.T) {
 	s.want(fromFirstStart, "app go ne postgres gone")
 	s.run(s.Load(dumps.Options{}), dump)
 	s.want(fromFirstStart, "postgres")
+	s.want(fromVariable, "worker")
 	s.want("SELECT rolname FROM pg_authid WHERE rolpassword = 'md5' || md5('savedapp'); TABLE t", "app 7")
 }
 
@@ -135,11 +138,13 @@ func TestPostgresLoadsWhatItCan(t *testing.T) {
 func TestMariaDBComesBack(t *testing.T) {
 	tier.Soak(t, "backups")
 	s := startMariaDB(t)
-	s.want(`CREATE USER app IDENTIFIED BY 'saved', shop IDENTIFIED BY 'saved'; CREATE DATABASE a; SET innodb_strict_mode = OFF;
+	s.want(`CREATE USER app IDENTIFIED BY 'saved', shop IDENTIFIED BY 'saved', worker IDENTIFIED BY 'saved';
+		CREATE DATABASE a; SET innodb_strict_mode = OFF;
 		CREATE TABLE a.t (n int CHECK (n > 0), exact FLOAT(9, 6)) ROW_FORMAT=FIXED; INSERT INTO a.t (n) VALUES (7)`, "")
 	dump := s.run(s.Dump(), "")
 	s.want(`ALTER USER app IDENTIFIED BY 'first', shop IDENTIFIED BY 'first'; CREATE USER gone IDENTIFIED BY 'first';
-		CREATE ROLE readers; CREATE DATABASE old`, "")
+		CREATE ROLE readers; CREATE DATABASE old;
+		ALTER USER worker IDENTIFIED BY 'it''s set'; CREATE USER retired IDENTIFIED BY 'it''s set'`, "")
 	const fromFirstStart = `SELECT user FROM mysql.user WHERE authentication_string = PASSWORD('first') OR is_role = 'Y' ORDER BY 1;
 		SHOW DATABASES LIKE 'old'`
 
@@ -147,6 +152,7 @@ func TestMariaDBComesBack(t *testing.T) {
 	s.want(fromFirstStart, "app gone readers shop old")
 	s.run(s.Load(dumps.Options{}), dump)
 	s.want(fromFirstStart, "shop")
+	s.want("SELECT user FROM mysql.user WHERE authentication_string = PASSWORD('it''s set')", "worker")
 	s.want("SELECT user FROM mysql.user WHERE authentication_string = PASSWORD('saved'); SELECT n FROM a.t", "app 7")
 
 	s.want(`SET check_constraint_checks = OFF; INSERT INTO a.t (n) VALUES (0); CREATE DATABASE b COLLATE latin2_bin;

@@ -3,6 +3,20 @@ prepare_server() { sql -e 'SET GLOBAL innodb_strict_mode = OFF'; }
 
 is_whole() { [ "$1" = 'USE mysql;' ]; }
 
+# Prints statements that give each user who can log in with one of the secrets that password again.
+print_kept_passwords() {
+  local user secret
+  echo "SET sql_log_bin = OFF, sql_mode = '';"
+  sql -e "SELECT DISTINCT user FROM mysql.user WHERE authentication_string <> '' AND user NOT RLIKE '^(root|mysql([.].*)?)$'" |
+    while IFS= read -r user; do
+      for secret in "${secrets[@]}"; do
+        MYSQL_PWD=$secret sql --user="$user" 2>/dev/null <<<"SELECT CONCAT('ALTER USER IF EXISTS ',
+          QUOTE(CONVERT(0x$(hex "$user") USING utf8mb4)), '@', QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', -1)),
+          ' IDENTIFIED BY ', QUOTE(CONVERT(0x$(hex "$secret") USING utf8mb4)), ';')" || true
+      done
+    done
+}
+
 # The users of the image's variables stay, and so do the accounts of the server and of the image's health check.
 empty_server() {
   local kept="'root', 'mysql', 'mariadb.sys', 'healthcheck', 'PUBLIC'" variable file user

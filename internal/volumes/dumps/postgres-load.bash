@@ -1,3 +1,5 @@
+sql() { psql -XqAt --no-password -v ON_ERROR_STOP=1 -v VERBOSITY=terse "$@"; }
+
 # These win over the settings that the dump gives to a database or a role.
 prepare_server() {
   export PGOPTIONS='-c default_transaction_read_only=off -c statement_timeout=0 -c role=none'
@@ -6,11 +8,46 @@ prepare_server() {
 
 is_whole() { [ "$2" = '-- PostgreSQL database cluster dump' ]; }
 
+# Prints statements that give each role whose password is one of the secrets that password again. A login would not
+# tell, since the image trusts local ones. So this computes the stored key of SCRAM-SHA-256.
+print_kept_passwords() {
+  local secret list=
+  for secret in "${secrets[@]}"; do list+=${list:+,}$(hex "$secret"); done
+  { echo "\\set secrets '$list'"; cat; } <<'END' | sql
+CREATE FUNCTION pg_temp.bits(bytea) RETURNS bit(512) LANGUAGE sql AS $$ SELECT ('x' || encode($1, 'hex'))::bit(512) $$;
+CREATE FUNCTION pg_temp.hmac(secret bit(512), message bytea) RETURNS bytea LANGUAGE plpgsql AS $$
+BEGIN
+  message := sha256(substr(bit_send(secret # ('x' || repeat('36', 64))::bit(512)), 5) || message);
+  RETURN sha256(substr(bit_send(secret # ('x' || repeat('5c', 64))::bit(512)), 5) || message);
+END $$;
+CREATE FUNCTION pg_temp.is_password(secret bytea, id text, stored text) RETURNS bool STRICT LANGUAGE plpgsql AS $$
+DECLARE
+  field text[] := regexp_split_to_array(stored, '[$:]'); /* method, rounds, salt, stored key */
+  block bytea := decode(field[3], 'base64') || int4send(1);
+  padded bit(512);
+  salted bit(512) := 0::bit(512);
+BEGIN
+  IF field[1] <> 'SCRAM-SHA-256' OR to_regproc('pg_catalog.sha256') IS NULL THEN
+    RETURN stored = 'md5' || md5(secret || textsend(id));
+  END IF;
+  padded := pg_temp.bits(CASE WHEN length(secret) > 64 THEN sha256(secret) ELSE secret END);
+  FOR round IN 1..field[2]::int LOOP
+    block := pg_temp.hmac(padded, block);
+    salted := salted # pg_temp.bits(block);
+  END LOOP;
+  RETURN sha256(pg_temp.hmac(salted, 'Client Key')) = decode(field[4], 'base64');
+END $$;
+SELECT DISTINCT format('UPDATE pg_authid SET rolpassword = %L WHERE rolname = %L;', rolpassword, rolname)
+  FROM pg_authid, unnest(string_to_array(:'secrets', ',')) secret
+  WHERE rolname <> current_user AND pg_temp.is_password(decode(secret, 'hex'), rolname::text, rolpassword);
+END
+}
+
 # Only POSTGRES_USER stays. The dump itself replaces the databases postgres and template1.
 empty_server() {
   local roles='FROM pg_roles WHERE oid >= 16384 AND rolname <> current_user'
   local disown="SELECT format('REASSIGN OWNED BY %1\$I TO CURRENT_USER; DROP OWNED BY %1\$I', rolname) $roles"
-  psql -Xq --no-password -v ON_ERROR_STOP=1 -v VERBOSITY=terse <<END
+  sql <<END
 SELECT format('ALTER DATABASE %I IS_TEMPLATE false', datname), format('DROP DATABASE %I', datname)
   FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1') \gexec
 $disown \gexec
