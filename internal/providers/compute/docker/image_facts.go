@@ -36,28 +36,16 @@ func (p *Provider) FetchImage(
 	})
 }
 
-// presentImage is chooseImage without pulls and records. It returns nil if the host lacks the image.
+// presentImage returns the image that a launch would get without a pull, or nil if the host lacks it.
 func (e *engine) presentImage(ctx context.Context, spec providers.MachineSpec) (*image.InspectResponse, error) {
-	tagged, err := e.findImageFor(ctx, spec.Namespace, spec.Image)
-	if err != nil || !e.pins(spec) {
-		return tagged, err
-	}
-	provided, err := e.volumeLabels(ctx, ledgerName(pullKey(byDigest(spec)), 0))
-	if err != nil {
+	choice, err := e.selectImage(ctx, spec)
+	if err != nil || choice.name == "" {
 		return nil, err
 	}
-	followsTag, err := e.followsTag(ctx, spec, tagged, provided != nil)
-	if err != nil || followsTag {
-		return tagged, err
-	}
-	name, err := e.nameOfPinned(ctx, spec)
-	if err != nil || name == "" {
-		return nil, err
-	}
-	return e.findImage(ctx, name)
+	return e.findImage(ctx, choice.name)
 }
 
-// fetchImage is chooseImage for a version that may not exist yet, and so has no ledger that would tell a stale copy.
+// fetchImage pulls the image if a launch would, and returns it. It works before the version exists.
 func (e *engine) fetchImage(ctx context.Context, spec providers.MachineSpec) (*image.InspectResponse, error) {
 	if e.pins(spec) {
 		chosen, err := e.chooseImage(ctx, spec)
@@ -66,23 +54,28 @@ func (e *engine) fetchImage(ctx context.Context, spec providers.MachineSpec) (*i
 		}
 		return e.findImage(ctx, chosen.name)
 	}
-	found, err := e.findImageFor(ctx, spec.Namespace, spec.Image)
-	switch {
-	case err != nil, e.pullPolicy(spec) == pullNever:
-		return found, err
-	case found == nil:
-		err = e.pullVersion(ctx, spec, prepareStall)
-	case !e.keepsImage(spec):
-		var isPulled bool
-		isPulled, err = e.wasPulled(ctx, spec, found)
-		if isPulled || e.pullPolicy(spec) == pullAlways {
-			_ = e.pullVersion(ctx, spec, e.pullStall) // after a failure, a launch takes the host's copy, too
-		}
-	}
-	if err != nil {
+	if err := e.pullForNewVersion(ctx, spec); err != nil {
 		return nil, err
 	}
-	return e.findImageFor(ctx, spec.Namespace, spec.Image)
+	return e.presentImage(ctx, spec)
+}
+
+// pullForNewVersion pulls the tag if the first launch of a version would.
+func (e *engine) pullForNewVersion(ctx context.Context, spec providers.MachineSpec) error {
+	if e.pullPolicy(spec) == pullNever {
+		return nil
+	}
+	next := spec
+	next.Version = "next" // no host has a ledger for it
+	has, err := e.stockOf(ctx, next)
+	if err != nil || has == imageCurrent {
+		return err
+	}
+	if has == imageStale {
+		_ = e.pullVersion(ctx, spec, e.pullStall) // after a failure, a launch takes the host's copy, too
+		return nil
+	}
+	return e.pullVersion(ctx, spec, prepareStall)
 }
 
 // factsOfImage returns NotFound for nil.

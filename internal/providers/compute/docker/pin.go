@@ -157,8 +157,8 @@ func (e *engine) chooseTag(ctx context.Context, spec providers.MachineSpec) (cho
 		return chosenImage{}, err
 	}
 	if e.pullPolicy(spec) == pullNever {
-		found, err := e.findImageFor(ctx, spec.Namespace, spec.Image)
-		if found == nil {
+		choice, err := e.selectImage(ctx, spec)
+		if choice.name == "" {
 			return chosenImage{}, cmp.Or(err, e.neverPulled(spec.Image))
 		}
 	}
@@ -182,36 +182,57 @@ func (e *engine) describeTag(ctx context.Context, spec providers.MachineSpec) (c
 	return chosenImage{name: tag, source: tag, digest: cmp.Or(digest, found.ID)}, err
 }
 
+// imageChoice says which of a host's images a specification stands for.
+type imageChoice struct {
+	name        string // for the engine; "": the host lacks the image
+	isTag       bool   // no digest counts, or others have moved the tag on the host
+	hasTag      bool
+	wasProvided bool // the host has been given the pinned image for this version
+}
+
+// selectImage chooses between the tag and the digest. It pulls and records nothing.
+func (e *engine) selectImage(ctx context.Context, spec providers.MachineSpec) (imageChoice, error) {
+	tagged, err := e.findImageFor(ctx, spec.Namespace, spec.Image)
+	choice := imageChoice{isTag: true, hasTag: tagged != nil}
+	if choice.hasTag {
+		choice.name = spec.Image
+	}
+	if err != nil || !e.pins(spec) {
+		return choice, err
+	}
+	provided, err := e.volumeLabels(ctx, ledgerName(pullKey(byDigest(spec)), 0))
+	if err != nil {
+		return choice, err
+	}
+	choice.wasProvided = provided != nil
+	choice.isTag, err = e.followsTag(ctx, spec, tagged, choice.wasProvided)
+	if err != nil || choice.isTag {
+		return choice, err
+	}
+	choice.name, err = e.nameOfPinned(ctx, spec)
+	return choice, err
+}
+
 // providePinned returns the image with the specification's digest, and calls pull if the host lacks it. If others have
 // moved the tag on the host, it returns that image instead.
 func (e *engine) providePinned(
 	ctx context.Context, spec providers.MachineSpec, pull func(hasTag bool) error,
 ) (chosenImage, error) {
-	pinned := byDigest(spec)
-	chosen := chosenImage{source: pinned.Image, digest: spec.ImageDigest}
-	tagged, err := e.findImageFor(ctx, spec.Namespace, spec.Image)
+	choice, err := e.selectImage(ctx, spec)
 	if err != nil {
-		return chosen, err
+		return chosenImage{}, err
 	}
-	provided, err := e.volumeLabels(ctx, ledgerName(pullKey(pinned), 0))
-	if err != nil {
-		return chosen, err
-	}
-	followsTag, err := e.followsTag(ctx, spec, tagged, provided != nil)
-	if err != nil {
-		return chosen, err
-	}
-	if followsTag {
+	if choice.isTag {
 		return e.describeTag(ctx, spec)
 	}
-	chosen.name, err = e.nameOfPinned(ctx, spec)
-	if err == nil && chosen.name == "" {
-		chosen.name = pinned.Image
-		err = pull(tagged != nil)
+	pinned := byDigest(spec)
+	chosen := chosenImage{name: cmp.Or(choice.name, pinned.Image), source: pinned.Image, digest: spec.ImageDigest}
+	if choice.name == "" {
+		err = pull(choice.hasTag)
 	}
-	if err == nil && provided == nil {
+	if err == nil && !choice.wasProvided {
 		e.recordTag(ctx, spec.Image, "") // what it names now is no move
-		if tagged == nil {
+		if !choice.hasTag {
 			e.recordMissingTag(ctx, spec)
 		}
 		e.recordVersion(ctx, pinned)
