@@ -86,7 +86,7 @@ func isolatesTrials(r *backupRig) {
 
 // endsTrialsBeforeTheDiskIsFull needs a small disk.
 func endsTrialsBeforeTheDiskIsFull(r *backupRig) {
-	growing := r.dumpInto(r.saveText("rows"), serverScript, "while head -c 512K /dev/zero >>/db/file; do sleep 0.1; done; exit 1")
+	growing := r.dumpInto(r.saveText("rows"), serverScript, "while head -c 500000 /dev/zero >>/db/file; do sleep 0.1; done; exit 1")
 	r.fails(r.try(r.Context(), growing, 1<<30), providers.OutOfCapacity, "1039 MiB are needed")
 	err := r.try(r.Context(), growing, 1<<20)
 	r.fails(err, providers.OutOfCapacity, " 15 MiB are needed")
