@@ -10,7 +10,7 @@ import (
 
 // engineContent divides the containers, networks and volumes of an engine into the cluster's and the user's.
 type engineContent struct {
-	// containers and records are to be removed. A record is a volume that exists only for its labels.
+	// containers and records are to be removed. A record is a volume that exists only for its labels, or restic's cache.
 	containers, records []string
 	// networks are those of service names. They are removed too.
 	networks []string
@@ -65,7 +65,7 @@ func rows(fact string, columns int) [][]string {
 //
 // A name proves nothing, since a user may call a volume "as-data". Nor does a label, which a container inherits from an
 // image that was committed from one of ours. A container is ours if its name agrees with its label. A volume is ours if it
-// also is a tmpfs, which cannot hold data that would outlast a container.
+// also is a tmpfs, which cannot hold data that would outlast a container, or has both the name and the label of a cache.
 func divideEngine(found facts, isOurs func(cluster string) bool) engineContent {
 	c := engineContent{groups: strings.Fields(found["groups"])}
 	volumes := rows(found["volumes"], 2)
@@ -106,7 +106,7 @@ func (c *engineContent) divideVolumes(found facts, detached []string, isOurs fun
 			c.clusters = append(c.clusters, r.cluster)
 		}
 	}
-	records := strings.Fields(found["records"])
+	records := strings.Fields(found["records"] + " " + found["caches"])
 	unnamed := 0
 	for _, row := range rows(found["volumes"], 2) {
 		name := row[0]

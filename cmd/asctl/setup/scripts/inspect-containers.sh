@@ -7,6 +7,8 @@ mount='{{.Label "as.mount.volume"}}|{{.Label "as.group"}}|{{.Label "as.cluster"}
 mounts=$(docker volume ls --filter label=as.mount.path --format "$mount"'|{{.Label "as.mount.path"}}')
 groups=$(docker ps -a --filter label=as.instance --format '{{.Label "as.group"}}')
 networks=$(docker network ls --filter label=as.cluster --format '{{.Name}}|{{.Label "as.cluster"}}')
+caches=$(docker volume ls -q --filter label=as.cache=restic --filter name=^as-restic-cache-)
+say caches "$caches"
 say networks "$networks"
 say containers "$containers"
 say volumes "$volumes"

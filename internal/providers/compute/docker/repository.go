@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
@@ -34,6 +35,8 @@ type repository struct {
 	settings providers.RepositorySettings
 	fence    providers.Fence
 	mask     *providers.Mask
+	// hasResponded shows that the location is right, so that a failure may pass.
+	hasResponded atomic.Bool
 }
 
 // Repository implements providers.BackupRunner.
@@ -54,6 +57,21 @@ func (p *Provider) KeepLog(ctx context.Context, host, job, output string) {
 		_, _ = io.WriteString(&r, output) // memory does not fail
 		e.storeOutput(ctx, job, &container.InspectResponse{}, r.withCutNotice())
 	}
+}
+
+// outageTimeout returns how long a run waits for the repository, beyond the few attempts that each request gets.
+func (r *repository) outageTimeout() time.Duration {
+	if !r.hasResponded.Load() {
+		return 0
+	}
+	return r.settings.OutageTimeout
+}
+
+// withoutWaiting returns the repository for a call that must end soon after an outage starts.
+func (r *repository) withoutWaiting() *repository {
+	settings := r.settings
+	settings.OutageTimeout = 0
+	return r.provider.repository(settings, r.fence, r.host)
 }
 
 // with is inContainer for the calls that need no volume.
@@ -88,7 +106,7 @@ type resticSnapshot struct {
 }
 
 func (r *repository) List(ctx context.Context) (snapshots []providers.Snapshot, _ error) {
-	err := r.with(ctx, func(ctx context.Context, c *resticContainer) error {
+	err := r.withCache(ctx, func(ctx context.Context, c *resticContainer) error {
 		found, err := c.allSnapshots(ctx)
 		for _, s := range found {
 			size := s.Summary.BytesProcessed
@@ -120,7 +138,10 @@ func (c *resticContainer) snapshots(
 	ctx context.Context, ids ...string,
 ) (found []resticSnapshot, ignored []string, _ error) {
 	var output bytes.Buffer
-	args := append([]string{"snapshots", "--json", "--no-lock", "--no-cache", "--"}, ids...)
+	args := append([]string{"snapshots", "--json", "--no-lock", "--"}, ids...)
+	if !c.hasCache {
+		args = slices.Insert(args, 1, "--no-cache")
+	}
 	result, err := c.run(ctx, resticRun{args: args, output: &output})
 	if err != nil {
 		return nil, nil, err
@@ -136,7 +157,7 @@ func (r *repository) Tag(ctx context.Context, id string, tags []string) error {
 	if err != nil {
 		return err
 	}
-	return r.with(ctx, func(ctx context.Context, c *resticContainer) error {
+	return r.withCache(ctx, func(ctx context.Context, c *resticContainer) error {
 		args := slices.Concat([]string{"tag", "--json"}, flags, []string{"--", id})
 		result, err := c.runLocking(ctx, resticRun{args: args})
 		if err == nil && len(result.ignored) > 0 {
@@ -160,7 +181,7 @@ func (r *repository) Forget(ctx context.Context, ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	return r.with(ctx, func(ctx context.Context, c *resticContainer) error {
+	return r.withCache(ctx, func(ctx context.Context, c *resticContainer) error {
 		for batch := range slices.Chunk(ids, forgetBatch) {
 			result, err := c.runLocking(ctx, resticRun{args: append([]string{"forget", "--json", "--"}, batch...)})
 			if err != nil {

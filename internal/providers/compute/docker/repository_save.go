@@ -3,6 +3,7 @@ package docker
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -38,12 +39,17 @@ func (r *repository) Save(ctx context.Context, request providers.SaveRequest) (p
 	if err != nil {
 		return providers.Snapshot{}, err
 	}
+	if request.Cold {
+		r = r.withoutWaiting()
+	}
 	at := request.Time.UTC()
 	s := &saving{SaveRequest: request}
 	s.args = []string{"backup", "--json", "--no-scan", "--host", snapshotHost}
 	s.args = slices.Concat(s.args, tags, []string{"--time", at.Format(time.DateTime + ".999999999")})
 	switch {
-	case len(s.Dump) > 0, s.Stream != nil:
+	case s.Stream != nil:
+		err = r.withCache(ctx, s.saveStream)
+	case len(s.Dump) > 0:
 		err = r.with(ctx, s.saveStream)
 	case s.Volume != "":
 		// The container would create a volume that is missing.
@@ -100,7 +106,8 @@ func (s *saving) saveVolume(ctx context.Context, c *resticContainer) error {
 	if s.Parent != "" {
 		err = save("--parent=" + s.Parent)
 	}
-	if s.Parent == "" || providers.ClassOf(err) == providers.NotFound {
+	lacksParent := providers.ClassOf(err) == providers.NotFound || errors.Is(err, errDamaged)
+	if s.Parent == "" || lacksParent {
 		err = save("--force")
 	}
 	if err != nil {

@@ -68,6 +68,8 @@ func TestRepository(t *testing.T) {
 		"an outage ends a call":                    endsOnOutage,
 		"a quiet dump and a slow bucket work":      outlastsSlowness,
 		"a frozen host ends a call and its restic": endsOnFrozenHost,
+		"a busy bucket is awaited":                 awaitsBusyBucket,
+		"the cache hides no damage":                cachesSafely,
 		"a full bucket is named":                   namesFullBucket,
 		"damage is named":                          namesDamage,
 		"sftp and rest work":                       reachesOtherBackends,
@@ -114,6 +116,9 @@ func namesWrongSettings(r *backupRig) {
 		r.fails(r.listError(), class, words)
 		*field = before
 	}
+	r.settings.OutageTimeout = time.Hour
+	r.settings.Options = []string{"s3.bucket-lookup=path"}
+	try(&r.settings.Options[0], "s3.bucket-lookup=xyzzy", providers.Failed, "bucket-lookup")
 	try(&r.settings.Password, "xyzzy-xyzzy", providers.Failed, "wrong password")
 	try(&r.settings.Credentials[0], "AWS_ACCESS_KEY_ID=xyzzy", providers.Failed, "refuses the credentials")
 	try(&r.settings.Credentials[1], "AWS_SECRET_ACCESS_KEY=xyzzy", providers.Failed, "refuses the credentials")
@@ -322,7 +327,9 @@ func namesDamage(r *backupRig) {
 	r.failsInTime(read, providers.Failed, "damaged")
 	r.damage("snapshots/*")
 	r.saveText("later")
-	r.wantSnapshots(1)
+	if listed := orPanic(r.reader().List(r.Context())); len(listed) != 1 {
+		r.Errorf("listed %+v", listed)
+	}
 }
 
 func reachesOtherBackends(r *backupRig) {

@@ -42,6 +42,7 @@ type resticContainer struct {
 	*repository
 	engine   *engine
 	name     string
+	hasCache bool
 	activity atomic.Int64 // grows while restic moves data or the repository responds
 }
 

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 )
@@ -20,7 +21,8 @@ const (
 )
 
 // restic repeats a request for 15 minutes, with pauses that double from 1 s. A run ends after maxFailures of one
-// request, which takes about 15 s, or after maxFirstFailures of its first one.
+// request, which takes about 15 s, or after maxFirstFailures of its first one. During an outage, it also waits for
+// the outage timeout.
 const (
 	maxFailures      = 5
 	maxFirstFailures = 3
@@ -48,11 +50,21 @@ var (
 		`range is not satisfiable|packs from index missing|index is not complete`)
 )
 
+// repositoryError is a kind of failure of restic.
+type repositoryError string
+
+func (e repositoryError) Error() string { return string(e) }
+
+const (
+	errBusy    repositoryError = "the repository is busy"
+	errDamaged repositoryError = "data in the repository is damaged"
+)
+
 // diagnosis is what a message of restic means. It reports its backends' errors only as text.
 type diagnosis struct {
 	pattern *regexp.Regexp
 	class   providers.Class
-	meaning string
+	meaning repositoryError
 	isFinal bool // a repeat of the request does not help
 }
 
@@ -75,9 +87,14 @@ var diagnoses = []diagnosis{
 		regexp.MustCompile(`(?i)no space left|quota ?exceeded|insufficient storage|minimum free|cap exceeded`),
 		providers.Failed, "the repository is full", true,
 	},
+	{ // 429 and 502 to 504. Of a response with a body, the S3 client reports only the text.
+		regexp.MustCompile(`(?i)(service|temporarily|currently) ?unavailable|slow ?down|reduce your .*rate|too many requests|` +
+			`unable to handle|(server|too) ?(is )?busy|no tomes available|bad gateway|gateway time|(response \(|error )503\b`),
+		providers.Failed, errBusy, false,
+	},
 	{regexp.MustCompile(`dial tcp|ssh: connect to|Could not resolve`), providers.Failed, unreachable, false},
 	{noSnapshot, providers.NotFound, "the repository has no such backup", false},
-	{damagedData, providers.Failed, "data in the repository is damaged", false},
+	{damagedData, providers.Failed, errDamaged, false},
 	{regexp.MustCompile(`^Save\(`), providers.Failed, "the repository accepts no data, and may be full", false},
 }
 
@@ -96,7 +113,7 @@ func diagnose(messages ...string) (d diagnosis, message string) {
 // explain returns the error that messages of restic stand for.
 func (r *repository) explain(messages ...string) error {
 	d, message := diagnose(messages...)
-	return providers.Errorf(d.class, "host %s: %s: %s", r.host, d.meaning, r.redact(message))
+	return providers.Errorf(d.class, "host %s: %w: %s", r.host, d.meaning, r.redact(message))
 }
 
 // redact removes the location and the credentials from a message.
@@ -126,7 +143,7 @@ type resticMessages struct {
 	wantsInput chan struct{}
 	askInput   func()
 
-	failures    map[string]int // by request
+	failures    map[string][]time.Time // by request
 	complaints  []string
 	ignored     []string
 	fatal       string
@@ -136,7 +153,7 @@ type resticMessages struct {
 }
 
 func newResticMessages(r *repository, log func(string), abort func(error)) *resticMessages {
-	m := &resticMessages{repository: r, log: log, abort: abort, failures: map[string]int{}}
+	m := &resticMessages{repository: r, log: log, abort: abort, failures: map[string][]time.Time{}}
 	m.wantsInput = make(chan struct{})
 	m.askInput = sync.OnceFunc(func() { close(m.wantsInput) })
 	return m
@@ -188,15 +205,24 @@ func remember(messages []string, text string) []string {
 	return append(messages, text[:min(len(text), 1<<10)])
 }
 
+// countFailure ends the run unless a repeat of the request is worth the wait.
 func (m *resticMessages) countFailure(request, cause string) {
-	m.failures[request]++
+	m.failures[request] = append(m.failures[request], time.Now())
+	failures := m.failures[request]
 	limit := maxFailures
 	message := request + ": " + cause
 	if request == firstRequest {
 		limit = maxFirstFailures
 		message = strings.TrimPrefix(cause, "Stat: ")
 	}
-	if d, _ := diagnose(message); d.isFinal || m.failures[request] >= limit {
+	d, _ := diagnose(message)
+	if d.meaning == errBusy {
+		m.hasResponded.Store(true)
+	}
+	isOutage := d.meaning != errDamaged && d.class != providers.NotFound
+	waits := isOutage && time.Since(failures[0]) < m.outageTimeout()
+	isExhausted := len(failures) >= limit && !waits
+	if d.isFinal || isExhausted {
 		m.abort(m.explain(message))
 	}
 }

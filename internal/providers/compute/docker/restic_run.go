@@ -73,14 +73,18 @@ type resticResult struct {
 func (c *resticContainer) command(pidFile string, args ...string) pipedCommand {
 	own := []string{
 		"RESTIC_REPOSITORY=" + c.settings.Location, "RESTIC_PASSWORD=" + c.settings.Password,
-		"RESTIC_CACHE_DIR=/tmp/cache", "RESTIC_PROGRESS_FPS=1", "TZ=UTC",
+		"RESTIC_CACHE_DIR=" + cachePath, "RESTIC_PROGRESS_FPS=1", "TZ=UTC",
 	}
 	credentials := slices.DeleteFunc(slices.Clone(c.settings.Credentials), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		return anyHasPrefix(own, name+"=")
 	})
+	var options []string
+	for _, option := range c.settings.Options {
+		options = append(options, "--option="+option)
+	}
 	return pipedCommand{
-		container: c.name, args: slices.Concat([]string{"sh", "-c", resticScript, "sh", pidFile}, args),
+		container: c.name, args: slices.Concat([]string{"sh", "-c", resticScript, "sh", pidFile}, options, args),
 		env: slices.Concat(credentials, own), stdout: io.Discard, stderr: io.Discard,
 	}
 }
@@ -123,6 +127,9 @@ func (c *resticContainer) run(ctx context.Context, run resticRun) (result restic
 	case err != nil:
 		return result, err
 	}
+	if code == 0 {
+		c.hasResponded.Store(true)
+	}
 	return result, messages.outcome(code, run.allowsVanished)
 }
 
@@ -140,10 +147,10 @@ func (r *resticResult) read(text string, progress func(bytes int64)) {
 }
 
 // awaitIdle returns true when there has been no activity for that long, and false when ctx ends.
-func (c *resticContainer) awaitIdle(ctx context.Context, length time.Duration) bool {
+func (c *resticContainer) awaitIdle(ctx context.Context, length func() time.Duration) bool {
 	seen := c.activity.Load()
 	since := time.Now()
-	for time.Since(since) < length {
+	for time.Since(since) < length() {
 		if providers.Pause(ctx, heartbeatInterval/4) != nil {
 			return false
 		}
@@ -157,16 +164,16 @@ func (c *resticContainer) awaitIdle(ctx context.Context, length time.Duration) b
 
 // awaitSilence waits longer than holdLease does, so that a silent host is not taken for a silent repository.
 func (c *resticContainer) awaitSilence(ctx context.Context) error {
-	const timeout = silenceTimeout + 2*heartbeatInterval
+	timeout := func() time.Duration { return max(silenceTimeout+2*heartbeatInterval, c.outageTimeout()) }
 	if !c.awaitIdle(ctx, timeout) {
 		return nil
 	}
-	return providers.Errorf(providers.Failed, "host %s: %s: it has not responded for %s", c.host, unreachable, timeout)
+	return providers.Errorf(providers.Failed, "host %s: %s: it has not responded for %s", c.host, unreachable, timeout())
 }
 
 // probeWhileIdle tells a restic that computes, or waits for a dump, from one that waits for the repository.
 func (c *resticContainer) probeWhileIdle(ctx context.Context) {
-	for c.awaitIdle(ctx, probeAfter) {
+	for c.awaitIdle(ctx, func() time.Duration { return probeAfter }) {
 		code, err := c.engine.runPiped(ctx, c.command("/dev/null", "cat", "config", "--no-lock", "--no-cache"))
 		if err == nil && code == 0 {
 			c.activity.Add(1)
