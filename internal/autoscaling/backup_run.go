@@ -7,9 +7,17 @@ type BackupRun struct {
 	Accept bool        `cbor:"2,keyasint,omitempty" level:"5"` // their sizes
 	// Attempts counts the leaders that have begun the run.
 	Attempts int32 `cbor:"3,keyasint,omitempty" level:"5"`
-	// StopDeadline is set while the group must have no machine.
+	// StopDeadline is set while the group must have no running machine.
 	StopDeadline Time `cbor:"4,keyasint,omitempty" level:"5" time:"deadline"`
+	// HasStopped is set once the run has taken an instance out of service.
+	HasStopped bool `cbor:"5,keyasint,omitempty" level:"6"`
 }
 
 // IsBackup reports whether the record is that of a backup's job.
 func (i *Instance) IsBackup() bool { return i.Job != nil && i.Job.Backup != nil }
+
+// Restarts reports whether a backup has taken the instance out of service, and its machine has not been started again.
+func (i *Instance) Restarts() bool { return i.State == Pending && i.Served }
+
+// Returns reports whether the instance has served, and is on its way back into service.
+func (i *Instance) Returns() bool { return i.State.Launching() && i.Served }

@@ -157,6 +157,8 @@ type GroupStatus struct {
 	Mismatches []Mismatch `cbor:"111,keyasint,omitempty" level:"4"`
 	// VolumeRestoreTime is when one of its volumes was restored last. Instances that failed before had other data.
 	VolumeRestoreTime Time `cbor:"112,keyasint,omitempty" time:"since" level:"5"`
+	// Reservation is nil unless the group is exclusive, and has served since it last had the desired capacity 0.
+	Reservation *Reservation `cbor:"120,keyasint,omitempty" level:"6"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -39,6 +39,8 @@ type InstanceSpec struct {
 	// SurveyedIn is the incarnation of the cluster in which the machine of an exclusive group writes no volume without a
 	// record. A restored state may lack records, and has another incarnation.
 	SurveyedIn UID `cbor:"105,keyasint,omitempty" level:"5"`
+	// StoppedFor is the job of the last backup for which the machine was stopped, to be started again.
+	StoppedFor InstanceID `cbor:"110,keyasint,omitempty" level:"6"`
 }
 
 // ChangeSpec gives the instance a changed copy of its spec.

@@ -94,11 +94,11 @@ var Lifecycle = [...]Row{
 	{
 		State: Pending, Phase: Joining,
 		Is:       Attributes{Counted: yes, Launching: yes, LeavingForGood: no, Resting: no},
-		Meaning:  "the machine is being created and started",
-		Steps:    []Step{StepCreate, StepAllow, StepStart, StepAllow},
+		Meaning:  "the machine is being created and started, or stopped for a backup and started again",
+		Steps:    []Step{StepDrain, StepPark, StepBackup, StepCreate, StepAllow, StepStart, StepAllow},
 		Owner:    byProvider,
 		Next:     "the machine is created (or an attached one accepted), added to the access lists and started",
-		Deadline: "launch_timeout after the state was entered; then the launch fails",
+		Deadline: "launch_timeout after the state was entered, or after the stop for a backup; then the launch fails",
 		Exits: []Exit{
 			{To: PendingWait, Auto: true, When: "the machine runs, and launch hooks hold the instance"},
 			{To: PendingProceed, Auto: true, When: "the machine runs, and no launch hook holds the instance"},
@@ -153,6 +153,7 @@ var Lifecycle = [...]Row{
 			{To: EnteringStandby, When: "put on standby"},
 			{To: Parking, When: "scaled in, and the warm pool reuses it"},
 			{To: Detaching, When: "detached"},
+			{To: Pending, When: "stopped for a backup: only then does PENDING have the steps DRAIN, PARK and BACKUP"},
 		},
 		AWS: "InService", Huawei: "Enabled", Alibaba: "InService / Protected",
 	},

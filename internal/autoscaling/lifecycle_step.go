@@ -19,11 +19,13 @@ const (
 	StepDelete        // TERMINATING_PROCEED: delete the machine
 	StepHooks         // *_WAIT, and DETACHING with run_hooks: held by hooks
 	StepRelease       // DETACHING and TERMINATING_PROCEED: remove the cluster's tag from a machine that lives on
-	StepPark          // PARKING: park the machine. State level 2
+	StepPark          // PARKING, and PENDING for a backup: park the machine. State level 2
+	StepBackup        // PENDING: stay stopped while a backup reads the volumes. State level 6
 )
 
 var stepNames = [...]string{
 	"", "CREATE", "ALLOW", "START", "REGISTER", "CHECK", "DRAIN", "STOP", "REVOKE", "DELETE", "HOOKS", "RELEASE", "PARK",
+	"BACKUP",
 }
 
 func (s Step) String() string {

@@ -68,8 +68,8 @@ func TestInstancesPassThroughStatesWithoutWork(t *testing.T) {
 		{InService, Terminated, true}, // its machine is gone
 		{Standby, InService, true},
 		{Initial, Pending, true},
-		{InService, Pending, false},
-		{InService, PendingProceed, false}, // a ROLLBACK is requested
+		{Standby, Pending, false},
+		{Terminating, PendingProceed, false}, // a ROLLBACK is requested
 		{Terminated, Pending, false},
 		{Terminating, InService, false},
 	} {
@@ -134,7 +134,7 @@ func TestStepsBelongToTheirStates(t *testing.T) {
 		step  Step
 		want  bool
 	}{
-		{Pending, StepCreate, true}, {Pending, StepDrain, false}, {Pending, StepNone, false},
+		{Pending, StepCreate, true}, {Pending, StepStop, false}, {Pending, StepNone, false},
 		{PendingWait, StepHooks, true}, {TerminatingWait, StepHooks, true}, {Detaching, StepHooks, true}, {TerminatingProceed, StepHooks, false},
 		{Detaching, StepRelease, true}, {TerminatingProceed, StepRelease, true}, {Detaching, StepDelete, false},
 		{InService, StepNone, true}, {InService, StepDrain, false}, {Initial, StepNone, true}, {Terminated, StepNone, true},

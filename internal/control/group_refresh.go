@@ -181,7 +181,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	awaitsSuccessor := g.Exclusive && tx.Counts(g.UID).ToLaunch > 0
 	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor
 	needsNoCanary := fast || !onDemand
-	replacesNothing := tx.Counts(g.UID).Serving == 0 && needsNoCanary
+	replacesNothing := tx.Counts(g.UID).Serving == 0 && lifecycle.ReturningInstance(tx.Reader, g) == nil && needsNoCanary
 	if before := g.Refresh; before != nil {
 		f.ID = before.ID + 1
 		if before.Governs() {

@@ -82,7 +82,7 @@ func (f *finder) adviseOnShortage(found *Finding, g *autoscaling.Group, message 
 		found.Problem = fmt.Sprintf("instances of group %s exit soon after they start", g.ID)
 		found.Next = "launches continue after a pause"
 	}
-	if why.SameCode(note.BackupStops("")) {
+	if why.SameCode(note.BackupStops("")) || f.isStoppedAsPlanned(g) {
 		found.Severity = Notice // or each night would send an alert
 	}
 	if why != message || reportsFailure(why) {

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -35,7 +36,7 @@ func (f *finder) serving(g *autoscaling.Group) {
 		}
 		starts = starts && i.State.Launching() && f.now < began.Add(startPatience)
 	}
-	if starts || f.waitsAsPlanned(g) {
+	if starts || f.waitsAsPlanned(g) || f.isStoppedAsPlanned(g) {
 		return
 	}
 	o := upkeep.WhyShort(f.Reader, g, f.now)
@@ -51,6 +52,25 @@ func (f *finder) serving(g *autoscaling.Group) {
 		f.adviseOnObstacle(&found, g, o.Why)
 	}
 	f.add(found)
+}
+
+// isStoppedAsPlanned reports whether a backup, a move or a restore has stopped the group, or has only just ended.
+func (f *finder) isStoppedAsPlanned(g *autoscaling.Group) bool {
+	for home := range f.VolumeHomes() {
+		isOfGroup := func(id autoscaling.ActivityID) bool { return f.Activity(id) != nil && f.Activity(id).Group == g.UID }
+		if home.Move != nil && slices.ContainsFunc(home.Move.Activities, isOfGroup) {
+			return home.Move.Failures == 0
+		}
+	}
+	i := lifecycle.ReturningInstance(f.Reader, g)
+	if i == nil {
+		return false
+	}
+	if h := f.Host(i.Provider, i.Host); h != nil && h.IsSilent() {
+		return false
+	}
+	lastStep, _ := i.Timeline.Last()
+	return i.Step == autoscaling.StepBackup || i.Step == autoscaling.StepDrain || f.now < lastStep.Time.Add(startPatience)
 }
 
 // outdated adds a notice if instances are not what the group's configuration says.

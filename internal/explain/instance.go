@@ -43,6 +43,8 @@ func (t *explainer) summary(i *autoscaling.Instance) string {
 		s += ": " + withReason(t.activityName(i.Leaving)+" removed it", t.choiceReason(i.Leaving, i.ID))
 	case i.Failure().String() != "":
 		s += ": its launch failed: " + i.Failure().String()
+	case i.Restarts():
+		s += ": backup " + string(i.StoppedFor) + " stops it and starts it again"
 	case i.Moving != 0:
 		s += ": " + t.activityName(i.Moving) + " moves it"
 	case i.Activity != 0:

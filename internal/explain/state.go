@@ -83,6 +83,7 @@ var stepWork = map[autoscaling.Step]string{
 	autoscaling.StepHooks:    "lifecycle hooks hold the instance",
 	autoscaling.StepRelease:  "its machine loses the cluster's tag",
 	autoscaling.StepPark:     "its machine is parked",
+	autoscaling.StepBackup:   "its machine stays stopped while a backup reads its volumes",
 }
 
 var attachmentNames = map[autoscaling.AttachmentState]string{

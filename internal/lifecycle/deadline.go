@@ -37,7 +37,11 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 		FailLaunch(tx, i, note.LaunchNotBegun(LaunchTimeout(g.For(i)), launchObstacle(g)))
 	case mayServeUnnamed(tx.Reader, g, i):
 		JoinNames(tx, &c)
-	case i.State.Launching():
+	case i.Restarts() && i.Step == autoscaling.StepPark:
+		AbandonBackupStop(tx, i, describeParkingTimeout(i))
+	case i.Step == autoscaling.StepBackup:
+		EndBackupStop(tx, i)
+	case i.State.Launching() && i.Step != autoscaling.StepDrain:
 		FailLaunch(tx, i, describeTimeout(g, i))
 	case i.State == autoscaling.Parking && i.Step != autoscaling.StepDrain:
 		FailWarm(tx, i, describeParkingTimeout(i))

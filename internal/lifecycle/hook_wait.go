@@ -15,11 +15,13 @@ func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*
 	switch {
 	case g == nil, i.ID.IsJob():
 		return nil
-	case i.State.Launching() && i.Resumed(): // the launch hooks ran before it was parked
+	case i.State.Launching() && i.Resumed(), i.Restarts(): // the launch hooks ran before it was parked
 		return nil
 	case i.State.Launching():
 		transition = autoscaling.TransitionLaunching
 	case g.SkipHooks || i.Stopped || !i.HasMachine():
+		return nil
+	case i.StoppedFor != "" && !i.MachineRunning:
 		return nil
 	case i.State == autoscaling.Detaching && !i.RunHooks:
 		return nil

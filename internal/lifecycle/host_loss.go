@@ -97,7 +97,7 @@ func isLostLaunch(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bo
 
 // isMovable reports whether the instance's machine is being made and can be made on another host.
 func isMovable(r fsm.Reader, i *autoscaling.Instance) bool {
-	if i.ID.IsJob() || r.Group(i.Group).Exclusive {
+	if i.ID.IsJob() || r.Group(i.Group).Exclusive || i.Restarts() {
 		return false // it may have started
 	}
 	if i.State != autoscaling.Pending || i.Origin != autoscaling.OriginCreated || i.MachineRunning {

@@ -18,13 +18,14 @@ func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 	pin := DecideVolumes(r, g, v)
 	hasHosts := len(v.Template.HostSelector) > 0 || pin.Volume != "" || r.TakesHosts(v.Template.Provider)
 	hasHosts = hasHosts || r.HostGroup(v.Template.Provider) != nil
+	use := hostUseFor(r, g)
 	for h := range r.Hosts(v.Template.Provider) {
 		hasHosts = hasHosts || !h.Missing
 		if !pin.Allows(h) || h.Rests(now) || !g.MayRunOn(v, h) ||
 			slices.ContainsFunc(tried, func(p autoscaling.Placement) bool { return p.Host == h.ID }) {
 			continue
 		}
-		all, own := r.HostUse(g.UID, h.Provider, h.ID)
+		all, own := use.of(h)
 		host := placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: all, Own: own.Instances, Tier: tierOf(h)}
 		if h.IsDegraded() {
 			host.Most = 1
@@ -92,7 +93,7 @@ func DescribeLackOfRoom(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Confi
 
 // obstacleOnHost returns why the host takes no instance of the group.
 func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
-	taken, own := r.HostUse(g.UID, h.Provider, h.ID)
+	taken, own := hostUseFor(r, g).of(h)
 	need, limit := placement.DemandOf(&g.GroupSpec, &v.Template), h.Allocatable()
 	after := taken.Plus(need.Size, 1)
 	switch {
@@ -155,7 +156,7 @@ func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now 
 	if isInOtherZone || !g.MayRunOn(v, h) {
 		return false
 	}
-	taken, own := r.HostUse(g.UID, h.Provider, h.ID)
+	taken, own := hostUseFor(r, g).of(h)
 	hosts := placement.NewHosts(placement.DemandOf(&g.GroupSpec, &v.Template))
 	hosts.Add(h.Zone, placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: taken.Plus(i.Taken(), -1), Own: own.Instances - 1})
 	return hosts.HaveRoom(h.Zone)

@@ -14,6 +14,7 @@ const MaxBackupStop = 10 * time.Minute
 
 // StartBackup records the job of a backup. It runs from now on, since no provider has to create anything.
 func StartBackup(tx *fsm.Tx, g *autoscaling.Group, job autoscaling.Job) *autoscaling.Instance {
+	RecordHostname(tx, g.UID)
 	j := *tx.Instance(g.UID, StartJobInInstance(tx, g, ConfigurationOf(tx.Reader, g), job))
 	j.MachineID = string(j.ID)
 	j.MachineCreateTime = tx.Now()
@@ -39,8 +40,12 @@ func RunningBackup(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
 
 // PreemptsBackup reports whether the group has a deploy, a move or a restore. None of them waits for a backup.
 func PreemptsBackup(r fsm.Reader, g *autoscaling.Group) bool {
-	isMoving := slices.ContainsFunc(slices.Collect(r.RunningActivities(g.UID)), (*autoscaling.Activity).AwaitsMove)
-	return isMoving || g.Refresh.Runs()
+	return AwaitsMove(r, g) || g.Refresh.Runs()
+}
+
+// AwaitsMove reports whether a volume of the group is being moved or restored.
+func AwaitsMove(r fsm.Reader, g *autoscaling.Group) bool {
+	return slices.ContainsFunc(slices.Collect(r.RunningActivities(g.UID)), (*autoscaling.Activity).AwaitsMove)
 }
 
 // BackupEnd returns the result with which the service ends a backup now, and why; "": it does not.
@@ -74,6 +79,13 @@ func concludeBackup(tx *fsm.Tx, j *autoscaling.Instance) {
 			if j.Job.Result == autoscaling.JobFailed {
 				b.Job = j.ID
 				b.Failure = j.Job.Reason
+			}
+			switch isScheduled := j.Job.Caller == ""; {
+			case !isScheduled, !tx.HasLevel(6):
+			case j.Job.Result == autoscaling.JobFailed && !j.Job.Backup.HasStopped:
+				b.Retries++
+			default:
+				b.Retries = 0
 			}
 		})
 	}

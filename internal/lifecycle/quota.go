@@ -14,11 +14,11 @@ func RoomInQuota(r fsm.Reader, g *autoscaling.Group) int32 {
 	if !limited || g.HostGroup != nil {
 		return math.MaxInt32
 	}
-	return max(0, limit-r.ExistingInstances(g.Namespace))
+	return max(0, limit-usedQuota(r, g))
 }
 
 // DescribeInstanceQuota returns how much of the quota of instances is in use.
 func DescribeInstanceQuota(r fsm.Reader, g *autoscaling.Group) note.Note {
 	limit, _ := r.Namespace(g.Namespace).Quota(autoscaling.QuotaInstances)
-	return note.QuotaReached(autoscaling.QuotaInstances, g.Namespace, r.ExistingInstances(g.Namespace), limit)
+	return note.QuotaReached(autoscaling.QuotaInstances, g.Namespace, usedQuota(r, g), limit)
 }

@@ -18,7 +18,8 @@ func SetRefresh(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.RefreshStatus) {
 	isNew := was == nil || was.ID != f.ID
 	if isNew && tx.HasLevel(5) {
 		mayBeInGap := was.Is(autoscaling.RefreshCancelled) && was.HadOpenPorts
-		f.HadOpenPorts = mayBeInGap || len(UsualPorts(tx.Reader, g)) > 0
+		isStopped := len(g.ServiceNames) > 0 && ReturningInstance(tx.Reader, g) != nil
+		f.HadOpenPorts = mayBeInGap || isStopped || len(UsualPorts(tx.Reader, g)) > 0
 	}
 	if isNew || was.State != f.State {
 		f.WatchWarning = watchWarning(g)

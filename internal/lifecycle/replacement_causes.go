@@ -103,7 +103,7 @@ func freesRoomForCanary(r fsm.Reader, g *autoscaling.Group, _ autoscaling.Time) 
 // isUnsettled reports whether leaving first is not the only way, or would not help.
 func isUnsettled(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	limit, limited := r.Namespace(g.Namespace).Quota(autoscaling.QuotaInstances)
-	exceedsQuota := limited && r.ExistingInstances(g.Namespace) > limit
+	exceedsQuota := limited && usedQuota(r, g) > limit
 	return exceedsQuota || LaunchingCount(r.Counts(g.UID)) > 0 || mayFindRoom(r, g, now)
 }
 

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -35,7 +36,7 @@ func positionAfter(steps []autoscaling.Step, i *autoscaling.Instance, done autos
 	}
 	from := 0
 	if done == autoscaling.StepAllow && i.MachineRunning {
-		from = 2
+		from = slices.Index(steps, autoscaling.StepStart)
 	}
 	for n := from; n < len(steps); n++ {
 		if steps[n] == done {
@@ -63,11 +64,16 @@ func isNeeded(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autos
 	case autoscaling.StepHooks:
 		return isHeldByHooks(tx, g, i)
 	case autoscaling.StepDrain:
+		if i.State == autoscaling.Pending && !i.Restarts() {
+			return false
+		}
 		return i.Joined || IsBehindBalancer(i) || drainsNames(i)
 	case autoscaling.StepStop:
 		return i.MachineID != "" && !i.Stopped && !i.HostLost && !leavesAlive(i)
 	case autoscaling.StepPark:
-		return true
+		return i.State == autoscaling.Parking || IsStoppedByBackup(tx.Reader, i)
+	case autoscaling.StepBackup:
+		return i.Restarts() && !i.MachineRunning
 	case autoscaling.StepRevoke:
 		return IsAttached(i)
 	case autoscaling.StepDelete:
@@ -106,6 +112,8 @@ func beginStep(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s auto
 		}
 	case autoscaling.StepStop, autoscaling.StepPark:
 		i.Deadline = now.Add(StopTimeout(i) + StopPatience)
+	case autoscaling.StepBackup:
+		i.Deadline = now.Add(MaxBackupStop)
 	case autoscaling.StepRevoke:
 		setLists(i, autoscaling.AttachmentRemoving, autoscaling.AttachmentAdding, autoscaling.AttachmentActive)
 		setBalancers(i, autoscaling.AttachmentRemoving, autoscaling.AttachmentAdding, autoscaling.AttachmentActive,

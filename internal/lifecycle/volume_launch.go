@@ -20,7 +20,7 @@ func ObstacleToMove(r fsm.Reader, i *autoscaling.Instance, h *autoscaling.Host, 
 	if !isInZones(r, g, h) {
 		return note.VolumeHostExcluded()
 	}
-	taken, _ := r.HostUse(g.UID, h.Provider, h.ID)
+	taken, _ := hostUseFor(r, g).of(h)
 	fits := h.Allocatable().Hold(taken.Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, 1))
 	if fits && Reaches(r, g, v, h) && !h.IsSilent() && !h.Missing {
 		return ""

@@ -30,21 +30,25 @@ func NamedHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuration
 // RecordVolumes records the host of an instance or job under the names of the volumes that its group follows. A new
 // host is only reserved until a machine writes the volume there, or ConfirmVolumes is called.
 func RecordVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
-	for _, home := range changedHomes(tx.Reader, g, i, false) {
-		tx.PutVolumeHome(home)
-	}
+	putHomes(tx, changedHomes(tx.Reader, g, i, false))
+	putHomes(tx, renamedHomes(tx.Reader, g, i))
 }
 
 // ConfirmVolumes ties the group to the host of its launch, because the engines know of no data elsewhere.
 func ConfirmVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
-	for _, home := range changedHomes(tx.Reader, g, i, true) {
+	putHomes(tx, changedHomes(tx.Reader, g, i, true))
+	putHomes(tx, renamedHomes(tx.Reader, g, i))
+}
+
+func putHomes(tx *fsm.Tx, homes []*autoscaling.VolumeHome) {
+	for _, home := range homes {
 		tx.PutVolumeHome(home)
 	}
 }
 
 // AreVolumesConfirmed reports whether ConfirmVolumes has nothing to write.
 func AreVolumesConfirmed(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return len(changedHomes(r, g, i, true)) == 0
+	return len(changedHomes(r, g, i, true))+len(renamedHomes(r, g, i)) == 0
 }
 
 func changedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,

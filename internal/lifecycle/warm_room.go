@@ -19,7 +19,7 @@ func WarmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n i
 	if RoomInQuota(r, g) == 0 {
 		found := yielding(r, func(owner *autoscaling.Group, _ *autoscaling.Instance) bool { return owner.Namespace == g.Namespace })
 		limit, _ := r.Namespace(g.Namespace).Quota(autoscaling.QuotaInstances)
-		over := int(r.ExistingInstances(g.Namespace) - limit)
+		over := int(usedQuota(r, g) - limit)
 		if len(found) <= over {
 			return nil
 		}
@@ -71,7 +71,7 @@ func makeRoomOnHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configur
 	for _, i := range all {
 		host, known := use[i.Host]
 		if !known {
-			taken, own := r.HostUse(g.UID, i.Provider, i.Host)
+			taken, own := hostUseFor(r, g).of(r.Host(i.Provider, i.Host))
 			host = placement.Host{ID: i.Host, Capacity: r.Host(i.Provider, i.Host).Allocatable(), Taken: taken, Own: own.Instances}
 		}
 		host.Taken = host.Taken.Plus(i.Taken(), -1)

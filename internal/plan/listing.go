@@ -77,7 +77,8 @@ func (l *Listing) unparked(i *autoscaling.Instance, m *providers.Machine) (f Fac
 // predatesResume reports whether the listed machine may be from before the instance's last resume had ended. It may
 // be listed as running although it is parked, or as parked although it runs. Only its end is certain.
 func (l *Listing) predatesResume(i *autoscaling.Instance, m *providers.Machine) bool {
-	if !i.Resumed() || m.State == providers.MachineStopped {
+	wasParked := i.Resumed() || i.StoppedFor != ""
+	if !wasParked || m.State == providers.MachineStopped {
 		return false
 	}
 	host := l.Covering(i.Host)
@@ -85,7 +86,11 @@ func (l *Listing) predatesResume(i *autoscaling.Instance, m *providers.Machine) 
 		return true
 	}
 	was := host.Before.Instance(i.Group, i.ID)
-	return was == nil || was.Activity != i.Activity || !was.MachineRunning
+	if was == nil || was.Activity != i.Activity || was.StoppedFor != i.StoppedFor {
+		return true
+	}
+	wasStopping := was.Restarts() && was.Step != autoscaling.StepStart
+	return wasStopping || !was.MachineRunning
 }
 
 // expected reports whether the instance's machine should be listed.

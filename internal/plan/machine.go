@@ -120,7 +120,7 @@ func actionOf(i *autoscaling.Instance) Action {
 		return Adopt
 	case i.State == autoscaling.Pending && i.Step == autoscaling.StepCreate:
 		return Ensure
-	case i.State == autoscaling.Pending && i.Step == autoscaling.StepStart && !i.MachineRunning && i.Resumed():
+	case i.State == autoscaling.Pending && i.Step == autoscaling.StepStart && !i.MachineRunning && i.MayBeParked() && !i.Warm:
 		return Resume
 	case i.Step == autoscaling.StepPark:
 		return Park

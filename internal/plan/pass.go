@@ -83,9 +83,11 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 			l.addInstance(i)
 		}
 	}
+	l.decideExclusive()
 	l.decideInstances(1)
 	l.decideUnnamed()
 	l.addJobs()
+	l.decideBackupStops(outside)
 	l.decideOverdue()
 	l.decideHosts(outside)
 	l.decideGroup(outside)
@@ -115,6 +117,7 @@ type look struct {
 	fitting bool // the group has changed since its instances were fitted to it
 	unfit   []autoscaling.InstanceID
 	unnamed []autoscaling.InstanceID // behind names that the group no longer has
+	stopped []*autoscaling.Instance  // for a backup
 }
 
 func (l *look) addInstance(i *autoscaling.Instance) {
@@ -157,6 +160,9 @@ func (l *look) addInstance(i *autoscaling.Instance) {
 		}
 	default:
 		l.addMachine(i)
+	}
+	if i.Step == autoscaling.StepBackup {
+		l.stopped = append(l.stopped, i)
 	}
 	if l.fitting && upkeep.FitInstance(l.r, l.now, l.g, i) != nil {
 		l.unfit = append(l.unfit, i.ID)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -38,6 +39,8 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 	}
 	if i.ID.IsJob() {
 		specifyJob(&s, i)
+	} else {
+		s.Hostname = lifecycle.Hostname(r, g, v)
 	}
 	if k := r.InstanceKey(i.TokenKey); k != nil {
 		s.Token = k.Token(i.ID)

@@ -61,6 +61,9 @@ type MachineSpec struct {
 	// Exclusive is set for the instances and jobs of an exclusive group. What they write to a volume outlasts them, also
 	// if only the image declares it; see VolumeKeeper.
 	Exclusive bool `json:"-"`
+	// Hostname is that under which the machine's volumes were written. One in Config wins. Without either, a provider
+	// with volumes takes the first 12 characters of Machine.ID.
+	Hostname string `json:"-"`
 	// ImageDigest is the image to launch in place of what the tag in Image names now; see ImageResolver. The tag counts
 	// if others have moved it on the host, or if the digest cannot be had. With ExactImage it never does.
 	ImageDigest string `json:"-"`

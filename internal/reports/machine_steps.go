@@ -54,7 +54,8 @@ func RecordMachineLaunched(tx *fsm.Tx, created, running Machine) {
 // recordRunning records that the machine of instance i runs. c is the caller's own copy of i.
 func recordRunning(tx *fsm.Tx, i, c *autoscaling.Instance, r Machine) {
 	learnMachine(tx, c, r)
-	if c.Resumed() {
+	hasRunBefore := c.Resumed() || c.Restarts()
+	if hasRunBefore {
 		lifecycle.ReaddressResumed(c, r.Addresses)
 	}
 	learnRunning(tx, c, r)
@@ -67,7 +68,7 @@ func recordRunning(tx *fsm.Tx, i, c *autoscaling.Instance, r Machine) {
 	if !admitEndpoints(tx, c, r) {
 		return
 	}
-	if c.Step == autoscaling.StepStart && !c.Resumed() && isYoung(tx, c, r.MinUptime) {
+	if c.Step == autoscaling.StepStart && !hasRunBefore && isYoung(tx, c, r.MinUptime) {
 		if c.RetryTime != i.RetryTime || c.Step != i.Step {
 			lifecycle.PutInstance(tx, c)
 		}

@@ -19,13 +19,17 @@ type savingCloud struct {
 	*simtest.Cloud
 	providers.VolumeMover // only marks and discards
 
-	mu        sync.Mutex
-	volumes   map[string]savedVolume // by host
-	before    map[string]savedVolume
-	snapshots []providers.Snapshot
-	contents  map[string]string // by snapshot
-	isBroken  bool
-	hangsCold bool
+	mu            sync.Mutex
+	volumes       map[string]savedVolume // by host
+	before        map[string]savedVolume
+	snapshots     []providers.Snapshot
+	contents      map[string]string // by snapshot
+	isBroken      bool
+	hangsCold     bool
+	refusesPark   bool
+	refusesResume bool
+	level         int32  // of the state
+	hostname      string // in the last specification
 }
 
 type savedVolume struct {
@@ -61,6 +65,7 @@ func (c *savingCloud) Ensure(ctx context.Context, f providers.Fence, spec provid
 			c.volumes[spec.Host] = savedVolume{content: "empty"}
 		}
 		mark = c.volumes[spec.Host].mark
+		c.hostname = spec.Hostname
 	})
 	if mark != "" {
 		return providers.Machine{}, providers.Errorf(providers.Failed, "the volume is %s", mark)
@@ -83,6 +88,37 @@ func (c *savingCloud) ListVolumes(_ context.Context, host string, _ providers.Vo
 		}
 	})
 	return found, nil
+}
+
+// writers returns how many machines run with the host's volume.
+func (c *savingCloud) writers(ctx context.Context, host string) (n int) {
+	mounted, _ := c.Cloud.Cloud.ListVolumes(ctx, host, providers.VolumeQuery{})
+	for _, v := range mounted {
+		for _, u := range v.Users {
+			if m, _ := c.Cloud.Cloud.Inspect(ctx, host, u.MachineID); m.State == providers.MachineRunning {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+func (c *savingCloud) Park(
+	ctx context.Context, f providers.Fence, host, instance string, mode providers.ParkMode, timeout time.Duration,
+) (m providers.Machine, err error) {
+	if c.refusesPark {
+		return m, providers.Errorf(providers.Failed, "the disk is full")
+	}
+	lost := c.call(ctx, false, func() { m, err = c.Cloud.Park(ctx, f, host, instance, mode, timeout) })
+	return m, errors.Join(err, lost)
+}
+
+func (c *savingCloud) Resume(ctx context.Context, f providers.Fence, host, instance string) (m providers.Machine, err error) {
+	if c.refusesResume {
+		return m, providers.Errorf(providers.Failed, "its network is gone")
+	}
+	lost := c.call(ctx, false, func() { m, err = c.Cloud.Resume(ctx, f, host, instance) })
+	return m, errors.Join(err, lost)
 }
 
 func (*savingCloud) CheckTransfer(context.Context, providers.VolumeTransfer) error { return nil }
@@ -162,11 +198,11 @@ func (r savingRepository) Save(ctx context.Context, request providers.SaveReques
 	err = c.call(ctx, true, func() {
 		content := c.volumes[r.host].content
 		s = providers.Snapshot{ID: fmt.Sprint(len(c.contents)), Time: request.Time, Tags: request.Tags, SizeBytes: int64(len(content))}
+		s.IsEmpty = content == ""
 		c.snapshots = append(c.snapshots, s)
 		c.contents[s.ID] = content
 	})
-	mounted, _ := c.Cloud.ListVolumes(ctx, r.host, providers.VolumeQuery{})
-	if len(mounted) > 0 && len(mounted[0].Users) > 0 && err == nil {
+	if c.writers(ctx, r.host) > 0 && err == nil && !s.IsEmpty {
 		c.locked(func() { c.contents[s.ID] = "torn" })
 	}
 	if request.Stream != nil {

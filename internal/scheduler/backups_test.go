@@ -37,6 +37,7 @@ func withSaving(t *testing.T, prepare func(*savingCloud), test func(*testing.T, 
 			Cloud:   cloudWithHosts(t, simHosts{"h1": {Zone: "a", MemoryMiB: 1000}, "h2": {Zone: "a", MemoryMiB: 1000}}),
 			volumes: map[string]savedVolume{"h1": {content: "rows"}}, before: map[string]savedVolume{}, contents: map[string]string{},
 		}
+		cloud.level = fsm.StateLevel
 		prepare(cloud)
 		s := &saving{fixture: hostedBy(t, cloud), cloud: cloud}
 		s.ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
@@ -46,7 +47,7 @@ func withSaving(t *testing.T, prepare func(*savingCloud), test func(*testing.T, 
 			Settings: func() (providers.RepositorySettings, error) { return providers.RepositorySettings{}, nil },
 		}, s.scheduler.State, s.scheduler.Compute)
 		s.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(5, "test")
+			tx.RaiseStateLevel(cloud.level, "test")
 			return nil
 		})
 		s.lead()
@@ -151,7 +152,7 @@ func TestAnInterruptedBackupListsNothingTornAndTheGroupStarts(t *testing.T) {
 		}, "map[CANCELLED:true SUCCEEDED:true]"},
 	} {
 		results := map[autoscaling.JobState]bool{}
-		for after := 350 * time.Millisecond; after < 12*time.Second; after += time.Second {
+		for after := 350 * time.Millisecond; after < 14*time.Second; after += time.Second {
 			withSaving(t, asItIs, func(t *testing.T, s *saving) {
 				id := s.backUp()
 				time.Sleep(after)
@@ -182,7 +183,7 @@ func TestAStopForABackupEndsAfterTenMinutes(t *testing.T) {
 			t.Errorf("a planned stop has the findings %v", found)
 		}
 		time.Sleep(9 * time.Minute)
-		if s.View().Counts(s.g).Live > 0 {
+		if s.running() > 0 {
 			t.Error("the group runs while its volume is read")
 		}
 		s.served(time.Minute)

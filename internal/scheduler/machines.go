@@ -155,7 +155,11 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 		if m.Action == plan.Resume {
 			return parker.Resume(ctx, l.t.fence, i.Host, string(i.ID))
 		}
-		return parker.Park(ctx, l.t.fence, i.Host, string(i.ID), providers.ParkMode(i.ParkMode), lifecycle.StopTimeout(i))
+		mode := providers.ParkMode(i.ParkMode)
+		if i.Restarts() {
+			mode = providers.ParkStopped
+		}
+		return parker.Park(ctx, l.t.fence, i.Host, string(i.ID), mode, lifecycle.StopTimeout(i))
 	case plan.Release:
 		if adopter, ok := l.compute.(providers.Adopter); ok {
 			return providers.Machine{}, adopter.Release(ctx, l.t.fence, i.Host, string(i.ID))

@@ -135,6 +135,9 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 func longestStep(g *autoscaling.Group, i *autoscaling.Instance) time.Duration {
 	longest := max(lifecycle.LaunchTimeout(g.For(i)), lifecycle.StopTimeout(i)+lifecycle.StopPatience,
 		lifecycle.RemovalPatience, lifecycle.DeregisterPatience)
+	if i.Step == autoscaling.StepBackup {
+		return lifecycle.MaxBackupStop
+	}
 	for _, b := range i.Balancers {
 		longest = max(longest, lifecycle.DrainTimeout(b))
 	}

@@ -157,7 +157,20 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		missing := rentedCapacity(g, c.Now) - lifecycle.StandingCapacity(c.r, g.UID) + c.r.Counts(g.UID).ToLaunch
 		w.Pending = c.instancesFor(g, missing) + displaced + min(expired, int(lifecycle.SurgeAhead(c.r, g)))
 	}
+	c.addReservation(g, w)
 	return w
+}
+
+// addReservation counts what a group that runs only on own hosts has reserved, so that hosts are rented for others.
+// The pending launch of any other group has that effect. w may be nil.
+func (c *census) addReservation(g *autoscaling.Group, w *hostplan.Workload) {
+	if g.Reservation == nil || w == nil || !w.FixedOnly || c.byID[g.Reservation.Host] == nil {
+		return
+	}
+	h := c.byID[g.Reservation.Host]
+	unused := lifecycle.UnusedReservation(c.r, g, c.r.Host(c.Settings.Provider, h.ID))
+	h.Taken = h.Taken.Plus(unused, 1)
+	w.Pending = max(0, w.Pending-int(unused.Instances))
 }
 
 // rentedCapacity returns the desired capacity that hosts are rented for. A young demand size may be a burst, which would

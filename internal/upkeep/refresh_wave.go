@@ -42,13 +42,18 @@ func startWave(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 	p, before := planWave(tx.Reader, g, tx.Now(), old, int32(len(old))), lifecycle.StandingCapacity(tx.Reader, g.UID)
 	worn{g: g, kind: lifecycle.ForRefresh}.replace(tx, g, p)
 	if owed := before - lifecycle.StandingCapacity(tx.Reader, g.UID); owed > 0 {
-		tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
-			f := *g.Refresh
-			f.Owed = owed
-			g.Refresh = &f
-			return true
-		})
+		owe(tx, g.UID, owed)
 	}
+}
+
+// owe records that the refresh has removed capacity, so that the next launches are of its goal.
+func owe(tx *fsm.Tx, group autoscaling.UID, capacity int32) {
+	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
+		f := *g.Refresh
+		f.Owed = capacity
+		g.Refresh = &f
+		return true
+	})
 }
 
 // promoteCanaries makes ordinary instances of the canaries, and removes those that they replace.

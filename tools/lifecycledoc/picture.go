@@ -88,6 +88,7 @@ var routes = map[edge][]point{
 	{autoscaling.Parking, autoscaling.Terminating}:            {{left0 + 90, 472}, {left0 + 90, low + 40}, {left1, low + 40}},
 	{autoscaling.Parking, autoscaling.Warmed}:                 {{left0 + 90, 410}, {left0 + 90, middle + boxHeight}},
 	{autoscaling.PendingProceed, autoscaling.Parking}:         {{left3 + 42, high + boxHeight}, {left3 + 42, 208}, {258, 208}, {258, 428}, {220, 428}},
+	{autoscaling.InService, autoscaling.Pending}:              {{left4 + 130, high}, {left4 + 130, 58}, {left1 + 50, 58}, {left1 + 50, high}},
 	{autoscaling.InService, autoscaling.Parking}:              {{left4 + 30, high + boxHeight}, {left4 + 30, 233}, {268, 233}, {268, 456}, {220, 456}},
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -17,45 +18,64 @@ import (
 // saveStopped reads all volumes during one stop. They become backups only after the state has confirmed that stop.
 func (b *backupJob) saveStopped(ctx context.Context, volumes []backups.Volume) error {
 	if isStopping := b.record.Job.Backup.StopDeadline != 0; !isStopping {
+		if err := b.t.Operations.CheckBackupStop(b.t.State.View().Reader, volumes[0].Group); err != nil {
+			return err
+		}
+		first, err := b.passAll(ctx, volumes, false)
+		if err != nil {
+			b.log.say("the first pass has failed, so the group is not stopped")
+			return err
+		}
+		if !slices.ContainsFunc(first, func(s backups.Snapshot) bool { return !s.IsEmpty }) {
+			b.log.say("there is no file, so the group is not stopped")
+			return b.keepAll(ctx, volumes, first)
+		}
 		if err := b.stop(ctx, volumes); err != nil {
 			return err
 		}
 	}
-	failure := b.await(ctx, b.IsStopped)
-	snapshots := make([]backups.Snapshot, len(volumes))
-	for n, v := range volumes {
-		if failure == nil {
-			snapshots[n], failure = b.pass(ctx, v, true)
-		}
-	}
-	failure = cmp.Or(failure, b.t.Write(ctx, b.Resume))
-	for n, v := range volumes {
-		if failure == nil {
-			failure = b.keep(ctx, v, snapshots[n])
-		}
-	}
-	return failure
-}
-
-// stop first does all that it can while the group runs: it uploads the data, and makes sure of the successor's image.
-func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
-	if err := b.t.Operations.CheckBackupStop(b.t.State.View().Reader, volumes[0].Group); err != nil {
+	if err := b.await(ctx, b.IsStopped); err != nil {
 		return err
 	}
+	second, err := b.passAll(ctx, volumes, true)
+	resumeErr := b.t.Write(ctx, b.Resume)
+	if err := cmp.Or(err, resumeErr); err != nil {
+		return err
+	}
+	return b.keepAll(ctx, volumes, second)
+}
+
+func (b *backupJob) passAll(ctx context.Context, volumes []backups.Volume, isCold bool) (all []backups.Snapshot, _ error) {
 	for _, v := range volumes {
-		if _, err := b.pass(ctx, v, false); err != nil {
-			b.log.say("the first pass has failed, so the group is not stopped")
+		s, err := b.pass(ctx, v, isCold)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+func (b *backupJob) keepAll(ctx context.Context, volumes []backups.Volume, snapshots []backups.Snapshot) error {
+	for n, v := range volumes {
+		if err := b.keep(ctx, v, snapshots[n]); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// stop begins the stop once that harms nothing. For an instance that it replaces, it makes sure of the image.
+func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 	r := b.t.State.View().Reader
-	if i := volumes[0].Instance(r); i != nil {
+	if i := volumes[0].Instance(r); i != nil && !backups.CanRestart(r, i) {
 		if _, err := b.t.FetchImage(ctx, i, r.ConfigurationVersion(i.Configuration, i.Version)); err != nil {
 			return fmt.Errorf("the group could not start again: %w", err)
 		}
 	}
 	waiting, cancel := context.WithTimeout(ctx, lifecycle.MaxBackupStop)
 	defer cancel()
+	_ = b.await(waiting, func(r fsm.Reader) bool { return !b.AwaitsInstance(r) }) // Stop has the error
 	if b.await(waiting, func(r fsm.Reader) bool { return !b.HasOtherJob(r) }) != nil {
 		return errors.New("a stop would end another job of the group: give the backup another time with `backup.cron`")
 	}

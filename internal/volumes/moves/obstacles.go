@@ -1,6 +1,8 @@
 package moves
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
@@ -66,16 +68,22 @@ func (m *Move) Obstacle(r fsm.Reader) note.Note {
 	return ""
 }
 
-// takenOn returns what is in use on the host, and what the groups of earlier moves are going to use there.
+// takenOn returns what is in use or reserved on the host, and what the groups of earlier moves are going to use there.
 func (m *Move) takenOn(r fsm.Reader, h *autoscaling.Host) autoscaling.Resources {
 	taken, _ := r.HostUse("", h.Provider, h.ID)
+	own := m.Groups(r)
+	for g := range r.Groups("") {
+		if !slices.Contains(own, g) {
+			taken = taken.Plus(lifecycle.UnusedReservation(r, g, h), 1)
+		}
+	}
 	for _, other := range All(r) {
 		isEarlier := len(m.Activities) == 0 || other.ID() < m.ID()
 		if !isEarlier || other.Provider != h.Provider || other.Target != h.ID {
 			continue
 		}
 		for _, g := range other.Groups(r) {
-			taken = taken.Plus(stillNeeded(r, g, h), 1)
+			taken = taken.Plus(stillNeeded(r, g, h), 1).Plus(lifecycle.UnusedReservation(r, g, h), -1)
 		}
 	}
 	return taken

@@ -73,12 +73,14 @@ func (e *engine) park(
 		return e.describeCurrent(h, err)
 	}
 	var failure error
+	began := time.Now()
 	if mode == providers.ParkPaused {
 		_, failure = e.client().ContainerPause(ctx, h.container.ID, client.ContainerPauseOptions{})
 	} else {
 		failure = e.halt(ctx, h.container.ID, timeout)
 	}
 	m, err := e.describeCurrent(e.current(ctx, fence, instance))
+	m.Killed = mode == providers.ParkStopped && time.Since(began) >= timeout && e.wasKilled(ctx, h.container.ID)
 	if err == nil && failure != nil && m.State == providers.MachineRunning {
 		err = e.failed(failure, "park the container of %s", instance)
 	}

@@ -204,6 +204,10 @@ func createOptions(fence providers.Fence, spec providers.MachineSpec, home strin
 		Resources: container.Resources{NanoCPUs: int64(spec.CPUMillis) * 1e6, Memory: memory, MemorySwap: memory},
 		Init:      x.Init, ExtraHosts: x.ExtraHosts,
 	}
+	sharesNetwork := host.NetworkMode.IsHost() || host.NetworkMode.IsContainer() // and with it the host name
+	if !sharesNetwork && isHostname(spec.Hostname) {
+		config.Hostname = cmp.Or(config.Hostname, spec.Hostname)
+	}
 	if x.ShmSizeMiB != nil {
 		host.ShmSize = int64(*x.ShmSizeMiB) << 20
 	}

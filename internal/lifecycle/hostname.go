@@ -1,0 +1,118 @@
+package lifecycle
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Some programs file their data under the host name, so the records of an exclusive group's volumes have one. The first
+// machine gets none, and the records take the one that its engine has generated. That also covers a machine from before
+// state level 6.
+
+// generatedHostnameLength is how much of a container's id its engine takes for the host name.
+const generatedHostnameLength = 12
+
+// hostnameHomes returns the records that have the host name of the version's machines. A volume with several exclusive
+// writers has that of the one which its record names.
+func hostnameHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
+	if !g.Exclusive || !r.HasLevel(6) {
+		return nil
+	}
+	named := slices.DeleteFunc(NamedHomes(r, g, v), func(home *autoscaling.VolumeHome) bool {
+		var writers []autoscaling.UID
+		for _, user := range usersOf(r, home) {
+			if user.Exclusive && mayWrite(r, user, home.Name) {
+				writers = append(writers, user.UID)
+			}
+		}
+		owner := home.Group
+		if !slices.Contains(writers, owner) {
+			owner = cmp.Or(writers...)
+		}
+		_, writes := v.Mounts(home.Name)
+		return !writes || owner != g.UID
+	})
+	return append(named, inheritedHomes(r, g, v)...)
+}
+
+// recordedHostname chooses among the records' names. The volumes that the group has served with come before those
+// that it gets now.
+func recordedHostname(r fsm.Reader, g *autoscaling.Group, homes []*autoscaling.VolumeHome) (name string) {
+	if len(homes) == 0 {
+		return ""
+	}
+	var before []*autoscaling.VolumeHome
+	if last := LastServed(r, g); last != nil {
+		before = VolumeHomes(r, g, r.ConfigurationVersion(last.Configuration, last.Version))
+	}
+	for _, home := range homes {
+		if home.Hostname != "" && slices.Contains(before, home) {
+			return home.Hostname
+		}
+		name = cmp.Or(name, home.Hostname)
+	}
+	return name
+}
+
+// Hostname returns the host name that the volumes give a new instance of the version, or "". The service name of
+// another group gets a suffix, or the engine's DNS would send its clients to this one.
+func Hostname(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) string {
+	name := recordedHostname(r, g, hostnameHomes(r, g, v))
+	if name == "" {
+		return ""
+	}
+	for other := range r.NamedGroups(g.Namespace) {
+		if other.UID != g.UID && other.HasServiceName(name) {
+			return name + "-0"
+		}
+	}
+	return name
+}
+
+// renamedHomes returns the records that get the host name of the instance, which may be nil. A record that has a name
+// loses it only to that of another volume, and only when the instance serves with both.
+func renamedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (changed []*autoscaling.VolumeHome) {
+	if g == nil || !g.Exclusive || i == nil || i.ID.IsJob() {
+		return nil
+	}
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	homes := hostnameHomes(r, g, v)
+	if len(homes) == 0 || AwaitsMove(r, g) {
+		return nil
+	}
+	name := cmp.Or(recordedHostname(r, g, homes), v.Hostname(), generatedHostname(r, g, i))
+	entersService := i.State == autoscaling.InService && !i.Served
+	for _, home := range homes {
+		mayChange := home.Hostname == "" || entersService
+		if mayChange && home.Hostname != name {
+			next := *home
+			next.Hostname = name
+			changed = append(changed, &next)
+		}
+	}
+	return changed
+}
+
+// generatedHostname returns that of the instance's machine, or else of the one that has served last; or "".
+func generatedHostname(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) string {
+	id := i.MachineID
+	if last := LastServed(r, g); id == "" && last != nil {
+		id = last.MachineID
+	}
+	return id[:min(len(id), generatedHostnameLength)]
+}
+
+// HostnameDue reports whether RecordHostname has something to write.
+func HostnameDue(r fsm.Reader, g *autoscaling.Group) bool {
+	return g.Exclusive && len(renamedHomes(r, g, LastServed(r, g))) > 0
+}
+
+// RecordHostname gives the group's volumes the host name of the instance that has served last, unless they have one.
+func RecordHostname(tx *fsm.Tx, group autoscaling.UID) {
+	if g := tx.Group(group); g != nil {
+		putHomes(tx, renamedHomes(tx.Reader, g, LastServed(tx.Reader, g)))
+	}
+}
