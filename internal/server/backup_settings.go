@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/asctl/as/internal/providers"
@@ -21,9 +22,18 @@ type Repository struct {
 	Credentials secret.Source
 	// Image has restic and a shell.
 	Image string
+	// Options are restic's extended options, separated by commas.
+	Options string
+	// OutageTimeout is how long a backup or a restore waits for a repository that has stopped working.
+	OutageTimeout time.Duration
 }
 
-const defaultResticImage = "restic/restic:0.18.1"
+const (
+	defaultResticImage   = "restic/restic:0.18.1"
+	defaultOutageTimeout = 5 * time.Minute
+	// maxOutageTimeout and restic's longest pause stay below the 10 minutes for which a dump may stand still.
+	maxOutageTimeout = 8 * time.Minute
+)
 
 var imagePattern = regexp.MustCompile(`^[\w\[][\w.:/@\]-]*$`)
 
@@ -33,8 +43,8 @@ func (c *Config) checkRepository() error {
 	hasPassword := r.Password != secret.Source{}
 	hasCredentials := r.Credentials != secret.Source{}
 	if r.Location == "" {
-		if hasPassword || hasCredentials {
-			return errors.New("backup-repository: required with backup-password or backup-credentials")
+		if hasPassword || hasCredentials || r.Options != "" {
+			return errors.New("backup-repository: required with backup-password, backup-credentials or backup-options")
 		}
 		return nil
 	}
@@ -43,6 +53,9 @@ func (c *Config) checkRepository() error {
 	}
 	if !imagePattern.MatchString(r.Image) {
 		return fmt.Errorf("backup-restic-image: %q must name an image, such as %s", r.Image, defaultResticImage)
+	}
+	if r.OutageTimeout < 0 || r.OutageTimeout > maxOutageTimeout {
+		return fmt.Errorf("backup-outage-timeout: is %s, and must be from 0s to %s", r.OutageTimeout, maxOutageTimeout)
 	}
 	if !hasPassword {
 		return errors.New("backup-password: required with backup-repository, whose data it encrypts")
@@ -61,8 +74,13 @@ func (c *Config) repositorySettings() (providers.RepositorySettings, error) {
 	if err != nil {
 		return providers.RepositorySettings{}, fmt.Errorf("backup-credentials: %w", err)
 	}
+	options, err := restic.ParseOptions(c.Repository.Location, c.Repository.Options)
+	if err != nil {
+		return providers.RepositorySettings{}, fmt.Errorf("backup-options: %w", err)
+	}
 	return providers.RepositorySettings{
 		Location: c.Repository.Location, Password: password, Credentials: credentials, Image: c.Repository.Image,
+		Options: options, OutageTimeout: c.Repository.OutageTimeout,
 	}, nil
 }
 

@@ -112,7 +112,7 @@ func DefaultConfig() Config {
 		MaxConnections: 4096,
 		DiskTimeout:    3 * time.Second,
 		Backup:         backup.Settings{Interval: time.Hour, Keep: 48},
-		Repository:     Repository{Image: defaultResticImage},
+		Repository:     Repository{Image: defaultResticImage, OutageTimeout: defaultOutageTimeout},
 		Audit:          audit.Settings{MaxSizeMiB: 100, Keep: 10},
 		TLS:            TLS{ClientCertificates: "off"},
 	}

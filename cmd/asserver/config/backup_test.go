@@ -27,6 +27,13 @@ func TestTheRepositoryIsCheckedWithItsFiles(t *testing.T) {
 		bucket + "password: {file: DIR/keys}":       "as one line",
 		"password: {file: DIR/password}":            "backup-repository: required",
 		"repository: /srv/backups":                  "backup-repository: a directory is not supported",
+
+		least + "options: 's3.bucket-lookup=dns, s3.region=a'": "<nil>",
+		least + "options: planted":                             "backup-options: option 1 must be",
+		least + "options: b2.connections=1":                    "another kind of repository",
+		least + "options: s3.retries=9":                        "remove s3.retries",
+		least + "options: 's3.region=a,s3.region=b'":           "option 2 has the name",
+		least + "outage-timeout: 1h":                           "must be from 0s to 8m",
 	} {
 		_, err := load(t, node+"backup: {"+strings.ReplaceAll(keys, "DIR", dir)+"}\n")
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "planted") {

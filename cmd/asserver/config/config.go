@@ -63,14 +63,7 @@ func (c *Config) Register(flags *pflag.FlagSet) {
 		"write backups of the state to `directory`")
 	flags.DurationVar(&s.Backup.Interval, "backup-interval", s.Backup.Interval, "write a backup every `duration`, at least 1m")
 	flags.IntVar(&s.Backup.Keep, "backup-keep", s.Backup.Keep, "keep this `number` of backups, the newest ones")
-	flags.StringVar(&s.Repository.Location, "backup-repository", "",
-		"save volumes and the state in the restic repository at `location`, such as s3:https://s3.example.com/bucket")
-	flags.StringVar(&c.backupCredentials, "backup-credentials", "",
-		"read restic's variables for backup-repository from `source`, file:PATH or env:NAME, as lines of NAME=VALUE")
-	flags.StringVar(&c.backupPassword, "backup-password", "",
-		"read the password that encrypts backup-repository from `source`, file:PATH or env:NAME")
-	flags.StringVar(&s.Repository.Image, "backup-restic-image", s.Repository.Image,
-		"run restic on the hosts from this `image`, which also needs a shell")
+	c.registerRepository(flags)
 	flags.StringVar(&s.Audit.File, "audit-file", "", "record changes and denied calls in `file`, one a line")
 	flags.BoolVar(&s.Audit.Required, "audit-required", false, "refuse changes that cannot be recorded in audit-file")
 	flags.IntVar(&s.Audit.MaxSizeMiB, "audit-max-size-mib", s.Audit.MaxSizeMiB, "begin another audit-file after this `number` of MiB")
@@ -105,6 +98,22 @@ func (c *Config) Register(flags *pflag.FlagSet) {
 	flags.StringVar(&c.logLevel, "log-level", "info", "log from `level` on: trace, debug, info, warn or error")
 	flags.StringVar(&c.logFormat, "log-format", "text", "log in `format`: text or json")
 	flags.VisitAll(units.AcceptDays)
+}
+
+func (c *Config) registerRepository(flags *pflag.FlagSet) {
+	s := &c.Server
+	flags.StringVar(&s.Repository.Location, "backup-repository", "",
+		"save volumes and the state in the restic repository at `location`, such as s3:https://s3.example.com/bucket")
+	flags.StringVar(&c.backupCredentials, "backup-credentials", "",
+		"read restic's variables for backup-repository from `source`, file:PATH or env:NAME, as lines of NAME=VALUE")
+	flags.StringVar(&c.backupPassword, "backup-password", "",
+		"read the password that encrypts backup-repository from `source`, file:PATH or env:NAME")
+	flags.StringVar(&s.Repository.Options, "backup-options", "",
+		"give restic these extended `options`, separated by commas, such as s3.bucket-lookup=dns")
+	flags.DurationVar(&s.Repository.OutageTimeout, "backup-outage-timeout", s.Repository.OutageTimeout,
+		"let a backup or a restore wait for `duration`, at most 8m, when backup-repository is busy or stops responding")
+	flags.StringVar(&s.Repository.Image, "backup-restic-image", s.Repository.Image,
+		"run restic on the hosts from this `image`, which also needs a shell")
 }
 
 // OnlyFlag reports whether a flag is not a key of the file.

@@ -1,5 +1,5 @@
-// Package restic checks what a user says about a restic repository: its location and its credentials. asserver and asctl
-// share it, so that both accept the same. Its errors never quote the input, which may have a secret.
+// Package restic checks what a user says about a restic repository: its location, options and credentials. asserver and
+// asctl share it, so that both accept the same. Its errors never quote the input, which may have a secret.
 package restic
 
 import (
@@ -9,6 +9,9 @@ import (
 	"strings"
 	"unicode"
 )
+
+// RemovalFailed starts the error of a test that a repository has passed, apart from the removal of a snapshot.
+const RemovalFailed = "backups need to save and remove snapshots, and a test of that has failed"
 
 const example = "s3:https://s3.example.com/bucket"
 
