@@ -29,6 +29,8 @@ func (listedRepository) List(context.Context) (c backups.Catalog, _ error) {
 	return c, nil
 }
 
+func (listedRepository) TestRemoval(context.Context) (string, error) { return "", nil }
+
 func (r listedRepository) Test(ctx context.Context, _ bool) (backups.Catalog, bool, error) {
 	c, err := r.List(ctx)
 	return c, false, err

@@ -125,6 +125,7 @@ type transferRange struct{ before, after int }
 
 func TestABackupThatIsListedRestoresWhateverFailed(t *testing.T) {
 	tier.Soak(t, "backup-faults")
+	waitForNoOutage(t)
 	w := startBackups(t, backupOptions{nodes: 3})
 	kinds := []*databaseKind{postgresKind, mariadbKind, sqliteKind}
 	b := w.openBank("bank", "teller", kinds...)

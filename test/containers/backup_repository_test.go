@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -29,6 +30,9 @@ func (w backupWorld) wantFailure(pattern string, args ...string) {
 		w.Errorf("want a failure with %q within a minute", pattern)
 	}
 }
+
+// waitForNoOutage makes the nodes that start after it fail a backup as soon as its bucket does.
+func waitForNoOutage(t *testing.T) { t.Setenv("ASSERVER_BACKUP_OUTAGE_TIMEOUT", "0s") }
 
 func TestABackupSaysWhatIsWrongWithTheRepository(t *testing.T) {
 	tier.Soak(t, "backups")
@@ -72,6 +76,40 @@ func TestABackupSaysWhatIsWrongWithTheRepository(t *testing.T) {
 	l.wantTransfers(1, 1)
 	l.backUp()
 	l.wantBackups(2)
+}
+
+func TestABackupOutlastsABusyBucketAndATestFindsRefusedRemovals(t *testing.T) {
+	tier.Soak(t, "backups")
+	w := startBackups(t, backupOptions{})
+	if out, _ := w.try("doctor"); strings.Contains(out, "does not exist") {
+		t.Errorf("the repository is created, and doctor says:\n%s", out)
+	}
+	proxy, err := w.bucket.NewProxy()
+	w.must(err)
+	defer proxy.Close()
+	w.Nodes[0].Stop()
+	t.Setenv("ASSERVER_BACKUP_REPOSITORY", proxy.Location)
+	w.startNodes()
+	proxy.Refuse(func(r *http.Request) int {
+		if r.Method == http.MethodDelete && strings.Contains(r.URL.Path, "/snapshots/") {
+			return http.StatusForbidden
+		}
+		return 0
+	})
+	w.wantFailure("save and remove snapshots", "cluster", "test-backups")
+	proxy.Refuse(func(*http.Request) int { return 0 })
+
+	l := w.openBank("bank", "teller", sqliteKind).ledgers[0]
+	w.awaitOutput("backups in it: 1", "cluster", "test-backups") // that of the state
+	firstUpload := sync.OnceValue(time.Now)
+	proxy.Refuse(func(r *http.Request) int {
+		if r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/data/") && time.Since(firstUpload()) < 30*time.Second {
+			return http.StatusServiceUnavailable
+		}
+		return 0
+	})
+	l.backUp()
+	l.wantBackups(1)
 }
 
 // keepOne is a variable of a bank that keeps only its newest backup.
@@ -144,6 +182,7 @@ func TestABackupOutlastsThoseOfASecondCluster(t *testing.T) {
 
 func TestABackupThatIsMissedSendsAnAlert(t *testing.T) {
 	tier.Soak(t, "backups")
+	waitForNoOutage(t)
 	w := startBackups(t, backupOptions{})
 	overdue, reportOverdue := context.WithCancel(t.Context())
 	defer reportOverdue()

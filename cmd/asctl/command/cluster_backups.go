@@ -14,14 +14,15 @@ import (
 func testBackupsVerb() verb {
 	return verb{
 		name: "test-backups", short: "Check that a host can read and write the backup repository",
-		long: `The test takes at most 30 s. Only --create and the first "cluster up" with a location create a repository, so that
+		long: `The test also saves and removes a tiny snapshot, unless the leader is busy with a backup. It fails within 30 s if the
+repository does not respond. Only --create and the first "cluster up" with a location create a repository, so that
 a wrong bucket never looks like one without backups.`,
 		examples: []string{"cluster test-backups", "cluster test-backups --create"},
 		method:   "TestBackupRepository",
 		flags:    []resource.Field{{Flag: "create", Path: "create", Usage: "create the repository if it does not exist"}},
 		check: func(c *call) error {
 			if c.Flags.DryRun && c.request.(*pb.TestBackupRepositoryRequest).Create {
-				return errors.New("--create has no dry run; without it, the test changes nothing")
+				return errors.New("--create has no dry run; without it, the test changes no backup")
 			}
 			return nil
 		},
@@ -37,6 +38,9 @@ func showRepositoryTest(_ context.Context, c *call, m proto.Message) error {
 	text := fmt.Sprintf("the repository works; backups in it: %d", result.Backups)
 	if result.Created {
 		text = "the repository is created, and works"
+	}
+	if result.RemovalUnchecked != "" {
+		text += "\nnot checked whether snapshots can be removed: " + result.RemovalUnchecked
 	}
 	_, err := fmt.Fprintln(c.Out, text)
 	return err

@@ -4,6 +4,8 @@ import (
 	"context"
 	"io"
 
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/secret/restic"
 	"github.com/asctl/as/internal/volumes/backups"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -17,6 +19,8 @@ type Repository interface {
 	List(ctx context.Context) (backups.Catalog, error)
 	Read(ctx context.Context, id string, to io.Writer) error
 	Test(ctx context.Context, create bool) (_ backups.Catalog, created bool, _ error)
+	// TestRemoval follows a Test that has passed. Without a result, it returns the reason.
+	TestRemoval(ctx context.Context) (unchecked string, _ error)
 }
 
 func (s backupService) TestBackupRepository(
@@ -29,5 +33,11 @@ func (s backupService) TestBackupRepository(
 	if err != nil {
 		return nil, err
 	}
-	return &pb.TestBackupRepositoryResponse{Created: created, Backups: int32(len(catalog.Backups()))}, nil
+	unchecked, err := s.repository.TestRemoval(ctx)
+	if err != nil {
+		return nil, autoscaling.Errorf(autoscaling.WrongState, "%s: %v", restic.RemovalFailed, err)
+	}
+	return &pb.TestBackupRepositoryResponse{
+		Created: created, Backups: int32(len(catalog.Backups())), RemovalUnchecked: unchecked,
+	}, nil
 }

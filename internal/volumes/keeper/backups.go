@@ -55,6 +55,8 @@ func (t *Term) KeepBackups(ctx context.Context) {
 		case <-changes.Ready:
 		case <-t.Repository.tested:
 			k.nextList = time.Time{}
+		case result := <-t.Repository.removalTests:
+			result <- k.testRemoval(ctx)
 		case <-time.After(scheduleInterval):
 		}
 	}
@@ -110,14 +112,10 @@ func (k *backupKeeper) tend(term context.Context) error {
 	ctx, cancel := context.WithTimeout(term, maintenanceTimeout)
 	defer cancel()
 	repository, catalog, failure := k.t.Repository.listAnywhere(ctx, k.t.Fence)
-	err := k.t.recordOutcome(term, func(tx *fsm.Tx) { backups.RecordListing(tx, catalog, failure) })
+	err := k.recordListing(term, catalog, failure)
 	if failure != nil || err != nil {
-		k.listPause = min(max(2*k.listPause, scheduleInterval), longestListPause)
-		k.nextList = time.Now().Add(k.listPause)
 		return err
 	}
-	k.listPause = 0
-	k.nextList = time.Now().Add(k.t.Repository.config.StateInterval)
 	if k.isStateDue() {
 		failure := k.saveState(ctx, &backupWriter{t: k.t, repository: repository, catalog: catalog})
 		err = k.t.recordOutcome(term, func(tx *fsm.Tx) { backups.RecordStateBackup(tx, failure) })
@@ -128,6 +126,19 @@ func (k *backupKeeper) tend(term context.Context) error {
 		err = k.t.recordOutcome(term, func(tx *fsm.Tx) { backups.RecordCheck(tx, failure) })
 	}
 	return err
+}
+
+// recordListing also sets the time of the next one.
+func (k *backupKeeper) recordListing(ctx context.Context, catalog backups.Catalog, failure error) error {
+	err := k.t.recordOutcome(ctx, func(tx *fsm.Tx) { backups.RecordListing(tx, catalog, failure) })
+	if failure != nil || err != nil {
+		k.listPause = min(max(2*k.listPause, scheduleInterval), longestListPause)
+		k.nextList = time.Now().Add(k.listPause)
+		return err
+	}
+	k.listPause = 0
+	k.nextList = time.Now().Add(k.t.Repository.config.StateInterval)
+	return nil
 }
 
 func (k *backupKeeper) saveState(ctx context.Context, w *backupWriter) error {

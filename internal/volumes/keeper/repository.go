@@ -46,11 +46,16 @@ type Repository struct {
 	failures atomic.Uint32
 	// tested wakes the leader's loop for a listing, after a request has read the repository.
 	tested chan struct{}
+	// removalTests takes a request only while the leader's loop is idle. The loop sends one result to each.
+	removalTests chan chan<- error
 }
 
 // NewRepository returns the repository that the providers' hosts reach. It makes no call.
 func NewRepository(config Backups, state State, compute map[string]providers.Compute) *Repository {
-	return &Repository{config: config, state: state, compute: compute, tested: make(chan struct{}, 1)}
+	return &Repository{
+		config: config, state: state, compute: compute,
+		tested: make(chan struct{}, 1), removalTests: make(chan chan<- error),
+	}
 }
 
 // ID returns what the state calls the repository, or "" if this node has none.
@@ -90,20 +95,6 @@ func (r *Repository) Read(ctx context.Context, id string, to io.Writer) error {
 	return repositoryRefusal(err)
 }
 
-// Test reads and writes the repository, and reports whether it has created it.
-func (r *Repository) Test(ctx context.Context, create bool) (_ backups.Catalog, created bool, _ error) {
-	repository, catalog, err := r.listAnywhere(ctx, r.readingFence())
-	switch {
-	case create && errors.Is(err, errNoRepository):
-		created = true
-		err = repository.Create(ctx)
-	case err == nil:
-		err = repository.CheckWritable(ctx)
-	}
-	r.requestListing()
-	return catalog, created, repositoryRefusal(err)
-}
-
 func repositoryRefusal(err error) error {
 	if err == nil {
 		return nil
@@ -127,16 +118,28 @@ func (r *Repository) runner(provider string) (providers.BackupRunner, providers.
 	return runner, settings, err
 }
 
+// open returns the repository as a host reaches it. With the fence of a request, it waits for no outage.
 func (r *Repository) open(fence providers.Fence, provider, host string) (providers.Repository, error) {
 	runner, settings, err := r.runner(provider)
 	if err != nil {
 		return nil, err
 	}
+	if fence == r.readingFence() {
+		settings.OutageTimeout = 0
+	}
 	return runner.Repository(settings, fence, host), nil
 }
 
-// openAnywhere gives the credentials to a rented host only if no other responds.
 func (r *Repository) openAnywhere(fence providers.Fence) (providers.Repository, error) {
+	h, err := r.chooseHost()
+	if err != nil {
+		return nil, err
+	}
+	return r.open(fence, h.Provider, h.ID)
+}
+
+// chooseHost gives the credentials to a rented host only if no other responds.
+func (r *Repository) chooseHost() (*autoscaling.Host, error) {
 	var hosts, rented []*autoscaling.Host
 	for h := range r.state.View().Hosts("") {
 		switch _, runsRestic := r.compute[h.Provider].(providers.BackupRunner); {
@@ -153,8 +156,7 @@ func (r *Repository) openAnywhere(fence providers.Fence) (providers.Repository, 
 	if len(hosts) == 0 {
 		return nil, errors.New("restic runs on a Docker host, and none responds")
 	}
-	h := hosts[int(r.failures.Load())%len(hosts)]
-	return r.open(fence, h.Provider, h.ID)
+	return hosts[int(r.failures.Load())%len(hosts)], nil
 }
 
 // listAnywhere asks a second host if the first one has just died, which is when people look for backups.
