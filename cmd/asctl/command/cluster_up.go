@@ -50,6 +50,8 @@ directory keeps the location, the credentials and the repository's password. --b
 				"save volumes and the state at this `location` of restic, such as s3:https://s3.example.com/bucket")
 			flags.StringVar(&credentialsFile, "backup-credentials", "",
 				"read restic's variables for --backup-to from `file`, as lines such as AWS_ACCESS_KEY_ID=VALUE")
+			flags.StringVar(&o.Backups.Options, "backup-options", "",
+				"give restic these extended `options`, separated by commas, such as s3.bucket-lookup=dns; none removes them")
 			flags.StringVar(&o.Asserver, "asserver", "",
 				"upload this `file`, or the one for each host from an unpacked archive (default: beside asctl, on the PATH or in Go's bin)")
 			flags.BoolVar(&o.AllowPublicAddress, "allow-public-address", false, publicAddressUsage)
@@ -96,6 +98,8 @@ func checkClusterUp(c *call, o *setup.Options, credentialsFile string) error {
 		return errors.New("--behind must not be empty; to trust no proxy, give --behind none")
 	case c.command.Flags().Changed("backup-to") && o.Backups.Location == "":
 		return errors.New("--backup-to must not be empty; to turn backups off, give --backup-to none")
+	case c.command.Flags().Changed("backup-options") && o.Backups.Options == "":
+		return errors.New("--backup-options must not be empty; to remove them, give --backup-options none")
 	case c.command.Flags().Changed("backup-credentials") && credentialsFile == "":
 		return errors.New("--backup-credentials must name a file")
 	}

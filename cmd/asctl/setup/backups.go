@@ -38,11 +38,14 @@ type Backups struct {
 	Location string
 	// Credentials are restic's variables, as the text of a file.
 	Credentials []byte
+	// Options are restic's extended options, separated by commas, or None.
+	Options string
 }
 
 // backupRecord is the content of backupFile.
 type backupRecord struct {
 	Location string `yaml:"repository,omitempty"`
+	Options  string `yaml:"options,omitempty"`
 	// Tested has the locations that have passed a test. None of them is created again, since a cluster would take the empty
 	// repository as proof that there is nothing to restore.
 	Tested []string `yaml:"tested,omitempty"`
@@ -54,11 +57,14 @@ func (r backupRecord) hasWorked() bool { return slices.Contains(r.Tested, r.Loca
 type repository struct {
 	// location is empty if there is none.
 	location              string
+	options               string
 	credentials, password []byte
 
 	saved backupRecord
 	// result is set once it has passed this run's test.
 	result *pb.TestBackupRepositoryResponse
+	// removalErr is set if only the removal of a snapshot has failed. The result is then empty.
+	removalErr error
 }
 
 // readRepository combines the flags with what the cluster's directory remembers.
@@ -76,18 +82,32 @@ func (u *up) readRepository() error {
 		if u.Backups.Credentials != nil {
 			return errors.New("--backup-credentials needs a repository: give it with --backup-to")
 		}
+		if u.Backups.Options != "" && u.Backups.Options != None {
+			return errors.New("--backup-options needs a repository: give it with --backup-to")
+		}
 		return nil
 	}
 	if err := restic.CheckLocation(r.location); err != nil {
 		return fmt.Errorf("--backup-to: %w", err)
 	}
-	if err := u.chooseCredentials(savedCredentials); err != nil {
+	if err := cmp.Or(u.chooseCredentials(savedCredentials), u.chooseOptions()); err != nil {
 		return err
 	}
 	// Settings that have worked stay in the directory until the new ones have passed the test.
-	differs := r.location != r.saved.Location || !bytes.Equal(r.credentials, savedCredentials)
+	differs := r.location != r.saved.Location || r.options != r.saved.Options || !bytes.Equal(r.credentials, savedCredentials)
 	u.needsBackups = differs && !r.saved.hasWorked()
 	return u.readPassword()
+}
+
+func (u *up) chooseOptions() error {
+	r := &u.repository
+	if u.Backups.Options != None {
+		r.options = cmp.Or(u.Backups.Options, r.saved.Options)
+	}
+	if _, err := restic.ParseOptions(r.location, r.options); err != nil {
+		return fmt.Errorf("--backup-options: %w; to have no options, give --backup-options none", err)
+	}
+	return nil
 }
 
 func (u *up) chooseCredentials(saved []byte) error {
@@ -143,7 +163,7 @@ func (u *up) saveRepository() error {
 			return err
 		}
 	}
-	record := backupRecord{Location: r.location, Tested: r.saved.Tested}
+	record := backupRecord{Location: r.location, Options: r.options, Tested: r.saved.Tested}
 	if r.result != nil && !record.hasWorked() {
 		record.Tested = append(record.Tested, r.location)
 	}
@@ -156,6 +176,9 @@ func (r *repository) addKeys(settings mapping) map[string][]byte {
 		return nil
 	}
 	settings["backup-repository"] = r.location
+	if r.options != "" {
+		settings["backup-options"] = r.options
+	}
 	settings["backup-password"] = mapping{"file": passwordFile}
 	files := map[string][]byte{passwordFile: r.password}
 	if r.credentials != nil {
@@ -179,6 +202,7 @@ func (u *up) checkBackupLevel() error {
 func (u *up) compareRepository(n *node) error {
 	var written struct {
 		Location string `yaml:"backup-repository"`
+		Options  string `yaml:"backup-options"`
 	}
 	_ = yaml.Unmarshal([]byte(n.facts[writtenFile]), &written) // a new node has no file
 	r := &u.repository
@@ -188,6 +212,9 @@ func (u *up) compareRepository(n *node) error {
 	case written.Location != r.location && u.Backups.Location == "":
 		return fmt.Errorf("it has --backup-to %s, unlike %s: get the current copy of that directory, "+
 			"or run cluster up with the --backup-to that you want", written.Location, u.dir.path(backupFile))
+	case written.Options != r.options && u.Backups.Location == "" && u.Backups.Options == "":
+		return fmt.Errorf("it has --backup-options %s, unlike %s: get the current copy of that directory, "+
+			"or run cluster up with the --backup-options that you want", cmp.Or(written.Options, None), u.dir.path(backupFile))
 	}
 	password, err := u.dir.read(passwordFile) // also if backups are turned off, which removes the node's copy
 	if len(bytes.TrimSpace(password)) == 0 {
@@ -207,7 +234,10 @@ func (u *up) testRepository(ctx context.Context) error {
 	return u.take("cluster "+u.Name, testBackups, func() (err error) {
 		request := &pb.TestBackupRepositoryRequest{Create: !slices.Contains(r.saved.Tested, r.location)}
 		r.result, err = pb.NewBackupServiceClient(u.conn).TestBackupRepository(ctx, request)
-		if err != nil {
+		if err != nil && strings.Contains(err.Error(), restic.RemovalFailed) {
+			r.result = &pb.TestBackupRepositoryResponse{}
+			r.removalErr = err
+		} else if err != nil {
 			return fmt.Errorf("%w\n%s", err, u.repositoryAdvice())
 		}
 		return u.saveRepository()
@@ -216,8 +246,8 @@ func (u *up) testRepository(ctx context.Context) error {
 
 func (u *up) repositoryAdvice() string {
 	advice := "The cluster runs, but saves nothing, and new volumes may wait. Correct the bucket, --backup-to, " +
-		"--backup-credentials or " + u.dir.path(passwordFile) + ", and run this again"
-	hasFlags := u.Backups.Location != "" || u.Backups.Credentials != nil
+		"--backup-options, --backup-credentials or " + u.dir.path(passwordFile) + ", and run this again"
+	hasFlags := u.Backups.Location != "" || u.Backups.Options != "" || u.Backups.Credentials != nil
 	if saved := u.repository.saved; hasFlags && saved.hasWorked() {
 		advice += "\nTo return to the settings that have worked, give only --backup-to " + saved.Location
 	}
@@ -231,6 +261,8 @@ func (u *up) describeRepository() {
 	case r.location == "":
 		u.Print("Volumes  have no backups: run this again with --backup-to and --backup-credentials")
 	case r.result == nil: // the error follows
+	case r.removalErr != nil:
+		u.Print("warning: %v; correct that in %s, and run asctl cluster test-backups", r.removalErr, r.location)
 	case !r.result.Created:
 		u.Print("Volumes  are saved to %s; backups found there: %d", r.location, r.result.Backups)
 	default:

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/asctl/as/internal/secret/restic"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -28,6 +29,8 @@ func (w *world) testRepository(create bool, reply *pb.TestBackupRepositoryRespon
 		reply.Created = true
 	case password != h.files[passwordFile]:
 		return errors.New("wrong password")
+	case strings.Contains(h.files[credentialsFile], "append-only"):
+		return errors.New(restic.RemovalFailed)
 	default:
 		reply.Backups = 7
 	}
@@ -161,4 +164,44 @@ func TestDownRemovesOnlyThisClustersResticContainers(t *testing.T) {
 	if !slices.Equal(got, []string{"as-reader-copy-restic-1", "as-reader-copy-load-1"}) {
 		t.Errorf("%q", got)
 	}
+}
+
+func TestDownRemovesResticsCache(t *testing.T) {
+	found := facts{"volumes": "as-restic-cache-1|\nas-restic-cache-mine|", "caches": "as-restic-cache-1"}
+	if got := divideEngine(found, nil).records; !slices.Equal(got, []string{"as-restic-cache-1"}) {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestResticsOptionsStayUntilTheyAreRemoved(t *testing.T) {
+	withBackups(t, func(w *laterWorld) {
+		const option = "s3.bucket-lookup=dns"
+		w.wantRefusal(w.upWithBackups(Backups{Options: "dns"}), "--backup-options: option 1")
+		w.must(w.upWithBackups(Backups{Options: option}))
+		w.mustUp()
+		if got := w.host(3).process["backup-options"]; got != option {
+			t.Error(got)
+		}
+		w.write(backupFile, "repository: "+bucket)
+		w.wantRefusal(w.up(), "it has --backup-options "+option)
+		w.must(w.upWithBackups(Backups{Options: None}))
+		if got := w.host(3).process["backup-options"]; got != nil {
+			t.Error(got)
+		}
+	})
+}
+
+func TestUpWarnsOfRefusedRemovalsAndNamesWhatBackupsStop(t *testing.T) {
+	withBackups(t, func(w *laterWorld) {
+		user := func(group string, writes bool) *pb.Volume_User {
+			return &pb.Volume_User{Group: "namespaces/shop/groups/" + group, Writable: writes, Running: true}
+		}
+		w.listedVolumes = []*pb.Volume{
+			{BackupMethod: "stop", Users: []*pb.Volume_User{user("reader", false), user("queue", true)}},
+			{BackupMethod: "dump", Users: []*pb.Volume_User{user("db", true)}},
+		}
+		w.must(w.upWithBackups(Backups{Credentials: []byte("KEY=append-only")}))
+		w.wantOutput("warning: " + restic.RemovalFailed)
+		w.wantOutput("each night: shop/queue;")
+	})
 }

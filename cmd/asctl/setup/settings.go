@@ -71,7 +71,7 @@ func merge(into, from mapping) {
 var reservedKeys = []string{
 	"dev", "node-id", "cluster-name", "data-dir", "initial-cluster", "join", "master-key", "grpc-addr", "raft-addr",
 	"advertise-grpc-addr", "advertise-raft-addr", "tls-cert-file", "tls-key-file", "tls-ca-file",
-	"backup-repository", "backup-credentials", "backup-password",
+	"backup-repository", "backup-credentials", "backup-password", "backup-options",
 }
 
 const addressVariable = "${NODE_ADDRESS}"

@@ -44,6 +44,7 @@ func (u *up) summarize(ctx context.Context) {
 		u.Print("HTTPS    run this again with --acme-email, or see asctl certificate set --help")
 	}
 	u.describeRepository()
+	u.describeStops(ctx)
 	u.Print("Back up  %s, which has the keys to the cluster and its backups", u.dir)
 	if slices.ContainsFunc(status.GetNodes(), func(m *pb.ClusterStatus_Node) bool { return m.StateLevel > status.StateLevel }) {
 		u.Print("Upgrade  once you will not go back: asctl cluster finalize-upgrade")

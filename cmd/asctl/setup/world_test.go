@@ -43,8 +43,9 @@ type world struct {
 	leader  string
 	level   int32
 	// repositories has the password of each, by location.
-	repositories map[string]string
-	backups      []*pb.Backup
+	repositories  map[string]string
+	backups       []*pb.Backup
+	listedVolumes []*pb.Volume
 	// effects are the changes to hosts and cluster, in order.
 	effects, output, questions []string
 	// left is the number of printed lines and effects after which all connections are lost. Negative: no limit.
@@ -339,6 +340,8 @@ func (w *world) Invoke(_ context.Context, _ string, request, reply any, _ ...grp
 		respond(w.status())
 	case *pb.TestBackupRepositoryRequest:
 		return w.testRepository(r.Create, reply.(*pb.TestBackupRepositoryResponse))
+	case *pb.ListVolumesRequest:
+		respond(&pb.ListVolumesResponse{Volumes: w.listedVolumes})
 	case *pb.GetBackupStatusRequest:
 		respond(&pb.BackupStatus{Newest: w.backups})
 	case *pb.AddNodeRequest:
