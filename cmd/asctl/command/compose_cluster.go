@@ -72,6 +72,7 @@ func (p *project) readSurroundings(ctx context.Context) error {
 		return err
 	}
 	c.HasLevel5 = state.StateLevel >= 5
+	c.HasLevel6 = state.StateLevel >= 6
 	c.Elsewhere = nil
 	c.Hosts = nil
 	everywhere := resource.Query{Parent: resource.NamespaceName(resource.AllNamespaces)}

@@ -13,6 +13,8 @@ import (
 type Cluster struct {
 	// HasLevel5 reports that the cluster has that state level, and so records of kept volumes and the newer fields.
 	HasLevel5 bool
+	// HasLevel6 reports that it also accepts backup.may_shrink.
+	HasLevel6 bool
 	// HasBuilt reports that this command has built and pushed the project's images.
 	HasBuilt bool
 	// Namespace is nil if it does not exist.

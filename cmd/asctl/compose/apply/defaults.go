@@ -26,6 +26,9 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 	if !p.HasLevel5 {
 		return
 	}
+	if p.HasLevel6 && staysExclusive {
+		t.AllowUsualShrinking()
+	}
 	g := t.Group
 	sets := func(paths ...string) bool { return len(common(paths, t.GroupPaths)) > 0 }
 	if t.Once {

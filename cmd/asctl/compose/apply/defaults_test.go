@@ -118,3 +118,24 @@ func TestTheConnectionLimitComesAfterAnUpgradeWithoutADeploy(t *testing.T) {
 	w.want(again.Notes, "")
 	w.want(again.Turns[0].Documents[1].Changes(w.Groups["db"]), "")
 }
+
+func TestRedisMayShrinkAfterAnUpgradeWithoutADeploy(t *testing.T) {
+	for keys, want := range map[string]bool{
+		"image: redis:7": true,
+		"image: valkey/valkey:8, x-as: {group: {backup: {method: files}}}": true,
+		"image: redis:7, x-as: {group: {backup: {mayShrink: false}}}":      false,
+		"image: rabbitmq:4": false,
+	} {
+		services := "db: {" + keys + ", volumes: [rows:/data]}"
+		w := newWorld(t)
+		w.HasLevel6 = false
+		w.run(services)
+		before := w.Groups["db"].Backup
+		w.HasLevel6 = true
+		turn := w.plan(services).Turns[0]
+		after := turn.Group.Backup
+		if before.GetMayShrink() || after.GetMayShrink() != want || after.GetMethod() != before.GetMethod() || w.Deploys(turn.Service) {
+			t.Errorf("%s: from %v to %v, deploy %t", keys, before, after, w.Deploys(turn.Service))
+		}
+	}
+}
