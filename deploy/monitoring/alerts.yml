@@ -51,7 +51,20 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Node {{ $labels.instance }} cannot write backups
+          summary: Node {{ $labels.instance }} cannot write its snapshots of the state
+          description: This alert does not cover the backups of volumes.
+      - alert: ASVolumeBackupOverdue
+        expr: autoscaling_volume_backup_overdue == 1
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: Volume {{ $labels.namespace }}/{{ $labels.volume }} has missed its backup
+      - alert: ASVolumeBackupDoesNotRestore
+        expr: autoscaling_volume_backup_trial_failed == 1 or autoscaling_volume_backup_trial_age_seconds > 9 * 86400
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: The backups of volume {{ $labels.namespace }}/{{ $labels.volume }} are not known to restore
 
   - name: as-groups
     rules:

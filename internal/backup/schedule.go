@@ -68,10 +68,11 @@ func NewSchedule(
 	b := &Schedule{
 		settings: s, now: now, state: state, log: log,
 		written: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "autoscaling_backup_last_success_timestamp_seconds", Help: "When this node last wrote a backup.",
+			Name: "autoscaling_backup_last_success_timestamp_seconds", Help: "When this node last wrote a snapshot of the state to its own disk.",
 		}),
 		failures: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "autoscaling_backup_failures_total", Help: "Backups that this node could not write.",
+			Name: "autoscaling_backup_failures_total",
+			Help: "Snapshots of the state that this node could not write to its own disk. Backups of volumes do not count.",
 		}),
 	}
 	r.MustRegister(b.written, b.failures)

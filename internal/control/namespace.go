@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // MaxNamespaces is how many namespaces there may be.
@@ -135,6 +136,7 @@ func (o Operations) DeleteNamespace(tx *fsm.Tx, req DeleteNamespaceRequest) erro
 		tx.DeletePushedImage(i)
 	}
 	tx.DeleteNamespace(n.ID)
+	backups.RecordDeletion(tx, n.ID)
 	tx.Emit(namespaceEvent(n.ID, autoscaling.EventNamespaceDeleted))
 	return nil
 }

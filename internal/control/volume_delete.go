@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -154,7 +153,7 @@ func (o Operations) ForgetVolume(tx *fsm.Tx, req VolumeRequest, host HostName) {
 		tx.DeleteVolumeHome(host.Provider, req.Volume)
 	}
 	if tx.VolumeHome(host.Provider, req.Volume) == nil { // so it was no old copy
-		backups.ReleaseDeleted(tx, req.Namespace, req.Volume, cmp.Or(home, &autoscaling.VolumeHome{}).Mount)
+		backups.ReleaseDeleted(tx, req.Namespace, req.Volume, home)
 	}
 	if h := tx.Host(host.Provider, host.ID); h != nil {
 		lifecycle.EmitHost(tx, h, note.VolumeDeleted(req.name(), req.Volume, h.ID))

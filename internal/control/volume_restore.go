@@ -16,9 +16,12 @@ import (
 type RestoreVolumesRequest struct {
 	VolumeRequest
 	backups.Restorer
-	All   bool
-	Group string // limits All
-	To    string // NAMESPACE/VOLUME
+	More []string // further volumes
+	// IsAdmin is set for an admin of the cluster, who also gets the backups from before a namespace's deletion.
+	IsAdmin bool
+	All     bool
+	Group   string // limits All
+	To      string // NAMESPACE/VOLUME
 }
 
 // Validate needs neither the catalog nor the listings.
@@ -28,6 +31,10 @@ func (req RestoreVolumesRequest) Validate() error {
 	switch {
 	case req.All == (req.Volume != ""):
 		return autoscaling.FieldErrorf("volume", "give either a volume or all")
+	case len(req.More) > 0 && req.All, len(req.More) > 0 && req.To != "":
+		return autoscaling.FieldErrorf("more_volumes", "is not possible with all or to")
+	case slices.Contains(req.More, ""):
+		return autoscaling.FieldErrorf("more_volumes", "has an empty name")
 	case req.Group != "" && !req.All:
 		return autoscaling.FieldErrorf("group", "needs all")
 	case req.To != "" && req.All:
@@ -49,6 +56,7 @@ type VolumeRestores struct {
 	Activity autoscaling.ActivityID
 	Host     string
 	Restores []backups.Restore
+	Warnings []string
 }
 
 // RestoreVolumes begins a move from backups for each set of volumes that must be on one host.
@@ -56,18 +64,43 @@ func (o Operations) RestoreVolumes(tx *fsm.Tx, req RestoreVolumesRequest) ([]Vol
 	if err := cmp.Or(CheckBackupLevel(tx.Reader), req.Validate()); err != nil {
 		return nil, err
 	}
+	req.Catalog = req.Catalog.Filed(tx.Reader, tx.Now())
+	if !req.IsAdmin {
+		req.Catalog = req.Catalog.Current()
+	}
 	if req.All {
-		return req.restoreMissing(tx)
+		return o.restoreMissing(tx, req)
 	}
-	namespace, volume := req.Target()
-	named, err := req.Named(tx.Reader, namespace, volume, req.Catalog.KeyOf(tx.Reader, req.Namespace, req.Volume))
-	if err != nil {
-		return nil, err
-	}
-	return req.begin(tx, named[0].Group, named...)
+	return o.restoreNamed(tx, req)
 }
 
-func (req RestoreVolumesRequest) restoreMissing(tx *fsm.Tx) (all []VolumeRestores, _ error) {
+func (o Operations) restoreNamed(tx *fsm.Tx, req RestoreVolumesRequest) (all []VolumeRestores, _ error) {
+	var named []backups.Restore
+	for _, name := range slices.Concat([]string{req.Volume}, req.More) {
+		one := req
+		one.Volume = name
+		restores, err := req.Named(tx.Reader, backups.NameKey(one.Target()), backups.NameKey(req.Namespace, name))
+		if err != nil {
+			return nil, err
+		}
+		named = append(named, restores...)
+	}
+	for len(named) > 0 { // ends, because each round takes the first one
+		restores, left, err := req.Together(tx.Reader, named[0].Group, named)
+		if err != nil {
+			return nil, err
+		}
+		begun, err := o.beginRestores(tx, req, restores)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, begun...)
+		named = left
+	}
+	return all, nil
+}
+
+func (o Operations) restoreMissing(tx *fsm.Tx, req RestoreVolumesRequest) (all []VolumeRestores, _ error) {
 	isMeant := func(g *autoscaling.Group) bool { return req.isInNamespace(g) && cmp.Or(req.Group, g.ID) == g.ID }
 	groups := slices.Collect(tx.Groups(req.Namespace))
 	if !slices.ContainsFunc(groups, isMeant) {
@@ -83,7 +116,11 @@ func (req RestoreVolumesRequest) restoreMissing(tx *fsm.Tx) (all []VolumeRestore
 		if !isMeant(g) || !g.FollowsVolumes() {
 			continue
 		}
-		begun, err := req.begin(tx, g)
+		restores, _, err := req.Together(tx.Reader, g, nil)
+		if err != nil {
+			return nil, err
+		}
+		begun, err := o.beginRestores(tx, req, restores)
 		if err != nil {
 			return nil, err
 		}
@@ -92,27 +129,29 @@ func (req RestoreVolumesRequest) restoreMissing(tx *fsm.Tx) (all []VolumeRestore
 	return all, nil
 }
 
-// begin begins the restores together with those of the group's missing volumes, if that makes any.
-func (req RestoreVolumesRequest) begin(
-	tx *fsm.Tx, g *autoscaling.Group, named ...backups.Restore,
-) ([]VolumeRestores, error) {
+// beginRestores begins one move for the restores, if there are any.
+func (o Operations) beginRestores(tx *fsm.Tx, req RestoreVolumesRequest, restores []backups.Restore) ([]VolumeRestores, error) {
 	hosts, err := req.Hosts(tx.Reader)
-	if err != nil {
-		return nil, err
-	}
-	restores, err := req.WithMissing(tx.Reader, g, named...)
 	if err != nil || len(restores) == 0 {
 		return nil, err
+	}
+	for _, restore := range restores {
+		if !restore.RunsStoredCommand() {
+			continue
+		}
+		if err := o.Ownership.CheckJob(tx, restore.Group, restore.Provider); err != nil {
+			return nil, err
+		}
 	}
 	m, err := req.Propose(tx, restores, hosts)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkRestore(tx.Reader, m, g.Namespace); err != nil {
+	if err := checkRestore(tx.Reader, m, restores[0].Group.Namespace); err != nil {
 		return nil, err
 	}
 	a := m.Begin(tx, newManualRequest(req.Caller, "").trigger, req.name())
-	return []VolumeRestores{{Activity: a.ID, Host: m.Target, Restores: restores}}, nil
+	return []VolumeRestores{{Activity: a.ID, Host: m.Target, Restores: restores, Warnings: req.Warnings(restores)}}, nil
 }
 
 func checkRestore(r fsm.Reader, m *moves.Move, namespace string) error {
@@ -144,4 +183,24 @@ func hasMachine(r fsm.Reader, g *autoscaling.Group) bool {
 		}
 	}
 	return false
+}
+
+// ReclaimBackupsRequest names volumes by their ids.
+type ReclaimBackupsRequest struct {
+	Namespace string
+	IDs       []string
+	IsAdmin   bool // of the cluster
+}
+
+// ReclaimBackups makes groups wait for the restore of released or deleted volumes again.
+func (o Operations) ReclaimBackups(tx *fsm.Tx, req ReclaimBackupsRequest) (none struct{}, _ error) {
+	return none, backups.Reclaim(tx, req.Namespace, req.IDs, req.IsAdmin)
+}
+
+// TryBackup asks for trials of a volume and the kept ones in it, and returns their names.
+func (o Operations) TryBackup(tx *fsm.Tx, req VolumeRequest) ([]string, error) {
+	if err := needLevel(tx.Reader, 6, "a trial of a backup"); err != nil {
+		return nil, err
+	}
+	return backups.RequestTrials(tx, req.Namespace, req.Volume)
 }

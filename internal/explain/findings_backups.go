@@ -18,6 +18,9 @@ const (
 	KindBackupShrank            = "BACKUP_SHRANK"
 	KindBackupRepositoryFailing = "BACKUP_REPOSITORY_FAILING"
 	KindBackupPartial           = "BACKUP_PARTIAL"
+	KindBackupDoesNotRestore    = "BACKUP_DOES_NOT_RESTORE"
+	KindBackupNotTried          = "BACKUP_NOT_TRIED"
+	KindBackupInexact           = "BACKUP_INEXACT"
 	KindBackupsOff              = "BACKUPS_OFF"
 )
 
@@ -49,11 +52,14 @@ func (f *finder) volumeBackups(v backups.Volume) {
 			Advice:  "give their files a volume of their own, or let them mount this one read-only",
 		})
 	}
+	for _, found := range wayBackFindings(v, record) {
+		add(found)
+	}
 	if record.Failure != "" {
 		add(Finding{
 			Kind: "JOB_FAILED", Severity: Warning, Since: record.RunTime,
 			Problem: fmt.Sprintf("the last backup of volume %s, job %s, has failed", v.Name, record.Job),
-			Cause:   record.Failure.String(), Next: "it is not repeated before its next time",
+			Cause:   record.Failure.String(), Next: "the next attempt is at " + formatTime(v.NextRun(f.Reader)),
 			Command: asctl(g.Namespace, "volume", "backup", v.Name),
 		})
 	}
@@ -76,6 +82,42 @@ func (f *finder) volumeBackups(v backups.Volume) {
 			Command: asctl(g.Namespace, "volume", "backups", v.Name),
 		})
 	}
+}
+
+// wayBackFindings says what would not come back from the volume's backups, or that nobody knows.
+func wayBackFindings(v backups.Volume, record autoscaling.BackupRecord) (all []Finding) {
+	try := asctl(v.Group.Namespace, "volume", "try", v.Name)
+	trial := record.Trial
+	if v.FailsToRestore(record) {
+		next := "none of its backups is known to restore"
+		if trial.Passed != 0 {
+			next = "the last one that has restored is that of " + formatTime(trial.Passed) + ", which is not removed"
+		}
+		all = append(all, Finding{
+			Kind: KindBackupDoesNotRestore, Severity: Error, Since: trial.Time,
+			Problem: fmt.Sprintf("the backup of volume %s at %s does not restore", v.Name, formatTime(trial.Backup)),
+			Cause:   trial.Failure.String(), Next: next,
+			Advice: "remove the cause, and take another backup. " +
+				"If you need this dump, `asctl volume restore --keep-going` loads what it can",
+			Command: asctl(v.Group.Namespace, "volume", "backup", v.Name),
+		})
+	}
+	if trial.Obstacle != "" && trial.AttemptTime != 0 && v.HasTrials() {
+		all = append(all, Finding{
+			Kind: KindBackupNotTried, Severity: Notice, Since: trial.AttemptTime,
+			Problem: fmt.Sprintf("the last backup of volume %s could not be restored for a test", v.Name),
+			Cause:   trial.Obstacle.String(), Next: "it is tried again each hour",
+			Advice: "remove the cause, or set `backup: {try: false}`", Command: try,
+		})
+	}
+	if record.Warning != "" {
+		all = append(all, Finding{
+			Kind: KindBackupInexact, Severity: Warning, Since: record.SaveTime,
+			Problem: fmt.Sprintf("the dumps of volume %s do not bring all of its data back as it is", v.Name),
+			Cause:   record.Warning.String(), Advice: "`backup: {method: stop}` saves the database's files instead",
+		})
+	}
+	return all
 }
 
 func (f *finder) whyOverdue(v backups.Volume, record autoscaling.BackupRecord) string {
@@ -146,13 +188,14 @@ func UnsavedVolumeFindings(r fsm.Reader, namespace string, sees func(resource st
 	return []Finding{found.inSentences()}
 }
 
-// hasBackup reports whether a volume that the group follows can be restored.
+// hasBackup reports whether a volume that the group has lost, or cannot reach, can be restored.
 func hasBackup(r fsm.Reader, g *autoscaling.Group) bool {
-	homes := lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g))
-	return slices.ContainsFunc(homes, func(home *autoscaling.VolumeHome) bool {
-		named := r.BackupRecord(backups.NameKey(g.Namespace, home.Name))
-		kept := r.BackupRecord(backups.PathKey(g.Namespace, g.ID, home.Mount.Path))
-		return backups.IsAwaited(named) || backups.IsAwaited(kept)
+	isOutOfReach := func(home *autoscaling.VolumeHome) bool {
+		h := r.Host(home.Provider, home.Host)
+		return hasLostVolume(r, h, home.Name) || h.IsSilent() || h.Missing
+	}
+	return slices.ContainsFunc(backups.Needs(r, g, lifecycle.ConfigurationOf(r, g)), func(n backups.Need) bool {
+		return n.IsAwaited() && n.Home != nil && isOutOfReach(n.Home)
 	})
 }
 

@@ -185,7 +185,8 @@ func New(c Config) (*Scheduler, error) {
 	if c.Metrics == nil {
 		return s, nil
 	}
-	return s, errors.Join(c.Metrics.Register(newGroupMetrics(s)), registerOutbox(c.Metrics, c.State))
+	volumes := keeper.NewMetrics(c.State, c.Now, s.leading.Load)
+	return s, errors.Join(c.Metrics.Register(newGroupMetrics(s)), c.Metrics.Register(volumes), registerOutbox(c.Metrics, c.State))
 }
 
 // Run works for one term of leadership, until ctx ends. The state must have the

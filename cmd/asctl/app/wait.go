@@ -208,7 +208,7 @@ func (a *App) showMove(bar *output.Progress, activity *pb.Activity) {
 	if activity.Status == pb.Activity_FAILED || activity.Status == pb.Activity_CANCELLED {
 		state = activity.Status.String()
 	}
-	what := resource.ShortName(activity.Name) + " " + activity.Kind.String()
+	what := resource.ShortName(activity.Name) + " " + resource.ActivityKind(activity)
 	bar.Show(what, int(activity.GetProgressPercent()), until.Sub(activity.StartTime.AsTime()), state)
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,6 +58,34 @@ func (a *App) WaitForRestore(ctx context.Context, activity *pb.Activity) (*pb.Ac
 	bar.Done()
 	a.showWarnings(activity)
 	return activity, outcome(activity)
+}
+
+// WaitForTrial returns the volume's trial once none is pending. Only --timeout limits the wait, which outlasts elections.
+func (a *App) WaitForTrial(ctx context.Context, namespace, volume string) (*pb.BackupTrial, error) {
+	waiting, cancel := a.withTimeout(ctx)
+	defer cancel()
+	bar := a.newProgress()
+	defer bar.Done()
+	bar.ShowText("volume " + volume + ": restoring its backup into a scratch volume")
+	start := time.Now()
+	lastRead := start
+	for { // a trial has a timeout
+		_ = client.Sleep(waiting, PollInterval+time.Since(start)/50) // each read asks all hosts; the next one reports the error
+		status, err := pb.NewBackupServiceClient(a.conn).GetBackupStatus(waiting, &pb.GetBackupStatusRequest{Parent: namespace})
+		n := slices.IndexFunc(status.GetTrials(), func(t *pb.BackupTrial) bool { return t.Volume == volume })
+		isOutage := ExitCode(err) == ExitUnavailable && time.Since(lastRead) < outageTimeout && waiting.Err() == nil
+		switch {
+		case isOutage:
+		case err != nil:
+			return nil, stoppedBy(waiting, err, "the trial goes on; asctl volume backups will show its result")
+		case n < 0:
+			return nil, fmt.Errorf("volume %s is no longer saved", volume)
+		case !status.Trials[n].Pending:
+			return status.Trials[n], nil
+		default:
+			lastRead = time.Now()
+		}
+	}
 }
 
 // backupHoldInterval is the time between two checks of a backupHold.

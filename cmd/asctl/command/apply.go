@@ -54,8 +54,9 @@ the files no longer have stays, unless you give --remove-orphans. Give the same 
 --port SERVICE= and --volume SERVICE:PATH= remove what they have added. asctl convert prints the manifests.
 
 If the files need a volume that has a backup and that no host has, nothing is applied. --restore fills each such volume
-from its newest backup before its group starts, waits for that, and then runs the tasks. It replaces no data of a host
-that responds. --timeout applies to each restore by itself. To start empty, run asctl group release-volume.`,
+from its newest backup before its group starts, also one that was deleted or released. It waits for that, and then runs the
+tasks. It replaces no data of a host that responds. --timeout applies to each restore by itself. To start empty, run
+asctl group release-volume.`,
 		examples: []string{
 			"apply -f web.yaml", "apply -f *.yaml --prune --wait", "apply -R -f manifests/ --dry-run",
 			"apply -f compose.yaml --hostname web=shop.example.com --wait",
@@ -123,6 +124,11 @@ func applyFiles(ctx context.Context, c *call, files []string, prune bool, restor
 	refreshes, err := newRollout(ctx, c, names...)
 	if err != nil {
 		return err
+	}
+	for _, b := range backups {
+		if err := b.reclaim(ctx, b.planned); err != nil {
+			return err
+		}
 	}
 	if err := a.prepareDeploys(ctx); err != nil {
 		return err

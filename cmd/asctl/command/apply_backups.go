@@ -80,6 +80,15 @@ func (n namespaceBackups) read(ctx context.Context) (b apply.Backups, _ error) {
 	return b, err
 }
 
+// reclaim precedes the documents. Without it, a group would start empty in the place of a deleted volume.
+func (n namespaceBackups) reclaim(ctx context.Context, p *apply.BackupPlan) error {
+	if len(p.Reclaimed) == 0 || n.Flags.DryRun {
+		return nil
+	}
+	_, err := n.Call(ctx, "ReclaimBackups", &pb.ReclaimBackupsRequest{Parent: n.namespace, VolumeIds: p.Reclaimed})
+	return err
+}
+
 // restoreGroup restores the missing volumes of the group with the id, or follows the restore that runs.
 func (n namespaceBackups) restoreGroup(ctx context.Context, id string) error {
 	request := &pb.RestoreVolumesRequest{Parent: n.namespace, All: true, Group: id, FromCluster: n.restore.FromCluster}

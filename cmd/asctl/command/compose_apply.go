@@ -59,6 +59,9 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 
 // takeSteps carries out the plan.
 func (p *project) takeSteps(ctx context.Context, whole *applier) error {
+	if err := p.backups().reclaim(ctx, p.plan.Backup); err != nil {
+		return err
+	}
 	if err := p.deleteOrphans(ctx, apply.First); err != nil {
 		return err
 	}

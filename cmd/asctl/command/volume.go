@@ -25,7 +25,7 @@ func volumeVerbs() []verb {
 			method:   "MoveVolume", args: volume, check: needTargetHost,
 			flags: []resource.Field{{Flag: "host", Path: "host", Usage: "the new host, as HOST or PROVIDER/HOST"}},
 		},
-		backUpVolumeVerb(volume), findBackupsVerb(), restoreVolumesVerb(),
+		backUpVolumeVerb(volume), findBackupsVerb(), restoreVolumesVerb(), tryBackupVerb(volume),
 		{
 			name: "cancel-move", short: "End the move or restore of a volume, and start its groups with the old data",
 			examples: []string{"volume cancel-move shop_data"},

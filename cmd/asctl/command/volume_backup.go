@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -78,4 +79,21 @@ func showBackups(_ context.Context, c *call, response proto.Message) error {
 		items = append(items, b)
 	}
 	return c.Printer().List(response, items, resource.BackupColumns(backups))
+}
+
+// hasBackups reports false if that cannot be read.
+func hasBackups(ctx context.Context, conn grpc.ClientConnInterface, namespace string) bool {
+	status, _ := pb.NewBackupServiceClient(conn).GetBackupStatus(ctx, &pb.GetBackupStatusRequest{Parent: namespace})
+	return len(status.GetNewest()) > 0
+}
+
+// noteFormerBackups says what becomes of the backups of a deleted namespace.
+func noteFormerBackups(ctx context.Context, c *call, namespace string) {
+	id := resource.NamespaceIn(namespace)
+	m, _ := c.Call(ctx, "GetClusterStatus", &pb.GetClusterStatusRequest{})
+	if state, ok := m.(*pb.ClusterStatus); ok && state.GetStateLevel() < 6 {
+		c.Note("warning: the backups of namespace %s stay, and below state level 6 the next namespace of that name gets them", id)
+		return
+	}
+	c.Note("the backups of namespace %s stay; only admin@* can list or restore them now, and they hold back no launch", id)
 }

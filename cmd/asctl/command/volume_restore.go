@@ -21,17 +21,37 @@ func restoreVolumesVerb() verb {
 			"--wait has no time limit for the restore, unless you give --timeout.",
 		examples: []string{
 			"volume restore shop_data --at 2026-01-31T03:00:00Z --wait", "volume restore --all --wait",
-			"volume restore shop_data --to staging/staging_data",
+			"volume restore shop_data --to staging/staging_data", "volume restore shop_data shop_wal --wait",
 		},
-		method: "RestoreVolumes", args: []argument{optionalVolume()}, check: checkVolumeRestore, run: restoreVolumes,
+		method: "RestoreVolumes", args: []argument{restoredVolumes()}, check: checkVolumeRestore, run: restoreVolumes,
 		flags: []resource.Field{
 			{Flag: "all", Path: "all", Usage: "restore each volume that a group of the namespace needs and no host has"},
 			{Flag: "at", Path: "time", Usage: "take the newest backup that is not later than this (default: the newest)"},
 			{Flag: "host", Path: "host", Usage: "the host, as HOST or PROVIDER/HOST (default: that of the groups' volumes)"},
 			{Flag: "to", Path: "to", Usage: "fill this `NAMESPACE/VOLUME` instead, such as that of a staging copy"},
 			{Flag: "from-cluster", Path: "from_cluster", Usage: "take only backups of the cluster with this `id`"},
+			{Flag: "keep-going", Path: "keep_going", Usage: "load what can be loaded of a dump, wait, and print each error"},
+			{
+				Flag: "run-command", Path: "run_command",
+				Usage: "`which` command reads a dump that the group no longer writes in that way; the refusal names the choices",
+			},
 		},
 	}
+}
+
+func restoredVolumes() argument {
+	volumes := optionalVolume()
+	volumes.many = true
+	volumes.read = func(c *call, words []string) (err error) {
+		request := c.request.(*pb.RestoreVolumesRequest)
+		request.Volume = words[0]
+		request.MoreVolumes = words[1:]
+		for _, word := range words {
+			err = errors.Join(err, checkVolumeName(word))
+		}
+		return err
+	}
+	return volumes
 }
 
 func checkVolumeRestore(c *call) error {
@@ -45,6 +65,8 @@ func checkVolumeRestore(c *call) error {
 		return nil
 	case r.All:
 		return errors.New("--to takes one volume, so it is not possible with --all")
+	case len(r.MoreVolumes) > 0:
+		return errors.New("--to takes one volume")
 	case namespace == "" || !volumeNamePattern.MatchString(volume):
 		return fmt.Errorf("--to: expected NAMESPACE/VOLUME, got %q", r.To)
 	}
@@ -73,8 +95,11 @@ func restoreVolumes(ctx context.Context, c *call) error {
 	var failure error
 	if c.Flags.DryRun {
 		response.Activities = nil
-	} else if c.Flags.Wait {
+	} else if c.Flags.Wait || request.KeepGoing {
 		failure = awaitRestores(ctx, c, response)
+	}
+	if request.KeepGoing {
+		showNotes(c, response)
 	}
 	if c.Flags.Wait && failure == nil {
 		failure = awaitRestoredGroups(ctx, c, response)
@@ -116,6 +141,9 @@ func noteRestores(c *call, response *pb.RestoreVolumesResponse) {
 		}
 		warnIfShrunk(c, r.Backup)
 	}
+	for _, warning := range response.Warnings {
+		c.Note("warning: %s", warning)
+	}
 }
 
 func warnIfShrunk(c *call, b *pb.Backup) {
@@ -137,6 +165,15 @@ func awaitRestores(ctx context.Context, c *call, response *pb.RestoreVolumesResp
 		response.Activities[n] = ended
 	}
 	return errors.Join(failures...)
+}
+
+// showNotes prints what was not loaded, and where the old data is.
+func showNotes(c *call, response *pb.RestoreVolumesResponse) {
+	for _, activity := range response.Activities {
+		for _, note := range activity.Notes {
+			c.Note("%s", note)
+		}
+	}
 }
 
 func awaitRestoredGroups(ctx context.Context, c *call, response *pb.RestoreVolumesResponse) error {

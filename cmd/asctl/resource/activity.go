@@ -23,7 +23,7 @@ var Activities = &Kind{
 	describe:   describeActivity,
 	Columns: append([]output.Column{
 		output.Col("NAME", func(a *pb.Activity) string { return ShortName(a.Name) }),
-		output.Col("KIND", func(a *pb.Activity) string { return a.Kind.String() }),
+		output.Col("KIND", ActivityKind),
 		output.Col("STATUS", func(a *pb.Activity) string { return a.Status.String() }),
 		output.Col("REASON", func(a *pb.Activity) string { return a.Reason }),
 		output.Col("CAPACITY", CapacityChange),

@@ -27,7 +27,17 @@ func BackupColumns(backups []*pb.Backup) []output.Column {
 		snapshot,
 		output.ColIfSet("KEPT FOR", (*pb.Backup).GetKeptPath),
 		output.ColIfSet("SHRANK", func(b *pb.Backup) string { return yesIf(b.Shrank) }),
+		output.Col("TRIED", (*pb.Backup).GetTried),
+		output.ColIfSet("DELETED NAMESPACE", func(b *pb.Backup) string { return yesIf(b.Former) }),
 	}
+}
+
+// ActivityKind returns the kind for people, who do not think of a restore as a move.
+func ActivityKind(a *pb.Activity) string {
+	if a.IsRestore {
+		return "RESTORE_VOLUME"
+	}
+	return a.Kind.String()
 }
 
 // DescribeBackup names a backup in a sentence.

@@ -5,7 +5,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-func backupPolicy(m *pb.BackupPolicy) *autoscaling.BackupPolicy {
+// BackupPolicy returns nil for nil.
+func BackupPolicy(m *pb.BackupPolicy) *autoscaling.BackupPolicy {
 	if m == nil {
 		return nil
 	}

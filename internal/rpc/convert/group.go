@@ -30,7 +30,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 	g.KeepUnknown, g.Exclusive = !ValueOr(m.ReplaceUnknown, true), m.GetExclusive()
 	g.Failover = m.GetFailover()
 	g.MaxConnections = m.GetMaxConnections()
-	g.Backup = backupPolicy(m.GetBackup())
+	g.Backup = BackupPolicy(m.GetBackup())
 	g.ServiceNames = m.GetServiceNames()
 	g.SharedVolumes = m.GetSharedVolumes()
 	g.DefaultCooldown = DurationOr(m.GetDefaultCooldown(), g.DefaultCooldown)

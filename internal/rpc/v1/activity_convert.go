@@ -49,6 +49,7 @@ func activitySummary(r fsm.Reader, a *autoscaling.Activity) *pb.Activity {
 		Reason:          string(a.Reason),
 		Message:         a.Message.String(),
 		Notes:           convertAll(a.Notes, note.Note.String),
+		IsRestore:       a.Move.IsRestore,
 		LastTime:        timestamp(a.LastTime),
 		StartTime:       timestamp(a.StartTime),
 		EndTime:         timestamp(a.EndTime),

@@ -76,21 +76,34 @@ func (s backupService) GetBackupStatus(ctx context.Context, req *pb.GetBackupSta
 	if repository := v.BackupRepository(); repository != nil {
 		status.Problem = repository.Problem.String()
 	}
-	records := slices.DeleteFunc(slices.Collect(v.BackupRecords()), func(b *autoscaling.BackupRecord) bool {
-		return b.Key.Namespace != namespaceOf(req.GetParent()) || b.Newest.Time == 0
-	})
+	namespace := namespaceOf(req.GetParent())
+	index := backups.IndexOf(v.Reader, namespace)
+	records := index.Newest()
 	if len(records) == 0 {
 		return status, nil
 	}
+	status.Trials = trialMessages(v.Reader, namespace)
 	listings := s.listHosts(ctx)
 	for _, b := range records {
-		m := backupMessage(backups.Snapshot{BackupSummary: b.Newest, Key: b.Key, Shrank: b.Shrunk.Time != 0})
+		if !index.MayReclaim(b, isClusterAdmin(ctx)) {
+			continue
+		}
+		m := backupMessage(v.Reader, backups.Snapshot{BackupSummary: b.Newest, Key: b.Key, Shrank: b.Shrunk.Time != 0})
+		m.LiesIn = index.LiesIn(b.Newest)
 		status.Newest = append(status.Newest, m)
-		if listings.IsMissing(v.Reader, *b) {
+		switch {
+		case b.Newest.Left, !listings.Lack(index, b):
+		case backups.IsAwaited(b):
 			status.Missing = append(status.Missing, m)
+		default:
+			status.Released = append(status.Released, m)
 		}
 	}
 	return status, nil
+}
+
+func isClusterAdmin(ctx context.Context) bool {
+	return rpc.CallOf(ctx).May(pb.Permission_ADMINISTER, "")
 }
 
 func (s backupService) FindBackups(ctx context.Context, req *pb.FindBackupsRequest) (*pb.FindBackupsResponse, error) {
@@ -98,12 +111,38 @@ func (s backupService) FindBackups(ctx context.Context, req *pb.FindBackupsReque
 	if err != nil {
 		return nil, err
 	}
+	r := s.node.View().Reader
 	namespace := namespaceOf(req.GetParent())
-	found := catalog.In(namespace)
-	if req.GetVolume() != "" {
-		found = found.Of(found.KeyOf(s.node.View().Reader, namespace, req.GetVolume()))
+	found := catalog.Filed(r, s.node.Now()).In(namespace)
+	if !isClusterAdmin(ctx) {
+		found = found.Current()
 	}
-	return &pb.FindBackupsResponse{Backups: convertAll(found, backupMessage)}, nil
+	if req.GetVolume() != "" {
+		found = found.History(r, namespace, req.GetVolume())
+	}
+	return &pb.FindBackupsResponse{Backups: convertAll(found, func(b backups.Snapshot) *pb.Backup { return backupMessage(r, b) })}, nil
+}
+
+func (s backupService) ReclaimBackups(ctx context.Context, req *pb.ReclaimBackupsRequest) (*pb.ReclaimBackupsResponse, error) {
+	if err := s.check(); err != nil {
+		return nil, err
+	}
+	asked := control.ReclaimBackupsRequest{Namespace: namespaceOf(req.GetParent()), IDs: req.GetVolumeIds(), IsAdmin: isClusterAdmin(ctx)}
+	return change(ctx, s.api, req, s.operations.ReclaimBackups, asked, answer[struct{}, *pb.ReclaimBackupsResponse]{
+		of: func(*fsm.Tx, struct{}) (*pb.ReclaimBackupsResponse, error) { return &pb.ReclaimBackupsResponse{}, nil },
+	})
+}
+
+func (s backupService) TryBackup(ctx context.Context, req *pb.TryBackupRequest) (*pb.TryBackupResponse, error) {
+	if err := s.check(); err != nil {
+		return nil, err
+	}
+	asked := volumeRequest(caller(ctx, req), req.GetName(), "")
+	return change(ctx, s.api, req, s.operations.TryBackup, asked, answer[[]string, *pb.TryBackupResponse]{
+		of: func(_ *fsm.Tx, names []string) (*pb.TryBackupResponse, error) {
+			return &pb.TryBackupResponse{Volumes: names}, nil
+		},
+	})
 }
 
 func (s backupService) BackUpVolume(ctx context.Context, req *pb.BackUpVolumeRequest) (*pb.Job, error) {
@@ -122,8 +161,10 @@ func (s backupService) RestoreVolumes(
 		VolumeRequest: control.VolumeRequest{
 			Caller: caller(ctx, req), Namespace: namespaceOf(req.GetParent()), Volume: req.GetVolume(), Host: req.GetHost(),
 		},
-		All: req.GetAll(), Group: req.GetGroup(), To: req.GetTo(),
+		All: req.GetAll(), Group: req.GetGroup(), To: req.GetTo(), More: req.GetMoreVolumes(), IsAdmin: isClusterAdmin(ctx),
 	}
+	asked.Load.KeepsGoing = req.GetKeepGoing()
+	asked.Load.Command = req.GetRunCommand()
 	if err := asked.Validate(); err != nil {
 		return nil, err
 	}
@@ -167,7 +208,8 @@ func (s backupService) ReadStateBackup(
 	if err != nil {
 		return err
 	}
-	backup, err := catalog.Choose(backups.StateKey, backupChoice(req.GetTime(), req.GetFromCluster()))
+	states := catalog.Filed(s.node.View().Reader, s.node.Now()).Of(backups.StateKey)
+	backup, err := states.Choose(backups.StateKey, backupChoice(req.GetTime(), req.GetFromCluster()))
 	if err != nil {
 		return err
 	}

@@ -22,19 +22,43 @@ func backupPolicyMessage(p *autoscaling.BackupPolicy) *pb.BackupPolicy {
 	return m
 }
 
-func backupMessage(s backups.Snapshot) *pb.Backup {
-	return &pb.Backup{
-		Id: s.ID, Volume: s.Volume, Group: s.Group, KeptPath: s.Key.Path, Time: timestamp(s.Time), SizeBytes: s.SizeBytes,
+func backupMessage(r fsm.Reader, s backups.Snapshot) *pb.Backup {
+	m := &pb.Backup{
+		Id: s.ID, Volume: s.Volume, Group: s.Group, KeptPath: s.Path, Time: timestamp(s.Time), SizeBytes: s.SizeBytes,
 		Method: string(s.Method), Cluster: s.Cluster, Shrank: s.Shrank,
+		VolumeId: backups.IDOf(s.Key), InnerPath: s.Within, Image: s.Image, Former: s.Former,
 	}
+	if s.Below != "" {
+		m.LiesIn = []string{s.Below}
+	}
+	switch trial := r.BackupRecord(s.Key).Trial; {
+	case s.Time == trial.Backup && trial.Failure != "":
+		m.Tried = "failed"
+	case s.Time == trial.Passed:
+		m.Tried = "ok"
+	}
+	return m
+}
+
+func trialMessages(r fsm.Reader, namespace string) (all []*pb.BackupTrial) {
+	for _, v := range backups.Volumes(r, namespace) {
+		if t := r.BackupRecord(v.Key).Trial; t != (autoscaling.BackupTrial{}) && v.IsSaved(r) {
+			all = append(all, &pb.BackupTrial{
+				Volume: v.Name, Pending: backups.IsTrialPending(t), Time: timestamp(t.Time), BackupTime: timestamp(t.Backup),
+				Failure: t.Failure.String(), Obstacle: t.Obstacle.String(),
+			})
+		}
+	}
+	return all
 }
 
 func restoresMessage(r fsm.Reader, all []control.VolumeRestores) *pb.RestoreVolumesResponse {
 	response := &pb.RestoreVolumesResponse{}
 	for _, begun := range all {
 		response.Activities = append(response.Activities, activitySummary(r, r.Activity(begun.Activity)))
+		response.Warnings = append(response.Warnings, begun.Warnings...)
 		for _, restore := range begun.Restores {
-			m := &pb.RestoreVolumesResponse_Restore{Backup: backupMessage(restore.Backup), Volume: restore.Name, Host: begun.Host}
+			m := &pb.RestoreVolumesResponse_Restore{Backup: backupMessage(r, restore.Backup), Volume: restore.Name, Host: begun.Host}
 			if restore.Replaces != nil {
 				m.ReplacedHost = restore.Replaces.ID
 			}

@@ -2,93 +2,16 @@ package backups
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/fsm"
 )
 
-// Snapshot is one of restic's, with what its tags say.
-type Snapshot struct {
-	autoscaling.BackupSummary
-	ID      string
-	Key     autoscaling.BackupKey
-	Cluster string // "": it is not from AS
-
-	Good     bool
-	Shrank   bool // to less than half of the last accepted one
-	Accepted bool // by a person, whatever its size
-	IsEmpty  bool // it has no file; known only to the run that has saved it
-}
-
-// StateKey is that of the backups of the state.
-var StateKey autoscaling.BackupKey
-
-// ParseSnapshot reads the tags. Anyone with the repository's password can write them.
-func ParseSnapshot(id string, at autoscaling.Time, sizeBytes int64, tags []string) Snapshot {
-	values := map[string]string{}
-	for _, tag := range tags {
-		name, escaped, _ := strings.Cut(tag, "=")
-		value, _ := url.PathUnescape(escaped) // a wrong one counts as missing
-		values[name] = text.Line(value)
-	}
-	s := Snapshot{
-		BackupSummary: autoscaling.BackupSummary{
-			Time: at, SizeBytes: sizeBytes, Method: autoscaling.BackupMethod(values["method"]),
-			Volume: values["volume"], Group: values["group"],
-		},
-		ID: id, Cluster: values["cluster"], Good: slices.Contains(tags, "good"),
-		Shrank: slices.Contains(tags, "shrank"), Accepted: slices.Contains(tags, "accepted"),
-	}
-	switch namespace := values["namespace"]; {
-	case s.Cluster != "" && slices.Contains(tags, "state"):
-	case s.Cluster == "", namespace == "", s.Volume == "":
-		return Snapshot{ID: id}
-	case values["path"] != "":
-		s.Key = PathKey(namespace, s.Group, values["path"])
-	default:
-		s.Key = NameKey(namespace, s.Volume)
-	}
-	return s
-}
-
-// NameKey returns the key of a volume that groups name.
-func NameKey(namespace, volume string) autoscaling.BackupKey {
-	return autoscaling.BackupKey{Namespace: namespace, Volume: volume}
-}
-
-// PathKey returns the key of a volume that a group gets without naming it.
-func PathKey(namespace, group, path string) autoscaling.BackupKey {
-	return autoscaling.BackupKey{Namespace: namespace, Group: group, Path: path}
-}
-
-// Tags returns those with which the snapshot is written.
-func (s Snapshot) Tags() []string {
-	if s.Key == StateKey {
-		return []string{"cluster=" + s.Cluster, "state"}
-	}
-	tags := []string{
-		"cluster=" + s.Cluster, "namespace=" + s.Key.Namespace, "volume=" + s.Volume, "group=" + s.Group,
-		"method=" + string(s.Method),
-	}
-	if s.Key.Path != "" { // restic splits tags at commas, and trims spaces
-		tags = append(tags, "path="+strings.ReplaceAll(url.PathEscape(s.Key.Path), "%2F", "/"))
-	}
-	return tags
-}
-
-// GoodTags returns those that make the snapshot a backup.
-func (s Snapshot) GoodTags() []string {
-	switch {
-	case s.Accepted:
-		return []string{"good", "accepted"}
-	case s.Shrank:
-		return []string{"good", "shrank"}
-	}
-	return []string{"good"}
-}
+// clockTolerance is how far the clock of another leader or cluster may be ahead.
+const clockTolerance = 10 * time.Minute
 
 // Catalog has snapshots of the repository, the oldest first.
 type Catalog []Snapshot
@@ -100,6 +23,55 @@ func (c Catalog) where(holds func(Snapshot) bool) (found Catalog) {
 		}
 	}
 	return found
+}
+
+// Filed returns a listing as this cluster takes it. A snapshot with a date in the future counts as the oldest, or it
+// would hide all that follow it.
+func (c Catalog) Filed(r fsm.Reader, now autoscaling.Time) Catalog {
+	filed := slices.Concat(c.where(func(s Snapshot) bool { return s.Time > now.Add(clockTolerance) }), c.until(now.Add(clockTolerance)))
+	type owner struct{ cluster, namespace string }
+	deleted := map[owner]autoscaling.Time{}
+	newest := map[autoscaling.BackupKey]Snapshot{}
+	for _, s := range filed.Backups() {
+		deleted[owner{s.Cluster, s.Key.Namespace}] = s.since
+		newest[s.nameKey()] = s
+	}
+	for n, s := range filed {
+		switch namespace := s.Key.Namespace; {
+		case s.Key == StateKey:
+		case !r.HasLevel(6): // a node of the earlier release may lead next
+			filed[n].Key = s.nameKey()
+		default:
+			outer := newest[NameKey(namespace, s.Below)]
+			isInOuter := slices.Contains(outer.contains, IDOf(s.Key))
+			filed[n].Left = s.hasID && outer.hasID && outer.Cluster == s.Cluster && outer.Time > s.Time && !isInOuter
+			filed[n].Former = s.Time <= max(deleteTime(r, namespace), deleted[owner{s.Cluster, namespace}])
+		}
+	}
+	return filed
+}
+
+func (c Catalog) until(at autoscaling.Time) Catalog {
+	return c.where(func(s Snapshot) bool { return s.Time <= at })
+}
+
+// Current omits the backups from before the deletion of their namespace.
+func (c Catalog) Current() Catalog { return c.where(func(s Snapshot) bool { return !s.Former }) }
+
+// among returns the backups of the records.
+func (c Catalog) among(records []autoscaling.BackupRecord) Catalog {
+	return c.where(func(s Snapshot) bool {
+		return s.Good && slices.ContainsFunc(records, func(b autoscaling.BackupRecord) bool { return b.Key == s.Key })
+	})
+}
+
+// newestOfEach returns one snapshot for each key.
+func (c Catalog) newestOfEach() Catalog {
+	newest := map[autoscaling.BackupKey]string{}
+	for _, s := range c {
+		newest[s.Key] = s.ID
+	}
+	return c.where(func(s Snapshot) bool { return newest[s.Key] == s.ID })
 }
 
 // Backups returns the good snapshots.
@@ -139,30 +111,35 @@ func (c Catalog) Parent(next Snapshot) string {
 type Choice struct {
 	NotAfter autoscaling.Time
 	Cluster  string
+	// own is preferred without NotAfter: a volume that has gone back to an earlier line has that line's data.
+	own autoscaling.BackupKey
 }
 
-// Choose returns the backup of the key, or why there is none. Between clusters, a person chooses.
-func (c Catalog) Choose(key autoscaling.BackupKey, choice Choice) (Snapshot, error) {
-	all := c.Of(key)
+// Choose returns one of a volume's backups, or why there is none. Between clusters, a person chooses.
+func (c Catalog) Choose(volume fmt.Stringer, choice Choice) (Snapshot, error) {
+	all := c.Backups()
 	if len(all) == 0 {
-		return Snapshot{}, autoscaling.Errorf(autoscaling.NotFound, "the repository has no backup of %s", key)
+		return Snapshot{}, autoscaling.Errorf(autoscaling.NotFound, "the repository has no backup of %s", volume)
 	}
 	candidates := all
 	if choice.Cluster != "" {
 		candidates = candidates.By(choice.Cluster)
 	}
 	if choice.NotAfter != 0 {
-		candidates = candidates.where(func(s Snapshot) bool { return s.Time <= choice.NotAfter })
+		candidates = candidates.until(choice.NotAfter)
 	}
 	switch clusters := candidates.describeClusters(); len(clusters) {
 	case 0:
 		return Snapshot{}, autoscaling.Errorf(autoscaling.NotFound, "the repository has no such backup of %s, "+
-			"only those of cluster %s", key, strings.Join(all.describeClusters(), ", "))
+			"only those of cluster %s", volume, strings.Join(all.describeClusters(), ", "))
 	case 1:
+		if own := candidates.Of(choice.own); len(own) > 0 && choice.NotAfter == 0 {
+			return own.Newest(), nil
+		}
 		return candidates.Newest(), nil
 	default:
 		return Snapshot{}, autoscaling.Errorf(autoscaling.WrongState, "several clusters have a backup of %s: %s; "+
-			"choose one with --from-cluster", key, strings.Join(clusters, ", "))
+			"choose one with --from-cluster", volume, strings.Join(clusters, ", "))
 	}
 }
 

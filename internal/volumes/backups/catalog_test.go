@@ -2,6 +2,7 @@ package backups
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -16,9 +17,9 @@ var (
 	byDefault = autoscaling.BackupPolicy{}.KeepOrDefault()
 )
 
-func snapshotOf(cluster string, day int, size int64) Snapshot {
+func snapshotOf(cluster string, day int, sizeMiB int64) Snapshot {
 	at := newYear.Add(time.Duration(day) * 24 * time.Hour)
-	summary := autoscaling.BackupSummary{Time: at, SizeBytes: size, Method: autoscaling.BackupDump, Volume: "data", Group: "db"}
+	summary := autoscaling.BackupSummary{Time: at, SizeBytes: sizeMiB << 20, Method: autoscaling.BackupDump, Volume: "data", Group: "db"}
 	return Snapshot{BackupSummary: summary, ID: cluster + at.Std().UTC().Format("0102"), Key: data, Cluster: cluster}
 }
 
@@ -51,7 +52,7 @@ func TestNothingPushesOutTheGoodBackupsUntilAPersonAcceptsOne(t *testing.T) {
 		"one that fills up again": slices.Clone(good).withNights("a", 7, 8, 1).withNights("a", 8, 300, 100),
 		"another cluster":         slices.Clone(good).withNights("b", 7, 300, 100),
 	} {
-		if !slices.Equal(later[:7], good) {
+		if !slices.Equal(later[:7].ids(), good.ids()) {
 			t.Errorf("%s leaves %v", name, later.ids())
 		}
 	}
@@ -75,14 +76,29 @@ func TestSizesAreComparedWithinAMethod(t *testing.T) {
 	}
 }
 
+func TestASmallBackupCannotShrink(t *testing.T) {
+	queue := snapshotOf("a", 0, 0)
+	queue.SizeBytes = 321
+	if (Catalog{}).with(queue).Approve(snapshotOf("a", 1, 0)).Shrank {
+		t.Error("an empty queue counts as shrunk")
+	}
+}
+
 func TestTagsAreReadAsTheyWereWritten(t *testing.T) {
 	kept := snapshotOf("a", 0, 5)
 	kept.Key = PathKey("shop", "db", "/var/a, b=100%")
+	kept.Path = kept.Key.Path
 	kept.Shrank = true
-	for _, s := range []Snapshot{snapshotOf("a", 0, 5), kept, {ID: "state", Cluster: "a"}} {
+	identified := kept
+	identified.Key = NameKey("shop", "random")
+	identified.hasID = true
+	identified.since = newYear
+	identified.with = []string{IDOf(kept.Key), IDOf(data)}
+	identified.WayBack = WayBack{Image: "a/b:1", Hostname: "h", dumpedBy: "x", command: []string{"sh", "-c", "a, \"b\"\n", ""}}
+	for _, s := range []Snapshot{snapshotOf("a", 0, 5), kept, identified, {ID: "state", Cluster: "a"}} {
 		tags := strings.Split(strings.Join(slices.Concat(s.Tags(), s.GoodTags()), ","), ",")
 		s.Good = true
-		if got := ParseSnapshot(s.ID, s.Time, s.SizeBytes, tags); got != s {
+		if got := ParseSnapshot(s.ID, s.Time, s.SizeBytes, tags); !reflect.DeepEqual(got, s) {
 			t.Errorf("%q is read as %+v", tags, got)
 		}
 	}
@@ -108,7 +124,7 @@ func TestARestoreTakesTheNewestBackupOfOneCluster(t *testing.T) {
 			t.Errorf("%+v: got %q and %v, want %s", choice, s.ID, err, want)
 		}
 	}
-	if _, err := c.Choose(NameKey("other", "data"), Choice{Cluster: "a"}); err == nil {
+	if _, err := c.In("other").Choose(data, Choice{Cluster: "a"}); err == nil {
 		t.Error("another namespace gets the backup")
 	}
 }

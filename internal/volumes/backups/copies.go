@@ -1,11 +1,11 @@
 package backups
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // Listing is what a host has answered. It omits the copies that a move has marked.
@@ -24,13 +24,27 @@ type place struct {
 	isSilent bool // so the host may have it, and may be writing it
 }
 
-// HomesOf returns the records that say where the key's data is. A volume that its group has left counts only without a
+// isHomeOf reports whether the volume has the record's data, or has taken its place.
+func isHomeOf(home *autoscaling.VolumeHome, b autoscaling.BackupRecord) bool {
+	names := autoscaling.BackupSummary{Volume: home.Name}
+	if home.Mount.Namespace == b.Key.Namespace {
+		names.Group = home.Mount.Group
+		names.Path = home.Mount.Path
+		if home.Within != "" {
+			names.Below = home.Below
+			names.Within = home.Within
+		}
+	}
+	return home.ID == IDOf(b.Key) || shareName(names, b.Newest)
+}
+
+// homesOf returns the records that say where the data is. A volume that its group has left counts only without a
 // successor.
-func HomesOf(r fsm.Reader, key autoscaling.BackupKey) []*autoscaling.VolumeHome {
+func (x Index) homesOf(b autoscaling.BackupRecord) []*autoscaling.VolumeHome {
 	var current, left []*autoscaling.VolumeHome
-	for home := range r.VolumeHomes() {
+	for _, home := range x.homes {
 		switch {
-		case home.Name != key.Volume && home.Mount != mountOf(key), !lifecycle.VolumeState(r, home).HasData():
+		case !isHomeOf(home, b):
 		case home.Left:
 			left = append(left, home)
 		default:
@@ -43,13 +57,16 @@ func HomesOf(r fsm.Reader, key autoscaling.BackupKey) []*autoscaling.VolumeHome 
 	return current
 }
 
-func mountOf(key autoscaling.BackupKey) autoscaling.VolumeMount {
-	return autoscaling.VolumeMount{Namespace: key.Namespace, Group: key.Group, Path: key.Path}
+func (l Listings) locateNeed(r fsm.Reader, n Need) place {
+	names := n.nameKey()
+	names.Volume = cmp.Or(n.Name, n.Record.Newest.Volume)
+	return l.locate(r, n.Homes, names)
 }
 
-// locate believes a record that names a host, since other hosts can only have older copies.
-func (l Listings) locate(r fsm.Reader, key autoscaling.BackupKey) place {
-	homes := HomesOf(r, key)
+// locate believes a record that names a host, since other hosts can only have older copies. Without one it looks for the
+// key's volume, and for its group and path.
+func (l Listings) locate(r fsm.Reader, homes []*autoscaling.VolumeHome, key autoscaling.BackupKey) place {
+	mount := autoscaling.VolumeMount{Namespace: key.Namespace, Group: key.Group, Path: key.Path}
 	for _, home := range homes {
 		if found := l.locateHome(r, home); found.host != nil {
 			return found
@@ -61,7 +78,7 @@ func (l Listings) locate(r fsm.Reader, key autoscaling.BackupKey) place {
 	for _, listing := range l {
 		owner := r.VolumeOwner(listing.Provider, key.Volume, listing.Host)
 		isNamesake := owner != nil && owner.Namespace != key.Namespace
-		hasIt := slices.Contains(listing.Volumes, key.Volume) || slices.Contains(listing.Mounts, mountOf(key))
+		hasIt := slices.Contains(listing.Volumes, key.Volume) || slices.Contains(listing.Mounts, mount)
 		if hasIt && !isNamesake {
 			return place{host: r.Host(listing.Provider, listing.Host)}
 		}
@@ -84,7 +101,9 @@ func (l Listings) locateHome(r fsm.Reader, home *autoscaling.VolumeHome) place {
 	return place{}
 }
 
-// IsMissing reports whether a group that needs the record's volume waits for its restore.
-func (l Listings) IsMissing(r fsm.Reader, b autoscaling.BackupRecord) bool {
-	return IsAwaited(b) && l.locate(r, b.Key).host == nil
+// Lack reports whether no host has the volume of one of the index's records.
+func (l Listings) Lack(x Index, b autoscaling.BackupRecord) bool {
+	names := PathKey(x.namespace, b.Newest.Group, b.Newest.Path)
+	names.Volume = b.Newest.Volume
+	return l.locate(x.r, x.homesOf(b), names).host == nil
 }

@@ -65,9 +65,11 @@ func Start(tx *fsm.Tx, volumes []Volume, caller string, accept bool) *autoscalin
 		Spec:   autoscaling.JobSpec{Command: []string{"backup"}, Timeout: jobTimeout, InInstance: true},
 		Caller: caller, Host: volumes[0].Home.Host, Backup: &autoscaling.BackupRun{Accept: accept},
 	}
+	identify(tx)
 	for _, v := range volumes {
+		v.Home = tx.VolumeHome(v.Provider, v.Name)
 		job.Spec.Command = append(job.Spec.Command, v.Name)
-		job.Backup.Keys = append(job.Backup.Keys, v.Key)
+		job.Backup.Keys = append(job.Backup.Keys, v.withKey().Key)
 	}
 	return lifecycle.StartBackup(tx, volumes[0].Group, job)
 }
@@ -158,15 +160,20 @@ func (run Run) Progress(tx *fsm.Tx, progress note.Note) {
 	})
 }
 
-// Saved records a backup, which the catalog has already.
-func (run Run) Saved(tx *fsm.Tx, c Catalog, s Snapshot) error {
-	isReleased := func(home *autoscaling.VolumeHome) bool { return home.Released }
+// Saved records a backup, which the catalog has already. warning is what its dump has said that it lacks.
+func (run Run) Saved(tx *fsm.Tx, c Catalog, s Snapshot, warning string) error {
+	isReleased := func(home *autoscaling.VolumeHome) bool { return home.Name == s.Volume && home.Released }
 	recordKey(tx, s.Key, c.Of(s.Key))
 	tx.ChangeBackupRecord(s.Key, func(b *autoscaling.BackupRecord) {
 		b.RunTime = s.Time
 		b.Job = run.ID
 		b.Failure = ""
-		b.Released = b.Released && slices.ContainsFunc(HomesOf(tx.Reader, s.Key), isReleased)
+		b.Released = b.Released && slices.ContainsFunc(slices.Collect(tx.VolumeHomes()), isReleased)
+		b.Retries = 0
+		b.Warning = ""
+		if warning != "" && tx.HasLevel(6) {
+			b.Warning = note.Text(warning)
+		}
 	})
 	if run.Job(tx.Reader) == nil {
 		return nil

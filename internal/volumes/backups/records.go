@@ -15,11 +15,12 @@ func RepositoryID(r fsm.Reader) string {
 	return cmp.Or(r.BackupRepository(), &autoscaling.BackupRepository{}).ID
 }
 
-// SetRepository records that the leader has another repository, or with "" none. Only releases outlast that.
+// SetRepository records that the leader has another repository, or with "" none. Only releases and deletions
+// outlast that.
 func SetRepository(tx *fsm.Tx, id string) {
 	for _, record := range slices.Collect(tx.BackupRecords()) {
 		tx.ChangeBackupRecord(record.Key, func(b *autoscaling.BackupRecord) {
-			*b = autoscaling.BackupRecord{Key: b.Key, Released: b.Released}
+			*b = autoscaling.BackupRecord{Key: b.Key, Released: b.Released, DeleteTime: b.DeleteTime}
 		})
 	}
 	if id == "" {
@@ -45,7 +46,7 @@ func RecordListing(tx *fsm.Tx, c Catalog, failure error) {
 	}
 	backups := map[autoscaling.BackupKey]Catalog{}
 	var keys []autoscaling.BackupKey
-	for _, s := range c.Backups() {
+	for _, s := range c.Filed(tx.Reader, tx.Now()).Backups() {
 		if backups[s.Key] == nil {
 			keys = append(keys, s.Key)
 		}
@@ -67,13 +68,21 @@ func RecordListing(tx *fsm.Tx, c Catalog, failure error) {
 }
 
 func recordKey(tx *fsm.Tx, key autoscaling.BackupKey, backups Catalog) {
-	own := backups.By(string(tx.Cluster().ID))
+	own := backups.By(string(tx.Cluster().ID)).Current()
 	tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) {
-		b.Newest = backups.Newest().BackupSummary
-		b.SaveTime = own.Newest().Time
-		b.Shrunk = own.shrunk().BackupSummary
+		b.Newest = backups.Newest().summary(tx.Reader)
+		b.SaveTime = own.until(tx.Now().Add(clockTolerance)).Newest().Time
+		b.Shrunk = own.shrunk().summary(tx.Reader)
 		b.Released = b.Released && len(backups) > 0
 	})
+}
+
+// summary returns as much as the state's level allows.
+func (s Snapshot) summary(r fsm.Reader) autoscaling.BackupSummary {
+	if r.HasLevel(6) {
+		return s.BackupSummary
+	}
+	return autoscaling.BackupSummary{Time: s.Time, SizeBytes: s.SizeBytes, Method: s.Method, Volume: s.Volume, Group: s.Group}
 }
 
 // RecordStateBackup records an attempt to save the state.
@@ -106,72 +115,8 @@ func IsListed(r fsm.Reader, repository string) bool {
 
 // HasUnrecorded reports whether a volume has got its first backup since the last listing, as from another cluster.
 func (c Catalog) HasUnrecorded(r fsm.Reader) bool {
-	return slices.ContainsFunc(c, func(s Snapshot) bool {
+	return slices.ContainsFunc(c.Filed(r, c.Newest().Time), func(s Snapshot) bool {
 		isOfVolume := s.Good && s.Key != StateKey
 		return isOfVolume && r.BackupRecord(s.Key).Newest.Time == 0
 	})
-}
-
-// IsAwaited reports whether the record's volume must not be created empty.
-func IsAwaited(b autoscaling.BackupRecord) bool { return b.Newest.Time != 0 && !b.Released }
-
-// ObstacleToCreate returns why the group must not create the key's volume, or "". repository is the id of the leader's,
-// which the state may not have yet.
-func ObstacleToCreate(r fsm.Reader, repository string, g *autoscaling.Group, key autoscaling.BackupKey) note.Note {
-	record := r.BackupRecord(key)
-	group := g.ID + " -n " + g.Namespace
-	switch {
-	case IsListed(r, repository) && IsAwaited(record):
-		return note.VolumeHasBackup(key.String(), g.Namespace, group)
-	case IsListed(r, repository), record.Released, r.BackupRecord(PathKey(g.Namespace, g.ID, "")).Released:
-		return ""
-	}
-	return note.BackupsNotListed(key.String(), cmp.Or(r.BackupRepository(), &autoscaling.BackupRepository{}).Problem, group)
-}
-
-// ReleaseGroup lets a group start beside its backups, and reports whether it may have any. A group that has no
-// configuration yet, or does not exist, has those that a group of its name has saved.
-func ReleaseGroup(tx *fsm.Tx, namespace, id string) bool {
-	var versions []*autoscaling.ConfigurationVersion
-	g := tx.GroupByID(namespace, id)
-	if g != nil {
-		versions = lifecycle.VersionsInUse(tx.Reader, g)
-	}
-	var keys []autoscaling.BackupKey
-	for record := range tx.BackupRecords() {
-		isMounted := slices.ContainsFunc(versions, func(v *autoscaling.ConfigurationVersion) bool {
-			mounts, _ := v.Mounts(record.Key.Volume)
-			return mounts
-		})
-		isOfGroup := isMounted || record.Newest.Group == id
-		if isOfGroup && record.Key.Namespace == namespace && record.Newest.Time != 0 {
-			keys = append(keys, record.Key)
-		}
-	}
-	if repository := tx.BackupRepository(); g != nil && repository != nil && !repository.Listed {
-		keys = append(keys, PathKey(namespace, id, ""))
-	}
-	release(tx, keys)
-	return len(keys) > 0
-}
-
-// ReleaseDeleted lets groups start without a volume that a person has deleted.
-func ReleaseDeleted(tx *fsm.Tx, namespace, volume string, mount autoscaling.VolumeMount) {
-	if tx.BackupRepository() == nil {
-		return
-	}
-	keys := []autoscaling.BackupKey{NameKey(namespace, volume)}
-	others := slices.Collect(tx.VolumesMountedBy(mount.Namespace, mount.Group))
-	hasSuccessor := slices.ContainsFunc(others, func(home *autoscaling.VolumeHome) bool { return home.Mount == mount })
-	if mount.Path != "" && !hasSuccessor {
-		keys = append(keys, PathKey(mount.Namespace, mount.Group, mount.Path))
-	}
-	release(tx, keys)
-}
-
-func release(tx *fsm.Tx, keys []autoscaling.BackupKey) {
-	for _, key := range keys {
-		tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) { b.Released = true })
-		lifecycle.RecheckLaunches(tx, key.Namespace)
-	}
 }

@@ -2,15 +2,13 @@ package backups
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/volumes/moves"
+	"github.com/asctl/as/internal/volumes/dumps"
 )
 
 // Restorer plans restores from what the repository and the hosts have answered.
@@ -18,55 +16,74 @@ type Restorer struct {
 	Catalog  Catalog
 	Listings Listings
 	Choice   Choice
+	Load     LoadOptions
 }
 
 // Restore is a volume with the backup that it gets.
 type Restore struct {
-	Volume
+	Need
 	Backup   Snapshot
 	Replaces *autoscaling.Host // that has the present data; nil: none does
+
+	isCopy bool     // of another volume
+	reader []string // of a dump
 }
 
 // targets returns the volumes that a restore can fill: those that groups start with, and the kept ones of which only
 // backups are left.
-func (p Restorer) targets(r fsm.Reader, namespace string) []Volume {
-	targets := volumesBy(r, namespace, nextMounts)
-	for _, s := range p.Catalog.In(namespace) {
-		g := r.GroupByID(namespace, s.Key.Group)
-		isKnown := slices.ContainsFunc(targets, func(v Volume) bool { return v.Key == s.Key })
-		if isKnown || g == nil {
-			continue
-		}
-		if version := lifecycle.ConfigurationOf(r, g); MayKeep(g, version, s.Key.Path) {
-			targets = append(targets, Volume{Provider: version.Template.Provider, Group: g}.unnamedAt(s.Key.Path))
+func (x Index) targets() (targets []Need) {
+	m := newMountReader(x.r)
+	next := func(g *autoscaling.Group) []Volume { return x.mounts(m, g, lifecycle.ConfigurationOf(x.r, g)) }
+	for _, v := range volumesBy(x.r, x.namespace, next) {
+		if v.Name != "" || v.writes { // only a writer's machine can place a new kept volume in another
+			targets = append(targets, x.needOf(v))
 		}
 	}
 	return targets
 }
 
-// Named returns the restore of a namespace's volume from the backups of a key, followed by those of the kept ones in it.
-func (p Restorer) Named(r fsm.Reader, namespace, name string, from autoscaling.BackupKey) ([]Restore, error) {
-	targets := p.targets(r, namespace)
-	n := slices.IndexFunc(targets, func(v Volume) bool { return v.Name == name })
+// History returns the backups of the namespace's volume that has the name, or had it in a backup.
+func (c Catalog) History(r fsm.Reader, namespace, name string) Catalog {
+	x := c.index(r, namespace)
+	for _, target := range x.targets() {
+		if target.Name == name {
+			return c.among(x.find(target.Volume))
+		}
+	}
+	named := c.In(namespace).where(func(s Snapshot) bool { return s.Volume == name })
+	return c.among(slices.DeleteFunc(x.records, func(b autoscaling.BackupRecord) bool { return len(named.Of(b.Key)) == 0 }))
+}
+
+// Named returns the restore of a volume from the backups of another or its own, followed by those of the kept ones in it.
+func (p Restorer) Named(r fsm.Reader, to, from autoscaling.BackupKey) ([]Restore, error) {
+	x := p.Catalog.index(r, to.Namespace)
+	targets := x.targets()
+	n := slices.IndexFunc(targets, func(v Need) bool { return v.Name == to.Volume })
 	if n < 0 {
-		key := p.Catalog.KeyOf(r, namespace, name)
-		n = slices.IndexFunc(targets, func(v Volume) bool { return v.Key == key })
+		history := p.Catalog.History(r, to.Namespace, to.Volume)
+		n = slices.IndexFunc(targets, func(v Need) bool { return len(history.among(x.find(v.Volume))) > 0 })
 	}
 	if n < 0 {
-		return nil, notMounted(namespace, name)
+		return nil, notMounted(to.Namespace, to.Volume)
 	}
-	outer, err := p.restoreOf(r, targets[n], from)
-	if err != nil {
+	outer := Restore{Need: targets[n], isCopy: to != from}
+	if err := p.complete(r, &outer, p.Catalog.History(r, from.Namespace, from.Volume), from); err != nil {
 		return nil, err
 	}
 	restores := []Restore{outer}
 	for _, v := range targets {
-		key := PathKey(from.Namespace, outer.Backup.Group, v.Path)
-		if !outer.contains(v) || !p.isCurrent(v, key) {
+		if !outer.contains(v.Volume) || v.isOutdated {
 			continue
 		}
-		inner, err := p.restoreOf(r, v, key)
-		if err != nil {
+		candidates := p.Catalog.among(x.find(v.Volume))
+		if outer.isCopy {
+			candidates = p.Catalog.inside(outer.Backup, v.Volume)
+		}
+		if len(candidates) == 0 {
+			continue
+		}
+		inner := Restore{Need: v, isCopy: outer.isCopy}
+		if err := p.complete(r, &inner, candidates, v); err != nil {
 			return nil, err
 		}
 		restores = append(restores, inner)
@@ -74,111 +91,110 @@ func (p Restorer) Named(r fsm.Reader, namespace, name string, from autoscaling.B
 	return restores, nil
 }
 
-// isCurrent reports whether the key has backups that the volume should get unasked. A group dumps one volume, so an
-// older dump at another path is that of an earlier image.
-func (p Restorer) isCurrent(v Volume, key autoscaling.BackupKey) bool {
-	newest := p.Catalog.Of(key).Newest()
-	if v.Name != "" || newest.Method != autoscaling.BackupDump {
-		return newest.Good
+// inside returns the backups of the kept volume that has lain in the outer backup's volume as this one does in its own.
+func (c Catalog) inside(outer Snapshot, v Volume) Catalog {
+	place := autoscaling.BackupSummary{Group: outer.Group, Path: v.Path}
+	if v.below != "" && outer.Path == "" {
+		place.Below = outer.Volume
+		place.Within = v.within
 	}
-	isDumpOfGroup := func(s Snapshot) bool { return s.Method == autoscaling.BackupDump && s.Group == newest.Group }
-	return p.Catalog.In(key.Namespace).where(isDumpOfGroup).Newest() == newest
+	return c.In(outer.Key.Namespace).where(func(s Snapshot) bool { return shareName(s.BackupSummary, place) })
 }
 
-func (p Restorer) restoreOf(r fsm.Reader, v Volume, from autoscaling.BackupKey) (Restore, error) {
-	backup, err := p.Catalog.Choose(from, p.Choice)
+// complete gives the restore one of the backups, and what reads it. source names their volume.
+func (p Restorer) complete(r fsm.Reader, restore *Restore, candidates Catalog, source fmt.Stringer) (err error) {
+	choice := p.Choice
+	choice.own = restore.Record.Key
+	restore.Backup, err = candidates.Choose(source, choice)
 	if err != nil {
-		return Restore{}, err
+		return err
 	}
-	canLoad := v.Group.Exclusive && len(v.Group.BackupOrDefault().Restore) > 0
-	if backup.Method == autoscaling.BackupDump && !canLoad {
-		return Restore{}, autoscaling.Errorf(autoscaling.WrongState,
-			"the backup of %s is a dump, and group %s has no `backup.restore` command to read it", from, v.Group.ID)
+	if err := restore.prepareLoad(r, p.Load); err != nil {
+		return err
 	}
-	present := p.Listings.locate(r, v.Key)
+	present := p.Listings.locateNeed(r, restore.Need)
 	if present.isSilent {
-		return Restore{}, autoscaling.Errorf(autoscaling.WrongState, "%s is on host %s, which does not respond: "+
-			"if it is switched off, run `asctl host lost %[2]s --fenced` first", v.Key, present.host.ID)
+		return autoscaling.Errorf(autoscaling.WrongState, "%s is on host %s, which does not respond: "+
+			"if it is switched off, run `asctl host lost %[2]s --fenced` first", restore.Volume, present.host.ID)
 	}
-	return Restore{Volume: v, Backup: backup, Replaces: present.host}, nil
+	restore.Replaces = present.host
+	return nil
 }
 
-// WithMissing adds to the restores the missing volumes of a group, and so on for the groups that share one. All of them
-// must get one host.
-func (p Restorer) WithMissing(r fsm.Reader, g *autoscaling.Group, restores ...Restore) ([]Restore, error) {
-	candidates := p.targets(r, g.Namespace)
+// prepareLoad chooses the group and the command that read a dump.
+func (restore *Restore) prepareLoad(r fsm.Reader, options LoadOptions) (err error) {
+	if restore.Backup.Method != autoscaling.BackupDump {
+		return nil
+	}
+	for _, mount := range restore.mounts {
+		if restore.Method != autoscaling.BackupDump && mount.Group.ID == restore.Backup.Group {
+			restore.Group = mount.Group
+			restore.Path = mount.Path
+		}
+	}
+	restore.reader, err = restore.Backup.chooseReader(restore.Group, options.Command)
+	isPlain := slices.Equal(restore.reader, restore.Group.BackupOrDefault().Restore) && !options.KeepsGoing
+	switch {
+	case err != nil:
+		return err
+	case options.KeepsGoing && dumps.Of(restore.reader) == "":
+		return autoscaling.FieldErrorf("keep_going", "needs a built-in command, and %s is read by your own", restore.Volume)
+	case !isPlain && !r.HasLevel(6):
+		return autoscaling.Errorf(autoscaling.WrongState, "to read the dump of %s in another way than by its group's "+
+			"`backup.restore`, the cluster needs state level 6: run `asctl cluster finalize-upgrade`", restore.Volume)
+	}
+	return nil
+}
+
+// RunsStoredCommand reports whether the dump is read by a command that is neither built in nor the group's.
+func (restore *Restore) RunsStoredCommand() bool {
+	isOfGroup := slices.Equal(restore.reader, restore.Group.BackupOrDefault().Restore)
+	return restore.reader != nil && !isOfGroup && dumps.Of(restore.reader) == ""
+}
+
+// Together returns the restores of a group's volumes that are named or missing, and so on for the groups that share one.
+// All of them must get one host. The other named ones are left.
+func (p Restorer) Together(r fsm.Reader, g *autoscaling.Group, named []Restore) (restores, left []Restore, _ error) {
+	x := p.Catalog.index(r, g.Namespace)
+	candidates := slices.Clone(named)
+	for _, v := range x.targets() {
+		if p.isMissing(r, v) {
+			candidates = append(candidates, Restore{Need: v})
+		}
+	}
+	isAdded := func(v Restore) bool {
+		return slices.ContainsFunc(restores, func(other Restore) bool { return other.Key == v.Key && other.Name == v.Name })
+	}
 	for known := -1; known < len(restores); { // ends, because no volume is added twice
 		known = len(restores)
 		groups := append(groupsOf(r, restores), g)
 		for _, v := range candidates {
-			isAdded := slices.ContainsFunc(restores, func(other Restore) bool { return other.Key == v.Key })
-			if isAdded || !slices.ContainsFunc(groups, v.isFollowedBy) || !p.mayBeMissing(r, v, v.Key) {
+			if isAdded(v) || !slices.ContainsFunc(groups, v.isFollowedBy) {
 				continue
 			}
-			restore, err := p.restoreOf(r, v, v.Key)
-			if err != nil {
-				return nil, err
+			if !v.Backup.Good {
+				if err := p.complete(r, &v, p.Catalog.among(x.find(v.Volume)).Current(), v.Volume); err != nil {
+					return nil, nil, err
+				}
 			}
-			restores = append(restores, restore)
+			restores = append(restores, v)
 		}
 	}
-	return p.withRenamed(r, candidates, restores)
+	return restores, slices.DeleteFunc(slices.Clone(named), isAdded), nil
 }
 
-// withRenamed adds the missing kept volumes in the restored ones that have backups only under their group's former name.
-func (p Restorer) withRenamed(r fsm.Reader, targets []Volume, restores []Restore) ([]Restore, error) {
-	for _, outer := range restores {
-		for _, from := range p.formerKeys(r, outer) {
-			v := Volume{Provider: outer.Provider, Group: outer.Group}.unnamedAt(from.Path)
-			if n := slices.IndexFunc(targets, func(target Volume) bool { return target.Key == v.Key }); n >= 0 {
-				v = targets[n]
-			}
-			isAdded := slices.ContainsFunc(restores, func(other Restore) bool { return other.Key == v.Key })
-			hasOwnBackup := len(p.Catalog.Of(v.Key)) > 0
-			if isAdded || hasOwnBackup || !p.mayBeMissing(r, v, from) {
-				continue
-			}
-			inner, err := p.restoreOf(r, v, from)
-			if err != nil {
-				return nil, err
-			}
-			restores = append(restores, inner)
-		}
-	}
-	return restores, nil
-}
-
-// formerKeys returns those of the kept volumes in the outer one, if its group had another name at its backup. A shared
-// volume tells nothing about that, since any of its groups may have saved it.
-func (p Restorer) formerKeys(r fsm.Reader, outer Restore) (keys []autoscaling.BackupKey) {
-	g := outer.Group
-	isRenamed := outer.Backup.Key == outer.Key && outer.Backup.Group != g.ID && !g.Shares(outer.Name)
-	if !isRenamed {
-		return nil
-	}
-	for _, s := range p.Catalog.In(g.Namespace) {
-		isInside := s.Key.Group == outer.Backup.Group && strings.HasPrefix(s.Key.Path, outer.Path+"/")
-		if isInside && !slices.Contains(keys, s.Key) && MayKeep(g, lifecycle.ConfigurationOf(r, g), s.Key.Path) {
-			keys = append(keys, s.Key)
-		}
-	}
-	return keys
-}
-
-// mayBeMissing reports whether the volume is to get a backup of the key unasked.
-func (p Restorer) mayBeMissing(r fsm.Reader, v Volume, from autoscaling.BackupKey) bool {
-	isReleased := r.BackupRecord(v.Key).Released || r.BackupRecord(from).Released
-	if isReleased || !p.isCurrent(v, from) {
+// isMissing reports whether the volume is to get a backup unasked.
+func (p Restorer) isMissing(r fsm.Reader, v Need) bool {
+	isUnderWay := v.Home != nil && v.Home.Move != nil
+	if !v.IsAwaited() || v.isOutdated || isUnderWay {
 		return false
 	}
-	isUnderWay := v.Home != nil && v.Home.Move != nil
-	present := p.Listings.locate(r, v.Key)
-	isAvailable := present.host != nil && !present.isSilent
-	return !isAvailable && !isUnderWay
+	present := p.Listings.locateNeed(r, v)
+	return present.host == nil || present.isSilent
 }
 
 func (v Volume) isFollowedBy(g *autoscaling.Group) bool {
-	return g.UID == v.Group.UID || g.Shares(v.Name)
+	return g.UID == v.Group.UID || g.Shares(cmp.Or(v.below, v.Name))
 }
 
 func groupsOf(r fsm.Reader, restores []Restore) (groups []*autoscaling.Group) {
@@ -191,72 +207,4 @@ func groupsOf(r fsm.Reader, restores []Restore) (groups []*autoscaling.Group) {
 		}
 	}
 	return groups
-}
-
-// Propose returns the move that carries out the restores, on one of the hosts. It gives each volume a name and a record,
-// so the caller must undo the transaction unless it begins the move.
-func (p Restorer) Propose(tx *fsm.Tx, restores []Restore, hosts []*autoscaling.Host) (*moves.Move, error) {
-	m := &moves.Move{Provider: restores[0].Provider}
-	for n := range restores {
-		restore := &restores[n]
-		restore.Name = cmp.Or(restore.Name, newKeptName(tx, restore.Group))
-		tx.PutVolumeHome(restore.record(tx.Reader))
-		m.Homes = append(m.Homes, tx.VolumeHome(m.Provider, restore.Name))
-		m.Sources = append(m.Sources, restore.source())
-		m.SizeBytes += restore.Backup.SizeBytes
-	}
-	return m, m.ChooseTarget(tx.Reader, hosts)
-}
-
-// newKeptName returns a name like those that the provider gives.
-func newKeptName(tx *fsm.Tx, g *autoscaling.Group) string {
-	random := sha256.Sum256([]byte(tx.NewUID()))
-	return fmt.Sprintf("kept-%s-%x", g.ID, random[:8])
-}
-
-// record returns the volume's record before the restore. A new one has no host yet.
-func (restore Restore) record(r fsm.Reader) *autoscaling.VolumeHome {
-	if lifecycle.VolumeState(r, restore.Home).HasData() {
-		return new(*restore.Home)
-	}
-	g := restore.Group
-	home := new(*cmp.Or(restore.Home, &autoscaling.VolumeHome{Provider: restore.Provider, Name: restore.Name}))
-	home.Doubt = lifecycle.DoubtOfNewVolume(r, restore.Provider)
-	if restore.Key.Path != "" {
-		home.Kept = home.Kept || restore.Home == nil
-		home.Mount = autoscaling.VolumeMount{Namespace: g.Namespace, Group: g.ID, Path: restore.Path}
-		return home
-	}
-	home.Group = g.UID
-	if g.Shares(home.Name) {
-		home.Namespace = g.Namespace
-	}
-	if h := restore.Replaces; h != nil {
-		home.Host = h.ID
-		home.Store = h.Store
-	}
-	return home
-}
-
-func (restore Restore) source() autoscaling.VolumeSource {
-	source := autoscaling.VolumeSource{
-		Volume: restore.Name, Key: restore.Key, Snapshot: restore.Backup.ID,
-		IsDump: restore.Backup.Method == autoscaling.BackupDump,
-	}
-	writesAlone := restore.Group.Exclusive && restore.writes
-	if writesAlone || restore.Key.Path != "" {
-		source.Writer = restore.Group.UID
-		source.Path = restore.Path
-	}
-	return source
-}
-
-// BeingRestored returns the ids of the snapshots that restores read.
-func BeingRestored(r fsm.Reader) (ids []string) {
-	for _, m := range moves.All(r) {
-		for _, source := range m.Sources {
-			ids = append(ids, source.Snapshot)
-		}
-	}
-	return ids
 }

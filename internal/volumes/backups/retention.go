@@ -6,17 +6,26 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 )
 
+// minComparedSize is that of the smallest backup from which another can shrink. Below it, a few rows halve a size.
+const minComparedSize = 1 << 20
+
 // Approve returns a whole snapshot as the backup that it becomes. Its size is compared with the last accepted one of its
-// method. A cluster that has none compares with the others, because it may have started empty in their place.
+// method. A volume that has none is compared with the earlier ones of its names, in any cluster, because it may have
+// started empty in their place.
 func (c Catalog) Approve(s Snapshot) Snapshot {
-	accepted := c.Of(s.Key).where(func(old Snapshot) bool { return old.Method == s.Method && !old.Shrank })
-	if own := accepted.By(s.Cluster); len(own) > 0 {
+	accepted := c.In(s.Key.Namespace).Current().where(func(old Snapshot) bool {
+		isEarlier := old.Key == s.Key || shareName(old.BackupSummary, s.BackupSummary)
+		return isEarlier && old.Method == s.Method && !old.Shrank
+	})
+	if own := accepted.Of(s.Key).By(s.Cluster); len(own) > 0 {
 		accepted = own
 	}
-	isJudged := s.Key != StateKey && !s.Accepted
-	s.Shrank = isJudged && 2*s.SizeBytes < accepted.Newest().SizeBytes
+	before := accepted.Newest().SizeBytes
+	isJudged := s.Key != StateKey && !s.Accepted && before >= minComparedSize
+	s.Shrank = isJudged && 2*s.SizeBytes < before
 	s.Good = true
 	return s
 }
@@ -43,7 +52,7 @@ func (c Catalog) Unfinished(cluster string) []string {
 // Expired returns the ids of the backups that a new one pushes out. Periods without a backup do not count, so an outage
 // costs no backup, and one that has shrunk stands for no period.
 func (c Catalog) Expired(latest Snapshot, keep autoscaling.BackupKeep) []string {
-	own := c.Of(latest.Key).By(latest.Cluster)
+	own := c.Of(latest.Key).By(latest.Cluster).Current()
 	if own.shrunk().Shrank {
 		return nil
 	}
@@ -68,6 +77,15 @@ func (c Catalog) lastOfEach(periods int32, periodOf func(time.Time) string) (ids
 		last = period
 	}
 	return ids
+}
+
+// InUse returns the ids of the snapshots that must stay although they have expired.
+func (c Catalog) InUse(r fsm.Reader) []string {
+	proven := map[autoscaling.BackupKey]autoscaling.Time{}
+	for _, v := range savedVolumes(r) {
+		proven[v.Key] = v.proven(r)
+	}
+	return append(c.where(func(s Snapshot) bool { return s.Good && s.Time == proven[s.Key] }).ids(), BeingRestored(r)...)
 }
 
 func (c Catalog) ids() (ids []string) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"hash/crc32"
-	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -31,6 +30,20 @@ func nextRun(g *autoscaling.Group, after autoscaling.Time) autoscaling.Time {
 	return cron.Next(after)
 }
 
+// retryPauses follow the failures of a scheduled run, which is so repeated after 15 minutes and after an hour.
+var retryPauses = []time.Duration{15 * time.Minute, 45 * time.Minute}
+
+// NextRun returns when the volume's next backup is due.
+func (v Volume) NextRun(r fsm.Reader) autoscaling.Time {
+	record := r.BackupRecord(v.Key)
+	scheduled := nextRun(v.Group, max(record.ScheduledSince, record.RunTime))
+	failures := int(record.Retries) % (len(retryPauses) + 1) // since the last run on the schedule
+	if failures == 0 {
+		return scheduled
+	}
+	return min(scheduled, record.RunTime.Add(retryPauses[failures-1]))
+}
+
 // MissedRun returns the time from which the volume's backup is overdue, or 0.
 func (v Volume) MissedRun(r fsm.Reader, now autoscaling.Time) autoscaling.Time {
 	record := r.BackupRecord(v.Key)
@@ -46,7 +59,7 @@ func (v Volume) MissedRun(r fsm.Reader, now autoscaling.Time) autoscaling.Time {
 
 // ScheduleDue returns the change that the schedules ask for, or nil. It is for a transaction on that very state.
 func ScheduleDue(r fsm.Reader, now autoscaling.Time) func(*fsm.Tx) {
-	saved := slices.DeleteFunc(Volumes(r, ""), func(v Volume) bool { return !v.IsSaved(r) })
+	saved := savedVolumes(r)
 	if change := followVolumes(r, saved); change != nil {
 		return change
 	}
@@ -56,9 +69,22 @@ func ScheduleDue(r fsm.Reader, now autoscaling.Time) func(*fsm.Tx) {
 	return nil
 }
 
-// followVolumes returns the change that starts the schedules of the saved volumes, and ends those of others; or nil. It
-// also ends the release of a volume with which its group serves, so that a later loss is not taken for that one.
+// followVolumes returns the change that gives the saved volumes their ids and schedules, or nil.
 func followVolumes(r fsm.Reader, saved []Volume) func(*fsm.Tx) {
+	if len(unidentified(r, saved)) > 0 {
+		return func(tx *fsm.Tx) {
+			identify(tx)
+			if change := followSchedules(tx.Reader, savedVolumes(tx.Reader)); change != nil {
+				change(tx)
+			}
+		}
+	}
+	return followSchedules(r, saved)
+}
+
+// followSchedules returns the change that starts the schedules of the saved volumes, and ends those of others; or nil. It
+// also ends the release of a volume with which its group serves, so that a later loss is not taken for that one.
+func followSchedules(r fsm.Reader, saved []Volume) func(*fsm.Tx) {
 	var changed []autoscaling.BackupKey
 	isSaved := map[autoscaling.BackupKey]bool{}
 	isSettled := map[autoscaling.BackupKey]bool{}
@@ -71,7 +97,8 @@ func followVolumes(r fsm.Reader, saved []Volume) func(*fsm.Tx) {
 		}
 	}
 	for record := range r.BackupRecords() {
-		if record.ScheduledSince != 0 && !isSaved[record.Key] {
+		isFollowed := record.ScheduledSince != 0 || IsTrialPending(record.Trial)
+		if isFollowed && !isSaved[record.Key] {
 			changed = append(changed, record.Key)
 		}
 	}
@@ -90,6 +117,9 @@ func followVolumes(r fsm.Reader, saved []Volume) func(*fsm.Tx) {
 				b.RunTime = 0
 				b.Job = ""
 				b.Failure = ""
+				b.Retries = 0
+				b.Trial.Requested = false
+				b.Trial.Reads = ""
 			})
 		}
 	}
@@ -101,8 +131,7 @@ func longestDue(r fsm.Reader, saved []Volume, now autoscaling.Time) []Volume {
 	var first *autoscaling.Group
 	earliest := now
 	for _, v := range saved {
-		record := r.BackupRecord(v.Key)
-		at := nextRun(v.Group, max(record.ScheduledSince, record.RunTime))
+		at := v.NextRun(r)
 		if at > now || v.Obstacle(r) != "" {
 			continue
 		}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes/backups"
@@ -16,68 +15,69 @@ func (l *launchCheck) awaitRestore() plan.Fact {
 	if l.Repository == "" || l.m.Action != plan.Ensure || !l.Reader.HasLevel(5) {
 		return nil
 	}
-	keys := l.newNamedVolumes()
-	if l.mayMissKeptVolume() {
-		declared, err := l.engines.ImageVolumes(l.i, l.version)
-		if plan.FailsLaunch(err) {
-			return l.m.LaunchFailure(err)
-		}
-		if err != nil {
-			return l.retry(err)
-		}
-		for _, path := range declared {
-			if l.createsVolumeAt(path) {
-				keys = append(keys, backups.PathKey(l.group.Namespace, l.group.ID, path))
-			}
-		}
+	created := slices.DeleteFunc(backups.Needs(l.Reader, l.group, l.version), func(n backups.Need) bool { return !l.mayCreate(n) })
+	created, err := l.withDeclared(created)
+	if plan.FailsLaunch(err) {
+		return l.m.LaunchFailure(err)
 	}
-	for _, key := range keys {
-		if why := backups.ObstacleToCreate(l.Reader, l.Repository, l.group, key); why != "" {
+	if err != nil {
+		return l.retry(err)
+	}
+	for _, n := range created {
+		if why := n.ObstacleToCreate(l.Reader, l.Repository); why != "" {
 			return l.wait(why)
+		}
+		if change := n.StartAnew(); change != nil && l.hereErr == nil {
+			return change
 		}
 	}
 	return nil
 }
 
-// newNamedVolumes includes those that the group does not follow: their writer would take the empty one for its data.
-func (l *launchCheck) newNamedVolumes() (keys []autoscaling.BackupKey) {
-	for _, name := range l.names {
-		home := l.Reader.VolumeHome(l.i.Provider, name)
-		isElsewhere := lifecycle.VolumeState(l.Reader, home).HasData() && home.Host != l.i.Host
-		isOwnCopy := isElsewhere && !l.follows(name)
-		if l.here[name] == nil && !isOwnCopy {
-			keys = append(keys, backups.NameKey(l.group.Namespace, name))
-		}
+// mayCreate reports whether the launch would create the volume, given that its image declares a kept one's path. A kept
+// volume that some host still has is not missing: a forced drain leaves it there, and so does an image without the path.
+func (l *launchCheck) mayCreate(n backups.Need) bool {
+	if n.IsUnnamed {
+		return l.Surveys() && n.IsAwaited() && !slices.ContainsFunc(n.Homes, l.isOnItsHost)
 	}
-	return keys
+	isElsewhere := len(n.Homes) > 0 && n.Home.Host != l.i.Host
+	isOwnCopy := isElsewhere && !l.follows(n.Name)
+	return slices.Contains(l.names, n.Name) && l.here[n.Name] == nil && !isOwnCopy
 }
 
-// mayMissKeptVolume reports whether it matters which paths the image declares.
-func (l *launchCheck) mayMissKeptVolume() bool {
-	if !l.group.FollowsVolumes() || !l.Surveys() {
+func (l *launchCheck) isOnItsHost(home *autoscaling.VolumeHome) bool {
+	h := l.Reader.Host(home.Provider, home.Host)
+	if h == nil || h.Fenced || !home.IsOn(h) || h.IsSilent() {
 		return false
 	}
-	if !backups.IsListed(l.Reader, l.Repository) {
-		return l.group.Exclusive
-	}
-	return slices.ContainsFunc(slices.Collect(l.Reader.BackupRecords()), func(b *autoscaling.BackupRecord) bool {
-		isOfGroup := b.Key.Namespace == l.group.Namespace && b.Key.Group == l.group.ID
-		return isOfGroup && backups.IsAwaited(*b) && l.createsVolumeAt(b.Key.Path)
-	})
+	listed, err := l.engines.Volumes(h.ID, providers.VolumeQuery{Names: []string{home.Name}})
+	return err == nil && len(listed) > 0 && listed[0].Mark == ""
 }
 
-// createsVolumeAt reports whether the machine gets a new kept volume if its image declares the path, while no host has
-// the one before. A forced drain leaves that on its host, and so does an image that has stopped declaring the path.
-func (l *launchCheck) createsVolumeAt(path string) bool {
-	for _, home := range backups.HomesOf(l.Reader, backups.PathKey(l.group.Namespace, l.group.ID, path)) {
-		h := l.Reader.Host(home.Provider, home.Host)
-		if h == nil || h.Fenced || !home.IsOn(h) || h.IsSilent() {
-			continue
-		}
-		listed, err := l.engines.Volumes(h.ID, providers.VolumeQuery{Names: []string{home.Name}})
-		if err == nil && len(listed) > 0 && listed[0].Mark == "" {
-			return false
+// withDeclared omits the kept volumes whose paths the image does not declare. Before the first listing, any declared path
+// may have a backup. It asks for the image only if that matters.
+func (l *launchCheck) withDeclared(created []backups.Need) ([]backups.Need, error) {
+	dependsOnImage := func(n backups.Need) bool { return n.IsUnnamed && !n.ComesWithOuter() }
+	mayHaveAny := l.group.Exclusive && l.Surveys() && !backups.IsListed(l.Reader, l.Repository)
+	if !mayHaveAny && !slices.ContainsFunc(created, dependsOnImage) {
+		return created, nil
+	}
+	declared, err := l.engines.ImageVolumes(l.i, l.version)
+	created = slices.DeleteFunc(created, func(n backups.Need) bool { return dependsOnImage(n) && !slices.Contains(declared, n.Path) })
+	for _, path := range declared {
+		if mayHaveAny && backups.MayKeep(l.group, l.version, path) && !l.hasVolumeAt(path) {
+			created = append(created, backups.Need{Volume: backups.Volume{Group: l.group, Path: path, IsUnnamed: true}})
 		}
 	}
-	return backups.MayKeep(l.group, l.version, path)
+	return created, err
+}
+
+func (l *launchCheck) hasVolumeAt(path string) bool {
+	for home := range l.Reader.VolumesMountedBy(l.group.Namespace, l.group.ID) {
+		if home.Mount.Path == path && l.isOnItsHost(home) {
+			return true
+		}
+	}
+	isAtPath := func(n backups.Need) bool { return n.Path == path && slices.ContainsFunc(n.Homes, l.isOnItsHost) }
+	return slices.ContainsFunc(backups.Needs(l.Reader, l.group, l.version), isAtPath)
 }

@@ -53,6 +53,10 @@ func RestoredVolumes(
 		if source.IsDump && g != nil {
 			v.Load = g.BackupOrDefault().Restore
 			v.LoadPath = g.BackupOrDefault().DumpPath
+			if len(source.Load) > 0 {
+				v.Load = source.Load
+				v.LoadPath = source.LoadPath
+			}
 			err = cmp.Or(err, checkLoaderMounts(r, g, m))
 		}
 		if source.IsDump && len(v.Load) == 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes/backups"
+	"github.com/asctl/as/internal/volumes/dumps"
 )
 
 // maxBackupLog is how much of the end of a backup's log is kept.
@@ -26,6 +27,7 @@ type backupJob struct {
 	record   *autoscaling.Instance // as it was at the start
 	progress atomic.Value          // a note.Note
 	log      backupLog
+	cold     []backups.Volume // those that need a stop
 }
 
 func newBackupJob(t *Term, j *autoscaling.Instance) *backupJob {
@@ -87,6 +89,7 @@ func (b *backupJob) saveAll(ctx context.Context) (failure error) {
 	if err != nil {
 		return err
 	}
+	b.cold = cold
 	if len(cold) > 0 {
 		failure = b.saveStopped(ctx, cold)
 	}
@@ -105,16 +108,15 @@ func (b *backupJob) list(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	b.catalog, err = listSnapshots(ctx, b.repository)
+	listed, err := listSnapshots(ctx, b.repository)
+	b.catalog = listed.Filed(b.t.State.View().Reader, b.t.Now())
 	return err
 }
 
 // pass reads a volume or its dump into a snapshot.
 func (b *backupJob) pass(ctx context.Context, v backups.Volume, isCold bool) (backups.Snapshot, error) {
-	s := backups.Snapshot{
-		BackupSummary: autoscaling.BackupSummary{Method: v.Method, Volume: v.Name, Group: v.Group.ID},
-		Key:           v.Key, Cluster: b.t.Fence.Cluster, Accepted: b.record.Job.Backup.Accept,
-	}
+	s := v.NewSnapshot(b.t.State.View().Reader, b.cold, b.hasSecret)
+	s.Accepted = s.Accepted || b.record.Job.Backup.Accept
 	request := providers.SaveRequest{
 		Log: &b.log, Progress: func(bytes int64) { b.progress.Store(note.BackupReads(v.Name, int(bytes>>20))) },
 	}
@@ -127,11 +129,19 @@ func (b *backupJob) pass(ctx context.Context, v backups.Volume, isCold bool) (ba
 		return s, fmt.Errorf("group %s has no instance in service for its dump", v.Group.ID)
 	default:
 		request.Dump = v.Group.BackupOrDefault().Dump
+		if database := dumps.Of(request.Dump); database != "" {
+			request.Dump = database.Dump()
+		}
 		request.Instance = string(i.ID)
 	}
 	request.Progress(0)
 	b.log.say("reading volume %s, with the method %s", v.Name, v.Method)
 	return b.save(ctx, s, request)
+}
+
+func (b *backupJob) hasSecret(command []string) bool {
+	line := strings.Join(command, " ")
+	return b.t.masker().Text(b.record, line) != line
 }
 
 func (b *backupJob) keep(ctx context.Context, v backups.Volume, s backups.Snapshot) error {
@@ -140,8 +150,12 @@ func (b *backupJob) keep(ctx context.Context, v backups.Volume, s backups.Snapsh
 		return err
 	}
 	b.log.say("saved %d bytes of volume %s", backup.SizeBytes, v.Name)
+	var warning string
+	if v.Method == autoscaling.BackupDump {
+		warning = b.t.masker().Text(b.record, b.log.warnings())
+	}
 	ofVolume := b.catalog.Of(v.Key)
-	return b.t.Write(ctx, func(tx *fsm.Tx) error { return b.Saved(tx, ofVolume, backup) })
+	return b.t.Write(ctx, func(tx *fsm.Tx) error { return b.Saved(tx, ofVolume, backup, warning) })
 }
 
 func (b *backupJob) keepLog(ctx context.Context, failure error) {
@@ -172,6 +186,17 @@ func (l *backupLog) Write(p []byte) (int, error) {
 }
 
 func (l *backupLog) say(format string, args ...any) { _, _ = fmt.Fprintf(l, format+"\n", args...) }
+
+// warnings returns what a dump has said that it lacks.
+func (l *backupLog) warnings() string {
+	var all []string
+	for line := range strings.SplitSeq(l.String(), "\n") {
+		if warning, isWarning := strings.CutPrefix(line, dumps.WarningPrefix); isWarning {
+			all = append(all, warning)
+		}
+	}
+	return strings.Join(all, "; ")
+}
 
 func (l *backupLog) String() string {
 	l.mu.Lock()

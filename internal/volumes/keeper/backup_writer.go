@@ -49,14 +49,14 @@ func (w *backupWriter) commit(
 	if err := w.repository.Tag(ctx, s.ID, backup.GoodTags()); err != nil {
 		return s, err
 	}
-	w.catalog[slices.Index(w.catalog, s)] = backup
+	w.catalog[slices.IndexFunc(w.catalog, func(other backups.Snapshot) bool { return other.ID == s.ID })] = backup
 	w.expired = append(w.expired, w.catalog.Expired(backup, keep)...)
 	return backup, nil
 }
 
 // removeOld removes what the new backups push out, and the cluster's snapshots that are no backups.
 func (w *backupWriter) removeOld(ctx context.Context) error {
-	inUse := backups.BeingRestored(w.t.State.View().Reader)
+	inUse := w.catalog.InUse(w.t.State.View().Reader)
 	old := slices.Concat(w.expired, w.catalog.Unfinished(w.t.Fence.Cluster))
 	old = slices.DeleteFunc(old, func(id string) bool { return slices.Contains(inUse, id) })
 	if len(old) == 0 {

@@ -43,6 +43,7 @@ func (t *Term) KeepBackups(ctx context.Context) {
 	if id == "" {
 		return
 	}
+	t.Calls.Go(func() { t.tryBackups(ctx) })
 	changes := t.State.Subscribe().OnlyEvents()
 	defer changes.Close()
 	k := &backupKeeper{t: t}

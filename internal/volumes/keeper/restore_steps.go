@@ -15,7 +15,7 @@ func (s *moveStep) callForRestore(ctx context.Context) (moves.Report, error) {
 	case autoscaling.MoveChecking:
 		return s.check(ctx)
 	case autoscaling.MoveCopying:
-		return moves.Copied, s.fill(ctx)
+		return s.fill(ctx)
 	case autoscaling.MoveSwitching:
 		return moves.Restored, s.mark(ctx, s.m.Target, "")
 	default:
@@ -23,16 +23,23 @@ func (s *moveStep) callForRestore(ctx context.Context) (moves.Report, error) {
 	}
 }
 
-func (s *moveStep) fill(ctx context.Context) error {
+func (s *moveStep) fill(ctx context.Context) (moves.Report, error) {
 	runner, settings, err := s.t.Repository.runner(s.m.Provider)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	volumes, err := inspect.RestoredVolumes(s.t.State.View().Reader, s.m, s.t.OpenSecret, s.t.Now())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return s.t.masker().RestoreFailure(s.m, runner.RestoreVolumes(ctx, s.t.Fence, settings, s.restoreOf(volumes)))
+	var skipped moves.Skipped
+	for n, source := range s.m.Sources {
+		if source.KeepsGoing {
+			volumes[n].Skipped = func(line string) { skipped.Add(source.Volume, line) }
+		}
+	}
+	err = runner.RestoreVolumes(ctx, s.t.Fence, settings, s.restoreOf(volumes))
+	return skipped.Copied, s.t.masker().RestoreFailure(s.m, err)
 }
 
 // undoRestore needs neither the repository nor secrets, whose lack may be why the restore has failed.

@@ -1,4 +1,4 @@
-// Package moves takes a move of volumes to another host through its phases. It is pure: the scheduler calls the hosts,
+// Package moves takes a move of volumes to another host through its phases. It is pure: package keeper calls the hosts,
 // and reports here. DESIGN.md has the reasons for these invariants:
 //
 //   - The records name the source until the move has succeeded, and no group that follows them starts meanwhile.
@@ -168,6 +168,7 @@ func (m *Move) changeActivities(tx *fsm.Tx, change func(*autoscaling.Activity)) 
 			if !a.AwaitsMove() {
 				return false
 			}
+			a.Move.IsRestore = m.IsRestore() && tx.HasLevel(6)
 			change(a)
 			return true
 		})

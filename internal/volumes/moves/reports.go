@@ -93,6 +93,7 @@ func Progressed(bytes int64) Report {
 		m.changeActivities(tx, func(a *autoscaling.Activity) {
 			a.Message = m.describeCopy(bytes)
 			if m.SizeBytes > 0 {
+				a.Message = m.describeCopy(min(bytes, m.SizeBytes)) // the stream also has the files' headers
 				a.Move.Percent = int32(min(99, 100*bytes/m.SizeBytes))
 			}
 		})

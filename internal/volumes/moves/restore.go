@@ -94,10 +94,38 @@ func Restored(tx *fsm.Tx, m *Move) {
 		lifecycle.PutGroup(tx, &g)
 	}
 	m.end(tx, autoscaling.ActivitySuccessful, note.VolumeRestored(m.names(), m.Target))
+	for _, source := range m.Sources {
+		m.takeIdentity(tx, source)
+	}
 	lifecycle.RecheckLaunches(tx, m.namespace())
 	for _, g := range slices.Collect(tx.Groups(m.namespace())) {
 		if lifecycle.PendingPreDeploy(tx.Reader, g) == nil {
 			lifecycle.DoubtPreDeploy(tx, g.UID)
+		}
+	}
+}
+
+// takeIdentity gives a restored volume the id of its backup, which no other keeps. All volumes of its writer get the
+// backup's host name, since a machine has only one.
+func (m *Move) takeIdentity(tx *fsm.Tx, source autoscaling.VolumeSource) {
+	var ofWriter []*autoscaling.VolumeHome
+	if g := tx.Group(source.Writer); g != nil {
+		ofWriter = followedBy(tx.Reader, g)
+	}
+	for _, was := range slices.Collect(tx.VolumeHomes()) {
+		home := *was
+		isRestored := home.Provider == m.Provider && home.Name == source.Volume
+		if isRestored {
+			home.ID = cmp.Or(source.ID, home.ID)
+		} else if home.ID == source.ID {
+			home.ID = ""
+		}
+		isOnlyOfWriter := slices.Contains(ofWriter, was) && home.Namespace == ""
+		if isRestored || isOnlyOfWriter {
+			home.Hostname = cmp.Or(source.Hostname, home.Hostname)
+		}
+		if home != *was {
+			tx.PutVolumeHome(&home)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/compose/data"
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -19,14 +20,24 @@ type VolumeUser struct {
 	Image         *pb.ImageFacts
 }
 
-// dataVolume identifies a volume as its backups do: by its name or, if no file names it, by a group's id and a path.
-type dataVolume struct{ name, group, path string }
+// dataVolume is a volume of the files. One that no file names has a group's id and a path, and may lie in an outer one.
+type dataVolume struct{ name, group, path, outer, inner string }
 
 func volumeOf(b *pb.Backup) dataVolume {
-	if b.KeptPath != "" {
-		return dataVolume{group: b.Group, path: b.KeptPath}
+	if b.KeptPath == "" {
+		return dataVolume{name: b.Volume}
 	}
-	return dataVolume{name: b.Volume}
+	v := dataVolume{group: b.Group, path: b.KeptPath, inner: b.InnerPath}
+	if len(b.LiesIn) == 1 {
+		v.outer = b.LiesIn[0]
+	}
+	return v
+}
+
+func (v dataVolume) is(other dataVolume) bool {
+	isInSameVolume := v.inner != "" && v.outer == other.outer && v.inner == other.inner
+	isNamedAlike := v.name == other.name && v.group == other.group && v.path == other.path
+	return isInSameVolume || isNamedAlike
 }
 
 func (v dataVolume) String() string {
@@ -36,13 +47,18 @@ func (v dataVolume) String() string {
 	return "the volume of " + v.group + " at " + v.path
 }
 
-func (v dataVolume) has(b *pb.Backup) bool { return volumeOf(b) == v }
+// has reports whether one of the backup's names, as the server tells them, is the volume's.
+func (v dataVolume) has(b *pb.Backup) bool {
+	liesInOuter := slices.Contains(b.LiesIn, v.outer) && b.KeptPath == v.path
+	return liesInOuter || b.Volume == v.name || v.is(volumeOf(b))
+}
 
 // among returns the current copy of the volume, or nil.
 func (v dataVolume) among(volumes []*pb.Volume) (found *pb.Volume) {
 	for _, other := range volumes {
 		isAtPath := path.Base(other.Mount.GetGroup()) == v.group && other.Mount.GetPath() == v.path
-		matches := other.Id == v.name || isAtPath
+		isInOuter := v.outer != "" && other.KeptBelow == v.outer && strings.HasSuffix(other.Mount.GetPath(), "/"+v.inner)
+		matches := other.Id == v.name || isAtPath || isInOuter
 		if matches && other.Mark == pb.Volume_MARK_UNSPECIFIED && found.GetBackupMethod() == "" {
 			found = other
 		}
@@ -73,10 +89,19 @@ func (u VolumeUser) mayKeep(target string) bool {
 }
 
 func (u VolumeUser) volumeAt(m data.Mount) dataVolume {
-	if m.Volume == "" {
-		return dataVolume{group: u.ID, path: m.Path}
+	if m.Volume != "" {
+		return dataVolume{name: m.Volume}
 	}
-	return dataVolume{name: m.Volume}
+	v := dataVolume{group: u.ID, path: m.Path}
+	for _, outer := range data.Mounts(u.Configuration) {
+		inner, isInside := strings.CutPrefix(m.Path, outer.Path+"/")
+		isInnermost := v.inner == "" || len(inner) < len(v.inner)
+		if isInside && isInnermost {
+			v.outer = outer.Volume
+			v.inner = inner
+		}
+	}
+	return v
 }
 
 func (u VolumeUser) volumes() (volumes []dataVolume) {
@@ -88,9 +113,20 @@ func (u VolumeUser) volumes() (volumes []dataVolume) {
 
 // needs reports whether the group starts with the backup's volume. An unknown image counts as declaring its path.
 func (u VolumeUser) needs(b *pb.Backup) bool {
-	v := volumeOf(b)
-	mayDeclare := u.Image == nil && v.group == u.ID && u.mayKeep(v.path)
-	return mayDeclare || slices.Contains(u.volumes(), v) || slices.Contains(u.Group.SharedVolumes, v.name)
+	mayDeclare := u.Image == nil && b.KeptPath != "" && u.mayKeep(b.KeptPath) && u.volumeAt(data.Mount{Path: b.KeptPath}).has(b)
+	comesWithOuter := slices.ContainsFunc(u.mounts(), func(m data.Mount) bool {
+		return b.InnerPath != "" && slices.Contains(b.LiesIn, m.Volume) && u.mayKeep(path.Join(m.Path, b.InnerPath))
+	})
+	isMounted := slices.ContainsFunc(u.volumes(), func(v dataVolume) bool { return v.has(b) })
+	return mayDeclare || comesWithOuter || isMounted || slices.Contains(u.Group.SharedVolumes, b.Volume)
+}
+
+// awaits reports whether the group waits for the backup if its volume is missing. It does not for an unshared volume
+// that it no longer saves.
+func (u VolumeUser) awaits(b *pb.Backup) bool {
+	isShared := slices.Contains(u.Group.SharedVolumes, b.Volume) || len(common(u.Group.SharedVolumes, b.LiesIn)) > 0
+	isUnsaved := u.Group.Backup.GetMethod() == string(autoscaling.BackupNone) && !isShared
+	return u.needs(b) && !isUnsaved
 }
 
 func (u VolumeUser) mayStart() bool {

@@ -44,6 +44,8 @@ type BackupPlan struct {
 	AwaitsListing bool
 	// Restores has the backup that each missing volume gets.
 	Restores []*pb.Backup
+	// Reclaimed has the ids of those volumes that were deleted or released. Their groups must wait for them again.
+	Reclaimed []string
 	// Groups has the ids of those for which to request a restore. They are all that have backups, since an interrupted
 	// apply may have left one running.
 	Groups []string
@@ -78,7 +80,7 @@ func (c BackupCheck) mayCreateVolume(u VolumeUser) bool {
 
 func (c BackupCheck) refuseEmptyStarts(p *BackupPlan) {
 	for _, b := range c.Status.Missing {
-		if slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return u.mayStart() && u.needs(b) }) {
+		if slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return u.mayStart() && u.awaits(b) }) {
 			p.refuse("no host has %s, which has a backup of %s\n  to restore it, add --restore\n"+
 				"  to start empty: asctl group release-volume %s -n %s",
 				volumeOf(b), b.Time.AsTime().Format(time.RFC3339), b.Group, c.Namespace)
@@ -106,9 +108,16 @@ func (c BackupCheck) planRestores(p *BackupPlan) {
 	if len(p.Refusals) > 0 {
 		return
 	}
-	for _, b := range c.Status.Missing {
-		if c.isNeeded(b) || slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return c.inherits(u, b) }) {
-			c.chooseBackup(p, volumeOf(b))
+	for _, b := range slices.Concat(c.Status.Missing, c.Status.Released) {
+		if !c.isNeeded(b) {
+			continue
+		}
+		c.chooseBackup(p, b)
+		if slices.Contains(c.Status.Released, b) {
+			p.Reclaimed = append(p.Reclaimed, b.VolumeId)
+		}
+		if b.Former {
+			p.warn("%s gets a backup from before namespace %s was deleted, whose members then see all of those", volumeOf(b), c.Namespace)
 		}
 	}
 	for _, u := range c.Users {
@@ -123,38 +132,27 @@ func (c BackupCheck) planRestores(p *BackupPlan) {
 }
 
 func (c BackupCheck) isNeeded(b *pb.Backup) bool {
-	return slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return u.needs(b) })
+	return slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return u.awaits(b) })
 }
 
 // isUnrecorded reports whether a needed volume has got its first backup since the cluster's last listing.
 func (c BackupCheck) isUnrecorded(b *pb.Backup) bool {
-	return !slices.ContainsFunc(c.Status.Newest, volumeOf(b).has) && c.isNeeded(b)
+	isOfIt := func(other *pb.Backup) bool { return isOfSameVolume(other, b) }
+	isLast := !slices.ContainsFunc(c.Found[slices.Index(c.Found, b)+1:], isOfIt)
+	return isLast && !slices.ContainsFunc(c.Status.Newest, isOfIt) && !b.Former && c.isNeeded(b)
 }
 
-// inherits reports whether the backup is of the group's kept volume under the group's former name. The server restores
-// it with the missing volume in which it lies.
-func (c BackupCheck) inherits(u VolumeUser, b *pb.Backup) bool {
-	isOuter := func(m data.Mount) bool {
-		isSavedWithIt := func(outer *pb.Backup) bool { return outer.Volume == m.Volume && outer.Group == b.Group }
-		isUnshared := !slices.Contains(u.Group.SharedVolumes, m.Volume)
-		return isUnshared && strings.HasPrefix(b.KeptPath, m.Path+"/") && slices.ContainsFunc(c.Status.Missing, isSavedWithIt)
-	}
-	hasOwnBackup := slices.ContainsFunc(c.Status.Newest, dataVolume{group: u.ID, path: b.KeptPath}.has)
-	return !hasOwnBackup && u.mayKeep(b.KeptPath) && slices.ContainsFunc(data.Mounts(u.Configuration), isOuter)
+func isOfSameVolume(a, b *pb.Backup) bool {
+	hasSameID := a.VolumeId != "" && a.VolumeId == b.VolumeId
+	return hasSameID || a.Volume == b.Volume || volumeOf(a).is(volumeOf(b))
 }
 
-// isInherited reports whether the volume gets a backup from before its group's rename.
-func (c BackupCheck) isInherited(v dataVolume) bool {
-	n := slices.IndexFunc(c.Users, func(u VolumeUser) bool { return u.ID == v.group })
-	isItsBackup := func(b *pb.Backup) bool { return b.KeptPath == v.path && c.inherits(c.Users[n], b) }
-	return n >= 0 && slices.ContainsFunc(c.Status.Missing, isItsBackup)
-}
-
-func (c BackupCheck) chooseBackup(p *BackupPlan, v dataVolume) {
+func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
+	v := volumeOf(missing)
 	var newest *pb.Backup
 	var clusters, choices []string
 	for _, b := range slices.Backward(c.Found) {
-		if !v.has(b) || slices.Contains(clusters, b.Cluster) {
+		if !isOfSameVolume(missing, b) || b.Former != missing.Former || slices.Contains(clusters, b.Cluster) {
 			continue
 		}
 		clusters = append(clusters, b.Cluster)
@@ -178,12 +176,14 @@ func (c BackupCheck) chooseBackup(p *BackupPlan, v dataVolume) {
 func (c BackupCheck) warnOfEmptyVolumes(p *BackupPlan) {
 	for _, v := range c.usedVolumes() {
 		present := v.among(c.Volumes)
+		isRestored := func(b *pb.Backup) bool { return v.has(b) && c.isNeeded(b) }
 		hasBackup := slices.ContainsFunc(c.Status.Newest, v.has)
 		switch {
-		case c.isInherited(v):
 		case present.GetUnreachable() && !hasBackup:
 			p.warn("%s has no backup, so its groups wait for host %s, or for asctl group release-volume", v, present.Host)
-		case present != nil, slices.ContainsFunc(c.Status.Missing, v.has):
+		case present != nil, slices.ContainsFunc(slices.Concat(c.Status.Missing, c.Status.Released), isRestored):
+		case hasBackup && c.methodOf(v) == autoscaling.BackupNone:
+			p.warn("%s has the backup method none, and starts empty; asctl volume restore fills it from an old backup", v)
 		case hasBackup:
 			p.warn("%s is being restored already, or else was released or deleted: then only asctl volume restore fills it", v)
 		default:
@@ -192,25 +192,36 @@ func (c BackupCheck) warnOfEmptyVolumes(p *BackupPlan) {
 	}
 }
 
-func (c BackupCheck) usedVolumes() (volumes []dataVolume) {
+func (c BackupCheck) usedVolumes() (used []dataVolume) {
 	for _, u := range c.Users {
-		volumes = Union(volumes, u.volumes())
-	}
-	return volumes
-}
-
-// Loaders returns the services that read the dumps of the missing volumes that a service shares. The restore needs
-// their documents, even if their turn is later.
-func (p *Plan) Loaders(t *Turn) []*Turn {
-	var dumped []string
-	for _, b := range p.Backup.Restores {
-		if b.Method == string(autoscaling.BackupDump) && slices.Contains(t.Group.SharedVolumes, b.Volume) {
-			dumped = append(dumped, b.Volume)
+		for _, v := range u.volumes() {
+			if !slices.ContainsFunc(used, v.is) {
+				used = append(used, v)
+			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(p.Turns), func(other *Turn) bool {
-		return len(other.Group.Backup.GetRestore()) == 0 || len(common(dumped, data.Written(other.Configuration))) == 0
-	})
+	return used
+}
+
+// Loaders returns the services whose documents the restore of a service's shared volumes needs, even if their turn is
+// later. These are the writers that read a dump, or that give a kept volume its place.
+func (p *Plan) Loaders(t *Turn) (loaders []*Turn) {
+	for _, b := range p.Backup.Restores {
+		shared := common(t.Group.SharedVolumes, append([]string{b.Volume}, b.LiesIn...))
+		isDump := b.Method == string(autoscaling.BackupDump)
+		lacksWriter := b.KeptPath != "" && len(common(shared, data.Written(t.Configuration))) == 0
+		for _, other := range p.Turns {
+			writes := len(common(shared, data.Written(other.Configuration))) > 0
+			mayRead := len(other.Group.Backup.GetRestore()) > 0 || other.ID == b.Group
+			switch {
+			case !writes:
+			case isDump && mayRead, !isDump && lacksWriter && !other.Once:
+				loaders = Union(loaders, []*Turn{other})
+				lacksWriter = false
+			}
+		}
+	}
+	return loaders
 }
 
 func (p *planner) checkBackups() {

@@ -134,12 +134,26 @@ func TestThePlanNamesAMethodThatIsNewOrChanges(t *testing.T) {
 }
 
 func TestARenamedServiceGetsTheKeptVolumeInItsNamedOne(t *testing.T) {
-	w := lacking(t, rowsOf("c1"), &pb.Backup{Volume: "kept-1", Group: "old-db", KeptPath: "/data/rows", Cluster: "c1"})
+	w := lacking(t, rowsOf("c1"), &pb.Backup{Volume: "kept-1", Group: "old-db", KeptPath: "/data/rows", LiesIn: []string{"shop_rows"}})
 	w.Images["db"] = &pb.ImageFacts{Volumes: []string{"/data/rows"}}
 	w.request.Restore.IsWanted = true
 	p := w.plan(database).Backup
 	w.want(p.Warnings, "")
 	w.want(p.Restores, "kept-1")
-	w.Backups.Status.Missing = w.Backups.Status.Missing[1:]
-	w.want(w.plan(database).Backup.Restores, "")
+	w.Backups.Status.Missing[1].LiesIn = []string{"another"}
+	w.want(w.plan(database).Backup.Warnings, "has no backup, and starts empty")
+}
+
+func TestARestoreTakesADeletedVolumeAndNoUnsavedOne(t *testing.T) {
+	const unsaved = "db: {image: a, volumes: [rows:/data], x-as: {group: {backup: {method: none}}}}"
+	w := lacking(t, &pb.Backup{Volume: "shop_rows", VolumeId: "shop/1"})
+	w.want(w.plan(unsaved).Refusals, "")
+	w.Backups.Status.Released = w.Backups.Status.Missing
+	w.Backups.Status.Missing = nil
+	w.want(w.plan(database).Backup.Reclaimed, "")
+	w.request.Restore.IsWanted = true
+	w.want(w.plan(database).Backup.Reclaimed, "[shop/1]")
+	w.want(w.plan(database).Backup.Warnings, "")
+	w.want(w.plan(unsaved).Backup.Restores, "")
+	w.want(w.plan(unsaved).Backup.Warnings, "has the backup method none, and starts empty")
 }

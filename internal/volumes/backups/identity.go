@@ -1,0 +1,97 @@
+package backups
+
+import (
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// Backups are filed under a volume's id, which is in its record and in the tags of its snapshots. A snapshot without an
+// id is filed under the name that its volume had, and that name becomes the volume's id. So an id is a key as text.
+
+// StateKey is that of the backups of the state.
+var StateKey autoscaling.BackupKey
+
+// NameKey returns the key of a volume without an id that groups name.
+func NameKey(namespace, volume string) autoscaling.BackupKey {
+	return autoscaling.BackupKey{Namespace: namespace, Volume: volume}
+}
+
+// PathKey returns the key of a volume without an id that a group gets without naming it.
+func PathKey(namespace, group, path string) autoscaling.BackupKey {
+	return autoscaling.BackupKey{Namespace: namespace, Group: group, Path: path}
+}
+
+// IDOf returns the id of the volume whose backups have the key.
+func IDOf(key autoscaling.BackupKey) string {
+	if key.Path != "" {
+		return key.Namespace + "/" + key.Group + ":" + key.Path
+	}
+	return key.Namespace + "/" + key.Volume
+}
+
+// keyOf reverses IDOf. It reports false unless the id is one of that namespace.
+func keyOf(namespace, id string) (autoscaling.BackupKey, bool) {
+	name, isOwn := strings.CutPrefix(id, namespace+"/")
+	if group, target, hasPath := strings.Cut(name, ":"); hasPath {
+		return PathKey(namespace, group, target), isOwn && target != ""
+	}
+	return NameKey(namespace, name), isOwn && name != ""
+}
+
+func (v Volume) nameKey() autoscaling.BackupKey {
+	if v.IsUnnamed {
+		return PathKey(v.Group.Namespace, v.Group.ID, v.Path)
+	}
+	return NameKey(v.Group.Namespace, v.Name)
+}
+
+func (v Volume) withKey() Volume {
+	v.Key = v.nameKey()
+	if v.Home == nil {
+		return v
+	}
+	if key, hasID := keyOf(v.Group.Namespace, v.Home.ID); hasID {
+		v.Key = key
+	}
+	return v
+}
+
+func (v Volume) hasID() bool { return v.Home != nil && v.Home.ID == IDOf(v.Key) }
+
+// unidentified returns the saved volumes that can get an id now. One that two namespaces save has the id of one.
+func unidentified(r fsm.Reader, saved []Volume) (found []Volume) {
+	if repository := r.BackupRepository(); !r.HasLevel(6) || repository == nil || !repository.Listed {
+		return nil
+	}
+	isIdentified := map[*autoscaling.VolumeHome]bool{}
+	for _, v := range saved {
+		isIdentified[v.Home] = isIdentified[v.Home] || v.hasID()
+	}
+	for _, v := range saved {
+		if !isIdentified[v.Home] && v.Home.Move == nil && lifecycle.RunningBackup(r, v.Group) == nil {
+			found = append(found, v)
+		}
+	}
+	return found
+}
+
+// identify gives volumes their ids. No volume is created beside an awaited backup, so one that has its names is the
+// volume of that backup: after an upgrade, or in a new cluster on old hosts. Any other one starts a line of its own.
+func identify(tx *fsm.Tx) {
+	for _, v := range unidentified(tx.Reader, savedVolumes(tx.Reader)) {
+		x := IndexOf(tx.Reader, v.Group.Namespace)
+		record := x.recordOf(v)
+		holder := x.holder(record)
+		isOwn := holder == nil || holder.Name == v.Name
+		hasNoBackupYet := record.Newest.Time == 0 && record.ScheduledSince != 0
+		home := *v.Home
+		home.ID = IDOf(record.Key)
+		if continues := IsAwaited(record) || hasNoBackupYet; !continues || !isOwn {
+			home.ID = IDOf(NameKey(v.Group.Namespace, string(tx.NewUID())))
+		}
+		tx.PutVolumeHome(&home)
+	}
+}

@@ -1,0 +1,105 @@
+package backups
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// ReleaseGroup lets a group start beside its backups, and reports whether it may have any. A group that has no
+// configuration yet, or does not exist, has those that a group of its name has saved.
+func ReleaseGroup(tx *fsm.Tx, namespace, id string) bool {
+	var keys []autoscaling.BackupKey
+	for _, record := range IndexOf(tx.Reader, namespace).records {
+		if record.Newest.Group == id && !record.Newest.Former {
+			keys = append(keys, record.Key)
+		}
+	}
+	if g := tx.GroupByID(namespace, id); g != nil {
+		keys = append(keys, neededKeys(tx.Reader, g)...)
+	}
+	release(tx, keys)
+	return len(keys) > 0
+}
+
+func neededKeys(r fsm.Reader, g *autoscaling.Group) (keys []autoscaling.BackupKey) {
+	if repository := r.BackupRepository(); repository != nil && !repository.Listed {
+		return []autoscaling.BackupKey{PathKey(g.Namespace, g.ID, "")}
+	}
+	for _, version := range lifecycle.VersionsInUse(r, g) {
+		for _, n := range Needs(r, g, version) {
+			if n.Record.Newest.Time != 0 && !n.Record.Newest.Former {
+				keys = append(keys, n.Record.Key)
+			}
+		}
+	}
+	return keys
+}
+
+// ReleaseDeleted lets groups start without a volume that a person has deleted. was is its last record, and may be nil.
+func ReleaseDeleted(tx *fsm.Tx, namespace, volume string, was *autoscaling.VolumeHome) {
+	if tx.BackupRepository() == nil {
+		return
+	}
+	deleted := cmp.Or(was, &autoscaling.VolumeHome{Name: volume})
+	keys := []autoscaling.BackupKey{NameKey(namespace, volume)}
+	x := IndexOf(tx.Reader, cmp.Or(deleted.Mount.Namespace, namespace))
+	for _, record := range x.records {
+		if isHomeOf(deleted, record) && x.holder(record) == nil {
+			keys = append(keys, record.Key)
+		}
+	}
+	release(tx, keys)
+}
+
+func release(tx *fsm.Tx, keys []autoscaling.BackupKey) {
+	for _, key := range keys {
+		tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) { b.Released = true })
+		lifecycle.RecheckLaunches(tx, key.Namespace)
+	}
+}
+
+// Reclaim makes groups wait for the restore of released volumes again.
+func Reclaim(tx *fsm.Tx, namespace string, ids []string, isAdmin bool) error {
+	x := IndexOf(tx.Reader, namespace)
+	for _, id := range ids {
+		n := slices.IndexFunc(x.records, func(b autoscaling.BackupRecord) bool { return IDOf(b.Key) == id })
+		if n < 0 || !x.MayReclaim(x.records[n], isAdmin) {
+			return autoscaling.Errorf(autoscaling.NotFound, "namespace %s has no backup of a volume with the id %q", namespace, id)
+		}
+		if x.records[n].Newest.Former {
+			setDeletion(tx, namespace, 0)
+		}
+		tx.ChangeBackupRecord(x.records[n].Key, func(b *autoscaling.BackupRecord) { b.Released = false })
+	}
+	return nil
+}
+
+// MayReclaim reports false for a backup from before the deletion of its namespace, unless an admin of the cluster can
+// still undo that. The namespace's first later backup makes the deletion final.
+func (x Index) MayReclaim(b autoscaling.BackupRecord, isAdmin bool) bool {
+	hasLater := slices.ContainsFunc(x.records, func(other autoscaling.BackupRecord) bool { return !other.Newest.Former })
+	canUndo := isAdmin && !hasLater
+	return !b.Newest.Former || canUndo
+}
+
+// RecordDeletion keeps the backups of a namespace from the next one of its name.
+func RecordDeletion(tx *fsm.Tx, namespace string) {
+	if tx.HasLevel(6) {
+		setDeletion(tx, namespace, tx.Now())
+	}
+}
+
+func setDeletion(tx *fsm.Tx, namespace string, at autoscaling.Time) {
+	tx.ChangeBackupRecord(NameKey(namespace, ""), func(b *autoscaling.BackupRecord) { b.DeleteTime = at })
+	for _, record := range IndexOf(tx.Reader, namespace).records {
+		tx.ChangeBackupRecord(record.Key, func(b *autoscaling.BackupRecord) { b.Newest.Former = at != 0 })
+	}
+}
+
+func deleteTime(r fsm.Reader, namespace string) autoscaling.Time {
+	return r.BackupRecord(NameKey(namespace, "")).DeleteTime
+}

@@ -1,0 +1,138 @@
+package backups
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/volumes/dumps"
+	"github.com/asctl/as/internal/volumes/moves"
+)
+
+// Propose returns the move that carries out the restores, on one of the hosts. It gives each volume a name and a record,
+// so the caller must undo the transaction unless it begins the move.
+func (p Restorer) Propose(tx *fsm.Tx, restores []Restore, hosts []*autoscaling.Host) (*moves.Move, error) {
+	m := &moves.Move{Provider: restores[0].Provider}
+	for n := range restores {
+		restore := &restores[n]
+		restore.Name = cmp.Or(restore.Name, newKeptName(tx, restore.Group))
+		tx.PutVolumeHome(restore.record(tx.Reader))
+		m.Homes = append(m.Homes, tx.VolumeHome(m.Provider, restore.Name))
+		m.Sources = append(m.Sources, restore.source(tx.Reader, p.Load.Options))
+		m.SizeBytes += restore.Backup.SizeBytes
+	}
+	return m, m.ChooseTarget(tx.Reader, hosts)
+}
+
+// newKeptName returns a name like those that the provider gives.
+func newKeptName(tx *fsm.Tx, g *autoscaling.Group) string {
+	random := sha256.Sum256([]byte(tx.NewUID()))
+	return fmt.Sprintf("kept-%s-%x", g.ID, random[:8])
+}
+
+// record returns the volume's record before the restore. A new one has no host yet.
+func (restore *Restore) record(r fsm.Reader) *autoscaling.VolumeHome {
+	g := restore.Group
+	home := new(*cmp.Or(restore.Home, &autoscaling.VolumeHome{Provider: restore.Provider, Name: restore.Name}))
+	if restore.IsUnnamed {
+		home.Mount = autoscaling.VolumeMount{Namespace: g.Namespace, Group: g.ID, Path: restore.Path}
+	}
+	if lifecycle.VolumeState(r, restore.Home).HasData() {
+		return home
+	}
+	home.Doubt = lifecycle.DoubtOfNewVolume(r, restore.Provider)
+	if restore.IsUnnamed {
+		home.Kept = home.Kept || restore.Home == nil
+		home.Below = restore.below
+		if r.HasLevel(6) {
+			home.Within = restore.within
+		}
+		return home
+	}
+	home.Group = g.UID
+	if g.Shares(home.Name) {
+		home.Namespace = g.Namespace
+	}
+	if h := restore.Replaces; h != nil {
+		home.Host = h.ID
+		home.Store = h.Store
+	}
+	return home
+}
+
+func (restore *Restore) source(r fsm.Reader, options dumps.Options) autoscaling.VolumeSource {
+	backup := restore.Backup
+	source := autoscaling.VolumeSource{
+		Volume: restore.Name, Key: restore.Record.Key, Snapshot: backup.ID, IsDump: backup.Method == autoscaling.BackupDump,
+	}
+	writesAlone := restore.Group.Exclusive && restore.writes
+	if writesAlone || restore.IsUnnamed || source.IsDump {
+		source.Writer = restore.Group.UID
+		source.Path = restore.Path
+	}
+	if !r.HasLevel(6) {
+		return source
+	}
+	source.Hostname = backup.Hostname
+	if !restore.isCopy {
+		source.Key = backup.Key
+		source.ID = IDOf(backup.Key)
+	}
+	if source.IsDump {
+		source.Load = restore.reader
+		source.LoadPath = restore.Group.BackupOrDefault().DumpPath
+		if len(restore.Group.BackupOrDefault().Restore) == 0 {
+			source.LoadPath = backup.loadPath
+		}
+	}
+	if database := dumps.Of(restore.reader); database != "" {
+		options.KeepsUsers = restore.isCopy
+		source.Load = database.Load(options)
+		source.KeepsGoing = options.KeepsGoing
+	}
+	return source
+}
+
+// Warnings returns what may be wrong with the data after the restores.
+func (p Restorer) Warnings(restores []Restore) (warnings []string) {
+	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	chosen := map[string]Snapshot{}
+	for _, restore := range restores {
+		chosen[IDOf(restore.Backup.Key)] = restore.Backup
+	}
+	for _, restore := range restores {
+		backup := restore.Backup
+		if backup.Former {
+			warn("the backup of %s is from before namespace %s was deleted", backup.nameKey(), backup.Key.Namespace)
+		}
+		for _, other := range p.Catalog.In(backup.Key.Namespace).newestOfEach() {
+			switch id := IDOf(other.Key); {
+			case slices.Contains(backup.with, id) && chosen[id].Time != backup.Time:
+				warn("volume %s was saved in the same stop as %s, and does not get that backup: "+
+					"if their data belongs together, restore both in one command, with --at %s", other.Volume, backup.Volume, backup.Time)
+			case slices.Contains(backup.contains, id) && !chosen[id].Good:
+				warn("%s had its files at %s in volume %s, which is not restored", backup.nameKey(), other.Path, other.Volume)
+			}
+		}
+	}
+	return warnings
+}
+
+// BeingRestored returns the ids of the snapshots that restores and trials read.
+func BeingRestored(r fsm.Reader) (ids []string) {
+	for _, m := range moves.All(r) {
+		for _, source := range m.Sources {
+			ids = append(ids, source.Snapshot)
+		}
+	}
+	for record := range r.BackupRecords() {
+		if record.Trial.Reads != "" {
+			ids = append(ids, record.Trial.Reads)
+		}
+	}
+	return ids
+}

@@ -1,0 +1,123 @@
+package moves_test
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/volumes/backups"
+	"github.com/asctl/as/internal/volumes/dumps"
+)
+
+var builtIn = &autoscaling.BackupPolicy{Dump: dumps.Postgres.Dump(), Restore: dumps.Postgres.Restore()}
+
+func own(dump, restore string) *autoscaling.BackupPolicy {
+	return &autoscaling.BackupPolicy{Dump: strings.Fields(dump), Restore: strings.Fields(restore)}
+}
+
+func TestADumpIsReadByWhatFitsItOrRefused(t *testing.T) {
+	counterpart := fmt.Sprint(dumps.Postgres.Load(dumps.Options{}))
+	for _, c := range []struct {
+		then, now     *autoscaling.BackupPolicy
+		refusal, load string
+	}{
+		{builtIn, nil, "", counterpart},
+		{builtIn, own("pg_dump", "psql"), "", counterpart},
+		{own("pg_dump", "psql"), own("pg_dump", "psql -1"), "", "[psql -1]"},
+		{own("pg_dump hunter2", "psql"), own("pg_dump rotated", "psql"), "", "[psql]"},
+		{own("pg_dump", "psql -p$PORT"), builtIn, `["psql" "-p$PORT"]`, "[psql -p$PORT]"},
+		{own("pg_dump hunter2", "psql hunter2"), builtIn, "No command is stored", counterpart},
+		{own("dump", "load --password=literal"), nil, "No command is stored", counterpart},
+	} {
+		w := newSaving(t)
+		w.setPolicy(c.then)
+		w.save("data")
+		w.setPolicy(c.now)
+		req := plainly
+		req.Load.Command = "0123"
+		got := w.restore(req, "data")
+		w.expect(got, c.refusal)
+		if c.refusal != "" {
+			req.Load.Command = regexp.MustCompile(`--run-command (\w+)`).FindStringSubmatch(got)[1]
+			got = w.restore(req, "data")
+		}
+		w.expect(got, "<nil>")
+		w.expect(w.move().Sources[0].Load, c.load)
+	}
+}
+
+func TestTheVolumesOfOneStopComeBackTogetherWithTheirHostName(t *testing.T) {
+	w := newSaving(t)
+	w.group("app", exclusively(nil), "aa:/a", "bb:/b")
+	w.save("aa")
+	w.save("data")
+	w.catalog[0].Hostname = "rabbit"
+	w.expect(w.restore(plainly, "aa"), "[/a=aa0 volume bb was saved in the same stop as aa")
+	w.finishRestore()
+	w.Drive()
+	w.expect(w.volume("bb").Home.Hostname, "rabbit")
+	w.expect(w.restore(plainly, "data", "bb", "aa", "bb"), "[/data=data2 /b=bb1 /a=aa0] <nil>")
+	w.expect(len(w.move().Sources), "2")
+}
+
+// try ends the trial that is due with the failure, and returns its backup.
+func (w *saving) try(failure error) string {
+	trial := backups.NextTrial(w.View().Reader, w.Now)
+	if trial == nil {
+		return "none"
+	}
+	w.MustDo(func(tx *fsm.Tx) error {
+		trial.Begin(tx)
+		_, err := trial.Choose(tx, w.catalog)
+		return err
+	})
+	w.expect(backups.BeingRestored(w.View().Reader), trial.Backup.ID)
+	w.Write(func(tx *fsm.Tx) { trial.End(tx, failure) })
+	return trial.Backup.ID
+}
+
+func TestDumpsAreTriedAtFirstAfterAChangeAndWeekly(t *testing.T) {
+	w := newSaving(t)
+	w.setPolicy(builtIn)
+	w.expect(w.try(nil), "none")
+	w.save("data")
+	w.expect(w.try(nil), "data0")
+	w.save("data")
+	w.expect(w.try(nil), "none")
+	w.setPolicy(own("pg_dump", "psql"))
+	w.expect(w.try(nil)+w.try(nil), "data1none")
+	w.save("data")
+	w.expect(w.try(nil), "data2")
+
+	w.Now = w.Now.Add(7 * 24 * time.Hour)
+	w.save("data")
+	w.expect(w.try(errors.New("no such function"))+w.try(nil), "data3none")
+	w.expect(fmt.Sprint(w.findings(), w.catalog.InUse(w.View().Reader)), "[BACKUP_DOES_NOT_RESTORE] [data2]")
+	w.save("data")
+	w.expect(w.try(nil), "data4")
+	w.expect(w.findings(), "[]")
+}
+
+func TestATrialWithoutRoomIsANoticeAndARequestedOneRunsForAnyPolicy(t *testing.T) {
+	w := newSaving(t)
+	w.setPolicy(builtIn)
+	w.save("data")
+	w.Now = w.Now.Add(time.Minute)
+	w.Write(func(tx *fsm.Tx) { backups.NextTrial(tx.Reader, w.Now).GiveUp(tx, errors.New("the disk is full")) })
+	w.expect(fmt.Sprintln(w.findings(), w.try(nil)), "[BACKUP_NOT_TRIED] none")
+	w.Now = w.Now.Add(time.Hour)
+	w.setPolicy(&autoscaling.BackupPolicy{Dump: builtIn.Dump, Restore: builtIn.Restore, Try: new(false)})
+	w.expect(fmt.Sprintln(w.findings(), w.try(nil)), "[] none")
+	w.MustDo(func(tx *fsm.Tx) error {
+		names, err := w.Ops.TryBackup(tx, request("data", ""))
+		w.expect(slices.Equal(names, []string{"data"}), "true")
+		return err
+	})
+	w.expect(w.try(nil)+w.try(nil), "data0none")
+}
