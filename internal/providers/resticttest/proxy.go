@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"os"
 	"runtime"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -78,14 +77,20 @@ func openIn[T any](network string, open func() (T, error)) (socket T, err error)
 		return socket, err
 	}
 	defer namespace.Close()
-	var opening sync.WaitGroup
-	opening.Go(func() {
-		runtime.LockOSThread() // the thread ends with the goroutine
-		err = unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET)
-		if err == nil {
-			socket, err = open()
-		}
-	})
-	opening.Wait()
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	own, err := os.Open("/proc/thread-self/ns/net")
+	if err != nil {
+		return socket, err
+	}
+	defer own.Close()
+	if err := unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err != nil {
+		return socket, err
+	}
+	socket, err = open()
+	// The thread cannot be discarded: that would kill the processes that it has started with Pdeathsig.
+	if err := unix.Setns(int(own.Fd()), unix.CLONE_NEWNET); err != nil {
+		panic(err)
+	}
 	return socket, err
 }
