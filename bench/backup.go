@@ -33,7 +33,12 @@ services:
     volumes: [rows:/var/lib/postgresql/data]
     x-as: {group: {backup: {cron: 0 0 29 2 *}}}
 volumes: {data: {name: data}, rows: {name: rows}}`
+	clusterFiles   = ".config/as/clusters/main"
+	backupPassword = "password-of-the-benchmark"
+	// noTrials keeps automatic trials from running beside a measurement.
+	noTrials     = `sed -i 's/backup: {cron/backup: {try: false, cron/' compose.yaml`
 	setUpBackups = `umask 077; echo "$1" >compose.yaml; echo "$2" >bucket.env
+		mkdir -p ` + clusterFiles + `; echo ` + backupPassword + ` >` + clusterFiles + `/backup-password
 		` + rig.ClusterUp + `root@10.0.0.11 --backup-to "$3/ours" --backup-credentials bucket.env
 		printf '%s\n' "$2" "RESTIC_REPOSITORY=$3/plain" RESTIC_PASSWORD=bench | ssh 10.0.0.11 'cat >restic.env'
 		asctl apply --wait -f compose.yaml`
@@ -60,45 +65,86 @@ volumes: {data: {name: data}, rows: {name: rows}}`
 // backupBench is one host, which is also the node, with a project and a bucket.
 type backupBench struct {
 	rigScripts
+	network   *rig.Rig
 	you, host *rig.Machine
 	bucket    *resticttest.Server
 }
 
 // measureBackups compares backups with plain restic on their host. The ratio should be at most 1.3 for a volume and 1.5
-// for a dump, the downtime 10 s and the memory 64 MiB. It runs only if it is named, like measureClusterUp.
+// for a dump, the downtime 10 s and the memory 64 MiB. A trial should take at most 1.2 times as long as a restore.
+// It runs only if it is named, like measureClusterUp.
 func measureBackups(ctx context.Context, o options, _ string, r *report) error {
-	if !o.only[backupGoal] {
+	if !o.only[backupGoal] && !o.only[backupRequestsGoal] {
 		return nil
 	}
-	network, err := rig.Start(ctx, o.rigBinaries())
-	if err != nil {
+	var ours, earlier backupBench
+	defer ours.close()
+	defer earlier.close()
+	if err := ours.start(ctx, o); err != nil {
 		return err
 	}
-	defer network.Close()
-	if err := pushBackupImages(ctx, network); err != nil {
-		return err
+	versions := []*backupBench{&ours}
+	if o.before != "" {
+		o.asserver = o.before
+		if err := earlier.start(ctx, o); err != nil {
+			return err
+		}
+		versions = append(versions, &earlier)
 	}
-	hosts, err := network.BootHosts(ctx, 1)
-	if err != nil {
-		return err
+	var rows []row
+	if o.only[backupGoal] {
+		rows = append(ours.measure(ctx, o), compareDowntimes(ctx, o, versions))
 	}
-	bucket, err := resticttest.New(resticttest.Options{
-		Address: network.Services.Address + ":0", Network: "/proc/" + network.Services.PID + "/ns/net",
-	})
-	if err != nil {
-		return err
+	if o.only[backupRequestsGoal] {
+		rows = append(rows, compareRequests(ctx, versions))
 	}
-	defer bucket.Close()
-	b := backupBench{you: network.You, host: hosts[0], bucket: bucket}
-	b.run(ctx, b.you, setUpBackups, backupProject, strings.Join(resticttest.Credentials(), "\n"), bucket.Location())
-	rows := b.measure(ctx, o)
-	if b.err != nil {
-		return b.err
+	if err := errors.Join(ours.err, earlier.err); err != nil {
+		return err
 	}
 	for _, figure := range rows {
 		r.add(figure)
 	}
 	return nil
+}
+
+func (b *backupBench) start(ctx context.Context, o options) (err error) {
+	b.network, err = rig.Start(ctx, o.rigBinaries())
+	if err != nil {
+		return err
+	}
+	if err := pushBackupImages(ctx, b.network); err != nil {
+		return err
+	}
+	hosts, err := b.network.BootHosts(ctx, 1)
+	if err != nil {
+		return err
+	}
+	b.you = b.network.You
+	b.host = hosts[0]
+	b.bucket, err = resticttest.New(resticttest.Options{
+		Address: b.network.Services.Address + ":0", Network: "/proc/" + b.network.Services.PID + "/ns/net",
+	})
+	if err != nil {
+		return err
+	}
+	b.run(ctx, b.you, setUpBackups, backupProject, strings.Join(resticttest.Credentials(), "\n"), b.bucket.Location())
+	return b.err
+}
+
+func (b *backupBench) close() {
+	if b.bucket != nil {
+		b.bucket.Close()
+	}
+	if b.network != nil {
+		b.network.Close()
+	}
+}
+
+func (o options) backupMegabytes() int {
+	if o.short {
+		return 20
+	}
+	return o.backupMB
 }
 
 func pushBackupImages(ctx context.Context, network *rig.Rig) error {
@@ -114,32 +160,50 @@ func pushBackupImages(ctx context.Context, network *rig.Rig) error {
 
 // measure writes new random data before each comparison, so that no repository has any of it.
 func (b *backupBench) measure(ctx context.Context, o options) []row {
-	megabytes := 2000
-	if o.short {
-		megabytes = 20
-	}
+	megabytes := o.backupMegabytes()
 	size := fmt.Sprint(megabytes, "MB")
 	files := row{Goal: backupGoal, What: "backup of " + size + " with files, beside restic", Unit: "ms"}
 	stop := row{Goal: backupGoal, What: "backup of " + size + " with stop, beside restic", Unit: "ms"}
-	down := row{Goal: backupGoal, What: "downtime with stop, after 10MB of changes", Unit: "ms"}
 	dump := row{Goal: backupGoal, What: "dump of " + size + ", beside pg_dump | restic", Unit: "ms"}
+	trial := row{Goal: backupGoal, What: "trial of that dump, beside its restore", Unit: "ms"}
 	memory := row{Goal: backupGoal, What: "the node's peak memory, above that before the first backup", Unit: "MiB"}
 	compareVolume := func(took *row, method string) {
 		b.run(ctx, b.you, "METHOD=$1 asctl apply --wait -f compose.yaml", method)
 		b.run(ctx, b.host, fillVolume, size)
 		b.compare(ctx, took, "data", plainRestic+"backup /var/lib/docker/volumes/data/_data")
 	}
+	b.run(ctx, b.you, noTrials)
 	before := b.nodeMiB(ctx, b.host, "VmRSS")
 	for range o.repeat {
 		b.run(ctx, b.host, nodeFiles+"echo 5 >clear_refs") // resets the peak
 		compareVolume(&files, "files")
 		compareVolume(&stop, "stop")
-		down.OurRuns = append(down.OurRuns, b.downtime(ctx))
 		b.run(ctx, b.host, fillDatabase, strconv.Itoa(megabytes*1000))
 		b.compare(ctx, &dump, "rows", plainRestic+"backup --stdin-from-command -- "+inDatabase+"pg_dump -U postgres")
 		memory.OurRuns = append(memory.OurRuns, b.nodeMiB(ctx, b.host, "VmHWM")-before)
 	}
-	return []row{files, stop, down, dump, memory}
+	for range o.repeat {
+		trial.OurRuns = append(trial.OurRuns, b.time(ctx, b.you, "asctl volume try rows"))
+		trial.Peers = append(trial.Peers, b.time(ctx, b.you, "asctl volume restore rows --yes --wait"))
+		b.run(ctx, b.host, "docker volume ls -q --filter name=^rows-before- | xargs -r docker volume rm")
+	}
+	return []row{files, stop, dump, trial, memory}
+}
+
+// compareDowntimes gives each version a saved volume of the same size, and then stops them in turn.
+func compareDowntimes(ctx context.Context, o options, versions []*backupBench) row {
+	for _, b := range versions[1:] { // ours has one
+		b.run(ctx, b.host, fillVolume, fmt.Sprint(o.backupMegabytes(), "MB"))
+		b.run(ctx, b.you, "asctl volume backup data")
+	}
+	var runs [2][]float64
+	for range o.repeat {
+		for n, b := range versions {
+			runs[n] = append(runs[n], b.downtime(ctx))
+		}
+	}
+	const what = "downtime with stop, after 10MB of changes"
+	return row{Goal: backupGoal, What: what, Unit: "ms", OurRuns: runs[0], Peers: runs[1]}
 }
 
 // compare adds a run of the plain script, into a new repository, and one of the volume's backup.

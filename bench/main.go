@@ -26,6 +26,7 @@ type options struct {
 	duration time.Duration
 	kills    int
 	launch   int // instances of LAUNCH
+	backupMB int
 	short    bool
 	only     map[string]bool
 	shapes   []shape
@@ -63,6 +64,7 @@ func main() {
 	flag.DurationVar(&o.duration, "duration", 4*time.Second, "length of one measurement")
 	flag.IntVar(&o.kills, "kills", 20, "leader kills for the failover measurement")
 	flag.IntVar(&o.launch, "launch", fleet, "instances for the launch measurement")
+	flag.IntVar(&o.backupMB, "backup-mb", 2000, "megabytes of the volume and of the dump for the backup measurement")
 	flag.BoolVar(&o.short, "short", false, "only check that the measurements work: one small round, no comparison or JSON")
 	flag.StringVar(&only, "only", "", "names of the measurements to run, e.g. WRITES,FAILOVER; empty: all")
 	flag.StringVar(&shapes, "shapes", "1x1000,1x100000", "clusters to fill with GROUPSxINSTANCES each")
@@ -141,7 +143,7 @@ func run(ctx context.Context, o options) error {
 		{[]string{dialectGoal}, measureDialect},
 		{[]string{clusterUpGoal}, measureClusterUp},
 		{[]string{volumeMoveGoal}, measureVolumeMove},
-		{[]string{backupGoal}, measureBackups},
+		{[]string{backupGoal, backupRequestsGoal}, measureBackups},
 		{[]string{imagesGoal}, measureImages},
 		{[]string{composePlanGoal}, measureComposePlan},
 	}
