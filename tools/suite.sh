@@ -16,5 +16,8 @@ export GORACE="${GORACE:-atexit_sleep_ms=0}"
 # Some tests build programs in a network namespace of their own, where Go cannot fetch a module.
 go mod download
 
+# Soak records no result for files that have changed since the program was built from them.
+SUITE_START=$(date +%s%N)
+export SUITE_START
 GOGC=400 go build -o bin/as-suite ./tools/suite
 exec bin/as-suite "$@"

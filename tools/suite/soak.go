@@ -93,17 +93,18 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 		fmt.Fprintf(r.out, "=== %s will not be recorded: %v\n", s.name, r.unrecorded)
 		return one.runPart(ctx, s.part), nil
 	}
-	next := s.during(r.tree.commit)
-	if err := writeRow(s.name, next); err != nil {
+	running := s.during(r.tree.commit)
+	if err := replaceRow(s.name, s.row, running); err != nil {
 		return failedPart(s.name, err), err
 	}
 	result := one.runPart(ctx, s.part)
 	changed := r.tree.checkUnchanged()
 	counts := changed == nil || result.total().Failures != nil
+	next := running
 	if counts && ctx.Err() == nil {
 		next = s.after(result, r.tree.commit)
 	}
-	return result, errors.Join(changed, writeRow(s.name, next))
+	return result, errors.Join(changed, replaceRow(s.name, running, next))
 }
 
 // testedTree returns the tree for which results count, or why they count for none.
@@ -115,7 +116,11 @@ func (r *soakRun) testedTree() (tree, error) {
 		name, _, _ := strings.Cut(r.environ[index], "=")
 		return tree{}, fmt.Errorf("the environment variable %s is changed", name)
 	}
-	return cleanTree()
+	start := time.Now().UnixNano()
+	for _, entry := range r.environ {
+		_, _ = fmt.Sscanf(entry, "SUITE_START=%d", &start) // other entries leave it
+	}
+	return cleanTree(start)
 }
 
 // changesTests reports whether an entry of the environment can shorten a part, or give it other programs, cases or

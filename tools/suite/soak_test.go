@@ -133,6 +133,7 @@ func TestAFailureIsRepeatedWithItsSeedAndAllTurns(t *testing.T) {
 func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 	for _, c := range []struct{ script, variable, reason string }{
 		{script: "touch forgotten", reason: "such as forgotten"},
+		{variable: "SUITE_START=1", reason: "newer than the start"},
 		{variable: "PLATFORMS=linux/amd64", reason: "PLATFORMS"},
 		{variable: "SOAK_TIME=1m", reason: "SOAK_TIME"},
 		{variable: "AS_ENGINE=podman", reason: "AS_ENGINE"},
@@ -150,7 +151,7 @@ func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 }
 
 func TestARunStopsWithoutAPassOnceTheTreeHasChanged(t *testing.T) {
-	for _, script := range []string{"touch new", "touch new; " + commitAll, "rm go.mod", "echo >>go.mod; git checkout ."} {
+	for _, script := range []string{"touch new", "touch new; " + commitAll, "rm go.mod", "chmod +x go.mod", "echo >>go.mod; git checkout ."} {
 		t.Run("", func(t *testing.T) {
 			p := newProject(t)
 			p.soak(soakRun{}, "abcd")
@@ -158,6 +159,17 @@ func TestARunStopsWithoutAPassOnceTheTreeHasChanged(t *testing.T) {
 			_, err := p.soak(soakRun{names: words("a b")}, "a")
 			want(t, fmt.Sprint(err), "has changed meanwhile")
 			p.wantStatus(false, `a .*unfinished`)
+		})
+	}
+}
+
+func TestAFailureThatIsMergedDuringARunStays(t *testing.T) {
+	for _, name := range words("a b") {
+		t.Run(name, func(t *testing.T) {
+			p := newProject(t)
+			p.sh(`echo 'sed -i.new "s/^` + name + ` .*/` + name + ` 1 4 failed $(git rev-parse HEAD)/" ` + tableFile + `' >var/a`)
+			p.soak(soakRun{}, "a")
+			p.wantStatus(false, name+` .*failed`)
 		})
 	}
 }

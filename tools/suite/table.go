@@ -170,3 +170,18 @@ func writeRow(part string, r row) error {
 	}
 	return os.Rename(next, tableFile)
 }
+
+// replaceRow fails if something else has changed the row, as a merge does. A failure stays then, and no pass counts.
+func replaceRow(part string, was, next row) error {
+	rows, err := readTable()
+	if err != nil {
+		return err
+	}
+	if rows.row(part) == was {
+		return writeRow(part, next)
+	}
+	if next.outcome != failed {
+		next = rows.row(part).during(next.commit)
+	}
+	return errors.Join(fmt.Errorf("its row in %s has changed meanwhile", tableFile), writeRow(part, next))
+}

@@ -5,19 +5,30 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"time"
 )
 
 // tree is a working tree that equals a commit, apart from the table.
 type tree struct {
-	commit   string
-	modified map[string]time.Time // by file
+	commit string
+	files  map[string]stamp
 }
 
-func cleanTree() (tree, error) {
-	modified, err := modificationTimes()
+// stamp is what an edit of a file changes.
+type stamp struct {
+	modified int64 // in Unix nanoseconds
+	mode     os.FileMode
+}
+
+// cleanTree also fails if a file has changed since the command's start, in Unix nanoseconds.
+func cleanTree(start int64) (tree, error) {
+	files, err := readStamps()
 	if err != nil {
 		return tree{}, err
+	}
+	for file, s := range files {
+		if s.modified > start {
+			return tree{}, fmt.Errorf("%s is newer than the start of this command", file)
+		}
 	}
 	changes, err := git("status", "--porcelain", "--untracked-files=normal", "--", withoutTable)
 	if err != nil {
@@ -30,31 +41,31 @@ func cleanTree() (tree, error) {
 	if err != nil {
 		return tree{}, err
 	}
-	return tree{commit: head[0], modified: modified}, nil
+	return tree{commit: head[0], files: files}, nil
 }
 
 // checkUnchanged goes by the times of the files, so it also sees an edit that was undone.
 func (t tree) checkUnchanged() error {
-	now, err := modificationTimes()
+	now, err := readStamps()
 	if err != nil {
 		return err
 	}
-	for _, file := range slices.Concat(slices.Sorted(maps.Keys(now)), slices.Sorted(maps.Keys(t.modified))) {
-		if !now[file].Equal(t.modified[file]) {
+	for _, file := range slices.Concat(slices.Sorted(maps.Keys(now)), slices.Sorted(maps.Keys(t.files))) {
+		if now[file] != t.files[file] {
 			return fmt.Errorf("%s has changed meanwhile; give soak a clone of its own", file)
 		}
 	}
 	return nil
 }
 
-// modificationTimes returns those of the files that git does not ignore.
-func modificationTimes() (map[string]time.Time, error) {
+// readStamps returns those of the files that git does not ignore.
+func readStamps() (map[string]stamp, error) {
 	files, err := git(append(words("-c core.quotePath=false ls-files --cached --others --exclude-standard --"), withoutTable)...)
-	times := map[string]time.Time{}
+	stamps := map[string]stamp{}
 	for _, file := range files {
 		if info, err := os.Lstat(file); err == nil {
-			times[file] = info.ModTime()
+			stamps[file] = stamp{info.ModTime().UnixNano(), info.Mode()}
 		}
 	}
-	return times, err
+	return stamps, err
 }
