@@ -43,3 +43,15 @@ tests:
             exp_annotations:
               summary: 50% of the requests to pool web fail
               description: "To see the group and the cause: asctl doctor -A"
+  - interval: 1m
+    input_series:
+      - {series: 'autoscaling_volume_backup_trial_failed{job="as", namespace="shop", volume="data"}', values: "0x15 1x20"}
+      - {series: 'autoscaling_volume_backup_trial_age_seconds{job="as", namespace="shop", volume="data"}', values: "604800+60x35"}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: ASVolumeBackupDoesNotRestore}
+      - eval_time: 30m
+        alertname: ASVolumeBackupDoesNotRestore
+        exp_alerts:
+          - exp_labels: {severity: critical, job: as, namespace: shop, volume: data}
+            exp_annotations:
+              summary: The backups of volume shop/data are not known to restore

@@ -9,10 +9,12 @@
 //   - The groups that share a volume leave its host together.
 //   - The engines outrank a record that they have not confirmed. Between two copies, a person chooses.
 //
-// The other decisions about volumes are in the packages below this one, which it does not import:
+// ChooseBackup is here because asctl needs it too. The other decisions about volumes are in the packages below this
+// one, which it does not import:
 //
 //	moves    the phases of a move to another host, and of a restore
 //	backups  what is saved, how and when; which backups stay, and which one a restore takes
+//	dumps    the built-in commands that dump a database, and that load the dump
 //	inspect  the comparison of the state with what the engines report
 //	keeper   the leader's loops, which call the hosts; the only one that is not pure
 //

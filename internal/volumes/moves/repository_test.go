@@ -60,7 +60,7 @@ func (w *saving) volume(name string) backups.Volume {
 	return v
 }
 
-// restore returns the snapshots that the volumes get, and the warnings; or the error. h1 has the recorded volumes.
+// restore returns the snapshots that the volumes get, and the warnings; or the error. The hosts have the recorded volumes.
 func (w *saving) restore(req control.RestoreVolumesRequest, names ...string) string {
 	req.Namespace = "default"
 	req.All = len(names) == 0
@@ -90,8 +90,10 @@ var plainly control.RestoreVolumesRequest
 func (w *saving) listings() backups.Listings {
 	listings := backups.Listings{{Provider: "sim", Host: "h1"}, {Provider: "sim", Host: "h2"}}
 	for home := range w.View().VolumeHomes() {
-		if home.Store != "" {
-			listings[0].Volumes = append(listings[0].Volumes, home.Name)
+		for n, listing := range listings {
+			if home.Store == "store-"+listing.Host {
+				listings[n].Volumes = append(listings[n].Volumes, home.Name)
+			}
 		}
 	}
 	return listings
