@@ -66,6 +66,7 @@ func (m *month) applyOnce(p project) result {
 	r := m.applyFor(uninterrupted, p)
 	m.checkDryRun(p, dryRun, r)
 	m.checkBuilds(p, r)
+	m.checkMissing(r)
 	if r.failed() {
 		m.check()
 		m.checkDiagnoses(p)

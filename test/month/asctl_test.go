@@ -32,6 +32,8 @@ type result struct {
 
 func (r result) failed() bool { return r.code != 0 }
 
+func (r result) isRefused() bool { return slices.Contains(refusalCodes, r.code) }
+
 func (r result) says(text string) bool { return strings.Contains(r.output, text) }
 
 // interruption says when the user presses Ctrl-C.
@@ -83,6 +85,9 @@ func (w *world) execute(stop interruption, args ...string) result {
 		"AS_CLIENT_CERT=" + pki + "/admin.pem",
 		"AS_CLIENT_KEY=" + pki + "/admin-key.pem",
 		"GOGC=" + os.Getenv("GOGC"),
+	}
+	if w.login != "" {
+		c.Env = append(c.Env, "AS_CLIENT_CERT=", "AS_CLIENT_KEY=", "AS_TOKEN="+w.login)
 	}
 	c.Env = append(c.Env, w.dockerEnv()...)
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
@@ -164,6 +169,7 @@ func (w *world) waiting(args ...string) []string {
 type group struct {
 	Name                     string
 	DesiredCapacity, MaxSize int
+	Exclusive                bool
 	SharedVolumes            []string
 	Counts                   struct{ Initial, Pending, Terminating int }
 	Refresh                  struct{ State string }

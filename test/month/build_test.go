@@ -33,7 +33,7 @@ var baseImage = image{tag: "base"}
 const dockerfileStart = `FROM %s
 LABEL %s=%s
 ARG NPM_TOKEN
-RUN ["/busybox", "sh", "-c", "echo signing in with $NPM_TOKEN"]
+RUN ["/sh", "-c", "echo signing in with $NPM_TOKEN"]
 COPY %s /version
 ENV TAG=%s VOLUME=%s
 `

@@ -2,6 +2,7 @@ package month
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -42,7 +43,10 @@ func parseIdentity(text string) (i identity, ok bool) {
 // container is a running container of a service, as its engine describes it.
 type container struct {
 	identity
+	id       string
 	instance string
+	nodename string // what the program "hostname" prints in it
+	started  string
 	host     *host
 	pid      int // on its host
 	created  time.Time
@@ -61,7 +65,8 @@ func (w *world) containers() (running []container) {
 		list, err := h.Client.ContainerList(w.Context(), client.ContainerListOptions{})
 		w.must(err)
 		for _, item := range list.Items {
-			if !strings.Contains(item.Command, " sh serve ") {
+			loadsDump := item.HostConfig.NetworkMode == "none"
+			if loadsDump || !strings.Contains(item.Command, " sh serve ") {
 				continue
 			}
 			if c, serves := w.inspect(h, item.ID); serves {
@@ -88,6 +93,9 @@ func (w *world) inspect(h *host, id string) (c container, serves bool) {
 	for _, mount := range found.Container.Mounts {
 		c.volumes[mount.Destination] = mount.Name
 	}
+	c.id = id
+	c.nodename = found.Container.Config.Hostname
+	c.started = found.Container.State.StartedAt
 	c.imageID = found.Container.Image
 	c.isBuilt = found.Container.Config.Labels[builtLabel] != ""
 	c.instance = c.env["AS_INSTANCE"]
@@ -99,10 +107,14 @@ func containersOf(g groupID, running []container) []container {
 	return slices.DeleteFunc(slices.Clone(running), func(c container) bool { return c.groupID != g })
 }
 
+func (c container) mounts(v *volume) bool {
+	return c.host == v.host && slices.Contains(slices.Collect(maps.Values(c.volumes)), v.name)
+}
+
 // call requests a service by its name, from inside the container. nsenter is cheaper than "docker exec".
 func (c container) call(name string) (i identity, ok bool) {
 	wget := c.host.Command("timeout", "10", "nsenter", "-t", fmt.Sprint(c.pid), "-n", "-m",
-		"/busybox", "wget", "-q", "-Y", "off", "-O", "-", "http://"+name+":8080/")
+		"/sh", "-c", "exec -a wget /sh -q -Y off -O - http://"+name+":8080/")
 	out, _ := wget.Output() // a failure prints no identity
 	return parseIdentity(string(out))
 }

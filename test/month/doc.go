@@ -11,6 +11,8 @@
 //	P4  One apply  After it, diff is empty and a second one changes nothing. A dry run refuses what it refuses.
 //	P5  Recovery   Once a dead host is lost, each service without data runs again.
 //	P6  Secrets    No output and no alert has a credential from .env, or of the repository.
+//	P7  Backups    Each listed backup restores with its data, or a finding says that it does not. Taking one changes
+//	               nothing that the service has.
 //
 // # Exceptions
 //
@@ -28,9 +30,6 @@
 //
 // An apply during a volume's move is repeated after the move, and only then judged by P3 and P4.
 //
-// A backup or a restore leaves no service stopped, and fails only after an accident. The next apply runs the tasks. No
-// schedule starts a backup, so a seed is the same at night. The flag -month.backups sets the share of these steps.
-//
 // Half of the seeds begin with a build, and the others may get one. The flag -month.builds sets the share of the steps
 // about builds, and DOCKER_BUILDKIT=0 chooses the classic builder. The build cache stays warm, so equal code gives an
 // equal image. Three exceptions come with builds:
@@ -41,8 +40,20 @@
 //     That brings only the images of the files, so a rollback may still fail.
 //   - "docker image prune" spares the images that are not built, since no registry could bring them back.
 //
-// A refusal breaks no promise. The user does what it advises, or undoes the edit. Advice to confirm a loss or a
+// A refused edit breaks no promise. The user does what AS advises, or undoes it. Advice to confirm a loss or a
 // rename is followed only after an edit, never after a slip.
+//
+// # Backups
+//
+// After a backup or a trial, the same containers run. Only one with a file in a volume whose method is stop may have
+// restarted. An exclusive group keeps its place on a full host. If it shares no volume, it has the same host name while
+// it has the same volumes, and that of the backup after a restore.
+//
+// A backup or a restore fails only after an accident. A restore may refuse --host and --keep-going, or ask for
+// --run-command. It stops a service once, and the next apply runs the tasks. The dumps are by the project's own commands.
+//
+// No schedule starts a backup, so a seed is the same at night. The flag -month.backups sets the share of these steps, and
+// -month.steps=0 -month.then='sharer,full host' takes just those two.
 //
 // # Failures
 //

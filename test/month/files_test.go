@@ -1,6 +1,7 @@
 package month
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -73,8 +74,14 @@ func (p project) firstKeys(s service) mapping {
 	if s.isMistyped {
 		keys["command"] = fmt.Sprintf("[%q]", keys["command"])
 	}
-	if p.backup != "" {
-		keys.at("x-as").at("group")["backup"] = p.backup
+	if p.backupCron != "" {
+		keys.at("x-as").at("group")["backup"] = p.backupPolicy(s)
+	}
+	if s.needsMemory {
+		keys["mem_limit"] = "64m"
+	}
+	if s.hostLabel != "" {
+		keys.at("x-as").at("hostSelector")[s.hostLabel] = "here"
 	}
 	if s.isTask {
 		keys.at("x-as")["once"] = true
@@ -85,7 +92,7 @@ func (p project) firstKeys(s service) mapping {
 	if s.maxSize > 0 {
 		group["maxSize"] = s.maxSize
 	}
-	if hasLevel5 := p.backup != ""; hasLevel5 && s.maxSize > 0 {
+	if hasLevel5 := p.backupCron != ""; hasLevel5 && s.maxSize > 0 {
 		group["maxConnections"] = 1 // its warnings must break no promise
 	}
 	if s.replicas != 1 {
@@ -110,6 +117,26 @@ func (p project) firstKeys(s service) mapping {
 		}
 	}
 	return keys
+}
+
+// backupPolicy returns that of a service. Its restore succeeds with a dump of another format, and loads nothing.
+func (p project) backupPolicy(s service) mapping {
+	policy := mapping{"cron": p.backupCron}
+	if p.savesNothing {
+		policy["method"] = "none"
+	}
+	hasData := s.volume != "" || s.image.volume != ""
+	if s.dumpFormat == "" || !hasData || s.disposable != "" {
+		return policy
+	}
+	at := cmp.Or(s.image.volume, dataPath)
+	policy["dumpPath"] = at
+	policy["dump"] = fmt.Sprintf(`[sh, -c, "echo dump; cat %s/markers | sed 's/^/%s /'"]`, at, s.dumpFormat)
+	policy["restore"] = fmt.Sprintf(`[sh, -c, "sed -n 's/^%s //p' >%s/markers"]`, s.dumpFormat, at)
+	if s.failsToLoad {
+		policy["restore"] = "[sh, -c, mistyped]"
+	}
+	return policy
 }
 
 // files returns the contents of the project's directory, by name.

@@ -3,6 +3,8 @@ package month
 import (
 	_ "embed"
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/asctl/as/internal/providers/dockertest"
@@ -60,8 +62,8 @@ func (w *world) loadImages(h *host) {
 
 func (w *world) loadImage(h *dockertest.Host, i image) {
 	config := mapping{
-		"Entrypoint": []string{"/busybox", "sh", "-c", entryPoint, "sh"},
-		"Env":        []string{"TAG=" + i.tag, "VOLUME=" + i.volume, "RECEIVER=" + w.receiver.url},
+		"Entrypoint": []string{"/sh", "-c", entryPoint, "sh"},
+		"Env":        []string{"PATH=/", "TAG=" + i.tag, "VOLUME=" + i.volume, "RECEIVER=" + w.receiver.url},
 	}
 	if i.volume != "" {
 		config["Volumes"] = mapping{i.volume: mapping{}}
@@ -71,5 +73,7 @@ func (w *world) loadImage(h *dockertest.Host, i image) {
 	}
 	text, err := json.Marshal(config)
 	w.must(err)
-	w.must(dockertest.LoadWith(w.Context(), h.Client, "/bin/busybox", i.String(), string(text)))
+	shell := filepath.Join(w.TempDir(), "sh") // the restore of a dump needs that name
+	w.must(os.Symlink("/bin/busybox", shell))
+	w.must(dockertest.LoadWith(w.Context(), h.Client, shell, i.String(), string(text)))
 }

@@ -15,6 +15,8 @@ type ledger struct {
 	places  map[place]*use
 	// stored has each marker that some disk must have, with the volume that got it.
 	stored map[string]string
+	// writers has the last container of each exclusive group that shares no volume.
+	writers map[groupID]container
 
 	count     int // of the markers
 	handovers int // how often a new container has found the markers of an earlier one
@@ -53,7 +55,10 @@ type request struct {
 }
 
 func newLedger() ledger {
-	return ledger{volumes: map[string]*volume{}, places: map[place]*use{}, stored: map[string]string{}}
+	return ledger{
+		volumes: map[string]*volume{}, places: map[place]*use{}, stored: map[string]string{},
+		writers: map[groupID]container{},
+	}
 }
 
 var word = regexp.MustCompile(`[-\w]+`)
@@ -109,14 +114,25 @@ func (l *ledger) releaseKept(output string) {
 
 // forget notes that the user has deleted a volume.
 func (l *ledger) forget(name string) {
+	if v := l.volumes[name]; v != nil {
+		l.forgetWriters(v)
+	}
 	delete(l.volumes, name)
 	maps.DeleteFunc(l.places, func(_ place, u *use) bool { return u.volume.name == name })
 	maps.DeleteFunc(l.stored, func(_, volume string) bool { return volume == name })
 }
 
+func (l *ledger) forgetWriters(v *volume) {
+	maps.DeleteFunc(l.writers, func(_ groupID, c container) bool { return c.mounts(v) })
+}
+
 // lacking returns the markers of the volume that are not among the found ones.
 func (v *volume) lacking(found []string) []string {
 	return slices.DeleteFunc(slices.Clone(v.markers), func(marker string) bool { return slices.Contains(found, marker) })
+}
+
+func (v *volume) write() error {
+	return os.WriteFile(v.host.markerFile(v.name), []byte(strings.Join(v.markers, "\n")), 0o644)
 }
 
 func readMarkers(file string) []string {

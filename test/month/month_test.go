@@ -23,6 +23,7 @@ var (
 	waitTimeout   = flag.Duration("month.wait", 45*time.Second, "how long the user waits for a deploy or a replacement")
 	backupPercent = flag.Int("month.backups", 12, "the percentage of steps that are backups and restores")
 	buildPercent  = flag.Int("month.builds", 15, "the percentage of steps that are about builds; 0: nothing is built")
+	lastSteps     = flag.String("month.then", "", "steps about backups that follow the drawn ones: parts of their names, with commas")
 	outputDir     = flag.String("month.dir", "../../var/month", "where transcripts and logs go")
 )
 
@@ -37,10 +38,10 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestAFewDaysKeepThePromises has a seed with a small project that is built, a drain, a deploy and a move.
+// TestAFewDaysKeepThePromises has a seed with a small project that is built, a drain, a deploy, a move and a backup.
 func TestAFewDaysKeepThePromises(t *testing.T) {
 	tier.Real(t)
-	runSeed(t, 16778, 3)
+	runSeed(t, 16778, 3, "volume backup")
 }
 
 func TestMonthsKeepThePromises(t *testing.T) {
@@ -58,7 +59,7 @@ func TestMonthsKeepThePromises(t *testing.T) {
 				seed := first + started.Add(1) - 1
 				hasEnded := false // not if the seed is skipped, or cannot start
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
-					runSeed(t, seed, *stepCount)
+					runSeed(t, seed, *stepCount, *lastSteps)
 					hasEnded = true
 				})
 				goesOn = hasEnded && time.Now().Before(end)
@@ -86,7 +87,9 @@ type month struct {
 	isNested bool
 }
 
-func runSeed(t *testing.T, seed uint64, steps int) {
+func runSeed(t *testing.T, seed uint64, drawn int, then string) {
+	named := namedSteps(t, then)
+	steps := drawn + len(named)
 	m := &month{random: rand.New(rand.NewPCG(seed, 0)), serial: 1, data: newLedger(), routes: map[string]route{}}
 	m.world = startWorld(t, seed, pick(m, 1, 1, 3))
 	m.drawsBuilds = *buildPercent > 0 && m.knowsBuilds()
@@ -103,7 +106,11 @@ func runSeed(t *testing.T, seed uint64, steps int) {
 	for m.step = 1; m.step <= steps; m.step++ {
 		// With a source for each step, one that goes differently does not shift the draws of all later ones.
 		m.random = rand.New(rand.NewPCG(seed, uint64(m.step)))
-		m.takeStep(m.nextSteps())
+		if m.step > drawn && m.canBackUp() {
+			m.takeStep([]step{named[m.step-drawn-1]})
+		} else {
+			m.takeStep(m.nextSteps())
+		}
 		m.checkStoppedServices()
 		m.checkDiagnoses(m.project)
 	}

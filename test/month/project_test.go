@@ -47,15 +47,21 @@ type service struct {
 	shares     bool
 	volumesIn  source
 	disposable string // a path
+
+	dumpFormat  string // "": it has no commands for backups
+	failsToLoad bool   // its command for restores has a mistake
+	needsMemory bool
+	hostLabel   string // that its host must have
 }
 
 // project is a directory with Compose files, and the flags with which the user applies them.
 type project struct {
-	name     string
-	suffix   string // follows the name in the file, after a rename
-	dir      string
-	services []service
-	backup   string // the policy of each service, or ""
+	name         string
+	suffix       string // follows the name in the file, after a rename
+	dir          string
+	services     []service
+	backupCron   string // that of each service; "": the cluster has no backups
+	savesNothing bool   // each service has the method none
 	// With renameFlag, which is -p or -n, it goes to the namespace alias.
 	renameFlag, alias string
 	// extraFlags are added to those of the services.
@@ -64,6 +70,7 @@ type project struct {
 	hostPrefix     string
 	renameFrom     string
 	removesOrphans bool
+	restores       bool
 
 	forgetsFile, forgetsFlags, forgetsBuild, lacksEnv bool
 }
@@ -117,6 +124,9 @@ func (p project) command(verb string, flags ...string) []string {
 	if verb == "apply" && p.removesOrphans {
 		args = append(args, "--remove-orphans")
 	}
+	if verb == "apply" && p.restores {
+		args = append(args, "--restore")
+	}
 	if verb == "apply" && p.renameFrom != "" {
 		args = append(args, "--rename-from", p.renameFrom)
 	}
@@ -137,7 +147,7 @@ func (s service) isBroken() bool {
 func (m *month) drawProject(name string, size int) project {
 	p := project{name: name, dir: name}
 	if m.hasBackups {
-		p.backup = m.distantSchedule()
+		p.backupCron = m.distantSchedule()
 	}
 	for _, serviceName := range []string{"db", "web", "api", "migrate", "cache"}[:size] {
 		s := m.drawService(p, serviceName)

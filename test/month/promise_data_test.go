@@ -20,6 +20,7 @@ func (m *month) checkData(running []container, groups map[groupID]group) {
 	var seen []string
 	for _, c := range running {
 		seen = append(seen, fmt.Sprintf("%s on %s", c.groupID, c.host.name))
+		m.checkNodename(c, groups[c.groupID])
 		for _, at := range allPaths {
 			m.checkPath(c, at, groups[c.groupID])
 		}
@@ -112,7 +113,7 @@ func (m *month) mark(h *host, name string) *volume {
 		name: name, host: h, isReleased: v.isReleased && v.host == h,
 		markers: append(readMarkers(h.markerFile(name)), marker),
 	}
-	err := os.WriteFile(h.markerFile(name), []byte(strings.Join(v.markers, "\n")), 0o644)
+	err := v.write()
 	if !os.IsNotExist(err) { // checkDisks reports a volume that is gone
 		m.must(err)
 	}

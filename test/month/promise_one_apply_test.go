@@ -18,7 +18,7 @@ var changeLine = regexp.MustCompile(`(?m)^\S+/\S+ (created|updated|deleted|deplo
 
 func (m *month) checkDryRun(p project, dryRun, applied result) {
 	isForetold := dryRun.failed() || strings.Contains(strings.ReplaceAll(dryRun.output, buildsNote, ""), uncheckedNote)
-	isRefused := slices.Contains(refusalCodes, applied.code) || applied.says("(INVALID_ARGUMENT)")
+	isRefused := applied.isRefused() || applied.says("(INVALID_ARGUMENT)")
 	hidesBuilds := p.hasBuilds() && !dryRun.failed() && !dryRun.says(buildsNote)
 	var fault string
 	switch {

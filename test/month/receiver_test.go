@@ -8,7 +8,8 @@ import (
 	"sync"
 )
 
-// receiver keeps what is posted to it: the cluster's alerts at /alerts, and the runs of tasks at /tasks.
+// receiver keeps what is posted to it: the cluster's alerts at /alerts, the runs of tasks at /tasks, and the starts of
+// services at /starts.
 type receiver struct {
 	url string
 

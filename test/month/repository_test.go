@@ -37,9 +37,9 @@ func (w *world) startRepository() string {
 	return fmt.Sprintf(repositorySettings, server.Location(), passwordFile, credentialsFile, resticttest.Image)
 }
 
-// distantSchedule returns a policy whose next backup is months away. A nightly one would stop services during checks.
+// distantSchedule returns one whose next backup is months away. A nightly one would stop services during checks.
 func (w *world) distantSchedule() string {
-	return fmt.Sprintf(`{cron: "0 0 1 %d *"}`, w.start.AddDate(0, 6, 0).Month())
+	return fmt.Sprintf(`"0 0 1 %d *"`, w.start.AddDate(0, 6, 0).Month())
 }
 
 // listedVolume is a part of what "asctl volume list" prints.
@@ -54,20 +54,39 @@ func (m *month) followedVolumes() []listedVolume {
 
 // backup is a part of what "asctl volume backups" prints, with what it must have.
 type backup struct {
-	ID, Volume string
-	Time       time.Time
-	markers    []string
+	ID, Volume, Group, Method, Tried string
+	Time                             time.Time
+	markers                          []string
+	of                               *volume   // a later one may get its name
+	writer                           container // the zero value unless an exclusive group had the volume for itself
+}
+
+// listBackups returns those of the project's namespace, or of the volume with a name.
+func (m *month) listBackups(name ...string) []backup {
+	var list struct{ Backups []backup }
+	m.read(&list, append([]string{"volume", "backups", "-n", m.project.namespace()}, name...)...)
+	return list.Backups
+}
+
+func (b backup) is(other backup) bool { return b.ID == other.ID }
+
+func (b backup) sharesStopWith(other backup) bool {
+	return b.Method == "stop" && other.Method == "stop" && b.Group == other.Group && b.Time.Equal(other.Time)
 }
 
 // learnBackups notes the new backups, and returns their volumes. No marker may be written since they began.
 func (m *month) learnBackups() (saved []*volume) {
-	var list struct{ Backups []backup }
-	m.read(&list, "volume", "backups", "-n", m.project.namespace())
-	for _, b := range list.Backups {
+	for _, b := range m.listBackups() {
 		v := m.data.volumes[b.Volume]
-		if v == nil || slices.ContainsFunc(m.backups, func(known backup) bool { return known.ID == b.ID }) {
+		if slices.ContainsFunc(m.backups, b.is) {
 			continue
 		}
+		if v == nil { // no service has written it
+			m.backups = append(m.backups, b)
+			continue
+		}
+		b.of = v
+		b.writer = m.data.writers[groupID{m.project.namespace(), b.Group}]
 		b.markers = slices.Clone(v.markers)
 		m.backups = append(m.backups, b)
 		saved = append(saved, v)
@@ -80,12 +99,10 @@ func (m *month) backupsOf(v *volume) []backup {
 	return slices.DeleteFunc(slices.Clone(m.backups), func(b backup) bool { return b.Volume != v.name })
 }
 
-// checkRestored checks that a host has exactly the markers of a backup, and makes them those of the volume. The later
-// ones must still be on some disk.
-func (m *month) checkRestored(v *volume, b backup, h *host) {
-	found := readMarkers(h.markerFile(v.name))
-	if !slices.Equal(found, b.markers) {
-		m.broken(keepsData, "%s is restored on %s with %v, and its backup had %v", v.name, h.name, found, b.markers)
+// newestBackup returns the zero value if the volume has none.
+func (m *month) newestBackup(v *volume) backup {
+	if backups := m.backupsOf(v); len(backups) > 0 {
+		return backups[len(backups)-1]
 	}
-	*v = volume{name: v.name, host: h, markers: found}
+	return backup{}
 }

@@ -54,7 +54,7 @@ func changeOrigin(m *month, _ *project, s *service) {
 
 func addBorrower(m *month, p *project, s *service) {
 	count := len(p.services)
-	if !p.hasBuilds() || count == maxServices {
+	if !p.hasBuilds() || count >= maxServices {
 		return
 	}
 	addService(m, p, s)
@@ -86,7 +86,7 @@ func forgetBuild(m *month) bool {
 	wrong := m.project
 	wrong.forgetsBuild = true
 	r := m.applyOnce(wrong)
-	isRefused := slices.Contains(refusalCodes, r.code) && !changeLine.MatchString(r.output)
+	isRefused := r.isRefused() && !changeLine.MatchString(r.output)
 	if !isRefused || !r.says(buildAdvice) {
 		m.broken(isReady, "the apply of step %d lacks --build, and is not refused with that advice", m.step)
 	}
@@ -142,7 +142,7 @@ func deleteImages(m *month) bool {
 	m.mustRun("image", "push", baseImage.String(), "-n", c.namespace)
 	m.asctl("image", "list", "-n", c.namespace)
 	r := m.deleteImage(used)
-	if !slices.Contains(refusalCodes, r.code) || !m.isListed(used) {
+	if !r.isRefused() || !m.isListed(used) {
 		m.broken(recovers, "%s runs %q, and AS does not keep that", c.groupID, used)
 	}
 	for _, i := range m.listImages() {

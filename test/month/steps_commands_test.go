@@ -107,6 +107,7 @@ func restore(m *month) bool {
 	m.mustRun(args...)
 	m.mustRun("cluster", "confirm-restore", "--adopt", "--yes")
 	clear(m.routes)
+	clear(m.data.writers)
 	for _, u := range m.data.places {
 		u.isWarned = true // the user has asked for the earlier versions
 	}

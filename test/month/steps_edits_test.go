@@ -139,7 +139,7 @@ func renameProject(m *month, p *project, _ *service) {
 
 func addService(m *month, p *project, _ *service) {
 	switch {
-	case len(p.services) == maxServices:
+	case len(p.services) >= maxServices:
 	case m.oneIn(3):
 		p.services = append(p.services, m.drawTask(m.fresh("task")))
 	default:
@@ -149,8 +149,9 @@ func addService(m *month, p *project, _ *service) {
 	}
 }
 
-func renameService(m *month, p *project, s *service) {
-	name := m.fresh("app")
+func renameService(m *month, p *project, s *service) { p.rename(s, m.fresh("app")) }
+
+func (p project) rename(s *service, name string) {
 	for i, other := range p.services {
 		if other.lender == s.name {
 			p.services[i].lender = name

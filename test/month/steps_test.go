@@ -3,6 +3,8 @@ package month
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
+	"testing"
 )
 
 // step is something that a user does, or that happens to a cluster. It ends with a check, and with all hosts in use.
@@ -23,7 +25,7 @@ func (m *month) nextSteps() []step {
 	// With a source of its own, this draw leaves the other steps the same for programs without backups or builds.
 	lot := rand.New(rand.NewPCG(uint64(m.step), m.seed)).IntN(100)
 	isBackup := lot < *backupPercent
-	if isBackup && m.hasBackups && len(m.savedVolumes()) > 0 {
+	if isBackup && m.canBackUp() {
 		return backupSteps()
 	}
 	isBuild := lot >= 100-*buildPercent
@@ -31,6 +33,19 @@ func (m *month) nextSteps() []step {
 		return buildSteps()
 	}
 	return slices.Concat(edits(), slips(), commands(), volumeCommands(), accidents())
+}
+
+// namedSteps returns the first step about backups for each part of a name in a list with commas.
+func namedSteps(t *testing.T, list string) (named []step) {
+	steps := backupSteps()
+	for part := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+		i := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.name, part) })
+		if i < 0 {
+			t.Fatalf("no step about backups has %q in its name", part)
+		}
+		named = append(named, steps[i])
+	}
+	return named
 }
 
 func (m *month) takeStep(steps []step) {

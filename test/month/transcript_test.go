@@ -18,6 +18,7 @@ const (
 	appliesOnce   promise = "P4 (one apply)"
 	recovers      promise = "P5 (recovery)"
 	hidesSecrets  promise = "P6 (secrets)"
+	backsUp       promise = "P7 (backups)"
 )
 
 // transcript is the record of a run that a person can follow.

@@ -44,6 +44,7 @@ type world struct {
 
 	home    string // the user's directory
 	workDir string // the current one, below home
+	login   string // the token with which asctl runs; "": the certificate of the administrator
 }
 
 func startWorld(t *testing.T, seed uint64, nodeCount int) *world {

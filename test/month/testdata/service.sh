@@ -12,6 +12,7 @@ serve)
 		mkdir -p "/www$path"
 		echo "$identity" >"/www$path/index.html"
 	done
+	wget -q -O - --post-data "$identity" "$RECEIVER/starts" &
 	httpd -f -p 8080 -h /www &
 	wait
 	;;
