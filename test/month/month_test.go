@@ -21,7 +21,7 @@ var (
 	laneCount     = flag.Int("month.lanes", 1, "how many seeds run side by side")
 	soakTime      = flag.Duration("month.time", 0, "for how long further seeds start")
 	waitTimeout   = flag.Duration("month.wait", 45*time.Second, "how long the user waits for a deploy or a replacement")
-	backupPercent = flag.Int("month.backups", 12, "the percentage of steps that are backups and restores")
+	backupPercent = flag.Int("month.backups", 10, "the percentage of steps that are backups and restores")
 	buildPercent  = flag.Int("month.builds", 15, "the percentage of steps that are about builds; 0: nothing is built")
 	lastSteps     = flag.String("month.then", "", "steps about backups that follow the drawn ones: parts of their names, with commas")
 	outputDir     = flag.String("month.dir", "../../var/month", "where transcripts and logs go")

@@ -99,6 +99,15 @@ func (m *month) backupsOf(v *volume) []backup {
 	return slices.DeleteFunc(slices.Clone(m.backups), func(b backup) bool { return b.Volume != v.name })
 }
 
+// renameBackups notes that a restore has given a volume another name, which must find its backups.
+func (m *month) renameBackups(from, to string) {
+	for i, b := range m.backups {
+		if b.Volume == from {
+			m.backups[i].Volume = to
+		}
+	}
+}
+
 // newestBackup returns the zero value if the volume has none.
 func (m *month) newestBackup(v *volume) backup {
 	if backups := m.backupsOf(v); len(backups) > 0 {

@@ -180,6 +180,7 @@ func (m *month) checkPlaces(saved map[place]backup) {
 				b = backup{}
 			}
 			m.checkRestored(&volume{name: name}, b, c.host)
+			m.renameBackups(b.Volume, name)
 		}
 	}
 }
