@@ -184,7 +184,7 @@ func TestForbiddenTransitionPanics(t *testing.T) {
 	}()
 	_ = b.Run(func(tx *Tx) error {
 		i := *tx.FindInstance("i-1")
-		i.State = autoscaling.Pending
+		i.State = autoscaling.Initial
 		tx.PutInstance(&i)
 		return nil
 	})

@@ -9,6 +9,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // transitionCase is how a transition of the lifecycle table is provoked: commands after
@@ -73,6 +75,10 @@ var ways = []transitionCase{
 	{autoscaling.InService, autoscaling.Terminating, "removed, scaled in, replaced, or the group deleted", serving + "; delete web force"},
 
 	{autoscaling.InService, autoscaling.EnteringStandby, "put on standby", serving + "; enter-standby web instances=i1"},
+	{
+		autoscaling.InService, autoscaling.Pending, "stopped for a backup: only then does PENDING have the steps DRAIN, PARK and BACKUP",
+		group1 + " max=1 hooks=warm LAUNCHING timeout=100s default=CONTINUE; drive; advance 100s; drive; back-up",
+	},
 	{autoscaling.InService, autoscaling.Detaching, "detached", serving + "; detach web instances=i1"},
 
 	{autoscaling.EnteringStandby, autoscaling.Standby, "deregistered, or the deadline passes", standing},
@@ -143,7 +149,11 @@ func TestEveryTransitionOfTheTableCanBeProvoked(t *testing.T) {
 			if s.Transitions(steps)[story.Transition{From: w.from, To: w.to}] {
 				t.Errorf("an instance went that way before the last command")
 			}
-			s.Exec(commands[len(commands)-1])
+			if last := commands[len(commands)-1]; last == " back-up" {
+				backUp(t, s)
+			} else {
+				s.Exec(last)
+			}
 			if gone := s.Transitions(steps); !gone[story.Transition{From: w.from, To: w.to}] {
 				t.Errorf("no instance went that way, but %v: %s", gone, s.Out.String())
 			}
@@ -168,5 +178,26 @@ func TestEveryTransitionOfTheTableCanBeProvoked(t *testing.T) {
 				t.Errorf("no instance finished %s in %s", step, r.State)
 			}
 		}
+	}
+}
+
+// backUp stops the instance for a job that no leader runs. It has to come back by itself, without its launch hooks.
+func backUp(t *testing.T, s *story.Story) {
+	g := *s.Group("web")
+	g.Exclusive = true
+	i := lifecycle.LastServed(s.View().Reader, &g)
+	s.Write(func(tx *fsm.Tx) {
+		lifecycle.PutGroup(tx, &g)
+		j := lifecycle.StartBackup(tx, &g, autoscaling.Job{
+			Spec:   autoscaling.JobSpec{Command: []string{"backup"}, Timeout: 2 * lifecycle.MaxBackupStop, InInstance: true},
+			Backup: &autoscaling.BackupRun{StopDeadline: tx.Now().Add(lifecycle.MaxBackupStop)},
+		})
+		lifecycle.BeginBackupStop(tx, i, j.ID)
+	})
+	s.Drive()
+	s.Advance(lifecycle.MaxBackupStop)
+	s.Drive()
+	if state := s.View().Instance(g.UID, i.ID).State; state != autoscaling.InService {
+		t.Errorf("after the stop, the instance is %s", state)
 	}
 }

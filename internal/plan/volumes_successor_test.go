@@ -1,0 +1,56 @@
+package plan_test
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+func (w *volumeWorld) lastServed(group string) *autoscaling.Instance {
+	return lifecycle.LastServed(w.view().Reader, w.view().GroupByID("default", group))
+}
+
+func (w *volumeWorld) hostnameOf(group string) string {
+	i := w.lastServed(group)
+	return cmp.Or(w.disks.specs[string(i.ID)].Hostname, fmt.Sprintf("%.12s", i.MachineID))
+}
+
+func TestTheHostnameGoesWithTheData(t *testing.T) {
+	const withOther = "CACHE mount=data exclusive on=h0; 30s; CACHE delete; DB mount=logs exclusive on=h0"
+	names := strings.NewReplacer("DB", "default/db", "CACHE", "default/cache")
+	for name, test := range map[string]struct {
+		start, change, successor string
+		stays                    bool
+	}{
+		"a kept volume":    {"DB image=pg1 exclusive", "DB image=pg2", "db", true},
+		"a rename":         {"DB mount=data exclusive", "DB delete; 30s; CACHE mount=data exclusive", "cache", true},
+		"a new volume":     {"DB mount=logs exclusive", "DB mount=data+logs; 1m; DB mount=data", "db", true},
+		"another's volume": {withOther, "DB mount=data+logs; 1m; DB image=v2", "db", true},
+		"a second writer":  {"DB mount=data share=data exclusive", "CACHE mount=data share=data exclusive", "cache", false},
+		"no volume":        {"DB exclusive", "DB image=v2", "db", false},
+		"is not exclusive": {"DB mount=data share=data", "DB image=v2", "db", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newVolumeWorld(t, 1, fsm.StateLevel, map[string]int{})
+			w.play(names.Replace("label h0 h0;" + test.start + "; 30s"))
+			first := w.lastServed("db")
+			was := w.hostnameOf("db")
+			w.play(names.Replace(test.change + "; 1m"))
+			i := w.lastServed(test.successor)
+			if got := w.disks.specs[string(i.ID)].Hostname; i.ID == first.ID || (got == was) != test.stays {
+				t.Errorf("%s had the host name %q, and %s has got %q", first.ID, was, i.ID, got)
+			}
+		})
+	}
+}
+
+func TestARemovedVolumeIsMissedBeforeItsLastInstanceHasEnded(t *testing.T) {
+	playVolumes(t, 5, "DB mount=data share=data on=h1; 1m", map[string]string{
+		"a deploy": "rm h1; DB image=v2; 1m; ? was removed from host h1",
+	})
+}
