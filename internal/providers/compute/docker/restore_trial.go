@@ -57,17 +57,13 @@ func (p *Provider) TryRestore(
 		return err
 	}
 	err = try()
-	if isDamage(err) { // a trial takes no lock, so a prune may have moved the data meanwhile
+	if errors.Is(err, errDamaged) { // a trial takes no lock, so a prune may have moved the data meanwhile
 		err = try()
 	}
-	if isDamage(err) {
+	if errors.Is(err, errDamaged) {
 		return providers.NotRestorable{Err: err}
 	}
 	return err
-}
-
-func isDamage(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "data in the repository is damaged")
 }
 
 // restoreTrial is one call of TryRestore.
