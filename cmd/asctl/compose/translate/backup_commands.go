@@ -88,7 +88,7 @@ func (s *service) translateBackup() {
 			"creates its databases: set restore too, or test it with `asctl volume restore --to`")
 	}
 	if len(policy.Dump) == 0 {
-		policy.Dump = image.database.Dump()
+		policy.Dump = image.database.PolicyDump()
 	}
 	if len(policy.Restore) == 0 {
 		policy.Restore = image.database.Restore()

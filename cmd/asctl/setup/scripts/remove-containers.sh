@@ -1,10 +1,14 @@
 # Removes the containers, each after its own time to stop, and then the networks and the volumes in records.
-# No volume goes with its container: an unnamed one may have the data of an exclusive group.
+# Only the loader of a dump takes its scratch volumes with it: another unnamed one may have the data of an exclusive group.
 lock
 export DOCKER_HOST=unix:///var/run/docker.sock
 echo "$containers" | xargs -r docker stop >/dev/null 2>&1 || true # what does not stop is killed
 for container in $containers; do
-	docker rm -f "$container" >/dev/null || ! docker container inspect "$container" >/dev/null 2>&1 ||
+	case $container in
+	as-reader-copy-load-*) flags=-fv ;;
+	*) flags=-f ;;
+	esac
+	docker rm "$flags" "$container" >/dev/null || ! docker container inspect "$container" >/dev/null 2>&1 ||
 		fail "Docker cannot remove container $container; see \"journalctl -u docker\""
 done
 # The Docker provider gives the volumes in these clusters' mount records to the next cluster's groups of the same names.
