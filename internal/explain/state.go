@@ -200,7 +200,8 @@ func (t *explainer) requestableExits(row *autoscaling.Row) {
 	var ways []string
 	for n, e := range row.Exits {
 		listed := func(before autoscaling.Exit) bool { return before.To == e.To && !before.Auto }
-		if e.Auto || slices.ContainsFunc(row.Exits[:n], listed) {
+		isForBackup := row.State == autoscaling.InService && e.To == autoscaling.Pending // nobody asks that of an instance
+		if e.Auto || isForBackup || slices.ContainsFunc(row.Exits[:n], listed) {
 			continue
 		}
 		var when []string

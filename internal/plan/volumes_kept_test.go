@@ -59,8 +59,8 @@ func TestAPathKeepsItsVolumeOrAWarningNamesIt(t *testing.T) {
 		"another volume": "DB at=own; 1s; ? no longer mounts volume kept-1; 3m; ? db has own, No group mounts volume kept-1",
 		"unnamed before any survey": `DB disposable; 3m; no-survey; DB at=own; 3m; cordon h3; DB unmount; 3m;
 			? db has own, IN_SERVICE on h3`,
-		"back between two surveys": `DB at=own; 3m; DB at=logs; 3m; no-survey; DB at=own; 3m; DB n=0; 1m; cordon h3;
-			DB unmount; DB n=1; 3m; ? db has own, IN_SERVICE on h3`,
+		"back between two surveys": `DB at=own; 3m; DB at=logs; 3m; DB disposable; 3m; no-survey; DB at=own; 3m;
+			DB n=0; 1m; cordon h3; DB unmount; DB n=1; 3m; ? db has own, IN_SERVICE on h3`,
 		"its host dies before any survey": `DB disposable; 3m; no-survey; DB at=own; 3m; silence h3; 1m; fence h3; DB unmount; 10m;
 			? db serves 0, own is on host h3`,
 		"not exclusive": "DB exclusive=no; ? do not get volume kept-1" + isFree,

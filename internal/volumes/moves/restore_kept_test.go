@@ -116,6 +116,7 @@ func TestAReleaseEndsOnceTheGroupServesWithTheVolume(t *testing.T) {
 func TestAGroupThatCouldNotStartAgainIsNotStoppedForABackup(t *testing.T) {
 	for want, spoil := range map[string]func(*world){
 		"could not start": func(w *world) {
+			w.Gone(w.instances("db")[0]) // one that runs would keep its part of the quota
 			quotas := []autoscaling.Quota{{Name: autoscaling.QuotaInstances}}
 			w.Write(func(tx *fsm.Tx) {
 				tx.PutNamespace(&autoscaling.Namespace{Meta: autoscaling.Meta{ID: "default"}, Quotas: quotas})

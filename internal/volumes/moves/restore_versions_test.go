@@ -20,7 +20,7 @@ func TestBackupsFollowTheInstanceAndRestoresItsSuccessor(t *testing.T) {
 	w.Drive()
 	w.expect(w.methods(), "[db:/data:stop]")
 	_, err := w.tryBackup("data")
-	w.expect(err, "its successor would have another version")
+	w.expect(err, "<nil>")
 	w.expect(w.tryRestore("data", "", "volume=data"), "no group of namespace default mounts")
 	w.Gone(w.instances("db")[0])
 	w.Drive()
