@@ -55,13 +55,18 @@ func (m Mount) rank() int {
 		rank = 0
 	case m.method() == autoscaling.BackupNone:
 		rank = 3
-	case m.Policy != nil:
+	case m.hasOwnSettings():
 		rank = 1
 	}
 	if !m.Writes {
 		rank += afterWriters
 	}
 	return rank
+}
+
+func (m Mount) hasOwnSettings() bool {
+	p := cmp.Or(m.Policy, &autoscaling.BackupPolicy{})
+	return p.Method != "" || p.Cron != "" || p.TimeZone != "" || p.Keep != nil || len(p.Dump) > 0
 }
 
 // method returns the one that the volume would have without other groups. A dump stands for one volume of its group.

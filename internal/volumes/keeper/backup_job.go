@@ -108,6 +108,11 @@ func (b *backupJob) list(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if isStopping := b.record.Job.Backup.StopDeadline != 0; isStopping { // so it does not wait out a busy bucket
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, b.t.CallTimeout)
+		defer cancel()
+	}
 	listed, err := listSnapshots(ctx, b.repository)
 	b.catalog = listed.Filed(b.t.State.View().Reader, b.t.Now())
 	return err

@@ -2,6 +2,7 @@ package docker
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -114,7 +115,7 @@ func (r *repository) List(ctx context.Context) (snapshots []providers.Snapshot, 
 		}
 		return err
 	})
-	slices.SortStableFunc(snapshots, func(a, b providers.Snapshot) int { return a.Time.Compare(b.Time) })
+	slices.SortStableFunc(snapshots, func(a, b providers.Snapshot) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.ID, b.ID)) })
 	return snapshots, err
 }
 
