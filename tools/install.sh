@@ -87,6 +87,7 @@ units() {
 	case $1 in
 	docker-registry | redis-server) echo "$1.service" ;;
 	lxd) echo lxd.service lxd.socket lxd-containers.service lxcfs.service ;;
+	rabbitmq-server) echo rabbitmq-server.service epmd.service epmd.socket ;;
 	sshd) echo ssh.service ;;
 	tomcat) echo tomcat10.service ;;
 	esac

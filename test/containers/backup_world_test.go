@@ -49,9 +49,10 @@ type backupWorld struct {
 }
 
 type backupOptions struct {
-	hosts   []int // the default is h1
-	nodes   int   // the default is 1
-	withTLS bool  // and so with authorization
+	hosts   []int  // the default is h1
+	nodes   int    // the default is 1
+	withTLS bool   // and so with authorization
+	server  string // the program; the default is that of this tree
 	// bucket has a repository already. The default is a new one.
 	bucket *resticttest.Server
 }
@@ -106,6 +107,9 @@ func (w backupWorld) startBucket() *resticttest.Server {
 func (w backupWorld) createNodes(o backupOptions, settings string) {
 	options := nodes.Options{
 		Binary: binaries.Path(w, "asserver"), Dir: w.TempDir(), Size: max(o.nodes, 1), Providers: settings, LogLevel: "debug",
+	}
+	if o.server != "" {
+		options.Binary = o.server
 	}
 	if o.withTLS {
 		w.must(options.UseCertificates())

@@ -41,6 +41,11 @@ var listedSkips = []struct {
 		messages: []string{"takes 25 minutes: make bench-latency", "takes 10 minutes: make bench-surge"},
 	},
 	{
+		reason:   "It takes minutes, and faster tests cover its parts.",
+		packages: "test/containers",
+		messages: []string{"needs -prove-stops"},
+	},
+	{
 		reason:   "Debian 12 has PostgreSQL 15. The part newest runs the test.",
 		packages: "internal/providers/accesslist/postgres",
 		messages: []string{"PostgreSQL 15 cannot include files"},
