@@ -43,13 +43,20 @@ func (r *soakRun) run(ctx context.Context) error {
 	var stopped error
 	for _, s := range wanted {
 		fits := r.minutes == 0 || time.Since(start).Minutes()+s.minutes <= r.minutes
+		if !fits && r.names != nil {
+			stopped = errors.Join(stopped, fmt.Errorf("%s does not fit into %g minutes, and has not run", s.name, r.minutes))
+		}
 		if !fits || ctx.Err() != nil {
 			continue
+		}
+		if _, err := checkRow(s.name, s.row); err != nil {
+			stopped = errors.Join(stopped, err)
+			break
 		}
 		result, err := r.runAndRecord(ctx, s)
 		results = append(results, result)
 		if err != nil {
-			stopped = fmt.Errorf("soak has stopped after %s: %w", s.name, err)
+			stopped = errors.Join(stopped, fmt.Errorf("soak has stopped after %s: %w", s.name, err))
 			break
 		}
 	}
@@ -94,7 +101,7 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 		return one.runPart(ctx, s.part), nil
 	}
 	running := s.during(r.tree.commit)
-	if err := replaceRow(s.name, s.row, running); err != nil {
+	if err := writeRow(s.name, running); err != nil {
 		return failedPart(s.name, err), err
 	}
 	result := one.runPart(ctx, s.part)

@@ -174,6 +174,22 @@ func TestAFailureThatIsMergedDuringARunStays(t *testing.T) {
 	}
 }
 
+func TestAFailureOutlastsTheNameOfItsPart(t *testing.T) {
+	p := newProject(t)
+	p.sh("echo false >var/a")
+	p.soak(soakRun{names: words("a")}, "a")
+	p.parts[0].name = "e"
+	_, err := p.soak(soakRun{}, "")
+	want(t, fmt.Sprint(err), "part a is failed, and gone")
+}
+
+func TestANamedPartThatDoesNotFitFailsTheRun(t *testing.T) {
+	p := newProject(t)
+	must(t, writeRow("b", row{minutes: 9, outcome: neverRun}))
+	_, err := p.soak(soakRun{names: words("a b"), minutes: 2}, "a")
+	want(t, fmt.Sprint(err), "b does not fit")
+}
+
 func TestAFailureThatLeavesAFileAndAPassBesideACommitOfTheTableAreRecorded(t *testing.T) {
 	p := newProject(t)
 	p.sh("echo '" + commitAll + "' >var/b; echo 'touch input; false' >var/c")
@@ -260,6 +276,6 @@ func TestTheTableHasEachPartAndTheirPathsExist(t *testing.T) {
 		}
 	}
 	if len(rows) > 0 {
-		t.Errorf("%s has rows of parts that are gone: %v", tableFile, slices.Sorted(maps.Keys(rows)))
+		t.Errorf("%s has rows of parts that are gone; rename a row with its part: %v", tableFile, slices.Sorted(maps.Keys(rows)))
 	}
 }

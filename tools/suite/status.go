@@ -38,6 +38,9 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := rows.checkOrphans(parts); err != nil {
+		return nil, err
+	}
 	h, err := readHistory()
 	if err != nil {
 		return nil, err

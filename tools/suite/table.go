@@ -123,7 +123,7 @@ func (t table) add(line string) error {
 	}
 	name := match[1]
 	if _, exists := t[name]; exists {
-		return fmt.Errorf("%s has a second row: keep the later result", name)
+		return fmt.Errorf("%s has a second row: keep one that is failed or unfinished, or else the later result", name)
 	}
 	minutes, minutesErr := strconv.ParseFloat(match[3], 64)
 	seed, seedErr := strconv.ParseUint(match[4], 10, 32)
@@ -171,17 +171,33 @@ func writeRow(part string, r row) error {
 	return os.Rename(next, tableFile)
 }
 
-// replaceRow fails if something else has changed the row, as a merge does. A failure stays then, and no pass counts.
-func replaceRow(part string, was, next row) error {
+// checkRow fails if something else has changed the row, as a merge does.
+func checkRow(part string, was row) (row, error) {
 	rows, err := readTable()
-	if err != nil {
-		return err
+	if err == nil && rows.row(part) != was {
+		err = fmt.Errorf("the row of %s in %s has changed meanwhile", part, tableFile)
 	}
-	if rows.row(part) == was {
-		return writeRow(part, next)
+	return rows.row(part), err
+}
+
+// replaceRow records a result. If the row has changed during the run, a failure on either side stays, and no pass counts.
+func replaceRow(part string, was, next row) error {
+	found, changed := checkRow(part, was)
+	if changed != nil && next.outcome != failed {
+		next = found.during(next.commit)
 	}
-	if next.outcome != failed {
-		next = rows.row(part).during(next.commit)
+	if err := writeRow(part, next); err != nil {
+		return fmt.Errorf("%w; give %s the result %q", err, part, next.resultText())
 	}
-	return errors.Join(fmt.Errorf("its row in %s has changed meanwhile", tableFile), writeRow(part, next))
+	return changed
+}
+
+// checkOrphans fails if a part is gone that has not passed, since its tests may live on under another name.
+func (t table) checkOrphans(parts []part) error {
+	for name, r := range t {
+		if r.needsAllTurns() && !slices.ContainsFunc(parts, func(p part) bool { return p.name == name }) {
+			return fmt.Errorf("%s: part %s is %s, and gone: give its seed and result to each part that has its tests now", tableFile, name, r.outcome)
+		}
+	}
+	return nil
 }
