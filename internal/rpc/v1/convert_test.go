@@ -32,7 +32,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		MaxConnections: 97,
 		Backup: &autoscaling.BackupPolicy{
 			Method: autoscaling.BackupDump, Cron: "@daily", TimeZone: "Europe/Rome", Dump: []string{"dump"}, Restore: []string{"load"},
-			DumpPath: "/data", Keep: &autoscaling.BackupKeep{Hours: 1, Daily: 2, Weekly: 3, Monthly: 4},
+			DumpPath: "/data", Keep: &autoscaling.BackupKeep{Hours: 1, Daily: 2, Weekly: 3, Monthly: 4}, Try: new(false), MayShrink: new(true),
 		},
 		ServiceNames:    []string{"db"},
 		SharedVolumes:   []string{"uploads"},

@@ -163,7 +163,7 @@ func TestActivitiesShowEverythingThatIsKnown(t *testing.T) {
 		Cause:   "c", From: 1, To: 2, Balancers: []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Port: 80}},
 		AccessLists: []autoscaling.AccessListRef{{Provider: "files", List: "db"}},
 		Notes:       []note.Note{"n"}, Outcomes: []autoscaling.Outcome{{Instance: "i-0000000000000000a", Direction: autoscaling.DirectionDetach, Status: autoscaling.OutcomeFailed, StartTime: 1, EndTime: 2, Error: "e", Cause: "c"}},
-		Reason: autoscaling.WrongState, Message: "m", Repeats: 3, LastTime: 4, StartTime: 1, EndTime: 5,
+		Reason: autoscaling.WrongState, Message: "m", Repeats: 3, LastTime: 4, StartTime: 1, EndTime: 5, Move: autoscaling.MoveProgress{IsRestore: true},
 		Victims:    []autoscaling.Victim{{Instance: "i-1", Why: "the oldest"}},
 		Violations: []autoscaling.Violation{{Field: "instances[1]", Message: "i-1 is TERMINATING"}},
 		Decision: &autoscaling.Decision{Winner: "cpu", Clamp: "MAX_SIZE", Recommendations: []autoscaling.Recommendation{
