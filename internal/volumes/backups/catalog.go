@@ -30,11 +30,17 @@ func (c Catalog) where(holds func(Snapshot) bool) (found Catalog) {
 func (c Catalog) Filed(r fsm.Reader, now autoscaling.Time) Catalog {
 	filed := slices.Concat(c.where(func(s Snapshot) bool { return s.Time > now.Add(clockTolerance) }), c.until(now.Add(clockTolerance)))
 	type owner struct{ cluster, namespace string }
+	type ownedVolume struct {
+		cluster string
+		name    autoscaling.BackupKey
+	}
 	deleted := map[owner]autoscaling.Time{}
-	newest := map[autoscaling.BackupKey]Snapshot{}
+	newest := map[ownedVolume]Snapshot{}
 	for _, s := range filed.Backups() {
-		deleted[owner{s.Cluster, s.Key.Namespace}] = s.since
-		newest[s.nameKey()] = s
+		newest[ownedVolume{s.Cluster, s.nameKey()}] = s
+		if own := r.Cluster(); own == nil || s.Cluster != string(own.ID) { // only the state knows whether its deletion was undone
+			deleted[owner{s.Cluster, s.Key.Namespace}] = s.since
+		}
 	}
 	for n, s := range filed {
 		switch namespace := s.Key.Namespace; {
@@ -42,13 +48,22 @@ func (c Catalog) Filed(r fsm.Reader, now autoscaling.Time) Catalog {
 		case !r.HasLevel(6): // a node of the earlier release may lead next
 			filed[n].Key = s.nameKey()
 		default:
-			outer := newest[NameKey(namespace, s.Below)]
-			isInOuter := slices.Contains(outer.contains, IDOf(s.Key))
-			filed[n].Left = s.hasID && outer.hasID && outer.Cluster == s.Cluster && outer.Time > s.Time && !isInOuter
+			filed[n].Left = s.hasLeft(newest[ownedVolume{s.Cluster, NameKey(namespace, s.Below)}])
 			filed[n].Former = s.Time <= max(deleteTime(r, namespace), deleted[owner{s.Cluster, namespace}])
 		}
 	}
 	return filed
+}
+
+// hasLeft reports whether a later backup of the volume around this one was made without it.
+func (s Snapshot) hasLeft(outer Snapshot) bool {
+	mayHaveOtherID := !s.hasID && len(outer.contains) > 0
+	return outer.hasID && outer.Time > s.Time && !outer.holds(s) && !mayHaveOtherID
+}
+
+// holds reports whether the other backup's volume is known to have lain in this one's when that was saved.
+func (s Snapshot) holds(inner Snapshot) bool {
+	return s.hasID && slices.Contains(s.contains, IDOf(inner.Key))
 }
 
 func (c Catalog) until(at autoscaling.Time) Catalog {

@@ -152,15 +152,28 @@ func (x Index) isOfAnother(b autoscaling.BackupRecord, v Volume) bool {
 	return lifecycle.HeirOf(x.r, holder) != nil || x.isFollowed(holder.Name)
 }
 
-// Newest returns the records, apart from those whose names a later backup has too.
+// Newest returns one record for each name, as recordOf chooses it: that of a present volume, or else the newest.
 func (x Index) Newest() (records []autoscaling.BackupRecord) {
 	for n, b := range x.records {
-		isSuccessor := func(later autoscaling.BackupRecord) bool { return shareName(b.Newest, later.Newest) }
-		if !slices.ContainsFunc(x.records[n+1:], isSuccessor) {
+		isNamesake := func(other autoscaling.BackupRecord) bool { return shareName(b.Newest, other.Newest) }
+		isHeldNamesake := func(other autoscaling.BackupRecord) bool { return isNamesake(other) && x.isHeld(other) }
+		hasSuccessor := slices.ContainsFunc(x.records[n+1:], isNamesake)
+		switch {
+		case slices.ContainsFunc(x.records[n+1:], isHeldNamesake):
+		case x.isHeld(b):
+			b.Newest.Left = b.Newest.Left && !hasSuccessor // a restore has brought it back in its successor's place
+			records = append(records, b)
+		case !hasSuccessor && !slices.ContainsFunc(x.records[:n], isHeldNamesake):
 			records = append(records, b)
 		}
 	}
 	return records
+}
+
+// isHeld reports whether a volume continues the record's backups.
+func (x Index) isHeld(b autoscaling.BackupRecord) bool {
+	holder := x.holder(b)
+	return holder != nil && holder.ID == IDOf(b.Key) && !holder.Left && !b.Newest.Former
 }
 
 func shareName(a, b autoscaling.BackupSummary) bool {

@@ -47,6 +47,9 @@ func ReleaseDeleted(tx *fsm.Tx, namespace, volume string, was *autoscaling.Volum
 	deleted := cmp.Or(was, &autoscaling.VolumeHome{Name: volume})
 	keys := []autoscaling.BackupKey{NameKey(namespace, volume)}
 	x := IndexOf(tx.Reader, cmp.Or(deleted.Mount.Namespace, namespace))
+	if key, hasID := keyOf(x.namespace, deleted.ID); hasID { // the repository may not be listed yet
+		keys = append(keys, key)
+	}
 	for _, record := range x.records {
 		if isHomeOf(deleted, record) && x.holder(record) == nil {
 			keys = append(keys, record.Key)

@@ -75,10 +75,7 @@ func (p Restorer) Named(r fsm.Reader, to, from autoscaling.BackupKey) ([]Restore
 		if !outer.contains(v.Volume) || v.isOutdated {
 			continue
 		}
-		candidates := p.Catalog.among(x.find(v.Volume))
-		if outer.isCopy {
-			candidates = p.Catalog.inside(outer.Backup, v.Volume)
-		}
+		candidates := p.Catalog.fitting(x, outer, v.Volume)
 		if len(candidates) == 0 {
 			continue
 		}
@@ -89,6 +86,23 @@ func (p Restorer) Named(r fsm.Reader, to, from autoscaling.BackupKey) ([]Restore
 		restores = append(restores, inner)
 	}
 	return restores, nil
+}
+
+// fitting returns the backups for a kept volume in a restored one. The volume that lay in its place at the time of the
+// outer backup comes first, since the present one may have started empty since.
+func (c Catalog) fitting(x Index, outer Restore, v Volume) Catalog {
+	inside := c.inside(outer.Backup, v)
+	ofThatTime := inside.where(outer.Backup.holds)
+	others := inside.where(func(s Snapshot) bool { return !s.hasLeft(outer.Backup) })
+	if !outer.isCopy {
+		isTaken := func(b autoscaling.BackupRecord) bool { return x.isOfAnother(b, v) }
+		ofThatTime = ofThatTime.among(slices.DeleteFunc(slices.Clone(x.records), isTaken))
+		others = c.among(x.find(v))
+	}
+	if len(ofThatTime) > 0 {
+		return ofThatTime
+	}
+	return others
 }
 
 // inside returns the backups of the kept volume that has lain in the outer backup's volume as this one does in its own.
@@ -105,6 +119,10 @@ func (c Catalog) inside(outer Snapshot, v Volume) Catalog {
 func (p Restorer) complete(r fsm.Reader, restore *Restore, candidates Catalog, source fmt.Stringer) (err error) {
 	choice := p.Choice
 	choice.own = restore.Record.Key
+	if newest := candidates.Newest(); restore.isCopy {
+		original, _ := Find(r, newest.Key.Namespace, newest.Volume) // without one, no line is preferred
+		choice.own = original.Key
+	}
 	restore.Backup, err = candidates.Choose(source, choice)
 	if err != nil {
 		return err

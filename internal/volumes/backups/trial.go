@@ -19,7 +19,7 @@ const (
 	trialInterval = 7 * 24 * time.Hour
 	// trialRetry is the pause after an attempt without a result.
 	trialRetry = time.Hour
-	// earlierDump marks the setup of a trial whose dump was by another image. The next dump is tried too.
+	// earlierDump marks the setup of a trial whose backup was made in another way. The next dump is tried too.
 	earlierDump = " with an earlier dump"
 	// anySnapshot is what a trial reads until it has chosen its backup.
 	anySnapshot = "latest"
@@ -68,7 +68,7 @@ func NextTrial(r fsm.Reader, now autoscaling.Time) (next *Trial) {
 	}
 	for _, v := range savedVolumes(r) {
 		record := r.BackupRecord(v.Key)
-		t := &Trial{Volume: v, version: lifecycle.ConfigurationOf(r, v.Group)}
+		t := &Trial{Volume: v, version: lifecycle.ConfigurationOf(r, v.Group), saveTime: record.SaveTime}
 		switch {
 		case IsTrialPending(record.Trial):
 			return t
@@ -84,6 +84,8 @@ type Trial struct {
 	Volume
 	Backup  Snapshot
 	version *autoscaling.ConfigurationVersion // may be nil
+	// saveTime is that of the volume's record before the trial has listed the repository.
+	saveTime autoscaling.Time
 }
 
 // setup is a digest of what the result depends on, besides the data.
@@ -149,6 +151,10 @@ func (t *Trial) Choose(tx *fsm.Tx, c Catalog) (none autoscaling.VolumeSource, er
 		return none, err
 	}
 	t.Backup = restore.Backup
+	isNewestRemoved := t.Backup.Time < t.saveTime && tx.BackupRecord(t.Key).SaveTime == t.saveTime
+	if isNewestRemoved { // else its trial would stay due until the next listing
+		recordKey(tx, t.Key, c.Of(t.Key))
+	}
 	t.changeTrial(tx, func(record *autoscaling.BackupTrial) { record.Reads = t.Backup.ID })
 	return restore.source(tx.Reader, dumps.Options{}), nil
 }
@@ -182,7 +188,8 @@ func (t *Trial) End(tx *fsm.Tx, failure error) {
 		record.Backup = t.Backup.Time
 		record.Failure = problemOf(failure)
 		record.Setup = t.setup()
-		if t.Backup.Image != t.version.Template.Image || !t.Backup.isDumpedBy(t.Group.BackupOrDefault().Dump) {
+		isByPresentCommand := t.Backup.Method == autoscaling.BackupDump && t.Backup.isDumpedBy(t.Group.BackupOrDefault().Dump)
+		if t.Backup.Image != t.version.Template.Image || !isByPresentCommand {
 			record.Setup += earlierDump
 		}
 		if failure == nil {

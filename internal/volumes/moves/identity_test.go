@@ -128,7 +128,7 @@ func TestTheBackupsOfADeletedNamespaceAreOnlyForAdmins(t *testing.T) {
 	w.Write(func(tx *fsm.Tx) { backups.RecordDeletion(tx, "default") })
 	w.group("other", exclusively(nil), "aa:/a")
 	w.save("aa")
-	for _, w := range []*saving{newSaving(t, w.catalog...), w} {
+	for _, w := range []*saving{w.nextCluster(), w} {
 		w.expect(w.restore(plainly, "data"), "has no backup of volume data")
 		w.expect(w.restore(control.RestoreVolumesRequest{IsAdmin: true}, "data"), "before namespace default was deleted")
 	}
