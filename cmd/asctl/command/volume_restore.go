@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -111,47 +110,26 @@ func restoreVolumes(ctx context.Context, c *call) error {
 // confirmVolumeRestore asks about what a dry run finds. It limits the request to those backups, since a newer one may
 // end while the person reads.
 func confirmVolumeRestore(ctx context.Context, c *call, request *pb.RestoreVolumesRequest) error {
-	dryRun := func() (*pb.RestoreVolumesResponse, error) {
-		trial := proto.CloneOf(request)
-		trial.ValidateOnly = true
-		m, err := c.Call(ctx, "RestoreVolumes", trial)
-		response, _ := m.(*pb.RestoreVolumesResponse)
-		return response, err
-	}
-	found, err := dryRun()
-	if err != nil || len(found.Restores) == 0 {
+	trial := proto.CloneOf(request)
+	trial.ValidateOnly = true
+	m, err := c.Call(ctx, "RestoreVolumes", trial)
+	if err != nil {
 		return err
 	}
-	if err := limitToBackups(request, found, dryRun); err != nil {
-		return err
+	found := m.(*pb.RestoreVolumesResponse)
+	if len(found.Restores) == 0 {
+		return nil
 	}
 	noteRestores(c, found)
 	var names []string
+	request.Time = nil
 	for _, r := range found.Restores {
 		names = append(names, r.Volume)
+		if r.Backup.GetTime().AsTime().After(request.Time.AsTime()) {
+			request.Time = r.Backup.Time
+		}
 	}
 	return c.Confirm(ctx, fmt.Sprintf("Stop the groups that use %s, and restore the data?", strings.Join(names, ", ")))
-}
-
-// limitToBackups gives the request the time of the newest backup that it has found, unless that selects others. A volume
-// that has gone back to earlier backups would get a later one, of the data that it has given up.
-func limitToBackups(
-	request *pb.RestoreVolumesRequest, found *pb.RestoreVolumesResponse, dryRun func() (*pb.RestoreVolumesResponse, error),
-) error {
-	byTime := func(a, b *pb.RestoreVolumesResponse_Restore) int {
-		return a.Backup.GetTime().AsTime().Compare(b.Backup.GetTime().AsTime())
-	}
-	hadLimit := request.Time != nil
-	newest := slices.MaxFunc(found.Restores, byTime)
-	request.Time = newest.Backup.GetTime()
-	if hadLimit || byTime(slices.MinFunc(found.Restores, byTime), newest) == 0 {
-		return nil
-	}
-	limited, err := dryRun()
-	if slices.CompareFunc(found.Restores, limited.GetRestores(), byTime) != 0 {
-		request.Time = nil
-	}
-	return err
 }
 
 // noteRestores says which backup each volume gets, and what that replaces.

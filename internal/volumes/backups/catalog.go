@@ -126,8 +126,6 @@ func (c Catalog) Parent(next Snapshot) string {
 type Choice struct {
 	NotAfter autoscaling.Time
 	Cluster  string
-	// own is preferred without NotAfter: a volume that has gone back to an earlier line has that line's data.
-	own autoscaling.BackupKey
 }
 
 // Choose returns one of a volume's backups, or why there is none. Between clusters, a person chooses.
@@ -148,9 +146,6 @@ func (c Catalog) Choose(volume fmt.Stringer, choice Choice) (Snapshot, error) {
 		return Snapshot{}, autoscaling.Errorf(autoscaling.NotFound, "the repository has no such backup of %s, "+
 			"only those of cluster %s", volume, strings.Join(all.describeClusters(), ", "))
 	case 1:
-		if own := candidates.Of(choice.own); len(own) > 0 && choice.NotAfter == 0 {
-			return own.Newest(), nil
-		}
 		return candidates.Newest(), nil
 	default:
 		return Snapshot{}, autoscaling.Errorf(autoscaling.WrongState, "several clusters have a backup of %s: %s; "+

@@ -117,13 +117,7 @@ func (c Catalog) inside(outer Snapshot, v Volume) Catalog {
 
 // complete gives the restore one of the backups, and what reads it. source names their volume.
 func (p Restorer) complete(r fsm.Reader, restore *Restore, candidates Catalog, source fmt.Stringer) (err error) {
-	choice := p.Choice
-	choice.own = restore.Record.Key
-	if newest := candidates.Newest(); restore.isCopy {
-		original, _ := Find(r, newest.Key.Namespace, newest.Volume) // without one, no line is preferred
-		choice.own = original.Key
-	}
-	restore.Backup, err = candidates.Choose(source, choice)
+	restore.Backup, err = candidates.Choose(source, p.Choice)
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func (l *launchCheck) awaitRestore() plan.Fact {
 // volume that some host still has is not missing: a forced drain leaves it there, and so does an image without the path.
 func (l *launchCheck) mayCreate(n backups.Need) bool {
 	if n.IsUnnamed {
-		return l.Surveys() && n.IsAwaited() && !slices.ContainsFunc(n.Homes, l.isOnItsHost)
+		return l.Surveys() && backups.IsAwaited(n.Record) && !slices.ContainsFunc(n.Homes, l.isOnItsHost)
 	}
 	isElsewhere := len(n.Homes) > 0 && n.Home.Host != l.i.Host
 	isOwnCopy := isElsewhere && !l.follows(n.Name)

@@ -121,10 +121,11 @@ func TestTheStatusNamesTheLineToWhichAVolumeHasGoneBack(t *testing.T) {
 	w.expect(len(newest) == 1 && newest[0].Key == w.catalog[0].Key, "true")
 }
 
-func TestACopyIsOfTheLineToWhichAVolumeHasGoneBack(t *testing.T) {
+func TestARestoreTakesTheNewestBackupOfAnyLine(t *testing.T) {
 	w := newGoneBack(t)
 	w.group("copy", exclusively(nil), "aa:/a")
-	w.expect(w.restore(control.RestoreVolumesRequest{To: "default/aa"}, "data"), "[/a=data0]")
+	w.expect(w.restore(control.RestoreVolumesRequest{To: "default/aa"}, "data"), "[/a=data1]")
+	w.expect(w.restore(plainly, "data"), "[/data=data1]")
 }
 
 func TestAnAdminReclaimsTheBackupsOfANamespaceThatWasDeletedTwice(t *testing.T) {

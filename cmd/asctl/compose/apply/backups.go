@@ -152,16 +152,12 @@ func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
 	var newest *pb.Backup
 	var clusters, choices []string
 	for _, b := range slices.Backward(c.Found) {
-		if !isOfSameVolume(missing, b) || b.Former != missing.Former {
+		if !isOfSameVolume(missing, b) || b.Former != missing.Former || slices.Contains(clusters, b.Cluster) {
 			continue
 		}
-		if !slices.Contains(clusters, b.Cluster) {
-			clusters = append(clusters, b.Cluster)
-			choices = append(choices, fmt.Sprintf("%s (until %s)", b.Cluster, b.Time.AsTime().Format(time.RFC3339)))
-		}
-		isNewestOwn := b.VolumeId == missing.VolumeId && newest.GetVolumeId() != missing.VolumeId
-		isBetter := newest == nil || isNewestOwn
-		if isBetter && b.Cluster == cmp.Or(c.Restore.FromCluster, clusters[0]) {
+		clusters = append(clusters, b.Cluster)
+		choices = append(choices, fmt.Sprintf("%s (until %s)", b.Cluster, b.Time.AsTime().Format(time.RFC3339)))
+		if b.Cluster == cmp.Or(c.Restore.FromCluster, clusters[0]) {
 			newest = b
 		}
 	}

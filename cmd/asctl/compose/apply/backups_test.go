@@ -157,10 +157,3 @@ func TestARestoreTakesADeletedVolumeAndNoUnsavedOne(t *testing.T) {
 	w.want(w.plan(unsaved).Backup.Restores, "")
 	w.want(w.plan(unsaved).Backup.Warnings, "has the backup method none, and starts empty")
 }
-
-func TestARestorePrefersTheBackupsThatTheVolumeContinues(t *testing.T) {
-	w := lacking(t, &pb.Backup{Volume: "shop_rows", VolumeId: "shop/continued"})
-	w.Backups.Found = append(w.Backups.Found, &pb.Backup{Volume: "shop_rows", VolumeId: "shop/given-up"})
-	w.request.Restore.IsWanted = true
-	w.want(w.plan(database).Backup.Restores, "shop/continued")
-}
