@@ -34,7 +34,7 @@ func (b *backupJob) saveStopped(ctx context.Context, volumes []backups.Volume) e
 			return err
 		}
 	}
-	if err := b.await(ctx, b.IsStopped); err != nil {
+	if err := b.awaitStop(ctx); err != nil {
 		return err
 	}
 	second, err := b.passAll(ctx, volumes, true)
@@ -90,6 +90,20 @@ func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 		}
 		return b.Stop(tx)
 	})
+}
+
+// awaitStop waits until no machine of the group runs. Only an exclusive group gets there.
+func (b *backupJob) awaitStop(ctx context.Context) error {
+	isExclusive := true
+	err := b.await(ctx, func(r fsm.Reader) bool {
+		g := r.Group(b.Group)
+		isExclusive = g != nil && g.Exclusive
+		return !isExclusive || b.IsStopped(r)
+	})
+	if !isExclusive {
+		return errors.New("the group is no longer exclusive, so it does not stay stopped")
+	}
+	return err
 }
 
 func (b *backupJob) await(ctx context.Context, holds func(fsm.Reader) bool) (err error) {
