@@ -16,7 +16,7 @@ import (
 const generatedHostnameLength = 12
 
 // hostnameHomes returns the records that have the host name of the version's machines. A volume with several exclusive
-// writers has that of the one which its record names.
+// writers has that of the one which its record names. That may change, so shared volumes come last.
 func hostnameHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
 	if !g.Exclusive || !r.HasLevel(6) {
 		return nil
@@ -35,7 +35,24 @@ func hostnameHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 		_, writes := v.Mounts(home.Name)
 		return !writes || owner != g.UID
 	})
-	return append(named, inheritedHomes(r, g, v)...)
+	var own, shared []*autoscaling.VolumeHome
+	for _, home := range append(named, inheritedHomes(r, g, v)...) {
+		if g.Shares(home.Name) {
+			shared = append(shared, home)
+		} else {
+			own = append(own, home)
+		}
+	}
+	return append(own, shared...)
+}
+
+// HomesWithoutHostname returns the records that should have the host name of the version's machines, if none has one.
+func HomesWithoutHostname(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
+	homes := hostnameHomes(r, g, v)
+	if recordedHostname(r, g, homes) != "" {
+		return nil
+	}
+	return homes
 }
 
 // recordedHostname chooses among the records' names. The volumes that the group has served with come before those
@@ -73,7 +90,8 @@ func Hostname(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 }
 
 // renamedHomes returns the records that get the host name of the instance, which may be nil. A record that has a name
-// loses it only to that of another volume, and only when the instance serves with both.
+// loses it only when an instance enters service: to that of another volume, or from one configured name to the next.
+// A generated name outlasts a configured one, since a rollback needs it.
 func renamedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (changed []*autoscaling.VolumeHome) {
 	if g == nil || !g.Exclusive || i == nil || i.ID.IsJob() {
 		return nil
@@ -85,6 +103,9 @@ func renamedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (
 	}
 	name := cmp.Or(recordedHostname(r, g, homes), v.Hostname(), generatedHostname(r, g, i))
 	entersService := i.State == autoscaling.InService && !i.Served
+	if entersService && name == lastConfiguredHostname(r, g) {
+		name = cmp.Or(v.Hostname(), name)
+	}
 	for _, home := range homes {
 		mayChange := home.Hostname == "" || entersService
 		if mayChange && home.Hostname != name {
@@ -94,6 +115,16 @@ func renamedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (
 		}
 	}
 	return changed
+}
+
+// lastConfiguredHostname returns the host name in the version that has served last, or "".
+func lastConfiguredHostname(r fsm.Reader, g *autoscaling.Group) string {
+	if last := LastServed(r, g); last != nil {
+		if v := r.ConfigurationVersion(last.Configuration, last.Version); v != nil {
+			return v.Hostname()
+		}
+	}
+	return ""
 }
 
 // generatedHostname returns that of the instance's machine, or else of the one that has served last; or "".

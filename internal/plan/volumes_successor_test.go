@@ -32,6 +32,10 @@ func TestTheHostnameGoesWithTheData(t *testing.T) {
 		"a new volume":     {"DB mount=logs exclusive", "DB mount=data+logs; 1m; DB mount=data", "db", true},
 		"another's volume": {withOther, "DB mount=data+logs; 1m; DB image=v2", "db", true},
 		"a second writer":  {"DB mount=data share=data exclusive", "CACHE mount=data share=data exclusive", "cache", false},
+		"the first writer leaves": {
+			"CACHE mount=data share=data exclusive on=h0; 30s; DB mount=data+logs share=data exclusive",
+			"CACHE delete; 30s; DB image=v2", "db", true,
+		},
 		"no volume":        {"DB exclusive", "DB image=v2", "db", false},
 		"is not exclusive": {"DB mount=data share=data", "DB image=v2", "db", false},
 	} {

@@ -20,6 +20,14 @@ type Volume struct {
 	Mark       VolumeMark
 	// EphemeralPath is set for a volume that only VolumeQuery.Ephemeral selects: where its machine mounts it.
 	EphemeralPath string
+	// Hostnames are those under which exclusive groups of any cluster have written it, the latest first.
+	Hostnames []VolumeHostname
+}
+
+// VolumeHostname is the host name of a group's last instance with a volume.
+type VolumeHostname struct {
+	Group string // full resource name
+	Name  string
 }
 
 // VolumeMount is a path in the machines of a group.

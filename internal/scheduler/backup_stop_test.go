@@ -14,6 +14,8 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/upkeep"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -257,6 +259,71 @@ func TestASuccessorGetsTheHostnameOfAMachineFromBeforeTheUpgrade(t *testing.T) {
 					t.Errorf("the successor has the host name %q, want %q", s.cloud.hostname, want)
 				}
 			})
+		}
+	})
+}
+
+func (s *saving) wantHostname(want string) {
+	s.cloud.locked(func() {
+		if s.cloud.hostname != want {
+			s.t.Errorf("the machine has the host name %q, want %q", s.cloud.hostname, want)
+		}
+	})
+}
+
+func TestANewClusterTakesTheHostnameFromTheEngine(t *testing.T) {
+	own := providers.VolumeHostname{Group: autoscaling.GroupResource("default", "db"), Name: "own"}
+	other := providers.VolumeHostname{Group: autoscaling.GroupResource("default", "queue"), Name: "other"}
+	for want, listed := range map[string][]providers.VolumeHostname{"own": {other, own}, "other": {other}} {
+		withSaving(t, func(c *savingCloud) { c.hostnames = listed }, func(_ *testing.T, s *saving) { s.wantHostname(want) })
+	}
+}
+
+func TestAHostnameThatIsNoLongerConfiguredStays(t *testing.T) {
+	withSaving(t, asItIs, func(_ *testing.T, s *saving) {
+		for _, name := range []string{s.View().VolumeHome("sim", "data").Hostname, "second"} {
+			s.editApp(func(t *autoscaling.Template) {
+				t.ProviderConfig = fmt.Appendf(nil, `{"volumes":["data:/data"],"hostname":%q}`, name)
+			})
+			time.Sleep(time.Minute)
+		}
+		s.editApp(mountData)
+		time.Sleep(time.Minute)
+		s.wantHostname("second")
+	})
+}
+
+func TestAServiceRunsAgainAfterARestoreOfTheStateAroundItsStop(t *testing.T) {
+	tier.Long(t)
+	moments := []time.Duration{0, 4250 * time.Millisecond, 7250 * time.Millisecond, 9250 * time.Millisecond, time.Minute}
+	for n, savedAt := range moments {
+		for _, restoredAt := range moments[n:] {
+			withSaving(t, asItIs, func(t *testing.T, s *saving) {
+				s.backUp()
+				time.Sleep(savedAt)
+				saved := s.View()
+				time.Sleep(restoredAt - savedAt)
+				s.replace(upkeep.Restore(saved))
+				s.replace(upkeep.ConfirmRestore(true, s.scheduler.ListHeld(t.Context(), s.View())))
+				s.lead()
+				time.Sleep(time.Minute)
+				good, _ := s.cloud.backups()
+				if s.served(time.Second) != "rows" || s.running() != 1 || slices.Contains(good, "torn") {
+					t.Errorf("saved after %s, restored after %s: the backups are %v\n%s", savedAt, restoredAt, good, s.dump())
+				}
+			})
+		}
+	}
+}
+
+func TestABackupEndsIfItsGroupIsNoLongerExclusive(t *testing.T) {
+	withSaving(t, asItIs, func(t *testing.T, s *saving) {
+		id := s.backUp()
+		s.eventually(time.Minute, "it is being stopped", func() bool { return s.instance().Step == autoscaling.StepPark })
+		s.editGroup(func(g *autoscaling.GroupSpec) { g.Exclusive = false })
+		s.served(time.Minute)
+		if job := s.View().Instance(s.g, id).Job; job.Result != autoscaling.JobFailed {
+			t.Errorf("the job is %+v, want a failed one", job)
 		}
 	})
 }

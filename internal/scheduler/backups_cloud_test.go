@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -30,6 +31,7 @@ type savingCloud struct {
 	refusesResume bool
 	level         int32  // of the state
 	hostname      string // in the last specification
+	hostnames     []providers.VolumeHostname
 }
 
 type savedVolume struct {
@@ -70,8 +72,14 @@ func (c *savingCloud) Ensure(ctx context.Context, f providers.Fence, spec provid
 	if mark != "" {
 		return providers.Machine{}, providers.Errorf(providers.Failed, "the volume is %s", mark)
 	}
+	spec.Config = hostnameKey.ReplaceAll(spec.Config, nil)
 	return c.Cloud.Ensure(ctx, f, spec)
 }
+
+// hostnameKey is unknown to the simulated provider.
+var hostnameKey = regexp.MustCompile(`,"hostname":"[^"]*"|"hostname":"[^"]*",`)
+
+func (*savingCloud) ValidateSpec(providers.MachineSpec) error { return nil }
 
 func (c *savingCloud) EnsureAll(ctx context.Context, f providers.Fence, specs []providers.MachineSpec) (results []providers.Result) {
 	for _, spec := range specs {
@@ -84,7 +92,7 @@ func (c *savingCloud) EnsureAll(ctx context.Context, f providers.Fence, specs []
 func (c *savingCloud) ListVolumes(_ context.Context, host string, _ providers.VolumeQuery) (found []providers.Volume, _ error) {
 	c.locked(func() {
 		if v, exists := c.volumes[host]; exists {
-			found = []providers.Volume{{Name: "data", Mark: v.mark}}
+			found = []providers.Volume{{Name: "data", Mark: v.mark, Hostnames: c.hostnames}}
 		}
 	})
 	return found, nil

@@ -84,6 +84,7 @@ func (c *LaunchCheck) Judge(m plan.Machine, engines Engines) Verdict {
 	}
 	steps := []func() plan.Fact{
 		l.survey, l.followRecords, l.refuseForeignVolume, l.hold, l.awaitRestore, l.recordUse, l.doubtNewVolumes,
+		l.recoverHostname,
 	}
 	for _, step := range steps {
 		if instead := step(); instead != nil {

@@ -134,7 +134,8 @@ func (h *hostMounts) catchUp(ctx context.Context, containers []container.Summary
 		mounts := mountsOf(by, listed.Labels, listed.Mounts)
 		isInstance := nameOf(listed) == containerName(listed.Labels[labelInstance])
 		mayCount := isInstance && listed.Labels[labelExclusive] != "false" && listed.State != container.StateCreated
-		if !mayCount || !h.lacksUse(mounts) {
+		addsHostname := !isJob(listed.Labels) && slices.ContainsFunc(mounts, h.lacksHostname)
+		if !mayCount || !h.lacksUse(mounts) && !addsHostname {
 			continue
 		}
 		c, err := h.engine.inspect(ctx, listed.ID)
@@ -142,7 +143,7 @@ func (h *hostMounts) catchUp(ctx context.Context, containers []container.Summary
 			return err
 		}
 		if c != nil && hasStarted(c) {
-			_ = h.addUses(ctx, mounts, creationOf(c)) // the container tells the next call again
+			_ = h.addUses(ctx, mounts.withHostnameOf(c), creationOf(c)) // the container tells the next call again
 		}
 	}
 	return nil
@@ -155,5 +156,6 @@ func (h *hostMounts) lacksUse(mounts mountRecords) bool {
 }
 
 func (h *hostMounts) needsUse(m mountRecord) bool {
-	return h.exists(m.volume) && !h.records.isCurrent(m)
+	isRenamed := m.hostname != "" && m.hostname != h.records.hostnameAt(m)
+	return h.exists(m.volume) && (isRenamed || !h.records.isCurrent(m))
 }

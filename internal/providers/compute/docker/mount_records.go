@@ -23,6 +23,7 @@ const (
 	labelMountTime      = "as.mount.time"
 	labelMountLeft      = "as.mount.left"
 	labelMountUnstarted = "as.mount.unstarted"
+	labelMountHostname  = "as.mount.hostname"
 )
 
 // labelMountEnded has the id of a cluster that has left the host. "asctl cluster down" writes it, with labelMountTime.
@@ -67,6 +68,8 @@ type mountRecord struct {
 	below  string    // the writable volume in which path lies; "": none
 	within string    // path, relative to that volume's
 	time   time.Time // when the container was created
+	// hostname is that of the last instance with the mount. Only a use has one.
+	hostname string
 	// left is set in a kept volume's second record, which replaces the first: the volume in which it lay was removed.
 	left      bool
 	use       bool
@@ -99,6 +102,7 @@ func (r mountRecord) labels() map[string]string {
 		labelCluster: r.cluster, labelGroup: r.group, volumeLabel: r.volume, labelMountPath: r.path,
 		labelMountBelow: r.below, labelMountWithin: r.within, labelMountTime: r.time.Format(time.RFC3339Nano),
 		labelMountLeft: strconv.FormatBool(r.left), labelMountUnstarted: strconv.FormatBool(r.unstarted),
+		labelMountHostname: r.hostname,
 	}
 }
 
@@ -109,7 +113,7 @@ func mountRecordOf(labels map[string]string) mountRecord {
 		volume: cmp.Or(labels[labelMountVolume], labels[labelMountUse]),
 		path:   labels[labelMountPath], below: labels[labelMountBelow], within: labels[labelMountWithin], time: created,
 		left: labels[labelMountLeft] == "true", unstarted: labels[labelMountUnstarted] == "true",
-		use: labels[labelMountVolume] == "",
+		use: labels[labelMountVolume] == "", hostname: labels[labelMountHostname],
 	}
 }
 

@@ -72,7 +72,7 @@ func (e *engine) recordMounts(ctx context.Context, by writer, c *container.Inspe
 	}
 	h, err := e.readMounts(ctx, by.cluster)
 	if err == nil {
-		err = h.addUses(ctx, mounts, creationOf(c))
+		err = h.addUses(ctx, mounts.withHostnameOf(c), creationOf(c))
 	}
 	if isDiskFault(err) {
 		return nil
@@ -96,7 +96,7 @@ func (e *engine) recordStart(ctx context.Context, c *container.InspectResponse) 
 		return
 	}
 	if h, err := e.readMounts(ctx, labels[labelCluster]); err == nil {
-		_ = h.addUses(ctx, mounts, h.records.after(creationOf(c)))
+		_ = h.addUses(ctx, mounts.withHostnameOf(c), h.records.after(creationOf(c)))
 	}
 }
 
@@ -104,11 +104,16 @@ func (e *engine) recordStart(ctx context.Context, c *container.InspectResponse) 
 func (h *hostMounts) addUses(ctx context.Context, mounts mountRecords, at time.Time) (failure error) {
 	for _, m := range mounts.filter(h.needsUse) {
 		earlier := h.records.filter(func(r mountRecord) bool { return r.use && r.isSameMount(m) })
-		if len(earlier) > 0 && !earlier[0].time.Before(at) {
-			continue
-		}
 		use := mountRecord{
 			writer: m.writer, volume: m.volume, path: m.path, below: m.below, within: m.within, time: at, use: true,
+			hostname: cmp.Or(m.hostname, earlier.hostnameAt(m)),
+		}
+		switch {
+		case len(earlier) == 0 || earlier[0].time.Before(at):
+		case h.lacksHostname(m):
+			use.time = earlier.after(at) // labels cannot change, and the time gives it another name
+		default:
+			continue
 		}
 		if err := h.add(ctx, use); err != nil {
 			failure = cmp.Or(failure, err)

@@ -41,6 +41,7 @@ func testPaths(t *testing.T, d *daemon) {
 		"only a cluster that has left passes volumes on": inheritsFromEndedCluster,
 		"a disposable volume goes with its container":    disposesOfVolumes,
 		"a disposable path spares what was kept there":   sparesVolumesKeptEarlier,
+		"a host name outlasts its container":             recordsHostname,
 	} {
 		t.Run(name, func(t *testing.T) {
 			succeed(t, d.Empty())
@@ -115,13 +116,44 @@ func followsLastVolume(r *volumeRig, pg string) {
 		r.finds(r.spec(pg), pgRows, name)
 	}
 	before := r.volumesLike(mountRecordName.MatchString)
-	r.ran(r.spec(pg), pgRows, "inherited")
+	successor := r.spec(pg)
+	successor.Hostname = r.hostnameOf("aa")
+	r.ran(successor, pgRows, "inherited")
 	if after := r.volumesLike(mountRecordName.MatchString); len(after) != 4 || !slices.Equal(before, after) {
 		r.Errorf("records %q, then %q: want the same two for each volume", before, after)
 	}
 	r.finds(r.spec(testImage), pgRows, "")
 	r.finds(r.ordinary(pg), pgRows, "")
 	r.finds(r.spec(pg, "aa:/data/pg"), pgRows, "inherited")
+}
+
+func (r *volumeRig) hostnameOf(volume string) string {
+	r.Helper()
+	names := r.list(providers.VolumeQuery{Names: []string{volume}})[0].Hostnames
+	if len(names) != 1 {
+		r.Fatalf("volume %s has the host names %v, want one", volume, names)
+	}
+	return names[0].Name
+}
+
+func recordsHostname(r *volumeRig, pg string) {
+	m := launch(r.T, r.p, r.spec(pg, "aa:/data/pg"))
+	h := orPanic(r.p.engines[testHost].readMounts(r.Context(), "test"))
+	use := h.records[0]
+	h.remove(r.Context(), use)
+	use.hostname = "" // as an earlier release wrote it
+	succeed(r.T, h.add(r.Context(), use))
+	r.list(providers.VolumeQuery{MountedIn: "test"})
+	r.remove(m)
+	if got := r.hostnameOf("aa"); got != m.ID[:12] {
+		r.Errorf("host name %q, want that of container %s", got, m.ID)
+	}
+	renamed := r.spec(pg)
+	renamed.Hostname = "rabbit"
+	r.ran(renamed, pgRows, "1")
+	if got := r.hostnameOf("aa"); got != "rabbit" {
+		r.Errorf("host name %q, want rabbit", got)
+	}
 }
 
 func ignoresUnstarted(r *volumeRig, pg string) {

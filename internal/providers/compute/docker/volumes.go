@@ -75,7 +75,7 @@ func (e *engine) listVolumes(ctx context.Context, query providers.VolumeQuery) (
 		}
 		volumes = append(volumes, providers.Volume{
 			Name: v.Name, Users: users[v.Name], SizeBytes: sizes[v.Name], Kept: kept, LastMount: lastMounts[v.Name],
-			CreateTime: h.records.createTime(v), Mark: marked.last(v.Name).mark,
+			CreateTime: h.records.createTime(v), Mark: marked.last(v.Name).mark, Hostnames: h.records.hostnames(v.Name),
 		})
 	}
 	if query.Ephemeral {

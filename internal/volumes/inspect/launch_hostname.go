@@ -1,0 +1,49 @@
+package inspect
+
+import (
+	"cmp"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
+)
+
+// recoverHostname returns the fact that gives the records a host name which only the engine knows, as in a new cluster
+// on old hosts; or nil.
+func (l *launchCheck) recoverHostname() plan.Fact {
+	if l.m.Action != plan.Ensure || l.i.ID.IsJob() {
+		return nil
+	}
+	homes := lifecycle.HomesWithoutHostname(l.Reader, l.group, l.version)
+	name := l.listedHostname(homes)
+	if name == "" {
+		return nil
+	}
+	return l.whileDue(func(tx *fsm.Tx, _ *autoscaling.Instance) {
+		for _, was := range homes {
+			next := *was
+			next.Hostname = name
+			recordChange{was, &next}.write(tx)
+		}
+	})
+}
+
+// listedHostname prefers the group's own name. Another group's counts as after a rename, unless the volume is shared.
+func (l *launchCheck) listedHostname(homes []*autoscaling.VolumeHome) (name string) {
+	for _, home := range homes {
+		volume := l.here[home.Name]
+		if volume == nil {
+			continue
+		}
+		for _, used := range volume.Hostnames {
+			if used.Group == l.resource() {
+				return used.Name
+			}
+			if !l.group.Shares(home.Name) {
+				name = cmp.Or(name, used.Name)
+			}
+		}
+	}
+	return name
+}
