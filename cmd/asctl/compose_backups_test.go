@@ -84,9 +84,9 @@ func (w *composeWorld) holdForBackup(tx *fsm.Tx, g *autoscaling.Group, i *autosc
 	if w.backups == nil || i.Step != autoscaling.StepCreate {
 		return false
 	}
-	for name := range autoscaling.Volumes(tx.ConfigurationVersion(i.Configuration, i.Version).Template.ProviderConfig) {
-		why := backups.ObstacleToCreate(tx.Reader, w.backups.ID(), g, backups.NameKey(g.Namespace, name))
-		if why != "" && !slices.Contains(w.restored, name) {
+	for _, n := range backups.Needs(tx.Reader, g, tx.ConfigurationVersion(i.Configuration, i.Version)) {
+		why := n.ObstacleToCreate(tx.Reader, w.backups.ID())
+		if why != "" && !n.IsUnnamed && !slices.Contains(w.restored, n.Name) {
 			held := *i
 			held.StatusReason = note.LaunchWaits(why)
 			lifecycle.PutInstance(tx, &held)
