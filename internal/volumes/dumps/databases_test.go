@@ -123,6 +123,7 @@ func TestPostgresLoadsWhatItCan(t *testing.T) {
 		CREATE TABLE checked (v text CHECK (known(wrapper(v)))); INSERT INTO checked VALUES ('G');
 		INSERT INTO generated VALUES ('V'); CREATE TABLE violated (v text CHECK (known(v))); INSERT INTO violated VALUES ('v');
 		DELETE FROM generated WHERE v = 'V';
+		CREATE FUNCTION quiet() RETURNS int LANGUAGE sql AS E'\nSET client_min_messages = warning;\nSELECT 1';
 		CREATE TABLE "a (b" ("c, d" text, e macaddr); INSERT INTO "a (b" VALUES ('it''s', NULL)`, "")
 	dump := s.run(s.Dump(), "")
 	s.wantFailedLoad(dumps.Options{}, dump, "function plain(text) does not exist")
@@ -131,6 +132,7 @@ func TestPostgresLoadsWhatItCan(t *testing.T) {
 	s.run(s.Load(lenient), strings.Replace(dump, "macaddr", "vector", 1),
 		`type "vector" does not exist`, "OWNER TO", "have the type text", "in: CREATE INDEX search", "violated_v_check is NOT VALID")
 	s.want(`TABLE indexed; TABLE generated; TABLE checked; TABLE violated; TABLE "a (b"`, "-- Name: a; Type: b G|g G v it's|")
+	s.want("SELECT quiet()", "1")
 	s.want("SELECT convalidated FROM pg_constraint WHERE conname LIKE '%_v_check' ORDER BY conname", "t f")
 	s.wantFailedLoad(lenient, "SELECT pg_terminate_backend(pg_backend_pid());\nSELECT 1;", "connection")
 }
@@ -139,11 +141,13 @@ func TestMariaDBComesBack(t *testing.T) {
 	tier.Soak(t, "backups")
 	s := startMariaDB(t)
 	s.want(`CREATE USER app IDENTIFIED BY 'saved', shop IDENTIFIED BY 'saved', worker IDENTIFIED BY 'saved';
-		CREATE DATABASE a; SET innodb_strict_mode = OFF;
+		CREATE USER worker@'172.%' IDENTIFIED BY 'saved' REQUIRE SSL;
+		CREATE DATABASE a; SET innodb_strict_mode = OFF; CREATE SEQUENCE a.ids;
+		CREATE TABLE a.numbered (id int DEFAULT NEXTVAL(a.ids), hidden int INVISIBLE); INSERT INTO a.numbered VALUES ();
 		CREATE TABLE a.t (n int CHECK (n > 0), exact FLOAT(9, 6)) ROW_FORMAT=FIXED; INSERT INTO a.t (n) VALUES (7)`, "")
 	dump := s.run(s.Dump(), "")
 	s.want(`ALTER USER app IDENTIFIED BY 'first', shop IDENTIFIED BY 'first'; CREATE USER gone IDENTIFIED BY 'first';
-		CREATE ROLE readers; CREATE DATABASE old;
+		CREATE ROLE readers; CREATE DATABASE old; ALTER USER worker@'172.%' IDENTIFIED BY 'it''s set';
 		ALTER USER worker IDENTIFIED BY 'it''s set'; CREATE USER retired IDENTIFIED BY 'it''s set'`, "")
 	const fromFirstStart = `SELECT user FROM mysql.user WHERE authentication_string = PASSWORD('first') OR is_role = 'Y' ORDER BY 1;
 		SHOW DATABASES LIKE 'old'`
@@ -152,7 +156,8 @@ func TestMariaDBComesBack(t *testing.T) {
 	s.want(fromFirstStart, "app gone readers shop old")
 	s.run(s.Load(dumps.Options{}), dump)
 	s.want(fromFirstStart, "shop")
-	s.want("SELECT user FROM mysql.user WHERE authentication_string = PASSWORD('it''s set')", "worker")
+	s.want("SELECT user FROM mysql.user WHERE authentication_string = PASSWORD('it''s set')", "worker worker")
+	s.want("SELECT id FROM a.numbered", "1")
 	s.want("SELECT user FROM mysql.user WHERE authentication_string = PASSWORD('saved'); SELECT n FROM a.t", "app 7")
 
 	s.want(`SET check_constraint_checks = OFF; INSERT INTO a.t (n) VALUES (0); CREATE DATABASE b COLLATE latin2_bin;

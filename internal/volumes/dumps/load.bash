@@ -11,7 +11,7 @@ hex() { printf %s "$1" | od -An -v -tx1 | tr -d ' \n'; }
 # Only a dump of the whole server replaces what the first start has created. A team's own dump may rely on that.
 IFS= read -r first || true
 IFS= read -r second || true
-input() { printf '%s\n' "$first" "$second"; cat; }
+input() { { printf '%s\n' "$first" "$second"; cat; } | prepare_dump; }
 prepare_server
 kept_passwords=
 if ! $keeps_users && is_whole "$first" "$second"; then

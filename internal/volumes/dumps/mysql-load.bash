@@ -1,19 +1,30 @@
 # Strict mode refuses tables that an earlier version has created, such as those with wide rows or ROW_FORMAT=FIXED.
-prepare_server() { sql -e 'SET GLOBAL innodb_strict_mode = OFF'; }
+# The limits that suit the service's clients would end a load that is slow, or waits for the repository.
+prepare_server() {
+  sql -e 'SET GLOBAL innodb_strict_mode = OFF, GLOBAL wait_timeout = 86400'
+  [ $client = mysql ] || sql -e 'SET GLOBAL max_statement_time = 0, GLOBAL strict_password_validation = OFF'
+}
+
+# The load is the only client. Under a lock, MariaDB may refuse the rows of a table whose default uses a sequence.
+prepare_dump() { LC_ALL=C sed -E 's/^LOCK TABLES `.*` WRITE;$//; s/^UNLOCK TABLES;$/& COMMIT;/'; }
 
 is_whole() { [ "$1" = 'USE mysql;' ]; }
 
-# Prints statements that give each user who can log in with one of the secrets that password again.
+# Prints statements that give each account whose password is one of the secrets that password again. An account may
+# require another host or TLS, so the login is that of a local one with the same hash.
 print_kept_passwords() {
-  local user secret
-  echo "SET sql_log_bin = OFF, sql_mode = '';"
-  sql -e "SELECT DISTINCT user FROM mysql.user WHERE authentication_string <> '' AND user NOT RLIKE '^(root|mysql([.].*)?)$'" |
-    while IFS= read -r user; do
+  local session="SET sql_log_bin = OFF, sql_mode = ''" name="CONCAT(QUOTE(user), '@', QUOTE(host))" account secret
+  local probe=as_password_probe
+  echo "$session;"
+  sql -e "SELECT HEX($name) FROM mysql.user WHERE authentication_string <> '' AND user NOT RLIKE '^(root|mysql([.].*)?)$'" |
+    while read -r account; do
+      sql -e "SELECT 'CREATE USER $probe@localhost IDENTIFIED WITH', plugin, 'AS', QUOTE(authentication_string)
+        FROM mysql.user WHERE HEX($name) = '$account'" | sql --init-command="$session" 2>/dev/null || continue
       for secret in "${secrets[@]}"; do
-        MYSQL_PWD=$secret sql --user="$user" 2>/dev/null <<<"SELECT CONCAT('ALTER USER IF EXISTS ',
-          QUOTE(CONVERT(0x$(hex "$user") USING utf8mb4)), '@', QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', -1)),
-          ' IDENTIFIED BY ', QUOTE(CONVERT(0x$(hex "$secret") USING utf8mb4)), ';')" || true
+        MYSQL_PWD=$secret sql --user=$probe 2>/dev/null <<<"SELECT 'ALTER USER IF EXISTS', CONVERT(0x$account USING utf8mb4),
+          'IDENTIFIED BY', QUOTE(CONVERT(0x$(hex "$secret") USING utf8mb4)), ';'" || true
       done
+      sql -e "$session; DROP USER $probe@localhost"
     done
 }
 

@@ -4,7 +4,10 @@ sql() { psql -XqAt --no-password -v ON_ERROR_STOP=1 -v VERBOSITY=terse "$@"; }
 prepare_server() {
   export PGOPTIONS='-c default_transaction_read_only=off -c statement_timeout=0 -c role=none'
   PGOPTIONS+=' -c client_min_messages=warning -c lc_messages=C'
+  PGOPTIONS+=$(sql -c "SELECT ' -c idle_session_timeout=0' FROM pg_settings WHERE name = 'idle_session_timeout'")
 }
+
+prepare_dump() { cat; }
 
 is_whole() { [ "$2" = '-- PostgreSQL database cluster dump' ]; }
 
@@ -105,6 +108,7 @@ END $$;
 END
 
 # Rows pass unchanged. Only tables get the search path: it lets a user's function stand in for a built-in one.
+# The body of a function may have the same SET as the start of a session.
 call_helpers() {
   LC_ALL=C sed -E '/^COPY .* FROM stdin;$/ {
       h
@@ -114,9 +118,9 @@ call_helpers() {
       n
       /^\\\.$/!b row
     }
-    s/^SET client_min_messages = warning;$/& :helpers/
-    s/^-- (Data for )?Name: .*; Type: TABLE( DATA)?; .*/SELECT pg_temp.search_all_schemas();/
-    s/^-- Name: .*; Type: .*/SET search_path = pg_catalog;/
+    /^(-- PostgreSQL database dump$|\\connect )/,/^SET client_min_messages / s/^SET client_min_messages = warning;$/& :helpers/
+    s/^-- (Data for )?Name: .*; Type: TABLE( DATA)?; Schema: .*; Owner: .*/SELECT pg_temp.search_all_schemas();/
+    s/^-- Name: .*; Type: .*; Schema: .*; Owner: .*/SET search_path = pg_catalog;/
     s/^-- PostgreSQL database dump complete$/SELECT pg_temp.add_checks();/'
 }
 
