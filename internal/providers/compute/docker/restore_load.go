@@ -264,6 +264,9 @@ func (l loader) feed(ctx context.Context, from *resticContainer, progress func(b
 		return providers.NotRestorable{Err: l.failed("the command exited before the end of its input%s", words)}
 	}
 	lines.flush()
+	if skipped.diskFault != "" && l.volume.Skipped != nil {
+		return l.failed("the disk has not taken all data: %.300s", skipped.diskFault)
+	}
 	skipped.report(l.volume.Skipped)
 	return nil
 }
@@ -273,10 +276,15 @@ type skippedErrors struct {
 	mask  *providers.Mask
 	lines []string
 	count int
+	// diskFault is the first error that is the host's, so that another load could bring back more.
+	diskFault string
 }
 
 func (s *skippedErrors) add(line string) {
 	s.count++
+	if s.diskFault == "" && diskFault.MatchString(line) {
+		s.diskFault = strings.ToValidUTF8(s.mask.Apply(line), "?")
+	}
 	s.lines = remember(s.lines, s.mask.Apply(line))
 }
 

@@ -37,6 +37,9 @@ func judgesTrials(r *backupRig) {
 	if !slices.Equal(skipped, []string{"one ***", "two"}) {
 		r.Errorf("skipped %q", skipped)
 	}
+	full := r.dumpInto(id, serverScript, "cat; echo ERROR: could not extend file: No space left on device >&2")
+	full.Skipped = dump.Skipped
+	r.failsTrial(full, false, "No space left")
 	r.failsTrial(r.dumpInto(id, serverScript, "echo ERROR: no function >&2; exit 3"), true, "ERROR: no function")
 	r.failsTrial(r.dumpInto(id, serverScript, "kill -9 $$"), false, "code 137")
 	r.damage("data/*/*")
