@@ -50,6 +50,9 @@ func RestoredVolumes(
 		if g != nil {
 			v.Writer, err = writerSpec(r, g, m.Target, open, now)
 		}
+		if v.Writer != nil { // the server that loads a dump may file the data under its host name
+			v.Writer.Hostname = cmp.Or(moves.WriterHostname(r, source), v.Writer.Hostname)
+		}
 		if source.IsDump && g != nil {
 			v.Load = g.BackupOrDefault().Restore
 			v.LoadPath = g.BackupOrDefault().DumpPath

@@ -105,8 +105,20 @@ func Restored(tx *fsm.Tx, m *Move) {
 	}
 }
 
-// takeIdentity gives a restored volume the id of its backup, which no other keeps. All volumes of its writer get the
-// backup's host name, since a machine has only one.
+// WriterHostname returns the host name that the source's writer gets from its backup, or "". That of a volume with
+// several exclusive writers may be another's.
+func WriterHostname(r fsm.Reader, source autoscaling.VolumeSource) string {
+	for g := range r.Groups(source.Key.Namespace) {
+		_, writes := lifecycle.ConfigurationOf(r, g).Mounts(source.Volume)
+		if writes && g.Exclusive && g.Shares(source.Volume) && g.UID != source.Writer {
+			return ""
+		}
+	}
+	return source.Hostname
+}
+
+// takeIdentity gives a restored volume the id of its backup, which no other keeps, and its host name. Its writer's
+// volumes that are not restored get that name too, since a machine has only one.
 func (m *Move) takeIdentity(tx *fsm.Tx, source autoscaling.VolumeSource) {
 	var ofWriter []*autoscaling.VolumeHome
 	if g := tx.Group(source.Writer); g != nil {
@@ -117,12 +129,13 @@ func (m *Move) takeIdentity(tx *fsm.Tx, source autoscaling.VolumeSource) {
 		isRestored := home.Provider == m.Provider && home.Name == source.Volume
 		if isRestored {
 			home.ID = cmp.Or(source.ID, home.ID)
+			home.Hostname = cmp.Or(source.Hostname, home.Hostname)
 		} else if home.ID == source.ID {
 			home.ID = ""
 		}
 		isOnlyOfWriter := slices.Contains(ofWriter, was) && home.Namespace == ""
-		if isRestored || isOnlyOfWriter {
-			home.Hostname = cmp.Or(source.Hostname, home.Hostname)
+		if isOnlyOfWriter && !m.HasHome(home.Name) {
+			home.Hostname = cmp.Or(WriterHostname(tx.Reader, source), home.Hostname)
 		}
 		if home != *was {
 			tx.PutVolumeHome(&home)
