@@ -18,6 +18,12 @@ type Published struct {
 	SharedAddress bool `cbor:"2,keyasint,omitempty"`
 }
 
+// FormerPorts are ports of its host that a machine has had, the last of them until that time. It is never changed.
+type FormerPorts struct {
+	Ports []uint16 `cbor:"1,keyasint,omitempty" level:"6"`
+	Until Time     `cbor:"2,keyasint,omitempty" level:"6" time:"history"`
+}
+
 // Equal reports whether both say the same. Either may be nil.
 func (p *Published) Equal(other *Published) bool {
 	if p == nil || other == nil {

@@ -41,6 +41,8 @@ type InstanceSpec struct {
 	SurveyedIn UID `cbor:"105,keyasint,omitempty" level:"5"`
 	// StoppedFor is the job of the last backup for which the machine was stopped, to be started again.
 	StoppedFor InstanceID `cbor:"110,keyasint,omitempty" level:"6"`
+	// FormerPorts is nil unless the machine has lost ports of its host, as by a stop.
+	FormerPorts *FormerPorts `cbor:"111,keyasint,omitempty" level:"6"`
 }
 
 // ChangeSpec gives the instance a changed copy of its spec.

@@ -95,7 +95,8 @@ func DescribeLackOfRoom(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Confi
 func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
 	taken, own := hostUseFor(r, g).of(h)
 	need, limit := placement.DemandOf(&g.GroupSpec, &v.Template), h.Allocatable()
-	after := taken.Plus(need.Size, 1)
+	used, _ := r.HostUse(g.UID, h.Provider, h.ID)
+	after := used.Plus(need.Size, 1)
 	switch {
 	case h.Missing:
 		return note.HostMissing(h.ID)
@@ -115,12 +116,14 @@ func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *
 		return note.HostCannotRunImage(h.ID, h.Architecture)
 	case need.OnePerHost && own.Instances > 0:
 		return note.HostHasOne(h.ID)
+	case limit.Hold(after) && !limit.Hold(taken.Plus(need.Size, 1)):
+		return note.HostReserved(h.ID, reservingNeighbour(r, g, h))
 	case !(autoscaling.Resources{MemoryMiB: limit.MemoryMiB}).Hold(after):
-		return note.HostMemoryFree(h.ID, max(0, limit.MemoryMiB-taken.MemoryMiB))
+		return note.HostMemoryFree(h.ID, max(0, limit.MemoryMiB-used.MemoryMiB))
 	case !(autoscaling.Resources{CPUMillis: limit.CPUMillis}).Hold(after):
-		return note.HostCPUFree(h.ID, max(0, limit.CPUMillis-taken.CPUMillis))
+		return note.HostCPUFree(h.ID, max(0, limit.CPUMillis-used.CPUMillis))
 	}
-	return note.HostHoldsMost(h.ID, taken.Instances)
+	return note.HostHoldsMost(h.ID, used.Instances)
 }
 
 // OnlyAntiAffinityKeepsOut reports whether a host would have room for the group's next instance if the group allowed

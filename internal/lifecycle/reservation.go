@@ -76,6 +76,16 @@ func reservingGroups(r fsm.Reader, namespace string, g *autoscaling.Group) (othe
 	return others
 }
 
+// reservingNeighbour returns the id of another group of g's namespace with an unused reservation on the host, or "".
+func reservingNeighbour(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) string {
+	for _, other := range reservingGroups(r, "", g) {
+		if other.Namespace == g.Namespace && UnusedReservation(r, other, h) != (autoscaling.Resources{}) {
+			return other.ID
+		}
+	}
+	return ""
+}
+
 // hostUse tells one group what is taken of hosts. It looks for reservations once, and only if a host has limits.
 type hostUse struct {
 	r        fsm.Reader

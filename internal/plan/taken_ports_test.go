@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
 )
@@ -50,7 +50,7 @@ func TestAPortIsNotGivenAwayWhileARelayMayLeadThere(t *testing.T) {
 				tx.PutGroup(&g)
 				return nil
 			})
-			if got := fmt.Sprint(plan.TakenPorts(w.view().Reader, launch)); got != c.want {
+			if got := fmt.Sprint(lifecycle.TakenPorts(w.view().Reader, launch)); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})

@@ -20,7 +20,7 @@ const (
 // learnRunning copies into the instance what only a running machine has, as far as the state can hold it.
 func learnRunning(tx *fsm.Tx, c *autoscaling.Instance, r Machine) {
 	if tx.HasLevel2() {
-		c.Published = r.Published
+		lifecycle.Republish(tx, c, r.Published)
 		learnCheck(tx, c, r)
 	}
 }
@@ -34,6 +34,9 @@ func admitEndpoints(tx *fsm.Tx, c *autoscaling.Instance, r Machine) bool {
 		problem = note.EndpointsTooEarly()
 	case other == nil:
 		problem = lifecycle.UnreachablePort(tx.Reader, c)
+		if hasRunBefore := c.Resumed() || c.Restarts(); hasRunBefore && problem == "" {
+			problem = lifecycle.ForeignPort(tx.Reader, c, tx.Now())
+		}
 	case other.Provider == c.Provider && other.Host == c.Host && c.Step == autoscaling.StepStart && !c.MachineRunning:
 		if c.RunningSince == 0 {
 			c.RunningSince = tx.Now()
@@ -61,7 +64,7 @@ func RecordEndpoints(tx *fsm.Tx, r Machine) {
 		return
 	}
 	c := *i
-	c.Published = r.Published
+	lifecycle.Republish(tx, &c, r.Published)
 	lifecycle.SkipDrainsWithoutTarget(&c)
 	message := note.EndpointsChanged(describeEndpoints(i), describeEndpoints(&c))
 	lifecycle.AddTimelineEntry(tx, &c, c.Step, message)

@@ -18,7 +18,8 @@ func RecordMachineParked(tx *fsm.Tx, r Machine) {
 	}
 	c := *tx.Instance(r.Group, r.Instance)
 	c.MachineRunning, c.RunningSince = false, 0
-	c.Addresses, c.Published = r.Addresses, r.Published
+	c.Addresses = r.Addresses
+	lifecycle.Republish(tx, &c, r.Published)
 	lifecycle.FinishStep(tx, &c, note.Text(string(c.ParkMode)))
 }
 

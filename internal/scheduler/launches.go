@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
@@ -50,7 +51,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			continue
 		}
 		l.recordNameUse(m, &spec)
-		spec.TakenPorts = plan.TakenPorts(v.Reader, m.Instance)
+		spec.TakenPorts = lifecycle.TakenPorts(v.Reader, m.Instance)
 		making, specs = append(making, m), append(specs, spec)
 	}
 	if len(making) == 0 {

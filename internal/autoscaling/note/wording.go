@@ -292,6 +292,7 @@ var (
 	HostNeedsSize   = define("HOST_NEEDS_SIZE", "host {host} takes only instances with memory_mib or cpu_millis")
 	HostMemoryFree  = define("HOST_MEMORY_FREE", "host {host} has {free} MiB of memory free")
 	HostCPUFree     = define("HOST_CPU_FREE", "host {host} has {free} thousandths of a core free")
+	HostReserved    = define("HOST_RESERVED", "host {host} keeps room for the next instance of an exclusive group[: {group}]")
 	HostHoldsMost   = define("HOST_HOLDS_MOST", "host {host} has {number} instances, as many as it may")
 )
 
