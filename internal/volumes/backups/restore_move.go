@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/volumes"
 	"github.com/asctl/as/internal/volumes/dumps"
 	"github.com/asctl/as/internal/volumes/moves"
 )
@@ -24,6 +25,13 @@ func (p Restorer) Propose(tx *fsm.Tx, restores []Restore, hosts []*autoscaling.H
 		m.Homes = append(m.Homes, tx.VolumeHome(m.Provider, restore.Name))
 		m.Sources = append(m.Sources, restore.source(tx.Reader, p.Load.Options))
 		m.SizeBytes += restore.Backup.SizeBytes
+	}
+	for _, restore := range restores { // whoever mounts the volume around a kept one must stop too
+		outer := tx.VolumeHome(m.Provider, restore.below)
+		isBound := lifecycle.VolumeState(tx.Reader, outer) == volumes.Bound
+		if isBound && !m.HasHome(outer.Name) && p.Listings.locateHome(tx.Reader, outer).host != nil {
+			m.Homes = append(m.Homes, outer)
+		}
 	}
 	return m, m.ChooseTarget(tx.Reader, hosts)
 }

@@ -66,6 +66,19 @@ func TestTheSharersOfAKeptVolumeHaveOneBackupAndAllWaitForIt(t *testing.T) {
 	w.expect(len(w.catalog.Of(w.catalog[1].Key)), "2")
 }
 
+func TestTheRestoreOfAKeptVolumeStopsAllWhoGetItAndStaysOnTheirHost(t *testing.T) {
+	w := newSaving(t)
+	w.group("web", sharing("site"), "site:/site")
+	w.group("cron", exclusively(nil, "site"), "site:/site")
+	w.keepIn("site", "cron", "/site/rows")
+	w.save("site")
+	w.expect(w.restore(control.RestoreVolumesRequest{VolumeRequest: request("", "h2")}, "rows"), "also needs volume site on host h1")
+	w.expect(w.restore(plainly, "rows"), "[/site/rows=rows1] <nil>")
+	w.expect(len(w.move().Activities), "2")
+	w.finishRestore()
+	w.expect(w.outcome("web"), "SUCCESSFUL [h1] [] volume rows is restored")
+}
+
 func TestAKeptVolumeThatWasRemovedDoesNotComeBackOverNewerFiles(t *testing.T) {
 	w := newSaving(t)
 	w.keepIn("data", "db", "/data/rows")

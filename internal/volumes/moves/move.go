@@ -146,7 +146,9 @@ func followedBy(r fsm.Reader, g *autoscaling.Group) (homes []*autoscaling.Volume
 func (m *Move) names() string {
 	names := slices.Clone(m.Volumes)
 	for _, home := range m.Homes {
-		names = append(names, home.Name)
+		if !m.IsRestore() || m.fills(home.Name) {
+			names = append(names, home.Name)
+		}
 	}
 	slices.Sort(names)
 	return strings.Join(slices.Compact(names), ", ")

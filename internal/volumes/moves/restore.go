@@ -59,12 +59,17 @@ func (m *Move) separation(r fsm.Reader) note.Note {
 		for _, home := range followedBy(r, g) {
 			h := r.Host(home.Provider, home.Host)
 			exists := h != nil && !h.Fenced && home.IsOn(h) && lifecycle.VolumeState(r, home).HasData()
-			if exists && !home.Released && h.ID != m.Target && !m.HasHome(home.Name) {
+			if exists && !home.Released && h.ID != m.Target && !m.fills(home.Name) {
 				return note.RestoreSeparates(g.ID, home.Name, h.ID)
 			}
 		}
 	}
 	return ""
+}
+
+// fills reports whether a restore gives the volume a backup. It only holds the record of the volume around a kept one.
+func (m *Move) fills(volume string) bool {
+	return slices.ContainsFunc(m.Sources, func(source autoscaling.VolumeSource) bool { return source.Volume == volume })
 }
 
 func (m *Move) namespace() string { return m.Sources[0].Key.Namespace }
