@@ -9,7 +9,6 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/volumes"
 	"github.com/asctl/as/internal/volumes/dumps"
 	"github.com/asctl/as/internal/volumes/moves"
 )
@@ -28,8 +27,8 @@ func (p Restorer) Propose(tx *fsm.Tx, restores []Restore, hosts []*autoscaling.H
 	}
 	for _, restore := range restores { // whoever mounts the volume around a kept one must stop too
 		outer := tx.VolumeHome(m.Provider, restore.below)
-		isBound := lifecycle.VolumeState(tx.Reader, outer) == volumes.Bound
-		if isBound && !m.HasHome(outer.Name) && p.Listings.locateHome(tx.Reader, outer).host != nil {
+		isAtRest := lifecycle.VolumeState(tx.Reader, outer).HasData() && outer.Move == nil
+		if isAtRest && !m.HasHome(outer.Name) && p.Listings.locateHome(tx.Reader, outer).host != nil {
 			m.Homes = append(m.Homes, outer)
 		}
 	}

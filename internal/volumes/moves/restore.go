@@ -59,7 +59,8 @@ func (m *Move) separation(r fsm.Reader) note.Note {
 		for _, home := range followedBy(r, g) {
 			h := r.Host(home.Provider, home.Host)
 			exists := h != nil && !h.Fenced && home.IsOn(h) && lifecycle.VolumeState(r, home).HasData()
-			if exists && !home.Released && h.ID != m.Target && !m.fills(home.Name) {
+			isNeeded := !home.Released || m.HasHome(home.Name)
+			if exists && isNeeded && h.ID != m.Target && !m.fills(home.Name) {
 				return note.RestoreSeparates(g.ID, home.Name, h.ID)
 			}
 		}
@@ -77,7 +78,7 @@ func (m *Move) namespace() string { return m.Sources[0].Key.Namespace }
 // isInPlace reports whether a restore overwrites a volume's present data.
 func (m *Move) isInPlace() bool {
 	return slices.ContainsFunc(m.Homes, func(home *autoscaling.VolumeHome) bool {
-		return home.Host == m.Target && home.Store == m.TargetStore
+		return m.fills(home.Name) && home.Host == m.Target && home.Store == m.TargetStore
 	})
 }
 
@@ -139,7 +140,7 @@ func (m *Move) takeIdentity(tx *fsm.Tx, source autoscaling.VolumeSource) {
 			home.ID = ""
 		}
 		isOnlyOfWriter := slices.Contains(ofWriter, was) && home.Namespace == ""
-		if isOnlyOfWriter && !m.HasHome(home.Name) {
+		if isOnlyOfWriter && !m.fills(home.Name) {
 			home.Hostname = cmp.Or(WriterHostname(tx.Reader, source), home.Hostname)
 		}
 		if home != *was {
