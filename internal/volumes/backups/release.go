@@ -103,6 +103,12 @@ func setDeletion(tx *fsm.Tx, namespace string, at autoscaling.Time) {
 	}
 }
 
+// deleteTime returns until when backups are those of an earlier namespace of the name. The record of a deletion outlasts
+// a restore of the state, which may bring the deleted namespace back.
 func deleteTime(r fsm.Reader, namespace string) autoscaling.Time {
-	return r.BackupRecord(NameKey(namespace, "")).DeleteTime
+	deleted := r.BackupRecord(NameKey(namespace, "")).DeleteTime
+	if present := r.Namespace(namespace); present != nil {
+		return min(deleted, present.CreateTime)
+	}
+	return deleted
 }
