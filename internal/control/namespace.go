@@ -136,7 +136,9 @@ func (o Operations) DeleteNamespace(tx *fsm.Tx, req DeleteNamespaceRequest) erro
 		tx.DeletePushedImage(i)
 	}
 	tx.DeleteNamespace(n.ID)
-	backups.RecordDeletion(tx, n.ID)
+	if backups.HasHadData(tx.Reader, n) {
+		backups.RecordDeletion(tx, n.ID)
+	}
 	tx.Emit(namespaceEvent(n.ID, autoscaling.EventNamespaceDeleted))
 	return nil
 }

@@ -53,7 +53,6 @@ func deleteAll(ctx context.Context, c *call, k *resource.Kind, names []string, h
 		return err
 	}
 	for _, name := range names {
-		leavesBackups := k == resource.Namespaces && hasBackups(ctx, conn, name)
 		response, err := k.Delete(ctx, conn, name, how)
 		if err != nil {
 			return err
@@ -69,8 +68,8 @@ func deleteAll(ctx context.Context, c *call, k *resource.Kind, names []string, h
 			word = "deleting"
 		}
 		c.Done(k.Noun, name, word)
-		if leavesBackups {
-			noteFormerBackups(ctx, c, name)
+		if k == resource.Namespaces && !c.Flags.DryRun {
+			noteLeftBackups(ctx, c, conn, name)
 		}
 	}
 	return nil

@@ -81,19 +81,14 @@ func showBackups(_ context.Context, c *call, response proto.Message) error {
 	return c.Printer().List(response, items, resource.BackupColumns(backups))
 }
 
-// hasBackups reports false if that cannot be read.
-func hasBackups(ctx context.Context, conn grpc.ClientConnInterface, namespace string) bool {
+// noteLeftBackups says what has become of the backups of a deleted namespace, if that can be read.
+func noteLeftBackups(ctx context.Context, c *call, conn grpc.ClientConnInterface, namespace string) {
 	status, _ := pb.NewBackupServiceClient(conn).GetBackupStatus(ctx, &pb.GetBackupStatusRequest{Parent: namespace})
-	return len(status.GetNewest()) > 0
-}
-
-// noteFormerBackups says what becomes of the backups of a deleted namespace.
-func noteFormerBackups(ctx context.Context, c *call, namespace string) {
-	id := resource.NamespaceIn(namespace)
-	m, _ := c.Call(ctx, "GetClusterStatus", &pb.GetClusterStatusRequest{})
-	if state, ok := m.(*pb.ClusterStatus); ok && state.GetStateLevel() < 6 {
-		c.Note("warning: the backups of namespace %s stay, and below state level 6 the next namespace of that name gets them", id)
-		return
+	switch id := resource.NamespaceIn(namespace); {
+	case len(status.GetNewest()) == 0:
+	case status.Newest[0].Former:
+		c.Note("the backups of namespace %s stay; only admin@* can list or restore them now, and they hold back no launch", id)
+	default:
+		c.Note("warning: the backups of namespace %s stay, and the next namespace of that name gets them", id)
 	}
-	c.Note("the backups of namespace %s stay; only admin@* can list or restore them now, and they hold back no launch", id)
 }

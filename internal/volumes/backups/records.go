@@ -120,3 +120,17 @@ func (c Catalog) HasUnrecorded(r fsm.Reader) bool {
 		return isOfVolume && r.BackupRecord(s.Key).Newest.Time == 0
 	})
 }
+
+// HasHadData reports whether a namespace without groups has had a volume. Otherwise its deletion says nothing about the
+// backups of its name: an apply that is refused because of them deletes the namespace that it has just created.
+func HasHadData(r fsm.Reader, n *autoscaling.Namespace) bool {
+	for _, record := range IndexOf(r, n.ID).records {
+		if record.SaveTime >= n.CreateTime {
+			return true
+		}
+	}
+	isNew := func(g *autoscaling.Group) bool { return g.CreateTime >= n.CreateTime }
+	isOwn := func(owner *autoscaling.VolumeOwner) bool { return owner.Namespace == n.ID }
+	mayHaveRun := r.BackupRepository() == nil || slices.ContainsFunc(slices.Collect(r.DeletedGroups(n.ID, "")), isNew)
+	return mayHaveRun && slices.ContainsFunc(slices.Collect(r.VolumeOwners()), isOwn)
+}

@@ -111,7 +111,8 @@ func isTask(g *autoscaling.Group) bool {
 func (v Volume) contains(other Volume) bool {
 	isInOwnMount := other.Group.UID == v.Group.UID && strings.HasPrefix(other.Path, v.Path+"/")
 	isInside := other.below != "" && other.below == v.Name
-	return other.IsUnnamed && (isInOwnMount || isInside)
+	liesInIt := isInOwnMount || isInside
+	return other.IsUnnamed && liesInIt
 }
 
 // WithCompanions returns the volume with those of its group whose backups must be of the same time: the kept ones in it,

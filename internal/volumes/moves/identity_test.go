@@ -147,6 +147,21 @@ func TestTheBackupsOfADeletedNamespaceAreOnlyForAdmins(t *testing.T) {
 	}
 }
 
+func TestOnlyANamespaceThatHasHadAVolumeGivesUpItsBackups(t *testing.T) {
+	w := newSaving(t)
+	hasHadData := func(since autoscaling.Time) bool {
+		return backups.HasHadData(w.View().Reader, &autoscaling.Namespace{Meta: autoscaling.Meta{ID: "default", CreateTime: since}})
+	}
+	created := w.Group("db").CreateTime
+	w.save("data")
+	w.own("data", "h1", "default", "db")
+	w.deleteGroup()
+	w.expect(fmt.Sprint(hasHadData(created), hasHadData(w.Now.Add(time.Second))), "true false")
+	w.catalog = nil
+	w.list()
+	w.expect(hasHadData(created), "true")
+}
+
 func TestABackupWithAFutureDateHidesNothing(t *testing.T) {
 	w := newSaving(t)
 	w.save("data")

@@ -135,7 +135,8 @@ func (h *hostMounts) catchUp(ctx context.Context, containers []container.Summary
 		isInstance := nameOf(listed) == containerName(listed.Labels[labelInstance])
 		mayCount := isInstance && listed.Labels[labelExclusive] != "false" && listed.State != container.StateCreated
 		addsHostname := !isJob(listed.Labels) && slices.ContainsFunc(mounts, h.lacksHostname)
-		if !mayCount || !h.lacksUse(mounts) && !addsHostname {
+		addsRecord := addsHostname || h.lacksUse(mounts)
+		if !mayCount || !addsRecord {
 			continue
 		}
 		c, err := h.engine.inspect(ctx, listed.ID)
@@ -157,5 +158,6 @@ func (h *hostMounts) lacksUse(mounts mountRecords) bool {
 
 func (h *hostMounts) needsUse(m mountRecord) bool {
 	isRenamed := m.hostname != "" && m.hostname != h.records.hostnameAt(m)
-	return h.exists(m.volume) && (isRenamed || !h.records.isCurrent(m))
+	isNew := isRenamed || !h.records.isCurrent(m)
+	return h.exists(m.volume) && isNew
 }
