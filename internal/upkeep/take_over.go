@@ -116,4 +116,11 @@ func takeVolumeRecords(tx *fsm.Tx, saved fsm.View) {
 	for o := range saved.VolumeOwners() {
 		tx.PutVolumeOwner(o)
 	}
+	// No listing of the repository tells these. A release is left out, since its volume may have been restored since.
+	for was := range saved.BackupRecords() {
+		tx.ChangeBackupRecord(was.Key, func(b *autoscaling.BackupRecord) {
+			b.DeleteTime = was.DeleteTime
+			b.Trial = was.Trial
+		})
+	}
 }
