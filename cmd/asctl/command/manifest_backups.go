@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -103,14 +104,18 @@ func (a *applier) readVolumeUsers(ctx context.Context, check *apply.BackupCheck)
 		g := groups[id]
 		configuration := output.Last(g.Configuration.GetName())
 		u := apply.VolumeUser{ID: id, Group: g, Configuration: configurations[configuration]}
-		isPinned := g.Configuration.GetVersion().GetNumberValue() != 0
+		version := int32(g.Configuration.GetVersion().GetNumberValue())
+		isPinned := version != 0
 		getsDocument := steps[configuration] != nil && !isPinned
 		if groupSteps[id] == nil && !getsDocument {
 			check.Others = append(check.Others, u)
 			continue
 		}
-		if isPinned { // to a version whose volumes only the server checks
-			u.Configuration = nil
+		if isPinned {
+			u.Configuration, err = a.pinnedVersion(ctx, u.Configuration, version)
+			if err != nil {
+				return err
+			}
 		}
 		u.IsNew = g.Uid == ""
 		u.Image = a.knownImage(ctx, namespace, u)
@@ -120,6 +125,19 @@ func (a *applier) readVolumeUsers(ctx context.Context, check *apply.BackupCheck)
 	volumes, _ := response.(*pb.ListVolumesResponse)
 	check.Volumes = volumes.GetVolumes()
 	return err
+}
+
+// pinnedVersion returns a version of the configuration, which may be nil. One that the server lacks is the document's.
+func (a *applier) pinnedVersion(ctx context.Context, c *pb.Configuration, version int32) (*pb.Configuration, error) {
+	if c.GetUid() == "" {
+		return c, nil
+	}
+	request := &pb.ListConfigurationVersionsRequest{Parent: c.Name, Filter: fmt.Sprintf("version = %d", version)}
+	response, err := pb.NewConfigurationServiceClient(a.conn).ListConfigurationVersions(ctx, request)
+	if len(response.GetVersions()) == 0 {
+		return c, err
+	}
+	return response.Versions[0], nil
 }
 
 // knownImage returns the facts of an exclusive group's image if a host has it. The plan works without them.

@@ -132,6 +132,3 @@ func (u VolumeUser) awaits(b *pb.Backup) bool {
 func (u VolumeUser) mayStart() bool {
 	return u.Group.GetMaxSize() > 0 || u.Group.GetRollout().GetPreDeploy() != nil
 }
-
-// hasUnknownVolumes reports whether only the server knows what the group follows, as with a pinned version.
-func (u VolumeUser) hasUnknownVolumes() bool { return u.Group.Exclusive && u.Configuration == nil }

@@ -121,16 +121,11 @@ func (c BackupCheck) planRestores(p *BackupPlan) {
 		}
 	}
 	for _, u := range c.Users {
-		mayNeed := func(b *pb.Backup) bool { return b.Group == u.ID || u.needs(b) || u.hasUnknownVolumes() }
-		if slices.ContainsFunc(c.Status.Newest, mayNeed) {
+		if slices.ContainsFunc(c.Status.Newest, func(b *pb.Backup) bool { return b.Group == u.ID || u.needs(b) }) {
 			p.Groups = append(p.Groups, u.ID)
 		}
-		if u.hasUnknownVolumes() {
-			p.warn("the plan lacks the volumes of %s, whose version of the configuration it has not read: a missing one is "+
-				"restored, but a deleted or released one starts empty until asctl volume restore fills it", u.ID)
-		}
 	}
-	if len(p.Restores) == 0 && !slices.ContainsFunc(c.Users, VolumeUser.hasUnknownVolumes) {
+	if len(p.Restores) == 0 {
 		p.note("--restore finds no missing volume with a backup; those of a dead host count after asctl host lost --fenced")
 	}
 	c.warnOfEmptyVolumes(p)

@@ -157,12 +157,3 @@ func TestARestoreTakesADeletedVolumeAndNoUnsavedOne(t *testing.T) {
 	w.want(w.plan(unsaved).Backup.Restores, "")
 	w.want(w.plan(unsaved).Backup.Warnings, "has the backup method none, and starts empty")
 }
-
-func TestARestoreLeavesTheVolumesOfAPinnedGroupToTheServer(t *testing.T) {
-	w := lacking(t, rowsOf("c1"))
-	pinned := apply.VolumeUser{ID: "db", Group: &pb.Group{Exclusive: true}}
-	p := apply.BackupCheck{Restore: apply.Restore{IsWanted: true}, Backups: w.Backups, Users: []apply.VolumeUser{pinned}}.Plan()
-	w.want(p.Groups, "[db]")
-	w.want(p.Notes, "")
-	w.want(p.Warnings, "a deleted or released one starts empty")
-}
