@@ -96,7 +96,7 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 			one.turn = one.seed
 		}
 	}
-	if r.unrecorded != nil {
+	if r.tree.commit == "" {
 		fmt.Fprintf(r.out, "=== %s will not be recorded: %v\n", s.name, r.unrecorded)
 		return one.runPart(ctx, s.part), nil
 	}

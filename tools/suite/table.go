@@ -196,7 +196,8 @@ func replaceRow(part string, was, next row) error {
 func (t table) checkOrphans(parts []part) error {
 	for name, r := range t {
 		if r.needsAllTurns() && !slices.ContainsFunc(parts, func(p part) bool { return p.name == name }) {
-			return fmt.Errorf("%s: part %s is %s, and gone: give its seed and result to each part that has its tests now", tableFile, name, r.outcome)
+			return fmt.Errorf("%s: part %s is %s, and gone: give its seed and result to each part that has its tests now",
+				tableFile, name, r.outcome)
 		}
 	}
 	return nil

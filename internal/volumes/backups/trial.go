@@ -53,7 +53,8 @@ func RequestTrials(tx *fsm.Tx, namespace, name string) (names []string, _ error)
 			names = append(names, other.Name)
 		}
 	}
-	tx.Emit(lifecycle.GroupEvent(v.Group, autoscaling.EventGroupUpdated, "", note.Text("a trial of the backup of volume "+name+" is requested")))
+	requested := note.Text("a trial of the backup of volume " + name + " is requested")
+	tx.Emit(lifecycle.GroupEvent(v.Group, autoscaling.EventGroupUpdated, "", requested))
 	return names, nil
 }
 

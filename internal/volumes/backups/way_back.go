@@ -157,5 +157,6 @@ func (w WayBack) describeReader() string {
 	case w.readBy.IsKnown():
 		return fmt.Sprintf("To run the built-in command that it was stored with, add --run-command %s to %s", w.readBy, command)
 	}
-	return fmt.Sprintf("No command is stored with it. For a built-in one, add --run-command %s or %s to %s", dumps.Postgres, dumps.MySQL, command)
+	return fmt.Sprintf("No command is stored with it. For a built-in one, add --run-command %s or %s to %s",
+		dumps.Postgres, dumps.MySQL, command)
 }
