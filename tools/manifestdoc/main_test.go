@@ -117,7 +117,7 @@ var untriedDefaults = []string{
 	// The server stores them as unset, and fills in the default where it uses them.
 	"Configuration.files.mode", "Group.rebalanceDelay", "Group.balancers.concurrency", "Group.balancers.affinity",
 	"Group.rollout.preDeploy.timeout", "Rule.targetTracking.timeZone", "Rule.latency.timeZone",
-	"NotificationTarget.webhook.format", "Group.backup.method", "Group.backup.timeZone",
+	"NotificationTarget.webhook.format", "Group.backup.method", "Group.backup.timeZone", "Group.backup.try", "Group.backup.mayShrink",
 	// The default is another field.
 	"Group.desiredCapacity", "AlarmTask.datapointsToAlarm",
 	// Another field of the example rules the default out.

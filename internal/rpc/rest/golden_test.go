@@ -44,11 +44,13 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		// It needs engines: see TestVolumesAreListedOverREST.
 		"GET /v1/{parent=namespaces/*}/volumes": true,
 		// They need a repository: see TestBackupsOverREST.
-		"GET /v1/{parent=namespaces/*}/backupStatus":     true,
-		"GET /v1/{parent=namespaces/*}/backups":          true,
-		"POST /v1/{name=namespaces/*/volumes/*}:backUp":  true,
-		"POST /v1/{parent=namespaces/*}/volumes:restore": true,
-		"POST /v1/cluster/backupRepository:test":         true,
+		"GET /v1/{parent=namespaces/*}/backupStatus":       true,
+		"GET /v1/{parent=namespaces/*}/backups":            true,
+		"POST /v1/{name=namespaces/*/volumes/*}:backUp":    true,
+		"POST /v1/{parent=namespaces/*}/volumes:restore":   true,
+		"POST /v1/{name=namespaces/*/volumes/*}:tryBackup": true,
+		"POST /v1/{parent=namespaces/*}/backups:reclaim":   true,
+		"POST /v1/cluster/backupRepository:test":           true,
 		// They need engines: see TestVolumesAreChangedOverREST.
 		"POST /v1/{name=namespaces/*/volumes/*}:move":       true,
 		"POST /v1/{name=namespaces/*/volumes/*}:cancelMove": true,
