@@ -185,7 +185,7 @@ func (b *backupBench) measure(ctx context.Context, o options) []row {
 	for range o.repeat {
 		trial.OurRuns = append(trial.OurRuns, b.time(ctx, b.you, "asctl volume try rows"))
 		trial.Peers = append(trial.Peers, b.time(ctx, b.you, "asctl volume restore rows --yes --wait"))
-		b.run(ctx, b.host, "docker volume ls -q --filter name=^rows-before- | xargs -r docker volume rm")
+		b.run(ctx, b.you, `asctl volume delete --yes $(ssh 10.0.0.11 docker volume ls -q --filter name=^rows-before-)`)
 	}
 	return []row{files, stop, dump, trial, memory}
 }
