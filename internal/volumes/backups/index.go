@@ -10,7 +10,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// Index finds the backups of a namespace's volumes by their names. It is the only place that does.
+// Index finds the backups of a namespace's volumes by their names.
 type Index struct {
 	r         fsm.Reader
 	namespace string
