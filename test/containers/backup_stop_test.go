@@ -101,13 +101,14 @@ func TestAStopKeepsTheContainer(t *testing.T) {
 }
 
 func needStopProofs(t *testing.T) {
-	tier.Soak(t, "backup-faults")
+	t.Helper()
 	if !*proveStops {
 		t.Skip("needs -prove-stops")
 	}
 }
 
 func TestAnUpgradeKeepsTheHostnameAndProlongsNoStop(t *testing.T) {
+	tier.Soak(t, "backup-faults")
 	needStopProofs(t)
 	w := startBackups(t, backupOptions{server: filepath.Join(binaries.Release(t, "8854416f"), "asserver")})
 	web, _ := w.prepareStopped()
@@ -174,6 +175,7 @@ func (w backupWorld) applyRabbit(release int, flags ...string) ledger {
 }
 
 func TestRabbitMQKeepsItsVhost(t *testing.T) {
+	tier.Soak(t, "backup-faults")
 	needStopProofs(t)
 	contracttest.NeedProgram(t, "rabbitmq-server", "rabbitmq-server")
 	const ctl = "netstat -ltn | grep -q :5672 && rabbitmqctl -s "
