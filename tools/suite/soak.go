@@ -104,8 +104,9 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 	if err := writeRow(s.name, running); err != nil {
 		return failedPart(s.name, err), err
 	}
+	folders := r.tree.readFolders()
 	result := one.runPart(ctx, s.part)
-	changed := r.tree.checkUnchanged()
+	changed := r.tree.checkUnchanged(folders)
 	counts := changed == nil || result.total().Failures != nil
 	next := running
 	if counts && ctx.Err() == nil {

@@ -151,7 +151,10 @@ func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 }
 
 func TestARunStopsWithoutAPassOnceTheTreeHasChanged(t *testing.T) {
-	for _, script := range []string{"touch new", "touch new; " + commitAll, "rm go.mod", "chmod +x go.mod", "echo >>go.mod; git checkout ."} {
+	for _, script := range []string{
+		"touch new", "touch new; " + commitAll, "rm go.mod", "chmod +x go.mod", "echo >>go.mod; git checkout .",
+		"sleep 0.02; touch test/new; rm test/new", "mv go.mod var; mv var/go.mod .", "cp -p go.mod var; echo >go.mod; cp -p var/go.mod .",
+	} {
 		t.Run("", func(t *testing.T) {
 			p := newProject(t)
 			p.soak(soakRun{}, "abcd")
@@ -161,6 +164,13 @@ func TestARunStopsWithoutAPassOnceTheTreeHasChanged(t *testing.T) {
 			p.wantStatus(false, `a .*unfinished`)
 		})
 	}
+}
+
+func TestAPartMayAddWhatGitIgnores(t *testing.T) {
+	p := newProject(t)
+	p.sh("echo bin/ >>.gitignore; echo 'mkdir tools/bin; touch tools/bin/program' >var/a; " + commitAll)
+	p.soak(soakRun{}, "abcd")
+	p.wantStatus(true)
 }
 
 func TestAFailureThatIsMergedDuringARunStays(t *testing.T) {

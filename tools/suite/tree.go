@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"slices"
+
+	"golang.org/x/sys/unix"
 )
 
 // tree is a working tree that equals a commit, apart from the table.
@@ -13,10 +16,38 @@ type tree struct {
 	files  map[string]stamp
 }
 
-// stamp is what an edit of a file changes.
-type stamp struct {
-	modified int64 // in Unix nanoseconds
-	mode     os.FileMode
+// stamp is the time of an inode's last change, in Unix nanoseconds. Unlike the time of modification, "mv" and "cp -p" do
+// not keep it. A missing file has 0.
+type stamp int64
+
+func stampOf(file string) stamp {
+	var status unix.Stat_t
+	if err := unix.Lstat(file, &status); err != nil {
+		return 0
+	}
+	return stamp(status.Ctim.Nano())
+}
+
+// folder has the only trace of a file that has come and gone: a new stamp with the same number of entries. Another
+// number is left to the check of the files, since parts add what git ignores, such as tools/bin.
+type folder struct {
+	stamp   stamp
+	entries int
+}
+
+// readFolders returns all that are above the tree's files. A write of the table changes one, so each part reads them anew.
+func (t tree) readFolders() map[string]folder {
+	folders := map[string]folder{}
+	for file := range t.files {
+		for dir := path.Dir(file); ; dir = path.Dir(dir) {
+			if _, isRead := folders[dir]; isRead {
+				break
+			}
+			entries, _ := os.ReadDir(dir) // if it is gone, so are its files
+			folders[dir] = folder{stampOf(dir), len(entries)}
+		}
+	}
+	return folders
 }
 
 // cleanTree also fails if a file has changed since the command's start, in Unix nanoseconds.
@@ -26,7 +57,7 @@ func cleanTree(start int64) (tree, error) {
 		return tree{}, err
 	}
 	for file, s := range files {
-		if s.modified > start {
+		if s > stamp(start) {
 			return tree{}, fmt.Errorf("%s is newer than the start of this command", file)
 		}
 	}
@@ -44,8 +75,8 @@ func cleanTree(start int64) (tree, error) {
 	return tree{commit: head[0], files: files}, nil
 }
 
-// checkUnchanged goes by the times of the files, so it also sees an edit that was undone.
-func (t tree) checkUnchanged() error {
+// checkUnchanged goes by the times of the files and folders, so it also sees an edit that was undone.
+func (t tree) checkUnchanged(before map[string]folder) error {
 	now, err := readStamps()
 	if err != nil {
 		return err
@@ -53,6 +84,11 @@ func (t tree) checkUnchanged() error {
 	for _, file := range slices.Concat(slices.Sorted(maps.Keys(now)), slices.Sorted(maps.Keys(t.files))) {
 		if now[file] != t.files[file] {
 			return fmt.Errorf("%s has changed meanwhile; give soak a clone of its own", file)
+		}
+	}
+	for dir, f := range t.readFolders() {
+		if f.stamp != before[dir].stamp && f.entries == before[dir].entries {
+			return fmt.Errorf("the folder %s/ has changed meanwhile; give soak a clone of its own", dir)
 		}
 	}
 	return nil
@@ -63,9 +99,7 @@ func readStamps() (map[string]stamp, error) {
 	files, err := git(append(words("-c core.quotePath=false ls-files --cached --others --exclude-standard --"), withoutTable)...)
 	stamps := map[string]stamp{}
 	for _, file := range files {
-		if info, err := os.Lstat(file); err == nil {
-			stamps[file] = stamp{info.ModTime().UnixNano(), info.Mode()}
-		}
+		stamps[file] = stampOf(file)
 	}
 	return stamps, err
 }
