@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"go/ast"
+	"go/doc"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -13,13 +14,15 @@ import (
 	"strings"
 )
 
-// test is a test or a fuzz target of the tree.
+// test is a test, a fuzz target or an example with output.
 type test struct {
 	dir    string
 	name   string
 	module string   // the directory of its module, if that is not the root
 	tiers  []string // unit, long or real, and parts of soak
 
+	// cases has the tiers that its own body asks package tier for.
+	cases []string
 	// mentions has the parts that any code of its package asks package tier for.
 	mentions []string
 }
@@ -37,22 +40,20 @@ func findTests(tree fs.FS) ([]test, error) {
 		if entry.IsDir() && isIgnored(file) {
 			return fs.SkipDir
 		}
-		if !strings.HasSuffix(file, "_test.go") {
+		if !strings.HasSuffix(file, "_test.go") || isHidden(file) {
 			return nil
 		}
 		source, err := fs.ReadFile(tree, file)
 		if err != nil {
 			return err
 		}
-		parsed, err := parser.ParseFile(token.NewFileSet(), file, source, parser.SkipObjectResolution)
+		parsed, err := parser.ParseFile(token.NewFileSet(), file, source, parser.ParseComments)
 		if err != nil {
 			return err
 		}
 		dir := path.Dir(file)
 		tests = append(tests, testsOf(parsed, dir, moduleOf(tree, dir))...)
-		for node := range ast.Preorder(parsed) {
-			mentions[dir] = append(mentions[dir], tiersOf(node)...)
-		}
+		mentions[dir] = append(mentions[dir], tiersBelow(parsed)...)
 		return nil
 	})
 	for i, t := range tests {
@@ -61,9 +62,12 @@ func findTests(tree fs.FS) ([]test, error) {
 	return tests, err
 }
 
+// isHidden is true of an editor's lock files, for example. Go leaves them out too.
+func isHidden(file string) bool { return file != "." && strings.HasPrefix(path.Base(file), ".") }
+
 func isIgnored(dir string) bool {
-	isOutput := slices.Contains([]string{".git", "bin", "tmp", "var", "tools/bin"}, dir)
-	return isOutput || path.Base(dir) == "testdata" || path.Base(dir) == "node_modules"
+	isOutput := slices.Contains([]string{"bin", "tmp", "var", "tools/bin"}, dir)
+	return isOutput || isHidden(dir) || path.Base(dir) == "testdata" || path.Base(dir) == "node_modules"
 }
 
 func moduleOf(tree fs.FS, dir string) string {
@@ -81,7 +85,12 @@ func testsOf(file *ast.File, dir, module string) (tests []test) {
 		if !isFunction || f.Recv != nil || f.Name.Name == "TestMain" || !testName.MatchString(f.Name.Name) {
 			continue
 		}
-		tests = append(tests, test{dir: dir, name: f.Name.Name, module: module, tiers: statedTiers(f.Body.List)})
+		tests = append(tests, test{dir: dir, name: f.Name.Name, module: module, tiers: statedTiers(f.Body.List), cases: tiersBelow(f)})
+	}
+	for _, example := range doc.Examples(file) {
+		if example.Output != "" || example.EmptyOutput {
+			tests = append(tests, test{dir: dir, name: "Example" + example.Name, module: module, tiers: words("unit")})
+		}
 	}
 	return tests
 }
@@ -99,6 +108,13 @@ func statedTiers(body []ast.Stmt) []string {
 			return nil
 		}
 		tiers = tiersOf(expression.X)
+	}
+	return tiers
+}
+
+func tiersBelow(root ast.Node) (tiers []string) {
+	for node := range ast.Preorder(root) {
+		tiers = append(tiers, tiersOf(node)...)
 	}
 	return tiers
 }
@@ -160,6 +176,24 @@ func checkTargets(tests []test, parts []part) error {
 	for _, t := range tests {
 		for _, tier := range t.mentions {
 			need("a subtest or a case", place{t.dir, tier})
+		}
+	}
+	if problems == nil {
+		return checkCases(tests, parts)
+	}
+	return errors.Join(problems...)
+}
+
+// checkCases fails for a subtest or a case whose tier never selects the test around it.
+func checkCases(tests []test, parts []part) error {
+	var problems []error
+	for _, t := range tests {
+		for _, tier := range t.cases {
+			reaches := func(s step) bool { return slices.Contains(s.tiers, tier) && s.choose([]test{t}) != nil }
+			if !slices.ContainsFunc(parts, func(p part) bool { return slices.ContainsFunc(p.steps, reaches) }) {
+				problems = append(problems,
+					fmt.Errorf("%s: a case of %s belongs to no target: name %q in the test's first line", t.dir, t.name, tier))
+			}
 		}
 	}
 	return errors.Join(problems...)

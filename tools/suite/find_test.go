@@ -1,0 +1,24 @@
+package main
+
+import (
+	"fmt"
+	"testing"
+	"testing/fstest"
+)
+
+func TestASubtestNeedsAPartThatSelectsItsTest(t *testing.T) {
+	tests, err := findTests(fstest.MapFS{"p/p_test.go": {Data: []byte(`package p
+		func TestA(t *T) { tier.Soak(t, "a"); t.Run("", func(t *T) { tier.Soak(t, "b") }) }
+		func TestB(t *T) { tier.Soak(t, "b") }`)}})
+	must(t, err)
+	want(t, fmt.Sprint(checkTargets(tests, []part{marked("a"), marked("b")})), "a case of TestA belongs to no target")
+}
+
+func TestExamplesWithOutputAreFoundAndHiddenFilesAreNot(t *testing.T) {
+	file := &fstest.MapFile{Data: []byte("package p\nfunc ExampleA() {\n// Output: 1\n}\nfunc ExampleB() {}")}
+	tests, err := findTests(fstest.MapFS{"p/p_test.go": file, "p/.#p_test.go": file, ".worktrees/p/p_test.go": file})
+	must(t, err)
+	if len(tests) != 1 || tests[0].name != "ExampleA" {
+		t.Errorf("found %v, want only ExampleA", tests)
+	}
+}
