@@ -76,6 +76,7 @@ func (o *output) noteTest(dir string, e event) {
 			fmt.Fprint(o.terminal, strings.Join(printed, ""))
 		}
 		o.result.Passed++
+		o.result.Depth = max(o.result.Depth, strings.Count(e.Test, "/"))
 		o.end(id)
 	case "fail":
 		o.fail(id, "")

@@ -6,6 +6,7 @@ type stepResult struct {
 	Name     string
 	Time     time.Duration
 	Passed   int
+	Depth    int // of the deepest subtest that has passed
 	Failures []string
 	Skips    []string
 }
@@ -32,6 +33,7 @@ func (p partResult) total() stepResult {
 	total := stepResult{Name: p.Name, Time: p.Time}
 	for _, s := range p.Steps {
 		total.Passed += s.Passed
+		total.Depth = max(total.Depth, s.Depth)
 		total.Failures = append(total.Failures, s.Failures...)
 		total.Skips = append(total.Skips, s.Skips...)
 	}

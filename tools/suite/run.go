@@ -43,7 +43,11 @@ func (r *runner) keepOnly(pattern string, parts []part) error {
 	if pattern == "" {
 		return nil
 	}
-	top, _, _ := strings.Cut(pattern, "/")
+	top, _, hasSubtests := strings.Cut(pattern, "/")
+	ungrouped := regexp.MustCompile(`\([^/]*\)`).ReplaceAllString(pattern, "")
+	if hasSubtests && strings.Contains(ungrouped, "|") {
+		return fmt.Errorf("%q names subtests, so its alternatives need parentheses, as in (TestA|TestB)/(x|y)", pattern)
+	}
 	names, err := regexp.Compile(top)
 	if err != nil {
 		return err
@@ -72,7 +76,19 @@ func (r *runner) run(ctx context.Context, parts []part) error {
 		})
 	}
 	queues.Wait()
-	return report(r.out, results)
+	return r.conclude(results)
+}
+
+// conclude prints the report. It also fails if the user has named subtests and none has passed, which "go test" accepts.
+func (r *runner) conclude(results []partResult) error {
+	if err := report(r.out, results); err != nil {
+		return err
+	}
+	depth := strings.Count(strings.TrimSuffix(r.only, "/"), "/")
+	if !slices.ContainsFunc(results, func(p partResult) bool { return p.total().Depth >= depth }) {
+		return fmt.Errorf("no subtest that matches %q has run", r.only)
+	}
+	return nil
 }
 
 func (r *runner) runPart(ctx context.Context, p part) partResult {

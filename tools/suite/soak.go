@@ -63,7 +63,7 @@ func (r *soakRun) run(ctx context.Context) error {
 	if results == nil {
 		err = fmt.Errorf("no part fits into %g minutes", r.minutes)
 	} else {
-		err = report(r.out, results)
+		err = r.conclude(results)
 	}
 	if r.unrecorded != nil {
 		fmt.Fprintf(r.out, "Nothing is recorded: %v\n", r.unrecorded)

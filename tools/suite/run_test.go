@@ -1,0 +1,22 @@
+package main
+
+import (
+	"io"
+	"testing"
+)
+
+func TestAPatternPassesOnlyIfItsSubtestsRun(t *testing.T) {
+	echo := words(`printf %s\n {"Action":"pass","Package":"p","Test":"TestA/x"} {"Action":"pass","Package":"p","Test":"TestA"}`)
+	parts := []part{partOf("a", step{command: echo, tiers: words("a")})}
+	t.Chdir(t.TempDir())
+	for pattern, passes := range map[string]bool{"TestA/(x|y)": true, "TestA|TestB": true, "TestA/x/typo": false, "TestA/x|TestB": false} {
+		r := runner{out: io.Discard, tests: []test{{dir: "p", name: "TestA", tiers: words("a")}}}
+		err := r.keepOnly(pattern, parts)
+		if err == nil {
+			err = r.run(t.Context(), parts)
+		}
+		if (err == nil) != passes {
+			t.Errorf("%s: got %v, want a pass = %t", pattern, err, passes)
+		}
+	}
+}
