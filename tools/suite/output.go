@@ -25,6 +25,7 @@ type output struct {
 	isStrict      bool // a skip that is not listed is a failure
 	isVerbose     bool
 
+	chosen  []test
 	partial []byte
 	awaited map[string]bool     // the chosen tests without a result, as "directory name"
 	running map[string][]string // what each test has printed so far
@@ -33,6 +34,7 @@ type output struct {
 
 func newOutput(terminal, log io.Writer, chosen []test, isStrict bool) *output {
 	o := &output{terminal: terminal, log: log, isStrict: isStrict, awaited: map[string]bool{}, running: map[string][]string{}}
+	o.chosen = chosen
 	for _, t := range chosen {
 		o.awaited[t.dir+" "+t.name] = true
 	}
@@ -85,9 +87,23 @@ func (o *output) noteTest(dir string, e event) {
 		belongsElsewhere := strings.HasPrefix(message, tier.Elsewhere) && !o.awaited[id]
 		if !belongsElsewhere {
 			o.skip(dir, id, message)
+		} else if o.runsNowhere(id, message) {
+			o.fail(id, " belongs to no target: name its part in the test's first line")
 		}
 		o.end(id)
 	}
+}
+
+// runsNowhere reports whether a subtest has skipped itself for tiers that do not select its test. If a helper states
+// them, checkTargets cannot tell.
+func (o *output) runsNowhere(id, message string) bool {
+	named := strings.Split(strings.TrimPrefix(message, tier.Elsewhere+": "), ", ")
+	for _, t := range o.chosen {
+		if strings.HasPrefix(id, t.dir+" "+t.name+"/") {
+			return !slices.ContainsFunc(t.tiers, func(name string) bool { return slices.Contains(named, name) })
+		}
+	}
+	return false
 }
 
 func (o *output) notePackage(dir string, e event) {

@@ -20,3 +20,11 @@ func TestAPatternPassesOnlyIfItsSubtestsRun(t *testing.T) {
 		}
 	}
 }
+
+func TestASubtestThatAHelperLeavesToNoPartFails(t *testing.T) {
+	r := enter(t, module(t, map[string]string{
+		"Lost": `tier.Soak(t, "a"); t.Run("x", helper) }; func helper(t *testing.T) { tier.Soak(t, "b")`,
+	}))
+	out, _ := runParts(t, r, marked("a"))
+	want(t, out, "TestLost/x belongs to no target", "1 failed")
+}
