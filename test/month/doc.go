@@ -52,6 +52,11 @@
 // A backup or a restore fails only after an accident. A restore may refuse --host and --keep-going, or ask for
 // --run-command. It stops a service once, and the next apply runs the tasks. The dumps are by the project's own commands.
 //
+// The steps about empty starts, new clusters and deleted namespaces have a small project of their own. The backups of a
+// volume that has started empty never push out the earlier ones, and a deleted kept volume does not come back with a
+// later backup. A new cluster keeps the host names, and refuses an empty start each time. Members get the backups of a
+// deleted namespace only after an admin has restored the project or the state.
+//
 // No schedule starts a backup, so a seed is the same at night. The flag -month.backups sets the share of these steps, and
 // -month.steps=0 -month.then='sharer,full host' takes just those two.
 //

@@ -77,6 +77,10 @@ func (p project) firstKeys(s service) mapping {
 	if p.backupCron != "" {
 		keys.at("x-as").at("group")["backup"] = p.backupPolicy(s)
 	}
+	if s.nodename != "" {
+		keys["hostname"] = s.nodename
+		env["NODENAME"] = s.nodename
+	}
 	if s.needsMemory {
 		keys["mem_limit"] = "64m"
 	}
@@ -124,6 +128,9 @@ func (p project) backupPolicy(s service) mapping {
 	policy := mapping{"cron": p.backupCron}
 	if p.savesNothing {
 		policy["method"] = "none"
+	}
+	if s.keep != "" {
+		policy["keep"] = s.keep
 	}
 	hasData := s.volume != "" || s.image.volume != ""
 	if s.dumpFormat == "" || !hasData || s.disposable != "" {

@@ -72,10 +72,11 @@ func TestMonthsKeepThePromises(t *testing.T) {
 // month is the run of one seed: a user with a project, and what the promises need to remember.
 type month struct {
 	*world
-	random  *rand.Rand
-	project project // as its files are
-	older   project // before the last edit
-	serial  int     // the last number in a name or a tag
+	random   *rand.Rand
+	project  project // as its files are
+	older    project // before the last edit
+	setAside project // the user's own, while a step has another
+	serial   int     // the last number in a name or a tag
 
 	data    ledger
 	backups []backup         // the oldest first

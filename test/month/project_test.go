@@ -50,6 +50,8 @@ type service struct {
 
 	dumpFormat  string // "": it has no commands for backups
 	failsToLoad bool   // its command for restores has a mistake
+	keep        string // which backups stay; "": the default
+	nodename    string // the value of the key hostname
 	needsMemory bool
 	hostLabel   string // that its host must have
 }

@@ -52,7 +52,8 @@ func (m *month) checkNodename(c container, g group) {
 	volumes := m.data.volumesOf(c.groupID)
 	keepsVolumes := isKnown && len(volumes) > 0 && maps.Equal(last.volumes, c.volumes)
 	isReleased := slices.ContainsFunc(volumes, func(v *volume) bool { return v.isReleased })
-	if keepsVolumes && !isReleased && c.nodename != last.nodename {
+	isEdited := c.env["NODENAME"] != last.env["NODENAME"]
+	if keepsVolumes && !isEdited && !isReleased && c.nodename != last.nodename {
 		m.remark("%s was called %s, and is called %s", c.groupID, last.nodename, c.nodename)
 		m.broken(backsUp, "%s has another host name than that with which it has written its data", c.groupID)
 	}

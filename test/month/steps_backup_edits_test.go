@@ -5,14 +5,19 @@ import (
 	"slices"
 )
 
-// editService deploys a change of one service, if the project has it and that changes the files.
-func (m *month) editService(g groupID, c func(p *project, s *service)) {
-	p := m.project.clone()
+// with returns a copy with a change of one service, if the project has it.
+func (p project) with(g groupID, c func(p *project, s *service)) project {
+	p = p.clone()
 	if i := slices.IndexFunc(p.services, func(s service) bool { return s.name == g.service }); i >= 0 {
 		c(&p, &p.services[i])
 		p.followLenders()
 	}
-	if !slices.Equal(p.services, m.project.services) {
+	return p
+}
+
+// editService deploys a change of one service, if the project has it and that changes the files.
+func (m *month) editService(g groupID, c func(p *project, s *service)) {
+	if p := m.project.with(g, c); !slices.Equal(p.services, m.project.services) {
 		m.deploy(p)
 	}
 }

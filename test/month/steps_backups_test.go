@@ -29,7 +29,17 @@ func backupSteps() []step {
 		{"a host dies, and its volumes are restored", 2, restoreHost},
 		{"a host dies with an unsaved volume", 1, loseUnsavedVolume},
 		{"a deleted project is restored", 2, restoreProject},
-		{"a namespace goes to another team", 1, reuseNamespace},
+		{"an edit during a backup's stop", 2, editDuringStop},
+		{"edits of hostname", 1, aside(drawNodename, editNodename)},
+		{"an empty start after a deletion, and restore --at", 1, aside(nested, goBackAfter(deleteData))},
+		{"an empty start with the method none, and restore --at", 1, aside(plain, goBackAfter(pruneUnsavedData))},
+		{"a removed kept volume, and a copy", 1, aside(nested, withoutKept(fillCopy))},
+		{"a removed kept volume, and a new cluster", 1, aside(nested, withoutKept(keepHosts))},
+		{"a new cluster with the old volumes", 1, aside(drawVolume, keepHosts)},
+		{"a new cluster without the volumes", 1, aside(drawVolume, loseEverything)},
+		{"a namespace goes to another team", 1, aside(plain, reuseNamespace)},
+		{"a namespace is deleted twice", 1, aside(plain, reclaimNamespace)},
+		{"a restored state has a deleted namespace", 1, aside(plain, undeleteNamespace)},
 	}
 }
 
@@ -140,6 +150,39 @@ func interruptBackup(m *month) bool {
 	m.checkUndisturbed(before, m.savedWith(v, before))
 	m.check()
 	return true
+}
+
+// editDuringStop applies an edit when a backup has stopped the service. The backup may fail, but it has to end.
+func editDuringStop(m *month) bool {
+	g := m.drawWriter(func(s *service) { s.dumpFormat = "" })
+	volumes := m.savedVolumesOf(g)
+	own := containersOf(g, m.steadyContainers())
+	if len(volumes) == 0 || len(own) == 0 {
+		return true
+	}
+	c := pick[change](m, newTag, changeReplicas, toggleScaling)
+	edited := m.project.with(g, func(p *project, s *service) { c(m, p, s) })
+	m.prepare(edited)
+	r := m.onVolumes("backup", volumes[0].name, "--detach", "-o", "name")
+	if !m.succeeds("a backup", r) {
+		return true
+	}
+	m.awaitStop(own[0])
+	m.applyFor(uninterrupted, edited)
+	m.awaitEnd("job", r)
+	m.learnBackups()
+	m.deploy(edited)
+	return true
+}
+
+// awaitStop gives up after a while, since a volume with several writers needs no stop.
+func (m *month) awaitStop(c container) {
+	for end := time.Now().Add(3 * briefWait); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		if _, serves := m.inspect(c.host, c.id); !serves {
+			m.remark("%s has stopped", c.groupID)
+			return
+		}
+	}
 }
 
 // savedWith returns the volumes that the backup of one may include.

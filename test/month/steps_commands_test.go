@@ -96,16 +96,13 @@ func restore(m *month) bool {
 	if m.isNested {
 		return false
 	}
-	file := filepath.Join("..", m.fresh("state")+".snapshot")
-	m.mustRun("snapshot", "save", file)
+	file := m.saveState()
 	m.meanwhile(edits(), commands(), volumeCommands())
-	args := []string{"snapshot", "restore", file, "--yes"}
 	if m.oneIn(3) {
-		m.wipeNodes()
-		args = append(args, "--take-over")
+		m.takeOver(file)
+	} else {
+		m.restoreState(file)
 	}
-	m.mustRun(args...)
-	m.mustRun("cluster", "confirm-restore", "--adopt", "--yes")
 	clear(m.routes)
 	clear(m.data.writers)
 	for _, u := range m.data.places {
@@ -118,6 +115,22 @@ func restore(m *month) bool {
 		u.isWarned = false
 	}
 	return true
+}
+
+func (m *month) saveState() (file string) {
+	file = filepath.Join("..", m.fresh("state")+".snapshot")
+	m.mustRun("snapshot", "save", file)
+	return file
+}
+
+func (m *month) restoreState(file string, flags ...string) {
+	m.mustRun(append([]string{"snapshot", "restore", file, "--yes"}, flags...)...)
+	m.mustRun("cluster", "confirm-restore", "--adopt", "--yes")
+}
+
+func (m *month) takeOver(file string) {
+	m.wipeNodes()
+	m.restoreState(file, "--take-over")
 }
 
 func (m *month) wipeNodes() {

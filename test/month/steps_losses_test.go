@@ -47,9 +47,7 @@ func (m *month) loseAndRestore(h *host) {
 		return
 	}
 	m.fence(h)
-	if r := m.applyOnce(m.project); !r.failed() || !r.says("--restore") {
-		m.broken(keepsData, "the apply of step %d does not stop, and name --restore", m.step)
-	}
+	m.applyWithoutRestore()
 	if m.oneIn(3) {
 		m.mustRestore(m.onVolumes("restore", "--all", "--wait"))
 		m.followRestores(h)
@@ -59,6 +57,13 @@ func (m *month) loseAndRestore(h *host) {
 	}
 	m.restorePower(h)
 	m.apply(m.project)
+}
+
+// applyWithoutRestore follows the loss of a volume that has a backup.
+func (m *month) applyWithoutRestore() {
+	if r := m.applyOnce(m.project); !r.failed() || !r.says("--restore") {
+		m.broken(keepsData, "the apply of step %d does not stop, and name --restore", m.step)
+	}
 }
 
 func (m *month) mustRestore(r result) bool {
@@ -141,14 +146,7 @@ func restoreProject(m *month) bool {
 	if !m.prepareLoss(volumes) {
 		return true
 	}
-	saved := map[place]backup{}
-	for _, c := range m.containers() {
-		for at, name := range c.volumes {
-			if v := m.data.volumes[name]; slices.Contains(volumes, v) && c.requestAt(at, group{}).isPromised() {
-				saved[place{c.groupID, at}] = m.newestBackup(v)
-			}
-		}
-	}
+	saved := m.backupsByPlace(volumes)
 	m.removeWithVolumes(volumes)
 	m.project.savesNothing = m.oneIn(5)
 	m.applyWithRestore(func() { m.checkPlaces(saved) })
@@ -157,6 +155,19 @@ func restoreProject(m *month) bool {
 		m.apply(m.project)
 	}
 	return true
+}
+
+// backupsByPlace returns the newest backups of the volumes, by where the services have them.
+func (m *month) backupsByPlace(volumes []*volume) map[place]backup {
+	saved := map[place]backup{}
+	for _, c := range m.containers() {
+		for at, name := range c.volumes {
+			if v := m.data.volumes[name]; slices.Contains(volumes, v) && c.requestAt(at, group{}).isPromised() {
+				saved[place{c.groupID, at}] = m.newestBackup(v)
+			}
+		}
+	}
+	return saved
 }
 
 func (m *month) removeWithVolumes(volumes []*volume) {
@@ -183,37 +194,4 @@ func (m *month) checkPlaces(saved map[place]backup) {
 			m.renameBackups(b.Volume, name)
 		}
 	}
-}
-
-// reuseNamespace deletes a project with all that it has. The next team with that namespace must not get its backups.
-func reuseNamespace(m *month) bool {
-	own := m.project
-	defer func() { m.project = own }()
-	name := m.fresh("team")
-	db := service{name: "db", image: image{tag: "1"}, replicas: 1, volume: "data"}
-	m.project = project{name: name, dir: name, backupCron: own.backupCron, services: []service{db}}
-	m.apply(m.project)
-	volumes := m.savedVolumes()
-	isSaved := m.backUp(volumes...)
-	m.removeWithVolumes(volumes)
-	if !isSaved {
-		return true
-	}
-	m.mustRun("namespace", "delete", name, "--yes")
-	m.mustRun("namespace", "create", name)
-	var created struct{ Token string }
-	m.read(&created, "token", "create", "--description", name, "--grant", "admin@"+name)
-	if m.apply(m.project).failed() {
-		m.broken(backsUp, "a project does not start in the new namespace %s", name)
-	}
-	m.remark("the new team logs in")
-	m.login = created.Token
-	isListed := len(m.listBackups()) > 0
-	isRestored := !m.onVolumes("restore", volumes[0].name, "--wait").failed()
-	m.login = ""
-	if isListed || isRestored {
-		m.broken(backsUp, "a new team gets the backups of the deleted namespace %s", name)
-	}
-	m.remove(m.project)
-	return true
 }
