@@ -308,3 +308,24 @@ func TestARequestThatFindsAnotherClustersBackupGetsItRecorded(t *testing.T) {
 		})
 	})
 }
+
+func TestAVolumeThatStartsEmptyWithBackupsOffLosesItsID(t *testing.T) {
+	withSaving(t, asItIs, func(t *testing.T, s *saving) {
+		s.resign()
+		s.scheduler.repository = keeper.NewRepository(keeper.Backups{}, s.scheduler.State, s.scheduler.Compute)
+		s.lead()
+		time.Sleep(5 * time.Second)
+		before := s.View().VolumeHome("sim", "data").ID
+		s.cloud.locked(func() { clear(s.cloud.volumes) })
+		s.must(func(tx *fsm.Tx) error {
+			_, err := s.ops.ReleaseVolume(tx, control.GroupRequest{Name: control.GroupName{Namespace: "default", ID: "db"}})
+			return err
+		})
+		s.editApp(func(t *autoscaling.Template) { t.Image = "v2" })
+		time.Sleep(30 * time.Second)
+		content := s.served(time.Minute)
+		if after := s.View().VolumeHome("sim", "data").ID; content != "empty" || after == before {
+			t.Errorf("it serves %q, and the id %q has become %q", content, before, after)
+		}
+	})
+}

@@ -49,7 +49,8 @@ func (c Catalog) Filed(r fsm.Reader, now autoscaling.Time) Catalog {
 			filed[n].Key = s.nameKey()
 		default:
 			filed[n].Left = s.hasLeft(newest[ownedVolume{s.Cluster, NameKey(namespace, s.Below)}])
-			filed[n].Former = s.Time <= max(deleteTime(r, namespace), deleted[owner{s.Cluster, namespace}])
+			filed[n].isDisowned = s.Time <= deleted[owner{s.Cluster, namespace}]
+			filed[n].Former = filed[n].isDisowned || s.Time <= deleteTime(r, namespace)
 		}
 	}
 	return filed

@@ -25,6 +25,7 @@ func IndexOf(r fsm.Reader, namespace string) Index {
 		if b.Key.Namespace == namespace && b.Newest.Time != 0 {
 			record := *b
 			record.Newest.Path = cmp.Or(b.Newest.Path, b.Key.Path)
+			record.Newest.Former = isFormer(r, record)
 			records = append(records, record)
 		}
 	}

@@ -78,6 +78,8 @@ func (n Need) ObstacleToCreate(r fsm.Reader, repository string) note.Note {
 	group := g.ID + " -n " + g.Namespace
 	isReleased := n.Record.Released || r.BackupRecord(n.nameKey()).Released
 	switch {
+	case repository == "":
+		return ""
 	case IsListed(r, repository) && n.IsAwaited():
 		return note.VolumeHasBackup(n.String(), g.Namespace, group)
 	case IsListed(r, repository), isReleased, r.BackupRecord(PathKey(g.Namespace, g.ID, "")).Released:

@@ -80,6 +80,7 @@ func recordKey(tx *fsm.Tx, key autoscaling.BackupKey, backups Catalog) {
 // summary returns as much as the state's level allows.
 func (s Snapshot) summary(r fsm.Reader) autoscaling.BackupSummary {
 	if r.HasLevel(6) {
+		s.Former = s.isDisowned
 		return s.BackupSummary
 	}
 	return autoscaling.BackupSummary{Time: s.Time, SizeBytes: s.SizeBytes, Method: s.Method, Volume: s.Volume, Group: s.Group}
@@ -113,24 +114,14 @@ func IsListed(r fsm.Reader, repository string) bool {
 	return RepositoryID(r) == repository && r.BackupRepository().Listed
 }
 
-// HasUnrecorded reports whether a volume has got its first backup since the last listing, as from another cluster.
+// HasUnrecorded reports whether a volume has got its first backup since the last listing, as from another cluster, or its
+// first after the deletion of its namespace.
 func (c Catalog) HasUnrecorded(r fsm.Reader) bool {
 	return slices.ContainsFunc(c.Filed(r, c.Newest().Time), func(s Snapshot) bool {
 		isOfVolume := s.Good && s.Key != StateKey
-		return isOfVolume && r.BackupRecord(s.Key).Newest.Time == 0
+		record := r.BackupRecord(s.Key)
+		isCurrentAgain := !s.Former && s.Time > record.Newest.Time && isFormer(r, record)
+		isFirst := record.Newest.Time == 0 || isCurrentAgain
+		return isOfVolume && isFirst
 	})
-}
-
-// HasHadData reports whether a namespace without groups has had a volume. Otherwise its deletion says nothing about the
-// backups of its name: an apply that is refused because of them deletes the namespace that it has just created.
-func HasHadData(r fsm.Reader, n *autoscaling.Namespace) bool {
-	for _, record := range IndexOf(r, n.ID).records {
-		if record.SaveTime >= n.CreateTime {
-			return true
-		}
-	}
-	isNew := func(g *autoscaling.Group) bool { return g.CreateTime >= n.CreateTime }
-	isOwn := func(owner *autoscaling.VolumeOwner) bool { return owner.Namespace == n.ID }
-	mayHaveRun := r.BackupRepository() == nil || slices.ContainsFunc(slices.Collect(r.DeletedGroups(n.ID, "")), isNew)
-	return mayHaveRun && slices.ContainsFunc(slices.Collect(r.VolumeOwners()), isOwn)
 }

@@ -26,12 +26,16 @@ func ReleaseGroup(tx *fsm.Tx, namespace, id string) bool {
 }
 
 func neededKeys(r fsm.Reader, g *autoscaling.Group) (keys []autoscaling.BackupKey) {
-	if repository := r.BackupRepository(); repository != nil && !repository.Listed {
-		return []autoscaling.BackupKey{PathKey(g.Namespace, g.ID, "")}
+	repository := r.BackupRepository()
+	isListed := repository != nil && repository.Listed
+	if repository != nil && !isListed {
+		keys = append(keys, PathKey(g.Namespace, g.ID, ""))
 	}
 	for _, version := range lifecycle.VersionsInUse(r, g) {
 		for _, n := range Needs(r, g, version) {
-			if n.Record.Newest.Time != 0 && !n.Record.Newest.Former {
+			hasBackup := n.Record.Newest.Time != 0 && !n.Record.Newest.Former
+			mayHaveBackup := !isListed && n.hasID()
+			if hasBackup || mayHaveBackup {
 				keys = append(keys, n.Record.Key)
 			}
 		}
@@ -41,10 +45,10 @@ func neededKeys(r fsm.Reader, g *autoscaling.Group) (keys []autoscaling.BackupKe
 
 // ReleaseDeleted lets groups start without a volume that a person has deleted. was is its last record, and may be nil.
 func ReleaseDeleted(tx *fsm.Tx, namespace, volume string, was *autoscaling.VolumeHome) {
-	if tx.BackupRepository() == nil {
+	deleted := cmp.Or(was, &autoscaling.VolumeHome{Name: volume})
+	if tx.BackupRepository() == nil && deleted.ID == "" {
 		return
 	}
-	deleted := cmp.Or(was, &autoscaling.VolumeHome{Name: volume})
 	keys := []autoscaling.BackupKey{NameKey(namespace, volume)}
 	x := IndexOf(tx.Reader, cmp.Or(deleted.Mount.Namespace, namespace))
 	if key, hasID := keyOf(x.namespace, deleted.ID); hasID { // the repository may not be listed yet
@@ -74,7 +78,7 @@ func Reclaim(tx *fsm.Tx, namespace string, ids []string, isAdmin bool) error {
 			return autoscaling.Errorf(autoscaling.NotFound, "namespace %s has no backup of a volume with the id %q", namespace, id)
 		}
 		if x.records[n].Newest.Former {
-			setDeletion(tx, namespace, 0)
+			setDeletion(tx, lastDeletion(namespace), 0)
 		}
 		tx.ChangeBackupRecord(x.records[n].Key, func(b *autoscaling.BackupRecord) { b.Released = false })
 	}
@@ -85,30 +89,7 @@ func Reclaim(tx *fsm.Tx, namespace string, ids []string, isAdmin bool) error {
 // still undo that. The namespace's first later backup makes the deletion final.
 func (x Index) MayReclaim(b autoscaling.BackupRecord, isAdmin bool) bool {
 	hasLater := slices.ContainsFunc(x.records, func(other autoscaling.BackupRecord) bool { return !other.Newest.Former })
-	canUndo := isAdmin && !hasLater
+	isByOtherCluster := x.r.BackupRecord(b.Key).Newest.Former
+	canUndo := isAdmin && !hasLater && !isByOtherCluster
 	return !b.Newest.Former || canUndo
-}
-
-// RecordDeletion keeps the backups of a namespace from the next one of its name.
-func RecordDeletion(tx *fsm.Tx, namespace string) {
-	if tx.HasLevel(6) {
-		setDeletion(tx, namespace, tx.Now())
-	}
-}
-
-func setDeletion(tx *fsm.Tx, namespace string, at autoscaling.Time) {
-	tx.ChangeBackupRecord(NameKey(namespace, ""), func(b *autoscaling.BackupRecord) { b.DeleteTime = at })
-	for _, record := range IndexOf(tx.Reader, namespace).records {
-		tx.ChangeBackupRecord(record.Key, func(b *autoscaling.BackupRecord) { b.Newest.Former = at != 0 })
-	}
-}
-
-// deleteTime returns until when backups are those of an earlier namespace of the name. The record of a deletion outlasts
-// a restore of the state, which may bring the deleted namespace back.
-func deleteTime(r fsm.Reader, namespace string) autoscaling.Time {
-	deleted := r.BackupRecord(NameKey(namespace, "")).DeleteTime
-	if present := r.Namespace(namespace); present != nil {
-		return min(deleted, present.CreateTime)
-	}
-	return deleted
 }

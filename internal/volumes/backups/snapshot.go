@@ -25,6 +25,8 @@ type Snapshot struct {
 	IsEmpty  bool // it has no file; known only to the run that has saved it
 
 	hasID bool
+	// isDisowned is set if another cluster has made it, and has deleted its namespace since.
+	isDisowned bool
 	// These have the ids of the kept volumes in this one, and of the volumes that were saved in the same stop.
 	contains, with []string
 	// since is when an earlier namespace of the name was deleted. A new cluster learns it from here.

@@ -69,6 +69,7 @@ func NextTrial(r fsm.Reader, now autoscaling.Time) (next *Trial) {
 	}
 	for _, v := range savedVolumes(r) {
 		record := r.BackupRecord(v.Key)
+		record.Newest.Former = isFormer(r, record)
 		t := &Trial{Volume: v, version: lifecycle.ConfigurationOf(r, v.Group), saveTime: record.SaveTime}
 		switch {
 		case IsTrialPending(record.Trial):

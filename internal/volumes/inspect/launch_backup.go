@@ -10,9 +10,11 @@ import (
 )
 
 // awaitRestore keeps a launch from creating a volume that has a backup, or may have one. The steps before it have taken
-// the launch to the host with its data, if there is one.
+// the launch to the host with its data, if there is one. While backups are off, it only keeps an empty volume from
+// getting the id of a released one.
 func (l *launchCheck) awaitRestore() plan.Fact {
-	if l.Repository == "" || l.m.Action != plan.Ensure || !l.Reader.HasLevel(5) {
+	mayHaveBackups := l.Repository != "" || slices.ContainsFunc(l.names, l.hasID)
+	if !mayHaveBackups || l.m.Action != plan.Ensure || !l.Reader.HasLevel(5) {
 		return nil
 	}
 	created := slices.DeleteFunc(backups.Needs(l.Reader, l.group, l.version), func(n backups.Need) bool { return !l.mayCreate(n) })
@@ -32,6 +34,11 @@ func (l *launchCheck) awaitRestore() plan.Fact {
 		}
 	}
 	return nil
+}
+
+func (l *launchCheck) hasID(volume string) bool {
+	home := l.Reader.VolumeHome(l.i.Provider, volume)
+	return home != nil && home.ID != ""
 }
 
 // mayCreate reports whether the launch would create the volume, given that its image declares a kept one's path. A kept
@@ -58,7 +65,7 @@ func (l *launchCheck) isOnItsHost(home *autoscaling.VolumeHome) bool {
 // may have a backup. It asks for the image only if that matters.
 func (l *launchCheck) withDeclared(created []backups.Need) ([]backups.Need, error) {
 	dependsOnImage := func(n backups.Need) bool { return n.IsUnnamed && !n.ComesWithOuter() }
-	mayHaveAny := l.group.Exclusive && l.Surveys() && !backups.IsListed(l.Reader, l.Repository)
+	mayHaveAny := l.group.Exclusive && l.Surveys() && l.Repository != "" && !backups.IsListed(l.Reader, l.Repository)
 	if !mayHaveAny && !slices.ContainsFunc(created, dependsOnImage) {
 		return created, nil
 	}

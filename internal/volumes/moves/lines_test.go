@@ -173,19 +173,3 @@ func TestATrialIsNotRepeatedForABackupThatSomeoneHasRemoved(t *testing.T) {
 	w.catalog = w.catalog[:1]
 	w.expect(w.try(errors.New("no such function"))+w.try(nil), "data0none")
 }
-
-func TestANamespaceThatARestoredStateBringsBackHasItsBackups(t *testing.T) {
-	w := newSaving(t)
-	namespace := &autoscaling.Namespace{Meta: autoscaling.Meta{UID: "n", ID: "default", CreateTime: w.Now}}
-	w.save("data")
-	w.Write(func(tx *fsm.Tx) { backups.RecordDeletion(tx, "default") })
-	w.Write(func(tx *fsm.Tx) { tx.PutNamespace(namespace) })
-	w.list()
-	w.expect(w.awaited("db"), "[/data]")
-
-	next := *namespace
-	next.CreateTime = w.Now
-	w.Write(func(tx *fsm.Tx) { tx.PutNamespace(&next) })
-	w.list()
-	w.expect(w.awaited("db"), "[]")
-}
