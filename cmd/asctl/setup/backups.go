@@ -71,7 +71,7 @@ type repository struct {
 func (u *up) readRepository() error {
 	r := &u.repository
 	savedCredentials, err := u.dir.read(credentialsFile)
-	if err = cmp.Or(err, u.dir.readYAML(backupFile, &r.saved)); err != nil {
+	if err = cmp.Or(err, u.dir.readWholeYAML(backupFile, &r.saved)); err != nil {
 		return err
 	}
 	if u.Backups.Location != None {

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/x509"
 	"errors"
@@ -18,6 +19,7 @@ import (
 	"github.com/asctl/as/internal/backup/archive"
 	"github.com/asctl/as/internal/certs"
 	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/providers/configfile"
 	"github.com/asctl/as/internal/secret"
 )
 
@@ -71,6 +73,25 @@ func (d directory) readYAML(name string, to any) error {
 		return fmt.Errorf("%s: %w", d.path(name), err)
 	}
 	return nil
+}
+
+// readWholeYAML is readYAML for a file of which nothing may be ignored, such as a mistyped key.
+func (d directory) readWholeYAML(name string, to any) error {
+	text, err := d.read(name)
+	if text == nil || err != nil {
+		return err
+	}
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	decoder.KnownFields(true)
+	switch err = cmp.Or(configfile.CheckOneDocument(text), decoder.Decode(to)); {
+	case err == nil:
+		return nil
+	case errors.Is(err, io.EOF):
+		err = errors.New("the file is empty: put it back from your copy of the directory, or remove it")
+	case bytes.Contains(text, []byte("```")):
+		err = fmt.Errorf("%w (remove the lines with ```)", err)
+	}
+	return fmt.Errorf("%s: %w", d.path(name), configfile.NameInvisible(err, text))
 }
 
 func (d directory) writeYAML(name string, value any) error {
