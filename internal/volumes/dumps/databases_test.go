@@ -125,6 +125,10 @@ func TestPostgresLoadsWhatItCan(t *testing.T) {
 		DELETE FROM generated WHERE v = 'V';
 		CREATE FUNCTION quiet() RETURNS int LANGUAGE sql AS E'\nSET client_min_messages = warning;\nSELECT 1';
 		CREATE TABLE "a (b" ("c, d" text, e macaddr); INSERT INTO "a (b" VALUES ('it''s', NULL)`, "")
+	const header = "-- Name: a; Type: TABLE; Schema: b; Owner: c"
+	const lookalikes = "\n" + header + "\n-- PostgreSQL database dump complete\nCOPY t (a) FROM stdin;\n$$ \"\n"
+	s.want("CREATE FUNCTION quoted() RETURNS text LANGUAGE sql AS $f$SELECT '"+lookalikes+"'$f$;"+
+		"COMMENT ON FUNCTION quoted IS '"+lookalikes+"'; CREATE TABLE broken AS SELECT '"+header+"' \"a\nb\"", "")
 	dump := s.run(s.Dump(), "")
 	s.wantFailedLoad(dumps.Options{}, dump, "function plain(text) does not exist")
 
@@ -133,6 +137,7 @@ func TestPostgresLoadsWhatItCan(t *testing.T) {
 		`type "vector" does not exist`, "OWNER TO", "have the type text", "in: CREATE INDEX search", "violated_v_check is NOT VALID")
 	s.want(`TABLE indexed; TABLE generated; TABLE checked; TABLE violated; TABLE "a (b"`, "-- Name: a; Type: b G|g G v it's|")
 	s.want("SELECT quiet()", "1")
+	s.want("SELECT '"+lookalikes+"' = ALL (ARRAY[quoted(), obj_description('quoted'::regproc)]); TABLE broken", "t "+header)
 	s.want("SELECT convalidated FROM pg_constraint WHERE conname LIKE '%_v_check' ORDER BY conname", "t f")
 	s.wantFailedLoad(lenient, "SELECT pg_terminate_backend(pg_backend_pid());\nSELECT 1;", "connection")
 }
@@ -167,5 +172,8 @@ func TestMariaDBComesBack(t *testing.T) {
 	lenient := dumps.Options{KeepsGoing: true}
 	s.run(s.Load(lenient), strings.Replace(dump, "latin2_bin", "unknown", 1), "Unknown collation")
 	s.want("SELECT n FROM a.t; SELECT w FROM a.v", "7 0 1")
+	s.wantFailedLoad(lenient, `SET max_heap_table_size = 16384; CREATE TABLE a.small (n int) ENGINE=MEMORY;
+		INSERT INTO a.small SELECT seq FROM a.seq_1_to_100000;
+		SELECT 1;`, "is full")
 	s.wantFailedLoad(lenient, "KILL CONNECTION_ID();\nSELECT 1;\nSELECT 2;", "ERROR 20")
 }

@@ -44,18 +44,23 @@ empty_server() {
     sql --init-command='SET sql_log_bin = OFF, foreign_key_checks = OFF'
 }
 
-# The client also prints the statements, with their rows. The codes from 2000 to 2999 are those of the connection.
+# The client also prints the statements, with their rows. An error that is not the statement's fails the load, since
+# another one could bring back more. It comes last, where the node looks for the cause.
 print_errors() {
-  local line status=0
+  local storage='3|1021|1026|1030|1114|1180' memory='5|1037|1041' connection='2[0-9]{3}' line fatal=
   while IFS= read -r line; do
-    [[ $line != ERROR[\ :]* ]] || printf '%s\n' "$line"
-    [[ $line != 'ERROR 2'???' '* ]] || status=1
+    if [[ $line =~ ^ERROR\ ($storage|$memory|$connection)\  ]]; then
+      fatal=${fatal:-$line}
+    elif [[ $line = ERROR[\ :]* ]]; then
+      printf '%s\n' "$line"
+    fi
   done
-  return $status
+  [ -z "$fatal" ] || { printf '%s\n' "$fatal"; return 1; }
 }
 
 restore_leniently() {
   [ $client = mysql ] || sql -e 'SET GLOBAL check_constraint_checks = OFF'
+  sql -e 'SET GLOBAL max_heap_table_size = GREATEST(@@max_heap_table_size, 1 << 32)' # or a MEMORY table may be full too
   login+=(--force --skip-reconnect)
   # After a USE that fails, the tables would replace those of the previous database.
   # Some clients exit with 1 although they have gone on.

@@ -107,21 +107,45 @@ BEGIN
 END $$;
 END
 
-# Rows pass unchanged. Only tables get the search path: it lets a user's function stand in for a built-in one.
-# The body of a function may have the same SET as the start of a session.
+# Rows and quoted text, such as the body of a function, pass unchanged, whatever their lines look like.
+# Only tables get the search path: it lets a user's function stand in for a built-in one.
 call_helpers() {
-  LC_ALL=C sed -E '/^COPY .* FROM stdin;$/ {
-      h
-      s/^COPY (.*) FROM stdin;$/SELECT pg_temp.before_rows($_$\1$_$);/
-      G
-      :row
-      n
-      /^\\\.$/!b row
+  LC_ALL=C awk -v opener="[\"']|--|/[*]|[\$]([A-Za-z_][A-Za-z_0-9]*)?[\$]" '
+    # Sets closer to what ends the quote that is open after the text. A doubled quote counts as an end and a start.
+    function scan(text,    at) {
+      while (1) {
+        if (closer != "") {
+          at = index(text, closer)
+          if (!at) return
+          text = substr(text, at + length(closer))
+          closer = ""
+        }
+        if (!match(text, opener) || substr(text, RSTART, 2) == "--") return
+        closer = substr(text, RSTART, RLENGTH)
+        if (closer == "/*") closer = "*/"
+        text = substr(text, RSTART + RLENGTH)
+      }
     }
-    /^(-- PostgreSQL database dump$|\\connect )/,/^SET client_min_messages / s/^SET client_min_messages = warning;$/& :helpers/
-    s/^-- (Data for )?Name: .*; Type: TABLE( DATA)?; Schema: .*; Owner: .*/SELECT pg_temp.search_all_schemas();/
-    s/^-- Name: .*; Type: .*; Schema: .*; Owner: .*/SET search_path = pg_catalog;/
-    s/^-- PostgreSQL database dump complete$/SELECT pg_temp.add_checks();/'
+    in_rows { print; in_rows = $0 != "\\."; next }
+    copy != "" || (closer == "" && /^COPY /) {
+      copy = copy $0 "\n"
+      scan($0)
+      if (closer != "") next
+      target = substr(copy, 6)
+      in_rows = sub(/ FROM stdin;\n$/, "", target)
+      if (in_rows) print "SELECT pg_temp.before_rows($_$" target "$_$);"
+      printf "%s", copy
+      copy = ""
+      next
+    }
+    closer != "" { print; scan($0); next }
+    /^\\/ { print; next }
+    /^SET client_min_messages = warning;$/ { print $0 " :helpers"; next }
+    /^-- (Data for )?Name: .*; Type: TABLE( DATA)?; Schema: .*; Owner: / { print "SELECT pg_temp.search_all_schemas();"; next }
+    /^-- Name: .*; Type: .*; Schema: .*; Owner: / { print "SET search_path = pg_catalog;"; next }
+    /^-- PostgreSQL database dump complete$/ { print "SELECT pg_temp.add_checks();"; next }
+    { print; scan($0) }
+    END { printf "%s", copy }'
 }
 
 # Each error gets the start of its statement, which ends before a literal that might be a password.
