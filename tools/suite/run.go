@@ -44,8 +44,7 @@ func (r *runner) keepOnly(pattern string, parts []part) error {
 		return nil
 	}
 	top, _, hasSubtests := strings.Cut(pattern, "/")
-	ungrouped := regexp.MustCompile(`\([^/]*\)`).ReplaceAllString(pattern, "")
-	if hasSubtests && strings.Contains(ungrouped, "|") {
+	if hasSubtests && strings.Contains(withoutGroups(pattern), "|") {
 		return fmt.Errorf("%q names subtests, so its alternatives need parentheses, as in (TestA|TestB)/(x|y)", pattern)
 	}
 	names, err := regexp.Compile(top)
@@ -60,6 +59,15 @@ func (r *runner) keepOnly(pattern string, parts []part) error {
 		}
 	}
 	return fmt.Errorf("no test of these parts matches %q", top)
+}
+
+// withoutGroups returns what a pattern has outside its parentheses.
+func withoutGroups(pattern string) string {
+	innermost := regexp.MustCompile(`\([^()/]*\)`)
+	for innermost.MatchString(pattern) {
+		pattern = innermost.ReplaceAllString(pattern, "")
+	}
+	return pattern
 }
 
 // run runs the parts in two queues, one for those that compute and one for those that mostly wait, and prints the table.

@@ -9,7 +9,9 @@ func TestAPatternPassesOnlyIfItsSubtestsRun(t *testing.T) {
 	echo := words(`printf %s\n {"Action":"pass","Package":"p","Test":"TestA/x"} {"Action":"pass","Package":"p","Test":"TestA"}`)
 	parts := []part{partOf("a", step{command: echo, tiers: words("a")})}
 	t.Chdir(t.TempDir())
-	for pattern, passes := range map[string]bool{"TestA/(x|y)": true, "TestA|TestB": true, "TestA/x/typo": false, "TestA/x|TestB": false} {
+	for pattern, passes := range map[string]bool{
+		"TestA/(x|(y|z))": true, "TestA|TestB": true, "TestA/x/typo": false, "TestA/x|TestB": false, "TestA/(x|y)|Test(B|C)": false,
+	} {
 		r := runner{out: io.Discard, tests: []test{{dir: "p", name: "TestA", tiers: words("a")}}}
 		err := r.keepOnly(pattern, parts)
 		if err == nil {
