@@ -21,8 +21,8 @@ type test struct {
 	module string   // the directory of its module, if that is not the root
 	tiers  []string // unit, long or real, and parts of soak
 
-	// cases has the tiers that its own body asks package tier for.
-	cases []string
+	// cases has those of its own body and of its helpers.
+	cases []tierCase
 	// mentions has the parts that any code of its package asks package tier for.
 	mentions []string
 }
@@ -33,6 +33,7 @@ var testName = regexp.MustCompile(`^(Test|Fuzz)($|[^a-z])`)
 func findTests(tree fs.FS) ([]test, error) {
 	var tests []test
 	mentions := map[string][]string{}
+	finders := map[string]*caseFinder{}
 	err := fs.WalkDir(tree, ".", func(file string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -54,9 +55,18 @@ func findTests(tree fs.FS) ([]test, error) {
 		dir := path.Dir(file)
 		tests = append(tests, testsOf(parsed, dir, moduleOf(tree, dir))...)
 		mentions[dir] = append(mentions[dir], tiersBelow(parsed)...)
+		if finders[dir] == nil {
+			finders[dir] = &caseFinder{users: map[string][]string{}}
+		}
+		finders[dir].read(parsed, dir)
 		return nil
 	})
+	cases := map[string]map[string][]tierCase{}
+	for dir, finder := range finders {
+		cases[dir] = finder.byFunction()
+	}
 	for i, t := range tests {
+		tests[i].cases = cases[t.dir][t.name]
 		tests[i].mentions = mentions[t.dir]
 	}
 	return tests, err
@@ -85,7 +95,7 @@ func testsOf(file *ast.File, dir, module string) (tests []test) {
 		if !isFunction || f.Recv != nil || f.Name.Name == "TestMain" || !testName.MatchString(f.Name.Name) {
 			continue
 		}
-		tests = append(tests, test{dir: dir, name: f.Name.Name, module: module, tiers: statedTiers(f.Body.List), cases: tiersBelow(f)})
+		tests = append(tests, test{dir: dir, name: f.Name.Name, module: module, tiers: statedTiers(f.Body.List)})
 	}
 	for _, example := range doc.Examples(file) {
 		if example.Output != "" || example.EmptyOutput {
@@ -180,21 +190,6 @@ func checkTargets(tests []test, parts []part) error {
 	}
 	if problems == nil {
 		return checkCases(tests, parts)
-	}
-	return errors.Join(problems...)
-}
-
-// checkCases fails for a subtest or a case whose tier never selects the test around it.
-func checkCases(tests []test, parts []part) error {
-	var problems []error
-	for _, t := range tests {
-		for _, tier := range t.cases {
-			reaches := func(s step) bool { return slices.Contains(s.tiers, tier) && s.choose([]test{t}) != nil }
-			if !slices.ContainsFunc(parts, func(p part) bool { return slices.ContainsFunc(p.steps, reaches) }) {
-				problems = append(problems,
-					fmt.Errorf("%s: a case of %s belongs to no target: name %q in the test's first line", t.dir, t.name, tier))
-			}
-		}
 	}
 	return errors.Join(problems...)
 }

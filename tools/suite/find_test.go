@@ -14,6 +14,20 @@ func TestASubtestNeedsAPartThatSelectsItsTest(t *testing.T) {
 	want(t, fmt.Sprint(checkTargets(tests, []part{marked("a"), marked("b")})), "a case of TestA belongs to no target")
 }
 
+func TestACaseOfAHelperNeedsOneTestThatNamesItsPart(t *testing.T) {
+	for call, runs := range map[string]bool{"": false, "size()": true} {
+		tests, err := findTests(fstest.MapFS{"p/p_test.go": {Data: []byte(`package p
+			func size() { if tier.In("b") {} }
+			var story = func() { size() }
+			func TestA(t *T) { tier.Soak(t, "a"); story() }
+			func TestB(t *T) { tier.Soak(t, "b"); ` + call + `}`)}})
+		must(t, err)
+		if err := checkTargets(tests, []part{marked("a"), marked("b")}); (err == nil) != runs {
+			t.Errorf("TestB calls %q: got %v, want a pass = %t", call, err, runs)
+		}
+	}
+}
+
 func TestExamplesWithOutputAreFoundAndHiddenFilesAreNot(t *testing.T) {
 	file := &fstest.MapFile{Data: []byte("package p\nfunc ExampleA() {\n// Output: 1\n}\nfunc ExampleB() {}")}
 	tests, err := findTests(fstest.MapFS{"p/p_test.go": file, "p/.#p_test.go": file, ".worktrees/p/p_test.go": file})

@@ -94,8 +94,8 @@ func (o *output) noteTest(dir string, e event) {
 	}
 }
 
-// runsNowhere reports whether a subtest has skipped itself for tiers that do not select its test. If a helper states
-// them, checkTargets cannot tell.
+// runsNowhere reports whether a subtest has skipped itself for tiers that do not select its test. If it shares the
+// helper that states them with a test that they do select, checkTargets cannot tell.
 func (o *output) runsNowhere(id, message string) bool {
 	named := strings.Split(strings.TrimPrefix(message, tier.Elsewhere+": "), ", ")
 	for _, t := range o.chosen {
