@@ -21,7 +21,7 @@ const (
 type history struct {
 	release      string
 	commits      []string // HEAD and its ancestors, the newest first
-	sinceRelease []string
+	sinceRelease []string // its descendants, so not the commits of an older branch that was merged later
 }
 
 func readHistory() (history, error) {
@@ -34,9 +34,13 @@ func readHistory() (history, error) {
 		return history{}, fmt.Errorf("%s does not name the last release", releaseFile)
 	}
 	h := history{release: string(match[1])}
-	h.sinceRelease, err = git("rev-list", h.release+"..HEAD")
+	base, err := git("merge-base", h.release, "HEAD") // the release itself, unless it was made on a branch
 	if err != nil {
 		return history{}, fmt.Errorf("soak needs a clone with its history (git fetch --unshallow): %w", err)
+	}
+	h.sinceRelease, err = git("rev-list", "--ancestry-path", base[0]+"..HEAD")
+	if err != nil {
+		return history{}, err
 	}
 	h.commits, err = git("rev-list", "HEAD")
 	return h, err

@@ -260,6 +260,17 @@ func TestAResultOfAnotherBranchDoesNotCount(t *testing.T) {
 	p.wantStatus(false, "this branch does not have")
 }
 
+func TestAPassFromBeforeTheReleaseDoesNotCountWhenItIsMerged(t *testing.T) {
+	p := newProject(t)
+	p.sh("git checkout -b feature; touch feature; " + commitAll)
+	p.soak(soakRun{}, "abcd")
+	p.sh(commitAll + "; git checkout -; touch code; " + commitAll + "; " + release)
+	p.sh("git -c user.name=test -c user.email=test@example.com merge --no-ff --no-commit feature; " + commitAll)
+	p.wantStatus(false, "before the last release")
+	p.soak(soakRun{}, "abcd")
+	p.wantStatus(true)
+}
+
 func TestADamagedTableIsRefusedWithItsLine(t *testing.T) {
 	p := newProject(t)
 	for _, line := range []string{"<<<<<<< HEAD", "a 1 1 new", "b 1 1 passed", "b -1 1 new", "b NaN 1 new", "b 1,5 1 new"} {
