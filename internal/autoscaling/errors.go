@@ -31,6 +31,7 @@ const (
 	DependencyMissing   Reason = "DEPENDENCY_MISSING"
 	LimitExceeded       Reason = "LIMIT_EXCEEDED"
 	EtagMismatch        Reason = "ETAG_MISMATCH"
+	Superseded          Reason = "SUPERSEDED"
 	NoLeader            Reason = "NO_LEADER"
 	OutcomeUnknown      Reason = "OUTCOME_UNKNOWN"
 	Unauthenticated     Reason = "UNAUTHENTICATED"

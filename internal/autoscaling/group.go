@@ -69,6 +69,8 @@ type GroupSpec struct {
 	ScaleToZero *ScaleToZero  `cbor:"42,keyasint,omitempty" level:"2"`
 	// Exclusive never lets the group have two machines.
 	Exclusive bool `cbor:"43,keyasint,omitempty" level:"3"`
+	// AllowJobs lets jobs run beside the instance of an exclusive group, while it has no volume.
+	AllowJobs bool `cbor:"51,keyasint,omitempty" level:"6"`
 	// HostGroup is set from its creation on if the instances are hosts.
 	HostGroup *HostGroup `cbor:"45,keyasint,omitempty" level:"3"`
 	// ServiceNames are the names by which the machines of the namespace reach the instances.

@@ -112,6 +112,8 @@ type HostDrain struct {
 	Blocked bool `cbor:"6,keyasint,omitempty"`
 	// Remove has the host deleted once it is empty.
 	Remove bool `cbor:"7,keyasint,omitempty" level:"3"`
+	// ForReboot says that the host comes back with its data, so what cannot move may stay.
+	ForReboot bool `cbor:"8,keyasint,omitempty" level:"6"`
 }
 
 // Forces reports whether no instance may stay: not protected ones, nor those on standby or of groups that are paused or

@@ -14,6 +14,8 @@ const DefaultNamespace = "default"
 type Namespace struct {
 	Meta
 	Quotas []Quota `cbor:"10,keyasint,omitempty"` // by name
+	// Marks has one for each project, the newest last.
+	Marks []ProjectMark `cbor:"11,keyasint,omitempty" level:"6"`
 }
 
 // Quota limits how much of something there may be.

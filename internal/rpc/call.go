@@ -34,6 +34,7 @@ type Call struct {
 
 	route     *route
 	command   []string // that the request asks to run
+	mark      string   // see HeaderMark
 	forwarded bool     // by another node
 	isAudited bool     // the audit log has its line
 	prepared  *Encoded // is sent in place of the handler's response; nil: that is encoded
@@ -73,11 +74,12 @@ func CallOf(ctx context.Context) *Call {
 // newCall reads the caller's headers.
 func (s *Server) newCall(ctx context.Context, r *route) *Call {
 	c := &Call{Method: r.method, route: r, limited: s.auth.Enabled}
-	var badID error
+	var badID, badMark error
+	c.mark, badMark = header(ctx, HeaderMark)
 	if c.ID, badID = header(ctx, HeaderRequestID); c.ID == "" {
 		c.ID = s.ids.next()
 	}
-	if c.refused = cmp.Or(s.identify(ctx, c), badID); c.refused == nil {
+	if c.refused = cmp.Or(s.identify(ctx, c), badID, badMark); c.refused == nil {
 		c.refused = s.limiters.take(c)
 	}
 	s.startSpan(ctx, c)

@@ -47,7 +47,7 @@ func code(r autoscaling.Reason) codes.Code {
 		return codes.FailedPrecondition
 	case autoscaling.LimitExceeded:
 		return codes.ResourceExhausted
-	case autoscaling.EtagMismatch:
+	case autoscaling.EtagMismatch, autoscaling.Superseded:
 		return codes.Aborted
 	case autoscaling.NoLeader, autoscaling.OutcomeUnknown:
 		return codes.Unavailable

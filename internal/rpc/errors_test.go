@@ -57,6 +57,7 @@ func TestEachReasonHasItsCode(t *testing.T) {
 		autoscaling.DependencyMissing: codes.FailedPrecondition, autoscaling.LimitExceeded: codes.ResourceExhausted,
 		autoscaling.EtagMismatch: codes.Aborted, autoscaling.NoLeader: codes.Unavailable, autoscaling.OutcomeUnknown: codes.Unavailable,
 		autoscaling.Unauthenticated: codes.Unauthenticated, autoscaling.PermissionDenied: codes.PermissionDenied,
+		autoscaling.Superseded: codes.Aborted,
 	}
 	for reason, c := range want {
 		st, known := toStatus(fmt.Errorf("wrapped: %w", autoscaling.Errorf(reason, "because")), "id")

@@ -135,6 +135,9 @@ func NoLeader(message string) error {
 func outgoing(ctx context.Context) context.Context {
 	c := CallOf(ctx)
 	pairs := append([]string{headerForwarded, "1", HeaderRequestID, c.ID}, c.traceHeaders()...)
+	if c.mark != "" {
+		pairs = append(pairs, HeaderMark, c.mark)
+	}
 	if c.Source.IsValid() {
 		pairs = append(pairs, headerSource, c.Source.String())
 	}

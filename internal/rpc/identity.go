@@ -27,6 +27,8 @@ const (
 	HeaderPrincipal = "as-principal" // names the caller, see identify
 	// HeaderAuthorization has the caller's token, as "Bearer TOKEN".
 	HeaderAuthorization = "authorization"
+	// HeaderMark has the digest that a project of the namespace must have, or the change is refused.
+	HeaderMark = "as-mark"
 )
 
 // The metadata that a node sends with a call that it forwards.

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -99,6 +100,9 @@ func (m *mutation[A]) run(tx *fsm.Tx) (err error) {
 		tx.Rights = m.call
 	}
 	if err := m.call.checkHostGroups(tx.Reader, m.resource()); err != nil {
+		return err
+	}
+	if err := control.CheckMark(tx.Reader, m.call.Namespace(), m.call.mark); err != nil {
 		return err
 	}
 	answer, err := m.Run(tx)

@@ -55,6 +55,8 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"POST /v1/{name=namespaces/*/volumes/*}:move":       true,
 		"POST /v1/{name=namespaces/*/volumes/*}:cancelMove": true,
 		"DELETE /v1/{name=namespaces/*/volumes/*}":          true,
+		// See TestAMarkHoldsAtEachNode.
+		"POST /v1/{name=namespaces/*}:markProject": true,
 		// Their ids are random: see TestRESTHasTokens.
 		"POST /v1/tokens":                true,
 		"POST /v1/tokens:bootstrap":      true,

@@ -150,6 +150,8 @@ func incomingHeader(key string) (string, bool) {
 		return rpc.HeaderRequestID, true
 	case "As-Principal":
 		return rpc.HeaderPrincipal, true
+	case "As-Mark":
+		return rpc.HeaderMark, true
 	case "Traceparent":
 		return rpc.HeaderTraceParent, true
 	case "Tracestate":

@@ -104,7 +104,7 @@ func checkQuery(query string, known []string) *autoscaling.Error {
 // checkValues refuses parameters of a path or query that are not text, which the
 // gateway would write into the message unchecked, and headers that it would leave out.
 func checkValues(path map[string]string, query url.Values, header http.Header) *autoscaling.Error {
-	for _, name := range []string{rpc.HeaderRequestID, rpc.HeaderPrincipal} {
+	for _, name := range []string{rpc.HeaderRequestID, rpc.HeaderPrincipal, rpc.HeaderMark} {
 		if err := rpc.CheckHeader(name, header.Get(name)); err != nil {
 			return err
 		}

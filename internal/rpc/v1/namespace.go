@@ -81,6 +81,19 @@ func (s namespaceService) DeleteNamespace(ctx context.Context, req *pb.DeleteNam
 	})
 }
 
+func (s namespaceService) MarkProject(ctx context.Context, req *pb.MarkProjectRequest) (*pb.ProjectMark, error) {
+	asked := control.MarkProjectRequest{
+		Namespace: namespaceOf(req.GetName()), Project: req.GetProject(), Digest: req.GetDigest(), StartTime: instant(req.GetStartTime()),
+	}
+	return change(ctx, s.api, req, s.operations.MarkProject, asked, answer[autoscaling.ProjectMark, *pb.ProjectMark]{
+		of: func(_ *fsm.Tx, m autoscaling.ProjectMark) (*pb.ProjectMark, error) { return markMessage(m), nil },
+	})
+}
+
+func markMessage(m autoscaling.ProjectMark) *pb.ProjectMark {
+	return &pb.ProjectMark{Project: m.Project, Digest: m.Digest, StartTime: timestamp(m.StartTime), Principal: m.Principal}
+}
+
 // changeNamespace runs an operation that returns a namespace.
 func changeNamespace[Q any](
 	ctx context.Context, a *api, req rpc.Mutation, op operation[Q, *autoscaling.Namespace], request Q,
@@ -98,6 +111,9 @@ func namespaceMessage(r fsm.Reader, n *autoscaling.Namespace) *pb.Namespace {
 		Name: autoscaling.NamespaceResource(n.ID), Ari: autoscaling.NamespaceARI(r.ClusterName(), n.ID), Uid: string(n.UID),
 		ExternalNames: n.ExternalNames, Labels: n.Labels, CreateTime: timestamp(n.CreateTime), UpdateTime: timestamp(n.UpdateTime),
 		Etag: n.Etag(), Quotas: quotaMap(n), Usage: map[string]int32{},
+	}
+	for _, mark := range n.Marks {
+		m.ProjectMarks = append(m.ProjectMarks, markMessage(mark))
 	}
 	for _, name := range autoscaling.QuotaNames {
 		if use, ok := control.QuotaUse(r, n.ID, name); ok {

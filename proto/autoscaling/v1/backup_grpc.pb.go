@@ -49,7 +49,7 @@ type BackupServiceClient interface {
 	// they have their old data. CancelVolumeMove ends a restore, too.
 	RestoreVolumes(ctx context.Context, in *RestoreVolumesRequest, opts ...grpc.CallOption) (*RestoreVolumesResponse, error)
 	// Takes back the release or the deletion of volumes, so that groups wait for their restore again. An admin of the
-	// cluster also gives the namespace the backups from before its deletion, if one of the volumes has no later one.
+	// cluster also gives the namespace the backups from before its deletion, until the new namespace has made one.
 	ReclaimBackups(ctx context.Context, in *ReclaimBackupsRequest, opts ...grpc.CallOption) (*ReclaimBackupsResponse, error)
 	// Asks for a restore of the volume's newest backup into a scratch volume, and of those of the kept volumes in it.
 	// GetBackupStatus has the results. Needs state level 6.
@@ -178,7 +178,7 @@ type BackupServiceServer interface {
 	// they have their old data. CancelVolumeMove ends a restore, too.
 	RestoreVolumes(context.Context, *RestoreVolumesRequest) (*RestoreVolumesResponse, error)
 	// Takes back the release or the deletion of volumes, so that groups wait for their restore again. An admin of the
-	// cluster also gives the namespace the backups from before its deletion, if one of the volumes has no later one.
+	// cluster also gives the namespace the backups from before its deletion, until the new namespace has made one.
 	ReclaimBackups(context.Context, *ReclaimBackupsRequest) (*ReclaimBackupsResponse, error)
 	// Asks for a restore of the volume's newest backup into a scratch volume, and of those of the kept volumes in it.
 	// GetBackupStatus has the results. Needs state level 6.

@@ -813,6 +813,9 @@ type Group struct {
 	ScaleToZero *ScaleToZero `protobuf:"bytes,46,opt,name=scale_to_zero,json=scaleToZero,proto3" json:"scale_to_zero,omitempty"`
 	// The group never runs two machines at a time. Needs `max_size` 1, and sets `replace_unknown` to false.
 	Exclusive bool `protobuf:"varint,47,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
+	// Lets jobs run beside the instance of an exclusive group. It has no effect while the group has a volume. Default
+	// false. Needs state level 6.
+	AllowJobs bool `protobuf:"varint,75,opt,name=allow_jobs,json=allowJobs,proto3" json:"allow_jobs,omitempty"`
 	// Makes the instances hosts of a provider, and lets the service set the desired capacity. Needs `admin@*`. It cannot
 	// be added to a group or taken from it.
 	HostGroup *HostGroup `protobuf:"bytes,48,opt,name=host_group,json=hostGroup,proto3" json:"host_group,omitempty"`
@@ -1194,6 +1197,13 @@ func (x *Group) GetScaleToZero() *ScaleToZero {
 func (x *Group) GetExclusive() bool {
 	if x != nil {
 		return x.Exclusive
+	}
+	return false
+}
+
+func (x *Group) GetAllowJobs() bool {
+	if x != nil {
+		return x.AllowJobs
 	}
 	return false
 }
@@ -3887,7 +3897,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x9d;\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xbc;\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3941,7 +3951,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\arollout\x18, \x01(\v2\x17.autoscaling.v1.RolloutR\arollout\x125\n" +
 	"\twarm_pool\x18- \x01(\v2\x18.autoscaling.v1.WarmPoolR\bwarmPool\x12?\n" +
 	"\rscale_to_zero\x18. \x01(\v2\x1b.autoscaling.v1.ScaleToZeroR\vscaleToZero\x12\x1c\n" +
-	"\texclusive\x18/ \x01(\bR\texclusive\x128\n" +
+	"\texclusive\x18/ \x01(\bR\texclusive\x12\x1d\n" +
+	"\n" +
+	"allow_jobs\x18K \x01(\bR\tallowJobs\x128\n" +
 	"\n" +
 	"host_group\x180 \x01(\v2\x19.autoscaling.v1.HostGroupR\thostGroup\x128\n" +
 	"\rservice_names\x18F \x03(\tB\x13\xbaH\x10\x92\x01\r\x10\x10\x18\x01\"\ar\x05\x10\x01\x18\xfd\x01R\fserviceNames\x12:\n" +

@@ -1495,7 +1495,10 @@ type DrainHostRequest struct {
 	// Why the host is drained.
 	Reason string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
 	// How many instances may leave the host at a time. 0: as many as their groups allow.
-	Parallel      int32 `protobuf:"varint,7,opt,name=parallel,proto3" json:"parallel,omitempty"`
+	Parallel int32 `protobuf:"varint,7,opt,name=parallel,proto3" json:"parallel,omitempty"`
+	// The host comes back with its data. What can move is replaced on other hosts, and the rest stays. It cannot be
+	// combined with `force`. Needs state level 6.
+	ForReboot     bool `protobuf:"varint,8,opt,name=for_reboot,json=forReboot,proto3" json:"for_reboot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1577,6 +1580,13 @@ func (x *DrainHostRequest) GetParallel() int32 {
 		return x.Parallel
 	}
 	return 0
+}
+
+func (x *DrainHostRequest) GetForReboot() bool {
+	if x != nil {
+		return x.ForReboot
+	}
+	return false
 }
 
 type CancelHostDrainRequest struct {
@@ -2050,9 +2060,15 @@ type Host_Drain struct {
 	// How many instances leave the host at a time. 0: as many as their groups allow.
 	Parallel int32 `protobuf:"varint,6,opt,name=parallel,proto3" json:"parallel,omitempty"`
 	// The host is deleted once it is empty.
-	Remove        bool `protobuf:"varint,7,opt,name=remove,proto3" json:"remove,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Remove bool `protobuf:"varint,7,opt,name=remove,proto3" json:"remove,omitempty"`
+	// See DrainHostRequest.
+	ForReboot bool `protobuf:"varint,8,opt,name=for_reboot,json=forReboot,proto3" json:"for_reboot,omitempty"`
+	// With `for_reboot`: what stays on the host and will be down with it, one sentence for each group.
+	Staying []string `protobuf:"bytes,9,rep,name=staying,proto3" json:"staying,omitempty"`
+	// With `for_reboot`: all that can move has moved.
+	ReadyForReboot bool `protobuf:"varint,10,opt,name=ready_for_reboot,json=readyForReboot,proto3" json:"ready_for_reboot,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Host_Drain) Reset() {
@@ -2134,6 +2150,27 @@ func (x *Host_Drain) GetRemove() bool {
 	return false
 }
 
+func (x *Host_Drain) GetForReboot() bool {
+	if x != nil {
+		return x.ForReboot
+	}
+	return false
+}
+
+func (x *Host_Drain) GetStaying() []string {
+	if x != nil {
+		return x.Staying
+	}
+	return nil
+}
+
+func (x *Host_Drain) GetReadyForReboot() bool {
+	if x != nil {
+		return x.ReadyForReboot
+	}
+	return false
+}
+
 // How the nodes log in to a host.
 type Host_Ssh struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2202,7 +2239,7 @@ var File_autoscaling_v1_host_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb6\x11\n" +
+	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x99\x12\n" +
 	"\x04Host\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -2256,7 +2293,7 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
 	"Overcommit\x12)\n" +
 	"\x03cpu\x18\x01 \x01(\x01B\x17\xbaH\x14\x12\x12\x19\x00\x00\x00\x00\x00\x00Y@)\x00\x00\x00\x00\x00\x00\x00\x00R\x03cpu\x12/\n" +
-	"\x06memory\x18\x02 \x01(\x01B\x17\xbaH\x14\x12\x12\x19\x00\x00\x00\x00\x00\x00Y@)\x00\x00\x00\x00\x00\x00\x00\x00R\x06memory\x1a\xf8\x01\n" +
+	"\x06memory\x18\x02 \x01(\x01B\x17\xbaH\x14\x12\x12\x19\x00\x00\x00\x00\x00\x00Y@)\x00\x00\x00\x00\x00\x00\x00\x00R\x06memory\x1a\xdb\x02\n" +
 	"\x05Drain\x129\n" +
 	"\n" +
 	"start_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x126\n" +
@@ -2265,7 +2302,12 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1a\n" +
 	"\bblockers\x18\x05 \x03(\tR\bblockers\x12\x1a\n" +
 	"\bparallel\x18\x06 \x01(\x05R\bparallel\x12\x16\n" +
-	"\x06remove\x18\a \x01(\bR\x06remove\x1ak\n" +
+	"\x06remove\x18\a \x01(\bR\x06remove\x12\x1d\n" +
+	"\n" +
+	"for_reboot\x18\b \x01(\bR\tforReboot\x12\x18\n" +
+	"\astaying\x18\t \x03(\tR\astaying\x12(\n" +
+	"\x10ready_for_reboot\x18\n" +
+	" \x01(\bR\x0ereadyForReboot\x1ak\n" +
 	"\x03Ssh\x12\"\n" +
 	"\aaddress\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\x85\x02R\aaddress\x12\x1b\n" +
 	"\x04user\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18@R\x04user\x12#\n" +
@@ -2382,7 +2424,7 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xbb\x02\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xda\x02\n" +
 	"\x10DrainHostRequest\x12D\n" +
 	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
@@ -2391,7 +2433,9 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\bdeadline\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\bdeadline\x12\x14\n" +
 	"\x05force\x18\x05 \x01(\bR\x05force\x12 \n" +
 	"\x06reason\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x06reason\x12#\n" +
-	"\bparallel\x18\a \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bparallel\"\xac\x01\n" +
+	"\bparallel\x18\a \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bparallel\x12\x1d\n" +
+	"\n" +
+	"for_reboot\x18\b \x01(\bR\tforReboot\"\xac\x01\n" +
 	"\x16CancelHostDrainRequest\x12D\n" +
 	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +

@@ -53,7 +53,9 @@ type Namespace struct {
 	// bounds the compressed layers of pushed images, in MiB, and needs state level 5.
 	Quotas map[string]int32 `protobuf:"bytes,10,rep,name=quotas,proto3" json:"quotas,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// How many of `groups`, `instances`, `configurations`, `tokens`, `hostnames` and `imageMib` the namespace has.
-	Usage         map[string]int32 `protobuf:"bytes,11,rep,name=usage,proto3" json:"usage,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Usage map[string]int32 `protobuf:"bytes,11,rep,name=usage,proto3" json:"usage,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The marks of the 100 projects that were marked last. They do not change the etag.
+	ProjectMarks  []*ProjectMark `protobuf:"bytes,12,rep,name=project_marks,json=projectMarks,proto3" json:"project_marks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -158,6 +160,174 @@ func (x *Namespace) GetUsage() map[string]int32 {
 	return nil
 }
 
+func (x *Namespace) GetProjectMarks() []*ProjectMark {
+	if x != nil {
+		return x.ProjectMarks
+	}
+	return nil
+}
+
+// Says which command may change a project. See MarkProjectRequest.
+type ProjectMark struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Project   string                 `protobuf:"bytes,1,opt,name=project,proto3" json:"project,omitempty"`
+	Digest    string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	StartTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// Who has set the mark.
+	Principal     string `protobuf:"bytes,4,opt,name=principal,proto3" json:"principal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProjectMark) Reset() {
+	*x = ProjectMark{}
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProjectMark) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProjectMark) ProtoMessage() {}
+
+func (x *ProjectMark) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProjectMark.ProtoReflect.Descriptor instead.
+func (*ProjectMark) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ProjectMark) GetProject() string {
+	if x != nil {
+		return x.Project
+	}
+	return ""
+}
+
+func (x *ProjectMark) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *ProjectMark) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *ProjectMark) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+type MarkProjectRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The name of the project.
+	Project string `protobuf:"bytes,2,opt,name=project,proto3" json:"project,omitempty"`
+	// Up to 64 hexadecimal digits that stand for the project and what the command wants. Equal commands share a mark.
+	Digest string `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
+	// When the command began, by the cluster's clock; default: now. A dry run at the command's start returns that time.
+	StartTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// Makes a retry safe: for 24 hours, a repeated request with the same id and content returns the first response and
+	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
+	RequestId string `protobuf:"bytes,5,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Dry run: all checks are made and the response is returned, but nothing is changed.
+	ValidateOnly  bool `protobuf:"varint,6,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MarkProjectRequest) Reset() {
+	*x = MarkProjectRequest{}
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MarkProjectRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MarkProjectRequest) ProtoMessage() {}
+
+func (x *MarkProjectRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MarkProjectRequest.ProtoReflect.Descriptor instead.
+func (*MarkProjectRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *MarkProjectRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MarkProjectRequest) GetProject() string {
+	if x != nil {
+		return x.Project
+	}
+	return ""
+}
+
+func (x *MarkProjectRequest) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *MarkProjectRequest) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *MarkProjectRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *MarkProjectRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
 type CreateNamespaceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The id of the new resource: lower-case letters, digits and hyphens; it begins with a letter and does not end with a
@@ -175,7 +345,7 @@ type CreateNamespaceRequest struct {
 
 func (x *CreateNamespaceRequest) Reset() {
 	*x = CreateNamespaceRequest{}
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -187,7 +357,7 @@ func (x *CreateNamespaceRequest) String() string {
 func (*CreateNamespaceRequest) ProtoMessage() {}
 
 func (x *CreateNamespaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -200,7 +370,7 @@ func (x *CreateNamespaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateNamespaceRequest.ProtoReflect.Descriptor instead.
 func (*CreateNamespaceRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{1}
+	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateNamespaceRequest) GetNamespaceId() string {
@@ -243,7 +413,7 @@ type GetNamespaceRequest struct {
 
 func (x *GetNamespaceRequest) Reset() {
 	*x = GetNamespaceRequest{}
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -255,7 +425,7 @@ func (x *GetNamespaceRequest) String() string {
 func (*GetNamespaceRequest) ProtoMessage() {}
 
 func (x *GetNamespaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -268,7 +438,7 @@ func (x *GetNamespaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNamespaceRequest.ProtoReflect.Descriptor instead.
 func (*GetNamespaceRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetNamespaceRequest) GetName() string {
@@ -305,7 +475,7 @@ type ListNamespacesRequest struct {
 
 func (x *ListNamespacesRequest) Reset() {
 	*x = ListNamespacesRequest{}
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -317,7 +487,7 @@ func (x *ListNamespacesRequest) String() string {
 func (*ListNamespacesRequest) ProtoMessage() {}
 
 func (x *ListNamespacesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -330,7 +500,7 @@ func (x *ListNamespacesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNamespacesRequest.ProtoReflect.Descriptor instead.
 func (*ListNamespacesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListNamespacesRequest) GetPageSize() int32 {
@@ -388,7 +558,7 @@ type ListNamespacesResponse struct {
 
 func (x *ListNamespacesResponse) Reset() {
 	*x = ListNamespacesResponse{}
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -400,7 +570,7 @@ func (x *ListNamespacesResponse) String() string {
 func (*ListNamespacesResponse) ProtoMessage() {}
 
 func (x *ListNamespacesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -413,7 +583,7 @@ func (x *ListNamespacesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNamespacesResponse.ProtoReflect.Descriptor instead.
 func (*ListNamespacesResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListNamespacesResponse) GetNamespaces() []*Namespace {
@@ -454,7 +624,7 @@ type UpdateNamespaceRequest struct {
 
 func (x *UpdateNamespaceRequest) Reset() {
 	*x = UpdateNamespaceRequest{}
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -466,7 +636,7 @@ func (x *UpdateNamespaceRequest) String() string {
 func (*UpdateNamespaceRequest) ProtoMessage() {}
 
 func (x *UpdateNamespaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -479,7 +649,7 @@ func (x *UpdateNamespaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNamespaceRequest.ProtoReflect.Descriptor instead.
 func (*UpdateNamespaceRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *UpdateNamespaceRequest) GetNamespace() *Namespace {
@@ -525,7 +695,7 @@ type DeleteNamespaceRequest struct {
 
 func (x *DeleteNamespaceRequest) Reset() {
 	*x = DeleteNamespaceRequest{}
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -537,7 +707,7 @@ func (x *DeleteNamespaceRequest) String() string {
 func (*DeleteNamespaceRequest) ProtoMessage() {}
 
 func (x *DeleteNamespaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_namespace_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_namespace_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -550,7 +720,7 @@ func (x *DeleteNamespaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteNamespaceRequest.ProtoReflect.Descriptor instead.
 func (*DeleteNamespaceRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_namespace_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DeleteNamespaceRequest) GetName() string {
@@ -578,7 +748,7 @@ var File_autoscaling_v1_namespace_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_namespace_proto_rawDesc = "" +
 	"\n" +
-	"\x1eautoscaling/v1/namespace.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbf\x06\n" +
+	"\x1eautoscaling/v1/namespace.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x86\a\n" +
 	"\tNamespace\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -592,7 +762,8 @@ const file_autoscaling_v1_namespace_proto_rawDesc = "" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12M\n" +
 	"\x06quotas\x18\n" +
 	" \x03(\v2%.autoscaling.v1.Namespace.QuotasEntryB\x0e\xbaH\v\x9a\x01\b\x10\x10*\x04\x1a\x02(\x00R\x06quotas\x12?\n" +
-	"\x05usage\x18\v \x03(\v2$.autoscaling.v1.Namespace.UsageEntryB\x03\xe0A\x03R\x05usage\x1a@\n" +
+	"\x05usage\x18\v \x03(\v2$.autoscaling.v1.Namespace.UsageEntryB\x03\xe0A\x03R\x05usage\x12E\n" +
+	"\rproject_marks\x18\f \x03(\v2\x1b.autoscaling.v1.ProjectMarkB\x03\xe0A\x03R\fprojectMarks\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -605,7 +776,22 @@ const file_autoscaling_v1_namespace_proto_rawDesc = "" +
 	"\n" +
 	"UsageEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\xfd\x01\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x98\x01\n" +
+	"\vProjectMark\x12\x18\n" +
+	"\aproject\x18\x01 \x01(\tR\aproject\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x129\n" +
+	"\n" +
+	"start_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12\x1c\n" +
+	"\tprincipal\x18\x04 \x01(\tR\tprincipal\"\xbd\x02\n" +
+	"\x12MarkProjectRequest\x12=\n" +
+	"\x04name\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x04name\x12(\n" +
+	"\aproject\x18\x02 \x01(\tB\x0e\xe0A\x02\xbaH\b\xc8\x01\x01r\x03\x18\x80\x02R\aproject\x125\n" +
+	"\x06digest\x18\x03 \x01(\tB\x1d\xe0A\x02\xbaH\x17\xc8\x01\x01r\x122\x10^[0-9a-f]{1,64}$R\x06digest\x129\n" +
+	"\n" +
+	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12'\n" +
+	"\n" +
+	"request_id\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"\xfd\x01\n" +
 	"\x16CreateNamespaceRequest\x12Q\n" +
 	"\fnamespace_id\x18\x01 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\vnamespaceId\x12B\n" +
 	"\tnamespace\x18\x02 \x01(\v2\x19.autoscaling.v1.NamespaceB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\tnamespace\x12'\n" +
@@ -643,13 +829,14 @@ const file_autoscaling_v1_namespace_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\x8a\x05\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\x8f\x06\n" +
 	"\x10NamespaceService\x12{\n" +
 	"\x0fCreateNamespace\x12&.autoscaling.v1.CreateNamespaceRequest\x1a\x19.autoscaling.v1.Namespace\"%\x80\xce\x18\t\x82\xd3\xe4\x93\x02\x1b:\tnamespace\"\x0e/v1/namespaces\x12s\n" +
 	"\fGetNamespace\x12#.autoscaling.v1.GetNamespaceRequest\x1a\x19.autoscaling.v1.Namespace\"#\x80\xce\x18\x03\x82\xd3\xe4\x93\x02\x19\x12\x17/v1/{name=namespaces/*}\x12{\n" +
 	"\x0eListNamespaces\x12%.autoscaling.v1.ListNamespacesRequest\x1a&.autoscaling.v1.ListNamespacesResponse\"\x1a\x80\xce\x18\x02\x82\xd3\xe4\x93\x02\x10\x12\x0e/v1/namespaces\x12\x8e\x01\n" +
 	"\x0fUpdateNamespace\x12&.autoscaling.v1.UpdateNamespaceRequest\x1a\x19.autoscaling.v1.Namespace\"8\x80\xce\x18\t\x82\xd3\xe4\x93\x02.:\tnamespace2!/v1/{namespace.name=namespaces/*}\x12v\n" +
-	"\x0fDeleteNamespace\x12&.autoscaling.v1.DeleteNamespaceRequest\x1a\x16.google.protobuf.Empty\"#\x80\xce\x18\t\x82\xd3\xe4\x93\x02\x19*\x17/v1/{name=namespaces/*}B8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
+	"\x0fDeleteNamespace\x12&.autoscaling.v1.DeleteNamespaceRequest\x1a\x16.google.protobuf.Empty\"#\x80\xce\x18\t\x82\xd3\xe4\x93\x02\x19*\x17/v1/{name=namespaces/*}\x12\x82\x01\n" +
+	"\vMarkProject\x12\".autoscaling.v1.MarkProjectRequest\x1a\x1b.autoscaling.v1.ProjectMark\"2\x80\xce\x18\b\x82\xd3\xe4\x93\x02(:\x01*\"#/v1/{name=namespaces/*}:markProjectB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
 var (
 	file_autoscaling_v1_namespace_proto_rawDescOnce sync.Once
@@ -663,52 +850,59 @@ func file_autoscaling_v1_namespace_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_namespace_proto_rawDescData
 }
 
-var file_autoscaling_v1_namespace_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_autoscaling_v1_namespace_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_autoscaling_v1_namespace_proto_goTypes = []any{
 	(*Namespace)(nil),              // 0: autoscaling.v1.Namespace
-	(*CreateNamespaceRequest)(nil), // 1: autoscaling.v1.CreateNamespaceRequest
-	(*GetNamespaceRequest)(nil),    // 2: autoscaling.v1.GetNamespaceRequest
-	(*ListNamespacesRequest)(nil),  // 3: autoscaling.v1.ListNamespacesRequest
-	(*ListNamespacesResponse)(nil), // 4: autoscaling.v1.ListNamespacesResponse
-	(*UpdateNamespaceRequest)(nil), // 5: autoscaling.v1.UpdateNamespaceRequest
-	(*DeleteNamespaceRequest)(nil), // 6: autoscaling.v1.DeleteNamespaceRequest
-	nil,                            // 7: autoscaling.v1.Namespace.ExternalNamesEntry
-	nil,                            // 8: autoscaling.v1.Namespace.LabelsEntry
-	nil,                            // 9: autoscaling.v1.Namespace.QuotasEntry
-	nil,                            // 10: autoscaling.v1.Namespace.UsageEntry
-	(*timestamppb.Timestamp)(nil),  // 11: google.protobuf.Timestamp
-	(Consistency)(0),               // 12: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),  // 13: google.protobuf.FieldMask
-	(*emptypb.Empty)(nil),          // 14: google.protobuf.Empty
+	(*ProjectMark)(nil),            // 1: autoscaling.v1.ProjectMark
+	(*MarkProjectRequest)(nil),     // 2: autoscaling.v1.MarkProjectRequest
+	(*CreateNamespaceRequest)(nil), // 3: autoscaling.v1.CreateNamespaceRequest
+	(*GetNamespaceRequest)(nil),    // 4: autoscaling.v1.GetNamespaceRequest
+	(*ListNamespacesRequest)(nil),  // 5: autoscaling.v1.ListNamespacesRequest
+	(*ListNamespacesResponse)(nil), // 6: autoscaling.v1.ListNamespacesResponse
+	(*UpdateNamespaceRequest)(nil), // 7: autoscaling.v1.UpdateNamespaceRequest
+	(*DeleteNamespaceRequest)(nil), // 8: autoscaling.v1.DeleteNamespaceRequest
+	nil,                            // 9: autoscaling.v1.Namespace.ExternalNamesEntry
+	nil,                            // 10: autoscaling.v1.Namespace.LabelsEntry
+	nil,                            // 11: autoscaling.v1.Namespace.QuotasEntry
+	nil,                            // 12: autoscaling.v1.Namespace.UsageEntry
+	(*timestamppb.Timestamp)(nil),  // 13: google.protobuf.Timestamp
+	(Consistency)(0),               // 14: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),  // 15: google.protobuf.FieldMask
+	(*emptypb.Empty)(nil),          // 16: google.protobuf.Empty
 }
 var file_autoscaling_v1_namespace_proto_depIdxs = []int32{
-	7,  // 0: autoscaling.v1.Namespace.external_names:type_name -> autoscaling.v1.Namespace.ExternalNamesEntry
-	8,  // 1: autoscaling.v1.Namespace.labels:type_name -> autoscaling.v1.Namespace.LabelsEntry
-	11, // 2: autoscaling.v1.Namespace.create_time:type_name -> google.protobuf.Timestamp
-	11, // 3: autoscaling.v1.Namespace.update_time:type_name -> google.protobuf.Timestamp
-	9,  // 4: autoscaling.v1.Namespace.quotas:type_name -> autoscaling.v1.Namespace.QuotasEntry
-	10, // 5: autoscaling.v1.Namespace.usage:type_name -> autoscaling.v1.Namespace.UsageEntry
-	0,  // 6: autoscaling.v1.CreateNamespaceRequest.namespace:type_name -> autoscaling.v1.Namespace
-	12, // 7: autoscaling.v1.GetNamespaceRequest.consistency:type_name -> autoscaling.v1.Consistency
-	12, // 8: autoscaling.v1.ListNamespacesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	0,  // 9: autoscaling.v1.ListNamespacesResponse.namespaces:type_name -> autoscaling.v1.Namespace
-	0,  // 10: autoscaling.v1.UpdateNamespaceRequest.namespace:type_name -> autoscaling.v1.Namespace
-	13, // 11: autoscaling.v1.UpdateNamespaceRequest.update_mask:type_name -> google.protobuf.FieldMask
-	1,  // 12: autoscaling.v1.NamespaceService.CreateNamespace:input_type -> autoscaling.v1.CreateNamespaceRequest
-	2,  // 13: autoscaling.v1.NamespaceService.GetNamespace:input_type -> autoscaling.v1.GetNamespaceRequest
-	3,  // 14: autoscaling.v1.NamespaceService.ListNamespaces:input_type -> autoscaling.v1.ListNamespacesRequest
-	5,  // 15: autoscaling.v1.NamespaceService.UpdateNamespace:input_type -> autoscaling.v1.UpdateNamespaceRequest
-	6,  // 16: autoscaling.v1.NamespaceService.DeleteNamespace:input_type -> autoscaling.v1.DeleteNamespaceRequest
-	0,  // 17: autoscaling.v1.NamespaceService.CreateNamespace:output_type -> autoscaling.v1.Namespace
-	0,  // 18: autoscaling.v1.NamespaceService.GetNamespace:output_type -> autoscaling.v1.Namespace
-	4,  // 19: autoscaling.v1.NamespaceService.ListNamespaces:output_type -> autoscaling.v1.ListNamespacesResponse
-	0,  // 20: autoscaling.v1.NamespaceService.UpdateNamespace:output_type -> autoscaling.v1.Namespace
-	14, // 21: autoscaling.v1.NamespaceService.DeleteNamespace:output_type -> google.protobuf.Empty
-	17, // [17:22] is the sub-list for method output_type
-	12, // [12:17] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	9,  // 0: autoscaling.v1.Namespace.external_names:type_name -> autoscaling.v1.Namespace.ExternalNamesEntry
+	10, // 1: autoscaling.v1.Namespace.labels:type_name -> autoscaling.v1.Namespace.LabelsEntry
+	13, // 2: autoscaling.v1.Namespace.create_time:type_name -> google.protobuf.Timestamp
+	13, // 3: autoscaling.v1.Namespace.update_time:type_name -> google.protobuf.Timestamp
+	11, // 4: autoscaling.v1.Namespace.quotas:type_name -> autoscaling.v1.Namespace.QuotasEntry
+	12, // 5: autoscaling.v1.Namespace.usage:type_name -> autoscaling.v1.Namespace.UsageEntry
+	1,  // 6: autoscaling.v1.Namespace.project_marks:type_name -> autoscaling.v1.ProjectMark
+	13, // 7: autoscaling.v1.ProjectMark.start_time:type_name -> google.protobuf.Timestamp
+	13, // 8: autoscaling.v1.MarkProjectRequest.start_time:type_name -> google.protobuf.Timestamp
+	0,  // 9: autoscaling.v1.CreateNamespaceRequest.namespace:type_name -> autoscaling.v1.Namespace
+	14, // 10: autoscaling.v1.GetNamespaceRequest.consistency:type_name -> autoscaling.v1.Consistency
+	14, // 11: autoscaling.v1.ListNamespacesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	0,  // 12: autoscaling.v1.ListNamespacesResponse.namespaces:type_name -> autoscaling.v1.Namespace
+	0,  // 13: autoscaling.v1.UpdateNamespaceRequest.namespace:type_name -> autoscaling.v1.Namespace
+	15, // 14: autoscaling.v1.UpdateNamespaceRequest.update_mask:type_name -> google.protobuf.FieldMask
+	3,  // 15: autoscaling.v1.NamespaceService.CreateNamespace:input_type -> autoscaling.v1.CreateNamespaceRequest
+	4,  // 16: autoscaling.v1.NamespaceService.GetNamespace:input_type -> autoscaling.v1.GetNamespaceRequest
+	5,  // 17: autoscaling.v1.NamespaceService.ListNamespaces:input_type -> autoscaling.v1.ListNamespacesRequest
+	7,  // 18: autoscaling.v1.NamespaceService.UpdateNamespace:input_type -> autoscaling.v1.UpdateNamespaceRequest
+	8,  // 19: autoscaling.v1.NamespaceService.DeleteNamespace:input_type -> autoscaling.v1.DeleteNamespaceRequest
+	2,  // 20: autoscaling.v1.NamespaceService.MarkProject:input_type -> autoscaling.v1.MarkProjectRequest
+	0,  // 21: autoscaling.v1.NamespaceService.CreateNamespace:output_type -> autoscaling.v1.Namespace
+	0,  // 22: autoscaling.v1.NamespaceService.GetNamespace:output_type -> autoscaling.v1.Namespace
+	6,  // 23: autoscaling.v1.NamespaceService.ListNamespaces:output_type -> autoscaling.v1.ListNamespacesResponse
+	0,  // 24: autoscaling.v1.NamespaceService.UpdateNamespace:output_type -> autoscaling.v1.Namespace
+	16, // 25: autoscaling.v1.NamespaceService.DeleteNamespace:output_type -> google.protobuf.Empty
+	1,  // 26: autoscaling.v1.NamespaceService.MarkProject:output_type -> autoscaling.v1.ProjectMark
+	21, // [21:27] is the sub-list for method output_type
+	15, // [15:21] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_namespace_proto_init() }
@@ -718,14 +912,14 @@ func file_autoscaling_v1_namespace_proto_init() {
 	}
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_permission_proto_init()
-	file_autoscaling_v1_namespace_proto_msgTypes[4].OneofWrappers = []any{}
+	file_autoscaling_v1_namespace_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_namespace_proto_rawDesc), len(file_autoscaling_v1_namespace_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,7 @@ const (
 	NamespaceService_ListNamespaces_FullMethodName  = "/autoscaling.v1.NamespaceService/ListNamespaces"
 	NamespaceService_UpdateNamespace_FullMethodName = "/autoscaling.v1.NamespaceService/UpdateNamespace"
 	NamespaceService_DeleteNamespace_FullMethodName = "/autoscaling.v1.NamespaceService/DeleteNamespace"
+	NamespaceService_MarkProject_FullMethodName     = "/autoscaling.v1.NamespaceService/MarkProject"
 )
 
 // NamespaceServiceClient is the client API for NamespaceService service.
@@ -42,6 +43,10 @@ type NamespaceServiceClient interface {
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the namespace has a group, configuration or notification target, and for
 	// the namespace `default`. Its pushed images are deleted with it.
 	DeleteNamespace(ctx context.Context, in *DeleteNamespaceRequest, opts ...grpc.CallOption) (*emptypb.Empty, error)
+	// Gives a project to a command that changes it by several requests, as `asctl apply` does with a Compose file. A change
+	// with the header `as-mark: DIGEST` is refused once no project of its namespace has that digest. Needs state level 6.
+	// Errors: `ABORTED`, `SUPERSEDED` if the project has another digest with a later start time.
+	MarkProject(ctx context.Context, in *MarkProjectRequest, opts ...grpc.CallOption) (*ProjectMark, error)
 }
 
 type namespaceServiceClient struct {
@@ -102,6 +107,16 @@ func (c *namespaceServiceClient) DeleteNamespace(ctx context.Context, in *Delete
 	return out, nil
 }
 
+func (c *namespaceServiceClient) MarkProject(ctx context.Context, in *MarkProjectRequest, opts ...grpc.CallOption) (*ProjectMark, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ProjectMark)
+	err := c.cc.Invoke(ctx, NamespaceService_MarkProject_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // NamespaceServiceServer is the server API for NamespaceService service.
 // All implementations must embed UnimplementedNamespaceServiceServer
 // for forward compatibility.
@@ -117,6 +132,10 @@ type NamespaceServiceServer interface {
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the namespace has a group, configuration or notification target, and for
 	// the namespace `default`. Its pushed images are deleted with it.
 	DeleteNamespace(context.Context, *DeleteNamespaceRequest) (*emptypb.Empty, error)
+	// Gives a project to a command that changes it by several requests, as `asctl apply` does with a Compose file. A change
+	// with the header `as-mark: DIGEST` is refused once no project of its namespace has that digest. Needs state level 6.
+	// Errors: `ABORTED`, `SUPERSEDED` if the project has another digest with a later start time.
+	MarkProject(context.Context, *MarkProjectRequest) (*ProjectMark, error)
 	mustEmbedUnimplementedNamespaceServiceServer()
 }
 
@@ -141,6 +160,9 @@ func (UnimplementedNamespaceServiceServer) UpdateNamespace(context.Context, *Upd
 }
 func (UnimplementedNamespaceServiceServer) DeleteNamespace(context.Context, *DeleteNamespaceRequest) (*emptypb.Empty, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteNamespace not implemented")
+}
+func (UnimplementedNamespaceServiceServer) MarkProject(context.Context, *MarkProjectRequest) (*ProjectMark, error) {
+	return nil, status.Error(codes.Unimplemented, "method MarkProject not implemented")
 }
 func (UnimplementedNamespaceServiceServer) mustEmbedUnimplementedNamespaceServiceServer() {}
 func (UnimplementedNamespaceServiceServer) testEmbeddedByValue()                          {}
@@ -253,6 +275,24 @@ func _NamespaceService_DeleteNamespace_Handler(srv interface{}, ctx context.Cont
 	return interceptor(ctx, in, info, handler)
 }
 
+func _NamespaceService_MarkProject_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MarkProjectRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(NamespaceServiceServer).MarkProject(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: NamespaceService_MarkProject_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(NamespaceServiceServer).MarkProject(ctx, req.(*MarkProjectRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // NamespaceService_ServiceDesc is the grpc.ServiceDesc for NamespaceService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -279,6 +319,10 @@ var NamespaceService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteNamespace",
 			Handler:    _NamespaceService_DeleteNamespace_Handler,
+		},
+		{
+			MethodName: "MarkProject",
+			Handler:    _NamespaceService_MarkProject_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
