@@ -46,6 +46,8 @@ type Readiness struct {
 // Progress is the result of a check of a Readiness.
 type Progress struct {
 	Ready bool
+	// Version is the one that a ready group launches.
+	Version *pb.VersionReference
 	// Usable reports that the groups which depend on it can start. That may be before it is ready.
 	Usable bool
 	// Failing reports that the deploy has failed, and its rollback is still to end.
@@ -165,7 +167,7 @@ func (r *Readiness) check(ctx context.Context) (Progress, error) {
 		return r.checkLaunches(ctx, g, v, activities)
 	}
 	r.stalled = time.Time{}
-	return Progress{Ready: v.ready, Usable: v.isUsable, Reason: v.reason}, nil
+	return Progress{Ready: v.ready, Version: g.LaunchConfiguration, Usable: v.isUsable, Reason: v.reason}, nil
 }
 
 func (r *Readiness) warn(text string) {

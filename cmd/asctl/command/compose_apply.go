@@ -1,11 +1,10 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
-	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -28,156 +26,125 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 	if c.command.Flags().Changed("prune") {
 		c.Note("note: --prune has no effect on Compose files: omitted keys are always reset, and --remove-orphans deletes services")
 	}
-	if err := p.awaitDeletions(ctx); err != nil {
-		return err
-	}
 	whole, err := p.prepare(ctx)
 	if err != nil {
 		return err
 	}
-	if c.Flags.DryRun {
-		return p.showDryRun(ctx, whole)
+	wish, err := p.wish()
+	if err != nil {
+		return err
+	}
+	return p.withMark(ctx, wish, func(ctx context.Context) error { return p.carryOut(ctx, whole) })
+}
+
+// carryOut walks through the plan, and says how it has ended.
+func (p *project) carryOut(ctx context.Context, whole *applier) error {
+	whole, err := p.renewPlan(ctx, whole)
+	if err != nil {
+		return err
 	}
 	var names []string
 	for _, d := range whole.documents {
 		names = append(names, documentName(d))
 	}
-	refreshes, err := newRollout(ctx, c, names...)
+	refreshes, err := newRollout(ctx, p.call, names...)
 	if err != nil {
 		return err
 	}
-	err = p.takeSteps(ctx, whole)
-	if err := errors.Join(whole.showResults(), err); err != nil {
+	err = newSequence(p, whole).run(ctx)
+	if err := errors.Join(whole.showResults(), err); err != nil || p.Flags.DryRun {
 		return err
 	}
 	if err := p.deleteUnusedSecrets(ctx, "pruned"); err != nil {
-		c.Note("warning: unused secrets stay until the next apply: %v", err)
+		p.Note("warning: unused secrets stay until the next apply: %v", err)
 	}
 	refreshes.checkImages(ctx, whole.steps)
 	return p.finish(ctx, refreshes)
 }
 
-// takeSteps carries out the plan.
-func (p *project) takeSteps(ctx context.Context, whole *applier) error {
-	if err := p.backups().reclaim(ctx, p.plan.Backup); err != nil {
+// write gives the server the documents of a service, once.
+func (q *sequence) write(ctx context.Context, t *turn) error {
+	if t.isWritten {
+		return nil
+	}
+	t.isWritten = true
+	if err := q.setSecrets(ctx, t.Service); err != nil {
 		return err
 	}
-	if err := p.deleteOrphans(ctx, apply.First); err != nil {
-		return err
-	}
-	if err := p.patch(ctx, p.plan.Reservations...); err != nil {
-		return err
-	}
-	if err := newSequence(p, whole).run(ctx); err != nil {
-		return err
-	}
-	return p.deleteOrphans(ctx, apply.Last)
-}
-
-func (p *project) patch(ctx context.Context, patches ...apply.Patch) (err error) {
-	for _, patch := range patches {
-		name := patch.Group.Name
-		if len(patch.Paths) == 0 {
-			_, err = resource.Groups.Create(ctx, p.conn, name, patch.Group)
-		} else {
-			_, err = resource.Groups.Update(ctx, p.conn, patch.Group, patch.Paths)
-		}
-		wasOvertaken := len(patch.Paths) == 0 && status.Code(err) == codes.AlreadyExists // by another apply
-		if err != nil && !wasOvertaken {
-			return fmt.Errorf("group %s: %w", resource.ShortName(name), err)
-		}
-	}
-	return nil
-}
-
-// showDryRun prints what apply would do.
-func (p *project) showDryRun(ctx context.Context, whole *applier) error {
-	p.backups().showDryRun(p.plan.Backup)
-	for _, service := range p.model.Services {
-		if err := p.setSecrets(ctx, service); err != nil {
-			return err
-		}
-		for _, s := range whole.steps {
-			if serviceOf(s) != service.ID {
-				continue
-			}
-			if err := p.applyStep(ctx, whole, s); err != nil {
-				return err
-			}
-		}
-		followsRestore := service.Once && !p.cluster.IsNew(service.ID) && len(p.plan.Backup.Restores) > 0
-		if followsRestore || app.IsHeldBack(p.cluster.Groups[service.ID]) {
-			p.report(resource.Groups, p.groupName(service.ID), "deployed again")
-		}
-	}
-	if err := p.handOver(ctx, func(string) bool { return true }); err != nil {
-		return err
-	}
-	if err := p.deleteOrphans(ctx, apply.First, apply.Last); err != nil {
-		return err
-	}
-	return whole.showResults()
-}
-
-// applyService changes one service, and adds the results to whole. It compares again, since the services before it
-// may have taken long.
-func (p *project) applyService(ctx context.Context, whole *applier, t *apply.Turn) error {
-	service := t.Service
-	if err := p.setSecrets(ctx, service); err != nil {
-		return err
-	}
-	if err := p.shrink(ctx, service); err != nil {
-		return err
-	}
-	silent := *p.App // the first comparison has printed the warnings
-	silent.Err = io.Discard
-	a, err := p.compare(ctx, &call{App: &silent, command: p.command}, t)
+	steps, err := q.prepareSteps(ctx, t)
 	if err != nil {
 		return err
 	}
-	if err := a.prepareDeploys(ctx); err != nil {
-		return err
-	}
-	for _, s := range a.steps {
-		if err := p.applyStep(ctx, whole, s); err != nil {
+	for _, s := range steps {
+		if err := q.applyStep(ctx, t, s); err != nil {
 			return err
 		}
 	}
-	if err := p.patch(ctx, t.Afterwards...); err != nil {
+	if err := q.patch(ctx, t.Afterwards...); err != nil {
 		return err
 	}
-	return p.deployAgain(ctx, service)
+	return q.deployAgain(ctx, t.Service)
 }
 
-func (p *project) applyStep(ctx context.Context, whole *applier, s *step) error {
+// prepareSteps makes the changes that have to precede the documents of a service. It compares those again, since the
+// services before it may have taken long.
+func (q *sequence) prepareSteps(ctx context.Context, t *turn) ([]*step, error) {
+	if q.Flags.DryRun {
+		return t.planned, nil
+	}
+	if err := q.shrink(ctx, t.Service); err != nil {
+		return nil, err
+	}
+	silent := *q.App // the first comparison has printed the warnings
+	silent.Err = io.Discard
+	a, err := q.compare(ctx, &call{App: &silent, command: q.command}, t.Turn)
+	if err != nil {
+		return nil, err
+	}
+	return a.steps, a.prepareDeploys(ctx)
+}
+
+// plannedVerb returns what the plan does to a resource, in one operation or in several, or "" for nothing.
+func (t *turn) plannedVerb(name string) string {
+	for _, s := range t.planned {
+		isNewGroup := s.kind == resource.Groups && t.IsNew()
+		switch {
+		case s.name != name:
+		case s.current == nil, isNewGroup:
+			return "created"
+		case s.changes():
+			return "updated"
+		}
+	}
+	return ""
+}
+
+func (q *sequence) applyStep(ctx context.Context, t *turn, s *step) error {
+	whole := q.whole
 	if s.document == nil {
 		return whole.delete(ctx, s)
 	}
-	result, what, err := whole.change(ctx, s)
-	if s.current == nil && status.Code(err) == codes.AlreadyExists { // another apply runs
+	result, verb, err := whole.change(ctx, s)
+	if s.current == nil && status.Code(err) == codes.AlreadyExists { // an equal apply runs
 		var again *step
 		again, err = whole.planDocument(ctx, s.document)
 		if err == nil {
-			result, what, err = whole.change(ctx, again)
+			result, verb, err = whole.change(ctx, again)
 		}
 	}
 	if err != nil {
 		return atDocument(s.document, err)
 	}
+	if c, ok := result.(*pb.Configuration); ok {
+		t.configuration = s.document
+		t.version = c.Version
+	}
 	wasCheckedInPart := result == nil || s.kind == resource.Configurations
-	if p.Flags.DryRun && s.changes() && wasCheckedInPart {
+	if q.Flags.DryRun && s.changes() && wasCheckedInPart {
 		result = proto.Clone(s.document.Spec)
 		resource.SetText(result, "name", s.name)
 	}
-	wasToChange := func(first *step) bool { return first.name == s.name && first.changes() }
-	switch { // the reservations have done a part of a group's change
-	case s.kind != resource.Groups:
-	case p.cluster.IsNew(serviceOf(s)):
-		what = "created"
-	case slices.ContainsFunc(whole.steps, wasToChange):
-		what = "updated"
-	}
-	return whole.show(ctx, s, masked(p.plan.Turn(serviceOf(s)).Service, result), what)
+	return whole.show(ctx, s, masked(t.Service, result), cmp.Or(t.plannedVerb(s.name), verb))
 }
 
 // deployAgain starts a refresh of a group that was rolled back or whose command had failed, unless another has started
@@ -185,6 +152,10 @@ func (p *project) applyStep(ctx context.Context, whole *applier, s *step) error 
 func (p *project) deployAgain(ctx context.Context, service *translate.Service) error {
 	was := p.cluster.Groups[service.ID]
 	if !app.IsHeldBack(was) {
+		return nil
+	}
+	if p.Flags.DryRun {
+		p.report(resource.Groups, was.Name, "deployed again")
 		return nil
 	}
 	groups := pb.NewGroupServiceClient(p.conn)

@@ -43,13 +43,20 @@ func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *compos
 	if err := c.Confirm(ctx, question); err != nil {
 		return err
 	}
+	if err := p.begin(ctx); err != nil {
+		return err
+	}
+	return p.withMark(ctx, "delete", func(ctx context.Context) error { return p.deleteServices(ctx, services, how) })
+}
+
+func (p *project) deleteServices(ctx context.Context, services []*translate.Service, how resource.Deletion) error {
 	_, volumes, _ := resource.Volumes.List(ctx, p.conn, resource.Query{Parent: p.namespace}, 0) // only for the note
 	for _, s := range services {
 		if err := p.deleteService(ctx, s, how); err != nil {
 			return err
 		}
 	}
-	if !c.Flags.DryRun {
+	if !p.Flags.DryRun {
 		if err := p.deleteUnusedSecrets(ctx, "deleted"); err != nil {
 			return err
 		}

@@ -38,6 +38,9 @@ func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeF
 	return showDiff(c, append(texts, p.otherDifferences()...), p.check(ctx, a))
 }
 
+// operationDifferences has the words for the operations that no document shows.
+var operationDifferences = map[apply.Action]string{apply.Reroute: "gives up host names", apply.Delete: "is deleted"}
+
 // otherDifferences returns what apply would do although the manifests agree.
 func (p *project) otherDifferences() (texts []string) {
 	for _, service := range p.model.Services {
@@ -53,11 +56,10 @@ func (p *project) otherDifferences() (texts []string) {
 			texts = append(texts, fmt.Sprintf(format, service.ID, launched, g.Refresh.GetState()))
 		}
 	}
-	for _, h := range p.plan.Handovers {
-		texts = append(texts, fmt.Sprintf("--- server Group %s\n+++ gives up host names\n", resource.ShortName(h.Group.Name)))
-	}
-	for _, id := range p.plan.Deleted(apply.First, apply.Last) {
-		texts = append(texts, fmt.Sprintf("--- server Group %s\n+++ is deleted\n", id))
+	for _, o := range p.plan.Operations {
+		if what := operationDifferences[o.Action]; what != "" {
+			texts = append(texts, fmt.Sprintf("--- server Group %s\n+++ %s\n", o.Service, what))
+		}
 	}
 	return append(texts, restoreDifferences(p.plan.Backup)...)
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -24,7 +25,7 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 	} else {
 		err = refreshes.finish(ctx)
 	}
-	if err != nil {
+	if err := cmp.Or(err, p.checkMark(ctx)); err != nil {
 		return err
 	}
 	p.warnDifferentImages(groups)

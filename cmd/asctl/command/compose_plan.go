@@ -140,7 +140,11 @@ func (p *project) check(ctx context.Context, a *applier) []error {
 			p.Note("note: %s", hint)
 		}
 	}
-	if err := p.checkDeletions(ctx, p.orphansToDelete(apply.First, apply.Last), resource.Deletion{Force: true}); err != nil {
+	var orphans []*translate.Service
+	for _, id := range p.plan.Deleted(apply.First, apply.Last) {
+		orphans = append(orphans, p.orphan(id))
+	}
+	if err := p.checkDeletions(ctx, orphans, resource.Deletion{Force: true}); err != nil {
 		failures = append(failures, err)
 	}
 	return failures
@@ -170,7 +174,7 @@ func (p *project) prepare(ctx context.Context) (*applier, error) {
 	if err != nil {
 		return nil, err
 	}
-	a, err := p.planAndCheck(ctx)
+	a, err := p.buildAndPlan(ctx)
 	if err == nil {
 		if created {
 			p.report(resource.Namespaces, p.namespace, "created")
@@ -188,7 +192,13 @@ func (p *project) prepare(ctx context.Context) (*applier, error) {
 	return nil, err
 }
 
-func (p *project) planAndCheck(ctx context.Context) (*applier, error) {
+func (p *project) buildAndPlan(ctx context.Context) (*applier, error) {
+	if err := p.begin(ctx); err != nil {
+		return nil, err
+	}
+	if err := p.awaitDeletions(ctx); err != nil {
+		return nil, err
+	}
 	if len(p.model.Builds()) > 0 && !p.Flags.DryRun {
 		if err := p.checkBeforeBuild(ctx); err != nil {
 			return nil, err
@@ -197,6 +207,10 @@ func (p *project) planAndCheck(ctx context.Context) (*applier, error) {
 			return nil, err
 		}
 	}
+	return p.planAndCheck(ctx)
+}
+
+func (p *project) planAndCheck(ctx context.Context) (*applier, error) {
 	if err := p.nameSecrets(ctx); err != nil {
 		return nil, err
 	}

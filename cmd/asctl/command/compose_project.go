@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
@@ -34,6 +35,9 @@ type project struct {
 	plan *apply.Plan
 	// commandSecrets are the ids of those that this command has set.
 	commandSecrets []string
+	// startTime is nil if the command sets no mark, and digest is empty until it has set one.
+	startTime *timestamppb.Timestamp
+	digest    string
 }
 
 // composeInput returns the files if they are Compose files, and nil if they are manifests.
@@ -92,6 +96,9 @@ func openProject(ctx context.Context, c *call, in *composeFiles, typed *composeF
 	flags := *typed
 	flags.options = in.request(typed).Additions()
 	p, err := newProject(ctx, c, in, typed)
+	if err == nil && c.command.Name() == "apply" {
+		err = p.begin(ctx)
+	}
 	if err == nil {
 		err = p.readSurroundings(ctx)
 	}

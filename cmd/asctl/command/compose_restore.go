@@ -4,7 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/resource"
 )
 
 func (p *project) backups() namespaceBackups {
@@ -42,6 +44,10 @@ func (q *sequence) fillVolumes(ctx context.Context, t *turn) error {
 			return err
 		}
 	}
+	if q.Flags.DryRun {
+		q.showRestores.Do(func() { q.backups().showDryRun(q.plan.Backup) })
+		return nil
+	}
 	err := q.backups().restoreGroup(ctx, t.ID)
 	for _, other := range q.turns {
 		if other.applied {
@@ -52,7 +58,14 @@ func (q *sequence) fillVolumes(ctx context.Context, t *turn) error {
 }
 
 func (q *sequence) runIfStale(ctx context.Context, t *turn) (started bool, err error) {
-	if !t.Once || !q.cluster.Backups.Status.GetHasRepository() {
+	if !t.HasTask() || !q.cluster.Backups.Status.GetHasRepository() {
+		return false, nil
+	}
+	if q.Flags.DryRun {
+		followsRestore := !t.IsNew() && len(q.plan.Backup.Restores) > 0
+		if followsRestore && t.applied && !app.IsHeldBack(q.cluster.Groups[t.ID]) {
+			q.report(resource.Groups, q.groupName(t.ID), "deployed again")
+		}
 		return false, nil
 	}
 	started, err = q.backups().runStaleTask(ctx, t.ID)

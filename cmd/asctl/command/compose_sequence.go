@@ -7,26 +7,40 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/manifest"
+	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// sequence applies the services of a project in the order of depends_on. Each is changed as soon as those that it
-// depends on are ready, so independent services start together.
+// sequence walks through the operations of a plan. Each is performed as soon as the services that it needs are ready,
+// so independent services start together. A dry run is the same walk, in which each service is ready at once.
 type sequence struct {
 	*project
 	whole *applier
 	turns []*turn
+	// pending are the operations that are still to come.
+	pending []apply.Operation
 	// tolerated are the failures of services that none requires.
 	tolerated []error
+	// showRestores lets a dry run print all restores at the first one, since only the server assigns them to groups.
+	showRestores sync.Once
 }
 
 // turn is the state of one service in a sequence.
 type turn struct {
 	*apply.Turn
+	// planned is how its documents differed from the server before the first change.
+	planned []*step
+	// configuration is its document, and version the one with that content which the command has written or found.
+	configuration *manifest.Document
+	version       int32
 	// changes reports whether the command has anything to do for the service.
 	changes bool
 	// isAwaited reports whether the command waits for it, and isRequired whether its failure ends the command.
@@ -48,12 +62,13 @@ func (t *turn) holdsOthers() bool { return !t.ended && !t.progress.Usable }
 func (t *turn) isOnItsWay() bool { return t.isFollowed() && !t.readiness.HasStalled() }
 
 func newSequence(p *project, whole *applier) *sequence {
-	q := &sequence{project: p, whole: whole}
-	hasTasks := slices.ContainsFunc(p.plan.Turns, func(t *apply.Turn) bool { return t.Once })
+	q := &sequence{project: p, whole: whole, pending: slices.Clone(p.plan.Operations)}
+	hasTasks := slices.ContainsFunc(p.plan.Turns, (*apply.Turn).HasTask)
 	tasksFollow := hasTasks && len(p.plan.Backup.Groups) > 0 // the restores, and they may need any service
 	for _, service := range p.plan.Turns {
-		hasSteps := slices.ContainsFunc(whole.steps, func(s *step) bool { return serviceOf(s) == service.ID && s.changes() })
-		t := &turn{Turn: service, changes: hasSteps || app.IsHeldBack(p.cluster.Groups[service.ID])}
+		t := &turn{Turn: service}
+		t.planned = slices.DeleteFunc(slices.Clone(whole.steps), func(s *step) bool { return serviceOf(s) != service.ID })
+		t.changes = slices.ContainsFunc(t.planned, (*step).changes) || app.IsHeldBack(p.cluster.Groups[service.ID])
 		t.isAwaited = p.Flags.Wait || p.plan.Awaits(service) || tasksFollow
 		q.turns = append(q.turns, t)
 	}
@@ -79,13 +94,16 @@ func (q *sequence) run(ctx context.Context) error {
 	if err := q.follow(ctx); err != nil {
 		return err
 	}
-	if err := q.runStaleTasks(ctx); err != nil || !q.Flags.Wait {
+	if err := q.runStaleTasks(ctx); err != nil {
 		return err
 	}
 	for _, t := range q.turns {
-		t.ended = false
+		t.ended = !q.Flags.Wait
 	}
-	return q.follow(ctx)
+	if err := q.follow(ctx); err != nil {
+		return err
+	}
+	return q.takeOperations(ctx, func(o apply.Operation) bool { return o.IsLast })
 }
 
 func (q *sequence) follow(ctx context.Context) error {
@@ -97,6 +115,9 @@ func (q *sequence) follow(ctx context.Context) error {
 		if err == nil {
 			err = client.Sleep(ctx, 2*app.PollInterval)
 		}
+		if lost := q.checkMark(ctx); lost != nil {
+			return lost
+		}
 		if err != nil {
 			q.noteUnapplied()
 			return errors.Join(append(q.tolerated, err)...)
@@ -104,7 +125,7 @@ func (q *sequence) follow(ctx context.Context) error {
 	}
 }
 
-// advance checks the services that are awaited, and applies those whose turn has come.
+// advance checks the services that are awaited, and performs the operations that are due.
 func (q *sequence) advance(ctx context.Context) error {
 	for _, t := range q.turns {
 		if err := q.check(ctx, t); err != nil {
@@ -115,36 +136,21 @@ func (q *sequence) advance(ctx context.Context) error {
 			t.readiness.Excuse() // many files lack depends_on, and rely on restarts
 		}
 	}
-	if slices.ContainsFunc(q.turns, func(t *turn) bool { return t.progress.Failing && t.isRequired }) {
-		return nil
-	}
-	for _, t := range q.turns {
-		if !q.isDue(t) || q.yieldsToRestore(t) {
-			continue
-		}
-		if err := q.write(ctx, t); err != nil {
-			return err
-		}
-		if err := q.restore(ctx, t); err != nil {
-			return err
-		}
-		t.applied = true
-		t.ended = !t.isAwaited
-		t.readiness = q.FollowReadiness(q.groupName(t.ID))
-		if err := q.check(ctx, t); err != nil {
-			return err
-		}
-	}
-	return nil
+	return q.takeOperations(ctx, q.mayPerform)
 }
 
-// write gives the server the documents of a service, once.
-func (q *sequence) write(ctx context.Context, t *turn) error {
-	if t.isWritten {
-		return nil
+// takeTurn changes a service, and begins to follow it.
+func (q *sequence) takeTurn(ctx context.Context, t *turn) error {
+	if err := q.write(ctx, t); err != nil {
+		return err
 	}
-	t.isWritten = true
-	return q.applyService(ctx, q.whole, t.Turn)
+	if err := q.restore(ctx, t); err != nil {
+		return err
+	}
+	t.applied = true
+	t.ended = !t.isAwaited
+	t.readiness = q.FollowReadiness(q.groupName(t.ID))
+	return q.check(ctx, t)
 }
 
 // isDue reports whether the service's turn has come.
@@ -158,7 +164,15 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 	if !t.isFollowed() {
 		return nil
 	}
+	if q.Flags.DryRun {
+		t.progress.Ready = true
+		t.ended = true
+		return nil
+	}
 	t.progress, err = t.readiness.Check(ctx)
+	if err == nil && t.progress.Ready && q.Flags.Wait {
+		err = q.checkVersion(ctx, t)
+	}
 	t.ended = err != nil || t.progress.Ready
 	switch {
 	case ctx.Err() != nil:
@@ -169,22 +183,31 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 		q.tolerated = append(q.tolerated, fmt.Errorf("service %s: %w", t.Name, err))
 	case err != nil:
 		q.Note("warning: service %s, which none requires: %v", t.Name, err)
-	case t.progress.Ready:
-		q.tell(t)
-		return q.conclude(ctx, t)
 	default:
 		q.tell(t)
 	}
 	return nil
 }
 
-// conclude takes the steps that have waited for the service.
-func (q *sequence) conclude(ctx context.Context, t *turn) error {
-	if err := q.patch(ctx, t.WhenReady...); err != nil {
-		return err
+// checkVersion returns an error if the service is ready with other content than that of the files. It finds the
+// changes of commands that set no mark.
+func (q *sequence) checkVersion(ctx context.Context, t *turn) error {
+	runs := t.progress.Version
+	if output.Last(runs.GetName()) == t.ID {
+		if runs.Version == t.version {
+			return nil
+		}
+		request := &pb.GetConfigurationRequest{Name: documentName(t.configuration)}
+		newest, err := pb.NewConfigurationServiceClient(q.conn).GetConfiguration(ctx, request)
+		if err != nil {
+			return err
+		}
+		differences := slices.Concat(t.configuration.Changes(newest), t.configuration.Omitted(newest))
+		if newest.Version == runs.Version && len(differences) == 0 {
+			return nil
+		}
 	}
-	t.WhenReady = nil
-	return q.handOver(ctx, func(id string) bool { return q.turn(id).progress.Ready })
+	return fmt.Errorf("version %d was superseded by %s, which another command has deployed", t.version, resource.VersionName(runs))
 }
 
 func (q *sequence) tell(t *turn) {

@@ -15,7 +15,7 @@ func (p *planner) decideData(t *Turn) data.Decision {
 	t.SetExclusive(d.Exclusive)
 	if d.UntilReady {
 		ordinary := &pb.Group{Name: p.groupName(t.ID), ReplaceUnknown: t.Group.ReplaceUnknown}
-		t.WhenReady = append(t.WhenReady, Patch{ordinary, []string{"exclusive", "replace_unknown"}})
+		p.addPatch(Adjust, Patch{ordinary, []string{"exclusive", "replace_unknown"}}, t.ID)
 	}
 	for _, text := range d.Notes {
 		p.note("%s: %s", t.Name, text)

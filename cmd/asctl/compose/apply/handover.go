@@ -8,12 +8,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// Handover takes host names from a service once those that get them are ready, so that no name is ever unserved.
-type Handover struct {
-	Patch
-	// Awaits has the ids of the services that have to be ready.
-	Awaits []string
-}
+// A handover takes host names from a service once those that get them are ready, so that no name is ever unserved.
 
 // lostRoutes returns those of a group that the files give to no service.
 func (p *planner) lostRoutes(g *pb.Group) []route {
@@ -31,7 +26,7 @@ func (p *planner) addHandover(g *pb.Group, moving []route, balancers []*pb.Group
 	if len(balancers) == 0 {
 		patch.Paths = append(patch.Paths, "scale_to_zero") // which needs a pool
 	}
-	p.Handovers = append(p.Handovers, Handover{patch, awaits})
+	p.addPatch(Reroute, patch, awaits...)
 }
 
 func (p *planner) handOverFromOrphan(g *pb.Group) {

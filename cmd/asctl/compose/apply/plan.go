@@ -15,17 +15,15 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// Plan has the steps of an apply. With a refusal, none may be taken.
+// Plan has the operations of an apply. With a refusal, none may be taken.
 type Plan struct {
-	// Reservations come before any container starts.
-	Reservations []Patch
+	Operations []Operation
 	// MovingNames are the service names that the reservations take from one group, and give to another.
 	MovingNames []string
 	// Turns are in the order of depends_on.
-	Turns     []*Turn
-	Handovers []Handover
-	Orphans   []*Orphan
-	Backup    *BackupPlan
+	Turns   []*Turn
+	Orphans []*Orphan
+	Backup  *BackupPlan
 
 	Messages
 	// Hints may explain a refusal of the server, in terms of the command's flags.
@@ -43,8 +41,8 @@ type Turn struct {
 	*translate.Service
 	// Documents describe all that the service is to have. A field that they omit is reset.
 	Documents []*manifest.Document
-	// Afterwards follows the documents, and WhenReady the deploy.
-	Afterwards, WhenReady []Patch
+	// Afterwards follows the documents.
+	Afterwards []Patch
 	// InheritsVolume reports that the server refuses the group until an orphan is deleted.
 	InheritsVolume bool
 
@@ -58,11 +56,8 @@ type Turn struct {
 // IsNew reports whether the service has never had its turn.
 func (t *Turn) IsNew() bool { return t.had == nil }
 
-// Patch sets the fields of a group that Paths names. Without any, it creates the group.
-type Patch struct {
-	Group *pb.Group
-	Paths []string
-}
+// HasTask reports whether the service is a task, or runs one before its deploys.
+func (t *Turn) HasTask() bool { return t.Once || t.Group.GetRollout().GetPreDeploy() != nil }
 
 // Refusal is a reason not to apply, with its remedy.
 type Refusal struct {
@@ -112,6 +107,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 	}
 	p.planOrphans()
 	p.reserve()
+	p.orderOperations()
 	p.checkSettings()
 	p.checkLimits()
 	p.checkSecretCount()
@@ -163,12 +159,6 @@ func (p *Plan) Turn(id string) *Turn {
 		return p.Turns[n]
 	}
 	return nil
-}
-
-// Awaits reports whether a step comes only when the service is ready.
-func (p *Plan) Awaits(t *Turn) bool {
-	awaits := func(h Handover) bool { return slices.Contains(h.Awaits, t.ID) }
-	return len(t.WhenReady) > 0 || len(p.Deleted(Last)) > 0 || slices.ContainsFunc(p.Handovers, awaits)
 }
 
 func (p *planner) groupName(id string) string {

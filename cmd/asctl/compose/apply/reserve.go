@@ -44,13 +44,13 @@ func (p *planner) reserve() {
 		empty.Configuration = nil
 		empty.MinSize = nil
 		empty.DesiredCapacity = nil
-		p.Reservations = append(p.Reservations, Patch{Group: empty})
+		p.addPatch(Adjust, Patch{Group: empty})
 	}
 }
 
 func (p *planner) reserveLists(g *pb.Group, names, volumes []string) {
 	if !slices.Equal(g.ServiceNames, names) || !slices.Equal(g.SharedVolumes, volumes) {
 		wanted := &pb.Group{Name: g.Name, ServiceNames: names, SharedVolumes: volumes}
-		p.Reservations = append(p.Reservations, Patch{wanted, []string{"service_names", "shared_volumes"}})
+		p.addPatch(Adjust, Patch{wanted, []string{"service_names", "shared_volumes"}})
 	}
 }
