@@ -66,6 +66,9 @@ func (l loader) run(ctx context.Context, c *resticContainer, progress func(bytes
 	if _, err := e.client().ContainerStart(ctx, l.name, client.ContainerStartOptions{}); err != nil {
 		return e.startFailed(err, "the server that loads volume "+l.volume.Name)
 	}
+	if l.isTrial {
+		defer e.guardTrial(ctx, l.name, l.volume.Path)()
+	}
 	err := l.awaitListener(ctx)
 	if err == nil {
 		err = l.feed(ctx, c, progress)

@@ -76,6 +76,7 @@ func (t restoreTrial) run(ctx context.Context, c *resticContainer) error {
 	yielding := client.ContainerUpdateOptions{Resources: &container.Resources{CPUShares: trialCPUShares}}
 	_, _ = c.engine.client().ContainerUpdate(ctx, c.name, yielding) // not every engine has that cgroup
 
+	defer c.engine.guardTrial(ctx, c.name, copierPath)()
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/moby/moby/client"
+
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -97,4 +99,29 @@ func endsTrialsBeforeTheDiskIsFull(r *backupRig) {
 		r.Error("the disk was full")
 	}
 	r.awaitNoScratch()
+
+	r.stopsUnwatched("sleep 1000", true)
+	r.stopsUnwatched("while head -c 500000 /dev/zero >>/db/file; do sleep 0.1; done", false)
+	r.awaitNoScratch()
+}
+
+// stopsUnwatched runs a loader that no node measures or removes. Its server does the work, and never listens.
+func (r *backupRig) stopsUnwatched(work string, disconnects bool) {
+	v := r.dumpInto("", "trap exit TERM; ("+work+"; echo full) & while :; do sleep 0.1; done", "")
+	l := loader{engine: r.engine(), name: loaderPrefix + "unwatched", volume: v, isTrial: true}
+	succeed(r.T, l.create(r.Context(), fence(1)))
+	defer l.engine.closeCopier(r.Context(), l.name)
+	connected, disconnect := context.WithCancel(r.Context())
+	defer disconnect()
+	_, err := l.engine.client().ContainerStart(connected, l.name, client.ContainerStartOptions{})
+	succeed(r.T, err)
+	go func() { _ = l.run(connected, nil, nil) }()
+	if disconnects {
+		r.await("the guard runs", func() bool { return strings.Contains(r.shell(l.name, "cat /proc/[0-9]*/cmdline || true"), "lease=") })
+		disconnect()
+	}
+	r.await("the loader stops", func() bool { return l.checkRuns(r.Context()) != nil })
+	if exit := l.checkRuns(r.Context()); strings.Contains(exit.Error(), "full") {
+		r.Error(exit)
+	}
 }
