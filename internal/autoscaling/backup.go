@@ -110,8 +110,8 @@ type VolumeSource struct {
 	Writer UID    `cbor:"5,keyasint,omitempty" level:"5"`
 	Path   string `cbor:"6,keyasint,omitempty" level:"5"`
 	// The volume's record gets these when the restore has succeeded, unless they are empty.
-	ID       string `cbor:"7,keyasint,omitempty" level:"6"`
-	Hostname string `cbor:"8,keyasint,omitempty" level:"6"`
+	ID        string          `cbor:"7,keyasint,omitempty" level:"6"`
+	Hostnames WriterHostnames `cbor:"8,keyasint,omitempty" level:"6" text:"verbatim"`
 	// Load reads the dump into LoadPath. Without it, the writer's policy says how.
 	Load     []string `cbor:"9,keyasint,omitempty" level:"6" text:"verbatim"`
 	LoadPath string   `cbor:"10,keyasint,omitempty" level:"6"`

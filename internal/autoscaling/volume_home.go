@@ -32,8 +32,8 @@ type VolumeHome struct {
 	Within string `cbor:"14,keyasint,omitempty" level:"6"`
 	// ID is what the volume's backups are filed under, whatever becomes of its names. It is set with its schedule.
 	ID string `cbor:"15,keyasint,omitempty" level:"6"`
-	// Hostname is that of the machines of its exclusive writer. Some programs file their data under it.
-	Hostname string `cbor:"16,keyasint,omitempty" level:"6"`
+	// Hostnames are those of the machines of its exclusive writers. Some programs file their data under them.
+	Hostnames WriterHostnames `cbor:"16,keyasint,omitempty" level:"6" text:"verbatim"`
 }
 
 // VolumeMount is a path of a group. It has the group's name, because it also holds for a successor of that name.

@@ -15,25 +15,14 @@ import (
 // generatedHostnameLength is how much of a container's id its engine takes for the host name.
 const generatedHostnameLength = 12
 
-// hostnameHomes returns the records that have the host name of the version's machines. A volume with several exclusive
-// writers has that of the one which its record names. That may change, so shared volumes come last.
+// hostnameHomes returns the records that have the host name of the version's machines. Shared volumes come last.
 func hostnameHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
-	if !g.Exclusive || !r.HasLevel(6) {
+	if !g.Exclusive || v == nil || !r.HasLevel(6) {
 		return nil
 	}
 	named := slices.DeleteFunc(NamedHomes(r, g, v), func(home *autoscaling.VolumeHome) bool {
-		var writers []autoscaling.UID
-		for _, user := range usersOf(r, home) {
-			if user.Exclusive && mayWrite(r, user, home.Name) {
-				writers = append(writers, user.UID)
-			}
-		}
-		owner := home.Group
-		if !slices.Contains(writers, owner) {
-			owner = cmp.Or(writers...)
-		}
 		_, writes := v.Mounts(home.Name)
-		return !writes || owner != g.UID
+		return !writes
 	})
 	var own, shared []*autoscaling.VolumeHome
 	for _, home := range append(named, inheritedHomes(r, g, v)...) {
@@ -44,6 +33,21 @@ func hostnameHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 		}
 	}
 	return append(own, shared...)
+}
+
+// hostnameIn returns the group's name among those of a volume. Without one it succeeds an earlier writer, as after a
+// rename, but never a group that still shares the volume with it.
+func hostnameIn(r fsm.Reader, g *autoscaling.Group, volume string, written autoscaling.WriterHostnames) string {
+	if own := written.Of(g.ID); own != "" || written == "" {
+		return own
+	}
+	free := written.Names()
+	for other := range r.Groups(g.Namespace) {
+		if g.Shares(volume) && other.Exclusive && mayWrite(r, other, volume) {
+			free = slices.DeleteFunc(free, func(name string) bool { return name == written.Of(other.ID) })
+		}
+	}
+	return cmp.Or(free...)
 }
 
 // HomesWithoutHostname returns the records that should have the host name of the version's machines, if none has one.
@@ -66,18 +70,22 @@ func recordedHostname(r fsm.Reader, g *autoscaling.Group, homes []*autoscaling.V
 		before = VolumeHomes(r, g, r.ConfigurationVersion(last.Configuration, last.Version))
 	}
 	for _, home := range homes {
-		if home.Hostname != "" && slices.Contains(before, home) {
-			return home.Hostname
+		recorded := hostnameIn(r, g, home.Name, home.Hostnames)
+		if recorded != "" && slices.Contains(before, home) {
+			return recorded
 		}
-		name = cmp.Or(name, home.Hostname)
+		name = cmp.Or(name, recorded)
 	}
 	return name
 }
 
-// Hostname returns the host name that the volumes give a new instance of the version, or "". The service name of
-// another group gets a suffix, or the engine's DNS would send its clients to this one.
+// Hostname returns the host name that the volumes give a new instance of the version, or "".
 func Hostname(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) string {
-	name := recordedHostname(r, g, hostnameHomes(r, g, v))
+	return avoidServiceNames(r, g, recordedHostname(r, g, hostnameHomes(r, g, v)))
+}
+
+// avoidServiceNames adds a suffix to the service name of another group, or the engine's DNS would send its clients here.
+func avoidServiceNames(r fsm.Reader, g *autoscaling.Group, name string) string {
 	if name == "" {
 		return ""
 	}
@@ -107,10 +115,11 @@ func renamedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (
 		name = cmp.Or(v.Hostname(), name)
 	}
 	for _, home := range homes {
-		mayChange := home.Hostname == "" || entersService
-		if mayChange && home.Hostname != name {
+		recorded := hostnameIn(r, g, home.Name, home.Hostnames)
+		mayChange := recorded == "" || recorded == name || entersService
+		if mayChange && home.Hostnames.Of(g.ID) != name {
 			next := *home
-			next.Hostname = name
+			next.Hostnames = home.Hostnames.With(g.ID, name)
 			changed = append(changed, &next)
 		}
 	}

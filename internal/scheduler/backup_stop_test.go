@@ -213,7 +213,7 @@ func TestAnExclusiveGroupKeepsItsPlaceAndItsHostname(t *testing.T) {
 	tier.Long(t)
 	for _, namespace := range []string{"other", "default"} { // the first competes for the host, the second for the quota
 		withSaving(t, asItIs, func(t *testing.T, s *saving) {
-			hostname := s.View().VolumeHome("sim", "data").Hostname
+			hostname := s.View().VolumeHome("sim", "data").Hostnames.Of("db")
 			rival, retry := s.addRival(namespace)
 			time.Sleep(10 * time.Second)
 			rivals := s.View().Counts(rival).Live
@@ -228,7 +228,7 @@ func TestAnExclusiveGroupKeepsItsPlaceAndItsHostname(t *testing.T) {
 					}
 				}
 				s.served(time.Minute)
-				if got := s.View().VolumeHome("sim", "data").Hostname; got != hostname || got == "" {
+				if got := s.View().VolumeHome("sim", "data").Hostnames.Of("db"); got != hostname || got == "" {
 					t.Errorf("after gap %d, the host name is %q, want %q", n, got, hostname)
 				}
 			}
@@ -281,7 +281,7 @@ func TestANewClusterTakesTheHostnameFromTheEngine(t *testing.T) {
 
 func TestAHostnameThatIsNoLongerConfiguredStays(t *testing.T) {
 	withSaving(t, asItIs, func(_ *testing.T, s *saving) {
-		for _, name := range []string{s.View().VolumeHome("sim", "data").Hostname, "second"} {
+		for _, name := range []string{s.View().VolumeHome("sim", "data").Hostnames.Of("db"), "second"} {
 			s.editApp(func(t *autoscaling.Template) {
 				t.ProviderConfig = fmt.Appendf(nil, `{"volumes":["data:/data"],"hostname":%q}`, name)
 			})

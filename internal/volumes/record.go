@@ -98,7 +98,7 @@ func (v Volume) After(u Use) autoscaling.VolumeHome {
 	home := autoscaling.VolumeHome{Provider: u.Host.Provider, Name: v.Name, Host: u.Host.ID}
 	if v.Home != nil {
 		home.ID = v.Home.ID
-		home.Hostname = v.Home.Hostname
+		home.Hostnames = v.Home.Hostnames
 	}
 	if v.isOn(u.Host) {
 		home = *v.Home

@@ -94,7 +94,7 @@ func TestTagsAreReadAsTheyWereWritten(t *testing.T) {
 	identified.hasID = true
 	identified.since = newYear
 	identified.with = []string{IDOf(kept.Key), IDOf(data)}
-	identified.WayBack = WayBack{Image: "a/b:1", Hostname: "h", dumpedBy: "x", command: []string{"sh", "-c", "a, \"b\"\n", ""}}
+	identified.WayBack = WayBack{Image: "a/b:1", Hostnames: "a/h b/i", dumpedBy: "x", command: []string{"sh", "-c", "a, \"b\"\n", ""}}
 	for _, s := range []Snapshot{snapshotOf("a", 0, 5), kept, identified, {ID: "state", Cluster: "a"}} {
 		tags := strings.Split(strings.Join(slices.Concat(s.Tags(), s.GoodTags()), ","), ",")
 		s.Good = true

@@ -84,7 +84,7 @@ func (restore *Restore) source(r fsm.Reader, options dumps.Options) autoscaling.
 	if !r.HasLevel(6) {
 		return source
 	}
-	source.Hostname = backup.Hostname
+	source.Hostnames = backup.Hostnames
 	if !restore.isCopy {
 		source.Key = backup.Key
 		source.ID = IDOf(backup.Key)

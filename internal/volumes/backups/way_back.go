@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -20,10 +21,11 @@ const (
 	// anyOwnDump is stored for a team's command with a secret. That differs in a staging copy, and after a rotation.
 	anyOwnDump       = "own"
 	maxStoredCommand = 16 << 10
+	maxStoredWriters = 256
 )
 
 var (
-	hostnamePattern = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,63}$`)
+	hostnamePattern = regexp.MustCompile(`^[\w.-]{1,128}/[a-zA-Z0-9][a-zA-Z0-9_.-]{0,63}$`)
 	variablePattern = regexp.MustCompile(`\$\{?\w+\}?|--no-password`)
 	// credentialPattern matches the usual ways to write one into a command.
 	credentialPattern = regexp.MustCompile(
@@ -32,8 +34,8 @@ var (
 
 // WayBack is what a backup stores about its restore. A snapshot of an earlier release has none of it.
 type WayBack struct {
-	Image    string
-	Hostname string
+	Image     string
+	Hostnames autoscaling.WriterHostnames
 	// These are for a dump. A built-in command is known by its name, and any other by its digest.
 	dumpedBy string
 	readBy   dumps.Database
@@ -42,7 +44,7 @@ type WayBack struct {
 }
 
 func (v Volume) wayBack(r fsm.Reader, hasSecret func([]string) bool) WayBack {
-	w := WayBack{Hostname: v.Home.Hostname}
+	w := WayBack{Hostnames: v.Home.Hostnames}
 	version := lifecycle.ConfigurationOf(r, v.Group)
 	if i := v.Instance(r); i != nil {
 		version = r.ConfigurationVersion(i.Configuration, i.Version)
@@ -84,7 +86,7 @@ func isStorable(command []string) bool {
 
 func (w WayBack) tags() (t tags) {
 	t.add("image", w.Image)
-	t.add("hostname", w.Hostname)
+	t.add("hostname", w.Hostnames.Words()...)
 	t.add("dump", w.dumpedBy)
 	t.add("dump-path", w.loadPath)
 	t.add("restore", string(w.readBy))
@@ -97,7 +99,7 @@ func (w WayBack) tags() (t tags) {
 
 func parseWayBack(t tags) WayBack {
 	w := WayBack{
-		Image: t.line("image"), Hostname: hostnamePattern.FindString(t.line("hostname")),
+		Image: t.line("image"), Hostnames: parseHostnames(t),
 		dumpedBy: t.line("dump"), readBy: dumps.Database(t.line("restore")), loadPath: t.line("dump-path"),
 	}
 	for _, encoded := range t.values("restore-command") {
@@ -106,6 +108,11 @@ func parseWayBack(t tags) WayBack {
 		}
 	}
 	return w
+}
+
+func parseHostnames(t tags) autoscaling.WriterHostnames {
+	words := slices.DeleteFunc(t.values("hostname"), func(word string) bool { return !hostnamePattern.MatchString(word) })
+	return autoscaling.WriterHostnames(strings.Join(words[:min(len(words), maxStoredWriters)], " "))
 }
 
 // isDumpedBy reports whether the command would print a dump like the backup's, as far as that is known.

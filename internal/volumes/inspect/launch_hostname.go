@@ -23,7 +23,7 @@ func (l *launchCheck) recoverHostname() plan.Fact {
 	return l.whileDue(func(tx *fsm.Tx, _ *autoscaling.Instance) {
 		for _, was := range homes {
 			next := *was
-			next.Hostname = name
+			next.Hostnames = was.Hostnames.With(l.group.ID, name)
 			recordChange{was, &next}.write(tx)
 		}
 	})

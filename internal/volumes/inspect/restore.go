@@ -51,7 +51,7 @@ func RestoredVolumes(
 			v.Writer, err = writerSpec(r, g, m.Target, open, now)
 		}
 		if v.Writer != nil { // the server that loads a dump may file the data under its host name
-			v.Writer.Hostname = cmp.Or(moves.WriterHostname(r, source), v.Writer.Hostname)
+			v.Writer.Hostname = lifecycle.HostnameAfterRestore(r, g, m.Sources)
 		}
 		if source.IsDump && g != nil {
 			v.Load = g.BackupOrDefault().Restore

@@ -156,7 +156,7 @@ func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscali
 		home.Namespace = was.Namespace
 		home.Released = was.Released
 		home.ID = was.ID
-		home.Hostname = was.Hostname
+		home.Hostnames = was.Hostnames
 	}
 	last := lifecycle.LastServed(s.Reader, g)
 	isNewHere := last == nil || last.Host != h.ID

@@ -103,6 +103,9 @@ func Restored(tx *fsm.Tx, m *Move) {
 	for _, source := range m.Sources {
 		m.takeIdentity(tx, source)
 	}
+	for _, g := range m.Groups(tx.Reader) {
+		lifecycle.RestoreHostname(tx, g, m.Sources)
+	}
 	lifecycle.RecheckLaunches(tx, m.namespace())
 	for _, g := range slices.Collect(tx.Groups(m.namespace())) {
 		if lifecycle.PendingPreDeploy(tx.Reader, g) == nil {
@@ -111,37 +114,16 @@ func Restored(tx *fsm.Tx, m *Move) {
 	}
 }
 
-// WriterHostname returns the host name that the source's writer gets from its backup, or "". That of a volume with
-// several exclusive writers may be another's.
-func WriterHostname(r fsm.Reader, source autoscaling.VolumeSource) string {
-	for g := range r.Groups(source.Key.Namespace) {
-		_, writes := lifecycle.ConfigurationOf(r, g).Mounts(source.Volume)
-		if writes && g.Exclusive && g.Shares(source.Volume) && g.UID != source.Writer {
-			return ""
-		}
-	}
-	return source.Hostname
-}
-
-// takeIdentity gives a restored volume the id of its backup, which no other keeps, and its host name. Its writer's
-// volumes that are not restored get that name too, since a machine has only one.
+// takeIdentity gives a restored volume the id of its backup, which no other keeps, and its host names.
 func (m *Move) takeIdentity(tx *fsm.Tx, source autoscaling.VolumeSource) {
-	var ofWriter []*autoscaling.VolumeHome
-	if g := tx.Group(source.Writer); g != nil {
-		ofWriter = followedBy(tx.Reader, g)
-	}
 	for _, was := range slices.Collect(tx.VolumeHomes()) {
 		home := *was
 		isRestored := home.Provider == m.Provider && home.Name == source.Volume
 		if isRestored {
 			home.ID = cmp.Or(source.ID, home.ID)
-			home.Hostname = cmp.Or(source.Hostname, home.Hostname)
+			home.Hostnames = source.Hostnames.Or(home.Hostnames)
 		} else if home.ID == source.ID {
 			home.ID = ""
-		}
-		isOnlyOfWriter := slices.Contains(ofWriter, was) && home.Namespace == ""
-		if isOnlyOfWriter && !m.fills(home.Name) {
-			home.Hostname = cmp.Or(WriterHostname(tx.Reader, source), home.Hostname)
 		}
 		if home != *was {
 			tx.PutVolumeHome(&home)

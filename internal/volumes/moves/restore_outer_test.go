@@ -12,10 +12,10 @@ func TestTheVolumeAroundARestoredOneGetsItsHostName(t *testing.T) {
 	w := newSaving(t)
 	w.keepIn("data", "db", "/data/rows")
 	w.save("data")
-	w.catalog[1].Hostname = "rabbit"
+	w.catalog[1].Hostnames = "db/rabbit"
 	w.expect(w.restore(plainly, "rows"), "<nil>")
 	w.finishRestore()
-	w.expect(w.volume("data").Home.Hostname, "rabbit")
+	w.expect(w.volume("data").Home.Hostnames.Of("db"), "rabbit")
 }
 
 func TestTheRestoreOfAMissingKeptVolumeHasNothingToPutBack(t *testing.T) {

@@ -57,11 +57,11 @@ func TestTheVolumesOfOneStopComeBackTogetherWithTheirHostName(t *testing.T) {
 	w.group("app", exclusively(nil), "aa:/a", "bb:/b")
 	w.save("aa")
 	w.save("data")
-	w.catalog[0].Hostname = "rabbit"
+	w.catalog[0].Hostnames = "app/rabbit"
 	w.expect(w.restore(plainly, "aa"), "[/a=aa0 volume bb was saved in the same stop as aa")
 	w.finishRestore()
 	w.Drive()
-	w.expect(w.volume("bb").Home.Hostname, "rabbit")
+	w.expect(w.volume("bb").Home.Hostnames.Of("app"), "rabbit")
 	w.expect(w.restore(plainly, "data", "bb", "aa", "bb"), "[/data=data2 /b=bb1 /a=aa0] <nil>")
 	w.expect(len(w.move().Sources), "2")
 }
