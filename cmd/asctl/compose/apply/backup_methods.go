@@ -27,12 +27,13 @@ func (c BackupCheck) noteMethods(p *BackupPlan) {
 	}
 }
 
-// methodOf returns the method of a volume, or "" unless a group is known to mount it.
+// methodOf returns the method of a volume, or "" unless a group is known to follow it.
 func (c BackupCheck) methodOf(v dataVolume) autoscaling.BackupMethod {
 	var mounts []volumes.Mount
 	for _, u := range slices.Concat(c.Users, c.Others) {
 		for _, m := range u.mounts() {
-			if u.volumeAt(m).is(v) {
+			isFollowed := m.Volume == "" || u.writes(m) || slices.Contains(u.Group.SharedVolumes, m.Volume)
+			if isFollowed && u.volumeAt(m).is(v) {
 				mounts = append(mounts, u.describe(m))
 			}
 		}

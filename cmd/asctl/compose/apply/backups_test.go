@@ -157,3 +157,12 @@ func TestARestoreTakesADeletedVolumeAndNoUnsavedOne(t *testing.T) {
 	w.want(w.plan(unsaved).Backup.Restores, "")
 	w.want(w.plan(unsaved).Backup.Warnings, "has the backup method none, and starts empty")
 }
+
+func TestThePlanPromisesNoBackupOfAnUnsharedVolumeThatIsOnlyRead(t *testing.T) {
+	w := lacking(t)
+	db := w.plan("db: {image: a, volumes: [rows:/data:ro]}").Turns[0]
+	w.want(db.Group.SharedVolumes, "shop_rows") // so only a manifest has such a volume
+	reader := apply.VolumeUser{ID: "db", Group: &pb.Group{Exclusive: true}, Configuration: db.Configuration}
+	check := apply.BackupCheck{Backups: w.Backups, Users: []apply.VolumeUser{reader}}
+	w.want(check.Plan().Notes, "")
+}
