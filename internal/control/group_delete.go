@@ -5,6 +5,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // DeleteGroupRequest asks to delete a group.
@@ -88,6 +89,7 @@ func (o Operations) deleteGroup(tx *fsm.Tx, g autoscaling.Group, req DeleteGroup
 		Kind: autoscaling.DeleteGroup, Trigger: a.trigger, Cause: a.action, From: g.Desired,
 	})
 	cancelRefresh(tx, &g, a.action, false)
+	backups.RecordGroupDeletion(tx, &g)
 	g.State = autoscaling.GroupDeleting
 	g.ForceDelete, g.SkipHooks = req.Force, req.SkipHooks
 	g.RebalanceAsked, g.RebalanceTime = false, 0

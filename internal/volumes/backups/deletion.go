@@ -15,16 +15,34 @@ import (
 // HasHadData reports whether a namespace without groups has had a volume. Otherwise its deletion says nothing about the
 // backups of its name: an apply that is refused because of them deletes the namespace that it has just created.
 func HasHadData(r fsm.Reader, n *autoscaling.Namespace) bool {
+	if last := r.BackupRecord(lastUse(n.ID)).DeleteTime; last != 0 && last >= n.CreateTime {
+		return true
+	}
 	for _, record := range IndexOf(r, n.ID).records {
 		if record.SaveTime >= n.CreateTime {
 			return true
 		}
 	}
+	// Its groups may have been deleted below state level 6.
 	isNew := func(g *autoscaling.Group) bool { return g.CreateTime >= n.CreateTime }
 	isOwn := func(owner *autoscaling.VolumeOwner) bool { return owner.Namespace == n.ID }
 	mayHaveRun := r.BackupRepository() == nil || slices.ContainsFunc(slices.Collect(r.DeletedGroups(n.ID, "")), isNew)
 	return mayHaveRun && slices.ContainsFunc(slices.Collect(r.VolumeOwners()), isOwn)
 }
+
+// RecordGroupDeletion remembers for HasHadData that the group has had a volume. Its own record expires, and those of its
+// volumes may go, or pass to another namespace.
+func RecordGroupDeletion(tx *fsm.Tx, g *autoscaling.Group) {
+	isOwn := func(owner *autoscaling.VolumeOwner) bool { return owner.Is(g) }
+	hasNamed := slices.ContainsFunc(slices.Collect(tx.VolumeOwners()), isOwn)
+	hasKept := len(slices.Collect(tx.VolumesMountedBy(g.Namespace, g.ID))) > 0
+	if hasVolume := hasNamed || hasKept; hasVolume && tx.HasLevel(6) {
+		setDeletion(tx, lastUse(g.Namespace), tx.Now())
+	}
+}
+
+// lastUse returns a key that no volume has.
+func lastUse(namespace string) autoscaling.BackupKey { return NameKey(namespace, "@group") }
 
 // RecordDeletion keeps the backups of a namespace from the next one of its name.
 func RecordDeletion(tx *fsm.Tx, namespace string) {

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -90,8 +91,31 @@ func identify(tx *fsm.Tx) {
 		home := *v.Home
 		home.ID = IDOf(record.Key)
 		if continues := IsAwaited(record) || hasNoBackupYet; !continues || !isOwn {
-			home.ID = IDOf(NameKey(v.Group.Namespace, string(tx.NewUID())))
+			home.ID = newID(tx, v.Group.Namespace)
 		}
 		tx.PutVolumeHome(&home)
+	}
+}
+
+func newID(tx *fsm.Tx, namespace string) string { return IDOf(NameKey(namespace, string(tx.NewUID()))) }
+
+// separateNamesakes follows a repository's first listing, before which a volume may have started empty beside its
+// backups. One that this cluster has saved would still have its id. So one that has only the names of such backups gets
+// a new id, and cannot push them out.
+func separateNamesakes(tx *fsm.Tx) {
+	if !tx.HasLevel(6) {
+		return
+	}
+	for _, record := range slices.Collect(tx.BackupRecords()) {
+		if record.SaveTime == 0 || record.Key == StateKey {
+			continue
+		}
+		for _, was := range slices.Collect(tx.VolumeHomes()) {
+			if was.ID == "" && isHomeOf(was, *record) && lifecycle.VolumeState(tx.Reader, was).HasData() {
+				home := *was
+				home.ID = newID(tx, record.Key.Namespace)
+				tx.PutVolumeHome(&home)
+			}
+		}
 	}
 }

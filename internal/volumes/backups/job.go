@@ -41,12 +41,15 @@ func (v Volume) Obstacle(r fsm.Reader) string {
 	return ""
 }
 
-// MethodNow is Method, except for a group of size 0. That can run no dump, and its files do not change.
+// MethodNow is Method, except for a group of size 0. That can run no dump, and changes no file.
 func (v Volume) MethodNow(r fsm.Reader) autoscaling.BackupMethod {
-	if v.Method == autoscaling.BackupDump && v.Group.Desired == 0 && v.Instance(r) == nil {
-		return autoscaling.BackupStop
+	switch cannotDump := v.Method == autoscaling.BackupDump && v.Group.Desired == 0 && v.Instance(r) == nil; {
+	case !cannotDump:
+		return v.Method
+	case v.HasOtherWriter:
+		return autoscaling.BackupFiles
 	}
-	return v.Method
+	return autoscaling.BackupStop
 }
 
 // Instance returns one that the group has in service on the volume's host, or nil.

@@ -91,13 +91,14 @@ func (n Need) ObstacleToCreate(r fsm.Reader, repository string) note.Note {
 // StartAnew returns the change that precedes the creation of an empty volume, or nil. The empty one must not have the id
 // of the volume before it, whose backups it would push out.
 func (n Need) StartAnew() func(*fsm.Tx) {
-	hasReleasedID := n.hasID() && n.Record.Key == n.Key && n.Record.Released
 	startsUnsaved := IsAwaited(n.Record) && !n.IsAwaited()
-	if !hasReleasedID && !startsUnsaved {
+	if !n.hasID() && !startsUnsaved {
 		return nil
 	}
 	return func(tx *fsm.Tx) {
-		release(tx, []autoscaling.BackupKey{n.Record.Key})
+		if startsUnsaved {
+			release(tx, []autoscaling.BackupKey{n.Record.Key})
+		}
 		if home := tx.VolumeHome(n.Provider, n.Name); home != nil {
 			emptied := *home
 			emptied.ID = ""

@@ -15,12 +15,13 @@ func RepositoryID(r fsm.Reader) string {
 	return cmp.Or(r.BackupRepository(), &autoscaling.BackupRepository{}).ID
 }
 
-// SetRepository records that the leader has another repository, or with "" none. Only releases and deletions
-// outlast that.
+// SetRepository records that the leader has another repository, or with "" none. It may be the same one at a new
+// address. So releases and deletions outlast that, and so does the protection of the last backup that has restored.
 func SetRepository(tx *fsm.Tx, id string) {
 	for _, record := range slices.Collect(tx.BackupRecords()) {
 		tx.ChangeBackupRecord(record.Key, func(b *autoscaling.BackupRecord) {
 			*b = autoscaling.BackupRecord{Key: b.Key, Released: b.Released, DeleteTime: b.DeleteTime}
+			b.Trial.Passed = record.Trial.Passed
 		})
 	}
 	if id == "" {
@@ -63,6 +64,7 @@ func RecordListing(tx *fsm.Tx, c Catalog, failure error) {
 			b.Listed = true
 			b.CheckTime = tx.Now()
 		})
+		separateNamesakes(tx)
 		lifecycle.RecheckLaunches(tx, "")
 	}
 }

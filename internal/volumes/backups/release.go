@@ -31,12 +31,16 @@ func neededKeys(r fsm.Reader, g *autoscaling.Group) (keys []autoscaling.BackupKe
 	if repository != nil && !isListed {
 		keys = append(keys, PathKey(g.Namespace, g.ID, ""))
 	}
+	x := IndexOf(r, g.Namespace)
 	for _, version := range lifecycle.VersionsInUse(r, g) {
 		for _, n := range Needs(r, g, version) {
-			hasBackup := n.Record.Newest.Time != 0 && !n.Record.Newest.Former
-			mayHaveBackup := !isListed && n.hasID()
-			if hasBackup || mayHaveBackup {
-				keys = append(keys, n.Record.Key)
+			for _, record := range x.find(n.Volume) {
+				if !record.Newest.Former {
+					keys = append(keys, record.Key)
+				}
+			}
+			if mayHaveBackup := !isListed && n.hasID(); mayHaveBackup {
+				keys = append(keys, n.Key)
 			}
 		}
 	}

@@ -27,6 +27,8 @@ type Restore struct {
 
 	isCopy bool     // of another volume
 	reader []string // of a dump
+	// untouched are the kept volumes in it that exist, and get no backup.
+	untouched []Volume
 }
 
 // targets returns the volumes that a restore can fill: those that groups start with, and the kept ones of which only
@@ -76,7 +78,10 @@ func (p Restorer) Named(r fsm.Reader, to, from autoscaling.BackupKey) ([]Restore
 			continue
 		}
 		candidates := p.Catalog.fitting(x, outer, v.Volume)
-		if len(candidates) == 0 {
+		if len(candidates) == 0 || p.predates(outer.Backup, candidates) {
+			if v.Name != "" {
+				restores[0].untouched = append(restores[0].untouched, v.Volume)
+			}
 			continue
 		}
 		inner := Restore{Need: v, isCopy: outer.isCopy}
@@ -86,6 +91,12 @@ func (p Restorer) Named(r fsm.Reader, to, from autoscaling.BackupKey) ([]Restore
 		restores = append(restores, inner)
 	}
 	return restores, nil
+}
+
+// predates reports whether a backup is from before its volume had the kept one, of which there are only later backups.
+func (p Restorer) predates(outer Snapshot, inner Catalog) bool {
+	areAllLater := p.Choice.NotAfter != 0 && len(inner.until(p.Choice.NotAfter)) == 0
+	return areAllLater && outer.hasID && !slices.ContainsFunc(inner, outer.holds)
 }
 
 // fitting returns the backups for a kept volume in a restored one. The volume that lay in its place at the time of the

@@ -22,7 +22,11 @@ func (p Restorer) Propose(tx *fsm.Tx, restores []Restore, hosts []*autoscaling.H
 		restore.Name = cmp.Or(restore.Name, newKeptName(tx, restore.Group))
 		tx.PutVolumeHome(restore.record(tx.Reader))
 		m.Homes = append(m.Homes, tx.VolumeHome(m.Provider, restore.Name))
-		m.Sources = append(m.Sources, restore.source(tx.Reader, p.Load.Options))
+		source := restore.source(tx.Reader, p.Load.Options)
+		if restore.isCopy && !restore.hasID() && tx.HasLevel(6) { // else its name would lead it to its predecessor's backups
+			source.ID = newID(tx, restore.Group.Namespace)
+		}
+		m.Sources = append(m.Sources, source)
 		m.SizeBytes += restore.Backup.SizeBytes
 	}
 	for _, restore := range restores { // whoever mounts the volume around a kept one must stop too
@@ -116,6 +120,12 @@ func (p Restorer) Warnings(restores []Restore) (warnings []string) {
 		if backup.Former {
 			warn("the backup of %s is from before namespace %s was deleted", backup.nameKey(), backup.Key.Namespace)
 		}
+		for _, kept := range restore.untouched {
+			warn("the files at %s stay as they are: they are in volume %s, which has no backup of that time", kept.Path, kept.Name)
+		}
+		if len(restore.untouched) == 0 && p.Catalog.lacksPartOf(backup) {
+			warn("%s had some of its files in a kept volume that has no backup, so they do not come back", backup.nameKey())
+		}
 		for _, other := range p.Catalog.In(backup.Key.Namespace).newestOfEach() {
 			switch id := IDOf(other.Key); {
 			case slices.Contains(backup.with, id) && chosen[id].Time != backup.Time:
@@ -127,6 +137,11 @@ func (p Restorer) Warnings(restores []Restore) (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// lacksPartOf reports whether a kept volume in the backup's has no backup at all, as when each of its dumps has failed.
+func (c Catalog) lacksPartOf(outer Snapshot) bool {
+	return outer.hasID && len(c.Backups().where(outer.holds).newestOfEach()) < len(outer.contains)
 }
 
 // BeingRestored returns the ids of the snapshots that restores and trials read.

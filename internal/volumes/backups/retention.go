@@ -83,7 +83,7 @@ func (c Catalog) lastOfEach(periods int32, periodOf func(time.Time) string) (ids
 func (c Catalog) InUse(r fsm.Reader) []string {
 	proven := map[autoscaling.BackupKey]autoscaling.Time{}
 	for _, v := range savedVolumes(r) {
-		proven[v.Key] = v.proven(r)
+		proven[v.Key] = v.proven(r, c)
 	}
 	return append(c.where(func(s Snapshot) bool { return s.Good && s.Time == proven[s.Key] }).ids(), BeingRestored(r)...)
 }

@@ -96,32 +96,37 @@ func (run Run) IsStopped(r fsm.Reader) bool {
 	return !slices.ContainsFunc(slices.Collect(r.InstancesAndJobs(run.Group)), mayRun)
 }
 
-// Resume lets the group start. Without an error it has been stopped until now, and so what was read is whole.
-func (run Run) Resume(tx *fsm.Tx) error {
+// Resume lets the group start. Without an error nothing has written the cold volumes during the stop, and so what was read
+// of them is whole.
+func (run Run) Resume(tx *fsm.Tx, cold []Volume) error {
 	if !run.IsStopped(tx.Reader) {
 		return errors.New("the group has not stayed stopped")
 	}
-	if task := run.writerDuringStop(tx.Reader); task != nil {
-		return fmt.Errorf("job %s of group %s may have written a volume during the stop", task.ID, tx.Group(task.Group).ID)
+	began := run.Job(tx.Reader).Job.Backup.StopDeadline.Add(-lifecycle.MaxBackupStop)
+	for _, was := range cold {
+		v, err := Find(tx.Reader, was.Group.Namespace, was.Name)
+		if err == nil && v.HasOtherWriter {
+			return fmt.Errorf("volume %s has got another writer, which was not stopped", v.Name)
+		}
+		if task := was.taskSince(tx.Reader, began); task != nil {
+			return fmt.Errorf("job %s of group %s may have written a volume during the stop", task.ID, tx.Group(task.Group).ID)
+		}
 	}
 	return run.change(tx, func(b *autoscaling.BackupRun) { b.StopDeadline = 0 })
 }
 
-// writerDuringStop returns a job of another group that has had one of the volumes since the stop began, or nil.
-func (run Run) writerDuringStop(r fsm.Reader) *autoscaling.Instance {
-	backup := run.Job(r).Job.Backup
-	began := backup.StopDeadline.Add(-lifecycle.MaxBackupStop)
-	namespace := r.Group(run.Group).Namespace
-	saved := slices.DeleteFunc(Volumes(r, namespace), func(v Volume) bool { return !slices.Contains(backup.Keys, v.Key) })
-	for g := range r.Groups(namespace) {
+// taskSince returns the job of a task that could write the volume after an instant, or nil. A task gets a kept volume
+// with the one around it.
+func (v Volume) taskSince(r fsm.Reader, since autoscaling.Time) *autoscaling.Instance {
+	for g := range r.Groups(v.Group.Namespace) {
 		if !isTask(g) {
-			continue // with any other writer, the method is not stop
+			continue
 		}
 		for _, j := range slices.AppendSeq(slices.Collect(r.Jobs(g.UID)), r.FinalJobs(g.UID)) {
 			written := r.ConfigurationVersion(j.Configuration, j.Version).WritableVolumes()
-			isWritten := func(v Volume) bool { return slices.Contains(written, v.Name) }
-			overlaps := !j.State.Final() || j.EndTime > began
-			if overlaps && !j.IsBackup() && slices.ContainsFunc(saved, isWritten) {
+			writes := slices.Contains(written, v.Name) || slices.Contains(written, v.below)
+			overlaps := !j.State.Final() || j.EndTime > since
+			if writes && overlaps && !j.IsBackup() {
 				return j
 			}
 		}

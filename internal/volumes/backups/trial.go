@@ -220,10 +220,13 @@ func (v Volume) FailsToRestore(record autoscaling.BackupRecord) bool {
 }
 
 // proven returns the time of the last backup that has restored, if that must stay; or 0. A later trial may find that all
-// after it are useless.
-func (v Volume) proven(r fsm.Reader) autoscaling.Time {
-	if record := r.BackupRecord(v.Key); v.HasTrials() || v.FailsToRestore(record) {
-		return record.Trial.Passed
+// after it are useless. Until a dump has restored, the last copy of the files stands in for it.
+func (v Volume) proven(r fsm.Reader, c Catalog) autoscaling.Time {
+	record := r.BackupRecord(v.Key)
+	isTried := v.HasTrials() || v.FailsToRestore(record)
+	if !isTried || !r.HasLevel(6) {
+		return 0
 	}
-	return 0
+	isOfFiles := func(s Snapshot) bool { return s.Method != autoscaling.BackupDump }
+	return cmp.Or(record.Trial.Passed, c.Of(v.Key).By(string(r.Cluster().ID)).where(isOfFiles).Newest().Time)
 }

@@ -29,7 +29,8 @@ var (
 	variablePattern = regexp.MustCompile(`\$\{?\w+\}?|--no-password`)
 	// credentialPattern matches the usual ways to write one into a command.
 	credentialPattern = regexp.MustCompile(
-		`(?i:pass\w*|pwd|secret\w*|token|key)[= ]["']?[^\s"'-]|://[^/\s:]*:[^-@\s][^@\s]*@|\s-[pa] ?["']?\d*[a-zA-Z]`)
+		`(?i:pass\w*|pwd|secret\w*|token|key)[= ]["']?[^\s"'-]|://[^/\s:]*:[^-@\s][^@\s]*@|\s-[pa] ?["']?\d*[a-zA-Z]` +
+			`|\s(?:-u ?|--user[= ])[^\s:]+:["']?[^\s"'-]|(?i:bearer|basic) [^\s"'-]`)
 )
 
 // WayBack is what a backup stores about its restore. A snapshot of an earlier release has none of it.

@@ -11,7 +11,7 @@ import (
 
 // awaitRestore keeps a launch from creating a volume that has a backup, or may have one. The steps before it have taken
 // the launch to the host with its data, if there is one. While backups are off, it only keeps an empty volume from
-// getting the id of a released one.
+// getting the id of the one before it.
 func (l *launchCheck) awaitRestore() plan.Fact {
 	mayHaveBackups := l.Repository != "" || slices.ContainsFunc(l.names, l.hasID)
 	if !mayHaveBackups || l.m.Action != plan.Ensure || !l.Reader.HasLevel(5) {

@@ -38,7 +38,7 @@ func (b *backupJob) saveStopped(ctx context.Context, volumes []backups.Volume) e
 		return err
 	}
 	second, err := b.passAll(ctx, volumes, true)
-	resumeErr := b.t.Write(ctx, b.Resume)
+	resumeErr := b.t.Write(ctx, func(tx *fsm.Tx) error { return b.Resume(tx, volumes) })
 	if err := cmp.Or(err, resumeErr); err != nil {
 		return err
 	}

@@ -50,7 +50,9 @@ func (w *backupWriter) commit(
 		return s, err
 	}
 	w.catalog[slices.IndexFunc(w.catalog, func(other backups.Snapshot) bool { return other.ID == s.ID })] = backup
-	w.expired = append(w.expired, w.catalog.Expired(backup, keep)...)
+	if backups.IsListed(w.t.State.View().Reader, w.t.Repository.ID()) { // until then, a volume may have its predecessor's key
+		w.expired = append(w.expired, w.catalog.Expired(backup, keep)...)
+	}
 	return backup, nil
 }
 

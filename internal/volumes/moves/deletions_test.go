@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/upkeep"
 	"github.com/asctl/as/internal/volumes/backups"
 )
 
@@ -97,5 +98,23 @@ func TestTheSuccessorOfAVolumeThatIsReleasedWithoutAListingGetsANewID(t *testing
 		w.Write(func(tx *fsm.Tx) { backups.SetRepository(tx, "bucket") })
 		w.save("data")
 		w.expect(w.catalog[0].Key == w.catalog[1].Key, "false")
+	}
+}
+
+func TestANamespaceHasHadDataLongAfterItsGroups(t *testing.T) {
+	for name, give := range map[string]func(*saving){
+		"named": func(w *saving) { w.own("data", "h1", "default", "db") },
+		"kept":  func(w *saving) { w.keepIn("", "db", "/rows") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newSaving(t)
+			namespace := w.newNamespace()
+			give(w)
+			group := w.deleteGroup().Group
+			w.Advance(2 * upkeep.RetainActivities)
+			w.Write(func(tx *fsm.Tx) { upkeep.SweepGroup(tx, group, 100) })
+			r := w.View().Reader
+			w.expect(fmt.Sprint(r.Group(group), backups.HasHadData(r, namespace), backups.HasHadData(r, w.newNamespace())), "<nil> true false")
+		})
 	}
 }

@@ -89,7 +89,7 @@ func TestACopyDoesNotGetARemovedKeptVolume(t *testing.T) {
 	w := newWithoutKept(t)
 	w.group("copy", exclusively(nil), "aa:/a")
 	w.keep("bb", "h1", autoscaling.VolumeMount{Namespace: "default", Group: "copy", Path: "/a/rows"}, in("aa"))
-	w.expect(w.restore(control.RestoreVolumesRequest{To: "default/aa"}, "data"), "[/a=data2]")
+	w.expect(w.restore(control.RestoreVolumesRequest{To: "default/aa"}, "data"), "[/a=data2 the files at /a/rows stay")
 }
 
 func TestARemovedKeptVolumeWithoutAnIDStaysAway(t *testing.T) {

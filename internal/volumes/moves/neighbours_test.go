@@ -40,7 +40,7 @@ func TestAStopMixesNoPortsOfNamespaces(t *testing.T) {
 			w.expect(run.Stop(tx), "<nil>")
 			machine := reports.Machine{Group: db.Group, Instance: db.ID, Addresses: db.Addresses}
 			reports.RecordMachineParked(tx, machine)
-			w.expect(run.Resume(tx), "<nil>")
+			w.expect(run.Resume(tx, saved), "<nil>")
 			lifecycle.EndBackupStop(tx, tx.Instance(db.Group, db.ID))
 			machine.Published = publishedAt(address)
 			reports.RecordMachineRunning(tx, machine)

@@ -34,6 +34,8 @@ func TestADumpIsReadByWhatFitsItOrRefused(t *testing.T) {
 		{own("pg_dump", "psql -p$PORT"), builtIn, `["psql" "-p$PORT"]`, "[psql -p$PORT]"},
 		{own("pg_dump hunter2", "psql hunter2"), builtIn, "No command is stored", counterpart},
 		{own("dump", "load --password=literal"), nil, "No command is stored", counterpart},
+		{own("dump", "curl -u admin:literal"), nil, "No command is stored", counterpart},
+		{own("dump", "curl -H Authorization: Bearer literal"), nil, "No command is stored", counterpart},
 	} {
 		w := newSaving(t)
 		w.setPolicy(c.then)
@@ -120,4 +122,44 @@ func TestATrialWithoutRoomIsANoticeAndARequestedOneRunsForAnyPolicy(t *testing.T
 		return err
 	})
 	w.expect(w.try(nil)+w.try(nil), "data0none")
+}
+
+func TestTheDumpThatHasRestoredStaysAfterTheBucketGetsANewAddress(t *testing.T) {
+	w := newSaving(t)
+	w.setPolicy(builtIn)
+	w.save("data")
+	w.try(nil)
+	w.setRepository("the bucket's new address")
+	w.save("data")
+	w.expect(w.try(errors.New("no such function")), "data1")
+	w.expect(w.catalog.InUse(w.View().Reader), "[data0]")
+}
+
+func TestTheLastCopyOfTheFilesStaysUntilADumpHasRestored(t *testing.T) {
+	w := newSaving(t)
+	w.save("data")
+	w.setPolicy(builtIn)
+	w.save("data")
+	w.try(errors.New("no such function"))
+	w.expect(w.catalog.InUse(w.View().Reader), "[data0]")
+	w.save("data")
+	w.try(nil)
+	w.expect(w.catalog.InUse(w.View().Reader), "[data2]")
+}
+
+func TestARestoreWarnsOfAKeptVolumeWhoseBackupsHaveAllFailed(t *testing.T) {
+	w := newSaving(t)
+	w.keepIn("data", "db", "/data/rows")
+	w.save("data")
+	w.catalog = w.catalog[:1]
+	w.expect(w.nextCluster().restore(plainly, "data"), "in a kept volume that has no backup")
+	w.expect(w.restore(plainly, "data"), "the files at /data/rows stay as they are")
+}
+
+func TestABackupFromBeforeItsKeptVolumeIsRestoredWithAWarning(t *testing.T) {
+	w := newSaving(t)
+	w.save("data")
+	w.keepIn("data", "db", "/data/rows")
+	w.save("data")
+	w.expect(w.restore(w.atFirstBackup(), "data"), "[/data=data0 the files at /data/rows stay as they are")
 }
