@@ -104,9 +104,12 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 	if err := writeRow(s.name, running); err != nil {
 		return failedPart(s.name, err), err
 	}
-	folders := r.tree.readFolders()
+	endWatch, err := watchFolders(r.tree.folders())
+	if err != nil {
+		return failedPart(s.name, err), err
+	}
 	result := one.runPart(ctx, s.part)
-	changed := r.tree.checkUnchanged(folders)
+	changed := r.tree.checkUnchanged(endWatch)
 	counts := changed == nil || result.total().Failures != nil
 	next := running
 	if counts && ctx.Err() == nil {

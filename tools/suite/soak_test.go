@@ -153,7 +153,8 @@ func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 func TestARunStopsWithoutAPassOnceTheTreeHasChanged(t *testing.T) {
 	for _, script := range []string{
 		"touch new", "touch new; " + commitAll, "rm go.mod", "chmod +x go.mod", "echo >>go.mod; git checkout .",
-		"sleep 0.02; touch test/new; rm test/new", "mv go.mod var; mv var/go.mod .", "cp -p go.mod var; echo >go.mod; cp -p var/go.mod .",
+		"touch test/new; rm test/new", "mv go.mod var; mv var/go.mod .", "cp -p go.mod var; echo >go.mod; cp -p var/go.mod .",
+		"echo bin/ >>.git/info/exclude; mkdir test/bin; touch test/new; rm test/new",
 	} {
 		t.Run("", func(t *testing.T) {
 			p := newProject(t)
@@ -168,7 +169,7 @@ func TestARunStopsWithoutAPassOnceTheTreeHasChanged(t *testing.T) {
 
 func TestAPartMayAddWhatGitIgnores(t *testing.T) {
 	p := newProject(t)
-	p.sh("echo bin/ >>.gitignore; echo 'mkdir tools/bin; touch tools/bin/program' >var/a; " + commitAll)
+	p.sh("echo bin/ >>.gitignore; echo 'mkdir tools/bin; touch tools/bin/program; mkdir test/bin; rmdir test/bin' >var/a; " + commitAll)
 	p.soak(soakRun{}, "abcd")
 	p.wantStatus(true)
 }

@@ -3,9 +3,9 @@ package main
 import (
 	"fmt"
 	"maps"
-	"os"
 	"path"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -28,26 +28,15 @@ func stampOf(file string) stamp {
 	return stamp(status.Ctim.Nano())
 }
 
-// folder has the only trace of a file that has come and gone: a new stamp with the same number of entries. Another
-// number is left to the check of the files, since parts add what git ignores, such as tools/bin.
-type folder struct {
-	stamp   stamp
-	entries int
-}
-
-// readFolders returns all that are above the tree's files. A write of the table changes one, so each part reads them anew.
-func (t tree) readFolders() map[string]folder {
-	folders := map[string]folder{}
+// folders returns all that are above the tree's files.
+func (t tree) folders() []string {
+	folders := map[string]bool{}
 	for file := range t.files {
-		for dir := path.Dir(file); ; dir = path.Dir(dir) {
-			if _, isRead := folders[dir]; isRead {
-				break
-			}
-			entries, _ := os.ReadDir(dir) // if it is gone, so are its files
-			folders[dir] = folder{stampOf(dir), len(entries)}
+		for dir := path.Dir(file); !folders[dir]; dir = path.Dir(dir) {
+			folders[dir] = true
 		}
 	}
-	return folders
+	return slices.Collect(maps.Keys(folders))
 }
 
 // cleanTree also fails if a file has changed since the command's start, in Unix nanoseconds.
@@ -75,8 +64,12 @@ func cleanTree(start int64) (tree, error) {
 	return tree{commit: head[0], files: files}, nil
 }
 
-// checkUnchanged goes by the times of the files and folders, so it also sees an edit that was undone.
-func (t tree) checkUnchanged(before map[string]folder) error {
+// checkUnchanged goes by the times of the files and by what was created, so it also sees a change that was undone.
+func (t tree) checkUnchanged(endWatch func() ([]string, error)) error {
+	created, err := endWatch()
+	if err != nil {
+		return err
+	}
 	now, err := readStamps()
 	if err != nil {
 		return err
@@ -86,9 +79,10 @@ func (t tree) checkUnchanged(before map[string]folder) error {
 			return fmt.Errorf("%s has changed meanwhile; give soak a clone of its own", file)
 		}
 	}
-	for dir, f := range t.readFolders() {
-		if f.stamp != before[dir].stamp && f.entries == before[dir].entries {
-			return fmt.Errorf("the folder %s/ has changed meanwhile; give soak a clone of its own", dir)
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(created))) {
+		_, notIgnored := git("check-ignore", "--quiet", "--", name)
+		if notIgnored != nil && !strings.HasPrefix(name, tableFile) {
+			return fmt.Errorf("%s has changed meanwhile; give soak a clone of its own", name)
 		}
 	}
 	return nil
