@@ -18,6 +18,9 @@ const maxRedirectConnections = 256
 // maxRedirectedBody is how much of a body a node reads only to deliver a redirect.
 const maxRedirectedBody = 32 << 20
 
+// redirectCaching bounds how long a browser loops after a redirect has been turned around. It would keep a 308 forever.
+const redirectCaching = "max-age=300"
+
 // newRedirectFront returns the front of redirect-from. to is the address of the pool's HTTPS.
 func newRedirectFront(p *pool, to net.Addr, logger hclog.Logger) *httpFront {
 	_, port, _ := net.SplitHostPort(to.String()) // that of a listener
@@ -61,6 +64,7 @@ func (p *pool) redirect(port string) http.HandlerFunc {
 // connection's deadline, since closing with unread data would reset a client that has not read the response yet.
 func writeRedirect(w http.ResponseWriter, r *http.Request, origin string) {
 	w.Header().Set("Location", origin+pathAndQuery(r))
+	w.Header().Set("Cache-Control", redirectCaching)
 	w.Header().Set("Content-Length", "0")
 	w.WriteHeader(http.StatusPermanentRedirect)
 	sendsBody := r.ProtoMajor == 1 && r.ContentLength != 0 && !expectsContinue(r)

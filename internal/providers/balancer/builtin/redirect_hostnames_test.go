@@ -35,6 +35,9 @@ func wantRedirect(t *testing.T, conn net.Conn, want string) {
 	if got := response.Header.Get("Location"); response.StatusCode != http.StatusPermanentRedirect || got != want {
 		t.Errorf("%s to %q, want 308 to %s", response.Status, got, want)
 	}
+	if got := response.Header.Get("Cache-Control"); got != "max-age=300" {
+		t.Errorf("Cache-Control is %q", got)
+	}
 }
 
 func TestARedirectKeepsPathQueryAndPortAndNeedsNoTarget(t *testing.T) {

@@ -41,7 +41,7 @@ func (v *virtualHost) findPrefix(requestPath string) *route {
 	if v.prefixes == nil {
 		return nil
 	}
-	prefix := path.Clean(requestPath)
+	prefix := withoutParameters(path.Clean(requestPath))
 	if len(prefix) > v.longest {
 		prefix = withoutLastSegment(prefix[:v.longest+1])
 	}
@@ -51,6 +51,18 @@ func (v *virtualHost) findPrefix(requestPath string) *route {
 		}
 	}
 	return nil
+}
+
+// withoutParameters takes from each segment what follows a semicolon, as in /api;jsessionid=1.
+func withoutParameters(p string) string {
+	if !strings.Contains(p, ";") {
+		return p
+	}
+	segments := strings.Split(p, "/")
+	for n, segment := range segments {
+		segments[n], _, _ = strings.Cut(segment, ";")
+	}
+	return strings.Join(segments, "/")
 }
 
 func withoutLastSegment(p string) string { return p[:max(strings.LastIndexByte(p, '/'), 0)] }

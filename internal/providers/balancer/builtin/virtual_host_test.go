@@ -39,9 +39,9 @@ func TestOddPathsGoToTheirPrefixAndArriveUnchanged(t *testing.T) {
 	s.SetTargets(web, 1, targets)
 	for group, paths := range map[string]string{
 		"api": `/api /api/ /api?x=/ /api/x //api /x/../api /../api /./api /%61pi /x/%2e%2E/api /api/v2x /api/v2/..
-			/api/v2%2fx /api/..%2fx /%61pi/a%2Fb /api/x|y /api/a/very/long/path/below/it http://shop/api`,
-		"v2": `/api/v2 /api/v2/ /api//v2/x /api/v2/a/very/long/path`,
-		"front": `/ /apiary /ap /api/../x /api/%2e%2e/x /api%2fx /api%2Fx" /x%2f..%2fapi /%2fapi /%2561pi /API /api;x
+			/api/v2%2fx /api/..%2fx /%61pi/a%2Fb /api/x|y /api/a/very/long/path/below/it http://shop/api /api;jsessionid=1`,
+		"v2": `/api/v2 /api/v2/ /api//v2/x /api/v2/a/very/long/path /api;a=1/v2;b/x`,
+		"front": `/ /apiary /ap /api/../x /api/%2e%2e/x /api%2fx /api%2Fx" /x%2f..%2fapi /%2fapi /%2561pi /API /x;/api /apiary;x
 			/x/api /?/api /a-segment-longer-than-any-prefix/api`,
 	} {
 		for path := range strings.FieldsSeq(paths) {
