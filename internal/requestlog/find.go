@@ -1,6 +1,7 @@
 package requestlog
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"regexp"
@@ -81,16 +82,13 @@ func (l *Log) copyMatches(q Query) ([]entry, Result) {
 	if q.After > l.sequence { // the node has restarted with its clock set back
 		q.After = 0
 	}
-	lostUntil := l.evictedUntil
-	if r := l.failedOrSlow[q.Group]; r != nil {
-		lostUntil = r.lostUntil
-	}
+	older, lostUntil := l.olderEntries(q)
 	result := Result{
 		Sequence:          l.sequence,
 		AllSince:          time.Unix(0, l.all.lostUntil),
 		FailedOrSlowSince: time.Unix(0, min(lostUntil, l.all.lostUntil)),
 	}
-	for e := range l.newestFirst(q.Group) {
+	for e := range l.newestFirst(older) {
 		if e.sequence <= q.After {
 			break
 		}
@@ -106,23 +104,35 @@ func (l *Log) copyMatches(q Query) ([]entry, Result) {
 	return entries, result
 }
 
-// newestFirst yields the newest requests of all groups, and then the group's failed or slow ones that are older.
-func (l *Log) newestFirst(group string) iter.Seq[*entry] {
+// olderEntries returns the group's failed or slow requests that the ring of all has lost, the newest first, and the
+// time after which none is missing.
+func (l *Log) olderEntries(q Query) (older []*entry, lostUntil int64) {
+	keys := []ringKey{{q.Group, true}}
+	if q.Statuses.first/100 != 5 {
+		keys = append(keys, ringKey{q.Group, false})
+	}
+	for _, key := range keys {
+		r := l.failedOrSlow[key]
+		if r == nil {
+			lostUntil = max(lostUntil, l.evictedUntil)
+			continue
+		}
+		lostUntil = max(lostUntil, r.lostUntil)
+		older = slices.AppendSeq(older, r.newestFirst())
+	}
+	older = slices.DeleteFunc(older, func(e *entry) bool { return e.sequence+keptRequests > l.sequence })
+	slices.SortFunc(older, func(a, b *entry) int { return cmp.Compare(b.sequence, a.sequence) })
+	return older, lostUntil
+}
+
+// newestFirst yields the newest requests of all groups, and then the older ones.
+func (l *Log) newestFirst(older []*entry) iter.Seq[*entry] {
 	return func(yield func(*entry) bool) {
 		for e := range l.all.newestFirst() {
 			if !yield(e) {
 				return
 			}
 		}
-		r := l.failedOrSlow[group]
-		if r == nil {
-			return
-		}
-		for e := range r.newestFirst() {
-			isOlder := e.sequence+keptRequests <= l.sequence
-			if isOlder && !yield(e) {
-				return
-			}
-		}
+		slices.Values(older)(yield)
 	}
 }

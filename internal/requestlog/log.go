@@ -8,8 +8,8 @@ import (
 // These numbers and the size of an entry keep a Log below 16 MiB.
 const (
 	keptRequests     = 10_000 // of all groups together
-	keptFailedOrSlow = 100    // of each group
-	maxGroups        = 128    // whose failed or slow requests are kept
+	keptFailedOrSlow = 100    // of each kind, for each group
+	maxRings         = 128    // of failed or slow requests
 )
 
 // Log has the newest requests of all groups, and the newest failed or slow ones of each. It takes its memory as
@@ -18,8 +18,14 @@ type Log struct {
 	mu           sync.Mutex
 	sequence     uint64 // of the last request
 	all          ring
-	failedOrSlow map[string]*ring // by group
-	evictedUntil int64            // a group without a ring has had no failed or slow request after this time
+	failedOrSlow map[ringKey]*ring
+	evictedUntil int64 // a key without a ring has had no request after this time
+}
+
+// ringKey keeps the failed requests of a group apart from its slow ones, or long polls would push them out.
+type ringKey struct {
+	group     string
+	hasFailed bool
 }
 
 // New returns an empty log. Sequence numbers start at the time, so that they go on rising after a restart.
@@ -28,7 +34,7 @@ func New(now time.Time) *Log {
 	return &Log{
 		sequence:     uint64(start),
 		all:          ring{lostUntil: start},
-		failedOrSlow: make(map[string]*ring, maxGroups),
+		failedOrSlow: make(map[ringKey]*ring, maxRings),
 		evictedUntil: start,
 	}
 }
@@ -43,33 +49,33 @@ func (l *Log) Add(r *Request) {
 	l.sequence++
 	l.all.add(l.sequence, r)
 	if r.isFailedOrSlow() {
-		l.ringOf(r.Group).add(l.sequence, r)
+		l.ringOf(ringKey{r.Group, r.hasFailed()}).add(l.sequence, r)
 	}
 }
 
 // ringOf returns the ring for a group's failed or slow requests.
-func (l *Log) ringOf(group string) *ring {
-	r := l.failedOrSlow[group]
+func (l *Log) ringOf(key ringKey) *ring {
+	r := l.failedOrSlow[key]
 	if r != nil {
 		return r
 	}
-	if len(l.failedOrSlow) < maxGroups {
+	if len(l.failedOrSlow) < maxRings {
 		r = &ring{entries: make([]entry, keptFailedOrSlow)}
 	} else {
 		r = l.evict()
 	}
 	r.lostUntil = l.evictedUntil
-	l.failedOrSlow[group] = r
+	l.failedOrSlow[key] = r
 	return r
 }
 
-// evict empties and returns the ring of the group that has had no failed or slow request for the longest time.
+// evict empties and returns the ring that has had no request for the longest time.
 func (l *Log) evict() *ring {
-	var victim string
+	var victim ringKey
 	var oldest *ring
-	for group, r := range l.failedOrSlow {
+	for key, r := range l.failedOrSlow {
 		if oldest == nil || r.newest < oldest.newest {
-			victim = group
+			victim = key
 			oldest = r
 		}
 	}

@@ -102,7 +102,7 @@ func TestAQueryFindsWhatMeetsAllItsConditions(t *testing.T) {
 func TestAGroupKeepsItsNewestFailedOrSlowRequestsOnce(t *testing.T) {
 	l := newTestLog()
 	l.add(keptFailedOrSlow, Request{Group: "web", Status: 500})
-	l.add(30, Request{Group: "web", Status: 200, Duration: 2 * time.Second})
+	l.add(30, Request{Group: "web", Status: 502, Duration: 2 * time.Second})
 	for _, step := range []struct{ others, want int }{{0, 130}, {keptRequests - 130, 130}, {1, 129}, {99, 100}, {30, 100}} {
 		l.add(step.others, Request{Group: "other", Status: 200})
 		if got := len(l.Find(Query{Group: "web", Limit: 1000}).Requests); got != step.want {
@@ -114,9 +114,19 @@ func TestAGroupKeepsItsNewestFailedOrSlowRequestsOnce(t *testing.T) {
 	}
 }
 
+func TestLongPollsPushOutNoError(t *testing.T) {
+	l := newTestLog()
+	l.add(1, Request{Group: "web", Path: "/pay", Status: 500})
+	l.add(2*keptRequests, Request{Group: "web", Status: 200, Duration: time.Minute})
+	found := l.Find(Query{Group: "web", Statuses: statuses(t, "5xx"), Limit: 9})
+	if !slices.Equal(paths(found), []string{"/pay"}) || !found.FailedOrSlowSince.Equal(start) {
+		t.Errorf("found %+v", found)
+	}
+}
+
 func TestTheGroupWithTheOldestFailureMakesWay(t *testing.T) {
 	l := newTestLog()
-	for n := range maxGroups + 1 {
+	for n := range maxRings + 1 {
 		l.add(1, Request{Group: fmt.Sprint(n), Path: fmt.Sprint("/", n), Status: 500})
 	}
 	l.add(keptRequests, Request{Group: "other", Status: 200})
@@ -124,7 +134,7 @@ func TestTheGroupWithTheOldestFailureMakesWay(t *testing.T) {
 	if len(evicted.Requests) > 0 || !evicted.FailedOrSlowSince.Equal(start.Add(time.Millisecond)) {
 		t.Errorf("the evicted group has %+v", evicted)
 	}
-	for n := 1; n <= maxGroups; n++ {
+	for n := 1; n <= maxRings; n++ {
 		if got := paths(l.Find(Query{Group: fmt.Sprint(n), Limit: 9})); !slices.Equal(got, []string{fmt.Sprint("/", n)}) {
 			t.Errorf("group %d has %v", n, got)
 		}

@@ -27,7 +27,9 @@ type Request struct {
 // SlowTime is the duration above which a request is slow.
 const SlowTime = time.Second
 
-func (r *Request) isFailedOrSlow() bool { return r.Status/100 == 5 || r.Duration > SlowTime }
+func (r *Request) hasFailed() bool { return r.Status/100 == 5 }
+
+func (r *Request) isFailedOrSlow() bool { return r.hasFailed() || r.Duration > SlowTime }
 
 // ID is the X-Request-Id of a request. The zero value is none.
 type ID [16]byte

@@ -30,7 +30,7 @@ func requestsVerb() verb {
 	var follow bool
 	return verb{
 		name: "requests", short: "Show the recent requests that the built-in balancer received for a group",
-		long: `Each node keeps its newest 10,000 requests in memory, and for each group the newest 100 that got 5xx or took over a
+		long: `Each node keeps its newest 10,000 requests in memory, and for each group the newest 100 that got 5xx and 100 that took over a
 second. The rows of all nodes are merged by the time of their end, in UTC. Nodes that do not respond are named.
 
 WAIT is the time in the balancer's queue. REASON says why AS itself responded. Status 499 means that the client left
