@@ -50,6 +50,10 @@ func (n namespaceBackups) plan(ctx context.Context, makePlan func(apply.Backups)
 			return fmt.Errorf("the backups of namespace %s: %w", resource.NamespaceIn(n.namespace), err)
 		}
 		p, err := makePlan(backups)
+		if err == nil && p.NeedsFound && !n.restore.IsWanted {
+			backups.Found = n.findIfPossible(ctx)
+			p, err = makePlan(backups)
+		}
 		switch {
 		case err != nil || !p.AwaitsListing:
 			return err
@@ -78,6 +82,18 @@ func (n namespaceBackups) read(ctx context.Context) (b apply.Backups, _ error) {
 	found, err := service.FindBackups(ctx, &pb.FindBackupsRequest{Parent: n.namespace})
 	b.Found = found.GetBackups()
 	return b, err
+}
+
+// findIfPossible returns the backups, or nil if the repository does not respond in time.
+func (n namespaceBackups) findIfPossible(ctx context.Context) []*pb.Backup {
+	ctx, cancel := context.WithTimeout(ctx, listingTimeout)
+	defer cancel()
+	m, err := n.Call(ctx, "FindBackups", &pb.FindBackupsRequest{Parent: n.namespace})
+	if err != nil {
+		n.Note("warning: not checked: which backups the policies of the files remove: %v", err)
+	}
+	found, _ := m.(*pb.FindBackupsResponse)
+	return found.GetBackups()
 }
 
 // reclaim precedes the documents. Without it, a group would start empty in the place of a deleted volume.

@@ -71,6 +71,7 @@ func (p *project) readSurroundings(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	c.ClusterID = state.ClusterId
 	c.HasLevel5 = state.StateLevel >= 5
 	c.HasLevel6 = state.StateLevel >= 6
 	c.Elsewhere = nil

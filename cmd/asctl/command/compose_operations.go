@@ -29,14 +29,17 @@ func (q *sequence) takeOperations(ctx context.Context, selects func(apply.Operat
 }
 
 func (q *sequence) mayPerform(o apply.Operation) bool {
-	isUnready := func(id string) bool { return !q.turn(id).progress.Ready }
-	if o.IsLast || slices.ContainsFunc(o.Awaits, isUnready) {
+	if o.IsLast || !q.areReady(o.Awaits) {
 		return false
 	}
-	if o.Action != apply.Write {
-		return true
+	if o.Action == apply.Write {
+		return q.mayTakeTurn(o.Service)
 	}
-	t := q.turn(o.Service)
+	return len(o.Precedes) == 0 || slices.ContainsFunc(o.Precedes, q.mayTakeTurn)
+}
+
+func (q *sequence) mayTakeTurn(id string) bool {
+	t := q.turn(id)
 	willFail := slices.ContainsFunc(q.turns, func(t *turn) bool { return t.progress.Failing && t.isRequired })
 	return !willFail && q.isDue(t) && !q.yieldsToRestore(t)
 }

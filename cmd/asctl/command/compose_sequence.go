@@ -69,6 +69,7 @@ func newSequence(p *project, whole *applier) *sequence {
 		t := &turn{Turn: service}
 		t.planned = slices.DeleteFunc(slices.Clone(whole.steps), func(s *step) bool { return serviceOf(s) != service.ID })
 		t.changes = slices.ContainsFunc(t.planned, (*step).changes) || app.IsHeldBack(p.cluster.Groups[service.ID])
+		t.isRequired = p.plan.DelaysTurn(service)
 		t.isAwaited = p.Flags.Wait || p.plan.Awaits(service) || tasksFollow
 		q.turns = append(q.turns, t)
 	}
@@ -156,7 +157,11 @@ func (q *sequence) takeTurn(ctx context.Context, t *turn) error {
 // isDue reports whether the service's turn has come.
 func (q *sequence) isDue(t *turn) bool {
 	waits := slices.ContainsFunc(t.DependsOn, func(d translate.Dependency) bool { return q.turn(d.ID).holdsOthers() })
-	return !t.applied && !waits
+	return !t.applied && !waits && q.areReady(t.Awaits)
+}
+
+func (q *sequence) areReady(ids []string) bool {
+	return !slices.ContainsFunc(ids, func(id string) bool { return !q.turn(id).progress.Ready })
 }
 
 // check reads how far a service is, and prints what is new.

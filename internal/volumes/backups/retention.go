@@ -1,12 +1,11 @@
 package backups
 
 import (
-	"fmt"
 	"slices"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/volumes"
 )
 
 // minComparedSize is that of the smallest backup from which another can shrink. Below it, a few rows halve a size.
@@ -49,34 +48,22 @@ func (c Catalog) Unfinished(cluster string) []string {
 	return c.By(cluster).where(func(s Snapshot) bool { return !s.Good }).ids()
 }
 
-// Expired returns the ids of the backups that a new one pushes out. Periods without a backup do not count, so an outage
-// costs no backup, and one that has shrunk stands for no period.
+// Expired returns the ids of the backups that a new one pushes out. One that has shrunk stands for no period.
 func (c Catalog) Expired(latest Snapshot, keep autoscaling.BackupKeep) []string {
 	own := c.Of(latest.Key).By(latest.Cluster).Current()
 	if own.shrunk().Shrank {
 		return nil
 	}
 	sound := own.where(func(s Snapshot) bool { return !s.Shrank })
-	kept := slices.Concat(
-		sound.lastOfEach(keep.Daily, func(t time.Time) string { return t.Format(time.DateOnly) }),
-		sound.lastOfEach(keep.Weekly, func(t time.Time) string { return fmt.Sprint(t.ISOWeek()) }),
-		sound.lastOfEach(keep.Monthly, func(t time.Time) string { return t.Format("2006-01") }),
-	)
-	recent := latest.Time.Add(-time.Duration(keep.Hours) * time.Hour)
-	return own.where(func(s Snapshot) bool { return s.Time < recent && !slices.Contains(kept, s.ID) }).ids()
-}
-
-// lastOfEach returns the ids of the last snapshots of the newest periods.
-func (c Catalog) lastOfEach(periods int32, periodOf func(time.Time) string) (ids []string) {
-	last := ""
-	for _, s := range slices.Backward(c) {
-		period := periodOf(s.Time.Std().UTC())
-		if period != last && len(ids) < int(periods) {
-			ids = append(ids, s.ID)
-		}
-		last = period
+	var times []autoscaling.Time
+	for _, s := range sound {
+		times = append(times, s.Time)
 	}
-	return ids
+	kept := map[string]bool{}
+	for _, n := range volumes.KeptBackups(times, latest.Time, keep) {
+		kept[sound[n].ID] = true
+	}
+	return own.where(func(s Snapshot) bool { return !kept[s.ID] && !volumes.IsRecentBackup(s.Time, latest.Time, keep) }).ids()
 }
 
 // InUse returns the ids of the snapshots that must stay although they have expired.

@@ -22,7 +22,7 @@ type Restore struct {
 type Backups struct {
 	// Status is nil if the servers are too old for it, or the caller may not see it.
 	Status *pb.BackupStatus
-	// Found has the repository's backups, the oldest first. It is needed only with --restore.
+	// Found has the repository's backups, the oldest first. It is nil unless --restore or the plan needs it.
 	Found []*pb.Backup
 }
 
@@ -42,6 +42,8 @@ type BackupPlan struct {
 	Messages
 	// AwaitsListing reports that the plan may be another once the cluster has read its repository.
 	AwaitsListing bool
+	// NeedsFound reports that the plan may be another with Backups.Found.
+	NeedsFound bool
 	// Restores has the backup that each missing volume gets.
 	Restores []*pb.Backup
 	// Reclaimed has the ids of those volumes that were deleted or released. Their groups must wait for them again.
@@ -234,6 +236,7 @@ func (p *planner) checkBackups() {
 		})
 	}
 	p.Backup = check.Plan()
+	p.checkRetention(check)
 	p.Notes = append(p.Notes, p.Backup.Notes...)
 	p.Warnings = append(p.Warnings, p.Backup.Warnings...)
 	p.Refusals = append(p.Refusals, p.Backup.Refusals...)

@@ -11,6 +11,8 @@ import (
 
 // Cluster is what runs before the first change, as far as the caller may see it.
 type Cluster struct {
+	// ClusterID is that of the backups which the cluster makes and removes.
+	ClusterID string
 	// HasLevel5 reports that the cluster has that state level, and so records of kept volumes and the newer fields.
 	HasLevel5 bool
 	// HasLevel6 reports that it also accepts backup.may_shrink.

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -30,12 +31,40 @@ func routesOf(g *pb.Group) (routes []route) {
 	return routes
 }
 
+// servedBy returns the routes of a group without its redirects.
+func servedBy(g *pb.Group) (routes []route) {
+	for _, b := range g.GetBalancers() {
+		for _, name := range b.Hostnames {
+			routes = append(routes, routeOf(b, name))
+		}
+	}
+	return routes
+}
+
+func poolOf(b *pb.Group_Balancer) pool { return pool{b.Provider, b.Pool} }
+
 func routeOf(b *pb.Group_Balancer, hostname string) route {
-	return route{pool{b.Provider, b.Pool}, autoscaling.NormalHostname(hostname)}
+	return route{poolOf(b), autoscaling.NormalHostname(hostname)}
 }
 
 // host returns the route without its prefix.
 func (r route) host() route { return route{r.pool, autoscaling.HostOf(r.hostname)} }
+
+// covers reports whether all requests of the other route match this one.
+func (r route) covers(other route) bool {
+	host, prefix := autoscaling.SplitHostname(r.hostname)
+	otherHost, otherPrefix := autoscaling.SplitHostname(other.hostname)
+	domain, isWildcard := strings.CutPrefix(host, "*")
+	isBelow := isWildcard && strings.HasSuffix(otherHost, domain)
+	hasHost := host == otherHost || isBelow
+	return r.pool == other.pool && hasHost && strings.HasPrefix(otherPrefix+"/", prefix+"/")
+}
+
+// precedes reports whether the route gets a request that both match. The closer host wins, and then the longer prefix.
+func (r route) precedes(other route) bool {
+	closeness := func(r route) int { return len(strings.TrimPrefix(r.host().hostname, "*")) }
+	return cmp.Or(closeness(r)-closeness(other), len(r.hostname)-len(other.hostname)) > 0
+}
 
 // onHostsOf returns the routes whose hosts the others have too, with any prefix.
 func onHostsOf(routes, others []route) []route {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/compose/data"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // loss is a host name or a volume that a service has, and would not have.
@@ -26,7 +27,7 @@ func (p *planner) checkLosses(t *Turn) {
 	if t.IsNew() {
 		return
 	}
-	lost := p.lostRoutes(t.had)
+	lost := slices.DeleteFunc(p.lostRoutes(t.had), func(r route) bool { return p.wasOnlyShared(t, r) })
 	files := p.forgottenFiles(t.last)
 	refusals := len(p.Refusals)
 	var remedy string
@@ -51,6 +52,26 @@ func (p *planner) checkLosses(t *Turn) {
 	}
 	for _, port := range p.keptPorts(t.Service, t.last) {
 		p.note("service %s keeps port %s of an earlier --port; to remove it, give --port %[1]s=", t.Name, port)
+	}
+}
+
+// wasOnlyShared reports whether the service has the route for a handover that has not ended.
+func (p *planner) wasOnlyShared(t *Turn, r route) bool {
+	isHeir := func(g *pb.Group) bool { return g != t.had && slices.Contains(routesOf(g), r) }
+	return t.stillServes(r) && slices.ContainsFunc(p.groups(), isHeir)
+}
+
+// warnOfForgottenFiles names them if a service changes, whatever keys they had.
+func (p *planner) warnOfForgottenFiles(t *Turn) {
+	files := p.forgottenFiles(t.last)
+	if files == "" || t.ran == nil {
+		return
+	}
+	configuration := t.Documents[0]
+	group := t.Documents[1]
+	changes := slices.Concat(configuration.Changes(t.ran), configuration.Omitted(t.ran), group.Changes(t.had), group.Omitted(t.had))
+	if len(changes) > 0 {
+		p.warn("service %s changes, and the last apply had %s, which this one lacks", t.Name, files)
 	}
 }
 

@@ -15,6 +15,8 @@ type Operation struct {
 	Patch
 	// Awaits has the ids of the services that have to be ready before it is due.
 	Awaits []string
+	// Precedes has the ids of services. If there are any, it is due only when the turn of one is.
+	Precedes []string
 	// IsLast reports that it is due only when all else is done, and nothing has failed the command.
 	IsLast bool
 }
@@ -50,14 +52,19 @@ func (p *planner) addPatch(action Action, patch Patch, awaits ...string) {
 // and so before any container starts.
 func (p *planner) orderOperations() {
 	first := []Operation{{Action: Reclaim}}
-	for _, id := range p.Deleted(First) {
-		first = append(first, Operation{Action: Delete, Service: id})
+	for _, o := range p.Orphans {
+		deletion := Operation{Action: Delete, Service: o.ID, Precedes: o.heirs}
+		if p.goesAtOnce(o.ID) {
+			first = append(first, deletion)
+		} else if o.Deletion == First {
+			p.Operations = append(p.Operations, deletion)
+		}
 	}
 	p.Operations = append(first, p.Operations...)
 	var all []string
 	for _, t := range p.Turns {
 		all = append(all, t.ID)
-		p.Operations = append(p.Operations, Operation{Action: Write, Service: t.ID})
+		p.Operations = append(p.Operations, Operation{Action: Write, Service: t.ID, Awaits: t.Awaits})
 	}
 	for _, id := range p.Deleted(Last) {
 		p.Operations = append(p.Operations, Operation{Action: Delete, Service: id, Awaits: all, IsLast: true})
@@ -67,4 +74,9 @@ func (p *planner) orderOperations() {
 // Awaits reports whether an operation comes only when the service is ready.
 func (p *Plan) Awaits(t *Turn) bool {
 	return slices.ContainsFunc(p.Operations, func(o Operation) bool { return slices.Contains(o.Awaits, t.ID) })
+}
+
+// DelaysTurn reports whether the turn of another service awaits this one, so that the apply cannot end without it.
+func (p *Plan) DelaysTurn(t *Turn) bool {
+	return slices.ContainsFunc(p.Turns, func(other *Turn) bool { return slices.Contains(other.Awaits, t.ID) })
 }

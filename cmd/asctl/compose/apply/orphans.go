@@ -14,6 +14,8 @@ import (
 type Orphan struct {
 	ID       string
 	Deletion Deletion
+	// heirs has the ids of the services that need its volume, if it can serve visitors until the turn of one.
+	heirs []string
 }
 
 // Deletion says when an orphan is deleted. Its volumes stay.
@@ -22,7 +24,7 @@ type Deletion int
 const (
 	// Never is for an apply without --remove-orphans.
 	Never Deletion = iota
-	// First is before any other step, because a service needs its volume.
+	// First is before the turn of a service that needs its volume.
 	First
 	// Last is when all services are ready, because their old versions may use it.
 	Last
@@ -52,6 +54,9 @@ func (o Owner) OrphanWarnings(c *Cluster) (warnings []string) {
 func (p *planner) planOrphans() {
 	for _, g := range p.groups() {
 		if !p.owner().isOrphan(g) {
+			if p.Turn(idOf(g)) == nil {
+				p.handOverFromBystander(g, false)
+			}
 			continue
 		}
 		o := &Orphan{ID: idOf(g)}
@@ -68,7 +73,7 @@ func (p *planner) planOrphans() {
 			p.note("service %s is deleted first, since another one needs its volume", o.ID)
 			continue
 		}
-		p.handOverFromOrphan(g)
+		p.handOverFromBystander(g, true)
 	}
 	if !p.RemoveOrphans && len(p.Orphans) > 0 {
 		p.note("--remove-orphans deletes the services that are not in the files, and keeps their volumes")
@@ -110,12 +115,20 @@ func (p *planner) planVolumeHandover(o *Orphan, g *pb.Group) {
 			case p.RemoveOrphans:
 				o.Deletion = First
 				t.InheritsVolume = true
+				if _, hasQuota := p.Namespace.GetQuotas()["groups"]; !hasQuota && len(g.Balancers) > 0 {
+					o.heirs = append(o.heirs, t.ID)
+				}
 			case areRivals && slices.Contains(t.gainedVolumes(), volume):
 				p.refuse("service %s needs volume %s of service %s, which is not in the files: add --remove-orphans, "+
 					"which stops %[3]s first and keeps the volume", t.Name, volume, o.ID)
 			}
 		}
 	}
+}
+
+// goesAtOnce reports whether the group is deleted before any other operation.
+func (p *Plan) goesAtOnce(id string) bool {
+	return slices.ContainsFunc(p.Orphans, func(o *Orphan) bool { return o.ID == id && o.Deletion == First && o.heirs == nil })
 }
 
 // Deleted returns the ids of the orphans that are deleted at one of the times.

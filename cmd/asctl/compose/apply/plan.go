@@ -45,6 +45,8 @@ type Turn struct {
 	Afterwards []Patch
 	// InheritsVolume reports that the server refuses the group until an orphan is deleted.
 	InheritsVolume bool
+	// Awaits has the ids of the services that have to be ready first, besides those of depends_on.
+	Awaits []string
 
 	// had and ran are its group and its configuration in the cluster. Both are nil until it has had a turn.
 	had *pb.Group
@@ -71,6 +73,8 @@ type planner struct {
 	Request
 	*Cluster
 	project *translate.Project
+	// prepared has, by id, the groups whose routes change before the first turn.
+	prepared map[string]*pb.Group
 }
 
 // Make returns the plan. It changes none of its arguments.
@@ -90,6 +94,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 		p.keepProtection(t)
 	}
 	p.addMentionedPorts()
+	p.shareNewRoutes()
 	public := p.publicServices()
 	for _, t := range p.Turns {
 		d := p.decideData(t)
@@ -104,6 +109,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 			return nil, err
 		}
 		p.noteResets(t)
+		p.warnOfForgottenFiles(t)
 	}
 	p.planOrphans()
 	p.reserve()

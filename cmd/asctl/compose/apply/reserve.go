@@ -30,8 +30,12 @@ func (p *planner) reserve() {
 			p.MovingNames = append(p.MovingNames, name)
 			p.warn("the name %s goes from service %s to %s now, and connects only when that is ready", name, id, owners[name])
 		}
-		if !slices.Contains(p.Deleted(First), id) {
-			p.reserveLists(g, kept[id], g.SharedVolumes)
+		if p.goesAtOnce(id) {
+			continue
+		}
+		p.reserveLists(g, kept[id], g.SharedVolumes)
+		if prepared := p.prepared[id]; prepared != nil {
+			p.addPatch(Adjust, balancersPatch(g, prepared.Balancers))
 		}
 	}
 	for _, t := range p.Turns {
