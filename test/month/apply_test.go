@@ -63,11 +63,13 @@ func (m *month) applyOnce(p project) result {
 		within(patientWait, func() bool { return m.hasSilentHost() || !m.isMoving() })
 	}
 	dryRun := m.query(p.command("apply", "--dry-run")...)
+	served := m.servedPaths(p)
 	r := m.applyFor(uninterrupted, p)
 	m.checkDryRun(p, dryRun, r)
 	m.checkBuilds(p, r)
 	m.checkMissing(r)
 	if r.failed() {
+		m.checkStillServed(served, "a failed apply")
 		m.check()
 		m.checkDiagnoses(p)
 		return r
@@ -111,6 +113,7 @@ func (m *month) applyUntil(stop interruption, p project) {
 
 func (m *month) remove(p project) {
 	m.enter(p)
+	m.unsettleRoutes(p, nil)
 	if r := m.asctl(m.waiting(p.command("delete", "--force", "--yes")...)...); !r.failed() {
 		m.dropRoutes(p)
 	}

@@ -71,10 +71,8 @@ func (s *screen) lookForCue() {
 	}
 }
 
-// execute runs asctl until it ends or is interrupted.
-func (w *world) execute(stop interruption, args ...string) result {
-	ctx, cancel := context.WithTimeout(w.Context(), commandTimeout)
-	defer cancel()
+// asctlCommand returns one with the directory and the environment of the user.
+func (w *world) asctlCommand(ctx context.Context, args []string) *exec.Cmd {
 	c := exec.CommandContext(ctx, binaries.Path(w, "asctl"), args...)
 	c.Dir = filepath.Join(w.home, w.workDir)
 	pki := filepath.Join(w.cluster.Dir, "pki")
@@ -92,6 +90,14 @@ func (w *world) execute(stop interruption, args ...string) result {
 	c.Env = append(c.Env, w.dockerEnv()...)
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
 	c.WaitDelay = patientWait
+	return c
+}
+
+// execute runs asctl until it ends or is interrupted.
+func (w *world) execute(stop interruption, args ...string) result {
+	ctx, cancel := context.WithTimeout(w.Context(), commandTimeout)
+	defer cancel()
+	c := w.asctlCommand(ctx, args)
 	out := &screen{cue: stop.cue, onCue: func() { time.AfterFunc(stop.delay, cancel) }}
 	out.lookForCue()
 	c.Stdout = out

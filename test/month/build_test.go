@@ -121,6 +121,9 @@ func (p project) imageKeys(s service) mapping {
 	case builtByFlag:
 		return mapping{"build": build, "image": p.builtName(s)}
 	case borrowed:
+		if s.repeatsBuild {
+			return p.imageKeys(*p.lenderOf(s))
+		}
 		return mapping{"image": p.builtName(*p.lenderOf(s))}
 	default:
 		return mapping{"image": s.image}

@@ -26,7 +26,9 @@
 //   - Docker Compose has left the volume on a host that is silent, and a warning has named both.
 //   - The path has no named volume, and the service has scaled ever since its image declares it.
 //
-// The paths of a prefix may lead to another service of the project, except after an apply that has succeeded.
+// The paths of a prefix may lead to another service of the project only from an apply that adds, moves or removes the
+// prefix until one that succeeds. After a failed apply, each path that was served is served, unless the files give it up
+// or a host is silent.
 //
 // An apply during a volume's move is repeated after the move, and only then judged by P3 and P4.
 //
@@ -59,6 +61,15 @@
 //
 // No schedule starts a backup, so a seed is the same at night. The flag -month.backups sets the share of these steps, and
 // -month.steps=0 -month.then='sharer,full host' takes just those two.
+//
+// # Releases
+//
+// Of two applies that overlap, the later one succeeds. The earlier exits with 1 and "superseded", unless it is equal, or
+// each service had its version at the later one's first change. A killed one blocks nothing.
+//
+// A forgotten file that would cost backups is refused, and such an edit gets a warning. Each task and preDeploy runs again
+// once its data is restored or emptied. Services with equal builds run one image. The flag -month.releases sets the share
+// of these steps, and -month.then takes their names too.
 //
 // # Failures
 //

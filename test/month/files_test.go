@@ -15,7 +15,11 @@ const (
 	secondFile = "compose.prod.yaml"
 	password   = "correct-horse-battery" // services get it in a variable
 	token      = "staple-4f9a1c77e2"     // and this in their command
+	hookSecret = "hook-62d0c9b4f1a8"     // and this in x-as alone
 )
+
+// migration is the script of a preDeploy. It reports as a task does.
+const migration = `'wget -q -O - --post-data "$$AS_GROUP $$PROJECT $$TAG.$$COLOR" $$RECEIVER/tasks'`
 
 // mapping is one of YAML or JSON.
 type mapping map[string]any
@@ -37,12 +41,15 @@ func (m mapping) String() string {
 	return "{" + strings.Join(entries, ", ") + "}"
 }
 
-// keysIn returns the mounts and host names that the service has in a file. Variables repeat the mounts, so that each
-// container tells what its version has asked for.
+// keysIn returns the mounts, host names and overrides that the service has in a file. Variables repeat the mounts, so
+// that each container tells what its version has asked for.
 func (s service) keysIn(file source) mapping {
 	keys := mapping{}
 	if s.hasHostnameIn(file) {
 		keys.at("x-as")["hostnames"] = fmt.Sprintf("[%q]", withPort(s.hostname))
+	}
+	if s.secondKeep != "" && file == inSecondFile {
+		keys.at("x-as").at("group").at("backup")["keep"] = s.secondKeep
 	}
 	var mounts []string
 	if s.volume != "" {
@@ -91,8 +98,33 @@ func (p project) firstKeys(s service) mapping {
 		keys.at("x-as")["once"] = true
 		return keys
 	}
+	p.addServerKeys(s, keys)
+	if s.hasHook {
+		s.addHook(keys.at("x-as"))
+	}
+	return keys
+}
+
+// addHook puts a value of .env into the strings of x-as that can have any text.
+func (s service) addHook(keys mapping) {
+	const value = "${HOOK_SECRET}"
+	script := func(text string) string { return fmt.Sprintf("[/sh, -c, %s, %q]", text, value) }
+	keys["hostnames"] = fmt.Sprintf("[%q, %q]", withPort(s.hostname), withPort("hooks."+s.hostname+"/"+value))
+	keys["healthPath"] = fmt.Sprintf("%q", "/?key="+value)
+	group := keys.at("group")
+	group.at("rollout").at("preDeploy")["command"] = script(migration)
+	group.at("backup")["dump"] = script("cat /data/markers")
+	group.at("backup")["restore"] = script("cat >/data/markers")
+}
+
+// addServerKeys adds those that a task does not have.
+func (p project) addServerKeys(s service, keys mapping) {
+	env := keys.at("environment")
 	group := keys.at("x-as").at("group")
-	group["rollout"] = "{checkpointDelay: 0s, bakeTime: 0s}"
+	group["rollout"] = mapping{"checkpointDelay": "0s", "bakeTime": "0s"}
+	if s.migrates {
+		group.at("rollout").at("preDeploy")["command"] = "[/sh, -c, " + migration + "]"
+	}
 	if s.maxSize > 0 {
 		group["maxSize"] = s.maxSize
 	}
@@ -120,7 +152,6 @@ func (p project) firstKeys(s service) mapping {
 			keys.at("depends_on")[task.name] = "{condition: service_completed_successfully}"
 		}
 	}
-	return keys
 }
 
 // backupPolicy returns that of a service. Its restore succeeds with a dump of another format, and loads nothing.
@@ -166,7 +197,7 @@ func (p project) files() map[string]string {
 		maps.Copy(files, s.sources())
 	}
 	if !p.lacksEnv {
-		files[".env"] = "PASSWORD=" + password + "\nTOKEN=" + token + "\nNPM_TOKEN=" + buildToken + "\n"
+		files[".env"] = fmt.Sprintf("PASSWORD=%s\nTOKEN=%s\nNPM_TOKEN=%s\nHOOK_SECRET=%s\n", password, token, buildToken, hookSecret)
 	}
 	return files
 }

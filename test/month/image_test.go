@@ -23,12 +23,14 @@ type image struct {
 	tag     string
 	volume  string // the path of its VOLUME, or ""
 	exposes bool
+	// movesTag gives it the name of the image without the VOLUME.
+	movesTag bool
 }
 
 // String returns a name such as app-volume-data-expose:2.
 func (i image) String() string {
 	name := "app"
-	if i.volume != "" {
+	if i.volume != "" && !i.movesTag {
 		name += "-volume" + strings.ReplaceAll(i.volume, "/", "-")
 	}
 	if i.exposes {

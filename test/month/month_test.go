@@ -16,15 +16,16 @@ import (
 )
 
 var (
-	firstSeed     = flag.Uint64("month.seed", 0, "the first seed; 0: a new one")
-	stepCount     = flag.Int("month.steps", 30, "the steps of each seed")
-	laneCount     = flag.Int("month.lanes", 1, "how many seeds run side by side")
-	soakTime      = flag.Duration("month.time", 0, "for how long further seeds start")
-	waitTimeout   = flag.Duration("month.wait", 45*time.Second, "how long the user waits for a deploy or a replacement")
-	backupPercent = flag.Int("month.backups", 10, "the percentage of steps that are backups and restores")
-	buildPercent  = flag.Int("month.builds", 15, "the percentage of steps that are about builds; 0: nothing is built")
-	lastSteps     = flag.String("month.then", "", "steps about backups that follow the drawn ones: parts of their names, with commas")
-	outputDir     = flag.String("month.dir", "../../var/month", "where transcripts and logs go")
+	firstSeed      = flag.Uint64("month.seed", 0, "the first seed; 0: a new one")
+	stepCount      = flag.Int("month.steps", 30, "the steps of each seed")
+	laneCount      = flag.Int("month.lanes", 1, "how many seeds run side by side")
+	soakTime       = flag.Duration("month.time", 0, "for how long further seeds start")
+	waitTimeout    = flag.Duration("month.wait", 45*time.Second, "how long the user waits for a deploy or a replacement")
+	backupPercent  = flag.Int("month.backups", 10, "the percentage of steps that are backups and restores")
+	releasePercent = flag.Int("month.releases", 10, "the percentage of the remaining steps that are about releases")
+	buildPercent   = flag.Int("month.builds", 15, "the percentage of steps that are about builds; 0: nothing is built")
+	lastSteps      = flag.String("month.then", "", "further steps about backups or releases: parts of their names, with commas")
+	outputDir      = flag.String("month.dir", "../../var/month", "where transcripts and logs go")
 )
 
 func TestMain(m *testing.M) {

@@ -1,6 +1,12 @@
 package month
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
+
+// prefixes are those that a service can get. Each service responds to all of them.
+var prefixes = []string{"/api", "/api/v2", "/admin"}
 
 func (w *world) knowsPrefixes() bool { return w.applyHasFlag("[/PATH]") }
 
@@ -13,7 +19,7 @@ func namePrefix(m *month, p *project, s *service) {
 		}
 	}
 	if len(hosts) > 0 && m.knowsPrefixes() {
-		s.hostname = pick(m, hosts...) + pick(m, "/api", "/api/v2", "/admin")
+		s.hostname = pick(m, hosts...) + pick(m, prefixes...)
 	}
 }
 
@@ -42,5 +48,28 @@ func (m *month) isForeignHost(p project, hostname string) bool {
 // fallsBackTo reports whether a service may respond for a prefix that no group has at the moment.
 func (r route) fallsBackTo(hostname string, i identity) bool {
 	_, prefix := splitPrefix(hostname)
-	return prefix != "" && i.project == r.project && i.namespace == r.namespace
+	return prefix != "" && !r.isSettled && i.project == r.project && i.namespace == r.namespace
+}
+
+// wantedPaths returns the host names, alone and with each prefix, that the files give to a service with replicas.
+func (p project) wantedPaths() (paths []string) {
+	for _, s := range p.services {
+		host, _ := splitPrefix(p.hostnameOf(s))
+		for _, prefix := range slices.Concat([]string{""}, prefixes) {
+			if s.replicas > 0 && p.serverOf(host+prefix) == s {
+				paths = append(paths, host+prefix)
+			}
+		}
+	}
+	return paths
+}
+
+// serverOf returns the service with the longest prefix of a path, or the zero value.
+func (p project) serverOf(path string) (server service) {
+	for _, s := range p.services {
+		if strings.HasPrefix(path, p.hostnameOf(s)) && len(s.hostname) > len(server.hostname) {
+			server = s
+		}
+	}
+	return server
 }

@@ -26,13 +26,16 @@ const (
 )
 
 type service struct {
-	name       string
-	image      image
-	origin     origin
-	lender     string // the service whose image it borrows
-	color      int    // the value of a variable
-	isTask     bool
-	isMistyped bool // its command is one word
+	name         string
+	image        image
+	origin       origin
+	lender       string // the service whose image it borrows
+	repeatsBuild bool   // it has the build of its lender, and does not name the image
+	color        int    // the value of a variable
+	isTask       bool
+	isMistyped   bool // its command is one word
+	migrates     bool // by a preDeploy
+	hasHook      bool // its strings in x-as have hookSecret
 
 	replicas    int
 	maxSize     int // in x-as, unless it is 0
@@ -51,6 +54,7 @@ type service struct {
 	dumpFormat  string // "": it has no commands for backups
 	failsToLoad bool   // its command for restores has a mistake
 	keep        string // which backups stay; "": the default
+	secondKeep  string // what the second file adds to that
 	nodename    string // the value of the key hostname
 	needsMemory bool
 	hostLabel   string // that its host must have

@@ -8,9 +8,9 @@ import (
 )
 
 // discreetVerbs are the commands whose output people paste into tickets and logs.
-var discreetVerbs = []string{"apply", "diff", "convert", "explain", "doctor", "volume", "image"}
+var discreetVerbs = []string{"apply", "diff", "convert", "explain", "doctor", "volume", "image", "event"}
 
-var credentials = []string{password, token, buildToken, repositoryPassword, resticttest.SecretKey}
+var credentials = []string{password, token, hookSecret, buildToken, repositoryPassword, resticttest.SecretKey}
 
 func (w *world) checkOutput(args []string, r result) {
 	if slices.Contains(discreetVerbs, args[0]) {

@@ -12,6 +12,7 @@ import (
 type route struct {
 	project, namespace string
 	services           []string // several until an apply has succeeded
+	isSettled          bool     // an apply has succeeded, and none has tried to take it from its service since
 }
 
 func (r route) belongsTo(p project) bool { return r.project == p.name && r.namespace == p.namespace() }
@@ -22,10 +23,12 @@ func (r route) allows(i identity) bool {
 
 // claimRoutes allows the services of a project that is about to be applied.
 func (m *month) claimRoutes(p project) {
+	m.unsettleRoutes(p, p.services)
 	for _, s := range p.services {
 		hostname := p.hostnameOf(s)
 		if hostname != "" && !m.isForeignHost(p, hostname) {
-			m.routes[hostname] = route{p.name, p.namespace(), append(m.routes[hostname].services, s.name)}
+			r := m.routes[hostname]
+			m.routes[hostname] = route{p.name, p.namespace(), append(r.services, s.name), r.isSettled}
 		}
 	}
 }
@@ -34,6 +37,21 @@ func (m *month) claimRoutes(p project) {
 func (m *month) settleRoutes(p project) {
 	m.dropRoutes(p)
 	m.claimRoutes(p)
+	for hostname, r := range m.routes {
+		r.isSettled = r.isSettled || r.belongsTo(p)
+		m.routes[hostname] = r
+	}
+}
+
+// unsettleRoutes notes that the project's routes may go, except those that stay with one of the services.
+func (m *month) unsettleRoutes(p project, staying []service) {
+	for hostname, r := range m.routes {
+		keepsIt := func(s service) bool { return p.hostnameOf(s) == hostname && s.name == r.services[0] }
+		if r.belongsTo(p) && !slices.ContainsFunc(staying, keepsIt) {
+			r.isSettled = false
+			m.routes[hostname] = r
+		}
+	}
 }
 
 func (m *month) dropRoutes(p project) {
@@ -62,6 +80,34 @@ func (m *month) checkVisitors(running []container) {
 				m.broken(leadsVisitors, "in %s, the name %s leads to %s", caller.groupID, c.service, got)
 			}
 		}
+	}
+}
+
+// servedPaths returns the host names and paths at which a project responds, and which its files do not give up.
+func (m *month) servedPaths(p project) (served []string) {
+	if m.hasSilentHost() { // it may count as lost at any moment
+		return nil
+	}
+	for _, path := range p.wantedPaths() {
+		if got, ok := m.visit(path); ok && got.namespace == p.namespace() {
+			served = append(served, path)
+		}
+	}
+	return served
+}
+
+// checkStillServed gives a rollback its time.
+func (m *month) checkStillServed(paths []string, after string) {
+	down := slices.Clone(paths)
+	within(*waitTimeout, func() bool {
+		down = slices.DeleteFunc(down, func(path string) bool {
+			_, ok := m.visit(path)
+			return ok
+		})
+		return len(down) == 0
+	})
+	if len(down) > 0 {
+		m.broken(leadsVisitors, "after %s in step %d, nothing serves %v any more", after, m.step, down)
 	}
 }
 

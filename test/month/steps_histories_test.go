@@ -15,13 +15,15 @@ type history func(m *month, volumes []*volume)
 // expire, or that another cluster or namespace has taken.
 func aside(shape func(*month, *service), happen history) func(*month) bool {
 	return func(m *month) bool {
+		if !m.hasBackups {
+			return false
+		}
 		m.setAside = m.project
 		backups := m.backups
 		m.backups = nil
 		db := service{name: "db", image: image{tag: "1"}, replicas: 1, volume: "data"}
 		shape(m, &db)
-		name := m.fresh("team")
-		m.project = project{name: name, dir: name, backupCron: m.setAside.backupCron, services: []service{db}}
+		m.project = m.newProject(db)
 		if volumes, isSaved := m.startAndBackUp(); isSaved {
 			happen(m, volumes)
 		}
@@ -41,7 +43,7 @@ func drawVolume(m *month, s *service) { s.image.volume = pick(m, "", nestedPath)
 
 func drawNodename(m *month, s *service) { s.nodename = pick(m, "", "first", "first") }
 
-// db returns the only service of a history. It can be edited.
+// db returns the first service of a history. It can be edited.
 func (p project) db() *service { return &p.services[0] }
 
 // mustStart applies the project of a history, which nothing may hold back, and returns its volumes.

@@ -172,6 +172,10 @@ func (m *month) backupsByPlace(volumes []*volume) map[place]backup {
 
 func (m *month) removeWithVolumes(volumes []*volume) {
 	m.remove(m.project)
+	m.deleteVolumes(volumes)
+}
+
+func (m *month) deleteVolumes(volumes []*volume) {
 	for _, v := range volumes {
 		if r := m.onVolumes("delete", v.name); !r.failed() {
 			m.data.forget(v.name)

@@ -189,7 +189,7 @@ func (m *month) checkOneStop(before []container, earlier int) {
 	}
 }
 
-// checkTasksRanAfter checks that each task is among the reports that follow the first ones.
+// checkTasksRanAfter checks that each task and preDeploy is among the reports that follow the first ones.
 func (m *month) checkTasksRanAfter(runs int) {
 	var ran []identity
 	for _, report := range m.receiver.received("/tasks")[runs:] {
@@ -197,8 +197,8 @@ func (m *month) checkTasksRanAfter(runs int) {
 		ran = append(ran, i)
 	}
 	for _, s := range m.project.services {
-		if s.isTask && !slices.Contains(ran, m.project.identity(s)) {
-			m.broken(isReady, "task %s has not run after the restore of step %d", s.name, m.step)
+		if (s.isTask || s.migrates) && !slices.Contains(ran, m.project.identity(s)) {
+			m.broken(isReady, "the migration of %s has not run on the data that step %d has brought", s.name, m.step)
 		}
 	}
 }

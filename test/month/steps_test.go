@@ -23,7 +23,8 @@ func (m *month) nextSteps() []step {
 		return []step{{"one replica again", 1, edit(start)}}
 	}
 	// With a source of its own, this draw leaves the other steps the same for programs without backups or builds.
-	lot := rand.New(rand.NewPCG(uint64(m.step), m.seed)).IntN(100)
+	lots := rand.New(rand.NewPCG(uint64(m.step), m.seed))
+	lot := lots.IntN(100)
 	isBackup := lot < *backupPercent
 	if isBackup && m.canBackUp() {
 		return backupSteps()
@@ -32,16 +33,20 @@ func (m *month) nextSteps() []step {
 	if isBuild && m.drawsBuilds {
 		return buildSteps()
 	}
+	isRelease := lots.IntN(100) < *releasePercent
+	if isRelease {
+		return releaseSteps()
+	}
 	return slices.Concat(edits(), slips(), commands(), volumeCommands(), accidents())
 }
 
-// namedSteps returns the first step about backups for each part of a name in a list with commas.
+// namedSteps returns the first step about backups or releases for each part of a name in a list with commas.
 func namedSteps(t *testing.T, list string) (named []step) {
-	steps := backupSteps()
+	steps := slices.Concat(backupSteps(), releaseSteps())
 	for part := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
 		i := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.name, part) })
 		if i < 0 {
-			t.Fatalf("no step about backups has %q in its name", part)
+			t.Fatalf("no step about backups or releases has %q in its name", part)
 		}
 		named = append(named, steps[i])
 	}
@@ -59,7 +64,7 @@ func (m *month) takeStep(steps []step) {
 			s.name = "meanwhile, " + s.name
 		}
 		m.heading(s.name)
-		if s.take(m) {
+		if s.take(m) || len(steps) == 1 {
 			return
 		}
 	}
