@@ -10,11 +10,9 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"regexp"
 	"slices"
 	"strconv"
-	"syscall"
 
 	"github.com/asctl/as/test/tier"
 )
@@ -53,11 +51,13 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx := untilSignal()
 	err := r.execute(ctx)
-	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
+	}
+	passOnInterrupt(ctx)
+	if err != nil {
 		os.Exit(1)
 	}
 }
