@@ -24,6 +24,7 @@ type project struct {
 }
 
 func newProject(t *testing.T) *project {
+	isolateGit(t)
 	enter(t, module(t, nil))
 	p := &project{T: t}
 	for _, name := range words("a b c d") {
@@ -32,6 +33,17 @@ func newProject(t *testing.T) *project {
 	}
 	p.sh("git init && " + commitAll + " && " + release)
 	return p
+}
+
+// isolateGit hides the developer's settings and repository. Git names that in the environment of hooks and of "rebase --exec".
+func isolateGit(t *testing.T) {
+	for _, entry := range os.Environ() {
+		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "GIT_") {
+			t.Setenv(name, "") // restores it at the end
+			must(t, os.Unsetenv(name))
+		}
+	}
+	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 }
 
 func (p *project) sh(script string) {
@@ -270,6 +282,18 @@ func TestAPassFromBeforeTheReleaseDoesNotCountWhenItIsMerged(t *testing.T) {
 	p.wantStatus(false, "before the last release")
 	p.soak(soakRun{}, "abcd")
 	p.wantStatus(true)
+}
+
+func TestTheseTestsLeaveTheDevelopersRepositoryAlone(t *testing.T) {
+	theirs := t.TempDir()
+	t.Setenv("GIT_DIR", theirs)
+	t.Setenv("GIT_INDEX_FILE", theirs+"/index")
+	newProject(t)
+	written, err := os.ReadDir(theirs)
+	must(t, err)
+	if len(written) > 0 {
+		t.Errorf("git has written %v", written)
+	}
 }
 
 func TestADamagedTableIsRefusedWithItsLine(t *testing.T) {
