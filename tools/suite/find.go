@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"go/ast"
@@ -41,12 +42,15 @@ func findTests(tree fs.FS) ([]test, error) {
 		if entry.IsDir() && isIgnored(file) {
 			return fs.SkipDir
 		}
-		if !strings.HasSuffix(file, "_test.go") || isHidden(file) {
+		if !strings.HasSuffix(file, ".go") || isHidden(file) {
 			return nil
 		}
 		source, err := fs.ReadFile(tree, file)
 		if err != nil {
 			return err
+		}
+		if !strings.HasSuffix(file, "_test.go") {
+			return checkNamesNoTier(file, source)
 		}
 		parsed, err := parser.ParseFile(token.NewFileSet(), file, source, parser.ParseComments)
 		if err != nil {
@@ -70,6 +74,21 @@ func findTests(tree fs.FS) ([]test, error) {
 		tests[i].mentions = mentions[t.dir]
 	}
 	return tests, err
+}
+
+// checkNamesNoTier is for files without tests. Any package may use them, so checkTargets cannot tell who runs their cases.
+func checkNamesNoTier(file string, source []byte) error {
+	if !bytes.Contains(source, []byte(modulePrefix+"test/tier")) {
+		return nil
+	}
+	parsed, err := parser.ParseFile(token.NewFileSet(), file, source, 0)
+	if err != nil {
+		return err
+	}
+	if tiers := tiersBelow(parsed); tiers != nil {
+		return fmt.Errorf("%s names the tier %q, which only a _test.go file may: let the test pass the answer", file, tiers[0])
+	}
+	return nil
 }
 
 // isHidden is true of an editor's lock files, for example. Go leaves them out too.

@@ -28,6 +28,13 @@ func TestACaseOfAHelperNeedsOneTestThatNamesItsPart(t *testing.T) {
 	}
 }
 
+func TestOnlyAFileOfTestsMayNameATier(t *testing.T) {
+	_, err := findTests(fstest.MapFS{"p/helper.go": {Data: []byte(`package p
+		import "github.com/asctl/as/test/tier"
+		func Size() { if tier.In("renamed") {} }`)}})
+	want(t, fmt.Sprint(err), `p/helper.go names the tier "renamed"`)
+}
+
 func TestExamplesWithOutputAreFoundAndHiddenFilesAreNot(t *testing.T) {
 	file := &fstest.MapFile{Data: []byte("package p\nfunc ExampleA() {\n// Output: 1\n}\nfunc ExampleB() {}")}
 	tests, err := findTests(fstest.MapFS{"p/p_test.go": file, "p/.#p_test.go": file, ".worktrees/p/p_test.go": file})
