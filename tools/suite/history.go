@@ -38,12 +38,30 @@ func readHistory() (history, error) {
 	if err != nil {
 		return history{}, fmt.Errorf("soak needs a clone with its history (git fetch --unshallow): %w", err)
 	}
-	h.sinceRelease, err = git("rev-list", "--ancestry-path", base[0]+"..HEAD")
+	if strings.HasPrefix(base[0], h.release) {
+		h.sinceRelease, err = descendantsOf(base[0])
+	} else {
+		h.sinceRelease, err = sinceNaming(h.release)
+	}
 	if err != nil {
 		return history{}, err
 	}
 	h.commits, err = git("rev-list", "HEAD")
 	return h, err
+}
+
+func descendantsOf(commit string) ([]string, error) {
+	return git("rev-list", "--ancestry-path", commit+"..HEAD")
+}
+
+// sinceNaming returns the commit that wrote the release into releaseFile, and its descendants.
+func sinceNaming(release string) ([]string, error) {
+	naming, err := git("log", "-1", "--no-show-signature", "--format=%H", "-Sreleased="+release, "--", releaseFile)
+	if len(naming) == 0 {
+		return nil, err
+	}
+	later, err := descendantsOf(naming[0])
+	return append(later, naming[0]), err
 }
 
 // age returns how many commits have followed the abbreviated one, or -1 if HEAD does not have it, as after a rebase.

@@ -284,6 +284,18 @@ func TestAPassFromBeforeTheReleaseDoesNotCountWhenItIsMerged(t *testing.T) {
 	p.wantStatus(true)
 }
 
+func TestAReleaseOnAnotherBranchEndsEarlierPasses(t *testing.T) {
+	p := newProject(t)
+	p.sh("git branch stable; touch code; " + commitAll)
+	p.soak(soakRun{}, "abcd")
+	p.sh(commitAll + "; git checkout stable; touch fix; " + commitAll + "; git checkout -")
+	p.sh("echo released=$(git rev-parse stable) >" + releaseFile)
+	p.wantStatus(false, "before the last release")
+	p.sh(commitAll)
+	p.soak(soakRun{}, "abcd")
+	p.wantStatus(true)
+}
+
 func TestTheseTestsLeaveTheDevelopersRepositoryAlone(t *testing.T) {
 	theirs := t.TempDir()
 	t.Setenv("GIT_DIR", theirs)
