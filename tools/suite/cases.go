@@ -10,10 +10,12 @@ import (
 // tierCase is the code that a test or a helper runs only in one tier.
 type tierCase struct{ dir, function, tier string }
 
-// caseFinder finds the tests that can reach each case of a package. It goes by names, so it may find too many.
+// caseFinder finds the tests that can reach each case of a package. It goes by names, so where two methods have one,
+// each of their users gets a case of its own, which no other can run for it.
 type caseFinder struct {
-	cases []tierCase
-	users map[string][]string // the functions and variables that have a name in their declarations
+	cases    []tierCase
+	declared []string
+	users    map[string][]string // the functions and variables that have a name in their declarations
 }
 
 func (f *caseFinder) read(file *ast.File, dir string) {
@@ -33,6 +35,7 @@ func (f *caseFinder) read(file *ast.File, dir string) {
 }
 
 func (f *caseFinder) add(dir, name string, declaration ast.Node) {
+	f.declared = append(f.declared, name)
 	for node := range ast.Preorder(declaration) {
 		if used, isName := node.(*ast.Ident); isName {
 			f.users[used.Name] = append(f.users[used.Name], name)
@@ -46,13 +49,23 @@ func (f *caseFinder) add(dir, name string, declaration ast.Node) {
 // byFunction returns the cases that each function reaches.
 func (f *caseFinder) byFunction() map[string][]tierCase {
 	reached := map[string][]tierCase{}
-	for _, c := range f.cases {
-		for queue := []string{c.function}; len(queue) > 0; queue = queue[1:] {
-			if name := queue[0]; !slices.Contains(reached[name], c) {
-				reached[name] = append(reached[name], c)
-				queue = append(queue, f.users[name]...)
+	var reach func(name string, c tierCase)
+	reach = func(name string, c tierCase) {
+		if slices.Contains(reached[name], c) {
+			return
+		}
+		reached[name] = append(reached[name], c)
+		isAmbiguous := slices.Contains(f.declared[slices.Index(f.declared, name)+1:], name)
+		for _, user := range f.users[name] {
+			if isAmbiguous && user != name {
+				reach(user, tierCase{c.dir, user, c.tier})
+			} else {
+				reach(user, c)
 			}
 		}
+	}
+	for _, c := range f.cases {
+		reach(c.function, c)
 	}
 	return reached
 }

@@ -28,6 +28,16 @@ func TestACaseOfAHelperNeedsOneTestThatNamesItsPart(t *testing.T) {
 	}
 }
 
+func TestAMethodOfTheSameNameDoesNotRunACase(t *testing.T) {
+	tests, err := findTests(fstest.MapFS{"p/p_test.go": {Data: []byte(`package p
+		func (A) run() { if tier.In("b") {} }
+		func (B) run() {}
+		func TestA(t *T) { tier.Soak(t, "a"); A{}.run() }
+		func TestB(t *T) { tier.Soak(t, "b"); B{}.run() }`)}})
+	must(t, err)
+	want(t, fmt.Sprint(checkTargets(tests, []part{marked("a"), marked("b")})), "a case of TestA belongs to no target")
+}
+
 func TestOnlyAFileOfTestsMayNameATier(t *testing.T) {
 	_, err := findTests(fstest.MapFS{"p/helper.go": {Data: []byte(`package p
 		import "github.com/asctl/as/test/tier"

@@ -104,7 +104,7 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 	if err := writeRow(s.name, running); err != nil {
 		return failedPart(s.name, err), err
 	}
-	endWatch, err := watchFolders(r.tree.folders())
+	endWatch, err := watchTree()
 	if err != nil {
 		return failedPart(s.name, err), err
 	}

@@ -179,6 +179,13 @@ func TestARunStopsWithoutAPassOnceTheTreeHasChanged(t *testing.T) {
 	}
 }
 
+func TestAFileIsSeenInAFolderThatWasEmpty(t *testing.T) {
+	p := newProject(t)
+	p.sh("mkdir empty; echo 'touch empty/new; rm empty/new' >var/a")
+	p.soak(soakRun{}, "a")
+	p.wantStatus(false)
+}
+
 func TestAPartMayAddWhatGitIgnores(t *testing.T) {
 	p := newProject(t)
 	p.sh("echo bin/ >>.gitignore; echo 'mkdir tools/bin; touch tools/bin/program; mkdir test/bin; rmdir test/bin' >var/a; " + commitAll)

@@ -2,8 +2,9 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 	"maps"
-	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -28,15 +29,27 @@ func stampOf(file string) stamp {
 	return stamp(status.Ctim.Nano())
 }
 
-// folders returns all that are above the tree's files.
-func (t tree) folders() []string {
-	folders := map[string]bool{}
-	for file := range t.files {
-		for dir := path.Dir(file); !folders[dir]; dir = path.Dir(dir) {
-			folders[dir] = true
-		}
+// watchTree watches each folder that git does not ignore.
+func watchTree() (func() ([]string, error), error) {
+	ignored, err := git(words("-c core.quotePath=false status --porcelain --ignored=matching")...)
+	if err != nil {
+		return nil, err
 	}
-	return slices.Collect(maps.Keys(folders))
+	var folders []string
+	err = filepath.WalkDir(".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil || !entry.IsDir():
+			return err
+		case name == ".git" || slices.Contains(ignored, "!! "+name+"/"):
+			return fs.SkipDir
+		}
+		folders = append(folders, name)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return watchFolders(folders)
 }
 
 // cleanTree also fails if a file has changed since the command's start, in Unix nanoseconds.
