@@ -15,8 +15,8 @@ import (
 const (
 	// cpuStep is the distance between the points of a series. Each is taken as the average since the one before.
 	cpuStep = time.Minute
-	// maxCPUAge is the age of the oldest point that stands for the present.
-	maxCPUAge = 2 * cpuStep
+	// maxCPUAge is the age of the oldest point that stands for the present. Hetzner's points may come late.
+	maxCPUAge = 10 * cpuStep
 )
 
 // CPU implements cloud.Meter with the newest point that has a number. Hetzner counts 100 for each busy vCPU.

@@ -2,6 +2,7 @@ package hetzner_test
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -12,17 +13,20 @@ import (
 func TestCPUIsTheNewestNumberOverAllCores(t *testing.T) {
 	for name, c := range map[string]struct {
 		age    time.Duration
-		points [3]float64 // the newest first
-		want   float64    // 0: unknown
+		points []float64 // the newest first; the last one repeats
+		want   float64   // 0: unknown
 	}{
-		"four busy cores": {time.Hour, [3]float64{404, 4, 4}, 100},
-		"a late point":    {time.Hour, [3]float64{math.NaN(), 100, 4}, 25},
-		"no number":       {time.Hour, [3]float64{math.NaN(), math.Inf(1), -1}, 0},
-		"no points yet":   {0, [3]float64{4, 4, 4}, 0},
+		"four busy cores": {time.Hour, []float64{404, 4, 4}, 100},
+		"a late point":    {time.Hour, []float64{math.NaN(), 100, 4}, 25},
+		"a long delay":    {time.Hour, append(slices.Repeat([]float64{math.NaN()}, 8), 100, 4), 25},
+		"no number":       {time.Hour, []float64{math.NaN(), math.Inf(1), -1}, 0},
+		"no points yet":   {0, []float64{4, 4, 4}, 0},
 	} {
 		run(t, name, func(f *fixture) {
 			f.spec.InstanceType = "cax21"
-			f.CPU = func(_ *hetznertest.Server, at time.Time) float64 { return c.points[time.Since(at)/time.Minute] }
+			f.CPU = func(_ *hetznertest.Server, at time.Time) float64 {
+				return c.points[min(int(time.Since(at)/time.Minute), len(c.points)-1)]
+			}
 			p := f.open()
 			m, err := f.launch(p)
 			check(f.T, err)
