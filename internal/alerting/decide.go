@@ -41,12 +41,16 @@ func Decide(r fsm.Reader, target autoscaling.UID, c Check) Decision {
 	ledger.AllNamespaces = t.AllNamespaces
 
 	d := newDecision(t, c, ledger.Entries)
+	d.ends = ledger.Ends
 	d.follow(c.sightingsFor(t))
 	var alert *autoscaling.Alert
 	if n := d.news(); d.isDue(n) {
 		alert = d.tellWithinLimit(&ledger, n)
 	}
 	ledger.Entries = d.stored()
+	if r.HasLevel(6) {
+		ledger.Ends = d.ends
+	}
 	if alert != nil {
 		alert.Cluster = r.Cluster().Name
 	} else if isSame(was, &ledger) {

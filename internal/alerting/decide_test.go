@@ -55,6 +55,23 @@ func TestAFindingThatIsOnAndOffForAnHourSendsTwoMessagesWheneverTheLeaderDies(t 
 	}
 }
 
+func TestAFindingThatKeepsReturningBecomesOneProblem(t *testing.T) {
+	w := newWorld(t, errors)
+	comeAndGo := func() {
+		w.add(ofGroup(explain.Error, "A", "web"))
+		w.run(3 * time.Minute)
+		w.remove("A")
+		w.run(9 * time.Minute)
+	}
+	for range 120 {
+		comeAndGo()
+	}
+	w.run(2 * time.Hour)
+	w.expect("1m0s +A", "8m0s -A", "13m0s +A", "20m0s -A", "25m0s +A", "24h51m0s -A")
+	comeAndGo()
+	w.expect("26h1m0s +A", "26h8m0s -A")
+}
+
 func TestANewLeaderThatCannotSeeAFindingYetNeitherEndsNorLosesIt(t *testing.T) {
 	w := newWorld(t, warnings)
 	w.blindFor = 90 * time.Second

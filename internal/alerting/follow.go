@@ -44,6 +44,7 @@ type decision struct {
 	Check
 	least   autoscaling.AlertSeverity
 	entries map[string]*entry // by key
+	ends    []autoscaling.AlertEnd
 }
 
 // hostOf returns the entry of the host that causes the finding, or nil.
@@ -98,11 +99,11 @@ func overflowSighting(severity autoscaling.AlertSeverity, n int32) sighting {
 func (d *decision) see(s sighting) {
 	e := d.entries[s.key]
 	if e == nil {
-		e = &entry{AlertEntry: autoscaling.AlertEntry{Key: s.key, SeenSince: d.Time}}
+		e = &entry{AlertEntry: autoscaling.AlertEntry{Key: s.key, SeenSince: d.Time, Returns: d.returnsOf(s.key)}}
 		d.entries[s.key] = e
 	}
 	// Its end has only waited for that of its host, so this is a new problem.
-	if e.Host != "" && d.hasBeenGone(e, EndsAfter) {
+	if e.Host != "" && d.hasBeenGone(e, e.endsAfter()) {
 		e.AlertEntry = autoscaling.AlertEntry{Key: s.key, SeenSince: d.Time, ToldTime: e.ToldTime}
 	}
 	d.followSeverity(e, s)

@@ -55,10 +55,10 @@ func (d *decision) eventOf(e *entry) *entry {
 // hasEnded reports whether the end of a finding may be told. That of a host waits up to another EndsAfter for those of
 // its effects.
 func (d *decision) hasEnded(e *entry) bool {
-	if !d.hasBeenGone(e, EndsAfter) || d.mayMiss(e) {
+	if !d.hasBeenGone(e, e.endsAfter()) || d.mayMiss(e) {
 		return false
 	}
-	if !e.isHost() || d.hasBeenGone(e, 2*EndsAfter) {
+	if !e.isHost() || d.hasBeenGone(e, e.endsAfter()+EndsAfter) {
 		return true
 	}
 	for _, effect := range d.entries {
@@ -75,6 +75,9 @@ func (d *decision) hasEnded(e *entry) bool {
 func (d *decision) isExplained(e *entry) bool {
 	host := d.hostOf(e)
 	if host == nil || !host.isReported() || d.hasEnded(host) {
+		return false
+	}
+	if d.hasBeenGone(host, 2*EndsAfter) { // only its flapping delays its end
 		return false
 	}
 	isError := e.isPresent && e.Finding.Severity == autoscaling.AlertError
@@ -138,6 +141,7 @@ func (d *decision) tell(n news) *autoscaling.Alert {
 		e.ToldTime = d.Time
 	}
 	for _, e := range n.ended {
+		d.rememberEnd(e)
 		delete(d.entries, e.Key)
 	}
 	return alert

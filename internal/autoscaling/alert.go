@@ -57,6 +57,15 @@ type AlertLedger struct {
 	AllNamespaces bool         `cbor:"2,keyasint,omitempty"`
 	Entries       []AlertEntry `cbor:"3,keyasint,omitempty"` // by key
 	Sent          []AlertSent  `cbor:"4,keyasint,omitempty"` // the latest messages, the oldest first
+	// Ends are those that the target was told of recently, the oldest first. There are at most MaxAlertEntries.
+	Ends []AlertEnd `cbor:"5,keyasint,omitempty" level:"6"`
+}
+
+// AlertEnd remembers a finding that has ended, in case it returns.
+type AlertEnd struct {
+	Key     string `cbor:"1,keyasint,omitempty" level:"6"`
+	Time    Time   `cbor:"2,keyasint,omitempty" time:"since" level:"6"`
+	Returns int32  `cbor:"3,keyasint,omitempty" level:"6"` // of its entry
 }
 
 // AlertEntry follows one finding from its first sighting until its end is told.
@@ -74,6 +83,8 @@ type AlertEntry struct {
 	Confirmed AlertSeverity `cbor:"7,keyasint,omitempty"`
 	Told      AlertSeverity `cbor:"8,keyasint,omitempty"`
 	ToldTime  Time          `cbor:"9,keyasint,omitempty" time:"since"` // of the latest message with it; 0: none
+	// Returns is how often in a row the finding has come back soon after its end was told.
+	Returns int32 `cbor:"10,keyasint,omitempty" level:"6"`
 }
 
 // AlertSent is a message that counts against MaxAlertsPerHour.
