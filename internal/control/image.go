@@ -1,6 +1,7 @@
 package control
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -108,13 +109,39 @@ func CheckImageQuota(r fsm.Reader, i *autoscaling.PushedImage) error {
 		return nil
 	}
 	err := autoscaling.Errorf(autoscaling.LimitExceeded,
-		"the image does not fit into the quota imageMib of namespace %s, which has %d of %d MiB in use: delete images that "+
-			"`asctl image list -n %[1]s` shows without groups, or have the quota raised", i.Namespace, inMiB(before), limit)
+		"the image does not fit into the quota imageMib of namespace %s, which has %d of %d MiB in use: %s",
+		i.Namespace, inMiB(before), limit, adviseOnImageQuota(r, i, limit))
 	err.Resource = autoscaling.NamespaceResource(i.Namespace)
 	err.Metadata = map[string]string{
 		"quota": string(autoscaling.QuotaImageMiB), "limit": strconv.Itoa(int(limit)), "use": strconv.Itoa(int(inMiB(before))),
 	}
 	return err
+}
+
+// adviseOnImageQuota returns how the image can fit. It advises only deletions that are allowed, and that free enough.
+func adviseOnImageQuota(r fsm.Reader, i *autoscaling.PushedImage, limit int32) string {
+	const mostNamed = 5
+	uses := lifecycle.ImageUses(r, i.Namespace)
+	needed := []*autoscaling.PushedImage{i}
+	var unused []*autoscaling.PushedImage
+	for other := range r.PushedImages(i.Namespace) {
+		if _, isUsed := uses[other.Name().String()]; isUsed {
+			needed = append(needed, other)
+		} else {
+			unused = append(unused, other)
+		}
+	}
+	raise := fmt.Sprintf("have the quota raised, at least with `asctl namespace update %s --quota imageMib=%d`",
+		i.Namespace, inMiB(imageBytes(slices.Concat(needed, unused))))
+	if inMiB(imageBytes(needed)) > limit {
+		return "no deletion frees enough, since a group keeps the image that it runs and the one for a rollback; " + raise
+	}
+	var ids []string
+	for _, other := range unused[:min(len(unused), mostNamed)] {
+		ids = append(ids, other.Name().ID())
+	}
+	return fmt.Sprintf("delete unused images, such as %s, with `asctl image delete IMAGE -n %s`, or %s",
+		strings.Join(ids, ", "), i.Namespace, raise)
 }
 
 // imageBytes counts a layer that images share once.
