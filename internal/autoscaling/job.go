@@ -143,6 +143,9 @@ type PreDeployStatus struct {
 	// Stale is set for a job with EachChange from a restore of the state or of a volume until the next refresh, which runs
 	// the job. Another version may have run since the backup.
 	Stale bool `cbor:"4,keyasint,omitempty" level:"5"`
+	// Undone are those of Passed whose job ran before a volume of the namespace was restored or emptied. They may launch,
+	// and the next refresh to one of them runs its job again.
+	Undone []string `cbor:"5,keyasint,omitempty" level:"6"`
 }
 
 // PreDeploy returns the job that runs before each deploy, or nil.

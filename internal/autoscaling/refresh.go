@@ -42,6 +42,8 @@ type RefreshStatus struct {
 	// PreDeployJob runs or ran with Target. With CancelAsked, the refresh is cancelled when the group's job ends.
 	PreDeployJob InstanceID `cbor:"27,keyasint,omitempty" level:"3"`
 	CancelAsked  bool       `cbor:"28,keyasint,omitempty" level:"3"`
+	// RedoesPreDeploy is set until the job has run again for a Target that the group launches or runs already.
+	RedoesPreDeploy bool `cbor:"40,keyasint,omitempty" level:"6"`
 	// EarlierImage is the pin that Target had before a refresh with All: this one, or one that it has superseded.
 	// RenewalTime is when that refresh started.
 	EarlierImage ImagePin `cbor:"29,keyasint,omitempty" level:"4"`

@@ -36,7 +36,7 @@ func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscal
 		if problem != nil {
 			return problem
 		}
-		if f := g.Refresh; f.Advances() && !f.CancelAsked &&
+		if f := g.Refresh; f.Advances() && !f.CancelAsked && !lifecycle.IsPreDeployStale(tx.Reader, g) &&
 			f.Target.Digest == named.Digest && f.All == req.All && f.Fast == req.Fast {
 			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d to %s is running already", f.ID, f.Target)
 		}
@@ -165,13 +165,15 @@ func wrongRefreshState(g *autoscaling.Group, problem string) error {
 // what the group has launched until now.
 func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.ConfigurationVersion, all, fast bool) bool {
 	outdated := lifecycle.MostOutdated(tx.Reader, g, target)
-	needsJob, migrates := g.NeedsPreDeploy(target.Digest), lifecycle.RunningPreDeploy(tx.Reader, g) != nil
+	redoes := lifecycle.ReopenPreDeploy(tx.Reader, g, target, launch)
+	needsJob := redoes || g.NeedsPreDeploy(target.Digest)
+	migrates := lifecycle.RunningPreDeploy(tx.Reader, g) != nil
 	g.PreDeploys.Failure = ""
 	if !all && !needsJob && !migrates && outdated == nil && launch.Digest == target.Digest {
 		return false
 	}
 	f := autoscaling.RefreshStatus{
-		ID: 1, State: autoscaling.RefreshCanary, All: all, Fast: fast, Promoted: fast,
+		ID: 1, State: autoscaling.RefreshCanary, All: all, Fast: fast, Promoted: fast, RedoesPreDeploy: redoes,
 		Source: lifecycle.RefOf(tx.Reader, cmp.Or(outdated, launch)), Target: lifecycle.RefOf(tx.Reader, target),
 		Progress: note.RefreshStarts(), StartTime: tx.Now(), ProgressTime: tx.Now(),
 	}

@@ -99,11 +99,11 @@ func checkJobCanStart(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configura
 	switch {
 	case hold != "":
 		return autoscaling.Refusal(autoscaling.WrongState, hold)
-	case g.Exclusive && counts.Live+counts.ToLaunch > lifecycle.CountFailedOver(r, g):
+	case instanceExcludesJobs(r, g):
 		return autoscaling.Errorf(autoscaling.WrongState,
 			"group %s is exclusive and has an instance: run the command in it, with `inInstance: true` in a task's job, "+
 				"`asctl job run --in-instance` or `asctl instance exec`", g.ID)
-	case g.Exclusive && len(unfinishedJobs(r, g)) > 0:
+	case g.Exclusive && !lifecycle.RunsJobsBeside(r, g) && len(unfinishedJobs(r, g)) > 0:
 		return autoscaling.Refusal(autoscaling.WrongState, note.JobsUnfinished(g.ID, unfinishedJobs(r, g)[0].ID))
 	case barrier != nil:
 		return autoscaling.Refusal(autoscaling.WrongState, barrier.Why)
@@ -111,6 +111,15 @@ func checkJobCanStart(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configura
 		return checkJobLimit(r, g) // it can wait for their share of the quota
 	}
 	return checkQuota(r, g.Namespace, autoscaling.QuotaInstances)
+}
+
+// instanceExcludesJobs reports whether an exclusive group has an instance, or is about to, beside which no job may run.
+func instanceExcludesJobs(r fsm.Reader, g *autoscaling.Group) bool {
+	if !g.Exclusive || lifecycle.RunsJobsBeside(r, g) {
+		return false
+	}
+	counts := r.Counts(g.UID)
+	return counts.Live+counts.ToLaunch > lifecycle.CountFailedOver(r, g)
 }
 
 func checkJobLimit(r fsm.Reader, g *autoscaling.Group) error {
@@ -137,13 +146,23 @@ func (o Operations) runTaskJob(tx *fsm.Tx, g *autoscaling.Group, t *autoscaling.
 			last.Reason = note.JobOutlives(previous.ID, previous.Job.Instance)
 			t.JobFailure = last.Reason
 		}
-	} else if id, err := o.startJob(tx, g, autoscaling.Job{Spec: *t.Job, Task: t.ID}); err != nil {
+	} else if id, err := o.startJob(tx, g, o.jobOfTask(tx.Reader, g, t)); err != nil {
 		last.Reason = note.Text(err.Error())
 		t.JobFailure = last.Reason
 	} else {
 		t.LastJob, last.Outcome = id, autoscaling.RunRun
 	}
 	recordRun(tx, g, t, last)
+}
+
+// jobOfTask returns the task's next job. It runs in the instance if that excludes a machine of its own.
+func (o Operations) jobOfTask(r fsm.Reader, g *autoscaling.Group, t *autoscaling.ScheduledTask) autoscaling.Job {
+	inside := *t.Job
+	inside.InInstance = true
+	if instanceExcludesJobs(r, g) && o.checkInInstanceAllowed(r, g, &inside) == nil {
+		return autoscaling.Job{Spec: inside, Task: t.ID}
+	}
+	return autoscaling.Job{Spec: *t.Job, Task: t.ID}
 }
 
 // checkTaskJob checks the job of a task, and keeps what the task knows of earlier ones. was may be nil.

@@ -20,6 +20,9 @@ func needLevel(r fsm.Reader, level int32, feature string) error {
 func needLevel2(r fsm.Reader, feature string) error { return needLevel(r, 2, feature) }
 
 func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
+	if g.AllowJobs {
+		return needLevel(r, 6, "allow_jobs")
+	}
 	if g.BackupOrDefault().Try != nil {
 		return needLevel(r, 6, "backup.try")
 	}

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -154,6 +155,9 @@ func (o Operations) ForgetVolume(tx *fsm.Tx, req VolumeRequest, host HostName) {
 	}
 	if tx.VolumeHome(host.Provider, req.Volume) == nil { // so it was no old copy
 		backups.ReleaseDeleted(tx, req.Namespace, req.Volume, home)
+		if home != nil && !home.Left {
+			lifecycle.UndoPreDeploys(tx, cmp.Or(home.Mount.Namespace, home.Namespace, req.Namespace), "")
+		}
 	}
 	if h := tx.Host(host.Provider, host.ID); h != nil {
 		lifecycle.EmitHost(tx, h, note.VolumeDeleted(req.name(), req.Volume, h.ID))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // KindTaskCannotRun is the finding of a scheduled task whose runs the group refuses.
@@ -24,11 +25,18 @@ func TaskObstacle(r fsm.Reader, g *autoscaling.Group, t *autoscaling.ScheduledTa
 	case t.Job == nil:
 	case t.Job.InInstance && reach.most == 0:
 		return "its job runs in an instance, and the group has size 0", "remove `inInstance`, or raise the group's size"
-	case !t.Job.InInstance && g.Exclusive && reach.least > 0:
+	case !t.Job.InInstance && reach.least > 0 && excludesScheduledJobs(r, g):
 		return "the group is exclusive, so it starts no second machine beside its instance",
-			"set `inInstance: true` in the task's job, or `--in-instance`, to run the command in the instance"
+			"set `allowJobs: true` in the group, or move the task to a group of size 0"
 	}
 	return "", ""
+}
+
+// excludesScheduledJobs reports whether a job can run neither beside the group's instance nor in it, as in a container.
+func excludesScheduledJobs(r fsm.Reader, g *autoscaling.Group) bool {
+	v, _ := lifecycle.NamedVersion(r, g)
+	runsInContainer := v != nil && v.Template.Image != "" && r.HasLevel(4)
+	return g.Exclusive && !runsInContainer && !lifecycle.RunsJobsBeside(r, g)
 }
 
 // reach is how far a group's rules and tasks can move its sizes.

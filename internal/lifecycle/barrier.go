@@ -59,8 +59,9 @@ func DescribePredecessor(r fsm.Reader, g *autoscaling.Group, except autoscaling.
 	if !g.Exclusive {
 		return ""
 	}
+	next := r.Instance(g.UID, except)
 	for i := range r.InstancesAndJobs(g.UID) {
-		if i.ID == except || HasFailedOver(r, i) {
+		if i.ID == except || HasFailedOver(r, i) || mayJoin(r, g, next, i) {
 			continue
 		}
 		h := r.Host(i.Provider, i.Host)

@@ -25,7 +25,11 @@ func StartJob(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVers
 func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autoscaling.Placement, note.Note) {
 	g, v := *r.Group(j.Group), r.ConfigurationVersion(j.Configuration, j.Version)
 	g.Backoffs, g.OnePerHost = nil, false
-	switch predecessor := DescribePredecessor(r, &g, j.ID); {
+	predecessor := DescribePredecessor(r, &g, j.ID)
+	if RunsBeside(r, &g, j) { // the group's last host and its reservation are for the instance
+		g.Exclusive = false
+	}
+	switch {
 	case predecessor != "":
 		return autoscaling.Placement{}, predecessor
 	case RoomInQuota(r, &g) == 0:

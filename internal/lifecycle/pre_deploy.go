@@ -15,7 +15,9 @@ func PendingPreDeploy(r fsm.Reader, g *autoscaling.Group) *autoscaling.Configura
 	if g.PreDeploy() == nil || g.PreDeploys.Failure != "" || goesBack {
 		return nil
 	}
-	if v := ConfigurationOf(r, AtRefreshGoal(g)); v != nil && g.NeedsPreDeploy(v.Digest) {
+	v := ConfigurationOf(r, AtRefreshGoal(g))
+	isFirstRun := v != nil && g.NeedsPreDeploy(v.Digest)
+	if isFirstRun || RedoesPreDeploy(g) {
 		return v
 	}
 	return nil
@@ -49,7 +51,9 @@ func DescribePreDeployWait(r fsm.Reader, g *autoscaling.Group) note.Note {
 // StartPreDeploy starts the group's preDeploy job with the version.
 func StartPreDeploy(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Instance {
 	c := *g
-	renewPin(tx.Reader, &c, v) // the last job may have failed for a fault that a push to the tag has corrected
+	if !RedoesPreDeploy(g) {
+		renewPin(tx.Reader, &c, v) // the last job may have failed for a fault that a push to the tag has corrected
+	}
 	c.PreDeploys.Job = StartJob(tx, g, v, autoscaling.Job{Spec: *g.PreDeploy(), PreDeploy: true})
 	if g.Refresh.Advances() {
 		f := *g.Refresh
@@ -63,6 +67,7 @@ func StartPreDeploy(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configurati
 // PassPreDeploy lets versions with the digest launch without a job. g is the caller's own copy. The oldest digests
 // are forgotten, except that to which the group may roll back.
 func PassPreDeploy(g *autoscaling.Group, digest string) {
+	g.PreDeploys.Undone = withoutDigest(g.PreDeploys.Undone, digest)
 	if slices.Contains(g.PreDeploys.Passed, digest) {
 		return
 	}
@@ -82,20 +87,23 @@ func RepeatPreDeploy(r fsm.Reader, g *autoscaling.Group, digest string) {
 	if !g.RepeatsPreDeploy() || runsContent(r, g, digest) {
 		return
 	}
-	var others []string
-	for _, passed := range g.PreDeploys.Passed {
-		if passed != digest {
-			others = append(others, passed)
+	g.PreDeploys.Passed = withoutDigest(g.PreDeploys.Passed, digest)
+}
+
+func withoutDigest(digests []string, digest string) (others []string) {
+	for _, other := range digests {
+		if other != digest {
+			others = append(others, other)
 		}
 	}
-	g.PreDeploys.Passed = others
+	return others
 }
 
 // DoubtPreDeploy marks a task of a restored state as stale. It starts no job: the version in the backup may be older
 // than the data.
 func DoubtPreDeploy(tx *fsm.Tx, group autoscaling.UID) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
-		g.PreDeploys.Stale = g.RepeatsPreDeploy() && g.Desired == 0
+		g.PreDeploys.Stale = isTask(g)
 		return g.PreDeploys.Stale
 	})
 }
@@ -117,6 +125,7 @@ func concludePreDeploy(tx *fsm.Tx, j *autoscaling.Instance) {
 			f.State, f.HoldsBack, f.Progress, f.CancelAsked = autoscaling.RefreshCancelled, true, "", false
 		case awaited:
 			f.PreDeployJob = j.ID
+			f.RedoesPreDeploy = false
 			f = refreshAfterPreDeploy(tx, &g, f)
 		}
 		SetRefresh(tx, &g, f)
@@ -141,6 +150,9 @@ func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.Refre
 		f.State, f.Cause, f.Progress, f.HoldsBack = autoscaling.RefreshFailed, failure, "", true
 	case nothingServes && !hasSource, nothingServes && !expectsGap:
 		f.State, f.Progress = autoscaling.RefreshSuccessful, note.RefreshNothingServes()
+	case onlyRedoesPreDeploy(g) && !StopsToRedoPreDeploy(tx.Reader, g):
+		f.State = autoscaling.RefreshSuccessful
+		f.Progress = ""
 	case f.Fast:
 		f.State, f.Promoted = autoscaling.RefreshReplacing, true
 	case g.Exclusive:

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -167,6 +168,9 @@ func (w *jobWorld) request(tx *fsm.Tx, verb, arg string) error {
 	case "release":
 		w.dataHost = ""
 		return errorOf(o.ReleaseVolume(tx, group))
+	case "undo":
+		lifecycle.UndoPreDeploys(tx, "default", "")
+		return nil
 	case "wake":
 		o.Wake(tx, w.group().UID)
 		return nil
@@ -232,6 +236,8 @@ func setTraits(spec *autoscaling.GroupSpec, traits string) {
 		switch trait {
 		case "exclusive":
 			spec.Exclusive = true
+		case "allow-jobs":
+			spec.AllowJobs = true
 		case "failover":
 			spec.Failover = true
 		case "migrating":

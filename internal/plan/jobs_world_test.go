@@ -92,7 +92,7 @@ func (w *jobWorld) onStart(m *providers.Machine, late bool) {
 	}
 	isMigration := i.ID.IsJob() && i.Job.PreDeploy
 	switch {
-	case isMigration && !g.NeedsPreDeploy(v.Digest):
+	case isMigration && !g.NeedsPreDeploy(v.Digest) && !slices.Contains(g.PreDeploys.Undone, v.Digest):
 		w.fail("%s migrates for a version that has passed", i.ID)
 	case g.PreDeploy() == nil:
 		w.migrated[v.Digest] = true
@@ -118,7 +118,9 @@ func (w *jobWorld) onStart(m *providers.Machine, late bool) {
 
 func (w *jobWorld) checkOnlyWriter(m *providers.Machine, v *autoscaling.ConfigurationVersion) {
 	for _, other := range w.cloud.machines {
-		if other != m && other.State == providers.MachineRunning && !w.leftBehind[other.Instance] {
+		hasJob := autoscaling.InstanceID(m.Instance).IsJob() || autoscaling.InstanceID(other.Instance).IsJob()
+		isAllowed := hasJob && w.group().AllowJobs && len(v.WritableVolumes()) == 0
+		if other != m && other.State == providers.MachineRunning && !w.leftBehind[other.Instance] && !isAllowed {
 			w.fail("%s starts while %s runs", m.Instance, other.Instance)
 		}
 	}

@@ -225,7 +225,7 @@ func (w *volumeWorld) applyGroup(tx *fsm.Tx, name control.GroupName, settings []
 				for _, zone := range value {
 					spec.Zones = append(spec.Zones, autoscaling.Zone{Name: string(zone)})
 				}
-			case "migrating", "manual", "mortal":
+			case "migrating", "each-change", "allow-jobs", "manual", "mortal":
 				setTraits(spec, key)
 			case "warm":
 				spec.Max = spec.Desired + 1

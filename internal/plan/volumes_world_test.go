@@ -218,6 +218,9 @@ func (w *volumeWorld) describe() string {
 		if len(g.SharedVolumes) > 0 {
 			lines = append(lines, fmt.Sprint(g.ID, " is on ", w.hostsOf(g)), fmt.Sprint(explain.Group(v.Reader, g, w.now)))
 		}
+		if lifecycle.IsPreDeployStale(v.Reader, g) {
+			lines = append(lines, g.ID+" is stale")
+		}
 		for _, end := range g.ForcedEnds {
 			lines = append(lines, "counted "+string(end.Kind))
 		}

@@ -15,7 +15,8 @@ func PreDeployDue(r fsm.Reader, g *autoscaling.Group) bool {
 	}
 	frozen := g.Refresh.Advances() && describeFreeze(g) != "" && r.Counts(g.UID).Live > 0
 	held := frozen || lifecycle.DescribeLaunchHold(g) != ""
-	return !held && lifecycle.RunningPreDeploy(r, g) == nil && lifecycle.DescribePredecessor(r, g, "") == ""
+	hasTurn := lifecycle.RedoesPreDeployBeside(r, g) || lifecycle.DescribePredecessor(r, g, "") == ""
+	return !held && lifecycle.RunningPreDeploy(r, g) == nil && hasTurn
 }
 
 // StartPreDeploy starts the job if it is still due. It fails if the configuration has moved to a provider without jobs.
@@ -38,4 +39,9 @@ func (t *RefreshTally) awaitsPreDeploy() bool {
 	}
 	hasToRemove := t.g.Exclusive && t.remaining > 0
 	return !hasToRemove && lifecycle.PendingPreDeploy(t.r, t.g) != nil
+}
+
+// lacksGap reports whether an exclusive group keeps an instance beside which its preDeploy job cannot run.
+func (t *RefreshTally) lacksGap() bool {
+	return t.g.Exclusive && t.r.Counts(t.g.UID).Counted > 0 && !lifecycle.RedoesPreDeployBeside(t.r, t.g)
 }

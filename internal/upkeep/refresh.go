@@ -77,7 +77,7 @@ func (d *refreshDecision) next() *RefreshStep {
 		return d.update(&RefreshStep{kind: stepFreeze, message: frozen})
 	case f.FrozenTime != 0:
 		return &RefreshStep{kind: stepResume, message: f.Progress}
-	case d.awaitsPreDeploy() && d.g.Exclusive && d.r.Counts(d.g.UID).Counted > 0: // it keeps its instance, so there is no gap
+	case d.awaitsPreDeploy() && d.lacksGap():
 		return d.blocked()
 	case d.awaitsPreDeploy():
 		return d.update(&RefreshStep{kind: stepBlock, message: lifecycle.DescribePreDeployWait(d.r, d.g)})

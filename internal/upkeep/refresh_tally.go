@@ -86,7 +86,7 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 			t.unwanted = append(t.unwanted, i.ID)
 		}
 	case !t.f.Runs():
-	case t.goal.Matches(i):
+	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
 		t.addNew(i)
 		t.addWarmup(i)
 	default:
@@ -128,6 +128,8 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 		return false
 	case f.State == autoscaling.RefreshSuccessful:
 		return i.CreateTime <= f.OldLaunchesUntil() && !t.goal.Matches(i)
+	case lifecycle.StopsToRedoPreDeploy(t.r, t.g):
+		return true
 	case !f.Runs(), t.goal.Matches(i):
 		return false
 	case t.g.NeedsPreDeploy(f.Goal().Digest): // the source is all that can start until the job has succeeded

@@ -119,6 +119,7 @@ spec:
   configuration: web
   exclusive: true
   failover: true
+  allowJobs: true
   sharedVolumes: [uploads]
   serviceNames: [db]
   maxConnections: 97

@@ -143,7 +143,7 @@ func restoreDifferences(p *apply.BackupPlan) (texts []string) {
 	return texts
 }
 
-// runStaleTask starts the task of the group with the id if a volume was restored since its last run.
+// runStaleTask starts the task of the group with the id if a volume was restored or emptied since it ran.
 func (n namespaceBackups) runStaleTask(ctx context.Context, id string) (started bool, _ error) {
 	name := n.namespace + "/groups/" + id
 	m, err := n.Call(ctx, "GetGroup", &pb.GetGroupRequest{Name: name})
@@ -152,8 +152,9 @@ func (n namespaceBackups) runStaleTask(ctx context.Context, id string) (started 
 	if runs || !g.GetPreDeployStatus().GetStale() {
 		return false, err
 	}
-	if _, err := n.Call(ctx, "RefreshGroup", &pb.RefreshGroupRequest{Name: name}); err != nil {
-		return false, fmt.Errorf("run %s after the restore: %w", id, err)
+	_, err = n.Call(ctx, "RefreshGroup", &pb.RefreshGroupRequest{Name: name})
+	if err != nil && client.Reason(err) != "NO_CHANGE" { // another command may have been first
+		return false, fmt.Errorf("run %s again on the replaced data: %w", id, err)
 	}
 	n.report(resource.Groups, name, "deployed again")
 	return true, nil

@@ -30,7 +30,8 @@ func (q *sequence) restore(ctx context.Context, t *turn) error {
 		}
 	}
 	isThis := func(d translate.Dependency) bool { return d.ID == t.ID }
-	if !slices.ContainsFunc(q.turns, func(other *turn) bool { return slices.ContainsFunc(other.DependsOn, isThis) }) {
+	isNeeded := slices.ContainsFunc(q.turns, func(other *turn) bool { return slices.ContainsFunc(other.DependsOn, isThis) })
+	if t.Once && !isNeeded {
 		return nil // a task that holds up no service can wait for the last restore
 	}
 	_, err := q.runIfStale(ctx, t)
@@ -58,12 +59,13 @@ func (q *sequence) fillVolumes(ctx context.Context, t *turn) error {
 }
 
 func (q *sequence) runIfStale(ctx context.Context, t *turn) (started bool, err error) {
-	if !t.HasTask() || !q.cluster.Backups.Status.GetHasRepository() {
+	if !t.HasTask() {
 		return false, nil
 	}
 	if q.Flags.DryRun {
 		followsRestore := !t.IsNew() && len(q.plan.Backup.Restores) > 0
-		if followsRestore && t.applied && !app.IsHeldBack(q.cluster.Groups[t.ID]) {
+		isTracked := t.Once || q.cluster.HasLevel6
+		if followsRestore && isTracked && t.applied && !app.IsHeldBack(q.cluster.Groups[t.ID]) {
 			q.report(resource.Groups, q.groupName(t.ID), "deployed again")
 		}
 		return false, nil
@@ -73,7 +75,8 @@ func (q *sequence) runIfStale(ctx context.Context, t *turn) (started bool, err e
 	return started, err
 }
 
-// runStaleTasks runs, in order, the tasks that have not run since the last restore. So the next apply has none to run.
+// runStaleTasks runs, in order, the tasks and preDeploy jobs that have not run since a volume was restored or emptied.
+// So the next apply has none to run.
 func (q *sequence) runStaleTasks(ctx context.Context) error {
 	for _, t := range q.turns {
 		started, err := q.runIfStale(ctx, t)

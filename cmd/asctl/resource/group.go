@@ -153,6 +153,9 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	if g.Exclusive {
 		d.Fact("Exclusive", "true")
 	}
+	if g.AllowJobs {
+		d.Fact("Allows jobs", "while it has no volume")
+	}
 	if g.Failover {
 		d.Fact("Failover", "while it has no volume")
 	}

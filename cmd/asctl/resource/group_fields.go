@@ -71,6 +71,7 @@ var groupFields = []Field{
 		Usage: "run only one instance at a time, and keep it on the host that holds its volumes; needs --max 1"},
 	{Flag: "failover", Path: "failover",
 		Usage: "with --max 1, replace an instance without volumes when its host is lost, although it may still run"},
+	{Flag: "allow-jobs", Path: "allow_jobs", Usage: "with --exclusive, run jobs beside the instance while it has no volume"},
 	{Flag: "service-name", Path: "service_names",
 		Usage: "`name` by which the containers of the namespace reach the group's instances; may be repeated"},
 	{Flag: "max-connections", Path: "max_connections",

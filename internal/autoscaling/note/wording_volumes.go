@@ -31,7 +31,10 @@ var (
 		"warning: volume {volume} was removed from host {host} after instance {instance} wrote it, and starts empty")
 	VolumeLeftBehind = define("VOLUME_LEFT_BEHIND",
 		"warning: the group starts without volume {volume}, which it had at {path}; the data stays on host {host}")
-	VolumeCreatedBlind = define("VOLUME_CREATED_BLIND",
+	VolumeUnkept = define("VOLUME_UNKEPT", "the image declares VOLUME {path}, whose data would be lost with each instance: "+
+		"mount a named volume there, make the group exclusive, or list the path in disposablePaths")
+	VolumeUnkeptWarning = define("VOLUME_UNKEPT_WARNING", "warning: {why}")
+	VolumeCreatedBlind  = define("VOLUME_CREATED_BLIND",
 		"warning: volume {volume} is new and empty, and host {hosts} does not respond, which may have the data")
 	VolumesAtOnePath = define("VOLUMES_AT_ONE_PATH",
 		"the group has had volume {volume} on host {host} and volume {other} on host {elsewhere} at {path}: "+

@@ -29,6 +29,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 	g.OnePerHost = m.GetAntiAffinity() == pb.Group_AntiAffinity_HOST
 	g.KeepUnknown, g.Exclusive = !ValueOr(m.ReplaceUnknown, true), m.GetExclusive()
 	g.Failover = m.GetFailover()
+	g.AllowJobs = m.GetAllowJobs()
 	g.MaxConnections = m.GetMaxConnections()
 	g.Backup = BackupPolicy(m.GetBackup())
 	g.ServiceNames = m.GetServiceNames()

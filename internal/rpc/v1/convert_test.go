@@ -29,6 +29,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		KeepUnknown:    true,
 		Exclusive:      true,
 		Failover:       true,
+		AllowJobs:      true,
 		MaxConnections: 97,
 		Backup: &autoscaling.BackupPolicy{
 			Method: autoscaling.BackupDump, Cron: "@daily", TimeZone: "Europe/Rome", Dump: []string{"dump"}, Restore: []string{"load"},

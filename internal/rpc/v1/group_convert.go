@@ -97,6 +97,7 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		ScaleToZero:            scaleToZeroMessage(g.ScaleToZero),
 		Exclusive:              g.Exclusive,
 		Failover:               g.Failover,
+		AllowJobs:              g.AllowJobs,
 		MaxConnections:         g.MaxConnections,
 		Backup:                 backupPolicyMessage(g.Backup),
 		HostGroup:              hostGroupMessage(g.HostGroup),

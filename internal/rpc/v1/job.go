@@ -177,7 +177,7 @@ func preDeployMessage(r fsm.Reader, g *autoscaling.Group) *pb.Group_PreDeploySta
 		return nil
 	}
 	m := &pb.Group_PreDeployStatus{Job: string(g.PreDeploys.Job), Failure: g.PreDeploys.Failure.String()}
-	m.Stale = g.PreDeploys.Stale
+	m.Stale = lifecycle.IsPreDeployStale(r, g)
 	m.BlocksLaunches = m.Failure != "" && lifecycle.PreDeployBarrier(r, g) != nil
 	if lifecycle.PendingPreDeploy(r, g) != nil && lifecycle.DescribeLaunchHold(g) == "" {
 		m.WaitReason = lifecycle.DescribePreDeployWait(r, g).String()

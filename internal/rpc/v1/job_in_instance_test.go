@@ -41,8 +41,8 @@ func TestATaskThatCannotRunIsReported(t *testing.T) {
 	t.Run("a job of an exclusive group", func(t *testing.T) {
 		expect := startWithDatabase(t)
 		expect(create, `{"cron": "@daily", "job": {"command": ["dump"]}}`, "<200>", "!"+warning)
-		expect(group, `{"exclusive": true}`, warning+"the group is exclusive", "inInstance: true")
-		expect(doctor, "", finding, "inInstance: true", "!job list")
+		expect(group, `{"exclusive": true}`, warning+"the group is exclusive", "allowJobs: true")
+		expect(doctor, "", finding, "allowJobs: true", "!job list")
 		expect(change, `{"cron": "@hourly"}`, warning)
 		expect(change, `{"enabled": false}`, "<200>", "!"+warning)
 		expect(change, `{"enabled": true, "job": {"command": ["dump"], "inInstance": true}}`, "<200>", "!"+warning)

@@ -50,7 +50,7 @@ type Verdict struct {
 	Warning plan.Fact
 }
 
-// Applies reports whether the effect needs a check: its group follows volumes, or its machine has some.
+// Applies reports whether the effect needs a check: its group follows volumes, or its machine may have some.
 func (c *LaunchCheck) Applies(m plan.Machine) bool {
 	if m.Action != plan.Ensure && m.Action != plan.Start && m.Action != plan.Resume {
 		return false
@@ -61,7 +61,7 @@ func (c *LaunchCheck) Applies(m plan.Machine) bool {
 		c.version = c.Reader.ConfigurationVersion(i.Configuration, i.Version)
 		c.mounts = c.Policy.VolumesOf(c.version)
 	}
-	return c.group.FollowsVolumes() || len(c.mounts) > 0
+	return c.group.FollowsVolumes() || len(c.mounts) > 0 || c.mayGainVolume(m)
 }
 
 // Judge decides whether the call of an effect is made.
@@ -84,7 +84,7 @@ func (c *LaunchCheck) Judge(m plan.Machine, engines Engines) Verdict {
 	}
 	steps := []func() plan.Fact{
 		l.survey, l.followRecords, l.refuseForeignVolume, l.hold, l.awaitRestore, l.recordUse, l.doubtNewVolumes,
-		l.recoverHostname,
+		l.recoverHostname, l.refuseGainedVolume,
 	}
 	for _, step := range steps {
 		if instead := step(); instead != nil {
@@ -106,6 +106,7 @@ type launchCheck struct {
 	here     map[string]*providers.Volume // on the instance's host
 	hereErr  error                        // why those are not known
 	listings hostVolumes                  // of all hosts that were asked
+	unkept   note.Note                    // the warning about a volume that goes with the machine
 }
 
 func (l *launchCheck) volumesOn(host string) (map[string]*providers.Volume, error) {
@@ -182,12 +183,17 @@ func (l *launchCheck) awaitUnrecorded() plan.Fact {
 		for _, m := range machines {
 			isOther := m.Group == l.resource() && m.Instance != string(l.i.ID)
 			mayRun := m.State == providers.MachineRunning || m.State == providers.MachineBuilding
-			if isOther && mayRun {
+			if isOther && mayRun && !l.mayRunBeside(autoscaling.InstanceID(m.Instance)) {
 				return l.wait(note.ExclusiveUnrecorded(m.Clean().ID, host))
 			}
 		}
 	}
 	return nil
+}
+
+func (l *launchCheck) mayRunBeside(other autoscaling.InstanceID) bool {
+	isAllowedJob := other.IsJob() && lifecycle.RunsBeside(l.Reader, l.group, l.Reader.Instance(l.group.UID, other))
+	return isAllowedJob || lifecycle.RunsBeside(l.Reader, l.group, l.i)
 }
 
 func (l *launchCheck) resource() string {
@@ -226,17 +232,24 @@ func (l *launchCheck) doubt() note.Note {
 	return ""
 }
 
-// warning returns the warnings of a launch that goes on; nil: there is none.
+// warning returns the warnings of a launch that goes on, and what follows from a start without data; nil: nothing.
 func (l *launchCheck) warning() plan.Fact {
 	warnings := l.recordWarnings()
 	if doubt := l.doubt(); doubt != "" {
 		warnings = append(warnings, doubt)
 	}
+	if l.unkept != "" {
+		warnings = append(warnings, l.unkept)
+	}
+	undo := l.undoPreDeploys()
 	if len(warnings) == 0 {
-		return nil
+		return undo
 	}
 	group, id := l.i.Group, l.i.ID
 	return func(tx *fsm.Tx) {
+		if undo != nil {
+			undo(tx)
+		}
 		for _, warning := range warnings {
 			if i := lifecycle.LiveInstance(tx, group, id); i != nil {
 				lifecycle.WarnOfLaunch(tx, i, warning)

@@ -107,11 +107,7 @@ func Restored(tx *fsm.Tx, m *Move) {
 		lifecycle.RestoreHostname(tx, g, m.Sources)
 	}
 	lifecycle.RecheckLaunches(tx, m.namespace())
-	for _, g := range slices.Collect(tx.Groups(m.namespace())) {
-		if lifecycle.PendingPreDeploy(tx.Reader, g) == nil {
-			lifecycle.DoubtPreDeploy(tx, g.UID)
-		}
-	}
+	lifecycle.UndoPreDeploys(tx, m.namespace(), "")
 }
 
 // takeIdentity gives a restored volume the id of its backup, which no other keeps, and its host names.

@@ -45,6 +45,9 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 	hasVolumes := d.HasData || len(g.SharedVolumes) > 0
 	// A file that asks for an exclusive group itself relies on one container at most.
 	mustBeAlone := g.Exclusive && sets("exclusive")
+	if p.HasLevel6 && !sets("allow_jobs") {
+		g.AllowJobs = staysExclusive && !mustBeAlone
+	}
 	if waitsForHost && !mustBeAlone && !sets("failover", "replace_unknown") {
 		g.Failover = true
 		if t.had.GetExclusive() && !t.had.Failover && !hasVolumes {

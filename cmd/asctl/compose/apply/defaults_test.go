@@ -139,3 +139,20 @@ func TestRedisMayShrinkAfterAnUpgradeWithoutADeploy(t *testing.T) {
 		}
 	}
 }
+
+func TestAServiceThatIsExclusiveByDefaultAllowsJobs(t *testing.T) {
+	for group, want := range map[string]bool{"": true, "exclusive: true": false, "allowJobs: false": false, "maxSize: 2": false} {
+		services := "worker: {image: a, x-as: {group: {" + group + "}}}"
+		w := newWorld(t)
+		w.HasLevel6 = false
+		w.run(services)
+		if w.Groups["worker"].AllowJobs {
+			t.Errorf("with %q, an older cluster gets the field", group)
+		}
+		w.HasLevel6 = true
+		worker := w.plan(services).Turn("worker")
+		if worker.Group.AllowJobs != want || w.Deploys(worker.Service) {
+			t.Errorf("with %q: allowJobs is %t, and a deploy %t", group, worker.Group.AllowJobs, w.Deploys(worker.Service))
+		}
+	}
+}

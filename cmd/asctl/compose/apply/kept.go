@@ -60,7 +60,7 @@ func modeOf(f *pb.File) uint32 {
 
 // derived are the fields that follow from others, or whose loss has a message of its own.
 var derived = []string{
-	"failover", "shared_volumes", "ports", "env", "secret_env",
+	"failover", "allow_jobs", "shared_volumes", "ports", "env", "secret_env",
 }
 
 // noteResets names the settings that go because the files lack them. A person may have made them.

@@ -1,0 +1,36 @@
+package plan_test
+
+import "testing"
+
+func TestAnUndonePreDeployRunsAtTheNextRefresh(t *testing.T) {
+	const isDone = ", refresh SUCCESSFUL; refresh; ! have the content"
+	keepsInstance := map[string]string{
+		"once":   "undo; 5m; ? starts [job1 v1]; refresh; 2m; ? starts [job1 v1 job1]" + isDone,
+		"slowly": "undo; last 2h; refresh; 3h; ? starts [job1 v1 job1]" + isDone,
+		"a failure blocks no repair": `undo; exit 1; refresh; 2m; ? refresh FAILED; remove; 2m; ? serving [v1];
+			exit 0; refresh; 2m; ? starts [job1 v1 job1 v1 job1]` + isDone,
+		"of each version": "deploy; 5m; undo; revert 1; 5m; revert 2; 5m; ? job2 v2 job1 v1 job2 v2]" + isDone,
+		"a new version":   "undo; deploy; 5m; ? starts [job1 v1 job2 v2]" + isDone,
+		"with all":        "undo; refresh all; 5m; ? starts [job1 v1 job1 v1]" + isDone,
+	}
+	playAll(t, 6, "deploy; create migrating; 2m", keepsInstance)
+	playAll(t, 6, "deploy; create migrating exclusive allow-jobs; 2m", keepsInstance)
+	playAll(t, 6, "volume; deploy; create migrating exclusive allow-jobs; 2m", map[string]string{
+		"in a gap":       "undo; refresh; 5m; ? starts [job1 v1 job1 v1], serving [v1]" + isDone,
+		"fails in a gap": "undo; exit 1; refresh; 5m; ? starts [job1 v1 job1 v1], serving [v1], refresh FAILED",
+	})
+	playAll(t, 5, "deploy; create migrating; 2m", map[string]string{"during an upgrade": "undo; refresh; ! have the content"})
+}
+
+func TestAStartWithoutTheDataUndoesMigrations(t *testing.T) {
+	const isStale = "; 3m; ? db serves 1, cache is stale"
+	for _, job := range []string{"migrating", "each-change"} {
+		playVolumes(t, 6, "DB mount=data exclusive; 1m; CACHE n=0; CACHE "+job, map[string]string{
+			"a deploy":     "DB image=v2; 3m; - is stale",
+			"another path": "DB mount=data+logs; 3m; - is stale",
+			"renamed":      "DB at=logs" + isStale,
+			"removed":      "DB n=0; 1m; rm h0; DB n=1" + isStale,
+			"released":     "silence h0; fence h0; 1m; DB release" + isStale,
+		})
+	}
+}
