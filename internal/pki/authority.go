@@ -5,8 +5,10 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -35,17 +37,14 @@ type Authority struct {
 	key         crypto.Signer
 }
 
-// Init makes the authority of a cluster in a directory, and returns the name of its certificate's file.
-func Init(dir, cluster string, now time.Time) (string, error) {
+// New returns a new authority of a cluster, and writes no file.
+func New(cluster string, now time.Time) (*Authority, error) {
 	if !autoscaling.ValidID(cluster) {
-		return "", fmt.Errorf("cluster name %q must be %s", cluster, autoscaling.IDSyntax)
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", err
+		return nil, fmt.Errorf("cluster name %q must be %s", cluster, autoscaling.IDSyntax)
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	template := &x509.Certificate{
 		Subject:   pkix.Name{Organization: []string{organization}, CommonName: cluster},
@@ -55,14 +54,27 @@ func Init(dir, cluster string, now time.Time) (string, error) {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	return writePair(dir, authorityName, der, key)
+	certificate, err := x509.ParseCertificate(der)
+	return &Authority{certificate: certificate, key: key}, err
 }
 
-// Open reads the authority that Init made in a directory.
+// Init makes the authority of a cluster in a directory, and returns the name of its certificate's file.
+func Init(dir, cluster string, now time.Time) (string, error) {
+	a, err := New(cluster, now)
+	if err != nil {
+		return "", err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return "", err
+	}
+	return writePair(dir, authorityName, a.certificate.Raw, a.key)
+}
+
+// Open reads the authority that Init made in a directory. If ca.pem has several, it is the first.
 func Open(dir string) (*Authority, error) {
-	certFile, keyFile := pairFiles(dir, authorityName)
+	certFile, _ := pairFiles(dir, authorityName)
 	cert, err := os.ReadFile(certFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s has no certificate authority: make one with asctl tls init --dir %s --cluster NAME", dir, dir)
@@ -70,11 +82,17 @@ func Open(dir string) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := secret.Source{File: keyFile}.Read()
+	return OpenAs(dir, cert)
+}
+
+// OpenAs returns the authority of a certificate in PEM form. Its key may be any of those in the directory's ca-key.pem.
+func OpenAs(dir string, cert []byte) (*Authority, error) {
+	certFile, keyFile := pairFiles(dir, authorityName)
+	keys, err := secret.Source{File: keyFile}.Read()
 	if err != nil {
 		return nil, err
 	}
-	pair, err := certs.ParsePair(cert, []byte(key))
+	pair, err := findPair(cert, []byte(keys))
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s: %w", certFile, keyFile, err)
 	}
@@ -83,6 +101,32 @@ func Open(dir string) (*Authority, error) {
 		return nil, fmt.Errorf("%s was not made by asctl tls init", certFile)
 	}
 	return &Authority{dir: dir, certificate: pair.Leaf, key: signer}, nil
+}
+
+// findPair pairs a certificate with the one of the keys that fits it.
+func findPair(cert, keys []byte) (tls.Certificate, error) {
+	for block, rest := pem.Decode(certs.Normalize(keys)); block != nil; block, rest = pem.Decode(rest) {
+		if pair, err := certs.ParsePair(cert, pem.EncodeToMemory(block)); err == nil {
+			return pair, nil
+		}
+	}
+	return certs.ParsePair(cert, keys) // which says what is wrong
+}
+
+// Certificate returns the authority's own certificate.
+func (a *Authority) Certificate() *x509.Certificate { return a.certificate }
+
+// EncodeKeys returns the content of a ca-key.pem for the authorities.
+func EncodeKeys(authorities ...*Authority) ([]byte, error) {
+	var text []byte
+	for _, a := range authorities {
+		der, err := x509.MarshalPKCS8PrivateKey(a.key)
+		if err != nil {
+			return nil, err
+		}
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: keyBlock, Bytes: der})...)
+	}
+	return text, nil
 }
 
 // Cluster returns the name of the cluster that the authority is for.

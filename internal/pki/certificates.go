@@ -3,7 +3,6 @@ package pki
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -114,12 +113,7 @@ func (c *Certificates) End() time.Time { return c.current.Load().end }
 
 // Authorities returns the certificates of the authorities as PEM. It leaves out the rest of their file, such as a key.
 func (c *Certificates) Authorities() string {
-	var text []byte
-	found, _ := ReadCertificates([]byte(c.current.Load().authorityFile)) // parse has found some
-	for _, authority := range found {
-		text = append(text, pem.EncodeToMemory(&pem.Block{Type: certificateBlock, Bytes: authority.Raw})...)
-	}
-	return string(text)
+	return string(ReadBundle([]byte(c.current.Load().authorityFile)).PEM())
 }
 
 // Own returns the node's certificate.
