@@ -32,7 +32,11 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 --virtual-ip none, --behind none or --proxy-protocol=false.
 
 With --backup-to, the cluster saves all volumes and its state in a restic repository, and each run tests that. The cluster's
-directory keeps the location, the credentials and the repository's password. --backup-to none turns backups off.`,
+directory keeps the location, the credentials and the repository's password. --backup-to none turns backups off.
+
+Two runs replace the cluster's certificate authority, as when a colleague leaves. After --add-authority, the nodes accept
+the old and a new one, and you give both to your clients. --remove-old-authority needs all nodes, says who loses access,
+and restarts one node at a time.`,
 		examples: []string{"cluster up root@10.0.0.11 root@10.0.0.12 root@10.0.0.13 --acme-email $EMAIL"},
 		args:     []argument{targetsTo(&o.Targets, true)},
 		setup: func(c *call) {
@@ -54,6 +58,9 @@ directory keeps the location, the credentials and the repository's password. --b
 				"give restic these extended `options`, separated by commas, such as s3.bucket-lookup=dns; none removes them")
 			flags.StringVar(&o.Asserver, "asserver", "",
 				"upload this `file`, or the one for each host from an unpacked archive (default: beside asctl, on the PATH or in Go's bin)")
+			flags.BoolVar(&o.AddAuthority, "add-authority", false, "start to replace the cluster's certificate authority: add a new one")
+			flags.BoolVar(&o.RemoveOldAuthority, "remove-old-authority", false,
+				"finish what --add-authority has started: refuse all certificates of the old authority")
 			flags.BoolVar(&o.AllowPublicAddress, "allow-public-address", false, publicAddressUsage)
 		},
 		check: func(c *call) error { return checkClusterUp(c, &o, credentialsFile) },
@@ -90,6 +97,8 @@ func checkClusterUp(c *call, o *setup.Options, credentialsFile string) error {
 	switch {
 	case c.Flags.Context != "" && c.Flags.Context != o.Name:
 		return errors.New("--context does not choose the cluster here; --name does")
+	case o.AddAuthority && o.RemoveOldAuthority:
+		return errors.New("--add-authority and --remove-old-authority take a run each: clients need the new authority in between")
 	case c.command.Flags().Changed("acme-email") && o.ACME.Email == "":
 		return errors.New("--acme-email must not be empty")
 	case c.command.Flags().Changed("virtual-ip") && o.Door.VirtualIP == "":

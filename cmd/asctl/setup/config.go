@@ -76,7 +76,10 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 	if err != nil {
 		return nodeConfig{}, err
 	}
+	saved := files[authorityFile]
+	files[authorityFile] = u.authorities.fileAtStart(saved)
 	fingerprint := checksum(fmt.Appendf(nil, "%s %q %q %q", n.binary.checksum, deploy.Unit, text, files))
+	files[authorityFile] = u.authorities.file(saved)
 	maps.Copy(files, repositoryFiles) // a node reads them at each use, so they take no restart
 	files[settingsFile] = fmt.Appendf(nil, "%s%s%s\n", configHead, text, u.membership(n))
 	files[writtenFile] = files[settingsFile]

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"os"
 	"slices"
 	"strings"
 
@@ -14,8 +13,8 @@ import (
 // checkContext returns an error if the context of the cluster's name belongs to another cluster.
 func (u *up) checkContext() error {
 	context, exists := u.Contexts.Contexts[u.Name]
-	trusted, _ := os.ReadFile(context["ca-cert"]) // without the file, its path decides
-	isOurs := context["ca-cert"] == u.dir.path(authorityFile) || shareCertificate(u.authority, trusted)
+	trusted := bundleIn(context["ca-cert"]) // without the file, its path decides
+	isOurs := context["ca-cert"] == u.dir.path(authorityFile) || u.authorities.known().Overlaps(trusted)
 	if exists && !isOurs {
 		return fmt.Errorf("the context %s is that of another cluster: delete it, or choose another --name", u.Name)
 	}

@@ -32,6 +32,8 @@ const (
 	adminKeyFile     = "admin-key.pem"
 	settingsFile     = "asserver.yaml"
 	acmeFile         = "acme.yaml"
+	// retiredFile has the certificates of the authorities that were replaced. No node gets it.
+	retiredFile = "retired-ca.pem"
 	// clusterFile has the defaults with which the cluster was created, and the flags of its front door.
 	clusterFile = "cluster.yaml"
 	// nodesFile has the name by which asctl reaches each node. It exists once the cluster has had a leader.
@@ -166,32 +168,21 @@ func (d directory) writePair(p pair, certificateFile, keyFile string) error {
 }
 
 // issueNode returns a new pair of a node, and keeps no copy.
-func (d directory) issueNode(id string, names []string) (pair, error) {
-	authority, err := pki.Open(string(d))
-	if err != nil {
-		return pair{}, err
-	}
-	return d.newPair(id, func(to string) (string, error) { return authority.Into(to).IssueNode(id, names, time.Now()) })
+func (d directory) issueNode(by *pki.Authority, id string, names []string) (pair, error) {
+	return d.newPair(id, func(to string) (string, error) { return by.Into(to).IssueNode(id, names, time.Now()) })
 }
 
-func (d directory) issueAdmin() error {
-	authority, err := pki.Open(string(d))
-	if err != nil {
-		return err
-	}
+// issueAdmin returns a new pair of the administrator, and keeps no copy.
+func (d directory) issueAdmin(by *pki.Authority) (pair, error) {
 	all, _ := autoscaling.ParseGrant("admin@*")
-	p, err := d.newPair("admin", func(to string) (string, error) {
-		return authority.Into(to).IssueClient("admin", []autoscaling.Grant{all}, time.Now())
+	return d.newPair("admin", func(to string) (string, error) {
+		return by.Into(to).IssueClient("admin", []autoscaling.Grant{all}, time.Now())
 	})
-	if err != nil {
-		return err
-	}
-	return d.writePair(p, adminFile, adminKeyFile)
 }
 
-func (d directory) adminIsDue() bool {
+func (d directory) adminIsDue(trusted pki.Bundle) bool {
 	admin, err := certs.LoadPair(d.path(adminFile), d.path(adminKeyFile))
-	return err != nil || inLastThird(admin.Leaf)
+	return err != nil || inLastThird(admin.Leaf) || !trusted.HasSigned(bundleIn(d.path(adminFile)))
 }
 
 func (d directory) adminFiles() client.TLSFiles {

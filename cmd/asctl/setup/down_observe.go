@@ -15,7 +15,7 @@ import (
 
 // observeLeavers makes all checks of "down", and drops the hosts that have nothing of the cluster. It changes nothing.
 func (d *down) observeLeavers(ctx context.Context) error {
-	err := d.checkLeavers(func(l *leaver) error { return l.inspectInstallation(ctx, d.Terminal, d.authority) })
+	err := d.checkLeavers(func(l *leaver) error { return l.inspectInstallation(ctx, d.Terminal, d.authorities.known()) })
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (d *down) checkDistinct() error {
 func (d *down) checkNodeIsOurs(l *leaver) error {
 	isNode := l.facts.has(authorityFile) || l.facts.has("data") || l.running()
 	if isNode && !l.installed {
-		return fmt.Errorf("it is a node of another cluster than that of %s: use that cluster's --name and directory", d.dir)
+		return d.dir.foreignNodeError()
 	}
 	return nil
 }
@@ -261,11 +261,7 @@ func (d *down) checkNothingIsRented(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	instances, err := allPages(func(token string) (*pb.ListInstancesResponse, error) {
-		return pb.NewInstanceServiceClient(d.conn).ListInstances(ctx, &pb.ListInstancesRequest{
-			Parent: allNamespaces + "/groups/-", PageSize: largestPage, PageToken: token, Consistency: d.consistency(),
-		})
-	}, (*pb.ListInstancesResponse).GetInstances)
+	instances, err := d.listInstances(ctx, d.consistency())
 	if err != nil {
 		return err
 	}

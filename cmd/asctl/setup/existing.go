@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/internal/pki"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -32,11 +33,11 @@ func (u *up) openDirectory() (err error) {
 		return errors.New("the cluster has no directory: HOME is not set")
 	}
 	u.dir = directory(filepath.Join(u.Contexts.Directory(), "clusters", u.Name))
-	u.authority, err = u.dir.read(authorityFile)
+	err = u.readAuthorities()
 	switch {
 	case err != nil:
 		return err
-	case u.authority == nil:
+	case u.needsAuthority:
 		return fmt.Errorf("%s does not exist: give the --name that \"cluster up\" had, or copy the cluster's directory "+
 			"from the computer that ran it", u.dir.path(authorityFile))
 	}
@@ -79,13 +80,13 @@ func (u *up) askNodes(ctx context.Context, further ...string) (*pb.ClusterStatus
 }
 
 // inspectInstallation collects the facts of a host, without the checks that only an installation needs.
-func (n *node) inspectInstallation(ctx context.Context, t Terminal, authority []byte) error {
+func (n *node) inspectInstallation(ctx context.Context, t Terminal, known pki.Bundle) error {
 	for _, name := range []string{"inspect-host", "inspect-node", "inspect-network"} {
 		if err := n.run(ctx, t, script{name: name, variables: map[string]string{"peer": ""}}); err != nil {
 			return err
 		}
 	}
-	n.installed = shareCertificate(authority, []byte(n.facts[authorityFile]))
+	n.installed = known.Overlaps(n.trusted())
 	if n.installed {
 		n.readIdentity()
 	}
@@ -167,6 +168,14 @@ func (u *up) listGroups(ctx context.Context, consistency pb.Consistency) ([]*pb.
 			Parent: allNamespaces, PageSize: largestPage, PageToken: token, Consistency: consistency,
 		})
 	}, (*pb.ListGroupsResponse).GetGroups)
+}
+
+func (u *up) listInstances(ctx context.Context, consistency pb.Consistency) ([]*pb.Instance, error) {
+	return allPages(func(token string) (*pb.ListInstancesResponse, error) {
+		return pb.NewInstanceServiceClient(u.conn).ListInstances(ctx, &pb.ListInstancesRequest{
+			Parent: allNamespaces + "/groups/-", PageSize: largestPage, PageToken: token, Consistency: consistency,
+		})
+	}, (*pb.ListInstancesResponse).GetInstances)
 }
 
 // heldVolume is a volume that keeps an exclusive group on a host.

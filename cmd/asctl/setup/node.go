@@ -79,12 +79,11 @@ func (u *up) inspectNode(ctx context.Context, n *node) error {
 	}
 	n.level, _ = strconv.Atoi(n.facts["installed-level"]) // earlier versions do not tell theirs
 	n.readUptime()
-	n.installed = shareCertificate(u.authority, []byte(n.facts[authorityFile]))
+	n.installed = u.authorities.known().Overlaps(n.trusted())
 	used := n.facts.has(authorityFile) || n.facts.has("data") || n.running()
 	switch {
 	case used && !n.installed:
-		return fmt.Errorf("it is a node of another cluster than that of %s: use that cluster's --name and directory, "+
-			"or stop asserver there and remove /etc/as and /var/lib/as", u.dir)
+		return u.dir.foreignNodeError()
 	case n.facts.has("edited"):
 		return fmt.Errorf("/etc/as/asserver.yaml was edited on the host: put the change into %s, "+
 			"and run \"cp /etc/as/written.yaml /etc/as/asserver.yaml\" on the host\n%s", u.dir.path(settingsFile), n.facts["edited"])
@@ -93,19 +92,7 @@ func (u *up) inspectNode(ctx context.Context, n *node) error {
 	}
 	var err error
 	n.binary, err = u.binaries.forArchitecture(n.facts["architecture"])
-	return err
-}
-
-// shareCertificate reports whether two PEM texts have a certificate in common.
-func shareCertificate(a, b []byte) bool {
-	first, _ := pki.ReadCertificates(a) // other text has none
-	second, _ := pki.ReadCertificates(b)
-	for _, c := range first {
-		if slices.ContainsFunc(second, c.Equal) {
-			return true
-		}
-	}
-	return false
+	return cmp.Or(u.checkAuthoritiesAreCurrent(n), err)
 }
 
 // readIdentity keeps the id that the node has, and its address if that is still its own.
@@ -223,9 +210,9 @@ func (n *node) compareMasterKeys(file []byte) (kept, dropped int) {
 	return kept, dropped
 }
 
-func (n *node) certificateIsDue() bool {
+func (n *node) certificateIsDue(trusted pki.Bundle) bool {
 	chain, err := pki.ReadCertificates([]byte(n.facts["node.pem"]))
-	if err != nil || !strings.Contains(n.facts["checksums"], "./node-key.pem") {
+	if err != nil || !strings.Contains(n.facts["checksums"], "./node-key.pem") || !trusted.HasSigned(chain) {
 		return true
 	}
 	uncovered := func(name string) bool { return chain[0].VerifyHostname(name) != nil }

@@ -29,7 +29,7 @@ func (u *up) observe(ctx context.Context) error {
 	if u.amend != nil {
 		u.amend()
 	}
-	if err := cmp.Or(u.checkLine(), u.identify(), u.checkCount(), u.checkBackupLevel()); err != nil {
+	if err := cmp.Or(u.checkLine(), u.identify(), u.checkRetirement(), u.checkCount(), u.checkBackupLevel()); err != nil {
 		return err
 	}
 	if err := u.check(checkHost, u.checkBeforeNetwork); err != nil {
@@ -192,7 +192,7 @@ func (u *up) compareNode(n *node) error {
 	n.config = config
 	n.needs = needs{
 		binary:      n.facts["binary"] != n.binary.checksum,
-		certificate: n.certificateIsDue(),
+		certificate: n.certificateIsDue(u.authorities.wanted),
 		files:       !n.hasFiles(config.files) || !n.facts.has("enabled"),
 		membership:  u.lacksMember(n),
 		rebuild:     u.exists && !n.installed && !u.lacksMember(n),

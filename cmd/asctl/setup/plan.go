@@ -65,6 +65,7 @@ type situation struct {
 	// What the cluster's directory and the contexts need.
 	needsAuthority, needsAdmin, needsACME, needsDoor, needsContext bool
 	needsPassword, needsBackups                                    bool
+	rotation                                                       rotationNeeds
 }
 
 // step is an action on a node, or on the whole cluster if node is nil.
@@ -104,6 +105,8 @@ func (p *plan) inTurn(what action, nodes []*node, needed func(needs) bool) {
 // their binary and files before the first one changes.
 func (s situation) plan() (preparation, changes plan) {
 	preparation.once(createAuthority, s.needsAuthority)
+	preparation.once(addAuthority, s.rotation.add)
+	preparation.together(awaitTrust, s.nodes, func(needs) bool { return s.rotation.retire })
 	preparation.once(issueAdmin, s.needsAdmin)
 	preparation.once(createPassword, s.needsPassword)
 	preparation.together(issueNode, s.nodes, func(n needs) bool { return n.certificate })
@@ -120,6 +123,9 @@ func (s situation) plan() (preparation, changes plan) {
 	}
 	changes.together(installKeepalived, s.nodes, func(n needs) bool { return n.keepalived.install })
 	changes.together(addPrivateAddress, s.nodes, func(n needs) bool { return n.privateAddress })
+	if s.rotation.retire {
+		changes.planRetirement(s.nodes)
+	}
 	changes.together(writeConfig, s.nodes, func(n needs) bool { return n.installs() && !n.restart })
 	changes.together(startNode, s.nodes, func(n needs) bool { return n.start })
 	changes.once(awaitLeader, s.leader == "")
@@ -135,6 +141,8 @@ func (s situation) plan() (preparation, changes plan) {
 	changes.together(awaitNode, s.nodes, func(n needs) bool { return n.membership })
 	changes.together(addHost, s.nodes, func(n needs) bool { return n.host })
 	changes.planVirtualIP(s.nodes)
+	changes.together(awaitTrust, s.nodes, func(needs) bool { return s.rotation.trust })
+	changes.once(deleteOldKey, s.rotation.finish)
 	return preparation, changes
 }
 

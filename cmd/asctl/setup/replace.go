@@ -98,6 +98,7 @@ func (r *replacement) findOld(ctx context.Context) (err error) {
 	r.cluster, err = r.askNodes(ctx)
 	if err != nil {
 		return fmt.Errorf("cluster %s does not respond: %w\n"+
+			"If its authority was replaced, get the current copy of its directory. "+
 			"If all of its nodes are lost, see \"All nodes lose their data\" in docs/operate/host-failures.md", r.Name, err)
 	}
 	if r.cluster.Leader == "" {

@@ -144,7 +144,7 @@ func (r *replacement) logInToOther(ctx context.Context, target string) error {
 }
 
 func (r *replacement) checkIsOther(ctx context.Context, n *node) error {
-	if err := n.inspectInstallation(ctx, r.Terminal, r.authority); err != nil {
+	if err := n.inspectInstallation(ctx, r.Terminal, r.authorities.known()); err != nil {
 		return err
 	}
 	m := member(r.cluster, n.id)

@@ -47,7 +47,7 @@ func (u *up) do(ctx context.Context, s step) (err error) {
 	case createAuthority:
 		return u.dir.createAuthority(u.Name)
 	case issueAdmin:
-		return cmp.Or(u.dir.issueAdmin(), u.reconnect())
+		return cmp.Or(u.renewAdmin(), u.reconnect())
 	case saveACME:
 		return u.dir.writeYAML(acmeFile, u.ACME)
 	case saveDoor:
@@ -57,7 +57,9 @@ func (u *up) do(ctx context.Context, s step) (err error) {
 	case saveBackups:
 		return u.saveRepository()
 	case issueNode:
-		n.issued, err = u.dir.issueNode(n.id, u.namesOf(n))
+		return u.renewNode(n)
+	case addAuthority, awaitTrust, switchCertificate, awaitCertificate, retireAuthority, deleteOldKey:
+		return u.doAuthorityStep(ctx, s)
 	case upload:
 		return u.upload(ctx, n)
 	case validate:
@@ -111,6 +113,27 @@ func (u *up) doAddressStep(ctx context.Context, s step) error {
 	default:
 		panic("no step: " + s.action)
 	}
+}
+
+func (u *up) renewAdmin() error {
+	issuer, err := u.issuer()
+	if err != nil {
+		return err
+	}
+	issued, err := u.dir.issueAdmin(issuer)
+	if err != nil {
+		return err
+	}
+	return u.dir.writePair(issued, adminFile, adminKeyFile)
+}
+
+func (u *up) renewNode(n *node) error {
+	issuer, err := u.issuer()
+	if err != nil {
+		return err
+	}
+	n.issued, err = u.dir.issueNode(issuer, n.id, u.namesOf(n))
+	return err
 }
 
 func (u *up) upload(ctx context.Context, n *node) error {

@@ -50,6 +50,7 @@ func (u *up) summarize(ctx context.Context) {
 		u.Print("Upgrade  once you will not go back: asctl cluster finalize-upgrade")
 	}
 	u.Print("Alerts   asctl notification-target create team --url SLACK_WEBHOOK --format slack --findings error; --help also shows mail")
+	u.describeRotation(status)
 }
 
 // warnOfOtherMembers says what to do about the members that are not on the command line.

@@ -30,6 +30,8 @@ type Options struct {
 	// Asserver is the file to upload, or a directory that has it. Empty: the default.
 	Asserver           string
 	AllowPublicAddress bool
+	// AddAuthority and RemoveOldAuthority are the two steps that replace the authority. At most one is set.
+	AddAuthority, RemoveOldAuthority bool
 	// Contexts gets the cluster's context. The cluster's directory is beside it.
 	Contexts *contexts.File
 }
@@ -50,10 +52,10 @@ type up struct {
 	amend func()
 
 	// What this computer had at the start.
-	dir        directory
-	binaries   *binaries
-	authority  []byte
-	savedNames map[string]string
+	dir         directory
+	binaries    *binaries
+	authorities authorities
+	savedNames  map[string]string
 	// givenDoor has only the flags of this run. Door gets the remembered ones, too.
 	givenDoor FrontDoor
 	// hostLostAfter is empty for a cluster that leaves it to asserver.
@@ -98,6 +100,9 @@ func (u *up) run(ctx context.Context) error {
 	if err := u.observe(ctx); err != nil {
 		return err
 	}
+	if err := u.confirmRetirement(ctx); err != nil {
+		return err
+	}
 	if err := u.confirm(ctx); err != nil {
 		return err
 	}
@@ -128,13 +133,17 @@ func (u *up) readLocal() error {
 	}
 	u.dir = directory(filepath.Join(u.Contexts.Directory(), "clusters", u.Name))
 	var saved ACME
-	shared, err := u.dir.shared()
-	if err = cmp.Or(err, u.dir.readYAML(acmeFile, &saved), u.dir.readYAML(nodesFile, &u.savedNames)); err != nil {
+	_, err := u.dir.shared()
+	if err = cmp.Or(err, u.readAuthorities(), u.dir.readYAML(acmeFile, &saved), u.dir.readYAML(nodesFile, &u.savedNames)); err != nil {
 		return err
 	}
-	u.authority, u.ACME, u.exists = shared[authorityFile], u.ACME.over(saved), len(u.savedNames) > 0
-	u.needsAuthority, u.needsACME = u.authority == nil, u.ACME != saved
-	u.needsAdmin = u.needsAuthority || u.dir.adminIsDue()
+	u.ACME = u.ACME.over(saved)
+	u.exists = len(u.savedNames) > 0
+	u.needsACME = u.ACME != saved
+	if err := u.chooseAuthorities(); err != nil {
+		return err
+	}
+	u.needsAdmin = u.needsAuthority || u.dir.adminIsDue(u.authorities.wanted)
 	u.binaries, err = newBinaries(u.Asserver, u.Terminal)
 	return cmp.Or(u.ACME.check(), u.readRecord(), u.readRepository(), u.checkContext(), err)
 }

@@ -232,6 +232,9 @@ func (h *fakeHost) run(_ context.Context, s script) (facts, error) {
 		}
 		maps.Copy(h.files, h.staged)
 		h.staged = nil
+	case "switch-certificate":
+		h.files["node.pem"] = h.staged["node.pem"]
+		h.files["node-key.pem"] = h.staged["node-key.pem"]
 	case "start":
 		h.start()
 		h.files["started"] = s.variables["fingerprint"]

@@ -11,6 +11,7 @@ say checksums "$(find . -maxdepth 1 -type f -exec sha256sum {} +)"
 if [ -f master-key ]; then
 	say master-keys "$(set -f; for key in $(tr -d '\r' <master-key); do printf %s "$key" | sha256sum | cut -d' ' -f1; done)"
 fi
+if [ -f ca.pem ]; then say trusts-since "$(stat -c %Y ca.pem)"; fi
 for file in ca.pem node.pem written.yaml started; do
 	if [ -f $file ]; then say $file "$(cat $file)"; fi
 done

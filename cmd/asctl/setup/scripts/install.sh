@@ -9,6 +9,7 @@ sh -c "$postinstall"
 install -d -o as -g as -m 700 /var/lib/as /var/lib/as/backup
 cd $stage
 chown as:as -- *
+if cmp -s ca.pem /etc/as/ca.pem; then touch -r /etc/as/ca.pem ca.pem; fi # its time tells which instances have it
 sync -- *
 mv ca.pem node-key.pem /etc/as/
 if [ -n "$uploaded" ]; then
