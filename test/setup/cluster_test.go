@@ -199,8 +199,13 @@ func TestInterruptedSetupIsFinishedAndCertificatesAreRenewed(t *testing.T) {
 // interrupt runs the setup, and sends a signal to it and its ssh when it starts a step.
 func (s *site) interrupt(step, signal string) {
 	s.Helper()
+	s.interruptCommand(s.up(), step, signal)
+}
+
+func (s *site) interruptCommand(command, step, signal string) {
+	s.Helper()
 	isSent := false
-	_, err := s.terminal("echo $$ >pid; exec setsid "+s.up(), func(line string) {
+	_, err := s.terminal("echo $$ >pid; exec setsid "+command, func(line string) {
 		if strings.Contains(line, step) && !isSent {
 			s.on(s.You, `kill -s "$1" -- -$(cat pid)`, signal)
 			isSent = true
