@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"path/filepath"
@@ -40,10 +41,12 @@ import (
 //
 //	exits CODE asctl...     run it and check its exit code
 //	twice CODE asctl...     run it two times concurrently
+//	meanwhile TEXT CODE asctl...   run it when the next command first prints the text
 //	as ROLE NAMESPACE       use a token with this grant from now on; at first it is that of an administrator
 //	settle                  let five minutes pass
 //	break|hold|mend GROUP   its machines fail, or wait for a volume, or work again
 //	die GROUP               its next machine ends, which no listing shows until the host is asked; then as break
+//	linger GROUP            its jobs run until it is mended
 //	slow GROUP OTHER        for ten minutes, the machines of the first wait and those of the other fail
 //	started [GROUP...]      check which machines have started since the last time; GROUP=VALUE has the secret KEY
 //	frozen asctl...         run it, and check that it succeeds and changes nothing
@@ -64,8 +67,9 @@ func TestComposeScripts(t *testing.T) {
 			return w.useToken(env.Setenv, "admin", "*")
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exits": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 1, args) },
-			"twice": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 2, args) },
+			"exits":     func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 1, args) },
+			"twice":     func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).run(ts, 2, args) },
+			"meanwhile": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).meanwhile = args },
 			"as": func(ts *testscript.TestScript, _ bool, args []string) {
 				ts.Check(worldOf(ts).useToken(ts.Setenv, args[0], args[1]))
 			},
@@ -76,6 +80,7 @@ func TestComposeScripts(t *testing.T) {
 			"backup":  addBackup,
 			"break":   fault("break"),
 			"hold":    fault("hold"),
+			"linger":  fault("linger"),
 			"die":     fault("die"),
 			"mend":    fault(""),
 		},
@@ -89,6 +94,8 @@ type composeWorld struct {
 	// mendTime is when all faults end, if it is not 0.
 	mendTime int64
 	frozen   bool
+	// meanwhile has the arguments of that command, until it has run.
+	meanwhile []string
 	// started and restored are written by the cluster's writer.
 	started, restored []string
 	backups           *scriptBackups // nil without a repository
@@ -196,6 +203,7 @@ func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Ins
 	starts := i.Step == autoscaling.StepStart
 	switch {
 	case i.ID.IsJob() && i.State == autoscaling.Initial: // a decision places it
+	case i.ID.IsJob() && i.State == autoscaling.InService && w.faults[g.ID] == "linger":
 	case i.ID.IsJob() && i.State == autoscaling.InService && isBroken:
 		lifecycle.ExitJob(tx, g.UID, i.ID, 3, "exit code 3")
 	case i.ID.IsJob() && i.State == autoscaling.InService:
@@ -283,6 +291,9 @@ func (w *composeWorld) run(ts *testscript.TestScript, times int, args []string) 
 			Environ: func() []string { return variables },
 			Dial:    func(ctx context.Context, _ string) (net.Conn, error) { return w.Nodes[0].Dial(ctx) },
 		}
+		if w.meanwhile != nil {
+			defer w.interrupt(ctx, ts, a)()
+		}
 		commands.Go(func() { r.code = command.Run(ctx, a, args[2:]) })
 	}
 	commands.Wait()
@@ -294,6 +305,32 @@ func (w *composeWorld) run(ts *testscript.TestScript, times int, args []string) 
 		}
 		if r.code != want {
 			ts.Fatalf("exit code %d, want %d", r.code, want)
+		}
+	}
+}
+
+// interrupt arranges for the command of meanwhile, and returns the check of its exit code.
+func (w *composeWorld) interrupt(ctx context.Context, ts *testscript.TestScript, a *app.App) (check func()) {
+	args := w.meanwhile
+	w.meanwhile = nil
+	var output strings.Builder
+	other := &app.App{In: a.In, Out: &output, Err: &output, Env: a.Env, Dir: a.Dir, Now: a.Now, Environ: a.Environ, Dial: a.Dial}
+	code := "none"
+	run := sync.OnceFunc(func() {
+		w.pass(1)
+		code = strconv.Itoa(command.Run(ctx, other, args[3:]))
+	})
+	watcher := &watchedOutput{onLine: func(line string) {
+		if strings.Contains(line, args[0]) {
+			run()
+		}
+	}}
+	a.Out = io.MultiWriter(a.Out, watcher)
+	a.Err = io.MultiWriter(a.Err, watcher)
+	return func() {
+		ts.Logf("meanwhile:\n%s", &output)
+		if code != args[1] {
+			ts.Fatalf("meanwhile: exit code %s, want %s", code, args[1])
 		}
 	}
 }

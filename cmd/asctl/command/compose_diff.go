@@ -31,6 +31,7 @@ func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeF
 	if err != nil {
 		return err
 	}
+	p.warnOfForgottenFiles(a)
 	texts, err := diffTexts(p.maskedSteps(a.steps))
 	if err != nil {
 		return err

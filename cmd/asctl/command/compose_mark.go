@@ -7,11 +7,13 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
@@ -24,15 +26,25 @@ import (
 // markHeader makes the server refuse a change once the project has another mark.
 const markHeader = "as-mark"
 
-// begin notes when the command began, as soon as its namespace exists. It gets no mark from an older cluster, or with
-// rights for single groups.
+// begin notes when the command began. Only a namespace tells the server's time, so a first apply asks later, and takes
+// off the delay. It gets no mark from an older cluster, or with rights for single groups.
 func (p *project) begin(ctx context.Context) error {
-	if p.Flags.DryRun || p.startTime != nil || p.cluster.Namespace == nil {
+	if p.Flags.DryRun || p.startTime != nil {
 		return nil
+	}
+	if p.cluster.Namespace == nil {
+		p.localStart = p.Now()
+		return nil
+	}
+	var delay time.Duration
+	if !p.localStart.IsZero() {
+		delay = p.Now().Sub(p.localStart)
 	}
 	request := &pb.MarkProjectRequest{Name: p.namespace, Project: p.model.Name, Digest: p.digestOf(""), ValidateOnly: true}
 	mark, err := pb.NewNamespaceServiceClient(p.conn).MarkProject(ctx, request)
-	p.startTime = mark.GetStartTime()
+	if err == nil {
+		p.startTime = timestamppb.New(mark.StartTime.AsTime().Add(-delay))
+	}
 	return unlessWithheld(err)
 }
 
@@ -120,16 +132,22 @@ func (p *project) renewPlan(ctx context.Context, whole *applier) (*applier, erro
 	if p.digest == "" {
 		return whole, nil
 	}
-	planned := p.revisions()
-	if err := p.readNamespace(ctx); err != nil {
-		return nil, err
-	}
-	if err := p.nameSecrets(ctx); err != nil || p.revisions() == planned {
+	if hasChanged, err := p.readAgain(ctx); !hasChanged {
 		return whole, err
 	}
-	p.Note("note: the namespace has changed meanwhile, so the plan is made again")
-	if err := p.awaitDeletions(ctx); err != nil {
-		return nil, err
-	}
 	return p.planAndCheck(ctx)
+}
+
+// readAgain reads the namespace, and reports whether it needs another plan. With an error it does not.
+func (p *project) readAgain(ctx context.Context) (hasChanged bool, _ error) {
+	planned := p.revisions()
+	if err := p.readNamespace(ctx); err != nil {
+		return false, err
+	}
+	if err := p.nameSecrets(ctx); err != nil || p.revisions() == planned {
+		return false, err
+	}
+	p.Note("note: the namespace has changed meanwhile, so the plan is made again")
+	err := p.awaitDeletions(ctx)
+	return err == nil, err
 }

@@ -1,16 +1,22 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // takeOperations performs the pending operations that the function selects, until it selects no more.
@@ -46,6 +52,16 @@ func (q *sequence) mayTakeTurn(id string) bool {
 
 // perform carries out an operation, and prints it. In a dry run it only prints.
 func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
+	for _, id := range o.Spares {
+		if err := q.awaitEarlierTask(ctx, id, o.Service); err != nil {
+			return err
+		}
+	}
+	if o.LeavesPools() {
+		if err := q.deleteLatencyRule(ctx, o.Service); err != nil {
+			return err
+		}
+	}
 	switch o.Action {
 	case apply.Reclaim:
 		err = q.backups().reclaim(ctx, q.plan.Backup)
@@ -64,6 +80,56 @@ func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 	return err
 }
 
+// awaitEarlierTask waits while the job that a service had at the time of the plan runs. The job has a time limit.
+func (q *sequence) awaitEarlierTask(ctx context.Context, id, waiter string) error {
+	job := q.cluster.Groups[id].GetPreDeployStatus().GetJob()
+	if q.Flags.DryRun || job == "" {
+		return nil
+	}
+	request := &pb.GetJobRequest{Name: q.groupName(id) + "/jobs/" + job}
+	reason := fmt.Sprintf("waiting for the task of an earlier apply; to end it: asctl job cancel %s/%s -n %s", id, job, q.model.Namespace)
+	tell := sync.OnceFunc(func() { q.Note("%s: %s", waiter, reason) })
+	for start := q.Now(); q.Flags.Timeout == 0 || q.Now().Sub(start) < q.Flags.Timeout; {
+		j, err := pb.NewJobServiceClient(q.conn).GetJob(ctx, request)
+		if isGoneOrGoing(err) {
+			return nil
+		}
+		if j.GetState() != pb.Job_RUNNING {
+			return err
+		}
+		tell()
+		if err := cmp.Or(client.Sleep(ctx, 2*app.PollInterval), q.checkMark(ctx)); err != nil {
+			return err
+		}
+		for _, t := range q.turns {
+			if t.applied {
+				t.readiness.Restart()
+			}
+		}
+	}
+	return app.Exit{Code: app.ExitTimedOut, Err: fmt.Errorf("service %s is unchanged after %s: %s", waiter, q.Flags.Timeout, reason)}
+}
+
+// deleteLatencyRule is for a service that gives up its last host name. The server keeps a group with one in its pool.
+func (q *sequence) deleteLatencyRule(ctx context.Context, id string) error {
+	rules, err := listByID[*pb.Rule](ctx, q.conn, resource.Rules, q.groupName(id))
+	for _, rule := range rules {
+		goesAtTurn := slices.ContainsFunc(q.whole.steps, func(s *step) bool { return s.name == rule.Name })
+		if rule.GetLatency() != nil && !goesAtTurn {
+			err = q.whole.delete(ctx, &step{kind: resource.Rules, name: rule.Name})
+		}
+	}
+	if isGoneOrGoing(err) {
+		return nil
+	}
+	return err
+}
+
+// isGoneOrGoing reports whether a request has met a deletion, such as that of an orphan by an equal apply.
+func isGoneOrGoing(err error) bool {
+	return status.Code(err) == codes.NotFound || client.Reason(err) == "GROUP_DELETING"
+}
+
 func (p *project) patch(ctx context.Context, patches ...apply.Patch) (err error) {
 	if p.Flags.DryRun {
 		return nil
@@ -75,8 +141,9 @@ func (p *project) patch(ctx context.Context, patches ...apply.Patch) (err error)
 		} else {
 			_, err = resource.Groups.Update(ctx, p.conn, patch.Group, patch.Paths)
 		}
-		wasOvertaken := len(patch.Paths) == 0 && status.Code(err) == codes.AlreadyExists // by an equal apply
-		if err != nil && !wasOvertaken {
+		wasCreated := len(patch.Paths) == 0 && status.Code(err) == codes.AlreadyExists // by an equal apply
+		wasDeleted := p.plan.Turn(output.Last(name)) == nil && isGoneOrGoing(err)
+		if err != nil && !wasCreated && !wasDeleted {
 			return fmt.Errorf("group %s: %w", resource.ShortName(name), err)
 		}
 	}
@@ -95,5 +162,10 @@ func (p *project) deleteOrphan(ctx context.Context, s *translate.Service) error 
 		deleting.Out = p.Err
 	}
 	p.noteContents(ctx, s)
+	err := deleting.deleteService(ctx, s, resource.Deletion{Force: true})
+	if !isGoneOrGoing(err) {
+		return err
+	}
+	p.cluster.Groups[s.ID].State = pb.Group_DELETING
 	return deleting.deleteService(ctx, s, resource.Deletion{Force: true})
 }

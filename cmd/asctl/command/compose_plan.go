@@ -210,7 +210,23 @@ func (p *project) buildAndPlan(ctx context.Context) (*applier, error) {
 	return p.planAndCheck(ctx)
 }
 
+// maxPlans limits the attempts in a namespace that keeps changing.
+const maxPlans = 3
+
+// planAndCheck believes a failure only if the namespace is still the one that was read. Another apply may be at work.
 func (p *project) planAndCheck(ctx context.Context) (*applier, error) {
+	for attempt := 1; ; attempt++ {
+		a, err := p.planOnce(ctx)
+		if err == nil || attempt == maxPlans || app.ExitCode(err) == app.ExitUnavailable {
+			return a, err
+		}
+		if hasChanged, _ := p.readAgain(ctx); !hasChanged { // the first error says more
+			return nil, err
+		}
+	}
+}
+
+func (p *project) planOnce(ctx context.Context) (*applier, error) {
 	if err := p.nameSecrets(ctx); err != nil {
 		return nil, err
 	}
@@ -224,7 +240,18 @@ func (p *project) planAndCheck(ctx context.Context) (*applier, error) {
 		}
 		failures := p.check(ctx, a)
 		if len(failures) == 0 || !p.wasOvertaken(ctx, a) {
+			p.warnOfForgottenFiles(a)
 			return a, errors.Join(failures...)
+		}
+	}
+}
+
+// warnOfForgottenFiles names them if anything of a service changes, whatever keys they had.
+func (p *project) warnOfForgottenFiles(a *applier) {
+	for _, t := range p.plan.Turns {
+		changes := func(s *step) bool { return serviceOf(s) == t.ID && s.changes() }
+		if t.ForgottenFiles != "" && slices.ContainsFunc(a.steps, changes) {
+			p.Note("warning: service %s changes, and the last apply had %s, which this one lacks", t.Name, t.ForgottenFiles)
 		}
 	}
 }

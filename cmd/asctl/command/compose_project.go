@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -38,6 +39,8 @@ type project struct {
 	// startTime is nil if the command sets no mark, and digest is empty until it has set one.
 	startTime *timestamppb.Timestamp
 	digest    string
+	// localStart is when the command found that its namespace does not exist, by its own clock.
+	localStart time.Time
 }
 
 // composeInput returns the files if they are Compose files, and nil if they are manifests.

@@ -184,7 +184,7 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 		return ctx.Err()
 	case err != nil && t.isRequired:
 		return fmt.Errorf("service %s: %w", t.Name, err)
-	case err != nil && q.Flags.Wait:
+	case err != nil && q.Flags.Wait, err != nil && q.plan.HandsOverTo(t.Turn):
 		q.tolerated = append(q.tolerated, fmt.Errorf("service %s: %w", t.Name, err))
 	case err != nil:
 		q.Note("warning: service %s, which none requires: %v", t.Name, err)

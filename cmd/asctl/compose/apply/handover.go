@@ -78,20 +78,37 @@ func balancersPatch(g *pb.Group, balancers []*pb.Group_Balancer) Patch {
 func (p *planner) addHandover(g *pb.Group, moving []route, balancers []*pb.Group_Balancer, awaits ...string) {
 	for _, r := range moving {
 		heir := p.heirOf(r)
+		heir.wake(p.groupName(heir.ID))
 		awaits = Union(awaits, []string{heir.ID})
 		p.note("%s goes from service %s to %s once that is ready", r.hostname, idOf(g), heir.Name)
 	}
 	p.addPatch(Reroute, balancersPatch(g, balancers), awaits...)
 }
 
+// wake makes an heir that scales to zero start a container at its turn. Asleep, it is ready even if none can start.
+func (t *Turn) wake(group string) {
+	scalesToZero := t.Group.GetScaleToZero().GetIdleTime().AsDuration() > 0 && t.Group.GetMaxSize() > 0
+	size := max(t.had.GetDesiredCapacity(), t.Group.GetDesiredCapacity(), t.Group.GetMinSize())
+	isWoken := slices.ContainsFunc(t.Afterwards, func(patch Patch) bool { return patch.Group.DesiredCapacity != nil })
+	if scalesToZero && size == 0 && !isWoken {
+		t.Afterwards = append(t.Afterwards, Patch{&pb.Group{Name: group, DesiredCapacity: new(int32(1))}, []string{"desired_capacity"}})
+	}
+}
+
 // handOverFromBystander is for a service that has no turn. It keeps its other routes, except those that it has never
 // taken over: the release that added it has failed, and these files are those from before.
 func (p *planner) handOverFromBystander(g *pb.Group, isOrphan bool) {
 	rest := proto.CloneOf(p.beforeTurns(g))
-	moving := without(routesOf(rest), routesOf(g))
+	moving := without(p.borrowedRoutes(rest), p.lostRoutes(g))
 	if isOrphan {
 		unearned := slices.DeleteFunc(p.lostRoutes(g), func(r route) bool {
-			return !p.IsNew(idOf(g)) && !slices.ContainsFunc(p.Turns, func(t *Turn) bool { return t.stillServes(r) })
+			keeps := func(other *pb.Group) bool {
+				if t := p.Turn(idOf(other)); t != nil {
+					return t.stillServes(r)
+				}
+				return other != g && slices.Contains(p.borrowedRoutes(other), r)
+			}
+			return !p.IsNew(idOf(g)) && !slices.ContainsFunc(p.groups(), keeps)
 		})
 		if len(unearned) > 0 {
 			rest.Balancers = balancersWithout(rest, unearned)
@@ -101,8 +118,28 @@ func (p *planner) handOverFromBystander(g *pb.Group, isOrphan bool) {
 		moving = without(routesOf(rest), p.lostRoutes(g))
 	}
 	if len(moving) > 0 {
-		p.addHandover(g, moving, balancersWithout(rest, moving))
+		following := slices.DeleteFunc(p.borrowedRoutes(rest), func(r route) bool {
+			return !slices.ContainsFunc(moving, func(wider route) bool { return wider.covers(r) })
+		})
+		p.addHandover(g, moving, balancersWithout(rest, Union(moving, following)))
 	}
+}
+
+// borrowedRoutes returns those of a service of the project that another name of the same entry covers. Only a handover
+// has a use for them, be it that of an apply that has failed.
+func (p *planner) borrowedRoutes(g *pb.Group) (routes []route) {
+	if !p.owner().Owns(g.Labels) {
+		return nil
+	}
+	for _, b := range g.Balancers {
+		for _, name := range b.Hostnames {
+			covers := func(other string) bool { return other != name && routeOf(b, other).covers(routeOf(b, name)) }
+			if slices.ContainsFunc(b.Hostnames, covers) {
+				routes = append(routes, routeOf(b, name))
+			}
+		}
+	}
+	return routes
 }
 
 // stillServes reports whether the service has the route, and keeps its requests without it.
@@ -149,6 +186,7 @@ func (p *planner) delayTurn(t *Turn, r route) {
 		p.warn("service %s gives up %s, which is unserved until its new service is ready", t.Name, r.hostname)
 		return
 	}
+	heir.wake(p.groupName(heir.ID))
 	t.Awaits = Union(t.Awaits, []string{heir.ID})
 	p.note("service %s changes once %s is ready to serve %s", t.Name, heir.Name, r.hostname)
 }

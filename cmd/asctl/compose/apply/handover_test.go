@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/compose/apply"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -90,28 +91,53 @@ func (w *world) perform(p *apply.Plan, o apply.Operation) {
 		w.Groups[t.ID] = proto.CloneOf(t.Documents[1].Spec.(*pb.Group))
 		w.Groups[t.ID].Name = path.Join("namespaces/shop/groups", t.ID)
 	case o.Group != nil && len(o.Paths) == 0:
-		w.Groups[o.Service] = o.Group
+		w.Groups[o.Service] = proto.CloneOf(o.Group)
 	case slices.Contains(o.Paths, "balancers"):
 		w.Groups[o.Service].Balancers = o.Group.Balancers
 	}
 }
 
 func TestWhatWasServedStaysServedThroughAFailedApply(t *testing.T) {
+	m := memo{map[string]*translate.Project{}, map[string]*apply.Plan{}}
 	for _, from := range layouts {
 		for _, to := range layouts {
 			for broken := range to {
 				t.Run(fmt.Sprint(from, to, broken), func(t *testing.T) {
-					failAndApply(newWorld(t), from, to, from, broken)
-					failAndApply(newWorld(t), from, to, to, broken)
+					m.failAndApply(newWorld(t), from, to, from, broken)
+					m.failAndApply(newWorld(t), from, to, to, broken)
 				})
 			}
 		}
 	}
 }
 
-func failAndApply(w *world, first, failing, last map[string]string, broken string) {
+// memo translates each file once, and plans it once for each state of the cluster. Many histories meet in the same ones.
+type memo struct {
+	projects map[string]*translate.Project
+	plans    map[string]*apply.Plan
+}
+
+func (m memo) plan(w *world, services string) *apply.Plan {
+	if m.projects[services] == nil {
+		m.projects[services] = w.translate(services)
+	}
+	key := services
+	for _, id := range slices.Sorted(maps.Keys(w.Groups)) {
+		key += fmt.Sprintln(id, w.Groups[id].Balancers, w.Configurations[id].GetImage())
+	}
+	if m.plans[key] == nil {
+		plan, err := apply.Make(m.projects[services], w.request, &w.Cluster)
+		if err != nil {
+			w.Fatal(err)
+		}
+		m.plans[key] = plan
+	}
+	return m.plans[key]
+}
+
+func (m memo) failAndApply(w *world, first, failing, last map[string]string, broken string) {
 	up := map[string]bool{}
-	w.walk(w.plan(release(first, 1)), "", up, func() {})
+	w.walk(m.plan(w, release(first, 1)), "", up, func() {})
 	isUnserved := func(url string) bool {
 		return !slices.ContainsFunc(w.serversOf(url), func(id string) bool { return up[id] })
 	}
@@ -121,12 +147,12 @@ func failAndApply(w *world, first, failing, last map[string]string, broken strin
 			w.Fatalf("%s leads to %v, and only %v run", served[n], w.serversOf(served[n]), up)
 		}
 	}
-	w.walk(w.plan(release(failing, 2)), broken, up, check)
-	w.walk(w.plan(release(last, 3)), "", up, check)
+	w.walk(m.plan(w, release(failing, 2)), broken, up, check)
+	w.walk(m.plan(w, release(last, 3)), "", up, check)
 	if maps.Equal(first, last) {
 		check()
 	}
-	again := w.plan(release(last, 3))
+	again := m.plan(w, release(last, 3))
 	for _, o := range again.Operations {
 		if slices.Contains(o.Paths, "balancers") {
 			w.Errorf("a second apply changes %v", o.Group)
@@ -155,4 +181,12 @@ func TestAServiceThatLosesItsPortAwaitsTheHeirOfItsName(t *testing.T) {
 	w.walk(w.plan(front+"}"), "front", map[string]bool{}, func() { w.want(w.serversOf("shop.test/"), "web") })
 	w.walk(w.plan(front+"}"), "", map[string]bool{}, func() {})
 	w.want(w.serversOf("shop.test/"), "[front]")
+}
+
+func TestThePathOfAFailedReleaseFollowsARename(t *testing.T) {
+	w := newWorld(t)
+	w.run(release(layouts[0], 1))
+	w.walk(w.plan(release(layouts[1], 2)), "api", map[string]bool{}, func() {})
+	w.walk(w.plan(release(map[string]string{"site": "shop.test"}, 3)), "", map[string]bool{}, func() {})
+	w.want(w.serversOf("shop.test/api/"), "[site]")
 }

@@ -153,7 +153,7 @@ func (p *planner) checkHostnames(t *Turn) {
 		namespace := resource.NamespaceIn(g.Name)
 		isOtherProject := g.Labels[translate.ProjectLabel] != "" && !p.isOwn(g)
 		isForeign := isOtherProject || namespace != p.project.Namespace
-		shared := common(routes, routesOf(g))
+		shared := without(common(routes, routesOf(g)), p.borrowedRoutes(g))
 		if isForeign {
 			shared = onHostsOf(routes, routesOf(g))
 		}

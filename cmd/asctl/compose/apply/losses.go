@@ -61,30 +61,32 @@ func (p *planner) wasOnlyShared(t *Turn, r route) bool {
 	return t.stillServes(r) && slices.ContainsFunc(p.groups(), isHeir)
 }
 
-// warnOfForgottenFiles names them if a service changes, whatever keys they had.
-func (p *planner) warnOfForgottenFiles(t *Turn) {
-	files := p.forgottenFiles(t.last)
-	if files == "" || t.ran == nil {
-		return
-	}
-	configuration := t.Documents[0]
-	group := t.Documents[1]
-	changes := slices.Concat(configuration.Changes(t.ran), configuration.Omitted(t.ran), group.Changes(t.had), group.Omitted(t.had))
-	if len(changes) > 0 {
-		p.warn("service %s changes, and the last apply had %s, which this one lacks", t.Name, files)
-	}
-}
-
 // forgottenFiles returns the flags for the files that the last apply had and this one lacks, or "".
 func (p *planner) forgottenFiles(last record) string {
 	var flags []string
-	for _, name := range without(last.files, p.Files) {
+	for _, name := range missingFiles(last.files, p.Files) {
 		flags = append(flags, "-f "+name)
 	}
-	for _, name := range without(last.envFiles, p.EnvFiles) {
+	for _, name := range missingFiles(last.envFiles, p.EnvFiles) {
 		flags = append(flags, "--env-file "+name)
 	}
 	return strings.Join(flags, " ")
+}
+
+// missingFiles counts each name, since compose.yaml and prod/compose.yaml are recorded under the same one.
+func missingFiles(had, given []string) []string {
+	missing := slices.Clone(had)
+	for _, name := range given {
+		if n := slices.Index(missing, name); n >= 0 {
+			missing = slices.Delete(missing, n, n+1)
+		}
+	}
+	for n, name := range missing {
+		if slices.Contains(given, name) {
+			missing[n] = ".../" + name
+		}
+	}
+	return missing
 }
 
 // hostnameLosses returns those that no flag asks for. Other values of --hostname replace its earlier ones.

@@ -47,6 +47,8 @@ type Turn struct {
 	InheritsVolume bool
 	// Awaits has the ids of the services that have to be ready first, besides those of depends_on.
 	Awaits []string
+	// ForgottenFiles has the flags for the files that its last apply had and this one lacks, or is empty.
+	ForgottenFiles string
 
 	// had and ran are its group and its configuration in the cluster. Both are nil until it has had a turn.
 	had *pb.Group
@@ -109,7 +111,6 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 			return nil, err
 		}
 		p.noteResets(t)
-		p.warnOfForgottenFiles(t)
 	}
 	p.planOrphans()
 	p.reserve()
@@ -136,6 +137,7 @@ func (p *planner) newTurn(s *translate.Service) *Turn {
 	}
 	t.last = readRecord(p.Groups[s.ID].GetLabels())
 	t.next = p.recordOf(t)
+	t.ForgottenFiles = p.forgottenFiles(t.last)
 	return t
 }
 

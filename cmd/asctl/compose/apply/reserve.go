@@ -21,6 +21,9 @@ func (p *planner) reserve() {
 	kept := map[string][]string{}
 	for _, g := range p.groups() { // no two groups may have a name, even for a moment
 		id := idOf(g)
+		if prepared := p.prepared[id]; prepared != nil && !p.goesAtOnce(id) {
+			p.addPatch(Adjust, balancersPatch(g, prepared.Balancers))
+		}
 		if !p.isOwn(g) || slices.Contains(p.project.Inactive, id) || g.State == pb.Group_DELETING {
 			continue
 		}
@@ -34,9 +37,6 @@ func (p *planner) reserve() {
 			continue
 		}
 		p.reserveLists(g, kept[id], g.SharedVolumes)
-		if prepared := p.prepared[id]; prepared != nil {
-			p.addPatch(Adjust, balancersPatch(g, prepared.Balancers))
-		}
 	}
 	for _, t := range p.Turns {
 		if g := p.Groups[t.ID]; g != nil {

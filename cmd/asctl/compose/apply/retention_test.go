@@ -47,7 +47,6 @@ func TestAPolicyThatRemovesNothingYetGetsAWarning(t *testing.T) {
 	w.request = apply.Request{}
 	w.want(w.plan(database).Refusals, "")
 	w.want(w.plan(database).Warnings, "monthly 24 -> 6")
-	w.want(w.plan(database).Warnings, "the last apply had -f prod.yaml")
 }
 
 func TestTheBackupsOfADeletedServiceGoOnlyAfterAWarning(t *testing.T) {
