@@ -29,7 +29,7 @@ type rule struct {
 // The layers of pure functions over the state, and what everything above may use.
 var (
 	state     = []string{"internal/autoscaling", "internal/volumes", "internal/fsm"}
-	decisions = append([]string{"internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/volumes/dumps", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control"}, state...)
+	decisions = append([]string{"internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/volumes/dumps", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control", "internal/redact"}, state...)
 )
 
 var rules = []rule{
@@ -44,6 +44,7 @@ var rules = []rule{
 	{"internal/reports", with(state, "internal/lifecycle"), "a report records what happened outside; it decides nothing"},
 	{"internal/ownership", with(state, "internal/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
 	{"internal/control", with(state, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/ownership"), "requests are functions over the state; every API and the scheduler call them"},
+	{"internal/redact", state, "the leader and the API hide the same values"},
 	{"internal/plan", with(decisions, "internal/providers", "internal/metrics"), "the leader and the tests share one path to every decision"},
 	{"internal/volumes/inspect", with(decisions, "internal/plan", "internal/providers"), "it judges what engines report, and calls none"},
 	{"internal/volumes/keeper", with(decisions, "internal/volumes/inspect", "internal/plan", "internal/providers"), "it calls hosts for one term; it does not know the scheduler"},
@@ -161,7 +162,7 @@ var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
 	"internal/fsm", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
-	"internal/control", "internal/explain", "internal/plan", "internal/access", "internal/simulate", "internal/acme/renewal",
+	"internal/control", "internal/explain", "internal/plan", "internal/redact", "internal/access", "internal/simulate", "internal/acme/renewal",
 	"internal/volumes/inspect", "internal/volumes/dumps", "internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
 }
 

@@ -9,18 +9,21 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/redact"
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // Masker hides credentials in what providers say about machines. A provider masks the secrets that it gives to a
 // machine, but cannot know that a word of a command is one. That is so if it is a line of a secret of the namespace.
+// The credentials that the namespace declares are hidden whatever field has them.
 //
-// A Masker serves one call or listing, and opens secrets only for a message about a machine that has a command.
+// A Masker serves one call or listing, and opens secrets only for a message.
 type Masker struct {
 	State fsm.Reader
 	Open  providers.OpenSecret
 
-	known map[commandKey]credentials
+	known    map[commandKey]credentials
+	declared *redact.Redactor
 }
 
 // commandKey is equal for instances and jobs with the same commands.
@@ -30,7 +33,7 @@ type commandKey struct {
 	job           *autoscaling.Job
 }
 
-// Text returns a message about an instance or job, which may be nil, without the credentials of its commands.
+// Text returns a message about an instance or job, which may be nil, without credentials.
 func (m *Masker) Text(i *autoscaling.Instance, message string) string {
 	if message == "" || i == nil {
 		return message
@@ -38,9 +41,13 @@ func (m *Masker) Text(i *autoscaling.Instance, message string) string {
 	key := commandKey{i.Configuration, i.Version, i.Job}
 	if m.known == nil {
 		m.known = map[commandKey]credentials{}
+		m.declared = redact.New(m.State, m.Open)
 	}
 	if _, ok := m.known[key]; !ok {
 		m.known[key] = m.credentialsOf(i)
+	}
+	if g := m.State.Group(i.Group); g != nil {
+		message = m.declared.Text(g.Namespace, message)
 	}
 	return m.known[key].hide(message)
 }

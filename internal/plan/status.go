@@ -18,6 +18,8 @@ type PoolStatus struct {
 	// Drains reports whether the target was written as draining before the status was
 	// read. Until then new requests may arrive, even if none is open.
 	Drains func(instance string) bool
+	// Masker hides credentials in the reasons, which quote the path of the check. It may be nil.
+	Masker *Masker
 }
 
 // Heard returns the facts that follow from the status: changes of health, and targets
@@ -59,6 +61,9 @@ func (p *PoolStatus) opinion(i *autoscaling.Instance, b autoscaling.BalancerAtta
 		return nil // no check has ended yet
 	case status.Health == providers.TargetUnknown:
 		healthy = true // the pool has no health check
+	}
+	if !healthy && p.Masker != nil {
+		status.Message = p.Masker.Text(i, status.Message)
 	}
 	r := reports.Health{
 		Group: i.Group, Instance: i.ID, Provider: p.Key.Provider, Pool: p.Key.Name, Healthy: healthy, Message: note.Text(status.Message),

@@ -23,7 +23,7 @@ type quotingCloud struct {
 	failure string
 }
 
-const quotedCommands = "hunter2 and a&b<secret at localhost:6379 of another-tenant"
+const quotedCommands = "hunter2 and a&b<secret at localhost:6379 of another-tenant in /any-field"
 
 func (c quotingCloud) Ensure(ctx context.Context, f providers.Fence, spec providers.MachineSpec) (providers.Machine, error) {
 	spec.Config = nil // sim has no healthCommand
@@ -75,7 +75,8 @@ func TestTheCredentialsOfCommandsAreNotRecorded(t *testing.T) {
 					for id, value := range map[string]string{"a": "hunter2", "b": "unused\na&b<secret\n", "host": "localhost", "port": "6379"} {
 						tx.PutSecret(&autoscaling.Secret{Namespace: "default", ID: id, Sealed: []byte(value)})
 					}
-					tx.PutSecret(&autoscaling.Secret{Namespace: "other", ID: "a", Sealed: []byte("another-tenant")})
+					tx.PutSecret(&autoscaling.Secret{Namespace: "default", ID: "web-in-command", Sealed: []byte("any-field\n")})
+					tx.PutSecret(&autoscaling.Secret{Namespace: "other", ID: "a-in-command", Sealed: []byte("another-tenant")})
 					_, _, err := f.ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
 						Namespace: "default", NewMeta: control.NewMeta{ID: "app"}, Template: autoscaling.Template{
 							Provider: "sim", Args: []string{"redis --requirepass hunter2 --port 6379", "another-tenant"},
@@ -103,7 +104,7 @@ func TestTheCredentialsOfCommandsAreNotRecorded(t *testing.T) {
 				}
 				story := f.story(0)
 				fails := failure != "none"
-				isQuoted := strings.Contains(story, "*** and *** at localhost:6379 of another-tenant")
+				isQuoted := strings.Contains(story, "*** and *** at localhost:6379 of another-tenant in /***")
 				if strings.Contains(story, "hunter2") || isQuoted != fails || isOpened.Load() != fails {
 					t.Errorf("the secret was opened: %t\n%s", isOpened.Load(), story)
 				}

@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/redact"
 	"github.com/asctl/as/internal/reports"
 )
 
@@ -220,7 +221,7 @@ func (n *notifier) send(ctx context.Context, view fsm.View, s *targetState, d *a
 	n.t.calls.Go(func() {
 		err := unusable
 		if err == nil {
-			err = n.attempt(ctx, to, d)
+			err = n.attempt(ctx, to, redact.New(view.Reader, n.t.OpenSecret).Delivery(d))
 		}
 		if ctx.Err() != nil {
 			return // the next leader sends it again

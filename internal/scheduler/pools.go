@@ -77,6 +77,7 @@ func (t *term) heardOf(s *set, began time.Time, statuses []providers.TargetStatu
 		Key: s.key, Statuses: s.whole.WithRejected(statuses, s.partial),
 		HasHealthCheck: t.Operations.Platform.Pool(s.key.Provider, s.key.Name).HasHealthCheck,
 		Drains:         func(instance string) bool { return began.After(s.written) && drains(instance) },
+		Masker:         t.masker(),
 	}
 	t.reporter.all(status.Heard(t.State.View()))
 }

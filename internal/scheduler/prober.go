@@ -181,6 +181,7 @@ func (p *prober) check(ctx context.Context, w *probed) {
 	r := reports.Health{Group: w.group, Instance: w.id, Healthy: healthy}
 	r.Redirected = redirected && p.t.State.View().HasLevel(3)
 	if !healthy {
+		err = p.t.masker().Failure(i, err)
 		r.Message = note.ProbesFailed(cmp.Or(config.UnhealthyThreshold, autoscaling.DefaultUnhealthyThreshold), err)
 	}
 	if !r.IsNews(i, i.ProbeChecked, i.ProbeHealthy, i.ProbeRedirected) {

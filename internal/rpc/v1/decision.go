@@ -52,7 +52,7 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 	e.HideGroups(rpc.CallOf(ctx).Sees)
 	m := explanationMessage(e, now)
 	m.Readiness = &pb.Readiness{Doubts: convertAll(s.readinessDoubts(ctx, v.Reader, g, now), doubtMessage)}
-	return m, nil
+	return s.redactExplanation(v.Reader, g.Namespace, m), nil
 }
 
 // readinessDoubts asks the host of a new instance once the state has nothing against the group.
@@ -74,14 +74,14 @@ func (s decisionService) ExplainInstance(ctx context.Context, req *pb.ExplainIns
 	if err != nil {
 		return nil, err
 	}
-	_, i, err := control.FindInstance(v.Reader, childName(req.GetName()))
+	g, i, err := control.FindInstance(v.Reader, childName(req.GetName()))
 	if err != nil {
 		return nil, err
 	}
 	now := s.node.Now()
 	e := explain.Instance(v.Reader, i, now)
 	e.HideGroups(rpc.CallOf(ctx).Sees)
-	return explanationMessage(e, now), nil
+	return s.redactExplanation(v.Reader, g.Namespace, explanationMessage(e, now)), nil
 }
 
 func (s decisionService) ListFindings(

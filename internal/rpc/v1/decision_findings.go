@@ -39,11 +39,15 @@ func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) 
 		stored = append(stored, explain.UnsavedVolumeFindings(v.Reader, a.namespace, a.sees)...)
 	}
 	status := s.node.Status()
-	return alerting.Findings{Stored: stored, Observed: slices.Concat(
+	observed := slices.Concat(
 		explain.AdviseOnHold(v.Hold(), explain.AdviseOnDeadNodes(v.Reader, explain.StatusFindings(status))),
 		explain.ClockFindings(status.TimeAhead, now),
 		s.observedFindings(v.Reader, v.Groups(a.namespace), now, a.sees),
-	)}
+	)
+	return alerting.Findings{
+		Stored:   s.redactFindings(v.Reader, a.namespace, stored),
+		Observed: s.redactFindings(v.Reader, a.namespace, observed),
+	}
 }
 
 // alertSource returns the findings for the notification targets of each scope.
@@ -67,7 +71,8 @@ func (s decisionService) groupFindings(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 ) []explain.Finding {
 	only := slices.Values([]*autoscaling.Group{g})
-	return append(explain.GroupFindings(r, g, now), s.observedFindings(r, only, now, rpc.CallOf(ctx).Sees)...)
+	found := append(explain.GroupFindings(r, g, now), s.observedFindings(r, only, now, rpc.CallOf(ctx).Sees)...)
+	return s.redactFindings(r, g.Namespace, found)
 }
 
 // observedFindings returns the findings of groups that need more than the replicated state.

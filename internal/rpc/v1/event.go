@@ -24,6 +24,7 @@ func newEventService(a *api, reg prometheus.Registerer) eventService {
 	s := eventService{api: a, feed: newFeed(a.node), watchers: prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "autoscaling_rpc_watchers", Help: "Watches of events that are open.",
 	})}
+	s.feed.open = a.keys.Open
 	if reg != nil {
 		reg.MustRegister(s.watchers)
 	}

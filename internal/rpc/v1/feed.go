@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/redact"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -44,6 +45,7 @@ func (e *encodedEvent) resource() string {
 // queue.
 type feed struct {
 	states rpc.States
+	open   redact.Opener // may be nil
 
 	mu       sync.Mutex
 	watchers int
@@ -134,8 +136,9 @@ func (f *feed) advance() {
 	if f.last+1 < v.FirstEvent() || newest-f.last > recentEvents || f.watchers == 0 {
 		f.recent, f.last = nil, newest
 	}
+	redactor := redact.New(v.Reader, f.open)
 	for e := range v.Events(f.last) {
-		f.recent = append(f.recent, encode(e))
+		f.recent = append(f.recent, encode(redactor.Event(e)))
 	}
 	if over := len(f.recent) - recentEvents; over > recentEvents {
 		f.recent = append([]encodedEvent(nil), f.recent[over:]...)
@@ -231,7 +234,7 @@ func (f *feed) partAfter(index uint64) (part func() []encodedEvent, changed <-ch
 	if first := v.FirstEvent(); index+1 < first { // a watch from the beginning
 		index = first - 1
 	}
-	return f.past.part(v, index, f.last), f.changed, nil
+	return f.past.part(v, f.open, index, f.last), f.changed, nil
 }
 
 // checkKept refuses an index if the next event is not kept any more.

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/redact"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -45,7 +46,9 @@ func (s notificationService) listDeliveries(ctx context.Context, req listRequest
 	return rpc.List(req, rpc.Lister[*autoscaling.Delivery, *pb.Delivery]{
 		Records: of(v.Reader, t.UID),
 		Key:     func(d *autoscaling.Delivery) rpc.Key { return rpc.Key{Number: d.ID} },
-		Message: deliveryMessage,
+		Message: func(d *autoscaling.Delivery) *pb.Delivery {
+			return deliveryMessage(redact.New(v.Reader, s.keys.Open).Delivery(d))
+		},
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/redact"
 )
 
 // past has the parts of the event log that watchers read lately, encoded, the last one read
@@ -25,7 +26,7 @@ const (
 )
 
 // part returns the part that has the event after an index, up to the newest event.
-func (p *past) part(v fsm.View, index, newest uint64) func() []encodedEvent {
+func (p *past) part(v fsm.View, open redact.Opener, index, newest uint64) func() []encodedEvent {
 	first := index/partSize*partSize + 1
 	last := min(first+partSize-1, newest)
 	at := slices.IndexFunc(*p, func(known pastPart) bool { return known.first == first })
@@ -35,19 +36,20 @@ func (p *past) part(v fsm.View, index, newest uint64) func() []encodedEvent {
 		*p = slices.Delete(*p, at, at+1)
 	}
 	if found.last < last {
-		found = pastPart{first, last, sync.OnceValue(func() []encodedEvent { return encodePart(v, first, last) })}
+		found = pastPart{first, last, sync.OnceValue(func() []encodedEvent { return encodePart(v, open, first, last) })}
 	}
 	*p = slices.Insert(*p, 0, found)
 	*p = (*p)[:min(len(*p), maxParts)]
 	return found.encoded
 }
 
-func encodePart(v fsm.View, first, last uint64) (events []encodedEvent) {
+func encodePart(v fsm.View, open redact.Opener, first, last uint64) (events []encodedEvent) {
+	redactor := redact.New(v.Reader, open)
 	for e := range v.Events(first - 1) {
 		if e.Index > last {
 			break
 		}
-		events = append(events, encode(e))
+		events = append(events, encode(redactor.Event(e)))
 	}
 	return events
 }
