@@ -63,7 +63,7 @@ func doctorVerb() verb {
 				return err
 			}
 			if group == "" {
-				c.noteElsewhere(ctx, conn, resource.Findings, query.Consistency)
+				c.noteUnexamined(ctx, conn, query.Consistency)
 			}
 			if slices.ContainsFunc(items, func(m proto.Message) bool { return m.(*pb.Finding).Severity == pb.Finding_ERROR }) {
 				return app.Exit{Code: app.ExitError}

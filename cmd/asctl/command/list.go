@@ -53,7 +53,7 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 			flags.StringSliceVarP(&selector, "selector", "l", nil, "list only those with these `labels`: KEY=VALUE, KEY!=VALUE or KEY")
 		}
 		isOfNamespace := k.Parent == nil && !k.OfCluster && k.Can("Get")
-		if isOfNamespace || k == resource.Volumes {
+		if isOfNamespace || listsAllGroups(k) || k == resource.Volumes {
 			flags.BoolVarP(&all, "all-namespaces", "A", false, "list the "+k.Plural()+" of all namespaces")
 		}
 		switch k {
@@ -70,8 +70,8 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 		}
 	}
 	v.check = func(c *call) error {
-		if all {
-			c.Flags.Namespace, c.Flags.NamespaceGiven = resource.AllNamespaces, false
+		if err := c.selectAllNamespaces(all, query.Parent); err != nil {
+			return err
 		}
 		if k.Parent == nil {
 			query.Parent = c.ParentOf(k)
@@ -185,10 +185,11 @@ func showList(ctx context.Context, c *call, k *resource.Kind, query resource.Que
 		c.Note("%s", warning)
 	}
 	switch total := resource.TotalSize(response); {
-	case len(items) == 0 && c.ErrTerminal:
-		c.Note("none")
-		if k == resource.Groups && query.Filter == "" {
-			c.noteElsewhere(ctx, conn, k, query.Consistency)
+	case len(items) == 0:
+		c.tellPerson([]string{"none"})
+		followsGroups := k == resource.Groups || k == resource.Configurations || listsAllGroups(k)
+		if followsGroups && query.Parent == c.Namespace() && query.Filter == "" {
+			c.noteElsewhere(ctx, conn, resource.Groups, query.Consistency)
 		}
 	case c.command.Flags().Changed("limit") || !resource.IsCutOff(response):
 	case total > 0:
