@@ -50,9 +50,14 @@ func TestTheHabitsOfTeamsThatBuildTheirImages(t *testing.T) {
 		{"a compressed archive repeats an empty layer", "archive", habit.pushAnArchive},
 		{"the file has build and a pushed image", "pipeline", habit.nameAPushedImage},
 		{"a worker names the image of the application", "shared", habit.shareAnImage},
+		{"four services have one build", "equal", habit.shareABuild},
+		{"the file comes from a pipe", "piped", habit.pipeTheFile},
 	}
 	if dockertest.UsesContainerdStore() { // an older engine has no named contexts
 		situations = append(situations, situation{"an image is the base of another", "derived", habit.deriveFromAService})
+	}
+	if *proveBuilds {
+		situations = append(situations, situation{"an earlier release has built", "earlier", habit.followAnEarlierRelease})
 	}
 	for _, s := range situations {
 		t.Run(s.name, func(t *testing.T) {

@@ -91,6 +91,19 @@ func (f *Flags) Read(flags *pflag.FlagSet, ownFormats ...string) error {
 	return nil
 }
 
+// NamespacePreset names what has chosen the namespace in place of -n, or returns "" if nothing has.
+func (f *Flags) NamespacePreset() string {
+	switch {
+	case f.NamespaceGiven:
+		return ""
+	case f.env("AS_NAMESPACE") != "":
+		return "AS_NAMESPACE"
+	case f.Namespace != defaultNamespace:
+		return "the context"
+	}
+	return ""
+}
+
 // readQuery compiles --jq, which needs JSON.
 func (f *Flags) readQuery() error {
 	if f.query == "" {

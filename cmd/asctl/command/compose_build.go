@@ -4,13 +4,15 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
@@ -33,36 +35,22 @@ func (p *project) checkBeforeBuild(ctx context.Context) error {
 
 // buildAndPush builds the project's images, and translates the project again with their names.
 func (p *project) buildAndPush(ctx context.Context) error {
-	builds := p.model.Builds()
+	sets := apply.EqualBuilds(p.model, &p.cluster)
 	tags := map[string]string{}
-	var all []string
-	for _, s := range builds {
+	for _, set := range sets {
 		// Compose's own names may be shared with a build of another checkout.
-		tags[s.Name] = "asctl-build:" + strings.ToLower(rand.Text())
-		all = append(all, tags[s.Name])
+		tags[set[0].Name] = "asctl-build:" + strings.ToLower(rand.Text())
 	}
-	defer p.docker().Untag(ctx, all...)
-	if err := p.build(ctx, tags); err != nil {
-		return err
-	}
-	archive, err := p.docker().Save(ctx, all...)
+	defer p.docker().Untag(ctx, slices.Collect(maps.Values(tags))...)
+	err := p.build(ctx, tags)
 	if err != nil {
 		return err
 	}
-	defer archive.Close()
 	references := map[string]string{}
-	for _, s := range builds {
-		built, err := archive.Image(tags[s.Name])
-		if err != nil {
-			return fmt.Errorf("the image of service %s: %w", s.Name, err)
-		}
-		pushed, err := p.push(ctx, p.namespace, translate.ImageRepository(s.ID), built)
-		isRefused := err != nil && ctx.Err() == nil && !client.IsResumable(err)
-		p.hasPushed = p.hasPushed || !isRefused
-		if err != nil {
+	for _, set := range sets {
+		if err := p.pushBuilt(ctx, tags[set[0].Name], set, references); err != nil {
 			return err
 		}
-		references[s.ID] = pushed.Reference
 	}
 	p.flags.options.Built = map[string]string{}
 	for _, s := range p.model.Services {
@@ -76,18 +64,44 @@ func (p *project) buildAndPush(ctx context.Context) error {
 	if err := p.readNamespace(ctx); err != nil { // a build may take long
 		return err
 	}
+	p.addEarlierValues()
 	return p.readSurroundings(ctx)
 }
 
-// build runs the user's docker compose build on the project's files, and one more with the tags and the platform.
-func (p *project) build(ctx context.Context, tags map[string]string) error {
-	scratch, err := os.MkdirTemp("", "asctl-build-")
+// serviceLabel is where Compose writes the name of the service into its image.
+const serviceLabel = "com.docker.compose.service"
+
+// pushBuilt pushes the image of the first service for all of them, and adds their references by id. Each gets its own
+// label, so that its image does not depend on which other services share the build.
+func (p *project) pushBuilt(ctx context.Context, tag string, services []*translate.Service, references map[string]string) error {
+	archive, err := p.docker().Save(ctx, tag)
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(scratch)
+	defer archive.Close()
+	built, err := archive.Image("")
+	if err != nil {
+		return fmt.Errorf("the image of service %s: %w", services[0].Name, err)
+	}
+	for _, s := range services {
+		own := built.Relabeled(serviceLabel, services[0].Name, s.Name)
+		pushed, err := p.push(ctx, p.namespace, translate.ImageRepository(s.ID), own)
+		isRefused := err != nil && ctx.Err() == nil && !client.IsResumable(err)
+		p.hasPushed = p.hasPushed || !isRefused
+		if err != nil {
+			return err
+		}
+		references[s.ID] = pushed.Reference
+	}
+	return nil
+}
+
+// build runs the user's docker compose build on the project's files, and one more with the tags and the platform. That
+// one is on standard input, since a confined Docker has a temporary directory of its own.
+func (p *project) build(ctx context.Context, tags map[string]string) error {
 	docker := p.docker()
-	args, err := p.composeArguments(scratch, &docker)
+	args, piped := p.composeArguments(&docker)
+	input, err := joinDocuments(append(piped, apply.BuildOverride(p.model, &p.cluster, tags)))
 	if err != nil {
 		return err
 	}
@@ -95,17 +109,10 @@ func (p *project) build(ctx context.Context, tags map[string]string) error {
 	if !needsDefault { // Compose refuses a platform that differs from the default
 		docker.Environment = append(docker.Environment, "DOCKER_DEFAULT_PLATFORM=")
 	}
-	override := filepath.Join(scratch, "build.yaml")
-	if err := os.WriteFile(override, apply.BuildOverride(p.model, &p.cluster, tags), 0o600); err != nil {
-		return err
-	}
-	var names []string
-	for _, s := range p.model.Builds() {
-		names = append(names, s.Name)
-	}
+	names := slices.Sorted(maps.Keys(tags))
 	p.Note("building %s", strings.Join(names, ", "))
 	quoted := &quotingWriter{to: p.Err}
-	err = docker.Run(ctx, quoted, slices.Concat(args, []string{"-f", override, "build", "--"}, names)...)
+	err = docker.Run(ctx, input, quoted, slices.Concat(args, []string{"-f", "-", "build", "--"}, names)...)
 	quoted.flush()
 	if err != nil {
 		return fmt.Errorf("docker compose build: %w", err)
@@ -114,23 +121,20 @@ func (p *project) build(ctx context.Context, tags map[string]string) error {
 }
 
 // composeArguments returns those with which Compose reads the project as asctl has. What asctl has read from a pipe
-// is passed as a file in scratch, or as variables of docker's environment.
-func (p *project) composeArguments(scratch string, docker *image.Docker) ([]string, error) {
+// is passed as variables of docker's environment, or returned for its input. So are the files after it, to keep the order.
+func (p *project) composeArguments(docker *image.Docker) (args []string, piped [][]byte) {
 	loaded := p.files.input.Project
-	args := []string{"compose", "--project-name", loaded.Name, "--project-directory", loaded.WorkingDir}
+	args = []string{"compose", "--project-name", loaded.Name, "--project-directory", loaded.WorkingDir}
 	isRegular := func(name string) bool {
 		info, err := os.Stat(p.Path(name))
 		return name != "-" && err == nil && info.Mode().IsRegular()
 	}
-	for n, f := range p.files.files {
-		name := f.Name
-		if !isRegular(name) {
-			name = filepath.Join(scratch, strconv.Itoa(n)+".yaml")
-			if err := os.WriteFile(name, f.Content, 0o600); err != nil {
-				return nil, err
-			}
+	for _, f := range p.files.files {
+		if len(piped) == 0 && isRegular(f.Name) {
+			args = append(args, "-f", f.Name)
+		} else {
+			piped = append(piped, f.Content)
 		}
-		args = append(args, "-f", name)
 	}
 	for _, name := range p.flags.envFiles {
 		if !isRegular(name) {
@@ -142,7 +146,41 @@ func (p *project) composeArguments(scratch string, docker *image.Docker) ([]stri
 	for _, profile := range p.flags.profiles {
 		args = append(args, "--profile", profile)
 	}
-	return args, nil
+	return args, piped
+}
+
+// joinDocuments returns the files as one stream of YAML documents, which Compose merges as it does files.
+func joinDocuments(files [][]byte) (io.Reader, error) {
+	var stream bytes.Buffer
+	encoder := yaml.NewEncoder(&stream)
+	for _, content := range files {
+		decoder := yaml.NewDecoder(bytes.NewReader(content))
+		for { // ends with the file
+			var document yaml.Node
+			err := decoder.Decode(&document)
+			if errors.Is(err, io.EOF) {
+				break
+			}
+			if err != nil {
+				return nil, err
+			}
+			spellNulls(&document)
+			if err := encoder.Encode(&document); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return &stream, encoder.Close()
+}
+
+// spellNulls keeps the encoder from turning {NAME: }, which takes the value of a variable, into an empty string.
+func spellNulls(node *yaml.Node) {
+	if node.Tag == "!!null" {
+		node.Value = "null"
+	}
+	for _, child := range node.Content {
+		spellNulls(child)
+	}
 }
 
 // quotingWriter passes on whole lines as quoted output, in which maskedWriter hides any part of a secret.

@@ -9,7 +9,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// The server can mask a credential in a command only if a secret has it. No configuration names that secret, so the
+// The server can mask a credential in any field only if a secret has it. No configuration names that secret, so the
 // server cannot tell which version needs it.
 
 // keptCommandSecrets is how many a service keeps, for the versions that may still run or return.
@@ -23,7 +23,7 @@ func (p *project) setCommandSecret(ctx context.Context, service *translate.Servi
 	}
 	secret, err := p.sendSecret(ctx, service, s, false)
 	if err != nil {
-		p.Note("warning: %v; alerts may show what its command has", err)
+		p.Note("warning: %v; alerts may show the values of its variables", err)
 		return
 	}
 	p.commandSecrets = append(p.commandSecrets, output.Last(secret.Name))

@@ -26,6 +26,10 @@ func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *compos
 	if err != nil {
 		return err
 	}
+	p.noteNamespace()
+	if err := p.checkWhichCopy(ctx); err != nil {
+		return err
+	}
 	if p.cluster.Namespace == nil {
 		c.Done(resource.Namespaces.Noun, p.namespace, "does not exist")
 		return nil

@@ -32,7 +32,7 @@ func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeF
 		return err
 	}
 	p.warnOfForgottenFiles(a)
-	texts, err := diffTexts(p.maskedSteps(a.steps))
+	texts, err := diffTexts(p.maskedSteps(ctx, a.steps))
 	if err != nil {
 		return err
 	}

@@ -1,67 +1,55 @@
 package command
 
 import (
+	"context"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/providers"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// masked returns a resource as it may be printed. A variable in a command cannot become a secret, so the configuration
-// has its value. Nothing tells where an earlier version has it, so a command that differs is hidden whole.
+// masked returns a resource of a service as it may be printed. It may be nil.
 func masked(service *translate.Service, m proto.Message) proto.Message {
-	c, ok := m.(*pb.Configuration)
-	if !ok {
-		return m
+	if m == nil {
+		return nil
 	}
-	wanted := service.Configuration
-	safe := service.Masked().Configuration
-	mask := func(have, want, shown []string) []string {
-		switch {
-		case slices.Equal(have, want):
-			return shown
-		case len(have) > 0 && mayHaveSecret(service, have):
-			return []string{"(not shown)"}
-		}
-		return have
-	}
-	c = proto.CloneOf(c)
-	c.Command = mask(c.Command, wanted.Command, safe.Command)
-	c.Args = mask(c.Args, wanted.Args, safe.Args)
-	if test := healthTest(c); test != nil {
-		words := mask(wordsOf(test), wordsOf(healthTest(wanted)), wordsOf(healthTest(safe)))
-		test.Values = nil
-		for _, word := range words {
-			test.Values = append(test.Values, structpb.NewStringValue(word))
-		}
-	}
-	return c
+	return service.Mask(m)
 }
 
-// mayHaveSecret also finds a password that the file has moved from the command to the environment.
-func mayHaveSecret(service *translate.Service, words []string) bool {
-	return len(service.Credentials) > 0 || slices.ContainsFunc(service.Secrets, func(s translate.Secret) bool {
-		return len(s.Value) >= translate.MinHidden && strings.Contains(strings.Join(words, " "), string(s.Value))
-	})
-}
-
-func healthTest(c *pb.Configuration) *structpb.ListValue {
-	return c.GetProviderConfig().GetFields()["healthCommand"].GetStructValue().GetFields()["test"].GetListValue()
-}
-
-func wordsOf(list *structpb.ListValue) (words []string) {
-	for _, v := range list.GetValues() {
-		words = append(words, v.GetStringValue())
+// maskOutput hides the project's credentials in all that the command prints from now on. The resources of an output
+// format are masked field by field instead, which keeps their syntax.
+func (p *project) maskOutput() {
+	p.addEarlierValues()
+	p.Err = newMaskedWriter(p.Err, p.model, p.request)
+	if !p.Flags.FormatGiven {
+		p.Out = resultWriter{p.Out, p.model}
 	}
-	return words
+}
+
+// addEarlierValues lets the model mask the values that its variables had in the last apply.
+func (p *project) addEarlierValues() {
+	for _, s := range p.model.Services {
+		p.model.AddEarlierValues(s, p.cluster.Configurations[s.ID], p.cluster.Groups[s.ID])
+	}
+}
+
+// resultWriter masks standard output. Each write has whole lines.
+type resultWriter struct {
+	io.Writer
+	model *translate.Project
+}
+
+func (w resultWriter) Write(p []byte) (int, error) {
+	_, err := io.WriteString(w.Writer, w.model.MaskText(string(p)))
+	return len(p), err
 }
 
 // quotedLine begins a line of the output of a job or a build.
@@ -81,11 +69,11 @@ func newMaskedWriter(to io.Writer, model *translate.Project, r apply.Request) *m
 	inRemedies := strings.Join(slices.Concat(r.Files, r.EnvFiles, []string{"password", "secret"}), " ")
 	var pairs []string
 	for _, value := range slices.Backward(model.Confidential) { // a value before those with which it begins
-		if strings.Contains(inRemedies, string(value)) {
+		if strings.Contains(strings.ToLower(inRemedies), strings.ToLower(string(value))) {
 			continue
 		}
 		quoted := strconv.Quote(string(value))
-		pairs = append(pairs, string(value), "***", quoted[1:len(quoted)-1], "***")
+		pairs = append(pairs, string(value), "***", quoted[1:len(quoted)-1], "***", strings.ToLower(string(value)), "***")
 	}
 	w := &maskedWriter{Writer: to, values: strings.NewReplacer(pairs...)}
 	for _, service := range model.Services {
@@ -118,17 +106,26 @@ func (w *maskedWriter) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// maskedSteps returns copies of the steps for a diff.
-func (p *project) maskedSteps(steps []*step) (copies []*step) {
+// maskedSteps returns the steps for a diff. Those that print fields are masked copies.
+func (p *project) maskedSteps(ctx context.Context, steps []*step) (copies []*step) {
+	stored, err := listByID[*pb.Secret](ctx, p.conn, resource.Secrets, p.namespace)
 	for _, s := range steps {
-		service := p.plan.Turn(serviceOf(s)).Service
 		shown := *s
-		shown.current = masked(service, s.current)
-		if s.document != nil {
-			shown.document = new(*s.document)
-			shown.document.Spec = masked(service, s.document.Spec)
-		}
 		copies = append(copies, &shown)
+		if s.document == nil {
+			continue
+		}
+		service := p.plan.Turn(serviceOf(s)).Service
+		if s.current != nil {
+			change := translate.Change{Stored: s.current, Wanted: s.document.Spec, Paths: s.document.Changes(s.current)}
+			if len(change.Paths) == 0 {
+				continue
+			}
+			change.HadCredentials = err != nil || len(recentCommandSecrets(service.ID, stored)) > 0
+			shown.current = p.model.MaskStored(service, change)
+		}
+		shown.document = new(*s.document)
+		shown.document.Spec = service.Mask(s.document.Spec)
 	}
 	return copies
 }

@@ -103,6 +103,7 @@ func openProject(ctx context.Context, c *call, in *composeFiles, typed *composeF
 		err = p.begin(ctx)
 	}
 	if err == nil {
+		p.noteNamespace()
 		err = p.readSurroundings(ctx)
 	}
 	if err == nil {
@@ -119,7 +120,7 @@ func openProject(ctx context.Context, c *call, in *composeFiles, typed *composeF
 	for _, warning := range model.Warnings {
 		c.Note("warning: %s", warning)
 	}
-	c.Err = newMaskedWriter(c.Err, model, p.request)
+	p.maskOutput()
 	return p, nil
 }
 

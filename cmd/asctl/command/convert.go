@@ -55,7 +55,7 @@ func convertCompose(ctx context.Context, c *call, files []string, flags *compose
 	}
 	var text bytes.Buffer
 	for _, line := range convertedHeader(project) {
-		fmt.Fprintln(&text, strings.TrimSpace("# "+strings.ReplaceAll(output.Escape(line), "\n", " ")))
+		fmt.Fprintln(&text, strings.TrimSpace("# "+strings.ReplaceAll(output.Escape(project.MaskText(line)), "\n", " ")))
 	}
 	for _, s := range project.Services {
 		manifests, err := s.Masked().Manifest(project.Namespace, nil)
@@ -122,7 +122,7 @@ func convertedHeader(p *translate.Project) []string {
 
 func maskedNote(s *translate.Service) string {
 	names := "${" + strings.Join(slices.Sorted(maps.Keys(s.Credentials)), "}, ${") + "}"
-	return fmt.Sprintf("a command of %s is printed with %s in place of what may be a secret: "+
+	return fmt.Sprintf("service %s is printed with %s in place of what may be a secret: "+
 		"put the value back before you apply the manifest", s.Name, names)
 }
 

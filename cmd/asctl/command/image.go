@@ -85,11 +85,7 @@ func pushImage(ctx context.Context, c *call, o pushOptions) error {
 
 func (o pushOptions) open(ctx context.Context, c *call) (*image.Archive, error) {
 	if o.archive == "" {
-		id, err := c.docker().Resolve(ctx, o.image)
-		if err != nil {
-			return nil, fmt.Errorf("image %s: %w", o.image, err)
-		}
-		return c.docker().Save(ctx, id)
+		return c.docker().Save(ctx, o.image)
 	}
 	from := io.Reader(struct{ io.Reader }{c.In}) // it is not the archive's to close
 	if o.archive != "-" {

@@ -181,6 +181,13 @@ func (a *Archive) Image(tag string) (*Image, error) {
 	return &Image{config: config, source: source}, err
 }
 
+// Relabeled returns the image with another value of a label. All other bytes of its configuration stay, so it has the
+// digest that BuildKit gives the same build with that label.
+func (i *Image) Relabeled(label, from, to string) *Image {
+	entry := func(value string) []byte { return fmt.Appendf(nil, "%q:%q", label, value) }
+	return &Image{config: bytes.ReplaceAll(i.config, entry(from), entry(to)), source: i.source}
+}
+
 // writeLayer writes the layer with that digest, compressed with gzip.
 func (i *Image) writeLayer(to io.Writer, digest string) error {
 	hash, err := v1.NewHash(digest)

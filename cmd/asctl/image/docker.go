@@ -32,8 +32,9 @@ func (d Docker) command(ctx context.Context, args ...string) *exec.Cmd {
 }
 
 // Run runs a command whose output people read.
-func (d Docker) Run(ctx context.Context, output io.Writer, args ...string) error {
+func (d Docker) Run(ctx context.Context, input io.Reader, output io.Writer, args ...string) error {
 	c := d.command(ctx, args...)
+	c.Stdin = input
 	c.Stdout = output
 	c.Stderr = output
 	return withCause(ctx, c.Run(), "")
@@ -63,17 +64,21 @@ func withCause(ctx context.Context, err error, printed string) error {
 	return err
 }
 
-// Save returns an archive of the images with these tags or ids.
-func (d Docker) Save(ctx context.Context, images ...string) (*Archive, error) {
-	file, err := spool(func(to io.Writer) error { return d.pipe(ctx, to, append([]string{"image", "save"}, images...)...) })
+// Save returns an archive of one image, without its tags. Podman would take a second name for a tag of the first image.
+func (d Docker) Save(ctx context.Context, name string) (*Archive, error) {
+	id, err := d.resolve(ctx, name)
+	if err != nil {
+		return nil, fmt.Errorf("image %s: %w", name, err)
+	}
+	file, err := spool(func(to io.Writer) error { return d.pipe(ctx, to, "image", "save", id) })
 	if err != nil {
 		return nil, fmt.Errorf("docker save: %w", err)
 	}
 	return openFile(file)
 }
 
-// Resolve returns the id of the image that docker run would take for the name. docker save would take all its tags.
-func (d Docker) Resolve(ctx context.Context, name string) (string, error) {
+// resolve returns the id of the image that docker run would take for the name. docker save would take all its tags.
+func (d Docker) resolve(ctx context.Context, name string) (string, error) {
 	var id bytes.Buffer
 	err := d.pipe(ctx, &id, "image", "inspect", "--format", "{{.Id}}", "--", name)
 	return strings.TrimSpace(id.String()), err

@@ -53,12 +53,34 @@ func (p *planner) noteBuilds() {
 	}
 }
 
+// EqualBuilds returns the services that asctl builds, in sets of which only the first is built. Equal builds that run
+// side by side may each write layers of their own, and the next build takes either from the cache.
+func EqualBuilds(project *translate.Project, c *Cluster) (sets [][]*translate.Service) {
+	for _, s := range project.Builds() {
+		n := slices.IndexFunc(sets, func(set []*translate.Service) bool {
+			return set[0].Recipe == s.Recipe && c.PlatformFor(set[0]) == c.PlatformFor(s)
+		})
+		if n < 0 {
+			n = len(sets)
+			sets = append(sets, nil)
+		}
+		sets[n] = append(sets[n], s)
+	}
+	return sets
+}
+
 // BuildOverride returns a Compose file that gives each build its platform, and its tag if tags has the name of its
 // service. Compose also builds a service without a tag if that is the base of another, so it follows the others' platform.
 func BuildOverride(project *translate.Project, c *Cluster, tags map[string]string) []byte {
 	platforms := map[string]int{}
 	for _, s := range project.Builds() {
 		platforms[c.PlatformFor(s)]++
+	}
+	otherNames := map[string]string{} // the image also gets those of the services that share it
+	for _, set := range EqualBuilds(project, c) {
+		for _, s := range set[1:] {
+			otherNames[set[0].Name] += fmt.Sprintf(", %q", s.LocalImage)
+		}
 	}
 	file := []byte("services:\n")
 	for _, s := range project.Buildable {
@@ -69,7 +91,7 @@ func BuildOverride(project *translate.Project, c *Cluster, tags map[string]strin
 		var build []string
 		platform := cmp.Or(s.Platform, commonest(platforms))
 		if tag := tags[s.Name]; tag != "" {
-			build = append(build, fmt.Sprintf("tags: [%q]", tag))
+			build = append(build, fmt.Sprintf("tags: [%q%s]", tag, otherNames[s.Name]))
 			platform = c.PlatformFor(s)
 		}
 		if platform != "" {

@@ -144,3 +144,19 @@ func TestABuildGetsAnotherLocalNameIfComposeWouldFail(t *testing.T) {
 	}
 	w.want(names, "[WebApp=shop-webapp a= b=shop-b c=]")
 }
+
+func TestEqualBuildsAreBuiltOnce(t *testing.T) {
+	w := newWorld(t)
+	project := w.translate(`a: {build: .}, b: {build: {context: ./, dockerfile: Dockerfile}}, c: {build: {context: ., target: c}},
+  d: {build: ., platform: linux/riscv64}, e: {build: .}, f: {build: {context: ., additional_contexts: {base: "service:e"}}}`)
+	var sets []string
+	for _, set := range apply.EqualBuilds(project, &w.Cluster) {
+		names := ""
+		for _, s := range set {
+			names += s.Name
+		}
+		sets = append(sets, names)
+	}
+	w.want(sets, "[ab c d e f]")
+	w.want(string(apply.BuildOverride(project, &w.Cluster, map[string]string{"a": "tag"})), `tags: ["tag", "shop-b"]`)
+}

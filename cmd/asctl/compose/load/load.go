@@ -78,7 +78,7 @@ func Load(ctx context.Context, o Options) (*translate.Input, error) {
 	if len(r.problems) > 0 {
 		return nil, r.problems
 	}
-	in := &translate.Input{Origin: origin, Redact: r.redactValues}
+	in := &translate.Input{Origin: origin, Texts: r.texts, Redact: r.redactValues}
 	profiles := o.Profiles
 	if len(profiles) == 0 {
 		profiles = splitList(top.variables[consts.ComposeProfiles])

@@ -287,8 +287,8 @@ func TestCredentialsInCommandsAreMasked(t *testing.T) {
 			t.Errorf("%s: the value is printed:\n%s", keys, text)
 		}
 		s := p.Services[0]
-		if !strings.Contains(s.Configuration.String(), canary) || !slices.Equal(s.CommandVariables, []string{"DB_PASSWORD"}) {
-			t.Errorf("%s: the configuration lacks the value, or the variables are %v", keys, s.CommandVariables)
+		if !strings.Contains(s.Configuration.String(), canary) || !slices.Equal(sortedKeys(s.Credentials), []string{"DB_PASSWORD"}) {
+			t.Errorf("%s: the configuration lacks the value, or the variables are %v", keys, s.Credentials)
 		}
 	}
 }
@@ -355,4 +355,21 @@ func FuzzConvert(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestAValueIsMaskedByItsOrigin(t *testing.T) {
+	for _, c := range []struct{ keys, variable, want string }{
+		{"expose: [80]\n    x-as: {hostnames: [a.test/$HOOK]}", "HOOK=" + canary, "a.test/${HOOK}"},
+		{"expose: [80]\n    x-as: {hostnames: [a.test/$PIN]}", "PIN=4711", "a.test/${PIN}"},
+		{"expose: [80]\n    x-as: {hostnames: [$KEYCLOAK_HOST/api]}", "KEYCLOAK_HOST=Login.example.com", "login.example.com/api"},
+		{"command: run $KEYCLOAK_TAG\n  b: {image: 'b:$KEYCLOAK_TAG'}", "KEYCLOAK_TAG=2026.10.1", "image: b:2026.10.1"},
+		{"command: run $DB_PASS\n    working_dir: /app", "DB_PASS=app", "workingDir: /app"},
+		{"command: run $DB_PASS", "DB_PASS=shop", "image: shop"},
+		{"command: run $DB_PASS", "DB_PASS=shop", "- ${DB_PASS}"},
+	} {
+		p, err := convert(t, files{"compose.yaml": web(c.keys)}, c.variable)
+		if text := printed(t, p, err); err != nil || !strings.Contains(text, c.want) {
+			t.Errorf("with %s, the output lacks %q:\n%s", c.variable, c.want, text)
+		}
+	}
 }

@@ -149,23 +149,41 @@ func locateValue(message string, services *translate.Origin, otherwise translate
 	return otherwise
 }
 
-// redactValues replaces each long value of a variable by ${NAME}. It is for our own messages, which quote only whole
-// values of keys such as paths and images.
+// redactValues replaces each value that may be a credential by ${NAME}. It is for our own messages, which quote the
+// values of keys such as paths and images whole, or their beginning.
 func (r *reader) redactValues(message string) string {
 	values := sortedKeys(r.values)
 	slices.SortStableFunc(values, func(a, b string) int { return len(b) - len(a) })
 	for _, value := range values {
-		if len(value) < translate.MinTelling {
-			break
+		if len(value) < translate.MinHidden || !translate.IsTelling(r.values[value], translate.Value(value)) {
+			continue
 		}
 		quoted := strconv.Quote(value)
-		for _, form := range []string{value, quoted[1 : len(quoted)-1]} {
-			if strings.Contains(message, form) && !r.isWritten(form) {
-				message = strings.ReplaceAll(message, form, "${"+r.values[value]+"}")
+		for _, form := range []string{value, quoted[1 : len(quoted)-1], strings.ToLower(value)} {
+			if part := quotedPart(message, form); part != "" && !r.isWritten(part) {
+				message = strings.ReplaceAll(message, part, "${"+r.values[value]+"}")
 			}
 		}
 	}
 	return message
+}
+
+// minCut is the length from which the beginning of a value is taken for a quotation that was cut.
+const minCut = 16
+
+// quotedPart returns the value if the message has it, or else its beginning where a quotation ends with that, or "".
+func quotedPart(message, value string) string {
+	if strings.Contains(message, value) {
+		return value
+	}
+	for n := minCut; n < len(value) && strings.Contains(message, value[:n]); n++ {
+		for _, end := range []string{`"`, "…", "..."} {
+			if strings.Contains(message, value[:n]+end) {
+				return value[:n]
+			}
+		}
+	}
+	return ""
 }
 
 var word = regexp.MustCompile(`\$\{\w+\}|[\pL\pN]+`)

@@ -2,7 +2,9 @@ package translate
 
 import (
 	"cmp"
+	"maps"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -23,6 +25,10 @@ type Build struct {
 	Platform string
 	// LocalName replaces the name that Compose would give the image on the user's computer, or is "".
 	LocalName string
+	// LocalImage is the name that the image has there.
+	LocalImage string
+	// Recipe is equal for the services of a project whose keys build are equal.
+	Recipe int
 	// Hidden are the values of variables that the build may print, and that may give a secret away.
 	Hidden []Value
 }
@@ -92,14 +98,31 @@ func (t *translator) findBuildable() {
 		s.HasPlatforms = len(s.compose.Build.Platforms) > 0
 		s.Platform = s.compose.Platform
 		s.LocalName = s.localName()
+		s.LocalImage = cmp.Or(s.LocalName, s.builtNames()[0])
+		s.Recipe = slices.IndexFunc(t.buildable, s.canShareBuild)
 		for name, value := range s.buildVariables() {
-			if isTelling(name, value) {
+			if IsTelling(name, value) {
 				s.Hidden = append(s.Hidden, value)
 			}
 		}
 		slices.Sort(s.Hidden)
 		t.project.Buildable = append(t.project.Buildable, s.Service)
 	}
+}
+
+// canShareBuild reports whether one build can serve both services. Compose builds a base by its name in any case.
+func (s *service) canShareBuild(other *service) bool {
+	if s == other {
+		return true
+	}
+	return reflect.DeepEqual(s.compose.Build, other.compose.Build) && !s.isBase() && !other.isBase()
+}
+
+// isBase reports whether another build has the service's image as a context.
+func (s *service) isBase() bool {
+	return slices.ContainsFunc(s.t.buildable, func(other *service) bool {
+		return slices.Contains(slices.Collect(maps.Values(other.compose.Build.AdditionalContexts)), "service:"+s.Name)
+	})
 }
 
 // decideBuild leaves a service that names an image to its registry, unless the command has --build.

@@ -90,42 +90,6 @@ func (s *Service) Documents(namespace string, secretID func(Secret) string) ([]*
 	return documents, err
 }
 
-// Masked returns a copy of the service whose commands have ${NAME} in the place of each of its Credentials.
-func (s *Service) Masked() *Service {
-	var parts [][2]string
-	for _, name := range sortedKeys(s.Credentials) {
-		value := string(s.Credentials[name])
-		parts = append(parts, [2]string{value, "${" + name + "}"})
-		// A command that is written as one string is split into words, which may cut the value.
-		for word := range strings.FieldsFuncSeq(value, func(r rune) bool { return strings.ContainsRune(wordBreaks, r) }) {
-			if len(word) >= minWord {
-				parts = append(parts, [2]string{word, "${" + name + "}"})
-			}
-		}
-	}
-	slices.SortStableFunc(parts, func(a, b [2]string) int { return len(b[0]) - len(a[0]) })
-	var pairs []string
-	for _, part := range parts {
-		pairs = append(pairs, part[:]...)
-	}
-	replacer := strings.NewReplacer(pairs...)
-	masked := *s
-	c := proto.CloneOf(s.Configuration)
-	masked.Configuration = c
-	for _, words := range [][]string{c.Command, c.Args} {
-		for i := range words {
-			words[i] = replacer.Replace(words[i])
-		}
-	}
-	test := c.GetProviderConfig().GetFields()["healthCommand"].GetStructValue().GetFields()["test"].GetListValue()
-	for i := 1; i < len(test.GetValues()); i++ {
-		test.Values[i] = structpb.NewStringValue(replacer.Replace(test.Values[i].GetStringValue()))
-	}
-	return &masked
-}
-
-const wordBreaks = " \t\r\n\"'`\\;&|<>()"
-
 // composeKeys has the key of a service that a field of its manifests comes from.
 var composeKeys = map[string][]string{
 	"image": {"image"}, "command": {"entrypoint"}, "args": {"command"}, "env": {"environment"},
@@ -134,7 +98,7 @@ var composeKeys = map[string][]string{
 	"service_names": {"networks"},
 }
 
-// finish completes the configuration, and checks the manifests by the server's own rules.
+// finish completes the configuration.
 func (s *service) finish() {
 	var volumes []any
 	for _, m := range s.mounts {
@@ -147,13 +111,16 @@ func (s *service) finish() {
 	s.Configuration.ProviderConfig, err = structpb.NewStruct(s.settings)
 	if err != nil || !IsText(strings.Join(slices.Concat(s.Configuration.Command, s.Configuration.Args), "")) {
 		s.refuse(nil, "its command or one of its settings is not text in UTF-8: save the variables' file as UTF-8")
+		s.Configuration.ProviderConfig = nil
+	}
+}
+
+// checkManifests applies the server's own rules.
+func (s *service) checkManifests() {
+	if s.Configuration.ProviderConfig == nil || !autoscaling.ValidID(s.ID) { // which is refused already
 		return
 	}
-	if !autoscaling.ValidID(s.ID) { // which is refused already
-		return
-	}
-	// The messages quote values, so the check must not see credentials.
-	_, err = s.Masked().Documents("any", nil)
+	_, err := s.Documents("any", nil)
 	if problems, ok := errors.AsType[manifest.Problems](err); ok {
 		for _, p := range problems {
 			s.refuseField(p.Message)
@@ -188,5 +155,5 @@ func (s *service) refuseField(message string) {
 	if !isKnown {
 		key = at("x-as", "group", field)
 	}
-	s.refuse(key, "AS refuses %s", message)
+	s.refuse(key, "AS refuses %s", s.hide(place{}.below(field), message))
 }

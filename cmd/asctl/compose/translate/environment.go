@@ -3,7 +3,6 @@ package translate
 import (
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -82,32 +81,15 @@ func (s *service) addSecret(secret Secret) string {
 var credentialName = regexp.MustCompile(`(?i)pass|secret|token|key|credential|auth$|(^|_)(pw|pin)(\d|_|$)|_pwd`)
 
 const (
-	// MinTelling is the length from which any value may give a secret away. Shorter ones are ports, flags and names.
-	MinTelling = 8
+	// minTelling is the length from which any value may give a secret away. Shorter ones are ports, flags and names.
+	minTelling = 8
 	// minWord is that length for a value that is known to be a credential, and for each of its words.
 	minWord = 3
 )
 
-// isTelling reports whether a variable has the name of a credential, or is long enough to hold one, as a URL may.
-func isTelling(name string, value Value) bool {
+// IsTelling reports whether a variable has the name of a credential, or is long enough to hold one, as a URL may.
+func IsTelling(name string, value Value) bool {
 	isFlag := len(value) < minWord || value == "true" || value == "false"
 	isCredential := credentialName.MatchString(name) && !isFlag
-	return isCredential || len(value) >= MinTelling
-}
-
-// findCredentials warns of variables in commands, and notes those whose values must not be printed.
-func (s *service) findCredentials() {
-	all := map[string]Value{}
-	for _, key := range [][]string{at("entrypoint"), at("command"), at("healthcheck", "test")} {
-		variables := s.origin.Find(key...).variables()
-		if len(variables) > 0 {
-			s.warn(key, "%s has the value of %s, which every viewer of the configuration can read; "+
-				"to hide it, set it in environment and let a shell read it, as $$NAME",
-				strings.Join(key, "."), strings.Join(sortedKeys(variables), ", "))
-		}
-		maps.Copy(all, variables)
-	}
-	s.CommandVariables = sortedKeys(all)
-	maps.DeleteFunc(all, func(name string, value Value) bool { return !isTelling(name, value) })
-	s.Credentials = all
+	return isCredential || len(value) >= minTelling
 }

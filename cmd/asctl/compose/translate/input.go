@@ -17,6 +17,8 @@ type Input struct {
 	Model map[string]any
 	// Origin is the root of the keys as they were written.
 	Origin *Origin
+	// Texts are the Compose files as they were written.
+	Texts []string
 	// Contents has what bind mounts, configs and secrets name, by absolute path.
 	Contents map[string]*Content
 	// Problems and Warnings are those of loading. The translation reports them with its own.

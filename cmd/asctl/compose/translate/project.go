@@ -48,6 +48,8 @@ type Project struct {
 	Warnings []string
 	// Confidential are the values of variables that look like credentials.
 	Confidential []Value
+
+	public publicTexts
 }
 
 // Service is a translated service.
@@ -73,15 +75,16 @@ type Service struct {
 	Overlap Overlap
 	// AnonymousPaths are those of mounts without a source that get no volume, because the service scales.
 	AnonymousPaths []string
-	// CommandVariables are the variables whose values are in the command, the arguments or the health check.
-	CommandVariables []string
-	// Credentials are those of them whose values must not be printed. Masked replaces them.
+	// Credentials are the variables whose values are in its resources, and must not be printed. Masked replaces them.
 	Credentials map[string]Value
 	// CommandSecret has them line by line, so that the server can mask them. No configuration names it. It may be empty.
 	CommandSecret Secret
 	// ConnectionLimit is the default of the group's max_connections, which needs state level 5; 0: none.
 	ConnectionLimit int32
 
+	// credentials are the uses of Credentials, and maskedFields the names of the fields that have one.
+	credentials  []credential
+	maskedFields map[string]bool
 	// givenBackup is the policy of x-as, and dumpBackup the same with the image's default commands. Either may be nil.
 	givenBackup, dumpBackup *pb.BackupPolicy
 }

@@ -65,7 +65,6 @@ func Translate(in *Input, options Options) (*Project, error) {
 	}
 	for _, s := range t.services {
 		s.translateGroup()
-		s.findCredentials()
 	}
 	t.assignNames()
 	t.shareVolumes()
@@ -77,6 +76,9 @@ func Translate(in *Input, options Options) (*Project, error) {
 		s.finish()
 	}
 	t.findConfidential()
+	for _, s := range t.services {
+		s.checkManifests()
+	}
 	t.noteProject()
 	if len(t.problems) > 0 {
 		return nil, t.sortedProblems()

@@ -1,0 +1,53 @@
+package command
+
+import (
+	"context"
+	"fmt"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// ignoresPreset reports whether the user's other commands work in another namespace, and no flag has chosen this one.
+func (p *project) ignoresPreset() bool {
+	return p.Flags.NamespacePreset() != "" && !p.request.HasProjectName && p.Flags.Namespace != p.model.Namespace
+}
+
+// noteNamespace says where the command works. That follows from the project's name, unlike for all other commands.
+func (p *project) noteNamespace() {
+	p.Note("project %s, namespace %s", p.model.Name, p.model.Namespace)
+	if p.ignoresPreset() {
+		p.Note("warning: %s names namespace %s, which Compose files do not follow: add -n %[2]s to work there, or -p %s to stay in %s",
+			p.Flags.NamespacePreset(), p.Flags.Namespace, p.model.Name, p.model.Namespace)
+	}
+}
+
+// checkWhichCopy refuses a deletion that may be meant for a copy of the services in the preset namespace.
+func (p *project) checkWhichCopy(ctx context.Context) error {
+	if !p.ignoresPreset() {
+		return nil
+	}
+	groups, err := listByID[*pb.Group](ctx, p.conn, resource.Groups, p.Namespace())
+	if status.Code(err) == codes.NotFound {
+		return nil
+	}
+	for _, s := range p.model.Services {
+		name := groups[s.ID].GetLabels()[translate.ProjectLabel]
+		if name == "" {
+			continue
+		}
+		flags := "-n " + p.Flags.Namespace
+		if name != p.Flags.Namespace {
+			flags += " -p " + name
+		}
+		return app.Exit{Code: app.ExitConflict, Err: fmt.Errorf(
+			"nothing was deleted: namespace %s has service %s too; add %s to delete that copy, or -p %s for the one in namespace %s",
+			p.Flags.Namespace, s.Name, flags, p.model.Name, p.model.Namespace)}
+	}
+	return unlessWithheld(err)
+}
