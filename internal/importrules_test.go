@@ -162,7 +162,8 @@ var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
 	"internal/fsm", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
-	"internal/control", "internal/explain", "internal/plan", "internal/redact", "internal/access", "internal/simulate", "internal/acme/renewal",
+	"internal/control", "internal/explain", "internal/plan",
+	"internal/redact", "internal/access", "internal/simulate", "internal/acme/renewal",
 	"internal/volumes/inspect", "internal/volumes/dumps", "internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
 }
 

@@ -46,7 +46,7 @@ func (h habit) followAnEarlierRelease() {
 	h.fourServices()
 	c := h.command("apply", "--wait")
 	c.Path = filepath.Join(binaries.Release(h, "8854416f"), "asctl")
-	h.Log(h.succeed(c))
+	h.succeed(c)
 	h.wantNoRestart()
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/image"
 	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 // checkBeforeBuild returns the refusals of the plan, which assumes the images that run. The final plan has its other
@@ -72,7 +73,7 @@ func (p *project) buildAndPush(ctx context.Context) error {
 const serviceLabel = "com.docker.compose.service"
 
 // pushBuilt pushes the image of the first service for all of them, and adds their references by id. Each gets its own
-// label, so that its image does not depend on which other services share the build.
+// label, so that its image does not depend on which other services share the build. A service keeps an image with the same content.
 func (p *project) pushBuilt(ctx context.Context, tag string, services []*translate.Service, references map[string]string) error {
 	archive, err := p.docker().Save(ctx, tag)
 	if err != nil {
@@ -85,15 +86,39 @@ func (p *project) pushBuilt(ctx context.Context, tag string, services []*transla
 	}
 	for _, s := range services {
 		own := built.Relabeled(serviceLabel, services[0].Name, s.Name)
-		pushed, err := p.push(ctx, p.namespace, translate.ImageRepository(s.ID), own)
-		isRefused := err != nil && ctx.Err() == nil && !client.IsResumable(err)
-		p.hasPushed = p.hasPushed || !isRefused
+		running, isPushed := autoscaling.ParseImageName(p.cluster.Configurations[s.ID].GetImage())
+		wouldDeploy := isPushed && !own.HasHash(running.Hash)
+		if wouldDeploy && p.docker().HasSameContent(ctx, tag, running.Hash, serviceLabel) {
+			references[s.ID], err = p.pushAgain(ctx, s, running.Hash)
+		} else {
+			references[s.ID], err = p.pushFor(ctx, s, own)
+		}
 		if err != nil {
 			return err
 		}
-		references[s.ID] = pushed.Reference
 	}
 	return nil
+}
+
+// pushAgain pushes the image that a service runs, since the nodes may have lost it.
+func (p *project) pushAgain(ctx context.Context, s *translate.Service, id string) (reference string, _ error) {
+	archive, err := p.docker().Save(ctx, id)
+	if err != nil {
+		return "", err
+	}
+	defer archive.Close()
+	running, err := archive.Image("")
+	if err != nil {
+		return "", fmt.Errorf("the image of service %s: %w", s.Name, err)
+	}
+	return p.pushFor(ctx, s, running)
+}
+
+func (p *project) pushFor(ctx context.Context, s *translate.Service, own *image.Image) (reference string, _ error) {
+	pushed, err := p.push(ctx, p.namespace, translate.ImageRepository(s.ID), own)
+	isRefused := err != nil && ctx.Err() == nil && !client.IsResumable(err)
+	p.hasPushed = p.hasPushed || !isRefused
+	return pushed.GetReference(), err
 }
 
 // build runs the user's docker compose build on the project's files, and one more with the tags and the platform. That
