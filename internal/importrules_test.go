@@ -53,6 +53,7 @@ var rules = []rule{
 	{"internal/explain", decisions, "explanations follow from the state, by the functions that decide"},
 	{"internal/alerting", with(state, "internal/explain"), "it decides which findings are told; it neither finds nor sends them"},
 	{"internal/alerting/lookout", with(state, "internal/alerting"), "the leader's loop around those decisions"},
+	{"internal/diskwatch", []string{"internal/autoscaling", "internal/explain", "internal/providers"}, "it measures hosts for a finding"},
 	{"internal/access", []string{"internal/autoscaling", "proto"}, "permissions follow from grants and the API's methods"},
 	{"internal/audit", nil, "it writes lines; it knows neither callers nor calls"},
 	{"internal/requestlog", nil, "balancers write it and the API reads it; it knows neither"},

@@ -40,6 +40,8 @@ func (fakeEngines) MeasureHost(context.Context, string, string) (v1.HostUsage, b
 	return v1.HostUsage{CPUPercent: 40, MemoryUsedBytes: 1 << 30, MemoryTotalBytes: 4 << 30}, true
 }
 
+func (fakeEngines) Disks() []explain.Disk { return nil }
+
 func (fakeEngines) WithoutLiveRestore() map[string][]string { return nil }
 
 func (fakeEngines) Remarks() map[autoscaling.InstanceID]explain.Remark { return nil }

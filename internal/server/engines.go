@@ -2,6 +2,8 @@ package server
 
 import (
 	"context"
+	"github.com/asctl/as/internal/diskwatch"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -13,17 +15,20 @@ import (
 )
 
 // engines implements v1.Engines with the compute providers, by name. Images choose paths, so these are cleaned.
-type engines map[string]providers.Compute
+type engines struct {
+	compute map[string]providers.Compute
+	disks   *diskwatch.Watch
+}
 
 func (e engines) HasVolumes(provider string) bool {
-	_, ok := e[provider].(providers.VolumeLister)
+	_, ok := e.compute[provider].(providers.VolumeLister)
 	return ok
 }
 
 func (e engines) ListVolumes(
 	ctx context.Context, provider, host string, sizes bool,
 ) (volumes []v1.HostVolume, _ error) {
-	lister, ok := e[provider].(providers.VolumeLister)
+	lister, ok := e.compute[provider].(providers.VolumeLister)
 	if !ok {
 		return nil, nil
 	}
@@ -54,7 +59,7 @@ func (e engines) ListVolumes(
 const deleteTimeout = 10 * time.Minute
 
 func (e engines) DeleteVolume(ctx context.Context, provider, host string, volume v1.HostVolume) error {
-	mover, ok := e[provider].(providers.VolumeMover)
+	mover, ok := e.compute[provider].(providers.VolumeMover)
 	if !ok {
 		return autoscaling.Errorf(autoscaling.WrongState, "provider %s cannot delete volumes", provider)
 	}
@@ -71,17 +76,26 @@ func (e engines) DeleteVolume(ctx context.Context, provider, host string, volume
 }
 
 func (e engines) MeasureHost(ctx context.Context, provider, host string) (v1.HostUsage, bool) {
-	meter, ok := e[provider].(providers.HostMeter)
-	if !ok {
-		return v1.HostUsage{}, false
-	}
-	usage, err := meter.MeasureHost(ctx, host)
+	usage, err := e.disks.Measure(ctx, provider, host)
 	return v1.HostUsage(usage), err == nil
+}
+
+func (e engines) Disks() []explain.Disk { return e.disks.Disks() }
+
+// watchDisks measures the disks of all hosts, for one term of leadership.
+func (n *Node) watchDisks(ctx context.Context) {
+	n.disks.Run(ctx, func() []*autoscaling.Host {
+		v := n.cluster.View()
+		if v.Hold() != nil { // the hosts may be another cluster's
+			return nil
+		}
+		return slices.Collect(v.Hosts(""))
+	})
 }
 
 func (e engines) Remarks() map[autoscaling.InstanceID]explain.Remark {
 	remarks := map[autoscaling.InstanceID]explain.Remark{}
-	for _, compute := range e {
+	for _, compute := range e.compute {
 		advisor, ok := compute.(providers.Advisor)
 		if !ok {
 			continue
@@ -99,7 +113,7 @@ func (e engines) Remarks() map[autoscaling.InstanceID]explain.Remark {
 
 func (e engines) WithoutLiveRestore() map[string][]string {
 	hosts := map[string][]string{}
-	for name, compute := range e {
+	for name, compute := range e.compute {
 		if advisor, ok := compute.(providers.RestartAdvisor); ok {
 			hosts[name] = advisor.WithoutLiveRestore()
 		}
@@ -108,7 +122,7 @@ func (e engines) WithoutLiveRestore() map[string][]string {
 }
 
 func (e engines) TemplateWarnings(t *autoscaling.Template) []string {
-	advisor, ok := e[t.Provider].(providers.Advisor)
+	advisor, ok := e.compute[t.Provider].(providers.Advisor)
 	if !ok {
 		return nil
 	}

@@ -29,6 +29,7 @@ import (
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/peer"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/diskwatch"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/layers"
 	"github.com/asctl/as/internal/metrics"
@@ -67,6 +68,7 @@ type Node struct {
 	audit        *audit.Log // nil: none
 	api          *rpc.Server
 	findings     alerting.Source
+	disks        *diskwatch.Watch
 	http         http.Handler
 	gates        *gates
 	draining     draining
@@ -208,11 +210,12 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 	}
 	images := newImageFinder(n.outside.compute, n.keys.Open)
 	n.api.Background("image pulls", images.pulls.run)
+	n.disks = diskwatch.New(n.outside.compute)
 	n.findings = v1.Register(n.api, v1.Config{
 		Operations: operations, Samples: n.shipper, Shortages: n.scheduler.Samples.CPUShortage, Refresh: n.platform.Look,
 		Rules: n.scheduler, Objection: n.scheduler.AlarmObjection, Keys: &n.keys.Keyring, ListHeld: n.scheduler.ListHeld,
 		Logs: n.outside.openLog, Diagnose: n.diagnose, Registerer: n.registry, MajorityHasKey: n.cluster.MajorityHasKey,
-		ProbeHost: n.probeHost, HostProviders: n.hostProviders(), Exec: n.outside.exec, Engines: engines(n.outside.compute),
+		ProbeHost: n.probeHost, HostProviders: n.hostProviders(), Exec: n.outside.exec, Engines: engines{n.outside.compute, n.disks},
 		TagHasMoved: n.newTagLookup(), MissingKeys: n.scheduler.MissingKeys, GroupWarnings: n.config.Providers.groupWarnings,
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true), Repository: n.scheduler.Repository(),
 		InspectImage: images.inspect, ContainerProviders: images.providerNames(), MayHaveEnded: n.outside.mayHaveEnded,
@@ -272,6 +275,7 @@ func (n *Node) lead(ctx context.Context, leadership cluster.Leadership) error {
 	wait.Go(func() { n.manageCertificates(ctx) })
 	wait.Go(func() { n.resealKeys(ctx) })
 	wait.Go(func() { n.lookOut(ctx) })
+	wait.Go(func() { n.watchDisks(ctx) })
 	if n.config.AuthEnabled {
 		wait.Go(func() { n.makeInstanceKey(ctx) })
 	}

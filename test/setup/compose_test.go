@@ -107,7 +107,7 @@ func (s *site) applyChangesNothing(apply string) {
 	const versions = "asctl configuration list -A -o json; asctl secret list -A -o json; asctl -n notes job list -o name"
 	defer s.unchanged(versions, s.You)()
 	// The rule may change the number of the web service's containers meanwhile.
-	const others = `docker ps --format '{{.ID}} {{.Names}} {{.Image}}' | sed '\,example.com/notes,d'`
+	const others = `docker ps --format '{{.ID}} {{.Names}} {{.Image}}' | sed '\,example.com/notes,d; /as-meter/d'`
 	defer s.unchanged(others, s.nodes...)()
 	output, err := s.terminal(apply, func(string) {})
 	s.must(err)

@@ -41,7 +41,7 @@ func TestVisitorsOfAVirtualAddress(t *testing.T) {
 		s.secondRunChangesNothing()
 	})
 	s.try("a container on the holder calls its own site", func(s *site) {
-		s.match(s.on(s.holder(virtualIP), `pid=$(docker inspect -f '{{.State.Pid}}' $(docker ps -q | head -n 1))
+		s.match(s.on(s.holder(virtualIP), `pid=$(docker inspect -f '{{.State.Pid}}' $(docker ps -qf label=as.instance | head -n 1))
 			printf 'GET / HTTP/1.0\r\nHost: %s\r\n\r\n' "$1" |
 				nsenter -n -t $pid timeout 5 openssl s_client -quiet -servername "$1" -connect "$2:443" || true`,
 			shop, virtualIP), "200 OK")

@@ -202,7 +202,8 @@ func (s *site) roles() (leader *rig.Machine, followers []*rig.Machine) {
 // Scripts for unchanged.
 const (
 	serviceStarts = "systemctl show -p InvocationID asserver docker ssh"
-	containers    = "docker ps --format '{{.Names}}' | sed /^as-probe/d | xargs -r docker inspect -f '{{.Id}} {{.State.StartedAt}}'"
+	containers    = "docker ps --format '{{.Names}}' | sed -E '/^as-(probe|meter)/d' | " +
+		"xargs -r docker inspect -f '{{.Id}} {{.State.StartedAt}}'"
 	// installation describes all that the setup may create or start.
 	installation = serviceStarts + `; ls /var/lib /var/log /home
 		find /etc /usr/bin /lib/systemd/system /var/lib/as-* /home/as-* ! -type d -printf '%p %m %u %T@\n' 2>&1 || true`

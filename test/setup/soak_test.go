@@ -24,7 +24,7 @@ func TestHardenedHostWithoutDocker(t *testing.T) {
 	s.you(rig.ClusterUp+"web", "install Docker")
 	s.deployShop()
 	s.you(listHosts, "^web-1 READY")
-	s.match(s.on(host, "docker info; docker inspect $(docker ps -q)"), "Live Restore Enabled: true", "max-size")
+	s.match(s.on(host, "docker info; docker inspect $(docker ps -qf label=as.instance)"), "Live Restore Enabled: true", "max-size")
 	s.match(s.on(host, "systemctl is-enabled asserver docker"), "^enabled\nenabled$")
 	s.you(rig.ClusterUp+"web", "nothing to change")
 }

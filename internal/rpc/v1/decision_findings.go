@@ -41,6 +41,7 @@ func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) 
 	status := s.node.Status()
 	observed := slices.Concat(
 		explain.AdviseOnHold(v.Hold(), explain.AdviseOnDeadNodes(v.Reader, explain.StatusFindings(status))),
+		explain.DiskFindings(v.Reader, s.disks()),
 		explain.ClockFindings(status.TimeAhead, now),
 		s.observedFindings(v.Reader, v.Groups(a.namespace), now, a.sees),
 	)

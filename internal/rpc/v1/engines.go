@@ -20,6 +20,8 @@ type Engines interface {
 	DeleteVolume(ctx context.Context, provider, host string, volume HostVolume) error
 	// MeasureHost returns false if the host or its provider cannot be measured. It returns when ctx ends.
 	MeasureHost(ctx context.Context, provider, host string) (HostUsage, bool)
+	// Disks returns what this node has measured lately. The leader measures all hosts regularly.
+	Disks() []explain.Disk
 	// Remarks returns what this node's last listings showed. Only the leader lists hosts.
 	Remarks() map[autoscaling.InstanceID]explain.Remark
 	// WithoutLiveRestore returns the hosts whose engines lack it, by provider. It rests on the same listings.
@@ -64,6 +66,13 @@ func (a *api) remarks() map[autoscaling.InstanceID]explain.Remark {
 		return nil
 	}
 	return a.engines.Remarks()
+}
+
+func (a *api) disks() []explain.Disk {
+	if a.engines == nil {
+		return nil
+	}
+	return a.engines.Disks()
 }
 
 func (a *api) withoutLiveRestore() map[string][]string {

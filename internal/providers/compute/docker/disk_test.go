@@ -54,6 +54,8 @@ func TestAFullDiskBreaksTheHostAndHoldsNoRemoval(t *testing.T) {
 	succeed(t, err)
 
 	d.fill(t)
+	_, err = p.MeasureHost(ctx, testHost)
+	wantBroken(t, err, providers.Failed)
 	_, err = p.Ensure(ctx, fence(1), refused)
 	wantBroken(t, err, providers.OutOfCapacity)
 	_, err = p.Ensure(ctx, fence(1), pulled)

@@ -83,7 +83,7 @@ func (e *engine) recentMeasurement(ctx context.Context) *hostMeasurement {
 	defer cancel()
 	usage, err := e.runMeter(ctx)
 	if err != nil {
-		err = e.failed(err, "measure the usage")
+		err = e.blameDisk(ctx, e.failed(err, "measure the usage"))
 	}
 	m := &hostMeasurement{usage: usage, err: err, time: time.Now()}
 	e.lastMeasurement.Store(m)
