@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -37,19 +38,68 @@ func keptName(instance string) string { return "as-" + instance + "-output" }
 // keepOutput stores the end of the container's output. A failure is ignored: a removal must work with a full disk, and
 // with a logging driver that cannot be read.
 func (e *engine) keepOutput(ctx context.Context, instance string, c *container.InspectResponse) {
-	reading, cancel := spare(ctx)
+	long := e.readLongEnding(ctx, c)
+	short := ending{isCut: long.isCut}
+	for _, l := range long.lines {
+		short.add(l)
+	}
+	created, _ := time.Parse(time.RFC3339Nano, c.Created) // zero: long ago
+	e.storeOutput(ctx, instance, c, short.withEarlierNotice(created))
+	if long.size > short.size {
+		_ = e.storeOutputFile(ctx, instance, packLines(long.withEarlierNotice(created).lines, e.maskOf(c)))
+	}
+}
+
+// readLongEnding reads as much of a container's output as a file takes, or as the engine sends in time. The engine
+// counts lines and not bytes, so each round estimates the lines from the one before.
+func (e *engine) readLongEnding(ctx context.Context, c *container.InspectResponse) (end ending) {
+	const firstLines, maxGrowth = 256, 16
+	ctx, cancel := spare(ctx)
 	defer cancel()
-	var end ending
-	for lines := 256; lines <= outputLimit; lines *= 16 { // the engine counts lines, not bytes
-		more, err := e.readEnding(reading, c, lines)
-		if err == nil || len(end.lines) == 0 {
-			end = more
+	for lines := firstLines; ; { // ends at outputFileLines
+		more, err := e.readEnding(ctx, c, lines, outputFileLimit)
+		if err != nil && len(end.lines) > 0 {
+			return end
 		}
-		if err != nil || end.added < lines || end.size == outputLimit {
-			break
+		end = more
+		isWhole := end.added < lines
+		if err != nil || isWhole || end.isCut {
+			return end
+		}
+		end.isCut = true
+		if lines == outputFileLines {
+			return end
+		}
+		growth := min(1+outputFileLimit/max(1, end.size), maxGrowth)
+		lines = min(lines*growth, outputFileLines)
+	}
+}
+
+// packLines returns the lines in JSON and gzip. It masks them, because the copy outlives the container.
+func packLines(lines []line, mask *providers.Mask) []byte {
+	for n := range lines {
+		if lines[n].Text != earlierNotice {
+			lines[n].Text = mask.Apply(lines[n].Text)
 		}
 	}
-	e.storeOutput(ctx, instance, c, end)
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_ = json.NewEncoder(w).Encode(lines) // memory does not fail
+	_ = w.Close()
+	return packed.Bytes()
+}
+
+func unpackLines(packed io.Reader) ([]line, error) {
+	const maxJSONBytes = 10 * outputFileLimit // with escapes and times
+	r, err := gzip.NewReader(packed)
+	if err != nil {
+		return nil, err
+	}
+	var lines []line
+	if err := json.NewDecoder(io.LimitReader(r, maxJSONBytes)).Decode(&lines); err != nil {
+		return nil, err
+	}
+	return lines, nil
 }
 
 // storeOutput stores output of the container for readKept, once for each instance or job.
@@ -57,23 +107,16 @@ func (e *engine) storeOutput(ctx context.Context, instance string, c *container.
 	if len(end.lines) == 0 {
 		return
 	}
-	mask := e.maskOf(c) // the copy outlives the container
-	for n := range end.lines {
-		end.lines[n].Text = mask.Apply(end.lines[n].Text)
-	}
-	var packed bytes.Buffer
-	w := gzip.NewWriter(&packed)
-	_ = json.NewEncoder(w).Encode(end.lines) // memory does not fail
-	_ = w.Close()
+	packed := packLines(end.lines, e.maskOf(c))
 	writing, cancel := spare(ctx)
 	defer cancel()
-	_ = e.createVolume(writing, keptName(instance), map[string]string{labelOutput: base64.StdEncoding.EncodeToString(packed.Bytes())})
+	_ = e.createVolume(writing, keptName(instance), map[string]string{labelOutput: base64.StdEncoding.EncodeToString(packed)})
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.newlyKept++
 }
 
-// readKept returns the output that keepOutput stored.
+// readKept returns the output that storeOutput stored.
 func (e *engine) readKept(ctx context.Context, instance string) (ending, error) {
 	var end ending
 	labels, err := e.volumeLabels(ctx, keptName(instance))
@@ -83,10 +126,7 @@ func (e *engine) readKept(ctx context.Context, instance string) (ending, error) 
 	if labels[labelOutput] == "" {
 		return end, providers.Errorf(providers.NotFound, "host %s has no output of %s", e.host, instance)
 	}
-	r, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(labels[labelOutput])))
-	if err == nil {
-		err = json.NewDecoder(r).Decode(&end.lines)
-	}
+	end.lines, err = unpackLines(base64.NewDecoder(base64.StdEncoding, strings.NewReader(labels[labelOutput])))
 	if err != nil {
 		return end, providers.Errorf(providers.NotFound, "host %s: the output of %s is damaged: %w", e.host, instance, err)
 	}
@@ -122,11 +162,17 @@ func (e *engine) sweepKept(ctx context.Context, now time.Time) {
 
 // outdatedOutputs returns the volumes that may go.
 func outdatedOutputs(kept []volume.Volume, now time.Time) []volume.Volume {
-	slices.SortFunc(kept, func(a, b volume.Volume) int { return createTime(b).Compare(createTime(a)) })
+	slices.SortFunc(kept, newestFirst)
+	outputs := 0
 	for n, v := range kept {
-		if n == keptOutputs || now.Sub(createTime(v)) > keptLife {
+		if !hasOutputFile(v) {
+			outputs++
+		}
+		if outputs > keptOutputs || now.Sub(createTime(v)) > keptLife {
 			return kept[n:]
 		}
 	}
 	return nil
 }
+
+func newestFirst(a, b volume.Volume) int { return createTime(b).Compare(createTime(a)) }

@@ -77,7 +77,7 @@ func TestTheOutputOfACrashedContainerIsKept(t *testing.T) {
 	p = newProvider(t, d) // of another node
 	all := counted.String() + late
 	for options, want := range map[providers.LogOptions]string{
-		{Tail: -1, Follow: true}:                all[len(all)-64<<10:],
+		{Tail: -1, Follow: true}:                all,
 		{Tail: 3}:                               late,
 		{Tail: 0}:                               "",
 		{Tail: 100, Since: since}:               late,
@@ -87,6 +87,7 @@ func TestTheOutputOfACrashedContainerIsKept(t *testing.T) {
 			t.Errorf("%+v: %d bytes from %.30q, want %d from %.30q", options, len(got), got, len(want), want)
 		}
 	}
+	expectLabelWithoutFile(t, p, all)
 	e := p.engines[testHost]
 	e.sweepKept(t.Context(), time.Now().Add(keptLife-2*keptSweepInterval))
 	awaitLine(t, p, "\n")

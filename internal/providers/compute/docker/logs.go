@@ -46,7 +46,7 @@ func (e *engine) readLog(ctx context.Context, instance string, options providers
 			return providers.Log{}, e.failed(err, "read the output of %s", instance)
 		}
 	}
-	end, err := e.readKept(ctx, instance)
+	end, err := e.readRemoved(ctx, instance, options)
 	if err != nil {
 		return providers.Log{}, err
 	}

@@ -3,6 +3,7 @@ package docker
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -20,7 +21,7 @@ import (
 )
 
 const (
-	// outputLimit is the number of bytes that are read from the end of a container's output.
+	// outputLimit is the number of bytes from the end of an output that a label keeps, and a reason is found in.
 	outputLimit = 64 << 10
 	// outputTimeout keeps a logging driver that hangs from blocking a listing or a removal.
 	outputTimeout = 10 * time.Second
@@ -46,11 +47,13 @@ type line struct {
 	Text      string `json:"s"`
 }
 
-// ending is the end of an output, with at most outputLimit bytes of text.
+// ending is the end of an output, with at most limit bytes of text.
 type ending struct {
 	lines []line
 	size  int
-	added int // also those that were dropped
+	added int  // also those that were dropped
+	limit int  // 0: outputLimit
+	isCut bool // there was earlier output
 }
 
 func (e *ending) add(l line) {
@@ -61,9 +64,11 @@ func (e *ending) add(l line) {
 	} else {
 		e.lines = append(e.lines, l)
 	}
-	for e.size > outputLimit { // each round drops text
+	limit := cmp.Or(e.limit, outputLimit)
+	for e.size > limit { // each round drops text
+		e.isCut = true
 		first := &e.lines[0]
-		n := min(len(first.Text), e.size-outputLimit)
+		n := min(len(first.Text), e.size-limit)
 		first.Text, e.size = first.Text[n:], e.size-n
 		if first.Text == "" {
 			e.lines = e.lines[1:]
@@ -87,8 +92,8 @@ func (e *ending) text(tail int, since time.Time) string {
 }
 
 // readEnding reads the last lines of a container's output. After an error it returns those that it got.
-func (e *engine) readEnding(ctx context.Context, c *container.InspectResponse, lines int) (ending, error) {
-	var end ending
+func (e *engine) readEnding(ctx context.Context, c *container.InspectResponse, lines, limit int) (ending, error) {
+	end := ending{limit: limit}
 	output, err := e.client().ContainerLogs(ctx, c.ID, client.ContainerLogsOptions{
 		ShowStdout: true, ShowStderr: true, Timestamps: true, Tail: strconv.Itoa(lines),
 	})
@@ -140,7 +145,7 @@ func (e *engine) lastWords(ctx context.Context, c *container.InspectResponse) st
 	}
 	reading, cancel := spare(ctx)
 	defer cancel()
-	end, _ := e.readEnding(reading, c, lines) // not every logging driver can be read
+	end, _ := e.readEnding(reading, c, lines, outputLimit) // not every logging driver can be read
 	if reading.Err() != nil && ctx.Err() == nil {
 		e.mu.Lock()
 		defer e.mu.Unlock()

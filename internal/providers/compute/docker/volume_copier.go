@@ -49,7 +49,7 @@ func (e *engine) createReader(ctx context.Context, prefix, name string, writable
 	}
 	created, err := e.client().ContainerCreate(ctx, options)
 	if errdefs.IsNotFound(err) {
-		err = e.importImage(ctx, copierImage, file{tar.Header{Name: copierImage, Mode: 0o555}, string(e.syncProgram())})
+		err = e.ensureCopierImage(ctx)
 		if err == nil {
 			created, err = e.client().ContainerCreate(ctx, options)
 		}
@@ -58,6 +58,20 @@ func (e *engine) createReader(ctx context.Context, prefix, name string, writable
 		return "", e.failed(err, "open volume %s", name)
 	}
 	return created.ID, nil
+}
+
+// ensureCopierImage imports the image once for concurrent calls, since each import removes the one before it.
+func (e *engine) ensureCopierImage(ctx context.Context) error {
+	_, err, _ := e.probes.Do(copierImage, func() (any, error) {
+		if found, err := e.findImage(ctx, copierImage); found != nil || err != nil {
+			return nil, err
+		}
+		if _, err := e.measure(ctx); err != nil { // the program depends on the architecture
+			return nil, err
+		}
+		return nil, e.importImage(ctx, copierImage, file{tar.Header{Name: copierImage, Mode: 0o555}, string(e.syncProgram())})
+	})
+	return err
 }
 
 func copierMounts(name string, writable bool) []mount.Mount {

@@ -70,7 +70,7 @@ func (e *engine) listVolumes(ctx context.Context, query providers.VolumeQuery) (
 	for _, v := range found {
 		kept := h.records.kept(v.Name)
 		goesWithContainer := anonymousName.MatchString(v.Name) && kept == nil && wantsAll
-		if isRecord(v) || cacheName.MatchString(v.Name) || goesWithContainer {
+		if isRecord(v) || hasOutputFile(v) || cacheName.MatchString(v.Name) || goesWithContainer {
 			continue
 		}
 		volumes = append(volumes, providers.Volume{
