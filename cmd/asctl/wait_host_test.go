@@ -68,3 +68,16 @@ func TestDrainWaitEndsWhenTheDrainIsBlocked(t *testing.T) {
 		t.Errorf("exit %d: %s%s", r.code, r.out.String(), r.err.String())
 	}
 }
+
+func TestDrainForARebootEndsAndNamesWhatStays(t *testing.T) {
+	_, drained := twoHosts()
+	drained.Drain.ForReboot = true
+	ready := proto.CloneOf(drained)
+	ready.Drain = &pb.Host_Drain{ForReboot: true, ReadyForReboot: true, Staying: []string{"Group db will be down."}}
+	f := newFake(ready).answer("DrainHost", drained, nil)
+	r := run(t, f, "", "host", "drain", "sim/h2", "--for-reboot", "--wait")
+	namesIt := strings.HasSuffix(r.err.String(), "Group db will be down.\n")
+	if r.code != 0 || r.out.String() != "host/sim/h2 is ready for its reboot\n" || !namesIt {
+		t.Errorf("exit %d: %s%s", r.code, r.out.String(), r.err.String())
+	}
+}

@@ -76,14 +76,20 @@ type DrainHostRequest struct {
 	Force    bool
 	Parallel int32 // 0: as many instances as their groups allow
 	Reason   string
+	// ForReboot says that the host comes back with its data.
+	ForReboot bool
 }
 
 // DrainHost cordons a host. The passes over the groups then replace its instances.
 func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Host, error) {
 	return changeHost(tx, req.HostRequest, note.HostDrained(req.name(), req.Name.ID, req.Reason), func(h *autoscaling.Host) error {
+		if err := checkRebootDrain(tx.Reader, h, req); err != nil {
+			return err
+		}
 		h.Cordon()
 		drain := autoscaling.HostDrain{
 			StartTime: tx.Now(), Deadline: req.Deadline, Force: req.Force, Reason: req.Reason, Parallel: req.Parallel,
+			ForReboot: req.ForReboot,
 		}
 		if h.Drain != nil {
 			drain.StartTime, drain.Remove = h.Drain.StartTime, h.Drain.Remove
@@ -95,6 +101,20 @@ func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Ho
 		h.BeginDrain(drain)
 		return nil
 	})
+}
+
+// checkRebootDrain refuses a drain for a reboot together with anything that wants the host empty.
+func checkRebootDrain(r fsm.Reader, h *autoscaling.Host, req DrainHostRequest) error {
+	switch {
+	case !req.ForReboot:
+		return nil
+	case req.Force, req.Deadline != 0:
+		return hostRefusal(autoscaling.InvalidArgument, h,
+			"for_reboot cannot be combined with force or deadline: what cannot move stays on the host")
+	case h.IsBeingRemoved(), h.Bought.Leaving:
+		return hostRefusal(autoscaling.WrongState, h, "host %s is being removed, so nothing can stay there for a reboot", h.ID)
+	}
+	return needLevel(r, 6, "for_reboot")
 }
 
 // CancelHostDrain stops replacing the instances of a host, which stays cordoned.

@@ -137,6 +137,7 @@ func (o Operations) DeleteHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, 
 		}
 		drain := *cmp.Or(h.Drain, &autoscaling.HostDrain{StartTime: tx.Now(), Reason: "it is being removed"})
 		drain.Remove = true
+		drain.ForReboot = false
 		h.BeginDrain(drain)
 		return nil
 	})

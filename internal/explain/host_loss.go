@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 // maxWaitingNamed is how many waiting groups the finding of a host names.
@@ -115,6 +116,10 @@ func silentHost(r fsm.Reader, h *autoscaling.Host) Finding {
 		found.Next = "it is used again when its data are back, or when you forget its machines; instances whose " +
 			"machines are really gone are then replaced"
 		return found
+	case upkeep.IsRebooting(h):
+		found.Next = "it was drained for a reboot, so it does not count as lost before " +
+			formatTime(h.UnreachableSince.Add(upkeep.RebootTimeout))
+		return found
 	case h.LostSince != 0:
 		found.Problem = fmt.Sprintf("host %s is lost", name)
 		found.Next = "its instances are replaced on other hosts; what was replaced is removed when it responds"
@@ -144,6 +149,8 @@ func adviseOnSilence(r fsm.Reader, h *autoscaling.Host, waiting []waitingGroup) 
 	switch {
 	case h.StoreChanged:
 		return "", asctl("default", "provider", "forget-machines", h.Provider)
+	case upkeep.IsRebooting(h):
+		return "wait for the reboot, and uncordon the host; if it does not come back, run `" + lose + "`", describe
 	case h.Doubt.SameCode(note.NodeReachesHost("")):
 		return "check the network and the firewalls between the leader and the host", describe
 	case h.Doubt.SameCode(note.EngineDown("")):

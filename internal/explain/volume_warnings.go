@@ -112,6 +112,9 @@ func splitVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 // DrainWarnings returns which volume keeps the group on a host that is being drained, or which it leaves there.
 func DrainWarnings(r fsm.Reader, g *autoscaling.Group, provider, host string) (warnings []string) {
 	if why := VolumeBlocker(r, g, provider, host); why != "" {
+		if h := r.Host(provider, host); h != nil && h.Drain != nil && h.Drain.ForReboot {
+			return nil // the caller expects that
+		}
 		return []string{fmt.Sprintf("group %s stays: %s", g.ID, why)}
 	}
 	v := lifecycle.ConfigurationOf(r, g)

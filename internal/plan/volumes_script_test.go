@@ -83,6 +83,9 @@ func (w *volumeWorld) act(step string) {
 		w.disks.kept.giveUp(func(_ groupPath, v hostVolume) bool { return v.host == arg && isKept(v.name) })
 		req := control.DrainHostRequest{HostRequest: hostRequest(arg), Force: true, Deadline: w.now.Add(time.Minute)}
 		w.do(step, func(tx *fsm.Tx) error { return errorOf(w.ops.DrainHost(tx, req)) })
+	case "for-reboot":
+		req := control.DrainHostRequest{HostRequest: hostRequest(arg), ForReboot: true}
+		w.do(step, func(tx *fsm.Tx) error { return errorOf(w.ops.DrainHost(tx, req)) })
 	case "fence":
 		w.cloud.powerOff(arg)
 		req := control.LoseHostRequest{HostRequest: hostRequest(arg), Fenced: true}

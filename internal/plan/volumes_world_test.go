@@ -229,6 +229,7 @@ func (w *volumeWorld) describe() string {
 		}
 	}
 	lines = append(lines, w.describeKept()...)
+	lines = append(lines, w.describeReboots()...)
 	lines = append(lines, fmt.Sprint("hosts in use: ", len(w.hostsOf(w.groups()...))))
 	for h := range v.Hosts("sim") {
 		if h.LaunchFailures > 0 {

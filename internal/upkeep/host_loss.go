@@ -13,6 +13,16 @@ import (
 // network works, and it is paid for meanwhile.
 const loneRentalTimeout = 15 * time.Minute
 
+// RebootTimeout is how long a host that is drained for a reboot may at least be silent. It is bounded, because the host
+// may not come back, or its owner may forget to end the drain.
+const RebootTimeout = 30 * time.Minute
+
+// IsRebooting reports whether the host is silent after a drain for a reboot, and that silence has not been judged yet.
+func IsRebooting(h *autoscaling.Host) bool {
+	isJudged := h.LostSince != 0 || h.Doubt != "" || h.StoreChanged
+	return h.Drain != nil && h.Drain.ForReboot && h.IsSilent() && !isJudged
+}
+
 // Silence is what the leader knows about a host that it does not reach, besides the state.
 type Silence struct {
 	LostAfter  time.Duration
@@ -30,6 +40,9 @@ type lossVerdict struct {
 // counts as lost, or a health check confirms its loss only now.
 func HostLossDue(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, now autoscaling.Time, s Silence) bool {
 	if h == nil || h.Missing || h.UnreachableSince == 0 || now < h.UnreachableSince.Add(s.LostAfter) {
+		return false
+	}
+	if IsRebooting(h) && now < h.UnreachableSince.Add(RebootTimeout) {
 		return false
 	}
 	if h.LostSince != 0 {

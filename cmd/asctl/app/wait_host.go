@@ -14,7 +14,7 @@ import (
 
 // WaitForDrain waits until a host that is being drained has no instances, and returns it. Meanwhile it reports how many
 // are left, and why instances stay. It does not wait beyond the deadline of the drain.
-// For a host that is being removed, it waits until the record is gone.
+// For a host that is being removed, it waits until the record is gone, and before a reboot until all that can move has.
 func (a *App) WaitForDrain(ctx context.Context, h *pb.Host) (*pb.Host, error) {
 	conn, err := a.Connect()
 	if err != nil {
@@ -25,7 +25,7 @@ func (a *App) WaitForDrain(ctx context.Context, h *pb.Host) (*pb.Host, error) {
 	defer cancel()
 	name, reported := resource.ShortName(h.Name), ""
 	removes, removed := h.Drain.GetRemove(), &pb.Host{Name: h.Name}
-	for h.Allocated.GetInstances() > 0 || len(h.Drain.GetBlockers()) > 0 || removes {
+	for !isDrained(h) || removes {
 		if h.Drain == nil {
 			return nil, fmt.Errorf("the drain of host %s was cancelled", name)
 		}
@@ -58,4 +58,11 @@ func (a *App) WaitForDrain(ctx context.Context, h *pb.Host) (*pb.Host, error) {
 		}
 	}
 	return h, nil
+}
+
+func isDrained(h *pb.Host) bool {
+	if h.Drain.GetForReboot() {
+		return h.Drain.ReadyForReboot
+	}
+	return h.Allocated.GetInstances() == 0 && len(h.Drain.GetBlockers()) == 0
 }

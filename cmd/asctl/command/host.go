@@ -27,10 +27,13 @@ func hostVerbs() []verb {
 			name: "drain", short: "Cordon a host and replace its instances on other hosts",
 			long: "Each group replaces as many instances at a time as its maintenance settings allow.\n" +
 				"Protected instances and those on standby stay unless --force is given. Hooks hold instances even then.\n" +
-				"Volumes stay on the host: a replacement does not get their data. An exclusive group stays with its volumes.",
-			examples: []string{"host drain sim/h1 --reason 'new disk' --wait"},
+				"Volumes stay on the host: a replacement does not get their data. An exclusive group stays with its volumes.\n" +
+				"With --for-reboot, --wait ends when all that can move has moved, and names what will be down. The host may then\n" +
+				"be silent for 30 minutes before it counts as lost. Uncordon it after the reboot.",
+			examples: []string{"host drain sim/h1 --reason 'new disk' --wait", "host drain sim/h1 --for-reboot --wait"},
 			method:   "DrainHost", args: host,
 			flags: []resource.Field{
+				{Flag: "for-reboot", Path: "for_reboot", Usage: "the host comes back with its data, so what cannot move stays"},
 				{Flag: "force", Path: "force", Usage: "from the deadline on, let instances leave that otherwise stay"},
 				{Flag: "deadline", Path: "deadline", Usage: "when the host is to be empty; otherwise, the drain is reported as blocked"},
 				{Flag: "parallel", Path: "parallel",
@@ -84,12 +87,24 @@ func hostVerbs() []verb {
 func showDrain(done string) func(context.Context, *call, proto.Message) error {
 	return func(ctx context.Context, c *call, m proto.Message) error {
 		if !c.Flags.Wait || c.Flags.DryRun {
+			noteStaying(c, m.(*pb.Host))
 			return c.ShowChanged(ctx, resource.Hosts, m, "is being "+done)
 		}
-		empty, err := c.WaitForDrain(ctx, m.(*pb.Host))
+		h, err := c.WaitForDrain(ctx, m.(*pb.Host))
 		if err != nil {
 			return err
 		}
-		return c.ShowChanged(ctx, resource.Hosts, empty, done)
+		if !h.Drain.GetForReboot() {
+			return c.ShowChanged(ctx, resource.Hosts, h, done)
+		}
+		noteStaying(c, h)
+		return c.ShowChanged(ctx, resource.Hosts, h, "is ready for its reboot")
+	}
+}
+
+// noteStaying names what will be down while the host reboots.
+func noteStaying(c *call, h *pb.Host) {
+	for _, sentence := range h.Drain.GetStaying() {
+		c.Note("%s", sentence)
 	}
 }

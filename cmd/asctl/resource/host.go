@@ -82,6 +82,8 @@ func hostState(h *pb.Host) string {
 	switch {
 	case h.Drain.GetRemove():
 		state += ",REMOVING"
+	case h.Drain.GetReadyForReboot():
+		state += ",DRAINED_FOR_REBOOT"
 	case h.Drain != nil && h.Allocated.GetInstances() == 0:
 		state += ",DRAINED"
 	case h.Drain != nil:
@@ -139,7 +141,7 @@ func describeHost(d *output.Description, m proto.Message) {
 		d.When("Drain deadline", drain.Deadline)
 		d.Fact("Drain reason", drain.Reason)
 		var rows [][]string
-		for _, b := range drain.Blockers {
+		for _, b := range slices.Concat(drain.Blockers, drain.Staying) {
 			rows = append(rows, []string{b})
 		}
 		d.Table("Instances that stay", rows)

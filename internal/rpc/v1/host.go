@@ -94,7 +94,7 @@ func (s hostService) DrainHost(ctx context.Context, req *pb.DrainHostRequest) (*
 	}
 	h, err := changeHost(ctx, s.api, req, drain, control.DrainHostRequest{
 		HostRequest: hostRequest(ctx, req), Deadline: instant(req.GetDeadline()), Force: req.GetForce(), Reason: req.GetReason(),
-		Parallel: req.GetParallel(),
+		Parallel: req.GetParallel(), ForReboot: req.GetForReboot(),
 	})
 	if err == nil {
 		warnAll(ctx, warnings)
@@ -163,12 +163,26 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Ho
 	case h.IsSilent():
 		m.State = pb.Host_UNREACHABLE
 	}
-	if d := h.Drain; d != nil {
-		m.Drain = &pb.Host_Drain{
-			StartTime: timestamp(d.StartTime), Deadline: timestamp(d.Deadline), Force: d.Force, Reason: d.Reason,
-			Blockers: explain.DrainBlockers(r, h, now), Parallel: d.Parallel, Remove: d.Remove,
-		}
+	if h.Drain != nil {
+		m.Drain = drainMessage(r, h, now)
 	}
+	return m
+}
+
+func drainMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Host_Drain {
+	d := h.Drain
+	m := &pb.Host_Drain{
+		StartTime: timestamp(d.StartTime), Deadline: timestamp(d.Deadline), Force: d.Force, Reason: d.Reason,
+		Parallel: d.Parallel, Remove: d.Remove, ForReboot: d.ForReboot,
+	}
+	if !d.ForReboot {
+		m.Blockers = explain.DrainBlockers(r, h, now)
+		return m
+	}
+	progress := explain.RebootDrainOf(r, h, now)
+	m.Blockers = progress.Pending
+	m.Staying = progress.Staying
+	m.ReadyForReboot = len(progress.Pending) == 0
 	return m
 }
 

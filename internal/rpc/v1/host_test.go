@@ -48,6 +48,10 @@ func TestHostsAreCordonedDrainedAndForgotten(t *testing.T) {
 	if h := host(api.CordonHost(ctx, &pb.CordonHostRequest{Name: h1})); h.GetSchedulable() || h.GetDrain() != nil {
 		t.Errorf("cordoned: %v", h)
 	}
+	reboot := host(api.DrainHost(ctx, &pb.DrainHostRequest{Name: h1, ForReboot: true, ValidateOnly: true})).GetDrain()
+	if !reboot.GetForReboot() || !reboot.GetReadyForReboot() || !strings.HasSuffix(strings.Join(reboot.GetStaying(), ""), "is protected.") {
+		t.Errorf("for a reboot: %v", reboot)
+	}
 	drain := &pb.DrainHostRequest{Name: h1, Reason: "new disk", RequestId: "once"}
 	drained := host(api.DrainHost(ctx, drain))
 	if b := drained.GetDrain().GetBlockers(); drained.GetDrain().GetReason() != "new disk" || len(b) != 1 || !strings.HasSuffix(b[0], "stays: it is protected.") {

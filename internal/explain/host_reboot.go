@@ -1,0 +1,118 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/upkeep"
+)
+
+// lastingObstacles keep an instance on its host until a person acts. A drain for a reboot waits for all others.
+const lastingObstacles = lifecycle.ByConfiguration | lifecycle.ByPause | lifecycle.ByLaunchSuspension |
+	lifecycle.ByTerminateSuspension | lifecycle.ByReplaceSuspension | lifecycle.ByFailedPreDeploy | lifecycle.ByQuota |
+	lifecycle.ByFullHosts | lifecycle.ByVolume | lifecycle.ByWeight | lifecycle.ByRestore
+
+// RebootDrain is the progress of a drain for a reboot. The host is ready once nothing is pending.
+type RebootDrain struct {
+	Pending []string // what still leaves or ends, one sentence for each of the first ten
+	Staying []string // what will be down with the host, one sentence for each group
+}
+
+// RebootDrainOf sorts what is on a drained host into what a reboot should wait for, and what cannot move.
+func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (d RebootDrain) {
+	here := map[autoscaling.UID][]*autoscaling.Instance{}
+	for i := range r.InstancesOnHost(h.Provider, h.ID) {
+		if !i.Warm && !i.ID.IsJob() {
+			here[i.Group] = append(here[i.Group], i)
+		}
+	}
+	for g := range r.Groups("") {
+		if len(here[g.UID]) > 0 {
+			d.addInstances(r, h, g, here[g.UID], now)
+			continue
+		}
+		if home := lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).HoldingOn(h.Provider, h.ID); home != nil {
+			d.stays(g, "cannot start during the reboot", volumeIsHere(home))
+		}
+	}
+	for _, j := range r.JobsOnHost(h.Provider, h.ID) {
+		d.waits("Job %s/%s has not ended yet.", r.Group(j.Group).ID, j.ID)
+	}
+	for home := range r.VolumeHomes() {
+		if home.Provider != h.Provider || home.Move == nil {
+			continue
+		}
+		if home.Host == h.ID || home.Move.Target == h.ID {
+			d.waits("Volume %s is being copied to host %s.", home.Name, home.Move.Target)
+		}
+	}
+	return d
+}
+
+// addInstances adds the instances that one group has on the host.
+func (d *RebootDrain) addInstances(
+	r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, instances []*autoscaling.Instance, now autoscaling.Time,
+) {
+	kept := upkeep.WhyWornStay(r, g, now)
+	var reason string
+	staying := map[autoscaling.InstanceID]bool{}
+	for _, i := range instances {
+		if why := whyImmovable(r, h, i, kept[i.ID], now); why != "" {
+			reason = cmp.Or(reason, why)
+			staying[i.ID] = true
+		} else if delay := cmp.Or(hookBlocker(g, i), groupBlocker(kept[i.ID])); delay != "" {
+			d.waits("Instance %s/%s has not left yet: %s.", g.ID, i.ID, delay)
+		} else {
+			d.waits("Instance %s/%s has not left yet.", g.ID, i.ID)
+		}
+	}
+	if len(staying) == 0 {
+		return
+	}
+	for i := range r.Instances(g.UID) {
+		if i.State == autoscaling.InService && !staying[i.ID] {
+			d.stays(g, "will be without "+countOf(len(staying), "instance"), reason)
+			return
+		}
+	}
+	d.stays(g, "will be down", reason)
+}
+
+// whyImmovable returns why waiting does not get the instance off its host, or "". o keeps its replacement back.
+func whyImmovable(
+	r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, o *lifecycle.Obstacle, now autoscaling.Time,
+) string {
+	home := lifecycle.VolumeHolding(r, r.Group(i.Group), i)
+	switch {
+	case !lifecycle.IsStaying(i):
+		return ""
+	case home != nil:
+		return volumeIsHere(home)
+	case i.State == autoscaling.Standby:
+		return fmt.Sprintf("instance %s is on standby", i.ID)
+	case !h.Drains(i, now):
+		return fmt.Sprintf("instance %s is protected", i.ID)
+	case o.Is(lastingObstacles):
+		return groupBlocker(o)
+	}
+	return ""
+}
+
+func volumeIsHere(home *autoscaling.VolumeHome) string {
+	return "its volume " + home.Name + " is on this host"
+}
+
+func (d *RebootDrain) waits(format string, values ...any) {
+	if len(d.Pending) < maxBlockers {
+		d.Pending = append(d.Pending, fmt.Sprintf(format, values...))
+	}
+}
+
+func (d *RebootDrain) stays(g *autoscaling.Group, effect, reason string) {
+	name := strings.TrimPrefix(g.Namespace+"/"+g.ID, autoscaling.DefaultNamespace+"/")
+	d.Staying = append(d.Staying, fmt.Sprintf("Group %s %s: %s.", name, effect, reason))
+}
