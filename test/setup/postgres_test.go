@@ -45,6 +45,9 @@ func TestPostgreSQL(t *testing.T) {
 				l.expectAll(s)
 			})
 			s.step("a restore of the state before the deploy", func(s *site) { s.restoreMeetsTheNewServer(l) })
+			if name == "as on the page" {
+				s.step("maintenance", func(s *site) { s.maintainHosts(l) })
+			}
 			s.step("a reboot", func(s *site) {
 				n := s.databaseHost()
 				rebooted, err := s.Reboot(s.Context(), n+1)
