@@ -66,3 +66,31 @@ func TestKeepImageUpgradesOnlyOnPurpose(t *testing.T) {
 	w.asctl("group", "rollback", "shop", "--wait")
 	r.wantServed("h2:B")
 }
+
+func TestARefreshRefusesAVolumeThatItWouldLose(t *testing.T) {
+	tier.Soak(t, "projects")
+	w := startHosts(t, "./testdata/app")
+	h1, h2 := w.hosts["h1"], w.hosts["h2"]
+	r := w.startRegistry()
+	w.startCluster(fmt.Sprintf(tagProviders, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address))
+	w.awaitOutput("h2", "host", "list")
+	r.push("A", "/cache")
+	w.asctl("configuration", "create", "shop", "--provider", "containers", "--image", reusedTag, "--port", "8080",
+		"--provider-config", `{"keepImage": true}`)
+	w.asctl("group", "create", "shop", "--configuration", "shop", "--min", "1", "--max", "1", "--zone", "a",
+		"--on-change", "refresh", "--checkpoint-delay", "0s", "--bake-time", "0s")
+	before := w.serving("shop", 1)[0].Name
+
+	r.push("B", "/cache", "/uploads")
+	out, err := w.try("group", "refresh", "shop", "--all", "--wait")
+	w.wantText(out, "declares VOLUME /uploads")
+	if err == nil || w.serving("shop", 1)[0].Name != before {
+		t.Fatalf("the refresh has replaced the instance, or succeeded: %v", err)
+	}
+
+	t.Log("a named volume lets it pass, and the old image had the other path too")
+	w.asctl("configuration", "update", "shop", "--provider-config", `{"keepImage": true, "volumes": ["uploads:/uploads"]}`)
+	w.awaitOutput("SUCCESSFUL", "group", "get", "shop", "--jq", ".refresh.state")
+	w.asctl("group", "refresh", "shop", "--all", "--wait")
+	r.wantServed("B")
+}

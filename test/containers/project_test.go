@@ -2,6 +2,8 @@ package containers_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -76,4 +78,17 @@ func TestAComposeProjectKeepsItsDataAndOutlivesAHost(t *testing.T) {
 func (p composeProject) inService(service, field string) string {
 	query := `[.instances[]? | select(.state == "IN_SERVICE")` + field + `] | join(" ")`
 	return strings.TrimSpace(p.asctl("instance", "list", service, "-n", "shop", "--jq", query))
+}
+
+// The cluster has no backup repository. The page has a word for each run of the migration on the present volume.
+func TestATaskRunsAgainOnAnEmptyVolume(t *testing.T) {
+	tier.Soak(t, "projects")
+	p := startProject(t, interruptedProviders, smallProject)
+	p.setVariables("1", "alpha")
+	p.want(0, "project shop is ready", "apply", "--wait")
+	renamed := strings.ReplaceAll(smallProject, "data:", "rows:")
+	p.must(os.WriteFile(filepath.Join(p.dir, "compose.yaml"), []byte(renamed), 0o600))
+	p.want(0, "group/migrate deployed again", "apply", "--wait")
+	p.wantPage("page schema-1")
+	p.want(0, "", "diff")
 }

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strings"
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
@@ -73,14 +74,18 @@ func (r *registry) upload(content []byte) {
 }
 
 // push gives shop:latest an image for two architectures that serves the release, and returns the digest of its index.
-func (r *registry) push(release string) string {
+func (r *registry) push(release string, volumes ...string) string {
 	const manifestType, indexType = "distribution.manifest.v2+json", "distribution.manifest.list.v2+json"
 	r.upload(r.layer)
+	var declared []string
+	for _, path := range volumes {
+		declared = append(declared, fmt.Sprintf("%q: {}", path))
+	}
 	var variants [][]byte
 	for _, architecture := range []string{"s390x", runtime.GOARCH} {
 		config := fmt.Appendf(nil, `{"architecture": %q, "os": "linux",
-			"config": {"Entrypoint": ["/app"], "Env": ["RELEASE=%s"]}, "rootfs": {"type": "layers", "diff_ids": [%q]}}`,
-			architecture, release, digestOf(r.layer))
+			"config": {"Entrypoint": ["/app"], "Env": ["RELEASE=%s"], "Volumes": {%s}}, "rootfs": {"type": "layers", "diff_ids": [%q]}}`,
+			architecture, release, strings.Join(declared, ","), digestOf(r.layer))
 		r.upload(config)
 		manifest := fmt.Appendf(nil, `{"schemaVersion": 2, "mediaType": %q, "config": {%s}, "layers": [{%s}]}`,
 			dockerType+manifestType, describe("container.image.v1+json", config), describe("image.rootfs.diff.tar", r.layer))
