@@ -45,6 +45,7 @@ other_source() {
 	guest-kernel) echo "Debian's cloud kernel, only unpacked, into $guest_kernel" ;;
 	node-programs) echo "npm packages into test/programs/node/node_modules" ;;
 	pebble) echo "pebble $pebble_release from its Go module, into /usr/local/bin" ;;
+	postgres-17) echo "PostgreSQL 17 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	# In Debian 12, rclone cannot serve S3, and restic cannot read from a command.
 	rclone | restic) echo "$1 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	esac
@@ -149,6 +150,10 @@ install_other() {
 		apt-get update -q
 		image=$(apt-cache depends "linux-image-cloud-$(dpkg --print-architecture)" | sed -n 's/.*Depends: \(linux-image-[^ ]*\).*/\1/p')
 		unpack "$image" "$guest_kernel"
+		;;
+	postgres-17)
+		micromamba create -y -q -p "/opt/$1" -c conda-forge postgresql=17
+		ln -sf "/opt/$1/bin/postgres" "/usr/local/bin/$1"
 		;;
 	node)
 		micromamba create -y -q -p /opt/node -c conda-forge 'nodejs>=20.19'

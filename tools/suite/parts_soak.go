@@ -140,7 +140,7 @@ func engineParts() []part {
 		marked("containers", engines, "postgres").inHalves().atATime(3).watching(dockerProvider, "internal/plan"),
 		marked("projects", engines).atATime(3).watching(composeCode, "internal/volumes"),
 		marked("builds", engines, "docker-buildx").inHalves().with("-p=2").watching(buildCode),
-		marked("backups", rig, databases).inHalves().atATime(3).watching(backupCode),
+		marked("backups", rig, databases, "postgres-17").inHalves().atATime(3).watching(backupCode, "docs/operate/postgresql.md"),
 		marked("repository", rig, databases), // its tests judge by the clock, so they run alone
 		marked("backup-faults", rig, databases).watching(backupCode, dockerProvider),
 		marked("compose-files", engines).atATime(6).with("-v").watching(composeCode),
