@@ -167,7 +167,8 @@ func hostParts() []part {
 		marked("compose", stack, lxd, "mariadbd").watching(composeCode, "docs/guide/compose.md"),
 		marked("proxied", stack).watching("internal/upkeep"),
 		marked("volumes", stack).inHalves().
-			watching(backupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md"),
+			watching(backupCode, setupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md",
+				"docs/security/offboarding.md"),
 		{name: "builds-on-hosts", programs: programs(stack, lxd, "docker-buildx"), paths: words(buildCode + " docs/guide"), steps: []step{
 			{name: "the guide", tiers: words("builds-on-hosts"), flags: twoAtATime, beside: true},
 			{name: "mixed stores", command: words("tools/newest_docker.sh --containerd-store"), tiers: words("mixed-stores"), flags: twoAtATime},

@@ -173,6 +173,13 @@ func TestDownRemovesResticsCache(t *testing.T) {
 	}
 }
 
+func TestDownRemovesKeptLogs(t *testing.T) {
+	const log = "as-i-1-output-file"
+	if got := divideEngine(facts{"volumes": log + "|", "logs": log}, nil).records; !slices.Equal(got, []string{log}) {
+		t.Errorf("%q", got)
+	}
+}
+
 func TestResticsOptionsStayUntilTheyAreRemoved(t *testing.T) {
 	withBackups(t, func(w *laterWorld) {
 		const option = "s3.bucket-lookup=dns"

@@ -106,7 +106,7 @@ func (c *engineContent) divideVolumes(found facts, detached []string, isOurs fun
 			c.clusters = append(c.clusters, r.cluster)
 		}
 	}
-	records := strings.Fields(found["records"] + " " + found["caches"])
+	records := strings.Fields(found["records"] + " " + found["caches"] + " " + found["logs"])
 	unnamed := 0
 	for _, row := range rows(found["volumes"], 2) {
 		name := row[0]

@@ -8,7 +8,9 @@ mounts=$(docker volume ls --filter label=as.mount.path --format "$mount"'|{{.Lab
 groups=$(docker ps -a --filter label=as.instance --format '{{.Label "as.group"}}')
 networks=$(docker network ls --filter label=as.cluster --format '{{.Name}}|{{.Label "as.cluster"}}')
 caches=$(docker volume ls -q --filter label=as.cache=restic --filter name=^as-restic-cache-)
+logs=$(docker volume ls -q --filter label=as.output-bytes --filter name=^as-)
 say caches "$caches"
+say logs "$logs"
 say networks "$networks"
 say containers "$containers"
 say volumes "$volumes"
