@@ -35,7 +35,7 @@ type BackupSummary struct {
 	Within string `cbor:"8,keyasint,omitempty" level:"6"`
 	// Left is set if Below has a later backup without this volume in it.
 	Left bool `cbor:"9,keyasint,omitempty" level:"6"`
-	// Former is set if the namespace has been deleted since.
+	// Former is set if the namespace has been deleted since. A stored one tells only of another cluster's deletion.
 	Former bool `cbor:"10,keyasint,omitempty" level:"6"`
 }
 
@@ -83,7 +83,7 @@ type BackupRecord struct {
 	// Warning is what the newest dump has said that it lacks.
 	Warning note.Note   `cbor:"11,keyasint,omitempty" level:"6"`
 	Trial   BackupTrial `cbor:"12,keyasint,omitempty" level:"6"`
-	// DeleteTime is when a namespace was deleted last, in the record whose key has only that namespace.
+	// DeleteTime is when a namespace was deleted, in the records that volumes/backups/deletion.go describes.
 	DeleteTime Time `cbor:"13,keyasint,omitempty" level:"6" time:"history"`
 }
 
