@@ -38,6 +38,7 @@ func RemoveForDeletion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity
 // belongs to the group is deleted, except its activities and final instances, which are
 // kept until their retention ends.
 func FinishDeletion(tx *fsm.Tx, g *autoscaling.Group) {
+	leaveHostname(tx, g)
 	deleteHooks(tx, g.UID)
 	for _, r := range slices.Collect(tx.Rules(g.UID)) {
 		tx.DeleteRule(g.UID, r.ID)

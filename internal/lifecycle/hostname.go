@@ -26,28 +26,13 @@ func hostnameHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 	})
 	var own, shared []*autoscaling.VolumeHome
 	for _, home := range append(named, inheritedHomes(r, g, v)...) {
-		if g.Shares(home.Name) {
+		if sharedAs(g, home) != "" {
 			shared = append(shared, home)
 		} else {
 			own = append(own, home)
 		}
 	}
 	return append(own, shared...)
-}
-
-// hostnameIn returns the group's name among those of a volume. Without one it succeeds an earlier writer, as after a
-// rename, but never a group that still shares the volume with it.
-func hostnameIn(r fsm.Reader, g *autoscaling.Group, volume string, written autoscaling.WriterHostnames) string {
-	if own := written.Of(g.ID); own != "" || written == "" {
-		return own
-	}
-	free := written.Names()
-	for other := range r.Groups(g.Namespace) {
-		if g.Shares(volume) && other.Exclusive && mayWrite(r, other, volume) {
-			free = slices.DeleteFunc(free, func(name string) bool { return name == written.Of(other.ID) })
-		}
-	}
-	return cmp.Or(free...)
 }
 
 // HomesWithoutHostname returns the records that should have the host name of the version's machines, if none has one.
@@ -70,7 +55,7 @@ func recordedHostname(r fsm.Reader, g *autoscaling.Group, homes []*autoscaling.V
 		before = VolumeHomes(r, g, r.ConfigurationVersion(last.Configuration, last.Version))
 	}
 	for _, home := range homes {
-		recorded := hostnameIn(r, g, home.Name, home.Hostnames)
+		recorded := hostnameIn(r, g, home, home.Hostnames)
 		if recorded != "" && slices.Contains(before, home) {
 			return recorded
 		}
@@ -115,12 +100,10 @@ func renamedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (
 		name = cmp.Or(v.Hostname(), name)
 	}
 	for _, home := range homes {
-		recorded := hostnameIn(r, g, home.Name, home.Hostnames)
+		recorded := hostnameIn(r, g, home, home.Hostnames)
 		mayChange := recorded == "" || recorded == name || entersService
 		if mayChange && home.Hostnames.Of(g.ID) != name {
-			next := *home
-			next.Hostnames = home.Hostnames.With(g.ID, name)
-			changed = append(changed, &next)
+			changed = append(changed, withHostname(r, g, home, name))
 		}
 	}
 	return changed

@@ -8,24 +8,28 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// restoredHostname returns the host name that the backups give the group, or "". A volume that several have written
+// restoredHostname returns the host name that the backups give the group, or "". A volume that others have written
 // renames no group with a volume of its own, whose data would be lost to it.
 func restoredHostname(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.VolumeSource) string {
-	if !g.Exclusive {
+	v := ConfigurationOf(r, g)
+	if !g.Exclusive || v == nil {
 		return ""
 	}
-	hasOwn := slices.ContainsFunc(hostnameHomes(r, g, ConfigurationOf(r, g)), func(home *autoscaling.VolumeHome) bool {
-		return !g.Shares(home.Name) && home.Hostnames != ""
+	hasOwn := slices.ContainsFunc(hostnameHomes(r, g, v), func(home *autoscaling.VolumeHome) bool {
+		return sharedAs(g, home) == "" && home.Hostnames != ""
 	})
 	var ofOwn, ofShared string
 	for _, source := range sources {
+		home := cmp.Or(r.VolumeHome(v.Template.Provider, source.Volume), &autoscaling.VolumeHome{Name: source.Volume})
 		isWriter := source.Writer == g.UID
+		isSoleWriter := isWriter && len(source.Hostnames.Names()) == 1
+		writes := isWriter || mayWrite(r, g, source.Volume)
 		switch {
-		case isWriter && !g.Shares(source.Volume):
-			ofOwn = cmp.Or(ofOwn, hostnameIn(r, g, source.Volume, source.Hostnames))
-		case isWriter && len(source.Hostnames.Names()) == 1:
-			ofShared = cmp.Or(ofShared, hostnameIn(r, g, source.Volume, source.Hostnames))
-		case !hasOwn && mayWrite(r, g, source.Volume):
+		case isWriter && sharedAs(g, home) == "":
+			ofOwn = cmp.Or(ofOwn, hostnameIn(r, g, home, source.Hostnames))
+		case isSoleWriter && !hasOwn:
+			ofShared = cmp.Or(ofShared, hostnameIn(r, g, home, source.Hostnames))
+		case isSoleWriter, writes && !hasOwn:
 			ofShared = cmp.Or(ofShared, source.Hostnames.Of(g.ID))
 		}
 	}
@@ -44,8 +48,6 @@ func RestoreHostname(tx *fsm.Tx, g *autoscaling.Group, sources []autoscaling.Vol
 		return
 	}
 	for _, was := range hostnameHomes(tx.Reader, g, ConfigurationOf(tx.Reader, g)) {
-		home := *was
-		home.Hostnames = was.Hostnames.With(g.ID, name)
-		tx.PutVolumeHome(&home)
+		tx.PutVolumeHome(withHostname(tx.Reader, g, was, name))
 	}
 }

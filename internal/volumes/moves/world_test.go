@@ -39,13 +39,17 @@ func (w *world) group(id string, edit func(*autoscaling.GroupSpec), volumes ...s
 	spec.Max = 1
 	spec.Desired = 1
 	spec.Configuration.ID = id
+	for w.View().ConfigurationByID("default", spec.Configuration.ID) != nil { // that of a deleted group
+		spec.Configuration.ID += "-next"
+	}
 	edit(&spec)
 	w.editHost("h2", func(h *autoscaling.Host) { h.Cordoned = true })
 	defer w.editHost("h2", func(h *autoscaling.Host) { h.Cordoned = false })
 	w.MustDo(func(tx *fsm.Tx) error {
 		meta := control.NewMeta{ID: id}
 		_, _, err := w.Ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
-			Namespace: "default", NewMeta: meta, Template: autoscaling.Template{Provider: "sim", ProviderConfig: config},
+			Namespace: "default", NewMeta: control.NewMeta{ID: spec.Configuration.ID},
+			Template: autoscaling.Template{Provider: "sim", ProviderConfig: config},
 		})
 		if err == nil {
 			request := control.CreateGroupRequest{Namespace: "default", NewMeta: meta, Spec: spec, DesiredNamed: true}
@@ -78,9 +82,11 @@ func (w *world) own(volume, host, namespace, group string) {
 	w.Write(func(tx *fsm.Tx) { tx.PutVolumeOwner(owner) })
 }
 
-func (w *world) deleteGroup() (a *autoscaling.Activity) {
+func (w *world) deleteGroup() *autoscaling.Activity { return w.deleteGroupNamed("db") }
+
+func (w *world) deleteGroupNamed(id string) (a *autoscaling.Activity) {
 	w.MustDo(func(tx *fsm.Tx) (err error) {
-		name := control.GroupName{Namespace: "default", ID: "db"}
+		name := control.GroupName{Namespace: "default", ID: id}
 		a, err = w.Ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: name, Force: true})
 		return err
 	})
