@@ -106,6 +106,7 @@ func separateNamesakes(tx *fsm.Tx) {
 	if !tx.HasLevel(6) {
 		return
 	}
+	before := savedVolumes(tx.Reader)
 	for _, record := range slices.Collect(tx.BackupRecords()) {
 		if record.SaveTime == 0 || record.Key == StateKey {
 			continue
@@ -118,4 +119,23 @@ func separateNamesakes(tx *fsm.Tx) {
 			}
 		}
 	}
+	for _, v := range before {
+		v.updateJobKey(tx)
+	}
+}
+
+// updateJobKey gives a backup that waits for its turn the key that the volume has now.
+func (v Volume) updateJobKey(tx *fsm.Tx) {
+	v.Home = tx.VolumeHome(v.Provider, v.Name)
+	key := v.withKey().Key
+	j := lifecycle.RunningBackup(tx.Reader, v.Group)
+	if j == nil || key == v.Key {
+		return
+	}
+	_ = Run{Group: j.Group, ID: j.ID}.change(tx, func(b *autoscaling.BackupRun) { // one that has ended needs none
+		if n := slices.Index(b.Keys, v.Key); n >= 0 {
+			b.Keys = slices.Clone(b.Keys)
+			b.Keys[n] = key
+		}
+	})
 }

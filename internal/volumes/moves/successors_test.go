@@ -78,3 +78,17 @@ func TestOneReleaseCoversAllLinesOfAVolume(t *testing.T) {
 	w.startEmpty("next")
 	w.expect(w.awaited("next"), "[]")
 }
+
+func TestABackupThatWaitsForTheFirstListingFollowsItsVolumesNewID(t *testing.T) {
+	w := newSaving(t)
+	w.save("data")
+	w.setRepository("")
+	w.startEmpty("db")
+	w.setRepository("bucket")
+	j, err := w.tryBackup("data")
+	w.expect(err, "<nil>")
+	w.list()
+	cold, _, err := backups.Run{Group: j.Group, ID: j.ID}.Volumes(w.View().Reader)
+	w.expect(err, "<nil>")
+	w.expect(cold[0].Key == w.catalog[0].Key, "false")
+}
