@@ -48,8 +48,8 @@
 // # Backups
 //
 // After a backup or a trial, the same containers run. Only one with a file in a volume whose method is stop may have
-// restarted. An exclusive group keeps its place on a full host. If it shares no volume, it has the same host name while
-// it has the same volumes, and that of the backup after a restore.
+// restarted. An exclusive group keeps its place on a full host. It has the same host name while it has the same volumes,
+// and that of the backup after a restore.
 //
 // A backup or a restore fails only after an accident. A restore may refuse --host and --keep-going, or ask for
 // --run-command. It stops a service once, and the next apply runs the tasks. The dumps are by the project's own commands.

@@ -45,7 +45,7 @@ func (m *month) checkUndisturbed(before []container, saved []*volume) {
 func (m *month) checkNodename(c container, g group) {
 	last, isKnown := m.data.writers[c.groupID]
 	delete(m.data.writers, c.groupID)
-	if !g.Exclusive || len(g.SharedVolumes) > 0 {
+	if !g.Exclusive {
 		return
 	}
 	m.data.writers[c.groupID] = c

@@ -37,6 +37,17 @@ func (w *world) startRepository() string {
 	return fmt.Sprintf(repositorySettings, server.Location(), passwordFile, credentialsFile, resticttest.Image)
 }
 
+// withoutBackups restarts the nodes without their repository, and afterwards with it.
+func (w *world) withoutBackups(happen func()) {
+	const on, off = "\nbackup:", "\n# backup:"
+	w.remark("backups are turned off")
+	w.editSettings(on, off)
+	happen()
+	w.remark("backups are turned on")
+	w.editSettings(off, on)
+	w.mustRun("cluster", "test-backups")
+}
+
 // distantSchedule returns one whose next backup is months away. A nightly one would stop services during checks.
 func (w *world) distantSchedule() string {
 	return fmt.Sprintf(`"0 0 1 %d *"`, w.start.AddDate(0, 6, 0).Month())
@@ -58,7 +69,7 @@ type backup struct {
 	Time                             time.Time
 	markers                          []string
 	of                               *volume   // a later one may get its name
-	writer                           container // the zero value unless an exclusive group had the volume for itself
+	writer                           container // the zero value unless an exclusive group has saved it
 }
 
 // listBackups returns those of the project's namespace, or of the volume with a name.

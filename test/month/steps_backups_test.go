@@ -33,6 +33,7 @@ func backupSteps() []step {
 		{"edits of hostname", 1, aside(drawNodename, editNodename)},
 		{"an empty start after a deletion, and restore --at", 1, aside(nested, goBackAfter(deleteData))},
 		{"an empty start with the method none, and restore --at", 1, aside(plain, goBackAfter(pruneUnsavedData))},
+		{"an empty start while backups are off, and restore --at", 1, aside(drawVolume, goBackAfter(loseWithoutBackups))},
 		{"a removed kept volume, and a copy", 1, aside(nested, withoutKept(fillCopy))},
 		{"a removed kept volume, and a new cluster", 1, aside(nested, withoutKept(keepHosts))},
 		{"a new cluster with the old volumes", 1, aside(drawVolume, keepHosts)},

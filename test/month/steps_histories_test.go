@@ -104,8 +104,8 @@ func goBackAfter(lose history) history {
 
 func deleteData(m *month, volumes []*volume) { m.removeWithVolumes(volumes) }
 
-// pruneUnsavedData removes the volumes behind the back of AS. With the method none, the service does not wait for them.
-func pruneUnsavedData(m *month, volumes []*volume) {
+// pruneData removes the volumes behind the back of AS.
+func pruneData(m *month, volumes []*volume) {
 	m.remove(m.project)
 	for _, v := range volumes {
 		m.print("%s$ docker volume rm %s", v.host.name, v.name)
@@ -113,9 +113,23 @@ func pruneUnsavedData(m *month, volumes []*volume) {
 		m.must(err)
 		m.data.forget(v.name)
 	}
+}
+
+// pruneUnsavedData sets the method none, with which the service does not wait for its volumes.
+func pruneUnsavedData(m *month, volumes []*volume) {
+	pruneData(m, volumes)
 	m.project.savesNothing = true
 	m.mustStart()
 	m.project.savesNothing = false
+}
+
+// loseWithoutBackups lets the volumes start empty while the cluster knows nothing of their backups.
+func loseWithoutBackups(m *month, volumes []*volume) {
+	m.withoutBackups(func() {
+		lose := pick(m, pruneData, deleteData)
+		lose(m, volumes)
+		m.mustStart()
+	})
 }
 
 // withoutKept deletes the kept volume, and saves the one around it. What happens then must not bring its files back.

@@ -2,6 +2,7 @@ package month
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -140,7 +141,7 @@ func loseUnsavedVolume(m *month) bool {
 	return true
 }
 
-// restoreProject deletes the project and its volumes by mistake. With the method none, they come back empty.
+// restoreProject deletes the project and its volumes by mistake. With the method none, unshared ones come back empty.
 func restoreProject(m *month) bool {
 	volumes := m.savedVolumes()
 	if !m.prepareLoss(volumes) {
@@ -185,17 +186,28 @@ func (m *month) deleteVolumes(volumes []*volume) {
 
 // checkPlaces checks the restore of deleted volumes by where the services have them, since a kept one may get a new name.
 func (m *month) checkPlaces(saved map[place]backup) {
+	groups := m.settle()
 	for _, c := range m.containers() {
 		for at, name := range c.volumes {
 			b, isSaved := saved[place{c.groupID, at}]
 			if isDeleted := m.data.volumes[b.Volume] == nil; !isSaved || !isDeleted {
 				continue
 			}
-			if m.project.savesNothing {
+			if m.project.savesNothing && !c.sharesPath(at, groups[c.groupID]) {
 				b = backup{}
 			}
 			m.checkRestored(&volume{name: name}, b, c.host)
 			m.renameBackups(b.Volume, name)
 		}
 	}
+}
+
+// sharesPath reports whether the path is that of a shared volume, or lies in one.
+func (c container) sharesPath(path string, g group) bool {
+	for at, name := range c.volumes {
+		if slices.Contains(g.SharedVolumes, name) && strings.HasPrefix(path+"/", at+"/") {
+			return true
+		}
+	}
+	return false
 }

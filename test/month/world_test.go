@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -101,6 +102,23 @@ func (w *world) startNodes() {
 	ctx, cancel := context.WithTimeout(w.Context(), time.Minute)
 	defer cancel()
 	w.must(w.cluster.WaitReady(ctx))
+}
+
+// editSettings replaces a text in the file of each node, and restarts one at a time.
+func (w *world) editSettings(from, to string) {
+	for _, n := range w.cluster.Nodes {
+		settings, err := os.ReadFile(n.ConfigFile())
+		w.must(err)
+		if !strings.Contains(string(settings), from) {
+			w.Fatalf("the settings of %s lack %q", n.ID, from)
+		}
+		n.Stop()
+		w.must(os.WriteFile(n.ConfigFile(), []byte(strings.Replace(string(settings), from, to, 1)), 0o600))
+		w.startNodes()
+	}
+	for _, h := range w.hosts {
+		w.awaitResponse(h)
+	}
 }
 
 func (w *world) leader() *nodes.Node {
