@@ -63,13 +63,19 @@ func (f *finder) unnamedVolumes(g *autoscaling.Group, remarks map[autoscaling.In
 	said := map[string]bool{} // by path
 	for i := range f.Instances(g.UID) {
 		for _, v := range remarks[i.ID].Unnamed {
-			isMeantToLast := g.Exclusive || v.Below != ""
+			isMeantToLast := g.Exclusive || v.Below != "" || f.isUndecided(g, i, v.Path)
 			if isMeantToLast && !said[v.Path] && f.omitsVolume(i, v.Name) {
 				said[v.Path] = true
 				f.add(f.unnamedVolume(g, i, v))
 			}
 		}
 	}
+}
+
+// isUndecided reports whether a single instance that keeps its image, like a Compose service, says nothing about the path.
+func (f *finder) isUndecided(g *autoscaling.Group, i *autoscaling.Instance, path string) bool {
+	v := f.ConfigurationVersion(i.Configuration, i.Version)
+	return g.Max == 1 && v != nil && autoscaling.KeepsImage(v.Template.ProviderConfig) && v.Inherits(path)
 }
 
 // omitsVolume reports whether the instance has a configuration that does not name the volume.

@@ -52,7 +52,7 @@ func (s *simulation) launchCheck() *inspect.LaunchCheck {
 }
 
 func (s *simulation) engines() inspect.Engines {
-	return inspect.Engines{Machines: s.listMachines, Volumes: s.listVolumes}
+	return inspect.Engines{Machines: s.listMachines, Volumes: s.listVolumes, ImageVolumes: declaredPaths}
 }
 
 // checkLaunch is the scheduler's check before a call. It returns what to write instead, or nil.

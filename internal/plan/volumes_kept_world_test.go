@@ -20,6 +20,13 @@ import (
 // In a volumeWorld, an image whose name begins with "pg" declares /data as a volume. A named volume is at /NAME.
 const declaredPath = "/data"
 
+func declaredPaths(_ *autoscaling.Instance, v *autoscaling.ConfigurationVersion) ([]string, error) {
+	if strings.HasPrefix(v.Template.Image, "pg") {
+		return []string{declaredPath}, nil
+	}
+	return nil, nil
+}
+
 const startsWithInherited = "starts with an inherited volume"
 
 type groupPath struct{ group, path string }

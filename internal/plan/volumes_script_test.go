@@ -185,6 +185,8 @@ func (w *volumeWorld) applyConfiguration(tx *fsm.Tx, group control.GroupName, se
 				t.ProviderConfig = []byte(`{"volumes":["` + value + `:/data"]}`)
 			case "disposable":
 				t.ProviderConfig = []byte(`{"disposablePaths":["/data/"]}`)
+			case "keep-image":
+				t.ProviderConfig = []byte(`{"keepImage":true}`)
 			case "unmount":
 				t.ProviderConfig = nil
 			case "on":

@@ -13,17 +13,25 @@ import (
 
 // A refresh of all instances changes the image without a change of the configuration, so nobody has decided what becomes
 // of a path that only the new image declares as VOLUME. A group that is not exclusive would lose it with each instance.
+// A deploy of another image gets only a warning: the apply of a Compose file may have accepted that loss.
 
 // mayGainVolume reports whether the effect creates a machine of such a refresh. A group that scales is taken to have no
 // data, unless it keeps its image, as the services of a Compose file do.
 func (c *LaunchCheck) mayGainVolume(m plan.Machine) bool {
 	g := c.group
-	renewsImage := g.Refresh.Advances() && g.Refresh.All && c.version != nil && c.version.Digest == g.Refresh.Target.Digest
-	if !renewsImage || g.Exclusive || !c.Surveys() || m.Action != plan.Ensure || m.Instance.ID.IsJob() {
+	isTarget := g.Refresh.Advances() && c.version != nil && c.version.Digest == g.Refresh.Target.Digest
+	if !isTarget || g.Exclusive || !c.Surveys() || m.Action != plan.Ensure || m.Instance.ID.IsJob() {
 		return false
 	}
-	mayHaveData := g.Max == 1 || autoscaling.KeepsImage(c.version.Template.ProviderConfig)
-	return mayHaveData && !g.MustResolveImage(c.version) // the launch is checked again once its tag is resolved
+	if g.MustResolveImage(c.version) { // the launch is checked again once its tag is resolved
+		return false
+	}
+	keepsImage := autoscaling.KeepsImage(c.version.Template.ProviderConfig)
+	if g.Refresh.All {
+		return keepsImage || g.Max == 1
+	}
+	source := c.Reader.ConfigurationVersion(g.Refresh.Source.Configuration, g.Refresh.Source.Version)
+	return keepsImage && source.Template.Image != c.version.Template.Image
 }
 
 // refuseGainedVolume fails the launch if its image declares a path that the version says nothing about, and at which an
@@ -33,10 +41,12 @@ func (l *launchCheck) refuseGainedVolume() plan.Fact {
 		return nil
 	}
 	declared, err := l.engines.ImageVolumes(l.i, l.version)
-	if plan.FailsLaunch(err) {
+	switch {
+	case err != nil && !l.group.Refresh.All: // the call deals with it
+		return nil
+	case plan.FailsLaunch(err):
 		return l.m.LaunchFailure(err)
-	}
-	if err != nil {
+	case err != nil:
 		return l.retry(err)
 	}
 	open := slices.DeleteFunc(declared, func(path string) bool { return !l.version.Inherits(path) })
@@ -44,7 +54,7 @@ func (l *launchCheck) refuseGainedVolume() plan.Fact {
 		return nil
 	}
 	old := l.instanceBeforeRefresh()
-	if old == nil {
+	if old == nil || !l.group.Refresh.All {
 		l.unkept = note.VolumeUnkeptWarning(note.VolumeUnkept(open[0]))
 		return nil
 	}

@@ -1,0 +1,37 @@
+package plan_test
+
+import (
+	"testing"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+func TestADeployWarnsOfAVolumeThatGoesWithTheInstance(t *testing.T) {
+	w := newVolumeWorld(t, 1, 6, map[string]int{})
+	deploy := func(image, expectation string) {
+		w.play("default/site keep-image image=" + image)
+		w.do("resolve the tag", func(tx *fsm.Tx) error {
+			g := tx.GroupByID("default", "site")
+			v, _ := lifecycle.NamedVersion(tx.Reader, g)
+			lifecycle.PinImage(tx, g.UID, v, g.PinOf(v.Digest), "")
+			return nil
+		})
+		w.play("3m;" + expectation)
+	}
+	deploy("v1", "? site serves 1")
+	deploy("v2", "- declares VOLUME")
+	deploy("pg1", "? refresh SUCCESSFUL, warning: the image declares VOLUME /data")
+
+	r := w.view().Reader
+	remarks := map[autoscaling.InstanceID]explain.Remark{}
+	for i := range r.Instances(r.GroupByID("default", "site").UID) {
+		remarks[i.ID] = explain.Remark{Unnamed: []explain.UnnamedVolume{{Name: "unnamed", Path: declaredPath}}}
+	}
+	found := explain.ContainerFindings(r, r.Groups("default"), remarks)
+	if len(found) != 1 || found[0].Kind != explain.KindVolumeUnnamed {
+		t.Errorf("doctor finds %+v", found)
+	}
+}
