@@ -31,6 +31,9 @@ func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (d R
 		}
 	}
 	for g := range r.Groups("") {
+		if j := lifecycle.CommandOnHost(r, g.UID, h); j != nil {
+			d.waits("Job %s/%s has not ended yet.", g.ID, j.ID)
+		}
 		if len(here[g.UID]) > 0 {
 			d.addInstances(r, h, g, here[g.UID], now)
 			continue
@@ -64,6 +67,8 @@ func (d *RebootDrain) addInstances(
 		if why := whyImmovable(r, h, i, kept[i.ID], now); why != "" {
 			reason = cmp.Or(reason, why)
 			staying[i.ID] = true
+		} else if i.ProtectionEnd() > now {
+			d.waits("Instance %s/%s is protected until %s.", g.ID, i.ID, formatTime(i.ProtectionEnd()))
 		} else if delay := cmp.Or(hookBlocker(g, i), groupBlocker(kept[i.ID])); delay != "" {
 			d.waits("Instance %s/%s has not left yet: %s.", g.ID, i.ID, delay)
 		} else {
@@ -94,7 +99,7 @@ func whyImmovable(
 		return volumeIsHere(home)
 	case i.State == autoscaling.Standby:
 		return fmt.Sprintf("instance %s is on standby", i.ID)
-	case !h.Drains(i, now):
+	case !h.Drains(i, now) && i.ProtectionEnd() == autoscaling.Never:
 		return fmt.Sprintf("instance %s is protected", i.ID)
 	case o.Is(lastingObstacles):
 		return groupBlocker(o)

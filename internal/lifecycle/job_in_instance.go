@@ -35,6 +35,16 @@ func InstanceForJob(r fsm.Reader, j *autoscaling.Instance) *autoscaling.Instance
 	return nil
 }
 
+// CommandOnHost returns a backup or a job in an instance that the group runs on the host, or nil.
+func CommandOnHost(r fsm.Reader, group autoscaling.UID, h *autoscaling.Host) *autoscaling.Instance {
+	for j := range r.Jobs(group) {
+		if j.Provider == h.Provider && j.Job.Host == h.ID && j.Job.Result == "" {
+			return j
+		}
+	}
+	return nil
+}
+
 // BindJob records the command that the provider has prepared in the instance. The job never gets another one.
 func BindJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, in *autoscaling.Instance, command string) {
 	j := LiveInstance(tx, group, id)

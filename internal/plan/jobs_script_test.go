@@ -191,6 +191,14 @@ func (w *jobWorld) requestAboutMachines(tx *fsm.Tx, verb, arg string) error {
 	case "drain":
 		deadline := w.now.Add(20 * time.Second)
 		return errorOf(o.DrainHost(tx, control.DrainHostRequest{HostRequest: host, Force: arg == "force", Deadline: deadline}))
+	case "for-reboot":
+		return errorOf(o.DrainHost(tx, control.DrainHostRequest{HostRequest: host, ForReboot: true}))
+	case "busy":
+		tx.ChangeInstance(w.group().UID, autoscaling.InstanceID(one[0]), func(i *autoscaling.Instance) bool {
+			i.Protect(w.now.Add(5 * time.Minute))
+			return true
+		})
+		return nil
 	case "lose":
 		return errorOf(o.LoseHost(tx, control.LoseHostRequest{HostRequest: host}))
 	case "fence":

@@ -219,6 +219,7 @@ func (w *jobWorld) describe() string {
 	for t := range v.ScheduledTasks(g.UID) {
 		details = append(details, fmt.Sprintf("task %v, failure [%s]", t.LastRun, t.JobFailure))
 	}
+	details = append(details, w.describeReboots()...)
 	records := int(v.Counts(g.UID).Live) + len(slices.Collect(v.FinalInstances(g.UID)))
 	return fmt.Sprintf("%s, starts %v, jobs %v, serving %v, desired %d, records %d, machines %d, pool %d, moves %d\n%s",
 		g.State, w.starts, jobs, serving, g.Desired, records, len(w.cloud.machines), len(w.pool.targets), w.moves,

@@ -14,7 +14,7 @@ import (
 )
 
 // describeReboots returns what the drains for a reboot would say.
-func (w *volumeWorld) describeReboots() (lines []string) {
+func (w *simulation) describeReboots() (lines []string) {
 	for h := range w.view().Hosts("sim") {
 		if h.Drain == nil || !h.Drain.ForReboot {
 			continue
@@ -70,4 +70,14 @@ func TestADrainForARebootIsRefusedWithWhatEmptiesTheHost(t *testing.T) {
 			t.Errorf("%s: refused with %v", name, err)
 		}
 	}
+}
+
+func TestADrainForARebootWaitsForWork(t *testing.T) {
+	const waits = "; for-reboot; 1m; ? ready=false; 7m; ? ready=true"
+	playAll(t, 6, "last 5m", map[string]string{
+		"a job in an instance that stays": "volume; deploy; create exclusive; 2m; exec; 20s" + waits + ", jobs [SUCCEEDED]",
+		"a protection that ends":          "deploy; create; 2m; busy" + waits + ", starts [v1 v1]",
+		"a job in one that moves":         "deploy; create; 2m; exec; 20s" + waits + ", jobs [SUCCEEDED], exec v1]",
+		"not one without an end":          "deploy; create; 2m; protect; for-reboot; ? ready=true, is protected",
+	})
 }

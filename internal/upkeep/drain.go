@@ -19,6 +19,9 @@ func drainsOf(r fsm.Reader, group autoscaling.UID) (found drains) {
 		if h.Drain == nil || staysWithVolume(r, r.Group(group), h) {
 			continue
 		}
+		if h.Drain.ForReboot && lifecycle.CommandOnHost(r, group, h) != nil { // it would end with its instance
+			continue
+		}
 		if found == nil {
 			found = drains{}
 		}
