@@ -146,6 +146,8 @@ type PreDeployStatus struct {
 	// Undone are those of Passed whose job ran before a volume of the namespace was restored or emptied. They may launch,
 	// and the next refresh to one of them runs its job again.
 	Undone []string `cbor:"5,keyasint,omitempty" level:"6"`
+	// JobIsUndone is set if that has happened while Job ran. Its success does not count.
+	JobIsUndone bool `cbor:"6,keyasint,omitempty" level:"6"`
 }
 
 // PreDeploy returns the job that runs before each deploy, or nil.

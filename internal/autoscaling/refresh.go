@@ -44,6 +44,8 @@ type RefreshStatus struct {
 	CancelAsked  bool       `cbor:"28,keyasint,omitempty" level:"3"`
 	// RedoesPreDeploy is set until the job has run again for a Target that the group launches or runs already.
 	RedoesPreDeploy bool `cbor:"40,keyasint,omitempty" level:"6"`
+	// EarlierSource is set if the refresh only repeats a preDeploy job. It is the Source of the deploy of Target.
+	EarlierSource VersionRef `cbor:"41,keyasint,omitempty" level:"6"`
 	// EarlierImage is the pin that Target had before a refresh with All: this one, or one that it has superseded.
 	// RenewalTime is when that refresh started.
 	EarlierImage ImagePin `cbor:"29,keyasint,omitempty" level:"4"`

@@ -87,6 +87,7 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 			return autoscaling.Errorf(autoscaling.NoChange, "group %s has had no refresh, so there is nothing to go back to; "+
 				"to run an earlier version, name it in the group's configuration", g.ID)
 		}
+		f = new(lifecycle.WithEarlierSource(*f))
 		source := tx.ConfigurationVersion(f.Source.Configuration, f.Source.Version)
 		launch := lifecycle.ConfigurationOf(tx.Reader, g)
 		switch {
@@ -192,6 +193,9 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		if before.Governs() && !before.Is(autoscaling.RefreshRolledBack) {
 			f.EarlierImage = before.EarlierImage
 			f.RenewalTime = before.RenewalTime
+		}
+		if needsJob {
+			f.EarlierSource = lifecycle.EarlierSource(tx.Reader, before, &f)
 		}
 		cancelRefresh(tx, g, note.RefreshSuperseded(f.ID), false)
 	}

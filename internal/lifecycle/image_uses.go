@@ -18,6 +18,7 @@ func RetainedVersions(r fsm.Reader, g *autoscaling.Group) (versions []*autoscali
 	add(named)
 	if f := g.Refresh; f != nil { // one that has ended can be rolled back, too
 		add(r.ConfigurationVersion(f.Source.Configuration, f.Source.Version))
+		add(r.ConfigurationVersion(f.EarlierSource.Configuration, f.EarlierSource.Version))
 		add(r.ConfigurationVersion(f.Target.Configuration, f.Target.Version))
 	}
 	for i := range r.InstancesAndJobs(g.UID) {

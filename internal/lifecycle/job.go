@@ -26,13 +26,15 @@ func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (
 	g, v := *r.Group(j.Group), r.ConfigurationVersion(j.Configuration, j.Version)
 	g.Backoffs, g.OnePerHost = nil, false
 	predecessor := DescribePredecessor(r, &g, j.ID)
-	if RunsBeside(r, &g, j) { // the group's last host and its reservation are for the instance
+	isBeside := RunsBeside(r, &g, j)
+	if isBeside { // the group's last host and its reservation are for the instance
 		g.Exclusive = false
 	}
+	yieldsToInstance := isBeside && !j.Job.PreDeploy && r.Counts(g.UID).Counted < g.Desired
 	switch {
 	case predecessor != "":
 		return autoscaling.Placement{}, predecessor
-	case RoomInQuota(r, &g) == 0:
+	case RoomInQuota(r, &g) == 0, yieldsToInstance && RoomInQuota(r, &g) == 1:
 		return autoscaling.Placement{}, DescribeInstanceQuota(r, &g)
 	case r.ProviderStore(j.Provider) == nil && len(slices.Collect(r.Hosts(j.Provider))) == 0:
 		return autoscaling.Placement{}, note.ProviderDown() // its hosts are not known yet

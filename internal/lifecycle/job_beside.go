@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -33,6 +34,19 @@ func RunsBeside(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) boo
 		return RedoesPreDeployBeside(r, g)
 	}
 	return RunsJobsBeside(r, g)
+}
+
+// JobBeforeGap returns a job that began beside the instance as an obstacle, if a successor would have to wait for it.
+func JobBeforeGap(r fsm.Reader, g *autoscaling.Group) *Obstacle {
+	if !g.Exclusive {
+		return nil
+	}
+	for j := range r.Jobs(g.UID) {
+		if j.MachineRunning && j.JobIsUnderWay() && !j.RunsInInstance() && !RunsBeside(r, g, j) {
+			return &Obstacle{Kind: ByPredecessor, Why: note.ExclusiveWaits(j.ID)}
+		}
+	}
+	return nil
 }
 
 // mayJoin reports whether next can start although its exclusive group has other. next is nil if it has no record yet.

@@ -54,6 +54,7 @@ func StartPreDeploy(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configurati
 	if !RedoesPreDeploy(g) {
 		renewPin(tx.Reader, &c, v) // the last job may have failed for a fault that a push to the tag has corrected
 	}
+	c.PreDeploys.JobIsUndone = false
 	c.PreDeploys.Job = StartJob(tx, g, v, autoscaling.Job{Spec: *g.PreDeploy(), PreDeploy: true})
 	if g.Refresh.Advances() {
 		f := *g.Refresh
@@ -112,9 +113,13 @@ func DoubtPreDeploy(tx *fsm.Tx, group autoscaling.UID) {
 func concludePreDeploy(tx *fsm.Tx, j *autoscaling.Instance) {
 	g := *tx.Group(j.Group)
 	awaited := DeployAwaits(tx.Reader, &g, j)
-	if j.Job.Result == autoscaling.JobSucceeded {
+	succeeded := j.Job.Result == autoscaling.JobSucceeded
+	switch {
+	case succeeded && g.PreDeploys.JobIsUndone:
+		awaited = false // the job stays due
+	case succeeded:
 		PassPreDeploy(&g, tx.ConfigurationVersion(j.Configuration, j.Version).Digest)
-	} else if awaited {
+	case awaited:
 		g.PreDeploys.Failure = note.PreDeployEnded(j.ID, string(j.Job.Result), j.Job.Reason)
 	}
 	if g.Refresh.Runs() {
@@ -141,6 +146,7 @@ func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.Refre
 		failure = note.RefreshLackedConnections(shortage, failure)
 	}
 	hasSource := f.Source.Digest != f.Target.Digest && !g.NeedsPreDeploy(f.Source.Digest)
+	isFirstVersion := !hasSource && !RedoesPreDeploy(g)
 	expectsGap := g.Exclusive || g.ScalesToZero()
 	nothingServes := tx.Counts(g.UID).Serving == 0
 	switch {
@@ -148,7 +154,7 @@ func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.Refre
 		return EnterRollback(f, failure, tx.Now())
 	case failure != "":
 		f.State, f.Cause, f.Progress, f.HoldsBack = autoscaling.RefreshFailed, failure, "", true
-	case nothingServes && !hasSource, nothingServes && !expectsGap:
+	case nothingServes && isFirstVersion, nothingServes && !expectsGap:
 		f.State, f.Progress = autoscaling.RefreshSuccessful, note.RefreshNothingServes()
 	case onlyRedoesPreDeploy(g) && !StopsToRedoPreDeploy(tx.Reader, g):
 		f.State = autoscaling.RefreshSuccessful

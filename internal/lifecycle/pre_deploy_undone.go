@@ -20,9 +20,13 @@ func UndoPreDeploys(tx *fsm.Tx, namespace string, except autoscaling.UID) {
 		case g.PreDeploy() == nil, g.UID == except:
 		case isTask(g) && PendingPreDeploy(tx.Reader, g) == nil:
 			DoubtPreDeploy(tx, g.UID)
-		case !isTask(g) && tx.HasLevel(6):
+		case tx.HasLevel(6):
 			undone := *g
-			undone.PreDeploys.Undone = g.PreDeploys.Passed
+			j := RunningPreDeploy(tx.Reader, g)
+			undone.PreDeploys.JobIsUndone = j != nil && JobMayHaveStarted(j)
+			if !isTask(g) {
+				undone.PreDeploys.Undone = g.PreDeploys.Passed
+			}
 			tx.PutGroup(&undone)
 		}
 	}
@@ -73,4 +77,27 @@ func RedoesPreDeployBeside(r fsm.Reader, g *autoscaling.Group) bool {
 // StopsToRedoPreDeploy reports whether an exclusive group removes its instance for that job, as in any deploy.
 func StopsToRedoPreDeploy(r fsm.Reader, g *autoscaling.Group) bool {
 	return g.Exclusive && RedoesPreDeploy(g) && !RedoesPreDeployBeside(r, g)
+}
+
+// EarlierSource returns that field for the refresh f, which runs a preDeploy job and follows before.
+func EarlierSource(r fsm.Reader, before, f *autoscaling.RefreshStatus) autoscaling.VersionRef {
+	onlyRepeats := !f.All && f.Source.Digest == f.Target.Digest && before.Target.Digest == f.Target.Digest
+	switch {
+	case !onlyRepeats || !r.HasLevel(6):
+		return autoscaling.VersionRef{}
+	case before.Is(autoscaling.RefreshSuccessful):
+		return before.Source
+	}
+	return before.EarlierSource
+}
+
+// WithEarlierSource returns an ended refresh that has only repeated a job as the deploy that a rollback takes back.
+// It returns any other unchanged.
+func WithEarlierSource(f autoscaling.RefreshStatus) autoscaling.RefreshStatus {
+	if f.EarlierSource.Digest != "" && !f.Runs() {
+		f.Source = f.EarlierSource
+		f.EarlierSource = autoscaling.VersionRef{}
+		f.HoldsBack = false
+	}
+	return f
 }

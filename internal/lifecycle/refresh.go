@@ -12,6 +12,9 @@ import (
 // SetRefresh gives the caller's own copy of a group its new or changed refresh. It emits an event if the refresh has
 // entered another state, and keeps the condition NOT_ROLLED_OUT true.
 func SetRefresh(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.RefreshStatus) {
+	if f.State == autoscaling.RefreshSuccessful {
+		f = WithEarlierSource(f)
+	}
 	was := g.Refresh
 	g.Refresh = &f
 	movePins(tx.Reader, g, was)

@@ -29,8 +29,35 @@ func TestAStartWithoutTheDataUndoesMigrations(t *testing.T) {
 			"a deploy":     "DB image=v2; 3m; - is stale",
 			"another path": "DB mount=data+logs; 3m; - is stale",
 			"renamed":      "DB at=logs" + isStale,
+			"created anew": "DB delete; 1m; DB at=logs exclusive" + isStale,
 			"removed":      "DB n=0; 1m; rm h0; DB n=1" + isStale,
 			"released":     "silence h0; fence h0; 1m; DB release" + isStale,
 		})
 	}
+}
+
+func TestARepeatedPreDeployKeepsTheWayBack(t *testing.T) {
+	const goesBack = "; 5m; rollback; 5m; ? serving [v1], refresh ROLLED_BACK"
+	for _, traits := range []string{"", "exclusive"} {
+		playAll(t, 6, "deploy; create migrating "+traits+"; 2m; deploy; 5m; undo", map[string]string{
+			"succeeded": "refresh" + goesBack,
+			"failed":    "exit 1; refresh; 5m; ? serving [v2]" + goesBack,
+			"retried":   "exit 1; refresh; 5m; exit 0; refresh" + goesBack,
+		})
+	}
+}
+
+func TestAPreDeployRunsAgainIfItsDataIsReplacedMeanwhile(t *testing.T) {
+	const isOvertaken = "; 20s; ? RUNNING; undo; 5m; ? refresh SUCCESSFUL, "
+	playAll(t, 6, "deploy", map[string]string{
+		"a deploy":     "create migrating; 2m; deploy" + isOvertaken + "v1 job2 job2 v2]",
+		"a repetition": "create migrating; 2m; undo; refresh" + isOvertaken + "v1 job1 job1]",
+		"a task":       "create each-change empty; 2m; deploy" + isOvertaken + "[job1 job2 job2]",
+	})
+}
+
+func TestTheInstanceAfterARepeatedPreDeployIsJudged(t *testing.T) {
+	playAll(t, 6, "deploy; create migrating exclusive; 2m; undo", map[string]string{
+		"it cannot start": "last 2m; refresh all; 90s; ? RUNNING; full a; full b; 20m; heal; 30m; ? refresh ROLLED_BACK",
+	})
 }

@@ -16,10 +16,8 @@ func (l *launchCheck) undoPreDeploys() plan.Fact {
 		return nil
 	}
 	last := lastServedVersion(l.Reader, l.group)
-	if last == nil {
-		return nil
-	}
-	if !l.emptiesPathOf(last) && !l.leavesVolume() {
+	emptiesPath := last != nil && l.emptiesPathOf(last)
+	if !emptiesPath && !l.leavesVolume() {
 		return nil
 	}
 	var except autoscaling.UID
