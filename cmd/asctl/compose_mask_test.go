@@ -182,6 +182,7 @@ func (p *markedProject) deploy() bool {
 }
 
 func (p *markedProject) quoteInCluster() {
+	p.world.frozen = true // or a decision may clear the condition
 	p.world.Do(func(tx *fsm.Tx) error {
 		g := *tx.GroupByID("shop", "web")
 		lifecycle.RaiseCondition(tx, &g, autoscaling.ConditionRelayFailing, "FAILED", note.Text("it quotes hunter2-zebra"))
@@ -203,6 +204,9 @@ func (p *markedProject) quoteInCluster() {
 	}
 	for _, line := range []string{"doctor", "explain group web", fmt.Sprint("event watch --group web --after 1 --limit ", count)} {
 		_, texts[line] = p.asctl(line + " -n shop -o json")
+	}
+	for _, line := range []string{"group get web -n shop --jq .conditions", "group list -A --jq .groups[].conditions"} {
+		_, texts[line] = p.asctl(line)
 	}
 	for source, text := range texts {
 		mayLackIt := strings.HasPrefix(source, "explain") // it does not quote each condition

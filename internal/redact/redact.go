@@ -36,6 +36,9 @@ func New(state fsm.Reader, open Opener) *Redactor {
 	return &Redactor{state: state, open: open, forms: map[string][]string{}}
 }
 
+// Hides reports whether the namespace declares any credential.
+func (r *Redactor) Hides(namespace string) bool { return len(r.formsIn(namespace)) > 0 }
+
 // Text returns a message with *** in the place of the namespace's credentials.
 func (r *Redactor) Text(namespace, message string) string {
 	if message == "" {
@@ -65,7 +68,7 @@ func (r *Redactor) Note(namespace string, n note.Note) note.Note {
 
 // Event returns the event as it may be shown. A detail of one word is an id or a number for programs, and stays.
 func (r *Redactor) Event(e *autoscaling.Event) *autoscaling.Event {
-	if len(r.formsIn(e.Namespace)) == 0 {
+	if !r.Hides(e.Namespace) {
 		return e
 	}
 	shown := *e

@@ -84,7 +84,8 @@ func TestEveryChangeOfAHostGroupNeedsTheClustersAdministrator(t *testing.T) {
 	for _, children := range []string{"rules", "alarmTasks", "scheduledTasks", "lifecycleHooks", "notifications", "jobs"} {
 		resources = append(resources, hostsGroup+"/"+children+"/a")
 	}
-	namesNoPart := regexp.MustCompile(`^Batch|^PutMetrics|^CreateGroup|^CreateConfiguration|NotificationTarget|DeadLetters|Move|Image$|Backup|(Delete|BackUp|Restore)Volume`)
+	namesNoPart := regexp.MustCompile(`^Batch|^PutMetrics|^CreateGroup|^CreateConfiguration|^MarkProject|` +
+		`NotificationTarget|DeadLetters|Move|Image$|Backup|(Delete|BackUp|Restore)Volume`)
 	for _, m := range rpc.Methods() {
 		mutates := m.Input().Fields().ByName("validate_only") != nil
 		if !mutates || rpc.PermissionOf(m) == pb.Permission_ADMINISTER || namesNoPart.MatchString(string(m.Name())) {

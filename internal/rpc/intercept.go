@@ -91,6 +91,12 @@ func (s *Server) checkRules(m proto.Message) error {
 	return err
 }
 
+// Redact returns a response about a namespace as it may be shown: the same message, or a changed copy.
+type Redact func(namespace string, response proto.Message) proto.Message
+
+// RedactWith makes the response of each unary call pass the function. It must be called before the server serves.
+func (s *Server) RedactWith(redact Redact) { s.redact = redact }
+
 // serve runs a unary call: it names the call, measures it, catches its panics and
 // makes a status of its error.
 func (s *Server) serve(ctx context.Context, r *route, message any, handle grpc.UnaryHandler) (answer any, err error) {
@@ -109,6 +115,12 @@ func (s *Server) serve(ctx context.Context, r *route, message any, handle grpc.U
 		return nil, err
 	}
 	c.traceActivity(answer)
+	if m, isOwn := answer.(proto.Message); isOwn && s.redact != nil { // the leader has redacted a forwarded one
+		if shown := s.redact(c.Namespace(), m); shown != m {
+			answer = shown
+			c.prepared = nil
+		}
+	}
 	if c.prepared != nil {
 		answer = c.prepared
 	}

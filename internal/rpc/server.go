@@ -62,6 +62,7 @@ type Server struct {
 	health     *health.Server
 	grpc       *grpc.Server
 	channel    *inprocgrpc.Channel
+	redact     Redact // may be nil
 
 	forwardedStreams atomic.Int64
 	waitingAnswers   atomic.Int64 // bytes, see awaitRoom

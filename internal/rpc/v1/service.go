@@ -136,6 +136,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		awaited: cfg.Awaited, engines: cfg.Engines, doubts: cfg.GroupWarnings, tagHasMoved: cfg.TagHasMoved,
 		measuresCPU: cfg.CloudsWithCPU,
 	}
+	server.RedactWith(a.redactResponse)
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)
 	decisions := decisionService{
