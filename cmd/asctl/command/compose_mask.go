@@ -39,6 +39,9 @@ func (p *project) addEarlierValues() {
 	for _, s := range p.model.Services {
 		p.model.AddEarlierValues(s, p.cluster.Configurations[s.ID], p.cluster.Groups[s.ID])
 	}
+	for _, g := range p.cluster.Groups {
+		p.model.AddValuesInPaths(g)
+	}
 }
 
 // resultWriter masks standard output. Each write has whole lines.

@@ -32,25 +32,26 @@ type credential struct {
 // secretName matches the variables that are masked even in a name. Unlike credentialName, it spares KEYCLOAK_TAG.
 var secretName = regexp.MustCompile(`(?i)(pass(word|wd|phrase)?|secret|token|credentials?|(^|_|api)key|(^|_)(pw|pin)|_pwd)[_\d]*$`)
 
-// nameFields have names and schedules, which people need to read.
+// nameFields have names, directories and schedules, which people need to read.
 var nameFields = []string{
 	"image", "hostname", "hostnames", "redirecthostnames", "servicenames", "extrahosts", "volumes", "sharedvolumes",
 	"provider", "pool", "zones", "hostselector", "imagepullsecret", "rule", "cron", "timezone", "stopsignal",
+	"user", "workingdir", "disposablepaths",
 }
 
-// nameIn returns the part of a field's string that is a name. A path is none.
+// nameIn returns the part of a field's string that is a name. The path of a URL is none.
 func nameIn(field, text string) string {
 	switch {
 	case field == "hostnames":
 		return autoscaling.HostOf(text)
-	case field == "volumes":
-		name, _, _ := strings.Cut(text, ":")
-		return name
 	case slices.Contains(nameFields, field):
 		return text
 	}
 	return ""
 }
+
+// ownWords are in asctl's results, which programs read. Hiding the password "secret" there would also give it away.
+const ownWords = "namespaces configurations groups scheduled-tasks secrets volumes password created updated unchanged deleted restored"
 
 // publicTexts are what a project shows anyway, in lower case.
 type publicTexts struct {
@@ -60,7 +61,7 @@ type publicTexts struct {
 
 func (t *translator) publicTexts() publicTexts {
 	names := []string{t.project.Name, t.project.Namespace}
-	given := slices.Concat(names, t.Texts, []string{fmt.Sprint(t.options), ProjectLabel, ServiceLabel})
+	given := slices.Concat(names, t.Texts, []string{fmt.Sprint(t.options), ProjectLabel, ServiceLabel, ownWords})
 	for _, s := range t.services {
 		names = append(names, s.Name, s.ID)
 		visitTexts(s.resources(), func(at place, text string) { names = append(names, nameIn(at.field, text)) })
@@ -73,7 +74,13 @@ func (t *translator) publicTexts() publicTexts {
 			}
 		}
 	}
-	return publicTexts{names: strings.ToLower(strings.Join(names, "\n")), given: strings.ToLower(strings.Join(given, "\n"))}
+	allNames := strings.ToLower(strings.Join(names, "\n"))
+	for variable, value := range t.Origin.variables() { // IMAGE=postgres:17 stays readable beside PASSWORD=postgres
+		if !secretName.MatchString(variable) && strings.Contains(allNames, strings.ToLower(string(value))) {
+			given = append(given, string(value))
+		}
+	}
+	return publicTexts{names: allNames, given: strings.ToLower(strings.Join(given, "\n"))}
 }
 
 func (p publicTexts) isGiven(v Value) bool {
@@ -156,8 +163,12 @@ func (t *translator) findConfidential() {
 		}
 	}
 	for name, value := range t.Project.Environment { // the cluster may have one that the files no longer use
-		if secretName.MatchString(name) && !public.isGiven(Value(value)) {
-			all[Value(value)] = true
+		switch v := Value(value); {
+		case public.isGiven(v):
+		case secretName.MatchString(name):
+			all[v] = true
+		case len(v) >= MinHidden && IsTelling(name, v):
+			t.project.telling = append(t.project.telling, v)
 		}
 	}
 	maps.DeleteFunc(all, func(v Value, _ bool) bool { return len(v) < MinHidden })

@@ -96,6 +96,19 @@ func (p *Project) AddEarlierValues(s *Service, stored ...proto.Message) {
 	slices.Sort(p.Confidential)
 }
 
+// AddValuesInPaths also hides the variables that a stored group has in its routes. Messages quote a route that the files
+// no longer have.
+func (p *Project) AddValuesInPaths(stored proto.Message) {
+	visitTexts([]proto.Message{stored}, func(at place, text string) {
+		for _, value := range p.telling {
+			if at.field == "hostnames" && strings.Contains(strings.TrimPrefix(text, nameIn(at.field, text)), string(value)) {
+				p.Confidential = append(p.Confidential, value)
+			}
+		}
+	})
+	slices.Sort(p.Confidential)
+}
+
 // valuesIn returns what other strings of a field have where the text has the credential, if they are equal apart from that.
 func (c credential) valuesIn(others []string, field, text string) (values []Value) {
 	before, after, hasValue := strings.Cut(text, string(c.value))

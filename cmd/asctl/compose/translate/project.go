@@ -50,6 +50,8 @@ type Project struct {
 	Confidential []Value
 
 	public publicTexts
+	// telling has the values of all variables that may be credentials, also of those that the files do not use.
+	telling []Value
 }
 
 // Service is a translated service.
