@@ -26,6 +26,9 @@ func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *compos
 	if err != nil {
 		return err
 	}
+	if err := p.begin(ctx); err != nil {
+		return err
+	}
 	p.noteNamespace()
 	if err := p.checkWhichCopy(ctx); err != nil {
 		return err
@@ -34,7 +37,8 @@ func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *compos
 		c.Done(resource.Namespaces.Noun, p.namespace, "does not exist")
 		return nil
 	}
-	services := p.servicesToDelete()
+	services := p.withoutForeign(p.model.Services)
+	slices.Reverse(services)
 	if err := p.checkDeletions(ctx, services, how); err != nil {
 		c.Note("nothing was deleted")
 		return err
@@ -47,13 +51,19 @@ func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *compos
 	if err := c.Confirm(ctx, question); err != nil {
 		return err
 	}
-	if err := p.begin(ctx); err != nil {
-		return err
-	}
 	return p.withMark(ctx, "delete", func(ctx context.Context) error { return p.deleteServices(ctx, services, how) })
 }
 
+// deleteServices reads and checks the project again, since an earlier apply could change it until the mark was set.
 func (p *project) deleteServices(ctx context.Context, services []*translate.Service, how resource.Deletion) error {
+	if err := p.readNamespace(ctx); err != nil {
+		return err
+	}
+	services = p.withoutForeign(services)
+	if err := p.checkDeletions(ctx, services, how); err != nil {
+		p.Note("nothing was deleted")
+		return err
+	}
 	_, volumes, _ := resource.Volumes.List(ctx, p.conn, resource.Query{Parent: p.namespace}, 0) // only for the note
 	for _, s := range services {
 		if err := p.deleteService(ctx, s, how); err != nil {
@@ -91,9 +101,9 @@ func withoutRequirements(content []byte) (changed []byte) {
 	return changed
 }
 
-// servicesToDelete returns the services in reverse order, without those whose group has another origin.
-func (p *project) servicesToDelete() (services []*translate.Service) {
-	for _, s := range slices.Backward(p.model.Services) {
+// withoutForeign returns the services without those whose group has another origin.
+func (p *project) withoutForeign(all []*translate.Service) (services []*translate.Service) {
+	for _, s := range all {
 		if g := p.cluster.Groups[s.ID]; g != nil && !p.owner().Owns(g.Labels) {
 			p.Note("warning: group %s stays: it does not come from project %s", s.ID, cmp.Or(p.model.WrittenName, p.model.Name))
 			continue
@@ -114,7 +124,7 @@ func (p *project) checkDeletions(ctx context.Context, services []*translate.Serv
 		case !how.Force && g.Counts.GetTotal() > 0:
 			running = append(running, s.Name)
 		default:
-			if _, err := resource.Groups.Delete(ctx, dryRun{p.conn}, g.Name, how); err != nil {
+			if _, err := resource.Groups.Delete(ctx, dryRun{p.conn}, g.Name, how); err != nil && !isGoneOrGoing(err) {
 				failures = append(failures, atDocument(p.documentOf(resource.Groups, s), err))
 			}
 		}
@@ -135,6 +145,10 @@ func (p *project) noteContents(ctx context.Context, s *translate.Service) {
 			names = append(names, resource.NounAndName(resource.NameOf(m)))
 		}
 	}
+	jobs, _ := p.openJobs(ctx, s.ID) // likewise
+	for _, job := range jobs {
+		names = append(names, "the unfinished job/"+s.ID+"/"+job)
+	}
 	if len(names) > 0 {
 		p.Note("deleting service %s also deletes %s", s.Name, strings.Join(names, ", "))
 	}
@@ -145,7 +159,7 @@ func (p *project) deleteService(ctx context.Context, s *translate.Service, how r
 	group := p.documentOf(resource.Groups, s)
 	resumes := p.cluster.Groups[s.ID].GetState() == pb.Group_DELETING && !how.SkipHooks
 	if !resumes {
-		if err := deleteDocument(ctx, p.call, group, how, !p.Flags.DryRun); err != nil {
+		if err := deleteDocument(ctx, p.call, group, how, !p.Flags.DryRun); err != nil && !isGoneOrGoing(err) {
 			return atDocument(group, err)
 		}
 	}

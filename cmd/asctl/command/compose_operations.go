@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
@@ -53,7 +54,8 @@ func (q *sequence) mayTakeTurn(id string) bool {
 // perform carries out an operation, and prints it. In a dry run it only prints.
 func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 	for _, id := range o.Spares {
-		if err := q.awaitEarlierTask(ctx, id, o.Service); err != nil {
+		job := q.cluster.Groups[id].GetPreDeployStatus().GetJob()
+		if err := q.awaitJob(ctx, o.Service, "the task of an earlier apply", id, job); err != nil {
 			return err
 		}
 	}
@@ -66,7 +68,10 @@ func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 	case apply.Reclaim:
 		err = q.backups().reclaim(ctx, q.plan.Backup)
 	case apply.Delete:
-		err = q.deleteOrphan(ctx, q.orphan(o.Service))
+		err = q.awaitOwnJobs(ctx, o.Service)
+		if err == nil || isGoneOrGoing(err) {
+			err = q.deleteOrphan(ctx, q.orphan(o.Service))
+		}
 	case apply.Write:
 		err = q.takeTurn(ctx, q.turn(o.Service))
 	case apply.Adjust:
@@ -80,14 +85,52 @@ func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 	return err
 }
 
-// awaitEarlierTask waits while the job that a service had at the time of the plan runs. The job has a time limit.
-func (q *sequence) awaitEarlierTask(ctx context.Context, id, waiter string) error {
-	job := q.cluster.Groups[id].GetPreDeployStatus().GetJob()
+// openJobs returns the ids of a service's jobs that have not ended.
+func (p *project) openJobs(ctx context.Context, id string) ([]string, error) {
+	jobs, err := listByID[*pb.Job](ctx, p.conn, resource.Jobs, p.groupName(id))
+	maps.DeleteFunc(jobs, func(_ string, j *pb.Job) bool { return j.State != pb.Job_PENDING && j.State != pb.Job_RUNNING })
+	return slices.Sorted(maps.Keys(jobs)), unlessWithheld(err)
+}
+
+// awaitOwnJobs lets the jobs of an orphan end, also those that start meanwhile. Its scheduled tasks are deleted before
+// the first wait, or they could keep it busy for ever.
+func (q *sequence) awaitOwnJobs(ctx context.Context, id string) error {
+	jobs, err := q.openJobs(ctx, id)
+	if err != nil || len(jobs) == 0 || q.Flags.DryRun {
+		return err
+	}
+	tasks, err := listByID[*pb.ScheduledTask](ctx, q.conn, resource.ScheduledTasks, q.groupName(id))
+	if err != nil {
+		return err
+	}
+	for _, task := range slices.Sorted(maps.Keys(tasks)) {
+		err := q.whole.delete(ctx, &step{kind: resource.ScheduledTasks, name: tasks[task].Name})
+		if err != nil && !isGoneOrGoing(err) {
+			return err
+		}
+	}
+	for len(jobs) > 0 {
+		for _, job := range jobs {
+			if err := q.awaitJob(ctx, id, "its job", id, job); err != nil {
+				return err
+			}
+		}
+		left, err := q.openJobs(ctx, id)
+		if err != nil || slices.Equal(left, jobs) { // those are pending, and may never start
+			return err
+		}
+		jobs = left
+	}
+	return nil
+}
+
+// awaitJob holds up the waiter while a job of the service with that id runs. The job has a time limit.
+func (q *sequence) awaitJob(ctx context.Context, waiter, what, id, job string) error {
 	if q.Flags.DryRun || job == "" {
 		return nil
 	}
 	request := &pb.GetJobRequest{Name: q.groupName(id) + "/jobs/" + job}
-	reason := fmt.Sprintf("waiting for the task of an earlier apply; to end it: asctl job cancel %s/%s -n %s", id, job, q.model.Namespace)
+	reason := fmt.Sprintf("waiting for %s; to end it: asctl job cancel %s/%s -n %s", what, id, job, q.model.Namespace)
 	tell := sync.OnceFunc(func() { q.Note("%s: %s", waiter, reason) })
 	for start := q.Now(); q.Flags.Timeout == 0 || q.Now().Sub(start) < q.Flags.Timeout; {
 		j, err := pb.NewJobServiceClient(q.conn).GetJob(ctx, request)
@@ -162,10 +205,5 @@ func (p *project) deleteOrphan(ctx context.Context, s *translate.Service) error 
 		deleting.Out = p.Err
 	}
 	p.noteContents(ctx, s)
-	err := deleting.deleteService(ctx, s, resource.Deletion{Force: true})
-	if !isGoneOrGoing(err) {
-		return err
-	}
-	p.cluster.Groups[s.ID].State = pb.Group_DELETING
 	return deleting.deleteService(ctx, s, resource.Deletion{Force: true})
 }

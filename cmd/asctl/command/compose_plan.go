@@ -168,8 +168,9 @@ func (p *project) createNamespace(ctx context.Context) (created bool, err error)
 }
 
 // prepare builds, plans and checks everything. It creates the namespace, which the checks need. If they fail, it deletes
-// that again, unless the next command could use what was pushed.
+// that again, unless the next command could use what was pushed. Another first apply that has found it then starts over.
 func (p *project) prepare(ctx context.Context) (*applier, error) {
+	before := *p
 	created, err := p.createNamespace(ctx)
 	if err != nil {
 		return nil, err
@@ -181,9 +182,18 @@ func (p *project) prepare(ctx context.Context) (*applier, error) {
 		}
 		return a, nil
 	}
+	now, readErr := pb.NewNamespaceServiceClient(p.conn).GetNamespace(ctx, &pb.GetNamespaceRequest{Name: p.namespace})
+	wasUnused := len(before.cluster.Groups) == 0 && len(before.cluster.Namespace.GetProjectMarks()) == 0
+	if !created && wasUnused && status.Code(readErr) == codes.NotFound {
+		p.Note("note: the empty namespace %s was deleted meanwhile, so the apply starts over", p.model.Namespace)
+		*p = before
+		p.cluster.Namespace = nil
+		return p.prepare(ctx)
+	}
+	isTaken := len(now.GetProjectMarks()) > 0
 	if created && p.hasPushed {
 		p.Note("note: the new namespace %s stays, with what was pushed to it", p.model.Namespace)
-	} else if created && !p.Flags.DryRun {
+	} else if created && !isTaken && !p.Flags.DryRun {
 		if _, failure := resource.Namespaces.Delete(ctx, p.conn, p.namespace, resource.Deletion{}); failure != nil {
 			p.Note("warning: the new namespace %s stays: %v", p.model.Namespace, failure)
 		}
