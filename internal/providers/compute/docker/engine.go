@@ -50,6 +50,7 @@ type engine struct {
 	loads      singleflight.Group // by namespace
 	origins    answers[bool]      // of registryMayHave
 
+	mountChoices    providers.Semaphore // one at a time
 	lastMeasurement atomic.Pointer[hostMeasurement]
 
 	mu        sync.Mutex
@@ -81,8 +82,9 @@ func newEngine(id string, h Host, s *Settings) (*engine, error) {
 		attach: s.Attach, connection: connection{settings: h},
 		relayImage: s.relayImage(), serviceSubnet: s.serviceSubnet(),
 		cgroups: cgroup.Mount, changes: make(providers.Semaphore, s.Concurrency),
-		capacity:  providers.Capacity{Instances: h.Instances},
-		pullStall: pullStall, failedPulls: map[failedPull]time.Time{}, pulling: map[string]int{},
+		mountChoices: make(providers.Semaphore, 1),
+		capacity:     providers.Capacity{Instances: h.Instances},
+		pullStall:    pullStall, failedPulls: map[failedPull]time.Time{}, pulling: map[string]int{},
 	}
 	return e, e.renewClient()
 }

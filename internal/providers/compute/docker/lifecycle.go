@@ -64,6 +64,23 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 	if err != nil {
 		return err
 	}
+	if !spec.Exclusive || len(namedMounts(spec)) == 0 {
+		return e.createFrom(ctx, fence, spec, chosen)
+	}
+	// The groups of a shared volume have one kept volume for each path in it, so each must see what the last has chosen.
+	return e.mountChoices.Do(ctx, e.host, func() error {
+		if err := e.createFrom(ctx, fence, spec, chosen); err != nil {
+			return err
+		}
+		made, err := e.inspect(ctx, containerName(spec.Instance))
+		if made == nil {
+			return err
+		}
+		return e.recordMounts(ctx, writer{fence.Cluster, spec.Group}, made)
+	})
+}
+
+func (e *engine) createFrom(ctx context.Context, fence providers.Fence, spec providers.MachineSpec, chosen chosenImage) error {
 	pulled := false
 	options := createOptions(fence, spec, e.network)
 	chosen.applyTo(options.Config, spec)

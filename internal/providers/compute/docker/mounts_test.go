@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
@@ -41,6 +42,7 @@ func testPaths(t *testing.T, d *daemon) {
 		"only a cluster that has left passes volumes on": inheritsFromEndedCluster,
 		"a disposable volume goes with its container":    disposesOfVolumes,
 		"a disposable path spares what was kept there":   sparesVolumesKeptEarlier,
+		"sharers that start together keep one volume":    keepsOneForSharers,
 		"a host name outlasts its container":             recordsHostname,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,6 +94,21 @@ func (r *volumeRig) removeVolume(name string) {
 func inGroup(group string, spec providers.MachineSpec) providers.MachineSpec {
 	spec.Group = "namespaces/default/groups/" + group
 	return spec
+}
+
+func keepsOneForSharers(r *volumeRig, pg string) {
+	var launches errgroup.Group
+	for _, group := range []string{"web", "cron", "mail"} {
+		spec := inGroup(group, r.spec(pg, "pg:/data"))
+		launches.Go(func() error {
+			_, err := r.p.Ensure(r.Context(), fence(1), spec)
+			return err
+		})
+	}
+	succeed(r.T, launches.Wait())
+	if kept := r.volumesLike(func(name string) bool { return strings.HasPrefix(name, "kept-") }); len(kept) != 1 {
+		r.Errorf("the kept volumes are %q, want one", kept)
+	}
 }
 
 func listsCreatedMounts(r *volumeRig, pg string) {
