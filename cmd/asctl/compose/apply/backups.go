@@ -184,7 +184,7 @@ func (c BackupCheck) warnOfEmptyVolumes(p *BackupPlan) {
 		case present.GetUnreachable() && !hasBackup:
 			p.warn("%s has no backup, so its groups wait for host %s, or for asctl group release-volume", v, present.Host)
 		case present != nil, slices.ContainsFunc(slices.Concat(c.Status.Missing, c.Status.Released), isRestored):
-		case hasBackup && c.methodOf(v) == autoscaling.BackupNone:
+		case hasBackup && c.methodOf(v) == autoscaling.BackupNone && !slices.ContainsFunc(c.Status.Newest, isRestored):
 			p.warn("%s has the backup method none, and starts empty; asctl volume restore fills it from an old backup", v)
 		case hasBackup:
 			p.warn("%s is being restored already, or else was released or deleted: then only asctl volume restore fills it", v)

@@ -110,8 +110,12 @@ func (p *planner) planVolumeHandover(o *Orphan, g *pb.Group) {
 			orphanShares := slices.Contains(g.SharedVolumes, volume)
 			heirShares := slices.Contains(t.Group.SharedVolumes, volume)
 			areRivals := g.Exclusive && t.Group.Exclusive && !orphanShares && !heirShares
+			mayBeRenamed := g.Exclusive && t.Group.Exclusive && slices.Contains(t.gainedVolumes(), volume)
 			switch {
-			case orphanShares && heirShares:
+			case orphanShares && heirShares && !mayBeRenamed:
+			case orphanShares && heirShares && !p.RemoveOrphans:
+				p.warn("service %s writes volume %s beside service %s, which is not in the files, and under another host name; "+
+					"for a rename, add --remove-orphans", t.Name, volume, o.ID)
 			case p.RemoveOrphans:
 				o.Deletion = First
 				t.InheritsVolume = true

@@ -211,3 +211,12 @@ func TestThePlanSaysWhereThePortsAreOpen(t *testing.T) {
 	w.Hosts[0].Public = true
 	w.want(w.plan("app: {image: a}").Warnings, "public address of their hosts, 203.0.113.7")
 }
+
+func TestARenamedSharerStartsAfterItsPredecessor(t *testing.T) {
+	const web = ", web: {image: a, volumes: [rows:/data]}"
+	w := newWorld(t)
+	w.run("db: {image: a, volumes: [rows:/data]}" + web)
+	w.want(w.plan("app: {image: a, volumes: [rows:/data]}"+web).Warnings, "for a rename, add --remove-orphans")
+	w.request.RemoveOrphans = true
+	w.want(w.plan("app: {image: a, volumes: [rows:/data]}"+web).Deleted(apply.First), "[db]")
+}
