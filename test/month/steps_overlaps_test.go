@@ -96,13 +96,35 @@ func overlap(next change, meet func(m *month, earlier, later *pipeline)) func(*m
 		later := m.checkOut(m.project)
 		m.runUntil(earlier, m.random.IntN(3*len(m.project.services)))
 		meet(m, earlier, later)
-		if r := m.resultOf(later); r.failed() {
-			m.broken(isReady, "the later apply of step %d exits with %d", m.step, r.code)
-		} else {
-			m.checkApplied(later.project)
-		}
+		m.checkWinner(later)
 		m.apply(m.project)
 		return true
+	}
+}
+
+// overlapFirst lets two releases create a project. The later one no longer has the task of the earlier.
+func overlapFirst(m *month) bool {
+	task := plainService("migrate")
+	task.isTask = true
+	first := m.newProject(plainService("app"), task)
+	second := first.clone()
+	second.services = second.services[:1]
+	second.services[0].image.tag = m.fresh("")
+	earlier := m.checkOut(first)
+	later := m.checkOut(second)
+	later.args = append(later.args, "--remove-orphans")
+	defer m.remove(second)
+	m.runUntil(earlier, m.random.IntN(6))
+	supersede(m, earlier, later)
+	m.checkWinner(later)
+	return true
+}
+
+func (m *month) checkWinner(later *pipeline) {
+	if r := m.resultOf(later); r.failed() {
+		m.broken(isReady, "the later apply of step %d exits with %d", m.step, r.code)
+	} else {
+		m.checkApplied(later.project)
 	}
 }
 

@@ -1,6 +1,7 @@
 package month
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 )
@@ -10,6 +11,7 @@ func releaseSteps() []step {
 	return []step{
 		{"overlapping applies", 4, overlap(nextRelease, supersede)},
 		{"two equal applies", 2, overlap(sameRelease, accompany)},
+		{"overlapping first applies", 1, overlapFirst},
 		{"a killed apply, and the next", 2, overlap(nextRelease, killEarlier)},
 		{"a release whose migration fails", 2, failRelease(isNewPrefix, addBrokenTask)},
 		{"a release whose new service fails", 1, failRelease(isNewPrefix, breakLastService)},
@@ -171,7 +173,9 @@ func repeatBuild(m *month) bool {
 	images := map[string]bool{}
 	for _, c := range m.containers() {
 		if c.namespace == p.namespace() {
-			images[c.imageID] = true
+			found, err := c.host.Client.ImageInspect(m.Context(), c.imageID)
+			m.must(err)
+			images[fmt.Sprint(found.Created, found.RootFS.Layers)] = true // each has the label of its service
 		}
 	}
 	if len(images) != 1 {
