@@ -3458,7 +3458,7 @@ type Group_PreDeployStatus struct {
 	Failure string `protobuf:"bytes,3,opt,name=failure,proto3" json:"failure,omitempty"`
 	// The group has no earlier version to launch instead.
 	BlocksLaunches bool `protobuf:"varint,4,opt,name=blocks_launches,json=blocksLaunches,proto3" json:"blocks_launches,omitempty"`
-	// The job has `each_change`, and the state was restored since it ran. RefreshGroup runs it again.
+	// Since the job ran, a volume was restored or emptied, or with `each_change` the state. RefreshGroup runs it again.
 	Stale         bool `protobuf:"varint,5,opt,name=stale,proto3" json:"stale,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1497,7 +1497,7 @@ type DrainHostRequest struct {
 	// How many instances may leave the host at a time. 0: as many as their groups allow.
 	Parallel int32 `protobuf:"varint,7,opt,name=parallel,proto3" json:"parallel,omitempty"`
 	// The host comes back with its data. What can move is replaced on other hosts, and the rest stays. It cannot be
-	// combined with `force`. Needs state level 6.
+	// combined with `force` or `deadline`. The host may be silent for 30 minutes before it is lost. Needs state level 6.
 	ForReboot     bool `protobuf:"varint,8,opt,name=for_reboot,json=forReboot,proto3" json:"for_reboot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2055,7 +2055,7 @@ type Host_Drain struct {
 	Force bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	// Why the host is drained, in the words of the caller.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Why instances stay, one sentence for each of the first ten.
+	// Why instances stay, one sentence for each of the first ten. With `for_reboot`: what the reboot waits for.
 	Blockers []string `protobuf:"bytes,5,rep,name=blockers,proto3" json:"blockers,omitempty"`
 	// How many instances leave the host at a time. 0: as many as their groups allow.
 	Parallel int32 `protobuf:"varint,6,opt,name=parallel,proto3" json:"parallel,omitempty"`

@@ -27,7 +27,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // Each node keeps the recent requests of its built-in balancers in memory: the newest 10,000, and for each group the
-// newest 100 that got status 5xx or took over a second.
+// newest 100 that got status 5xx and 100 that took over a second.
 type RequestServiceClient interface {
 	// Returns the newest requests of a group that meet all given conditions, from all nodes. It needs no leader. Errors:
 	// `NOT_FOUND`.
@@ -57,7 +57,7 @@ func (c *requestServiceClient) QueryRequests(ctx context.Context, in *QueryReque
 // for forward compatibility.
 //
 // Each node keeps the recent requests of its built-in balancers in memory: the newest 10,000, and for each group the
-// newest 100 that got status 5xx or took over a second.
+// newest 100 that got status 5xx and 100 that took over a second.
 type RequestServiceServer interface {
 	// Returns the newest requests of a group that meet all given conditions, from all nodes. It needs no leader. Errors:
 	// `NOT_FOUND`.
