@@ -124,7 +124,14 @@ func (q *sequence) awaitOwnJobs(ctx context.Context, id string) error {
 	return nil
 }
 
-// awaitJob holds up the waiter while a job of the service with that id runs. The job has a time limit.
+// startsOrRuns is false for a job that finds no host: it may need the very change that would wait for it.
+func startsOrRuns(j *pb.Job) bool {
+	findsNoHost := j.GetHost() == "" && j.GetReason() != ""
+	starts := j.GetState() == pb.Job_PENDING && !findsNoHost
+	return starts || j.GetState() == pb.Job_RUNNING
+}
+
+// awaitJob holds up the waiter while a job of the service with that id starts or runs. The job has a time limit.
 func (q *sequence) awaitJob(ctx context.Context, waiter, what, id, job string) error {
 	if q.Flags.DryRun || job == "" {
 		return nil
@@ -137,7 +144,7 @@ func (q *sequence) awaitJob(ctx context.Context, waiter, what, id, job string) e
 		if isGoneOrGoing(err) {
 			return nil
 		}
-		if j.GetState() != pb.Job_RUNNING {
+		if !startsOrRuns(j) {
 			return err
 		}
 		tell()
