@@ -46,8 +46,9 @@ func (p *project) checkWhichCopy(ctx context.Context) error {
 			flags += " -p " + name
 		}
 		return app.Exit{Code: app.ExitConflict, Err: fmt.Errorf(
-			"nothing was deleted: namespace %s has service %s too; add %s to delete that copy, or -p %s for the one in namespace %s",
-			p.Flags.Namespace, s.Name, flags, p.model.Name, p.model.Namespace)}
+			"nothing was deleted: namespace %s has service %s too; add -p %s to delete the one in namespace %s, "+
+				"or %s if that is a copy and not another project",
+			p.Flags.Namespace, s.Name, p.model.Name, p.model.Namespace, flags)}
 	}
 	return unlessWithheld(err)
 }
