@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"path"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -45,11 +46,27 @@ func (l *launchCheck) hasID(volume string) bool {
 // volume that some host still has is not missing: a forced drain leaves it there, and so does an image without the path.
 func (l *launchCheck) mayCreate(n backups.Need) bool {
 	if n.IsUnnamed {
-		return l.Surveys() && backups.IsAwaited(n.Record) && !slices.ContainsFunc(n.Homes, l.isOnItsHost)
+		return l.Surveys() && backups.IsAwaited(n.Record) && !slices.ContainsFunc(n.Homes, l.isOnItsHost) && !l.getsUnrecorded(n)
 	}
 	isElsewhere := len(n.Homes) > 0 && n.Home.Host != l.i.Host
 	isOwnCopy := isElsewhere && !l.follows(n.Name)
 	return slices.Contains(l.names, n.Name) && l.here[n.Name] == nil && !isOwnCopy
+}
+
+// getsUnrecorded reports whether the host has a kept volume for the need that comes with a volume of the launch. The
+// provider mounts it also without a record, as in a new cluster on the same hosts.
+func (l *launchCheck) getsUnrecorded(n backups.Need) bool {
+	if len(n.Homes) > 0 || len(l.here) == 0 {
+		return false
+	}
+	listed, _ := l.engines.Volumes(l.i.Host, providers.VolumeQuery{}) // after an error, the launch waits and asks again
+	return slices.ContainsFunc(listed, func(v providers.Volume) bool {
+		if v.Kept == nil || v.Mark != "" {
+			return false
+		}
+		outer := l.version.MountPath(v.Kept.Below)
+		return outer != "" && path.Join(outer, v.Kept.Within) == n.Path
+	})
 }
 
 func (l *launchCheck) isOnItsHost(home *autoscaling.VolumeHome) bool {
