@@ -105,9 +105,21 @@ func (r *Redactor) formsIn(namespace string) []string {
 			forms = append(forms, formsOf(strings.TrimSpace(value))...)
 		}
 	}
+	forms = slices.DeleteFunc(forms, func(form string) bool { return r.isInName(namespace, form) })
 	slices.SortStableFunc(forms, func(a, b string) int { return len(b) - len(a) })
 	r.forms[namespace] = slices.Compact(forms)
 	return r.forms[namespace]
+}
+
+// isInName reports whether the id of the namespace or of one of its groups has the text, as with the user postgres. Each
+// viewer sees those ids, and the commands of remedies need them.
+func (r *Redactor) isInName(namespace, text string) bool {
+	for g := range r.state.Groups(namespace) {
+		if strings.Contains(g.ID, text) {
+			return true
+		}
+	}
+	return strings.Contains(namespace, text)
 }
 
 // formsOf returns the ways in which messages spell a value. It spares those that the commands of remedies need.
