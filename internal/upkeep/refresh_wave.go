@@ -11,7 +11,8 @@ import (
 
 // wave returns the step that replaces at most this many instances; nil: none can be replaced now.
 func (d *refreshDecision) wave(most int32) *RefreshStep {
-	if d.obstacle = lifecycle.JobBeforeGap(d.r, d.g); d.obstacle != nil {
+	d.obstacle = lifecycle.JobBeforeGap(d.r, d.g)
+	if d.obstacle != nil {
 		return nil
 	}
 	p := planWave(d.r, d.g, d.now, d.victims, most)

@@ -16,13 +16,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-func clusterUpVerb() verb {
-	var o setup.Options
-	var caFile, credentialsFile string
-	var proxyProtocol bool
-	return verb{
-		name: "up", short: "Create, upgrade or repair a cluster over SSH",
-		long: `Each of one, three or five hosts becomes a node and a Docker host. asctl runs your ssh, and needs root, or sudo without a
+const clusterUpHelp = `Each of one, three or five hosts becomes a node and a Docker host. asctl runs your ssh, and needs root, or sudo without a
 password. It checks all hosts before it changes one; --dry-run prints the steps.
 
 Running it again finishes what was interrupted, renews certificates, and applies another asserver or your settings in
@@ -36,7 +30,15 @@ directory keeps the location, the credentials and the repository's password. --b
 
 Two runs replace the cluster's certificate authority, as when a colleague leaves. After --add-authority, the nodes accept
 the old and a new one, and you give both to your clients. --remove-old-authority needs all nodes, says who loses access,
-and restarts one node at a time.`,
+and restarts one node at a time.`
+
+func clusterUpVerb() verb {
+	var o setup.Options
+	var caFile, credentialsFile string
+	var proxyProtocol bool
+	return verb{
+		name: "up", short: "Create, upgrade or repair a cluster over SSH",
+		long:     clusterUpHelp,
 		examples: []string{"cluster up root@10.0.0.11 root@10.0.0.12 root@10.0.0.13 --acme-email $EMAIL"},
 		args:     []argument{targetsTo(&o.Targets, true)},
 		setup: func(c *call) {
