@@ -16,7 +16,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-const clusterUpHelp = `Each of one, three or five hosts becomes a node and a Docker host. asctl runs your ssh, and needs root, or sudo without a
+const upHelp = `Each of one, three or five hosts becomes a node and a Docker host. asctl runs your ssh, and needs root, or sudo without a
 password. It checks all hosts before it changes one; --dry-run prints the steps.
 
 Running it again finishes what was interrupted, renews certificates, and applies another asserver or your settings in
@@ -38,7 +38,7 @@ func clusterUpVerb() verb {
 	var proxyProtocol bool
 	return verb{
 		name: "up", short: "Create, upgrade or repair a cluster over SSH",
-		long:     clusterUpHelp,
+		long:     upHelp,
 		examples: []string{"cluster up root@10.0.0.11 root@10.0.0.12 root@10.0.0.13 --acme-email $EMAIL"},
 		args:     []argument{targetsTo(&o.Targets, true)},
 		setup: func(c *call) {
