@@ -18,6 +18,9 @@ func TestASweepRemovesWhatCallsThatTimedOutHaveLeft(t *testing.T) {
 	ctx := t.Context()
 	e := newProvider(t, d).engine(testHost)
 	countImages := func() int { return len(orPanic(d.Client.ImageList(ctx, client.ImageListOptions{})).Items) }
+	e.clockAhead.Store(int64(time.Hour))
+	e.sweep(ctx, nil) // an earlier test with a long log leaves the image that copies files
+	e.clockAhead.Store(0)
 	before := countImages()
 	for _, name := range []string{probeName, meterName, meterName} {
 		image := probeImage{e, name}
