@@ -89,9 +89,10 @@ func failingLate() *fake {
 func TestApplyThatFailsNamesWhatWasNotApplied(t *testing.T) {
 	f := failingLate()
 	f.resources[1].(*pb.Group).MaxSize = proto.Int32(7)
-	r := run(t, f, "", "apply", "-f", writeManifest(t))
-	if r.code != 4 || r.out.String() != "configuration/web updated\n" ||
-		!strings.Contains(r.err.String(), "\nnot applied: rule/web/more (1 of 3); repeat the command to continue\nasctl: ") {
+	const other = "---\nkind: Group\nmetadata: {name: other}\nspec: {maxSize: 1}\n"
+	r := run(t, f, webManifest+other, "apply", "-f", "-")
+	if r.code != 4 || r.out.String() != "configuration/web updated\nrule/web/more created\n" ||
+		!strings.Contains(r.err.String(), "\nnot applied: group/other (1 of 4); repeat the command to continue\nasctl: ") {
 		t.Errorf("exit code %d, output %q, stderr %q", r.code, r.out.String(), r.err.String())
 	}
 }

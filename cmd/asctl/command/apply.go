@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -130,16 +129,7 @@ func applyFiles(ctx context.Context, c *call, files []string, prune bool, restor
 			return err
 		}
 	}
-	if err := a.prepareDeploys(ctx); err != nil {
-		return err
-	}
-	for i, s := range a.steps {
-		if err := a.apply(ctx, s); err != nil {
-			a.noteUnapplied(a.steps[i+1:])
-			return errors.Join(a.showResults(), err)
-		}
-	}
-	if err := a.showResults(); err != nil {
+	if err := a.applyAll(ctx); err != nil {
 		return err
 	}
 	for _, b := range backups {
@@ -170,6 +160,22 @@ type applier struct {
 	results []proto.Message
 	// beforeCheck changes the copy of a resource that a dry run sends. It may be nil.
 	beforeCheck func(proto.Message)
+}
+
+// applyAll takes and prints the steps.
+func (a *applier) applyAll(ctx context.Context) error {
+	err := a.sendAhead(ctx)
+	if err == nil {
+		err = a.prepareDeploys(ctx)
+	}
+	rest := a.steps
+	for err == nil && len(rest) > 0 {
+		err = a.apply(ctx, rest[0])
+		rest = rest[1:]
+	}
+	rest, showErr := a.showTaken(ctx, rest)
+	a.noteUnapplied(rest)
+	return errors.Join(showErr, a.showResults(), err)
 }
 
 // noteUnapplied names the resources that come after an error. The error names its own, and the output has the others.
@@ -246,9 +252,26 @@ func (a *applier) change(ctx context.Context, s *step) (result proto.Message, wh
 	case a.withGroup[s.name]:
 		result, err = s.kind.Get(ctx, a.conn, s.name, pb.Consistency_CONSISTENCY_UNSPECIFIED)
 	default:
-		result, err = send(ctx, a.conn, s, a.request(s), s.paths)
+		err = a.take(ctx, s)
+		result = s.response
 	}
 	return result, what, err
+}
+
+// take sends the step's change, unless the server has it already.
+func (a *applier) take(ctx context.Context, s *step) (err error) {
+	switch {
+	case s.isTaken:
+	case s.document == nil:
+		_, err = s.kind.Delete(ctx, a.conn, s.name, resource.Deletion{})
+		if status.Code(err) == codes.NotFound {
+			err = nil
+		}
+	default:
+		s.response, err = send(ctx, a.conn, s, a.request(s), s.paths)
+	}
+	s.isTaken = err == nil
+	return err
 }
 
 // request returns a copy of the resource that the step sends.
@@ -272,8 +295,8 @@ func send(ctx context.Context, conn grpc.ClientConnInterface, s *step, m proto.M
 // delete prunes a resource. A dry run does not ask the server, which would see the tasks that still name a rule.
 func (a *applier) delete(ctx context.Context, s *step) error {
 	if !a.Flags.DryRun {
-		if _, err := s.kind.Delete(ctx, a.conn, s.name, resource.Deletion{}); err != nil && status.Code(err) != codes.NotFound {
-			return fmt.Errorf("prune %s: %w", resource.NounAndName(s.name), err)
+		if err := a.take(ctx, s); err != nil {
+			return s.locate(err)
 		}
 	}
 	if a.Flags.FormatGiven {

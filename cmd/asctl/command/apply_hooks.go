@@ -14,23 +14,20 @@ import (
 )
 
 // withHooks returns the resource to create. A group is given the hooks that other documents describe, so that they hold
-// its first instances.
+// its first instances. Such a document overrides a hook of the same name in the group's, as it does in later applies.
 func (a *applier) withHooks(d *manifest.Document) proto.Message {
 	if _, ok := d.Spec.(*pb.Group); !ok {
 		return d.Spec
 	}
 	group := proto.Clone(d.Spec).(*pb.Group)
-	inSpec := map[string]bool{}
-	for _, h := range group.Hooks {
-		inSpec[output.Last(h.Name)] = true
-	}
 	for _, other := range a.documents {
 		h, ok := other.Spec.(*pb.LifecycleHook)
-		if !ok || other.Namespace != d.Namespace || other.Group != d.Name || inSpec[other.Name] {
+		if !ok || other.Namespace != d.Namespace || other.Group != d.Name {
 			continue
 		}
 		h = proto.Clone(h).(*pb.LifecycleHook)
 		h.Name = other.Name
+		group.Hooks = slices.DeleteFunc(group.Hooks, func(inSpec *pb.LifecycleHook) bool { return output.Last(inSpec.Name) == h.Name })
 		group.Hooks = append(group.Hooks, h)
 		a.withGroup[documentName(other)] = true
 	}

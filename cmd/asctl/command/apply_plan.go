@@ -28,6 +28,17 @@ type step struct {
 	paths []string
 	// checked is the response to the step's dry run; nil if the server could not check it.
 	checked proto.Message
+	// isTaken reports that the server has made the change, and has given the response.
+	isTaken  bool
+	response proto.Message
+}
+
+// locate adds to an error which step has caused it.
+func (s *step) locate(err error) error {
+	if s.document == nil {
+		return fmt.Errorf("prune %s: %w", resource.NounAndName(s.name), err)
+	}
+	return atDocument(s.document, err)
 }
 
 func (s *step) changes() bool { return s.document == nil || s.current == nil || len(s.paths) > 0 }

@@ -72,13 +72,17 @@ func (q *sequence) write(ctx context.Context, t *turn) error {
 		return err
 	}
 	steps, err := q.prepareSteps(ctx, t)
-	if err != nil {
-		return err
+	for err == nil && len(steps) > 0 {
+		err = q.applyStep(ctx, t, steps[0])
+		steps = steps[1:]
 	}
-	for _, s := range steps {
-		if err := q.applyStep(ctx, t, s); err != nil {
-			return err
+	if err != nil {
+		for _, s := range steps {
+			if s.isTaken { // it was sent ahead, so this only prints
+				err = errors.Join(err, q.applyStep(ctx, t, s))
+			}
 		}
+		return err
 	}
 	if err := q.patch(ctx, t.Afterwards...); err != nil {
 		return err
@@ -100,6 +104,11 @@ func (q *sequence) prepareSteps(ctx context.Context, t *turn) ([]*step, error) {
 	a, err := q.compare(ctx, &call{App: &silent, command: q.command}, t.Turn)
 	if err != nil {
 		return nil, err
+	}
+	if !t.IsNew() {
+		if err := a.sendAhead(ctx); err != nil {
+			return a.steps, err
+		}
 	}
 	return a.steps, a.prepareDeploys(ctx)
 }
