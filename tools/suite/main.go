@@ -38,6 +38,7 @@ type request struct {
 }
 
 func main() {
+	actAsKeeper()
 	var r request
 	flag.StringVar(&r.only, "only", "", "")
 	flag.Func("minutes", "", r.setMinutes)

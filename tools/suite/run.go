@@ -160,7 +160,10 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	c.Stderr = output
 	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGINT) }
-	c.WaitDelay = time.Minute // a process that a test left behind may keep the pipe open
+	c.WaitDelay = time.Minute  // a process that a test left behind may keep the pipe open
+	if s.name != installStep { // a package manager must finish what it has begun
+		addKeeper(c)
+	}
 
 	fmt.Fprintf(r.out, "=== %s: %s\n", p.name, name)
 	start := time.Now()
