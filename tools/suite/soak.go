@@ -30,6 +30,11 @@ func (r *soakRun) run(ctx context.Context) error {
 	}
 	defer lock.Close()
 	r.tree, r.unrecorded = r.testedTree()
+	if r.unrecorded == nil {
+		if err := r.followMovedTests(); err != nil {
+			return err
+		}
+	}
 	standings, err := standingsOf(r.parts, r.tests)
 	if err != nil {
 		return err
