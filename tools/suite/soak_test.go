@@ -133,6 +133,13 @@ func TestABudgetStartsNoPartThatWouldEndAfterIt(t *testing.T) {
 	want(t, out, "about 61 minutes: a c\n", "more than 30 minutes: a\n")
 }
 
+func TestARunFromGosCacheDoesNotLowerTheMinutes(t *testing.T) {
+	p := newProject(t)
+	p.sh(`printf 'ok  \tp\t(cached)\n' >var/out; echo cat var/out >var/a`)
+	p.soak(soakRun{}, "abcd")
+	p.wantStatus(true, `a +~1 +passed`, `b +0\.\d +passed`)
+}
+
 func TestAFailureIsRepeatedWithItsSeedAndAllTurns(t *testing.T) {
 	p := newProject(t)
 	p.sh(`echo 'echo seed $SOAK_SEED/$SOAK_TURN; [ $SOAK_SEED != 2 ]' >var/a`)

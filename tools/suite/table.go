@@ -72,7 +72,8 @@ func (r row) after(result partResult, commit string) row {
 		r.commit = commit
 		return r
 	}
-	if r.needsAllTurns() { // so the next run takes less
+	isShortened := result.total().IsCached && result.testTime().Minutes() < r.minutes
+	if r.needsAllTurns() || isShortened { // its time says little about the next run
 		return row{minutes: r.minutes, isEstimate: r.isEstimate, seed: r.seed + 1, outcome: passed, commit: commit}
 	}
 	tenths := math.Ceil(result.testTime().Minutes() * 10)
