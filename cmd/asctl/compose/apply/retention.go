@@ -27,7 +27,7 @@ func (p *planner) checkRetention(after BackupCheck) {
 	for _, newest := range p.Backups.Status.GetNewest() {
 		had := saverOf(before, newest)
 		next := saverOf(slices.Concat(after.Users, after.Others), newest)
-		if next == nil {
+		if next == nil || p.isOfEarlierVolume(newest) {
 			continue
 		}
 		lowered := loweredKeep(had, next)
@@ -50,6 +50,17 @@ func (p *planner) checkRetention(after BackupCheck) {
 			p.warn("%s; x-as.group.backup.keep decides that", loss)
 		}
 	}
+}
+
+// isOfEarlierVolume reports whether the backup's volume has an empty successor, or is about to get one. That has an id
+// of its own, and pushes out none of these backups.
+func (p *planner) isOfEarlierVolume(b *pb.Backup) bool {
+	isReleased := slices.ContainsFunc(p.Backups.Status.GetReleased(), func(other *pb.Backup) bool { return other.VolumeId == b.VolumeId })
+	if isReleased {
+		return !slices.Contains(p.Backup.Reclaimed, b.VolumeId)
+	}
+	present := volumeOf(b).among(p.Volumes.GetVolumes())
+	return present.GetBackupMethod() != "" && present.GetBackupTime() == nil
 }
 
 // saverOf returns the group whose policy holds for the volume of the backup, or nil if none saves it.

@@ -58,3 +58,17 @@ func TestTheBackupsOfADeletedServiceGoOnlyAfterAWarning(t *testing.T) {
 	w.ClusterID = "c2"
 	w.want(w.plan(database).Warnings, "")
 }
+
+func TestAnEarlierVolumeLosesNoBackupUnlessItIsRestored(t *testing.T) {
+	w := withMonths(t, 10)
+	successor := &pb.Volume{Id: "shop_rows", BackupMethod: "stop"}
+	w.Volumes = &pb.ListVolumesResponse{Volumes: []*pb.Volume{successor}}
+	w.want(w.plan(database).Warnings, "")
+	successor.BackupTime = w.Backups.Found[9].Time
+	w.want(w.plan(database).Warnings, "would lose 4")
+	w.Volumes = nil
+	w.Backups.Status.Released = w.Backups.Status.Newest
+	w.want(w.plan(database).Warnings, "")
+	w.request.Restore.IsWanted = true
+	w.want(w.plan(database).Warnings, "would lose 4")
+}
