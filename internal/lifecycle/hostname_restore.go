@@ -18,6 +18,9 @@ func restoredHostname(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.
 	hasOwn := slices.ContainsFunc(hostnameHomes(r, g, v), func(home *autoscaling.VolumeHome) bool {
 		return sharedAs(g, home) == "" && home.Hostnames != ""
 	})
+	keepsData := slices.ContainsFunc(hostnameHomes(r, g, v), func(home *autoscaling.VolumeHome) bool {
+		return !slices.ContainsFunc(sources, func(source autoscaling.VolumeSource) bool { return source.Volume == home.Name })
+	})
 	var ofOwn, ofShared string
 	for _, source := range sources {
 		home := cmp.Or(r.VolumeHome(v.Template.Provider, source.Volume), &autoscaling.VolumeHome{Name: source.Volume})
@@ -27,7 +30,7 @@ func restoredHostname(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.
 		switch {
 		case isWriter && sharedAs(g, home) == "":
 			ofOwn = cmp.Or(ofOwn, hostnameIn(r, g, home, source.Hostnames))
-		case isSoleWriter && !hasOwn:
+		case isSoleWriter && !hasOwn, writes && !keepsData && LastServed(r, g) != nil:
 			ofShared = cmp.Or(ofShared, hostnameIn(r, g, home, source.Hostnames))
 		case isSoleWriter, writes && !hasOwn:
 			ofShared = cmp.Or(ofShared, source.Hostnames.Of(g.ID))

@@ -2,10 +2,12 @@ package lifecycle
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -37,21 +39,51 @@ func fellowWriters(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeH
 	return ids
 }
 
-// hostnameIn returns the group's name among those of a volume's record or backup, or else that of its predecessor. A
-// backup may be from before a rename, so the record tells who has its names now.
+// hostnameIn returns the group's name among those of a volume's record or backup, or else that of its predecessor.
 func hostnameIn(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome, written autoscaling.WriterHostnames) string {
 	if own := written.Of(g.ID); own != "" || written == "" {
 		return own
 	}
+	if names := possibleHostnames(r, g, home, written); len(names) == 1 {
+		return names[0]
+	}
+	return ""
+}
+
+// possibleHostnames returns the names that a group without one may have had. A backup may be from before a rename, so
+// the record tells who has its names now. A new sharer chooses only by a deletion that this cluster has seen: a group
+// that is merely absent may be the next one of the same apply.
+func possibleHostnames(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome, written autoscaling.WriterHostnames) []string {
 	free := written.Names()
 	if present := home.Hostnames.Of(g.ID); slices.Contains(free, present) {
-		return present
+		return []string{present}
 	}
 	for _, other := range fellowWriters(r, g, home) {
 		taken := cmp.Or(written.Of(other), home.Hostnames.Of(other))
 		free = slices.DeleteFunc(free, func(name string) bool { return name == taken })
 	}
-	return cmp.Or(free...)
+	if len(free) < 2 {
+		return free
+	}
+	hadFirst := func(deleted *autoscaling.Group) bool {
+		return written.Of(deleted.ID) == free[0] || home.Hostnames.Of(deleted.ID) == free[0]
+	}
+	isNewSharer := sharedAs(g, home) != "" && LastServed(r, g) == nil
+	if isNewSharer && !slices.ContainsFunc(slices.Collect(r.DeletedGroups(g.Namespace, "")), hadFirst) {
+		return free
+	}
+	return free[:1]
+}
+
+// HostnameDoubt returns why a person has to choose the host name of the version's machines, or "".
+func HostnameDoubt(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) note.Note {
+	for _, home := range HomesWithoutHostname(r, g, v) {
+		if v.Hostname() == "" && len(possibleHostnames(r, g, home, home.Hostnames)) > 1 {
+			return note.Text(fmt.Sprintf("volume %s was written as GROUP/HOSTNAME %s, and %s may be one of these groups: "+
+				"set its `hostname` to the one that it had, or to a new one, and run `asctl apply`", home.Name, home.Hostnames, g.ID))
+		}
+	}
+	return ""
 }
 
 // withHostname returns the record in which the group has the name. Its predecessors go, or a later group with one of

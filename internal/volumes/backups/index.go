@@ -57,9 +57,12 @@ func newIndex(r fsm.Reader, namespace string, records []autoscaling.BackupRecord
 // find returns the volume's own record, and those of earlier volumes with one of its names.
 func (x Index) find(v Volume) (found []autoscaling.BackupRecord) {
 	hadName := map[string]bool{}
+	hasTwin := x.hasSavedTwin(v)
 	for _, b := range x.records {
 		isOwn := v.hasID() && b.Key == v.Key
-		if isOwn || x.hasNameOf(b, v) {
+		isOfSharer := hasTwin && b.Newest.Group != v.Group.ID && b.Newest.Volume != v.Name
+		isNamesake := x.hasNameOf(b, v) && !isOfSharer
+		if isOwn || isNamesake {
 			hadName[b.Newest.Volume] = true // without ids, one volume has a record for each name of its group
 		}
 	}
@@ -181,7 +184,7 @@ func shareName(a, b autoscaling.BackupSummary) bool {
 	switch {
 	case a.Volume == b.Volume:
 		return true
-	case a.Below != "" && b.Below != "":
+	case a.Within != "" && b.Within != "":
 		return a.Below == b.Below && a.Within == b.Within
 	}
 	return a.Path != "" && a.Group == b.Group && a.Path == b.Path
@@ -205,17 +208,22 @@ func (x Index) mounts(m mountReader, g *autoscaling.Group, version *autoscaling.
 			continue
 		}
 		v := Volume{Provider: version.Template.Provider, Group: g, Path: b.Newest.Path, IsUnnamed: true, writes: true}
-		if outer := version.MountPath(b.Newest.Below); outer != "" {
+		if outer := version.MountPath(b.Newest.Below); outer != "" && !isOfTwin(b.Newest) {
 			v.Path = path.Join(outer, b.Newest.Within)
 		}
-		if mounts.indexAt(v.Path) >= 0 || !MayKeep(g, version, v.Path) {
+		if !MayKeep(g, version, v.Path) {
 			continue
 		}
 		v = mounts.placed(v)
 		v.writes = v.writes || b.Newest.Below == ""
-		if found := x.recordOf(v); found.Newest.Time != 0 {
-			v.Key = found.Key
+		found := x.recordOf(v)
+		v.Key = found.Key
+		switch n := mounts.indexAt(v.Path); {
+		case found.Newest.Time == 0:
+		case n < 0:
 			mounts = append(mounts, v)
+		case x.displaces(found, mounts[n]):
+			mounts[n] = v
 		}
 	}
 	return mounts.withWrittenPaths()

@@ -15,6 +15,8 @@ import (
 type mountReader struct {
 	r     fsm.Reader
 	inner map[string][]*autoscaling.VolumeHome // the kept volumes, by the volume in which they lie
+
+	savedTwins []autoscaling.BackupRecord // that are awaited
 }
 
 func newMountReader(r fsm.Reader) mountReader {
@@ -22,6 +24,11 @@ func newMountReader(r fsm.Reader) mountReader {
 	for home := range r.VolumeHomes() {
 		if home.Kept && home.Below != "" {
 			m.inner[home.Below] = append(m.inner[home.Below], home)
+		}
+	}
+	for b := range r.BackupRecords() {
+		if isAwaitedTwin(*b) && !isFormer(r, *b) {
+			m.savedTwins = append(m.savedTwins, *b)
 		}
 	}
 	return m
@@ -69,10 +76,16 @@ func (m mountReader) of(g *autoscaling.Group, version *autoscaling.Configuration
 	for n := 0; n < len(mounts); n++ { // ends, because no volume is added twice
 		outer := mounts[n]
 		for _, home := range m.inner[outer.Name] {
+			if m.isTwin(home) && mayBeRenamed(m.r, g) {
+				continue
+			}
 			if target := outer.pathOfInner(home); target != "" && version.Inherits(target) {
 				mounts.addUnnamed(g, home, target)
 			}
 		}
+	}
+	for n, v := range mounts {
+		mounts[n].isTwin = v.IsUnnamed && m.isTwin(v.Home)
 	}
 	return mounts.withWrittenPaths()
 }

@@ -78,7 +78,7 @@ func (p Restorer) Named(r fsm.Reader, to, from autoscaling.BackupKey) ([]Restore
 			continue
 		}
 		candidates := p.Catalog.fitting(x, outer, v.Volume)
-		if len(candidates) == 0 || p.predates(outer.Backup, candidates) {
+		if len(candidates) == 0 || p.isOfOtherClusters(candidates) || p.predates(outer.Backup, candidates) {
 			if v.Name != "" {
 				restores[0].untouched = append(restores[0].untouched, v.Volume)
 			}
@@ -93,6 +93,12 @@ func (p Restorer) Named(r fsm.Reader, to, from autoscaling.BackupKey) ([]Restore
 	return restores, nil
 }
 
+// isOfOtherClusters reports whether the chosen cluster has none of a kept volume's backups. That must not block the
+// restore of the volume around it. If it is missing, its groups go on waiting.
+func (p Restorer) isOfOtherClusters(inner Catalog) bool {
+	return p.Choice.Cluster != "" && len(inner.By(p.Choice.Cluster)) == 0
+}
+
 // predates reports whether a backup is from before its volume had the kept one, of which there are only later backups.
 func (p Restorer) predates(outer Snapshot, inner Catalog) bool {
 	areAllLater := p.Choice.NotAfter != 0 && len(inner.until(p.Choice.NotAfter)) == 0
@@ -102,6 +108,9 @@ func (p Restorer) predates(outer Snapshot, inner Catalog) bool {
 // fitting returns the backups for a kept volume in a restored one. The volume that lay in its place at the time of the
 // outer backup comes first, since the present one may have started empty since.
 func (c Catalog) fitting(x Index, outer Restore, v Volume) Catalog {
+	if !outer.isCopy && x.hasSavedTwin(v) {
+		return c.among(x.find(v))
+	}
 	inside := c.inside(outer.Backup, v)
 	ofThatTime := inside.where(outer.Backup.holds)
 	others := inside.where(func(s Snapshot) bool { return !s.hasLeft(outer.Backup) })
@@ -123,7 +132,12 @@ func (c Catalog) inside(outer Snapshot, v Volume) Catalog {
 		place.Below = outer.Volume
 		place.Within = v.within
 	}
-	return c.In(outer.Key.Namespace).where(func(s Snapshot) bool { return shareName(s.BackupSummary, place) })
+	return c.In(outer.Key.Namespace).where(func(s Snapshot) bool {
+		if isOfTwin(s.BackupSummary) {
+			return s.Below == outer.Volume && s.Group == v.Group.ID && s.Path == v.Path
+		}
+		return shareName(s.BackupSummary, place)
+	})
 }
 
 // complete gives the restore one of the backups, and what reads it. source names their volume.
@@ -181,7 +195,8 @@ func (p Restorer) Together(r fsm.Reader, g *autoscaling.Group, named []Restore) 
 	x := p.Catalog.index(r, g.Namespace)
 	candidates := slices.Clone(named)
 	for _, v := range x.targets() {
-		if p.isMissing(r, v) {
+		isLeftOut := v.below != "" && p.isOfOtherClusters(p.Catalog.among(x.find(v.Volume)))
+		if p.isMissing(r, v) && !isLeftOut {
 			candidates = append(candidates, Restore{Need: v})
 		}
 	}

@@ -44,10 +44,13 @@ func (v Volume) NewSnapshot(r fsm.Reader, stopped []Volume, hasSecret func(comma
 	if v.IsUnnamed {
 		s.Path = v.Path
 		s.Below = v.below
+	}
+	if !v.isTwin {
 		s.Within = v.within
 	}
+	s.contains = newMountReader(r).twinsIn(v)
 	for _, other := range Volumes(r, v.Group.Namespace) {
-		if v.contains(other) {
+		if v.contains(other) && !slices.Contains(s.contains, IDOf(other.Key)) {
 			s.contains = append(s.contains, IDOf(other.Key))
 		}
 	}

@@ -27,6 +27,7 @@ type Volume struct {
 
 	below, within string // the named volume in which a kept one lies, and its path in that
 	writes        bool
+	isTwin        bool
 	writtenPaths  []string // of all volumes of the group
 	mounts        []Volume // the same volume in each group that has it
 }
@@ -96,6 +97,11 @@ func chooseSaver(mounts []Volume) Volume {
 	}
 	choice := volumes.ChooseBackup(described)
 	saver := mounts[choice.Saver]
+	for _, v := range mounts {
+		if ownsTwin := v.isTwin && v.Home.Mount.Group == v.Group.ID; ownsTwin && choice.Method == autoscaling.BackupFiles {
+			saver = v
+		}
+	}
 	saver.Method = choice.Method
 	saver.HasOtherWriter = choice.HasOtherWriter
 	saver.mounts = mounts

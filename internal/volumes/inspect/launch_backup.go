@@ -18,7 +18,11 @@ func (l *launchCheck) awaitRestore() plan.Fact {
 	if !mayHaveBackups || l.m.Action != plan.Ensure || !l.Reader.HasLevel(5) {
 		return nil
 	}
-	created := slices.DeleteFunc(backups.Needs(l.Reader, l.group, l.version), func(n backups.Need) bool { return !l.mayCreate(n) })
+	needs := backups.Needs(l.Reader, l.group, l.version)
+	if why := backups.ObstacleAmongTwins(l.Reader, l.group, needs, l.i.ID.IsJob()); why != "" {
+		return l.wait(why)
+	}
+	created := slices.DeleteFunc(needs, func(n backups.Need) bool { return !l.mayCreate(n) })
 	created, err := l.withDeclared(created)
 	if plan.FailsLaunch(err) {
 		return l.m.LaunchFailure(err)
@@ -65,7 +69,9 @@ func (l *launchCheck) getsUnrecorded(n backups.Need) bool {
 			return false
 		}
 		outer := l.version.MountPath(v.Kept.Below)
-		return outer != "" && path.Join(outer, v.Kept.Within) == n.Path
+		saved := n.Record.Newest
+		mayBeTwin := saved.Within == "" && saved.Group == l.group.ID && saved.Volume != v.Name && v.Kept.Group != l.resource()
+		return !mayBeTwin && outer != "" && path.Join(outer, v.Kept.Within) == n.Path
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // recoverHostname returns the fact that gives the records a host name which only the engine knows, as in a new cluster
-// on old hosts; or nil.
+// on old hosts; or nil. The launch waits if several names may be its own.
 func (l *launchCheck) recoverHostname() plan.Fact {
 	if l.m.Action != plan.Ensure || l.i.ID.IsJob() {
 		return nil
@@ -18,6 +18,9 @@ func (l *launchCheck) recoverHostname() plan.Fact {
 	homes := lifecycle.HomesWithoutHostname(l.Reader, l.group, l.version)
 	name := l.listedHostname(homes)
 	if name == "" {
+		if why := lifecycle.HostnameDoubt(l.Reader, l.group, l.version); why != "" {
+			return l.wait(why)
+		}
 		return nil
 	}
 	return l.whileDue(func(tx *fsm.Tx, _ *autoscaling.Instance) {

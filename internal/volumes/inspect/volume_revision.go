@@ -54,6 +54,9 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 	case isListed && v != nil && v.LastMount != nil && s.servedMount(home) == home.Mount: // between two surveys
 		home.Left = false
 	}
+	if home.Released && isListed && s.hasSettledWithOuter(home, v) {
+		home.Released = false
+	}
 	isElsewhere := s.launch != nil && s.launch.Host != home.Host
 	if isElsewhere && lifecycle.IsForcedOut(s.Reader, was) { // the drain may end before the launch does
 		home.Released = true
@@ -62,6 +65,18 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 		home.Doubt = s.remainingDoubt(home)
 	}
 	return home
+}
+
+// hasSettledWithOuter reports whether a kept volume is in use within a shared one that is not released. No launch may end
+// its own release, since it passes from one sharer to the next.
+func (s *survey) hasSettledWithOuter(home *autoscaling.VolumeHome, v *providers.Volume) bool {
+	g := s.GroupByID(home.Mount.Namespace, home.Mount.Group)
+	h := s.Host(s.provider, home.Host)
+	if g == nil || !g.Shares(home.Below) || h.Cordoned || h.IsBought() || s.launch != nil {
+		return false
+	}
+	outer := s.VolumeHome(s.provider, home.Below)
+	return lifecycle.VolumeState(s.Reader, outer) == volumes.Bound && outer.IsOn(h) && s.isMountedBy(g, v)
 }
 
 // servedMount returns where the last instance of an exclusive group has written a named volume, or nothing. A survey

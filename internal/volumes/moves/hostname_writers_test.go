@@ -2,12 +2,9 @@ package moves_test
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -16,18 +13,10 @@ func (w *saving) hostname(group string) string {
 	return lifecycle.Hostname(r, w.Group(group), lifecycle.ConfigurationOf(r, w.Group(group)))
 }
 
-// addWriter starts an exclusive group that shares the volume logs. All simulated machines generate one host name, so
-// this replaces it by a name that tells the group.
+// addWriter starts an exclusive group that shares the volume logs, with a host name that tells the group.
 func (w *saving) addWriter(id string, more ...string) {
 	w.group(id, exclusively(nil, "logs"), append(more, "logs:/logs")...)
-	generated := id + "/" + w.instances(id)[0].MachineID[:12]
-	w.Write(func(tx *fsm.Tx) {
-		for _, was := range slices.Collect(tx.VolumeHomes()) {
-			home := *was
-			home.Hostnames = autoscaling.WriterHostnames(strings.Replace(string(was.Hostnames), generated, id+"/of-"+id, 1))
-			tx.PutVolumeHome(&home)
-		}
-	})
+	w.nameMachine(id, "of-"+id)
 }
 
 func (w *saving) renameWriter(from, to string) {

@@ -19,6 +19,7 @@ import (
 type saving struct {
 	*world
 	catalog backups.Catalog
+	expired int // how many snapshots have left the catalog
 }
 
 func newSaving(t *testing.T, catalog ...backups.Snapshot) *saving {
@@ -47,7 +48,7 @@ func (w *saving) save(name string) {
 	all := w.volume(name).WithCompanions(r)
 	for _, v := range all {
 		s := v.NewSnapshot(r, all, func(command []string) bool { return slices.Contains(command, "hunter2") })
-		id := fmt.Sprint(v.Name, len(w.catalog))
+		id := fmt.Sprint(v.Name, len(w.catalog)+w.expired)
 		w.catalog = append(w.catalog, backups.ParseSnapshot(id, w.Now, 1, slices.Concat(s.Tags(), s.GoodTags())))
 	}
 	w.list()
@@ -60,7 +61,8 @@ func (w *saving) volume(name string) backups.Volume {
 	return v
 }
 
-// restore returns the snapshots that the volumes get, and the warnings; or the error. The hosts have the recorded volumes.
+// restore returns the snapshots that the volumes get, and the warnings; or the error. By default, the hosts have
+// the recorded volumes.
 func (w *saving) restore(req control.RestoreVolumesRequest, names ...string) string {
 	req.Namespace = "default"
 	req.All = len(names) == 0
@@ -69,7 +71,9 @@ func (w *saving) restore(req control.RestoreVolumesRequest, names ...string) str
 		req.More = names[1:]
 	}
 	req.Catalog = w.catalog
-	req.Listings = w.listings()
+	if req.Listings == nil {
+		req.Listings = w.listings()
+	}
 	var got []string
 	err := w.Do(func(tx *fsm.Tx) error {
 		begun, err := w.Ops.RestoreVolumes(tx, req)

@@ -212,12 +212,13 @@ func (p *Plan) Loaders(t *Turn) (loaders []*Turn) {
 		shared := common(t.Group.SharedVolumes, append([]string{b.Volume}, b.LiesIn...))
 		isDump := b.Method == string(autoscaling.BackupDump)
 		lacksWriter := b.KeptPath != "" && len(common(shared, data.Written(t.Configuration))) == 0
+		isOnlyForItsGroup := b.KeptPath != "" && b.InnerPath == ""
 		for _, other := range p.Turns {
 			writes := len(common(shared, data.Written(other.Configuration))) > 0
 			mayRead := len(other.Group.Backup.GetRestore()) > 0 || other.ID == b.Group
 			switch {
 			case !writes:
-			case isDump && mayRead, !isDump && lacksWriter && !other.Once:
+			case isDump && mayRead, !isDump && lacksWriter && !other.Once, isOnlyForItsGroup && other.ID == b.Group:
 				loaders = Union(loaders, []*Turn{other})
 				lacksWriter = false
 			}

@@ -1,0 +1,114 @@
+package backups
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// Twins are kept volumes of several groups at one place in a shared volume. Sharers that started together before 0.7.0
+// have them. The place cannot name a twin, so its backups omit Within, and only its group and path find them.
+
+func isOfTwin(b autoscaling.BackupSummary) bool { return b.Below != "" && b.Within == "" }
+
+func isAwaitedTwin(b autoscaling.BackupRecord) bool {
+	return isOfTwin(b.Newest) && !b.Newest.Left && IsAwaited(b)
+}
+
+// isTwin reports whether another group has a volume, or an awaited backup, in the place of this one.
+func (m mountReader) isTwin(home *autoscaling.VolumeHome) bool {
+	if home == nil || home.Left {
+		return false
+	}
+	hasSavedTwin := slices.ContainsFunc(m.savedTwins, func(b autoscaling.BackupRecord) bool {
+		isAtPlace := b.Key.Namespace == home.Mount.Namespace && b.Newest.Below == home.Below && b.Newest.Path == home.Mount.Path
+		return isAtPlace && IDOf(b.Key) != home.ID
+	})
+	return hasSavedTwin || slices.ContainsFunc(m.inner[home.Below], func(other *autoscaling.VolumeHome) bool {
+		isBeside := other.Store == home.Store && other.Mount.Namespace == home.Mount.Namespace
+		hasPlace := other.Within == home.Within && (home.Within != "" || other.Mount.Path == home.Mount.Path)
+		return isBeside && hasPlace && other.Mount.Group != home.Mount.Group && !other.Left && !other.Released
+	})
+}
+
+// twinsIn returns the ids of the saved twins in a volume. One counts until a person gives it up, also without its group.
+func (m mountReader) twinsIn(outer Volume) (ids []string) {
+	for _, b := range m.savedTwins {
+		if b.Key.Namespace == outer.Key.Namespace && b.Newest.Below == outer.Name {
+			ids = append(ids, IDOf(b.Key))
+		}
+	}
+	return ids
+}
+
+// mayBeRenamed reports whether the group may be any twin's under another name. It gets none, or it would save and restore
+// that one as its own.
+func mayBeRenamed(r fsm.Reader, g *autoscaling.Group) bool {
+	return g.Exclusive && !isTask(g) && lifecycle.LastServed(r, g) == nil
+}
+
+// hasSavedTwin reports whether the volume's group has saved a twin at its path.
+func (x Index) hasSavedTwin(v Volume) bool {
+	return slices.ContainsFunc(x.records, func(b autoscaling.BackupRecord) bool { return isAwaitedTwin(b) && x.hasNameOf(b, v) })
+}
+
+// displaces reports whether a group needs the record's volume, though it would get another group's at that path.
+func (x Index) displaces(own autoscaling.BackupRecord, present Volume) bool {
+	isOfOther := present.IsUnnamed && present.Home != nil && present.Home.Mount.Group != present.Group.ID
+	if !isOfOther || own.Key == present.Key || own.Newest.Volume == present.Name || own.Newest.Group != present.Group.ID {
+		return false
+	}
+	// Backups from before 0.7.0 tell of no twin. Their groups get one by one what they would get in a single restore.
+	source := x.r.BackupRecord(present.Key).Newest
+	isJustRestored := source.Time != 0 && source.Within == "" && source.Volume != present.Name
+	mayBeTwin := own.Newest.Below == "" && IsAwaited(own) && isJustRestored && source.Volume != own.Newest.Volume
+	return isAwaitedTwin(own) || mayBeTwin
+}
+
+// ObstacleAmongTwins returns why a group that has none of the twins in its volumes must not start, or "". Unless it may
+// be renamed, it only waits until there is one.
+func ObstacleAmongTwins(r fsm.Reader, g *autoscaling.Group, needs []Need, isJob bool) note.Note {
+	x := IndexOf(r, g.Namespace)
+	isNew := !isJob && mayBeRenamed(r, g)
+	for _, outer := range needs {
+		twins := slices.DeleteFunc(slices.Clone(x.records), func(b autoscaling.BackupRecord) bool {
+			return !isAwaitedTwin(b) || b.Newest.Below != outer.Name
+		})
+		if len(twins) == 0 || outer.Path == "" {
+			continue
+		}
+		isChoiceOpen := len(twins) > 1 || !x.isOfAnother(twins[0], Volume{})
+		hasOne := slices.ContainsFunc(x.homes, func(home *autoscaling.VolumeHome) bool { return home.Below == outer.Name && !home.Left })
+		takesAny := !isNew || !isChoiceOpen
+		if takesAny && hasOne {
+			continue
+		}
+		settles := func(n Need) bool {
+			owner := n.Record.Newest.Group
+			if n.Home != nil {
+				owner = n.Home.Mount.Group
+			}
+			isOwn := !n.IsUnnamed || owner == g.ID
+			return strings.HasPrefix(n.Path, outer.Path+"/") && isOwn
+		}
+		if !slices.ContainsFunc(needs, settles) {
+			return describeTwins(g, twins)
+		}
+	}
+	return ""
+}
+
+func describeTwins(g *autoscaling.Group, twins []autoscaling.BackupRecord) note.Note {
+	var owners []string
+	for _, b := range twins {
+		owners = append(owners, b.Newest.Group+" at "+b.Newest.Path)
+	}
+	return note.Text(fmt.Sprintf("groups have their own kept volumes in %s (%s), and none is known to be that of %s: "+
+		"restore them under these names, mount one by its name, or give one up with `asctl group release-volume GROUP -n %s`",
+		twins[0].Newest.Below, strings.Join(owners, ", "), g.ID, g.Namespace))
+}
