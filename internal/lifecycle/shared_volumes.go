@@ -193,14 +193,20 @@ func HostsOfSharedVolume(r fsm.Reader, g *autoscaling.Group, provider, volume st
 		hosts = append(hosts, home.Host)
 	}
 	for _, sharer := range append(SharersOf(r, g.Namespace, provider, volume), g) {
-		for i := range r.InstancesAndJobs(sharer.UID) {
-			mounts, _ := r.ConfigurationVersion(i.Configuration, i.Version).Mounts(volume)
-			hasMachine := i.Provider == provider && i.MachineID != ""
-			if mounts && hasMachine && IsStaying(i) {
-				hosts = append(hosts, i.Host)
-			}
-		}
+		hosts = append(hosts, hostsMounting(r, sharer, provider, volume)...)
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)
+}
+
+// hostsMounting returns the host of each machine of the group that mounts the volume and stays, whatever its version.
+func hostsMounting(r fsm.Reader, g *autoscaling.Group, provider, volume string) (hosts []string) {
+	for i := range r.InstancesAndJobs(g.UID) {
+		mounts, _ := r.ConfigurationVersion(i.Configuration, i.Version).Mounts(volume)
+		hasMachine := i.Provider == provider && i.MachineID != ""
+		if mounts && hasMachine && IsStaying(i) {
+			hosts = append(hosts, i.Host)
+		}
+	}
+	return hosts
 }

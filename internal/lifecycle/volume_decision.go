@@ -28,6 +28,9 @@ func FollowedVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configur
 		volume.Name = name
 		volume.Shared = g.Shares(name)
 		volume.Mounted, _ = v.Mounts(name)
+		if volume.Home != nil && !volume.Shared && isExclusiveLaunch(r, g.UID, except) {
+			volume.HasReaders = len(SharersOnHost(r, volume.Home, except)) > 0
+		}
 		if volume.Home != nil && IsVolumeTaken(r, g, volume.Home) {
 			volume.Rival = DescribeRival(r, g, volume.Home)
 		}
@@ -39,6 +42,16 @@ func FollowedVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configur
 		followed = append(followed, volume)
 	}
 	return followed
+}
+
+// isExclusiveLaunch reports whether the instance or job is a launch of a group that is exclusive already. A group that
+// is only becoming so has its data where its machines are, whatever the records say.
+func isExclusiveLaunch(r fsm.Reader, group autoscaling.UID, id autoscaling.InstanceID) bool {
+	if id == "" {
+		return false
+	}
+	i := r.Instance(group, id)
+	return i != nil && i.State.Launching() && r.Group(group).Exclusive
 }
 
 func recordedVolume(r fsm.Reader, home *autoscaling.VolumeHome, except autoscaling.InstanceID) volumes.Volume {

@@ -94,6 +94,7 @@ func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
 		}
 		next := *home
 		mounts, _ := ConfigurationOf(tx.Reader, g).Mounts(home.Name)
+		mounts = mounts || len(hostsMounting(tx.Reader, g, home.Provider, home.Name)) > 0
 		awaitsHeir := home.Mount.Group != "" && !home.Left && !mounts // merely listing it changes nothing about its data
 		if !IsVolumeNamed(tx.Reader, home) && !awaitsHeir {
 			next.Store = ""

@@ -20,6 +20,8 @@ type Volume struct {
 	Rival     note.Note // why another group keeps this one from it
 	// Occupied is set for a released volume while a group that shares it runs on its host.
 	Occupied bool
+	// HasReaders is set for the launch of a writer that does not list the volume, while groups that do are on its host.
+	HasReaders bool
 }
 
 func (v Volume) isOn(h *autoscaling.Host) bool { return v.Home != nil && h != nil && v.Home.IsOn(h) }

@@ -31,7 +31,7 @@ type Listings interface {
 }
 
 // leads reports whether launches go to the record's host. Any other record goes to the host of its group's launch.
-func (v Volume) leads() bool { return v.Shared || v.Inherited }
+func (v Volume) leads() bool { return v.Shared || v.Inherited || v.HasReaders }
 
 // LeadsAway reports whether a launch on the host has to leave it for the volume, and so must change no record.
 func (v Volume) LeadsAway(h *autoscaling.Host) bool { return v.leads() && v.binds() && !v.isOn(h) }
