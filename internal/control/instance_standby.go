@@ -1,6 +1,8 @@
 package control
 
 import (
+	"fmt"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -77,7 +79,7 @@ func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscalin
 		func() *refusal { return refuseRequest(tx, g, &a) },
 		func() *refusal { return refuseIfSuspended(g, autoscaling.ProcessLaunch) },
 		func() *refusal { return checkStates(instances, autoscaling.Standby) },
-		func() *refusal { return refuseOutOfBounds(g, to) },
+		func() *refusal { return refuseReturn(g, to) },
 		func() *refusal { return o.refuseUnusable(tx, g) },
 		func() *refusal { return refuseBeyondBound(tx, g, to) },
 	); r != nil {
@@ -91,4 +93,14 @@ func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscalin
 	}
 	lifecycle.SettleActivity(tx, activity.ID)
 	return tx.Activity(activity.ID), nil
+}
+
+// refuseReturn is refuseOutOfBounds with the way out: a group of fixed size is always at max_size.
+func refuseReturn(g *autoscaling.Group, to int32) *refusal {
+	r := refuseOutOfBounds(g, to)
+	if to > g.Max {
+		remedy := fmt.Sprintf("a return from standby raises it: set max_size to %d first, and lower it again afterwards", to)
+		r.message = note.Because(r.message, note.Text(remedy))
+	}
+	return r
 }

@@ -35,10 +35,15 @@ func (o Operations) CreateRule(tx *fsm.Tx, req CreateChildRequest[autoscaling.Ru
 
 // UpdateRule changes a rule.
 func (o Operations) UpdateRule(tx *fsm.Tx, req UpdateChildRequest[autoscaling.Rule]) (*autoscaling.Rule, error) {
-	r, err := rules.update(tx, req, o.checkRule)
+	var before *autoscaling.Rule
+	r, err := rules.update(tx, req, func(tx *fsm.Tx, g *autoscaling.Group, r, was *autoscaling.Rule) error {
+		before = was
+		return o.checkRule(tx, g, r, was)
+	})
 	if err != nil {
 		return nil, err
 	}
+	o.releaseLastWindow(tx, before)
 	updateNoScaleIn(tx, r.Group)
 	return r, nil
 }
@@ -63,9 +68,9 @@ func (o Operations) ResetRule(tx *fsm.Tx, req ChildRequest) (*autoscaling.Rule, 
 
 // DeleteRule deletes a rule. It is refused with IN_USE while a task names the rule.
 func (o Operations) DeleteRule(tx *fsm.Tx, req ChildRequest) error {
-	var group autoscaling.UID
+	var was *autoscaling.Rule
 	err := rules.delete(tx, req, func(g *autoscaling.Group, r *autoscaling.Rule) error {
-		group = g.UID
+		was = r
 		if user := taskExecuting(tx, g.UID, r.ID); user != "" {
 			err := autoscaling.Errorf(autoscaling.InUse, "%s executes rule %s", user, r.ID)
 			err.Resource = autoscaling.RuleResource(g.Namespace, g.ID, r.ID)
@@ -74,7 +79,8 @@ func (o Operations) DeleteRule(tx *fsm.Tx, req ChildRequest) error {
 		return nil
 	})
 	if err == nil {
-		updateNoScaleIn(tx, group)
+		o.releaseLastWindow(tx, was)
+		updateNoScaleIn(tx, was.Group)
 	}
 	return err
 }
@@ -107,8 +113,7 @@ func updateNoScaleIn(tx *fsm.Tx, group autoscaling.UID) {
 		if r.Disabled || r.Observes || r.Window != nil { // a window leaves the size to the others, or else to min_size
 			continue
 		}
-		follows := r.Load != nil || r.TargetTracking != nil && !r.TargetTracking.DisableScaleIn
-		enabled, canShrink = true, canShrink || follows || scaling.CanScaleIn(r)
+		enabled, canShrink = true, canShrink || scaling.FollowsLoadDown(r) || scaling.CanScaleIn(r)
 	}
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
 		if enabled && !canShrink {

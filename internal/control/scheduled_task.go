@@ -22,7 +22,7 @@ func FindScheduledTask(r fsm.Reader, name ChildName) (*autoscaling.Group, *autos
 	return scheduledTasks.find(r, name)
 }
 
-// CreateScheduledTask creates a scheduled task and plans its first run.
+// CreateScheduledTask creates a scheduled task and plans its first run. One whose times have passed is stored as finished.
 func (o Operations) CreateScheduledTask(
 	tx *fsm.Tx, req CreateChildRequest[autoscaling.ScheduledTask],
 ) (*autoscaling.ScheduledTask, error) {
@@ -73,6 +73,11 @@ func (o Operations) checkScheduledTask(tx *fsm.Tx, g *autoscaling.Group, t, was 
 			recordMissedRun(tx, g, t, was.NextRun) // the new times begin with the next run
 		}
 	}
+	isDated := t.Cron == "" || t.EndTime != autoscaling.Never
+	if was == nil && isDated && scaling.CheckRunsLeft(t, tx.Now()) != nil {
+		t.NextRun, t.RetryTime = 0, 0 // an old manifest has to apply to a new cluster
+		return nil
+	}
 	return planNextRun(tx, t)
 }
 
@@ -97,23 +102,17 @@ func planNextRun(tx *fsm.Tx, t *autoscaling.ScheduledTask) error {
 	if t.Disabled {
 		return nil
 	}
+	if last := t.LastRun; t.Cron == "" && last != nil && last.Outcome == autoscaling.RunRun && last.Time == t.StartTime {
+		return nil
+	}
+	if err := scaling.CheckRunsLeft(t, tx.Now()); err != nil {
+		return err
+	}
 	if t.Cron == "" {
-		if last := t.LastRun; last != nil && last.Outcome == autoscaling.RunRun && last.Time == t.StartTime {
-			return nil
-		}
-		if tx.Now() > t.StartTime.Add(t.LaunchWindow) {
-			return autoscaling.FieldErrorf("start_time", "%s and its launch window of %s have passed", t.StartTime, t.LaunchWindow)
-		}
 		t.NextRun = t.StartTime
 		return nil
 	}
 	next, err := scaling.NextRun(t, tx.Now())
-	if err != nil {
-		return err
-	}
-	if next == 0 {
-		return autoscaling.FieldErrorf("end_time", "schedule %q has no run before %s", t.Cron, t.EndTime)
-	}
 	t.NextRun = next
-	return nil
+	return err
 }

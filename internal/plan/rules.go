@@ -47,6 +47,9 @@ type Rules struct {
 	launchTime time.Duration
 	timedAt    *fsm.Counts // the group's when launchTime was measured; it takes a launch to change that
 
+	fromWindow   int32
+	windowReadAt *autoscaling.Group // as it was when fromWindow was read
+
 	requestsByNode map[string]float64 // in the last period of a latency rule
 }
 
@@ -107,7 +110,7 @@ func (s *Rules) setRules(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 		return
 	}
 	isFirst := s.rules == nil
-	s.rules = rules
+	s.rules, s.windowReadAt = rules, nil
 	s.scaler.SetRules(rules)
 	s.scaler.RestoreBelief(g.Latency)
 	if isFirst {
@@ -187,25 +190,22 @@ func (s *Rules) fleet(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, 
 		Version: version, Launching: r.Counts(g.UID).Serving < g.Desired, Refreshing: g.Refresh.Runs(),
 		Desired: g.Desired, Min: g.AutomaticMin(), Max: g.Max, LaunchTime: s.launchTime, Asleep: g.IsAsleep(),
 		HasAllotment: v != nil && v.Template.CPUMillis > 0,
-		HasTasks:     hasEnabledTasks(r, g.UID),
+		Handover:     control.HandoverOf(r, g, now),
+		FromWindow:   s.windowCapacity(r, g),
 		Objection:    cmp.Or(in.Operations.RuleChangeObstacle(r, g, g.Desired-1), AlarmObjection(r, g, now, in.AlarmInputs)),
 		Hold:         cmp.Or(control.RuleHold(g, now), control.SleepHold(r, g, now)),
 	}
 }
 
-// hasEnabledTasks reports whether an alarm or a schedule may still change the group's capacity.
-func hasEnabledTasks(r fsm.Reader, group autoscaling.UID) bool {
-	for alarm := range r.AlarmTasks(group) {
-		if !alarm.Disabled {
-			return true
-		}
+// windowCapacity is control.WindowCapacity, which it calls again only after a change of the group.
+func (s *Rules) windowCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
+	if control.FollowsLoadDown(r, g.UID) {
+		return 0
 	}
-	for task := range r.ScheduledTasks(group) {
-		if task.Job == nil && control.ScheduledTaskWake(task) != 0 {
-			return true
-		}
+	if was := s.windowReadAt; was == nil || was.Desired != g.Desired || was.Generation != g.Generation {
+		s.fromWindow, s.windowReadAt = control.WindowCapacity(r, g, autoscaling.MaxActivities), g
 	}
-	return false
+	return s.fromWindow
 }
 
 // Floor is the control.Floor of a group whose continuous rules are evaluated by s, which may be nil.

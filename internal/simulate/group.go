@@ -83,7 +83,14 @@ func (g *group) fleetForRules(f *Fleet) scaling.Fleet {
 		Desired: f.Desired, Min: g.spec.Min, Max: g.spec.Max, Launching: f.Pending() > 0,
 		LaunchTime: g.workload.options.LaunchTime, HasAllotment: true,
 		MaxErrorPercent: g.spec.RolloutOrDefault().MaxErrorPercent,
-		HasTasks:        len(g.alarms) > 0 || slices.ContainsFunc(g.tasks, (*task).hasRuns),
+	}
+	for _, a := range g.alarms {
+		for _, rule := range a.rules {
+			in.Handover.AddAlarm(a.task, rule, f.Desired)
+		}
+	}
+	for _, t := range g.tasks {
+		in.Handover.AddTask(&t.ScheduledTask, t.rule, f.Desired, f.Now)
 	}
 	if g.alarmsObject(f, true) {
 		in.Objection = held

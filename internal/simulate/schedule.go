@@ -36,6 +36,7 @@ func (g *group) runTasks(f *Fleet) {
 		if t.hasRuns() && t.NextRun <= f.Now {
 			runs, _ := scaling.Due(&t.ScheduledTask, t.NextRun, f.Now) // the schedule is valid
 			due = append(due, dueTask{t, runs})
+			t.LastRun = &autoscaling.LastRun{Time: t.NextRun}
 		}
 	}
 	slices.SortStableFunc(due, func(a, b dueTask) int { return cmp.Compare(a.Run, b.Run) })

@@ -3,7 +3,7 @@ package scaling
 // release is the state of the capacity that a window has held. A window does not scale in, so in a group that has
 // nothing else to lower desired, the Scaler does it once when the window ends.
 //
-//	releaseNone ── windowEnded ──▶ releasePending ── cancel, settle ──▶ releaseNone
+//	releaseNone ── windowEnded, settle ──▶ releasePending ── cancel, settle ──▶ releaseNone
 type release uint8
 
 const (
@@ -22,11 +22,15 @@ func (r *release) windowEnded(desiredWasSet bool) {
 // cancel drops a release, because the rules have changed or another party has set desired.
 func (r *release) cancel() { *r = releaseNone }
 
-// settle ends a release once desired is down to what the rules need, or if a metric or a task sets the size.
-func (r *release) settle(f *Fleet, needed int32, hasMetric bool) {
-	isTakenOver := hasMetric || f.HasTasks
-	isDone := f.Desired <= max(f.Min, needed)
-	if isTakenOver || isDone {
+// settle starts a release whose beginning the Scaler has not seen: a window has set more than the rules need. It ends
+// one once desired is down to what rules and schedules ask for, or if something else lowers desired.
+func (r *release) settle(f *Fleet, needed int32, scalesIn bool) {
+	isTakenOver := scalesIn || f.Handover.IsTaken
+	isDone := f.Desired <= max(f.Min, needed, f.Handover.Scheduled)
+	switch {
+	case isTakenOver || isDone:
 		*r = releaseNone
+	case f.FromWindow > needed:
+		*r = releasePending
 	}
 }

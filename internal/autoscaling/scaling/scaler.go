@@ -34,7 +34,8 @@ type Fleet struct {
 	Desired, Min, Max int32
 	LaunchTime        time.Duration
 	HasAllotment      bool      // instances have cpu_millis, so cpu_utilization has the ceiling 100
-	HasTasks          bool      // enabled alarms or schedules take over when a window ends
+	Handover          Handover  // for the end of a window
+	FromWindow        int32     // the desired capacity that a window has set, unless it was released or overruled
 	Asleep            bool      // the group has scaled to zero, so a rule is expected to have no data
 	Objection         note.Note // why the group must not shrink now
 	Hold              note.Note // why desired must not change at all
@@ -139,7 +140,7 @@ func (s *Scaler) Step(now autoscaling.Time, f Fleet, observe func(*autoscaling.R
 		switch {
 		case now < r.next:
 		case r.rule.Window != nil:
-			if r.stepWindow(now, &s.fleet) {
+			if r.stepWindow(now) {
 				s.release.windowEnded(wasSet)
 			}
 		default:
@@ -184,7 +185,7 @@ func (s *Scaler) begin(now autoscaling.Time, f *Fleet) (wasSet bool) {
 func (s *Scaler) decide(mayScaleIn bool) int32 {
 	f := &s.fleet
 	s.winner, s.objector, s.clamp, s.desired = nil, nil, ClampNone, f.Desired
-	scalesIn, measures := false, false
+	scalesIn := false
 	for _, r := range s.rules {
 		r.recommend(f.Desired)
 		s.obeyCanary(r)
@@ -197,10 +198,10 @@ func (s *Scaler) decide(mayScaleIn bool) int32 {
 		if s.objector == nil && !r.isLimited && r.objects(s.now, s.samplesSince) {
 			s.objector = r
 		}
-		scalesIn, measures = scalesIn || r.scalesIn(), measures || r.rule.Window == nil
+		scalesIn = scalesIn || r.scalesIn()
 	}
 	if s.winner != nil {
-		s.release.settle(f, s.largestOut(), measures)
+		s.release.settle(f, s.largestOut(), scalesIn)
 		lowersDesired := scalesIn || s.release == releasePending
 		s.follow(mayScaleIn && lowersDesired)
 	}
@@ -225,6 +226,9 @@ func (s *Scaler) decide(mayScaleIn bool) int32 {
 // follow moves desired to the winner's recommendation, as far as bounds and objections allow.
 func (s *Scaler) follow(mayScaleIn bool) {
 	f, to := &s.fleet, s.winner.capacity
+	if s.release == releasePending {
+		to = max(to, f.Handover.Scheduled)
+	}
 	if to < f.Desired && (!mayScaleIn || s.objector != nil || f.Objection != "") {
 		to = f.Desired
 	}

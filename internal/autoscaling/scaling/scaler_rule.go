@@ -228,9 +228,7 @@ func (r *ruleState) beats(other *ruleState) bool {
 }
 
 // scalesIn reports whether the rule lowers desired. Any other only raises it and holds it up.
-func (r *ruleState) scalesIn() bool {
-	return r.rule.Load != nil || r.rule.TargetTracking != nil && !r.rule.TargetTracking.DisableScaleIn
-}
+func (r *ruleState) scalesIn() bool { return FollowsLoadDown(r.rule) }
 
 // objects reports whether the rule knows too little for the group to shrink.
 func (r *ruleState) objects(now, samplesSince autoscaling.Time) bool {

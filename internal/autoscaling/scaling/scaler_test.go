@@ -332,7 +332,7 @@ func TestAWindowRaisesHoldsAndReleases(t *testing.T) {
 
 func TestOthersTakeOverWhenAWindowEnds(t *testing.T) {
 	g := newScaled(3, morningRule())
-	g.HasTasks = true
+	g.Handover.IsTaken = true
 	g.expect(t, 3, 3, 3, 6, 6, 6, 6)
 	during, _ := g.Floor(g.time)
 	if atEnd, objection := g.Floor(g.time.Add(tick)); during != 6 || atEnd != 0 || objection != "" {
@@ -344,13 +344,10 @@ func TestOthersTakeOverWhenAWindowEnds(t *testing.T) {
 	g.expect(t, 2, 2, 2, 6, 6, 6, 6, 2)
 }
 
-func TestANewLeaderReleasesAWindowThatHasJustEnded(t *testing.T) {
-	for _, c := range []struct {
-		after         time.Duration
-		desired, want int32
-	}{{3 * time.Minute, 6, 0}, {3 * time.Minute, 5, 5}, {time.Hour, 6, 6}} {
-		g := newScaled(c.desired, morningRule())
-		g.time = midnight.Add(c.after)
+func TestANewLeaderReleasesWhatAWindowHasSet(t *testing.T) {
+	for _, c := range []struct{ fromWindow, scheduled, want int32 }{{6, 0, 0}, {6, 4, 4}, {0, 0, 6}} {
+		g := newScaled(6, morningRule())
+		g.time, g.FromWindow, g.Handover.Scheduled = midnight.Add(time.Hour), c.fromWindow, c.scheduled
 		g.expect(t, c.want)
 	}
 }

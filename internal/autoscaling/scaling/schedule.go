@@ -66,3 +66,18 @@ func Due(t *autoscaling.ScheduledTask, cursor, now autoscaling.Time) (DueRuns, e
 	d.Next = run
 	return d, nil
 }
+
+// CheckRunsLeft returns an error if no run of a valid task can start any more.
+func CheckRunsLeft(t *autoscaling.ScheduledTask, now autoscaling.Time) error {
+	if t.Cron == "" {
+		if now > t.StartTime.Add(t.LaunchWindow) {
+			return autoscaling.FieldErrorf("start_time", "%s and its launch window of %s have passed", t.StartTime, t.LaunchWindow)
+		}
+		return nil
+	}
+	next, err := NextRun(t, now)
+	if err == nil && next == autoscaling.Never {
+		return autoscaling.FieldErrorf("end_time", "schedule %q has no run before %s", t.Cron, t.EndTime)
+	}
+	return err
+}

@@ -61,15 +61,20 @@ func stepCanScaleIn(r *autoscaling.StepRule) bool {
 // AlarmCanScaleOut reports whether a breach of the alarm could make the rule ask for more than desired. Of a step rule,
 // only the steps on the breaching side of the threshold count. The group's bounds do not.
 func AlarmCanScaleOut(a *autoscaling.AlarmTask, r *autoscaling.Rule, desired int32) bool {
+	return alarmCanMove(a, r, desired, 1)
+}
+
+// alarmCanMove is AlarmCanScaleOut for the direction 1, and its opposite for -1.
+func alarmCanMove(a *autoscaling.AlarmTask, r *autoscaling.Rule, desired int32, direction int64) bool {
 	if r.Step == nil {
-		return r.Simple != nil && change(r.Simple, desired) > 0
+		return r.Simple != nil && sign(change(r.Simple, desired)) == direction
 	}
 	return slices.ContainsFunc(r.Step.Steps, func(s autoscaling.RuleStep) bool {
 		lower, upper := s.Bounds()
 		adjustment := r.Step.Simple(s)
 		breaching := breaches(a.Comparison, -1, 0) && lower < 0 || breaches(a.Comparison, 1, 0) && upper > 0 ||
 			breaches(a.Comparison, 0, 0) && isInStep(s, 0, 0)
-		return breaching && change(&adjustment, desired) > 0
+		return breaching && sign(change(&adjustment, desired)) == direction
 	})
 }
 

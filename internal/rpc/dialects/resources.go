@@ -92,6 +92,9 @@ func Get[M proto.Message](ctx context.Context, c *Call, name string) (M, error) 
 
 // Create creates a resource.
 func Create[R Resource](ctx context.Context, c *Call, parent, id string, r R) (R, error) {
+	if err := refusePastTask(r); err != nil {
+		return r, err
+	}
 	field := SnakeCase(kindOf[R]())
 	reply, err := c.invoke(ctx, "Create"+kindOf[R](), fields{"parent": parent, field + "_id": id, field: r})
 	return orCurrent(ctx, c, FullName[R](parent, id), reply.Interface().(R), err)

@@ -82,7 +82,13 @@ func TestTheBeginningOfTimeIsATime(t *testing.T) {
 		}
 		task := rpctest.NightTask()
 		task.Recurrence, task.StartTime = nil, timestamppb.New(at)
-		_, err := api.CreateScheduledTask(ctx, &pb.CreateScheduledTaskRequest{Parent: rpctest.Web, ScheduledTaskId: "past", ScheduledTask: task})
+		_, err := api.CreateScheduledTask(ctx, &pb.CreateScheduledTaskRequest{Parent: rpctest.Web, ScheduledTaskId: at.Format("in-2006"), ScheduledTask: task})
+		if at.Unix() == 0 { // it is stored as finished
+			if err != nil {
+				t.Errorf("start_time %s: %v", at, err)
+			}
+			continue
+		}
 		if st := rpctest.WantError(t, err, codes.InvalidArgument, autoscaling.InvalidArgument); strings.Contains(st.Message(), "required") {
 			t.Errorf("start_time %s: %s", at, st.Message())
 		}

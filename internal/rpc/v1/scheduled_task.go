@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -40,6 +41,10 @@ func (s scheduledTaskService) CreateScheduledTask(
 	ctx context.Context, req *pb.CreateScheduledTaskRequest,
 ) (*pb.ScheduledTask, error) {
 	m, err := s.createChild(ctx, req, req.GetScheduledTaskId(), req.GetScheduledTask())
+	if err == nil && m.GetEnabled() && m.GetNextRunTime() == nil && m.GetLastRun() == nil {
+		name := childName(m.GetName())
+		rpc.Warn(ctx, "scheduled task "+name.Group+"/"+name.ID+" never runs: its times have passed")
+	}
 	if err == nil && !req.GetValidateOnly() {
 		s.warnOfTasks(ctx, childName(m.GetName()))
 	}
