@@ -77,6 +77,7 @@ func (f *finder) sorted() []Finding {
 }
 
 func (f *finder) inGroup(g *autoscaling.Group) {
+	first := len(f.found)
 	f.conditions(g)
 	f.serving(g)
 	f.crashing(g)
@@ -101,4 +102,5 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 		f.redirectedCheck(g)
 		f.differences(g)
 	}
+	f.stalls(g, f.found[first:])
 }

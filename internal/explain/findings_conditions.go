@@ -144,6 +144,8 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 		found.Advice = "add or repair a host, or ask for less in configuration " + g.Configuration.ID +
 			": see `memoryMib`, `cpuMillis` and `hostSelector`"
 		found.Command = asctl("default", "host", "list")
+	} else if mentions(why, note.QuotaReached("", "", "", "")) {
+		found.Command = quotaCommand(g)
 	} else if values, _ := why.Find(note.TypesTooHeavy("", "")); len(values) > 0 {
 		weight, _ := strconv.Atoi(values[0].String()) // the note has a number there
 		found.Command = asctl(g.Namespace, "group", "update", g.ID, "--max", strconv.Itoa(int(g.Desired)+weight))

@@ -27,17 +27,23 @@ type Evaluations interface {
 	RuleStatuses(group autoscaling.UID) []autoscaling.RuleStatus
 }
 
-// RuleFindings returns the blind rules of the groups, and the groups that max_size holds. evaluations may be nil.
+// RuleFindings returns the blind rules of the groups, their requests that are held, and the groups that max_size holds.
+// evaluations may be nil.
 func RuleFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], evaluations Evaluations, now autoscaling.Time) []Finding {
 	f := &finder{Reader: r, now: now}
 	for g := range groups {
-		if g.State == autoscaling.GroupDeleting || !hasContinuousRule(r, g) {
+		if isGoing(g) {
+			continue
+		}
+		if !hasContinuousRule(r, g) {
+			f.heldRequests(g, nil)
 			continue
 		}
 		var statuses []autoscaling.RuleStatus
 		if evaluations != nil {
 			statuses = evaluations.RuleStatuses(g.UID)
 		}
+		f.heldRequests(g, statuses)
 		f.blindRules(g, statuses)
 		f.heldAtMax(g, statuses)
 		f.missedLoad(g, statuses)
@@ -69,6 +75,8 @@ func (f *finder) blindRules(g *autoscaling.Group, statuses []autoscaling.RuleSta
 		}
 		if rule.Observes || rule.TargetTracking != nil && f.Counts(g.UID).ByState[autoscaling.InService] == 0 {
 			found.Severity = Notice // it changes nothing, or there is nothing to measure
+		} else {
+			found.Advice = "repair its source; until then, `" + asctl(g.Namespace, "group set-desired", g.ID, "N") + "` sets the size"
 		}
 		f.add(found)
 	}

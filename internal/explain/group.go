@@ -83,7 +83,7 @@ func (t *explainer) desired() {
 		if n++; n > maxSearched {
 			break
 		}
-		if !movedDesired(a) {
+		if !control.MovedDesired(a) {
 			continue
 		}
 		if a.To == g.Desired {
@@ -108,15 +108,6 @@ func (t *explainer) desired() {
 		return
 	}
 	t.add(Origin, bounds+"; it was set with the group, or by an activity that is no longer kept", g.CreateTime)
-}
-
-// movedDesired reports whether the activity changed the desired capacity. Scaling
-// does, and so do attaching instances, and removing or putting them on standby
-// with a decrement. In activities of the service itself, From and To count
-// instances instead.
-func movedDesired(a *autoscaling.Activity) bool {
-	return a.From != a.To && a.Kind != autoscaling.DeleteGroup &&
-		a.Trigger.Kind != autoscaling.TriggerSystem && a.Status != autoscaling.ActivityRejected
 }
 
 // recentActivities describes the newest finished activity and the newest refusal.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
 )
 
 // warmPool describes the parked instances.
@@ -50,7 +51,7 @@ func (t *explainer) lastWakeWasRefused() bool {
 		return false
 	}
 	for a := range t.Activities(t.group.UID) {
-		if movedDesired(a) {
+		if control.MovedDesired(a) {
 			return a.StartTime < max(refusal.StartTime, refusal.LastTime)
 		}
 	}

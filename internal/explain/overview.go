@@ -98,7 +98,7 @@ func (e *Explanation) writeOverview(findings []Finding) {
 
 // sentencesOf returns the sentence that names the cause of a finding, and then its problem if that is news.
 func sentencesOf(f Finding) []string {
-	isSelfEvident := f.Severity == Notice && f.Kind != KindRefreshRunning && f.Kind != KindRequestsQueued
+	isSelfEvident := f.Severity == Notice && f.Kind != KindRefreshRunning && f.Kind != KindRequestsQueued && !isAboutHold(f)
 	switch {
 	case f.class != "" && slices.Contains(symptoms, f.Kind):
 		return []string{f.Cause}

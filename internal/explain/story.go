@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -23,7 +24,7 @@ func (e *Explanation) AddFindings(g *autoscaling.Group, findings []Finding) {
 	told := slices.Clone(toldByGroup)
 	for _, f := range (&finder{found: findings}).sorted() {
 		isCondition := lifecycle.HasCondition(g, autoscaling.ConditionType(f.Kind))
-		isMinor := f.Severity == Notice && f.Kind != KindRequestsQueued && f.Kind != KindInstancesIdle
+		isMinor := f.Severity == Notice && f.Kind != KindRequestsQueued && f.Kind != KindInstancesIdle && !isAboutHold(f)
 		if isMinor || isCondition || slices.Contains(told, f.Kind) {
 			continue
 		}
@@ -88,7 +89,7 @@ func (t *explainer) sizeByActivity() string {
 		if n++; n > maxSearched {
 			break
 		}
-		if !movedDesired(a) {
+		if !control.MovedDesired(a) {
 			continue
 		}
 		if a.To != t.group.Desired {
