@@ -77,3 +77,6 @@ type Leader struct {
 
 // Known reports whether calls can be sent to the leader.
 func (l Leader) Known() bool { return l.Self || l.GRPCAddress != "" }
+
+// Now returns the replicated time, as this node knows it.
+func (s *Server) Now() autoscaling.Time { return s.node.Now() }

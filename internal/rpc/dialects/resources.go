@@ -92,7 +92,7 @@ func Get[M proto.Message](ctx context.Context, c *Call, name string) (M, error) 
 
 // Create creates a resource.
 func Create[R Resource](ctx context.Context, c *Call, parent, id string, r R) (R, error) {
-	if err := refusePastTask(r); err != nil {
+	if err := c.refusePastTask(r); err != nil {
 		return r, err
 	}
 	field := SnakeCase(kindOf[R]())

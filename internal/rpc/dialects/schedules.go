@@ -1,8 +1,6 @@
 package dialects
 
 import (
-	"time"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/scaling"
 	"github.com/asctl/as/internal/rpc/convert"
@@ -11,7 +9,7 @@ import (
 
 // refusePastTask refuses a new scheduled task whose times have passed, as the clouds do. v1 would store it as finished.
 // It leaves other resources, and all other faults of a task, to v1.
-func refusePastTask(resource any) error {
+func (c *Call) refusePastTask(resource any) error {
 	m, isTask := resource.(*pb.ScheduledTask)
 	if !isTask {
 		return nil
@@ -25,5 +23,5 @@ func refusePastTask(resource any) error {
 	if !isValid || t.Disabled {
 		return nil
 	}
-	return scaling.CheckRunsLeft(&t, autoscaling.TimeOf(time.Now()))
+	return scaling.CheckRunsLeft(&t, c.server.Now())
 }

@@ -162,3 +162,7 @@ func TestAlarmsWatchOneMetricInTheCloudsUnit(t *testing.T) {
 	f.want(f.ok("DeleteAlarm", id), "", id)
 	f.refused("InvalidAlarmTaskId.NotFound", "", "EnableAlarm", id)
 }
+
+func TestATaskOfThePastIsRefused(t *testing.T) {
+	withRule(t).refused("InvalidParameter", "have passed", "CreateScheduledTask", web, "LaunchTime=2025-12-01T08:30Z", "DesiredCapacity=0")
+}
