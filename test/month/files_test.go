@@ -96,6 +96,9 @@ func (p project) firstKeys(s service) mapping {
 	}
 	if s.isTask {
 		keys.at("x-as")["once"] = true
+		if s.waitsFor != "" {
+			keys["depends_on"] = "[" + s.waitsFor + "]"
+		}
 		return keys
 	}
 	p.addServerKeys(s, keys)

@@ -33,9 +33,10 @@ type service struct {
 	repeatsBuild bool   // it has the build of its lender, and does not name the image
 	color        int    // the value of a variable
 	isTask       bool
-	isMistyped   bool // its command is one word
-	migrates     bool // by a preDeploy
-	hasHook      bool // its strings in x-as have hookSecret
+	waitsFor     string // the service on which a task depends
+	isMistyped   bool   // its command is one word
+	migrates     bool   // by a preDeploy
+	hasHook      bool   // its strings in x-as have hookSecret
 
 	replicas    int
 	maxSize     int // in x-as, unless it is 0

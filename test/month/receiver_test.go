@@ -15,6 +15,7 @@ type receiver struct {
 
 	mu     sync.Mutex
 	bodies map[string][]string // by path
+	gate   chan struct{}       // tasks run until it is closed; nil: they end at once
 }
 
 func (w *world) startReceiver() {
@@ -29,8 +30,21 @@ func (w *world) startReceiver() {
 func (r *receiver) ServeHTTP(_ http.ResponseWriter, request *http.Request) {
 	body, _ := io.ReadAll(request.Body) // a part is judged, too
 	r.mu.Lock()
-	defer r.mu.Unlock()
 	r.bodies[request.URL.Path] = append(r.bodies[request.URL.Path], string(body))
+	gate := r.gate
+	r.mu.Unlock()
+	if gate != nil && request.URL.Path == "/tasks" {
+		<-gate
+	}
+}
+
+// holdTasks keeps tasks running until the returned function is called.
+func (r *receiver) holdTasks() (finish func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	gate := make(chan struct{})
+	r.gate = gate
+	return sync.OnceFunc(func() { close(gate) })
 }
 
 func (r *receiver) received(path string) []string {

@@ -12,8 +12,8 @@ import (
 type history func(m *month, volumes []*volume)
 
 // aside returns a step with a project of its own, in a new namespace. So the other steps need not know of backups that
-// expire, or that another cluster or namespace has taken.
-func aside(shape func(*month, *service), happen history) func(*month) bool {
+// expire, or that another cluster or namespace has taken. The sharers are further services like the first.
+func aside(shape func(*month, *service), happen history, sharers ...string) func(*month) bool {
 	return func(m *month) bool {
 		if !m.hasBackups {
 			return false
@@ -24,6 +24,10 @@ func aside(shape func(*month, *service), happen history) func(*month) bool {
 		db := service{name: "db", image: image{tag: "1"}, replicas: 1, volume: "data"}
 		shape(m, &db)
 		m.project = m.newProject(db)
+		for _, name := range sharers {
+			db.name = name
+			m.project.services = append(m.project.services, db)
+		}
 		if volumes, isSaved := m.startAndBackUp(); isSaved {
 			happen(m, volumes)
 		}

@@ -32,8 +32,7 @@ func (m *month) checkOut(p project) *pipeline {
 	}
 }
 
-// runUntil starts a pipeline, and returns when it has printed that many lines after its first change, or has ended.
-func (m *month) runUntil(run *pipeline, lines int) {
+func (m *month) launch(run *pipeline) {
 	m.enter(run.project)
 	log, err := os.Create(run.log)
 	m.must(err)
@@ -48,6 +47,11 @@ func (m *month) runUntil(run *pipeline, lines int) {
 		run.code = c.ProcessState.ExitCode()
 		close(run.ended)
 	}()
+}
+
+// runUntil starts a pipeline, and returns when it has printed that many lines after its first change, or has ended.
+func (m *month) runUntil(run *pipeline, lines int) {
+	m.launch(run)
 	for len(m.progressOf(run)) <= lines {
 		select {
 		case <-run.ended:

@@ -20,6 +20,8 @@ func releaseSteps() []step {
 		{"a forgotten file with keep", 1, aside(keepBySecondFile, forgetKeep)},
 		{"a restore to before the migrations", 1, aside(drawVolume, restoreOldSchema)},
 		{"an emptied volume after the migrations", 1, aside(drawVolume, dropSchema)},
+		{"--remove-orphans during a migration", 1, aside(plain, duringMigration(dropTask))},
+		{"a database's deploy during a migration", 1, aside(plain, duringMigration(newTag))},
 		{"a value of .env in x-as", 1, aside(plain, useHook)},
 		{"several services of one build", 1, repeatBuild},
 		{"a tag gains a VOLUME, and refresh --all", 1, moveTag},
