@@ -104,6 +104,9 @@ type GroupStatus struct {
 	Backoffs        []Backoff `cbor:"69,keyasint,omitempty"` // sorted by provider, zone, type
 	// StormHeld is set while the storm guard prevents replacements.
 	StormHeld bool `cbor:"70,keyasint,omitempty"`
+	// AllFailSince is set while all instances in service fail a check. StormEndTime is when that or a storm last ended.
+	AllFailSince Time `cbor:"121,keyasint,omitempty" time:"since" level:"6"`
+	StormEndTime Time `cbor:"122,keyasint,omitempty" time:"since" level:"6"`
 	// FirstUse records when the group first used each configuration version.
 	// Termination policies compare these ages.
 	FirstUse []ConfigurationUse `cbor:"71,keyasint,omitempty"`
@@ -283,6 +286,8 @@ type BalancerRef struct {
 	RedirectHostnames []string `cbor:"12,keyasint,omitempty" level:"5"`
 	// RequestHeaders gives the program X-Request-Id and X-Request-Start.
 	RequestHeaders bool `cbor:"13,keyasint,omitempty" level:"5"`
+	// HealthTimeout is how long the pool's check of an instance may take; 0: the pool's own timeout.
+	HealthTimeout time.Duration `cbor:"14,keyasint,omitempty" level:"6"`
 }
 
 // AccessListRef is an access list that contains the addresses of the group's

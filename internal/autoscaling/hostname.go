@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // MaxHostnameLength is the limit of DNS.
@@ -37,7 +38,7 @@ func (b BalancerRef) Equal(other BalancerRef) bool {
 		b.HealthPath == other.HealthPath && b.SlowStart == other.SlowStart && slices.Equal(b.Hostnames, other.Hostnames) &&
 		slices.Equal(b.RedirectHostnames, other.RedirectHostnames) &&
 		b.Concurrency == other.Concurrency && b.QueueTimeout == other.QueueTimeout && b.Affinity == other.Affinity &&
-		b.RequestHeaders == other.RequestHeaders
+		b.RequestHeaders == other.RequestHeaders && b.HealthTimeout == other.HealthTimeout
 }
 
 // SamePool reports whether both name the same pool of the same balancer.
@@ -52,6 +53,8 @@ func (b BalancerRef) RoutingField() string {
 		return "hostnames"
 	case b.HealthPath != "":
 		return "health_path"
+	case b.HealthTimeout != 0:
+		return "health_timeout"
 	case b.SlowStart != 0:
 		return "slow_start"
 	}
@@ -106,6 +109,7 @@ func checkRouting(at string, b BalancerRef, all []BalancerRef) error {
 		checkCount(at+".hostnames", len(b.Hostnames), 100),
 		checkUnique(at+".hostnames", b.Hostnames, func(name string) string { return name }),
 		checkLength(at+".health_path", b.HealthPath, 0, 1024),
+		checkRange(at+".health_timeout", b.HealthTimeout, 0, time.Minute),
 		checkAffinity(at, b),
 	); err != nil {
 		return err
@@ -128,7 +132,7 @@ func checkRouting(at string, b BalancerRef, all []BalancerRef) error {
 		return b.SamePool(other) && other.Port != 0 && b.RoutingField()+other.RoutingField() != ""
 	}) {
 		return FieldErrorf(at+".port", "is required, because the group names pool %s more than once with "+
-			"hostnames, health_path, slow_start, concurrency, queue_timeout, request_headers or affinity", b.Pool)
+			"hostnames, health_path, health_timeout, slow_start, concurrency, queue_timeout, request_headers or affinity", b.Pool)
 	}
 	return nil
 }

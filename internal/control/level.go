@@ -29,6 +29,9 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 	if g.BackupOrDefault().MayShrink != nil {
 		return needLevel(r, 6, "backup.may_shrink")
 	}
+	if slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.HealthTimeout != 0 }) {
+		return needLevel(r, 6, "health_timeout")
+	}
 	if err := checkPathLevel(r, g); err != nil {
 		return err
 	}

@@ -165,6 +165,7 @@ func balancerFlag(b autoscaling.BalancerRef, concurrency string) string {
 	}
 	option("health-path", b.HealthPath, b.HealthPath != "")
 	option("slow-start", b.SlowStart, b.SlowStart != 0)
+	option("health-timeout", b.HealthTimeout, b.HealthTimeout != 0)
 	option("queue-timeout", b.QueueTimeout, b.QueueTimeout != 0)
 	option("affinity", strings.ToLower(string(b.Affinity)), b.Affinity != "")
 	option("request-headers", true, b.RequestHeaders)

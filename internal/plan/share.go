@@ -137,7 +137,7 @@ func (s *shares) pool(i *autoscaling.Instance, b *autoscaling.BalancerAttachment
 		Instance: string(i.ID), Address: ip, Port: port, Weight: b.Weight,
 		Drain: b.State == autoscaling.AttachmentDraining, Unhealthy: isUnhealthy(own, i), Cohort: s.deploy.cohortOf(i),
 		Group: string(s.group), GroupPort: cmp.Or(s.g.SpecPort(i, ref), b.Port),
-		CheckPath: ref.HealthPath, CheckHost: ref.CheckHost(), SlowStart: ref.SlowStart,
+		CheckPath: ref.HealthPath, CheckHost: ref.CheckHost(), CheckTimeout: ref.HealthTimeout, SlowStart: ref.SlowStart,
 		Concurrency: ref.Concurrency, QueueTimeout: ref.QueueTimeout,
 		Affinity: ref.Affinity, Version: s.deploy.versionOf(i), RequestHeaders: ref.RequestHeaders,
 	})

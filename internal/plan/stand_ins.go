@@ -46,7 +46,7 @@ func (s *shares) addStandIns(g *autoscaling.Group) {
 			if reached && !taken && !lifecycle.Suspends(g, autoscaling.ProcessLoadBalancer) {
 				sh.Targets = append(sh.Targets, providers.Target{
 					Instance: string(m.Instance), Address: ip, Port: port, Weight: b.Weight, Drain: m.DrainUntil != 0,
-					Group: string(g.UID), GroupPort: groupPort, CheckPath: b.HealthPath, CheckHost: b.CheckHost(),
+					Group: string(g.UID), GroupPort: groupPort, CheckPath: b.HealthPath, CheckHost: b.CheckHost(), CheckTimeout: b.HealthTimeout,
 					Affinity: b.Affinity, Version: s.deploy.versionOf(i), RequestHeaders: b.RequestHeaders,
 				})
 			}

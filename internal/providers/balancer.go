@@ -29,6 +29,8 @@ type Target struct {
 	// The built-in balancer raises the target's share for SlowStart from ServingSince, in Unix nanoseconds; 0: not yet.
 	SlowStart    time.Duration `json:",omitempty"`
 	ServingSince int64         `json:",omitempty"`
+	// CheckTimeout replaces the timeout of the built-in balancer's check, unless it is 0.
+	CheckTimeout time.Duration `json:",omitempty"`
 	// Concurrency and QueueTimeout are the group's settings for the queue of the built-in balancer.
 	Concurrency  autoscaling.Concurrency `json:",omitempty"`
 	QueueTimeout time.Duration           `json:",omitempty"`

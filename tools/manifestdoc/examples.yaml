@@ -54,6 +54,7 @@ spec:
       hostnames: [shop.example.com]
       redirectHostnames: [www.shop.example.com]
       healthPath: /up
+      healthTimeout: 3s
       drainTimeout: 1m
       slowStart: 30s
       concurrency: 4

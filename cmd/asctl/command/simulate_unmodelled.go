@@ -15,7 +15,7 @@ import (
 var modelled = map[protoreflect.Name]string{
 	"Group": `minSize maxSize desiredCapacity defaultCooldown cooldownScope defaultWarmup suspendedProcesses
 		configuration balancers accessLists deletionProtection propagatedLabels hostGroup`,
-	"Balancer":           "provider pool port hostnames redirectHostnames healthPath",
+	"Balancer":           "provider pool port hostnames redirectHostnames healthPath healthTimeout",
 	"Rule":               "enabled spare maxScaleIn whenBlind mode simple step targetTracking load window latency",
 	"LatencyRule":        "objective percentile headroom timeZone",
 	"MaxScaleIn":         "count percent window",

@@ -38,10 +38,13 @@ func canonicalGroupOptions(m *pb.Group) {
 	}
 }
 
-// canonicalQueue spells the settings of the queue as the server does. Mistakes are left to the server.
+// canonicalQueue spells the settings of the queue and the check as the server does. Mistakes are left to the server.
 func canonicalQueue(b *pb.Group_Balancer) {
 	if c, err := convert.Concurrency(b.Concurrency); err == nil {
 		b.Concurrency = convert.ConcurrencyValue(c)
+	}
+	if b.HealthTimeout.AsDuration() == 0 {
+		b.HealthTimeout = nil
 	}
 	if b.QueueTimeout.AsDuration() == 0 {
 		b.QueueTimeout = nil

@@ -9,7 +9,7 @@ var groupFields = []Field{
 	{Flag: "balancer", Path: "balancers", Parse: parseBalancer,
 		Usage: "`pool` in which instances are registered, as PROVIDER/POOL[:PORT][,weight=N][,drain=DURATION]" +
 			"[,hostname=NAME[/PATH]]...[,redirect-hostname=NAME]..." +
-			"[,health-path=PATH][,slow-start=DURATION]" +
+			"[,health-path=PATH][,health-timeout=DURATION][,slow-start=DURATION]" +
 			"[,concurrency=auto|unlimited|N][,queue-timeout=DURATION][,affinity=version|instance|none]" +
 			"[,request-headers=true]; may be repeated"},
 	{Flag: "access-list", Path: "access_lists", Parse: parseAccessList,

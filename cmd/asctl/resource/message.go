@@ -99,11 +99,16 @@ func parseBalancer(s string) (proto.Message, error) {
 			b.Hostnames = append(b.Hostnames, value)
 		case "redirect-hostname":
 			b.RedirectHostnames = append(b.RedirectHostnames, value)
+		case "health-timeout":
+			var err error
+			if b.HealthTimeout, err = parseDuration(value); err != nil {
+				return nil, fmt.Errorf("health-timeout: %w", err)
+			}
 		case "health-path":
 			b.HealthPath = value
 		default:
 			return nil, fmt.Errorf("unknown option %q: expected weight, drain, slow-start, concurrency, queue-timeout, "+
-				"affinity, request-headers, hostname, redirect-hostname (both once for each name) or health-path", key)
+				"affinity, request-headers, hostname, redirect-hostname (both once for each name), health-timeout or health-path", key)
 		}
 	}
 	return b, nil

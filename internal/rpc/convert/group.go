@@ -95,6 +95,7 @@ func readBalancer(b *pb.Group_Balancer) autoscaling.BalancerRef {
 		RedirectHostnames: b.GetRedirectHostnames(),
 		HealthPath:        b.GetHealthPath(),
 		SlowStart:         b.GetSlowStart().AsDuration(),
+		HealthTimeout:     b.GetHealthTimeout().AsDuration(),
 		QueueTimeout:      b.GetQueueTimeout().AsDuration(),
 		Affinity:          EnumName[pb.Group_Balancer_Affinity, autoscaling.Affinity](b.GetAffinity()),
 		RequestHeaders:    b.GetRequestHeaders(),

@@ -51,7 +51,8 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		AttachedLast: true,
 		Balancers: []autoscaling.BalancerRef{
 			{Provider: "edge", Pool: "web", Port: 80, Weight: 0, DrainTimeout: time.Second, SlowStart: time.Minute},
-			{Provider: "edge", Pool: "a", DrainTimeout: time.Second, Concurrency: 8, QueueTimeout: time.Second, RequestHeaders: true},
+			{Provider: "edge", Pool: "a", DrainTimeout: time.Second, Concurrency: 8, QueueTimeout: time.Second, RequestHeaders: true,
+				HealthTimeout: time.Second},
 			{Provider: "edge", Pool: "e", DrainTimeout: time.Second, Hostnames: []string{"a/b"}, RedirectHostnames: []string{"c"}},
 			{Provider: "edge", Pool: "b", DrainTimeout: time.Second, Concurrency: autoscaling.ConcurrencyAuto},
 			{Provider: "edge", Pool: "c", DrainTimeout: time.Second, Concurrency: autoscaling.ConcurrencyUnlimited},

@@ -140,6 +140,9 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		}
 		entry.RequestHeaders = b.RequestHeaders
 		entry.RedirectHostnames = slices.Clone(b.RedirectHostnames)
+		if b.HealthTimeout > 0 {
+			entry.HealthTimeout = duration(b.HealthTimeout)
+		}
 		if b.QueueTimeout > 0 {
 			entry.QueueTimeout = duration(b.QueueTimeout)
 		}

@@ -3209,8 +3209,11 @@ type Group_Balancer struct {
 	// Gives each request the headers `X-Request-Id`, which `asctl group requests` shows, and `X-Request-Start`; default
 	// false. Only for the built-in balancer in mode http. Needs state level 5.
 	RequestHeaders bool `protobuf:"varint,13,opt,name=request_headers,json=requestHeaders,proto3" json:"request_headers,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Time that the pool's health check of this group's instances may take; 0 to 60 s, default 0: the pool's own timeout.
+	// Only for the built-in balancer. Needs state level 6.
+	HealthTimeout *durationpb.Duration `protobuf:"bytes,14,opt,name=health_timeout,json=healthTimeout,proto3" json:"health_timeout,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Group_Balancer) Reset() {
@@ -3332,6 +3335,13 @@ func (x *Group_Balancer) GetRequestHeaders() bool {
 		return x.RequestHeaders
 	}
 	return false
+}
+
+func (x *Group_Balancer) GetHealthTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.HealthTimeout
+	}
+	return nil
 }
 
 // An access list that contains the addresses of the instances.
@@ -3897,7 +3907,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xbc;\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xfe;\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -3994,7 +4004,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x16ConfigurationReference\x12\x1c\n" +
 	"\x04name\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04name\x12\xb6\x02\n" +
 	"\aversion\x18\x02 \x01(\v2\x16.google.protobuf.ValueB\x83\x02\xbaH\xff\x01\xba\x01\xfb\x01\n" +
-	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\xfe\x05\n" +
+	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\xc0\x06\n" +
 	"\bBalancer\x12(\n" +
 	"\bprovider\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\bprovider\x12!\n" +
 	"\x04pool\x18\x02 \x01(\tB\r\xe0A\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x04pool\x12\x1f\n" +
@@ -4013,7 +4023,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	" \x01(\v2\x19.google.protobuf.DurationR\fqueueTimeout\x12M\n" +
 	"\baffinity\x18\v \x01(\x0e2'.autoscaling.v1.Group.Balancer.AffinityB\b\xbaH\x05\x82\x01\x02\x10\x01R\baffinity\x127\n" +
 	"\x12redirect_hostnames\x18\f \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\x11redirectHostnames\x12'\n" +
-	"\x0frequest_headers\x18\r \x01(\bR\x0erequestHeaders\"I\n" +
+	"\x0frequest_headers\x18\r \x01(\bR\x0erequestHeaders\x12@\n" +
+	"\x0ehealth_timeout\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\rhealthTimeout\"I\n" +
 	"\bAffinity\x12\x18\n" +
 	"\x14AFFINITY_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aVERSION\x10\x01\x12\f\n" +
@@ -4475,53 +4486,54 @@ var file_autoscaling_v1_group_proto_depIdxs = []int32{
 	65, // 59: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
 	52, // 60: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
 	10, // 61: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
-	52, // 62: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	52, // 63: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	66, // 64: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	67, // 65: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	15, // 66: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	16, // 67: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	17, // 68: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	19, // 69: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	20, // 70: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	23, // 71: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	24, // 72: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	26, // 73: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	27, // 74: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	28, // 75: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	29, // 76: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	30, // 77: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	22, // 78: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	21, // 79: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	31, // 80: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	32, // 81: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	33, // 82: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	35, // 83: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
-	34, // 84: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	12, // 85: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	12, // 86: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	18, // 87: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	12, // 88: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	66, // 89: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	66, // 90: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	25, // 91: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	66, // 92: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	12, // 93: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	12, // 94: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	12, // 95: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	12, // 96: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	66, // 97: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	12, // 98: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	12, // 99: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	12, // 100: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	12, // 101: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	12, // 102: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
-	12, // 103: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	85, // [85:104] is the sub-list for method output_type
-	66, // [66:85] is the sub-list for method input_type
-	66, // [66:66] is the sub-list for extension type_name
-	66, // [66:66] is the sub-list for extension extendee
-	0,  // [0:66] is the sub-list for field type_name
+	52, // 62: autoscaling.v1.Group.Balancer.health_timeout:type_name -> google.protobuf.Duration
+	52, // 63: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	52, // 64: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	66, // 65: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	67, // 66: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	15, // 67: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	16, // 68: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	17, // 69: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	19, // 70: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	20, // 71: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	23, // 72: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	24, // 73: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	26, // 74: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	27, // 75: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	28, // 76: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	29, // 77: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	30, // 78: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	22, // 79: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	21, // 80: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	31, // 81: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	32, // 82: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	33, // 83: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	35, // 84: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	34, // 85: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	12, // 86: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	12, // 87: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	18, // 88: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	12, // 89: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	66, // 90: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	66, // 91: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	25, // 92: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	66, // 93: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	12, // 94: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	12, // 95: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	12, // 96: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	12, // 97: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	66, // 98: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	12, // 99: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	12, // 100: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	12, // 101: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	12, // 102: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	12, // 103: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	12, // 104: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	86, // [86:105] is the sub-list for method output_type
+	67, // [67:86] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }

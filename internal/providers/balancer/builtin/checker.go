@@ -35,7 +35,8 @@ type Checker struct {
 type checked struct {
 	pool       string
 	key        targetKey
-	path, host string // of its group's check; empty: the pool's
+	path, host string        // of its group's check; empty: the pool's
+	timeout    time.Duration // of its group's check; 0: the pool's
 	health
 	due     time.Time
 	at      int  // in the heap; -1: not in it
@@ -93,6 +94,7 @@ func (c *Checker) SetTargets(pool string, targets []providers.Target) {
 		}
 		delete(have, key)
 		next[key], k.path, k.host = k, t.CheckPath, t.CheckHost
+		k.timeout = t.CheckTimeout
 		if k.gone = t.Drain; k.gone {
 			c.unschedule(k)
 		} else if k.at < 0 && !k.running {
@@ -157,6 +159,7 @@ func (c *Checker) check(ctx context.Context, k *checked) {
 	config.scheme = c.pools[k.pool].clientScheme()
 	c.mu.Lock()
 	config.HTTP, config.Host = cmp.Or(k.path, config.HTTP), cmp.Or(k.host, config.Host)
+	config.Timeout = cmp.Or(k.timeout, config.Timeout)
 	c.mu.Unlock()
 	begin := time.Now()
 	err := c.probe(ctx, config, k.key.hostPort())
