@@ -73,6 +73,13 @@ type Activity struct {
 	Resumed []InstanceID `cbor:"50,keyasint,omitempty" level:"2"`
 	// Move is of the kind MoveVolume, whose Message says how far it is.
 	Move MoveProgress `cbor:"51,keyasint,omitempty" level:"5"`
+	// Draining counts the instances of Removals that have not left service yet.
+	Draining int32 `cbor:"52,keyasint,omitempty" level:"6"`
+}
+
+// Launching returns how many of the activity's instances are on their way into service.
+func (a *Activity) Launching() int32 {
+	return a.Launches - a.LaunchesDone - a.LaunchesFailed - a.LaunchesCancelled
 }
 
 // HasOutcome reports whether the running activity has recorded the result for an instance already.

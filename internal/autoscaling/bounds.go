@@ -6,7 +6,7 @@ type Usage struct {
 	// served and are not yet confirmed deleted.
 	Bound int32
 	// LeavingServed is the capacity of the instances that have served and are
-	// leaving for good, and of those that were given up with their host.
+	// leaving for good, and of those that were given up with their host or that linger.
 	LeavingServed int32
 }
 
@@ -14,7 +14,7 @@ type Usage struct {
 func (u *Usage) Add(i *Instance) {
 	switch {
 	case i.State.Final(), i.Warm:
-	case i.HostLost:
+	case i.HostLost, i.lingers():
 		u.LeavingServed += i.Capacity()
 	case i.State.Counted() || !i.Served:
 		u.Bound += i.Capacity()
@@ -23,11 +23,21 @@ func (u *Usage) Add(i *Instance) {
 	}
 }
 
+// lingers reports whether the instance is no capacity, and stays as long as the user's settings allow: for a hook, a long
+// stop timeout, or a task. It must not use up the surge for that long, even if it has never served.
+func (i *Instance) lingers() bool {
+	if i.State.Counted() {
+		return false
+	}
+	stopsSlowly := i.Step == StepStop && i.StopTimeout > DefaultStopTimeout
+	return stopsSlowly || i.State == TerminatingWait || i.WithdrawTime() != 0
+}
+
 // Room returns how much capacity may be launched now. waiting reports whether
 // launches must wait for machines that are being deleted.
 //
 // The bound holds even if every new machine is broken: an instance that never
-// served uses it until its machine is confirmed deleted.
+// served is in one of the two sums until its machine is confirmed deleted.
 func (u Usage) Room(g *GroupSpec) (room int32, waiting bool) {
 	bound := g.Max + g.Surge()
 	if u.LeavingServed > g.Max && !g.FailsOver() { // such a group leaves at most one machine on each lost host

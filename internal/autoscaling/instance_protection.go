@@ -19,6 +19,12 @@ func ValidateProtection(protected bool, expireAfter time.Duration) error {
 // IsProtectedByOthers reports whether the instance has a protection besides its own.
 func (i *Instance) IsProtectedByOthers() bool { return i.Protected && !i.OnlySelfProtected }
 
+// HasProtectedTask reports whether the instance's program may be in a task, for which it has a protection with an
+// expiry. Without access control, a worker's protection cannot be told from another caller's.
+func (i *Instance) HasProtectedTask() bool {
+	return i.NextProtectionExpiry() != Never && !i.Stopped && !i.HostLost
+}
+
 // ProtectionEnd returns when the instance is no longer protected; 0: it is not protected, or without an end.
 func (i *Instance) ProtectionEnd() Time {
 	if i.IsProtectedByOthers() && i.ProtectedUntil == Never {

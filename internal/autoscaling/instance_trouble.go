@@ -18,6 +18,8 @@ type Trouble struct {
 	FailingSince    Time         `cbor:"63,keyasint,omitempty" time:"since" level:"2"` // state level 2
 
 	MemoryKills *MemoryKills `cbor:"88,keyasint,omitempty" level:"4"`
+
+	WithdrawTime Time `cbor:"112,keyasint,omitempty" time:"since" level:"6"`
 }
 
 // noTrouble is never written.
@@ -71,6 +73,9 @@ func (i *Instance) Tried() []Placement { return i.trouble().Tried }
 
 // HealthMessage returns the latest failure of a balancer's check or the probe.
 func (i *Instance) HealthMessage() note.Note { return i.trouble().HealthMessage }
+
+// WithdrawTime returns since when the instance stays only for its task, because a refresh has taken it back; 0: it has not.
+func (i *Instance) WithdrawTime() Time { return i.trouble().WithdrawTime }
 
 // FailingSince returns since when FailsCheck holds, if it does; 0: that is not known.
 func (i *Instance) FailingSince() Time { return i.trouble().FailingSince }

@@ -47,12 +47,13 @@ func refuseRequest(tx *fsm.Tx, g *autoscaling.Group, a *capacityRequest) *refusa
 
 // blockingActivity returns the activity that simple rules have to wait for; nil: there
 // is none. Activities of the service itself do not block rules: they only make up for
-// what is missing.
+// what is missing. Nor do those whose instances have left service.
 func blockingActivity(tx *fsm.Tx, g *autoscaling.Group) *autoscaling.Activity {
 	for a := range tx.RunningActivities(g.UID) {
 		switch a.Kind {
 		case autoscaling.ScaleOut, autoscaling.ScaleIn, autoscaling.Attach, autoscaling.Detach:
-			if a.Trigger.Kind != autoscaling.TriggerSystem && a.Trigger.Kind != autoscaling.TriggerHealthCheck {
+			isRequested := a.Trigger.Kind != autoscaling.TriggerSystem && a.Trigger.Kind != autoscaling.TriggerHealthCheck
+			if isRequested && !lifecycle.HasLeftService(tx.Reader, a) {
 				return a
 			}
 		}

@@ -50,7 +50,7 @@ func (o Operations) DetachInstances(tx *fsm.Tx, req DetachInstancesRequest) (*au
 		c.Leaving, c.RunHooks = activity.ID, req.RunHooks
 		activity.Removals++
 		lifecycle.EnterStateUncounted(tx, g, &c, autoscaling.Detaching, a.action)
-		lifecycle.NoteUndrained(tx, activity, &c)
+		lifecycle.CountLeaving(tx, activity, &c)
 	}
 	return replaceRemoved(tx, g.UID, activity, counted), nil
 }

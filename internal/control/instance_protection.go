@@ -48,6 +48,11 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 			return nil, wrongState(g, i)
 		case replaced[i.ID] && !i.Protected:
 			return nil, instanceError(g, i, autoscaling.WrongState, "is being replaced, and leaves when its replacement is in service")
+		case until != 0 && !i.Protected && lifecycle.IsNextToLeave(tx.Reader, g, i, tx.Now()):
+			return nil, instanceError(g, i, autoscaling.WrongState, "is about to be replaced, and should take no further task")
+		case until != 0 && i.Protected && isPastRenewals(i, tx.Now()):
+			return nil, instanceError(g, i, autoscaling.WrongState,
+				"has been due to leave for 48 hours, and leaves when its present protection ends")
 		case req.BySelf && !req.Protected && i.Protected && i.SelfProtectedUntil == 0:
 			return nil, instanceError(g, i, autoscaling.PermissionDenied, "did not set its protection, and cannot end it")
 		case req.BySelf:
@@ -57,6 +62,11 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 		}
 	}
 	return instances, nil
+}
+
+func isPastRenewals(i *autoscaling.Instance, now autoscaling.Time) bool {
+	end := lifecycle.RenewalEnd(i)
+	return end != autoscaling.Never && now >= end
 }
 
 // protectionEnd returns when the requested protection expires; 0: never, or none is requested.

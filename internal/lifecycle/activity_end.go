@@ -11,11 +11,14 @@ import (
 
 // SettleActivity ends the activity if each of its instances has reached its goal or
 // failed: it writes status, outcomes, cooldown and events. Call it after the
-// activity's counts changed; it does nothing while an instance is under way.
+// activity's counts changed; while an instance is under way, it at most starts the cooldown.
 func SettleActivity(tx *fsm.Tx, id autoscaling.ActivityID) {
 	a := tx.Activity(id)
-	if a == nil || a.Status != autoscaling.ActivityInProgress || a.ToLaunch+a.ToRemove > 0 ||
-		a.LaunchesDone+a.LaunchesFailed+a.LaunchesCancelled < a.Launches || a.RemovalsDone+a.RemovalsCancelled < a.Removals {
+	if a == nil || a.Status != autoscaling.ActivityInProgress {
+		return
+	}
+	if a.ToLaunch+a.ToRemove > 0 || a.Launching() > 0 || a.RemovalsDone+a.RemovalsCancelled < a.Removals {
+		coolDownAfterService(tx, a)
 		return
 	}
 	if g := tx.Group(a.Group); g != nil && g.DeleteActivity == id && tx.Counts(g.UID).InstancesAndJobs() > 0 {
@@ -63,7 +66,7 @@ func noteEndOnGroup(tx *fsm.Tx, a *autoscaling.Activity) {
 	if changed {
 		g.Converging = 0
 	}
-	changed = startCooldown(tx, &g, a) || changed
+	changed = coolDownAfterEnd(tx, &g, a) || changed
 	changed = followActualCapacity(tx, &g) || changed
 	changed = noteRebalanced(tx, &g, a) || changed
 	if changed {
@@ -85,30 +88,6 @@ func statusOf(a *autoscaling.Activity) autoscaling.ActivityStatus {
 		return autoscaling.ActivityCancelled
 	}
 	return autoscaling.ActivitySuccessful
-}
-
-// startCooldown starts the cooldown of an activity that launched or removed
-// something. It counts from when the last instance entered service or was drained.
-// startCooldown reports whether it changed the group.
-func startCooldown(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) bool {
-	if a.Cooldown() <= 0 || a.LaunchesDone+a.RemovalsDone == 0 {
-		return false
-	}
-	from := a.LastServed
-	if from == 0 {
-		from = a.EndTime
-	}
-	until := from.Add(a.Cooldown())
-	if until <= tx.Now() || until <= g.CooldownUntil {
-		return false
-	}
-	g.CooldownUntil = until
-	g.CooldownCause = note.CooldownBecause(a.ID, a.Kind, a.Status)
-	tx.Emit(autoscaling.Event{
-		Type: autoscaling.EventCooldownStarted, Namespace: a.Namespace, GroupID: a.GroupID, Group: a.Group, Activity: a.ID,
-		Message: note.CooldownStarted(until), Details: autoscaling.NewDetails("until", until.String()),
-	})
-	return true
 }
 
 // followActualCapacity sets desired to the actual capacity in groups whose desired

@@ -6,7 +6,7 @@ import (
 
 // LifetimeEnd returns when the instance has to be replaced because of its age; 0:
 // never, or the instance has not served yet. Protected instances are replaced too,
-// since protection is from scale-in only. Time on standby counts; an instance that is
+// but not during a task. Time on standby counts; an instance that is
 // there is replaced after it has come back.
 func LifetimeEnd(g *autoscaling.Group, i *autoscaling.Instance) autoscaling.Time {
 	if g == nil || g.MaxInstanceLifetime == 0 {

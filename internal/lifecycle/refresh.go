@@ -153,8 +153,12 @@ func CountRefreshFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) 
 		return
 	}
 	c, f := *g, *g.Refresh
-	f.Failures++
-	f.LastFailure = note.RefreshInstanceFailed(i.ID, reason)
+	if tx.HasLevel(6) && isFinishedWorker(g, i, reason, tx.Now()) {
+		countFinish(tx, &f, i, reason)
+	} else {
+		f.Failures++
+		f.LastFailure = note.RefreshInstanceFailed(i.ID, reason)
+	}
 	c.Refresh = &f
 	tx.PutGroup(&c)
 }

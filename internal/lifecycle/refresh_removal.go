@@ -6,8 +6,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// RemoveForRefresh removes the instances in one activity. Convergence launches what is missing then.
+// RemoveForRefresh removes the instances in one activity. Convergence launches what is missing then. Those that
+// have a task are only withdrawn.
 func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Instance, cause, reason note.Note) {
+	if tx.HasLevel(6) {
+		out = withdrawBusy(tx, g, out, reason)
+	}
 	if len(out) == 0 {
 		return
 	}
@@ -15,7 +19,9 @@ func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Insta
 	a.From = tx.Counts(g.UID).Capacity
 	a.To = a.From
 	for _, i := range out {
-		a.To -= i.Capacity()
+		if i.State.Counted() {
+			a.To -= i.Capacity()
+		}
 	}
 	opened := OpenActivity(tx, g, a)
 	for _, i := range out {
@@ -23,6 +29,18 @@ func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Insta
 	}
 	PutActivity(tx, opened)
 	SettleActivity(tx, opened.ID)
+}
+
+// withdrawBusy withdraws the instances that have a task, and returns the others.
+func withdrawBusy(tx *fsm.Tx, g *autoscaling.Group, all []*autoscaling.Instance, why note.Note) (idle []*autoscaling.Instance) {
+	for _, i := range all {
+		if i.HasProtectedTask() {
+			withdraw(tx, g, i, why)
+		} else {
+			idle = append(idle, i)
+		}
+	}
+	return idle
 }
 
 // IsFirstLaunch reports whether the instance was launched to serve, and has not served yet.

@@ -27,7 +27,7 @@ func BeginRemoval(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, a *
 		addVictim(a, i.ID, reason)
 	}
 	EnterStateUncounted(tx, g, &c, firstStateOfRemoval(c.State), reason)
-	NoteUndrained(tx, a, &c)
+	CountLeaving(tx, a, &c)
 	if c.State.Final() {
 		a.RemovalsDone++
 	}
@@ -36,14 +36,6 @@ func BeginRemoval(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, a *
 		countParked(tx, i, c.State)
 	}
 	return true
-}
-
-// NoteUndrained starts the activity's cooldown at the latest now if the leaving instance needs no
-// draining. a is the caller's own copy.
-func NoteUndrained(tx *fsm.Tx, a *autoscaling.Activity, i *autoscaling.Instance) {
-	if i.Step != autoscaling.StepDrain {
-		a.LastServed = max(a.LastServed, tx.Now())
-	}
 }
 
 // addVictim records why the activity removes the instance. The first reason stays.

@@ -66,11 +66,25 @@ var surgeInUse = &Obstacle{Kind: BySurge, Why: note.NoRoomToReplace()}
 
 // lackOfSurge returns why surgeLeft is too small.
 func lackOfSurge(r fsm.Reader, g *autoscaling.Group) *Obstacle {
-	switch counts := r.Counts(g.UID); {
+	counts := r.Counts(g.UID)
+	switch {
 	case counts.Usage.LeavingServed <= g.Max:
 		return surgeInUse
 	case counts.Lost > 0:
 		return &Obstacle{Kind: ByRemovals, Why: note.LostHostsUseBound()}
+	}
+	return RemovalsInBound(r, g)
+}
+
+// RemovalsInBound returns the obstacle of a group whose leaving instances use up the runaway bound.
+func RemovalsInBound(r fsm.Reader, g *autoscaling.Group) *Obstacle {
+	if r.Counts(g.UID).ByState[autoscaling.TerminatingWait] > 0 {
+		for i := range r.Instances(g.UID) {
+			n := slices.IndexFunc(i.Waits, func(w autoscaling.HookWait) bool { return w.Open() })
+			if i.State == autoscaling.TerminatingWait && n >= 0 {
+				return &Obstacle{Kind: ByRemovals, Why: note.WaitsForHook(i.Waits[n].Hook, i.ID), Instance: i.ID}
+			}
+		}
 	}
 	return &Obstacle{Kind: ByRemovals, Why: note.WaitsForRemovals()}
 }

@@ -37,6 +37,8 @@ var (
 	OthersGoFirst = &Obstacle{Kind: ByTurn, Why: note.OthersGoFirst()}
 	// ReplacementUnderWay is the obstacle of an instance whose replacement is starting.
 	ReplacementUnderWay = &Obstacle{Kind: ByReplacement, Why: note.ReplacementUnderWay()}
+	// protectsItsTask is the obstacle of an instance that leaves after its task.
+	protectsItsTask = &Obstacle{Kind: ByProtection, Why: note.ProtectsItsTask()}
 
 	canaryIsWatched = &Obstacle{Kind: ByRefresh, Why: note.CanaryIsWatched()}
 	recoveryYields  = &Obstacle{Kind: ByTurn, Why: note.RecoveryYields()}
@@ -151,6 +153,8 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 		return waitFor(ReplacementUnderWay)
 	case i.Canary && !rule.isRequested:
 		return waitFor(canaryIsWatched) // it or its instance leaves when the wait for the canary ends
+	case p.cause == ForAge && i.HasProtectedTask():
+		return waitFor(protectsItsTask)
 	case p.prepare() != nil:
 		return waitFor(p.blocked)
 	case rule.mayReturn && p.yields:
@@ -210,6 +214,9 @@ func (p *Replacer) whyNotPlaced() *Obstacle {
 func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obstacle) Verdict {
 	least, _ := p.g.HealthyPercents()
 	roomMatters := rule.isRequested || p.planner.lacksRoom()
+	if p.cause == ForRefresh && i.Protected {
+		return waitFor(protectsItsTask)
+	}
 	if rule.keepsMinimum && least >= 100 {
 		return waitFor(p.asWait(why))
 	}

@@ -31,6 +31,7 @@ func ExitStandby(tx *fsm.Tx, i *autoscaling.Instance, activity autoscaling.Activ
 	c := *i
 	if !c.Stopped && c.MachineRunning {
 		c.Moving = activity
+		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.WithdrawTime = 0 })
 		EnterState(tx, &c, autoscaling.PendingProceed, reason)
 		return
 	}

@@ -98,7 +98,7 @@ func PassStep(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, message
 	EmitInstanceEvent(tx, g, i, autoscaling.EventInstanceStep, done, message)
 	i.RetryTime, i.Attempts = 0, 0
 	if done == autoscaling.StepDrain && i.Leaving != 0 {
-		changeRunningActivity(tx, i.Leaving, func(a *autoscaling.Activity) { a.LastServed = max(a.LastServed, tx.Now()) })
+		countDrained(tx, i.Leaving)
 	}
 	beginStep(tx, g, i, nextStep(tx, g, i, done))
 }

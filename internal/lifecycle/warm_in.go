@@ -74,7 +74,7 @@ func reuse(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, a *autosca
 	a.Removals++
 	addVictim(a, c.ID, why)
 	EnterStateUncounted(tx, g, c, autoscaling.Parking, note.WarmReused(why))
-	NoteUndrained(tx, a, c)
+	CountLeaving(tx, a, c)
 	return true
 }
 

@@ -144,11 +144,11 @@ func (w *gap) findLaunches(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 	v := lifecycle.ConfigurationOf(r, g)
 	room, waiting := r.Counts(g.UID).Usage.Room(&g.GroupSpec)
 	if room < n && waiting {
-		w.add(autoscaling.ConditionWaitingForRemoval, "BOUND_REACHED", note.WaitsForRemovals())
+		w.add(autoscaling.ConditionWaitingForRemoval, "BOUND_REACHED", lifecycle.RemovalsInBound(r, g).Why)
 	}
 	switch {
 	case room <= 0:
-		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByRemovals, Why: note.WaitsForRemovals()}, missing)
+		w.hold(lifecycle.RemovalsInBound(r, g), missing)
 	case room < lifecycle.Lightest(v):
 		why := note.TypesTooHeavy(lifecycle.Lightest(v), room)
 		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByWeight, Why: why}, missing)

@@ -11,9 +11,6 @@ import (
 )
 
 const (
-	// shortService is how long an instance has to serve before its failure says nothing
-	// about launches.
-	shortService = time.Minute
 	// A group may lose as many instances in a row as it wants to have, within these
 	// bounds, before its launches wait.
 	minEarlyFailures, maxEarlyFailures = 3, 100
@@ -171,7 +168,7 @@ func failedEarly(g *autoscaling.Group, version *autoscaling.ConfigurationVersion
 // about launches. Failures of checks count only after the grace period, and the probe
 // finds them only after several attempts.
 func provingTime(g *autoscaling.Group, source autoscaling.HealthSource) time.Duration {
-	proof := shortService
+	proof := lifecycle.ShortService
 	if isFallible(source) {
 		proof += g.HealthCheck.GracePeriod
 	}

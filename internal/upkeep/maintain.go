@@ -136,10 +136,14 @@ func (p *Maintenance) isDue(g *autoscaling.Group) bool {
 		!sameCondition(g, autoscaling.ConditionZoneImbalance, p.imbalance)
 }
 
-// isAtRest reports whether the group has the capacity that it wants and launches nothing.
+// isAtRest reports whether the group has the capacity that it wants and launches nothing, except in place of
+// workers that have finished.
 func isAtRest(r fsm.Reader, g *autoscaling.Group) bool {
 	by := r.Counts(g.UID)
-	if g.State != autoscaling.GroupActive || lifecycle.LaunchingCount(by)+by.ToLaunch+by.ToRemove > 0 {
+	if g.State != autoscaling.GroupActive || by.ToLaunch+by.ToRemove > 0 {
+		return false
+	}
+	if launching := lifecycle.LaunchingCount(by); launching > 0 && launching > lifecycle.RestartCount(r, g) {
 		return false
 	}
 	standing := lifecycle.StandingCapacity(r, g.UID) // canaries are no surplus

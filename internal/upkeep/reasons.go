@@ -36,7 +36,7 @@ func WhyUnhealthyStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 		return nil
 	}
 	kept := Kept{}
-	due := findReplaceable(r, withStormGuard(r, g), now, r.Instances(g.UID), kept)
+	due := findReplaceable(r, withStormGuard(r, g, now), now, r.Instances(g.UID), kept)
 	if o := heldByRestore(g); o != nil {
 		for _, i := range due.victims() {
 			kept.add(i, o)

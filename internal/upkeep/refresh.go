@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -121,17 +122,17 @@ func describeFreeze(g *autoscaling.Group) note.Note {
 
 // canary launches the canaries, again if they have left, and watches them.
 func (d *refreshDecision) canary() *RefreshStep {
-	serving := int32(len(d.canaries))
-	if missing := min(d.g.RolloutOrDefault().Canaries, d.g.Surge()) - serving; missing > 0 && d.steady {
-		if step := d.wave(missing); step != nil {
-			return step
-		}
+	if d.f.Finished > 0 { // canaries come and go by design, so the wait runs through the gaps between them
+		return cmp.Or(d.wait(), d.launchCanaries())
+	}
+	if step := d.launchCanaries(); step != nil {
+		return step
 	}
 	hasRoom := d.g.Desired == 0 || d.r.Counts(d.g.UID).Serving > 0
 	hasOnlyTarget := d.lacksSource() && d.capacity > 0
 	isSettled := d.steady || hasOnlyTarget
 	switch {
-	case serving > 0 && d.launching == nil:
+	case len(d.canaries) > 0 && d.launching == nil:
 		return d.wait()
 	case d.g.Exclusive && d.replaced > 0: // a wake or a replacement has filled the gap, and is judged like a wave
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshReplacing}
@@ -141,6 +142,15 @@ func (d *refreshDecision) canary() *RefreshStep {
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
 	}
 	return d.blocked()
+}
+
+// launchCanaries returns the wave of the canaries that are missing, or nil. They may start beside protected instances.
+func (d *refreshDecision) launchCanaries() *RefreshStep {
+	missing := min(d.g.RolloutOrDefault().Canaries, d.g.Surge()) - int32(len(d.canaries))
+	if missing <= 0 || !d.steady {
+		return nil
+	}
+	return d.wave(slices.Concat(d.victims, d.protected), missing)
 }
 
 // lacksSource reports whether the group is below its desired capacity because launches of the source fail.
@@ -178,7 +188,7 @@ func (d *refreshDecision) replace() *RefreshStep {
 		weight := d.victims[0].Capacity()
 		most = min(most, (d.capacityAt(next)-d.capacity+weight-1)/weight)
 	}
-	return cmp.Or(d.wave(most), d.blocked())
+	return cmp.Or(d.wave(d.victims, most), d.blocked())
 }
 
 // checkpoints returns the highest checkpoint that the new instances have reached, and the one after it; 0: none.
@@ -247,12 +257,27 @@ func (d *refreshDecision) endWait() *RefreshStep {
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.
 func (d *refreshDecision) blocked() *RefreshStep {
 	why := d.describeBlock()
-	if limit := d.f.ProgressTime.Add(stallTimeout + 3*d.f.Warmup); d.now < limit {
+	timeout := stallTimeout + 3*d.f.Warmup
+	if awaitsTasks(why) || awaitsTasks(d.f.Progress) {
+		timeout += autoscaling.MaxProtection
+	}
+	if limit := d.f.ProgressTime.Add(timeout); d.now < limit {
 		d.wakeAt(limit)
 	} else if d.launching == nil && d.f.WaitTime == 0 && !d.hasProgressed(d.f) {
 		return d.fail(note.RefreshStalled(why))
 	}
 	return d.update(&RefreshStep{kind: stepBlock, message: why})
+}
+
+// taskWaits are the notes of a refresh that waits for old instances to end their work.
+var taskWaits = []note.Note{note.RefreshWaitsForProtection(""), note.WaitsForRemovals(), note.WaitsForHook("", "")}
+
+// awaitsTasks reports whether that is the progress of a refresh. Such a wait says nothing against the new version.
+func awaitsTasks(progress note.Note) bool {
+	return slices.ContainsFunc(taskWaits, func(wait note.Note) bool {
+		_, found := progress.Find(wait)
+		return found
+	})
 }
 
 func (d *refreshDecision) fail(cause note.Note) *RefreshStep {

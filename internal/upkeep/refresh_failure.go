@@ -37,7 +37,7 @@ func (t *RefreshTally) failure() note.Note {
 
 // describeFailed returns "" unless that many are more than a tenth of the new instances.
 func (t *RefreshTally) describeFailed(failed int32) note.Note {
-	all := t.f.Failures + t.failing + t.sound
+	all := t.f.Failures + t.f.Finished + t.failing + t.sound
 	switch {
 	case failed*10 <= all:
 		return ""

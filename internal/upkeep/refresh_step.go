@@ -79,8 +79,16 @@ func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
 
 // change applies the step to the record.
 func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.Rollout, now autoscaling.Time) {
+	if awaitsTasks(f.Progress) && !awaitsTasks(s.message) {
+		f.ProgressTime = max(f.ProgressTime, now.Add(-stallTimeout/2)) // what follows the tasks needs some time, too
+	}
 	switch s.kind {
-	case stepWave, stepBlock, stepEnter:
+	case stepWave:
+		if f.Finished > 0 && f.WaitTime != 0 {
+			return // it only replaces a canary that has finished
+		}
+		stopWaiting(f, now)
+	case stepBlock, stepEnter:
 		stopWaiting(f, now)
 		f.HoldsBack = s.state == autoscaling.RefreshRolledBack
 	case stepWait:

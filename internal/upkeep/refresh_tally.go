@@ -41,7 +41,7 @@ type RefreshTally struct {
 	oldSound, oldFailing         int32 // of the remaining instances that are in service
 	replaced, remaining, skipped int32
 	victims                      []*autoscaling.Instance // can be replaced now
-	protected                    *autoscaling.Instance   // is replaced when its protection expires
+	protected                    []*autoscaling.Instance // are replaced when their protections expire
 	keepsClients                 bool                    // an old instance drains, and has clients that stay with it
 }
 
@@ -86,6 +86,10 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 			t.unwanted = append(t.unwanted, i.ID)
 		}
 	case !t.f.Runs():
+	case i.WithdrawTime() != 0:
+		if i.State.Counted() {
+			t.addOld(i)
+		}
 	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
 		t.addNew(i)
 		t.addWarmup(i)
@@ -122,6 +126,8 @@ func (t *RefreshTally) addWarmup(i *autoscaling.Instance) {
 func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 	f := t.f
 	switch {
+	case i.WithdrawTime() != 0:
+		return lifecycle.WithdrawalDue(t.g, i)
 	case i.Canary:
 		return !f.HasCanaries() || i.CreateTime < max(f.StartTime, f.RollbackTime) || !t.goal.Matches(i)
 	case !lifecycle.IsFirstLaunch(i):
@@ -195,8 +201,8 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 	}
 	switch {
 	case i.Protected:
-		if t.protected == nil {
-			t.protected = i
+		if i.State == autoscaling.InService && len(t.protected) < maxRefreshVictims {
+			t.protected = append(t.protected, i)
 		}
 	case t.steady && i.State == autoscaling.InService && len(t.victims) < maxRefreshVictims:
 		t.victims = append(t.victims, i)

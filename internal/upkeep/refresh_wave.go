@@ -9,13 +9,13 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// wave returns the step that replaces at most this many instances; nil: none can be replaced now.
-func (d *refreshDecision) wave(most int32) *RefreshStep {
+// wave returns the step that replaces at most this many of the old instances; nil: none can be replaced now.
+func (d *refreshDecision) wave(old []*autoscaling.Instance, most int32) *RefreshStep {
 	d.obstacle = lifecycle.JobBeforeGap(d.r, d.g)
 	if d.obstacle != nil {
 		return nil
 	}
-	p := planWave(d.r, d.g, d.now, d.victims, most)
+	p := planWave(d.r, d.g, d.now, old, most)
 	d.wakeAt(p.wake)
 	d.obstacle = p.obstacle
 	var ids []autoscaling.InstanceID
@@ -41,7 +41,8 @@ func planWave(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, old []*a
 // instance has left. The refresh records that capacity as Owed, and convergence launches it.
 func startWave(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 	old := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
-		return i.State != autoscaling.InService || i.Protected
+		isKept := i.Protected && !g.Refresh.Is(autoscaling.RefreshCanary)
+		return i.State != autoscaling.InService || isKept
 	})
 	p, before := planWave(tx.Reader, g, tx.Now(), old, int32(len(old))), lifecycle.StandingCapacity(tx.Reader, g.UID)
 	worn{g: g, kind: lifecycle.ForRefresh}.replace(tx, g, p)
@@ -90,7 +91,7 @@ func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.Instance
 		}
 	}
 	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
-		enteredService := i.Served && !i.Canary
+		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0
 		return enteredService || !lifecycle.IsStaying(i)
 	})
 	why := note.RefreshTakesBack(g.Refresh.ID, string(g.Refresh.State))
@@ -123,12 +124,14 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return lifecycle.DescribePreDeployWait(d.r, g)
 	case g.Exclusive && d.r.Counts(g.UID).Counted == 0 && lifecycle.BarrierOf(d.r, g) != nil:
 		return lifecycle.BarrierOf(d.r, g).Why
+	case !d.steady && lifecycle.HasCondition(g, autoscaling.ConditionWaitingForRemoval):
+		return note.RefreshWaitsForRoom(lifecycle.RemovalsInBound(d.r, g).Why)
 	case !d.steady && f.Advances() && !f.Promoted && f.Owed == 0:
 		return note.RefreshWaitsForSource(f.Source.String(), g.LastLaunchError)
 	case !d.steady:
 		return note.RefreshWaitsForDesired(g.LastLaunchError)
-	case len(d.victims) == 0 && d.protected != nil:
-		return note.RefreshWaitsForProtection(d.protected.ID)
+	case len(d.victims) == 0 && len(d.protected) > 0 && !d.obstacle.Is(lifecycle.ByRemovals):
+		return note.RefreshWaitsForProtection(d.protected[0].ID)
 	}
 	if d.obstacle.Is(^(lifecycle.BySurge | lifecycle.ByWeight | lifecycle.ByReplacement)) {
 		return note.RefreshWaitsForRoom(d.obstacle.Why)

@@ -11,48 +11,38 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// minStorm is the least number of unhealthy instances that is a storm.
-const minStorm = 3
-
 // ReplaceDue reports whether ReplaceUnhealthy has something to write, and returns the
 // instances that can be replaced now.
 func ReplaceDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (due bool, victims []autoscaling.InstanceID) {
 	if g.State != autoscaling.GroupActive {
 		return false, nil
 	}
+	guarded := withStormGuard(r, g, now)
 	if r.Counts(g.UID).Unhealthy == 0 {
-		return g.StormHeld, nil
+		return guarded != g, nil
 	}
-	guarded := withStormGuard(r, g)
 	found := findReplaceable(r, guarded, now, r.Instances(g.UID), nil)
 	for _, i := range found.victims() {
 		victims = append(victims, i.ID)
 	}
-	return guarded.StormHeld != g.StormHeld || len(victims) > 0, victims
+	return guarded != g || len(victims) > 0, victims
 }
 
-// withStormGuard returns the group as guardStorm would leave it.
-func withStormGuard(r fsm.Reader, g *autoscaling.Group) *autoscaling.Group {
-	if isStorm(r, g) == g.StormHeld {
-		return g
-	}
-	guarded := *g
-	guarded.StormHeld = !g.StormHeld
-	return &guarded
-}
-
-// ReplaceWake returns when to look again although nothing changes; 0: never. Only
-// replacements that are launched first wait: for the end of a back-off, or for room on hosts.
+// ReplaceWake returns when to look again although nothing changes; 0: never. Replacements wait for further checks, and
+// those that are launched first also for the end of a back-off, or for room on hosts.
 func ReplaceWake(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) autoscaling.Time {
-	switch by := r.Counts(g.UID); {
-	case g.State != autoscaling.GroupActive || by.Unhealthy == 0:
-		return 0
-	case by.Lost > 0:
-		return autoscaling.Earliest(lifecycle.NextBackoffEnd(g, now), now.Add(hostsPause))
-	case !g.Maintenance.LaunchFirst():
+	by := r.Counts(g.UID)
+	if g.State != autoscaling.GroupActive || by.Unhealthy == 0 {
 		return 0
 	}
-	return lifecycle.NextBackoffEnd(g, now)
+	wake := nextDoubtEnd(r, g, now)
+	if by.Lost > 0 {
+		wake = autoscaling.Earliest(wake, now.Add(hostsPause))
+	}
+	if by.Lost > 0 || g.Maintenance.LaunchFirst() {
+		wake = autoscaling.Earliest(wake, lifecycle.NextBackoffEnd(g, now))
+	}
+	return wake
 }
 
 // ReplaceUnhealthy replaces those of the instances that are unhealthy. Those that the provider or a caller
@@ -67,9 +57,7 @@ func ReplaceUnhealthy(tx *fsm.Tx, group autoscaling.UID, victims []autoscaling.I
 	if g == nil || g.State != autoscaling.GroupActive {
 		return
 	}
-	if guardStorm(tx, g) {
-		g = tx.Group(group)
-	}
+	g = guardStorm(tx, g)
 	due := findReplaceable(tx.Reader, g, tx.Now(), named(tx.Reader, group, victims), nil)
 	for _, i := range due.victims() {
 		if isFallible(i.UnhealthySource()) {
@@ -192,10 +180,13 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	if replacer.Stop() != nil && kept == nil {
 		return found
 	}
-	doubt := doubtOfChecks(g)
+	doubt := doubtOfChecks(r, g, now)
 	allowed := g.Dip()
 	if g.Maintenance.LaunchFirst() && !lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
 		allowed = g.Surge()
+	}
+	if triesOneReplacement(g) {
+		allowed = 1
 	}
 	allowed -= replacementsUnderWay(r, g)
 	for i := range instances {
@@ -213,6 +204,8 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 			v.Obstacle = own
 		case isChecked && doubt != nil:
 			v.Obstacle = cmp.Or(replacer.Stop(), replacer.UnderWay(i), doubt)
+		case isChecked && now < roundEnd(r, g, i):
+			v.Obstacle = cmp.Or(replacer.Stop(), replacer.UnderWay(i), awaitsOtherChecks)
 		case isFull, isChecked && allowed <= 0:
 			v.Obstacle = cmp.Or(replacer.Stop(), replacer.UnderWay(i), lifecycle.OthersGoFirst)
 		default:
@@ -231,7 +224,6 @@ var (
 	onStandby      = &lifecycle.Obstacle{Kind: lifecycle.ByStandby, Why: note.IsOnStandby()}
 	keepsProtected = &lifecycle.Obstacle{Kind: lifecycle.ByProtection, Why: note.KeepsProtected()}
 	hostIsBack     = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.HostIsBack()}
-	stormHolds     = &lifecycle.Obstacle{Kind: lifecycle.ByStorm, Why: note.StormHolds()}
 )
 
 // obstacleOfInstance returns why an unhealthy instance stays whatever its group could do, or nil.
@@ -247,17 +239,6 @@ func obstacleOfInstance(g *autoscaling.Group, i *autoscaling.Instance) *lifecycl
 	return nil
 }
 
-// doubtOfChecks returns why the group does not act on checks that may be wrong about many instances, or nil.
-func doubtOfChecks(g *autoscaling.Group) *lifecycle.Obstacle {
-	switch {
-	case g.StormHeld:
-		return stormHolds
-	case comparesChecks(g.Refresh):
-		return &lifecycle.Obstacle{Kind: lifecycle.ByRefresh, Why: note.ChecksCompared(g.Refresh.ID)}
-	}
-	return nil
-}
-
 // replacementsUnderWay returns how many unhealthy instances have begun to be replaced and are
 // not yet. One that still waits to leave has been replaced when another one serves in its place,
 // which a later activity may have launched.
@@ -265,45 +246,11 @@ func replacementsUnderWay(r fsm.Reader, g *autoscaling.Group) int32 {
 	launching, leaving := int32(0), int32(0)
 	for a := range r.RunningActivities(g.UID) {
 		if a.Kind == autoscaling.Replace {
-			starting := a.Launches - a.LaunchesDone - a.LaunchesFailed - a.LaunchesCancelled
+			starting := a.Launching()
 			launching += starting
 			leaving += max(0, a.Removals-max(a.RemovalsDone, a.LaunchesDone)-starting)
 		}
 	}
 	missing := g.Desired - r.Counts(g.UID).Serving
 	return launching + min(leaving, max(0, missing))
-}
-
-// isFallible reports whether the source can be wrong about many instances at once.
-func isFallible(s autoscaling.HealthSource) bool {
-	return s == autoscaling.SourceBalancer || s == autoscaling.SourceProbe || s == autoscaling.SourceMachineCheck
-}
-
-// isStorm reports whether so many of the group's instances are unhealthy by balancer,
-// probe or a caller's report that the check is more likely broken than the instances.
-func isStorm(r fsm.Reader, g *autoscaling.Group) bool {
-	unhealthy := r.Counts(g.UID).Doubted
-	threshold := g.HealthCheck.StormThreshold
-	if threshold <= 0 {
-		threshold = autoscaling.DefaultGroupSpec().HealthCheck.StormThreshold
-	}
-	return unhealthy >= minStorm && unhealthy*100 > g.Desired*threshold
-}
-
-// guardStorm sets or ends the storm guard. It reports whether it did.
-func guardStorm(tx *fsm.Tx, g *autoscaling.Group) bool {
-	held := isStorm(tx.Reader, g)
-	if held == g.StormHeld {
-		return false
-	}
-	tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
-		g.StormHeld = held
-		if !held {
-			lifecycle.ClearCondition(tx, g, autoscaling.ConditionHealthStorm)
-			return true
-		}
-		lifecycle.RaiseCondition(tx, g, autoscaling.ConditionHealthStorm, "MANY_UNHEALTHY", note.ManyUnhealthy(g.HealthCheck.StormThreshold))
-		return true
-	})
-	return true
 }

@@ -3,6 +3,7 @@ package upkeep_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control/controltest/story"
@@ -29,6 +30,7 @@ func unhealthyGroup(t *testing.T, low, high, n int) *story.Story {
 			reports.RecordTargetHealth(tx, r)
 		}
 	})
+	s.Advance(5 * time.Second) // a round of checks
 	return s
 }
 
@@ -130,6 +132,7 @@ func TestReplacementsOfBothKindsKeepTheBound(t *testing.T) {
 			reports.RecordTargetHealth(tx, r)
 		}
 	})
+	s.Advance(5 * time.Second)
 	s.Exec("gone i3")
 	g := s.Group("web")
 	s.Write(func(tx *fsm.Tx) {
@@ -163,6 +166,7 @@ func TestReplacedInstancesThatWaitToLeaveDelayNoOthers(t *testing.T) {
 				Group: s.Group("web").UID, Instance: autoscaling.InstanceID(story.Long(id)), Provider: "edge", Pool: "web", Message: "refused",
 			})
 		})
+		s.Advance(5 * time.Second)
 		s.Drive()
 		if is := s.InstanceNamed(id).State; is != autoscaling.TerminatingWait {
 			t.Errorf("%s is %s", id, is)

@@ -52,7 +52,7 @@ type Choice struct {
 //
 // Protected instances, instances on standby and leaving instances are never
 // chosen. Protection does not apply to INITIAL instances, which have no machine
-// yet, or to canaries.
+// yet, or to canaries without a task.
 func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice {
 	if n <= 0 {
 		return nil
@@ -96,7 +96,10 @@ func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice 
 
 // CanLeave reports whether PickVictims may choose the instance.
 func CanLeave(i *autoscaling.Instance) bool {
-	return i.Canary || i.Counted() && (i.State == autoscaling.Initial || !i.Protected)
+	if i.Canary {
+		return !i.HasProtectedTask()
+	}
+	return i.Counted() && (i.State == autoscaling.Initial || !i.Protected)
 }
 
 // Removable returns the capacity that PickVictims would find, without picking. It

@@ -1,0 +1,80 @@
+package lifecycle
+
+import (
+	"cmp"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// A cooldown follows an activity once that has changed the capacity that serves. For an activity that only removes
+// instances, that is when the last one has left service. Their hooks and stops may take hours more, and hold no rule.
+
+// HasLeftService reports whether all instances of a scale-in or a detachment have left service.
+func HasLeftService(r fsm.Reader, a *autoscaling.Activity) bool {
+	onlyRemoves := a.Removals > 0 && a.Launches+a.ToLaunch == 0
+	return r.HasLevel(6) && onlyRemoves && a.LastServed != 0 && a.ToRemove+a.Draining == 0
+}
+
+// CountLeaving records whether an instance that has begun to leave is out of service already, or drains first. a is the
+// caller's own copy.
+func CountLeaving(tx *fsm.Tx, a *autoscaling.Activity, i *autoscaling.Instance) {
+	switch {
+	case i.Step != autoscaling.StepDrain:
+		a.LastServed = max(a.LastServed, tx.Now())
+	case tx.HasLevel(6):
+		a.Draining++
+	}
+}
+
+// countDrained records that an instance of the activity has left service.
+func countDrained(tx *fsm.Tx, id autoscaling.ActivityID) {
+	changeRunningActivity(tx, id, func(a *autoscaling.Activity) {
+		a.LastServed = max(a.LastServed, tx.Now())
+		a.Draining = max(0, a.Draining-1)
+	})
+	if a := tx.Activity(id); a != nil && a.Status == autoscaling.ActivityInProgress {
+		coolDownAfterService(tx, a)
+	}
+}
+
+// coolDownAfterService starts the cooldown of a running activity if its instances have left service.
+func coolDownAfterService(tx *fsm.Tx, a *autoscaling.Activity) {
+	if !HasLeftService(tx.Reader, a) || !extendsCooldown(tx.Group(a.Group), a, tx.Now()) {
+		return
+	}
+	tx.ChangeGroup(a.Group, func(g *autoscaling.Group) bool {
+		startCooldown(tx, g, a, note.CooldownAfterService(a.ID, a.Kind))
+		return true
+	})
+}
+
+// coolDownAfterEnd starts the cooldown of an ended activity that has launched or removed something, and reports whether
+// it has changed g, the caller's own copy.
+func coolDownAfterEnd(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) bool {
+	if a.LaunchesDone+a.RemovalsDone == 0 || !extendsCooldown(g, a, tx.Now()) {
+		return false
+	}
+	startCooldown(tx, g, a, note.CooldownBecause(a.ID, a.Kind, a.Status))
+	return true
+}
+
+// cooldownEnd counts from when the activity's last instance entered or left service.
+func cooldownEnd(a *autoscaling.Activity) autoscaling.Time {
+	return cmp.Or(a.LastServed, a.EndTime).Add(a.Cooldown())
+}
+
+func extendsCooldown(g *autoscaling.Group, a *autoscaling.Activity, now autoscaling.Time) bool {
+	return a.Cooldown() > 0 && cooldownEnd(a) > max(now, g.CooldownUntil)
+}
+
+func startCooldown(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, cause note.Note) {
+	until := cooldownEnd(a)
+	g.CooldownUntil = until
+	g.CooldownCause = cause
+	tx.Emit(autoscaling.Event{
+		Type: autoscaling.EventCooldownStarted, Namespace: a.Namespace, GroupID: a.GroupID, Group: a.Group, Activity: a.ID,
+		Message: note.CooldownStarted(until), Details: autoscaling.NewDetails("until", until.String()),
+	})
+}

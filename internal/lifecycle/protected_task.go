@@ -1,0 +1,75 @@
+package lifecycle
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// A protection with an expiry guards a task, and the service never breaks one by itself. An instance that has to go is
+// refused its next protection instead. This file decides when, and keeps a withdrawn instance out of the group's way.
+
+// RenewalEnd returns from when the instance cannot renew its protection any more; Never: there is no such time.
+func RenewalEnd(i *autoscaling.Instance) autoscaling.Time {
+	due := i.WithdrawTime()
+	if i.State == autoscaling.InService {
+		due = autoscaling.Earliest(due, i.LifetimeUntil)
+	}
+	if due == autoscaling.Never {
+		return autoscaling.Never
+	}
+	return due.Add(autoscaling.MaxProtection)
+}
+
+// IsNextToLeave reports whether only a protection could keep the instance from being replaced now. A worker with a
+// backlog is unprotected for a moment between two tasks, which a pass would miss.
+func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	if i.WithdrawTime() != 0 {
+		return true
+	}
+	if i.State != autoscaling.InService {
+		return false
+	}
+	if f := g.Refresh; f.Runs() && f.Progress.SameCode(note.RefreshWaitsForProtection("")) {
+		goal := MatchRefreshGoal(r, f)
+		return i.Origin != autoscaling.OriginAttached && !goal.Matches(i)
+	}
+	if i.LifetimeUntil == 0 || now < i.LifetimeUntil {
+		return false
+	}
+	isSettled := LaunchingCount(r.Counts(g.UID)) == 0 && StandingCapacity(r, g.UID) >= g.Desired
+	return isSettled && NewReplacer(r, g, now, ForAge).Decide(i).Order != Wait
+}
+
+// withdraw marks an instance that a refresh no longer wants, and that has a task. It finishes on standby, where it is no
+// capacity, gets no requests, and leaves the surge to the next refresh.
+func withdraw(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, why note.Note) {
+	why = note.Withdrawn(why)
+	c := *i
+	if c.WithdrawTime() == 0 {
+		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.WithdrawTime = tx.Now() })
+	}
+	if !canStepAside(g, i) {
+		c.StatusReason = why
+		PutInstance(tx, &c)
+		return
+	}
+	capacity := tx.Counts(g.UID).Capacity
+	a := OpenActivity(tx, g, autoscaling.Activity{
+		Kind: autoscaling.EnterStandby, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: why,
+		From: capacity, To: capacity - i.Capacity(),
+	})
+	EnterStandby(tx, g, &c, a, why)
+	PutActivity(tx, a)
+	SettleActivity(tx, a.ID)
+}
+
+// canStepAside reports whether the instance can enter standby. In an exclusive group, nothing could serve meanwhile.
+func canStepAside(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return i.State == autoscaling.InService && !g.Exclusive
+}
+
+// WithdrawalDue reports whether RemoveForRefresh has more to do for an instance that it has withdrawn.
+func WithdrawalDue(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return !i.HasProtectedTask() || canStepAside(g, i)
+}
