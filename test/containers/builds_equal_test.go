@@ -4,6 +4,7 @@ import (
 	"flag"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/asctl/as/test/binaries"
 )
@@ -40,6 +41,18 @@ func (h habit) shareABuild() {
 	for range rounds {
 		h.wantNoRestart()
 	}
+}
+
+func (h habit) applyTwiceAtOnce() {
+	h.write("Dockerfile", habitDockerfile+"COPY code /code\n"+`RUN ["/app", "release"]`+"\n")
+	h.writeRandom("code", 1<<10)
+	h.services(`clock: {build: {context: ., network: none}, ` + asTask + `}`)
+	var applies sync.WaitGroup
+	for range 2 {
+		applies.Go(func() { h.want(0, "is ready", "apply", "--wait") })
+	}
+	applies.Wait()
+	h.want(0, "configuration/clock unchanged", "apply", "--wait")
 }
 
 func (h habit) followAnEarlierRelease() {

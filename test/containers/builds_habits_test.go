@@ -51,6 +51,7 @@ func TestTheHabitsOfTeamsThatBuildTheirImages(t *testing.T) {
 		{"the file has build and a pushed image", "pipeline", habit.nameAPushedImage},
 		{"a worker names the image of the application", "shared", habit.shareAnImage},
 		{"four services have one build", "equal", habit.shareABuild},
+		{"two equal applies run a step that is not cached", "together", habit.applyTwiceAtOnce},
 		{"the file comes from a pipe", "piped", habit.pipeTheFile},
 	}
 	if dockertest.UsesContainerdStore() { // an older engine has no named contexts

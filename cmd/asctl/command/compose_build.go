@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -34,8 +36,22 @@ func (p *project) checkBeforeBuild(ctx context.Context) error {
 	return p.showMessages(p.plan.Messages)
 }
 
+// buildPatience is how long a build that hangs can delay the next one.
+const buildPatience = 10 * time.Minute
+
+func (p *project) lockBuilds(ctx context.Context) (unlock func()) {
+	patience := cmp.Or(p.Flags.Timeout, buildPatience)
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	name := cmp.Or(p.model.WrittenName, p.model.Name)
+	return p.docker().LockBuilds(ctx, name, func() {
+		p.Note("waiting up to %s for another build of project %s on this computer, to use its cache", patience, name)
+	})
+}
+
 // buildAndPush builds the project's images, and translates the project again with their names.
 func (p *project) buildAndPush(ctx context.Context) error {
+	defer p.lockBuilds(ctx)() // until after Untag, which would delete an image whose other name the next build has taken
 	sets := apply.EqualBuilds(p.model, &p.cluster)
 	tags := map[string]string{}
 	for _, set := range sets {
