@@ -1,13 +1,16 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -27,18 +30,26 @@ func (p *project) noteNamespace() {
 	}
 }
 
-// checkWhichCopy refuses a deletion that may be meant for a copy of the services in the preset namespace.
+// checkWhichCopy refuses a deletion that may be meant for a copy of the project in the preset namespace. It only warns
+// of a service with the same name, which may be that of another project.
 func (p *project) checkWhichCopy(ctx context.Context) error {
 	if !p.ignoresPreset() {
 		return nil
 	}
-	groups, err := listByID[*pb.Group](ctx, p.conn, resource.Groups, p.Namespace())
-	if status.Code(err) == codes.NotFound {
-		return nil
+	groups, groupsErr := listByID[*pb.Group](ctx, p.conn, resource.Groups, p.Namespace())
+	configurations, err := listByID[*pb.Configuration](ctx, p.conn, resource.Configurations, p.Namespace())
+	if err := unlessWithheld(cmp.Or(groupsErr, err)); err != nil && status.Code(err) != codes.NotFound {
+		return err
 	}
+	preset := &apply.Cluster{Groups: groups, Configurations: configurations}
+	var namesakes []string
 	for _, s := range p.model.Services {
 		name := groups[s.ID].GetLabels()[translate.ProjectLabel]
 		if name == "" {
+			continue
+		}
+		if !p.owner().IsCopy(&p.cluster, preset, s.ID) {
+			namesakes = append(namesakes, s.Name)
 			continue
 		}
 		flags := "-n " + p.Flags.Namespace
@@ -50,5 +61,9 @@ func (p *project) checkWhichCopy(ctx context.Context) error {
 				"or %s if that is a copy and not another project",
 			p.Flags.Namespace, s.Name, p.model.Name, p.model.Namespace, flags)}
 	}
-	return unlessWithheld(err)
+	if len(namesakes) > 0 {
+		p.Note("warning: namespace %s has services with the same names (%s); this command deletes those of namespace %s",
+			p.Flags.Namespace, strings.Join(namesakes, ", "), p.model.Namespace)
+	}
+	return nil
 }
