@@ -30,11 +30,15 @@ services:
 type pipeline struct {
 	*composeWorld
 	t         *testing.T
+	file      string
 	variables map[string]string
 }
 
-func newPipeline(t *testing.T) *pipeline {
-	p := &pipeline{composeWorld: newComposeWorld(t, false), t: t, variables: map[string]string{}}
+func newPipeline(t *testing.T) *pipeline { return pipelineOf(t, releaseFile) }
+
+// pipelineOf applies release 1 of the file.
+func pipelineOf(t *testing.T, file string) *pipeline {
+	p := &pipeline{composeWorld: newComposeWorld(t, false), t: t, file: file, variables: map[string]string{}}
 	if err := p.useToken(func(name, value string) { p.variables[name] = value }, "admin", "*"); err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +61,7 @@ func (p *pipeline) asctl(ctx context.Context, args, tag string, onLine func(stri
 	p.pass(1)
 	out := &watchedOutput{onLine: onLine}
 	a := &app.App{
-		In: strings.NewReader(releaseFile), Out: out, Err: out, Dir: p.t.TempDir(), Now: p.readClock,
+		In: strings.NewReader(p.file), Out: out, Err: out, Dir: p.t.TempDir(), Now: p.readClock,
 		Env:     func(name string) string { return p.variables[name] },
 		Environ: func() []string { return []string{"TAG=" + tag} },
 		Dial:    func(ctx context.Context, _ string) (net.Conn, error) { return p.Nodes[0].Dial(ctx) },

@@ -147,7 +147,7 @@ func (p *project) noteContents(ctx context.Context, s *translate.Service) {
 	}
 	jobs, _ := p.openJobs(ctx, s.ID) // likewise
 	for _, job := range jobs {
-		names = append(names, "the unfinished job/"+s.ID+"/"+job)
+		names = append(names, "the unfinished "+resource.NounAndName(job.Name))
 	}
 	if len(names) > 0 {
 		p.Note("deleting service %s also deletes %s", s.Name, strings.Join(names, ", "))

@@ -1,17 +1,13 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
-	"sync"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
@@ -20,14 +16,24 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// takeOperations performs the pending operations that the function selects, until it selects no more.
-func (q *sequence) takeOperations(ctx context.Context, selects func(apply.Operation) bool) error {
+// takeOperations performs the operations that are due and not held. Only a turn can be overtaken, and only by the
+// operations of other services: all else prepares what follows it.
+func (q *sequence) takeOperations(ctx context.Context) error {
+	var held []string
 	for {
-		n := slices.IndexFunc(q.pending, selects)
+		n := slices.IndexFunc(q.pending, func(o apply.Operation) bool { return q.mayPerform(o) && !slices.Contains(held, o.Service) })
 		if n < 0 {
 			return nil
 		}
 		o := q.pending[n]
+		switch isHeld, err := q.isHeld(ctx, o); {
+		case err != nil, isHeld && o.Action != apply.Write:
+			return err
+		case isHeld:
+			held = append(held, o.Service)
+			continue
+		}
+		delete(q.holds, o.Service)
 		q.pending = slices.Delete(q.pending, n, n+1)
 		if err := q.perform(ctx, o); err != nil {
 			return err
@@ -36,7 +42,10 @@ func (q *sequence) takeOperations(ctx context.Context, selects func(apply.Operat
 }
 
 func (q *sequence) mayPerform(o apply.Operation) bool {
-	if o.IsLast || !q.areReady(o.Awaits) {
+	if o.IsLast {
+		return q.isClosing
+	}
+	if !q.areReady(o.Awaits) {
 		return false
 	}
 	if o.Action == apply.Write {
@@ -53,12 +62,6 @@ func (q *sequence) mayTakeTurn(id string) bool {
 
 // perform carries out an operation, and prints it. In a dry run it only prints.
 func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
-	for _, id := range o.Spares {
-		job := q.cluster.Groups[id].GetPreDeployStatus().GetJob()
-		if err := q.awaitJob(ctx, o.Service, "the task of an earlier apply", id, job); err != nil {
-			return err
-		}
-	}
 	if o.LeavesPools() {
 		if err := q.deleteLatencyRule(ctx, o.Service); err != nil {
 			return err
@@ -68,10 +71,7 @@ func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 	case apply.Reclaim:
 		err = q.backups().reclaim(ctx, q.plan.Backup)
 	case apply.Delete:
-		err = q.awaitOwnJobs(ctx, o.Service)
-		if err == nil || isGoneOrGoing(err) {
-			err = q.deleteOrphan(ctx, q.orphan(o.Service))
-		}
+		err = q.deleteOrphan(ctx, q.orphan(o.Service))
 	case apply.Write:
 		err = q.takeTurn(ctx, q.turn(o.Service))
 	case apply.Adjust:
@@ -83,81 +83,6 @@ func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 		}
 	}
 	return err
-}
-
-// openJobs returns the ids of a service's jobs that have not ended.
-func (p *project) openJobs(ctx context.Context, id string) ([]string, error) {
-	jobs, err := listByID[*pb.Job](ctx, p.conn, resource.Jobs, p.groupName(id))
-	maps.DeleteFunc(jobs, func(_ string, j *pb.Job) bool { return j.State != pb.Job_PENDING && j.State != pb.Job_RUNNING })
-	return slices.Sorted(maps.Keys(jobs)), unlessWithheld(err)
-}
-
-// awaitOwnJobs lets the jobs of an orphan end, also those that start meanwhile. Its scheduled tasks are deleted before
-// the first wait, or they could keep it busy for ever.
-func (q *sequence) awaitOwnJobs(ctx context.Context, id string) error {
-	jobs, err := q.openJobs(ctx, id)
-	if err != nil || len(jobs) == 0 || q.Flags.DryRun {
-		return err
-	}
-	tasks, err := listByID[*pb.ScheduledTask](ctx, q.conn, resource.ScheduledTasks, q.groupName(id))
-	if err != nil {
-		return err
-	}
-	for _, task := range slices.Sorted(maps.Keys(tasks)) {
-		err := q.whole.delete(ctx, &step{kind: resource.ScheduledTasks, name: tasks[task].Name})
-		if err != nil && !isGoneOrGoing(err) {
-			return err
-		}
-	}
-	for len(jobs) > 0 {
-		for _, job := range jobs {
-			if err := q.awaitJob(ctx, id, "its job", id, job); err != nil {
-				return err
-			}
-		}
-		left, err := q.openJobs(ctx, id)
-		if err != nil || slices.Equal(left, jobs) { // those are pending, and may never start
-			return err
-		}
-		jobs = left
-	}
-	return nil
-}
-
-// startsOrRuns is false for a job that finds no host: it may need the very change that would wait for it.
-func startsOrRuns(j *pb.Job) bool {
-	findsNoHost := j.GetHost() == "" && j.GetReason() != ""
-	starts := j.GetState() == pb.Job_PENDING && !findsNoHost
-	return starts || j.GetState() == pb.Job_RUNNING
-}
-
-// awaitJob holds up the waiter while a job of the service with that id starts or runs. The job has a time limit.
-func (q *sequence) awaitJob(ctx context.Context, waiter, what, id, job string) error {
-	if q.Flags.DryRun || job == "" {
-		return nil
-	}
-	request := &pb.GetJobRequest{Name: q.groupName(id) + "/jobs/" + job}
-	reason := fmt.Sprintf("waiting for %s; to end it: asctl job cancel %s/%s -n %s", what, id, job, q.model.Namespace)
-	tell := sync.OnceFunc(func() { q.Note("%s: %s", waiter, reason) })
-	for start := q.Now(); q.Flags.Timeout == 0 || q.Now().Sub(start) < q.Flags.Timeout; {
-		j, err := pb.NewJobServiceClient(q.conn).GetJob(ctx, request)
-		if isGoneOrGoing(err) {
-			return nil
-		}
-		if !startsOrRuns(j) {
-			return err
-		}
-		tell()
-		if err := cmp.Or(client.Sleep(ctx, 2*app.PollInterval), q.checkMark(ctx)); err != nil {
-			return err
-		}
-		for _, t := range q.turns {
-			if t.applied {
-				t.readiness.Restart()
-			}
-		}
-	}
-	return app.Exit{Code: app.ExitTimedOut, Err: fmt.Errorf("service %s is unchanged after %s: %s", waiter, q.Flags.Timeout, reason)}
 }
 
 // deleteLatencyRule is for a service that gives up its last host name. The server keeps a group with one in its pool.

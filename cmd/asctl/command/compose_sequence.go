@@ -27,6 +27,10 @@ type sequence struct {
 	turns []*turn
 	// pending are the operations that are still to come.
 	pending []apply.Operation
+	// holds are by the id of the service whose operation waits for a job.
+	holds map[string]*hold
+	// isClosing reports that only the last operations are left.
+	isClosing bool
 	// tolerated are the failures of services that none requires.
 	tolerated []error
 	// showRestores lets a dry run print all restores at the first one, since only the server assigns them to groups.
@@ -62,7 +66,7 @@ func (t *turn) holdsOthers() bool { return !t.ended && !t.progress.Usable }
 func (t *turn) isOnItsWay() bool { return t.isFollowed() && !t.readiness.HasStalled() }
 
 func newSequence(p *project, whole *applier) *sequence {
-	q := &sequence{project: p, whole: whole, pending: slices.Clone(p.plan.Operations)}
+	q := &sequence{project: p, whole: whole, pending: slices.Clone(p.plan.Operations), holds: map[string]*hold{}}
 	hasTasks := slices.ContainsFunc(p.plan.Turns, (*apply.Turn).HasTask)
 	tasksFollow := hasTasks && len(p.plan.Backup.Groups) > 0 // the restores, and they may need any service
 	for _, service := range p.plan.Turns {
@@ -90,7 +94,7 @@ func (q *sequence) turn(id string) *turn {
 	return q.turns[slices.IndexFunc(q.turns, func(t *turn) bool { return t.ID == id })]
 }
 
-// run follows the services twice if the command is to say "ready": the first may have failed while the last started.
+// run performs the whole plan.
 func (q *sequence) run(ctx context.Context) error {
 	if err := q.follow(ctx); err != nil {
 		return err
@@ -98,19 +102,36 @@ func (q *sequence) run(ctx context.Context) error {
 	if err := q.runStaleTasks(ctx); err != nil {
 		return err
 	}
-	for _, t := range q.turns {
-		t.ended = !q.Flags.Wait
+	if err := q.confirm(ctx); err != nil {
+		return err
+	}
+	q.isClosing = true
+	if q.isDone() {
+		return nil
 	}
 	if err := q.follow(ctx); err != nil {
 		return err
 	}
-	return q.takeOperations(ctx, func(o apply.Operation) bool { return o.IsLast })
+	return q.confirm(ctx)
+}
+
+// confirm follows all services again if the command is to say "ready". One may have failed, or got another version,
+// while the command waited for something else.
+func (q *sequence) confirm(ctx context.Context) error {
+	for _, t := range q.turns {
+		t.ended = !q.Flags.Wait
+	}
+	return q.follow(ctx)
+}
+
+func (q *sequence) isDone() bool {
+	return !slices.ContainsFunc(q.turns, func(t *turn) bool { return !t.ended }) && !slices.ContainsFunc(q.pending, q.mayPerform)
 }
 
 func (q *sequence) follow(ctx context.Context) error {
 	for { // ends, since each wait has a time limit
 		err := q.advance(ctx)
-		if err == nil && !slices.ContainsFunc(q.turns, func(t *turn) bool { return !t.ended }) {
+		if err == nil && q.isDone() {
 			return errors.Join(q.tolerated...)
 		}
 		if err == nil {
@@ -137,7 +158,7 @@ func (q *sequence) advance(ctx context.Context) error {
 			t.readiness.Excuse() // many files lack depends_on, and rely on restarts
 		}
 	}
-	return q.takeOperations(ctx, q.mayPerform)
+	return q.takeOperations(ctx)
 }
 
 // takeTurn changes a service, and begins to follow it.

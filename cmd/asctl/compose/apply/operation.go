@@ -3,7 +3,6 @@ package apply
 import (
 	"slices"
 
-	"github.com/asctl/as/cmd/asctl/compose/data"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -18,8 +17,7 @@ type Operation struct {
 	Awaits []string
 	// Precedes has the ids of services. If there are any, it is due only when the turn of one is.
 	Precedes []string
-	// Spares has the ids of services whose task an earlier apply may have left running. It would break that task, and
-	// so lets it end first.
+	// Spares has the ids of the services whose task it would break. It waits while one of these runs.
 	Spares []string
 	// IsLast reports that it is due only when all else is done, and nothing has failed the command.
 	IsLast bool
@@ -62,7 +60,7 @@ func (p *planner) addPatch(action Action, patch Patch, awaits ...string) {
 func (p *planner) orderOperations() {
 	first := []Operation{{Action: Reclaim}}
 	for _, o := range p.Orphans {
-		deletion := Operation{Action: Delete, Service: o.ID, Precedes: o.heirs, Spares: p.runningTasks()}
+		deletion := Operation{Action: Delete, Service: o.ID, Precedes: o.heirs}
 		if p.goesAtOnce(o.ID) {
 			first = append(first, deletion)
 		} else if o.Deletion == First {
@@ -73,36 +71,11 @@ func (p *planner) orderOperations() {
 	var all []string
 	for _, t := range p.Turns {
 		all = append(all, t.ID)
-		p.Operations = append(p.Operations, Operation{Action: Write, Service: t.ID, Awaits: t.Awaits, Spares: p.tasksBrokenBy(t)})
+		p.Operations = append(p.Operations, Operation{Action: Write, Service: t.ID, Awaits: t.Awaits})
 	}
 	for _, id := range p.Deleted(Last) {
-		p.Operations = append(p.Operations, Operation{Action: Delete, Service: id, Awaits: all, Spares: p.runningTasks(), IsLast: true})
+		p.Operations = append(p.Operations, Operation{Action: Delete, Service: id, Awaits: all, IsLast: true})
 	}
-}
-
-// runningTasks returns the ids of the project's services whose task or preDeploy may not have ended.
-func (p *planner) runningTasks() (ids []string) {
-	for _, g := range p.groups() {
-		if p.isOwn(g) && g.PreDeployStatus.GetWaitReason() != "" {
-			ids = append(ids, idOf(g))
-		}
-	}
-	return ids
-}
-
-// tasksBrokenBy returns the running tasks that may use a service which its turn stops, such as their database. Many
-// files lack depends_on, so any task may use a service with data. The server orders the jobs of one service, but not
-// those of a task and of the orphan that it replaces.
-func (p *planner) tasksBrokenBy(t *Turn) []string {
-	stops := t.Group.Exclusive && t.had.GetCounts().GetInService() > 0 && p.Deploys(t.Service)
-	hasData := len(data.Written(t.ran)) > 0 || len(p.image(t.ID).GetVolumes()) > 0
-	return slices.DeleteFunc(without(p.runningTasks(), []string{t.ID}), func(id string) bool {
-		task := p.Turn(id)
-		mayUse := hasData || task == nil || p.needs(task, t, map[*Turn]bool{})
-		losesService := stops && mayUse
-		mayBeReplaced := task == nil && t.IsNew() && t.HasTask()
-		return !losesService && !mayBeReplaced
-	})
 }
 
 // HandsOverTo reports whether some routes do not reach the state of the files unless the service is ready.

@@ -114,7 +114,9 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 	}
 	p.planOrphans()
 	p.reserve()
+	p.awaitStores()
 	p.orderOperations()
+	p.spareTasks()
 	p.checkSettings()
 	p.checkLimits()
 	p.checkSecretCount()
