@@ -1,63 +1,52 @@
 package main
 
 import (
-	"go/parser"
-	"go/token"
-	"os"
-	"path"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
 
-// followMovedTests takes the pass from each part that has got a test of a failed or unfinished part. That may be the test
-// which failed, and soak would turn green as soon as its old part passes without it.
-func (r *soakRun) followMovedTests() error {
-	rows, err := readTable()
-	if err != nil {
-		return err
-	}
-	var moved []test
-	for _, p := range r.parts {
-		if last := rows.row(p.name); last.needsAllTurns() {
-			moved = append(moved, p.lostSince(last.commit, r.tests)...)
+// A failure must not vanish because its test has moved: soak would turn green as soon as the old part passes without it.
+// So a row names the tests that have failed, and its part must have them until it passes.
+
+// failedTestPattern finds the test in a failure such as "test/cluster TestCrash/leader did not finish".
+var failedTestPattern = regexp.MustCompile(`^\S+ ((?:Test|Fuzz)\w*)`)
+
+// withFailedTests returns the row with the tests that have failed in a run, beside those of earlier runs.
+func (r row) withFailedTests(result partResult, p part, tests []test) row {
+	names := words(r.failedTests)
+	for _, failure := range result.total().Failures {
+		if match := failedTestPattern.FindStringSubmatch(failure); match != nil && p.hasTest(match[1], tests) {
+			names = append(names, match[1])
 		}
 	}
-	for _, p := range r.parts {
-		last := rows.row(p.name)
-		if last.outcome != passed || !p.hasOneOf(moved) {
+	slices.Sort(names)
+	r.failedTests = strings.Join(slices.Compact(names), " ")
+	return r
+}
+
+// checkOrphans fails if a part that has not passed is gone, or has lost a test that has failed.
+func (t table) checkOrphans(parts []part, tests []test) error {
+	for name, r := range t {
+		if !r.needsAllTurns() {
 			continue
 		}
-		isChanged, err := hasChanged(last.commit, p.watchedPaths(moved))
-		if hasPassedSince := err == nil && !isChanged; hasPassedSince {
-			continue
+		index := slices.IndexFunc(parts, func(p part) bool { return p.name == name })
+		if index < 0 {
+			return fmt.Errorf("%s: part %s is %s, and gone: give its seed and result to each part that has its tests now",
+				tableFile, name, r.outcome)
 		}
-		if err := writeRow(p.name, last.during(r.tree.commit)); err != nil {
-			return err
+		for _, failedTest := range words(r.failedTests) {
+			if !parts[index].hasTest(failedTest, tests) {
+				return fmt.Errorf("%s: %s has failed in part %s, which no longer has it: take its name out of that row, "+
+					"and give the seed and the result to the part that has the test now", tableFile, failedTest, name)
+			}
 		}
 	}
 	return nil
 }
 
-// lostSince returns those of today's tests that the part had in a commit, and has no longer. It goes by their names, and
-// finds none if the clone lacks the commit.
-func (p part) lostSince(commit string, tests []test) []test {
-	had := map[string]bool{}
-	files, _ := git("diff", "--name-only", "--no-renames", "--diff-filter=MD", `-Gtier\.`, commit, "--", "*_test.go")
-	for _, file := range files {
-		lines, _ := git("show", commit+":"+file) // an empty file does not parse
-		parsed, err := parser.ParseFile(token.NewFileSet(), file, strings.Join(lines, "\n"), 0)
-		if err != nil {
-			continue
-		}
-		dir := path.Dir(file)
-		for _, t := range testsOf(parsed, dir, moduleOf(os.DirFS("."), dir)) {
-			had[t.name] = had[t.name] || p.hasOneOf([]test{t})
-		}
-	}
-	for _, s := range p.steps {
-		for _, t := range s.choose(tests) {
-			delete(had, t.name)
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(tests), func(t test) bool { return !had[t.name] })
+func (p part) hasTest(name string, tests []test) bool {
+	return p.hasOneOf(slices.DeleteFunc(slices.Clone(tests), func(t test) bool { return t.name != name }))
 }

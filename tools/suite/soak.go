@@ -30,11 +30,6 @@ func (r *soakRun) run(ctx context.Context) error {
 	}
 	defer lock.Close()
 	r.tree, r.unrecorded = r.testedTree()
-	if r.unrecorded == nil {
-		if err := r.followMovedTests(); err != nil {
-			return err
-		}
-	}
 	standings, err := standingsOf(r.parts, r.tests)
 	if err != nil {
 		return err
@@ -120,6 +115,7 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 	if counts && ctx.Err() == nil {
 		next = s.after(result, r.tree.commit)
 	}
+	next = next.withFailedTests(result, s.part, r.tests)
 	return result, errors.Join(changed, replaceRow(s.name, running, next))
 }
 

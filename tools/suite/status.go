@@ -38,7 +38,7 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := rows.checkOrphans(parts); err != nil {
+	if err := rows.checkOrphans(parts, tests); err != nil {
 		return nil, err
 	}
 	h, err := readHistory()

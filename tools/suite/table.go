@@ -36,11 +36,12 @@ const (
 
 // row is the line of one part.
 type row struct {
-	minutes    float64
-	isEstimate bool
-	seed       uint64
-	outcome    outcome
-	commit     string // on which it ran
+	minutes     float64
+	isEstimate  bool
+	seed        uint64
+	outcome     outcome
+	commit      string // on which it ran
+	failedTests string // their names, since the last pass
 }
 
 // table has the rows by the names of their parts.
@@ -91,9 +92,12 @@ func (r row) minutesText() string {
 	return text
 }
 
-func (r row) resultText() string { return strings.TrimSpace(string(r.outcome) + " " + r.commit) }
+func (r row) resultText() string {
+	return strings.TrimSpace(string(r.outcome) + " " + r.commit + " " + r.failedTests)
+}
 
-var rowPattern = regexp.MustCompile(`^(\S+) (~?)(\d{1,4}(?:\.\d+)?) (\d{1,9}) (new|(?:passed|failed|unfinished) [0-9a-f]{7,40})$`)
+var rowPattern = regexp.MustCompile(
+	`^(\S+) (~?)(\d{1,4}(?:\.\d+)?) (\d{1,9}) (new|(?:passed|failed|unfinished) [0-9a-f]{7,40})((?: (?:Test|Fuzz)\w*)*)$`)
 
 func readTable() (table, error) {
 	text, err := os.ReadFile(tableFile)
@@ -129,7 +133,10 @@ func (t table) add(line string) error {
 	minutes, minutesErr := strconv.ParseFloat(match[3], 64)
 	seed, seedErr := strconv.ParseUint(match[4], 10, 32)
 	result, commit, _ := strings.Cut(match[5], " ")
-	t[name] = row{minutes: minutes, isEstimate: match[2] != "", seed: seed, outcome: outcome(result), commit: commit}
+	t[name] = row{
+		minutes: minutes, isEstimate: match[2] != "", seed: seed, outcome: outcome(result), commit: commit,
+		failedTests: strings.TrimSpace(match[6]),
+	}
 	return errors.Join(minutesErr, seedErr)
 }
 
@@ -191,15 +198,4 @@ func replaceRow(part string, was, next row) error {
 		return fmt.Errorf("%w; give %s the result %q", err, part, next.resultText())
 	}
 	return changed
-}
-
-// checkOrphans fails if a part is gone that has not passed, since its tests may live on under another name.
-func (t table) checkOrphans(parts []part) error {
-	for name, r := range t {
-		if r.needsAllTurns() && !slices.ContainsFunc(parts, func(p part) bool { return p.name == name }) {
-			return fmt.Errorf("%s: part %s is %s, and gone: give its seed and result to each part that has its tests now",
-				tableFile, name, r.outcome)
-		}
-	}
-	return nil
 }
