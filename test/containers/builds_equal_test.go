@@ -2,6 +2,7 @@ package containers_test
 
 import (
 	"flag"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -43,16 +44,24 @@ func (h habit) shareABuild() {
 	}
 }
 
+// applyTwiceAtOnce uses the classic builder, since BuildKit often merges equal steps that run together.
 func (h habit) applyTwiceAtOnce() {
 	h.write("Dockerfile", habitDockerfile+"COPY code /code\n"+`RUN ["/app", "release"]`+"\n")
 	h.writeRandom("code", 1<<10)
 	h.services(`clock: {build: {context: ., network: none}, ` + asTask + `}`)
+	apply := func(want string) {
+		c := h.command("apply", "--wait")
+		c.Env = append(os.Environ(), "DOCKER_BUILDKIT=0", "COMPOSE_BAKE=false")
+		if out, err := c.CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
+			h.Errorf("want success and %q: %v\n%s", want, err, out)
+		}
+	}
 	var applies sync.WaitGroup
 	for range 2 {
-		applies.Go(func() { h.want(0, "is ready", "apply", "--wait") })
+		applies.Go(func() { apply("is ready") })
 	}
 	applies.Wait()
-	h.want(0, "configuration/clock unchanged", "apply", "--wait")
+	apply("configuration/clock unchanged")
 }
 
 func (h habit) followAnEarlierRelease() {
