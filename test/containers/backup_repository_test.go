@@ -112,8 +112,8 @@ func TestABackupOutlastsABusyBucketAndATestFindsRefusedRemovals(t *testing.T) {
 	l.wantBackups(1)
 }
 
-// keepOne is a variable of a bank that keeps only its newest backup.
-const keepOne = "KEEP_HOURS=0"
+// keepOne has the variables of a bank that keeps only its newest backup. One that has passed a trial would stay, too.
+const keepOne = "KEEP_HOURS=0\nTRY=false"
 
 func (l ledger) awaitBackups(count int) {
 	l.Helper()

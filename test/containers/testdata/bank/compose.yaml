@@ -6,6 +6,7 @@ x-common: &common
       backup:
         cron: ${CRON:-0 0 29 2 *}
         keep: {hours: "${KEEP_HOURS:-48}", daily: 1}
+        try: ${TRY:-true}
 services:
   postgres:
     <<: *common
