@@ -26,11 +26,8 @@ func (u *Usage) Add(i *Instance) {
 // lingers reports whether the instance is no capacity, and stays as long as the user's settings allow: for a hook, a long
 // stop timeout, or a task. It must not use up the surge for that long, even if it has never served.
 func (i *Instance) lingers() bool {
-	if i.State.Counted() {
-		return false
-	}
 	stopsSlowly := i.Step == StepStop && i.StopTimeout > DefaultStopTimeout
-	return stopsSlowly || i.State == TerminatingWait || i.WithdrawTime() != 0
+	return stopsSlowly || i.State == TerminatingWait || i.IsSetAside()
 }
 
 // Room returns how much capacity may be launched now. waiting reports whether

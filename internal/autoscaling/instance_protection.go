@@ -25,6 +25,9 @@ func (i *Instance) HasProtectedTask() bool {
 	return i.NextProtectionExpiry() != Never && !i.Stopped && !i.HostLost
 }
 
+// IsSetAside reports whether a refresh has taken the instance out of service, so that it stays only to end its task.
+func (i *Instance) IsSetAside() bool { return i.WithdrawTime() != Never && !i.State.Counted() }
+
 // ProtectionEnd returns when the instance is no longer protected; 0: it is not protected, or without an end.
 func (i *Instance) ProtectionEnd() Time {
 	if i.IsProtectedByOthers() && i.ProtectedUntil == Never {

@@ -89,7 +89,7 @@ func (t *explainer) versionDoubts() []Doubt {
 	named, _ := lifecycle.NamedVersion(t.Reader, g)
 	for i := range t.Instances(g.UID) {
 		v := t.ConfigurationVersion(i.Configuration, i.Version)
-		if v == nil || v.Digest == named.Digest || i.Warm || !lifecycle.IsStaying(i) {
+		if v == nil || v.Digest == named.Digest || i.Warm || i.IsSetAside() || !lifecycle.IsStaying(i) {
 			continue
 		}
 		d := Doubt{Code: "OUTDATED", Command: asctl(g.Namespace, "group", "refresh", g.ID, "--wait")}

@@ -119,7 +119,7 @@ func (f *finder) remedyForWait(g *autoscaling.Group, why note.Note) remedy {
 	if mentions(why, note.HostsFull("")) {
 		return remedy{"add or repair a host, or make another group smaller", asctl("default", "host list")}
 	}
-	if mentions(why, note.WaitsForRemovals(), note.RefreshLacksSurge("", "")) {
+	if mentions(why, note.WaitsForRemovals(), note.WaitsForHook("", ""), note.RefreshLacksSurge("", "")) {
 		return f.remedyForBound(g)
 	}
 	return remedy{}

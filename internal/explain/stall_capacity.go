@@ -34,6 +34,7 @@ func (f *finder) stalls(g *autoscaling.Group, told []Finding) {
 	f.aboveDesired(g)
 	f.leftOver(g)
 	f.heldRefresh(g)
+	f.withdrawn(g)
 	f.strandedStandby(g)
 	f.lastRuns(g)
 }
@@ -139,6 +140,24 @@ func (f *finder) heldRefresh(g *autoscaling.Group) {
 	f.addStall(g, s)
 }
 
+// withdrawn adds an instance that a refresh has taken back, and that works on for as long as it renews its protection.
+func (f *finder) withdrawn(g *autoscaling.Group) {
+	if f.Counts(g.UID).ByState[autoscaling.Standby] == 0 && !g.Exclusive {
+		return
+	}
+	for i := range f.Instances(g.UID) {
+		if i.WithdrawTime() == autoscaling.Never || !lifecycle.IsStaying(i) {
+			continue
+		}
+		f.addStall(g, stall{
+			kind: KindRefreshHeld, resource: autoscaling.InstanceResource(g.Namespace, g.ID, i.ID),
+			problem: fmt.Sprintf("instance %s still runs a version that was withdrawn", i.ID),
+			since:   i.WithdrawTime(), why: note.ProtectsItsTask(), isSurprising: true,
+			fallback: remedy{"let it end its task, or remove it", asctl(g.Namespace, "instance remove", g.ID+"/"+string(i.ID))},
+		})
+	}
+}
+
 // offerRollback adds the way back to the findings about failing instances, if their version was deployed untried.
 func (f *finder) offerRollback(g *autoscaling.Group, told []Finding) {
 	r := g.Refresh
@@ -165,7 +184,7 @@ func (f *finder) strandedStandby(g *autoscaling.Group) {
 	}
 	for i := range f.Instances(g.UID) {
 		size := g.Desired + i.Capacity()
-		if i.State != autoscaling.Standby || size <= g.Max {
+		if i.State != autoscaling.Standby || i.IsSetAside() || size <= g.Max {
 			continue
 		}
 		name := g.ID + "/" + string(i.ID)

@@ -20,6 +20,9 @@ func (s *shard) countVersion(i *autoscaling.Instance, by int32) {
 	if i.Warm || i.Origin == autoscaling.OriginAttached || i.State.Final() || i.State.LeavingForGood() || i.State == autoscaling.Detaching {
 		return
 	}
+	if i.IsSetAside() {
+		return
+	}
 	at, found := slices.BinarySearchFunc(s.versions, i, func(v versionCount, i *autoscaling.Instance) int {
 		return cmp.Or(cmp.Compare(v.configuration, i.Configuration), cmp.Compare(v.version, i.Version))
 	})

@@ -59,7 +59,7 @@ func FirstOutdated(r fsm.Reader, g *autoscaling.Group) autoscaling.InstanceID {
 
 func isOutdated(r fsm.Reader, v *autoscaling.ConfigurationVersion, i *autoscaling.Instance) bool {
 	return !i.Warm && i.Origin != autoscaling.OriginAttached && !i.State.LeavingForGood() && i.State != autoscaling.Detaching &&
-		!r.SameVersion(v, i.Configuration, i.Version)
+		!i.IsSetAside() && !r.SameVersion(v, i.Configuration, i.Version)
 }
 
 // HasInstancesOf reports whether a live instance or job of the group was launched from the

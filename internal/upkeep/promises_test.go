@@ -121,6 +121,7 @@ func TestWithdrawnCanaryFinishesItsTaskBesideTheNextRefresh(t *testing.T) {
 	d.run("advance 30s")
 	d.want("2 SUCCESSFUL: 2×v3, launches v3")
 	d.wantState(autoscaling.Standby, "i3")
+	d.wantReason(d.refresh(false, false), autoscaling.NoChange) // it would become the version to roll back to
 
 	d.wantReason(d.protectSelf("i3", 48*time.Hour), "")
 	d.run("advance 47h59m30s")

@@ -85,11 +85,9 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 		if len(t.unwanted) < lifecycle.Portion {
 			t.unwanted = append(t.unwanted, i.ID)
 		}
-	case !t.f.Runs():
+	case !t.f.Runs(), i.IsSetAside():
 	case i.WithdrawTime() != 0:
-		if i.State.Counted() {
-			t.addOld(i)
-		}
+		t.addOld(i)
 	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
 		t.addNew(i)
 		t.addWarmup(i)
