@@ -11,16 +11,25 @@ import (
 // So a row names the tests that have failed, and its part must have them until it passes.
 
 // failedTestPattern finds the test in a failure such as "test/cluster TestCrash/leader did not finish".
-var failedTestPattern = regexp.MustCompile(`^\S+ ((?:Test|Fuzz)\w*)`)
+var failedTestPattern = regexp.MustCompile(`^(\S+) ((?:Test|Fuzz)\w*)`)
 
 // withFailedTests returns the row with the tests that have failed in a run, beside those of earlier runs.
 func (r row) withFailedTests(result partResult, p part, tests []test) row {
-	names := words(r.failedTests)
 	for _, failure := range result.total().Failures {
-		if match := failedTestPattern.FindStringSubmatch(failure); match != nil && p.hasTest(match[1], tests) {
-			names = append(names, match[1])
+		match := failedTestPattern.FindStringSubmatch(failure)
+		if match == nil {
+			continue
+		}
+		if name := match[1] + ":" + match[2]; p.hasTest(name, tests) {
+			r = r.naming(name)
 		}
 	}
+	return r
+}
+
+// naming returns the row with further failed tests.
+func (r row) naming(failedTests string) row {
+	names := words(r.failedTests + " " + failedTests)
 	slices.Sort(names)
 	r.failedTests = strings.Join(slices.Compact(names), " ")
 	return r
@@ -47,6 +56,8 @@ func (t table) checkOrphans(parts []part, tests []test) error {
 	return nil
 }
 
+// hasTest takes "directory:name", since packages share names such as TestContract. A name alone stands for any package.
 func (p part) hasTest(name string, tests []test) bool {
-	return p.hasOneOf(slices.DeleteFunc(slices.Clone(tests), func(t test) bool { return t.name != name }))
+	isAnother := func(t test) bool { return name != t.name && name != t.dir+":"+t.name }
+	return p.hasOneOf(slices.DeleteFunc(slices.Clone(tests), isAnother))
 }

@@ -110,9 +110,6 @@ func (o *output) notePackage(dir string, e event) {
 	if e.Output != "PASS\n" {
 		fmt.Fprint(o.terminal, e.Output)
 	}
-	if strings.HasSuffix(e.Output, "\t(cached)\n") {
-		o.result.IsCached = true
-	}
 	if e.Action != "fail" {
 		return
 	}

@@ -6,8 +6,7 @@ type stepResult struct {
 	Name     string
 	Time     time.Duration
 	Passed   int
-	Depth    int  // of the deepest subtest that has passed
-	IsCached bool // Go had the result of a package in its cache
+	Depth    int // of the deepest subtest that has passed
 	Failures []string
 	Skips    []string
 }
@@ -35,7 +34,6 @@ func (p partResult) total() stepResult {
 	for _, s := range p.Steps {
 		total.Passed += s.Passed
 		total.Depth = max(total.Depth, s.Depth)
-		total.IsCached = total.IsCached || s.IsCached
 		total.Failures = append(total.Failures, s.Failures...)
 		total.Skips = append(total.Skips, s.Skips...)
 	}

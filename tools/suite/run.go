@@ -145,6 +145,9 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	if err != nil {
 		return stepResult{Name: name, Failures: []string{err.Error()}}
 	}
+	if r.seed != "" { // soak takes no pass from Go's cache, which does not see what a test's child processes read
+		s.flags = slices.Concat(words("-count=1"), s.flags)
+	}
 	line := s.commandLine(chosen, r.only, p.timeout())
 	if p.computes {
 		line = slices.Concat(idly, line)

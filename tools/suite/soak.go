@@ -100,12 +100,13 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 		fmt.Fprintf(r.out, "=== %s will not be recorded: %v\n", s.name, r.unrecorded)
 		return one.runPart(ctx, s.part), nil
 	}
-	running := s.during(r.tree.commit)
-	if err := writeRow(s.name, running); err != nil {
-		return failedPart(s.name, err), err
-	}
 	endWatch, err := watchTree()
 	if err != nil {
+		return failedPart(s.name, err), err
+	}
+	running := s.during(r.tree.commit)
+	if err := writeRow(s.name, running); err != nil {
+		_, _ = endWatch() // nothing has run
 		return failedPart(s.name, err), err
 	}
 	result := one.runPart(ctx, s.part)

@@ -133,11 +133,20 @@ func TestABudgetStartsNoPartThatWouldEndAfterIt(t *testing.T) {
 	want(t, out, "about 61 minutes: a c\n", "more than 30 minutes: a\n")
 }
 
-func TestARunFromGosCacheDoesNotLowerTheMinutes(t *testing.T) {
+func TestSoakTakesNoPassFromGosCache(t *testing.T) {
 	p := newProject(t)
-	p.sh(`printf 'ok  \tp\t(cached)\n' >var/out; echo cat var/out >var/a`)
+	p.parts[0].steps[0].tiers = words("unit")
+	p.sh(`echo 'echo "$@"' >var/a`)
+	tests := []test{{dir: "a", name: "TestA", tiers: words("unit")}}
+	out, _ := p.soak(soakRun{runner: runner{tests: tests}}, "abcd")
+	want(t, out, "go test .* -count=1")
+}
+
+func TestSoakRunsWhereGitHidesUntrackedFiles(t *testing.T) {
+	p := newProject(t)
+	p.sh("git config status.showUntrackedFiles no")
 	p.soak(soakRun{}, "abcd")
-	p.wantStatus(true, `a +~1 +passed`, `b +0\.\d +passed`)
+	p.wantStatus(true)
 }
 
 func TestAFailureIsRepeatedWithItsSeedAndAllTurns(t *testing.T) {

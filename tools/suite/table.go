@@ -41,7 +41,7 @@ type row struct {
 	seed        uint64
 	outcome     outcome
 	commit      string // on which it ran
-	failedTests string // their names, since the last pass
+	failedTests string // as "directory:name", since the last pass
 }
 
 // table has the rows by the names of their parts.
@@ -73,8 +73,7 @@ func (r row) after(result partResult, commit string) row {
 		r.commit = commit
 		return r
 	}
-	isShortened := result.total().IsCached && result.testTime().Minutes() < r.minutes
-	if r.needsAllTurns() || isShortened { // its time says little about the next run
+	if r.needsAllTurns() { // its time says little about the next run
 		return row{minutes: r.minutes, isEstimate: r.isEstimate, seed: r.seed + 1, outcome: passed, commit: commit}
 	}
 	tenths := math.Ceil(result.testTime().Minutes() * 10)
@@ -97,7 +96,7 @@ func (r row) resultText() string {
 }
 
 var rowPattern = regexp.MustCompile(
-	`^(\S+) (~?)(\d{1,4}(?:\.\d+)?) (\d{1,9}) (new|(?:passed|failed|unfinished) [0-9a-f]{7,40})((?: (?:Test|Fuzz)\w*)*)$`)
+	`^(\S+) (~?)(\d{1,4}(?:\.\d+)?) (\d{1,9}) (new|(?:passed|failed|unfinished) [0-9a-f]{7,40})((?: (?:\S+:)?(?:Test|Fuzz)\w*)*)$`)
 
 func readTable() (table, error) {
 	text, err := os.ReadFile(tableFile)
@@ -191,8 +190,10 @@ func checkRow(part string, was row) (row, error) {
 // replaceRow records a result. If the row has changed during the run, a failure on either side stays, and no pass counts.
 func replaceRow(part string, was, next row) error {
 	found, changed := checkRow(part, was)
-	if changed != nil && next.outcome != failed {
-		next = found.during(next.commit)
+	if changed != nil && next.outcome == failed {
+		next = next.naming(found.failedTests)
+	} else if changed != nil {
+		next = found.during(next.commit).naming(next.failedTests)
 	}
 	if err := writeRow(part, next); err != nil {
 		return fmt.Errorf("%w; give %s the result %q", err, part, next.resultText())

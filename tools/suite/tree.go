@@ -31,7 +31,7 @@ func stampOf(file string) stamp {
 
 // watchTree watches each folder that git does not ignore.
 func watchTree() (func() ([]string, error), error) {
-	ignored, err := git(words("-c core.quotePath=false status --porcelain --ignored=matching")...)
+	ignored, err := git(words("-c core.quotePath=false status --porcelain --untracked-files=normal --ignored=matching")...)
 	if err != nil {
 		return nil, err
 	}
