@@ -12,7 +12,13 @@ for entry in $(echo "$found" | sed 's/func //'); do
 	[ -z "${SOAK_TURN-}" ] || [ $(((SOAK_TURN + turn) % 4)) -eq 0 ] || continue
 	package=./$(dirname "${entry%:*}")
 	target=${entry##*:}
-	go test -vet=off -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 100x "$package" || failed="$failed $target"
+	# Go also exits with 0 if the target skips itself, or a build constraint leaves it out.
+	if ! output=$(go test -vet=off -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 100x "$package" 2>&1); then
+		failed="$failed $target"
+	elif ! printf '%s\n' "$output" | grep -q '^fuzz: elapsed'; then
+		failed="$failed $target (it did not run)"
+	fi
+	printf '%s\n' "$output"
 done
 if [ -n "$failed" ]; then
 	echo "failed:$failed" >&2

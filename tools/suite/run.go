@@ -145,7 +145,7 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	if err != nil {
 		return stepResult{Name: name, Failures: []string{err.Error()}}
 	}
-	if r.seed != "" { // soak takes no pass from Go's cache, which does not see what a test's child processes read
+	if r.isCI || r.seed != "" { // CI and soak take no pass from Go's cache, which does not see what a test's child processes read
 		s.flags = slices.Concat(words("-count=1"), s.flags)
 	}
 	line := s.commandLine(chosen, r.only, p.timeout())

@@ -43,7 +43,8 @@ func (r *soakRun) run(ctx context.Context) error {
 	var stopped error
 	for _, s := range wanted {
 		fits := r.minutes == 0 || time.Since(start).Minutes()+s.minutes <= r.minutes
-		if !fits && r.names != nil {
+		mustRun := r.names != nil || s.outcome == failed
+		if !fits && mustRun {
 			stopped = errors.Join(stopped, fmt.Errorf("%s does not fit into %g minutes, and has not run", s.name, r.minutes))
 		}
 		if !fits || ctx.Err() != nil {

@@ -73,7 +73,7 @@ func (r row) after(result partResult, commit string) row {
 		r.commit = commit
 		return r
 	}
-	if r.needsAllTurns() { // its time says little about the next run
+	if r.needsAllTurns() && result.testTime().Minutes() > r.minutes { // the next run has only one turn
 		return row{minutes: r.minutes, isEstimate: r.isEstimate, seed: r.seed + 1, outcome: passed, commit: commit}
 	}
 	tenths := math.Ceil(result.testTime().Minutes() * 10)
