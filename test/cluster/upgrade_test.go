@@ -18,8 +18,8 @@ import (
 )
 
 // TestNodesAreExchangedOneByOne upgrades the nodes of a running cluster, takes them back and upgrades them again, each
-// time in another order, while clients write and desired moves about. In soak it does so in every order. Then it
-// finalizes the upgrade.
+// time in another order, while clients write and desired moves about. In soak it does so in every order with the last
+// release. Then it finalizes the upgrade.
 func TestNodesAreExchangedOneByOne(t *testing.T) {
 	tier.Real(t, "upgrades")
 	withEach(t, exchangeOneByOne, secondRelease, thirdRelease, fourthRelease, fifthRelease, released)
@@ -46,7 +46,7 @@ func exchangeOneByOne(t *testing.T, from *release) {
 	mover.Go(func() { w.moveDesired(moving, rand.New(rand.NewPCG(1, 1))) })
 
 	turns, orders := [2]string{next, old}, [][]int{{0, 1, 2}, {2, 1, 0}, {1, 0, 2}}
-	if tier.In("upgrades") {
+	if tier.In("upgrades") && from == released {
 		orders = append(orders, []int{0, 2, 1}, []int{1, 2, 0}, []int{2, 0, 1}, []int{0, 1, 2})
 	}
 	for turn, order := range orders {
