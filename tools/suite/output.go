@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -24,6 +25,7 @@ type output struct {
 	terminal, log io.Writer
 	isStrict      bool // a skip that is not listed is a failure
 	isVerbose     bool
+	interruption  func() error
 
 	chosen  []test
 	partial []byte
@@ -32,9 +34,10 @@ type output struct {
 	result  stepResult
 }
 
-func newOutput(terminal, log io.Writer, chosen []test, isStrict bool) *output {
+func newOutput(ctx context.Context, terminal, log io.Writer, chosen []test, isStrict bool) *output {
 	o := &output{terminal: terminal, log: log, isStrict: isStrict, awaited: map[string]bool{}, running: map[string][]string{}}
 	o.chosen = chosen
+	o.interruption = ctx.Err
 	for _, t := range chosen {
 		o.awaited[t.dir+" "+t.name] = true
 	}
@@ -56,9 +59,16 @@ func (o *output) Write(data []byte) (int, error) {
 		} else {
 			o.noteTest(dir, e)
 		}
+		o.noteOwnFailure()
 	}
 	o.partial = o.partial[complete:]
 	return len(data), nil
+}
+
+func (o *output) noteOwnFailure() {
+	if o.result.Failures != nil && o.interruption() == nil {
+		o.result.FailedByItself = true
+	}
 }
 
 func (o *output) noteTest(dir string, e event) {
@@ -169,5 +179,6 @@ func (o *output) finish(err error) stepResult {
 	} else if o.result.Failures == nil {
 		o.result.Failures = []string{err.Error()}
 	}
+	o.noteOwnFailure()
 	return o.result
 }

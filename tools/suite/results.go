@@ -9,6 +9,8 @@ type stepResult struct {
 	Depth    int // of the deepest subtest that has passed
 	Failures []string
 	Skips    []string
+
+	FailedByItself bool // before any interrupt, which fails tests too
 }
 
 func (s stepResult) verdict() string {
@@ -36,6 +38,7 @@ func (p partResult) total() stepResult {
 		total.Depth = max(total.Depth, s.Depth)
 		total.Failures = append(total.Failures, s.Failures...)
 		total.Skips = append(total.Skips, s.Skips...)
+		total.FailedByItself = total.FailedByItself || s.FailedByItself
 	}
 	return total
 }

@@ -154,7 +154,7 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	}
 	// A contributor's computer may lack what a unit test needs. CI and soak may not, nor may a part that installs programs.
 	isStrict := r.isCI || p.programs != nil || isSoak(s.tiers)
-	output := newOutput(r.out, log, chosen, isStrict)
+	output := newOutput(ctx, r.out, log, chosen, isStrict)
 	output.isVerbose = slices.Contains(s.flags, "-v")
 
 	c := exec.CommandContext(ctx, line[0], line[1:]...)

@@ -113,8 +113,9 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 	result := one.runPart(ctx, s.part)
 	changed := r.tree.checkUnchanged(endWatch)
 	counts := changed == nil || result.total().Failures != nil
+	isDecided := ctx.Err() == nil || result.total().FailedByItself
 	next := running
-	if counts && ctx.Err() == nil {
+	if counts && isDecided {
 		next = s.after(result, r.tree.commit)
 	}
 	next = next.withFailedTests(result, s.part, r.tests)

@@ -269,6 +269,19 @@ func TestAnInterruptedPartIsNoLongerGreen(t *testing.T) {
 	want(t, out, `turn \[\]`)
 }
 
+func TestAFailureBeforeAnInterruptIsRecordedAndFailsABudgetWithoutIt(t *testing.T) {
+	p := newProject(t)
+	must(t, writeRow("a", row{minutes: 9, outcome: neverRun}))
+	p.sh(`echo '{"Action":"fail","Package":"a","Test":"TestA"}' >var/event
+		echo 'cat var/event; echo Ctrl-C; exec sleep 2' >var/a`)
+	ctx, cancel := context.WithCancel(t.Context())
+	r := soakRun{runner: runner{out: interrupter(cancel)}, parts: p.parts}
+	want(t, fmt.Sprint(r.run(ctx)), "canceled")
+	p.wantStatus(false, `a .*failed`)
+	_, err := p.soak(soakRun{minutes: 5}, "bcd")
+	want(t, fmt.Sprint(err), "a does not fit")
+}
+
 // interrupter is a terminal whose user interrupts the run when a step asks for it.
 type interrupter func()
 
