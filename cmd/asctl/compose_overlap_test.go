@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/asctl/as/cmd/asctl/app"
@@ -32,6 +33,9 @@ type pipeline struct {
 	t         *testing.T
 	file      string
 	variables map[string]string
+	// connection is the newest one. No other can be made before outageEnd, on the cluster's clock.
+	connection atomic.Pointer[net.Conn]
+	outageEnd  atomic.Int64
 }
 
 func newPipeline(t *testing.T) *pipeline { return pipelineOf(t, releaseFile) }
@@ -64,9 +68,18 @@ func (p *pipeline) asctl(ctx context.Context, args, tag string, onLine func(stri
 		In: strings.NewReader(p.file), Out: out, Err: out, Dir: p.t.TempDir(), Now: p.readClock,
 		Env:     func(name string) string { return p.variables[name] },
 		Environ: func() []string { return []string{"TAG=" + tag} },
-		Dial:    func(ctx context.Context, _ string) (net.Conn, error) { return p.Nodes[0].Dial(ctx) },
+		Dial:    p.dial,
 	}
 	return command.Run(ctx, a, strings.Fields(args)), out.text.String()
+}
+
+func (p *pipeline) dial(ctx context.Context, _ string) (net.Conn, error) {
+	if p.Now.Load() < p.outageEnd.Load() {
+		return nil, net.ErrClosed
+	}
+	connection, err := p.Nodes[0].Dial(ctx)
+	p.connection.Store(&connection)
+	return connection, err
 }
 
 func (p *pipeline) must(args, tag string) string {

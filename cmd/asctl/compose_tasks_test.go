@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/asctl/as/test/tier"
 )
 
 const (
@@ -10,6 +12,8 @@ const (
 	taskService = "  migrate: {image: 'app:${TAG}', x-as: {once: true}}\n"
 	taskStore   = "  store: {image: 'store:1', expose: [5432], volumes: [rows:/data], networks: {default: {aliases: [sql]}}}\n"
 )
+
+var nextStore = strings.Replace(taskStore, "store:1", "store:2", 1)
 
 // wantHeld applies the services, and checks that a job keeps the store as it is.
 func (p *pipeline) wantHeld(services, tag string) (output string) {
@@ -75,6 +79,77 @@ func TestOrphansOutlastEachOthersJobsAndReadinessIsCheckedAfterwards(t *testing.
 		}
 	})
 	if code != 1 || !strings.Contains(output, "superseded") {
+		t.Errorf("exit code %d:\n%s", code, output)
+	}
+}
+
+func TestAJobIsSparedWhereverTheFilesPutItsTask(t *testing.T) {
+	const (
+		plain     = "  old: {image: 'app:${TAG}'}\n"
+		once      = "  old: {image: 'app:${TAG}', x-as: {once: true}}\n"
+		preDeploy = "  old: {image: 'app:${TAG}', x-as: {group: {rollout: {preDeploy: {command: [migrate]}}}}}\n"
+	)
+	chain := taskService + strings.Replace(once, "x-as:", "depends_on: {migrate: {condition: service_completed_successfully}}, x-as:", 1)
+	for name, releases := range map[string][]string{
+		"a reverted rename":     {taskService, once, taskService},
+		"from preDeploy":        {preDeploy, preDeploy, plain + taskService},
+		"behind another task":   {chain, chain, chain},
+		"a preDeploy that went": {plain + taskStore, preDeploy + taskStore, plain + taskStore, plain + nextStore},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := pipelineOf(t, taskProject+releases[0])
+			p.faults["old"] = "linger"
+			last := len(releases) - 1
+			for _, services := range releases[1:last] {
+				p.file = taskProject + services
+				p.must("apply -f -", "2")
+			}
+			p.file = taskProject + releases[last]
+			code, output := p.asctl(t.Context(), "apply -f - --timeout 30s", "3", func(string) {})
+			if code != 124 || !strings.Contains(output, "is unchanged after 30s: waiting for a job of service old") {
+				t.Errorf("exit code %d:\n%s", code, output)
+			}
+		})
+	}
+}
+
+func TestATaskWithoutDependsOnFollowsTheRenameOfItsStore(t *testing.T) {
+	t.Parallel()
+	p := pipelineOf(t, taskProject+taskService+taskStore)
+	p.file = strings.Replace(p.file, "store:", "tables:", 1)
+	output := p.must("apply -f - --wait --remove-orphans", "2")
+	if _, later, _ := strings.Cut(output, "tables: ready"); !strings.Contains(later, "configuration/migrate updated") {
+		t.Errorf("the task has not waited:\n%s", output)
+	}
+}
+
+func TestAnOrphanStaysIfAnOptionalServiceFails(t *testing.T) {
+	t.Parallel()
+	const services = "  cache: {image: app}\n  web: {image: web, depends_on: {cache: {condition: service_started, required: false}}}\n"
+	p := pipelineOf(t, taskProject+services)
+	p.file = strings.ReplaceAll(p.file, "cache", "memo")
+	p.faults["memo"] = "break"
+	if output := p.must("apply -f - --remove-orphans", "1"); !strings.Contains(output, "service cache is not deleted") {
+		t.Errorf("no warning:\n%s", output)
+	}
+	p.must("group get cache -n shop", "1")
+}
+
+func TestAHoldOutlastsAnOutage(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	task := strings.Replace(taskService, "x-as:", "depends_on: [store], x-as:", 1)
+	p := pipelineOf(t, taskProject+task+taskStore)
+	p.faults["migrate"] = "linger"
+	p.must("apply -f -", "2")
+	p.file = taskProject + task + nextStore
+	code, output := p.interrupted(t.Context(), "job cancel", func() {
+		p.faults["migrate"] = ""
+		p.outageEnd.Store(p.Now.Load() + 1)
+		_ = (*p.connection.Load()).Close()
+	})
+	if code != 0 {
 		t.Errorf("exit code %d:\n%s", code, output)
 	}
 }

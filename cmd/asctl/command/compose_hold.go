@@ -20,6 +20,9 @@ import (
 // for this very operation.
 const jobPatience = 30 * time.Second
 
+// outagePatience is how long a hold goes on while no node responds.
+const outagePatience = 2 * time.Minute
+
 // hold is the wait of one service's next operation.
 type hold struct {
 	// start is when it began, and busy when it last saw a job.
@@ -30,11 +33,14 @@ type hold struct {
 // isHeld reports whether the operation has to wait, and prints why. Each job has a time limit.
 func (q *sequence) isHeld(ctx context.Context, o apply.Operation) (bool, error) {
 	reason, hasJob, err := q.findObstacle(ctx, o)
+	h := q.holds[o.Service]
+	if h != nil && app.ExitCode(err) == app.ExitUnavailable && q.Now().Sub(h.busy) < outagePatience {
+		return true, nil
+	}
 	if err != nil || reason == "" {
 		return false, err
 	}
 	now := q.Now()
-	h := q.holds[o.Service]
 	if h == nil {
 		h = &hold{start: now, busy: now}
 		q.holds[o.Service] = h
@@ -69,7 +75,8 @@ func (q *sequence) findObstacle(ctx context.Context, o apply.Operation) (reason 
 		return "", false, nil
 	}
 	groups, err := listByID[*pb.Group](ctx, q.conn, resource.Groups, q.namespace)
-	isDown := o.Action == apply.Write && !q.turn(o.Service).IsNew() && groups[o.Service].GetCounts().GetInService() == 0
+	shouldServe := o.Action == apply.Write && !q.turn(o.Service).IsNew() && !q.turn(o.Service).StaysTask()
+	isDown := shouldServe && groups[o.Service].GetCounts().GetInService() == 0
 	if err != nil || isDown { // the turn may be the repair that a task waits for
 		return "", false, err
 	}

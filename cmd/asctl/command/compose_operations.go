@@ -42,11 +42,11 @@ func (q *sequence) takeOperations(ctx context.Context) error {
 }
 
 func (q *sequence) mayPerform(o apply.Operation) bool {
-	if o.IsLast {
-		return q.isClosing
-	}
 	if !q.areReady(o.Awaits) {
 		return false
+	}
+	if o.IsLast {
+		return q.isClosing
 	}
 	if o.Action == apply.Write {
 		return q.mayTakeTurn(o.Service)

@@ -106,6 +106,11 @@ func (q *sequence) run(ctx context.Context) error {
 		return err
 	}
 	q.isClosing = true
+	for _, o := range q.pending {
+		if o.Action == apply.Delete && !q.mayPerform(o) {
+			q.Note("warning: service %s is not deleted, since another service has failed", o.Service)
+		}
+	}
 	if q.isDone() {
 		return nil
 	}

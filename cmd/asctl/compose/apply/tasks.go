@@ -14,7 +14,8 @@ import (
 func (p *planner) spareTasks() {
 	var tasks []string
 	for _, g := range p.groups() {
-		if p.isOwn(g) && g.Rollout.GetPreDeploy() != nil {
+		mayRunOne := g.Rollout.GetPreDeploy() != nil || p.Unsettled[idOf(g)] // a job outlasts the setting that started it
+		if p.isOwn(g) && mayRunOne {
 			tasks = append(tasks, idOf(g))
 		}
 	}
@@ -41,12 +42,17 @@ func (p *planner) breaks(o Operation, id string) bool {
 	}
 	t := p.Turn(o.Service)
 	task := p.Turn(id)
+	isRemoved := task == nil || !task.HasTask()
 	if t.IsNew() {
-		return task == nil && t.HasTask() // it may be the same task under a new name
+		return isRemoved && t.HasTask() // it may be the same task under a new name
 	}
-	mayUse := p.hasData(t) || task == nil || p.needs(task, t, map[*Turn]bool{})
+	servesData := p.hasData(t) && !t.StaysTask()
+	mayUse := servesData || isRemoved || p.needs(task, t, map[*Turn]bool{})
 	return mayUse && p.stopsContainers(t) || losesName(t.had, t.Group)
 }
+
+// StaysTask reports whether the service only runs jobs, before and after its turn.
+func (t *Turn) StaysTask() bool { return t.Once && t.had.GetDesiredCapacity() == 0 }
 
 func losesName(had, gets *pb.Group) bool {
 	return len(without(had.GetServiceNames(), gets.ServiceNames)) > 0
@@ -78,7 +84,9 @@ func (p *planner) stopsContainers(t *Turn) bool {
 func (p *planner) awaitStores() {
 	for _, store := range p.Turns {
 		standsAlone := len(store.DependsOn) == 0 && store.Builder == "" && len(routesOf(store.Group)) == 0 && !store.HasTask()
-		if store.IsNew() || !standsAlone || !p.hasData(store) || !p.stopsContainers(store) {
+		restarts := !store.IsNew() && p.hasData(store) && p.stopsContainers(store)
+		hasGap := restarts || store.InheritsVolume
+		if !standsAlone || !hasGap {
 			continue
 		}
 		for _, t := range p.Turns {
