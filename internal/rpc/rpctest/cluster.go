@@ -37,6 +37,8 @@ type Cluster struct {
 	leader  atomic.Pointer[Node]
 	term    uint64
 	counter uint64 // of ids
+
+	isVirtual bool // see StartInBubble
 }
 
 // Start starts nodes n1, n2, …; n1 leads.
@@ -44,6 +46,21 @@ func Start(t testing.TB, nodes int, configure ...func(*Config)) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, term: 1}
 	c.Now.Store(int64(autoscaling.TimeOf(time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC))))
+	c.start(nodes, configure)
+	return c
+}
+
+// StartInBubble is Start for days of virtual time. Replicated time is the bubble's, and the API's background work,
+// which wakes several times a second, does not run. So there are no watches.
+func StartInBubble(t testing.TB, nodes int, configure ...func(*Config)) *Cluster {
+	t.Helper()
+	c := &Cluster{t: t, term: 1, isVirtual: true}
+	c.start(nodes, configure)
+	return c
+}
+
+func (c *Cluster) start(nodes int, configure []func(*Config)) {
+	c.t.Helper()
 	for i := range nodes {
 		c.Nodes = append(c.Nodes, newNode(c, fmt.Sprintf("n%d", i+1)))
 	}
@@ -63,7 +80,14 @@ func Start(t testing.TB, nodes int, configure ...func(*Config)) *Cluster {
 		tx.PutCluster(&autoscaling.Cluster{ID: tx.NewUID(), Name: "main", Incarnation: tx.NewUID(), CreateTime: tx.Now()})
 		return nil
 	})
-	return c
+}
+
+// now returns replicated time.
+func (c *Cluster) now() autoscaling.Time {
+	if c.isVirtual {
+		return autoscaling.TimeOf(time.Now())
+	}
+	return autoscaling.Time(c.Now.Load())
 }
 
 // Do runs a function on the writer, as the scheduler would.
@@ -83,7 +107,8 @@ func (c *Cluster) write(n *Node, fn func(*fsm.Tx) error) error {
 	if broken := c.Broken.Load(); broken != nil {
 		return *broken
 	}
-	batch := n.machine.Begin(c.term, autoscaling.Time(c.Now.Add(1000)), ids{c})
+	c.Now.Add(1000)
+	batch := n.machine.Begin(c.term, c.now(), ids{c})
 	err := batch.Run(fn)
 	if batch.Empty() {
 		n.machine.Discard()

@@ -91,7 +91,9 @@ func (n *Node) start(configure []func(*Config), dial func(context.Context, strin
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { _ = n.Server.Run(ctx) })
+	if !n.cluster.isVirtual {
+		running.Go(func() { _ = n.Server.Run(ctx) })
+	}
 	running.Go(func() { _ = n.Server.GRPC().Serve(n.listen) })
 	n.Conn, err = grpc.NewClient("passthrough:///"+n.ID, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithContextDialer(dial))
 	if err != nil {
@@ -157,7 +159,7 @@ func (n *Node) Applied() (uint64, time.Duration) {
 	return n.applied.Load(), cmp.Or(time.Duration(n.Age.Load()), 7*time.Millisecond)
 }
 
-func (n *Node) Now() autoscaling.Time        { return autoscaling.Time(n.cluster.Now.Load()) }
+func (n *Node) Now() autoscaling.Time        { return n.cluster.now() }
 func (n *Node) Subscribe() *fsm.Subscription { return n.machine.Subscribe() }
 
 func (n *Node) Leader() rpc.Leader {
