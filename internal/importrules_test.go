@@ -111,6 +111,7 @@ var rules = []rule{
 	{"test/deploytest", []string{"test/cluster/nodes"}, "it deploys as a user does, with asctl"},
 	{"test/dialects", nil, "it calls nodes from outside, with the clouds' clients"},
 	{"test/nemesis", nil, "it attacks clusters from outside"},
+	{"test/days", nil, "it has only tests, which judge scaling by the API"},
 	{"test/month", nil, "it uses asctl as a person does, and knows nothing of the code"},
 	{"test/transcript", nil, "it compares text"},
 	{"test/tier", nil, "any test states its tier"},

@@ -1,0 +1,146 @@
+package days
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/test/tier"
+)
+
+var (
+	firstSeed = flag.Uint64("days.seed", 0, "the first seed; 0: a new one")
+	seedCount = flag.Uint64("days.seeds", 1, "how many seeds run at least")
+	soakTime  = flag.Duration("days.time", 0, "for how long further seeds start")
+	runLength = flag.Duration("days.length", runTime, "the virtual time after which a seed ends")
+	outputDir = flag.String("days.dir", "../../var/days", "where transcripts go")
+)
+
+const (
+	day     = 24 * time.Hour
+	runTime = 3 * day
+	tick    = 10 * time.Second
+)
+
+func TestMain(m *testing.M) {
+	// In virtual time, goroutines mostly take turns. That is faster and more repeatable on one thread.
+	runtime.GOMAXPROCS(1)
+	debug.SetGCPercent(400)
+	m.Run()
+}
+
+func TestNewSeedsKeepThePromises(t *testing.T) {
+	tier.Soak(t, "days")
+	first := cmp.Or(*firstSeed, tier.FirstNewSeed())
+	end := time.Now().Add(*soakTime)
+	for seed := first; seed < first+*seedCount || isAhead(end); seed++ {
+		runSeed(t, seed, *runLength)
+	}
+}
+
+// days is the run of one seed.
+type days struct {
+	t    *testing.T
+	seed uint64
+	servers
+
+	// mu guards the rest. The test holds it except while it waits, which is when the nodes' calls to providers get it.
+	mu sync.Mutex
+	transcript
+	observation
+	accidents
+	program    program
+	queue      queue
+	workers    map[string]*worker // all that there have been
+	existing   []*worker          // those with a machine, by id
+	watchers   map[string]func()  // by host
+	files      files
+	flaws      map[int]flaw // by version
+	agenda     []appointment
+	isDraining bool
+
+	delays  map[string]*delay // by goal
+	deploy  *deploy
+	run     *scheduledRun
+	setSize int // the last that a person or a task has chosen
+}
+
+// runSeed runs the beginning of a seed's days, or all of them.
+func runSeed(t *testing.T, seed uint64, length time.Duration) {
+	t.Run(fmt.Sprint(seed), func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
+			d := &days{
+				t: t, seed: seed, program: drawProgram(newDice(seed, 1)), queue: drawQueue(newDice(seed, 2)),
+				workers: map[string]*worker{}, watchers: map[string]func(){}, flaws: map[int]flaw{1: works},
+				delays: map[string]*delay{}, transcript: transcript{reported: map[string]bool{}},
+			}
+			d.files = drawFiles(newDice(seed, 3), d.program)
+			d.live(length)
+		})
+	})
+}
+
+func (d *days) live(length time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	defer d.saveTranscript()
+	d.unlocked(func() { time.Sleep(time.Hour + 2*time.Second) }) // no tick coincides with a schedule
+	start := time.Now()
+	d.startCluster()
+	d.logf("== the program is %+v", d.program)
+	d.logFiles()
+	d.apply()
+	d.planSteps(newDice(d.seed, 4))
+	for at := tick; at < length; at += tick {
+		d.unlocked(func() { time.Sleep(time.Until(start.Add(at))) })
+		d.passTick()
+		d.keepCluster()
+	}
+	d.t.Logf("%d instances of %d versions have done %d tasks, and lost %d", len(d.workers), d.files.version, d.queue.done, d.queue.cut)
+	if d.queue.done == 0 {
+		d.t.Error("no task was done")
+	}
+}
+
+func (d *days) passTick() {
+	d.noteDueRun()
+	if d.leader != nil {
+		d.observe()
+		d.checkSchedule()
+		d.checkGrowth()
+		d.checkReturn()
+		d.checkDeploy()
+		d.checkHealth()
+		d.logEvidence()
+		d.keepAppointment()
+	}
+	d.produce()
+	for _, w := range slices.Clone(d.existing) {
+		d.work(w)
+	}
+}
+
+// unlocked runs something that waits, and then lets the nodes do all that they can at this instant.
+func (d *days) unlocked(wait func()) {
+	d.mu.Unlock()
+	defer d.mu.Lock()
+	wait()
+	synctest.Wait()
+}
+
+func (d *days) must(err error) {
+	d.t.Helper()
+	if err != nil {
+		d.t.Fatalf("%s: %v", clock(), err)
+	}
+}
+
+func isAhead(t time.Time) bool { return time.Now().Before(t) }

@@ -1,0 +1,51 @@
+// Package days looks for ordinary days in which scaling breaks a promise of AS.
+//
+// A seed draws a queue, a worker program, a group with two or three ways of scaling, and three days of what people do
+// and what goes wrong. It runs in virtual time. People use asctl, and a worker protects itself and completes its hooks
+// with the token of its instance. Every ten seconds, the test judges by the API and by its own queue and machines:
+//
+//	G1  Growth      If a rule, an alarm or a schedule asks for more, below maxSize, a launch begins within one cooldown.
+//	G2  Return      When the demand has passed, the group returns to what its rules and schedules ask for.
+//	G3  Tasks       A worker that has protected itself loses its task only if it is unhealthy, or the user removes it.
+//	G4  Deploys     A good version is deployed under any backlog. A bad one is rolled back, and does not hold up the next.
+//	G5  Hooks       Each instance passes the hooks of the files that were last applied, and waits for no other.
+//	G6  Health      Instances are not replaced for a brief trouble that all of them share.
+//	G7  No silence  If G1, G2 or G4 waits for five minutes, or a scheduled change is lost, explain has the cause, and
+//	                doctor a warning with a command.
+//
+// AS gets three minutes to notice a change, and the times that the files prescribe. G7 is judged by the words of the
+// cause and of the remedy. The test does not run doctor's command.
+//
+// # Exceptions
+//
+// G1, G2 and G4 may wait for these, and G7 covers each:
+//
+//   - One cooldown. It begins when a scale-out is complete, so alarms and scheduled rules also wait for its launches.
+//   - A protection, which keeps an instance through a scale-in or a wave. It does not delay a canary.
+//   - A blind source.
+//   - The runaway bound: more than maxSize instances are leaving.
+//   - Machines that cannot work: one that hangs, a failed dependency, or a bad version that the group launches.
+//   - The user's order: a schedule that only lowers minSize leaves the desired capacity as it is.
+//
+// No time counts while no node leads. A hung launch or a failed dependency may fail a good version. A bad one may be
+// deployed to a group with nothing in service, which gets no canary. A refresh skips instances on standby. Of two
+// instances that fail their checks for over a minute, one may be replaced. As the lifecycle says, a launch that ends
+// before it is through its launch hooks passes no terminating hook.
+//
+// # The world
+//
+// Three nodes have the real API with access control, the state machine, the samples and the scheduler. They share a log
+// without Raft, whose upkeep would take most of the time: the test elects the leader, and a node that is down keeps
+// its older samples. Package virtual tests real elections. The group has no pool, so its check is that of its machines.
+//
+// To add a behavior of workers, extend program and work. A way of scaling is a feature, and a command or an accident
+// is one of steps. checkCutTask decides which tasks AS knows of. Any new draw changes the seeds of seeds_test.go, unless
+// it comes last from its dice.
+//
+// # Failures
+//
+// A run goes on after a broken promise, and reports the first breach of each kind. Its transcript is in var/days, with
+// the files, the commands, and what explain and doctor said. "make days SEED=N" draws the same load and steps again;
+// what the scheduler does within one instant may come in another order. Give each fault a test of its own, at the lowest
+// level that shows it.
+package days

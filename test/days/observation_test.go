@@ -1,0 +1,100 @@
+package days
+
+import (
+	"path"
+	"slices"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// observation is what the API has last shown of the group.
+type observation struct {
+	index uint64 // of the log; the API is asked again only after it has grown
+	group *pb.Group
+
+	desired, minSize, maxSize   int
+	launching, serving, leaving []*worker // the warm pool is in none of them
+	canaries                    int       // in service, of a refresh that runs
+	// isScalingOut is set from a rise of the desired capacity until nothing launches.
+	isScalingOut bool
+}
+
+// history is what the promises remember of an instance.
+type history struct {
+	state        pb.Instance_State
+	openWaits    []*pb.Instance_Wait
+	hooksAtStart []string
+	awaited      []string // hooks that have held it
+	completed    []string
+	hasLaunched  bool
+	wasOnStandby bool
+	isForced     bool // the user has removed it
+	lastRefusal  string
+}
+
+func (d *days) observe() {
+	index, _ := d.leader.Applied()
+	if index == d.index {
+		return
+	}
+	group := d.getGroup()
+	listed := call(d, pb.NewInstanceServiceClient(d).ListInstances, &pb.ListInstancesRequest{Parent: groupName, PageSize: 1000})
+	before := d.observation
+	d.observation = observation{
+		index: index, group: group,
+		desired: int(group.GetDesiredCapacity()), minSize: int(group.GetMinSize()), maxSize: int(group.GetMaxSize()),
+	}
+	for _, instance := range listed.GetInstances() {
+		if w := d.workers[path.Base(instance.GetName())]; w != nil {
+			d.observeInstance(w, instance)
+		}
+	}
+	hasRisen := before.isScalingOut || d.desired > before.desired
+	d.isScalingOut = hasRisen && len(d.launching) > 0
+	d.logChanges(before.group)
+}
+
+func (d *days) getGroup() *pb.Group {
+	return call(d, pb.NewGroupServiceClient(d).GetGroup, &pb.GetGroupRequest{Name: groupName})
+}
+
+func (d *days) observeInstance(w *worker, instance *pb.Instance) {
+	if w.state != instance.GetState() {
+		w.state = instance.GetState()
+		d.logf("%s (v%d) is %s %s", w.id, w.version, w.state, instance.GetStatusReason())
+	}
+	w.openWaits = slices.DeleteFunc(instance.GetWaits(), func(wait *pb.Instance_Wait) bool { return wait.GetEndTime() != nil })
+	d.checkHooks(w)
+	if instance.GetPool() == pb.Instance_WARM {
+		return
+	}
+	switch w.state {
+	case pb.Instance_INITIAL, pb.Instance_PENDING, pb.Instance_PENDING_WAIT, pb.Instance_PENDING_PROCEED:
+		d.launching = append(d.launching, w)
+	case pb.Instance_IN_SERVICE:
+		d.serving = append(d.serving, w)
+		if instance.GetCanary() && d.isRefreshing() {
+			d.canaries++
+		}
+	case pb.Instance_TERMINATING, pb.Instance_TERMINATING_WAIT, pb.Instance_TERMINATING_PROCEED:
+		d.leaving = append(d.leaving, w)
+	default:
+	}
+}
+
+func (o *observation) isRefreshing() bool {
+	refresh := o.group.GetRefresh()
+	return refresh != nil && refresh.GetEndTime() == nil
+}
+
+// bounded returns the nearest size within the group's bounds.
+func (o *observation) bounded(size int) int { return min(max(size, o.minSize), o.maxSize) }
+
+func count(workers []*worker, matches func(*worker) bool) (n int) {
+	for _, w := range workers {
+		if matches(w) {
+			n++
+		}
+	}
+	return n
+}

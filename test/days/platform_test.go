@@ -1,0 +1,39 @@
+package days
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/metrics"
+)
+
+// platform describes the providers to the operations: the cloud and the queue, and no pool or access list.
+type platform struct{ *metrics.Store }
+
+func (platform) HasCompute(name string) bool                        { return name == "cloud" }
+func (platform) ValidateTemplate(*autoscaling.Template, bool) error { return nil }
+func (platform) HasEndpoints(*autoscaling.Template) bool            { return false }
+func (platform) UnusedField(*autoscaling.Template) (string, bool)   { return "", false }
+func (platform) RunsJobs(string) bool                               { return false }
+func (platform) RunsJobsInInstances(string) bool                    { return false }
+func (platform) KeepsNames(string) bool                             { return false }
+
+func (platform) ParkModes(string) []autoscaling.ParkMode {
+	return []autoscaling.ParkMode{autoscaling.ParkPaused}
+}
+
+func (platform) MetricSource(name string) lifecycle.MetricSource {
+	return lifecycle.MetricSource{Exists: name == "queue"}
+}
+
+func (platform) Pool(provider, _ string) lifecycle.PoolStatus {
+	return lifecycle.PoolStatus{Problem: note.BalancerMissing(provider)}
+}
+
+func (platform) AccessList(provider, _ string) lifecycle.ListStatus {
+	return lifecycle.ListStatus{Problem: note.ListProviderMissing(provider)}
+}
+
+func (platform) Machine(string, string) lifecycle.MachineStatus {
+	return lifecycle.MachineStatus{Reason: autoscaling.NotFound, Problem: note.Text("no machine can be attached")}
+}

@@ -1,0 +1,70 @@
+package days
+
+import (
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// deploy is the last version that the user has applied, until its refresh ends.
+type deploy struct {
+	version     int
+	isRegretted bool // the user has rolled it back
+	hasCanary   bool
+	metAccident bool // which may fail a good version
+	wasEmpty    bool // no instance was in service, so there may have been no canary
+}
+
+// checkDeploy judges G4.
+func (d *days) checkDeploy() {
+	p := d.deploy
+	if p == nil {
+		return
+	}
+	isNew := func(w *worker) bool { return w.version == p.version }
+	p.hasCanary = p.hasCanary || count(d.launching, isNew)+count(d.serving, isNew) > 0
+	p.metAccident = p.metAccident || hungLaunch.applies(d) || d.trouble.isRecent()
+	p.wasEmpty = p.wasEmpty || len(d.serving) == count(d.serving, isNew)
+	refresh := d.group.GetRefresh()
+	if int(refresh.GetTarget().GetVersion()) == p.version && !d.isRefreshing() {
+		d.deploy = nil
+		d.checkOutcome(p, refresh)
+		return
+	}
+	g := goal{
+		promise: deploys, what: "a deploy does not advance",
+		progress:   [...]int{p.version, int(refresh.GetState()), int(refresh.GetRemaining())},
+		takes:      d.files.canaryTime + d.program.startTime(),
+		exceptions: []*exception{runawayBound, hungLaunch, failingChecks},
+	}
+	isRollingBack := refresh.GetState() == pb.Refresh_ROLLING_BACK
+	switch {
+	case isRollingBack:
+		g.what = "a rollback does not advance"
+		g.exceptions = append(g.exceptions, protection, badVersion)
+	case d.flaws[p.version] != works:
+		g.what = "a bad version is not rolled back"
+		g.takes += launchTimeout
+	case !p.hasCanary:
+		g.what = "a good version gets no canary"
+	case count(d.serving, func(w *worker) bool { return !isNew(w) && w.isProtected() }) > 0:
+		g.exceptions = append(g.exceptions, protection)
+	}
+	d.expect(g)
+}
+
+func (d *days) checkOutcome(p *deploy, refresh *pb.Refresh) {
+	isDeployed := refresh.GetState() == pb.Refresh_SUCCESSFUL
+	isWanted := d.flaws[p.version] == works && !p.isRegretted
+	switch {
+	case isWanted && !isDeployed && !p.metAccident:
+		d.breakf(deploys, "a good version ends as %s: %s", refresh.GetState(), refresh.GetMessage())
+	case !isWanted && isDeployed && !p.wasEmpty:
+		d.breakf(deploys, "a version that %s is not rolled back", d.flaws[p.version])
+	case refresh.GetState() != pb.Refresh_FAILED:
+		for _, w := range d.serving {
+			isLeftOver := (w.version == p.version) != isDeployed
+			if isLeftOver && w.runs() && !w.wasOnStandby && !w.isProtected() {
+				d.breakf(deploys, "%s of version %d serves after a refresh that is %s", w.id, w.version, refresh.GetState())
+			}
+		}
+	}
+}

@@ -1,0 +1,68 @@
+package days
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// stormSize is the number of failing instances from which none is replaced.
+const stormSize = 3
+
+// trouble is a time in which a dependency fails the checks of all instances.
+type trouble struct {
+	end      time.Time
+	length   time.Duration
+	sharers  []*worker // in service since its start
+	replaced int
+}
+
+func (t *trouble) isRecent() bool { return isAhead(t.end.Add(time.Minute)) }
+
+// checkHealth judges G6, until an instance leaves for another reason or the group grows.
+func (d *days) checkHealth() {
+	t := &d.trouble
+	size := len(t.sharers) + t.replaced
+	if !t.isRecent() || size < 2 || size < d.desired {
+		t.sharers = nil
+		return
+	}
+	var staying []*worker
+	for _, w := range t.sharers {
+		switch {
+		case slices.Contains(d.serving, w):
+			staying = append(staying, w)
+		case d.isReplacedForChecks(w):
+			t.replaced++
+		default:
+			t.sharers = nil
+			return
+		}
+	}
+	allowed := 0
+	if size < stormSize && t.length > time.Minute {
+		allowed = 1
+	}
+	if len(staying) < len(t.sharers) && t.replaced > allowed {
+		d.breakf(health, "%d of %d instances are replaced for a shared trouble of %s", t.replaced, size, t.length)
+	}
+	t.sharers = staying
+}
+
+func (d *days) isReplacedForChecks(w *worker) bool {
+	hasExitedByItself := !w.runs() && !w.isSignaled
+	if hasExitedByItself {
+		return false
+	}
+	listed := call(d, pb.NewActivityServiceClient(d).ListActivities, &pb.ListActivitiesRequest{Parent: groupName, PageSize: 20})
+	for _, activity := range listed.GetActivities() {
+		for _, entry := range activity.GetInstances() {
+			if path.Base(entry.GetInstance()) == w.id && entry.GetDirection() == pb.Activity_InstanceEntry_TERMINATE {
+				return activity.GetTrigger().GetKind() == pb.Activity_Trigger_HEALTH_CHECK
+			}
+		}
+	}
+	return false
+}

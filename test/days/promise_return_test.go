@@ -1,0 +1,76 @@
+package days
+
+import (
+	"time"
+)
+
+// idleAfter is how long a load rule keeps the last instance by default.
+const idleAfter = 5 * time.Minute
+
+// checkReturn judges G2: the desired capacity falls to what is asked for, and the surplus leaves.
+func (d *days) checkReturn() {
+	if d.files.hasMetrics() {
+		d.checkReturnByMetrics()
+	} else {
+		d.checkReturnByClock()
+	}
+	if len(d.serving)-d.canaries > d.desired {
+		d.expect(goal{
+			promise: comeback, what: "more instances serve than are desired", progress: len(d.serving),
+			exceptions: []*exception{protection},
+		})
+	}
+	for _, w := range d.leaving {
+		d.expect(goal{promise: comeback, what: w.id + " does not end", takes: d.files.hookTimeout + d.files.stopTimeout})
+	}
+}
+
+func (d *days) checkReturnByMetrics() {
+	f := &d.files
+	if f.hasAlarms() && d.metric() > 0 {
+		return
+	}
+	g := goal{
+		promise: comeback, what: "the group stays larger than its rules ask", progress: d.desired,
+		awaitsCooldown: f.hasAlarms(), exceptions: []*exception{blindness, scaleOut, badVersion},
+	}
+	asked := f.windowSize()
+	if f.has(loadRule) {
+		asked = max(asked, d.loadSize())
+		g.takes = idleAfter
+	}
+	if f.has(trackingRule) {
+		if count(d.serving, (*worker).isBusy) > 0 {
+			return
+		}
+		g.takes += time.Minute // its scaleInWindow
+		g.exceptions = append(g.exceptions, failingChecks, hungLaunch)
+	}
+	if len(d.serving) > d.desired {
+		g.exceptions = append(g.exceptions, protection)
+	}
+	if d.desired > d.bounded(asked) {
+		d.expect(g)
+	}
+}
+
+// checkReturnByClock is for a group without metrics. It keeps a size that was set, until a window or a task ends that.
+func (d *days) checkReturnByClock() {
+	f := &d.files
+	window := f.windowSize()
+	if window > 0 && f.has(sizeSchedule, ruleSchedule) { // the next task takes over
+		d.setSize = max(d.setSize, window)
+	}
+	if d.desired > d.bounded(max(window, d.setSize)) {
+		d.expect(goal{
+			promise: comeback, what: "the group stays larger than its windows and schedules ask", progress: d.desired,
+			exceptions: []*exception{nothingScalesIn},
+		})
+	}
+	if d.run == nil && window == 0 {
+		d.setSize = min(d.setSize, d.desired)
+	}
+}
+
+// acceptSize takes the desired capacity that a command has left as the user's choice.
+func (d *days) acceptSize() { d.setSize = int(d.getGroup().GetDesiredCapacity()) }

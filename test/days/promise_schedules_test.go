@@ -1,0 +1,77 @@
+package days
+
+import (
+	"slices"
+	"time"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// scheduledRun is a run of a task that is due, and has no outcome yet.
+type scheduledRun struct {
+	task string
+	size int
+	time time.Time
+}
+
+// noteDueRun follows the clock, also while no node leads.
+func (d *days) noteDueRun() {
+	hour := time.Now().UTC().Truncate(time.Hour)
+	if !d.files.hasSchedule() || time.Since(hour) >= tick {
+		return
+	}
+	switch hour.Hour() % d.files.shiftHours {
+	case d.files.morningHour():
+		d.run = &scheduledRun{"morning", daySize, hour}
+	case d.files.eveningHour():
+		d.run = &scheduledRun{"evening", nightSize, hour}
+	}
+}
+
+// checkSchedule judges a run by G1 or G2, and by G7 if it was missed or has expired.
+func (d *days) checkSchedule() {
+	run := d.run
+	if run == nil {
+		return
+	}
+	request := &pb.GetScheduledTaskRequest{Name: groupName + "/scheduledTasks/" + run.task}
+	last := call(d, pb.NewScheduledTaskServiceClient(d).GetScheduledTask, request).GetLastRun()
+	if last.GetTime().AsTime().Before(run.time) {
+		othersMayAskMore := d.files.hasMetrics() || d.files.windowSize() > 0
+		if d.desired >= run.size && othersMayAskMore { // checkReturn judges that
+			return
+		}
+		promise := comeback
+		if d.desired < run.size {
+			promise = growth
+		}
+		d.expect(goal{
+			promise: promise, what: "the task " + run.task + " does not run",
+			exceptions: []*exception{scaleOut, blindness, runawayBound, badVersion},
+		})
+		return
+	}
+	d.run = nil
+	d.logf("the task %s: %s %s", run.task, last.GetOutcome(), last.GetReason())
+	switch last.GetOutcome() {
+	case pb.ScheduledTask_Run_MISSED, pb.ScheduledTask_Run_EXPIRED:
+		d.checkLostRun(run.task, last.GetOutcome().String())
+	default:
+		if d.desired < run.size {
+			d.breakf(growth, "the task %s has not raised the desired capacity", run.task)
+		}
+		if !d.files.has(minSchedule) {
+			d.setSize = run.size
+		}
+	}
+}
+
+func (d *days) checkLostRun(task, outcome string) {
+	features := d.files.features
+	d.after(silenceTime, func() {
+		if slices.Equal(features, d.files.features) {
+			cause := &exception{name: "the outcome " + outcome, words: task + ".*(missed|expired|not run)|(missed|expired).*" + task}
+			d.checkDiagnosis("a scheduled change is lost", []*exception{cause})
+		}
+	})
+}

@@ -1,0 +1,31 @@
+package days
+
+import (
+	"testing"
+	"time"
+
+	"github.com/asctl/as/test/tier"
+)
+
+// knownSeeds have each found a fault. They end soon after the hour at which it showed.
+var knownSeeds = []struct {
+	seed  uint64
+	hours int
+}{
+	{14, 12}, // G1, G4: a hook holds canaries that never served, and all old workers are protected
+	{28, 10}, // G1, G2: alarms ask while a removed worker ends its task
+	{10, 11}, // G3: a canary that has protected itself is withdrawn
+	{21, 17}, // G3: a protected worker reaches its lifetime
+	{11, 10}, // G4: the workers of a good version exit with 0 after some tasks
+	{27, 7},  // G5: one apply adds hooks and removes instances
+	{4, 12},  // G6: both instances fail their checks
+	{30, 20}, // G7: a scheduled change is missed without a leader
+	{15, 8},  // G7: a bad version is deployed at size 0
+}
+
+func TestKnownSeedsKeepThePromises(t *testing.T) {
+	tier.Long(t)
+	for _, known := range knownSeeds {
+		runSeed(t, known.seed, time.Duration(known.hours)*time.Hour)
+	}
+}

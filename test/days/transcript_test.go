@@ -1,0 +1,118 @@
+package days
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+type promise string
+
+const (
+	growth    promise = "G1 Growth"
+	comeback  promise = "G2 Return"
+	tasks     promise = "G3 Tasks"
+	deploys   promise = "G4 Deploys"
+	hooks     promise = "G5 Hooks"
+	health    promise = "G6 Health"
+	noSilence promise = "G7 No silence"
+)
+
+// excerptLength is how many entries of the transcript the first breach of a promise prints.
+const excerptLength = 15
+
+var (
+	leadingZeros = regexp.MustCompile(`\bi-0+`)
+	numbers      = regexp.MustCompile(`i-\w+|\d+`)
+)
+
+// transcript is the story of a seed.
+type transcript struct {
+	entries []string
+	// reported has the broken promises, and their messages without numbers.
+	reported map[string]bool
+	// wantsEvidence is set from a new kind of breach until asctl's view of it is recorded.
+	wantsEvidence bool
+}
+
+func clock() string { return time.Now().UTC().Format("day 2 15:04:05") }
+
+func (d *days) logf(format string, args ...any) {
+	text := strings.TrimSpace(fmt.Sprintf(format, args...))
+	d.entries = append(d.entries, clock()+"  "+strings.ReplaceAll(text, "\n", "\n                  "))
+}
+
+// readable joins entries, and shortens the ids in them.
+func readable(entries ...string) string {
+	return leadingZeros.ReplaceAllString(strings.Join(entries, "\n"), "i-")
+}
+
+// breakf records a breach, and fails the test with the first of each kind. The run goes on.
+func (d *days) breakf(p promise, format string, args ...any) {
+	message := readable(fmt.Sprintf(format, args...))
+	d.logf("BROKEN %s: %s\n%s", p, message, d.situation())
+	kind := numbers.ReplaceAllString(message, "")
+	if d.reported[kind] {
+		return
+	}
+	if !d.reported[string(p)] {
+		message += "\n" + readable(d.entries[max(0, len(d.entries)-excerptLength):]...)
+	}
+	d.reported[kind] = true
+	d.reported[string(p)] = true
+	d.wantsEvidence = true
+	d.t.Errorf("seed %d, %s, %s: %s", d.seed, clock(), p, message)
+}
+
+func (d *days) situation() string {
+	return fmt.Sprintf("desired %d in %d..%d; %d launching, %d serving (%d busy, %d protected), %d leaving; %d tasks wait",
+		d.desired, d.minSize, d.maxSize, len(d.launching), len(d.serving),
+		count(d.serving, (*worker).isBusy), count(d.serving, (*worker).isProtected), len(d.leaving), len(d.queue.waiting))
+}
+
+func (d *days) logEvidence() {
+	if d.wantsEvidence {
+		d.wantsEvidence = false
+		d.asctl("explain", "group", "worker", "--verbose")
+		d.asctl("doctor")
+	}
+}
+
+func (d *days) logFiles() {
+	d.logf("== the files have %q\n%s", d.files.features, strings.ReplaceAll(d.files.render(), "---\n", ""))
+}
+
+func (d *days) logChanges(before *pb.Group) {
+	if before.GetDesiredCapacity() != d.group.GetDesiredCapacity() {
+		d.logf("%s", d.situation())
+	}
+	old := before.GetRefresh()
+	now := d.group.GetRefresh()
+	if old.GetId() != now.GetId() || old.GetState() != now.GetState() {
+		d.logf("the refresh to v%d is %s: %s", now.GetTarget().GetVersion(), now.GetState(), now.GetMessage())
+	}
+}
+
+func (d *days) logRefusal(w *worker, err error) {
+	if err.Error() != w.lastRefusal {
+		w.lastRefusal = err.Error()
+		d.logf("a call of %s fails: %v", w.id, err)
+	}
+}
+
+// saveTranscript keeps that of a seed that has failed, or that was asked for.
+func (d *days) saveTranscript() {
+	if !d.t.Failed() && d.seed != *firstSeed {
+		return
+	}
+	file, err := filepath.Abs(filepath.Join(*outputDir, fmt.Sprint(d.seed, ".txt")))
+	d.must(err)
+	d.must(os.MkdirAll(*outputDir, 0o750))
+	d.must(os.WriteFile(file, []byte(readable(d.entries...)+"\n"), 0o600))
+	d.t.Logf("the transcript is %s; repeat with: make days SEED=%d", file, d.seed)
+}
