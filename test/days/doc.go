@@ -30,7 +30,8 @@
 // No time counts while no node leads. A hung launch or a failed dependency may fail a good version. A bad one may be
 // deployed to a group with nothing in service, which gets no canary. A refresh skips instances on standby. Of two
 // instances that fail their checks for over a minute, one may be replaced. As the lifecycle says, a launch that ends
-// before it is through its launch hooks passes no terminating hook.
+// before it is through its launch hooks passes no terminating hook. A lost run of a schedule needs a warning only while
+// the group lacks its change, and nothing else has set the size since.
 //
 // # The world
 //

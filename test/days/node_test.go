@@ -23,7 +23,7 @@ const shippingPace = 120
 
 // intervals are those of the scheduler's polls. No duration of scaling changes.
 var intervals = scheduler.Limits{
-	ObserveInterval: time.Minute, UsageInterval: 20 * time.Second, AlarmInterval: 10 * time.Second,
+	ObserveInterval: 10 * time.Second, UsageInterval: 20 * time.Second, AlarmInterval: 10 * time.Second,
 	QueryInterval: 30 * time.Second, PoolInterval: time.Minute, WaitInterval: time.Minute, RewriteEvery: time.Hour,
 }
 

@@ -3,6 +3,7 @@ package days
 import (
 	"path"
 	"slices"
+	"time"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -17,6 +18,7 @@ type observation struct {
 	canaries                    int       // in service, of a refresh that runs
 	// isScalingOut is set from a rise of the desired capacity until nothing launches.
 	isScalingOut bool
+	resizeTime   time.Time // of the last change of the desired capacity
 }
 
 // history is what the promises remember of an instance.
@@ -48,6 +50,10 @@ func (d *days) observe() {
 		if w := d.workers[path.Base(instance.GetName())]; w != nil {
 			d.observeInstance(w, instance)
 		}
+	}
+	d.resizeTime = before.resizeTime
+	if d.desired != before.desired {
+		d.resizeTime = time.Now()
 	}
 	hasRisen := before.isScalingOut || d.desired > before.desired
 	d.isScalingOut = hasRisen && len(d.launching) > 0

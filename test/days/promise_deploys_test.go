@@ -8,7 +8,6 @@ import (
 type deploy struct {
 	version     int
 	isRegretted bool // the user has rolled it back
-	hasCanary   bool
 	metAccident bool // which may fail a good version
 	wasEmpty    bool // no instance was in service, so there may have been no canary
 }
@@ -20,10 +19,13 @@ func (d *days) checkDeploy() {
 		return
 	}
 	isNew := func(w *worker) bool { return w.version == p.version }
-	p.hasCanary = p.hasCanary || count(d.launching, isNew)+count(d.serving, isNew) > 0
 	p.metAccident = p.metAccident || hungLaunch.applies(d) || d.trouble.isRecent()
-	p.wasEmpty = p.wasEmpty || len(d.serving) == count(d.serving, isNew)
 	refresh := d.group.GetRefresh()
+	isAtCanary := refresh.GetState() == pb.Refresh_CANARY
+	hasOld := len(d.serving) > count(d.serving, isNew)
+	if isAtCanary && !hasOld {
+		p.wasEmpty = true
+	}
 	if int(refresh.GetTarget().GetVersion()) == p.version && !d.isRefreshing() {
 		d.deploy = nil
 		d.checkOutcome(p, refresh)
@@ -31,20 +33,28 @@ func (d *days) checkDeploy() {
 	}
 	g := goal{
 		promise: deploys, what: "a deploy does not advance",
-		progress:   [...]int{p.version, int(refresh.GetState()), int(refresh.GetRemaining())},
 		takes:      d.files.canaryTime + d.program.startTime(),
 		exceptions: []*exception{runawayBound, hungLaunch, failingChecks},
 	}
-	isRollingBack := refresh.GetState() == pb.Refresh_ROLLING_BACK
+	size := int(refresh.GetRemaining())
+	if isAtCanary {
+		size = d.desired // a scale-in may take the canary, whose time then starts again
+	}
+	g.progress = [...]int{p.version, int(refresh.GetState()), size}
+	hasNew := count(d.launching, isNew)+count(d.serving, isNew) > 0
+	if isAtCanary && !hasNew {
+		canary := g
+		canary.what = "a version gets no canary"
+		canary.progress = p.version
+		d.expect(canary)
+	}
 	switch {
-	case isRollingBack:
+	case refresh.GetState() == pb.Refresh_ROLLING_BACK:
 		g.what = "a rollback does not advance"
 		g.exceptions = append(g.exceptions, protection, badVersion)
 	case d.flaws[p.version] != works:
 		g.what = "a bad version is not rolled back"
 		g.takes += launchTimeout
-	case !p.hasCanary:
-		g.what = "a good version gets no canary"
 	case count(d.serving, func(w *worker) bool { return !isNew(w) && w.isProtected() }) > 0:
 		g.exceptions = append(g.exceptions, protection)
 	}

@@ -60,6 +60,8 @@ func (d *days) checkReturnByClock() {
 	window := f.windowSize()
 	if window > 0 && f.has(sizeSchedule, ruleSchedule) { // the next task takes over
 		d.setSize = max(d.setSize, window)
+	} else if window > 0 {
+		d.setSize = 0
 	}
 	if d.desired > d.bounded(max(window, d.setSize)) {
 		d.expect(goal{

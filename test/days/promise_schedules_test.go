@@ -37,8 +37,7 @@ func (d *days) checkSchedule() {
 	request := &pb.GetScheduledTaskRequest{Name: groupName + "/scheduledTasks/" + run.task}
 	last := call(d, pb.NewScheduledTaskServiceClient(d).GetScheduledTask, request).GetLastRun()
 	if last.GetTime().AsTime().Before(run.time) {
-		othersMayAskMore := d.files.hasMetrics() || d.files.windowSize() > 0
-		if d.desired >= run.size && othersMayAskMore { // checkReturn judges that
+		if !d.lacksChange(run) {
 			return
 		}
 		promise := comeback
@@ -55,7 +54,7 @@ func (d *days) checkSchedule() {
 	d.logf("the task %s: %s %s", run.task, last.GetOutcome(), last.GetReason())
 	switch last.GetOutcome() {
 	case pb.ScheduledTask_Run_MISSED, pb.ScheduledTask_Run_EXPIRED:
-		d.checkLostRun(run.task, last.GetOutcome().String())
+		d.checkLostRun(run, last.GetOutcome().String())
 	default:
 		if d.desired < run.size {
 			d.breakf(growth, "the task %s has not raised the desired capacity", run.task)
@@ -66,10 +65,25 @@ func (d *days) checkSchedule() {
 	}
 }
 
-func (d *days) checkLostRun(task, outcome string) {
+// lacksChange reports whether the run would change the group. No task goes below what the other rules may ask for.
+func (d *days) lacksChange(run *scheduledRun) bool {
+	switch {
+	case d.files.has(minSchedule):
+		return d.minSize != run.size
+	case d.files.hasMetrics(), d.files.windowSize() > 0:
+		return d.desired < run.size
+	default:
+		return d.desired != run.size
+	}
+}
+
+// checkLostRun expects a warning, unless something else has decided on the size since the run.
+func (d *days) checkLostRun(run *scheduledRun, outcome string) {
+	task := run.task
 	features := d.files.features
 	d.after(silenceTime, func() {
-		if slices.Equal(features, d.files.features) {
+		isOutdated := d.resizeTime.After(run.time) && !d.files.has(minSchedule)
+		if slices.Equal(features, d.files.features) && d.lacksChange(run) && !isOutdated {
 			cause := &exception{name: "the outcome " + outcome, words: task + ".*(missed|expired|not run)|(missed|expired).*" + task}
 			d.checkDiagnosis("a scheduled change is lost", []*exception{cause})
 		}

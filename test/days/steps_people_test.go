@@ -40,7 +40,7 @@ func (d *days) editFiles(r dice) {
 func (d *days) newVersion(f flaw) {
 	d.files.version++
 	d.flaws[d.files.version] = f
-	d.deploy = &deploy{version: d.files.version}
+	d.deploy = &deploy{version: d.files.version, wasEmpty: len(d.serving) == 0}
 	d.logf("== version %d %s", d.files.version, f)
 }
 

@@ -87,16 +87,23 @@ func (d *days) startWorker(w *worker) {
 	}
 }
 
+// exitEarly ends a program that does not get beyond its start.
 func (d *days) exitEarly(w *worker) {
-	if w.flaw == quits {
+	if !w.runs() {
+		return
+	}
+	switch w.flaw {
+	case quits:
 		d.exit(w, 0)
-	} else {
+	case crashes:
 		d.exit(w, 1)
+	default:
 	}
 }
 
 // work is one tick of a worker. Its machine may be stopped during each call to the API.
 func (d *days) work(w *worker) {
+	d.exitEarly(w) // it may have been parked meanwhile
 	if !w.runs() || w.flaw != works {
 		return
 	}
