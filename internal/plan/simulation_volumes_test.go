@@ -14,7 +14,7 @@ import (
 const defaultVolumeSeeds = 20
 
 // failedVolumeSeeds have found a bug in one of the two simulations of volumes.
-var failedVolumeSeeds = []uint64{860, 1267, 400006, 400033}
+var failedVolumeSeeds = []uint64{860, 1267, 400006, 400033, 1400107}
 
 var volumeSeedsFlag = flag.Uint64("sim.volumes", defaultVolumeSeeds, "how many seeds TestVolumeSimulation runs")
 

@@ -152,12 +152,18 @@ func (w *volumeWorld) checkInherits(spec providers.MachineSpec, late bool) {
 			w.fail("%s starts with %v while its data is in %v", spec.Instance, got, owed)
 		}
 	}
-	delete(k.owed, p)
+	failsElsewhere := spec.Image == "crashes" && isOwed && got.name != "" && got.host != owed.host
+	if !failsElsewhere { // or a rollback must return to the data with which the group has served
+		delete(k.owed, p)
+	}
 	if !spec.Exclusive || got.name == "" {
 		return
 	}
 	delete(k.last, hostVolume{spec.Host, k.lastAt(spec.Host, p)})
 	k.last[got] = p
+	if failsElsewhere {
+		return
+	}
 	if h := w.view().Host("sim", spec.Host); isChecked && w.view().HasLevel(5) && (h.Drain == nil || !h.Drain.Force) {
 		k.owed[p] = got
 	}
