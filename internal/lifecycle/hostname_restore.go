@@ -5,15 +5,17 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // restoredHostname returns the host name that the backups give the group, or "". A volume that others have written
-// renames no group with a volume of its own, whose data would be lost to it.
-func restoredHostname(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.VolumeSource) string {
+// renames no group with a volume of its own, whose data would be lost to it. doubt is set if the group would run on
+// under its present name, though one in the backups may be its own.
+func restoredHostname(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.VolumeSource) (name string, doubt note.Note) {
 	v := ConfigurationOf(r, g)
 	if !g.Exclusive || v == nil {
-		return ""
+		return "", ""
 	}
 	hasOwn := slices.ContainsFunc(hostnameHomes(r, g, v), func(home *autoscaling.VolumeHome) bool {
 		return sharedAs(g, home) == "" && home.Hostnames != ""
@@ -27,26 +29,44 @@ func restoredHostname(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.
 		isWriter := source.Writer == g.UID
 		isSoleWriter := isWriter && len(source.Hostnames.Names()) == 1
 		writes := isWriter || mayWrite(r, g, source.Volume)
+		hasName := LastServed(r, g) != nil || home.Hostnames.Of(g.ID) != ""
 		switch {
 		case isWriter && sharedAs(g, home) == "":
 			ofOwn = cmp.Or(ofOwn, hostnameIn(r, g, home, source.Hostnames))
-		case isSoleWriter && !hasOwn, writes && !keepsData && LastServed(r, g) != nil:
+		case isSoleWriter && !hasOwn, writes && !keepsData && hasName:
 			ofShared = cmp.Or(ofShared, hostnameIn(r, g, home, source.Hostnames))
 		case isSoleWriter, writes && !hasOwn:
 			ofShared = cmp.Or(ofShared, source.Hostnames.Of(g.ID))
+			continue
+		default:
+			continue
+		}
+		if hasName {
+			doubt = cmp.Or(doubt, succession{r, home, source.Hostnames}.doubt(g))
 		}
 	}
-	return cmp.Or(ofOwn, ofShared)
+	return cmp.Or(ofOwn, ofShared), doubt
+}
+
+// HostnameDoubtOfRestore returns why a person has to choose the group's host name before the restore, or "". A group
+// that has none yet waits at its launch instead.
+func HostnameDoubtOfRestore(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.VolumeSource) note.Note {
+	name, doubt := restoredHostname(r, g, sources)
+	if name != "" || configuredHostname(r, g) != "" {
+		return ""
+	}
+	return doubt
 }
 
 // HostnameAfterRestore returns what Hostname will once the backups are restored.
 func HostnameAfterRestore(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.VolumeSource) string {
-	return cmp.Or(avoidServiceNames(r, g, restoredHostname(r, g, sources)), Hostname(r, g, ConfigurationOf(r, g)))
+	name, _ := restoredHostname(r, g, sources)
+	return cmp.Or(avoidServiceNames(r, g, name), Hostname(r, g, ConfigurationOf(r, g)))
 }
 
 // RestoreHostname gives all volumes of the group its host name in the backups, since a machine has only one.
 func RestoreHostname(tx *fsm.Tx, g *autoscaling.Group, sources []autoscaling.VolumeSource) {
-	name := restoredHostname(tx.Reader, g, sources)
+	name, _ := restoredHostname(tx.Reader, g, sources)
 	if name == "" {
 		return
 	}

@@ -104,7 +104,8 @@ func (x Index) hasNameOf(b autoscaling.BackupRecord, v Volume) bool {
 		return was.Below == v.below || !x.isFollowed(was.Below)
 	}
 	// The group may have been renamed. A shared volume tells nothing about that, since any of its groups may have saved it.
-	return was.Below == "" && !v.Group.Shares(v.below) && slices.Contains(x.LiesIn(was), v.below)
+	liesInOwn := was.Below == "" && !v.Group.Shares(v.below) && slices.Contains(x.LiesIn(was), v.below)
+	return liesInOwn && !x.mayHaveBeenTwin(b, v.below)
 }
 
 // LiesIn returns the named volume in which a kept one lies. If its backup does not say, these are all that its group has

@@ -17,10 +17,11 @@ type mountReader struct {
 	inner map[string][]*autoscaling.VolumeHome // the kept volumes, by the volume in which they lie
 
 	savedTwins []autoscaling.BackupRecord // that are awaited
+	unplaced   unplacedBackups
 }
 
 func newMountReader(r fsm.Reader) mountReader {
-	m := mountReader{r: r, inner: map[string][]*autoscaling.VolumeHome{}}
+	m := mountReader{r: r, inner: map[string][]*autoscaling.VolumeHome{}, unplaced: unplacedBackupsOf(r)}
 	for home := range r.VolumeHomes() {
 		if home.Kept && home.Below != "" {
 			m.inner[home.Below] = append(m.inner[home.Below], home)

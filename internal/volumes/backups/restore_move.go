@@ -36,6 +36,11 @@ func (p Restorer) Propose(tx *fsm.Tx, restores []Restore, hosts []*autoscaling.H
 			m.Homes = append(m.Homes, outer)
 		}
 	}
+	for _, g := range groupsOf(tx.Reader, restores) {
+		if why := lifecycle.HostnameDoubtOfRestore(tx.Reader, g, m.Sources); why != "" {
+			return m, autoscaling.Refusal(autoscaling.WrongState, why)
+		}
+	}
 	return m, m.ChooseTarget(tx.Reader, hosts)
 }
 

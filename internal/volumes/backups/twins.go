@@ -29,7 +29,7 @@ func (m mountReader) isTwin(home *autoscaling.VolumeHome) bool {
 		isAtPlace := b.Key.Namespace == home.Mount.Namespace && b.Newest.Below == home.Below && b.Newest.Path == home.Mount.Path
 		return isAtPlace && IDOf(b.Key) != home.ID
 	})
-	return hasSavedTwin || slices.ContainsFunc(m.inner[home.Below], func(other *autoscaling.VolumeHome) bool {
+	return hasSavedTwin || m.unplaced.haveTwinOf(home) || slices.ContainsFunc(m.inner[home.Below], func(other *autoscaling.VolumeHome) bool {
 		isBeside := other.Store == home.Store && other.Mount.Namespace == home.Mount.Namespace
 		hasPlace := other.Within == home.Within && (home.Within != "" || other.Mount.Path == home.Mount.Path)
 		return isBeside && hasPlace && other.Mount.Group != home.Mount.Group && !other.Left && !other.Released
@@ -49,7 +49,7 @@ func (m mountReader) twinsIn(outer Volume) (ids []string) {
 // mayBeRenamed reports whether the group may be any twin's under another name. It gets none, or it would save and restore
 // that one as its own.
 func mayBeRenamed(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.Exclusive && !isTask(g) && lifecycle.LastServed(r, g) == nil
+	return g.Exclusive && !lifecycle.IsTask(g) && lifecycle.LastServed(r, g) == nil
 }
 
 // hasSavedTwin reports whether the volume's group has saved a twin at its path.
@@ -66,7 +66,8 @@ func (x Index) displaces(own autoscaling.BackupRecord, present Volume) bool {
 	// Backups from before 0.7.0 tell of no twin. Their groups get one by one what they would get in a single restore.
 	source := x.r.BackupRecord(present.Key).Newest
 	isJustRestored := source.Time != 0 && source.Within == "" && source.Volume != present.Name
-	mayBeTwin := own.Newest.Below == "" && IsAwaited(own) && isJustRestored && source.Volume != own.Newest.Volume
+	mayHaveTwin := isJustRestored || isOfTwin(source)
+	mayBeTwin := own.Newest.Below == "" && IsAwaited(own) && mayHaveTwin && source.Volume != own.Newest.Volume
 	return isAwaitedTwin(own) || mayBeTwin
 }
 
@@ -79,13 +80,15 @@ func ObstacleAmongTwins(r fsm.Reader, g *autoscaling.Group, needs []Need, isJob 
 		twins := slices.DeleteFunc(slices.Clone(x.records), func(b autoscaling.BackupRecord) bool {
 			return !isAwaitedTwin(b) || b.Newest.Below != outer.Name
 		})
+		if isNew {
+			twins = append(twins, x.unplacedFor(g, outer.Volume)...)
+		}
 		if len(twins) == 0 || outer.Path == "" {
 			continue
 		}
 		isChoiceOpen := len(twins) > 1 || !x.isOfAnother(twins[0], Volume{})
-		hasOne := slices.ContainsFunc(x.homes, func(home *autoscaling.VolumeHome) bool { return home.Below == outer.Name && !home.Left })
 		takesAny := !isNew || !isChoiceOpen
-		if takesAny && hasOne {
+		if takesAny && x.hasKeptIn(outer.Name) {
 			continue
 		}
 		settles := func(n Need) bool {
@@ -97,18 +100,22 @@ func ObstacleAmongTwins(r fsm.Reader, g *autoscaling.Group, needs []Need, isJob 
 			return strings.HasPrefix(n.Path, outer.Path+"/") && isOwn
 		}
 		if !slices.ContainsFunc(needs, settles) {
-			return describeTwins(g, twins)
+			return describeTwins(g, outer.Name, twins)
 		}
 	}
 	return ""
 }
 
-func describeTwins(g *autoscaling.Group, twins []autoscaling.BackupRecord) note.Note {
+func (x Index) hasKeptIn(outer string) bool {
+	return slices.ContainsFunc(x.homes, func(home *autoscaling.VolumeHome) bool { return home.Below == outer && !home.Left })
+}
+
+func describeTwins(g *autoscaling.Group, outer string, twins []autoscaling.BackupRecord) note.Note {
 	var owners []string
 	for _, b := range twins {
 		owners = append(owners, b.Newest.Group+" at "+b.Newest.Path)
 	}
 	return note.Text(fmt.Sprintf("groups have their own kept volumes in %s (%s), and none is known to be that of %s: "+
 		"restore them under these names, mount one by its name, or give one up with `asctl group release-volume GROUP -n %s`",
-		twins[0].Newest.Below, strings.Join(owners, ", "), g.ID, g.Namespace))
+		outer, strings.Join(owners, ", "), g.ID, g.Namespace))
 }

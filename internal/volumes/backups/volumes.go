@@ -91,7 +91,7 @@ func chooseSaver(mounts []Volume) Volume {
 	var described []volumes.Mount
 	for _, v := range mounts {
 		described = append(described, volumes.Mount{
-			Group: v.Group.ID, Path: v.Path, Writes: v.writes && !isTask(v.Group),
+			Group: v.Group.ID, Path: v.Path, Writes: v.writes && !lifecycle.IsTask(v.Group),
 			Exclusive: v.Group.Exclusive, Policy: v.Group.Backup, WrittenPaths: v.writtenPaths,
 		})
 	}
@@ -106,11 +106,6 @@ func chooseSaver(mounts []Volume) Volume {
 	saver.HasOtherWriter = choice.HasOtherWriter
 	saver.mounts = mounts
 	return saver
-}
-
-// isTask reports whether the group runs only during deploys.
-func isTask(g *autoscaling.Group) bool {
-	return g.Desired == 0 && g.PreDeploy() != nil && g.PreDeploy().OwnCommand
 }
 
 // contains reports whether the other volume is a kept one that lies in this one. To people, they are one.

@@ -1,16 +1,44 @@
 package moves_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
 func (w *saving) hostname(group string) string {
 	r := w.View().Reader
 	return lifecycle.Hostname(r, w.Group(group), lifecycle.ConfigurationOf(r, w.Group(group)))
+}
+
+const asksForHostname = "set its `hostname`"
+
+func (w *saving) hostnameDoubt(group string) string {
+	r := w.View().Reader
+	return lifecycle.HostnameDoubt(r, w.Group(group), lifecycle.ConfigurationOf(r, w.Group(group))).String()
+}
+
+func (w *saving) configureHostname(group, name string, volumes ...string) {
+	config, _ := json.Marshal(map[string]any{"volumes": volumes, "hostname": name})
+	g := *w.Group(group)
+	for n := 0; w.View().ConfigurationByID("default", g.Configuration.ID) != nil; n++ {
+		g.Configuration.ID = fmt.Sprint(group, n)
+	}
+	w.MustDo(func(tx *fsm.Tx) error {
+		_, _, err := w.Ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
+			Namespace: "default", NewMeta: control.NewMeta{ID: g.Configuration.ID},
+			Template: autoscaling.Template{Provider: "sim", ProviderConfig: config},
+		})
+		tx.PutGroup(&g)
+		return err
+	})
+	w.Drive()
 }
 
 // addWriter starts an exclusive group that shares the volume logs, with a host name that tells the group.
@@ -41,19 +69,22 @@ func TestARenamedWriterDoesNotGetTheHostnameOfOneThatLeftBefore(t *testing.T) {
 	w := newWithTwoWriters(t)
 	w.save("logs")
 	w.deleteGroupNamed("worker")
+	w.Advance(time.Minute)
 	w.renameWriter("broker", "queue")
 	w.expect(w.hostname("queue"), "of-broker")
 	w.restoreLogs()
 	w.expect(w.hostname("queue"), "of-broker")
 }
 
-func TestANewClusterGivesARenamedWriterTheHostnameOfTheLastOne(t *testing.T) {
+func TestANewClusterAsksWhichWriterARenamedOneWas(t *testing.T) {
 	w := newWithTwoWriters(t)
 	w.deleteGroupNamed("worker")
 	w.save("logs")
 	w = w.nextCluster()
 	w.group("queue", idle(), "logs:/logs")
 	w.restoreLogs()
+	w.expect(w.hostnameDoubt("queue"), asksForHostname)
+	w.configureHostname("queue", "of-broker", "logs:/logs")
 	w.expect(w.hostname("queue"), "of-broker")
 }
 
@@ -99,4 +130,22 @@ func TestAKeptVolumeInASharedOneBringsNoHostnameOfAnotherWriter(t *testing.T) {
 	w.save("logs")
 	w.restoreLogs()
 	w.expect(w.hostname("broker"), "of-broker")
+}
+
+func TestTwoRenamesInOneEditSwapNoHostnames(t *testing.T) {
+	w := newWithTwoWriters(t)
+	w.deleteGroupNamed("broker")
+	w.deleteGroupNamed("worker")
+	w.group("queue", idle("logs"), "logs:/logs")
+	w.expect(w.hostnameDoubt("queue"), asksForHostname)
+}
+
+func TestARestoreAsksWhichOfTheRunningWritersHadWhichName(t *testing.T) {
+	w := newWithTwoWriters(t)
+	w.save("logs")
+	w.catalog[0].Hostnames = "queue/one agent/two"
+	w.expect(w.restore(plainly, "logs"), asksForHostname)
+	w.configureHostname("broker", "two", "logs:/logs")
+	w.restoreLogs()
+	w.expect(fmt.Sprintln(w.hostname("broker"), w.hostname("worker")), "two one")
 }

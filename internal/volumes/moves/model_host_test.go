@@ -21,16 +21,10 @@ const (
 
 // content is what a volume or a snapshot has.
 type content struct {
-	place     string       // site, rowsPath, or the service that has a twin
-	origin    int          // tells the empty volume from which it descends
-	version   int          // tells the last write
-	hostnames [3]signature // of each service
-}
-
-// signature is how a service has written a volume.
-type signature struct {
-	hostname string
-	changes  int // of the project's services until then
+	place     string    // site, rowsPath, or the service that has a twin
+	origin    int       // tells the empty volume from which it descends
+	version   int       // tells the last write
+	hostnames [3]string // of each service
 }
 
 // use is an engine's record that a group has had a kept volume.

@@ -1,6 +1,7 @@
 package moves_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -29,7 +30,7 @@ type model struct {
 	groups   [3]string // of the services; "": the project lacks it
 	declared []string  // by the image
 	hasTwins bool
-	changes  int // how many services were renamed, added or removed
+	retired  map[string]bool // the last names of removed services
 
 	snapshots map[string]content
 	lastCopy  map[int]string     // the newest snapshot of each origin
@@ -59,7 +60,7 @@ func TestHistoriesLoseNoBackedUpData(t *testing.T) {
 func newModel(t *testing.T, seed uint64) *model {
 	m := &model{
 		saving: newSaving(t), random: rand.New(rand.NewPCG(seed, 0)), groups: [3]string{"cron", "web"}, hasTwins: seed%4 == 0,
-		snapshots: map[string]content{}, lastCopy: map[int]string{}, owed: map[string]content{},
+		snapshots: map[string]content{}, lastCopy: map[int]string{}, owed: map[string]content{}, retired: map[string]bool{},
 	}
 	m.deleteGroup()
 	m.emptyDisk("h1")
@@ -106,7 +107,15 @@ func (m *model) createVolume(name, place string) string {
 // startAll restarts the services, and returns why some are held.
 func (m *model) startAll() (reasons string) {
 	m.each(func(group string) {
-		if why := m.launch(group); why != "" {
+		why := m.launch(group)
+		if strings.Contains(why, asksForHostname) && m.random.IntN(2) == 0 {
+			m.answer(group, m.disk.volumes[site])
+			defer m.withdrawAnswer(group)
+			if why = m.launch(group); strings.Contains(why, asksForHostname) {
+				m.t.Fatal("the remedy does not help:", why)
+			}
+		}
+		if why != "" {
 			m.t.Log("   ", group, "is held:", why)
 			m.stop(group)
 			reasons += why
@@ -116,6 +125,20 @@ func (m *model) startAll() (reasons string) {
 	})
 	m.list()
 	return reasons
+}
+
+// answer configures the host name under which the group's service has written the data, or else a new one.
+func (m *model) answer(group string, data content) {
+	name := cmp.Or(data.hostnames[slices.Index(m.groups[:], group)], fmt.Sprint("chosen", m.next()))
+	m.t.Log("   ", group, "gets the hostname", name)
+	m.stop(group)
+	m.configureHostname(group, name, "site:/site")
+}
+
+// withdrawAnswer leaves the next decision to the records again.
+func (m *model) withdrawAnswer(group string) {
+	m.stop(group)
+	m.configureHostname(group, "", "site:/site")
 }
 
 // run gives a group that has started its volumes, checks them, and writes.
@@ -153,12 +176,12 @@ func (m *model) write(service int, volume, place string) {
 	}
 	name := m.hostname(group)
 	was := has.hostnames[service]
-	if isTraceable := m.changes-was.changes <= 1; was.hostname != "" && was.hostname != name && isTraceable {
-		m.t.Fatalf("%s has written %s as %s, and starts as %s", group, volume, was.hostname, name)
+	if was != "" && was != name {
+		m.t.Fatalf("%s has written %s as %s, and starts as %s", group, volume, was, name)
 	}
 	has.version = m.next()
 	if place == site {
-		has.hostnames[service] = signature{name, m.changes}
+		has.hostnames[service] = name
 	}
 	if exists {
 		m.disk.volumes[volume] = has
@@ -198,14 +221,15 @@ func (m *model) rename() {
 	}
 	m.groups[n] = groupNames[n][1-slices.Index(groupNames[n][:], was)]
 	m.t.Log("rename", was, "to", m.groups[n])
-	m.changes++
+	if m.retired[m.groups[n]] { // it counts as that service
+		m.forgetHostname(n)
+	}
 	m.remove(was)
 	m.create(m.groups[n])
 }
 
 // toggleSharer adds or removes a service. One that comes again is a new one, and has no claim to a host name.
 func (m *model) toggleSharer() {
-	m.changes++
 	n := 1 + m.random.IntN(2)
 	if m.groups[n] == "" {
 		m.groups[n] = groupNames[n][0]
@@ -215,6 +239,7 @@ func (m *model) toggleSharer() {
 	}
 	m.t.Log("remove", m.groups[n])
 	m.remove(m.groups[n])
+	m.retired[m.groups[n]] = true
 	m.groups[n] = ""
 	m.forgetHostname(n)
 }
@@ -222,7 +247,7 @@ func (m *model) toggleSharer() {
 func (m *model) forgetHostname(service int) {
 	for _, contents := range []map[string]content{m.disk.volumes, m.snapshots} {
 		for name, c := range contents {
-			c.hostnames[service] = signature{}
+			c.hostnames[service] = ""
 			contents[name] = c
 		}
 	}
@@ -328,6 +353,16 @@ func (m *model) fill(names ...string) {
 	result := m.restore(req, names...)
 	if strings.Contains(result, "--from-cluster") {
 		req.Choice.Cluster = m.catalog.Newest().Cluster
+		result = m.restore(req, names...)
+	}
+	if strings.Contains(result, asksForHostname) {
+		for _, s := range slices.Backward(m.catalog) {
+			if s.Volume == site {
+				m.each(func(group string) { m.answer(group, m.snapshots[s.ID]) })
+				break
+			}
+		}
+		defer m.each(m.withdrawAnswer)
 		result = m.restore(req, names...)
 	}
 	m.t.Log("restore", names, result)

@@ -1,0 +1,99 @@
+package backups
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// unplacedBackups has the records of kept volumes that only a group and a path name. A backup from before 0.7.0 does not
+// say whether it is a twin's. It may be if another group has saved another volume at the same path.
+type unplacedBackups struct {
+	r       fsm.Reader
+	records []autoscaling.BackupRecord
+}
+
+func unplacedBackupsOf(r fsm.Reader) unplacedBackups {
+	u := unplacedBackups{r: r}
+	for b := range r.BackupRecords() {
+		isFiledByPath := b.Key.Path != "" && b.Newest.Path != "" // below state level 6, no summary has a path
+		if isFiledByPath && b.Newest.Within == "" && !b.Newest.Left && !isFormer(r, *b) {
+			u.records = append(u.records, *b)
+		}
+	}
+	return u
+}
+
+// mayLieIn reports false also for a record under a former name of its group.
+func (u unplacedBackups) mayLieIn(b autoscaling.BackupRecord, outer string) bool {
+	if b.Newest.Below != "" {
+		return b.Newest.Below == outer
+	}
+	if g := u.r.GroupByID(b.Key.Namespace, b.Newest.Group); g != nil && !g.Shares(outer) {
+		return false
+	}
+	return !slices.ContainsFunc(u.records, func(later autoscaling.BackupRecord) bool {
+		return later.Newest.Volume == b.Newest.Volume && later.Newest.Time > b.Newest.Time
+	})
+}
+
+// beside returns the records that may be of twins of this one's volume.
+func (u unplacedBackups) beside(b autoscaling.BackupRecord, outer string) (found []autoscaling.BackupRecord) {
+	for _, other := range u.records {
+		hasPath := other.Key.Namespace == b.Key.Namespace && other.Key.Path == b.Key.Path
+		isAnother := other.Newest.Volume != b.Newest.Volume && other.Newest.Group != b.Newest.Group
+		if hasPath && isAnother && u.mayLieIn(other, outer) {
+			found = append(found, other)
+		}
+	}
+	return found
+}
+
+func (u unplacedBackups) haveTwinOf(home *autoscaling.VolumeHome) bool {
+	g := u.r.GroupByID(home.Mount.Namespace, home.Mount.Group)
+	return g != nil && g.Shares(home.Below) && slices.ContainsFunc(u.records, func(b autoscaling.BackupRecord) bool {
+		return IDOf(b.Key) == home.ID && slices.ContainsFunc(u.beside(b, home.Below), IsAwaited)
+	})
+}
+
+// mayHaveBeenTwin is for a volume that is not shared now. It may have been, unless its backup has stopped its only writer,
+// or the other groups have had named volumes of their own.
+func (x Index) mayHaveBeenTwin(b autoscaling.BackupRecord, outer string) bool {
+	saved := x.r.BackupRecord(NameKey(x.namespace, outer)).Newest
+	mayHaveShared := func(other autoscaling.BackupRecord) bool { return IsAwaited(other) && len(x.LiesIn(other.Newest)) == 0 }
+	isOfSaver := saved.Group == b.Newest.Group && saved.Method != autoscaling.BackupStop
+	return isOfSaver && slices.ContainsFunc(unplacedBackupsOf(x.r).beside(b, outer), mayHaveShared)
+}
+
+// unplacedFor returns the awaited backups from before 0.7.0 of which one may be the group's under another name. While the
+// group of each exists, it returns none.
+func (x Index) unplacedFor(g *autoscaling.Group, outer Volume) (twins []autoscaling.BackupRecord) {
+	u := unplacedBackupsOf(x.r)
+	lacksGroup := false
+	for _, b := range u.records {
+		isInside := b.Key.Namespace == g.Namespace && strings.HasPrefix(b.Key.Path, outer.Path+"/")
+		if !isInside || !IsAwaited(b) || !u.mayLieIn(b, outer.Name) {
+			continue
+		}
+		beside := u.beside(b, outer.Name)
+		isLacking := !x.hasKeptIn(outer.Name) && slices.Contains(x.LiesIn(b.Newest), outer.Name)
+		isInDoubt := len(beside) > 0 || isLacking
+		if !g.Shares(outer.Name) {
+			wasTwin := func(one autoscaling.BackupRecord) bool { return x.mayHaveBeenTwin(one, outer.Name) }
+			isInDoubt = !x.hasKeptIn(outer.Name) && slices.ContainsFunc(append(beside, b), wasTwin)
+		}
+		if !isInDoubt {
+			continue
+		}
+		lacksGroup = lacksGroup || u.r.GroupByID(g.Namespace, b.Newest.Group) == nil
+		if !isOfTwin(b.Newest) {
+			twins = append(twins, b)
+		}
+	}
+	if !lacksGroup {
+		return nil
+	}
+	return twins
+}
