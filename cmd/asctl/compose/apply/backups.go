@@ -166,6 +166,9 @@ func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
 	switch {
 	case len(clusters) == 0:
 		p.refuse("the repository no longer has a backup of %s", v)
+	case newest == nil && c.liesInRestored(missing):
+		p.warn("cluster %s has no backup of %s, so its groups wait for another apply --restore; these have one: %s",
+			c.Restore.FromCluster, v, strings.Join(choices, ", "))
 	case newest == nil:
 		p.refuse("cluster %s has no backup of %s; these have: %s", c.Restore.FromCluster, v, strings.Join(choices, ", "))
 	case len(clusters) > 1 && c.Restore.FromCluster == "":
@@ -173,6 +176,19 @@ func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
 	default:
 		p.Restores = append(p.Restores, newest)
 	}
+}
+
+// liesInRestored reports whether the backup is of a kept volume in a named one that the apply restores. The server
+// restores that one even if it has to leave the kept one out.
+func (c BackupCheck) liesInRestored(kept *pb.Backup) bool {
+	return slices.ContainsFunc(slices.Concat(c.Status.Missing, c.Status.Released), func(outer *pb.Backup) bool {
+		return slices.ContainsFunc(c.Users, func(u VolumeUser) bool {
+			isAtPath := u.volumeAt(data.Mount{Path: kept.KeptPath}).outer == outer.Volume
+			isInside := kept.InnerPath != "" && slices.Contains(kept.LiesIn, outer.Volume)
+			liesInIt := isAtPath || isInside
+			return liesInIt && u.awaits(kept) && u.awaits(outer)
+		})
+	})
 }
 
 func (c BackupCheck) warnOfEmptyVolumes(p *BackupPlan) {

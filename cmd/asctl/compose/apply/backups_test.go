@@ -166,3 +166,17 @@ func TestThePlanPromisesNoBackupOfAnUnsharedVolumeThatIsOnlyRead(t *testing.T) {
 	check := apply.BackupCheck{Backups: w.Backups, Users: []apply.VolumeUser{reader}}
 	w.want(check.Plan().Notes, "")
 }
+
+func TestAKeptVolumeOfAnotherClusterTakesASecondRestore(t *testing.T) {
+	kept := &pb.Backup{Volume: "kept-1", Group: "db", KeptPath: "/data/rows", InnerPath: "rows", LiesIn: []string{"shop_rows"}, Cluster: "c1"}
+	w := lacking(t, kept, rowsOf("c2"))
+	w.request.Restore = apply.Restore{IsWanted: true, FromCluster: "c2"}
+	p := w.plan(database).Backup
+	w.want(p.Refusals, "")
+	w.want(p.Warnings, "its groups wait for another apply --restore; these have one: c1")
+	w.want(len(p.Restores), "1")
+	w.Backups.Status.Missing = []*pb.Backup{kept}
+	w.want(w.plan(database).Refusals, "cluster c2 has no backup of the volume of db at /data/rows")
+	w.request.Restore.FromCluster = "c1"
+	w.want(w.plan(database).Backup.Restores, "kept-1")
+}

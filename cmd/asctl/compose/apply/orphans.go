@@ -75,6 +75,7 @@ func (p *planner) planOrphans() {
 		}
 		p.handOverFromBystander(g, true)
 	}
+	p.checkRenames()
 	if !p.RemoveOrphans && len(p.Orphans) > 0 {
 		p.note("--remove-orphans deletes the services that are not in the files, and keeps their volumes")
 		p.Warnings = append(p.Warnings, p.owner().OrphanWarnings(p.Cluster)...)
