@@ -31,6 +31,8 @@ func restoredHostname(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.
 		writes := isWriter || mayWrite(r, g, source.Volume)
 		hasName := LastServed(r, g) != nil || home.Hostnames.Of(g.ID) != ""
 		switch {
+		case hasSeveralWriters(sources, home.Below) && mayWrite(r, g, home.Below):
+			continue
 		case isWriter && sharedAs(g, home) == "":
 			ofOwn = cmp.Or(ofOwn, hostnameIn(r, g, home, source.Hostnames))
 		case isSoleWriter && !hasOwn, writes && !keepsData && hasName:
@@ -46,6 +48,12 @@ func restoredHostname(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.
 		}
 	}
 	return cmp.Or(ofOwn, ofShared), doubt
+}
+
+func hasSeveralWriters(sources []autoscaling.VolumeSource, volume string) bool {
+	return slices.ContainsFunc(sources, func(source autoscaling.VolumeSource) bool {
+		return source.Volume == volume && len(source.Hostnames.Names()) > 1
+	})
 }
 
 // HostnameDoubtOfRestore returns why a person has to choose the group's host name before the restore, or "". A group

@@ -80,7 +80,7 @@ func configuredHostname(r fsm.Reader, g *autoscaling.Group) string {
 // choose returns the group's name, or else whether one of those that nobody claims may be its own. A new sharer goes
 // only by what this cluster has seen: a group that is merely absent may be the next one of the same apply.
 func (s succession) choose(g *autoscaling.Group) (name string, isInDoubt bool) {
-	if own := s.claim(g); own != "" || s.written == "" {
+	if own := s.claim(g); own != "" || s.written == "" || s.defersToOuter(g) {
 		return own, false
 	}
 	free := s.written.Names()
@@ -101,6 +101,12 @@ func (s succession) choose(g *autoscaling.Group) (name string, isInDoubt bool) {
 		return free[0], false
 	}
 	return "", true
+}
+
+// defersToOuter reports whether a kept volume lies in one with several writers. It may know only some of them.
+func (s succession) defersToOuter(g *autoscaling.Group) bool {
+	outer := s.r.VolumeHome(s.home.Provider, s.home.Below)
+	return outer != nil && len(outer.Hostnames.Names()) > 1 && mayWrite(s.r, g, outer.Name)
 }
 
 // IsTask reports whether the group runs only during deploys.

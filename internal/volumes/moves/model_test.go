@@ -45,7 +45,11 @@ func TestHistoriesLoseNoBackedUpData(t *testing.T) {
 		(*model).changeImage, (*model).release, (*model).deleteAll, (*model).prune, (*model).loseHost, (*model).newCluster,
 		(*model).restoreMissing, (*model).restoreMissing, (*model).restoreMissing, (*model).restoreInPlace,
 	}
+	seeds := []uint64{210} // has found a bug
 	for seed := range *modelSeeds {
+		seeds = append(seeds, seed)
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newModel(t, seed)
 			for range 20 {
