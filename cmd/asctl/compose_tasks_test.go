@@ -90,7 +90,9 @@ func TestAJobIsSparedWhereverTheFilesPutItsTask(t *testing.T) {
 		preDeploy = "  old: {image: 'app:${TAG}', x-as: {group: {rollout: {preDeploy: {command: [migrate]}}}}}\n"
 	)
 	chain := taskService + strings.Replace(once, "x-as:", "depends_on: {migrate: {condition: service_completed_successfully}}, x-as:", 1)
+	pooled := strings.Replace(once, "x-as:", "depends_on: [pooler], x-as:", 1) + "  pooler: {image: 'pooler:1'}\n"
 	for name, releases := range map[string][]string{
+		"a dropped depends_on":  {pooled, pooled, once + "  pooler: {image: 'pooler:2'}\n"},
 		"a reverted rename":     {taskService, once, taskService},
 		"from preDeploy":        {preDeploy, preDeploy, plain + taskService},
 		"behind another task":   {chain, chain, chain},

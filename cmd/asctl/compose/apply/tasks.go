@@ -47,7 +47,8 @@ func (p *planner) breaks(o Operation, id string) bool {
 		return isRemoved && t.HasTask() // it may be the same task under a new name
 	}
 	servesData := p.hasData(t) && !t.StaysTask()
-	mayUse := servesData || isRemoved || p.needs(task, t, map[*Turn]bool{})
+	isOfEarlierFiles := p.Unsettled[id] && !t.StaysTask() // their depends_on is not known
+	mayUse := servesData || isRemoved || isOfEarlierFiles || p.needs(task, t, map[*Turn]bool{})
 	return mayUse && p.stopsContainers(t) || losesName(t.had, t.Group)
 }
 
