@@ -30,12 +30,14 @@ func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (d R
 			here[i.Group] = append(here[i.Group], i)
 		}
 	}
+	interrupted := map[string]bool{} // the namespaces with instances that stay
 	for g := range r.Groups("") {
 		if j := lifecycle.CommandOnHost(r, g.UID, h); j != nil {
 			d.waits("Job %s/%s has not ended yet.", g.ID, j.ID)
 		}
 		if len(here[g.UID]) > 0 {
-			d.addInstances(r, h, g, here[g.UID], now)
+			someStay := d.addInstances(r, h, g, here[g.UID], now)
+			interrupted[g.Namespace] = interrupted[g.Namespace] || someStay
 			continue
 		}
 		if home := lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).HoldingOn(h.Provider, h.ID); home != nil {
@@ -44,6 +46,11 @@ func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (d R
 	}
 	for _, j := range r.JobsOnHost(h.Provider, h.ID) {
 		d.waits("Job %s/%s has not ended yet.", r.Group(j.Group).ID, j.ID)
+	}
+	for g := range r.Groups("") {
+		if interrupted[g.Namespace] {
+			d.addJobsElsewhere(r, h, g)
+		}
 	}
 	for home := range r.VolumeHomes() {
 		if home.Provider != h.Provider || home.Move == nil {
@@ -56,10 +63,23 @@ func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (d R
 	return d
 }
 
-// addInstances adds the instances that one group has on the host.
+// addJobsElsewhere adds the group's jobs on other hosts, which may use a database on this one. Of those that are younger
+// than the drain, only a migration counts: scheduled jobs could follow each other without an end.
+func (d *RebootDrain) addJobsElsewhere(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group) {
+	for j := range r.Jobs(g.UID) {
+		isHere := j.Host == h.ID || j == lifecycle.CommandOnHost(r, g.UID, h)
+		hasBegun := j.JobIsUnderWay() && j.State != autoscaling.Initial
+		counts := j.CreateTime <= h.Drain.StartTime || j.ID == g.PreDeploys.Job
+		if hasBegun && counts && !isHere {
+			d.waits("Job %s/%s has not ended yet, and may use a group that will be down.", g.ID, j.ID)
+		}
+	}
+}
+
+// addInstances adds the instances that one group has on the host, and reports whether some stay there.
 func (d *RebootDrain) addInstances(
 	r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, instances []*autoscaling.Instance, now autoscaling.Time,
-) {
+) bool {
 	kept := upkeep.WhyWornStay(r, g, now)
 	var reason string
 	staying := map[autoscaling.InstanceID]bool{}
@@ -76,15 +96,16 @@ func (d *RebootDrain) addInstances(
 		}
 	}
 	if len(staying) == 0 {
-		return
+		return false
 	}
 	for i := range r.Instances(g.UID) {
 		if i.State == autoscaling.InService && !staying[i.ID] {
 			d.stays(g, "will be without "+countOf(len(staying), "instance"), reason)
-			return
+			return true
 		}
 	}
 	d.stays(g, "will be down", reason)
+	return true
 }
 
 // whyImmovable returns why waiting does not get the instance off its host, or "". o keeps its replacement back.

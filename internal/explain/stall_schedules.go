@@ -116,7 +116,7 @@ func (f *finder) catchUpCommand(g *autoscaling.Group, t *autoscaling.ScheduledTa
 	if flags == nil {
 		return ""
 	}
-	return asctl(g.Namespace, "group update", g.ID, strings.Join(flags, " "))
+	return asctl(g.Namespace, "group update", g.ID) + " " + strings.Join(flags, " ")
 }
 
 // leftOver adds capacity that a scheduled minimum or a former window has brought, and that nothing takes away.
