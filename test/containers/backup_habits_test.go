@@ -1,6 +1,7 @@
 package containers_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -106,7 +107,13 @@ func (l ledger) redisHabits() {
 	first := l.container().Name
 
 	l.Log("a cleanup has removed restic's image, which cannot be pulled")
-	l.run(dockerOn(host, "system", "prune", "--all", "--force"))
+	l.eventually("the image is gone", func() error {
+		l.run(dockerOn(host, "system", "prune", "--all", "--force"))
+		if dockerOn(host, "image", "inspect", resticttest.Image).Run() == nil {
+			return errors.New("a container uses it, such as that of a trial")
+		}
+		return nil
+	})
 	l.wantFailure("backup.restic-image", "volume", "backup", l.volume(), "-n", l.name)
 	if l.container().Name != first {
 		l.Error("the service was stopped")
