@@ -6,7 +6,7 @@ type Usage struct {
 	// served and are not yet confirmed deleted.
 	Bound int32
 	// LeavingServed is the capacity of the instances that have served and are
-	// leaving for good, and of those that were given up with their host or that linger.
+	// leaving for good, and of those that were given up with their host, were set aside or linger.
 	LeavingServed int32
 }
 
@@ -14,7 +14,7 @@ type Usage struct {
 func (u *Usage) Add(i *Instance) {
 	switch {
 	case i.State.Final(), i.Warm:
-	case i.HostLost, i.lingers():
+	case i.HostLost, i.IsSetAside(), i.lingers():
 		u.LeavingServed += i.Capacity()
 	case i.State.Counted() || !i.Served:
 		u.Bound += i.Capacity()
@@ -23,11 +23,20 @@ func (u *Usage) Add(i *Instance) {
 	}
 }
 
-// lingers reports whether the instance is no capacity, and stays as long as the user's settings allow: for a hook, a long
-// stop timeout, or a task. It must not use up the surge for that long, even if it has never served.
+// lingers reports whether an instance that has never served leaves as slowly as the user's settings allow, through a hook
+// or a long stop timeout. It must not use up the surge for that long.
 func (i *Instance) lingers() bool {
-	stopsSlowly := i.Step == StepStop && i.StopTimeout > DefaultStopTimeout
-	return stopsSlowly || i.State == TerminatingWait || i.IsSetAside()
+	if i.Served || !i.State.LeavingForGood() {
+		return false
+	}
+	isStopped := i.Step == StepStop
+	for e := range i.Timeline.All() {
+		if e.State == TerminatingWait {
+			return true
+		}
+		isStopped = isStopped || e.Step == StepStop
+	}
+	return isStopped && i.StopTimeout > DefaultStopTimeout
 }
 
 // Room returns how much capacity may be launched now. waiting reports whether

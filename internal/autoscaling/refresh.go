@@ -69,7 +69,7 @@ type RefreshStatus struct {
 	Failures    int32     `cbor:"15,keyasint,omitempty"`
 	LastFailure note.Note `cbor:"16,keyasint,omitempty"`
 	// Finished counts the new workers that have exited with status 0 after some work. QuickExits counts those that did so
-	// right after their start, before any had finished.
+	// right after their start.
 	Finished   int32 `cbor:"42,keyasint,omitempty" level:"6"`
 	QuickExits int32 `cbor:"43,keyasint,omitempty" level:"6"`
 	// Progress is what the refresh waits for, and Cause why it does not go on to Target.

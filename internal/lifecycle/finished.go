@@ -16,8 +16,10 @@ const (
 	ShortService = time.Minute
 	// briefService is how long a program may need to load, only to exit.
 	briefService = 5 * time.Second
-	// maxQuickExits is the number of quick exits that fails a refresh.
+	// maxQuickExits is the number of quick exits that fails a refresh. Each instance that has finished allows as many more.
 	maxQuickExits = 3
+	// provingFinishes show that a version works. A single one may be a quick exit that was noticed late.
+	provingFinishes = 3
 	// maxCompared bounds the ended instances that a quick exit is compared with.
 	maxCompared = 100
 )
@@ -55,12 +57,12 @@ func countFinish(tx *fsm.Tx, f *autoscaling.RefreshStatus, i *autoscaling.Instan
 	if !i.Canary && !f.Promoted {
 		f.Owed += i.Capacity() // its successor is new, too, or the waves would reach no checkpoint
 	}
-	if f.Finished > 0 || runLengthOf(i, tx.Now()) >= shortestOldRun(tx.Reader, i.Group, f) {
+	if f.Finished >= provingFinishes || runLengthOf(i, tx.Now()) >= shortestOldRun(tx.Reader, i.Group, f) {
 		f.Finished++
 		return
 	}
 	f.QuickExits++
-	if f.QuickExits >= maxQuickExits {
+	if f.QuickExits >= maxQuickExits*(1+f.Finished) {
 		f.Failures = max(f.Failures+1, f.QuickExits)
 		f.LastFailure = note.RefreshInstanceFailed(i.ID, note.ExitsAtOnce(f.QuickExits, reason))
 	}

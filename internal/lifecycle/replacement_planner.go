@@ -101,7 +101,11 @@ func SurgeAhead(r fsm.Reader, g *autoscaling.Group) int32 {
 func surgeLeft(r fsm.Reader, g *autoscaling.Group) int32 {
 	counts := r.Counts(g.UID)
 	room, _ := counts.Usage.Room(&g.GroupSpec)
-	return min(room, g.Desired+g.Surge()-(counts.Capacity-counts.Lost)) - counts.ToLaunch
+	size := g.Desired
+	if g.Refresh.Is(autoscaling.RefreshCanary) && HasCondition(g, autoscaling.ConditionAboveDesired) {
+		size = max(size, StandingCapacity(r, g.UID)) // protected surplus must not keep a canary back
+	}
+	return min(room, size+g.Surge()-(counts.Capacity-counts.Lost)) - counts.ToLaunch
 }
 
 // lacksRoom reports whether the quota or the hosts allow no instance beside the present ones.

@@ -91,6 +91,9 @@ func Resumable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (found 
 		HasCondition(g, autoscaling.ConditionProviderDown) {
 		return nil
 	}
+	if g.AllFailSince != 0 {
+		return nil // it would enter service on a check from before the trouble, and seem to show that replacing helps
+	}
 	fitness := WarmFitnessOf(r, g, now)
 	for i := range r.WarmInstances(g.UID) {
 		h := r.Host(i.Provider, i.Host)

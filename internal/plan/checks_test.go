@@ -56,6 +56,7 @@ func TestAnInstanceServesOnlyWhileItsMachineCheckPasses(t *testing.T) {
 		i.UnhealthyReason().String() != "the machine's own health check fails: no database" {
 		t.Errorf("unhealthy by %q: %s", i.UnhealthySource(), i.UnhealthyReason())
 	}
+	s.do("advance 30s") // a round of checks
 	if s.decide(); s.InstanceNamed("i1").State == autoscaling.InService {
 		t.Error("the instance is not replaced")
 	}

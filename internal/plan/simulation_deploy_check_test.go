@@ -105,6 +105,9 @@ func (d *deploys) checkSurge(was, is fsm.View, g *autoscaling.Group) {
 		return
 	}
 	limit := g.Desired + g.Surge()
+	if g.Refresh.Is(autoscaling.RefreshCanary) && lifecycle.HasCondition(g, autoscaling.ConditionAboveDesired) {
+		limit = max(limit, was.Counts(g.UID).Capacity+g.Surge())
+	}
 	if _, most := g.Maintenance.Percents(); most <= 100 {
 		limit = g.Desired
 	}

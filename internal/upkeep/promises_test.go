@@ -159,6 +159,20 @@ func TestRefreshReplacesBusyWorkersBetweenTwoTasks(t *testing.T) {
 	d.want("1 BAKING: 2×v2, launches v2")
 }
 
+func TestProtectedSurplusKeepsNoCanaryBack(t *testing.T) {
+	d := newWorkers(t, 2, 2)
+	d.wantReason(d.protectSelf("i1", time.Hour), "")
+	d.wantReason(d.protectSelf("i2", time.Hour), "")
+	d.run("set-desired web 1")
+	d.apply("v2")
+	d.wantReason(d.protectSelf("i3", time.Hour), "")
+	d.run("advance 30s")
+	d.want("1 REPLACING: 2×v1 1×v2, launches v2", "protection")
+	d.apply("v3")
+	d.want("2 CANARY: 2×v1 1×v3, launches v1")
+	d.wantState(autoscaling.Standby, "i3")
+}
+
 func TestLifetimeWaitsForATask(t *testing.T) {
 	d := newWorkers(t, 2, 2)
 	d.edit(func(g *autoscaling.GroupSpec) { g.MaxInstanceLifetime = time.Hour })

@@ -128,6 +128,8 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 		return lifecycle.WithdrawalDue(t.g, i)
 	case i.Canary:
 		return !f.HasCanaries() || i.CreateTime < max(f.StartTime, f.RollbackTime) || !t.goal.Matches(i)
+	case f.Runs() && isSurplusSuccessor(t.r, t.g, i):
+		return !t.goal.Matches(i) && !t.source.Matches(i)
 	case !lifecycle.IsFirstLaunch(i):
 		return false
 	case f.State == autoscaling.RefreshSuccessful:
@@ -140,6 +142,17 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 		return t.g.Exclusive || !t.source.Matches(i)
 	}
 	return f.Fast || !t.source.Matches(i)
+}
+
+// isSurplusSuccessor reports whether the instance and the one that it was to replace both stay for their tasks. Like a
+// canary, it uses the surge.
+func isSurplusSuccessor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	isBusy := i.State == autoscaling.InService && i.HasProtectedTask()
+	if !isBusy || i.Replaces == "" || !r.HasLevel(6) {
+		return false
+	}
+	predecessor := r.Instance(g.UID, i.Replaces)
+	return predecessor != nil && predecessor.State.Counted() && lifecycle.StandingCapacity(r, g.UID) > g.Desired
 }
 
 func (t *RefreshTally) addNew(i *autoscaling.Instance) {

@@ -91,7 +91,7 @@ func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.Instance
 		}
 	}
 	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
-		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0
+		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0 && !isSurplusSuccessor(tx.Reader, g, i)
 		return enteredService || !lifecycle.IsStaying(i)
 	})
 	why := note.RefreshTakesBack(g.Refresh.ID, string(g.Refresh.State))

@@ -23,7 +23,7 @@
 //   - One cooldown. It begins when a scale-out is complete, so alarms and scheduled rules also wait for its launches.
 //   - A protection, which keeps an instance through a scale-in or a wave. It does not delay a canary.
 //   - A blind source.
-//   - The runaway bound: more than maxSize instances are leaving.
+//   - The runaway bound: more than maxSize instances are leaving, or stay for their protections.
 //   - Machines that cannot work: one that hangs, a failed dependency, or a bad version that the group launches.
 //   - The user's order: a schedule that only lowers minSize leaves the desired capacity as it is.
 //

@@ -33,6 +33,11 @@ var runawayBound = &exception{
 	applies: func(d *days) bool { return len(d.leaving) > d.maxSize },
 }
 
+var protectedAboveMax = &exception{
+	name: "protected instances that fill the runaway bound", words: protection.words, remedy: protection.remedy,
+	applies: func(d *days) bool { return d.canaries == 0 && count(d.serving, (*worker).isProtected) > d.maxSize },
+}
+
 var badVersion = &exception{
 	name: "a bad version", words: "fail|exit|crash|launch",
 	applies: func(d *days) bool { return d.flaws[int(d.group.GetLaunchConfiguration().GetVersion())] != works },

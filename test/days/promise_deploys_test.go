@@ -34,7 +34,7 @@ func (d *days) checkDeploy() {
 	g := goal{
 		promise: deploys, what: "a deploy does not advance",
 		takes:      d.files.canaryTime + d.program.startTime(),
-		exceptions: []*exception{runawayBound, hungLaunch, failingChecks},
+		exceptions: []*exception{runawayBound, protectedAboveMax, hungLaunch, failingChecks},
 	}
 	size := int(refresh.GetRemaining())
 	if isAtCanary {
