@@ -128,6 +128,10 @@ month: linux-only ## Take a Compose project through random commands, slips and a
 	tools/install.sh dockerd docker-compose iptables ip tini busybox haproxy restic rclone
 	$(TEST) -count=1 -v -run TestMonths ./test/month -month.seed=$(or $(SEED),0) -month.steps=$(or $(STEPS),30)
 
+.PHONY: days
+days: ## Take a group of workers through three simulated days, and check the promises of scaling; one seed of a part of soak (SEED).
+	$(TEST) -count=1 -v -run TestNewSeeds ./test/days -days.seed=$(or $(SEED),0)
+
 .PHONY: test-openstack
 test-openstack: ## Test the provider against real OpenStack services; a part of soak (root, Debian 12; downloads them to ~/.cache/as-openstack).
 	@$(SUITE) run openstack

@@ -23,7 +23,7 @@ var (
 		internal/plan internal/reports internal/simulate internal/upkeep cmd/asctl/command cmd/asctl/manifest cmd/asctl/resource
 		cmd/asctl/compose/load proto/... tools/...`)
 	// The tests of these packages run in virtual time, or without any.
-	virtual = words("test/cluster/virtual internal/plan internal/scheduler internal/fsm bench/quality")
+	virtual = words("test/cluster/virtual test/days internal/plan internal/scheduler internal/fsm bench/quality")
 )
 
 func ciParts() []part {

@@ -76,6 +76,9 @@ func computingParts() []part {
 			env: fast, race: true, tiers: words("unit long"), flags: words("-short " + manyPackages),
 			packages: slowestFirst, except: slices.Concat(serial, words(raftCode+" test/cluster test/cluster/virtual")),
 		}}},
+		{name: "days", paths: words(decisionCode + " internal/autoscaling internal/explain"), steps: []step{
+			{tiers: words("days"), flags: words("-count=1 -days.seeds=15 -days.time=" + soakTime("0s"))},
+		}},
 		{name: "simulations", paths: words(decisionCode + " internal/autoscaling internal/explain internal/volumes"), steps: []step{
 			{
 				name: "seeds", env: fast, tiers: words("simulations"), packages: words(plan), beside: true,
