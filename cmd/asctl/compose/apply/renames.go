@@ -10,7 +10,7 @@ import (
 // A new writer of a volume gets the host name of the one that it replaces. The server sees the services one by one, so
 // only the plan knows in time that several come or go.
 
-// checkRenames refuses files that leave open which service has become which.
+// checkRenames warns of files that leave open which service has become which. Few programs depend on their host name.
 func (p *planner) checkRenames() {
 	for _, t := range p.Turns {
 		hasHostname := t.Configuration.GetProviderConfig().GetFields()["hostname"].GetStringValue() != ""
@@ -28,7 +28,8 @@ func (p *planner) checkRenames() {
 			}
 		}
 		if len(gone) > 0 && !isClear {
-			p.refuse("service %s may be a renamed %s, and would then need that host name for its data: "+
+			p.warn("service %s may be a renamed %s, and may get another host name; "+
+				"if its data depends on that, as that of RabbitMQ does, "+
 				"apply a rename apart from other changes of a volume's writers, or set its `hostname`", t.Name, strings.Join(gone, " or "))
 		}
 	}

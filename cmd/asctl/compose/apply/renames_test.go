@@ -1,13 +1,14 @@
 package apply_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
 
-func TestARenameBesideAnotherChangeOfWritersNeedsHostnames(t *testing.T) {
+func TestARenameBesideAnotherChangeOfWritersGetsAWarning(t *testing.T) {
 	writers := strings.NewReplacer("(", ": {image: a, volumes: [rows:/data], ", ")", "}").Replace
-	for services, refusal := range map[string]string{
+	for services, warning := range map[string]string{
 		"app(), web()":                              "",
 		"db(), web(), app(), agent()":               "",
 		"app(), web(), migrate(x-as: {once: true})": "",
@@ -20,10 +21,10 @@ func TestARenameBesideAnotherChangeOfWritersNeedsHostnames(t *testing.T) {
 			w := newWorld(t)
 			w.run(writers("db(), web()"))
 			w.request.RemoveOrphans = true
-			w.HasLevel6 = false
-			w.want(w.plan(writers(services)).Refusals, "")
 			w.HasLevel6 = true
-			w.want(w.plan(writers(services)).Refusals, refusal)
+			p := w.plan(writers(services))
+			w.want(p.Refusals, "")
+			w.want(slices.DeleteFunc(p.Warnings, func(text string) bool { return !strings.Contains(text, "may be a renamed") }), warning)
 		})
 	}
 }
