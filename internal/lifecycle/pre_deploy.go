@@ -104,7 +104,7 @@ func withoutDigest(digests []string, digest string) (others []string) {
 // than the data.
 func DoubtPreDeploy(tx *fsm.Tx, group autoscaling.UID) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
-		g.PreDeploys.Stale = isTask(g)
+		g.PreDeploys.Stale = repeatsAtSizeZero(g)
 		return g.PreDeploys.Stale
 	})
 }

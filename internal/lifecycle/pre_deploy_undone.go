@@ -18,13 +18,13 @@ func UndoPreDeploys(tx *fsm.Tx, namespace string, except autoscaling.UID) {
 	for _, g := range slices.Collect(tx.Groups(namespace)) {
 		switch {
 		case g.PreDeploy() == nil, g.UID == except:
-		case isTask(g) && PendingPreDeploy(tx.Reader, g) == nil:
+		case repeatsAtSizeZero(g) && PendingPreDeploy(tx.Reader, g) == nil:
 			DoubtPreDeploy(tx, g.UID)
 		case tx.HasLevel(6):
 			undone := *g
 			j := RunningPreDeploy(tx.Reader, g)
 			undone.PreDeploys.JobIsUndone = j != nil && JobMayHaveStarted(j)
-			if !isTask(g) {
+			if !repeatsAtSizeZero(g) {
 				undone.PreDeploys.Undone = g.PreDeploys.Passed
 			}
 			tx.PutGroup(&undone)
@@ -32,7 +32,8 @@ func UndoPreDeploys(tx *fsm.Tx, namespace string, except autoscaling.UID) {
 	}
 }
 
-func isTask(g *autoscaling.Group) bool { return g.RepeatsPreDeploy() && g.Desired == 0 }
+// repeatsAtSizeZero differs from IsTask: the job may have any command, and must have EachChange.
+func repeatsAtSizeZero(g *autoscaling.Group) bool { return g.RepeatsPreDeploy() && g.Desired == 0 }
 
 func isUndone(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
 	return v != nil && g.PreDeploy() != nil && slices.Contains(g.PreDeploys.Undone, v.Digest)
