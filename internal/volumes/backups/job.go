@@ -128,7 +128,8 @@ func (run Run) Begin(tx *fsm.Tx) error {
 	return run.change(tx, func(b *autoscaling.BackupRun) { b.Attempts++ })
 }
 
-// Volumes returns those that are still to be saved, with their methods of now: during a stop, and without one.
+// Volumes returns those that are still to be saved, with their methods of now: during a stop, and without one. A stop
+// saves all that need one, also those that an interrupted run has saved, since their data belongs together.
 func (run Run) Volumes(r fsm.Reader) (cold, live []Volume, _ error) {
 	j := run.Job(r)
 	if j == nil {
@@ -151,6 +152,15 @@ func (run Run) Volumes(r fsm.Reader) (cold, live []Volume, _ error) {
 	}
 	if len(cold)+len(live) < len(j.Job.Backup.Keys) {
 		return nil, nil, errors.New("the group's volumes have changed since the job was started")
+	}
+	if len(cold) == 0 {
+		return nil, live, nil
+	}
+	for _, v := range cold[0].WithCompanions(r) {
+		isLeftOut := v.Method == autoscaling.BackupStop && !slices.Contains(j.Job.Backup.Keys, v.Key)
+		if isLeftOut && v.Home.Host == j.Job.Host {
+			cold = append(cold, v)
+		}
 	}
 	return cold, live, nil
 }

@@ -163,3 +163,17 @@ func TestABackupFromBeforeItsKeptVolumeIsRestoredWithAWarning(t *testing.T) {
 	w.save("data")
 	w.expect(w.restore(w.atFirstBackup(), "data"), "[/data=data0 the files at /data/rows stay as they are")
 }
+
+func TestARepeatedStopSavesAllVolumesAgain(t *testing.T) {
+	w := newSaving(t)
+	w.group("app", exclusively(nil), "aa:/a", "bb:/b")
+	w.save("aa")
+	j, err := w.tryBackup("aa")
+	w.expect(err, "<nil>")
+	run := backups.Run{Group: j.Group, ID: j.ID}
+	for n, want := range []string{"2 <nil>", "0 <nil>"} {
+		w.MustDo(func(tx *fsm.Tx) error { return run.Saved(tx, w.catalog, w.catalog[n], "") })
+		cold, _, err := run.Volumes(w.View().Reader)
+		w.expect(fmt.Sprint(len(cold), err), want)
+	}
+}
