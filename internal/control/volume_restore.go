@@ -150,8 +150,9 @@ func (o Operations) beginRestores(tx *fsm.Tx, req RestoreVolumesRequest, restore
 	if err := checkRestore(tx.Reader, m, restores[0].Group.Namespace); err != nil {
 		return nil, err
 	}
+	warnings := append(req.Warnings(restores), backups.HostnameWarnings(tx.Reader, restores, m.Sources)...)
 	a := m.Begin(tx, newManualRequest(req.Caller, "").trigger, req.name())
-	return []VolumeRestores{{Activity: a.ID, Host: m.Target, Restores: restores, Warnings: req.Warnings(restores)}}, nil
+	return []VolumeRestores{{Activity: a.ID, Host: m.Target, Restores: restores, Warnings: warnings}}, nil
 }
 
 func checkRestore(r fsm.Reader, m *moves.Move, namespace string) error {

@@ -56,7 +56,7 @@ func hasSeveralWriters(sources []autoscaling.VolumeSource, volume string) bool {
 	})
 }
 
-// HostnameDoubtOfRestore returns why a person has to choose the group's host name before the restore, or "". A group
+// HostnameDoubtOfRestore returns why a person should choose the group's host name for the restore, or "". A group
 // that has none yet waits at its launch instead.
 func HostnameDoubtOfRestore(r fsm.Reader, g *autoscaling.Group, sources []autoscaling.VolumeSource) note.Note {
 	name, doubt := restoredHostname(r, g, sources)

@@ -36,11 +36,6 @@ func (p Restorer) Propose(tx *fsm.Tx, restores []Restore, hosts []*autoscaling.H
 			m.Homes = append(m.Homes, outer)
 		}
 	}
-	for _, g := range groupsOf(tx.Reader, restores) {
-		if why := lifecycle.HostnameDoubtOfRestore(tx.Reader, g, m.Sources); why != "" {
-			return m, autoscaling.Refusal(autoscaling.WrongState, why)
-		}
-	}
 	return m, m.ChooseTarget(tx.Reader, hosts)
 }
 
@@ -139,6 +134,17 @@ func (p Restorer) Warnings(restores []Restore) (warnings []string) {
 			case slices.Contains(backup.contains, id) && !chosen[id].Good:
 				warn("%s had its files at %s in volume %s, which is not restored", backup.nameKey(), other.Path, other.Volume)
 			}
+		}
+	}
+	return warnings
+}
+
+// HostnameWarnings tells of the groups that keep their host names, though the restored data may be filed under others.
+func HostnameWarnings(r fsm.Reader, restores []Restore, sources []autoscaling.VolumeSource) (warnings []string) {
+	for _, g := range groupsOf(r, restores) {
+		if why := lifecycle.HostnameDoubtOfRestore(r, g, sources); why != "" {
+			const format = "group %s keeps its host name, and may not find data that is filed under another; %s"
+			warnings = append(warnings, fmt.Sprintf(format, g.ID, why.String()))
 		}
 	}
 	return warnings

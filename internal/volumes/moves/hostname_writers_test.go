@@ -144,7 +144,7 @@ func TestARestoreAsksWhichOfTheRunningWritersHadWhichName(t *testing.T) {
 	w := newWithTwoWriters(t)
 	w.save("logs")
 	w.catalog[0].Hostnames = "queue/one agent/two"
-	w.expect(w.restore(plainly, "logs"), asksForHostname)
+	w.expect(w.restore(plainly, "logs"), "[/logs=logs0 group broker keeps its host name")
 	w.configureHostname("broker", "two", "logs:/logs")
 	w.restoreLogs()
 	w.expect(fmt.Sprintln(w.hostname("broker"), w.hostname("worker")), "two one")

@@ -1,6 +1,7 @@
 package moves_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -62,7 +63,7 @@ func (w *saving) volume(name string) backups.Volume {
 }
 
 // restore returns the snapshots that the volumes get, and the warnings; or the error. By default, the hosts have
-// the recorded volumes.
+// the recorded volumes. It declines at a warning about a host name.
 func (w *saving) restore(req control.RestoreVolumesRequest, names ...string) string {
 	req.Namespace = "default"
 	req.All = len(names) == 0
@@ -83,6 +84,9 @@ func (w *saving) restore(req control.RestoreVolumesRequest, names ...string) str
 				got = append(got, restore.Path+"="+restore.Backup.ID)
 			}
 			got = append(got, set.Warnings...)
+		}
+		if strings.Contains(fmt.Sprint(got), asksForHostname) {
+			return errors.New("declined")
 		}
 		return err
 	})
