@@ -19,6 +19,7 @@ type Need struct {
 	Homes []*autoscaling.VolumeHome
 
 	isOutdated bool
+	isUnplaced bool // only a restore for the record's group fills it
 }
 
 // Needs returns the volumes of a group's version, which may be nil. They include those that the group mounts and does not
@@ -80,6 +81,8 @@ func (n Need) ObstacleToCreate(r fsm.Reader, repository string) note.Note {
 	switch {
 	case repository == "":
 		return ""
+	case IsListed(r, repository) && n.IsAwaited() && n.isUnplaced:
+		return n.describeUnplaced()
 	case IsListed(r, repository) && n.IsAwaited():
 		return note.VolumeHasBackup(n.String(), g.Namespace, group)
 	case IsListed(r, repository), isReleased, r.BackupRecord(PathKey(g.Namespace, g.ID, "")).Released:

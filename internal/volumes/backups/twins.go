@@ -72,8 +72,8 @@ func (x Index) displaces(own autoscaling.BackupRecord, present Volume) bool {
 }
 
 // ObstacleAmongTwins returns why a group that has none of the twins in its volumes must not start, or "". Unless it may
-// be renamed, it only waits until there is one.
-func ObstacleAmongTwins(r fsm.Reader, g *autoscaling.Group, needs []Need, isJob bool) note.Note {
+// be renamed, it only waits until there is one. declares tells the paths of its image.
+func ObstacleAmongTwins(r fsm.Reader, g *autoscaling.Group, needs []Need, isJob bool, declares func(path string) bool) note.Note {
 	x := IndexOf(r, g.Namespace)
 	isNew := !isJob && mayBeRenamed(r, g)
 	for _, outer := range needs {
@@ -81,7 +81,7 @@ func ObstacleAmongTwins(r fsm.Reader, g *autoscaling.Group, needs []Need, isJob 
 			return !isAwaitedTwin(b) || b.Newest.Below != outer.Name
 		})
 		if isNew {
-			twins = append(twins, x.unplacedFor(g, outer.Volume)...)
+			twins = append(twins, x.unplacedFor(g, outer.Volume, declares)...)
 		}
 		if len(twins) == 0 || outer.Path == "" {
 			continue

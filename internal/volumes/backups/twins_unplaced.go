@@ -1,10 +1,12 @@
 package backups
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -69,7 +71,7 @@ func (x Index) mayHaveBeenTwin(b autoscaling.BackupRecord, outer string) bool {
 
 // unplacedFor returns the awaited backups from before 0.7.0 of which one may be the group's under another name. While the
 // group of each exists, it returns none.
-func (x Index) unplacedFor(g *autoscaling.Group, outer Volume) (twins []autoscaling.BackupRecord) {
+func (x Index) unplacedFor(g *autoscaling.Group, outer Volume, declares func(path string) bool) (twins []autoscaling.BackupRecord) {
 	u := unplacedBackupsOf(x.r)
 	lacksGroup := false
 	for _, b := range u.records {
@@ -78,8 +80,7 @@ func (x Index) unplacedFor(g *autoscaling.Group, outer Volume) (twins []autoscal
 			continue
 		}
 		beside := u.beside(b, outer.Name)
-		isLacking := !x.hasKeptIn(outer.Name) && slices.Contains(x.LiesIn(b.Newest), outer.Name)
-		isInDoubt := len(beside) > 0 || isLacking
+		isInDoubt := len(beside) > 0
 		if !g.Shares(outer.Name) {
 			wasTwin := func(one autoscaling.BackupRecord) bool { return x.mayHaveBeenTwin(one, outer.Name) }
 			isInDoubt = !x.hasKeptIn(outer.Name) && slices.ContainsFunc(append(beside, b), wasTwin)
@@ -95,5 +96,37 @@ func (x Index) unplacedFor(g *autoscaling.Group, outer Volume) (twins []autoscal
 	if !lacksGroup {
 		return nil
 	}
-	return twins
+	return slices.DeleteFunc(twins, func(b autoscaling.BackupRecord) bool { return !declares(b.Key.Path) })
+}
+
+// UnplacedNeeds returns the kept volumes that other groups have saved before 0.7.0, and that may belong where the needs
+// have none. An empty one there would take their place for all sharers.
+func UnplacedNeeds(r fsm.Reader, g *autoscaling.Group, version *autoscaling.ConfigurationVersion, needs []Need) (found []Need) {
+	var mounts mountSet
+	for _, n := range needs {
+		if n.Path != "" {
+			mounts = append(mounts, n.Volume)
+		}
+	}
+	u := unplacedBackupsOf(r)
+	for _, b := range u.records {
+		isUnplaced := b.Key.Namespace == g.Namespace && b.Newest.Below == ""
+		if !isUnplaced || mounts.indexAt(b.Key.Path) >= 0 || !MayKeep(g, version, b.Key.Path) {
+			continue
+		}
+		x := IndexOf(r, g.Namespace)
+		v := mounts.placed(Volume{Group: g, Path: b.Key.Path, IsUnnamed: true})
+		outer := x.recordOf(Volume{Name: v.below, Group: g}).Newest
+		hadOtherSoleWriter := outer.Method == autoscaling.BackupStop && outer.Group != b.Newest.Group
+		if v.below != "" && !hadOtherSoleWriter && u.mayLieIn(b, v.below) && !x.isOutdated(b) {
+			found = append(found, Need{Volume: v, Record: b, Homes: x.homesOf(b), isUnplaced: true})
+		}
+	}
+	return found
+}
+
+func (n Need) describeUnplaced() note.Note {
+	return note.Text(fmt.Sprintf("group %s has a backup of %s, which may belong in volume %s: run `asctl apply --restore` "+
+		"with the service under that name, and rename it afterwards; or start empty with `asctl group release-volume %[1]s -n %[4]s`",
+		n.Record.Newest.Group, n.Path, n.below, n.Group.Namespace))
 }

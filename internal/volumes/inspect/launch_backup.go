@@ -19,9 +19,10 @@ func (l *launchCheck) awaitRestore() plan.Fact {
 		return nil
 	}
 	needs := backups.Needs(l.Reader, l.group, l.version)
-	if why := backups.ObstacleAmongTwins(l.Reader, l.group, needs, l.i.ID.IsJob()); why != "" {
+	if why := backups.ObstacleAmongTwins(l.Reader, l.group, needs, l.i.ID.IsJob(), l.mayDeclare); why != "" {
 		return l.wait(why)
 	}
+	needs = append(needs, backups.UnplacedNeeds(l.Reader, l.group, l.version, needs)...)
 	created := slices.DeleteFunc(needs, func(n backups.Need) bool { return !l.mayCreate(n) })
 	created, err := l.withDeclared(created)
 	if plan.FailsLaunch(err) {
@@ -39,6 +40,11 @@ func (l *launchCheck) awaitRestore() plan.Fact {
 		}
 	}
 	return nil
+}
+
+func (l *launchCheck) mayDeclare(path string) bool {
+	declared, err := l.engines.ImageVolumes(l.i, l.version)
+	return err != nil || slices.Contains(declared, path)
 }
 
 func (l *launchCheck) hasID(volume string) bool {

@@ -50,7 +50,8 @@ func TestEachSharerGetsItsOwnKeptVolumeBack(t *testing.T) {
 func (w *saving) waitsAmongTwins(group string) bool {
 	r := w.View().Reader
 	g := w.Group(group)
-	return backups.ObstacleAmongTwins(r, g, backups.Needs(r, g, lifecycle.ConfigurationOf(r, g)), false) != ""
+	declares := func(string) bool { return true }
+	return backups.ObstacleAmongTwins(r, g, backups.Needs(r, g, lifecycle.ConfigurationOf(r, g)), false, declares) != ""
 }
 
 func TestARenamedSharerGetsNoTwinOfAnEarlierRelease(t *testing.T) {
@@ -92,11 +93,4 @@ func TestTheLastSharerGetsNoTwinOfAnEarlierReleaseAfterARename(t *testing.T) {
 	w.expect(w.waitsAmongTwins("app"), "true")
 	w.Write(func(tx *fsm.Tx) { backups.ReleaseGroup(tx, "default", "web") })
 	w.expect(w.restore(plainly), "[/site/rows=of-cron1] <nil>")
-}
-
-func TestARenamedSharerDoesNotStartEmptyBesideAnEarlierReleasesBackup(t *testing.T) {
-	_, earlier := savedTwins(t)
-	w := newSaving(t, earlier.catalog[:2]...)
-	w.group("timer", idle("site"), "site:/site")
-	w.expect(w.waitsAmongTwins("timer"), "true")
 }

@@ -1,0 +1,88 @@
+package moves_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/volumes/backups"
+)
+
+// afterEarlierRelease is a new cluster whose host has site. saver has saved that, and each keeper a kept volume in it.
+func afterEarlierRelease(t *testing.T, saver string, keepers ...string) *model {
+	m := &model{saving: newSaving(t), declared: []string{rowsPath}}
+	add := func(volume, group, path string) {
+		tags := "good cluster=c namespace=default method=files volume=" + volume + " group=" + group + " path=" + path
+		m.catalog = append(m.catalog, backups.ParseSnapshot(volume, m.Now, 1, strings.Fields(tags)))
+	}
+	add(site, saver, "")
+	for _, group := range keepers {
+		add("of-"+group, group, rowsPath)
+	}
+	m.list()
+	m.disk = disk{host: "h1", volumes: map[string]content{site: {}}}
+	return m
+}
+
+func (m *model) expectStart(group string) {
+	m.t.Helper()
+	if why := m.launch(group); why != "" {
+		m.t.Fatal(group, "is held:", why)
+	}
+}
+
+func TestNoSharerStartsEmptyBesideAKeptVolumeOfAnEarlierRelease(t *testing.T) {
+	for _, saver := range []string{"cron", "web"} {
+		for _, isExclusive := range []bool{true, false} {
+			t.Run(fmt.Sprint(saver, isExclusive), func(t *testing.T) {
+				m := afterEarlierRelease(t, saver, "web")
+				for _, group := range []string{"cron", "app"} {
+					m.group(group, func(s *autoscaling.GroupSpec) {
+						idle(site)(s)
+						s.Exclusive = isExclusive
+					}, "site:/site")
+					m.expect(m.launch(group), "release-volume web")
+					m.stop(group)
+				}
+				m.Write(func(tx *fsm.Tx) { backups.ReleaseGroup(tx, "default", "web") })
+				m.expectStart("app")
+			})
+		}
+	}
+}
+
+func TestASharerGetsTheKeptVolumeThatIsRestoredUnderItsOldName(t *testing.T) {
+	m := afterEarlierRelease(t, "cron", "web")
+	m.create("web")
+	m.create("cron")
+	m.expect(m.launch("cron"), "release-volume web")
+	m.stop("cron")
+	m.expect(m.restore(plainly), "/site/rows=of-web] <nil>")
+	sources := m.move().Sources
+	kept := sources[len(sources)-1].Volume
+	m.finishRestore()
+	m.disk.volumes[kept] = content{}
+	m.disk.record("web", kept)
+	m.remove("web")
+	m.create("app")
+	m.expectStart("app")
+	m.expectStart("cron")
+}
+
+func TestASharerThatCreatesNoKeptVolumeWaitsForNoneOfAnEarlierRelease(t *testing.T) {
+	for _, keepers := range [][]string{{"web"}, {"web", "cron"}} {
+		t.Run(fmt.Sprint(keepers), func(t *testing.T) {
+			m := afterEarlierRelease(t, "web", keepers...)
+			m.declared = nil
+			m.create("proxy")
+			m.expectStart("proxy")
+		})
+	}
+	m := afterEarlierRelease(t, "web", "web")
+	m.disk.volumes["of-web"] = content{}
+	m.disk.record("web", "of-web")
+	m.create("app")
+	m.expectStart("app")
+}
