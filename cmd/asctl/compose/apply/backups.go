@@ -232,9 +232,13 @@ func (p *Plan) Loaders(t *Turn) (loaders []*Turn) {
 		for _, other := range p.Turns {
 			writes := len(common(shared, data.Written(other.Configuration))) > 0
 			mayRead := len(other.Group.Backup.GetRestore()) > 0 || other.ID == b.Group
+			outer := VolumeUser{Configuration: other.Configuration}.volumeAt(data.Mount{Path: b.KeptPath}).outer
 			switch {
+			case isOnlyForItsGroup && other.ID == b.Group && slices.Contains(t.Group.SharedVolumes, outer):
+				loaders = Union(loaders, []*Turn{other})
+				lacksWriter = false
 			case !writes:
-			case isDump && mayRead, !isDump && lacksWriter && !other.Once, isOnlyForItsGroup && other.ID == b.Group:
+			case isDump && mayRead, !isDump && lacksWriter && !other.Once:
 				loaders = Union(loaders, []*Turn{other})
 				lacksWriter = false
 			}

@@ -180,3 +180,12 @@ func TestAKeptVolumeOfAnotherClusterTakesASecondRestore(t *testing.T) {
 	w.request.Restore.FromCluster = "c1"
 	w.want(w.plan(database).Backup.Restores, "kept-1")
 }
+
+func TestTheGroupOfAnEarlierReleasesKeptVolumeIsWrittenWithTheFirstSharer(t *testing.T) {
+	w := lacking(t, rowsOf("c1"), &pb.Backup{Volume: "kept-1", Group: "web", KeptPath: "/data/rows", Cluster: "c1"})
+	w.Images["web"] = &pb.ImageFacts{Volumes: []string{"/data/rows"}}
+	w.request.Restore.IsWanted = true
+	p := w.plan(database + ", web: {image: a, depends_on: [db], volumes: [rows:/data]}")
+	w.want(p.Turns[0].ID, "db")
+	w.want(len(p.Loaders(p.Turns[0])), "1")
+}
