@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -67,11 +69,29 @@ func (q *sequence) isHeld(ctx context.Context, o apply.Operation) (bool, error) 
 	return true, nil
 }
 
+// awaitRerun waits while another run of the service's stale task would break a job. All services have had their turn.
+func (q *sequence) awaitRerun(ctx context.Context, t *turn) error {
+	defer delete(q.holds, t.ID)
+	for { // ends, since each job has a time limit
+		isHeld, err := q.isHeld(ctx, apply.Operation{Action: apply.Write, Service: t.ID})
+		if err != nil || !isHeld {
+			return err
+		}
+		if err := cmp.Or(client.Sleep(ctx, 2*app.PollInterval), q.checkMark(ctx)); err != nil {
+			return err
+		}
+	}
+}
+
 // findObstacle reads what the operation would break now. The reason is empty if there is nothing.
 func (q *sequence) findObstacle(ctx context.Context, o apply.Operation) (reason string, hasJob bool, _ error) {
 	leaving := q.leavingWith(o)
 	spared := apply.Union(leaving, o.Spares)
-	if q.Flags.DryRun || len(spared) == 0 {
+	var sparedIfStale []string
+	if o.Action == apply.Write {
+		sparedIfStale = q.turn(o.Service).RerunSpares
+	}
+	if q.Flags.DryRun || len(spared)+len(sparedIfStale) == 0 {
 		return "", false, nil
 	}
 	groups, err := listByID[*pb.Group](ctx, q.conn, resource.Groups, q.namespace)
@@ -79,6 +99,9 @@ func (q *sequence) findObstacle(ctx context.Context, o apply.Operation) (reason 
 	isDown := shouldServe && groups[o.Service].GetCounts().GetInService() == 0
 	if err != nil || isDown { // the turn may be the repair that a task waits for
 		return "", false, err
+	}
+	if groups[o.Service].GetPreDeployStatus().GetStale() {
+		spared = apply.Union(spared, sparedIfStale)
 	}
 	for _, id := range spared {
 		jobs, err := q.openJobs(ctx, id)

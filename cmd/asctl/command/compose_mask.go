@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,8 +27,9 @@ func masked(service *translate.Service, m proto.Message) proto.Message {
 
 // maskOutput hides the project's credentials in all that the command prints from now on. The resources of an output
 // format are masked field by field instead, which keeps their syntax.
-func (p *project) maskOutput() {
+func (p *project) maskOutput(ctx context.Context) {
 	p.addEarlierValues()
+	p.addUnknownPaths(ctx)
 	p.Err = newMaskedWriter(p.Err, p.model, p.request)
 	if !p.Flags.FormatGiven {
 		p.Out = resultWriter{p.Out, p.model}
@@ -42,6 +44,24 @@ func (p *project) addEarlierValues() {
 	for _, g := range p.cluster.Groups {
 		p.model.AddValuesInPaths(g)
 	}
+}
+
+// addUnknownPaths hides the paths that only the cluster has, in the services that were applied with a credential.
+func (p *project) addUnknownPaths(ctx context.Context) {
+	readSecrets := sync.OnceValues(func() (map[string]*pb.Secret, error) {
+		return listByID[*pb.Secret](ctx, p.conn, resource.Secrets, p.namespace)
+	})
+	for id, g := range p.cluster.Groups {
+		for _, part := range p.model.UnknownInPaths(g) {
+			stored, err := readSecrets()
+			hadCredentials := err != nil || len(recentCommandSecrets(id, stored)) > 0
+			isInRemedies := strings.Contains(g.Name, string(part))
+			if hadCredentials && !isInRemedies {
+				p.model.Confidential = append(p.model.Confidential, part)
+			}
+		}
+	}
+	slices.Sort(p.model.Confidential)
 }
 
 // resultWriter masks standard output. Each write has whole lines.

@@ -120,7 +120,7 @@ func openProject(ctx context.Context, c *call, in *composeFiles, typed *composeF
 	for _, warning := range model.Warnings {
 		c.Note("warning: %s", warning)
 	}
-	p.maskOutput()
+	p.maskOutput(ctx)
 	return p, nil
 }
 

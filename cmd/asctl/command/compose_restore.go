@@ -2,9 +2,11 @@ package command
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
 )
@@ -34,7 +36,11 @@ func (q *sequence) restore(ctx context.Context, t *turn) error {
 	if t.Once && !isNeeded {
 		return nil // a task that holds up no service can wait for the last restore
 	}
-	_, err := q.runIfStale(ctx, t)
+	obstacle, _, err := q.findObstacle(ctx, apply.Operation{Action: apply.Write, Service: t.ID})
+	if err != nil || obstacle != "" { // runStaleTasks waits for it
+		return err
+	}
+	_, err = q.runIfStale(ctx, t)
 	return err
 }
 
@@ -72,22 +78,43 @@ func (q *sequence) runIfStale(ctx context.Context, t *turn) (started bool, err e
 	}
 	started, err = q.backups().runStaleTask(ctx, t.ID)
 	t.changes = t.changes || started
+	t.isAwaited = t.isAwaited || started
 	return started, err
 }
 
 // runStaleTasks runs, in order, the tasks and preDeploy jobs that have not run since a volume was restored or emptied.
 // So the next apply has none to run.
-func (q *sequence) runStaleTasks(ctx context.Context) error {
+func (q *sequence) runStaleTasks(ctx context.Context) (anyRan bool, _ error) {
 	for _, t := range q.turns {
+		if err := q.awaitRerun(ctx, t); err != nil {
+			return anyRan, err
+		}
 		started, err := q.runIfStale(ctx, t)
 		if started {
+			anyRan = true
 			t.ended = false
 			t.readiness.Restart()
 			err = q.follow(ctx)
 		}
 		if err != nil {
+			return anyRan, err
+		}
+	}
+	return anyRan, nil
+}
+
+// maxReruns limits how often the data may be replaced while one apply is ending.
+const maxReruns = 3
+
+// settle confirms the services, and runs the tasks whose data was replaced during any wait, until neither has news.
+func (q *sequence) settle(ctx context.Context) error {
+	for range maxReruns {
+		if err := q.confirm(ctx); err != nil || q.Flags.DryRun || !q.Flags.Wait {
+			return err
+		}
+		if anyRan, err := q.runStaleTasks(ctx); err != nil || !anyRan {
 			return err
 		}
 	}
-	return nil
+	return errors.New("the data of the tasks keeps being replaced; repeat the command once the restores have ended")
 }

@@ -99,10 +99,10 @@ func (q *sequence) run(ctx context.Context) error {
 	if err := q.follow(ctx); err != nil {
 		return err
 	}
-	if err := q.runStaleTasks(ctx); err != nil {
+	if _, err := q.runStaleTasks(ctx); err != nil {
 		return err
 	}
-	if err := q.confirm(ctx); err != nil {
+	if err := q.settle(ctx); err != nil {
 		return err
 	}
 	q.isClosing = true
@@ -117,7 +117,7 @@ func (q *sequence) run(ctx context.Context) error {
 	if err := q.follow(ctx); err != nil {
 		return err
 	}
-	return q.confirm(ctx)
+	return q.settle(ctx)
 }
 
 // confirm follows all services again if the command is to say "ready". One may have failed, or got another version,

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/compose/data"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -80,6 +81,9 @@ func (p *planner) addHandover(g *pb.Group, moving []route, balancers []*pb.Group
 		heir := p.heirOf(r)
 		heir.wake(p.groupName(heir.ID))
 		awaits = Union(awaits, []string{heir.ID})
+		if heir.runsNothing() {
+			p.warn("%s goes to service %s, which runs no container", r.hostname, heir.Name)
+		}
 		p.note("%s goes from service %s to %s once that is ready", r.hostname, idOf(g), heir.Name)
 	}
 	p.addPatch(Reroute, balancersPatch(g, balancers), awaits...)
@@ -164,8 +168,12 @@ func (p *planner) groupUntilHandover(t *Turn) *pb.Group {
 	unproven := p.routesToNewPorts(t)
 	early.Balancers = balancersWithout(early, unproven)
 	early = p.keepRoutes(t, early, slices.Concat(moving, unproven), true)
-	for _, r := range without(moving, routesOf(early)) {
-		p.delayTurn(t, r)
+	if t.runsNothing() {
+		p.delayStop(t, servedBy(before))
+	} else {
+		for _, r := range without(moving, routesOf(early)) {
+			p.delayTurn(t, p.heirOf(r), r)
+		}
 	}
 	if !proto.Equal(early, lingering) {
 		p.addHandover(t.had, common(moving, routesOf(early)), lingering.Balancers, t.ID)
@@ -177,12 +185,29 @@ func (p *planner) groupUntilHandover(t *Turn) *pb.Group {
 	return early
 }
 
+// runsNothing reports whether the files leave the service without a container for visitors.
+func (t *Turn) runsNothing() bool {
+	return t.Once || t.Overlap == translate.NoContainer || t.Group.GetMaxSize() == 0
+}
+
+// delayStop keeps a service that the files stop until the others with its routes are ready.
+func (p *planner) delayStop(t *Turn, routes []route) {
+	if t.had.GetDesiredCapacity() == 0 && t.had.ScaleToZero == nil || t.had.GetMaxSize() == 0 {
+		return
+	}
+	for _, heir := range p.Turns {
+		if taken := common(routes, servedBy(heir.Group)); len(taken) > 0 && !heir.runsNothing() {
+			p.delayTurn(t, heir, taken[0])
+		}
+	}
+}
+
 // delayTurn is for a route that the next version of the service cannot serve. Its turn awaits the heir, unless that may
 // need the turn: by depends_on, for a new port, or for a volume.
-func (p *planner) delayTurn(t *Turn, r route) {
-	heir := p.heirOf(r)
+func (p *planner) delayTurn(t, heir *Turn, r route) {
 	gainsPort := len(without(t.Configuration.Ports, t.ran.GetPorts())) > 0
-	if gainsPort || p.needs(heir, t, map[*Turn]bool{}) {
+	yieldsVolume := t.runsNothing() && len(common(data.Written(t.ran), data.Written(heir.Configuration))) > 0
+	if gainsPort || yieldsVolume || p.needs(heir, t, map[*Turn]bool{}) {
 		p.warn("service %s gives up %s, which is unserved until its new service is ready", t.Name, r.hostname)
 		return
 	}

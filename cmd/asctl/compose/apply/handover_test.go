@@ -190,3 +190,12 @@ func TestThePathOfAFailedReleaseFollowsARename(t *testing.T) {
 	w.walk(w.plan(release(map[string]string{"site": "shop.test"}, 3)), "", map[string]bool{}, func() {})
 	w.want(w.serversOf("shop.test/api/"), "[site]")
 }
+
+func TestAServiceStopsOnlyWhenTheHeirOfItsNameIsReady(t *testing.T) {
+	const named = "image: a, x-as: {hostnames: [shop.test:80]}"
+	w := newWorld(t)
+	w.run("blue: {" + named + "}")
+	w.Groups["blue"].DesiredCapacity = new(int32(1))
+	w.want(w.plan("blue: {scale: 0, image: a, expose: [80]}, green: {"+named+"}").Turn("blue").Awaits, "green")
+	w.want(w.plan("green: {scale: 0, "+named+"}").Warnings, "green, which runs no container")
+}

@@ -47,6 +47,8 @@ type Turn struct {
 	InheritsVolume bool
 	// Awaits has the ids of the services that have to be ready first, besides those of depends_on.
 	Awaits []string
+	// RerunSpares has the ids of the services whose task would break if its own ran again, on data replaced after the plan.
+	RerunSpares []string
 	// ForgottenFiles has the flags for the files that its last apply had and this one lacks, or is empty.
 	ForgottenFiles string
 

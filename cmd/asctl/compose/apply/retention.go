@@ -13,6 +13,12 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// The next backup follows the newest one by a day, or by up to a month with another schedule or after an outage.
+const (
+	day   = 24 * time.Hour
+	month = 31 * day
+)
+
 // checkRetention compares, for each volume with backups, the policy of the group that saves it before and after the
 // apply. The next backup would remove the difference, so a forgotten file is refused, and an edit gets a warning.
 func (p *planner) checkRetention(after BackupCheck) {
@@ -30,25 +36,51 @@ func (p *planner) checkRetention(after BackupCheck) {
 		if next == nil || p.isOfEarlierVolume(newest) {
 			continue
 		}
+		p.checkInterimSaver(before, newest, had, next)
 		lowered := loweredKeep(had, next)
 		if had != nil && len(lowered) == 0 {
 			continue
 		}
 		p.Backup.NeedsFound = true
-		removed := p.removedBackups(newest.VolumeId, had, next)
+		removed := p.removedBackups(newest.VolumeId, had, next, day)
 		loss := fmt.Sprintf("%s would keep fewer backups (%s)", volumeOf(newest), strings.Join(lowered, ", "))
 		if len(removed) > 0 {
 			loss = fmt.Sprintf("%s would lose %d of its backups at the next one, from that of %s on",
 				volumeOf(newest), len(removed), removed[0].Std().UTC().Format(time.DateOnly))
 		}
-		files := p.forgottenFiles(readRecord(had.GetLabels()))
-		mayRemove := len(removed) > 0 || p.Backups.Found == nil
+		files := p.forgottenFiles(readRecord(cmp.Or(had, next).Labels)) // until its turn ends, next has the earlier record
+		removedSoon := p.removedBackups(newest.VolumeId, had, next, month)
+		isUnknown := had != nil && p.Backups.Found == nil
+		mayRemove := len(removed) > 0 || len(removedSoon) > 0 || isUnknown
 		switch {
 		case files != "" && mayRemove:
 			p.refuse("%s: repeat %s; to keep fewer, change backup.keep in those files first", loss, files)
 		case len(removed) > 0, len(lowered) > 0:
 			p.warn("%s; x-as.group.backup.keep decides that", loss)
 		}
+	}
+}
+
+// checkInterimSaver is for a policy that goes from one user of a volume to another. If the apply fails between the two,
+// a third policy holds.
+func (p *planner) checkInterimSaver(before []VolumeUser, newest *pb.Backup, had, next *pb.Group) {
+	if had == nil {
+		return
+	}
+	id := idOf(had)
+	between := slices.DeleteFunc(slices.Clone(before), func(u VolumeUser) bool { return u.ID == id })
+	if t := p.Turn(id); t != nil {
+		between = append(between, VolumeUser{ID: id, Group: t.Group, Configuration: t.Configuration, Image: p.image(id)})
+	} else if !slices.Contains(p.Deleted(First), id) {
+		return
+	}
+	interim := saverOf(between, newest)
+	if interim == nil || len(loweredKeep(next, interim)) == 0 {
+		return
+	}
+	if lowered := loweredKeep(had, interim); len(lowered) > 0 {
+		p.warn("%s would keep fewer backups (%s) if the apply stopped after service %s; "+
+			"first give the volume's other services the same x-as.group.backup.keep", volumeOf(newest), strings.Join(lowered, ", "), id)
 	}
 }
 
@@ -111,9 +143,9 @@ func loweredKeep(had, next *pb.Group) (texts []string) {
 	return texts
 }
 
-// removedBackups returns the times of those that only the new policy removes, with a backup a day after the newest.
+// removedBackups returns the times of those that only the new policy removes, with a backup that long after the newest.
 // Without an earlier policy, they are those that the new one would have removed already.
-func (p *planner) removedBackups(volume string, had, next *pb.Group) (removed []autoscaling.Time) {
+func (p *planner) removedBackups(volume string, had, next *pb.Group, gap time.Duration) (removed []autoscaling.Time) {
 	var times []autoscaling.Time
 	for _, b := range p.Backups.Found {
 		if b.VolumeId == volume && b.Cluster == p.ClusterID && !b.Shrank {
@@ -126,7 +158,7 @@ func (p *planner) removedBackups(volume string, had, next *pb.Group) (removed []
 	latest := slices.Max(times)
 	var keptBefore []int
 	if had != nil {
-		latest = latest.Add(24 * time.Hour)
+		latest = latest.Add(gap)
 		times = append(times, latest)
 		keptBefore = volumes.KeptBackups(times, latest, keepOf(had))
 	}

@@ -1,6 +1,7 @@
 package apply_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -71,4 +72,26 @@ func TestAnEarlierVolumeLosesNoBackupUnlessItIsRestored(t *testing.T) {
 	w.want(w.plan(database).Warnings, "")
 	w.request.Restore.IsWanted = true
 	w.want(w.plan(database).Warnings, "would lose 4")
+}
+
+func TestAForgottenFileThatHadTurnedBackupsOffRemovesNone(t *testing.T) {
+	w := withMonths(t, 10)
+	w.run("db: {image: a, volumes: [rows:/data], x-as: {group: {backup: {method: none}}}}")
+	w.request = apply.Request{}
+	w.want(w.plan(database).Refusals, "repeat -f prod.yaml")
+}
+
+func TestAForgottenFileRemovesNoBackupWhenTheNextOneIsLate(t *testing.T) {
+	w := withMonths(t, 7)
+	w.Backups.Found = w.Backups.Found[1:]
+	w.request = apply.Request{}
+	w.want(w.plan("db: {image: a, volumes: [rows:/data], x-as: {group: {backup: {keep: {monthly: 6}}}}}").Refusals, "repeat -f prod.yaml")
+}
+
+func TestAPolicyThatGoesToAnotherWriterGetsAWarning(t *testing.T) {
+	const sharers = archived + ", web: {image: a, volumes: [rows:/data]}"
+	w := withMonths(t, 10)
+	w.run(sharers)
+	w.want(w.plan(sharers).Warnings, "")
+	w.want(w.plan(strings.NewReplacer("db:", "web:", "web:", "db:").Replace(sharers)).Warnings, "stopped after service db")
 }

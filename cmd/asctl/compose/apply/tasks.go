@@ -10,7 +10,7 @@ import (
 // No operation may end a task or a preDeploy job, or take away what that uses. The plan says which tasks an operation
 // would break. Whether one runs is known only when the operation is due, since this apply or another may start it.
 
-// spareTasks sets Spares in each operation.
+// spareTasks sets Spares in each operation, and RerunSpares in each turn.
 func (p *planner) spareTasks() {
 	var tasks []string
 	for _, g := range p.groups() {
@@ -27,10 +27,15 @@ func (p *planner) spareTasks() {
 	for n, o := range p.Operations {
 		p.Operations[n].Spares = slices.DeleteFunc(slices.Clone(tasks), func(id string) bool { return !p.breaks(o, id) })
 	}
+	for _, t := range p.Turns {
+		if t.HasTask() {
+			t.RerunSpares = slices.DeleteFunc(slices.Clone(tasks), func(id string) bool { return id == t.ID || !p.mayUse(id, t) })
+		}
+	}
 }
 
-// breaks reports whether the operation may make the task of the service with the id fail. Many files lack depends_on,
-// so any task may use a service with data, and any name. The server orders the jobs and deploys of one service.
+// breaks reports whether the operation may make the task of the service with the id fail. Any task may use any name.
+// The server orders the jobs and deploys of one service.
 func (p *planner) breaks(o Operation, id string) bool {
 	switch {
 	case o.Action == Delete:
@@ -41,15 +46,23 @@ func (p *planner) breaks(o Operation, id string) bool {
 		return slices.Contains(o.Paths, "service_names") && losesName(p.Groups[o.Service], o.Group)
 	}
 	t := p.Turn(o.Service)
-	task := p.Turn(id)
-	isRemoved := task == nil || !task.HasTask()
 	if t.IsNew() {
-		return isRemoved && t.HasTask() // it may be the same task under a new name
+		return p.isRemovedTask(id) && t.HasTask() // it may be the same task under a new name
 	}
+	return p.mayUse(id, t) && p.stopsContainers(t) || losesName(t.had, t.Group)
+}
+
+func (p *planner) isRemovedTask(id string) bool {
+	task := p.Turn(id)
+	return task == nil || !task.HasTask()
+}
+
+// mayUse reports whether the task of the service with the id may need the other service. Many files lack depends_on, so
+// any task may use one with data.
+func (p *planner) mayUse(id string, t *Turn) bool {
 	servesData := p.hasData(t) && !t.StaysTask()
 	isOfEarlierFiles := p.Unsettled[id] && !t.StaysTask() // their depends_on is not known
-	mayUse := servesData || isRemoved || isOfEarlierFiles || p.needs(task, t, map[*Turn]bool{})
-	return mayUse && p.stopsContainers(t) || losesName(t.had, t.Group)
+	return servesData || p.isRemovedTask(id) || isOfEarlierFiles || p.needs(p.Turn(id), t, map[*Turn]bool{})
 }
 
 // StaysTask reports whether the service only runs jobs, before and after its turn.

@@ -109,6 +109,24 @@ func (p *Project) AddValuesInPaths(stored proto.Message) {
 	slices.Sort(p.Confidential)
 }
 
+// UnknownInPaths returns the parts of a stored group's routes that the files do not have. Each may be the value of a
+// variable that has changed, or whose file is missing.
+func (p *Project) UnknownInPaths(stored proto.Message) (parts []Value) {
+	visitTexts([]proto.Message{stored}, func(at place, text string) {
+		if at.field != "hostnames" {
+			return
+		}
+		for _, segment := range strings.Split(text, "/")[1:] {
+			part := Value(segment)
+			isPublic := p.public.isGiven(part) || p.public.isName("", part)
+			if len(part) >= MinHidden && !isPublic {
+				parts = append(parts, part)
+			}
+		}
+	})
+	return parts
+}
+
 // valuesIn returns what other strings of a field have where the text has the credential, if they are equal apart from that.
 func (c credential) valuesIn(others []string, field, text string) (values []Value) {
 	before, after, hasValue := strings.Cut(text, string(c.value))
