@@ -182,7 +182,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	mayHaveGap := g.ScalesToZero() || g.Exclusive
 	inGap := mayHaveGap && g.Refresh.Runs()
 	awaitsSuccessor := g.Exclusive && tx.Counts(g.UID).ToLaunch > 0
-	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || lifecycle.RestartCount(tx.Reader, g) > 0
+	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || lifecycle.AwaitsRestart(tx.Reader, g)
 	needsNoCanary := fast || !onDemand
 	replacesNothing := tx.Counts(g.UID).Serving == 0 && lifecycle.ReturningInstance(tx.Reader, g) == nil && needsNoCanary
 	if before := g.Refresh; before != nil {

@@ -43,14 +43,15 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 		replaced = replacedDespiteProtection(tx.Reader, g.UID)
 	}
 	for n, i := range instances {
+		startsTask := until != 0 && i.NextProtectionExpiry() == autoscaling.Never
 		switch {
 		case !lifecycle.IsStaying(i), i.Warm:
 			return nil, wrongState(g, i)
-		case replaced[i.ID] && !i.Protected:
+		case startsTask && replaced[i.ID]:
 			return nil, instanceError(g, i, autoscaling.WrongState, "is being replaced, and leaves when its replacement is in service")
-		case until != 0 && !i.Protected && lifecycle.IsNextToLeave(tx.Reader, g, i, tx.Now()):
+		case startsTask && lifecycle.IsNextToLeave(tx.Reader, g, i, tx.Now()):
 			return nil, instanceError(g, i, autoscaling.WrongState, "is about to be replaced, and should take no further task")
-		case until != 0 && i.Protected && isPastRenewals(i, tx.Now()):
+		case until != 0 && !startsTask && isPastRenewals(i, tx.Now()):
 			return nil, instanceError(g, i, autoscaling.WrongState,
 				"has been due to leave for 48 hours, and leaves when its present protection ends")
 		case req.BySelf && !req.Protected && i.Protected && i.SelfProtectedUntil == 0:
@@ -91,7 +92,7 @@ func protectionEnd(tx *fsm.Tx, req SetInstanceProtectionRequest) (autoscaling.Ti
 func replacedDespiteProtection(r fsm.Reader, group autoscaling.UID) map[autoscaling.InstanceID]bool {
 	replaced := map[autoscaling.InstanceID]bool{}
 	for i := range r.ReplacingInstances(group) {
-		if a := r.Activity(i.Activity); a != nil && a.Kind != autoscaling.Rebalance && !i.Canary {
+		if a := r.Activity(i.Activity); a != nil && a.Kind != autoscaling.Rebalance && lifecycle.EndsPredecessor(i) {
 			replaced[i.Replaces] = true
 		}
 	}

@@ -14,8 +14,8 @@ import (
 const (
 	// ShortService is how long an instance has to serve before its failure says nothing about launches.
 	ShortService = time.Minute
-	// briefService is how long a program may need to load, only to exit.
-	briefService = 5 * time.Second
+	// BriefService is how long a program may need to load, only to exit.
+	BriefService = 5 * time.Second
 	// maxQuickExits is the number of quick exits that fails a refresh. Each instance that has finished allows as many more.
 	maxQuickExits = 3
 	// provingFinishes show that a version works. A single one may be a quick exit that was noticed late.
@@ -37,7 +37,7 @@ func runLengthOf(i *autoscaling.Instance, end autoscaling.Time) runLength {
 	switch {
 	case !i.Served:
 		return neverServed
-	case end.Sub(servedAt(i)) < briefService:
+	case end.Sub(servedAt(i)) < BriefService:
 		return servedBriefly
 	}
 	return servedLonger
@@ -54,7 +54,8 @@ func isFinishedWorker(g *autoscaling.Group, i *autoscaling.Instance, reason note
 
 // countFinish counts a new worker that has exited with status 0 in f, the caller's own copy of the group's refresh.
 func countFinish(tx *fsm.Tx, f *autoscaling.RefreshStatus, i *autoscaling.Instance, reason note.Note) {
-	if !i.Canary && !f.Promoted {
+	hasOwnPlace := !i.Canary || f.State != autoscaling.RefreshCanary && !BeingReplaced(tx.Reader, i.Group)[i.Replaces]
+	if hasOwnPlace && !f.Promoted {
 		f.Owed += i.Capacity() // its successor is new, too, or the waves would reach no checkpoint
 	}
 	if f.Finished >= provingFinishes || runLengthOf(i, tx.Now()) >= shortestOldRun(tx.Reader, i.Group, f) {
@@ -103,4 +104,29 @@ func RestartCount(r fsm.Reader, g *autoscaling.Group) (count int32) {
 		}
 	}
 	return count
+}
+
+// AwaitsRestart reports whether a worker has just finished, and its successor does not serve yet. Where hosts or the
+// quota are full, the successor is launched only once the worker is gone.
+func AwaitsRestart(r fsm.Reader, g *autoscaling.Group) bool {
+	if len(g.Balancers) > 0 || g.Desired == 0 {
+		return false
+	}
+	if RestartCount(r, g) > 0 {
+		return true
+	}
+	var lastEnd autoscaling.Time
+	for i := range r.FinalInstances(g.UID) { // the newest first
+		if HasFinished(i.UnhealthyReason()) {
+			lastEnd = i.EndTime
+		}
+		break
+	}
+	for i := range r.Instances(g.UID) {
+		isSuccessor := lastEnd != 0 && IsFirstLaunch(i) && i.CreateTime.Sub(lastEnd) < ShortService
+		if isSuccessor || i.State.LeavingForGood() && HasFinished(i.UnhealthyReason()) {
+			return true
+		}
+	}
+	return false
 }

@@ -30,7 +30,8 @@ func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 	if i.State != autoscaling.InService {
 		return false
 	}
-	if f := g.Refresh; f.Runs() && f.Progress.SameCode(note.RefreshWaitsForProtection("")) {
+	isSkipped := i.Protected // without an expiry
+	if f := g.Refresh; f.Runs() && !isSkipped && f.Progress.SameCode(note.RefreshWaitsForProtection("")) {
 		goal := MatchRefreshGoal(r, f)
 		return i.Origin != autoscaling.OriginAttached && !goal.Matches(i)
 	}

@@ -52,10 +52,15 @@ func LaunchReplacements(tx *fsm.Tx, g *autoscaling.Group, a autoscaling.Activity
 	return tx.Activity(opened.ID)
 }
 
+// EndsPredecessor reports whether another instance is to leave when this one enters service.
+func EndsPredecessor(i *autoscaling.Instance) bool {
+	return i.Replaces != "" && !i.Canary && i.WithdrawTime() == 0
+}
+
 // removeReplaced begins the removal of the instance that i replaces. Call it in the
 // function in which i enters service, before the activity that launched i may end.
 func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
-	if i.Replaces == "" || i.Canary {
+	if !EndsPredecessor(i) {
 		return
 	}
 	g, replaced, running := tx.Group(i.Group), tx.Instance(i.Group, i.Replaces), tx.Activity(i.Activity)

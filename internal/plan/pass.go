@@ -154,7 +154,7 @@ func (l *look) addInstance(i *autoscaling.Instance) {
 			l.decideInstances(maxPerDecision)
 		}
 		l.wakeAt(wake)
-		if upkeep.LifetimeDue(l.g, i) {
+		if upkeep.LifetimeDue(l.g, i, l.now) {
 			l.age = append(l.age, i.ID)
 			l.decideInstances(maxPerDecision)
 		}

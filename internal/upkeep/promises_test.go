@@ -178,7 +178,7 @@ func TestLifetimeWaitsForATask(t *testing.T) {
 	d.edit(func(g *autoscaling.GroupSpec) { g.MaxInstanceLifetime = time.Hour })
 	d.wantReason(d.protectSelf("i1", 3*time.Hour), "")
 	d.wantReason(d.protectSelf("i2", 3*time.Hour), "")
-	d.run("advance 2h")
+	d.run("drive; advance 2h")
 	d.wantState(autoscaling.InService, "i1", "i2")
 	d.wantReason(d.protectSelf("i1", 0), "")
 	d.wantReason(d.protectSelf("i1", time.Hour), autoscaling.WrongState)

@@ -174,6 +174,8 @@ func (d *refreshDecision) replace() *RefreshStep {
 	case reached > d.f.Checkpoint:
 		return d.enterWait(autoscaling.RefreshCheckpoint, reached)
 	case d.remaining > 0:
+	case d.launching != nil && d.firstEntry == 0: // the old workers have finished, and no successor serves yet
+		return d.blocked()
 	case d.f.State == autoscaling.RefreshRollingBack:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack}
 	case d.f.Fast:
@@ -216,6 +218,8 @@ func (d *refreshDecision) wait() *RefreshStep {
 		return step
 	}
 	switch over := end != 0 && d.now >= end; {
+	case over && !d.f.Approved && d.mayExitAtOnce():
+		return nil
 	case d.f.Approved, over && !d.g.NeedsApproval():
 		return d.endWait()
 	case over:
@@ -223,6 +227,23 @@ func (d *refreshDecision) wait() *RefreshStep {
 	}
 	d.wakeAt(end)
 	return d.update(&RefreshStep{kind: stepWait, message: d.describeWait(d.f.State, d.f.Checkpoint)})
+}
+
+// mayExitAtOnce reports whether the bake time has to go on, because new workers have exited right after their start,
+// and the next one has yet to show whether all do.
+func (d *refreshDecision) mayExitAtOnce() bool {
+	if d.f.State != autoscaling.RefreshBaking || d.f.QuickExits == 0 || d.f.Finished > 0 {
+		return false
+	}
+	if d.firstEntry == 0 {
+		return d.launching != nil || !d.steady
+	}
+	proven := d.firstEntry.Add(lifecycle.BriefService)
+	if d.now >= proven {
+		return false
+	}
+	d.wakeAt(proven)
+	return true
 }
 
 func (d *refreshDecision) enterWait(state autoscaling.RefreshState, checkpoint int32) *RefreshStep {
@@ -256,7 +277,7 @@ func (d *refreshDecision) endWait() *RefreshStep {
 
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.
 func (d *refreshDecision) blocked() *RefreshStep {
-	why := d.describeBlock()
+	why := d.withLingering(d.describeBlock())
 	timeout := stallTimeout + 3*d.f.Warmup
 	if awaitsTasks(why) || awaitsTasks(d.f.Progress) {
 		timeout += autoscaling.MaxProtection
@@ -267,6 +288,25 @@ func (d *refreshDecision) blocked() *RefreshStep {
 		return d.fail(note.RefreshStalled(why))
 	}
 	return d.update(&RefreshStep{kind: stepBlock, message: why})
+}
+
+// withLingering adds to the reason of a long wait that an instance which ends its work has the room for the next launch.
+func (d *refreshDecision) withLingering(why note.Note) note.Note {
+	if d.lingering == nil || awaitsTasks(why) {
+		return why
+	}
+	if long := d.f.ProgressTime.Add(stallTimeout / 2); d.now < long {
+		d.wakeAt(long)
+		return why
+	}
+	lacksRoom := d.g.Exclusive || lifecycle.RoomInQuota(d.r, d.g) == 0 || lifecycle.DescribeFullHosts(d.r, d.g, d.now) != ""
+	switch {
+	case !lacksRoom:
+		return why
+	case lifecycle.IsStaying(d.lingering):
+		return note.Because(why, note.RefreshWaitsForProtection(d.lingering.ID))
+	}
+	return note.Because(why, lifecycle.RemovalsInBound(d.r, d.g).Why)
 }
 
 // taskWaits are the notes of a refresh that waits for old instances to end their work.

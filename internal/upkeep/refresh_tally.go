@@ -43,6 +43,7 @@ type RefreshTally struct {
 	victims                      []*autoscaling.Instance // can be replaced now
 	protected                    []*autoscaling.Instance // are replaced when their protections expire
 	keepsClients                 bool                    // an old instance drains, and has clients that stay with it
+	lingering                    *autoscaling.Instance   // is out of service, and keeps its room until its task or hook ends
 }
 
 // NewRefreshTally starts a tally of the group.
@@ -69,6 +70,9 @@ func isOutOfRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 	if g.State != autoscaling.GroupActive || lifecycle.LaunchingCount(by)+by.ToLaunch+by.ToRemove+leaving > 0 {
 		return false
 	}
+	if hasOnlyWithdrawn := by.Counted == 0 && by.ByState[autoscaling.Standby] > 0 && by.Usage.LeavingServed > 0; hasOnlyWithdrawn {
+		return false
+	}
 	if lifecycle.DescribeHostWait(r, g, now) != "" {
 		return false
 	}
@@ -85,7 +89,9 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 		if len(t.unwanted) < lifecycle.Portion {
 			t.unwanted = append(t.unwanted, i.ID)
 		}
-	case !t.f.Runs(), i.IsSetAside():
+	case !t.f.Runs():
+	case i.IsSetAside():
+		t.lingering = i
 	case i.WithdrawTime() != 0:
 		t.addOld(i)
 	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
@@ -104,6 +110,10 @@ func (t *RefreshTally) addLeaving(i *autoscaling.Instance) {
 	if hasClients && t.f.Advances() && !t.goal.Matches(i) {
 		t.keepsClients = true
 	}
+	stopsSlowly := i.Step == autoscaling.StepStop && i.StopTimeout > autoscaling.DefaultStopTimeout && !t.isHostSilent(i)
+	if stopsSlowly || i.State == autoscaling.TerminatingWait {
+		t.lingering = i
+	}
 }
 
 // addWarmup notes when an instance that the refresh relies on has warmed up: one of its waves, or one that was launched
@@ -114,7 +124,11 @@ func (t *RefreshTally) addWarmup(i *autoscaling.Instance) {
 	if !warmsUp {
 		return
 	}
-	if isEarly := i.CreateTime < f.ProgressTime.Add(f.Warmup+time.Minute); i.Canary || isEarly {
+	switch isEarly := i.CreateTime < f.ProgressTime.Add(f.Warmup+time.Minute); {
+	case f.Finished > 0 && f.State == autoscaling.RefreshCanary: // a canary has done all its work
+	case f.Finished > 0: // no worker may last a whole warm-up, so its successor continues it
+		t.warmTime = max(t.warmTime, min(i.StateTime, f.ProgressTime).Add(f.Warmup))
+	case i.Canary, isEarly:
 		t.warmTime = max(t.warmTime, i.StateTime.Add(f.Warmup))
 	}
 }
