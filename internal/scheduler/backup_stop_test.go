@@ -327,3 +327,30 @@ func TestABackupEndsIfItsGroupIsNoLongerExclusive(t *testing.T) {
 		}
 	})
 }
+
+func TestAStopAcceptsOnlyTheSizeOfTheNamedVolume(t *testing.T) {
+	withSaving(t, asItIs, func(t *testing.T, s *saving) {
+		s.cloud.locked(func() { s.cloud.beside = []providers.Volume{{Name: "uploads"}} })
+		s.editApp(func(t *autoscaling.Template) {
+			t.ProviderConfig = []byte(`{"volumes":["data:/data","uploads:/uploads"]}`)
+		})
+		time.Sleep(time.Minute)
+		s.eventually(15*time.Minute, "it is deployed", func() bool { return !s.View().Group(s.g).Refresh.Runs() })
+		s.backUp()
+		time.Sleep(time.Minute)
+		s.cloud.locked(func() { s.cloud.volumes["h1"] = savedVolume{content: "r"} })
+		s.must(func(tx *fsm.Tx) error {
+			_, err := s.ops.BackUpVolume(tx, control.BackUpVolumeRequest{VolumeRequest: dataVolume, Accept: true})
+			return err
+		})
+		time.Sleep(time.Minute)
+		catalog, _ := s.scheduler.Repository().List(t.Context())
+		shrank := map[string][]bool{}
+		for _, backup := range catalog.In("default") {
+			shrank[backup.Volume] = append(shrank[backup.Volume], backup.Shrank)
+		}
+		if fmt.Sprint(shrank) != "map[data:[false false] uploads:[false true]]" {
+			t.Errorf("the backups have shrunk as %v", shrank)
+		}
+	})
+}

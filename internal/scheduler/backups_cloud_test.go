@@ -32,6 +32,7 @@ type savingCloud struct {
 	level         int32  // of the state
 	hostname      string // in the last specification
 	hostnames     []providers.VolumeHostname
+	beside        []providers.Volume // further volumes with the same content
 }
 
 type savedVolume struct {
@@ -93,6 +94,7 @@ func (c *savingCloud) ListVolumes(_ context.Context, host string, _ providers.Vo
 	c.locked(func() {
 		if v, exists := c.volumes[host]; exists {
 			found = []providers.Volume{{Name: "data", Mark: v.mark, Hostnames: c.hostnames}}
+			found = append(found, c.beside...)
 		}
 	})
 	return found, nil

@@ -158,8 +158,8 @@ func (run Run) Volumes(r fsm.Reader) (cold, live []Volume, _ error) {
 	}
 	for _, v := range cold[0].WithCompanions(r) {
 		isLeftOut := v.Method == autoscaling.BackupStop && !slices.Contains(j.Job.Backup.Keys, v.Key)
-		if isLeftOut && v.Home.Host == j.Job.Host {
-			cold = append(cold, v)
+		if isLeftOut && v.Home.Host == j.Job.Host { // first, since the next leader repeats only a run that has keys left
+			cold = slices.Insert(cold, 0, v)
 		}
 	}
 	return cold, live, nil

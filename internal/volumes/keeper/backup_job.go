@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -121,7 +122,9 @@ func (b *backupJob) list(ctx context.Context) (err error) {
 // pass reads a volume or its dump into a snapshot.
 func (b *backupJob) pass(ctx context.Context, v backups.Volume, isCold bool) (backups.Snapshot, error) {
 	s := v.NewSnapshot(b.t.State.View().Reader, b.cold, b.hasSecret)
-	s.Accepted = s.Accepted || b.record.Job.Backup.Accept
+	if asked := b.record.Job.Backup; asked.Accept && slices.Contains(asked.Keys, v.Key) { // a stop also saves others
+		s.Accepted = true
+	}
 	request := providers.SaveRequest{
 		Log: &b.log, Progress: func(bytes int64) { b.progress.Store(note.BackupReads(v.Name, int(bytes>>20))) },
 	}

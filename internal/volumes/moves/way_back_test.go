@@ -171,9 +171,9 @@ func TestARepeatedStopSavesAllVolumesAgain(t *testing.T) {
 	j, err := w.tryBackup("aa")
 	w.expect(err, "<nil>")
 	run := backups.Run{Group: j.Group, ID: j.ID}
-	for n, want := range []string{"2 <nil>", "0 <nil>"} {
+	for n, want := range []string{"[volume aa volume bb] <nil>", "[] <nil>"} {
 		w.MustDo(func(tx *fsm.Tx) error { return run.Saved(tx, w.catalog, w.catalog[n], "") })
 		cold, _, err := run.Volumes(w.View().Reader)
-		w.expect(fmt.Sprint(len(cold), err), want)
+		w.expect(fmt.Sprint(cold, err), want)
 	}
 }
