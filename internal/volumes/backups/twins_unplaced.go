@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // unplacedBackups has the records of kept volumes that only a group and a path name. A backup from before 0.7.0 does not
@@ -36,7 +37,11 @@ func (u unplacedBackups) mayLieIn(b autoscaling.BackupRecord, outer string) bool
 	if g := u.r.GroupByID(b.Key.Namespace, b.Newest.Group); g != nil && !g.Shares(outer) {
 		return false
 	}
-	return !slices.ContainsFunc(u.records, func(later autoscaling.BackupRecord) bool {
+	return !u.hasLaterName(b)
+}
+
+func (u unplacedBackups) hasLaterName(b autoscaling.BackupRecord) bool {
+	return slices.ContainsFunc(u.records, func(later autoscaling.BackupRecord) bool {
 		return later.Newest.Volume == b.Newest.Volume && later.Newest.Time > b.Newest.Time
 	})
 }
@@ -116,13 +121,21 @@ func UnplacedNeeds(r fsm.Reader, g *autoscaling.Group, version *autoscaling.Conf
 		}
 		x := IndexOf(r, g.Namespace)
 		v := mounts.placed(Volume{Group: g, Path: b.Key.Path, IsUnnamed: true})
-		outer := x.recordOf(Volume{Name: v.below, Group: g}).Newest
-		hadOtherSoleWriter := outer.Method == autoscaling.BackupStop && outer.Group != b.Newest.Group
-		if v.below != "" && !hadOtherSoleWriter && u.mayLieIn(b, v.below) && !x.isOutdated(b) {
+		if v.below != "" && !u.belongsOutside(b, v.below) && !u.hasLaterName(b) && !x.isOutdated(b) {
 			found = append(found, Need{Volume: v, Record: b, Homes: x.homesOf(b), isUnplaced: true})
 		}
 	}
 	return found
+}
+
+// belongsOutside reports whether the record's group has a place for it apart from the outer volume. A group that could
+// not have kept it has only taken over the name.
+func (u unplacedBackups) belongsOutside(b autoscaling.BackupRecord, outer string) bool {
+	g := u.r.GroupByID(b.Key.Namespace, b.Newest.Group)
+	if g == nil || g.Shares(outer) {
+		return false
+	}
+	return g.Exclusive || MayKeep(g, lifecycle.ConfigurationOf(u.r, g), b.Key.Path)
 }
 
 func (n Need) describeUnplaced() note.Note {

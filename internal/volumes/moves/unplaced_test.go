@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/volumes/backups"
 )
@@ -85,4 +86,27 @@ func TestASharerThatCreatesNoKeptVolumeWaitsForNoneOfAnEarlierRelease(t *testing
 	m.disk.record("web", "of-web")
 	m.create("app")
 	m.expectStart("app")
+}
+
+func TestARenamedWriterGoesOnWaitingForAKeptVolumeOfAnEarlierRelease(t *testing.T) {
+	for name, meanwhile := range map[string]func(*model){
+		"its backup of the outer volume":    func(m *model) { m.save(site) },
+		"another service gets its old name": func(m *model) { m.group("web", sharing()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := afterEarlierRelease(t, "web", "web")
+			m.create("app")
+			m.group("proxy", idle(site), "site:/site:ro")
+			m.restoreInPlace()
+			m.expect(m.launch("app"), "release-volume web")
+			m.stop("app")
+			meanwhile(m)
+			m.expect(m.launch("app"), "release-volume web")
+			m.MustDo(func(tx *fsm.Tx) error {
+				_, err := m.Ops.ReleaseVolume(tx, control.GroupRequest{Name: control.GroupName{Namespace: "default", ID: "web"}})
+				return err
+			})
+			m.expectStart("app")
+		})
+	}
 }
