@@ -229,3 +229,25 @@ func TestCheckerForgetsWhenItStops(t *testing.T) {
 		p.want(t, target, providers.TargetHealthy)
 	})
 }
+
+func TestChecksUseTheTimeoutOfTheGroup(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := newPatient(t, HealthCheck{HTTP: "/healthz"})
+		p.probe = func(_ context.Context, check HealthCheck, _ string) error {
+			if check.Timeout < 1500*time.Millisecond {
+				return errors.New("too slow")
+			}
+			return nil
+		}
+		go p.Run(t.Context())
+		for timeout, isHealthy := range map[time.Duration]bool{0: false, 3 * time.Second: true} {
+			target := unreal("shop", 80)
+			target.CheckTimeout = timeout
+			p.SetTargets(web, []providers.Target{target})
+			time.Sleep(time.Minute)
+			if state, _, _ := p.status(web, keyOf(target)); (state == providers.TargetHealthy) != isHealthy {
+				t.Errorf("with the timeout %s, the target is %v", timeout, state)
+			}
+		}
+	})
+}
