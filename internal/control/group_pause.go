@@ -54,6 +54,7 @@ func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Grou
 		}
 		return true
 	})
+	lifecycle.ForgetStartedCooldowns(tx, g.UID)
 	tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupResumed, "", note.ResumedBy(req.name(), g.ID)))
 	requestRulesAgain(tx, was, g)
 	return g, nil

@@ -77,10 +77,10 @@ func (f *finder) launchingSince(g *autoscaling.Group) (since autoscaling.Time) {
 	failures := g.LaunchFailures
 	for a := range f.recent(g) {
 		isUnrelated := since != autoscaling.Never && a.EndTime != autoscaling.Never && since.Sub(a.EndTime) > stallPatience
-		if failures <= 0 || isUnrelated {
+		if failures <= 0 {
 			break
 		}
-		if a.LaunchesFailed > 0 {
+		if a.LaunchesFailed > 0 && !isUnrelated {
 			failures -= a.LaunchesFailed
 			since = autoscaling.Earliest(since, a.StartTime)
 		}

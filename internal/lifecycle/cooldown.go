@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -58,6 +59,15 @@ func coolDownAfterEnd(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity)
 	}
 	startCooldown(tx, g, a, note.CooldownBecause(a.ID, a.Kind, a.Status))
 	return true
+}
+
+// ForgetStartedCooldowns keeps running activities from starting a cooldown again that a caller has ended.
+func ForgetStartedCooldowns(tx *fsm.Tx, group autoscaling.UID) {
+	for _, a := range slices.Collect(tx.RunningActivities(group)) {
+		if a.Cooldown() > 0 && HasLeftService(tx.Reader, a) {
+			changeRunningActivity(tx, a.ID, func(a *autoscaling.Activity) { a.CooldownMicros = 0 })
+		}
+	}
 }
 
 // cooldownEnd counts from when the activity's last instance entered or left service.

@@ -74,3 +74,15 @@ func canStepAside(g *autoscaling.Group, i *autoscaling.Instance) bool {
 func WithdrawalDue(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return !i.HasProtectedTask() || canStepAside(g, i)
 }
+
+// BesideBusyCanaries returns the instances whose canaries have a task. A scale-in cannot take such a canary. It spares the
+// instance too, and counts the two as one, or only the untried version might be left.
+func BesideBusyCanaries(r fsm.Reader, group autoscaling.UID) (found []*autoscaling.Instance) {
+	for i := range r.ReplacingInstances(group) {
+		old := r.Instance(group, i.Replaces)
+		if i.Canary && i.HasProtectedTask() && old != nil && old.State.Counted() {
+			found = append(found, old)
+		}
+	}
+	return found
+}

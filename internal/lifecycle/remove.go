@@ -117,6 +117,9 @@ func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 	for _, i := range WarmingUp(r, g) {
 		rules.Spare[i.ID] = i.Protected && i.Served // it may have taken a job
 	}
+	for _, i := range BesideBusyCanaries(r, g.UID) {
+		rules.Spare[i.ID] = true
+	}
 	return placement.PickVictims(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove)
 }
 

@@ -135,6 +135,8 @@ func TestScaleInSparesACanaryWithATask(t *testing.T) {
 	d := newWorkers(t, 2, 2)
 	d.apply("v2")
 	d.wantReason(d.protectSelf("i3", time.Hour), "")
+	d.run("set-desired web 1")
+	d.want("1 CANARY: 1×v1 1×v2, launches v1")
 	d.run("set-desired web 0")
 	d.wantState(autoscaling.InService, "i3")
 }

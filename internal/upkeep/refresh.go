@@ -138,7 +138,7 @@ func (d *refreshDecision) canary() *RefreshStep {
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshReplacing}
 	case isSettled && d.remaining == 0 && hasRoom:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
-	case d.lacksSource(): // the canary fills a gap
+	case d.lacksSource(), d.capacity == 0 && d.canTakeRestart(): // the canary fills a gap
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
 	}
 	return d.blocked()
@@ -160,21 +160,31 @@ func (d *refreshDecision) lacksSource() bool {
 	return sourceFails && stuck && lifecycle.StandingCapacity(d.r, d.g.UID) < d.g.Desired
 }
 
+// canTakeRestart reports whether the refresh can launch in place of a finished worker. Without spare room, that may be
+// its only way: each restart waits until its worker is gone, so the group is never steady.
+func (d *refreshDecision) canTakeRestart() bool {
+	launchesSource := d.f.Advances() && !d.f.Promoted && d.f.Owed == 0
+	return d.restarts && launchesSource && lifecycle.StandingCapacity(d.r, d.g.UID) < d.g.Desired
+}
+
 // replace starts the next wave, on the way to the target or back, or what follows the waves.
 func (d *refreshDecision) replace() *RefreshStep {
 	switch {
 	case d.lacksSource() && d.f.Advances():
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
 	case d.lacksSource() && d.remaining == 0: // the rollback has nothing to take back
-	case !d.steady:
+	case !d.steady && !d.restarts:
 		return d.blocked()
 	}
 	reached, next := d.checkpoints()
+	awaitsSuccessor := d.launching != nil || d.restarts
 	switch {
 	case reached > d.f.Checkpoint:
 		return d.enterWait(autoscaling.RefreshCheckpoint, reached)
+	case d.remaining > 0 && d.canTakeRestart():
+		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
 	case d.remaining > 0:
-	case d.launching != nil && d.firstEntry == 0: // the old workers have finished, and no successor serves yet
+	case awaitsSuccessor && d.firstEntry == 0: // the old workers have finished, and no successor serves yet
 		return d.blocked()
 	case d.f.State == autoscaling.RefreshRollingBack:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack}

@@ -25,6 +25,7 @@ type RefreshTally struct {
 	now          autoscaling.Time
 	goal, source lifecycle.VersionMatcher
 	steady       bool // a wave may start
+	restarts     bool // it is not steady, and a finished worker awaits its successor
 
 	unwanted []autoscaling.InstanceID // leave without a replacement
 
@@ -57,6 +58,7 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 		}
 		settled := isAtRest(r, g) || isOutOfRoom(r, g, now)
 		t.steady = settled && t.f.Owed == 0
+		t.restarts = !t.steady && lifecycle.AwaitsRestart(r, g)
 	case t.f.Is(autoscaling.RefreshSuccessful):
 		t.goal = lifecycle.MatchVersion(r, t.f.Target.Digest)
 	}

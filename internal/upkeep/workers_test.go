@@ -128,3 +128,30 @@ func TestWithdrawnLaunchReplacesNoInstance(t *testing.T) {
 	d.wantState(autoscaling.Standby, "i4")
 	d.wantState(autoscaling.InService, "i2")
 }
+
+func TestRefreshTakesThePlacesOfRestartsInAFullQuota(t *testing.T) {
+	for lasts, want := range map[time.Duration]autoscaling.RefreshState{
+		25 * time.Second: autoscaling.RefreshSuccessful,
+		time.Second:      autoscaling.RefreshRolledBack,
+	} {
+		for _, desired := range []string{"3", "6"} {
+			d := newWorkers(t, 3, 6)
+			d.run("quotas instances=3; hook web/up LAUNCHING default=CONTINUE timeout=30s; set-desired web " + desired)
+			for _, name := range []string{"i1", "i2", "i3"} {
+				d.run("advance 20s")
+				d.finish(name)
+			}
+			d.apply("v2")
+			d.workUntil(want, 25*time.Second, lasts)
+		}
+	}
+}
+
+func TestCooldownThatWasEndedDoesNotReturnWithTheEndOfItsScaleIn(t *testing.T) {
+	d := newWorkers(t, 3, 3)
+	d.run("update web cooldown=1h; hook web/save TERMINATING timeout=1m; set-desired web 2")
+	d.run("resume web; advance 1m")
+	if until := d.Group("web").CooldownUntil; until != 0 {
+		t.Errorf("the group cools down until %s", until)
+	}
+}

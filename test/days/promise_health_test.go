@@ -21,11 +21,11 @@ type trouble struct {
 
 func (t *trouble) isRecent() bool { return isAhead(t.end.Add(time.Minute)) }
 
-// checkHealth judges G6, until an instance leaves for another reason or the group grows.
+// checkHealth judges G6, until an instance leaves for another reason or the group grows, or shrinks to one.
 func (d *days) checkHealth() {
 	t := &d.trouble
 	size := len(t.sharers) + t.replaced
-	if !t.isRecent() || size < 2 || size < d.desired {
+	if !t.isRecent() || min(size, d.desired) < 2 || size < d.desired {
 		t.sharers = nil
 		return
 	}
