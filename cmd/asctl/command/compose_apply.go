@@ -51,7 +51,11 @@ func (p *project) carryOut(ctx context.Context, whole *applier) error {
 	if err != nil {
 		return err
 	}
-	err = newSequence(p, whole).run(ctx)
+	q := newSequence(p, whole)
+	err = q.run(ctx)
+	if err != nil {
+		q.retreat(ctx)
+	}
 	if err := errors.Join(whole.showResults(), err); err != nil || p.Flags.DryRun {
 		return err
 	}

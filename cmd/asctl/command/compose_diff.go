@@ -40,7 +40,7 @@ func diffCompose(ctx context.Context, c *call, in *composeFiles, flags *composeF
 }
 
 // operationDifferences has the words for the operations that no document shows.
-var operationDifferences = map[apply.Action]string{apply.Reroute: "gives up host names", apply.Delete: "is deleted"}
+var operationDifferences = map[apply.Action]string{apply.Reroute: "takes over or gives up host names", apply.Delete: "is deleted"}
 
 // otherDifferences returns what apply would do although the manifests agree.
 func (p *project) otherDifferences() (texts []string) {

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
@@ -85,11 +86,28 @@ func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 	return err
 }
 
+// retreat follows a failed walk. It takes from each service whose deploy has failed the routes that it was to take over.
+func (q *sequence) retreat(ctx context.Context) {
+	for _, t := range q.turns {
+		if !t.isWritten || !t.MayRetreat() || t.progress.Ready {
+			continue
+		}
+		groups, err := listByID[*pb.Group](ctx, q.conn, resource.Groups, q.namespace)
+		if o := t.Retreat(groups); o != nil && app.IsHeldBack(groups[t.ID]) {
+			err = q.perform(ctx, *o)
+		}
+		if err != nil && !isSuperseded(err) {
+			q.Note("warning: the old version of service %s may get requests for its new host names: %v", t.Name, err)
+		}
+	}
+}
+
 // deleteLatencyRule is for a service that gives up its last host name. The server keeps a group with one in its pool.
 func (q *sequence) deleteLatencyRule(ctx context.Context, id string) error {
 	rules, err := listByID[*pb.Rule](ctx, q.conn, resource.Rules, q.groupName(id))
+	hasHadTurn := q.plan.Turn(id) != nil && q.turn(id).isWritten && !q.Flags.DryRun
 	for _, rule := range rules {
-		goesAtTurn := slices.ContainsFunc(q.whole.steps, func(s *step) bool { return s.name == rule.Name })
+		goesAtTurn := !hasHadTurn && slices.ContainsFunc(q.whole.steps, func(s *step) bool { return s.name == rule.Name })
 		if rule.GetLatency() != nil && !goesAtTurn {
 			err = q.whole.delete(ctx, &step{kind: resource.Rules, name: rule.Name})
 		}

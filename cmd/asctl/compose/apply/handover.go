@@ -14,12 +14,29 @@ import (
 // same route share it, and only healthy instances get requests. So every change of routes becomes a handover:
 //
 //  1. The service that serves the requests of a new route gets that route first. That changes nothing for visitors.
-//  2. At its turn, each service gets its new routes, and keeps its old ones.
+//  2. At its turn, each service gets its new routes, and keeps its old ones. takeover.go keeps them from its old version.
 //  3. It gives up a route when the heir is ready. One without an heir goes last.
 
 // lostRoutes returns those of a group that the files give to no service.
 func (p *planner) lostRoutes(g *pb.Group) []route {
 	return slices.DeleteFunc(routesOf(g), func(r route) bool { return p.heirOf(r) != nil })
+}
+
+// receiverOf returns the service that the files give the requests of a route to, be it by a wider one, or nil.
+func (p *planner) receiverOf(r route) (receiver *Turn) {
+	if heir := p.heirOf(r); heir != nil {
+		return heir
+	}
+	var best route
+	for _, t := range p.Turns {
+		for _, wanted := range servedBy(t.Group) {
+			if wanted.covers(r) && wanted.precedes(best) {
+				best = wanted
+				receiver = t
+			}
+		}
+	}
+	return receiver
 }
 
 // serverOf returns the group of the project and its entry that get the requests of a route today, or nil.
@@ -78,7 +95,7 @@ func balancersPatch(g *pb.Group, balancers []*pb.Group_Balancer) Patch {
 // addHandover leaves the group with the balancers, when the heirs of the moving routes are ready.
 func (p *planner) addHandover(g *pb.Group, moving []route, balancers []*pb.Group_Balancer, awaits ...string) {
 	for _, r := range moving {
-		heir := p.heirOf(r)
+		heir := p.receiverOf(r)
 		heir.wake(p.groupName(heir.ID))
 		awaits = Union(awaits, []string{heir.ID})
 		if heir.runsNothing() {
@@ -158,7 +175,10 @@ func (p *planner) groupUntilHandover(t *Turn) *pb.Group {
 		return t.Group
 	}
 	before := p.beforeTurns(t.had)
-	lost := p.lostRoutes(before)
+	lost := slices.DeleteFunc(p.lostRoutes(before), func(r route) bool {
+		receiver := p.receiverOf(r)
+		return receiver != nil && receiver != t && p.mayFail(receiver) && p.canDelayLosses()
+	})
 	moving := without(routesOf(before), slices.Concat(routesOf(t.Group), lost))
 	if !p.canDelayLosses() {
 		lost = nil
@@ -172,7 +192,7 @@ func (p *planner) groupUntilHandover(t *Turn) *pb.Group {
 		p.delayStop(t, servedBy(before))
 	} else {
 		for _, r := range without(moving, routesOf(early)) {
-			p.delayTurn(t, p.heirOf(r), r)
+			p.delayTurn(t, p.receiverOf(r), r)
 		}
 	}
 	if !proto.Equal(early, lingering) {
@@ -182,7 +202,7 @@ func (p *planner) groupUntilHandover(t *Turn) *pb.Group {
 		last := Operation{Action: Reroute, Service: t.ID, Patch: balancersPatch(t.had, t.Group.Balancers), IsLast: true}
 		p.Operations = append(p.Operations, last)
 	}
-	return early
+	return p.delayTakeover(t, early)
 }
 
 // runsNothing reports whether the files leave the service without a container for visitors.
@@ -190,13 +210,14 @@ func (t *Turn) runsNothing() bool {
 	return t.Once || t.Overlap == translate.NoContainer || t.Group.GetMaxSize() == 0
 }
 
-// delayStop keeps a service that the files stop until the others with its routes are ready.
+// delayStop keeps a service that the files stop until the others that get its requests are ready.
 func (p *planner) delayStop(t *Turn, routes []route) {
 	if t.had.GetDesiredCapacity() == 0 && t.had.ScaleToZero == nil || t.had.GetMaxSize() == 0 {
 		return
 	}
 	for _, heir := range p.Turns {
-		if taken := common(routes, servedBy(heir.Group)); len(taken) > 0 && !heir.runsNothing() {
+		merged := slices.DeleteFunc(slices.Clone(routes), func(r route) bool { return p.receiverOf(r) != heir || !p.mayFail(heir) })
+		if taken := Union(common(routes, servedBy(heir.Group)), merged); len(taken) > 0 && !heir.runsNothing() {
 			p.delayTurn(t, heir, taken[0])
 		}
 	}
@@ -230,17 +251,18 @@ func (p *planner) needs(t, other *Turn, seen map[*Turn]bool) bool {
 	return t == other || takesVolume || slices.ContainsFunc(awaited, func(id string) bool { return p.needs(p.Turn(id), other, seen) })
 }
 
+// mayFail reports whether the service has a deploy ahead or under way.
+func (p *planner) mayFail(t *Turn) bool { return p.Deploys(t.Service) || p.Unsettled[t.ID] }
+
 // canDelayLosses reports whether a deploy may fail the apply, and the quota allows the old names beside the new ones.
 func (p *planner) canDelayLosses() bool {
-	mayFail := false
 	hosts := int(p.Namespace.GetUsage()["hostnames"])
 	for _, t := range p.Turns {
-		mayFail = mayFail || p.Deploys(t.Service) || p.Unsettled[t.ID]
 		hosts += len(without(routesOf(t.Group), routesOf(t.had)))
 	}
 	quota, isLimited := p.Namespace.GetQuotas()["hostnames"]
 	exceedsQuota := isLimited && hosts > int(quota)
-	return mayFail && !exceedsQuota
+	return slices.ContainsFunc(p.Turns, p.mayFail) && !exceedsQuota
 }
 
 // routesToNewPorts returns those whose requests go from a port of the service to a further one. Its old version may lack

@@ -57,6 +57,8 @@ type Turn struct {
 	ran *pb.Configuration
 	// last is the record of the last apply, and next that of this one.
 	last, next record
+	// onTrial has the routes of other services that it gets before its deploy has succeeded.
+	onTrial []route
 }
 
 // IsNew reports whether the service has never had its turn.
