@@ -11,8 +11,10 @@ var backupRecords = flat(
 	func(b *autoscaling.BackupRecord) key { return backupKey(b.Key) },
 ).fromLevel(5)
 
+// backupKey joins the parts with spaces, because the log has a key as two lines of text. A space sorts before all
+// characters of a name.
 func backupKey(k autoscaling.BackupKey) key {
-	return key{a: name(k.Namespace, k.Volume), b: name(k.Group, k.Path)}
+	return key{a: k.Namespace + " " + k.Volume, b: k.Group + " " + k.Path}
 }
 
 // BackupRecord returns a copy of the key's record, or one with only the key.
@@ -24,16 +26,27 @@ func (r Reader) BackupRecord(k autoscaling.BackupKey) autoscaling.BackupRecord {
 	return autoscaling.BackupRecord{Key: k}
 }
 
-// BackupRecords returns all records, by key.
-func (r Reader) BackupRecords() iter.Seq[*autoscaling.BackupRecord] { return backupRecords.all(r.st) }
+// BackupRecords returns all records that have more than their key, by key.
+func (r Reader) BackupRecords() iter.Seq[*autoscaling.BackupRecord] {
+	return func(yield func(*autoscaling.BackupRecord) bool) {
+		for b := range backupRecords.all(r.st) {
+			if !hasOnlyKey(b) && !yield(b) {
+				return
+			}
+		}
+	}
+}
 
-// ChangeBackupRecord writes the record if the change has an effect. One that has only its key is deleted.
+func hasOnlyKey(b *autoscaling.BackupRecord) bool { return *b == autoscaling.BackupRecord{Key: b.Key} }
+
+// ChangeBackupRecord writes the record if the change has an effect. One that has only its key is deleted, or stays
+// empty below state level 6: an older follower would miss the deletion.
 func (tx *Tx) ChangeBackupRecord(k autoscaling.BackupKey, change func(*autoscaling.BackupRecord)) {
 	b := tx.BackupRecord(k)
 	change(&b)
-	switch b {
-	case tx.BackupRecord(k):
-	case autoscaling.BackupRecord{Key: k}:
+	switch {
+	case b == tx.BackupRecord(k):
+	case hasOnlyKey(&b) && tx.HasLevel(6):
 		tx.delete(kindBackup, backupKey(k))
 	default:
 		tx.put(kindBackup, &b)

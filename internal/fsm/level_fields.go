@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// CheckLevels makes a put panic if the record has a field set whose tag names a higher level than the state has. It is
-// for tests and must be called before the first Begin.
+// CheckLevels makes a put panic if the record has a field set whose tag names a higher level than the state has, and
+// a delete if the log cannot carry its key. It is for tests and must be called before the first Begin.
 func (m *Machine) CheckLevels() { m.checksLevels = true }
 
 func checkFieldLevels(record any, level int32) error {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/text"
 )
 
 // IDs makes new ids.
@@ -93,6 +94,9 @@ func (tx *Tx) put(number kind, record any) {
 // delete deletes a record of the kind, if there is one, to which no others belong.
 func (tx *Tx) delete(number kind, id key) {
 	if removed := byNumber[number].remove(tx.st, id); removed != nil {
+		if tx.b.m.checksLevels && text.CheckLine(id.a+id.b) != nil {
+			panic(fmt.Sprintf("fsm: followers would read another key than %q, %q of the deleted %s", id.a, id.b, number))
+		}
 		tx.b.write(deletion(number, id), undo{record: removed})
 	}
 }

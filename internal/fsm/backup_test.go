@@ -1,0 +1,46 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+func TestFollowersAgreeThatABackupRecordIsGone(t *testing.T) {
+	keys := []autoscaling.BackupKey{{}, {Namespace: "shop", Volume: "data"}, {Namespace: "shop", Group: "db", Path: "/my data"}}
+	for level, stored := range map[int32]int{5: len(keys), 6: 0} {
+		l := newLeader(t)
+		l.do(func(tx *Tx) { tx.RaiseStateLevel(level, "test") })
+		for _, k := range keys {
+			for _, released := range []bool{true, false} {
+				l.do(func(tx *Tx) { tx.ChangeBackupRecord(k, func(b *autoscaling.BackupRecord) { b.Released = released }) })
+			}
+		}
+		follower := replay(t, l.log)
+		if !bytes.Equal(snapshotOf(t, l.m), snapshotOf(t, follower)) {
+			t.Errorf("at level %d, the follower's state differs", level)
+		}
+		v := follower.View()
+		if listed := slices.Collect(v.BackupRecords()); len(listed) > 0 || v.CountRecords()["backup record"] != stored {
+			t.Errorf("at level %d, the follower lists %v, and stores %v", level, listed, v.CountRecords())
+		}
+	}
+}
+
+// Nodes of two versions compare their encoded states, so the order is part of the format.
+func TestBackupRecordsSortAsThePartsOfTheirKeys(t *testing.T) {
+	keys := []autoscaling.BackupKey{
+		{}, {Namespace: "a", Group: "db", Path: "/z"}, {Namespace: "a", Group: "db-2", Path: "/a"},
+		{Namespace: "a", Volume: "v"}, {Namespace: "a", Volume: "v-2"}, {Namespace: "a-2", Volume: "a"},
+	}
+	var names []string
+	for _, k := range keys {
+		id := backupKey(k)
+		names = append(names, id.name())
+	}
+	if !slices.IsSorted(names) {
+		t.Errorf("%q", names)
+	}
+}
