@@ -132,7 +132,7 @@ func (w *world) leader() *nodes.Node {
 func (w *world) stopCluster() {
 	for _, n := range w.cluster.Nodes {
 		n.Kill()
-		for _, fault := range n.Faults() {
+		for _, fault := range n.Faults("the states of the nodes differ") {
 			w.Error(fault)
 		}
 	}
