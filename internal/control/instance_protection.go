@@ -51,6 +51,8 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 			return nil, instanceError(g, i, autoscaling.WrongState, "is being replaced, and leaves when its replacement is in service")
 		case startsTask && lifecycle.IsNextToLeave(tx.Reader, g, i, tx.Now()):
 			return nil, instanceError(g, i, autoscaling.WrongState, "is about to be replaced, and should take no further task")
+		case startsTask && lifecycle.StopsForVolumes(tx.Reader, g, i):
+			return nil, instanceError(g, i, autoscaling.WrongState, "stops for a backup, a move or a restore, and should take no task")
 		case until != 0 && !startsTask && isPastRenewals(i, tx.Now()):
 			return nil, instanceError(g, i, autoscaling.WrongState,
 				"has been due to leave for 48 hours, and leaves when its present protection ends")

@@ -24,7 +24,7 @@ func RenewalEnd(i *autoscaling.Instance) autoscaling.Time {
 // IsNextToLeave reports whether only a protection could keep the instance from being replaced now. A worker with a
 // backlog is unprotected for a moment between two tasks, which a pass would miss.
 func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	if i.WithdrawTime() != 0 {
+	if i.WithdrawTime() != 0 || IsLeftoverCanary(g, i) {
 		return true
 	}
 	if i.State != autoscaling.InService {
@@ -33,13 +33,38 @@ func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 	isSkipped := i.Protected // without an expiry
 	if f := g.Refresh; f.Runs() && !isSkipped && f.Progress.SameCode(note.RefreshWaitsForProtection("")) {
 		goal := MatchRefreshGoal(r, f)
-		return i.Origin != autoscaling.OriginAttached && !goal.Matches(i)
+		return i.Origin != autoscaling.OriginAttached && !goal.Matches(i) && !awaitsLeftoverCanary(r, g)
 	}
 	if i.LifetimeUntil == 0 || now < i.LifetimeUntil {
 		return false
 	}
 	isSettled := LaunchingCount(r.Counts(g.UID)) == 0 && StandingCapacity(r, g.UID) >= g.Desired
 	return isSettled && NewReplacer(r, g, now, ForAge).Decide(i).Order != Wait
+}
+
+// IsLeftoverCanary reports whether the instance is a canary of a refresh that has ended or turned back.
+func IsLeftoverCanary(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	if !i.Canary {
+		return false
+	}
+	f := g.Refresh
+	return !f.HasCanaries() || i.CreateTime < max(f.StartTime, f.RollbackTime)
+}
+
+// awaitsLeftoverCanary reports whether such a canary still uses the surge, as it does below state level 6. The other
+// workers go on taking tasks meanwhile.
+func awaitsLeftoverCanary(r fsm.Reader, g *autoscaling.Group) bool {
+	for i := range r.Instances(g.UID) {
+		if IsLeftoverCanary(g, i) && i.State.Counted() {
+			return true
+		}
+	}
+	return false
+}
+
+// StopsForVolumes reports whether a backup, a move or a restore has found the instance unprotected, and goes on to stop it.
+func StopsForVolumes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return IsStoppedByBackup(r, i) || AwaitsMove(r, g)
 }
 
 // withdraw marks an instance that a refresh no longer wants, and that has a task. It finishes on standby, where it is no

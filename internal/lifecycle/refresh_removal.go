@@ -9,9 +9,7 @@ import (
 // RemoveForRefresh removes the instances in one activity. Convergence launches what is missing then. Those that
 // have a task are only withdrawn.
 func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Instance, cause, reason note.Note) {
-	if tx.HasLevel(6) {
-		out = withdrawBusy(tx, g, out, reason)
-	}
+	out = withdrawBusy(tx, g, out, reason)
 	if len(out) == 0 {
 		return
 	}
@@ -31,13 +29,14 @@ func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Insta
 	SettleActivity(tx, opened.ID)
 }
 
-// withdrawBusy withdraws the instances that have a task, and returns the others.
+// withdrawBusy withdraws the instances that have a task, and returns the others. Below state level 6 they stay as they are.
 func withdrawBusy(tx *fsm.Tx, g *autoscaling.Group, all []*autoscaling.Instance, why note.Note) (idle []*autoscaling.Instance) {
 	for _, i := range all {
-		if i.HasProtectedTask() {
-			withdraw(tx, g, i, why)
-		} else {
+		switch {
+		case !i.HasProtectedTask():
 			idle = append(idle, i)
+		case tx.HasLevel(6):
+			withdraw(tx, g, i, why)
 		}
 	}
 	return idle

@@ -28,6 +28,7 @@ type RefreshTally struct {
 	restarts     bool // it is not steady, and a finished worker awaits its successor
 
 	unwanted []autoscaling.InstanceID // leave without a replacement
+	awaited  *autoscaling.Instance    // is unwanted, but keeps its place until its task ends
 
 	capacity   int32                    // of the new instances
 	canaries   []autoscaling.InstanceID // in service
@@ -88,9 +89,7 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 	case !lifecycle.IsStaying(i):
 		t.addLeaving(i)
 	case t.isUnwanted(i):
-		if len(t.unwanted) < lifecycle.Portion {
-			t.unwanted = append(t.unwanted, i.ID)
-		}
+		t.addUnwanted(i)
 	case !t.f.Runs():
 	case i.IsSetAside():
 		t.lingering = i
@@ -102,6 +101,17 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 	default:
 		t.addOld(i)
 		t.addWarmup(i)
+	}
+}
+
+// addUnwanted has the instance removed or withdrawn. Below state level 6 none can be withdrawn, so the refresh waits.
+func (t *RefreshTally) addUnwanted(i *autoscaling.Instance) {
+	switch {
+	case i.HasProtectedTask() && !t.r.HasLevel(6) && !outlastsCancel(t.f, i):
+		t.awaited = i
+		t.remaining++
+	case len(t.unwanted) < lifecycle.Portion:
+		t.unwanted = append(t.unwanted, i.ID)
 	}
 }
 
@@ -143,7 +153,7 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 	case i.WithdrawTime() != 0:
 		return lifecycle.WithdrawalDue(t.g, i)
 	case i.Canary:
-		return !f.HasCanaries() || i.CreateTime < max(f.StartTime, f.RollbackTime) || !t.goal.Matches(i)
+		return lifecycle.IsLeftoverCanary(t.g, i) || !t.goal.Matches(i)
 	case f.Runs() && isSurplusSuccessor(t.r, t.g, i):
 		return !t.goal.Matches(i) && !t.source.Matches(i)
 	case !lifecycle.IsFirstLaunch(i):

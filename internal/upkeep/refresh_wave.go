@@ -78,17 +78,20 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 	lifecycle.RemoveForRefresh(tx, g, slices.Collect(named(tx.Reader, g.UID, replaced)), w.cause(nil, len(replaced)), w.reason(nil))
 }
 
+// outlastsCancel reports whether the instance was warming up when its refresh was cancelled, and may have a job.
+func outlastsCancel(f *autoscaling.RefreshStatus, i *autoscaling.Instance) bool {
+	return f.Warmup > 0 && f.Is(autoscaling.RefreshCancelled) && i.Canary && i.Protected && i.Served
+}
+
 func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
-	if g.Refresh.Warmup > 0 && g.Refresh.Is(autoscaling.RefreshCancelled) {
-		for _, id := range ids {
-			tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
-				mayHaveJob := i.Canary && i.Protected && i.Served
-				if mayHaveJob {
-					i.Canary = false
-				}
-				return mayHaveJob
-			})
-		}
+	for _, id := range ids {
+		tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
+			stays := outlastsCancel(g.Refresh, i)
+			if stays {
+				i.Canary = false
+			}
+			return stays
+		})
 	}
 	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
 		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0 && !isSurplusSuccessor(tx.Reader, g, i)
@@ -122,6 +125,8 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return note.RefreshWarmsUp(f.Warmup)
 	case d.awaitsPreDeploy():
 		return lifecycle.DescribePreDeployWait(d.r, g)
+	case d.awaited != nil:
+		return note.RefreshWaitsForProtection(d.awaited.ID)
 	case g.Exclusive && d.r.Counts(g.UID).Counted == 0 && lifecycle.BarrierOf(d.r, g) != nil:
 		return lifecycle.BarrierOf(d.r, g).Why
 	case !d.steady && lifecycle.HasCondition(g, autoscaling.ConditionWaitingForRemoval):
