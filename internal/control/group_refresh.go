@@ -178,11 +178,12 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		Source: lifecycle.RefOf(tx.Reader, cmp.Or(outdated, launch)), Target: lifecycle.RefOf(tx.Reader, target),
 		Progress: note.RefreshStarts(), StartTime: tx.Now(), ProgressTime: tx.Now(),
 	}
-	// A group that scales to zero may be waking for the refresh before, and an exclusive one be in its gap.
-	mayHaveGap := g.ScalesToZero() || g.Exclusive
+	// A group that scales to zero may be waking for the refresh before, and one without spare room be in its gap.
+	wantsInstances := g.Desired > 0 && !migrates
+	mayHaveGap := g.ScalesToZero() || g.Exclusive || wantsInstances
 	inGap := mayHaveGap && g.Refresh.Runs()
 	awaitsSuccessor := g.Exclusive && tx.Counts(g.UID).ToLaunch > 0
-	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || lifecycle.AwaitsRestart(tx.Reader, g)
+	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || lifecycle.IsBetweenInstances(tx.Reader, g)
 	needsNoCanary := fast || !onDemand
 	replacesNothing := tx.Counts(g.UID).Serving == 0 && lifecycle.ReturningInstance(tx.Reader, g) == nil && needsNoCanary
 	if before := g.Refresh; before != nil {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -154,4 +156,67 @@ func TestCooldownThatWasEndedDoesNotReturnWithTheEndOfItsScaleIn(t *testing.T) {
 	if until := d.Group("web").CooldownUntil; until != 0 {
 		t.Errorf("the group cools down until %s", until)
 	}
+}
+
+func TestRefreshWaitsForABusyCanaryAtStateLevel5(t *testing.T) {
+	for want, turn := range map[autoscaling.RefreshState]func(deployment){
+		autoscaling.RefreshRolledBack: func(d deployment) { d.wantReason(d.call(d.Ops.RollbackGroup), "") },
+		autoscaling.RefreshSuccessful: func(d deployment) { d.apply("v3") },
+	} {
+		d := deployment{&story.Story{World: controltest.NewAtLevel(5)}, t}
+		d.run("configuration web ports=80 image=v1; group web max=2 desired=2 configuration=web")
+		d.edit(func(g *autoscaling.GroupSpec) { g.Rollout = new(autoscaling.DefaultRollout()) })
+		d.editRollout(func(r *autoscaling.Rollout) { r.OnChange = true })
+		d.apply("v2")
+		d.wantReason(d.protectSelf("i3", 3*time.Hour), "")
+		d.run("advance 1s")
+		turn(d)
+		d.run("advance 2h")
+		d.wantState(autoscaling.InService, "i3")
+		d.wantReason(d.protectSelf("i1", time.Second), "")
+		d.wantReason(d.protectSelf("i3", 0), "")
+		d.wantReason(d.protectSelf("i3", time.Hour), autoscaling.WrongState)
+		for range 5 {
+			d.run("advance 1m")
+		}
+		if f := d.Group("web").Refresh; f.State != want {
+			t.Errorf("%s (%s), want %s", f.State, f.Message(), want)
+		}
+	}
+}
+
+func TestVersionIsTriedBetweenTwoInstances(t *testing.T) {
+	for name, leaveGap := range map[string]func(deployment){
+		"deploy":  func(d deployment) { d.apply("v2") },
+		"removal": func(d deployment) { d.run("remove web instances=i1") },
+		"age":     func(d deployment) { d.run("update web lifetime=1h; drive; advance 1h") },
+		"withdrawn canary": func(d deployment) {
+			d.apply("v2")
+			d.run("advance 30s")
+			d.wantReason(d.protectSelf("i2", time.Minute), "")
+			d.wantReason(d.call(d.Ops.RollbackGroup), "")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newWorkers(t, 1, 1)
+			d.run("quotas instances=1;" + slowStart)
+			leaveGap(d)
+			d.failLaunchesOf("v3")
+			d.apply("v3")
+			d.workUntil(autoscaling.RefreshRolledBack, time.Hour, time.Hour)
+		})
+	}
+}
+
+func TestVersionIsTriedIfAWorkerRestartsDuringItsPreDeploy(t *testing.T) {
+	d := newWorkers(t, 1, 1)
+	d.editRollout(func(r *autoscaling.Rollout) {
+		r.PreDeploy = &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: time.Hour}
+	})
+	d.run("advance 2m;" + slowStart)
+	d.apply("v2")
+	d.finish("i1")
+	job := lifecycle.RunningPreDeploy(d.View().Reader, d.Group("web"))
+	d.Write(func(tx *fsm.Tx) { lifecycle.EndJob(tx, job, autoscaling.JobSucceeded, "") })
+	d.workUntil(autoscaling.RefreshRolledBack, time.Hour, time.Second)
 }
