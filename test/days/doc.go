@@ -27,11 +27,12 @@
 //   - Machines that cannot work: one that hangs, a failed dependency, or a bad version that the group launches.
 //   - The user's order: a schedule that only lowers minSize leaves the desired capacity as it is.
 //
-// No time counts while no node leads. A hung launch or a failed dependency may fail a good version. A bad one may be
-// deployed to a group with nothing in service, which gets no canary. A refresh skips instances on standby. Of two
-// instances that fail their checks for over a minute, one may be replaced. As the lifecycle says, a launch that ends
-// before it is through its launch hooks passes no terminating hook. A lost run of a schedule needs a warning only while
-// the group lacks its change, and nothing else has set the size since.
+// No time counts while no node leads, and a scale-in window starts again with a new leader. A hung launch or a failed
+// dependency may fail a good version. A bad one may be deployed to a group with nothing in service, or one that scales
+// to 0 before its canary has passed. A refresh skips instances on standby. Of two instances that fail their checks for
+// over a minute, one may be replaced. As the lifecycle says, a launch that ends before it is through its launch hooks
+// passes no terminating hook. A lost run of a schedule needs a warning only while the group lacks its change, and
+// nothing else has set the size since.
 //
 // # The world
 //

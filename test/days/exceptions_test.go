@@ -30,7 +30,7 @@ var blindness = &exception{
 
 var runawayBound = &exception{
 	name: "the runaway bound", words: "hook|leaving|remov|terminat",
-	applies: func(d *days) bool { return len(d.leaving) > d.maxSize },
+	applies: func(d *days) bool { return len(d.leaving)+d.withdrawn > d.maxSize },
 }
 
 var protectedAboveMax = &exception{

@@ -16,6 +16,7 @@ type observation struct {
 	desired, minSize, maxSize   int
 	launching, serving, leaving []*worker // the warm pool is in none of them
 	canaries                    int       // in service, of a refresh that runs
+	onStandby, withdrawn        int       // by the user, and by a refresh
 	// isScalingOut is set from a rise of the desired capacity until nothing launches.
 	isScalingOut bool
 	resizeTime   time.Time // of the last change of the desired capacity
@@ -84,6 +85,12 @@ func (d *days) observeInstance(w *worker, instance *pb.Instance) {
 		}
 	case pb.Instance_TERMINATING, pb.Instance_TERMINATING_WAIT, pb.Instance_TERMINATING_PROCEED:
 		d.leaving = append(d.leaving, w)
+	case pb.Instance_STANDBY:
+		if w.wasOnStandby {
+			d.onStandby++
+		} else {
+			d.withdrawn++
+		}
 	default:
 	}
 }

@@ -9,6 +9,7 @@ type deploy struct {
 	version     int
 	isRegretted bool // the user has rolled it back
 	metAccident bool // which may fail a good version
+	wasAtCanary bool // at the last tick
 	wasEmpty    bool // no instance was in service, so there may have been no canary
 }
 
@@ -23,7 +24,10 @@ func (d *days) checkDeploy() {
 	refresh := d.group.GetRefresh()
 	isAtCanary := refresh.GetState() == pb.Refresh_CANARY
 	hasOld := len(d.serving) > count(d.serving, isNew)
-	if isAtCanary && !hasOld {
+	hasEmptied := p.wasAtCanary && d.desired == 0
+	p.wasAtCanary = isAtCanary
+	lacksOld := isAtCanary && !hasOld
+	if lacksOld || hasEmptied {
 		p.wasEmpty = true
 	}
 	if int(refresh.GetTarget().GetVersion()) == p.version && !d.isRefreshing() {
@@ -36,13 +40,12 @@ func (d *days) checkDeploy() {
 		takes:      d.files.canaryTime + d.program.startTime(),
 		exceptions: []*exception{runawayBound, protectedAboveMax, hungLaunch, failingChecks},
 	}
-	size := int(refresh.GetRemaining())
-	if isAtCanary {
-		size = d.desired // a scale-in may take the canary, whose time then starts again
+	launched := count(d.launching, isNew) + count(d.serving, isNew)
+	g.progress = [...]int{p.version, int(refresh.GetState()), int(refresh.GetRemaining()), launched}
+	if isAtCanary { // a scale-in or the user may take the canary, whose time then starts again
+		g.progress = [...]int{p.version, d.desired, d.onStandby}
 	}
-	g.progress = [...]int{p.version, int(refresh.GetState()), size}
-	hasNew := count(d.launching, isNew)+count(d.serving, isNew) > 0
-	if isAtCanary && !hasNew {
+	if isAtCanary && launched == 0 {
 		canary := g
 		canary.what = "a version gets no canary"
 		canary.progress = p.version

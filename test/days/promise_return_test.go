@@ -31,7 +31,8 @@ func (d *days) checkReturnByMetrics() {
 		return
 	}
 	g := goal{
-		promise: comeback, what: "the group stays larger than its rules ask", progress: d.desired,
+		promise: comeback, what: "the group stays larger than its rules ask",
+		progress:       [...]int{d.desired, int(d.term.Load())}, // a new leader watches a whole scale-in window itself
 		awaitsCooldown: f.hasAlarms(), exceptions: []*exception{blindness, scaleOut, badVersion},
 	}
 	asked := f.windowSize()

@@ -23,6 +23,7 @@ var knownSeeds = []struct {
 	{4, 12},    // G6: both instances fail their checks
 	{22, 47},   // G4, G6: protected surplus takes the surge; a warm instance replaces one of two that fail
 	{1012, 64}, // G7: a launch hangs, while later ones succeed
+	{1054, 68}, // G7: withdrawn canaries fill the runaway bound
 	{15, 8},    // G7: a bad version is deployed at size 0
 }
 
