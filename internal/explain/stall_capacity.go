@@ -129,7 +129,8 @@ func (f *finder) heldRefresh(g *autoscaling.Group) {
 		since:    cmp.Or(r.FrozenTime, max(r.StartTime, r.ProgressTime, g.RefreshWaitEnd()).Add(r.Warmup)),
 		fallback: remedy{"remove the cause, or end the refresh", asctl(g.Namespace, "group cancel-refresh", g.ID)},
 	}
-	if mentions(r.Progress, note.RefreshWaitsForLaunch("", "")) {
+	launch := autoscaling.InstanceID(firstValue(r.Progress, note.RefreshWaitsForLaunch("", "")))
+	if i := f.Instance(g.UID, launch); i != nil && f.now.Sub(i.CreateTime) >= stallPatience {
 		s.problem += ", because a launch does not end"
 	}
 	if mentions(r.Progress, note.RefreshWaitsForDesired(), note.RefreshWaitsForSource("")) {
@@ -171,7 +172,8 @@ func (f *finder) offerRollback(g *autoscaling.Group, told []Finding) {
 		r.Target, asctl(g.Namespace, "group rollback", g.ID), r.Source)
 	for n := range told {
 		t := &told[n]
-		if isFailure := t.class != "" || t.Kind == KindNothingServes; isFailure && t.class != classObstacle {
+		isFailure := t.class != "" || t.Kind == KindNothingServes
+		if isFailure && t.class != classObstacle {
 			t.Advice = strings.TrimSpace(t.Advice + " " + offer)
 		}
 	}

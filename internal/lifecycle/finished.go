@@ -54,7 +54,8 @@ func isFinishedWorker(g *autoscaling.Group, i *autoscaling.Instance, reason note
 
 // countFinish counts a new worker that has exited with status 0 in f, the caller's own copy of the group's refresh.
 func countFinish(tx *fsm.Tx, f *autoscaling.RefreshStatus, i *autoscaling.Instance, reason note.Note) {
-	hasOwnPlace := !i.Canary || f.State != autoscaling.RefreshCanary && !BeingReplaced(tx.Reader, i.Group)[i.Replaces]
+	warmsUpAlone := f.State != autoscaling.RefreshCanary && !BeingReplaced(tx.Reader, i.Group)[i.Replaces]
+	hasOwnPlace := !i.Canary || warmsUpAlone
 	if hasOwnPlace && !f.Promoted {
 		f.Owed += i.Capacity() // its successor is new, too, or the waves would reach no checkpoint
 	}
@@ -124,7 +125,8 @@ func AwaitsRestart(r fsm.Reader, g *autoscaling.Group) bool {
 	}
 	for i := range r.Instances(g.UID) {
 		isSuccessor := lastEnd != 0 && IsFirstLaunch(i) && i.CreateTime.Sub(lastEnd) < ShortService
-		if isSuccessor || i.State.LeavingForGood() && HasFinished(i.UnhealthyReason()) {
+		isFinished := i.State.LeavingForGood() && HasFinished(i.UnhealthyReason())
+		if isSuccessor || isFinished {
 			return true
 		}
 	}

@@ -78,15 +78,20 @@ func lackOfSurge(r fsm.Reader, g *autoscaling.Group) *Obstacle {
 
 // RemovalsInBound returns the obstacle of a group whose leaving instances use up the runaway bound.
 func RemovalsInBound(r fsm.Reader, g *autoscaling.Group) *Obstacle {
-	if r.Counts(g.UID).ByState[autoscaling.TerminatingWait] > 0 {
-		for i := range r.Instances(g.UID) {
-			n := slices.IndexFunc(i.Waits, func(w autoscaling.HookWait) bool { return w.Open() })
-			if i.State == autoscaling.TerminatingWait && n >= 0 {
-				return &Obstacle{Kind: ByRemovals, Why: note.WaitsForHook(i.Waits[n].Hook, i.ID), Instance: i.ID}
-			}
+	unnamed := &Obstacle{Kind: ByRemovals, Why: note.WaitsForRemovals()}
+	if by := r.Counts(g.UID).ByState; by[autoscaling.TerminatingWait]+by[autoscaling.Standby] == 0 {
+		return unnamed
+	}
+	for i := range r.Instances(g.UID) {
+		n := slices.IndexFunc(i.Waits, func(w autoscaling.HookWait) bool { return w.Open() })
+		switch {
+		case i.State == autoscaling.TerminatingWait && n >= 0:
+			return &Obstacle{Kind: ByRemovals, Why: note.WaitsForHook(i.Waits[n].Hook, i.ID), Instance: i.ID}
+		case i.State == autoscaling.Standby && i.IsSetAside():
+			return &Obstacle{Kind: ByRemovals, Why: note.Because(unnamed.Why, note.RefreshWaitsForProtection(i.ID)), Instance: i.ID}
 		}
 	}
-	return &Obstacle{Kind: ByRemovals, Why: note.WaitsForRemovals()}
+	return unnamed
 }
 
 // SurgeAhead returns the capacity that the group could launch now beside instances that it replaces, if hosts had room.

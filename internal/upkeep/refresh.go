@@ -136,6 +136,8 @@ func (d *refreshDecision) canary() *RefreshStep {
 		return d.wait()
 	case d.g.Exclusive && d.replaced > 0: // a wake or a replacement has filled the gap, and is judged like a wave
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshReplacing}
+	case isSettled && d.remaining == 0 && d.capacity == 0 && d.g.Desired == 0: // a scale-in has taken the canary
+		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful, message: note.RefreshNothingServes()}
 	case isSettled && d.remaining == 0 && hasRoom:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.lacksSource(), d.capacity == 0 && d.canTakeRestart(): // the canary fills a gap

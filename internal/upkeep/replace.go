@@ -29,7 +29,7 @@ func ReplaceDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (due b
 }
 
 // ReplaceWake returns when to look again although nothing changes; 0: never. Replacements wait for further checks, and
-// those that are launched first also for the end of a back-off, or for room on hosts.
+// those that are launched first also for the end of a backoff, or for room on hosts.
 func ReplaceWake(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) autoscaling.Time {
 	by := r.Counts(g.UID)
 	if g.State != autoscaling.GroupActive || by.Unhealthy == 0 {
