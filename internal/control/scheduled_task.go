@@ -75,7 +75,8 @@ func (o Operations) checkScheduledTask(tx *fsm.Tx, g *autoscaling.Group, t, was 
 	}
 	isDated := t.Cron == "" || t.EndTime != autoscaling.Never
 	if was == nil && isDated && scaling.CheckRunsLeft(t, tx.Now()) != nil {
-		t.NextRun, t.RetryTime = 0, 0 // an old manifest has to apply to a new cluster
+		t.NextRun = 0 // an old manifest has to apply to a new cluster
+		t.RetryTime = 0
 		return nil
 	}
 	return planNextRun(tx, t)

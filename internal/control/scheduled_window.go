@@ -55,7 +55,8 @@ func WindowCapacity(r fsm.Reader, g *autoscaling.Group, limit int) int32 {
 		_, isByOpen := a.Cause.Find(note.RecommendsWindow("", ""))
 		_, isByClosed := a.Cause.Find(note.RecommendsNoWindow())
 		_, isLimited := a.Cause.Find(note.RecommendsLimited("", ""))
-		if isByOpen || isByClosed && isLimited {
+		isPartlyReleased := isByClosed && isLimited
+		if isByOpen || isPartlyReleased {
 			return min(a.To, largestRecommendation(a.Decision)) // the rest is of min_size or a schedule
 		}
 		wasOpen := func(rule *autoscaling.Rule) bool {

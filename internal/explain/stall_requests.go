@@ -65,7 +65,10 @@ func (f *finder) heldRequests(g *autoscaling.Group, statuses []autoscaling.RuleS
 func (f *finder) couldMove(g *autoscaling.Group, a *autoscaling.AlarmTask) bool {
 	for _, id := range a.Rules {
 		rule := f.Rule(g.UID, id)
-		if rule != nil && !rule.Disabled && (rule.Step != nil || scaling.Propose(rule, scaling.InputOf(g)).To != g.Desired) {
+		if rule == nil || rule.Disabled {
+			continue
+		}
+		if rule.Step != nil || scaling.Propose(rule, scaling.InputOf(g)).To != g.Desired {
 			return true
 		}
 	}
@@ -115,11 +118,13 @@ func (f *finder) refusedRequest(g *autoscaling.Group, s stall, source string, fl
 	}
 	switch {
 	case refused.Kind == autoscaling.ScaleOut && g.Desired < g.Max:
-		s.kind, s.fallback = KindScaleOutHeld, resizeByHand(g, g.Desired+1)
+		s.kind = KindScaleOutHeld
+		s.fallback = resizeByHand(g, g.Desired+1)
 		s.problem += fmt.Sprintf(" asks for more, and group %s stays at %d of at most %d", g.ID, g.Desired, g.Max)
 		s.isSurprising = moved.Kind == autoscaling.ScaleIn
 	case refused.Kind == autoscaling.ScaleIn && g.Desired > floor && !f.isOutvoted(g, source):
-		s.kind, s.fallback = KindScaleInHeld, resizeByHand(g, g.Desired-1)
+		s.kind = KindScaleInHeld
+		s.fallback = resizeByHand(g, g.Desired-1)
 		s.problem += fmt.Sprintf(" asks for less, and group %s stays at %d", g.ID, g.Desired)
 	default:
 		return
@@ -140,7 +145,8 @@ func (f *finder) standingRefusal(g *autoscaling.Group, source string) (newest *a
 			break
 		}
 		isRefusal := a.Status == autoscaling.ActivityRejected && a.Trigger.Source == source
-		if isRefusal && (newest == nil || a.LastTime > newest.LastTime) {
+		isNewer := newest == nil || a.LastTime > newest.LastTime
+		if isRefusal && isNewer {
 			newest = a
 		}
 	}

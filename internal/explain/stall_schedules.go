@@ -69,7 +69,9 @@ func (f *finder) lostRun(g *autoscaling.Group, t *autoscaling.ScheduledTask) {
 	if why, _ := TaskObstacle(f.Reader, g, t); why != "" || found.Command == "" {
 		return
 	}
-	if a := f.Activity(run.Activity); a != nil && a.Reason == autoscaling.NoChange || isIntended(run.Reason) {
+	refusal := f.Activity(run.Activity)
+	changesNothing := refusal != nil && refusal.Reason == autoscaling.NoChange
+	if changesNothing || isIntended(run.Reason) {
 		if run.Outcome == autoscaling.RunRefused {
 			return
 		}
@@ -167,7 +169,8 @@ func (f *finder) scheduledMinimum(g *autoscaling.Group) (raiser *autoscaling.Sch
 // isKeptByRule reports whether an active rule may need the desired capacity.
 func (f *finder) isKeptByRule(g *autoscaling.Group) bool {
 	for rule := range f.Rules(g.UID) {
-		if rule.IsActive() && (rule.Window == nil || scaling.WindowIsOpen(rule.Window, f.now)) {
+		appliesNow := rule.Window == nil || scaling.WindowIsOpen(rule.Window, f.now)
+		if rule.IsActive() && appliesNow {
 			return true
 		}
 	}

@@ -110,7 +110,8 @@ func (s *Rules) setRules(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 		return
 	}
 	isFirst := s.rules == nil
-	s.rules, s.windowReadAt = rules, nil
+	s.rules = rules
+	s.windowReadAt = nil
 	s.scaler.SetRules(rules)
 	s.scaler.RestoreBelief(g.Latency)
 	if isFirst {
@@ -203,7 +204,8 @@ func (s *Rules) windowCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
 		return 0
 	}
 	if was := s.windowReadAt; was == nil || was.Desired != g.Desired || was.Generation != g.Generation {
-		s.fromWindow, s.windowReadAt = control.WindowCapacity(r, g, autoscaling.MaxActivities), g
+		s.fromWindow = control.WindowCapacity(r, g, autoscaling.MaxActivities)
+		s.windowReadAt = g
 	}
 	return s.fromWindow
 }

@@ -18,7 +18,8 @@ import (
 // sendAhead takes those steps. A rule or a task that the server refuses may need the new group, and so keeps its place.
 func (a *applier) sendAhead(ctx context.Context) error {
 	movesInstances := func(s *step) bool {
-		return s.current != nil && s.changes() && (s.kind == resource.Groups || s.kind == resource.Configurations)
+		movesInstances := s.kind == resource.Groups || s.kind == resource.Configurations
+		return s.current != nil && s.changes() && movesInstances
 	}
 	if a.Flags.DryRun || !slices.ContainsFunc(a.steps, movesInstances) {
 		return nil

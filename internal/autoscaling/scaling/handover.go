@@ -48,11 +48,13 @@ func (h *Handover) AddTask(t *autoscaling.ScheduledTask, rule *autoscaling.Rule,
 		run = t.LastRun.Time
 	}
 	if run > h.run {
-		h.Scheduled, h.run = size, run
+		h.Scheduled = size
+		h.run = run
 	}
 }
 
 // FollowsLoadDown reports whether the rule is of a kind that lowers desired by itself.
 func FollowsLoadDown(r *autoscaling.Rule) bool {
-	return r.Load != nil || r.TargetTracking != nil && !r.TargetTracking.DisableScaleIn
+	tracksDown := r.TargetTracking != nil && !r.TargetTracking.DisableScaleIn
+	return r.Load != nil || tracksDown
 }

@@ -31,7 +31,8 @@ func (m mountReader) isTwin(home *autoscaling.VolumeHome) bool {
 	})
 	return hasSavedTwin || m.unplaced.haveTwinOf(home) || slices.ContainsFunc(m.inner[home.Below], func(other *autoscaling.VolumeHome) bool {
 		isBeside := other.Store == home.Store && other.Mount.Namespace == home.Mount.Namespace
-		hasPlace := other.Within == home.Within && (home.Within != "" || other.Mount.Path == home.Mount.Path)
+		pathsAgree := home.Within != "" || other.Mount.Path == home.Mount.Path
+		hasPlace := other.Within == home.Within && pathsAgree
 		return isBeside && hasPlace && other.Mount.Group != home.Mount.Group && !other.Left && !other.Released
 	})
 }

@@ -21,7 +21,8 @@ func (o Owner) IsCopy(own, other *Cluster, id string) bool {
 	}
 	ours, isTelling := own.outline(o.Project.Name)
 	theirs, _ := other.outline(project)
-	return project == o.Project.Name || isTelling && maps.Equal(ours, theirs)
+	looksAlike := isTelling && maps.Equal(ours, theirs)
+	return project == o.Project.Name || looksAlike
 }
 
 // outline returns what the copies of a project share: for each service, the image without its tag, and the names of the

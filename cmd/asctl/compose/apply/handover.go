@@ -212,7 +212,8 @@ func (t *Turn) runsNothing() bool {
 
 // delayStop keeps a service that the files stop until the others that get its requests are ready.
 func (p *planner) delayStop(t *Turn, routes []route) {
-	if t.had.GetDesiredCapacity() == 0 && t.had.ScaleToZero == nil || t.had.GetMaxSize() == 0 {
+	isStopped := t.had.GetDesiredCapacity() == 0 && t.had.ScaleToZero == nil
+	if isStopped || t.had.GetMaxSize() == 0 {
 		return
 	}
 	for _, heir := range p.Turns {

@@ -49,7 +49,8 @@ func (p *planner) breaks(o Operation, id string) bool {
 	if t.IsNew() {
 		return p.isRemovedTask(id) && t.HasTask() // it may be the same task under a new name
 	}
-	return p.mayUse(id, t) && p.stopsContainers(t) || losesName(t.had, t.Group)
+	interrupts := p.mayUse(id, t) && p.stopsContainers(t)
+	return interrupts || losesName(t.had, t.Group)
 }
 
 func (p *planner) isRemovedTask(id string) bool {
@@ -104,7 +105,8 @@ func (p *planner) awaitStores() {
 			continue
 		}
 		for _, t := range p.Turns {
-			runs := t.HasTask() && (t.IsNew() || p.stopsContainers(t))
+			deploys := t.IsNew() || p.stopsContainers(t)
+			runs := t.HasTask() && deploys
 			isOrdered := p.needs(t, store, map[*Turn]bool{}) || p.needs(store, t, map[*Turn]bool{})
 			if runs && !isOrdered && t.Configuration.Image != store.Configuration.Image {
 				t.Awaits = append(t.Awaits, store.ID)
