@@ -63,7 +63,9 @@ func WindowCapacity(r fsm.Reader, g *autoscaling.Group, limit int) int32 {
 			return rule.Window != nil && rule.IsActive() && scaling.WindowIsOpen(rule.Window, a.StartTime)
 		}
 		isAddedByAlarm := a.Trigger.Kind == autoscaling.TriggerAlarm && a.To > a.From
-		if !isAddedByAlarm && !slices.ContainsFunc(continuous, wasOpen) {
+		isCutByMax := a.From > g.Max && a.To == g.Max && a.Trigger.Kind != autoscaling.TriggerRule
+		choosesSize := !isAddedByAlarm && !isCutByMax
+		if choosesSize && !slices.ContainsFunc(continuous, wasOpen) {
 			break
 		}
 	}

@@ -28,6 +28,8 @@ func TestTheCapacityOfAWindowIsReleased(t *testing.T) {
 		"pause web|" + end + "|new leader|resume web":                                      1,
 		end + "|advance 1m|set-desired web 6|new leader|advance 1m":                        6,
 		"set-desired web 8|advance 1m":                                                     8,
+		"update web max=3|delete-rule web/day":                                             1,
+		"pause web|" + end + "|update web max=3|resume web":                                1,
 		"delete-rule web/day":                                                              1,
 		"pause web; update-rule web/day disabled":                                          1,
 		"second window|delete-rule web/day":                                                2,
