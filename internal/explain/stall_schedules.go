@@ -98,22 +98,28 @@ func (f *finder) catchUpCommand(g *autoscaling.Group, t *autoscaling.ScheduledTa
 		}
 		return asctl(g.Namespace, "rule execute", g.ID+"/"+t.Rule)
 	}
-	var flags []string
-	add := func(flag string, is int32, sizeOf func(*autoscaling.Capacity) *int32) {
+	wanted := func(is int32, sizeOf func(*autoscaling.Capacity) *int32) int32 {
 		for other := range f.ScheduledTasks(g.UID) {
 			isLater := other.LastRun != nil && other.LastRun.Time > t.LastRun.Time
 			if isLater && other.Capacity != nil && sizeOf(other.Capacity) != nil {
-				return
+				return is
 			}
 		}
-		if size := sizeOr(sizeOf(t.Capacity), is); size != is {
+		return sizeOr(sizeOf(t.Capacity), is)
+	}
+	least := wanted(g.Min, func(c *autoscaling.Capacity) *int32 { return c.Min })
+	most := wanted(g.Max, func(c *autoscaling.Capacity) *int32 { return c.Max })
+	desired := wanted(g.Desired, func(c *autoscaling.Capacity) *int32 { return c.Desired })
+	var flags []string
+	add := func(flag string, is, size int32) {
+		if size != is {
 			flags = append(flags, flag, formatSize(size))
 		}
 	}
-	add("--min", g.Min, func(c *autoscaling.Capacity) *int32 { return c.Min })
-	add("--max", g.Max, func(c *autoscaling.Capacity) *int32 { return c.Max })
-	if !hasMoved {
-		add("--desired", g.Desired, func(c *autoscaling.Capacity) *int32 { return c.Desired })
+	add("--min", g.Min, least)
+	add("--max", g.Max, most)
+	if !hasMoved && desired != g.Desired {
+		add("--desired", g.Desired, min(max(desired, least), most))
 	}
 	if flags == nil {
 		return ""

@@ -63,6 +63,7 @@ func TestWhatHoldsAGroupIsTold(t *testing.T) {
 		{twoAlarms + "pause web; task web/day in=1m rule=add; advance 1m; run web; advance 11m; run web",
 			"WARNING TASK_NOT_RUN", "EXPIRED", "rule execute web/add"},
 		{missed, "WARNING TASK_NOT_RUN", "MISSED", "group update web --min 6"},
+		{"task web/day in=1m desired=6; advance 20m; run web; update web max=3", "WARNING TASK_NOT_RUN", "--desired 3"},
 		{missed + "; update web min=6; drive"},
 		{missed + "; task web/night in=1m min=1; advance 1m; run web"},
 		{"task web/old in=-8760h min=6"},
