@@ -8,7 +8,7 @@ import (
 )
 
 // replacingKinds are the activities that may remove an instance ahead of its successor.
-var replacingKinds = []autoscaling.ActivityKind{autoscaling.Replace, autoscaling.Refresh, autoscaling.Remove}
+var replacingKinds = []autoscaling.ActivityKind{autoscaling.Replace, autoscaling.Refresh, autoscaling.Remove, autoscaling.Detach}
 
 // IsBetweenInstances reports whether a group without an instance in service only waits for the successor of a sound one.
 // It then has a version that works, so a new one has to be tried.
@@ -46,5 +46,6 @@ func hasGivenWay(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bo
 	}
 	a := r.Activity(i.Leaving)
 	isReplaced := a != nil && slices.Contains(replacingKinds, a.Kind)
-	return isReplaced || i.IsSetAside()
+	standsBy := i.State == autoscaling.EnteringStandby || i.State == autoscaling.Standby
+	return isReplaced || standsBy || i.IsSetAside()
 }

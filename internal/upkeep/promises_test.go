@@ -2,6 +2,7 @@ package upkeep_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -236,4 +237,34 @@ func TestLastingTroubleOfTwoInstancesReplacesOneAtATime(t *testing.T) {
 	d.wantState(autoscaling.InService, "i2")
 	d.run("advance 10s")
 	d.wantState(autoscaling.Terminated, "i2")
+}
+
+func TestMachinesThatAreBornBrokenStayWithinTheBoundDespiteAHook(t *testing.T) {
+	d := newDeployment(t, "desired=0", nil)
+	d.run("update web max=6; hook web/save TERMINATING timeout=1h")
+	d.Exec("set-desired web 6")
+	g := d.Group("web")
+	bound := int(g.Max + g.Surge() + g.Max) // the last are those that may be leaving
+	held := map[autoscaling.InstanceID]bool{}
+	for range 6 * 60 {
+		for d.Step() {
+			live := slices.Collect(d.View().Instances(g.UID))
+			if len(live) > bound {
+				t.Fatalf("%d instances, want at most %d", len(live), bound)
+			}
+			for _, i := range live {
+				if i.State == autoscaling.PendingProceed {
+					d.Write(func(tx *fsm.Tx) { lifecycle.FailLaunch(tx, i, "it hangs") })
+				}
+				if i.State == autoscaling.TerminatingWait {
+					held[i.ID] = true
+				}
+			}
+		}
+		d.Advance(time.Minute)
+		d.Expire()
+	}
+	if len(held) <= bound {
+		t.Errorf("the hook has held %d instances, too few to test a bound of %d", len(held), bound)
+	}
 }

@@ -189,6 +189,8 @@ func TestVersionIsTriedBetweenTwoInstances(t *testing.T) {
 	for name, leaveGap := range map[string]func(deployment){
 		"deploy":  func(d deployment) { d.apply("v2") },
 		"removal": func(d deployment) { d.run("remove web instances=i1") },
+		"detach":  func(d deployment) { d.run("detach web instances=i1") },
+		"standby": func(d deployment) { d.run("quotas instances=2; enter-standby web instances=i1") },
 		"age":     func(d deployment) { d.run("update web lifetime=1h; drive; advance 1h") },
 		"withdrawn canary": func(d deployment) {
 			d.apply("v2")
