@@ -49,6 +49,9 @@ var aheadKinds = [][]*resource.Kind{
 var curableCodes = []codes.Code{codes.InvalidArgument, codes.NotFound, codes.FailedPrecondition, codes.AlreadyExists}
 
 func (a *applier) mayGoAhead(s *step) bool {
+	if rule, _ := s.current.(*pb.Rule); rule.GetWindow() != nil {
+		return false // it gives up capacity at once, which the group's new min_size may be meant to keep
+	}
 	if s.document == nil {
 		return true
 	}
