@@ -132,6 +132,8 @@ func (f *finder) heldRefresh(g *autoscaling.Group) {
 	launch := autoscaling.InstanceID(firstValue(r.Progress, note.RefreshWaitsForLaunch("", "")))
 	if i := f.Instance(g.UID, launch); i != nil && f.now.Sub(i.CreateTime) >= stallPatience {
 		s.problem += ", because a launch does not end"
+	} else if i != nil && lifecycle.EndsPredecessor(i) {
+		return // a wave has just started
 	}
 	if mentions(r.Progress, note.RefreshWaitsForDesired(), note.RefreshWaitsForSource("")) {
 		if o := upkeep.WhyShort(f.Reader, g, f.now); o != nil {

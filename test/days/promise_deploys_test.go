@@ -40,7 +40,11 @@ func (d *days) checkDeploy() {
 		takes:      d.files.canaryTime + d.program.startTime(),
 		exceptions: []*exception{runawayBound, protectedAboveMax, hungLaunch, failingChecks},
 	}
-	launched := count(d.launching, isNew) + count(d.serving, isNew)
+	isGoal := isNew
+	if refresh.GetState() == pb.Refresh_ROLLING_BACK {
+		isGoal = func(w *worker) bool { return w.version == int(refresh.GetSource().GetVersion()) }
+	}
+	launched := count(d.launching, isGoal) + count(d.serving, isGoal)
 	g.progress = [...]int{p.version, int(refresh.GetState()), int(refresh.GetRemaining()), launched}
 	if isAtCanary { // a scale-in or the user may take the canary, whose time then starts again
 		g.progress = [...]int{p.version, d.desired, d.onStandby}

@@ -94,6 +94,7 @@ func (d *days) standBy(r dice) {
 		return
 	}
 	w.wasOnStandby = true
+	d.acceptSize()
 	d.after(r.minutes(5, 40), func() {
 		if !d.asctl("instance", "exit-standby", name) {
 			w.isForced = true
