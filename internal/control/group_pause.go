@@ -50,6 +50,7 @@ func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Grou
 		}
 		if g.State != autoscaling.GroupActive {
 			g.State = autoscaling.GroupActive
+			g.AllFailSince = 0 // no pass has followed the checks meanwhile
 			touchMeta(tx, &g.Meta)
 		}
 		return true

@@ -222,3 +222,14 @@ func TestVersionIsTriedIfAWorkerRestartsDuringItsPreDeploy(t *testing.T) {
 	d.Write(func(tx *fsm.Tx) { lifecycle.EndJob(tx, job, autoscaling.JobSucceeded, "") })
 	d.workUntil(autoscaling.RefreshRolledBack, time.Hour, time.Second)
 }
+
+func TestTroubleAfterAPauseGetsItsOwnMinute(t *testing.T) {
+	d := newDeployment(t, "health=PROVIDER,BALANCER grace=0s desired=2", nil)
+	d.checkInTurn(false, "i1", "i2")
+	d.run("pause web")
+	d.checkInTurn(true, "i1", "i2")
+	d.run("advance 1h")
+	d.checkInTurn(false, "i1", "i2")
+	d.run("advance 10s; resume web")
+	d.wantState(autoscaling.InService, "i1", "i2")
+}

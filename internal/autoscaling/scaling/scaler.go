@@ -140,7 +140,7 @@ func (s *Scaler) Step(now autoscaling.Time, f Fleet, observe func(*autoscaling.R
 		switch {
 		case now < r.next:
 		case r.rule.Window != nil:
-			if r.stepWindow(now) {
+			if r.stepWindow(now, &s.fleet) {
 				s.release.windowEnded(wasSet)
 			}
 		default:

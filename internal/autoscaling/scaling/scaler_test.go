@@ -344,6 +344,14 @@ func TestOthersTakeOverWhenAWindowEnds(t *testing.T) {
 	g.expect(t, 2, 2, 2, 6, 6, 6, 6, 2)
 }
 
+func TestANewLeaderReleasesAWindowThatHasJustEndedWithoutAnActivity(t *testing.T) {
+	for desired, want := range map[int32]int32{6: 0, 5: 5} {
+		g := newScaled(desired, morningRule())
+		g.time = midnight.Add(3 * time.Minute)
+		g.expect(t, want)
+	}
+}
+
 func TestANewLeaderReleasesWhatAWindowHasSet(t *testing.T) {
 	for _, c := range []struct{ fromWindow, scheduled, want int32 }{{6, 0, 0}, {6, 4, 4}, {0, 0, 6}} {
 		g := newScaled(6, morningRule())

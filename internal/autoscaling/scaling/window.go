@@ -6,6 +6,9 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
+// missedEnd is how long after the end of a window a new leader still lowers desired for it.
+const missedEnd = 15 * time.Minute
+
 // window is the state of a window rule.
 type window struct {
 	isOpen bool
@@ -14,19 +17,19 @@ type window struct {
 }
 
 // stepWindow evaluates a window rule, and reports whether it has stopped to hold capacity.
-func (r *ruleState) stepWindow(now autoscaling.Time) (released bool) {
-	known := r.next != autoscaling.Never
+func (r *ruleState) stepWindow(now autoscaling.Time, f *Fleet) (released bool) {
+	first, known := r.time == autoscaling.Never, r.next != autoscaling.Never
 	// The rule is due once a period even between start and end, since the Fleet may change.
 	r.time, r.sight, r.next = now, sightWhole, now.Add(autoscaling.DefaultRulePeriod)
 	if !known || r.window.until != autoscaling.Never && now >= r.window.until {
-		released = r.moveWindow(now) && !r.rule.Observes
+		released = r.moveWindow(now, f, first) && !r.rule.Observes
 	}
 	r.next = autoscaling.Earliest(r.next, r.window.until)
 	return released
 }
 
 // moveWindow finds the window that is open now, or else the next one.
-func (r *ruleState) moveWindow(now autoscaling.Time) (released bool) {
+func (r *ruleState) moveWindow(now autoscaling.Time, f *Fleet, first bool) (released bool) {
 	w, before := r.rule.Window, r.out
 	r.out, r.window = 0, window{}
 	cron, err := autoscaling.ParseCron(w.Cron, w.TimeZone)
@@ -36,6 +39,11 @@ func (r *ruleState) moveWindow(now autoscaling.Time) (released bool) {
 	capacity := r.withSpare(float64(w.Capacity))
 	if r.window = windowAt(cron, w.Duration, now); r.window.isOpen {
 		r.out = capacity
+	}
+	if first && !r.window.isOpen && f.Desired == min(capacity, f.Max) {
+		// The previous leader may have stopped just before the end.
+		start := cron.Next(max(now.Add(-missedEnd), r.rule.UpdateTime).Add(-w.Duration))
+		return start != autoscaling.Never && start <= now
 	}
 	return r.out < before
 }
