@@ -33,7 +33,8 @@ const (
 func TestMain(m *testing.M) {
 	// In virtual time, goroutines mostly take turns. That is faster and more repeatable on one thread.
 	runtime.GOMAXPROCS(1)
-	debug.SetGCPercent(400)
+	// Cobra keeps the commands of each run of asctl, about 50 MB for a seed. So the heap must not grow far beyond them.
+	debug.SetGCPercent(50)
 	m.Run()
 }
 
