@@ -46,18 +46,28 @@ func coolDownAfterService(tx *fsm.Tx, a *autoscaling.Activity) {
 		return
 	}
 	tx.ChangeGroup(a.Group, func(g *autoscaling.Group) bool {
-		startCooldown(tx, g, a, note.CooldownAfterService(a.ID, a.Kind))
+		g.CooldownUntil = cooldownEnd(a)
+		g.CooldownCause = note.CooldownAfterService(a.ID, a.Kind)
 		return true
 	})
 }
 
 // coolDownAfterEnd starts the cooldown of an ended activity that has launched or removed something, and reports whether
-// it has changed g, the caller's own copy.
+// it has changed g, the caller's own copy. The event comes here even if the cooldown has begun earlier, since programs
+// take it for the last one of an activity.
 func coolDownAfterEnd(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) bool {
-	if a.LaunchesDone+a.RemovalsDone == 0 || !extendsCooldown(g, a, tx.Now()) {
+	starts := a.LaunchesDone+a.RemovalsDone > 0 && extendsCooldown(g, a, tx.Now())
+	isRunning := a.Removals > 0 && g.CooldownUntil > tx.Now() && g.CooldownCause == note.CooldownAfterService(a.ID, a.Kind)
+	if !starts && !isRunning {
 		return false
 	}
-	startCooldown(tx, g, a, note.CooldownBecause(a.ID, a.Kind, a.Status))
+	until := cooldownEnd(a)
+	g.CooldownUntil = until
+	g.CooldownCause = note.CooldownBecause(a.ID, a.Kind, a.Status)
+	tx.Emit(autoscaling.Event{
+		Type: autoscaling.EventCooldownStarted, Namespace: a.Namespace, GroupID: a.GroupID, Group: a.Group, Activity: a.ID,
+		Message: note.CooldownStarted(until), Details: autoscaling.NewDetails("until", until.String()),
+	})
 	return true
 }
 
@@ -77,14 +87,4 @@ func cooldownEnd(a *autoscaling.Activity) autoscaling.Time {
 
 func extendsCooldown(g *autoscaling.Group, a *autoscaling.Activity, now autoscaling.Time) bool {
 	return a.Cooldown() > 0 && cooldownEnd(a) > max(now, g.CooldownUntil)
-}
-
-func startCooldown(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, cause note.Note) {
-	until := cooldownEnd(a)
-	g.CooldownUntil = until
-	g.CooldownCause = cause
-	tx.Emit(autoscaling.Event{
-		Type: autoscaling.EventCooldownStarted, Namespace: a.Namespace, GroupID: a.GroupID, Group: a.Group, Activity: a.ID,
-		Message: note.CooldownStarted(until), Details: autoscaling.NewDetails("until", until.String()),
-	})
 }
