@@ -143,3 +143,9 @@ func TestABrokenDeployAtSizeZeroOffersTheRollback(t *testing.T) {
 	s.ExecAll("set-desired web 1; drive")
 	wantFinding(t, s, nil, "asctl group rollback web")
 }
+
+func TestAFailedLaunchIsToldBehindALaterOneThatWorked(t *testing.T) {
+	s := script.After(twoWorkers + "hook web/up LAUNCHING timeout=10m default=ABANDON; set-desired web 3; drive; " +
+		"set-desired web 4; drive; complete web CONTINUE instance=i4 hook=up; drive; advance 10m; drive; advance 10s; drive")
+	wantFinding(t, s, nil, "WARNING SCALE_OUT_HELD")
+}

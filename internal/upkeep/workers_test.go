@@ -233,3 +233,13 @@ func TestTroubleAfterAPauseGetsItsOwnMinute(t *testing.T) {
 	d.run("advance 10s; resume web")
 	d.wantState(autoscaling.InService, "i1", "i2")
 }
+
+func TestRefreshNamesAWithdrawnCanaryThatFillsTheBound(t *testing.T) {
+	d := newWorkers(t, 1, 1)
+	for _, canary := range []string{"i2", "i3"} {
+		d.apply("version-of-" + canary)
+		d.wantReason(d.protectSelf(canary, time.Hour), "")
+	}
+	d.apply("v4")
+	d.want("3 CANARY: 1×v1, launches v1", "protection of "+string(d.InstanceNamed("i2").ID))
+}

@@ -26,7 +26,7 @@ func (d *days) checkGrowth() {
 		rise("the load rule", false, blindness)
 	}
 	if f.hasAlarms() && d.metric() > highThreshold {
-		rise("the alarm", true, blindness, scaleOut, runawayBound, badVersion)
+		rise("the alarm", true, blindness, scaleOut, runawayBound, badVersion, failingChecks)
 	}
 	isSaturated := len(d.serving) >= d.desired && count(d.serving, (*worker).isBusy) == len(d.serving)
 	if f.has(trackingRule) && isSaturated {

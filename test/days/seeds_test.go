@@ -12,19 +12,17 @@ var knownSeeds = []struct {
 	seed  uint64
 	hours int
 }{
-	{14, 12},   // G1, G4: a hook holds canaries that never served, and all old workers are protected
-	{28, 10},   // G1, G2: alarms ask while a removed worker ends its task
-	{119, 18},  // G2: a window ends beside an alarm without rules
-	{25, 17},   // G3: a scale-in finds no other instance than a protected canary
-	{10, 11},   // G3: a canary that has protected itself is withdrawn
-	{21, 17},   // G3: a protected worker reaches its lifetime
-	{11, 10},   // G4: the workers of a good version exit with 0 after some tasks
-	{27, 7},    // G5: one apply adds hooks and removes instances
-	{4, 12},    // G6: both instances fail their checks
-	{22, 47},   // G4, G6: protected surplus takes the surge; a warm instance replaces one of two that fail
-	{1012, 64}, // G7: a launch hangs, while later ones succeed
-	{1054, 68}, // G7: withdrawn canaries fill the runaway bound
-	{15, 8},    // G7: a bad version is deployed at size 0
+	{14, 12},  // G1, G4: a hook holds canaries that never served, and all old workers are protected
+	{28, 10},  // G1, G2: alarms ask while a removed worker ends its task
+	{119, 18}, // G2: a window ends beside an alarm without rules
+	{25, 17},  // G3: a scale-in finds no other instance than a protected canary
+	{10, 11},  // G3: a canary that has protected itself is withdrawn
+	{21, 17},  // G3: a protected worker reaches its lifetime
+	{11, 10},  // G4: the workers of a good version exit with 0 after some tasks
+	{27, 7},   // G5: one apply adds hooks and removes instances
+	{4, 12},   // G6: both instances fail their checks
+	{22, 47},  // G4, G6: protected surplus takes the surge; a warm instance replaces one of two that fail
+	{15, 8},   // G7: a bad version is deployed at size 0
 }
 
 func TestKnownSeedsKeepThePromises(t *testing.T) {
