@@ -24,7 +24,7 @@ fuzz_past_known_inputs() {
 	has_fuzzed || [ -z "$known" ] || fuzz "$1" $((known + 100))x
 }
 
-found=$(git grep --untracked -oE '^func Fuzz\w*' -- '*_test.go')
+found=$(git grep --no-color --untracked -oE '^func Fuzz\w*' -- '*_test.go')
 all=$(echo "$found" | sed 's/func //')
 in_turn=
 for entry in $all; do

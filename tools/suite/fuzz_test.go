@@ -21,8 +21,8 @@ func TestFuzzingPassesOnlyAfterNewInputs(t *testing.T) {
 	t.Setenv("TOOLS", here+"/..")
 	p := newProject(t)
 	must(t, os.WriteFile("var/go", []byte(slowFuzzer), 0o644))
-	p.sh(`chmod +x var/go; cp "$TOOLS/fuzz.sh" "$TOOLS/go-env.sh" tools`)
-	for target, pattern := range map[string]string{"FuzzSlow": `-fuzztime 150x .*\nexit 0`, "FuzzSkips": `did not run\)\nexit 1`} {
+	p.sh(`chmod +x var/go; cp "$TOOLS/fuzz.sh" "$TOOLS/go-env.sh" tools; git config color.ui always`)
+	for target, pattern := range map[string]string{"FuzzSlow": `-fuzz \^FuzzSlow\$ -fuzztime 150x .*\nexit 0`, "FuzzSkips": `did not run\)\nexit 1`} {
 		p.sh("echo func " + target + " >a/untracked_test.go")
 		for _, turn := range words("0 1 2 3") {
 			t.Setenv("SOAK_TURN", turn)
