@@ -14,4 +14,5 @@ jobs:
     with:
       list: make -s soak-parts
       # Nobody commits the table here, so the number of the run brings the next cases.
-      run: make soak PART="$NAME" SOAK_SEED=$((10000 + GITHUB_RUN_NUMBER))
+      # The name keeps apart the seeds of parts with the same tests, such as month and month-2.
+      run: make soak PART="$NAME" SOAK_SEED=$((10000 + GITHUB_RUN_NUMBER + $(echo "$NAME" | cksum | cut -c1-5)))
