@@ -8,12 +8,17 @@ type Usage struct {
 	// LeavingServed is the capacity of the instances that have served and are
 	// leaving for good, and of those that were given up with their host, were set aside or linger.
 	LeavingServed int32
+	// Finishing is the part of LeavingServed whose machines run only to end their tasks.
+	Finishing int32
 }
 
 // Add adds an instance. Instances on standby do not use the bound, and the warm pool has its own: WarmBound.
 func (u *Usage) Add(i *Instance) {
 	switch {
 	case i.State.Final(), i.Warm:
+	case i.IsFinishing():
+		u.LeavingServed += i.Capacity()
+		u.Finishing += i.Capacity()
 	case i.HostLost, i.IsSetAside(), i.lingers():
 		u.LeavingServed += i.Capacity()
 	case i.State.Counted() || !i.Served:
@@ -39,6 +44,12 @@ func (i *Instance) lingers() bool {
 	return isStopped && i.StopTimeout > DefaultStopTimeout
 }
 
+// HasTooManyLeaving reports whether launches wait for leaving instances. Up to max_size of those that are finishing do not
+// count, so that long tasks stop no repair and no rollback.
+func (u Usage) HasTooManyLeaving(g *GroupSpec) bool {
+	return u.LeavingServed-min(u.Finishing, g.Max) > g.Max
+}
+
 // Room returns how much capacity may be launched now. waiting reports whether
 // launches must wait for machines that are being deleted.
 //
@@ -46,7 +57,7 @@ func (i *Instance) lingers() bool {
 // served is in one of the two sums until its machine is confirmed deleted.
 func (u Usage) Room(g *GroupSpec) (room int32, waiting bool) {
 	bound := g.Max + g.Surge()
-	if u.LeavingServed > g.Max && !g.FailsOver() { // such a group leaves at most one machine on each lost host
+	if u.HasTooManyLeaving(g) && !g.FailsOver() { // such a group leaves at most one machine on each lost host
 		return 0, true
 	}
 	return max(0, bound-u.Bound), u.Bound >= bound

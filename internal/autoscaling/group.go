@@ -83,6 +83,12 @@ type GroupSpec struct {
 	Backup *BackupPolicy `cbor:"49,keyasint,omitempty" level:"5"`
 	// MaxConnections is how many connections an instance takes through the service names; 0: unknown.
 	MaxConnections int32 `cbor:"50,keyasint,omitempty" level:"5"`
+	// BusyCheck is nil unless a caller has set it. An instance's own is BusyCheckOf.
+	BusyCheck *BusyCheck `cbor:"52,keyasint,omitempty" level:"6"`
+	// SingleUse makes it a success if an instance ends after it has entered service.
+	SingleUse bool `cbor:"53,keyasint,omitempty" level:"6"`
+	// MaxLaunchesPerHour is a hard bound on the group's launches; 0: there is none.
+	MaxLaunchesPerHour int32 `cbor:"54,keyasint,omitempty" level:"6"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.
@@ -107,6 +113,8 @@ type GroupStatus struct {
 	// AllFailSince is set while all instances in service fail a check. StormEndTime is when that or a storm last ended.
 	AllFailSince Time `cbor:"121,keyasint,omitempty" time:"since" level:"6"`
 	StormEndTime Time `cbor:"122,keyasint,omitempty" time:"since" level:"6"`
+	// BusySurplusSince is set while capacity above desired stays because its instances are busy.
+	BusySurplusSince Time `cbor:"123,keyasint,omitempty" time:"since" level:"6"`
 	// FirstUse records when the group first used each configuration version.
 	// Termination policies compare these ages.
 	FirstUse []ConfigurationUse `cbor:"71,keyasint,omitempty"`

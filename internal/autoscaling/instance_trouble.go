@@ -20,6 +20,9 @@ type Trouble struct {
 	MemoryKills *MemoryKills `cbor:"88,keyasint,omitempty" level:"4"`
 
 	WithdrawTime Time `cbor:"112,keyasint,omitempty" time:"since" level:"6"`
+
+	Finish    *Finish `cbor:"113,keyasint,omitempty" level:"6"`
+	ForcedOut bool    `cbor:"114,keyasint,omitempty" level:"6"`
 }
 
 // noTrouble is never written.

@@ -14,6 +14,7 @@ type ProgramSettings struct {
 	DefaultWarmup time.Duration  `cbor:"5,keyasint,omitempty"`
 	LaunchTimeout time.Duration  `cbor:"6,keyasint,omitempty"`
 	MinUptime     *time.Duration `cbor:"7,keyasint,omitempty"`
+	BusyCheck     *BusyCheck     `cbor:"8,keyasint,omitempty" level:"6"`
 }
 
 // ProgramPool is how a pool reaches and checks a program.
@@ -34,7 +35,7 @@ type KeptSettings struct {
 func (g *GroupSpec) ProgramSettings() ProgramSettings {
 	s := ProgramSettings{
 		HealthTypes: g.HealthCheck.Types, Probe: g.HealthCheck.Probe, GracePeriod: g.HealthCheck.GracePeriod,
-		DefaultWarmup: g.DefaultWarmup, LaunchTimeout: g.LaunchTimeout, MinUptime: g.MinUptime,
+		DefaultWarmup: g.DefaultWarmup, LaunchTimeout: g.LaunchTimeout, MinUptime: g.MinUptime, BusyCheck: g.BusyCheck,
 	}
 	for _, b := range g.Balancers {
 		s.Pools = append(s.Pools, ProgramPool{Port: b.Port, HealthPath: b.HealthPath, CheckHost: b.CheckHost()})

@@ -64,6 +64,7 @@ func ValidateGroup(g *GroupSpec) error {
 		checkHostGroup(g),
 		ValidateExclusive(g),
 		checkBackup(g),
+		checkBusyCheck(g),
 		checkPreDeploy(g),
 		checkLifetime(g.MaxInstanceLifetime),
 		checkUptime(g),

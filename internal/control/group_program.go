@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"time"
@@ -98,6 +99,7 @@ func (c programChange) apply(own autoscaling.ProgramSettings) autoscaling.Progra
 	is.DefaultWarmup = settingAfter(c, own.DefaultWarmup, was.DefaultWarmup, is.DefaultWarmup)
 	is.LaunchTimeout = settingAfter(c, own.LaunchTimeout, was.LaunchTimeout, is.LaunchTimeout)
 	is.MinUptime = settingAfter(c, own.MinUptime, was.MinUptime, is.MinUptime)
+	is.BusyCheck = cmp.Or(settingAfter(c, own.BusyCheck, was.BusyCheck, is.BusyCheck), is.BusyCheck) // any check beats none
 	return is
 }
 

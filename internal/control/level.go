@@ -19,18 +19,30 @@ func needLevel(r fsm.Reader, level int32, feature string) error {
 
 func needLevel2(r fsm.Reader, feature string) error { return needLevel(r, 2, feature) }
 
+// level6Field returns the name of a field of the spec that needs state level 6, or "".
+func level6Field(g *autoscaling.GroupSpec) string {
+	switch {
+	case g.AllowJobs:
+		return "allow_jobs"
+	case g.BackupOrDefault().Try != nil:
+		return "backup.try"
+	case g.BackupOrDefault().MayShrink != nil:
+		return "backup.may_shrink"
+	case slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.HealthTimeout != 0 }):
+		return "health_timeout"
+	case g.BusyCheck != nil:
+		return "busy_check"
+	case g.SingleUse:
+		return "single_use"
+	case g.MaxLaunchesPerHour != 0:
+		return "max_launches_per_hour"
+	}
+	return ""
+}
+
 func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
-	if g.AllowJobs {
-		return needLevel(r, 6, "allow_jobs")
-	}
-	if g.BackupOrDefault().Try != nil {
-		return needLevel(r, 6, "backup.try")
-	}
-	if g.BackupOrDefault().MayShrink != nil {
-		return needLevel(r, 6, "backup.may_shrink")
-	}
-	if slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool { return b.HealthTimeout != 0 }) {
-		return needLevel(r, 6, "health_timeout")
+	if field := level6Field(g); field != "" {
+		return needLevel(r, 6, field)
 	}
 	if err := checkPathLevel(r, g); err != nil {
 		return err

@@ -78,6 +78,7 @@ func (c *Counts) add(i *autoscaling.Instance, by int32) {
 	usage.Add(i)
 	c.Usage.Bound += by * usage.Bound
 	c.Usage.LeavingServed += by * usage.LeavingServed
+	c.Usage.Finishing += by * usage.Finishing
 	if len(i.Balancers) > 0 {
 		c.Balanced += by
 	}

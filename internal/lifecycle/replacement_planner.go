@@ -68,7 +68,7 @@ var surgeInUse = &Obstacle{Kind: BySurge, Why: note.NoRoomToReplace()}
 func lackOfSurge(r fsm.Reader, g *autoscaling.Group) *Obstacle {
 	counts := r.Counts(g.UID)
 	switch {
-	case counts.Usage.LeavingServed <= g.Max:
+	case !counts.Usage.HasTooManyLeaving(&g.GroupSpec):
 		return surgeInUse
 	case counts.Lost > 0:
 		return &Obstacle{Kind: ByRemovals, Why: note.LostHostsUseBound()}

@@ -282,6 +282,63 @@ func (Instance_Origin) EnumDescriptor() ([]byte, []int) {
 	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{0, 3}
 }
 
+// The answers.
+type BusyAnswer_State int32
+
+const (
+	// Not set.
+	BusyAnswer_STATE_UNSPECIFIED BusyAnswer_State = 0
+	// It works on a task.
+	BusyAnswer_BUSY BusyAnswer_State = 1
+	// It has no task.
+	BusyAnswer_IDLE BusyAnswer_State = 2
+	// The check has failed. That counts as busy.
+	BusyAnswer_UNKNOWN BusyAnswer_State = 3
+)
+
+// Enum value maps for BusyAnswer_State.
+var (
+	BusyAnswer_State_name = map[int32]string{
+		0: "STATE_UNSPECIFIED",
+		1: "BUSY",
+		2: "IDLE",
+		3: "UNKNOWN",
+	}
+	BusyAnswer_State_value = map[string]int32{
+		"STATE_UNSPECIFIED": 0,
+		"BUSY":              1,
+		"IDLE":              2,
+		"UNKNOWN":           3,
+	}
+)
+
+func (x BusyAnswer_State) Enum() *BusyAnswer_State {
+	p := new(BusyAnswer_State)
+	*p = x
+	return p
+}
+
+func (x BusyAnswer_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (BusyAnswer_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_autoscaling_v1_instance_proto_enumTypes[4].Descriptor()
+}
+
+func (BusyAnswer_State) Type() protoreflect.EnumType {
+	return &file_autoscaling_v1_instance_proto_enumTypes[4]
+}
+
+func (x BusyAnswer_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use BusyAnswer_State.Descriptor instead.
+func (BusyAnswer_State) EnumDescriptor() ([]byte, []int) {
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{1, 0}
+}
+
 // A member of a group. Its id is `i-` and 17 lower-case hex digits.
 type Instance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -363,7 +420,16 @@ type Instance struct {
 	// Identifies the image that the machine runs. Empty if its provider does not tell.
 	ImageDigest string `protobuf:"bytes,42,opt,name=image_digest,json=imageDigest,proto3" json:"image_digest,omitempty"`
 	// What `status_reason` says, for programs, e.g. `LAUNCH_WAITS` or `MUST_STAY_UP`. Empty if that is a provider's text.
-	StatusCode    string `protobuf:"bytes,43,opt,name=status_code,json=statusCode,proto3" json:"status_code,omitempty"`
+	StatusCode string `protobuf:"bytes,43,opt,name=status_code,json=statusCode,proto3" json:"status_code,omitempty"`
+	// The last answer to the group's `busy_check`. Unset: the present leader has not asked, or a follower has answered
+	// a STALE read.
+	Busy *BusyAnswer `protobuf:"bytes,44,opt,name=busy,proto3" json:"busy,omitempty"`
+	// The instance has left service, and its machine runs only to end its task.
+	Finishing bool `protobuf:"varint,45,opt,name=finishing,proto3" json:"finishing,omitempty"`
+	// When a finishing instance got its stop signal.
+	SignalTime *timestamppb.Timestamp `protobuf:"bytes,46,opt,name=signal_time,json=signalTime,proto3" json:"signal_time,omitempty"`
+	// When a finishing instance is killed, even if it is still busy.
+	KillTime      *timestamppb.Timestamp `protobuf:"bytes,47,opt,name=kill_time,json=killTime,proto3" json:"kill_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -692,6 +758,199 @@ func (x *Instance) GetStatusCode() string {
 	return ""
 }
 
+func (x *Instance) GetBusy() *BusyAnswer {
+	if x != nil {
+		return x.Busy
+	}
+	return nil
+}
+
+func (x *Instance) GetFinishing() bool {
+	if x != nil {
+		return x.Finishing
+	}
+	return false
+}
+
+func (x *Instance) GetSignalTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SignalTime
+	}
+	return nil
+}
+
+func (x *Instance) GetKillTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.KillTime
+	}
+	return nil
+}
+
+// What an instance has answered to its busy check. Instances are asked only when one is to leave, or by `CheckBusy`.
+type BusyAnswer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The answer.
+	State BusyAnswer_State `protobuf:"varint,1,opt,name=state,proto3,enum=autoscaling.v1.BusyAnswer_State" json:"state,omitempty"`
+	// When it was given.
+	CheckTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=check_time,json=checkTime,proto3" json:"check_time,omitempty"`
+	// Since when all answers have been the same.
+	StartTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// Why the check has failed.
+	Message       string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BusyAnswer) Reset() {
+	*x = BusyAnswer{}
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BusyAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BusyAnswer) ProtoMessage() {}
+
+func (x *BusyAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BusyAnswer.ProtoReflect.Descriptor instead.
+func (*BusyAnswer) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *BusyAnswer) GetState() BusyAnswer_State {
+	if x != nil {
+		return x.State
+	}
+	return BusyAnswer_STATE_UNSPECIFIED
+}
+
+func (x *BusyAnswer) GetCheckTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CheckTime
+	}
+	return nil
+}
+
+func (x *BusyAnswer) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *BusyAnswer) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+// The request of `CheckBusy`.
+type CheckBusyRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}/groups/{group}`.
+	Parent        string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckBusyRequest) Reset() {
+	*x = CheckBusyRequest{}
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckBusyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckBusyRequest) ProtoMessage() {}
+
+func (x *CheckBusyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckBusyRequest.ProtoReflect.Descriptor instead.
+func (*CheckBusyRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *CheckBusyRequest) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
+}
+
+// The response of `CheckBusy`.
+type CheckBusyResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The instances that were asked, at most 1000. One that did not answer in time has its earlier answer, or none.
+	Instances     []*Instance `protobuf:"bytes,1,rep,name=instances,proto3" json:"instances,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckBusyResponse) Reset() {
+	*x = CheckBusyResponse{}
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckBusyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckBusyResponse) ProtoMessage() {}
+
+func (x *CheckBusyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckBusyResponse.ProtoReflect.Descriptor instead.
+func (*CheckBusyResponse) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CheckBusyResponse) GetInstances() []*Instance {
+	if x != nil {
+		return x.Instances
+	}
+	return nil
+}
+
 // A machine that left its group and keeps running.
 type ReleasedMachine struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -716,7 +975,7 @@ type ReleasedMachine struct {
 
 func (x *ReleasedMachine) Reset() {
 	*x = ReleasedMachine{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -728,7 +987,7 @@ func (x *ReleasedMachine) String() string {
 func (*ReleasedMachine) ProtoMessage() {}
 
 func (x *ReleasedMachine) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[1]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -741,7 +1000,7 @@ func (x *ReleasedMachine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleasedMachine.ProtoReflect.Descriptor instead.
 func (*ReleasedMachine) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{1}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReleasedMachine) GetProvider() string {
@@ -824,7 +1083,7 @@ type ListInstancesRequest struct {
 
 func (x *ListInstancesRequest) Reset() {
 	*x = ListInstancesRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -836,7 +1095,7 @@ func (x *ListInstancesRequest) String() string {
 func (*ListInstancesRequest) ProtoMessage() {}
 
 func (x *ListInstancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[2]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -849,7 +1108,7 @@ func (x *ListInstancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInstancesRequest.ProtoReflect.Descriptor instead.
 func (*ListInstancesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{2}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListInstancesRequest) GetParent() string {
@@ -921,7 +1180,7 @@ type ListInstancesResponse struct {
 
 func (x *ListInstancesResponse) Reset() {
 	*x = ListInstancesResponse{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1192,7 @@ func (x *ListInstancesResponse) String() string {
 func (*ListInstancesResponse) ProtoMessage() {}
 
 func (x *ListInstancesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1205,7 @@ func (x *ListInstancesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListInstancesResponse.ProtoReflect.Descriptor instead.
 func (*ListInstancesResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListInstancesResponse) GetInstances() []*Instance {
@@ -983,7 +1242,7 @@ type GetInstanceRequest struct {
 
 func (x *GetInstanceRequest) Reset() {
 	*x = GetInstanceRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -995,7 +1254,7 @@ func (x *GetInstanceRequest) String() string {
 func (*GetInstanceRequest) ProtoMessage() {}
 
 func (x *GetInstanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1008,7 +1267,7 @@ func (x *GetInstanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetInstanceRequest.ProtoReflect.Descriptor instead.
 func (*GetInstanceRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetInstanceRequest) GetName() string {
@@ -1046,7 +1305,7 @@ type AttachInstancesRequest struct {
 
 func (x *AttachInstancesRequest) Reset() {
 	*x = AttachInstancesRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1317,7 @@ func (x *AttachInstancesRequest) String() string {
 func (*AttachInstancesRequest) ProtoMessage() {}
 
 func (x *AttachInstancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1330,7 @@ func (x *AttachInstancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachInstancesRequest.ProtoReflect.Descriptor instead.
 func (*AttachInstancesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AttachInstancesRequest) GetParent() string {
@@ -1137,7 +1396,7 @@ type DetachInstancesRequest struct {
 
 func (x *DetachInstancesRequest) Reset() {
 	*x = DetachInstancesRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1149,7 +1408,7 @@ func (x *DetachInstancesRequest) String() string {
 func (*DetachInstancesRequest) ProtoMessage() {}
 
 func (x *DetachInstancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1162,7 +1421,7 @@ func (x *DetachInstancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachInstancesRequest.ProtoReflect.Descriptor instead.
 func (*DetachInstancesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DetachInstancesRequest) GetParent() string {
@@ -1226,7 +1485,7 @@ type EnterStandbyRequest struct {
 
 func (x *EnterStandbyRequest) Reset() {
 	*x = EnterStandbyRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1497,7 @@ func (x *EnterStandbyRequest) String() string {
 func (*EnterStandbyRequest) ProtoMessage() {}
 
 func (x *EnterStandbyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1510,7 @@ func (x *EnterStandbyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterStandbyRequest.ProtoReflect.Descriptor instead.
 func (*EnterStandbyRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{7}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *EnterStandbyRequest) GetParent() string {
@@ -1306,7 +1565,7 @@ type ExitStandbyRequest struct {
 
 func (x *ExitStandbyRequest) Reset() {
 	*x = ExitStandbyRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1318,7 +1577,7 @@ func (x *ExitStandbyRequest) String() string {
 func (*ExitStandbyRequest) ProtoMessage() {}
 
 func (x *ExitStandbyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1331,7 +1590,7 @@ func (x *ExitStandbyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExitStandbyRequest.ProtoReflect.Descriptor instead.
 func (*ExitStandbyRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{8}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ExitStandbyRequest) GetParent() string {
@@ -1384,7 +1643,7 @@ type ListReleasedMachinesRequest struct {
 
 func (x *ListReleasedMachinesRequest) Reset() {
 	*x = ListReleasedMachinesRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1655,7 @@ func (x *ListReleasedMachinesRequest) String() string {
 func (*ListReleasedMachinesRequest) ProtoMessage() {}
 
 func (x *ListReleasedMachinesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1668,7 @@ func (x *ListReleasedMachinesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasedMachinesRequest.ProtoReflect.Descriptor instead.
 func (*ListReleasedMachinesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{9}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListReleasedMachinesRequest) GetParent() string {
@@ -1474,7 +1733,7 @@ type ListReleasedMachinesResponse struct {
 
 func (x *ListReleasedMachinesResponse) Reset() {
 	*x = ListReleasedMachinesResponse{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1745,7 @@ func (x *ListReleasedMachinesResponse) String() string {
 func (*ListReleasedMachinesResponse) ProtoMessage() {}
 
 func (x *ListReleasedMachinesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1758,7 @@ func (x *ListReleasedMachinesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReleasedMachinesResponse.ProtoReflect.Descriptor instead.
 func (*ListReleasedMachinesResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{10}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListReleasedMachinesResponse) GetReleasedMachines() []*ReleasedMachine {
@@ -1535,14 +1794,16 @@ type RemoveInstancesRequest struct {
 	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
 	RequestId string `protobuf:"bytes,4,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Dry run: all checks are made and the response is returned, but nothing is changed.
-	ValidateOnly  bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	ValidateOnly bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Does not wait for the tasks of the instances, and kills those that are finishing. Needs state level 6.
+	Force         bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoveInstancesRequest) Reset() {
 	*x = RemoveInstancesRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1554,7 +1815,7 @@ func (x *RemoveInstancesRequest) String() string {
 func (*RemoveInstancesRequest) ProtoMessage() {}
 
 func (x *RemoveInstancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1567,7 +1828,7 @@ func (x *RemoveInstancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveInstancesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveInstancesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{11}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveInstancesRequest) GetParent() string {
@@ -1605,6 +1866,13 @@ func (x *RemoveInstancesRequest) GetValidateOnly() bool {
 	return false
 }
 
+func (x *RemoveInstancesRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
 type SetInstanceProtectionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `namespaces/{namespace}/groups/{group}`.
@@ -1626,7 +1894,7 @@ type SetInstanceProtectionRequest struct {
 
 func (x *SetInstanceProtectionRequest) Reset() {
 	*x = SetInstanceProtectionRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1906,7 @@ func (x *SetInstanceProtectionRequest) String() string {
 func (*SetInstanceProtectionRequest) ProtoMessage() {}
 
 func (x *SetInstanceProtectionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1919,7 @@ func (x *SetInstanceProtectionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetInstanceProtectionRequest.ProtoReflect.Descriptor instead.
 func (*SetInstanceProtectionRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{12}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetInstanceProtectionRequest) GetParent() string {
@@ -1706,7 +1974,7 @@ type SetInstanceProtectionResponse struct {
 
 func (x *SetInstanceProtectionResponse) Reset() {
 	*x = SetInstanceProtectionResponse{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1986,7 @@ func (x *SetInstanceProtectionResponse) String() string {
 func (*SetInstanceProtectionResponse) ProtoMessage() {}
 
 func (x *SetInstanceProtectionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1999,7 @@ func (x *SetInstanceProtectionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetInstanceProtectionResponse.ProtoReflect.Descriptor instead.
 func (*SetInstanceProtectionResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{13}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetInstanceProtectionResponse) GetInstances() []*Instance {
@@ -1760,7 +2028,7 @@ type SetInstanceHealthRequest struct {
 
 func (x *SetInstanceHealthRequest) Reset() {
 	*x = SetInstanceHealthRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1772,7 +2040,7 @@ func (x *SetInstanceHealthRequest) String() string {
 func (*SetInstanceHealthRequest) ProtoMessage() {}
 
 func (x *SetInstanceHealthRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1785,7 +2053,7 @@ func (x *SetInstanceHealthRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetInstanceHealthRequest.ProtoReflect.Descriptor instead.
 func (*SetInstanceHealthRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{14}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetInstanceHealthRequest) GetName() string {
@@ -1842,7 +2110,7 @@ type StreamInstanceLogsRequest struct {
 
 func (x *StreamInstanceLogsRequest) Reset() {
 	*x = StreamInstanceLogsRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1854,7 +2122,7 @@ func (x *StreamInstanceLogsRequest) String() string {
 func (*StreamInstanceLogsRequest) ProtoMessage() {}
 
 func (x *StreamInstanceLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1867,7 +2135,7 @@ func (x *StreamInstanceLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamInstanceLogsRequest.ProtoReflect.Descriptor instead.
 func (*StreamInstanceLogsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{15}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StreamInstanceLogsRequest) GetName() string {
@@ -1921,7 +2189,7 @@ type StreamInstanceLogsResponse struct {
 
 func (x *StreamInstanceLogsResponse) Reset() {
 	*x = StreamInstanceLogsResponse{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1933,7 +2201,7 @@ func (x *StreamInstanceLogsResponse) String() string {
 func (*StreamInstanceLogsResponse) ProtoMessage() {}
 
 func (x *StreamInstanceLogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1946,7 +2214,7 @@ func (x *StreamInstanceLogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamInstanceLogsResponse.ProtoReflect.Descriptor instead.
 func (*StreamInstanceLogsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{16}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StreamInstanceLogsResponse) GetText() string {
@@ -2000,7 +2268,7 @@ type ExecInstanceRequest struct {
 
 func (x *ExecInstanceRequest) Reset() {
 	*x = ExecInstanceRequest{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2280,7 @@ func (x *ExecInstanceRequest) String() string {
 func (*ExecInstanceRequest) ProtoMessage() {}
 
 func (x *ExecInstanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2293,7 @@ func (x *ExecInstanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecInstanceRequest.ProtoReflect.Descriptor instead.
 func (*ExecInstanceRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{17}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExecInstanceRequest) GetName() string {
@@ -2091,7 +2359,7 @@ type ExecInstanceResponse struct {
 
 func (x *ExecInstanceResponse) Reset() {
 	*x = ExecInstanceResponse{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2103,7 +2371,7 @@ func (x *ExecInstanceResponse) String() string {
 func (*ExecInstanceResponse) ProtoMessage() {}
 
 func (x *ExecInstanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2116,7 +2384,7 @@ func (x *ExecInstanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecInstanceResponse.ProtoReflect.Descriptor instead.
 func (*ExecInstanceResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{18}
+	return file_autoscaling_v1_instance_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExecInstanceResponse) GetInstance() string {
@@ -2168,7 +2436,7 @@ type Instance_Wait struct {
 
 func (x *Instance_Wait) Reset() {
 	*x = Instance_Wait{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2448,7 @@ func (x *Instance_Wait) String() string {
 func (*Instance_Wait) ProtoMessage() {}
 
 func (x *Instance_Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2258,7 +2526,7 @@ type Instance_Endpoint struct {
 
 func (x *Instance_Endpoint) Reset() {
 	*x = Instance_Endpoint{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2270,7 +2538,7 @@ func (x *Instance_Endpoint) String() string {
 func (*Instance_Endpoint) ProtoMessage() {}
 
 func (x *Instance_Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2584,7 @@ type Instance_TimelineEntry struct {
 
 func (x *Instance_TimelineEntry) Reset() {
 	*x = Instance_TimelineEntry{}
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2328,7 +2596,7 @@ func (x *Instance_TimelineEntry) String() string {
 func (*Instance_TimelineEntry) ProtoMessage() {}
 
 func (x *Instance_TimelineEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_instance_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_instance_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2405,7 +2673,7 @@ var File_autoscaling_v1_instance_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xda\x19\n" +
+	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x1b\n" +
 	"\bInstance\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -2454,7 +2722,12 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x06canary\x18) \x01(\bB\x03\xe0A\x03R\x06canary\x12&\n" +
 	"\fimage_digest\x18* \x01(\tB\x03\xe0A\x03R\vimageDigest\x12$\n" +
 	"\vstatus_code\x18+ \x01(\tB\x03\xe0A\x03R\n" +
-	"statusCode\x1a\xea\x02\n" +
+	"statusCode\x123\n" +
+	"\x04busy\x18, \x01(\v2\x1a.autoscaling.v1.BusyAnswerB\x03\xe0A\x03R\x04busy\x12!\n" +
+	"\tfinishing\x18- \x01(\bB\x03\xe0A\x03R\tfinishing\x12@\n" +
+	"\vsignal_time\x18. \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"signalTime\x12<\n" +
+	"\tkill_time\x18/ \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bkillTime\x1a\xea\x02\n" +
 	"\x04Wait\x12\x12\n" +
 	"\x04hook\x18\x01 \x01(\tR\x04hook\x129\n" +
 	"\n" +
@@ -2514,7 +2787,24 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x12ORIGIN_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aCREATED\x10\x01\x12\f\n" +
 	"\bATTACHED\x10\x02B\t\n" +
-	"\a_weight\"\xde\x02\n" +
+	"\a_weight\"\x95\x02\n" +
+	"\n" +
+	"BusyAnswer\x126\n" +
+	"\x05state\x18\x01 \x01(\x0e2 .autoscaling.v1.BusyAnswer.StateR\x05state\x129\n" +
+	"\n" +
+	"check_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\tcheckTime\x129\n" +
+	"\n" +
+	"start_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12\x18\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"?\n" +
+	"\x05State\x12\x15\n" +
+	"\x11STATE_UNSPECIFIED\x10\x00\x12\b\n" +
+	"\x04BUSY\x10\x01\x12\b\n" +
+	"\x04IDLE\x10\x02\x12\v\n" +
+	"\aUNKNOWN\x10\x03\"l\n" +
+	"\x10CheckBusyRequest\x12X\n" +
+	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\"K\n" +
+	"\x11CheckBusyResponse\x126\n" +
+	"\tinstances\x18\x01 \x03(\v2\x18.autoscaling.v1.InstanceR\tinstances\"\xde\x02\n" +
 	"\x0fReleasedMachine\x12\x1f\n" +
 	"\bprovider\x18\x01 \x01(\tB\x03\xe0A\x03R\bprovider\x12\"\n" +
 	"\n" +
@@ -2588,14 +2878,15 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xa5\x02\n" +
+	"\v_total_size\"\xbb\x02\n" +
 	"\x16RemoveInstancesRequest\x12X\n" +
 	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x126\n" +
 	"\tinstances\x18\x02 \x03(\tB\x18\xe0A\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12+\n" +
 	"\x11decrement_desired\x18\x03 \x01(\bR\x10decrementDesired\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xdb\x02\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\x12\x14\n" +
+	"\x05force\x18\x06 \x01(\bR\x05force\"\xdb\x02\n" +
 	"\x1cSetInstanceProtectionRequest\x12X\n" +
 	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x127\n" +
 	"\tinstances\x18\x02 \x03(\tB\x19\xe0A\x02\xbaH\x13\x92\x01\x10\b\x01\x10\xe8\a\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12\x1c\n" +
@@ -2646,7 +2937,7 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x06stderr\x18\x03 \x01(\fR\x06stderr\x12 \n" +
 	"\texit_code\x18\x04 \x01(\x05H\x00R\bexitCode\x88\x01\x01B\f\n" +
 	"\n" +
-	"_exit_code2\xd4\x0e\n" +
+	"_exit_code2\xee\x0f\n" +
 	"\x0fInstanceService\x12\x96\x01\n" +
 	"\rListInstances\x12$.autoscaling.v1.ListInstancesRequest\x1a%.autoscaling.v1.ListInstancesResponse\"8\x80\xce\x18\x03\x82\xd3\xe4\x93\x02.\x12,/v1/{parent=namespaces/*/groups/*}/instances\x12\x85\x01\n" +
 	"\vGetInstance\x12\".autoscaling.v1.GetInstanceRequest\x1a\x18.autoscaling.v1.Instance\"8\x80\xce\x18\v\x82\xd3\xe4\x93\x02.\x12,/v1/{name=namespaces/*/groups/*/instances/*}\x12\x97\x01\n" +
@@ -2657,7 +2948,8 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x14ListReleasedMachines\x12+.autoscaling.v1.ListReleasedMachinesRequest\x1a,.autoscaling.v1.ListReleasedMachinesResponse\"6\x80\xce\x18\x02\x82\xd3\xe4\x93\x02,\x12*/v1/{parent=namespaces/*}/releasedMachines\x12\x97\x01\n" +
 	"\x0fRemoveInstances\x12&.autoscaling.v1.RemoveInstancesRequest\x1a\x18.autoscaling.v1.Activity\"B\x80\xce\x18\a\x82\xd3\xe4\x93\x028:\x01*\"3/v1/{parent=namespaces/*/groups/*}/instances:remove\x12\xbf\x01\n" +
 	"\x15SetInstanceProtection\x12,.autoscaling.v1.SetInstanceProtectionRequest\x1a-.autoscaling.v1.SetInstanceProtectionResponse\"I\x80\xce\x18\f\x82\xd3\xe4\x93\x02?:\x01*\":/v1/{parent=namespaces/*/groups/*}/instances:setProtection\x12\x9e\x01\n" +
-	"\x11SetInstanceHealth\x12(.autoscaling.v1.SetInstanceHealthRequest\x1a\x18.autoscaling.v1.Instance\"E\x80\xce\x18\f\x82\xd3\xe4\x93\x02;:\x01*\"6/v1/{name=namespaces/*/groups/*/instances/*}:setHealth\x12\xac\x01\n" +
+	"\x11SetInstanceHealth\x12(.autoscaling.v1.SetInstanceHealthRequest\x1a\x18.autoscaling.v1.Instance\"E\x80\xce\x18\f\x82\xd3\xe4\x93\x02;:\x01*\"6/v1/{name=namespaces/*/groups/*/instances/*}:setHealth\x12\x97\x01\n" +
+	"\tCheckBusy\x12 .autoscaling.v1.CheckBusyRequest\x1a!.autoscaling.v1.CheckBusyResponse\"E\x80\xce\x18\b\x82\xd3\xe4\x93\x02;:\x01*\"6/v1/{parent=namespaces/*/groups/*}/instances:checkBusy\x12\xac\x01\n" +
 	"\x12StreamInstanceLogs\x12).autoscaling.v1.StreamInstanceLogsRequest\x1a*.autoscaling.v1.StreamInstanceLogsResponse\"=\x80\xce\x18\x03\x82\xd3\xe4\x93\x023\x121/v1/{name=namespaces/*/groups/*/instances/*}:logs0\x01\x12c\n" +
 	"\fExecInstance\x12#.autoscaling.v1.ExecInstanceRequest\x1a$.autoscaling.v1.ExecInstanceResponse\"\x04\x80\xce\x18\b(\x010\x01B8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
@@ -2673,112 +2965,125 @@ func file_autoscaling_v1_instance_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_instance_proto_rawDescData
 }
 
-var file_autoscaling_v1_instance_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_autoscaling_v1_instance_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_autoscaling_v1_instance_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_autoscaling_v1_instance_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_autoscaling_v1_instance_proto_goTypes = []any{
 	(Instance_State)(0),                   // 0: autoscaling.v1.Instance.State
 	(Instance_Health)(0),                  // 1: autoscaling.v1.Instance.Health
 	(Instance_Pool)(0),                    // 2: autoscaling.v1.Instance.Pool
 	(Instance_Origin)(0),                  // 3: autoscaling.v1.Instance.Origin
-	(*Instance)(nil),                      // 4: autoscaling.v1.Instance
-	(*ReleasedMachine)(nil),               // 5: autoscaling.v1.ReleasedMachine
-	(*ListInstancesRequest)(nil),          // 6: autoscaling.v1.ListInstancesRequest
-	(*ListInstancesResponse)(nil),         // 7: autoscaling.v1.ListInstancesResponse
-	(*GetInstanceRequest)(nil),            // 8: autoscaling.v1.GetInstanceRequest
-	(*AttachInstancesRequest)(nil),        // 9: autoscaling.v1.AttachInstancesRequest
-	(*DetachInstancesRequest)(nil),        // 10: autoscaling.v1.DetachInstancesRequest
-	(*EnterStandbyRequest)(nil),           // 11: autoscaling.v1.EnterStandbyRequest
-	(*ExitStandbyRequest)(nil),            // 12: autoscaling.v1.ExitStandbyRequest
-	(*ListReleasedMachinesRequest)(nil),   // 13: autoscaling.v1.ListReleasedMachinesRequest
-	(*ListReleasedMachinesResponse)(nil),  // 14: autoscaling.v1.ListReleasedMachinesResponse
-	(*RemoveInstancesRequest)(nil),        // 15: autoscaling.v1.RemoveInstancesRequest
-	(*SetInstanceProtectionRequest)(nil),  // 16: autoscaling.v1.SetInstanceProtectionRequest
-	(*SetInstanceProtectionResponse)(nil), // 17: autoscaling.v1.SetInstanceProtectionResponse
-	(*SetInstanceHealthRequest)(nil),      // 18: autoscaling.v1.SetInstanceHealthRequest
-	(*StreamInstanceLogsRequest)(nil),     // 19: autoscaling.v1.StreamInstanceLogsRequest
-	(*StreamInstanceLogsResponse)(nil),    // 20: autoscaling.v1.StreamInstanceLogsResponse
-	(*ExecInstanceRequest)(nil),           // 21: autoscaling.v1.ExecInstanceRequest
-	(*ExecInstanceResponse)(nil),          // 22: autoscaling.v1.ExecInstanceResponse
-	(*Instance_Wait)(nil),                 // 23: autoscaling.v1.Instance.Wait
-	(*Instance_Endpoint)(nil),             // 24: autoscaling.v1.Instance.Endpoint
-	(*Instance_TimelineEntry)(nil),        // 25: autoscaling.v1.Instance.TimelineEntry
-	nil,                                   // 26: autoscaling.v1.Instance.ExternalNamesEntry
-	nil,                                   // 27: autoscaling.v1.Instance.LabelsEntry
-	(*timestamppb.Timestamp)(nil),         // 28: google.protobuf.Timestamp
-	(*ConfigurationVersion)(nil),          // 29: autoscaling.v1.ConfigurationVersion
-	(*Attachments)(nil),                   // 30: autoscaling.v1.Attachments
-	(Consistency)(0),                      // 31: autoscaling.v1.Consistency
-	(*durationpb.Duration)(nil),           // 32: google.protobuf.Duration
-	(LifecycleHook_Result)(0),             // 33: autoscaling.v1.LifecycleHook.Result
-	(*Activity)(nil),                      // 34: autoscaling.v1.Activity
+	(BusyAnswer_State)(0),                 // 4: autoscaling.v1.BusyAnswer.State
+	(*Instance)(nil),                      // 5: autoscaling.v1.Instance
+	(*BusyAnswer)(nil),                    // 6: autoscaling.v1.BusyAnswer
+	(*CheckBusyRequest)(nil),              // 7: autoscaling.v1.CheckBusyRequest
+	(*CheckBusyResponse)(nil),             // 8: autoscaling.v1.CheckBusyResponse
+	(*ReleasedMachine)(nil),               // 9: autoscaling.v1.ReleasedMachine
+	(*ListInstancesRequest)(nil),          // 10: autoscaling.v1.ListInstancesRequest
+	(*ListInstancesResponse)(nil),         // 11: autoscaling.v1.ListInstancesResponse
+	(*GetInstanceRequest)(nil),            // 12: autoscaling.v1.GetInstanceRequest
+	(*AttachInstancesRequest)(nil),        // 13: autoscaling.v1.AttachInstancesRequest
+	(*DetachInstancesRequest)(nil),        // 14: autoscaling.v1.DetachInstancesRequest
+	(*EnterStandbyRequest)(nil),           // 15: autoscaling.v1.EnterStandbyRequest
+	(*ExitStandbyRequest)(nil),            // 16: autoscaling.v1.ExitStandbyRequest
+	(*ListReleasedMachinesRequest)(nil),   // 17: autoscaling.v1.ListReleasedMachinesRequest
+	(*ListReleasedMachinesResponse)(nil),  // 18: autoscaling.v1.ListReleasedMachinesResponse
+	(*RemoveInstancesRequest)(nil),        // 19: autoscaling.v1.RemoveInstancesRequest
+	(*SetInstanceProtectionRequest)(nil),  // 20: autoscaling.v1.SetInstanceProtectionRequest
+	(*SetInstanceProtectionResponse)(nil), // 21: autoscaling.v1.SetInstanceProtectionResponse
+	(*SetInstanceHealthRequest)(nil),      // 22: autoscaling.v1.SetInstanceHealthRequest
+	(*StreamInstanceLogsRequest)(nil),     // 23: autoscaling.v1.StreamInstanceLogsRequest
+	(*StreamInstanceLogsResponse)(nil),    // 24: autoscaling.v1.StreamInstanceLogsResponse
+	(*ExecInstanceRequest)(nil),           // 25: autoscaling.v1.ExecInstanceRequest
+	(*ExecInstanceResponse)(nil),          // 26: autoscaling.v1.ExecInstanceResponse
+	(*Instance_Wait)(nil),                 // 27: autoscaling.v1.Instance.Wait
+	(*Instance_Endpoint)(nil),             // 28: autoscaling.v1.Instance.Endpoint
+	(*Instance_TimelineEntry)(nil),        // 29: autoscaling.v1.Instance.TimelineEntry
+	nil,                                   // 30: autoscaling.v1.Instance.ExternalNamesEntry
+	nil,                                   // 31: autoscaling.v1.Instance.LabelsEntry
+	(*timestamppb.Timestamp)(nil),         // 32: google.protobuf.Timestamp
+	(*ConfigurationVersion)(nil),          // 33: autoscaling.v1.ConfigurationVersion
+	(*Attachments)(nil),                   // 34: autoscaling.v1.Attachments
+	(Consistency)(0),                      // 35: autoscaling.v1.Consistency
+	(*durationpb.Duration)(nil),           // 36: google.protobuf.Duration
+	(LifecycleHook_Result)(0),             // 37: autoscaling.v1.LifecycleHook.Result
+	(*Activity)(nil),                      // 38: autoscaling.v1.Activity
 }
 var file_autoscaling_v1_instance_proto_depIdxs = []int32{
-	26, // 0: autoscaling.v1.Instance.external_names:type_name -> autoscaling.v1.Instance.ExternalNamesEntry
-	27, // 1: autoscaling.v1.Instance.labels:type_name -> autoscaling.v1.Instance.LabelsEntry
-	28, // 2: autoscaling.v1.Instance.create_time:type_name -> google.protobuf.Timestamp
-	28, // 3: autoscaling.v1.Instance.update_time:type_name -> google.protobuf.Timestamp
+	30, // 0: autoscaling.v1.Instance.external_names:type_name -> autoscaling.v1.Instance.ExternalNamesEntry
+	31, // 1: autoscaling.v1.Instance.labels:type_name -> autoscaling.v1.Instance.LabelsEntry
+	32, // 2: autoscaling.v1.Instance.create_time:type_name -> google.protobuf.Timestamp
+	32, // 3: autoscaling.v1.Instance.update_time:type_name -> google.protobuf.Timestamp
 	0,  // 4: autoscaling.v1.Instance.state:type_name -> autoscaling.v1.Instance.State
 	1,  // 5: autoscaling.v1.Instance.health:type_name -> autoscaling.v1.Instance.Health
 	2,  // 6: autoscaling.v1.Instance.pool:type_name -> autoscaling.v1.Instance.Pool
-	29, // 7: autoscaling.v1.Instance.configuration:type_name -> autoscaling.v1.ConfigurationVersion
-	28, // 8: autoscaling.v1.Instance.machine_create_time:type_name -> google.protobuf.Timestamp
+	33, // 7: autoscaling.v1.Instance.configuration:type_name -> autoscaling.v1.ConfigurationVersion
+	32, // 8: autoscaling.v1.Instance.machine_create_time:type_name -> google.protobuf.Timestamp
 	3,  // 9: autoscaling.v1.Instance.origin:type_name -> autoscaling.v1.Instance.Origin
-	25, // 10: autoscaling.v1.Instance.timeline:type_name -> autoscaling.v1.Instance.TimelineEntry
-	30, // 11: autoscaling.v1.Instance.attachments:type_name -> autoscaling.v1.Attachments
-	28, // 12: autoscaling.v1.Instance.warm_until:type_name -> google.protobuf.Timestamp
-	28, // 13: autoscaling.v1.Instance.deadline:type_name -> google.protobuf.Timestamp
-	23, // 14: autoscaling.v1.Instance.waits:type_name -> autoscaling.v1.Instance.Wait
-	28, // 15: autoscaling.v1.Instance.lifetime_end_time:type_name -> google.protobuf.Timestamp
-	28, // 16: autoscaling.v1.Instance.unhealthy_time:type_name -> google.protobuf.Timestamp
-	24, // 17: autoscaling.v1.Instance.endpoints:type_name -> autoscaling.v1.Instance.Endpoint
-	28, // 18: autoscaling.v1.Instance.protection_expire_time:type_name -> google.protobuf.Timestamp
-	28, // 19: autoscaling.v1.ReleasedMachine.release_time:type_name -> google.protobuf.Timestamp
-	28, // 20: autoscaling.v1.ReleasedMachine.missing_time:type_name -> google.protobuf.Timestamp
-	31, // 21: autoscaling.v1.ListInstancesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	4,  // 22: autoscaling.v1.ListInstancesResponse.instances:type_name -> autoscaling.v1.Instance
-	31, // 23: autoscaling.v1.GetInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
-	31, // 24: autoscaling.v1.ListReleasedMachinesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	5,  // 25: autoscaling.v1.ListReleasedMachinesResponse.released_machines:type_name -> autoscaling.v1.ReleasedMachine
-	32, // 26: autoscaling.v1.SetInstanceProtectionRequest.expire_after:type_name -> google.protobuf.Duration
-	4,  // 27: autoscaling.v1.SetInstanceProtectionResponse.instances:type_name -> autoscaling.v1.Instance
-	1,  // 28: autoscaling.v1.SetInstanceHealthRequest.health:type_name -> autoscaling.v1.Instance.Health
-	28, // 29: autoscaling.v1.StreamInstanceLogsRequest.since_time:type_name -> google.protobuf.Timestamp
-	28, // 30: autoscaling.v1.Instance.Wait.start_time:type_name -> google.protobuf.Timestamp
-	28, // 31: autoscaling.v1.Instance.Wait.deadline:type_name -> google.protobuf.Timestamp
-	33, // 32: autoscaling.v1.Instance.Wait.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
-	33, // 33: autoscaling.v1.Instance.Wait.result:type_name -> autoscaling.v1.LifecycleHook.Result
-	28, // 34: autoscaling.v1.Instance.Wait.end_time:type_name -> google.protobuf.Timestamp
-	0,  // 35: autoscaling.v1.Instance.TimelineEntry.state:type_name -> autoscaling.v1.Instance.State
-	28, // 36: autoscaling.v1.Instance.TimelineEntry.time:type_name -> google.protobuf.Timestamp
-	6,  // 37: autoscaling.v1.InstanceService.ListInstances:input_type -> autoscaling.v1.ListInstancesRequest
-	8,  // 38: autoscaling.v1.InstanceService.GetInstance:input_type -> autoscaling.v1.GetInstanceRequest
-	9,  // 39: autoscaling.v1.InstanceService.AttachInstances:input_type -> autoscaling.v1.AttachInstancesRequest
-	10, // 40: autoscaling.v1.InstanceService.DetachInstances:input_type -> autoscaling.v1.DetachInstancesRequest
-	11, // 41: autoscaling.v1.InstanceService.EnterStandby:input_type -> autoscaling.v1.EnterStandbyRequest
-	12, // 42: autoscaling.v1.InstanceService.ExitStandby:input_type -> autoscaling.v1.ExitStandbyRequest
-	13, // 43: autoscaling.v1.InstanceService.ListReleasedMachines:input_type -> autoscaling.v1.ListReleasedMachinesRequest
-	15, // 44: autoscaling.v1.InstanceService.RemoveInstances:input_type -> autoscaling.v1.RemoveInstancesRequest
-	16, // 45: autoscaling.v1.InstanceService.SetInstanceProtection:input_type -> autoscaling.v1.SetInstanceProtectionRequest
-	18, // 46: autoscaling.v1.InstanceService.SetInstanceHealth:input_type -> autoscaling.v1.SetInstanceHealthRequest
-	19, // 47: autoscaling.v1.InstanceService.StreamInstanceLogs:input_type -> autoscaling.v1.StreamInstanceLogsRequest
-	21, // 48: autoscaling.v1.InstanceService.ExecInstance:input_type -> autoscaling.v1.ExecInstanceRequest
-	7,  // 49: autoscaling.v1.InstanceService.ListInstances:output_type -> autoscaling.v1.ListInstancesResponse
-	4,  // 50: autoscaling.v1.InstanceService.GetInstance:output_type -> autoscaling.v1.Instance
-	34, // 51: autoscaling.v1.InstanceService.AttachInstances:output_type -> autoscaling.v1.Activity
-	34, // 52: autoscaling.v1.InstanceService.DetachInstances:output_type -> autoscaling.v1.Activity
-	34, // 53: autoscaling.v1.InstanceService.EnterStandby:output_type -> autoscaling.v1.Activity
-	34, // 54: autoscaling.v1.InstanceService.ExitStandby:output_type -> autoscaling.v1.Activity
-	14, // 55: autoscaling.v1.InstanceService.ListReleasedMachines:output_type -> autoscaling.v1.ListReleasedMachinesResponse
-	34, // 56: autoscaling.v1.InstanceService.RemoveInstances:output_type -> autoscaling.v1.Activity
-	17, // 57: autoscaling.v1.InstanceService.SetInstanceProtection:output_type -> autoscaling.v1.SetInstanceProtectionResponse
-	4,  // 58: autoscaling.v1.InstanceService.SetInstanceHealth:output_type -> autoscaling.v1.Instance
-	20, // 59: autoscaling.v1.InstanceService.StreamInstanceLogs:output_type -> autoscaling.v1.StreamInstanceLogsResponse
-	22, // 60: autoscaling.v1.InstanceService.ExecInstance:output_type -> autoscaling.v1.ExecInstanceResponse
-	49, // [49:61] is the sub-list for method output_type
-	37, // [37:49] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	29, // 10: autoscaling.v1.Instance.timeline:type_name -> autoscaling.v1.Instance.TimelineEntry
+	34, // 11: autoscaling.v1.Instance.attachments:type_name -> autoscaling.v1.Attachments
+	32, // 12: autoscaling.v1.Instance.warm_until:type_name -> google.protobuf.Timestamp
+	32, // 13: autoscaling.v1.Instance.deadline:type_name -> google.protobuf.Timestamp
+	27, // 14: autoscaling.v1.Instance.waits:type_name -> autoscaling.v1.Instance.Wait
+	32, // 15: autoscaling.v1.Instance.lifetime_end_time:type_name -> google.protobuf.Timestamp
+	32, // 16: autoscaling.v1.Instance.unhealthy_time:type_name -> google.protobuf.Timestamp
+	28, // 17: autoscaling.v1.Instance.endpoints:type_name -> autoscaling.v1.Instance.Endpoint
+	32, // 18: autoscaling.v1.Instance.protection_expire_time:type_name -> google.protobuf.Timestamp
+	6,  // 19: autoscaling.v1.Instance.busy:type_name -> autoscaling.v1.BusyAnswer
+	32, // 20: autoscaling.v1.Instance.signal_time:type_name -> google.protobuf.Timestamp
+	32, // 21: autoscaling.v1.Instance.kill_time:type_name -> google.protobuf.Timestamp
+	4,  // 22: autoscaling.v1.BusyAnswer.state:type_name -> autoscaling.v1.BusyAnswer.State
+	32, // 23: autoscaling.v1.BusyAnswer.check_time:type_name -> google.protobuf.Timestamp
+	32, // 24: autoscaling.v1.BusyAnswer.start_time:type_name -> google.protobuf.Timestamp
+	5,  // 25: autoscaling.v1.CheckBusyResponse.instances:type_name -> autoscaling.v1.Instance
+	32, // 26: autoscaling.v1.ReleasedMachine.release_time:type_name -> google.protobuf.Timestamp
+	32, // 27: autoscaling.v1.ReleasedMachine.missing_time:type_name -> google.protobuf.Timestamp
+	35, // 28: autoscaling.v1.ListInstancesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	5,  // 29: autoscaling.v1.ListInstancesResponse.instances:type_name -> autoscaling.v1.Instance
+	35, // 30: autoscaling.v1.GetInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
+	35, // 31: autoscaling.v1.ListReleasedMachinesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	9,  // 32: autoscaling.v1.ListReleasedMachinesResponse.released_machines:type_name -> autoscaling.v1.ReleasedMachine
+	36, // 33: autoscaling.v1.SetInstanceProtectionRequest.expire_after:type_name -> google.protobuf.Duration
+	5,  // 34: autoscaling.v1.SetInstanceProtectionResponse.instances:type_name -> autoscaling.v1.Instance
+	1,  // 35: autoscaling.v1.SetInstanceHealthRequest.health:type_name -> autoscaling.v1.Instance.Health
+	32, // 36: autoscaling.v1.StreamInstanceLogsRequest.since_time:type_name -> google.protobuf.Timestamp
+	32, // 37: autoscaling.v1.Instance.Wait.start_time:type_name -> google.protobuf.Timestamp
+	32, // 38: autoscaling.v1.Instance.Wait.deadline:type_name -> google.protobuf.Timestamp
+	37, // 39: autoscaling.v1.Instance.Wait.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
+	37, // 40: autoscaling.v1.Instance.Wait.result:type_name -> autoscaling.v1.LifecycleHook.Result
+	32, // 41: autoscaling.v1.Instance.Wait.end_time:type_name -> google.protobuf.Timestamp
+	0,  // 42: autoscaling.v1.Instance.TimelineEntry.state:type_name -> autoscaling.v1.Instance.State
+	32, // 43: autoscaling.v1.Instance.TimelineEntry.time:type_name -> google.protobuf.Timestamp
+	10, // 44: autoscaling.v1.InstanceService.ListInstances:input_type -> autoscaling.v1.ListInstancesRequest
+	12, // 45: autoscaling.v1.InstanceService.GetInstance:input_type -> autoscaling.v1.GetInstanceRequest
+	13, // 46: autoscaling.v1.InstanceService.AttachInstances:input_type -> autoscaling.v1.AttachInstancesRequest
+	14, // 47: autoscaling.v1.InstanceService.DetachInstances:input_type -> autoscaling.v1.DetachInstancesRequest
+	15, // 48: autoscaling.v1.InstanceService.EnterStandby:input_type -> autoscaling.v1.EnterStandbyRequest
+	16, // 49: autoscaling.v1.InstanceService.ExitStandby:input_type -> autoscaling.v1.ExitStandbyRequest
+	17, // 50: autoscaling.v1.InstanceService.ListReleasedMachines:input_type -> autoscaling.v1.ListReleasedMachinesRequest
+	19, // 51: autoscaling.v1.InstanceService.RemoveInstances:input_type -> autoscaling.v1.RemoveInstancesRequest
+	20, // 52: autoscaling.v1.InstanceService.SetInstanceProtection:input_type -> autoscaling.v1.SetInstanceProtectionRequest
+	22, // 53: autoscaling.v1.InstanceService.SetInstanceHealth:input_type -> autoscaling.v1.SetInstanceHealthRequest
+	7,  // 54: autoscaling.v1.InstanceService.CheckBusy:input_type -> autoscaling.v1.CheckBusyRequest
+	23, // 55: autoscaling.v1.InstanceService.StreamInstanceLogs:input_type -> autoscaling.v1.StreamInstanceLogsRequest
+	25, // 56: autoscaling.v1.InstanceService.ExecInstance:input_type -> autoscaling.v1.ExecInstanceRequest
+	11, // 57: autoscaling.v1.InstanceService.ListInstances:output_type -> autoscaling.v1.ListInstancesResponse
+	5,  // 58: autoscaling.v1.InstanceService.GetInstance:output_type -> autoscaling.v1.Instance
+	38, // 59: autoscaling.v1.InstanceService.AttachInstances:output_type -> autoscaling.v1.Activity
+	38, // 60: autoscaling.v1.InstanceService.DetachInstances:output_type -> autoscaling.v1.Activity
+	38, // 61: autoscaling.v1.InstanceService.EnterStandby:output_type -> autoscaling.v1.Activity
+	38, // 62: autoscaling.v1.InstanceService.ExitStandby:output_type -> autoscaling.v1.Activity
+	18, // 63: autoscaling.v1.InstanceService.ListReleasedMachines:output_type -> autoscaling.v1.ListReleasedMachinesResponse
+	38, // 64: autoscaling.v1.InstanceService.RemoveInstances:output_type -> autoscaling.v1.Activity
+	21, // 65: autoscaling.v1.InstanceService.SetInstanceProtection:output_type -> autoscaling.v1.SetInstanceProtectionResponse
+	5,  // 66: autoscaling.v1.InstanceService.SetInstanceHealth:output_type -> autoscaling.v1.Instance
+	8,  // 67: autoscaling.v1.InstanceService.CheckBusy:output_type -> autoscaling.v1.CheckBusyResponse
+	24, // 68: autoscaling.v1.InstanceService.StreamInstanceLogs:output_type -> autoscaling.v1.StreamInstanceLogsResponse
+	26, // 69: autoscaling.v1.InstanceService.ExecInstance:output_type -> autoscaling.v1.ExecInstanceResponse
+	57, // [57:70] is the sub-list for method output_type
+	44, // [44:57] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_instance_proto_init() }
@@ -2793,11 +3098,11 @@ func file_autoscaling_v1_instance_proto_init() {
 	file_autoscaling_v1_lifecycle_hook_proto_init()
 	file_autoscaling_v1_permission_proto_init()
 	file_autoscaling_v1_instance_proto_msgTypes[0].OneofWrappers = []any{}
-	file_autoscaling_v1_instance_proto_msgTypes[3].OneofWrappers = []any{}
-	file_autoscaling_v1_instance_proto_msgTypes[10].OneofWrappers = []any{}
-	file_autoscaling_v1_instance_proto_msgTypes[15].OneofWrappers = []any{}
+	file_autoscaling_v1_instance_proto_msgTypes[6].OneofWrappers = []any{}
+	file_autoscaling_v1_instance_proto_msgTypes[13].OneofWrappers = []any{}
 	file_autoscaling_v1_instance_proto_msgTypes[18].OneofWrappers = []any{}
-	file_autoscaling_v1_instance_proto_msgTypes[21].OneofWrappers = []any{
+	file_autoscaling_v1_instance_proto_msgTypes[21].OneofWrappers = []any{}
+	file_autoscaling_v1_instance_proto_msgTypes[24].OneofWrappers = []any{
 		(*Instance_TimelineEntry_State)(nil),
 		(*Instance_TimelineEntry_Step)(nil),
 	}
@@ -2806,8 +3111,8 @@ func file_autoscaling_v1_instance_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_instance_proto_rawDesc), len(file_autoscaling_v1_instance_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   24,
+			NumEnums:      5,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -29,6 +29,7 @@ const (
 	InstanceService_RemoveInstances_FullMethodName       = "/autoscaling.v1.InstanceService/RemoveInstances"
 	InstanceService_SetInstanceProtection_FullMethodName = "/autoscaling.v1.InstanceService/SetInstanceProtection"
 	InstanceService_SetInstanceHealth_FullMethodName     = "/autoscaling.v1.InstanceService/SetInstanceHealth"
+	InstanceService_CheckBusy_FullMethodName             = "/autoscaling.v1.InstanceService/CheckBusy"
 	InstanceService_StreamInstanceLogs_FullMethodName    = "/autoscaling.v1.InstanceService/StreamInstanceLogs"
 	InstanceService_ExecInstance_FullMethodName          = "/autoscaling.v1.InstanceService/ExecInstance"
 )
@@ -90,6 +91,9 @@ type InstanceServiceClient interface {
 	SetInstanceProtection(ctx context.Context, in *SetInstanceProtectionRequest, opts ...grpc.CallOption) (*SetInstanceProtectionResponse, error)
 	// Reports the health of an instance. An unhealthy instance is replaced. Errors: `NOT_FOUND`, `WRONG_STATE`.
 	SetInstanceHealth(ctx context.Context, in *SetInstanceHealthRequest, opts ...grpc.CallOption) (*Instance, error)
+	// Runs the group's busy check in its running instances now, and returns them with their answers. It changes nothing.
+	// Errors: `NOT_FOUND`, `WRONG_STATE` if the group has no `busy_check`.
+	CheckBusy(ctx context.Context, in *CheckBusyRequest, opts ...grpc.CallOption) (*CheckBusyResponse, error)
 	// Streams what the machine of an instance wrote to its standard output and error, from any node. It works for some time
 	// after the machine was removed. REST returns one JSON object per line: `{"result":{"text":"…"}}`. Errors: `NOT_FOUND`
 	// if no output is kept.
@@ -207,6 +211,16 @@ func (c *instanceServiceClient) SetInstanceHealth(ctx context.Context, in *SetIn
 	return out, nil
 }
 
+func (c *instanceServiceClient) CheckBusy(ctx context.Context, in *CheckBusyRequest, opts ...grpc.CallOption) (*CheckBusyResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CheckBusyResponse)
+	err := c.cc.Invoke(ctx, InstanceService_CheckBusy_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *instanceServiceClient) StreamInstanceLogs(ctx context.Context, in *StreamInstanceLogsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[StreamInstanceLogsResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	stream, err := c.cc.NewStream(ctx, &InstanceService_ServiceDesc.Streams[0], InstanceService_StreamInstanceLogs_FullMethodName, cOpts...)
@@ -296,6 +310,9 @@ type InstanceServiceServer interface {
 	SetInstanceProtection(context.Context, *SetInstanceProtectionRequest) (*SetInstanceProtectionResponse, error)
 	// Reports the health of an instance. An unhealthy instance is replaced. Errors: `NOT_FOUND`, `WRONG_STATE`.
 	SetInstanceHealth(context.Context, *SetInstanceHealthRequest) (*Instance, error)
+	// Runs the group's busy check in its running instances now, and returns them with their answers. It changes nothing.
+	// Errors: `NOT_FOUND`, `WRONG_STATE` if the group has no `busy_check`.
+	CheckBusy(context.Context, *CheckBusyRequest) (*CheckBusyResponse, error)
 	// Streams what the machine of an instance wrote to its standard output and error, from any node. It works for some time
 	// after the machine was removed. REST returns one JSON object per line: `{"result":{"text":"…"}}`. Errors: `NOT_FOUND`
 	// if no output is kept.
@@ -342,6 +359,9 @@ func (UnimplementedInstanceServiceServer) SetInstanceProtection(context.Context,
 }
 func (UnimplementedInstanceServiceServer) SetInstanceHealth(context.Context, *SetInstanceHealthRequest) (*Instance, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetInstanceHealth not implemented")
+}
+func (UnimplementedInstanceServiceServer) CheckBusy(context.Context, *CheckBusyRequest) (*CheckBusyResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckBusy not implemented")
 }
 func (UnimplementedInstanceServiceServer) StreamInstanceLogs(*StreamInstanceLogsRequest, grpc.ServerStreamingServer[StreamInstanceLogsResponse]) error {
 	return status.Error(codes.Unimplemented, "method StreamInstanceLogs not implemented")
@@ -550,6 +570,24 @@ func _InstanceService_SetInstanceHealth_Handler(srv interface{}, ctx context.Con
 	return interceptor(ctx, in, info, handler)
 }
 
+func _InstanceService_CheckBusy_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckBusyRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(InstanceServiceServer).CheckBusy(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: InstanceService_CheckBusy_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(InstanceServiceServer).CheckBusy(ctx, req.(*CheckBusyRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _InstanceService_StreamInstanceLogs_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(StreamInstanceLogsRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -614,6 +652,10 @@ var InstanceService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetInstanceHealth",
 			Handler:    _InstanceService_SetInstanceHealth_Handler,
+		},
+		{
+			MethodName: "CheckBusy",
+			Handler:    _InstanceService_CheckBusy_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{
