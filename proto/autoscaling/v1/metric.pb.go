@@ -95,7 +95,7 @@ type Metric struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the source: `push` for samples of PutMetrics, `provider` for those of the compute provider, averaged over
 	// the instances in service whose warm-up has ended, `balancer` for the requests of the group's pools, or a metric
-	// source of the nodes' configuration. Default `push`.
+	// source of the namespace or of the nodes' configuration. Default `push`.
 	Source string `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	// Must be empty: no source has namespaces.
 	Namespace string `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`

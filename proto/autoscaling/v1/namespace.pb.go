@@ -50,9 +50,9 @@ type Namespace struct {
 	// limit but the general one. `instances` counts those that exist, until their machines are confirmed gone. Where a quota
 	// is reached, requests are refused (`RESOURCE_EXHAUSTED`, `LIMIT_EXCEEDED`), and groups launch no more instances until
 	// there is room. `hostnames` counts the different host names of all groups, and needs state level 4. `imageMib`
-	// bounds the compressed layers of pushed images, in MiB, and needs state level 5.
+	// bounds the compressed layers of pushed images, in MiB, and needs state level 5. `metricSources` needs state level 6.
 	Quotas map[string]int32 `protobuf:"bytes,10,rep,name=quotas,proto3" json:"quotas,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// How many of `groups`, `instances`, `configurations`, `tokens`, `hostnames` and `imageMib` the namespace has.
+	// How many of `groups`, `instances`, `configurations`, `tokens`, `hostnames`, `imageMib` and `metricSources` the namespace has.
 	Usage map[string]int32 `protobuf:"bytes,11,rep,name=usage,proto3" json:"usage,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The marks of the 100 projects that were marked last. They do not change the etag.
 	ProjectMarks  []*ProjectMark `protobuf:"bytes,12,rep,name=project_marks,json=projectMarks,proto3" json:"project_marks,omitempty"`

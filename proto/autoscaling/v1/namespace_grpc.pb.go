@@ -40,8 +40,8 @@ type NamespaceServiceClient interface {
 	ListNamespaces(ctx context.Context, in *ListNamespacesRequest, opts ...grpc.CallOption) (*ListNamespacesResponse, error)
 	// Changes quotas or labels. What exceeds a lower quota stays. Administrators of the namespace alone may not do this.
 	UpdateNamespace(ctx context.Context, in *UpdateNamespaceRequest, opts ...grpc.CallOption) (*Namespace, error)
-	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the namespace has a group, configuration or notification target, and for
-	// the namespace `default`. Its pushed images are deleted with it.
+	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the namespace has a group, configuration, notification target or metric
+	// source, and for the namespace `default`. Its pushed images are deleted with it.
 	DeleteNamespace(ctx context.Context, in *DeleteNamespaceRequest, opts ...grpc.CallOption) (*emptypb.Empty, error)
 	// Gives a project to a command that changes it by several requests, as `asctl apply` does with a Compose file. A change
 	// with the header `as-mark: DIGEST` is refused once no project of its namespace has that digest. Needs state level 6.
@@ -129,8 +129,8 @@ type NamespaceServiceServer interface {
 	ListNamespaces(context.Context, *ListNamespacesRequest) (*ListNamespacesResponse, error)
 	// Changes quotas or labels. What exceeds a lower quota stays. Administrators of the namespace alone may not do this.
 	UpdateNamespace(context.Context, *UpdateNamespaceRequest) (*Namespace, error)
-	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the namespace has a group, configuration or notification target, and for
-	// the namespace `default`. Its pushed images are deleted with it.
+	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the namespace has a group, configuration, notification target or metric
+	// source, and for the namespace `default`. Its pushed images are deleted with it.
 	DeleteNamespace(context.Context, *DeleteNamespaceRequest) (*emptypb.Empty, error)
 	// Gives a project to a command that changes it by several requests, as `asctl apply` does with a Compose file. A change
 	// with the header `as-mark: DIGEST` is refused once no project of its namespace has that digest. Needs state level 6.

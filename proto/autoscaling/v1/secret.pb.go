@@ -40,8 +40,10 @@ type Secret struct {
 	Groups []string `protobuf:"bytes,6,rep,name=groups,proto3" json:"groups,omitempty"`
 	// The ids of the notification targets whose URL or password the secret holds.
 	NotificationTargets []string `protobuf:"bytes,7,rep,name=notification_targets,json=notificationTargets,proto3" json:"notification_targets,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The ids of the metric sources that name the secret.
+	MetricSources []string `protobuf:"bytes,8,rep,name=metric_sources,json=metricSources,proto3" json:"metric_sources,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Secret) Reset() {
@@ -119,6 +121,13 @@ func (x *Secret) GetGroups() []string {
 func (x *Secret) GetNotificationTargets() []string {
 	if x != nil {
 		return x.NotificationTargets
+	}
+	return nil
+}
+
+func (x *Secret) GetMetricSources() []string {
+	if x != nil {
+		return x.MetricSources
 	}
 	return nil
 }
@@ -491,7 +500,7 @@ var File_autoscaling_v1_secret_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_secret_proto_rawDesc = "" +
 	"\n" +
-	"\x1bautoscaling/v1/secret.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb5\x02\n" +
+	"\x1bautoscaling/v1/secret.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe1\x02\n" +
 	"\x06Secret\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\x03R\x04name\x12\x1d\n" +
 	"\aversion\x18\x02 \x01(\x03B\x03\xe0A\x03R\aversion\x12@\n" +
@@ -501,7 +510,8 @@ const file_autoscaling_v1_secret_proto_rawDesc = "" +
 	"updateTime\x12\x1a\n" +
 	"\x06key_id\x18\x05 \x01(\tB\x03\xe0A\x03R\x05keyId\x12\x1b\n" +
 	"\x06groups\x18\x06 \x03(\tB\x03\xe0A\x03R\x06groups\x126\n" +
-	"\x14notification_targets\x18\a \x03(\tB\x03\xe0A\x03R\x13notificationTargets\"\xfc\x01\n" +
+	"\x14notification_targets\x18\a \x03(\tB\x03\xe0A\x03R\x13notificationTargets\x12*\n" +
+	"\x0emetric_sources\x18\b \x03(\tB\x03\xe0A\x03R\rmetricSources\"\xfc\x01\n" +
 	"\x10SetSecretRequest\x12U\n" +
 	"\x04name\x18\x01 \x01(\tBA\xe0A\x02\xbaH;\xc8\x01\x01r624^namespaces/[a-z0-9-]{1,63}/secrets/[a-z0-9-]{1,63}$R\x04name\x12\x1f\n" +
 	"\x05value\x18\x02 \x01(\fB\t\xe0A\x02\xe0A\x04\x80\x01\x01R\x05value\x12'\n" +

@@ -34,12 +34,12 @@ const (
 type SecretServiceClient interface {
 	// Creates the secret or replaces its value. Running instances keep the value that they were launched with. Errors:
 	// `DEPENDENCY_MISSING` if the leader has no master key; `LIMIT_EXCEEDED`; `PERMISSION_DENIED` without `admin@*` if a
-	// notification target with `all_namespaces` names the secret.
+	// notification target with `all_namespaces` or an external metric source names the secret.
 	SetSecret(ctx context.Context, in *SetSecretRequest, opts ...grpc.CallOption) (*Secret, error)
 	GetSecret(ctx context.Context, in *GetSecretRequest, opts ...grpc.CallOption) (*Secret, error)
 	ListSecrets(ctx context.Context, in *ListSecretsRequest, opts ...grpc.CallOption) (*ListSecretsResponse, error)
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the newest version of a configuration names the secret, or a version that
-	// a group launches, may roll back to or has instances of, or a notification target.
+	// a group launches, may roll back to or has instances of, a notification target or a metric source.
 	DeleteSecret(ctx context.Context, in *DeleteSecretRequest, opts ...grpc.CallOption) (*emptypb.Empty, error)
 }
 
@@ -99,12 +99,12 @@ func (c *secretServiceClient) DeleteSecret(ctx context.Context, in *DeleteSecret
 type SecretServiceServer interface {
 	// Creates the secret or replaces its value. Running instances keep the value that they were launched with. Errors:
 	// `DEPENDENCY_MISSING` if the leader has no master key; `LIMIT_EXCEEDED`; `PERMISSION_DENIED` without `admin@*` if a
-	// notification target with `all_namespaces` names the secret.
+	// notification target with `all_namespaces` or an external metric source names the secret.
 	SetSecret(context.Context, *SetSecretRequest) (*Secret, error)
 	GetSecret(context.Context, *GetSecretRequest) (*Secret, error)
 	ListSecrets(context.Context, *ListSecretsRequest) (*ListSecretsResponse, error)
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while the newest version of a configuration names the secret, or a version that
-	// a group launches, may roll back to or has instances of, or a notification target.
+	// a group launches, may roll back to or has instances of, a notification target or a metric source.
 	DeleteSecret(context.Context, *DeleteSecretRequest) (*emptypb.Empty, error)
 	mustEmbedUnimplementedSecretServiceServer()
 }
