@@ -21,4 +21,7 @@ type ExecOptions struct {
 	Stdout, Stderr io.Writer
 	// Input runs in a goroutine of its own, and returns at the end of the input.
 	Input func(stdin io.Writer, resize func(rows, columns uint))
+	// Check marks a command that is repeated, and has neither Input nor Terminal. It starts only when its earlier runs
+	// have ended. Exec returns at the end of ctx or at a failed write, and the provider then kills the command if it can.
+	Check bool
 }
