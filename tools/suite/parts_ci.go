@@ -18,10 +18,10 @@ var (
 	// The slowest packages start first. Those that mostly wait come next, while the cores have other work.
 	slowestFirst = words(`internal/rpc internal/providers/compute/process internal/server internal/providers/balancer/builtin
 		internal/scheduler internal/fsm internal/control internal/upkeep ...`)
-	// The tests of these packages run on one goroutine.
+	// The tests of these packages run on one goroutine, or on one thread.
 	serial = words(`internal internal/access internal/autoscaling/... internal/control/... internal/explain internal/lifecycle
 		internal/plan internal/reports internal/simulate internal/upkeep cmd/asctl/command cmd/asctl/manifest cmd/asctl/resource
-		cmd/asctl/compose/load proto/... tools/...`)
+		cmd/asctl/compose/load proto/... test/days tools/...`)
 	// The tests of these packages run in virtual time, or without any.
 	virtual = words("test/cluster/virtual test/days internal/plan internal/scheduler internal/fsm bench/quality")
 )
