@@ -30,7 +30,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	os.Exit(hosttest.RunApart(m, "TestABackupSaysWhatIsWrongWithTheRepository"))
+	os.Exit(hosttest.RunApart(m, TestABackupSaysWhatIsWrongWithTheRepository))
 }
 
 // providers have the addresses of the hosts in comments, until publishPorts.

@@ -27,9 +27,9 @@ func TestDebian13Incus(t *testing.T) {
 	s.must(host.Copy(programs(t).Asserver, "/srv"))
 	s.must(host.Copy("../../examples/incus.yaml", "/srv/examples"))
 
-	for _, tests := range []struct{ name, directory, pattern string }{
-		{"provider", "../../internal/providers/compute/incus", "^TestContract|^TestLXD"},
-		{"clusters", "../clouds", "^TestIncus(SurvivesFaults|ExplainsErrors)$"},
+	for _, tests := range []struct{ name, directory, functions string }{
+		{"provider", "../../internal/providers/compute/incus", "TestContract TestLXD"},
+		{"clusters", "../clouds", "TestIncusSurvivesFaults TestIncusExplainsErrors"},
 	} {
 		s.try(tests.name, func(s *site) {
 			program := s.TempDir() + "/" + tests.name
@@ -39,13 +39,17 @@ func TestDebian13Incus(t *testing.T) {
 				s.Fatalf("%s: %v: %s", compile, err, output)
 			}
 			s.must(host.Copy(program, "/srv"))
+			functions := strings.Fields(tests.functions)
+			pattern := "^(" + strings.Join(functions, "|") + ")$"
 			// As a service, it is in the host's cgroups, which Incus needs for limits.
 			output, err := host.Run(s.Context(), `cd /srv/test/clouds
 				systemd-run --pipe --same-dir -p Delegate=yes -p TasksMax=infinity -E HOME=/root -E AS_BINARIES=/srv \
-					"/srv/$1" -test.v -test.timeout 10m -test.run "$2"`, tests.name, tests.pattern)
+					"/srv/$1" -test.v -test.timeout 10m -test.run "$2"`, tests.name, pattern)
 			s.must(err)
 			s.Log(output)
-			s.match(output, "--- PASS: ")
+			for _, function := range functions {
+				s.match(output, "--- PASS: "+function+" ")
+			}
 			if strings.Contains(output, "NOT TESTED") {
 				s.Error("the host lacks a program")
 			}

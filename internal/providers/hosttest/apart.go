@@ -9,7 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"reflect"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -23,9 +25,9 @@ import (
 var verdictLine = regexp.MustCompile("(?m)^\x16?(PASS|FAIL)\n")
 
 // RunApart runs each test in a process and a network namespace of its own, so that tests whose hosts have the same
-// addresses can run side by side, as many as -parallel allows. The named tests judge by the clock, and run alone after
+// addresses can run side by side, as many as -parallel allows. The given tests judge by the clock, and run alone after
 // the others. It returns the exit status for TestMain.
-func RunApart(m *testing.M, alone ...string) int {
+func RunApart(m *testing.M, alone ...func(*testing.T)) int {
 	flag.Parse()
 	tests := separableTests()
 	if len(tests) < 2 {
@@ -34,7 +36,7 @@ func RunApart(m *testing.M, alone ...string) int {
 	}
 	var together, last []string
 	for _, name := range tests {
-		if slices.Contains(alone, name) {
+		if hasTest(alone, name) {
 			last = append(last, name)
 		} else {
 			together = append(together, name)
@@ -52,6 +54,13 @@ func RunApart(m *testing.M, alone ...string) int {
 	}
 	fmt.Println("PASS")
 	return 0
+}
+
+func hasTest(tests []func(*testing.T), name string) bool {
+	return slices.ContainsFunc(tests, func(test func(*testing.T)) bool {
+		function := runtime.FuncForPC(reflect.ValueOf(test).Pointer())
+		return strings.HasSuffix(function.Name(), "."+name)
+	})
 }
 
 func testFlag[T any](name string) T { return flag.Lookup("test." + name).Value.(flag.Getter).Get().(T) }

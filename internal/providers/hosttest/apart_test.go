@@ -21,6 +21,9 @@ func TestTestsThatRunApartShareNoAddressAndReportTheirOwnResults(t *testing.T) {
 	if err == nil {
 		t.Error("the run passes")
 	}
+	if _, rest, hasPassed := strings.Cut(string(out), "PASS: TestAlone"); !hasPassed || strings.Contains(rest, "=== RUN") {
+		t.Errorf("TestAlone is not the last in:\n%s", out)
+	}
 	for _, want := range []string{"PASS: TestWaits", "PASS: TestJoins", "the process of TestExits: exit status 3", "SKIP: TestOfSoak"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("%q is not in:\n%s", want, out)

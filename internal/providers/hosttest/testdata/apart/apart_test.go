@@ -10,7 +10,7 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
-func TestMain(m *testing.M) { os.Exit(hosttest.RunApart(m)) }
+func TestMain(m *testing.M) { os.Exit(hosttest.RunApart(m, TestAlone)) }
 
 func listen(t *testing.T, network, address string) net.Listener {
 	listener, err := net.Listen(network, address)
@@ -20,6 +20,8 @@ func listen(t *testing.T, network, address string) net.Listener {
 	t.Cleanup(func() { listener.Close() })
 	return listener
 }
+
+func TestAlone(t *testing.T) { listen(t, "tcp", ":8080") }
 
 // TestWaits and TestJoins hold the same port at the same time.
 func TestWaits(t *testing.T) {
