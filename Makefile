@@ -75,6 +75,8 @@ run: build ## Run three nodes on loopback and a group under a varying load, to w
 	@PATH="$(CURDIR)/bin:$$PATH" bin/as-demo --load
 
 TEST := $(GO) test -vet=off -timeout 40m
+# For a target that names its test with -run.
+NAMED_TEST := tools/must-pass.sh $(TEST) -count=1 -v
 # Fewer garbage collections make the compiler and the linker faster.
 FAST := GOGC=400
 # The programs of test/rig.
@@ -127,11 +129,11 @@ check-compose: linux-only ## Compare the containers of AS with those of Docker C
 month: linux-only ## Take a Compose project through random commands, slips and accidents; one seed of a part of soak (root; SEED, STEPS).
 	@test "$$(id -u)" = 0 || { echo "This target needs root, since it starts Docker engines."; exit 1; }
 	tools/install.sh dockerd docker-compose iptables ip tini busybox haproxy restic rclone
-	$(TEST) -count=1 -v -run TestMonths ./test/month -month.seed=$(or $(SEED),0) -month.steps=$(or $(STEPS),30)
+	$(NAMED_TEST) -run TestMonths ./test/month -month.seed=$(or $(SEED),0) -month.steps=$(or $(STEPS),30)
 
 .PHONY: days
 days: ## Take a group of workers through three simulated days, and check the promises of scaling; one seed of a part of soak (SEED).
-	$(TEST) -count=1 -v -run TestNewSeeds ./test/days -days.seed=$(or $(SEED),0)
+	$(NAMED_TEST) -run TestNewSeeds ./test/days -days.seed=$(or $(SEED),0)
 
 .PHONY: test-openstack
 test-openstack: ## Test the provider against real OpenStack services; a part of soak (root, Debian 12; downloads them to ~/.cache/as-openstack).
@@ -220,13 +222,13 @@ bench-quality: ## Compare the predictive rule with models of other autoscalers o
 
 .PHONY: bench-latency
 bench-latency: build ## Run the latency rule on three nodes with gunicorn. Takes 25 minutes.
-	BENCH_LATENCY_BIN=$(CURDIR)/bin $(GO) test -count=1 -timeout 30m -v -run TestLatencyRule ./bench
+	BENCH_LATENCY_BIN=$(CURDIR)/bin $(NAMED_TEST) -timeout 30m -run TestLatencyRule ./bench
 
 .PHONY: bench-surge
 bench-surge: $(if $(BIN),,build) ## Overload gunicorn on three nodes, beside HAProxy. Takes 10 minutes (CASES; TIMELINE=1; SERIES: a CSV file to write; BIN: a directory with another asserver and asctl).
 	tools/install.sh gunicorn haproxy postgres python3-psycopg2
 	BENCH_SURGE_BIN=$(abspath $(or $(BIN),bin)) BENCH_SURGE_CASES=$(CASES) BENCH_SURGE_TIMELINE=$(TIMELINE) \
-		BENCH_SURGE_SERIES=$(abspath $(SERIES)) $(GO) test -count=1 -timeout 15m -v -run TestSurge ./bench
+		BENCH_SURGE_SERIES=$(abspath $(SERIES)) $(NAMED_TEST) -timeout 15m -run TestSurge ./bench
 
 .PHONY: bench-console
 bench-console: ## Measure the web console's size, speed and growth of memory. Takes over an hour (MINUTES; ONLY=speed or memory).
