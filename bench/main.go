@@ -103,18 +103,14 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, o options) error {
-	dir, err := os.MkdirTemp("", "as-bench-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	r := &report{Start: time.Now()}
-	var failed []error // the other measurements run all the same
-	steps := []struct {
-		goals []string
-		run   func(context.Context, options, string, *report) error
-	}{
+// measuringStep takes the measurements of some goals.
+type measuringStep struct {
+	goals []string
+	run   func(context.Context, options, string, *report) error
+}
+
+func measuringSteps() []measuringStep {
+	return []measuringStep{
 		{[]string{"FSYNC"}, measureFsync},
 		{[]string{"APPLY"}, measureApply},
 		{[]string{"WRITES", "WRITES-FEW-CLIENTS", "WRITE-LATENCY", "BATCHES", "CPU", "REST", "WATCH", "READS"}, measureThroughput},
@@ -147,7 +143,24 @@ func run(ctx context.Context, o options) error {
 		{[]string{imagesGoal}, measureImages},
 		{[]string{composePlanGoal}, measureComposePlan},
 	}
-	for _, step := range steps {
+}
+
+func run(ctx context.Context, o options) error {
+	var known []string
+	for _, step := range measuringSteps() {
+		known = append(known, step.goals...)
+	}
+	if err := checkOnly(o.only, known); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "as-bench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	r := &report{Start: time.Now()}
+	var failed []error // the other measurements run all the same
+	for _, step := range measuringSteps() {
 		wanted := false
 		for _, goal := range step.goals {
 			wanted = wanted || o.wants(goal)
