@@ -154,7 +154,12 @@ func (x Index) isOfAnother(b autoscaling.BackupRecord, v Volume) bool {
 	if holder == nil || holder.Name == v.Name || holder.Released {
 		return false
 	}
-	return lifecycle.HeirOf(x.r, holder) != nil || x.isFollowed(holder.Name)
+	// A group that only has the name of the last user takes nothing from those that have the volume around it.
+	heir := lifecycle.HeirOf(x.r, holder)
+	liesInPlace := v.below != "" && holder.Below == v.below && b.Newest.Below == v.below && b.Newest.Within == v.within
+	isNamesake := heir != nil && liesInPlace && !slices.Contains(heir.FollowedVolumes(lifecycle.ConfigurationOf(x.r, heir)), v.below)
+	hasHeir := heir != nil && !isNamesake
+	return hasHeir || x.isFollowed(holder.Name)
 }
 
 // Newest returns one record for each name, as recordOf chooses it: that of a present volume, or else the newest.

@@ -82,7 +82,7 @@ func (n Need) ObstacleToCreate(r fsm.Reader, repository string) note.Note {
 	case repository == "":
 		return ""
 	case IsListed(r, repository) && n.IsAwaited() && n.isUnplaced:
-		return n.describeUnplaced()
+		return n.describeUnplaced(r)
 	case IsListed(r, repository) && n.IsAwaited():
 		return note.VolumeHasBackup(n.String(), g.Namespace, group)
 	case IsListed(r, repository), isReleased, r.BackupRecord(PathKey(g.Namespace, g.ID, "")).Released:

@@ -13,16 +13,27 @@ import (
 // configuration yet, or does not exist, has those that a group of its name has saved.
 func ReleaseGroup(tx *fsm.Tx, namespace, id string) bool {
 	var keys []autoscaling.BackupKey
-	for _, record := range IndexOf(tx.Reader, namespace).records {
-		if record.Newest.Group == id && !record.Newest.Former {
+	x := IndexOf(tx.Reader, namespace)
+	g := tx.GroupByID(namespace, id)
+	isConfigured := g != nil && lifecycle.ConfigurationOf(tx.Reader, g) != nil
+	hasSaved := false
+	for _, record := range x.records {
+		if record.Newest.Group != id || record.Newest.Former {
+			continue
+		}
+		hasSaved = true
+		// The group may only have taken over the name. Of the volumes in use, it gives up those that it needs itself.
+		outer := cmp.Or(record.Newest.Below, record.Newest.Volume)
+		mayBeOfAnother := isConfigured && !g.Shares(outer) && x.isFollowed(outer) && !isOfTwin(record.Newest)
+		if !mayBeOfAnother {
 			keys = append(keys, record.Key)
 		}
 	}
-	if g := tx.GroupByID(namespace, id); g != nil {
+	if g != nil {
 		keys = append(keys, neededKeys(tx.Reader, g)...)
 	}
 	release(tx, keys)
-	return len(keys) > 0
+	return hasSaved || len(keys) > 0
 }
 
 func neededKeys(r fsm.Reader, g *autoscaling.Group) (keys []autoscaling.BackupKey) {

@@ -1,12 +1,10 @@
 package backups
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -34,14 +32,31 @@ func (u unplacedBackups) mayLieIn(b autoscaling.BackupRecord, outer string) bool
 	if b.Newest.Below != "" {
 		return b.Newest.Below == outer
 	}
-	if g := u.r.GroupByID(b.Key.Namespace, b.Newest.Group); g != nil && !g.Shares(outer) {
+	if g := u.ownerOf(b); g != nil && !g.Shares(outer) {
 		return false
 	}
-	return !u.hasLaterName(b)
+	return !hasLaterName(u.records, b)
 }
 
-func (u unplacedBackups) hasLaterName(b autoscaling.BackupRecord) bool {
-	return slices.ContainsFunc(u.records, func(later autoscaling.BackupRecord) bool {
+// ownerOf returns the group of the record's name if that has the saved volume itself, or a named one around its path.
+func (u unplacedBackups) ownerOf(b autoscaling.BackupRecord) *autoscaling.Group {
+	g := u.r.GroupByID(b.Key.Namespace, b.Newest.Group)
+	if g == nil {
+		return nil
+	}
+	version := lifecycle.ConfigurationOf(u.r, g)
+	for _, v := range lifecycle.FollowedVolumes(u.r, g, version, "") {
+		outer := version.MountPath(v.Name)
+		isAround := outer != "" && strings.HasPrefix(b.Key.Path, outer+"/")
+		if isAround || v.Name == b.Newest.Volume {
+			return g
+		}
+	}
+	return nil
+}
+
+func hasLaterName(records []autoscaling.BackupRecord, b autoscaling.BackupRecord) bool {
+	return slices.ContainsFunc(records, func(later autoscaling.BackupRecord) bool {
 		return later.Newest.Volume == b.Newest.Volume && later.Newest.Time > b.Newest.Time
 	})
 }
@@ -59,8 +74,13 @@ func (u unplacedBackups) beside(b autoscaling.BackupRecord, outer string) (found
 }
 
 func (u unplacedBackups) haveTwinOf(home *autoscaling.VolumeHome) bool {
-	g := u.r.GroupByID(home.Mount.Namespace, home.Mount.Group)
-	return g != nil && g.Shares(home.Below) && slices.ContainsFunc(u.records, func(b autoscaling.BackupRecord) bool {
+	isShared := false
+	for g := range u.r.Groups(home.Mount.Namespace) {
+		if g.State != autoscaling.GroupDeleted && g.Shares(home.Below) {
+			isShared = true
+		}
+	}
+	return isShared && slices.ContainsFunc(u.records, func(b autoscaling.BackupRecord) bool {
 		return IDOf(b.Key) == home.ID && slices.ContainsFunc(u.beside(b, home.Below), IsAwaited)
 	})
 }
@@ -93,7 +113,7 @@ func (x Index) unplacedFor(g *autoscaling.Group, outer Volume, declares func(pat
 		if !isInDoubt {
 			continue
 		}
-		lacksGroup = lacksGroup || u.r.GroupByID(g.Namespace, b.Newest.Group) == nil
+		lacksGroup = lacksGroup || u.ownerOf(b) == nil
 		if !isOfTwin(b.Newest) {
 			twins = append(twins, b)
 		}
@@ -102,44 +122,4 @@ func (x Index) unplacedFor(g *autoscaling.Group, outer Volume, declares func(pat
 		return nil
 	}
 	return slices.DeleteFunc(twins, func(b autoscaling.BackupRecord) bool { return !declares(b.Key.Path) })
-}
-
-// UnplacedNeeds returns the kept volumes that other groups have saved before 0.7.0, and that may belong where the needs
-// have none. An empty one there would take their place for all sharers.
-func UnplacedNeeds(r fsm.Reader, g *autoscaling.Group, version *autoscaling.ConfigurationVersion, needs []Need) (found []Need) {
-	var mounts mountSet
-	for _, n := range needs {
-		if n.Path != "" {
-			mounts = append(mounts, n.Volume)
-		}
-	}
-	u := unplacedBackupsOf(r)
-	for _, b := range u.records {
-		isUnplaced := b.Key.Namespace == g.Namespace && b.Newest.Below == ""
-		if !isUnplaced || mounts.indexAt(b.Key.Path) >= 0 || !MayKeep(g, version, b.Key.Path) {
-			continue
-		}
-		x := IndexOf(r, g.Namespace)
-		v := mounts.placed(Volume{Group: g, Path: b.Key.Path, IsUnnamed: true})
-		if v.below != "" && !u.belongsOutside(b, v.below) && !u.hasLaterName(b) && !x.isOutdated(b) {
-			found = append(found, Need{Volume: v, Record: b, Homes: x.homesOf(b), isUnplaced: true})
-		}
-	}
-	return found
-}
-
-// belongsOutside reports whether the record's group has a place for it apart from the outer volume. A group that could
-// not have kept it has only taken over the name.
-func (u unplacedBackups) belongsOutside(b autoscaling.BackupRecord, outer string) bool {
-	g := u.r.GroupByID(b.Key.Namespace, b.Newest.Group)
-	if g == nil || g.Shares(outer) {
-		return false
-	}
-	return g.Exclusive || MayKeep(g, lifecycle.ConfigurationOf(u.r, g), b.Key.Path)
-}
-
-func (n Need) describeUnplaced() note.Note {
-	return note.Text(fmt.Sprintf("group %s has a backup of %s, which may belong in volume %s: run `asctl apply --restore` "+
-		"with the service under that name, and rename it afterwards; or start empty with `asctl group release-volume %[1]s -n %[4]s`",
-		n.Record.Newest.Group, n.Path, n.below, n.Group.Namespace))
 }

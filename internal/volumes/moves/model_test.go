@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/volumes/backups"
+	"github.com/asctl/as/internal/volumes/moves"
 )
 
 var modelSeeds = flag.Uint64("model.seeds", 30, "how many histories of backups are drawn")
@@ -31,6 +32,7 @@ type model struct {
 	declared []string  // by the image
 	hasTwins bool
 	retired  map[string]bool // the last names of removed services
+	reused   map[string]bool // the former names that unrelated services have taken
 
 	snapshots map[string]content
 	lastCopy  map[int]string     // the newest snapshot of each origin
@@ -205,7 +207,9 @@ func (m *model) backUp() {
 		m.t.Log("backup", s.ID, has, s.Tags())
 		m.snapshots[s.ID] = has
 		m.lastCopy[has.origin] = s.ID
-		m.owed[has.place] = has
+		if m.Group(s.Group).Shares(site) {
+			m.owed[has.place] = has
+		}
 		for _, id := range m.catalog.Filed(m.View().Reader, m.Now).Expired(s, autoscaling.BackupKeep{}) {
 			if m.lastCopy[m.snapshots[id].origin] == id {
 				m.t.Fatalf("%s pushes out %s, the last copy of %+v", s.ID, id, m.snapshots[id])
@@ -223,7 +227,11 @@ func (m *model) rename() {
 	if was == "" {
 		return
 	}
-	m.groups[n] = groupNames[n][1-slices.Index(groupNames[n][:], was)]
+	next := groupNames[n][1-slices.Index(groupNames[n][:], was)]
+	if m.reused[next] {
+		return
+	}
+	m.groups[n] = next
 	m.t.Log("rename", was, "to", m.groups[n])
 	if m.retired[m.groups[n]] { // it counts as that service
 		m.forgetHostname(n)
@@ -370,12 +378,16 @@ func (m *model) fill(names ...string) {
 		result = m.restore(req, names...)
 	}
 	m.t.Log("restore", names, result)
-	if m.move() == nil {
-		return
+	for _, begun := range moves.All(m.View().Reader) {
+		m.id = begun.Activities[0]
+		m.finishFill()
 	}
+}
+
+func (m *model) finishFill() {
 	for _, source := range m.move().Sources {
 		m.disk.volumes[source.Volume] = m.snapshots[source.Snapshot]
-		if source.Volume != site {
+		if source.Volume != site && m.View().Group(source.Writer).Shares(site) {
 			m.disk.record(m.View().Group(source.Writer).ID, source.Volume)
 		}
 	}

@@ -89,9 +89,26 @@ func TestASharerThatCreatesNoKeptVolumeWaitsForNoneOfAnEarlierRelease(t *testing
 }
 
 func TestARenamedWriterGoesOnWaitingForAKeptVolumeOfAnEarlierRelease(t *testing.T) {
-	for name, meanwhile := range map[string]func(*model){
-		"its backup of the outer volume":    func(m *model) { m.save(site) },
-		"another service gets its old name": func(m *model) { m.group("web", sharing()) },
+	restoreToNamesake := func(m *model) {
+		m.group("web", idle())
+		m.fill()
+	}
+	for name, test := range map[string]struct {
+		meanwhile func(*model)
+		released  string
+	}{
+		"its backup of the outer volume": {func(m *model) { m.save(site) }, "web"},
+		"a namesake":                     {func(m *model) { m.group("web", sharing()) }, "app"},
+		"an exclusive namesake":          {func(m *model) { m.group("web", idle()) }, "app"},
+		"a namesake's restore":           {restoreToNamesake, "app"},
+		"a namesake's backup": {func(m *model) {
+			restoreToNamesake(m)
+			m.save(m.disk.names()[0])
+		}, "app"},
+		"a namesake's release": {func(m *model) {
+			m.group("web", idle())
+			m.releaseGroup("web")
+		}, "app"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := afterEarlierRelease(t, "web", "web")
@@ -100,13 +117,53 @@ func TestARenamedWriterGoesOnWaitingForAKeptVolumeOfAnEarlierRelease(t *testing.
 			m.restoreInPlace()
 			m.expect(m.launch("app"), "release-volume web")
 			m.stop("app")
-			meanwhile(m)
-			m.expect(m.launch("app"), "release-volume web")
-			m.MustDo(func(tx *fsm.Tx) error {
-				_, err := m.Ops.ReleaseVolume(tx, control.GroupRequest{Name: control.GroupName{Namespace: "default", ID: "web"}})
-				return err
-			})
+			test.meanwhile(m)
+			m.expect(m.launch("app"), "release-volume "+test.released)
+			m.stop("app")
+			m.releaseGroup(test.released)
 			m.expectStart("app")
 		})
 	}
+}
+
+func (m *model) releaseGroup(id string) {
+	m.MustDo(func(tx *fsm.Tx) error {
+		_, err := m.Ops.ReleaseVolume(tx, control.GroupRequest{Name: control.GroupName{Namespace: "default", ID: id}})
+		return err
+	})
+}
+
+func TestAWriterWithAnotherNameAndPathGetsItsOldBackupInANamedVolume(t *testing.T) {
+	m := afterEarlierRelease(t, "web", "web")
+	m.declared = []string{"/srv/rows"}
+	m.group("app", idle(site), "site:/srv")
+	m.group("web", idle())
+	m.expect(m.launch("app"), "volume restore of-web --to default/NAME")
+	m.stop("app")
+	m.configureHostname("app", "", "site:/srv", "rows:/srv/rows")
+	m.expect(m.restore(control.RestoreVolumesRequest{To: "default/rows"}, "of-web"), "/srv/rows=of-web")
+}
+
+func TestANamesakesReleaseGivesUpNothingOfARenamedWriter(t *testing.T) {
+	m := afterEarlierRelease(t, "web", "web")
+	m.group("app", idle(), "site:/site")
+	m.group("web", idle())
+	m.releaseGroup("web")
+	m.expect(m.awaited("app"), "[/site]")
+	m.expect(m.launch("app"), "release-volume app")
+	m.releaseGroup("app")
+	m.expectStart("app")
+}
+
+func TestABackupOfAnUnrelatedGroupEndsTheDoubtAboutItsKeptVolume(t *testing.T) {
+	m := afterEarlierRelease(t, "web", "web", "other")
+	m.create("web")
+	m.create("cron")
+	m.fill()
+	m.group("other", idle())
+	m.fill()
+	m.expect(m.launch("cron"), "none is known to be that of cron")
+	m.stop("cron")
+	m.save(m.disk.names()[0])
+	m.expectStart("cron")
 }

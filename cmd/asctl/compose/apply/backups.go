@@ -80,12 +80,22 @@ func (c BackupCheck) mayCreateVolume(u VolumeUser) bool {
 	return mayDeclareOne || slices.ContainsFunc(u.volumes(), isNew)
 }
 
+// otherRelease names the group that waits for a backup under another name, or returns "".
+func (c BackupCheck) otherRelease(b *pb.Backup) string {
+	isSaverWaiting := slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return u.ID == b.Group && u.awaits(b) })
+	n := slices.IndexFunc(c.Users, func(u VolumeUser) bool { return !u.IsNew && u.awaits(b) })
+	if isSaverWaiting || n < 0 {
+		return ""
+	}
+	return "\n  if " + b.Group + " is another service now, release " + c.Users[n].ID + " instead"
+}
+
 func (c BackupCheck) refuseEmptyStarts(p *BackupPlan) {
 	for _, b := range c.Status.Missing {
 		if slices.ContainsFunc(c.Users, func(u VolumeUser) bool { return u.mayStart() && u.awaits(b) }) {
 			p.refuse("no host has %s, which has a backup of %s\n  to restore it, add --restore\n"+
-				"  to start empty: asctl group release-volume %s -n %s",
-				volumeOf(b), b.Time.AsTime().Format(time.RFC3339), b.Group, c.Namespace)
+				"  to start empty: asctl group release-volume %s -n %s%s",
+				volumeOf(b), b.Time.AsTime().Format(time.RFC3339), b.Group, c.Namespace, c.otherRelease(b))
 		}
 	}
 }

@@ -45,6 +45,13 @@ func TestAServiceDoesNotStartEmptyBesideABackup(t *testing.T) {
 	}
 }
 
+func TestARefusalAlsoNamesTheRenamedGroupForARelease(t *testing.T) {
+	w := newWorld(t)
+	w.run(database)
+	w.Backups = lacking(t, rowsOf("c1")).Backups
+	w.want(w.plan(database).Refusals, "if old-db is another service now, release db instead")
+}
+
 func TestOnlyANewVolumeWaitsForTheFirstListing(t *testing.T) {
 	w := newWorld(t)
 	w.Backups.Status = &pb.BackupStatus{HasRepository: true, Problem: "the bucket does not exist"}
