@@ -12,6 +12,7 @@ type RebalanceGroupRequest struct {
 	Caller
 	Name          GroupName
 	HonorCooldown bool
+	Answers       lifecycle.Answers // only idle instances move
 }
 
 // RebalanceGroup opens a REBALANCE activity. It replaces instances in zones that the
@@ -36,7 +37,7 @@ func (o Operations) RebalanceGroup(tx *fsm.Tx, req RebalanceGroupRequest) (*auto
 	var moves []lifecycle.Replacement
 	if r == nil {
 		var why note.Note
-		if moves, why = z.Moves(tx.Reader, g, tx.Now(), o.Platform.Load); len(moves) == 0 {
+		if moves, why = z.Moves(tx.Reader, g, tx.Now(), o.Platform.Load, req.Answers); len(moves) == 0 {
 			r = refuse(autoscaling.NoChange, note.ZonesStay(g.ID, z.Uneven(), why))
 		}
 	}

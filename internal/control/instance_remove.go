@@ -16,6 +16,8 @@ type RemoveInstancesRequest struct {
 	// Decrement lowers desired by the capacity of the instances that count. Otherwise they
 	// are replaced.
 	Decrement bool
+	// Force does not wait for tasks. It also accepts instances that are leaving already.
+	Force bool
 }
 
 // RemoveInstances opens a REMOVE activity. Without Decrement it includes the
@@ -26,18 +28,68 @@ func (o Operations) RemoveInstances(tx *fsm.Tx, req RemoveInstancesRequest) (*au
 	if err != nil {
 		return nil, err
 	}
+	if err := needLevel(tx.Reader, 6, "force"); err != nil && req.Force {
+		return nil, err
+	}
+	var leaving, staying []*autoscaling.Instance
+	for _, i := range instances {
+		if req.Force && i.State.LeavingForGood() && !i.State.Final() {
+			leaving = append(leaving, i)
+		} else {
+			staying = append(staying, i)
+		}
+	}
+	if len(staying) == 0 {
+		return forceOut(tx, g, leaving, &a, req.name()), nil
+	}
+	activity := o.removeStaying(tx, g, staying, req, &a)
+	if activity.Status != autoscaling.ActivityRejected {
+		for _, i := range leaving {
+			lifecycle.ForceOut(tx, i, nil, req.name())
+		}
+	}
+	return activity, nil
+}
+
+// forceOut ends the wait for the tasks of leaving instances, whatever else holds the group.
+func forceOut(tx *fsm.Tx, g *autoscaling.Group, leaving []*autoscaling.Instance, a *capacityRequest, caller string) *autoscaling.Activity {
+	if g.State == autoscaling.GroupDeleting {
+		for _, i := range leaving {
+			lifecycle.ForceOut(tx, i, nil, caller)
+		}
+		return tx.Activity(g.DeleteActivity)
+	}
+	activity := openMove(tx, *g, g.Desired, a)
+	for _, i := range leaving {
+		lifecycle.ForceOut(tx, i, activity, caller)
+	}
+	lifecycle.PutActivity(tx, activity)
+	lifecycle.SettleActivity(tx, activity.ID)
+	return tx.Activity(activity.ID)
+}
+
+func (o Operations) removeStaying(tx *fsm.Tx, g *autoscaling.Group, instances []*autoscaling.Instance, req RemoveInstancesRequest,
+	a *capacityRequest) *autoscaling.Activity {
 	a.cooldown = g.DefaultCooldown
 	counted, to := capacityOf(instances), g.Desired
 	if req.Decrement {
 		to -= counted
 	}
-	if r := refuseRemove(tx, g, instances, to, &a); r != nil {
-		return recordRefusal(tx, g, &a, r), nil
+	if r := refuseRemove(tx, g, instances, to, a); r != nil {
+		return recordRefusal(tx, g, a, r)
+	}
+	for n, i := range instances {
+		if i.IsForcedOut() != req.Force {
+			c := *i
+			c.ChangeTrouble(func(t *autoscaling.Trouble) { t.ForcedOut = req.Force })
+			lifecycle.PutInstance(tx, &c)
+			instances[n] = tx.Instance(g.UID, i.ID)
+		}
 	}
 	if !req.Decrement && g.Maintenance.LaunchFirst() {
-		return o.replaceInstances(tx, g, instances, &a), nil
+		return o.replaceInstances(tx, g, instances, a)
 	}
-	return o.removeInstances(tx, *g, instances, to, counted, &a), nil
+	return o.removeInstances(tx, *g, instances, to, counted, a)
 }
 
 // replaceInstances removes instances of a group that launches first.

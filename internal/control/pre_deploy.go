@@ -16,7 +16,7 @@ func (o Operations) checkGroupJobs(tx *fsm.Tx, g *autoscaling.Group, old *autosc
 	if err := needLevel(tx.Reader, 5, "each_change"); err != nil && g.RepeatsPreDeploy() {
 		return err
 	}
-	if err := cmp.Or(checkBackupMethod(g, old), o.checkBackupCommands(tx, g, old)); err != nil {
+	if err := cmp.Or(checkBackupMethod(g, old), o.checkBackupCommands(tx, g, old), o.checkBusyCommand(tx, g, old)); err != nil {
 		return err
 	}
 	hasJobs := g.PreDeploy() != nil

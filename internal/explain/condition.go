@@ -3,6 +3,7 @@ package explain
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 // conditionWords completes the message of a condition: how severe it is, what
@@ -18,6 +19,9 @@ type conditionWords struct {
 func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Condition) conditionWords {
 	switch c.Type {
 	case autoscaling.ConditionAboveDesired:
+		if c.Reason == upkeep.ReasonBusy {
+			return conditionWords{Notice, "the surplus instances are removed as soon as they are idle", "instance list GROUP"}
+		}
 		if c.Reason == "TERMINATE_SUSPENDED" {
 			return conditionWords{
 				Error, "no instance is removed until the process TERMINATE is resumed", "group resume-processes GROUP TERMINATE",

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -88,6 +89,9 @@ func (w endWords) isRaised(end autoscaling.ForcedEnd) bool {
 		isUnlimited := w.template.Provider != "" && w.template.MemoryMiB == 0
 		return isUnlimited || w.template.MemoryMiB > end.MemoryMiB
 	case autoscaling.EndStopTimeout:
+		if check := w.g.BusyCheck; check != nil && end.Message.SameCode(note.KilledBusy("")) {
+			return check.MaxBusyTime > end.Timeout
+		}
 		return cmp.Or(w.template.StopTimeout, autoscaling.DefaultStopTimeout) > end.Timeout
 	case autoscaling.EndDrainTimeout:
 		for _, b := range w.g.Balancers {
@@ -123,6 +127,9 @@ func (w endWords) finding(end autoscaling.ForcedEnd) Finding {
 			Command: asctl("default", "host describe", w.template.Provider+"/"+end.Place),
 		}
 	case autoscaling.EndStopTimeout:
+		if end.Message.SameCode(note.KilledBusy("")) {
+			return w.busyTimeFinding(end)
+		}
 		return Finding{
 			Kind: KindStopTimedOut,
 			Problem: fmt.Sprintf("the stop timeout of %s has killed %s of group %s, %s: %s",

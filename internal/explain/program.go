@@ -37,5 +37,6 @@ func describeKept(g *autoscaling.Group, i *autoscaling.Instance) string {
 	add(own.DefaultWarmup, spec.DefaultWarmup, "default_warmup")
 	add(own.LaunchTimeout, spec.LaunchTimeout, fmt.Sprint("launch_timeout ", own.LaunchTimeout))
 	add(own.MinUptime, spec.MinUptime, "min_uptime")
+	add(own.BusyCheck, spec.BusyCheck, "busy_check")
 	return "its version keeps settings that the group changed for another version: " + strings.Join(kept, ", ")
 }

@@ -117,10 +117,14 @@ func (f *finder) remedyForWait(g *autoscaling.Group, why note.Note) remedy {
 		})
 	}
 	if mentions(why, note.HostsFull("")) {
-		return remedy{"add or repair a host, or make another group smaller", asctl("default", "host list")}
+		addHost := remedy{"add or repair a host, or make another group smaller", asctl("default", "host list")}
+		return cmp.Or(f.remedyForFinishing(g), addHost)
 	}
 	if mentions(why, note.WaitsForRemovals(), note.WaitsForHook("", ""), note.RefreshLacksSurge("", "")) {
 		return f.remedyForBound(g)
+	}
+	if g.Exclusive {
+		return f.remedyForFinishing(g)
 	}
 	return remedy{}
 }
@@ -132,8 +136,8 @@ func (f *finder) remedyForBound(g *autoscaling.Group) remedy {
 			return r
 		}
 	}
-	if g.Exclusive {
-		return remedy{}
+	if r := f.remedyForFinishing(g); r.command != "" || g.Exclusive {
+		return r
 	}
 	size := g.Max + max(1, g.Desired-lifecycle.StandingCapacity(f.Reader, g.UID))
 	return remedy{"a higher max_size makes room", asctl(g.Namespace, "group update", g.ID, "--max", formatSize(size))}

@@ -32,6 +32,7 @@ func (f *finder) stalls(g *autoscaling.Group, told []Finding) {
 		f.belowDesired(g)
 	}
 	f.aboveDesired(g)
+	f.busySurplus(g)
 	f.leftOver(g)
 	f.heldRefresh(g)
 	f.withdrawn(g)

@@ -1,6 +1,9 @@
 package lifecycle
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
@@ -71,7 +74,7 @@ func (z *ZoneBalance) Uneven() note.Note { return z.spread.Uneven() }
 // Moves returns the moves that can begin now and make the zones more even. If there
 // are none although the zones are uneven, obstacle says why.
 func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	load func(autoscaling.InstanceID) (float64, bool)) (moves []Replacement, obstacle note.Note) {
+	load func(autoscaling.InstanceID) (float64, bool), answers Answers) (moves []Replacement, obstacle note.Note) {
 	if z.Uneven() == "" {
 		return nil, ""
 	}
@@ -84,7 +87,8 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		p.placements.hosts = hostsFor(r, g, ConfigurationOf(r, g), now, needless)
 	}
 	z.spread.Hosts = p.placements.hosts
-	for _, m := range z.spread.Moves(rules, z.movable, p.placements.zones, MaxReplacementsPerActivity, p.room) {
+	idle := slices.DeleteFunc(slices.Clone(z.movable), func(i *autoscaling.Instance) bool { return answers.IsBusy(g, i, now) })
+	for _, m := range z.spread.Moves(rules, idle, p.placements.zones, MaxReplacementsPerActivity, p.room) {
 		if move, ok := p.Plan(m.Instance, m.To, m.Why); ok {
 			moves = append(moves, move)
 		}
@@ -95,5 +99,5 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	if held := DescribeHeldZone(r, g, now); held != "" {
 		return nil, held
 	}
-	return nil, note.NothingMovable()
+	return nil, cmp.Or(answers.DescribeBusy(r, slices.Values(z.movable), now), note.NothingMovable())
 }

@@ -22,6 +22,9 @@ func BeginRemoval(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, a *
 	c := *i
 	waiting := awaitingActivity(i)
 	c.Leaving, c.Moving = a.ID, 0
+	if c.IsForcedOut() && a.Kind != autoscaling.Remove { // the forced removal has not happened
+		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.ForcedOut = false })
+	}
 	a.Removals++
 	if a.Kind != autoscaling.DeleteGroup { // a deletion chooses no victims
 		addVictim(a, i.ID, reason)

@@ -20,7 +20,8 @@ const maxSurvey = 2000
 //
 // Launches of other activities that have not begun are cancelled before all others. What
 // exceeds a Portion is left to RemoveNext, in a.ToRemove; in a large group that is
-// everything. RemoveCapacity returns how much of n will leave, as far as that is known.
+// everything, and also if instances have to answer a busy check first. RemoveCapacity returns how much
+// of n will leave, as far as that is known.
 //
 // a is the caller's own copy; it is put. Activities that lose instances may end, so
 // the group's record may have changed when RemoveCapacity returns.
@@ -37,12 +38,12 @@ func RemoveCapacity(tx *fsm.Tx, platform Platform, g *autoscaling.Group, a *auto
 	removed := cancelLaunches(tx, g, a, n)
 	a.ToRemove = n - removed
 	a.ToLower = min(a.ToRemove, lowered)
-	if a.ToRemove > 0 && tx.Counts(g.UID).Live <= maxSurvey {
-		victims := PickVictims(tx.Reader, platform, g, a, tx.Now())
+	if a.ToRemove > 0 && tx.Counts(g.UID).Live <= maxSurvey && g.BusyCheck == nil {
+		victims := PickVictims(tx.Reader, platform, g, a, tx.Now(), Occupancy{})
 		portion := victims[:min(len(victims), Portion)]
 		removed += removeVictims(tx, g, a, portion)
 		if len(portion) == len(victims) {
-			giveUpRemovals(a, removed)
+			giveUpRemovals(g, a, removed)
 		}
 	}
 	PutActivity(tx, a)
@@ -90,7 +91,7 @@ func RemoveNext(tx *fsm.Tx, id autoscaling.ActivityID, victims []placement.Choic
 		AddNote(&a, note.TerminateSuspended())
 		a.ToRemove, a.ToLower = 0, 0
 	case len(victims) == 0:
-		giveUpRemovals(&a, a.Removals)
+		giveUpRemovals(g, &a, a.Removals)
 	default:
 		removeVictims(tx, g, &a, victims)
 	}
@@ -102,16 +103,16 @@ func RemoveNext(tx *fsm.Tx, id autoscaling.ActivityID, victims []placement.Choic
 // itself removes surplus, replacements that are starting and the instances that they
 // replace are spared.
 func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
-	a *autoscaling.Activity, now autoscaling.Time) []placement.Choice {
+	a *autoscaling.Activity, now autoscaling.Time, o Occupancy) []placement.Choice {
 	if a.Decision != nil && a.Decision.NewestFail {
-		return placement.PickNewest(slices.Collect(r.Instances(g.UID)), a.ToRemove)
+		return placement.PickNewest(slices.DeleteFunc(slices.Collect(r.Instances(g.UID)), o.keeps), a.ToRemove)
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: platform.Load, Clients: platform.Clients, Staying: r.StayingOnHost}
 	rules.Catalog, rules.Now, rules.BoughtUse = r.Catalog, now, boughtHostUse(r, g)
 	if a.Trigger.Kind == autoscaling.TriggerSystem {
 		live, spared := removableSurplus(r, g)
 		rules.Spare = spared
-		return placement.PickVictims(rules, live, a.ToRemove)
+		return o.pick(rules, live, a.ToRemove)
 	}
 	rules.NewestLaunchFirst, rules.Spare = a.Trigger.Kind == autoscaling.TriggerRule, map[autoscaling.InstanceID]bool{}
 	for _, i := range WarmingUp(r, g) {
@@ -120,7 +121,8 @@ func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 	for _, i := range BesideBusyCanaries(r, g.UID) {
 		rules.Spare[i.ID] = true
 	}
-	return placement.PickVictims(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove)
+	paired := o.spareBesideCanaries(r, g.UID, rules.Spare)
+	return o.pick(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove-paired)
 }
 
 // removableSurplus returns the instances that surplus is picked from, and those of them
@@ -142,7 +144,7 @@ func removableSurplus(r fsm.Reader, g *autoscaling.Group) (live []*autoscaling.I
 
 // SurplusCapacity returns how much of n of surplus can leave. Launches that have not
 // begun can always be cancelled.
-func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32) int32 {
+func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32, o Occupancy) int32 {
 	found := min(n, r.Counts(g.UID).ToLaunch)
 	if n -= found; n == 0 {
 		return found
@@ -150,10 +152,10 @@ func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32) int32 {
 	live, spared := removableSurplus(r, g)
 	rules := placement.VictimRules{Group: WithZones(r, g), Spare: spared, Staying: r.StayingOnHost}
 	rules.BoughtUse = boughtHostUse(r, g)
-	if some, known := rules.Removable(live, n); known {
+	if some, known := rules.Removable(live, n); known && !o.HasBusy() {
 		return found + some
 	}
-	for _, i := range placement.PickVictims(rules, live, n) {
+	for _, i := range o.pick(rules, live, n) {
 		found += i.Capacity()
 	}
 	return found
@@ -178,7 +180,7 @@ func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, vi
 		if victim.Why != "" {
 			addVictim(a, c.ID, victim.Why)
 		}
-		if why := note.RemovedBy(a.Kind, a.ID, victim.Why); !reuse(tx, g, &c, a, why) {
+		if why := note.RemovedBy(a.Kind, a.ID, victim.Why); victim.MayBeBusy || !reuse(tx, g, &c, a, why) {
 			BeginRemoval(tx, g, &c, a, why)
 		}
 		removed += c.Capacity()
@@ -187,8 +189,10 @@ func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, vi
 }
 
 // giveUpRemovals drops what the activity cannot remove.
-func giveUpRemovals(a *autoscaling.Activity, removed int32) {
-	if a.ToRemove > 0 {
+func giveUpRemovals(g *autoscaling.Group, a *autoscaling.Activity, removed int32) {
+	if a.ToRemove > 0 && g.BusyCheck != nil {
+		AddNote(a, note.TooFewIdle(removed, removed+a.ToRemove))
+	} else if a.ToRemove > 0 {
 		AddNote(a, note.RemovedFewer(removed, removed+a.ToRemove))
 	}
 	a.ToRemove, a.ToLower = 0, 0

@@ -160,6 +160,9 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 	case rule.mayReturn && p.yields:
 		return waitFor(recoveryYields)
 	}
+	if o := p.tooManyFinish(rule, i); o != nil {
+		return waitFor(o)
+	}
 	if why = cmp.Or(why, p.noRoom); why != nil && !rule.mayReturn {
 		return p.leaveFirst(rule, i, why)
 	}

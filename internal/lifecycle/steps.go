@@ -110,7 +110,9 @@ func beginStep(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s auto
 		if i.Joined {
 			beginHostDrain(tx, i)
 		}
-	case autoscaling.StepStop, autoscaling.StepPark:
+	case autoscaling.StepStop:
+		beginStop(tx, g, i)
+	case autoscaling.StepPark:
 		i.Deadline = now.Add(StopTimeout(i) + StopPatience)
 	case autoscaling.StepBackup:
 		i.Deadline = now.Add(MaxBackupStop)

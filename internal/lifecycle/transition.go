@@ -193,8 +193,13 @@ func countArrival(tx *fsm.Tx, i *autoscaling.Instance, first bool) {
 		continueRemoval(tx, i.Activity)
 		SettleActivity(tx, i.Activity)
 	case i.State.Final() && i.Leaving != 0:
-		changeRunningActivity(tx, i.Leaving, func(a *autoscaling.Activity) { a.RemovalsDone++ })
-		continueRemoval(tx, i.Leaving)
-		SettleActivity(tx, i.Leaving)
+		countRemoval(tx, i.Leaving)
 	}
+}
+
+// countRemoval counts in the activity that one of its removals is done.
+func countRemoval(tx *fsm.Tx, id autoscaling.ActivityID) {
+	changeRunningActivity(tx, id, func(a *autoscaling.Activity) { a.RemovalsDone++ })
+	continueRemoval(tx, id)
+	SettleActivity(tx, id)
 }

@@ -41,8 +41,9 @@ type Store struct {
 	clients clients
 
 	received received
-	arrivals atomic.Pointer[Arrivals]                    // nil: not collected
-	serving  atomic.Pointer[func(autoscaling.UID) int32] // see StampServing
+	arrivals atomic.Pointer[Arrivals]                        // nil: not collected
+	serving  atomic.Pointer[func(autoscaling.UID) int32]     // see StampServing
+	watcher  atomic.Pointer[func(autoscaling.UID, []Sample)] // see WatchPushes
 }
 
 // NewStore returns an empty store that does not listen yet. now is the clock
@@ -66,7 +67,13 @@ func (s *Store) PutMeasured(uid autoscaling.UID, source string, batch []Sample) 
 	return s.put(uid, source, batch, s.stamp(uid, s.now()))
 }
 
-func (s *Store) put(uid autoscaling.UID, source string, batch []Sample, in stamp) (int, error) {
+// WatchPushes has see called with the pushed samples that the store has accepted.
+func (s *Store) WatchPushes(see func(group autoscaling.UID, batch []Sample)) { s.watcher.Store(&see) }
+
+func (s *Store) put(uid autoscaling.UID, source string, batch []Sample, in stamp) (accepted int, _ error) {
+	if see := s.watcher.Load(); see != nil && source == autoscaling.MetricSourcePush {
+		defer func() { (*see)(uid, batch[:accepted]) }()
+	}
 	if a := s.arrivals.Load(); a != nil {
 		defer a.add(Arrival{uid, source})
 	}

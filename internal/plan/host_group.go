@@ -13,7 +13,7 @@ func (l *look) decideHosts(outside Outside) {
 	group := l.g.UID
 	changes := func(r fsm.Reader, now autoscaling.Time) []func(*fsm.Tx) {
 		if g := r.Group(group); g != nil && g.State != autoscaling.GroupDeleted {
-			return upkeep.TendHosts(r, g, now, outside.Forecast, outside.HoldReplacements)
+			return upkeep.TendHosts(r, g, now, outside.Forecast, outside.HoldReplacements, outside.Answers)
 		}
 		return nil
 	}

@@ -13,7 +13,7 @@ func BenchmarkHostGroupDecision(b *testing.B) {
 	r, hosts := w.view().Reader, w.named("hosts")
 	b.ReportAllocs()
 	for b.Loop() {
-		if changes := upkeep.TendHosts(r, hosts, w.now, w.expect, false); len(changes) > 0 {
+		if changes := upkeep.TendHosts(r, hosts, w.now, w.expect, false, nil); len(changes) > 0 {
 			b.Fatalf("a group at rest needs %d changes", len(changes))
 		}
 	}

@@ -168,7 +168,7 @@ func (w *hostWorld) passOver(g *autoscaling.Group) {
 		w.do(g.ID+": "+d.Name, func(tx *fsm.Tx) error { return d.Apply(tx, w.ops) })
 	}
 	if p.Portions {
-		for _, portion := range upkeep.Portions(w.view().Reader, w.ops.Platform, g.UID, w.now) {
+		for _, portion := range upkeep.Portions(w.view().Reader, w.ops.Platform, g.UID, w.now, nil) {
 			w.record(g.ID+": portion", portion)
 		}
 	}

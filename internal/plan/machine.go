@@ -2,6 +2,7 @@ package plan
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
@@ -20,9 +21,11 @@ const (
 	Release
 	Park
 	Resume
+	Signal
+	Kill
 )
 
-var actionNames = [...]string{"", "ensure", "start", "stop", "remove", "adopt", "release", "park", "resume"}
+var actionNames = [...]string{"", "ensure", "start", "stop", "remove", "adopt", "release", "park", "resume", "signal", "kill"}
 
 func (a Action) String() string { return actionNames[a] }
 
@@ -34,6 +37,7 @@ type Machine struct {
 	// previous is the result of the effect that this one follows at once; nil: it follows none. The
 	// result may not be written yet, and Instance is still at the step before.
 	previous *reports.Machine
+	why      note.Note // of a Kill
 }
 
 // Key returns the key of the effect. At most one effect per key is under way.
@@ -108,6 +112,9 @@ func (m Machine) step() autoscaling.Step {
 
 func (l *look) addMachine(i *autoscaling.Instance) {
 	m, ok, wake := MachineOf(i, l.now)
+	if !ok && i.IsFinishing() {
+		m, ok, wake = KillOf(l.r, i, l.now, l.answers)
+	}
 	if ok {
 		l.pass.Machines = append(l.pass.Machines, m)
 	}
@@ -126,6 +133,10 @@ func actionOf(i *autoscaling.Instance) Action {
 		return Park
 	case i.State == autoscaling.Pending && i.Step == autoscaling.StepStart && !i.MachineRunning:
 		return Start
+	case lifecycle.NeedsSignal(i):
+		return Signal
+	case i.IsFinishing():
+		return 0 // KillOf decides
 	case i.State == autoscaling.TerminatingProceed && i.Step == autoscaling.StepStop:
 		return Stop
 	case lifecycle.MissedStop(i):

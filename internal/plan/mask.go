@@ -52,6 +52,28 @@ func (m *Masker) Text(i *autoscaling.Instance, message string) string {
 	return m.known[key].hide(message)
 }
 
+// Output is Text for what a command has printed in the instance. No provider has masked the machine's own secrets in it.
+func (m *Masker) Output(i *autoscaling.Instance, output string) string {
+	g := m.State.Group(i.Group)
+	v := m.State.ConfigurationVersion(i.Configuration, i.Version)
+	if g == nil || v == nil {
+		return ""
+	}
+	var own credentials
+	for _, id := range v.Template.Secrets() {
+		s, problem := openSecret(m.State, g.Namespace, id, m.Open)
+		if problem != "" {
+			return ""
+		}
+		for value := range strings.SplitSeq(s.Value, "\n") {
+			if len(value) >= minCredential {
+				own = append(own, credentialsIn(value)...)
+			}
+		}
+	}
+	return own.hide(m.Text(i, output))
+}
+
 // Failure is Text for an error, which may be nil. Its class and causes stay.
 func (m *Masker) Failure(i *autoscaling.Instance, err error) error {
 	if err == nil {
@@ -116,6 +138,9 @@ func commandWords(r fsm.Reader, i *autoscaling.Instance) (words []string) {
 		var config struct{ HealthCommand struct{ Test []string } }
 		_ = json.Unmarshal(v.Template.ProviderConfig, &config) // an empty one has no command
 		words = slices.Concat(v.Template.Command, v.Template.Args, config.HealthCommand.Test)
+	}
+	if check := r.Group(i.Group).BusyCheckOf(i); check != nil {
+		words = append(words, check.Command...)
 	}
 	if i.Job != nil {
 		words = append(words, i.Job.Spec.Command...)

@@ -44,7 +44,11 @@ func (m Machine) Outcome(answer providers.Machine, err error) (fact Fact, unknow
 func (m Machine) succeeded(answer providers.Machine) Fact {
 	i := m.Instance
 	switch {
-	case m.Action == Stop:
+	case m.Action == Signal:
+		return signalled(i, true)
+	case m.Action == Kill && answer.Killed:
+		return func(tx *fsm.Tx) { reports.RecordFinishingKilled(tx, i.Group, i.ID, m.why) }
+	case m.Action == Stop, m.Action == Kill:
 		r := machineReport(i, answer)
 		return func(tx *fsm.Tx) { recordStop(tx, r) }
 	case m.Action == Remove:
@@ -75,6 +79,9 @@ func (m Machine) succeeded(answer providers.Machine) Fact {
 // failed returns the fact that follows from an error of the class.
 func (m Machine) failed(answer providers.Machine, class providers.Class, err error) (fact Fact, unknown bool) {
 	i := m.Instance
+	if errors.Is(err, ErrCannotSignal) {
+		return signalled(i, false), false
+	}
 	switch class {
 	case providers.OutOfCapacity, providers.QuotaExceeded, providers.InvalidConfiguration, providers.Unauthorized,
 		providers.Conflict, providers.Failed, providers.StaleEpoch:
@@ -88,7 +95,7 @@ func (m Machine) failed(answer providers.Machine, class providers.Class, err err
 		switch m.Action {
 		case Start, Park, Resume:
 			return gone(i, true, note.Text(err.Error())), false
-		case Stop:
+		case Stop, Signal, Kill:
 			return stopped(i), false
 		case Remove:
 			return deleted(i), false

@@ -29,6 +29,8 @@ type Outside struct {
 	Forecast upkeep.Forecast
 	// Images keeps the instance of an exclusive group until its host has the next image. It may be nil.
 	Images upkeep.Images
+	// Answers tells which instances are idle. It may be nil. The writer calls it, too.
+	Answers lifecycle.Answers
 }
 
 // Pass is the result of one look at a group.
@@ -75,7 +77,10 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	}
 	l := look{pass: p, r: r, g: g, now: now, fitting: upkeep.FitDue(g), upkeep: upkeep.NewTally(r, g, now)}
 	l.shares.group, l.shares.g = group, g
-	l.survey, l.refresh = upkeep.SurveyOf(r, g, now), upkeep.NewRefreshTally(r, g, now)
+	l.answers = l.polled(outside.Answers)
+	l.upkeep.Answers = l.answers
+	l.survey = upkeep.SurveyWithAnswers(r, g, now, l.answers)
+	l.refresh = upkeep.NewRefreshTally(r, g, now)
 	if r.Counts(group).Live > 0 { // skips the work for groups without instances
 		l.admission = upkeep.AdmissionOf(r, g, now, l.survey)
 		l.hosts = upkeep.SilentHostsOf(r, group)
@@ -111,6 +116,7 @@ type look struct {
 	watch     upkeep.OverdueWatch
 	upkeep    upkeep.Tally
 	refresh   upkeep.RefreshTally
+	answers   lifecycle.Answers
 
 	begin, expire, mark, age, lost, follow, unprotect []autoscaling.InstanceID
 

@@ -59,7 +59,7 @@ func (w *watched) pass() bool {
 	for _, d := range p.Decisions {
 		w.write(d.Name, func(tx *fsm.Tx) error { return d.Apply(tx, w.Ops) })
 	}
-	for _, portion := range upkeep.Portions(w.View().Reader, w.Platform, w.group, w.Now) {
+	for _, portion := range upkeep.Portions(w.View().Reader, w.Platform, w.group, w.Now, nil) {
 		w.write("portion", func(tx *fsm.Tx) error { portion(tx); return nil })
 	}
 	return len(p.Decisions) > 0 || p.Portions

@@ -252,7 +252,7 @@ func (d *deploys) pass(g *autoscaling.Group) (wake autoscaling.Time) {
 }
 
 func (d *deploys) writePortions(g *autoscaling.Group) {
-	for _, write := range upkeep.Portions(d.view().Reader, d.ops.Platform, g.UID, d.now) {
+	for _, write := range upkeep.Portions(d.view().Reader, d.ops.Platform, g.UID, d.now, nil) {
 		d.do(g.ID+": portion", func(tx *fsm.Tx) error { write(tx); return nil })
 	}
 }

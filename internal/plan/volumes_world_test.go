@@ -151,7 +151,7 @@ func (w *volumeWorld) tick() {
 		for _, d := range p.Decisions {
 			w.do(g.ID+": "+d.Name, func(tx *fsm.Tx) error { return d.Apply(tx, w.ops) })
 		}
-		for _, portion := range upkeep.Portions(w.view().Reader, w.ops.Platform, g.UID, w.now) {
+		for _, portion := range upkeep.Portions(w.view().Reader, w.ops.Platform, g.UID, w.now, nil) {
 			w.do(g.ID+": portion", func(tx *fsm.Tx) error { portion(tx); return nil })
 		}
 	}

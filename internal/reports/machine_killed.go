@@ -98,12 +98,27 @@ func RecordMachineKilled(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Insta
 		return
 	}
 	timeout := lifecycle.StopTimeout(i)
-	message := note.KilledAtStop(timeout)
+	recordKill(tx, i, note.KilledAtStop(timeout), timeout)
+}
+
+// RecordFinishingKilled is RecordMachineKilled for an instance that was allowed to finish its task.
+func RecordFinishingKilled(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, why note.Note) {
+	switch i := lifecycle.LiveInstance(tx, group, id); {
+	case i == nil:
+	case why.SameCode(note.KilledBusy("")):
+		recordKill(tx, i, why, i.Finish().Limit)
+	default:
+		recordKill(tx, i, why, 0)
+	}
+}
+
+// recordKill records a kill. timeout is the limit that may have cut a task; 0: none has.
+func recordKill(tx *fsm.Tx, i *autoscaling.Instance, message note.Note, timeout time.Duration) {
 	if lifecycle.HasTimelineMessage(i, message) {
 		return
 	}
-	g := tx.Group(group)
-	mayHaveWork := i.Served && g.HostGroup == nil // a host was drained before
+	g := tx.Group(i.Group)
+	mayHaveWork := timeout > 0 && i.Served && g.HostGroup == nil // a host was drained before
 	if mayHaveWork {
 		lifecycle.CountForcedEnd(tx, i, autoscaling.ForcedEnd{
 			Kind: autoscaling.EndStopTimeout, Count: 1, Timeout: timeout, Place: i.Host, Message: message,

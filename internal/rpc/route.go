@@ -42,6 +42,7 @@ var repeatable = map[string]bool{
 	pb.BackupService_GetBackupStatus_FullMethodName:                       true,
 	pb.BackupService_FindBackups_FullMethodName:                           true,
 	pb.ConfigurationService_InspectImage_FullMethodName:                   true,
+	pb.InstanceService_CheckBusy_FullMethodName:                           true,
 	pb.MetricService_QueryMetrics_FullMethodName:                          true,
 	pb.RequestService_QueryRequests_FullMethodName:                        true,
 	pb.LifecycleHookService_RecordLifecycleActionHeartbeat_FullMethodName: true,

@@ -177,6 +177,9 @@ func (t *term) release(ctx context.Context, was *autoscaling.Instance) {
 	if ok {
 		t.enqueue(ctx, m)
 	}
+	if !ok && i.IsFinishing() { // a pass may have found its kill due during this effect
+		wake = t.Now().Add(unchangedPause)
+	}
 	if wake != 0 {
 		t.wakeAt(t.group(was.Group), wake)
 	}

@@ -216,6 +216,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		ParkModes: t.Operations.Platform.ParkModes,
 		Forecast:  t.rules.forecast,
 		Images:    t.images.status,
+		Answers:   t.answers.read,
 	})
 	if p.Held {
 		p.Wake = autoscaling.Earliest(p.Wake, now.Add(t.Limits.TakeoverGrace-time.Since(t.began)))

@@ -79,6 +79,9 @@ func (l *lane) isDue(v fsm.View, m *plan.Machine) bool {
 		return false
 	}
 	now, ok, _ := plan.MachineOf(i, l.t.Now())
+	if m.Action == plan.Kill {
+		now, ok, _ = plan.KillOf(v.Reader, i, l.t.Now(), l.t.answers.read)
+	}
 	if !ok || now.Action != m.Action || i.Host != l.key.host {
 		return false
 	}
@@ -124,11 +127,16 @@ func (l *lane) conclude(ctx context.Context, effects []plan.Machine, results []p
 // call calls the provider about one machine that exists, with a time-out for the action.
 func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.Machine, error) {
 	i, limits := m.Instance, &l.t.Limits
+	if m.Action == plan.Park {
+		if err := l.checkStillIdle(ctx, v.Reader, i); err != nil {
+			return providers.Machine{}, err
+		}
+	}
 	timeout := limits.CallTimeout
 	switch m.Action {
 	case plan.Adopt, plan.Resume:
 		timeout = limits.LaunchTimeout
-	case plan.Stop, plan.Park:
+	case plan.Stop, plan.Park, plan.Kill:
 		timeout += lifecycle.StopTimeout(i)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -136,6 +144,10 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 	switch m.Action {
 	case plan.Stop:
 		return providers.StopMachine(ctx, l.compute, l.t.fence, i.Host, string(i.ID), lifecycle.StopTimeout(i))
+	case plan.Signal:
+		return providers.Machine{}, l.signal(ctx, i)
+	case plan.Kill:
+		return l.kill(ctx, i)
 	case plan.Adopt:
 		adopter, ok := l.compute.(providers.Adopter)
 		if !ok {

@@ -37,7 +37,7 @@ func (t *term) continueActivities(ctx context.Context, g *groupState) {
 func (t *term) writePortions(ctx context.Context, group autoscaling.UID) (err error) {
 	defer recovered(&err)
 	for {
-		portions := upkeep.Portions(t.State.View().Reader, t.Operations.Platform, group, t.Now())
+		portions := upkeep.Portions(t.State.View().Reader, t.Operations.Platform, group, t.Now(), t.answers.read)
 		if len(portions) == 0 {
 			return nil
 		}

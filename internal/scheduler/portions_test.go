@@ -24,7 +24,7 @@ func TestNewLeaderContinuesWithPortions(t *testing.T) {
 		g := f.group("web", 0, func(s *autoscaling.GroupSpec) { s.Max = 3000 })
 		for n, to := range []int{2600, 5} {
 			f.setDesired("web", int32(to))
-			portions := upkeep.Portions(f.View().Reader, f.ops.Platform, g, f.Now())
+			portions := upkeep.Portions(f.View().Reader, f.ops.Platform, g, f.Now(), nil)
 			if len(portions) < 2 {
 				t.Fatalf("a change to %d leaves %d portions", to, len(portions))
 			}

@@ -124,7 +124,7 @@ func (s *watchedSite) reconcile(id string) {
 	group := s.Group(id).UID
 	inGrace := s.election != 0 && s.second >= s.election && s.second < s.election+10
 	for range 100 {
-		for _, portion := range upkeep.Portions(s.View().Reader, s.Platform, group, s.Now) {
+		for _, portion := range upkeep.Portions(s.View().Reader, s.Platform, group, s.Now, nil) {
 			s.Write(portion)
 		}
 		due := plan.Look(s.View().Reader, group, s.Now, plan.Outside{Responses: s.history.of, HoldReplacements: inGrace}).Decisions

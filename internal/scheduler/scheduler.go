@@ -178,6 +178,7 @@ func New(c Config) (*Scheduler, error) {
 	s := &Scheduler{Config: c, log: c.Logger.Named("scheduler")}
 	s.repository = keeper.NewRepository(c.Backups, c.State, c.Compute)
 	c.Samples.StampServing(s.servingCapacity)
+	c.Samples.WatchPushes(s.seePushed)
 	var err error
 	if s.meter, err = newMeter(c.Metrics); err != nil {
 		return nil, err

@@ -25,6 +25,7 @@ type term struct {
 	inbox    *inbox
 	reporter *reporter
 	prober   *prober
+	answers  *busyChecks
 	alarms   *alarms
 	rules    *rules
 	demand   *demand
@@ -63,6 +64,7 @@ func newTerm(s *Scheduler, fence providers.Fence) *term {
 	}
 	t.reporter = newReporter(t)
 	t.prober = newProber(t)
+	t.answers = newBusyChecks(t)
 	t.alarms = newAlarms(t)
 	t.rules = newRules(t)
 	t.demand = newDemand(t)

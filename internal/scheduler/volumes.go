@@ -19,6 +19,6 @@ func (t *term) forVolumes() *keeper.Term {
 			return t.do(ctx, func(tx *fsm.Tx, _ control.Operations) error { return fn(tx) })
 		},
 		Compute: t.Compute, Repository: t.repository, Fence: t.fence, CallTimeout: t.Limits.CallTimeout,
-		OpenSecret: t.OpenSecret, FetchImage: t.images.fetch, Calls: &t.calls, Log: t.log,
+		OpenSecret: t.OpenSecret, FetchImage: t.images.fetch, Calls: &t.calls, Log: t.log, Answers: t.answers.read,
 	}
 }

@@ -133,7 +133,7 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 
 // longestStep returns the longest that the instance may take for a step without hooks.
 func longestStep(g *autoscaling.Group, i *autoscaling.Instance) time.Duration {
-	longest := max(lifecycle.LaunchTimeout(g.For(i)), lifecycle.StopTimeout(i)+lifecycle.StopPatience,
+	longest := max(lifecycle.LaunchTimeout(g.For(i)), lifecycle.LongestStop(i),
 		lifecycle.RemovalPatience, lifecycle.DeregisterPatience)
 	if i.Step == autoscaling.StepBackup {
 		return lifecycle.MaxBackupStop

@@ -34,7 +34,7 @@ func (f *fleet) resize(t *testing.T, desired int32) map[string]work {
 		})
 		return err
 	})
-	portion := upkeep.Portions(f.View().Reader, f.Platform, f.group, f.Now)[0]
+	portion := upkeep.Portions(f.View().Reader, f.Platform, f.group, f.Now, nil)[0]
 	run("portion", func(tx *fsm.Tx) error { portion(tx); return nil })
 	for i := range f.View().Instances(f.group) {
 		if i.Step != autoscaling.StepNone {

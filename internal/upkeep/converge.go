@@ -18,6 +18,7 @@ type gap struct {
 	conditions []autoscaling.Condition
 	wake       autoscaling.Time    // when a wait ends by itself; 0: never
 	obstacle   *lifecycle.Obstacle // why capacity that is missing is not launched now
+	busySince  autoscaling.Time    // what BusySurplusSince should be
 }
 
 // gapConditions are the conditions that a gap sets and clears.
@@ -67,6 +68,7 @@ func gapOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Survey) g
 	if g.State != autoscaling.GroupActive {
 		return w
 	}
+	w.busySince = busySince(r, g)
 	counted := lifecycle.StandingCapacity(r, g.UID)
 	toLaunch := r.Counts(g.UID).ToLaunch
 	var barrier *lifecycle.Obstacle
@@ -173,7 +175,16 @@ func (w *gap) findSurplus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Ti
 	if len(lifecycle.WarmingUp(r, g)) > 0 {
 		return // they may count for more than those that left, but do not serve yet
 	}
-	if s.removable < s.excess {
+	switch hasBusy := s.occupancy.HasBusy() && g.BusyCheck != nil; {
+	case hasBusy && s.occupancy.AwaitsAnswers:
+		if w.busySince != 0 { // a new leader keeps the condition
+			w.awaitIdle(g, now, s.excess)
+		}
+		return
+	case s.removable >= s.excess:
+	case hasBusy:
+		w.awaitIdle(g, now, s.excess-s.removable)
+	default:
 		w.add(autoscaling.ConditionAboveDesired, "PROTECTED", note.SurplusStays(s.excess-s.removable))
 	}
 	w.remove = min(excess, s.removable)
@@ -193,7 +204,7 @@ func (w *gap) isShown(g *autoscaling.Group) bool {
 			return false
 		}
 	}
-	return true
+	return g.BusySurplusSince == w.busySince
 }
 
 func (w *gap) condition(t autoscaling.ConditionType) *autoscaling.Condition {
@@ -231,6 +242,7 @@ func (w *gap) show(tx *fsm.Tx, group autoscaling.UID) *autoscaling.Group {
 		for _, t := range gapConditions {
 			setCondition(tx, g, t, w.condition(t))
 		}
+		g.BusySurplusSince = w.busySince
 		return true
 	})
 }

@@ -274,7 +274,7 @@ func (c *census) freeReplaced(g *autoscaling.Group, replaced map[autoscaling.Ins
 }
 
 func (c *census) leavesSoon(i *autoscaling.Instance) bool {
-	return i.State.LeavingForGood() && c.Now.Sub(i.StateTime) < leavePatience
+	return i.State.LeavingForGood() && c.Now.Sub(i.StateTime) < leavePatience && !lifecycle.MayBeBusy(c.r.Group(i.Group), i)
 }
 
 // isDisplaced reports whether the instance needs another host. Those on a needless one do not: they can stay.

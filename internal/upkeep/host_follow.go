@@ -78,7 +78,7 @@ func followDrain(r fsm.Reader, g *autoscaling.Group, i autoscaling.Instance, h a
 	case isEmpty && moves.From(r, &h) == nil:
 		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined = false })
 		return func(tx *fsm.Tx) { deleteHost(tx, &h); lifecycle.FinishStep(tx, &i, "") }
-	case isAbandoned(r, &h), isOverdue:
+	case isAbandoned(r, &h), isOverdue && !lifecycle.HasTasksToFinish(r, &h, now):
 		return func(tx *fsm.Tx) { lifecycle.FinishStep(tx, &i, note.HostIsLost(h.ID)) }
 	case mustForce && !h.Drain.Force:
 		return func(tx *fsm.Tx) { lifecycle.ForceHostDrain(tx, h) }

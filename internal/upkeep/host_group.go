@@ -17,14 +17,23 @@ const HostsInterval = lifecycle.HostsInterval
 
 // TendHosts returns the changes that a host group needs now. They hold only for that state, so the writer calls it again.
 // With hold, no host begins to leave for being needless: a new leader has no forecast yet.
-func TendHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecast Forecast, hold bool) (changes []func(*fsm.Tx)) {
+func TendHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecast Forecast, hold bool,
+	answers lifecycle.Answers) (changes []func(*fsm.Tx)) {
 	if changes = followInstances(r, g, now); len(changes) > 0 || g.State == autoscaling.GroupDeleting {
 		return changes
 	}
 	d := hostplan.Decide(takeCensus(r, g, now, forecast).Input)
 	var needless []*autoscaling.Host
 	for _, id := range slices.Sorted(maps.Keys(d.Verdicts)) {
-		switch h, v := r.Host(g.HostGroup.Provider, id), d.Verdicts[id]; {
+		h := r.Host(g.HostGroup.Provider, id)
+		v := d.Verdicts[id]
+		if v.Emptying && !h.Bought.Emptying {
+			if why := answers.DescribeBusy(r, r.InstancesOnHost(h.Provider, id), now); why != "" {
+				v.Emptying = false
+				v.Stays = why
+			}
+		}
+		switch {
 		case hold && v.NeedlessSince != 0:
 		case h.Bought.Leaving && v.Emptying: // its machine has ended, and it is drained already
 		case v.Stays == "":

@@ -34,6 +34,9 @@ type Maintenance struct {
 // Tally gathers, while a pass goes through a group's instances, whether Maintain may
 // have something to do. For most groups it has not.
 type Tally struct {
+	// Answers tells which instances may move to another zone.
+	Answers lifecycle.Answers
+
 	g          *autoscaling.Group
 	now        autoscaling.Time
 	spread     *autoscaling.Group       // g with the zones that it uses
@@ -123,7 +126,7 @@ func (t *Tally) Due(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bo
 		!t.g.RebalanceAsked {
 		return nil, t.wake
 	}
-	p := findMaintenance(r, t.g, t.now, load)
+	p := findMaintenance(r, t.g, t.now, load, t.Answers)
 	wake := autoscaling.Earliest(t.wake, p.wake)
 	if !p.isDue(t.g) {
 		return nil, wake
@@ -163,9 +166,9 @@ func obstacleToMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 	return nil
 }
 
-// findMaintenance finds what there is to do. It depends on the state, the time and load only.
+// findMaintenance finds what there is to do. It depends on the state, the time, load and answers only.
 func findMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	load func(autoscaling.InstanceID) (float64, bool)) *Maintenance {
+	load func(autoscaling.InstanceID) (float64, bool), answers lifecycle.Answers) *Maintenance {
 	p := &Maintenance{revision: g.Revision, crowd: crowdOf(r, g.UID)}
 	if o := obstacleToMaintenance(r, g, now); o != nil {
 		p.wakeAt(o.Wake)
@@ -179,7 +182,7 @@ func findMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 		p.atRest = false
 		return p
 	}
-	p.findMoves(r, g, now, load)
+	p.findMoves(r, g, now, load, answers)
 	return p
 }
 
@@ -233,7 +236,7 @@ func (p *Maintenance) wakeAt(t autoscaling.Time) { p.wake = autoscaling.Earliest
 const zonesPause = time.Minute
 
 func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	load func(autoscaling.InstanceID) (float64, bool)) {
+	load func(autoscaling.InstanceID) (float64, bool), answers lifecycle.Answers) {
 	z := lifecycle.ZoneBalanceOf(r, g)
 	uneven := z.Uneven()
 	isPacked := g.NamesNoZone() && r.HostGroup(lifecycle.ProviderOf(r, g)) != nil
@@ -259,10 +262,10 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 				return
 			}
 		}
-		if p.moves, why = z.Moves(r, g, now, load); len(p.moves) > 0 {
+		if p.moves, why = z.Moves(r, g, now, load, answers); len(p.moves) > 0 {
 			return
 		}
-		p.endsRequest = g.RebalanceAsked
+		p.endsRequest = g.RebalanceAsked && !why.SameCode(note.StaysForTask(""))
 		p.wakeAt(lifecycle.NextBackoffEnd(g, now))
 	}
 	if shouldRebalance(g) && lifecycle.HasFullZone(r, g, now) {

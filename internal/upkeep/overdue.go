@@ -38,7 +38,7 @@ func patienceOf(i *autoscaling.Instance) time.Duration {
 	case i.State != autoscaling.TerminatingProceed && i.State != autoscaling.Detaching:
 		return 0
 	case i.Step == autoscaling.StepStop:
-		return lifecycle.StopTimeout(i) + lifecycle.StopPatience
+		return lifecycle.LongestStop(i)
 	case i.Step == autoscaling.StepRevoke, i.Step == autoscaling.StepDelete, i.Step == autoscaling.StepRelease:
 		return lifecycle.RemovalPatience
 	}

@@ -29,7 +29,8 @@ func oldestWithPortions(r fsm.Reader, group autoscaling.UID, now autoscaling.Tim
 // begin at once. Victims are picked here, since that takes long in a large group. The caller
 // writes the portions one after another and then calls Portions again, until there are none:
 // other activities may follow, and the state may have changed meanwhile.
-func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, now autoscaling.Time) (portions []func(*fsm.Tx)) {
+func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, now autoscaling.Time,
+	answers lifecycle.Answers) (portions []func(*fsm.Tx)) {
 	oldest := oldestWithPortions(r, group, now)
 	if oldest == nil {
 		return nil
@@ -46,7 +47,11 @@ func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, 
 	if oldest.ToRemove == 0 {
 		return portions
 	}
-	victims := lifecycle.PickVictims(r, platform, r.Group(group), oldest, now)
+	occupancy := answers.OccupancyOf(r, r.Group(group), now)
+	if occupancy.AwaitsAnswers {
+		return portions
+	}
+	victims := lifecycle.PickVictims(r, platform, r.Group(group), oldest, now, occupancy)
 	for some := range slices.Chunk(victims, lifecycle.Portion) {
 		portions = append(portions, func(tx *fsm.Tx) { lifecycle.RemoveNext(tx, id, some) })
 	}

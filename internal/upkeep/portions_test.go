@@ -39,7 +39,7 @@ func (l *large) resize(to int32) autoscaling.ActivityID {
 
 // portion writes the next portion, and reports whether there was one.
 func (l *large) portion() bool {
-	portions := upkeep.Portions(l.View().Reader, l.Platform, l.group, l.Now)
+	portions := upkeep.Portions(l.View().Reader, l.Platform, l.group, l.Now, nil)
 	if len(portions) > 0 {
 		l.Write(func(tx *fsm.Tx) { portions[0](tx) })
 	}

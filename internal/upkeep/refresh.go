@@ -292,7 +292,7 @@ func (d *refreshDecision) blocked() *RefreshStep {
 	why := d.withLingering(d.describeBlock())
 	timeout := stallTimeout + 3*d.f.Warmup
 	if awaitsTasks(why) || awaitsTasks(d.f.Progress) {
-		timeout += autoscaling.MaxProtection
+		timeout += lifecycle.LongestTask(d.g)
 	}
 	if limit := d.f.ProgressTime.Add(timeout); d.now < limit {
 		d.wakeAt(limit)

@@ -122,7 +122,8 @@ func (t *RefreshTally) addLeaving(i *autoscaling.Instance) {
 	if hasClients && t.f.Advances() && !t.goal.Matches(i) {
 		t.keepsClients = true
 	}
-	stopsSlowly := i.Step == autoscaling.StepStop && i.StopTimeout > autoscaling.DefaultStopTimeout && !t.isHostSilent(i)
+	takesItsTime := i.StopTimeout > autoscaling.DefaultStopTimeout || i.IsFinishing()
+	stopsSlowly := i.Step == autoscaling.StepStop && takesItsTime && !t.isHostSilent(i)
 	if stopsSlowly || i.State == autoscaling.TerminatingWait {
 		t.lingering = i
 	}

@@ -13,6 +13,7 @@ import (
 type Survey struct {
 	// excess is the capacity above desired, removable how much of it can leave.
 	excess, removable int32
+	occupancy         lifecycle.Occupancy
 	// heldUntil is until when launches wait because instances fail soon after they enter
 	// service; 0: launches need not wait. lastFailure is the newest one that failed.
 	heldUntil   autoscaling.Time
@@ -21,13 +22,19 @@ type Survey struct {
 
 // SurveyOf looks at the instances as far as the state of the group makes it necessary.
 func SurveyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Survey {
+	return SurveyWithAnswers(r, g, now, nil)
+}
+
+// SurveyWithAnswers is the survey of a pass, which knows the instances that are idle.
+func SurveyWithAnswers(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers lifecycle.Answers) Survey {
 	s := Survey{}
 	s.heldUntil, s.lastFailure = earlyFailureHold(r, g, now)
 	if waits, _ := isConverging(r, g, now); waits || g.State != autoscaling.GroupActive || lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
 		return s
 	}
 	if s.excess = lifecycle.StandingCapacity(r, g.UID) - g.Desired; s.excess > 0 {
-		s.removable = lifecycle.SurplusCapacity(r, g, s.excess)
+		s.occupancy = answers.OccupancyOf(r, g, now)
+		s.removable = lifecycle.SurplusCapacity(r, g, s.excess, s.occupancy)
 	}
 	return s
 }

@@ -56,7 +56,7 @@ func (w *World) Drive() {
 
 // reconcile writes what one pass of the scheduler decides about a group.
 func (w *World) reconcile(group autoscaling.UID) {
-	for _, portion := range upkeep.Portions(w.View().Reader, w.Platform, group, w.Now) {
+	for _, portion := range upkeep.Portions(w.View().Reader, w.Platform, group, w.Now, nil) {
 		w.Write(portion)
 	}
 	outside := plan.Outside{Load: w.Ops.Platform.Load, ParkModes: w.Ops.Platform.ParkModes}

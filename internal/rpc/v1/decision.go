@@ -43,6 +43,9 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 		findings[n].HideGroups(rpc.CallOf(ctx).Sees)
 	}
 	e.AddFindings(g, findings)
+	if g.BusyCheck != nil || v.Counts(g.UID).Usage.Finishing > 0 {
+		e.AddBusy(v.Instances(g.UID), s.lastAnswer, now)
+	}
 	if s.missingKeys != nil {
 		e.AddMissingKeys(v.Reader, g, s.missingKeys)
 	}
@@ -80,6 +83,7 @@ func (s decisionService) ExplainInstance(ctx context.Context, req *pb.ExplainIns
 	}
 	now := s.node.Now()
 	e := explain.Instance(v.Reader, i, now)
+	e.AddBusy(slices.Values([]*autoscaling.Instance{i}), s.lastAnswer, now)
 	e.HideGroups(rpc.CallOf(ctx).Sees)
 	return s.redactExplanation(v.Reader, g.Namespace, explanationMessage(e, now)), nil
 }

@@ -205,8 +205,10 @@ func (s groupService) ResumeProcesses(ctx context.Context, req *pb.ResumeProcess
 }
 
 func (s groupService) RebalanceGroup(ctx context.Context, req *pb.RebalanceGroupRequest) (*pb.Activity, error) {
+	name := groupName(req.GetName())
+	s.checkBusy(ctx, s.node.View().GroupByID(name.Namespace, name.ID))
 	return startActivity(ctx, s.api, req, s.operations.RebalanceGroup, control.RebalanceGroupRequest{
-		Caller: caller(ctx, req), Name: groupName(req.GetName()), HonorCooldown: req.GetHonorCooldown(),
+		Caller: caller(ctx, req), Name: name, HonorCooldown: req.GetHonorCooldown(), Answers: s.lastAnswer,
 	})
 }
 

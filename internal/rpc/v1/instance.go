@@ -38,8 +38,10 @@ func (s instanceService) ListInstances(
 		Records:     instanceList(v.Reader, groups, req.GetIncludeFinal()),
 		Key:         instanceKey,
 		NumberField: "create_time",
-		Message:     func(i *autoscaling.Instance) *pb.Instance { return instanceMessage(v.Reader, groupOf(i), i, now) },
-		Fields:      instanceFields(groupOf, now),
+		Message: func(i *autoscaling.Instance) *pb.Instance {
+			return s.withAnswer(instanceMessage(v.Reader, groupOf(i), i, now), groupOf(i), i)
+		},
+		Fields: instanceFields(groupOf, now),
 	}
 	if groupName(req.GetParent()).ID == allGroups {
 		lister.Key, lister.NumberField = func(i *autoscaling.Instance) rpc.Key { return groupedInstanceKey(groupOf(i), i) }, ""
@@ -58,15 +60,15 @@ func (s instanceService) GetInstance(ctx context.Context, req *pb.GetInstanceReq
 	if err != nil {
 		return nil, err
 	}
-	return readInstance(v.Reader, locateInstance(ctx, v.Reader, childName(req.GetName())), s.node.Now())
+	return s.readInstance(v.Reader, locateInstance(ctx, v.Reader, childName(req.GetName())), s.node.Now())
 }
 
-func readInstance(r fsm.Reader, name control.ChildName, now autoscaling.Time) (*pb.Instance, error) {
+func (a *api) readInstance(r fsm.Reader, name control.ChildName, now autoscaling.Time) (*pb.Instance, error) {
 	g, i, err := control.FindInstance(r, name)
 	if err != nil {
 		return nil, err
 	}
-	return instanceMessage(r, g, i, now), nil
+	return a.withAnswer(instanceMessage(r, g, i, now), g, i), nil
 }
 
 func (s instanceService) SetInstanceProtection(
@@ -122,7 +124,7 @@ func (s instanceService) SetInstanceHealth(
 			return instanceMessage(tx.Reader, tx.Group(i.Group), i, tx.Now()), nil
 		},
 		again: func(tx *fsm.Tx, name string) (*pb.Instance, error) {
-			return readInstance(tx.Reader, childName(name), tx.Stamp())
+			return s.readInstance(tx.Reader, childName(name), tx.Stamp())
 		},
 	})
 }

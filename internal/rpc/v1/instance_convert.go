@@ -58,6 +58,7 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 	if i.Replaces != "" {
 		m.Replaces = autoscaling.InstanceResource(g.Namespace, g.ID, i.Replaces)
 	}
+	setFinish(m, i)
 	if i.Warm {
 		m.Pool = pb.Instance_WARM
 	}
@@ -85,6 +86,16 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		}
 	}
 	return m
+}
+
+func setFinish(m *pb.Instance, i *autoscaling.Instance) {
+	if f := i.Finish(); f != nil {
+		m.SignalTime = timestamp(f.SignalTime)
+	}
+	if i.IsFinishing() {
+		m.Finishing = true
+		m.KillTime = timestamp(i.Finish().KillTime())
+	}
 }
 
 func endpointMessage(e autoscaling.Endpoint) *pb.Instance_Endpoint {

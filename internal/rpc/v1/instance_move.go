@@ -82,7 +82,7 @@ func (s instanceService) RemoveInstances(ctx context.Context, req *pb.RemoveInst
 		return nil, err
 	}
 	return startActivity(ctx, s.api, req, s.operations.RemoveInstances, control.RemoveInstancesRequest{
-		Caller: caller(ctx, req), Group: group, Instances: ids, Decrement: req.GetDecrementDesired(),
+		Caller: caller(ctx, req), Group: group, Instances: ids, Decrement: req.GetDecrementDesired(), Force: req.GetForce(),
 	})
 }
 

@@ -36,6 +36,8 @@ type Config struct {
 	Rules explain.Evaluations
 	// Objection returns why a group's alarms forbid scale-in, on the leader. Nil: they never do.
 	Objection func(fsm.Reader, *autoscaling.Group) note.Note
+	// Busy may be nil: no instance has answered a busy check.
+	Busy BusyChecks
 	// MissingKeys returns the keys of a query that its source does not have, on the leader. It may be nil.
 	MissingKeys func(autoscaling.Metric) []string
 	// Refresh looks at the dependencies of a request, so that Operations.Platform knows
@@ -124,6 +126,7 @@ type api struct {
 	held         *heldLister
 	engines      Engines
 	tagHasMoved  TagLookup
+	busy         BusyChecks
 	snapshots    chan struct{} // one element for each that is being sent or received
 }
 
@@ -134,7 +137,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
 		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld}, uncovered: cfg.Uncovered,
 		awaited: cfg.Awaited, engines: cfg.Engines, doubts: cfg.GroupWarnings, tagHasMoved: cfg.TagHasMoved,
-		measuresCPU: cfg.CloudsWithCPU,
+		measuresCPU: cfg.CloudsWithCPU, busy: cfg.Busy,
 	}
 	server.RedactWith(a.redactResponse)
 	events := newEventService(a, cfg.Registerer)

@@ -28,6 +28,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 		if spec, err := convert.GroupSpec(m, groupName(m.GetName()).Namespace); err == nil {
 			meta := autoscaling.Meta{Namespace: namespaceOf(m.GetName()), ID: groupName(m.GetName()).ID}
 			a.warnOfProvider(ctx, &autoscaling.Group{Meta: meta, GroupSpec: spec})
+			a.warnOfSignal(ctx, &autoscaling.Group{Meta: meta, GroupSpec: spec})
 			for _, warning := range append(autoscaling.GroupWarnings(&spec), a.uncovered.Problems(spec.Balancers)...) {
 				rpc.Warn(ctx, "group "+groupName(m.GetName()).ID+": "+warning)
 			}

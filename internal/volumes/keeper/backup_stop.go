@@ -79,6 +79,9 @@ func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 	if b.await(waiting, func(r fsm.Reader) bool { return !b.HasOtherJob(r) }) != nil {
 		return errors.New("a stop would end another job of the group: give the backup another time with `backup.cron`")
 	}
+	if why := b.t.awaitIdle(waiting, func(why note.Note) { b.progress.Store(why) }, b.Group); why != "" {
+		return fmt.Errorf("a stop could end a task, since %s: give the backup another time with `backup.cron`", why)
+	}
 	b.log.say("stopping the group")
 	b.progress.Store(note.BackupStops(b.ID))
 	b.time = time.Time{} // the data is that of the stop

@@ -17,6 +17,9 @@ func (s *moveStep) check(ctx context.Context) (moves.Report, error) {
 	if err := s.fetchImages(ctx); err != nil {
 		return nil, err
 	}
+	if why := s.awaitIdle(ctx); why != "" {
+		return moves.Failed(why, true), nil
+	}
 	c, err := s.askHosts(ctx)
 	if err != nil {
 		return nil, err

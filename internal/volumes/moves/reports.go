@@ -30,6 +30,14 @@ func (m *Move) Advance(tx *fsm.Tx, report Report) {
 	}
 }
 
+// IdleDeadline returns until when the move waits for idle instances. The other half of its time is for their stop.
+func (m *Move) IdleDeadline() autoscaling.Time { return m.StartTime.Add(stopTimeout / 2) }
+
+// Waits reports what the move waits for.
+func Waits(why note.Note) Report {
+	return func(tx *fsm.Tx, m *Move) { m.changeActivities(tx, func(a *autoscaling.Activity) { a.Message = why }) }
+}
+
 // Content is what a move has to copy.
 type Content struct {
 	Volumes   []string

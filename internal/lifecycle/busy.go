@@ -1,0 +1,61 @@
+package lifecycle
+
+import (
+	"iter"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+const (
+	// BusyInterval is how often a decision that waits for an idle instance reads the answers.
+	BusyInterval = 5 * time.Second
+	// BusyFailureLimit is how long a check has to fail before a scale-in takes its instance.
+	BusyFailureLimit = 5 * time.Minute
+	// idleLifetime is how long an idle answer holds.
+	idleLifetime = 2 * BusyInterval
+	// firstAnswerTimeout is how long a scale-in waits for all answers, so that its policies choose among all idle instances.
+	firstAnswerTimeout = 10 * time.Second
+)
+
+// Answers returns an instance's last answer to its busy check, and never waits. Reading an answer is what makes the
+// leader ask, so a decision reads only those of instances that are to leave. Until the first one arrives, the result has
+// only the AskTime. Nil has no answers.
+type Answers func(*autoscaling.Instance) autoscaling.BusyAnswer
+
+func (a Answers) of(i *autoscaling.Instance) autoscaling.BusyAnswer {
+	if a == nil {
+		return autoscaling.BusyAnswer{}
+	}
+	return a(i)
+}
+
+// MayBeBusy reports whether the instance has a busy check, and may have a task that is worth waiting for.
+func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !i.MachineRunning {
+		return false
+	}
+	hasFailedLaunch := !i.Served && i.Failure() != ""
+	return i.Health != autoscaling.HealthUnhealthy && !i.HostLost && !hasFailedLaunch
+}
+
+func isIdle(answer autoscaling.BusyAnswer, now autoscaling.Time) bool {
+	return answer.State == autoscaling.Idle && now.Sub(answer.Time) < idleLifetime
+}
+
+// IsBusy reports whether the instance may be busy, and has not just answered that it is idle.
+func (a Answers) IsBusy(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	return MayBeBusy(g, i) && !isIdle(a.of(i), now)
+}
+
+// DescribeBusy names the first of the instances that is busy; "": none is. It reads the answers of all.
+func (a Answers) DescribeBusy(r fsm.Reader, instances iter.Seq[*autoscaling.Instance], now autoscaling.Time) (why note.Note) {
+	for i := range instances {
+		if a.IsBusy(r.Group(i.Group), i, now) && why == "" {
+			why = note.StaysForTask(i.ID)
+		}
+	}
+	return why
+}

@@ -1,0 +1,94 @@
+package lifecycle
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// A scale-in chooses in two rounds: among the instances without a task, and then among those that it no longer waits for.
+// These get their stop signal, and may finish.
+
+// Occupancy is what the answers of a group's instances mean for a scale-in. It is zero without a busy check.
+type Occupancy struct {
+	// AwaitsAnswers is set for the moment in which some first answers are missing.
+	AwaitsAnswers bool
+	// busy has the instances that are not known to be idle, with the reason if they may leave nevertheless.
+	busy map[autoscaling.InstanceID]note.Note
+}
+
+// OccupancyOf reads the answers of all instances that a scale-in could take from service.
+func (a Answers) OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (o Occupancy) {
+	if g.BusyCheck == nil {
+		return o
+	}
+	o.busy = map[autoscaling.InstanceID]note.Note{}
+	isOverdue := g.BusySurplusSince != 0 && now.Sub(g.BusySurplusSince) >= g.BusyCheck.MaxBusyTime
+	for i := range r.Instances(g.UID) {
+		if !i.Served || !placement.CanLeave(i) || !MayBeBusy(g, i) {
+			continue
+		}
+		switch answer := a.of(i); {
+		case isIdle(answer, now):
+		case answer.State == "" && now < answer.AskTime.Add(firstAnswerTimeout):
+			o.AwaitsAnswers = true
+			o.busy[i.ID] = ""
+		case answer.State == autoscaling.BusyUnknown && answer.Time.Sub(answer.Since) >= BusyFailureLimit:
+			o.busy[i.ID] = note.Because(note.BusyFails(BusyFailureLimit), note.Text(answer.Message))
+		case isOverdue:
+			o.busy[i.ID] = note.BusyTooLong(g.BusyCheck.MaxBusyTime)
+		default:
+			o.busy[i.ID] = ""
+		}
+	}
+	return o
+}
+
+// HasBusy reports whether an instance is not known to be idle.
+func (o Occupancy) HasBusy() bool { return len(o.busy) > 0 }
+
+func (o Occupancy) keeps(i *autoscaling.Instance) bool {
+	why, isBusy := o.busy[i.ID]
+	return isBusy && why == ""
+}
+
+// pick is placement.PickVictims in the two rounds.
+func (o Occupancy) pick(rules placement.VictimRules, live []*autoscaling.Instance, n int32) []placement.Choice {
+	if o.busy == nil {
+		return placement.PickVictims(rules, live, n)
+	}
+	first := rules
+	first.Spare = maps.Clone(rules.Spare)
+	for id := range o.busy {
+		first.Spare[id] = true
+	}
+	picked := placement.PickVictims(first, live, n)
+	for at, c := range picked {
+		n -= c.Capacity()
+		if c.Served && c.Why != "" && MayBeBusy(rules.Group, c.Instance) {
+			picked[at].Why = note.Because(note.IsIdle(), c.Why)
+		}
+	}
+	givenUp := slices.DeleteFunc(slices.Clone(live), func(i *autoscaling.Instance) bool { return o.busy[i.ID] == "" })
+	for _, c := range placement.PickVictims(rules, givenUp, n) {
+		picked = append(picked, placement.Choice{Instance: c.Instance, Why: o.busy[c.ID], MayBeBusy: true})
+	}
+	return picked
+}
+
+// spareBesideCanaries spares each instance whose canary stays for its task, or only the untried version might be left.
+// It returns their capacity, which is no surplus.
+func (o Occupancy) spareBesideCanaries(r fsm.Reader, group autoscaling.UID, spare map[autoscaling.InstanceID]bool) (capacity int32) {
+	for i := range r.ReplacingInstances(group) {
+		old := r.Instance(group, i.Replaces)
+		if i.Canary && o.keeps(i) && old != nil && old.State.Counted() {
+			spare[old.ID] = true
+			capacity += old.Capacity()
+		}
+	}
+	return capacity
+}

@@ -1,0 +1,144 @@
+package lifecycle
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Every removal passes step STOP, so that is where tasks are kept whole. An instance that may be busy gets only its stop
+// signal there, and is killed later, if at all.
+
+// beginStop decides whether the instance may finish, and sets the step's deadline. i is the caller's own copy.
+func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
+	if i.Finish() == nil && MayBeBusy(g, i) && !isForced(tx.Reader, g, i, tx.Now()) {
+		limit := max(cmp.Or(g.BusyCheck, g.BusyCheckOf(i)).MaxBusyTime, StopTimeout(i))
+		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &autoscaling.Finish{Limit: limit} })
+	}
+	i.Deadline = tx.Now().Add(LongestStop(i))
+}
+
+// LongestStop returns how long the instance may be at step STOP, or at the part of it before or after its signal.
+func LongestStop(i *autoscaling.Instance) time.Duration {
+	if f := i.Finish(); f != nil && f.SignalTime != 0 {
+		return f.Limit + StopTimeout(i) + StopPatience
+	}
+	return StopTimeout(i) + StopPatience
+}
+
+// LongestTask returns how long an instance of the group may stay for its task.
+func LongestTask(g *autoscaling.Group) time.Duration {
+	if g.BusyCheck == nil {
+		return autoscaling.MaxProtection
+	}
+	return autoscaling.MaxProtection + g.BusyCheck.MaxBusyTime
+}
+
+// isForced reports whether a caller wants the instance gone regardless of its task.
+func isForced(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	h := r.Host(i.Provider, i.Host)
+	isDrainForced := h != nil && h.Drain != nil && h.Drain.Forces(now)
+	if isDrainForced && h.Bought.Leaving { // a host group forces drains by itself
+		hosts := r.Group(h.Bought.Group)
+		isDrainForced = hosts == nil || hosts.SkipHooks
+	}
+	return i.IsForcedOut() || g.SkipHooks || isDrainForced
+}
+
+// HasTasksToFinish reports whether an instance on the host is leaving, and may still end its task.
+func HasTasksToFinish(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) bool {
+	for i := range r.InstancesOnHost(h.Provider, h.ID) {
+		if g := r.Group(i.Group); i.State.LeavingForGood() && MayBeBusy(g, i) && !isForced(r, g, i, now) {
+			return true
+		}
+	}
+	return false
+}
+
+// NeedsSignal reports whether a finishing instance has yet to get its stop signal.
+func NeedsSignal(i *autoscaling.Instance) bool {
+	return i.IsFinishing() && i.Finish().SignalTime == 0 && !i.IsForcedOut()
+}
+
+// RecordSignal starts the time in which the instance may finish. isSent is false if its provider has no separate signal.
+func RecordSignal(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, isSent bool) {
+	i := LiveInstance(tx, group, id)
+	if i == nil || i.Finish() == nil || i.Finish().SignalTime != 0 {
+		return
+	}
+	c := *i
+	f := autoscaling.Finish{SignalTime: tx.Now(), Limit: i.Finish().Limit}
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &f })
+	if c.IsFinishing() { // or it has ended at the signal, and a listing was quicker
+		c.StatusReason = note.Signalled(f.KillTime())
+		if !isSent {
+			c.StatusReason = note.CannotSignal(i.Provider, f.KillTime())
+		}
+		c.Deadline = tx.Now().Add(LongestStop(&c))
+		c.RetryTime = 0
+		c.Attempts = 0
+		AddTimelineEntry(tx, &c, autoscaling.StepStop, c.StatusReason)
+	}
+	PutInstance(tx, &c)
+}
+
+// KillDue returns why a finishing instance is killed now, or "" and when to decide again. Only an answer from after the
+// stop timeout counts: an earlier one may precede a task that the instance took before its signal.
+func KillDue(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, answers Answers) (note.Note, autoscaling.Time) {
+	g := r.Group(i.Group)
+	f := i.Finish()
+	timeoutEnd := f.SignalTime.Add(StopTimeout(i))
+	switch {
+	case i.IsForcedOut():
+		return note.KilledForced(), 0
+	case f.SignalTime == 0:
+		return "", 0
+	case now < timeoutEnd:
+		return "", timeoutEnd
+	case isForced(r, g, i, now):
+		return note.KilledForced(), 0
+	case now >= f.KillTime():
+		return note.KilledBusy(f.Limit), 0
+	}
+	if answer := answers.of(i); isIdle(answer, now) && answer.AskTime >= timeoutEnd {
+		return note.KilledIdle(StopTimeout(i)), 0
+	}
+	return "", f.KillTime()
+}
+
+// ForceOut ends the wait for the task of an instance that is leaving already. If it is finishing, its removal becomes one
+// of activity a, the caller's own copy, which may be nil.
+func ForceOut(tx *fsm.Tx, i *autoscaling.Instance, a *autoscaling.Activity, caller string) {
+	c := *i
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.ForcedOut = true })
+	c.StatusReason = note.ForcedOutBy(caller)
+	if a == nil || !i.IsFinishing() {
+		PutInstance(tx, &c)
+		return
+	}
+	c.Leaving = a.ID
+	a.Removals++
+	addVictim(a, i.ID, c.StatusReason)
+	PutInstance(tx, &c)
+	countRemoval(tx, i.Leaving)
+}
+
+// tooManyFinish returns the obstacle of a replacement after which more than max_size could be finishing, or nil. Repairs,
+// requests and rollbacks do not wait: the rest of the runaway bound is theirs.
+func (p *Replacer) tooManyFinish(rule *causeRule, i *autoscaling.Instance) *Obstacle {
+	if rule.isBroken || rule.isRequested || !MayBeBusy(p.g, i) || isForced(p.r, p.g, i, p.now) {
+		return nil
+	}
+	if p.cause == ForRefresh && p.g.Refresh.GoesBack() {
+		return nil
+	}
+	usage := p.r.Counts(p.g.UID).Usage
+	planned := int32(len(p.replaced)+p.launched+1)*i.Capacity() + p.leaving
+	if usage.Finishing == 0 || usage.LeavingServed+planned <= p.g.Max {
+		return nil
+	}
+	return &Obstacle{Kind: ByRemovals, Why: note.Because(note.WaitsForRemovals(), note.ManyFinish(p.g.Max))}
+}

@@ -1,0 +1,50 @@
+package probe
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling/phrase"
+	"github.com/asctl/as/internal/autoscaling/text"
+)
+
+// IsBusy returns what the server at address says to a GET of the path: with status 200, a number above 0 or true is
+// busy, and 0 or false is idle. Anything else is an error, which does not quote the body: the path may be any of the program.
+func IsBusy(ctx context.Context, address, path string, timeout time.Duration) (bool, error) {
+	var body []byte
+	err := within(ctx, address, timeout, func(ctx context.Context) error {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, nil)
+		if err != nil {
+			return err
+		}
+		request.Header.Set("User-Agent", "as-busy-check")
+		response, err := client.Do(request)
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf(phrase.Answered+"%s", path, text.Short(response.Status, maxStatusBytes))
+		}
+		body, err = io.ReadAll(io.LimitReader(response.Body, maxBodyBytes))
+		return err
+	})
+	if err != nil {
+		return false, err
+	}
+	word := strings.ToLower(strings.TrimSpace(string(body)))
+	number, err := strconv.ParseFloat(word, 64)
+	switch {
+	case len(body) == maxBodyBytes:
+	case word == "true", word == "false":
+		return word == "true", nil
+	case err == nil && number >= 0:
+		return number > 0, nil
+	}
+	return false, fmt.Errorf("the response to GET %s is not true, false or a number of at least 0", path)
+}

@@ -1,0 +1,33 @@
+package probe
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestOnlyZeroAndFalseAreIdle(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/broken" {
+			http.Error(w, "0", http.StatusInternalServerError)
+			return
+		}
+		fmt.Fprintln(w, r.URL.Path[1:])
+	}))
+	defer server.Close()
+	for want, bodies := range map[string][]string{
+		"busy":    {"1", "0.5", "true", "True"},
+		"idle":    {"0", "0.0", "false"},
+		"unknown": {"", "-1", "NaN", "ok", "broken", strings.Repeat("0", 5000)},
+	} {
+		for _, body := range bodies {
+			isBusy, err := IsBusy(t.Context(), server.Listener.Addr().String(), "/"+body, time.Minute)
+			if isBusy != (want == "busy") || (err != nil) != (want == "unknown") {
+				t.Errorf("%.10q: got %v, %v, want %s", body, isBusy, err, want)
+			}
+		}
+	}
+}

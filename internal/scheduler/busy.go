@@ -1,0 +1,209 @@
+package scheduler
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/internal/providers"
+)
+
+const (
+	// maxBusyChecks bounds the checks at a time, and maxGroupBusyChecks those of one group, whose checks may all hang.
+	maxBusyChecks      = 128
+	maxGroupBusyChecks = 8
+	// repeatPause follows an unchanged answer, which limits a group to 20 such checks a second.
+	repeatPause = 400 * time.Millisecond
+	// busyRepeatAge is the age from which reading an answer asks for the next.
+	busyRepeatAge = lifecycle.BusyInterval / 2
+	// busyGap is the longest time without a check after which equal answers still count as a row.
+	busyGap = 90 * time.Second
+	// busySweepInterval is how often the answers of ended instances are dropped.
+	busySweepInterval = time.Minute
+)
+
+// busyChecks has the answers of instances to their busy checks. It asks an instance only for as long as decisions read
+// its answer.
+type busyChecks struct {
+	t     *term
+	slots chan struct{}
+
+	mu        sync.Mutex
+	instances map[autoscaling.InstanceID]*askedInstance
+	queues    map[autoscaling.UID]*checkQueue
+	sweepTime autoscaling.Time
+}
+
+type askedInstance struct {
+	group    autoscaling.UID
+	answer   autoscaling.BusyAnswer
+	sample   metrics.Sample // the newest for the form metric
+	isQueued bool
+	hasGap   bool // the next answer starts a new row
+	// awaitedSince is set while decisions have no use for the answer, and wait for the next.
+	awaitedSince autoscaling.Time
+	readTime     autoscaling.Time
+}
+
+// checkQueue has the instances of a group that are to be asked, in order.
+type checkQueue struct {
+	waiting []autoscaling.InstanceID
+	workers int
+}
+
+func newBusyChecks(t *term) *busyChecks {
+	return &busyChecks{
+		t: t, slots: make(chan struct{}, maxBusyChecks),
+		instances: map[autoscaling.InstanceID]*askedInstance{}, queues: map[autoscaling.UID]*checkQueue{},
+	}
+}
+
+// read implements lifecycle.Answers.
+func (b *busyChecks) read(i *autoscaling.Instance) autoscaling.BusyAnswer {
+	now := b.t.Now()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	wasUnread := now.Sub(b.entry(i, now).readTime) > 2*lifecycle.BusyInterval
+	asked := b.touch(i, now)
+	if now.Sub(asked.answer.Time).Abs() >= busyRepeatAge { // the cluster's time may have been set back
+		b.enqueue(i.ID, asked)
+		if wasUnread {
+			asked.awaitedSince = now
+		}
+	}
+	if asked.awaitedSince != 0 {
+		return autoscaling.BusyAnswer{AskTime: asked.awaitedSince}
+	}
+	return asked.answer
+}
+
+// touch is entry for a reader of the answer. The caller holds mu.
+func (b *busyChecks) touch(i *autoscaling.Instance, now autoscaling.Time) *askedInstance {
+	asked := b.entry(i, now)
+	asked.hasGap = asked.hasGap || now.Sub(asked.readTime) > busyGap
+	asked.readTime = now
+	return asked
+}
+
+// entry returns what is known of the instance. The caller holds mu.
+func (b *busyChecks) entry(i *autoscaling.Instance, now autoscaling.Time) *askedInstance {
+	if now.Sub(b.sweepTime).Abs() >= busySweepInterval {
+		b.sweepTime = now
+		view := b.t.State.View()
+		for id, asked := range b.instances {
+			other := view.Instance(asked.group, id)
+			hasEnded := other == nil || other.State.Final()
+			if hasEnded && !asked.isQueued {
+				delete(b.instances, id)
+			}
+		}
+	}
+	if b.instances[i.ID] == nil {
+		b.instances[i.ID] = &askedInstance{group: i.Group}
+	}
+	return b.instances[i.ID]
+}
+
+// enqueue has the instance asked, unless that is under way. The caller holds mu.
+func (b *busyChecks) enqueue(id autoscaling.InstanceID, asked *askedInstance) {
+	if asked.isQueued {
+		return
+	}
+	asked.isQueued = true
+	if b.queues[asked.group] == nil {
+		b.queues[asked.group] = &checkQueue{}
+	}
+	q := b.queues[asked.group]
+	q.waiting = append(q.waiting, id)
+	if q.workers < maxGroupBusyChecks {
+		q.workers++
+		b.t.post(func(ctx context.Context) { b.t.calls.Go(func() { b.work(ctx, asked.group) }) })
+	}
+}
+
+// work asks the group's instances until none waits.
+func (b *busyChecks) work(ctx context.Context, group autoscaling.UID) {
+	for id := b.next(group); id != "" && ctx.Err() == nil; id = b.next(group) {
+		if isNews := b.record(id, b.ask(ctx, group, id)); isNews {
+			b.t.post(func(context.Context) { b.t.mark(b.t.group(group)) })
+			continue
+		}
+		_ = providers.Pause(ctx, repeatPause) // the loop ends with ctx
+	}
+}
+
+// next takes an instance from the group's queue. If it returns "", the worker has to end.
+func (b *busyChecks) next(group autoscaling.UID) autoscaling.InstanceID {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	q := b.queues[group]
+	if len(q.waiting) > 0 {
+		id := q.waiting[0]
+		q.waiting = q.waiting[1:]
+		return id
+	}
+	q.workers--
+	if q.workers == 0 {
+		delete(b.queues, group)
+	}
+	return ""
+}
+
+// record keeps the answer, and reports whether a decision may be waiting for it.
+func (b *busyChecks) record(id autoscaling.InstanceID, answer autoscaling.BusyAnswer) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	asked := b.instances[id]
+	isNews := asked.awaitedSince != 0 || answer.State == autoscaling.Idle
+	answer.Since = answer.Time
+	if answer.State == asked.answer.State && !asked.hasGap {
+		answer.Since = min(asked.answer.Since, answer.Time)
+	}
+	asked.answer = answer
+	asked.isQueued = false
+	asked.hasGap = false
+	asked.awaitedSince = 0
+	return isNews
+}
+
+// BusyAnswer returns the instance's last answer, if this node leads. It asks nothing.
+func (s *Scheduler) BusyAnswer(i *autoscaling.Instance) autoscaling.BusyAnswer {
+	t := s.current.Load()
+	if t == nil || i.State.Final() {
+		return autoscaling.BusyAnswer{}
+	}
+	t.answers.mu.Lock()
+	defer t.answers.mu.Unlock()
+	if asked := t.answers.instances[i.ID]; asked != nil {
+		return asked.answer
+	}
+	return autoscaling.BusyAnswer{}
+}
+
+// CheckBusy asks the instances, and returns when all have answered, or when ctx or the term ends.
+func (s *Scheduler) CheckBusy(ctx context.Context, instances []*autoscaling.Instance) {
+	t := s.current.Load()
+	if t == nil {
+		return
+	}
+	b := t.answers
+	now := t.Now()
+	var entries []*askedInstance
+	b.mu.Lock()
+	for _, i := range instances {
+		asked := b.touch(i, now)
+		asked.awaitedSince = now
+		b.enqueue(i.ID, asked)
+		entries = append(entries, asked)
+	}
+	b.mu.Unlock()
+	for len(entries) > 0 && s.current.Load() == t && providers.Pause(ctx, s.Limits.WaitInterval) == nil {
+		b.mu.Lock()
+		entries = slices.DeleteFunc(entries, func(asked *askedInstance) bool { return asked.awaitedSince == 0 })
+		b.mu.Unlock()
+	}
+}

@@ -1,0 +1,45 @@
+package scheduler
+
+import (
+	"context"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
+)
+
+// Signals reports whether the compute provider can send a stop signal without a kill.
+func (s *Scheduler) Signals(provider string) bool {
+	_, ok := s.Compute[provider].(providers.Signaller)
+	return ok
+}
+
+func (l *lane) signal(ctx context.Context, i *autoscaling.Instance) error {
+	signaller, ok := l.compute.(providers.Signaller)
+	if !ok {
+		return plan.ErrCannotSignal
+	}
+	return signaller.Signal(ctx, l.t.fence, i.Host, string(i.ID))
+}
+
+// kill is an ordinary stop for a machine that could not get its signal.
+func (l *lane) kill(ctx context.Context, i *autoscaling.Instance) (providers.Machine, error) {
+	signaller, ok := l.compute.(providers.Signaller)
+	if !ok {
+		return providers.StopMachine(ctx, l.compute, l.t.fence, i.Host, string(i.ID), lifecycle.StopTimeout(i))
+	}
+	killed, err := signaller.Kill(ctx, l.t.fence, i.Host, string(i.ID))
+	return providers.Machine{Killed: killed}, err
+}
+
+// checkStillIdle delays the parking of a machine that has taken a task since it was chosen. One that does not answer may
+// be parked already.
+func (l *lane) checkStillIdle(ctx context.Context, r fsm.Reader, i *autoscaling.Instance) error {
+	if !i.Served || !lifecycle.MayBeBusy(r.Group(i.Group), i) || l.t.answers.ask(ctx, i.Group, i.ID).State != autoscaling.Busy {
+		return nil
+	}
+	return providers.Errorf(providers.Throttled, "%s", note.StaysForTask(i.ID))
+}
