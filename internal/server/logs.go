@@ -46,7 +46,10 @@ func (o *outside) exec(ctx context.Context, i *autoscaling.Instance, options v1.
 	if !ok {
 		return 0, autoscaling.Errorf(autoscaling.WrongState, "provider %q has no exec: it needs type docker", i.Provider)
 	}
-	code, err := executor.Exec(ctx, i.Host, string(i.ID), providers.ExecOptions(options))
+	code, err := executor.Exec(ctx, i.Host, string(i.ID), providers.ExecOptions{
+		Command: options.Command, User: options.User, Terminal: options.Terminal, Rows: options.Rows, Columns: options.Columns,
+		Stdout: options.Stdout, Stderr: options.Stderr, Input: options.Input,
+	})
 	if providers.ClassOf(err) == providers.Failed {
 		return 0, autoscaling.Errorf(autoscaling.InvalidArgument, "%s", err)
 	} else if err != nil {
