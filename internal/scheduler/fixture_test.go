@@ -222,7 +222,7 @@ func newCloud(t testing.TB) *simtest.Cloud {
 
 func kill(t testing.TB, cloud *simtest.Cloud, id autoscaling.InstanceID) {
 	t.Helper()
-	if ok, err := cloud.Kill(string(id)); !ok || err != nil {
+	if ok, err := cloud.Console.Kill(string(id)); !ok || err != nil {
 		t.Fatalf("kill %s: %v %v", id, ok, err)
 	}
 }

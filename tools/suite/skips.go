@@ -20,6 +20,7 @@ var listedSkips = []struct {
 			"the machines of this provider are not shared between nodes",
 			"the pool has no health check",
 			"the provider does not park machines",
+			"the provider does not signal machines",
 			"the provider does not watch its machines",
 			"the provider has no list of instance types",
 			"the provider keeps no output",

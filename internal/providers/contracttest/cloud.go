@@ -25,6 +25,7 @@ func Cloud(t *testing.T, fresh func(t *testing.T) ComputeFixture) {
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, computeCase{ComputeFixture: fresh(t)}) })
 	}
+	testSignaller(t, fresh)
 }
 
 func nodesTakeTurns(t T, c computeCase) {

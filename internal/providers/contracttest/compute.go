@@ -38,6 +38,7 @@ func Compute(t *testing.T, fresh func(t *testing.T) ComputeFixture) {
 	for _, test := range computeTests {
 		t.Run(test.name, func(t *testing.T) { test.run(t, computeCase{ComputeFixture: fresh(t)}) })
 	}
+	testSignaller(t, fresh)
 }
 
 var computeTests = []struct {

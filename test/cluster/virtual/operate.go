@@ -237,7 +237,7 @@ func (w *World) Instances(group string) []*autoscaling.Instance {
 // KillMachine ends a machine as a crash would.
 func (w *World) KillMachine(id autoscaling.InstanceID) {
 	w.t.Helper()
-	if _, err := w.Cloud.Kill(string(id)); err != nil {
+	if _, err := w.Cloud.Console.Kill(string(id)); err != nil {
 		w.fail("kill machine %s: %v", id, err)
 	}
 	w.Books.ended(string(id), "crashed")

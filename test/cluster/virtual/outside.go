@@ -45,6 +45,23 @@ func (c compute) Stop(ctx context.Context, fence providers.Fence, host, instance
 	})
 }
 
+func (c compute) Signal(ctx context.Context, fence providers.Fence, host, instance string) error {
+	return c.r.call(ctx, Call{Op: Stop, Key: instance, Epoch: fence.Epoch}, func(ctx context.Context) error {
+		c.r.w.Books.stopping(c.r.node, c.r.instance(instance), instance, c.r.w.Pools.serving(instance))
+		return c.r.w.Cloud.Signal(ctx, fence, host, instance)
+	})
+}
+
+func (c compute) Kill(ctx context.Context, fence providers.Fence, host, instance string) (killed bool, err error) {
+	err = c.r.call(ctx, Call{Op: Stop, Key: instance, Epoch: fence.Epoch}, func(ctx context.Context) (err error) {
+		c.r.w.Books.stopping(c.r.node, c.r.instance(instance), instance, c.r.w.Pools.serving(instance))
+		killed, err = c.r.w.Cloud.Kill(ctx, fence, host, instance)
+		c.r.w.Books.stopped(c.r.node, fence.Epoch, instance, err)
+		return err
+	})
+	return answer(killed, err)
+}
+
 func (c compute) Remove(ctx context.Context, fence providers.Fence, host, instance string) error {
 	return c.r.call(ctx, Call{Op: Remove, Key: instance, Epoch: fence.Epoch}, func(ctx context.Context) error {
 		c.r.w.Books.removing(c.r.node, c.r.instance(instance), instance, c.r.w.Lists)

@@ -128,6 +128,11 @@ func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, _, ins
 	if s, err = p.await(graceful, s, isDown); err == nil || graceful.Err() == nil {
 		return false, unlessGone(err)
 	}
+	return p.powerOff(ctx, s)
+}
+
+// powerOff returns when the server is down.
+func (p *Provider) powerOff(ctx context.Context, s Server) (killed bool, err error) {
 	if err = p.platform.Stop(ctx, s, true); err == nil {
 		_, err = p.await(ctx, s, isDown)
 	}

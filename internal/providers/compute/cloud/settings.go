@@ -66,10 +66,28 @@ func Open(c Common, d providers.Dependencies, base http.RoundTripper,
 	if p.recorded == nil {
 		p.recorded = func(string) string { return "" }
 	}
-	if meter, ok := platform.(Meter); ok {
-		return metered{p, meter}, nil
+	return p.withAbilities(), nil
+}
+
+// withAbilities returns the provider with the optional interfaces that its platform can serve.
+func (p *Provider) withAbilities() providers.Compute {
+	meter, isMeter := p.platform.(Meter)
+	_, isPatient := p.platform.(Patient)
+	switch {
+	case isMeter && isPatient:
+		return struct {
+			metered
+			signaller
+		}{metered{p, meter}, signaller{p}}
+	case isPatient:
+		return struct {
+			*Provider
+			signaller
+		}{p, signaller{p}}
+	case isMeter:
+		return metered{p, meter}
 	}
-	return p, nil
+	return p
 }
 
 // Catalog returns the platform's catalog, with what the settings add.

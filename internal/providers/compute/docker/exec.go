@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
+	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers"
@@ -39,27 +41,52 @@ type session struct {
 
 // Exec implements providers.Executor.
 func (p *Provider) Exec(ctx context.Context, host, instance string, o providers.ExecOptions) (int32, error) {
-	return call(p, host, func(e *engine) (int32, error) { return e.exec(ctx, instance, o) })
+	return call(p, host, func(e *engine) (int32, error) {
+		if o.Check {
+			return e.runCheck(ctx, instance, o)
+		}
+		return e.exec(ctx, instance, o)
+	})
+}
+
+// execTarget returns the instance's container.
+func (e *engine) execTarget(ctx context.Context, instance string) (*container.InspectResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
+	defer cancel()
+	h, err := e.look(ctx, instance)
+	if err != nil || h.container == nil {
+		return nil, cmp.Or[error](err, providers.Errorf(providers.Conflict, "instance %s has no container", instance))
+	}
+	return h.container, nil
+}
+
+func (e *engine) startSession(ctx context.Context, instance, id string, options client.ExecCreateOptions) (session, error) {
+	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
+	defer cancel()
+	created, err := e.client().ExecCreate(ctx, id, options)
+	if err != nil {
+		return session{}, e.failed(err, "run a command in %s", instance)
+	}
+	conn, err := e.client().ExecAttach(ctx, created.ID, client.ExecAttachOptions{TTY: options.TTY})
+	if err != nil {
+		return session{}, e.failed(err, "run a command in %s", instance)
+	}
+	return session{e, created.ID, conn}, nil
 }
 
 func (e *engine) exec(ctx context.Context, instance string, o providers.ExecOptions) (int32, error) {
-	starting, cancel := context.WithTimeout(ctx, outputTimeout)
-	defer cancel()
-	h, err := e.look(starting, instance)
-	if err != nil || h.container == nil {
-		return 0, cmp.Or[error](err, providers.Errorf(providers.Conflict, "instance %s has no container", instance))
+	in, err := e.execTarget(ctx, instance)
+	if err != nil {
+		return 0, err
 	}
-	created, err := e.client().ExecCreate(starting, h.container.ID, client.ExecCreateOptions{
+	s, err := e.startSession(ctx, instance, in.ID, client.ExecCreateOptions{
 		Cmd: o.Command, AttachStdin: true, AttachStdout: true, AttachStderr: true, DetachKeys: detachKeys,
 		TTY: o.Terminal, ConsoleSize: client.ConsoleSize{Height: o.Rows, Width: o.Columns}, User: o.User,
 	})
 	if err != nil {
-		return 0, e.failed(err, "run a command in %s", instance)
+		return 0, err
 	}
-	conn, err := e.client().ExecAttach(starting, created.ID, client.ExecAttachOptions{TTY: o.Terminal})
-	if err != nil {
-		return 0, e.failed(err, "run a command in %s", instance)
-	}
+	conn := s.conn
 	closeInput := sync.OnceFunc(func() { // a second Ctrl-D would run a half-typed line
 		if o.Terminal { // the engine would end its output with its input
 			_, _ = io.WriteString(conn.Conn, ctrlD)
@@ -70,11 +97,14 @@ func (e *engine) exec(ctx context.Context, instance string, o providers.ExecOpti
 	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, conn.Close); closeInput() }) // which may block
 	go func() {
 		defer closeInput()
+		if o.Input == nil {
+			return
+		}
 		o.Input(conn.Conn, func(rows, columns uint) { // it fails after the exit
-			_, _ = e.client().ExecResize(ctx, created.ID, client.ExecResizeOptions{Height: rows, Width: columns})
+			_, _ = e.client().ExecResize(ctx, s.id, client.ExecResizeOptions{Height: rows, Width: columns})
 		})
 	}()
-	return session{e, created.ID, conn}.wait(ctx, o)
+	return s.wait(ctx, o)
 }
 
 func (s session) inspect(ctx context.Context, timeout time.Duration) (client.ExecInspectResult, error) {
@@ -83,13 +113,21 @@ func (s session) inspect(ctx context.Context, timeout time.Duration) (client.Exe
 	return s.engine.client().ExecInspect(ctx, s.id, client.ExecInspectOptions{})
 }
 
-func (s session) wait(ctx context.Context, o providers.ExecOptions) (_ int32, err error) {
-	_, _ = s.conn.Reader.Peek(1) // the engine reports a failed start as output
-	first, _ := s.conn.Reader.Peek(s.conn.Reader.Buffered())
+// checkStarted returns the error of a failed start, which the engine reports as output.
+func (s session) checkStarted(ctx context.Context, output *bufio.Reader) error {
+	_, _ = output.Peek(1)
+	first, _ := output.Peek(output.Buffered())
 	if why := failedStart.Find(first); why != nil {
 		if state, err := s.inspect(ctx, outputTimeout); err == nil && state.PID == 0 {
-			return 0, cannotStart(strings.TrimPrefix(string(why), runtimeFailure))
+			return cannotStart(strings.TrimPrefix(string(why), runtimeFailure))
 		}
+	}
+	return nil
+}
+
+func (s session) wait(ctx context.Context, o providers.ExecOptions) (_ int32, err error) {
+	if err := s.checkStarted(ctx, s.conn.Reader); err != nil {
+		return 0, err
 	}
 	output := s.readAhead(ctx)
 	defer output.Close()
@@ -98,6 +136,14 @@ func (s session) wait(ctx context.Context, o providers.ExecOptions) (_ int32, er
 	} else {
 		_, err = stdcopy.StdCopy(o.Stdout, o.Stderr, output)
 	}
+	if err != nil {
+		return 0, s.engine.failed(err, "the connection to the command was lost")
+	}
+	return s.exitCode(ctx)
+}
+
+// exitCode waits for the exit of a command whose output has ended.
+func (s session) exitCode(ctx context.Context) (_ int32, err error) {
 	waiting, cancel := context.WithTimeout(ctx, outputTimeout)
 	defer cancel()
 	for ; err == nil; err = providers.Pause(waiting, conflictPause) {

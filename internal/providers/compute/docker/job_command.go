@@ -117,7 +117,7 @@ func (e *engine) runScript(
 	defer cancel()
 	return e.exec(ctx, c.Instance, providers.ExecOptions{
 		Command: append([]string{"sh", "-c", script, "sh", jobVariable(c)}, args...),
-		Stdout:  io.Discard, Stderr: stderr, Input: func(io.Writer, func(uint, uint)) {},
+		Stdout:  io.Discard, Stderr: stderr,
 	})
 }
 
@@ -153,17 +153,24 @@ func (e *engine) checkAlone(ctx context.Context, in *container.InspectResponse, 
 	if !c.Alone {
 		return nil
 	}
+	if runs, err := e.runsCommand(ctx, in, c.Args); !runs {
+		return err
+	}
+	return providers.Errorf(providers.Failed, "not started, because instance %s still runs the same command", c.Instance)
+}
+
+// runsCommand reports whether one of the container's execs runs the command.
+func (e *engine) runsCommand(ctx context.Context, in *container.InspectResponse, command []string) (bool, error) {
 	for _, id := range in.ExecIDs {
 		x, err := e.inspectExec(ctx, id)
 		if err != nil {
-			return err
+			return false, err
 		}
-		if x != nil && x.Running && slices.Equal(x.args(), c.Args) {
-			return providers.Errorf(providers.Failed, "not started, because instance %s still runs the same command",
-				c.Instance)
+		if x != nil && x.Running && slices.Equal(x.args(), command) {
+			return true, nil
 		}
 	}
-	return nil
+	return false, nil
 }
 
 // commandStatus reports an exit only after this node has stored what it has recorded of the output.

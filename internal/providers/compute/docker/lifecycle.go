@@ -212,6 +212,19 @@ func (e *engine) notStarted(err error, h holding) error {
 
 // stop ends the container's process, and kills it after the time-out.
 func (e *engine) stop(ctx context.Context, fence providers.Fence, instance string, timeout time.Duration) (killed bool, err error) {
+	c, err := e.beginStop(ctx, fence, instance)
+	if c == nil {
+		return false, err
+	}
+	began := time.Now()
+	if err := e.halt(ctx, c.ID, timeout); err != nil {
+		return false, err
+	}
+	return time.Since(began) >= timeout && e.wasKilled(ctx, c.ID), nil
+}
+
+// beginStop returns the instance's container, if any, which is no longer parked.
+func (e *engine) beginStop(ctx context.Context, fence providers.Fence, instance string) (*container.InspectResponse, error) {
 	h, err := e.decide(ctx, fence, instance, func(_ holding, next *entry) error {
 		next.unpark()
 		return nil
@@ -220,16 +233,12 @@ func (e *engine) stop(ctx context.Context, fence providers.Fence, instance strin
 		err = nil
 	}
 	if err != nil || h.container == nil {
-		return false, err
+		return nil, err
 	}
 	if h.container.State.Status == container.StatePaused { // it cannot react to a signal
 		_, _ = e.client().ContainerUnpause(ctx, h.container.ID, client.ContainerUnpauseOptions{}) // else it is killed
 	}
-	began := time.Now()
-	if err := e.halt(ctx, h.container.ID, timeout); err != nil {
-		return false, err
-	}
-	return time.Since(began) >= timeout && e.wasKilled(ctx, h.container.ID), nil
+	return h.container, nil
 }
 
 func (e *engine) halt(ctx context.Context, id string, timeout time.Duration) error {

@@ -47,6 +47,7 @@ func (r records) outdated(containers []container.Summary, now time.Time) []strin
 	needed := map[string]bool{}
 	for _, c := range containers {
 		needed[c.ID], needed[c.Labels[labelInstance]], needed[c.Labels[labelPull]] = true, true, true
+		needed[signalPrefix+c.ID] = true
 		if claim, ok := r.last(c.ID); ok {
 			needed[claim.instance] = true // it may have released the container
 		}

@@ -117,6 +117,9 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 	return translateChange(p.api.Server.Poweron(ctx, &hcloud.Server{ID: number(s.ID)}))
 }
 
+// WaitsForShutdown implements cloud.Patient.
+func (*platform) WaitsForShutdown() {}
+
 func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 	if force {
 		return translateChange(p.api.Server.Poweroff(ctx, &hcloud.Server{ID: number(s.ID)}))

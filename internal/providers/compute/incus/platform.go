@@ -177,6 +177,9 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 	return p.change(ctx, http.MethodPut, "/instances/"+s.ID+"/state", object{"action": "start"})
 }
 
+// WaitsForShutdown implements cloud.Patient.
+func (*platform) WaitsForShutdown() {}
+
 func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 	path := "/instances/" + s.ID + "/state"
 	if force {

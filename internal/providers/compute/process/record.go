@@ -54,6 +54,7 @@ type record struct {
 	Endpoints  []providers.PortEndpoint `json:"endpoints,omitempty"` // that of a dynamic port
 	CreateTime time.Time                `json:"create_time"`
 	Halted     bool                     `json:"halted,omitempty"`     // no start is allowed any more
+	Signalled  bool                     `json:"signalled,omitempty"`  // Signal sends nothing any more
 	RemoveTime time.Time                `json:"remove_time,omitzero"` // removed, although its files may still exist
 	// ReleaseTime is when the instance released the machine. The process belongs to no instance, and the entry only
 	// keeps its name and address.

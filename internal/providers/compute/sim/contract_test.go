@@ -41,7 +41,7 @@ func fixture(t *testing.T, cloud *simtest.Cloud, reopen func() providers.Compute
 			{Instance: "i-1", Zone: "a", Env: map[string]string{"AS_SIM_CPU": "much"}},
 		},
 		Crash: func(instance string) {
-			if killed, err := cloud.Kill(instance); err != nil || !killed {
+			if killed, err := cloud.Console.Kill(instance); err != nil || !killed {
 				t.Errorf("kill %s: %v, %v", instance, killed, err)
 			}
 		},

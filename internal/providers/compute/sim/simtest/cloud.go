@@ -18,6 +18,8 @@ const (
 	OpEnsure  Op = "ensure"
 	OpStart   Op = "start"
 	OpStop    Op = "stop"
+	OpSignal  Op = "signal"
+	OpKill    Op = "kill"
 	OpRemove  Op = "remove"
 	OpList    Op = "list"
 	OpUsage   Op = "usage"

@@ -56,6 +56,12 @@ func main() {
 				_ = exec.Command("/proc/self/exe", "fill", "300").Run()
 				time.Sleep(300 * time.Millisecond) // events within 100 ms count as one kill
 			}
+		case "note": // each signal with that number
+			signal.Notify(ended, syscall.Signal(n))
+			fmt.Println("ready")
+			for s := range ended {
+				fmt.Println("got", s)
+			}
 		case "ignore": // SIGTERM, for n seconds
 			time.Sleep(time.Duration(n) * time.Second)
 		case "spin": // milliseconds of each second
@@ -119,6 +125,11 @@ func run(name string, n int, ended <-chan os.Signal) int {
 	case "sleep":
 		<-ended
 		return 128 + int(syscall.SIGTERM)
+	case "yes":
+		signal.Ignore(syscall.SIGPIPE)
+		for ; ; time.Sleep(time.Millisecond) {
+			_, _ = os.Stdout.Write(make([]byte, 32<<10))
+		}
 	case "seq":
 		var text []byte
 		for i := range n {

@@ -1,0 +1,34 @@
+package cloud
+
+import (
+	"context"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+// Patient is implemented by platforms that never cut the power after a Stop without force.
+type Patient interface {
+	WaitsForShutdown()
+}
+
+// signaller implements providers.Signaller for a platform that is Patient.
+type signaller struct{ provider *Provider }
+
+// Signal asks the system to shut down. One that does so already ignores that.
+func (g signaller) Signal(ctx context.Context, fence providers.Fence, _, instance string) error {
+	ctx = withPriority(ctx, providers.PriorityDelete)
+	s, err := g.provider.find(ctx, fence, instance)
+	if err != nil || isDown(s) {
+		return unlessGone(err)
+	}
+	return unlessGone(g.provider.platform.Stop(ctx, s, false))
+}
+
+func (g signaller) Kill(ctx context.Context, fence providers.Fence, _, instance string) (bool, error) {
+	ctx = withPriority(ctx, providers.PriorityDelete)
+	s, err := g.provider.find(ctx, fence, instance)
+	if err != nil || isDown(s) {
+		return false, unlessGone(err)
+	}
+	return g.provider.powerOff(ctx, s)
+}
