@@ -44,7 +44,11 @@ func MovedDesired(a *autoscaling.Activity) bool {
 // WindowCapacity returns the desired capacity that a window has set, or 0 if that was released or another party has
 // chosen a size since. It reads at most limit activities, which outlast both the leader and the rule.
 func WindowCapacity(r fsm.Reader, g *autoscaling.Group, limit int) int32 {
-	continuous := ContinuousRules(r, g.UID)
+	return windowCapacity(r, g, ContinuousRules(r, g.UID), limit)
+}
+
+// windowCapacity is WindowCapacity with the rules that the group had. A size that was set within a window ends with it.
+func windowCapacity(r fsm.Reader, g *autoscaling.Group, continuous []*autoscaling.Rule, limit int) int32 {
 	for a := range r.Activities(g.UID) {
 		if limit--; limit < 0 {
 			break
@@ -104,7 +108,7 @@ func (o Operations) releaseLastWindow(tx *fsm.Tx, was *autoscaling.Rule) {
 	g := tx.Group(was.Group)
 	h := HandoverOf(tx.Reader, g, tx.Now())
 	to := max(g.AutomaticMin(), h.Scheduled)
-	if h.IsTaken || to >= g.Desired || WindowCapacity(tx.Reader, g, autoscaling.MaxActivities) == 0 {
+	if h.IsTaken || to >= g.Desired || windowCapacity(tx.Reader, g, []*autoscaling.Rule{was}, autoscaling.MaxActivities) == 0 {
 		return
 	}
 	if g.State == autoscaling.GroupDeleting || GrowingAlarm(tx.Reader, g) != nil || o.refuseChange(tx, g, to) != nil {
